@@ -161,9 +161,16 @@ func (f *File) warm(o *Options) error {
 }
 
 // populate loads the pages of [off, off+n) and reports whether it could.
+//
+// Note: large pages are mapped for reading first. Newer kernels (seen on 7.3, not on 6.18)
+// count each page that a fault creates as a miss of read-ahead, and only faults that read as
+// hits. After 100 misses they create pages of 4 KiB, one fault for each.
 func (f *File) populate(off, n int64, o *Options) bool {
 	for end := off + n; off < end; off += WindowStepBytes {
 		step := min(WindowStepBytes, end-off)
+		if o.Writing == AdviseHugePage {
+			_ = f.region.Populate(off, step, mmap.PopulateRead) // the next call reports a failure
+		}
 		if !o.Optional.Record("populate", f.region.Populate(off, step, mmap.PopulateWrite), "the writer makes pages as it goes") {
 			return false
 		}
