@@ -1,8 +1,10 @@
 package segment
 
 import (
+	"syscall"
 	"testing"
 
+	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -65,5 +67,27 @@ func TestAdviceForWritingIsForTheTail(t *testing.T) {
 	}
 	if got := count(heap, mmaptest.OpAdvise) - before; got != 1 {
 		t.Errorf("written to: %d calls, want 1", got)
+	}
+}
+
+// Linux 7.3 created small pages from 200 MiB of a file on, 512 faults for each step. Method:
+// the major faults of the last steps of a real file beside those of its first.
+func TestLargePagesLastBeyondTheHundredth(t *testing.T) {
+	const part = 10 * WindowStepBytes
+	o, _ := newOptions()
+	o.FileBytes, o.Writing, o.Mapper, o.Disk = 12*part, AdviseHugePage, mmap.OS, OSDisk{}
+	f := newFileAt(t, o, 0)
+	var faults []int64
+	for at := int64(0); at < o.FileBytes; at += part {
+		var before, after syscall.Rusage
+		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &before)
+		if !f.populate(at, part, o) {
+			t.Skip("the kernel has no MADV_POPULATE_WRITE")
+		}
+		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &after)
+		faults = append(faults, after.Majflt-before.Majflt)
+	}
+	if faults[len(faults)-1] > 2*faults[0]+1024 {
+		t.Errorf("major faults for each 20 MiB: %v, want about as few at the end as at the start", faults)
 	}
 }
