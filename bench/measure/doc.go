@@ -66,8 +66,9 @@
 // channel, a group commit) blocks its thread in a futex: a voluntary switch, and the
 // store's time. Its wake-up takes some microseconds longer than that of a goroutine
 // without a thread of its own. The kernel does not see why it was parked: where the
-// Go scheduler took its processor for another goroutine, as it does after 10 ms of a
-// thread that the kernel held up, that wait stays in as well.
+// Go scheduler preempts it, as it does after 10 ms, that wait stays in as well. So a
+// worker yields between two operations every 5 ms, and only one that the kernel held up
+// for longer is preempted within an operation.
 //
 // Error: 2 µs of disagreement of the two clocks prove nothing and are left in. A
 // preemption of less than 20 µs between reading and operation is taken out of the

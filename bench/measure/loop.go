@@ -78,6 +78,9 @@ type times struct {
 // The gate may still be "recording" from the operation before; it is set to
 // idle before anything that takes long.
 func (r *run) begin(w *Worker) (due, start time.Duration, ok bool) {
+	if r.accounting && w.free-w.yielded > yieldEvery {
+		w.yield()
+	}
 	if r.preparer != nil {
 		w.rec.gate.Store(gateIdle)
 		r.preparer.Prepare(w)

@@ -3,6 +3,7 @@ package measure
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -41,6 +42,7 @@ type Worker struct {
 	// sojournFree is the same with own times in the place of service times.
 	sojournFree time.Duration
 	free        time.Duration // end of the last operation, as it happened
+	yielded     time.Duration // when it last yielded
 	account     account
 	taken       uint64        // operations begun in a closed loop
 	operations  uint64        // that have ended
@@ -83,6 +85,24 @@ func (w *Worker) until(due time.Duration) (now time.Duration, ok bool) {
 	w.account.unlock()
 	defer w.account.lock()
 	return w.waiter.Until(due)
+}
+
+// yieldEvery is half of the time after which the Go scheduler preempts a goroutine.
+const yieldEvery = 5 * time.Millisecond
+
+// yield begins a new time slice of the Go scheduler between two operations. A goroutine that
+// is preempted within one blocks its thread, and that wait would count as the target's.
+func (w *Worker) yield() {
+	w.rec.gate.Store(gateIdle)
+	if w.account.bind != nil { // its thread has processors of its own
+		runtime.Gosched()
+	} else { // unlocked, the thread need not sleep
+		w.account.unlock()
+		runtime.Gosched()
+		w.account.lock()
+		w.cpu = 0 // it may be another thread
+	}
+	w.yielded = w.clock.Now()
 }
 
 // Now is the run's monotonic clock, for the durations given to Observe. One
