@@ -127,7 +127,7 @@ func (l *Log) WaitDurable(end int64, timeout time.Duration) error {
 	if l.flushed.Load() >= end {
 		return nil
 	}
-	r := l.group.join()
+	r := l.group.join(timeout)
 	l.flushLoop.Wake()
 	return r.wait(timeout)
 }

@@ -72,7 +72,7 @@ func TestGroupSyncServesAllMembersWithOneSync(t *testing.T) {
 	var rounds []*round
 	for range 10 {
 		mustAppend(t, l, 100)
-		rounds = append(rounds, l.group.join())
+		rounds = append(rounds, l.group.join(time.Hour))
 	}
 	before := syncs(heap)
 	if n, err := f.Step(start); n != 10 || err != nil {
@@ -134,9 +134,9 @@ func TestH13_FlushWithoutAReferenceMovesNothing(t *testing.T) {
 func TestClosedGroupAnswersEverybody(t *testing.T) {
 	for _, outcome := range []error{nil, errInjected} {
 		g := newGroup()
-		early := g.join()
+		early := g.join(time.Hour)
 		g.close(outcome)
-		late := g.join()
+		late := g.join(time.Hour)
 		for _, r := range []*round{early, late} {
 			select {
 			case <-r.done:
@@ -150,7 +150,7 @@ func TestClosedGroupAnswersEverybody(t *testing.T) {
 	}
 	empty := newGroup()
 	empty.close(nil)
-	<-empty.join().done
+	<-empty.join(time.Hour).done
 }
 
 // B-62 (apache/rocketmq#574) in small: a caller that appended before the log
@@ -167,7 +167,7 @@ func TestB62_WaitThatBeginsAfterTheLastSyncIsAnswered(t *testing.T) {
 			t.Errorf("stop: got %v, want %v", err, failure)
 		}
 		select {
-		case <-l.group.join().done:
+		case <-l.group.join(time.Hour).done:
 		default:
 			t.Fatal("whoever joins now waits for ever")
 		}

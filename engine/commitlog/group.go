@@ -54,17 +54,26 @@ type round struct {
 	members int           // guarded by group.mu until the round is taken
 	done    chan struct{} // closed when err is final
 	err     error
+	// woken is closed after done, or when the first member's time is up. Until then members
+	// wait for it alone, and need no timer and no select each.
+	woken chan struct{}
+	timer *time.Timer // closes woken; nil in a round that nobody has joined
 }
 
-// join makes the caller, who has appended, a member of the next round.
-func (g *group) join() *round {
+func newRound() *round { return &round{done: make(chan struct{}), woken: make(chan struct{})} }
+
+// join makes the caller, who has appended, a member of the next round. All callers
+// have the same timeout.
+func (g *group) join(timeout time.Duration) *round {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.last != nil {
 		return g.last
 	}
 	if g.next == nil {
-		g.next = &round{done: make(chan struct{})}
+		r := newRound()
+		r.timer = time.AfterFunc(timeout, func() { close(r.woken) })
+		g.next = r
 	}
 	g.next.members++
 	if g.next.members == g.awaited {
@@ -86,13 +95,29 @@ func (g *group) waiting() int {
 
 // wait returns the result of the sync of the round, or ErrFlushTimeout.
 func (r *round) wait(timeout time.Duration) error {
-	timer := time.NewTimer(timeout)
+	start := time.Now()
+	<-r.woken
+	select {
+	case <-r.done:
+		return r.err
+	default:
+	}
+	timer := time.NewTimer(timeout - time.Since(start))
 	defer timer.Stop()
 	select {
 	case <-r.done:
 		return r.err
 	case <-timer.C:
 		return fmt.Errorf("%w (%v)", ErrFlushTimeout, timeout)
+	}
+}
+
+// end wakes the members with the result of the sync.
+func (r *round) end(err error) {
+	r.err = err
+	close(r.done)
+	if r.timer == nil || r.timer.Stop() {
+		close(r.woken)
 	}
 }
 
@@ -108,11 +133,11 @@ func (g *group) sync(flush func() error) (members int, err error) {
 	g.next = nil
 	g.mu.Unlock()
 	start := time.Now()
-	r.err = flush()
+	err = flush()
 	end := time.Now()
 	g.previous = groupSync{members: r.members, joined: g.waiting(), took: end.Sub(start), end: end}
-	close(r.done)
-	return r.members, r.err
+	r.end(err)
+	return r.members, err
 }
 
 // gather waits a moment for appends that are about to join: the members of the last
@@ -161,8 +186,7 @@ func (g *group) close(err error) {
 	defer g.mu.Unlock()
 	g.last, g.next = g.next, nil
 	if g.last == nil {
-		g.last = &round{done: make(chan struct{})}
+		g.last = newRound()
 	}
-	g.last.err = err
-	close(g.last.done)
+	g.last.end(err)
 }

@@ -1,6 +1,7 @@
 package commitlog
 
 import (
+	"errors"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -27,7 +28,7 @@ func TestSyncWaitsForItsCohort(t *testing.T) {
 				for a := range appenders {
 					all.Go(func() {
 						for range rounds {
-							<-g.join().done
+							<-g.join(time.Hour).done
 							time.Sleep(c.pause(a))
 						}
 					})
@@ -63,7 +64,7 @@ func TestSyncDoesNotWaitLongForThoseWhoDoNotComeBack(t *testing.T) {
 		defer all.Wait()
 		all.Go(func() {
 			for range appends {
-				g.join()
+				g.join(time.Hour)
 				time.Sleep(300 * time.Microsecond)
 			}
 		})
@@ -109,4 +110,27 @@ func TestPatienceIsOfTheLengthOfASync(t *testing.T) {
 	if got := new(groupSync).patience(time.Now()); got != 0 {
 		t.Errorf("before any sync: %v, want 0", got)
 	}
+}
+
+// The members of a round share a timer, and each waits for its own timeout all the same.
+func TestEachMemberHasItsWholeTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const timeout = 5 * time.Second
+		g := newGroup()
+		var members sync.WaitGroup
+		for _, want := range []error{ErrFlushTimeout, ErrFlushTimeout, nil} { // they join after 0, 3 and 6 s
+			members.Go(func() {
+				start := time.Now()
+				err := g.join(timeout).wait(timeout)
+				if took := time.Since(start); !errors.Is(err, want) || err != nil && took != timeout {
+					t.Errorf("got %v after %v, want %v", err, took, want)
+				}
+			})
+			time.Sleep(3 * time.Second)
+		}
+		if _, err := g.sync(func() error { return nil }); err != nil {
+			t.Error(err)
+		}
+		members.Wait()
+	})
 }
