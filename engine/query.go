@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"commitlab/engine/index"
 	"commitlab/engine/message"
 )
 
@@ -41,11 +42,73 @@ func (s *Store) AppendQuery(dst []View, topic, key string, limit int, beginMs, e
 	if s.index == nil {
 		return dst, fmt.Errorf("query %s by key: %w", topic, ErrNoDispatch)
 	}
+	cursor := s.index.Search(message.KeyHash(topic, key), beginMs, endMs)
+	defer cursor.Release()
+	return s.appendAnswers(dst, &cursor, topic, key, limit, beginMs, endMs)
+}
+
+// A KeyQuery is one key of a QueryBatch, and its answer.
+type KeyQuery struct {
+	Topic, Key string
+	// Messages is overwritten with the answer, newest first, and its capacity is used again.
+	// The caller releases each.
+	Messages []View
+}
+
+// queriesAtOnce is how many queries of a batch wait for the memory together.
+const queriesAtOnce = 16
+
+// QueryBatch is AppendQuery for several keys; limit holds for each. A single query waits
+// for the memory three times: for a slot, for an item and for a record. A batch overlaps
+// these waits. If it fails, no query has messages.
+func (s *Store) QueryBatch(queries []KeyQuery, limit int, beginMs, endMs int64) error {
+	for i := range queries {
+		queries[i].Messages = queries[i].Messages[:0]
+	}
+	if s.index == nil {
+		return fmt.Errorf("query %d keys: %w", len(queries), ErrNoDispatch)
+	}
+	for some := range slices.Chunk(queries, queriesAtOnce) {
+		if err := s.queryAtOnce(some, limit, beginMs, endMs); err != nil {
+			for i := range queries {
+				releaseAll(queries[i].Messages)
+				queries[i].Messages = queries[i].Messages[:0]
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// queryAtOnce takes each step for all queries before the next one.
+func (s *Store) queryAtOnce(queries []KeyQuery, limit int, beginMs, endMs int64) (err error) {
+	var cursors [queriesAtOnce]index.Cursor
+	for i, q := range queries {
+		cursors[i] = s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
+		cursors[i].PrefetchSlot()
+	}
+	for i := range queries {
+		cursors[i].PrefetchItem()
+	}
+	for i := range queries {
+		if c := &cursors[i]; c.Peek() {
+			s.log.Prefetch(c.Physical(), c.Reach())
+		}
+	}
+	for i := range queries {
+		if q := &queries[i]; err == nil {
+			q.Messages, err = s.appendAnswers(q.Messages, &cursors[i], q.Topic, q.Key, limit, beginMs, endMs)
+		}
+		cursors[i].Release()
+	}
+	return err
+}
+
+// appendAnswers appends those of the cursor's candidates that answer a query.
+func (s *Store) appendAnswers(dst []View, cursor *index.Cursor, topic, key string, limit int, beginMs, endMs int64) ([]View, error) {
 	if most := s.opt.MaxQueryMessages; most > 0 {
 		limit = int(min(int64(limit), most))
 	}
-	cursor := s.index.Search(message.KeyHash(topic, key), beginMs, endMs)
-	defer cursor.Release()
 	found, oldest := dst, int64(math.MaxInt64)
 	for len(found)-len(dst) < limit && cursor.Next() {
 		known := found[len(dst):]

@@ -43,6 +43,39 @@ func query(t testing.TB, s *Store, topic, key string, limit int, beginMs, endMs 
 	return offsets
 }
 
+// Goal: each query of a batch has the answer of a single one, in index files that are full or
+// not, among colliding and missing keys, and in more queries than go at once.
+func TestQueryBatchAnswersAsQueryDoes(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 7, IndexItems: 20}}))
+	keys := colliding(3)
+	for i := range 2 * queriesAtOnce {
+		keys = append(keys, fmt.Sprint("k", i))
+	}
+	batch := []KeyQuery{{Topic: "t", Key: "missing"}, {Topic: "other", Key: "k1"}}
+	for _, key := range keys {
+		batch = append(batch, KeyQuery{Topic: "t", Key: key})
+	}
+	for i := range 3 * len(keys) {
+		put(t, s, keyedMessage("t", fmt.Sprint("U", i), keys[i%len(keys)], "body"))
+	}
+	dispatched(t, s)
+	for _, limit := range []int{5, 2, 1, 0} {
+		if err := s.QueryBatch(batch, limit, 0, math.MaxInt64); err != nil {
+			t.Fatal(err)
+		}
+		for i, q := range batch {
+			var got []int64
+			for _, v := range q.Messages {
+				got = append(got, v.PhysicalOffset)
+			}
+			releaseAll(q.Messages)
+			if want := query(t, s, q.Topic, q.Key, limit, 0, math.MaxInt64); !slices.Equal(got, want) || i >= 2 && len(got) != min(limit, 3) {
+				t.Errorf("%s/%s, at most %d: got %v, want %v", q.Topic, q.Key, limit, got, want)
+			}
+		}
+	}
+}
+
 // queryAll is query without limits.
 func queryAll(t testing.TB, s *Store, topic, key string) []int64 {
 	t.Helper()

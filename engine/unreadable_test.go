@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -25,7 +26,7 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 			const n = 40
 			for i := range n {
 				m := newMessage("t", 0, text(body(i), 6000)) // longer than a page
-				m.Properties, _ = m.Properties.Set(message.PropertyKeys, "k")
+				m.Properties, _ = m.Properties.Set(message.PropertyKeys, fmt.Sprint("k ", i))
 				put(t, s, m)
 			}
 			dispatched(t, s)
@@ -42,6 +43,10 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 					}
 					if _, err := s.Query("t", "k", n, 0, 1<<60); !errors.Is(err, ErrUnreadable) {
 						t.Errorf("query: %v, want ErrUnreadable", err)
+					}
+					batch := []KeyQuery{{Topic: "t", Key: "0"}, {Topic: "t", Key: "k"}} // the first can be read
+					if err := s.QueryBatch(batch, n, 0, 1<<60); !errors.Is(err, ErrUnreadable) || len(batch[0].Messages) > 0 {
+						t.Errorf("batch: %v and %d messages, want ErrUnreadable and none", err, len(batch[0].Messages))
 					}
 					failed++
 					restore()

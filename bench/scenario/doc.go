@@ -13,7 +13,8 @@
 //	lookup            find one message by its unique key, any of those stored, and copy it
 //	lookup_hot        the same with a few keys most of the time
 //	lookup_miss       the same with keys that were never stored
-//	lookup_cold       the same from a log that is kept out of the page cache; a 1 ms ticker beside it
+//	lookup_batch      lookup with 16 keys in one call
+//	lookup_cold       lookup from a log that is kept out of the page cache; a 1 ms ticker beside it
 //	get               read up to 32 neighbouring messages of a queue from a random offset on
 //	mixed             put and dispatch messages, with a reader at the end of each queue and a lookup every 16 puts
 //	destroy           fill files of 256 MiB and destroy them; each step of it is timed; readers may hold them (--pressure held-readers)
@@ -25,6 +26,7 @@
 //	baseline_mmap     the same into a sparse mapping: the writer's first touch creates the pages
 //	baseline_pwrite   body CRC and one pwrite of an encoded record
 //	baseline_fsync    limit of append_sync: grouped pwrite and fdatasync into written blocks
+//	baseline_device   limit of retention: records written past the page cache, 4 MiB at a time
 //
 // A baseline is the cost below which nothing of this kind can go on this machine. It
 // uses files of the same size and total volume as the scenario it is compared with,

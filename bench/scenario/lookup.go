@@ -65,13 +65,19 @@ func (r *keyReader) find(s *engine.Store, topic, key string) (offset int64, err 
 	if r.found, err = s.AppendQuery(r.found[:0], topic, key, 1, 0, math.MaxInt64); err != nil {
 		return 0, err
 	}
+	return r.consume(r.found), nil
+}
+
+// consume copies and releases records, and returns the physical offset of the last one; -1
+// if there is none.
+func (r *keyReader) consume(found []engine.View) (offset int64) {
 	offset = -1
-	for i := range r.found {
-		copy(r.copy, r.found[i].Bytes())
-		offset = r.found[i].PhysicalOffset
-		r.found[i].Release()
+	for i := range found {
+		copy(r.copy, found[i].Bytes())
+		offset = found[i].PhysicalOffset
+		found[i].Release()
 	}
-	return offset, nil
+	return offset
 }
 
 // answer looks the key of a question up and compares the offset.

@@ -15,6 +15,7 @@ const (
 	opLookup = "lookup"
 	opGet    = "get"
 
+	opBatch   = "batch"
 	opTurn    = "turn"
 	opRead    = "read"
 	opTicker  = "ticker"
@@ -43,6 +44,7 @@ var Operations = []struct{ Name, Doc string }{
 	{opRoll, "a put that went to a new file"},
 	{opWrite, "one record of a baseline"},
 	{opLookup, "one message by key, copied"},
+	{opBatch, "16 messages by key with one call, copied; lookup is the share of one"},
 	{opGet, "neighbouring messages of a queue"},
 	{opTurn, "a read, and now and then the eviction of the log before it"},
 	{opRead, "one message by key from a cold log, copied"},
@@ -134,8 +136,15 @@ var reads = []Scenario{
 	byKey("lookup_hot", "the same with a few keys most of the time", chooseHot),
 	byKey("lookup_miss", "the same with keys that were never stored", chooseMiss),
 	{
+		Name:    "lookup_batch",
+		Doc:     "lookup with 16 keys in one call",
+		Ops:     []string{opBatch, opLookup},
+		Primary: opLookup, Writers: 1, MaxBytes: 1200 << 20, Engine: true, Reads: true,
+		New: newBatchLookup, needs: needDispatch, durability: readOnly,
+	},
+	{
 		Name:    "lookup_cold",
-		Doc:     "the same from a log that is kept out of the page cache; a 1 ms ticker beside it",
+		Doc:     "lookup from a log that is kept out of the page cache; a 1 ms ticker beside it",
 		Ops:     []string{opTurn, opRead, opTicker},
 		Primary: opRead, Writers: 64, MaxBytes: 2 << 30, Engine: true, Reads: true,
 		New: newColdLookup, needs: needCold, durability: readOnly,
@@ -215,6 +224,13 @@ var baselines = []Scenario{
 		Ops:     []string{opWrite},
 		Primary: opWrite, Writers: 64, MaxBytes: 2 << 30,
 		New: newBaselineFsync, durability: "durable when the write returns (fdatasync)",
+	},
+	{
+		Name:    "baseline_device",
+		Doc:     "limit of retention: records written past the page cache, 4 MiB at a time",
+		Ops:     []string{opWrite},
+		Primary: opWrite, Writers: 4, MaxBytes: 2 << 30,
+		New: newBaselineDevice, durability: "direct writes without a sync: a power cut loses what the device has cached",
 	},
 }
 

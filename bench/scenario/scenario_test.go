@@ -162,7 +162,11 @@ func TestVerifyFindsAChangedByte(t *testing.T) {
 				t.Fatal(err)
 			}
 			w := measure.NewWorker(0, 1, s.Ops[0], s.Ops[1:]...)
-			for range 20 {
+			operations := 20
+			if s.Name == "baseline_device" {
+				operations = 300 // it writes whole extents
+			}
+			for range operations {
 				if err := w.Do(instance); err != nil {
 					t.Fatal(err)
 				}
@@ -265,7 +269,7 @@ func flipBodies(t *testing.T, dir string) {
 }
 
 func TestOperationsAllocateNothing(t *testing.T) {
-	for _, name := range []string{"append", "baseline_memcpy", "baseline_mmap", "baseline_pwrite", "dispatch", "lookup", "lookup_hot", "get"} {
+	for _, name := range []string{"append", "baseline_memcpy", "baseline_mmap", "baseline_pwrite", "dispatch", "lookup", "lookup_hot", "lookup_batch", "get"} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Find(name)
 			if err != nil {

@@ -57,6 +57,14 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 	return segment.View{}, fmt.Errorf("%w: offset %d in %s at %d: %w", ErrNotFound, offset, f.Path(), pos, err)
 }
 
+// Prefetch prefetches what Record will read, for a caller that has other work meanwhile.
+// It waits for nothing.
+func (l *Log) Prefetch(offset, likely int64) {
+	if f := l.queue.Find(offset); f != nil {
+		fetch(f, offset-f.Base(), likely)
+	}
+}
+
 // fetchBytes bounds what is fetched on a guess. Of what is longer the processor
 // fetches the rest by itself, once it sees it read in order.
 const fetchBytes = 2 << 10

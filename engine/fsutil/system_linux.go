@@ -122,3 +122,9 @@ func MapCountLimit() (int, error) {
 	}
 	return limit, nil
 }
+
+// OpenDirect opens a file for writes that bypass the page cache (O_DIRECT). Their offsets,
+// lengths and addresses must be multiples of the device's block.
+func OpenDirect(path string) (*os.File, error) {
+	return os.OpenFile(path, os.O_WRONLY|unix.O_DIRECT, 0)
+}

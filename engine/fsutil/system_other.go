@@ -49,3 +49,6 @@ func statfs(path string) (statfsResult, error) {
 func MapCountLimit() (int, error) {
 	return 0, fmt.Errorf("fsutil: map count limit: %w", errors.ErrUnsupported)
 }
+
+// OpenDirect is not available on this system.
+func OpenDirect(string) (*os.File, error) { return nil, errors.ErrUnsupported }

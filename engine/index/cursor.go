@@ -18,7 +18,7 @@ import (
 //	if err := c.Err(); err != nil { … }
 //
 // It allocates nothing and belongs to one goroutine. What is added after Search
-// may or may not be seen. It must not be copied once Next was called.
+// may or may not be seen. It must not be copied once it was used.
 type Cursor struct {
 	set            *Set
 	hash           int32
@@ -30,6 +30,7 @@ type Cursor struct {
 	next     int32        // item to look at, 0: go on with files
 	physical int64        // the candidate; -1 before the first
 	reach    int64        // see Reach
+	peeked   bool         // Next stays at the candidate
 	damaged  bool
 	err      error
 }
@@ -40,10 +41,36 @@ func (s *Set) Search(hash int32, beginMs, endMs int64) Cursor {
 	return Cursor{set: s, hash: hash, beginMs: beginMs, endMs: endMs, files: *s.files.Load(), physical: -1}
 }
 
+// PrefetchSlot prefetches the slot in the newest file. It waits for nothing.
+func (c *Cursor) PrefetchSlot() {
+	if n := len(c.files); n > 0 {
+		f := c.files[n-1]
+		f.seg.FetchLines(int64(f.layout.slotAt(f.layout.SlotOf(c.hash))), SlotBytes)
+	}
+}
+
+// PrefetchItem reads the slot and prefetches the item that Next looks at first.
+func (c *Cursor) PrefetchItem() {
+	defer mmap.Recover(&c.err, mmap.GuardFaults())
+	if c.next != 0 || c.older() {
+		c.file.seg.FetchLines(int64(c.file.layout.itemAt(int(c.next))), 2*ItemBytes) // the second one for Reach
+	}
+}
+
+// Peek is Next, but the Next that follows stays at the same candidate.
+func (c *Cursor) Peek() bool {
+	c.peeked = c.Next()
+	return c.peeked
+}
+
 // Next goes to the next candidate. It returns false behind the last one, where
 // it releases the file, and on a fault: see Err. A record that has the same key
 // more than once comes once.
 func (c *Cursor) Next() (ok bool) {
+	if c.peeked {
+		c.peeked = false
+		return true
+	}
 	if c.err != nil {
 		return false
 	}
@@ -152,5 +179,5 @@ func (c *Cursor) Err() error {
 // Release releases the file under the cursor. Calling it again does nothing.
 func (c *Cursor) Release() {
 	c.view.Release()
-	c.files, c.next = nil, 0
+	c.files, c.next, c.peeked = nil, 0, false
 }
