@@ -17,6 +17,7 @@ type Option struct {
 	Takes    string `json:"takes"`              // bounds and unit, or words
 	Package  string `json:"package"`            // where it acts
 	RocketMQ string `json:"rocketmq,omitempty"` // what the Java store calls it; empty: it has no such option
+	Study    string `json:"study,omitempty"`    // the result that its default rests on, or why there is none
 }
 
 // optionDocs has a line for each option: its name, and what its comment in the source of the
@@ -39,7 +40,7 @@ func EngineOptions() (all []Option) {
 			continue
 		}
 		all = append(all, Option{
-			Name: name, Doc: docs[name], Takes: takes(f, name), RocketMQ: rocketMQNames[name],
+			Name: name, Doc: docs[name], Takes: takes(f, name), RocketMQ: rocketMQNames[name], Study: evidence[name],
 			Package: path.Base(t.FieldByIndex(f.Index[:1]).Type.PkgPath()),
 		})
 		if len(f.Index) == 1 {

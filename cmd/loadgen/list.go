@@ -49,6 +49,7 @@ func printCatalog(out io.Writer, c study.Catalog) error {
 	fmt.Fprintln(w, "\nOptions (--set NAME=VALUE) with their defaults")
 	for _, o := range c.Options {
 		fmt.Fprintf(w, "  %s  %s\n    %s\n    takes %s; acts in package %s; in RocketMQ: %s\n", o.Name, o.Default, o.Doc, o.Takes, o.Package, cmp.Or(o.RocketMQ, "–"))
+		fmt.Fprintf(w, "    study of the default: %s\n", cmp.Or(o.Study, "none: tuned and rocketmq have the same"))
 	}
 	fmt.Fprintln(w, "\nWhat configurations set; one that is another program also takes its store's own settings by their names")
 	for _, named := range c.Configurations {

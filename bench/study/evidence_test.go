@@ -1,0 +1,28 @@
+package study
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Goal: wherever tuned differs from rocketmq, list names a study that is in the tree, or a reason.
+func TestEachDefaultOfOurOwnHasItsStudy(t *testing.T) {
+	known, err := Known()
+	if err != nil {
+		t.Fatal(err)
+	}
+	rocketMQ := known.Configurations[slices.IndexFunc(known.Configurations, func(c ConfigEntry) bool { return c.Name == "rocketmq" })]
+	for _, o := range known.Options {
+		if theirs, differs := rocketMQ.Set[o.Name]; differs && o.Study == "" {
+			t.Errorf("%s is %s and not %s, without a study or a reason", o.Name, o.Default, theirs)
+		}
+		if strings.HasPrefix(o.Study, "results/") {
+			if _, err := os.Stat(filepath.Join("../..", o.Study, "report.txt")); err != nil {
+				t.Errorf("%s: %v", o.Name, err)
+			}
+		}
+	}
+}
