@@ -1,35 +1,43 @@
 name: defaults
-doc: the options on which the latency of a put rests, each against its default; about 7 min
-# What tuned chooses, and for each choice what another would do:
+doc: the defaults of tuned, each against an alternative; about 5 min
+# Each configuration changes one option. paced shows the tail of a put, max what it costs a
+# writer that never waits, sync the rate of 64 writers that wait for the disk. Ratios show
+# the figures beside the primary metrics that a choice was made for.
 #
-#   wide        the populated window is four times as large
-#   small       the log is mapped in small pages, as the system does by itself
-#   exact       each message reads the system clock
-#   spin        appends are ordered by a spin lock
-#   often       flushed five times as often
-#
-# paced shows the tail, max the rate of one writer, sync that of 64 which wait for the disk:
-# there the ways to store and to sync are compared.
-#
-# Nine blocks are the fewest from which five can be told from the first by two metrics
-# under Holm's correction: 10 * 2/2^9 < 0.05.
+# Eight blocks are the fewest from which six claims can be judged together under Holm's
+# correction: 6 * 2/2^8 < 0.05.
 seed: 1
-blocks: 9
-warmup: 200ms
-duration: 800ms
+blocks: 8
+warmup: 100ms
+duration: 600ms
 cooldown: 20ms
-limit: 10m
-primary: [append.own.p99.99, append.rate]
+limit: 8m
+primary: [append.own.p99.99, lookup.own.p50, recover.open.service.p50]
+ratios:
+  - {name: "own p50, exact clock", of: {cell: max.exact, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
+  - {name: "own p50, spin lock", of: {cell: max.spin, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
+  - {name: "own p50, no prefetch", of: {cell: max.no-prefetch, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
+  - {name: "durable rate, msync", of: {cell: sync.msync, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
+  - {name: "durable rate, fdatasync", of: {cell: sync.fdatasync, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
+  - {name: "durable rate, fallocate", of: {cell: sync.fallocate, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
 configs:
   - {name: tuned}
+  - {name: no-window, base: tuned, set: {populate: none}}
   - {name: wide, base: tuned, set: {populateWindowBytes: 64MiB}}
-  - {name: small, base: tuned, set: {advise: normal}}
+  - {name: small-pages, base: tuned, set: {advise: normal}}
+  - {name: sparse, base: tuned, set: {allocate: sparse}}
+  - {name: often, base: tuned, set: {flushIntervalMs: "100"}}
   - {name: exact, base: tuned, set: {clock: exact}}
   - {name: spin, base: tuned, set: {appendLock: spin}}
-  - {name: often, base: tuned, set: {flushIntervalMs: "100"}}
+  - {name: no-prefetch, base: tuned, set: {prefetch: "off"}}
   - {name: msync, base: tuned, set: {syncPath: msync}}
   - {name: fdatasync, base: tuned, set: {syncPath: fdatasync}}
+  - {name: fallocate, base: tuned, set: {allocate: fallocate}}
+  - {name: small-index-pages, base: tuned, set: {indexHugePages: "off"}}
+  - {name: one-worker, base: tuned, set: {recoveryWorkers: "1"}}
 scenarios:
-  - {scenario: append, name: paced, rate: 200k, set: {commitLogFileBytes: 400MiB}, only: [tuned, small, wide, exact, spin, often]}
-  - {scenario: append, name: max, duration: 500ms, maxBytes: 1GiB, only: [tuned, small, wide, exact, spin]}
-  - {scenario: append_sync, name: sync, writers: 64, duration: 500ms, only: [tuned, msync, fdatasync]}
+  - {scenario: append, name: paced, rate: 200k, set: {commitLogFileBytes: 400MiB}, only: [tuned, no-window, wide, small-pages, sparse, often]}
+  - {scenario: append, name: max, duration: 300ms, maxBytes: 1GiB, only: [tuned, exact, spin, no-prefetch]}
+  - {scenario: append_sync, name: sync, writers: 64, duration: 400ms, set: {commitLogFileBytes: 128MiB}, only: [tuned, msync, fdatasync, fallocate]}
+  - {scenario: lookup, maxBytes: 64MiB, duration: 200ms, only: [tuned, small-index-pages]}
+  - {scenario: recover_bare, name: start, maxBytes: 128MiB, warmup: 0s, duration: 400ms, only: [tuned, one-worker]}
