@@ -30,6 +30,8 @@ type aside struct {
 	lacks   int64 // log offset of the first record that it may lack
 	reason  error // why it was set aside, or failed in the last pass
 	failing bool  // it failed in this pass, which goes on without it
+
+	holes []consumequeue.Hole // of its queue, when this pass began
 }
 
 // theIndex is the key of the index among the queues that are set aside.
@@ -199,6 +201,7 @@ func (d *dispatcher) catchUp(now time.Time) (worked int) {
 		worked += max(len(d.batch.jobs), 1)
 	}
 	if a.at >= to || !a.following() {
+		d.fillAll()
 		a.endPass(now)
 	}
 	return worked
@@ -213,7 +216,9 @@ func (d *dispatcher) mendAll() int64 {
 		if key == theIndex {
 			lacks = d.index.Mend()
 		} else if queue := d.queues.Get(key.Topic, key.ID); queue != nil {
-			lacks, err = queue.Mend()
+			if lacks, err = queue.Mend(); err == nil {
+				s.holes, err = queue.Holes()
+			}
 		}
 		s.lacks, s.failing = max(min(s.lacks, lacks), first), err != nil
 		if s.failing {
@@ -260,6 +265,59 @@ func (d *dispatcher) again(b *batch) (err error) {
 		return cmp.Or(b.err, errNoRecord)
 	}
 	return nil
+}
+
+// fillAll fills the holes that a pass has left in the queues that did not fail in it.
+func (d *dispatcher) fillAll() {
+	for key, s := range d.aside.all {
+		if s.failing || len(s.holes) == 0 {
+			continue
+		}
+		if err := d.fill(key, s); err != nil {
+			d.aside.change(func() { s.lacks, s.reason, s.failing = d.log.Min(), err, true })
+		}
+	}
+}
+
+// fill lets readers pass the lost units of a queue whose records are lost too: skipped as
+// damaged, or deleted. That cannot be undone, so it takes a pass over the whole log; a shorter
+// one began where the unit before the hole points, which may be damaged as well.
+func (d *dispatcher) fill(key commitlog.QueueKey, s *aside) error {
+	queue := d.queues.Get(key.Topic, key.ID)
+	if queue == nil || queue.MaxPhysical() > d.at.Load() { // the records may be yet to come
+		return nil
+	}
+	left, err := queue.Holes()
+	if err != nil || len(left) == 0 {
+		return err
+	}
+	if s.lacks > d.log.Min() {
+		return fmt.Errorf("unit %d has no record from log offset %d on; the next pass reads the whole log", left[0].From, s.lacks)
+	}
+	for _, hole := range s.holes {
+		filled, err := queue.Fill(hole)
+		if filled > 0 {
+			d.aside.logger.Warn("messages are lost in both consume queue and commit log; readers pass over them",
+				"topic", key.Topic, "queue", key.ID, "from", hole.From, "to", hole.To, "messages", filled)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mendHoles sets aside the queues that have holes, and makes a pass for them at once.
+func (d *dispatcher) mendHoles() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, e := range d.queues.All() {
+		if holes, err := e.Holes(); err != nil || len(holes) > 0 {
+			d.aside.add(commitlog.QueueKey{Topic: e.Topic, ID: e.ID}, d.log.Min(), cmp.Or(err, errors.New("units are lost")))
+		}
+	}
+	for now := time.Now(); d.catchUp(now) > 0; {
+	}
 }
 
 // following reports whether the pass goes on: something has not failed in it.

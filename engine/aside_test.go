@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"commitlab/engine/message"
 	"commitlab/engine/segment"
 )
 
@@ -219,4 +221,59 @@ func TestPutsAreRefusedBeyondTheLagOfDispatch(t *testing.T) {
 	eventually(t, "dispatch of the rest", func() bool { return s.Snapshot().Lag == Lag{} })
 	look(2 * time.Minute)
 	put(t, s, newMessage("t", 0, "accepted again"))
+}
+
+// Goal: a unit that is lost together with its record holds up no reader and no delayed message,
+// and the lost units around it come back. Method: units 20 to 29 are zeros, and the first, one
+// in the middle and the last of their records are damaged. Either the Open that skips the
+// records meets the zeros, or a reader does, later.
+func TestReadersPassAUnitThatIsLostWithItsRecord(t *testing.T) {
+	for topic, create := range map[string]func(body string) *message.Message{
+		"t":                   func(body string) *message.Message { return newMessage("t", 0, body) },
+		"%LMQ%t":              func(body string) *message.Message { return lightMessage("t", 0, body, "%LMQ%t") },
+		message.ScheduleTopic: func(body string) *message.Message { return delayedMessage("t", 0, 1, body) },
+	} {
+		for _, finder := range []string{"open", "reader"} {
+			t.Run(topic+" "+finder, func(t *testing.T) {
+				t.Parallel()
+				o := small(Options{Dispatch: On, DelayLevels: "1h", RecoverySettings: RecoverySettings{Damage: DamageSkip, RecoverFrom: RecoverFirst}})
+				var messages []*message.Message
+				for i := range 150 { // a file holds 100
+					messages = append(messages, create(body(i)))
+				}
+				dir, records := written(t, o, false, messages...)
+				var want []string
+				for i, r := range records {
+					if i == 20 || i == 25 || i == 29 {
+						patch(t, dir, o.CommitLogFileBytes, r.offset+90, func(b []byte) { b[0] ^= 1 })
+					} else {
+						want = append(want, body(i))
+					}
+				}
+				if finder == "reader" {
+					if err := openUnaudited(t, dir, o, "its log is damaged").Close(); err != nil {
+						t.Fatal(err)
+					}
+					o.RecoverFrom = RecoverDurable
+				}
+				loseUnits(t, dir, topic, 20, 10)
+				s := openUnaudited(t, dir, o, "its log is damaged")
+				if topic == message.ScheduleTopic {
+					stopService(s, "schedule")
+					eventually(t, "all are delivered", func() bool {
+						deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
+						return slices.Equal(bodies(t, s, "t", 0), want)
+					})
+				} else if finder == "reader" {
+					if _, err := s.Get(topic, 0, 20, 1, nil); !errors.Is(err, ErrUnreadable) {
+						t.Fatalf("get at the lost unit: %v, want ErrUnreadable", err)
+					}
+					eventually(t, "the queue is mended", func() bool { return s.Snapshot().Aside == nil })
+				}
+				if got := bodies(t, s, topic, 0); !slices.Equal(got, want) {
+					t.Errorf("readers see %q, want %q", got, want)
+				}
+			})
+		}
+	}
 }

@@ -69,6 +69,7 @@
 //	                                     suspect, when a reader meets damage; the index as well
 //	and completed from the log           aside.go catchUp, after consumequeue/mend.go Mend
 //	a unit is zeros, and is restored     get.go isMissing and restore, also for delay.go
+//	or passed, if its record is lost     aside.go fill
 //	a message gets into light queues     commitlog/append.go appendLight, dispatch.go enqueueLight
 //	a unit is compared with its record   get.go queued
 //	a key is compared with its record    query.go answers

@@ -208,12 +208,6 @@ func (u *fuzzRun) checkQueues(t *testing.T, s *Store) {
 		steps, next := 0, q.Min()
 		for at := q.Min(); at < q.Max(); {
 			r, err := s.Get(q.Topic, q.ID, at, 7, nil)
-			if errors.Is(err, ErrUnreadable) && len(s.log.Skipped()) > 0 {
-				// Known fault: the unit and its record are both lost, and the reader is not led
-				// past them (see restore). Once it is, this exception has to go.
-				at++
-				continue
-			}
 			if err != nil {
 				t.Fatalf("get %s/%d at %d: %v", q.Topic, q.ID, at, err)
 			}

@@ -199,10 +199,8 @@ func isMissing(q *consumequeue.Queue, units *consumequeue.Units, offset int64, u
 }
 
 // restore has a queue restored from the log, since the unit at an offset is missing. It returns
-// why that cannot be read now.
-//
-// Note: a unit whose record was skipped as damaged, too, stays missing, and each Get that
-// begins there fails. A reader has to go on behind it.
+// why that cannot be read now. If the log lacks the record too, readers pass over the unit
+// afterwards; see dispatcher.fill.
 func (s *Store) restore(topic string, queueID int32, offset int64) error {
 	err := fmt.Errorf("%w: unit %d was lost, and is built again from the log", ErrUnreadable, offset)
 	s.dispatch.suspect(topic, queueID, err)

@@ -1,6 +1,7 @@
 package consumequeue
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 )
@@ -62,4 +63,49 @@ func (q *Queue) Replace(offset int64, u Unit) error {
 	}
 	q.files.Unsync(offset * UnitBytes)
 	return nil
+}
+
+// A Hole is a range of queue offsets, without To, whose units are not valid.
+type Hole struct{ From, To int64 }
+
+// Holes returns the holes between Min and Max, in order. It reads all live units.
+func (q *Queue) Holes() (holes []Hole, err error) {
+	for at, end := q.min.Load(), q.max.Load(); at < end; {
+		units, err := q.span(at, end)
+		if err != nil {
+			return nil, fmt.Errorf("look for holes in consume queue %s: %w", q.dir, err)
+		}
+		for offset, u := range units.All() {
+			switch last := len(holes) - 1; {
+			case u.Valid():
+			case last >= 0 && holes[last].To == offset:
+				holes[last].To++
+			default:
+				holes = append(holes, Hole{offset, offset + 1})
+			}
+		}
+		at += int64(units.Len())
+		units.Release()
+	}
+	return holes, nil
+}
+
+// Fill stores pre-fill units, which readers pass over, in what is left of a hole, and returns
+// their number. The caller has put the units of all records of the log since it found the
+// hole. It fails at a file that was cut again meanwhile.
+func (q *Queue) Fill(h Hole) (filled int, err error) {
+	for offset := max(h.From, q.min.Load()); offset < h.To; offset++ {
+		u, err := q.at(offset)
+		if err == nil && u.Valid() {
+			continue
+		}
+		if err := cmp.Or(err, q.Uncut(offset)); err != nil {
+			return filled, fmt.Errorf("fill unit %d of consume queue %s: %w", offset, q.dir, err)
+		}
+		if err := q.Replace(offset, prefill); err != nil {
+			return filled, err
+		}
+		filled++
+	}
+	return filled, nil
 }
