@@ -42,8 +42,10 @@ func (c *checkpointer) now() storedir.Checkpoint {
 	p := &next.Positions
 	p.Known = true
 	p.LogDurable = s.log.Flushed()
-	if s.opt.Replicated && s.dispatch != nil {
-		next.ConfirmOffset = s.dispatch.confirmed.Load()
+	if s.dispatch != nil {
+		if next.Replicated = s.opt.Replicated; next.Replicated {
+			next.ConfirmOffset = s.dispatch.confirmed.Load()
+		}
 	}
 	if s.queueFlush != nil {
 		if d := s.queueFlush.Durable(); d != nil {

@@ -47,7 +47,8 @@ type Options struct {
 	DelayLevels string `json:"delayLevels"`
 
 	// ByHand opens the store for an operator's tool: it deletes files only when asked to, and
-	// delivers no delayed messages. Ages are judged by the clock as it is now.
+	// delivers no delayed messages. Ages are judged by the clock as it is now. A store that
+	// was last opened with Replicated keeps that option.
 	ByHand bool `json:"-"`
 	// Replicated is for a program that copies the messages elsewhere: they are found by queue,
 	// key and time only once the program has called Confirm for them, so that no reader sees

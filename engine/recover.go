@@ -78,6 +78,9 @@ func (s *Store) load() error {
 		return err
 	}
 	s.checkpoint = &checkpointer{store: s, file: file, saved: saved}
+	if s.opt.ByHand && saved.Replicated {
+		s.opt.Replicated = true
+	}
 	o := &opener{
 		store: s, clean: !unclean, reused: reused, saved: saved,
 		deliveries: new(recovery.Deliveries), meter: recovery.NewMeter(s.opt.Progress, s.opt.Logger),

@@ -249,3 +249,44 @@ func TestStoreCommandsRefuseAnOpenStore(t *testing.T) {
 		operate(t, exitUsage, args...)
 	}
 }
+
+// The commands opened a replicated store without that option, and so dispatched all messages.
+func TestStoreCommandsRevealNoUnconfirmedMessage(t *testing.T) {
+	for _, confirmed := range []int64{0, 3} {
+		for _, args := range [][]string{{"repair"}, {"delete-expired"}, {"delete-topic", "unknown"}} {
+			dir := t.TempDir()
+			s := openStore(t, dir, engine.Options{Replicated: true})
+			for i := range int64(5) {
+				p, err := s.Put(&message.Message{Topic: "orders", Body: []byte("body")})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if i < confirmed {
+					s.Confirm(p.End())
+				}
+			}
+			check := func(o engine.Options, want int64) {
+				t.Helper()
+				code := exitOK
+				if args[0] == "delete-topic" {
+					code = exitUsage
+				}
+				if err := s.Close(); err != nil {
+					t.Fatal(err)
+				}
+				operate(t, code, append([]string{args[0], dir}, args[1:]...)...)
+				operate(t, exitOK, "verify", dir)
+				s = openStore(t, dir, o)
+				if _, got := s.QueueBounds("orders", 0); got != want {
+					t.Errorf("after %s with %d confirmed: readers see %d messages, want %d", args[0], confirmed, got, want)
+				}
+			}
+			check(engine.Options{Replicated: true}, confirmed)
+			check(engine.Options{}, 5) // the option is off from now on
+			check(engine.Options{ByHand: true}, 5)
+			if err := s.Close(); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}

@@ -251,7 +251,7 @@ func (w *indexWalk) match(rec *message.Record) error {
 		w.pass(it)
 	}
 	if len(wanted) > 0 && w.exists {
-		w.r.fault(Index, "index", 0, "%d of %d keys of the record at offset %d are missing", len(wanted), len(all), rec.PhysicalOffset)
+		w.r.undispatched(rec, Index, "index", 0, "%d of %d keys of the record at offset %d are missing", len(wanted), len(all), rec.PhysicalOffset)
 	}
 	return nil
 }

@@ -203,7 +203,7 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 	q := t.byName[topic][place.QueueID]
 	if q == nil {
 		dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(place.QueueID)))
-		t.r.fault(ConsumeQueue, dir, 0, "queue is missing, but the record at offset %d belongs in it, at queue offset %d", rec.PhysicalOffset, place.QueueOffset)
+		t.r.undispatched(rec, ConsumeQueue, dir, 0, "queue is missing, but the record at offset %d belongs in it, at queue offset %d", rec.PhysicalOffset, place.QueueOffset)
 		return nil
 	}
 	got, f, position, ok, err := q.read(place.QueueOffset)
@@ -211,7 +211,7 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 		return err
 	}
 	if !ok {
-		t.r.fault(ConsumeQueue, q.dir, 0, "no file has queue offset %d, where the record at offset %d belongs", place.QueueOffset, rec.PhysicalOffset)
+		t.r.undispatched(rec, ConsumeQueue, q.dir, 0, "no file has queue offset %d, where the record at offset %d belongs", place.QueueOffset, rec.PhysicalOffset)
 		return nil
 	}
 	fault := func(format string, args ...any) {
@@ -234,7 +234,7 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 	sum := &t.r.Queues
 	switch {
 	case got == consumequeue.Unit{}:
-		fault("is empty, the record at offset %d is missing", rec.PhysicalOffset)
+		t.r.undispatched(rec, ConsumeQueue, f.name, position, "queue offset %d is empty, the record at offset %d is missing", place.QueueOffset, rec.PhysicalOffset)
 		return nil
 	case got != want:
 		fault("is %s, but the record there is %s", unitText(got), unitText(want))

@@ -122,7 +122,9 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	c, err := layout.ReadCheckpoint()
 	switch {
 	case err == nil:
-		s.Checkpoint = &c
+		if s.Checkpoint = &c; c.Replicated {
+			r.note("the log is replicated: queues and index may lack the records behind the confirm offset, %d", c.ConfirmOffset)
+		}
 	case errors.Is(err, fs.ErrNotExist):
 		r.note("there is no checkpoint")
 	default:
@@ -141,6 +143,14 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 		r.fault(Root, "config/deletedTopics.json", 0, "%v", err)
 	}
 	return s, nil
+}
+
+// undispatched adds the fault that a queue or the index lacks a record, unless the record waits
+// to be confirmed.
+func (r *Report) undispatched(rec *message.Record, part Part, file string, position int64, format string, args ...any) {
+	if c := r.State.Checkpoint; c == nil || !c.Replicated || rec.PhysicalOffset+int64(rec.Size) <= c.ConfirmOffset {
+		r.fault(part, file, position, format, args...)
+	}
 }
 
 // skipped returns the skipped range around a log offset.

@@ -29,6 +29,7 @@ import (
 //	320   8  delays: log offset        328  8  delays: sum
 //	336   8  CRC-32 of [256, 336)
 //	344   8  log: offset               352  8  the same, inverted
+//	360   1  1 if the confirm offset is in force
 //
 // All of it lies in one sector. RocketMQ neither reads nor overwrites the bytes from 256
 // on, which have the [Positions]. The times are there again so that positions are not
@@ -46,16 +47,18 @@ type page struct {
 	DelaysSaved, DelaysSum        int64
 	Sum                           int64
 	LogDurable, LogDurableInverse int64
+	Replicated                    bool
 }
 
 const (
 	checkpointBytes = 4096
-	pageBytes       = 360
+	pageBytes       = 361
 
 	leastBytes   = 40 // what RocketMQ 4 writes
 	positionsAt  = 256
 	sumAt        = 336
 	logDurableAt = 344
+	replicatedAt = 360
 
 	positionsMagic = 0x636c_6162_706f_7301
 )
@@ -65,6 +68,7 @@ func encodePage(c Checkpoint) []byte {
 	v := page{
 		Times:         [3]int64{c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs},
 		MasterFlushed: c.MasterFlushedOffset, Confirm: c.ConfirmOffset, QueuesOffset: c.Positions.QueuesDurable,
+		Replicated: c.Replicated,
 	}
 	if p := c.Positions; p.Known {
 		v.Magic, v.TimesAgain = positionsMagic, v.Times
@@ -107,6 +111,7 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 	if v.Magic == positionsMagic && v.Sum == int64(crc32.ChecksumIEEE(full[positionsAt:sumAt])) &&
 		v.LogDurableInverse == ^v.LogDurable && v.TimesAgain == v.Times &&
 		min(v.LogDurable, v.QueuesDurable, v.Indexed, v.DelaysSaved) >= 0 {
+		c.Replicated = v.Replicated
 		c.Positions = Positions{
 			Known: true, LogDurable: v.LogDurable, QueuesDurable: v.QueuesDurable, QueuesSum: v.QueuesSum,
 			Indexed: v.Indexed, IndexEnd: v.IndexEnd, DelaysSaved: v.DelaysSaved, DelaysSum: v.DelaysSum,
@@ -126,6 +131,9 @@ type Checkpoint struct {
 	// ConfirmOffset is the log offset up to which readers may see messages, with the option
 	// Replicated; else it is kept as found.
 	ConfirmOffset int64 `json:"confirmOffset"`
+	// Replicated reports that the store was last dispatched with that option. It is false unless
+	// the positions are known: RocketMQ does not record its duplicationEnable.
+	Replicated bool `json:"replicated,omitempty"`
 	// Positions mean the same as the times, more exactly, if they are known.
 	Positions Positions `json:"positions"`
 }
@@ -198,7 +206,7 @@ func (c *CheckpointFile) Save(v Checkpoint) error {
 func (c *CheckpointFile) NoteLogDurable(offset int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var b [pageBytes - logDurableAt]byte
+	var b [replicatedAt - logDurableAt]byte
 	encode(b[:], [2]int64{offset, ^offset})
 	if _, err := c.f.WriteAt(b[:], logDurableAt); err != nil && !fsutil.IsDiskFull(err) {
 		return fmt.Errorf("write checkpoint: %w", err)
