@@ -43,6 +43,12 @@ const (
 	// sortPeriod, before some are left out.
 	spansKept  = 1 << 16
 	fewestKept = 1 << 10
+	// batchSpans is the capacity of a batch. It is fixed, since buffers that grow and are used
+	// again would all, in a long run, reach the size of its largest burst.
+	batchSpans = 1 << 8
+	// disturbancesKept is how many disturbances of a kind stay known that ended before all
+	// waiting operations. The last one would do, but for operations that are recorded late.
+	disturbancesKept = 64
 )
 
 // sorter puts the spans of a run's workers into place. Between start and stop it
@@ -54,9 +60,9 @@ type sorter struct {
 	names  []string
 	first  int // place of the primary operation among them, or -1
 
-	mu        sync.Mutex // guards all below
-	waiting   []batch    // oldest first
-	free      [][]span
+	mu        sync.Mutex     // guards all below
+	waiting   []batch        // oldest first
+	free      [][]span       // for batches; room for spansKept at most
 	windows   []interruption // of destroy steps; margins included, ascending, apart from each other
 	near      []interruption // the same of all events, with margins on both sides
 	around    []*around
@@ -64,9 +70,26 @@ type sorter struct {
 	tick, all []sides       // by bystander: since the last tick, and altogether
 	unsorted  time.Duration
 	lost      uint64
+	past      pastWindows
 }
 
-// batch is what the workers did up to one time.
+// pastWindows is the sum of the windows that a sorter has forgotten.
+type pastWindows struct {
+	count int
+	time  time.Duration
+	end   time.Duration // of the last one
+}
+
+func (p *pastWindows) add(windows []interruption) {
+	for _, w := range windows {
+		if p.count > 0 {
+			w.start = max(w.start, p.end) // a long step may reach back into forgotten ones
+		}
+		p.count, p.time, p.end = p.count+1, p.time+max(w.end-w.start, 0), max(w.end, p.end)
+	}
+}
+
+// batch is a part of what the workers did up to one time.
 type batch struct {
 	until time.Duration
 	spans []span
@@ -109,24 +132,45 @@ func (s *sorter) run(now func() time.Duration, stop <-chan struct{}) {
 func (s *sorter) gather(now time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	b := batch{until: now}
-	if n := len(s.free); n > 0 {
-		b.spans, s.free = s.free[n-1], s.free[:n-1]
-	}
+	s.beginBatch(now)
 	for _, w := range s.crew {
 		taken := w.rec.exchangeSpans()
-		b.spans = append(b.spans, taken.spans...)
+		s.keep(taken.spans)
 		s.lost += taken.lost
 		taken.reset()
 	}
 	if s.events != nil {
 		taken := s.events.takeSpans()
-		b.spans = append(b.spans, taken.bystanders...)
+		s.keep(taken.bystanders)
 		for _, d := range taken.disturbances {
 			s.disturb(d)
 		}
 	}
+}
+
+// beginBatch adds an empty batch to those that wait. The caller holds mu.
+func (s *sorter) beginBatch(until time.Duration) {
+	b := batch{until: until}
+	if n := len(s.free); n > 0 {
+		b.spans = s.free[n-1]
+		s.free = slices.Delete(s.free, n-1, n)
+	} else {
+		b.spans = make([]span, 0, batchSpans)
+	}
 	s.waiting = append(s.waiting, b)
+}
+
+// keep copies spans to the last batch, and to more of the same time. The caller holds mu.
+func (s *sorter) keep(spans []span) {
+	for {
+		b := &s.waiting[len(s.waiting)-1]
+		n := min(len(spans), batchSpans-len(b.spans))
+		b.spans, spans = append(b.spans, spans[:n]...), spans[n:]
+		if len(spans) == 0 {
+			return
+		}
+		s.beginBatch(b.until)
+	}
 }
 
 // disturb adds a disturbance. The caller holds mu.
@@ -185,11 +229,25 @@ func (s *sorter) judge(until time.Duration) {
 			}
 			into.Record(int64(op.end-op.start), 1)
 		}
-		s.free = append(s.free, b.spans[:0])
+		if len(s.free) < spansKept/batchSpans {
+			s.free = append(s.free, b.spans[:0])
+		}
 		s.judged = b.until
 		done++
 	}
 	s.waiting = slices.Delete(s.waiting, 0, done)
+	s.forget()
+}
+
+// forget drops the disturbances that no operation will be compared with. The caller holds mu.
+func (s *sorter) forget() {
+	old := func(all []interruption) int { return max(after(all, s.judged)-disturbancesKept, 0) }
+	s.past.add(s.windows[:old(s.windows)])
+	s.windows = slices.Delete(s.windows, 0, old(s.windows))
+	s.near = slices.Delete(s.near, 0, old(s.near))
+	for _, e := range s.around {
+		e.times = slices.Delete(e.times, 0, old(e.times))
+	}
 }
 
 func (op span) overlaps(all []interruption) bool {
@@ -262,8 +320,7 @@ func (s *sorter) outcome(o *Outcome) {
 	for i, name := range s.names {
 		o.Bystanders = append(o.Bystanders, s.all[i].times(name)...)
 	}
-	o.Disturbed = &result.Disturbed{MarginNs: int64(s.margin), Count: len(s.windows), UnsortedNs: int64(s.unsorted), Lost: s.lost}
-	for _, w := range s.windows {
-		o.Disturbed.TimeNs += int64(w.end - w.start)
-	}
+	all := s.past
+	all.add(s.windows)
+	o.Disturbed = &result.Disturbed{MarginNs: int64(s.margin), Count: all.count, TimeNs: int64(all.time), UnsortedNs: int64(s.unsorted), Lost: s.lost}
 }

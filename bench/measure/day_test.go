@@ -1,0 +1,67 @@
+package measure
+
+import (
+	"runtime"
+	"testing"
+	"time"
+
+	"commitlab/bench/result"
+)
+
+// liveHeap is the size of the heap after a collection, in bytes.
+func liveHeap() int64 {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.GC() // empties the pools
+	runtime.ReadMemStats(&m)
+	return int64(m.HeapAlloc)
+}
+
+// RickStrahl/WestWindWebSurge#76: memory grew with the length of a run. The sorter kept every
+// disturbance, and each of its buffers grew to the largest burst that it had ever held.
+//
+// Goal: it holds as much after a day as after an hour, and its sums are exact. Method: ten
+// operations and a destroy step in each second, and a burst about once an hour.
+func TestSorterOfADayIsBounded(t *testing.T) {
+	const step, burstEvery, day = 100 * time.Millisecond, 3500*time.Second + 100*time.Millisecond, 24 * time.Hour
+	w := &Worker{rec: newRecorder(1, nil, 0)}
+	w.rec.keepSpans(spansKept)
+	s := newSorter([]*Worker{w}, nil, Plan{Primary: "op", Bystanders: []string{"op"}, Margin: time.Millisecond})
+	var afterAnHour, inside, outside int64
+	for now := step; now <= day; now += step {
+		start, ops, side := now-time.Millisecond, 1, &outside
+		if now%burstEvery == 0 {
+			ops = spansKept
+		}
+		if now%time.Second == 0 {
+			s.disturb(disturbance{result.DestroyStep, "unlink", interruption{start, now}})
+			side = &inside
+		}
+		for range ops {
+			w.rec.span(0, start, now)
+			*side++
+		}
+		s.gather(now)
+		s.judge(now - patience)
+		if now == time.Hour {
+			afterAnHour = liveHeap()
+		}
+	}
+	grown := liveHeap() - afterAnHour
+	t.Logf("the live heap grew by %d bytes in 23 hours", grown)
+	if grown > 512<<10 {
+		t.Error("want at most 512 KiB")
+	}
+	w.rec.span(0, 0, day+time.Hour) // has lasted through all that is forgotten
+	s.judge(day)
+	s.finish(day + time.Hour)
+	s.take(true)
+	var o Outcome
+	s.outcome(&o)
+	if in, out := o.Bystanders[0].Service.Count(), o.Bystanders[1].Service.Count(); in != inside+1 || out != outside {
+		t.Errorf("%d operations inside and %d outside, want %d and %d", in, out, inside+1, outside)
+	}
+	if d := o.Disturbed; d.Count != 86_400 || time.Duration(d.TimeNs) != 86_400*2*time.Millisecond {
+		t.Errorf("%d disturbances of %v in all, want 86400 of 2ms each", d.Count, time.Duration(d.TimeNs))
+	}
+}
