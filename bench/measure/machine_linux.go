@@ -3,6 +3,7 @@ package measure
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,7 +11,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// ReadMachine reads /proc/stat and the cpu.stat of the process's control group.
+// ReadMachine reads /proc/stat and the cpu.stat of the process's control groups.
 func ReadMachine() Machine {
 	var m Machine
 	proc, err := procfs.NewDefaultFS()
@@ -31,11 +32,8 @@ func ReadMachine() Machine {
 		return m
 	}
 	for _, g := range groups {
-		for _, dir := range cpuGroups(g) {
-			if t, ok := throttled(filepath.Join(dir, "cpu.stat")); ok {
-				m.throttled, m.hasThrottled = t, true
-				return m
-			}
+		if m.throttled, m.hasThrottled = groupThrottled("/sys/fs/cgroup", g); m.hasThrottled {
+			break
 		}
 	}
 	return m
@@ -43,20 +41,25 @@ func ReadMachine() Machine {
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// cpuGroups lists where the files of a control group that limits processors may be:
-// its own directory, and inside a container the root of the mount.
-func cpuGroups(g procfs.Cgroup) []string {
-	const root = "/sys/fs/cgroup"
-	if len(g.Controllers) == 0 {
-		return []string{filepath.Join(root, g.Path), root}
+// groupThrottled sums for how long a control group and those above it were throttled: the kernel
+// counts that in the group that has the quota. A container has its group at the root of the mount.
+func groupThrottled(root string, g procfs.Cgroup) (sum time.Duration, ok bool) {
+	mounts := []string{root} // version 2
+	if slices.Contains(g.Controllers, "cpu") {
+		mounts = []string{filepath.Join(root, strings.Join(g.Controllers, ",")), filepath.Join(root, "cpu")}
+	} else if len(g.Controllers) > 0 {
+		return 0, false
 	}
-	for _, c := range g.Controllers {
-		if c == "cpu" {
-			mount := filepath.Join(root, strings.Join(g.Controllers, ","))
-			return []string{filepath.Join(mount, g.Path), mount, filepath.Join(root, "cpu")}
+	for _, mount := range mounts {
+		for dir := filepath.Join(mount, filepath.Join("/", g.Path)); len(dir) >= len(mount); dir = filepath.Dir(dir) {
+			t, found := throttled(filepath.Join(dir, "cpu.stat"))
+			sum, ok = sum+t, ok || found
+		}
+		if ok {
+			break
 		}
 	}
-	return nil
+	return sum, ok
 }
 
 // throttled reads for how long a control group was throttled: a file has microseconds in
