@@ -413,7 +413,7 @@ func TestDelayedMessageWithoutADestination(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// apache/rocketmq#4226: a delayed message was accepted, and its delivery refused for its
+// apache/rocketmq#4226, #8948: a delayed message was accepted, and its delivery refused for its
 // size, again and again. Limits bind a message when it is put; what was accepted is
 // delivered, also where the limits have changed since, and the longest by one byte too.
 func TestAcceptedDelayedMessagesAreDeliveredWhateverTheLimits(t *testing.T) {
@@ -474,7 +474,7 @@ func TestAcceptedDelayedMessagesAreDeliveredWhateverTheLimits(t *testing.T) {
 	}
 }
 
-// apache/rocketmq#5646: a message with an exact time of delivery was found at once by a
+// apache/rocketmq#5646, #6390: a message with an exact time of delivery was found at once by a
 // store without a timer. It is refused, as RocketMQ 5 does without its timer wheel.
 func TestExactTimeOfDeliveryIsRefused(t *testing.T) {
 	var w warnings
