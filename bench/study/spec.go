@@ -147,16 +147,22 @@ type CellMetricSpec struct {
 // Duration is a time.Duration that is written as text: 500ms, 10s.
 type Duration time.Duration
 
+// MaxDuration bounds each phase of a run, so that their sum cannot overflow.
+const MaxDuration = 365 * 24 * time.Hour
+
 func (d Duration) String() string { return time.Duration(d).String() }
 
 // MarshalText writes what UnmarshalText reads.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText reads a non-negative Go duration.
+// UnmarshalText reads a Go duration from 0 to MaxDuration.
 func (d *Duration) UnmarshalText(text []byte) error {
 	parsed, err := time.ParseDuration(string(text))
 	if err != nil || parsed < 0 {
 		return fmt.Errorf("%q is not a duration such as 500ms or 10s", text)
+	}
+	if parsed > MaxDuration {
+		return fmt.Errorf("got %s, want at most %v", text, MaxDuration)
 	}
 	*d = Duration(parsed)
 	return nil

@@ -107,6 +107,7 @@ func TestExitCodes(t *testing.T) {
 		{"unknown study", []string{"study", "swim"}, 2},
 		{"no rounds", []string{"torture", "store", "--rounds", "0"}, 2},
 		{"bad limit of a log", []string{"torture", "store", "--max-log", "much"}, 2},
+		{"limit of a log below a file", []string{"torture", "store", "--max-log", "1"}, 2},
 		{"torture of something else", []string{"torture", "testdata"}, 2},
 		{"body beyond a record", smallRun(filepath.Join(t.TempDir(), "run"), "--size", "16KiB"), 2},
 		{"nothing due", smallRun(filepath.Join(t.TempDir(), "run"), "--rate", "0.1"), 2},

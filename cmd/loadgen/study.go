@@ -155,7 +155,9 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 		spec.CPUs = c.CPUs
 	}
 	if c.Duration != nil {
-		spec.Duration = study.Duration(*c.Duration)
+		if err := spec.Duration.UnmarshalText([]byte(c.Duration.String())); err != nil {
+			return nil, spec, usage(fmt.Errorf("--duration: %w", err))
+		}
 	}
 	where := c.Dir
 	if where == "" {

@@ -38,6 +38,9 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 		if maxLogBytes, err = workload.ParseBytes(c.MaxLog); err != nil {
 			return usage(fmt.Errorf("--max-log: %w", err))
 		}
+		if maxLogBytes > 0 && maxLogBytes < torture.LargestFileBytes {
+			return usage(fmt.Errorf("--max-log: got %s, want at least a file of the log, %d bytes", c.MaxLog, torture.LargestFileBytes))
+		}
 	}
 	p := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
 	r, err := torture.Run(ctx, torture.Options{

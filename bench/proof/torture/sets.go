@@ -60,7 +60,7 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Limits) (engine.Op
 			continue
 		}
 		o := s.options
-		o.CommitLogFileBytes = 64 << 10 << (seed % 3)
+		o.CommitLogFileBytes = LargestFileBytes / 4 << (seed % 3)
 		l.apply(&o)
 		o.ConsumeQueueFileBytes = 20 * int64(100+seed%50) // bytes of a unit
 		o.ConsumeQueueExtFileBytes = 3000 + int64(seed%50)
@@ -82,3 +82,6 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Limits) (engine.Op
 	}
 	return engine.Options{}, fmt.Errorf("torture: no option set %q", name)
 }
+
+// LargestFileBytes is the largest size that a seed gives to the files of the log.
+const LargestFileBytes = 256 << 10
