@@ -12,6 +12,7 @@ type process struct {
 	cpu          time.Duration
 	minor, major int64
 	written      int64 // bytes caused to be written to a device
+	read         int64 // bytes fetched from a device
 	hasWritten   bool
 	ok           bool // false where the system counts nothing
 	gcs          int64
@@ -44,7 +45,33 @@ func (r *run) cost() *result.Cost {
 		written := b.written - a.written
 		u.Written = &written
 	}
-	return u.Per(n)
+	c := u.Per(n)
+	c.IO = r.io(float64(n))
+	return c
+}
+
+// device is what the block device of a store has written so far, for all processes.
+type device struct {
+	written int64 // bytes
+	ok      bool  // false where there is no such device
+}
+
+// LogFiles is the part of Plan.Files whose device and pages are counted in result.IO.
+const LogFiles = "log"
+
+// io returns the traffic for one of n operations; nil where the system does not count it.
+func (r *run) io(n float64) *result.IO {
+	if !r.deviceStart.ok || !r.deviceEnd.ok || !r.processEnd.hasWritten {
+		return nil
+	}
+	io := &result.IO{
+		WrittenBytes: float64(r.deviceEnd.written-r.deviceStart.written) / n,
+		ReadBytes:    float64(r.processEnd.read-r.processStart.read) / n,
+	}
+	if log, ok := cached(r.plan.Files[LogFiles]); ok {
+		io.LogCachedBytes, io.LogEvictedBytes = &log.Cached, &log.Evicted
+	}
+	return io
 }
 
 // Used is what a process used in the window and the drain of a run, in all.

@@ -1,6 +1,8 @@
 package measure
 
 import (
+	"fmt"
+	"os"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -17,7 +19,24 @@ func readProcess() process {
 	if self, err := procfs.Self(); err == nil {
 		if io, err := self.IO(); err == nil {
 			p.written, p.hasWritten = int64(io.WriteBytes)-io.CancelledWriteBytes, true
+			p.read = int64(io.ReadBytes)
 		}
 	}
 	return p.readCollections()
+}
+
+// readDevice reads the statistics of the block device that path is on. Their seventh field
+// counts sectors of 512 bytes, whatever the device's own are.
+func readDevice(path string) device {
+	var file unix.Stat_t
+	if unix.Stat(path, &file) != nil {
+		return device{}
+	}
+	text, err := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(file.Dev), unix.Minor(file.Dev)))
+	if err != nil {
+		return device{}
+	}
+	var other, sectors int64
+	_, err = fmt.Sscan(string(text), &other, &other, &other, &other, &other, &other, &sectors)
+	return device{written: sectors * 512, ok: err == nil}
 }

@@ -75,6 +75,7 @@ func (r *run) window(ctx context.Context) {
 	defer closeWindow()
 	r.sampled, r.storageStart = sample(), r.storage()
 	r.machineStart, r.processStart = r.sampled.machine, r.sampled.process
+	r.deviceStart = readDevice(r.plan.Files[LogFiles])
 	r.throttledBefore = r.machineStart.throttled
 	defer func() { r.machineEnd = ReadMachine() }()
 	r.lastTick = r.opened
@@ -143,6 +144,7 @@ func (r *run) drain(ctx context.Context) {
 		}
 	}
 	r.drained, r.processEnd, r.storageEnd = r.clock.Now(), readProcess(), r.storage()
+	r.deviceEnd = readDevice(r.plan.Files[LogFiles])
 	r.helpers.Wait()
 	if r.sorter != nil {
 		r.sorter.finish(r.drained)

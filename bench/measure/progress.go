@@ -33,6 +33,7 @@ type progress struct {
 
 	machineStart, machineEnd Machine // at the limits of the window
 	processStart, processEnd process
+	deviceStart, deviceEnd   device
 	tail                     tail
 	stages                   []stageTotals // as run.schedule
 	meanwhile                meanwhile

@@ -316,10 +316,10 @@ func (r *Run) value(m result.Metric) float64 {
 			return 1e9 / achieved
 		}
 		return achieved
-	case result.CPU:
+	case result.CPU, result.Written:
 		if r.Manifest.End != nil {
-			if ns, ok := r.Manifest.End.Cost.CPU(); ok {
-				return ns
+			if v, ok := (&result.Summary{Cost: r.Manifest.End.Cost}).Figure(m); ok {
+				return v
 			}
 		}
 		return math.NaN()

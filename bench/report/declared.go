@@ -95,6 +95,16 @@ var declared = []declaredTable{
 		},
 	},
 	{
+		id: "io", title: "Device and page cache",
+		caption: "Per operation: bytes that the block device really wrote, for any process, and bytes read from it for this one. At the end: how much of the log was in the page cache, and how much the kernel had evicted. Means of the runs.",
+		columns: []column{
+			{"written", "end cost.io.written_bytes", average, bytesOf, false},
+			{"read", "end cost.io.read_bytes", average, bytesOf, false},
+			{"log cached", "end cost.io.log_cached_bytes", average, bytesOf, false},
+			{"log evicted", "end cost.io.log_evicted_bytes", average, bytesOf, false},
+		},
+	},
+	{
 		id: "bystanders", title: "Inside and outside of disturbances",
 		caption: "Service time of operations that overlapped the taking down of a file, or came within the margin after it (inside), and of all others.",
 		columns: []column{

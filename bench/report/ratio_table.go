@@ -84,6 +84,9 @@ func figureText(m result.Metric, v float64) string {
 	if m.Kind == result.Rate && !math.IsNaN(v) {
 		return chart.PerSecond(v) + "/s"
 	}
+	if m.Kind == result.Written && !math.IsNaN(v) {
+		return bytesOf(v)
+	}
 	return chart.Duration(v)
 }
 

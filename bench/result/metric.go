@@ -12,24 +12,26 @@ import (
 //	append.rate            operations per second, as achieved
 //	append.period          the time from one operation to the next: one second divided by that
 //	append.cpu             processor time of the whole process per operation
+//	append.written         bytes that the store's block device wrote per operation; see IO
 //
 // Times are in nanoseconds.
 type Metric struct {
 	Op        string // "" for the hiccup meter
-	Kind      Kind   // "" for the hiccup meter; Rate, Period and CPU beside Kinds
-	Statistic string // "p50" to "p99.99" or "max"; "" for Rate, Period and CPU
+	Kind      Kind   // "" for the hiccup meter; Rate, Period, CPU and Written beside Kinds
+	Statistic string // "p50" to "p99.99" or "max"; "" for those four
 }
 
 // What a metric can be of an operation beside its times.
 const (
-	Rate   Kind = "rate"
-	Period Kind = "period"
-	CPU    Kind = "cpu"
+	Rate    Kind = "rate"
+	Period  Kind = "period"
+	CPU     Kind = "cpu"
+	Written Kind = "written"
 )
 
 // ParseMetric reads a metric; the error describes one.
 func ParseMetric(text string) (Metric, error) {
-	for _, kind := range []Kind{Rate, Period, CPU} {
+	for _, kind := range []Kind{Rate, Period, CPU, Written} {
 		if op, ok := strings.CutSuffix(text, "."+string(kind)); ok && op != "" {
 			return Metric{Op: op, Kind: kind}, nil
 		}
@@ -63,6 +65,17 @@ func (m Metric) String() string {
 	return Tag(m.Op, m.Kind) + "." + m.Statistic
 }
 
+// quantity names what the metric measures, with its article.
+func (m Metric) quantity() string {
+	switch m.Kind {
+	case Rate:
+		return "a rate"
+	case Written:
+		return "a size"
+	}
+	return "a time"
+}
+
 // Figure returns a metric of the run. It is false where there is none, also for an
 // operation that never occurred. A run has one rate, that of what its workers do
 // again and again: a metric of that name must be of that operation, which the
@@ -79,6 +92,8 @@ func (s *Summary) Figure(m Metric) (value float64, ok bool) {
 		return *s.AchievedPerSecond, true
 	case CPU:
 		return s.Cost.CPU()
+	case Written:
+		return s.Cost.Written()
 	}
 	figures := s.Hiccup
 	if m.Op != "" {

@@ -2,11 +2,12 @@ package result
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
 // Ratio is a figure that a study sets out to show: one metric divided by another of
-// the same block, of two cells or of one. Both are times, or both are rates. Or it is a time
+// the same block, of two cells or of one. Both are times, rates or sizes. Or it is a time
 // divided by one that is wanted.
 type Ratio struct {
 	Name string     `json:"name"` // as printed
@@ -47,7 +48,8 @@ func (r Ratio) validate(cells map[string]bool) error {
 	if r.Name == "" {
 		return fmt.Errorf("ratio of %s to %s: want a name", r.Of, r.To)
 	}
-	var rates [2]bool
+	plus := Metric{}.quantity()
+	quantities := []string{plus, plus}
 	for i, c := range []CellMetric{r.Of, r.To} {
 		if i == 1 && r.To == (CellMetric{}) && r.PlusNs > 0 {
 			break
@@ -59,10 +61,14 @@ func (r Ratio) validate(cells map[string]bool) error {
 		if err != nil {
 			return fmt.Errorf("ratio %q: %w", r.Name, err)
 		}
-		rates[i] = m.Kind == Rate
+		quantities[i] = m.quantity()
 	}
-	if rates[0] != rates[1] || rates[0] && r.PlusNs != 0 {
-		return fmt.Errorf("ratio %q: %s to %s divides a rate and a time; want two of one unit", r.Name, r.Of, r.Divisor())
+	if r.PlusNs != 0 {
+		quantities = append(quantities, plus)
+	}
+	slices.Sort(quantities)
+	if q := slices.Compact(quantities); len(q) > 1 {
+		return fmt.Errorf("ratio %q: %s to %s divides %s and %s; want two of one unit", r.Name, r.Of, r.Divisor(), q[0], q[1])
 	}
 	if r.AtLeast < 0 || r.AtMost < 0 || r.AtMost > 0 && r.AtLeast > r.AtMost {
 		return fmt.Errorf("ratio %q: wanted are at least %g and at most %g; no ratio is both", r.Name, r.AtLeast, r.AtMost)

@@ -76,6 +76,29 @@ type Cost struct {
 	// Garbage collections, and their pauses in all.
 	GCs       uint32 `json:"gcs"`
 	GCPauseNs int64  `json:"gc_pause_ns"`
+	// IO is nil for a peer, a baseline, and a store that is on no block device.
+	IO *IO `json:"io,omitempty"`
+}
+
+// IO is the traffic between the page cache and the block device of a store, in bytes per
+// operation, and the state in which it left the log.
+type IO struct {
+	// WrittenBytes is counted by the device, so it includes the writes of the file system and
+	// of other processes, and excludes what is still dirty.
+	WrittenBytes float64 `json:"written_bytes"`
+	// ReadBytes were fetched for this process, read-ahead included.
+	ReadBytes float64 `json:"read_bytes"`
+	// Of the whole log after the last operation, as in Cached; null where the kernel does not count.
+	LogCachedBytes  *int64 `json:"log_cached_bytes"`
+	LogEvictedBytes *int64 `json:"log_evicted_bytes"`
+}
+
+// Written returns IO.WrittenBytes. It is false where that is not known.
+func (c *Cost) Written() (bytes float64, ok bool) {
+	if c == nil || c.IO == nil {
+		return 0, false
+	}
+	return c.IO.WrittenBytes, true
 }
 
 // CPU returns the processor time of the whole process per operation in nanoseconds. It is
