@@ -9,6 +9,8 @@
 //	ballast        memory is touched, or locked                       unmapping it
 //	memory-limit   the process gets a memory control group of its     going back to the old group; without
 //	               own; where that cannot be, ballast                 groups as for ballast
+//	dirty-limit    the loop device of the store gets a limit of       restoring its settings
+//	               dirty pages of its own
 //	disk-filler    blocks are reserved up to a ratio of the disk      as for page-writer
 //	fsync-storm    small durable writes at a set rate                 as for page-writer
 //	cpu-hog        processes that do nothing but compute              ending them; they also end by
@@ -23,7 +25,8 @@
 //     asked for.
 //   - Session.Stop releases what was taken, also when the context ends. Nothing
 //     outlives a killed process for long: files have no names, processes watch their
-//     parent, and the next run that creates a control group removes empty ones.
+//     parent, and the next run that creates a control group removes empty ones. The
+//     exception is a dirty limit, which stays on its loop device.
 //
 // A Set is immutable. A Session's methods may be called from any goroutine.
 package pressure

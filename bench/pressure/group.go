@@ -36,12 +36,12 @@ func (g memoryGroup) confine(pid int, bytes int64) (running, error) {
 	if err := os.Mkdir(r.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create a memory control group: %w", err)
 	}
-	err := writeGroup(filepath.Join(r.dir, groupFiles[g.version].limit), bytes)
+	err := writeNumber(filepath.Join(r.dir, groupFiles[g.version].limit), bytes)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrPermission) && !exists(filepath.Join(r.dir, groupFiles[g.version].limit)) {
 		err = fmt.Errorf("%w: groups in %s have no memory controller", errNoGroup, g.parent)
 	}
 	if err == nil {
-		err = writeGroup(filepath.Join(r.dir, "cgroup.procs"), int64(pid))
+		err = writeNumber(filepath.Join(r.dir, "cgroup.procs"), int64(pid))
 	}
 	if err != nil {
 		return nil, errors.Join(err, os.Remove(r.dir))
@@ -71,8 +71,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// writeGroup writes a number to a file of a group, which must exist.
-func writeGroup(path string, n int64) (err error) {
+// writeNumber writes a number to a file of the kernel, which must exist.
+func writeNumber(path string, n int64) (err error) {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
@@ -82,8 +82,8 @@ func writeGroup(path string, n int64) (err error) {
 	return err
 }
 
-// readGroup reads a number of a group; ok is false where there is none.
-func readGroup(path string) (n float64, ok bool) {
+// readNumber reads a number from such a file; ok is false where there is none.
+func readNumber(path string) (n float64, ok bool) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return 0, false
@@ -106,15 +106,15 @@ func (r *confined) stop() (Report, error) {
 		Values: map[string]float64{"limitBytes": float64(r.bytes), "version": float64(r.version)},
 	}
 	files := groupFiles[r.version]
-	if most, ok := readGroup(filepath.Join(r.dir, files.most)); ok {
+	if most, ok := readNumber(filepath.Join(r.dir, files.most)); ok {
 		report.Did += fmt.Sprintf("; at most %s were in use", host.Size(int64(most)))
 		report.Values["mostBytes"] = most
 	}
-	if n, ok := readGroup(filepath.Join(r.dir, files.refused)); ok && files.refused != "" {
+	if n, ok := readNumber(filepath.Join(r.dir, files.refused)); ok && files.refused != "" {
 		report.Did += fmt.Sprintf("; the limit was hit %.0f times", n)
 		report.Values["limitHits"] = n
 	}
-	if err := writeGroup(filepath.Join(r.home, "cgroup.procs"), int64(r.pid)); err != nil {
+	if err := writeNumber(filepath.Join(r.home, "cgroup.procs"), int64(r.pid)); err != nil {
 		return report, fmt.Errorf("go back to the old memory control group: %w", err)
 	}
 	return report, os.Remove(r.dir)

@@ -87,7 +87,7 @@ func TestMemoryLimitConfinesAndLetsGo(t *testing.T) {
 		t.Error("the group of a killed process is still there")
 	}
 	group := filepath.Join(home, groupPrefix+strconv.Itoa(pid))
-	if n, ok := readGroup(filepath.Join(group, "memory.limit_in_bytes")); !ok || n != gib {
+	if n, ok := readNumber(filepath.Join(group, "memory.limit_in_bytes")); !ok || n != gib {
 		t.Errorf("the limit is %v, %v; want 1 GiB", n, ok)
 	}
 	if where := groupOf(t, pid); !strings.HasSuffix(where, filepath.Base(group)) {

@@ -14,8 +14,8 @@ import (
 // brings in included.
 type memoryLimit struct{ bytes int64 }
 
-// leastLimit is what a load generator needs to live.
-const leastLimit = 256 * mib
+// leastLimit is what a load generator with one worker and small files needs to live.
+const leastLimit = 64 * mib
 
 func parseMemoryLimit(argument string) (source, error) {
 	n, err := workload.ParseBytes(argument)

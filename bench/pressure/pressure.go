@@ -23,6 +23,7 @@ var Kinds = []Kind{
 	{"page-writer", "200MB/s", "a file of its own written at this rate and dropped, again and again", parsePageWriter},
 	{"ballast", "2GiB/locked", "memory touched, or locked", parseBallast},
 	{"memory-limit", "2GiB", "a memory control group for this process; ballast where that cannot be", parseMemoryLimit},
+	{"dirty-limit", "16MiB", "writers wait when the store's device, a loop device, has so many dirty bytes", parseDirtyLimit},
 	{"disk-filler", "85%", "blocks reserved until so much of the disk is used, at most 95%", parseDiskFiller},
 	{"fsync-storm", "100/s", "durable writes of 4 KiB at this rate, or max", parseFsyncStorm},
 	{"cpu-hog", "1", "processes that do nothing but compute", parseCPUHog},
@@ -113,6 +114,21 @@ func (s Set) String() string {
 		items = append(items, spec.Kind+"="+spec.Asked)
 	}
 	return strings.Join(items, ",")
+}
+
+// Split separates the limits, which must hold before a store is set up, from the other kinds.
+// A page stays charged to the control group that brought it in: a store that was filled
+// before a memory limit would stay in memory whatever its size.
+func (s Set) Split() (limits, others Set) {
+	for _, spec := range s {
+		switch spec.source.(type) {
+		case memoryLimit, dirtyLimit:
+			limits = append(limits, spec)
+		default:
+			others = append(others, spec)
+		}
+	}
+	return limits, others
 }
 
 // Missing returns what the machine or the scenario lacks for each kind that cannot be

@@ -49,7 +49,7 @@ func leftIn(t testing.TB, dir string) []string {
 }
 
 func TestParseReadsWhatStringWrites(t *testing.T) {
-	const text = "held-readers=8,page-writer=200MB/s,ballast=2GiB/locked,memory-limit=1GiB,disk-filler=85%,fsync-storm=100/s,cpu-hog=2"
+	const text = "held-readers=8,page-writer=200MB/s,ballast=2GiB/locked,memory-limit=1GiB,dirty-limit=16MiB,disk-filler=85%,fsync-storm=100/s,cpu-hog=2"
 	set := parse(t, text)
 	if got := set.String(); got != text {
 		t.Errorf("wrote %q, want %q", got, text)
@@ -84,7 +84,7 @@ func TestBadSpecsAreErrorsThatHelp(t *testing.T) {
 		"page-writer=1/s":       "want a rate",
 		"ballast=lots":          "want a size, touched by default, or locked",
 		"ballast=1GiB/frozen":   "want a size, touched by default, or locked",
-		"memory-limit=1MiB":     "want a size of 256 MiB or more",
+		"memory-limit=1MiB":     "want a size of 64 MiB or more",
 		"disk-filler=96%":       "want a share of the disk from 1% to 95%",
 		"disk-filler=0.5":       "want a share of the disk",
 		"disk-filler=NaN%":      "want a share of the disk",

@@ -103,8 +103,9 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 		defer restore()
 	}
 	var underPressure []result.Pressure
-	plan.Beside = r.beside(instance, &underPressure)
-	outcome, facts, runErr := measured(ctx, plan, out)
+	limits, others := r.Pressure.Split()
+	plan.Beside = r.beside(others, instance, &underPressure)
+	outcome, facts, runErr := measured.under(r.beside(limits, instance, &underPressure))(ctx, plan, out)
 	removeErr := files.remove() // first: it may have filled the disk that the result is on
 	flushErr := out.flush()
 	if flushErr != nil && !out.parted {
@@ -166,14 +167,12 @@ func (r Run) measured() (measure.Instance, measuring) {
 			Options: *r.Peer, Scenario: r.Scenario.Name,
 			Workload: r.Spec.Workload, MaxBytes: r.Spec.MaxBytes, Dir: r.Spec.Dir, Placement: r.placement,
 		}
+		alone := measuring(func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
+			job.Plan, job.Plan.Beside = p, nil
+			return peer.Run(ctx, job, s)
+		})
 		return nil, func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
-			var o measure.Outcome
-			var facts peer.Facts
-			err := besidePeer(ctx, p, func() (err error) {
-				job.Plan, job.Plan.Beside = p, nil
-				o, facts, err = peer.Run(ctx, job, s)
-				return err
-			})
+			o, facts, err := alone.under(p.Beside)(ctx, p, s) // its process has all pressure from its beginning
 			if err != nil && o.Status != result.Interrupted {
 				o.Status, o.Reason = result.Failed, err.Error()
 			}
@@ -255,7 +254,7 @@ func (r Run) plan(dir string) measure.Plan {
 	}
 	if r.Scenario.Engine {
 		p.Files = map[string]string{
-			"log": filepath.Join(r.Spec.Dir, "commitlog"), "queues": filepath.Join(r.Spec.Dir, "consumequeue"), "index": filepath.Join(r.Spec.Dir, "index"),
+			measure.LogFiles: filepath.Join(r.Spec.Dir, "commitlog"), "queues": filepath.Join(r.Spec.Dir, "consumequeue"), "index": filepath.Join(r.Spec.Dir, "index"),
 		}
 	}
 	if len(r.Profiles) > 0 {

@@ -7,19 +7,23 @@ import (
 	"slices"
 
 	"commitlab/bench/measure"
+	"commitlab/bench/peer"
 	"commitlab/bench/pressure"
 	"commitlab/bench/result"
 	"commitlab/bench/scenario"
 )
 
-// beside puts the run's pressure on between Setup and Verify. What it really did
+// starter puts pressure on, as measure.Plan.Beside does.
+type starter = func(context.Context) (ended func() error, err error)
+
+// beside returns what puts a set of pressure on; nil for none. What it really did
 // is added to reports when it has ended.
-func (r Run) beside(instance measure.Instance, reports *[]result.Pressure) func(context.Context) (func() error, error) {
-	if len(r.Pressure) == 0 {
+func (r Run) beside(set pressure.Set, instance measure.Instance, reports *[]result.Pressure) starter {
+	if len(set) == 0 {
 		return nil
 	}
 	return func(ctx context.Context) (func() error, error) {
-		session, err := r.Pressure.Start(ctx, pressureOn(instance, filepath.Dir(r.Spec.Dir)))
+		session, err := set.Start(ctx, pressureOn(instance, filepath.Dir(r.Spec.Dir)))
 		if err != nil {
 			return nil, err
 		}
@@ -33,17 +37,23 @@ func (r Run) beside(instance measure.Instance, reports *[]result.Pressure) func(
 	}
 }
 
-// besidePeer measures with a peer, with what goes on beside it started before the
-// peer's process, which then has it from its beginning.
-func besidePeer(ctx context.Context, p measure.Plan, measured func() error) error {
-	if p.Beside == nil {
-		return measured()
+// under returns m with pressure on from before its store is set up until that is closed.
+func (m measuring) under(start starter) measuring {
+	if start == nil {
+		return m
 	}
-	ended, err := p.Beside(ctx)
-	if err != nil {
-		return err
+	return func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
+		ended, err := start(ctx)
+		if err != nil {
+			return measure.Outcome{Status: result.Failed, Reason: err.Error()}, nil, err
+		}
+		o, facts, err := m(ctx, p, s)
+		if endErr := ended(); endErr != nil {
+			err = errors.Join(err, endErr)
+			o.Status, o.Reason = result.Failed, err.Error()
+		}
+		return o, facts, err
 	}
-	return errors.Join(measured(), ended())
 }
 
 // pressureOn is where pressure on a run is put: on the disk of dir.

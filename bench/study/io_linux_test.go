@@ -1,0 +1,81 @@
+package study
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"commitlab/bench/result"
+)
+
+// loopDisk mounts a file system that nothing else writes to, and returns its directory.
+func loopDisk(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	const script = `truncate -s 256M "$0" && mkfs.ext4 -q -b 4096 "$0" && mount -o loop,noinit_itable "$0" "$1"`
+	if out, err := exec.Command("sh", "-c", script, filepath.Join(t.TempDir(), "image"), dir).CombinedOutput(); err != nil {
+		t.Skipf("needs to mount a loop device: %v: %s", err, out)
+	}
+	t.Cleanup(func() {
+		if out, err := exec.Command("umount", dir).CombinedOutput(); err != nil {
+			t.Errorf("unmount: %v: %s", err, out)
+		}
+	})
+	return dir
+}
+
+// Goal: the metric written is what the device got, and a dirty limit is set for the run and taken
+// back. Method: durable puts of 256 KiB by pwrite, each of which is written about once.
+func TestDeviceCountsDurablePutsUnderADirtyLimit(t *testing.T) {
+	const size = 256 << 10
+	disk := loopDisk(t)
+	settings := func() string {
+		out, err := exec.Command("sh", "-c", `cd /sys/class/bdi/$(mountpoint -d "$0") && cat max_ratio_fine strict_limit`, disk).CombinedOutput()
+		if err != nil {
+			t.Skipf("needs the dirty limits of Linux 6.2: %v: %s", err, out)
+		}
+		return string(out)
+	}
+	r := runOf(t, `{scenario: append_sync, writers: 1, size: 256KiB, maxBytes: 32MiB, rate: 200, pressure: dirty-limit=16MiB, set: {syncPath: pwrite}}`)
+	r.Root = filepath.Join(disk, "stores")
+	before, during := settings(), ""
+	r.Observe = func(result.Tick) { during = settings() }
+	_, s := execute(t, t.Context(), r)
+	if after := settings(); after != before || during == before || !strings.HasSuffix(during, "\n1\n") {
+		t.Errorf("the settings were %q, %q and %q; want a strict limit during the run only", before, during, after)
+	}
+	if got, _ := s.Figure(result.Metric{Op: "append", Kind: result.Written}); got < size/4 || got > 2*size {
+		t.Errorf("%.0f bytes were written for a put of %d; the run is %s: %s", got, size, s.Status, s.Reason)
+	}
+}
+
+// A store was filled before the limit held, and stayed in memory whatever its size.
+func TestMemoryLimitCoversALogThatIsOnlyRead(t *testing.T) {
+	r := runOf(t, `{scenario: get, size: 16KiB, maxBytes: 64MiB, rate: 100, pressure: memory-limit=1GiB}`)
+	r.Root = t.TempDir()
+	if missing := r.PressureMissing(); len(missing) > 0 {
+		t.Skipf("needs a memory control group: %s", missing)
+	}
+	if _, s := execute(t, t.Context(), r); len(s.Pressure) != 1 || s.Pressure[0].Values["mostBytes"] < 64<<20 {
+		t.Errorf("the pressure was %+v, want the log of 64 MiB charged to the group", s.Pressure)
+	}
+}
+
+// runOf returns a short run of an entry of scenarios, with small files.
+func runOf(t *testing.T, entry string) Run {
+	t.Helper()
+	spec, err := Parse([]byte("warmup: 0s\nduration: 400ms\nconfigs: [{name: rocketmq, set: {commitLogFileBytes: 8MiB}}]\nscenarios: [" + entry + "]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	study, err := spec.Plan(plenty)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := slotRun(&study, study.Order[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
