@@ -11,6 +11,7 @@
 //	peer       the same done to another program's store, in a process of its own
 //	result     what is kept of a run: manifest, latency log, counters, outliers
 //	study      what is compared: cells, blocks and their order, a process each
+//	capacity   the highest rate that keeps a latency below a bound: a search, round by round
 //	stat       what the numbers of a comparison are: ratio, interval, p
 //	report     what a study concludes, and how results are shown: comparisons, figures (chart), profiles for pprof
 //	live       runs while they are on: a page, Prometheus metrics, profiles

@@ -56,6 +56,7 @@ var picture = map[string][]string{
 	"bench/study": {
 		"engine", "engine/fsutil", "bench/scenario", "bench/peer", "bench/workload", "bench/measure", "bench/pressure", "bench/pace", "bench/profile", "bench/result", "bench/host", "bench/stat",
 	},
+	"bench/capacity":      {"bench/study", "bench/scenario", "bench/result", "bench/stat"},
 	"bench/proof/interop": {"engine", "engine/message", "engine/consumequeue", "engine/storedir"},
 	"bench/proof/torture": {
 		"engine", "engine/audit", "engine/message", "engine/segment", "engine/mmap", "engine/mmap/mmaptest", "bench/workload",
@@ -68,8 +69,8 @@ var picture = map[string][]string{
 
 	"cmd/loadgen": {
 		"engine", "engine/audit", "engine/fsutil",
-		"bench/study", "bench/scenario", "bench/workload", "bench/pace", "bench/profile", "bench/result", "bench/host", "bench/report",
-		"bench/live", "bench/peer", "bench/pressure", "bench/proof/torture", "bench/commandline",
+		"bench/study", "bench/scenario", "bench/workload", "bench/pace", "bench/profile", "bench/result", "bench/host", "bench/report", "bench/report/chart",
+		"bench/capacity", "bench/live", "bench/peer", "bench/pressure", "bench/proof/torture", "bench/commandline",
 	},
 	"cmd/report": {"bench/report", "bench/commandline"},
 

@@ -21,6 +21,7 @@ type commandLine struct {
 
 	Study        studyCommand        `cmd:"" help:"Compare configurations: run a study, or go on with one. Without arguments: quick."`
 	Run          runCommand          `cmd:"" help:"Measure one scenario under one configuration."`
+	Capacity     capacityCommand     `cmd:"" help:"Find the highest rate at which each configuration keeps a latency below a bound."`
 	List         listCommand         `cmd:"" help:"List scenarios, configurations, options and built-in studies."`
 	Doctor       doctorCommand       `cmd:"" help:"Report what on this machine spoils results, and how to mend it."`
 	Store        storeCommand        `cmd:"" help:"For the operator of a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`

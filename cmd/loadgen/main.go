@@ -4,6 +4,7 @@
 //	loadgen study FILE|NAME      a study file, or a built-in study
 //	loadgen study RESULT         goes on with a study that was interrupted
 //	loadgen run --rate 200000    one scenario under one configuration
+//	loadgen capacity --until …   the highest rate that keeps a latency below a bound
 //	loadgen list                 scenarios, configurations, options, studies
 //	loadgen doctor               what on this machine spoils results, and how to mend it
 //	loadgen store stat DIR       sizes, offsets, times and lag of a store directory; also
@@ -18,9 +19,9 @@
 // Exit codes: 0 measured; 1 an operation, a verification or the program failed,
 // or a store is damaged or has lost something; 2 the command line or the study
 // file is wrong; 4 the load asked for could not be made, or nothing could be
-// compared; 5 what a configuration needs is not on this machine (Java, Maven); 130
-// interrupted, by a signal, a closed terminal or a closed pipe: what was measured is
-// kept, and the store is removed.
+// compared, or a search reached its time limit; 5 what a configuration needs is not
+// on this machine (Java, Maven); 130 interrupted, by a signal, a closed terminal or a
+// closed pipe: what was measured is kept, and the store is removed.
 package main
 
 import (

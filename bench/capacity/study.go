@@ -1,0 +1,106 @@
+package capacity
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"commitlab/bench/result"
+	"commitlab/bench/scenario"
+	"commitlab/bench/study"
+)
+
+// Study is the searches of all configurations of a study file. Its caller runs what Round
+// returns and passes the result to Observe, until there is no further round.
+type Study struct {
+	Condition   Condition
+	Window      time.Duration // of each run
+	Least, Most float64       // the range of rates, per second
+
+	spec     study.Spec
+	searches []*search // as spec.Configs
+	rounds   int       // observed
+}
+
+// New begins the searches of all configurations within a range. The spec has one scenario and
+// a duration. Its rate, blocks, primary metrics, ratios and control are not used.
+func New(spec study.Spec, condition string, r Range) (*Study, error) {
+	if !(r.Resolution >= 1.1 && r.Resolution <= 2) {
+		return nil, fmt.Errorf("resolution is %g, want a ratio from 1.1 to 2", r.Resolution)
+	}
+	if len(spec.Scenarios) != 1 || len(spec.Configs) == 0 || len(spec.Factors) > 0 {
+		return nil, fmt.Errorf("got %d scenarios, %d configurations and %d factors, want one scenario, some configurations and no factors",
+			len(spec.Scenarios), len(spec.Configs), len(spec.Factors))
+	}
+	load := spec.Scenarios[0]
+	found, err := scenario.Find(load.Scenario)
+	if err != nil {
+		return nil, err
+	}
+	if len(load.Only) > 0 || load.MaxBytes > 0 && !found.Reads {
+		return nil, errors.New("scenarios[0]: want no only, and no maxBytes where it would end a run early")
+	}
+	s := &Study{spec: spec, Window: time.Duration(cmp.Or(load.Duration, spec.Duration)), Most: r.Most}
+	if s.Condition, err = parseCondition(condition, found.Ops[0]); err != nil {
+		return nil, err
+	}
+	if s.Window <= 0 {
+		return nil, fmt.Errorf("duration is %s, want more than 0", s.Window)
+	}
+	s.Least = s.Condition.leastRate(s.Window)
+	if r.First < s.Least || r.First > r.Most {
+		return nil, fmt.Errorf("the first rate is %.0f, want at least %.0f (for a %s in %s) and at most the highest rate, %.0f",
+			r.First, s.Least, s.Condition.Metric.Statistic, s.Window, r.Most)
+	}
+	for range spec.Configs {
+		s.searches = append(s.searches, newSearch(s.Least, r))
+	}
+	return s, nil
+}
+
+// Round returns a study of one block in which each configuration that is still searched runs at
+// its next rate, in random order; ok is false when all searches have ended.
+func (s *Study) Round() (round study.Spec, ok bool) {
+	round = s.spec
+	round.Name, round.Seed = fmt.Sprintf("round-%02d", s.rounds+1), s.spec.Seed+uint64(s.rounds)
+	round.Blocks, round.Exploratory, round.Primary = 1, true, []string{s.Condition.Metric.String()}
+	round.Scenarios, round.Ratios = nil, nil
+	for i, c := range s.spec.Configs {
+		if rate, more := s.searches[i].next(); more {
+			load := s.spec.Scenarios[0]
+			load.Rate, load.Only, load.Control = fmt.Sprintf("%.0f", rate), []string{c.Name}, 0
+			round.Scenarios = append(round.Scenarios, load)
+		}
+	}
+	return round, len(round.Scenarios) > 0
+}
+
+// Observe advances the searches by the runs of the last Round, each of which is ok or invalid.
+// A configuration without a run, as after a dropped block, keeps its rate for the next round.
+func (s *Study) Observe(runs []result.Summary) error {
+	s.rounds++
+	for i, c := range s.spec.Configs {
+		at := slices.IndexFunc(runs, func(r result.Summary) bool { return r.Config == c.Name })
+		if at < 0 {
+			continue
+		}
+		rate, _ := s.searches[i].next()
+		p, err := s.Condition.judge(rate, runs[at])
+		if err != nil {
+			return fmt.Errorf("round %d: %w", s.rounds, err)
+		}
+		s.searches[i].observe(p)
+	}
+	return nil
+}
+
+// Answers returns what is known so far, in the order of the configurations.
+func (s *Study) Answers() []Answer {
+	var all []Answer
+	for i, c := range s.spec.Configs {
+		all = append(all, s.searches[i].answer(c.Name))
+	}
+	return all
+}

@@ -1,0 +1,62 @@
+package capacity
+
+import (
+	"strconv"
+	"testing"
+
+	"commitlab/bench/result"
+	"commitlab/bench/study"
+)
+
+// Goal: configurations, a peer among them, take turns in changing order, and each gets its own
+// answer, also after a dropped round. Method: plan each round and invent its runs. Beyond its
+// capacity tuned keeps the bound and falls behind; the others miss the bound.
+func TestConfigurationsAreSearchedTogether(t *testing.T) {
+	capacities := map[string]float64{"tuned": 900e3, "rocketmq": 150e3, "rocketmq-java": 30e3}
+	spec, err := study.Parse([]byte("duration: 1s\nconfigs: [{name: tuned}, {name: rocketmq}, {name: rocketmq-java}]\nscenarios: [{scenario: append}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := New(spec, "sojourn.p99 < 1ms", Range{1e5, 1e7, 1.2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	first := map[string]bool{}
+	for round, ok := s.Round(); ok; round, ok = s.Round() {
+		plan, err := round.Plan(study.Room{Disk: 1 << 40})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(plan.Order) == len(capacities) {
+			first[plan.Order[0].Cell] = true
+		}
+		var runs []result.Summary
+		for _, load := range round.Scenarios {
+			ns := int64(999_999)
+			run := result.Summary{Config: load.Only[0], Status: result.OK, Due: 100, Done: 100,
+				Ops: map[string]result.OpSummary{"append": {Sojourn: result.Figures{P99: &ns}}}}
+			switch rate, _ := strconv.ParseFloat(load.Rate, 64); {
+			case rate <= capacities[run.Config]:
+			case run.Config == "tuned":
+				run.Done = 80
+			default:
+				ns++
+			}
+			runs = append(runs, run)
+		}
+		if round.Name == "round-02" {
+			runs = nil
+		}
+		if err := s.Observe(runs); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, a := range s.Answers() {
+		if want := capacities[a.Config]; a.Low > want || a.High < want || a.High > 1.2*a.Low || !first["append."+a.Config] {
+			t.Errorf("%s: %v to %v, want %v within a fifth; first in a round were %v", a.Config, a.Low, a.High, want, first)
+		}
+	}
+	if err := s.Observe([]result.Summary{{Config: "tuned", Done: 1}}); err == nil {
+		t.Error("a run without the metric was judged")
+	}
+}

@@ -1,0 +1,206 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"text/tabwriter"
+	"time"
+
+	"commitlab/bench/capacity"
+	"commitlab/bench/host"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+	"commitlab/bench/study"
+)
+
+// capacityCommand searches for the highest rate that meets a condition.
+type capacityCommand struct {
+	Study      string        `arg:"" optional:"" predictor:"file" help:"A study file with one scenario, for other options and loads than the flags have."`
+	Until      string        `required:"" placeholder:"CONDITION" help:"What a run must meet, such as 'sojourn.p99<1ms'."`
+	Config     []string      `predictor:"config" help:"Named configurations; default tuned,rocketmq."`
+	Scenario   string        `predictor:"scenario" help:"What is done; default append."`
+	Duration   time.Duration `placeholder:"2s" help:"Measured window of a run; default that of the file, or 2s. A fifth of it is the default warm-up."`
+	From       uint          `default:"100000" help:"First rate, per second."`
+	To         uint          `default:"10000000" help:"Highest rate, per second."`
+	Resolution float64       `default:"1.2" help:"Ratio of the rates at which bisection stops, 1.1 to 2. A larger one takes fewer runs."`
+	Limit      time.Duration `default:"30m" help:"No round begins after this time; ends that are not confirmed by then stay open."`
+	Dir        string        `placeholder:"DIR" predictor:"dir" help:"Where the stores live while they are measured; default inside the result."`
+	Out        string        `default:"results" help:"Directory in which the result directory <utc>-capacity is created."`
+	Format     string        `default:"text" enum:"text,json" help:"text or json."`
+	Quiet      bool          `short:"q" help:"No progress."`
+}
+
+// usualRounds is about how many rounds a search takes; it scales the progress.
+const usualRounds = 22
+
+// Run searches and prints the answers; after an interrupt or a failed run, those so far.
+func (c *capacityCommand) Run(ctx context.Context, con console) error {
+	spec, err := c.spec()
+	if err != nil {
+		return usage(err)
+	}
+	s, err := capacity.New(spec, c.Until, capacity.Range{First: float64(c.From), Most: float64(c.To), Resolution: c.Resolution})
+	if err != nil {
+		return usage(err)
+	}
+	first, _ := s.Round()
+	plan, err := c.plan(first)
+	if err := errors.Join(err, checkDir(c.Dir)); err != nil {
+		return usage(err)
+	}
+	out, err := result.MakeDir(c.Out, time.Now(), "capacity")
+	if err != nil {
+		return usage(fmt.Errorf("--out: %w", err))
+	}
+	p := newProgress(con.stderr, c.Quiet, usualRounds, con.statusEvery)
+	p.note("capacity: %s for at most %s, into %s", s.Condition, c.Limit, out)
+	removeLeftStores(p, cmp.Or(c.Dir, c.Out))
+	for _, o := range study.Peers(&plan) {
+		askPeer(ctx, p, o)
+	}
+	err = c.search(ctx, p, s, out)
+	p.close()
+	return errors.Join(err, c.print(con, s, out))
+}
+
+// spec returns the study of the file or of the flags.
+func (c *capacityCommand) spec() (spec study.Spec, err error) {
+	switch {
+	case c.Limit <= 0:
+		return spec, fmt.Errorf("--limit: got %s, want more than 0", c.Limit)
+	case c.Study == "":
+		spec.Scenarios = []study.ScenarioSpec{{Scenario: cmp.Or(c.Scenario, "append")}}
+		if len(c.Config) == 0 {
+			c.Config = []string{"tuned", "rocketmq"}
+		}
+		for _, name := range c.Config {
+			spec.Configs = append(spec.Configs, study.ConfigSpec{Name: name})
+		}
+	case len(c.Config) > 0 || c.Scenario != "":
+		return spec, fmt.Errorf("%s names configurations and scenario: leave out --config and --scenario", c.Study)
+	default:
+		spec, err = study.Load(c.Study)
+	}
+	spec.Duration = cmp.Or(study.Duration(c.Duration), spec.Duration, study.Duration(2*time.Second))
+	spec.Warmup, spec.Cooldown = cmp.Or(spec.Warmup, new(spec.Duration/5)), cmp.Or(spec.Cooldown, new(spec.Duration/20))
+	return spec, err
+}
+
+func (c *capacityCommand) plan(round study.Spec) (result.Study, error) {
+	where := cmp.Or(c.Dir, c.Out)
+	room, err := study.RoomAt(where)
+	if err != nil {
+		return result.Study{}, err
+	}
+	plan, err := round.Plan(room)
+	plan.Host = host.Collect(existingParent(where))
+	return plan, err
+}
+
+// search runs round after round, each into a result of its own below out.
+func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.Study, out string) error {
+	begun, rounds := time.Now(), int64(0)
+	process := study.Process{Program: program(), Store: cmp.Or(c.Dir, out)}
+	for round, ok := s.Round(); ok; round, ok = s.Round() {
+		if time.Since(begun) > c.Limit {
+			return codedError{exitInvalid, fmt.Errorf("the search did not end within %s; want a longer --limit", c.Limit)}
+		}
+		plan, err := c.plan(round)
+		if err != nil {
+			return err
+		}
+		dir, err := result.CreateStudy(out, plan)
+		if err != nil {
+			return err
+		}
+		runner := study.Runner{
+			Launch: process.Launch, Cooldown: time.Duration(*round.Cooldown),
+			Begin: func(slot result.Slot, _ int) {
+				cell, _ := plan.Cell(slot.Cell)
+				p.step(min(rounds, usualRounds-1), "%s: %s at %s", plan.Name, cell.Config, cell.Pace)
+			},
+			Dropped: func(_ int, why string) { p.note("%s is dropped and repeated: %s", plan.Name, why) },
+		}
+		if _, err := runner.Run(ctx, dir); err != nil {
+			return err
+		}
+		rounds++
+		runs, err := summaries(dir)
+		if err == nil {
+			err = s.Observe(runs)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// summaries returns the figures of a round. A run that is neither ok nor invalid is an error.
+func summaries(dir *result.Dir) (all []result.Summary, err error) {
+	runs, err := dir.Runs()
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range runs {
+		m := r.Manifest
+		if err := statusError(m.Status(), m.Reason()); err != nil && m.Status() != result.Invalid {
+			return nil, fmt.Errorf("%s at %s: %w", m.Config, m.Pace, err)
+		}
+		s, err := r.Summary()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+// print writes the answers to stdout, and as capacity.json into out.
+func (c *capacityCommand) print(con console, s *capacity.Study, out string) error {
+	var data bytes.Buffer
+	if err := encode(&data, map[string]any{"condition": s.Condition.String(), "window_ns": s.Window, "answers": s.Answers()}); err != nil {
+		return err
+	}
+	keepErr := os.WriteFile(filepath.Join(out, "capacity.json"), data.Bytes(), 0o666)
+	if c.Format == "json" {
+		_, err := data.WriteTo(con.stdout)
+		return errors.Join(keepErr, err)
+	}
+	return errors.Join(keepErr, con.text(func(w io.Writer) error { return printCapacity(w, s) }))
+}
+
+func printCapacity(out io.Writer, s *capacity.Study) error {
+	rate := func(perSecond float64) string {
+		if perSecond == 0 {
+			return chart.NoData
+		}
+		return chart.Count(int64(perSecond))
+	}
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(w, "Operations per second at which half of the runs of %s meet %s\n\n", s.Window, s.Condition)
+	fmt.Fprintln(w, "  configuration\testimate\tat least\tbelow\truns")
+	for _, a := range s.Answers() {
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%d\n", a.Config, rate(a.Rate), rate(a.Low), rate(a.High), len(a.Probes))
+	}
+	fmt.Fprintln(w, "\nFresh runs confirmed each end shown, by a test that a rate on the wrong side passes less than once in 20 attempts.")
+	for _, a := range s.Answers() {
+		switch {
+		case !a.Ended:
+			fmt.Fprintf(w, "%s: the search was cut short.\n", a.Config)
+		case a.Rate == 0:
+			fmt.Fprintf(w, "%s: an end is open; the search is limited to rates from %s to %s.\n", a.Config, rate(s.Least), rate(s.Most))
+		}
+		if slices.ContainsFunc(a.Probes, func(p capacity.Probe) bool { return p.Behind && p.Rate == a.High }) {
+			fmt.Fprintf(w, "%s: at the upper end runs met the bound but fell behind the schedule; the limit may be the generator's.\n", a.Config)
+		}
+	}
+	return w.Flush()
+}
