@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs a study and keeps its result as a curated reference, results/reference-NAME: its
-# runs as `report archive` writes them, and the report as text.
+# runs as `report archive` writes them, and the report as text. With PACK=1 the runs go into
+# runs.tar.xz, which must be unpacked before report can read them.
 # Usage: scripts/reference.sh STUDY [DIRECTORY FOR THE STORES]
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -12,4 +13,5 @@ go run ./cmd/loadgen study "$study" --out "$new" ${2:+--dir "$2"}
 rm -rf "results/reference-$name"
 go run ./cmd/report archive "$new"/* "results/reference-$name"
 go run ./cmd/report "results/reference-$name" > "results/reference-$name/report.txt"
+[ -z "${PACK:-}" ] || (cd "results/reference-$name" && tar cJf runs.tar.xz --remove-files runs)
 du -sh --apparent-size "results/reference-$name"

@@ -57,9 +57,12 @@ func TestReferencesOpenOrSayWhyNot(t *testing.T) {
 			}
 			continue
 		}
-		_, err := Load(dir)
-		if err == nil || !strings.Contains(err.Error(), "were not kept, only its report: "+filepath.Join(dir, "report.txt")) {
-			t.Errorf("%s: error %v, want where its report is", dir, err)
+		want := "were not kept, only its report: " + filepath.Join(dir, "report.txt")
+		if has(dir, packedRuns) {
+			want = "tar xf " + packedRuns
+		}
+		if _, err := Load(dir); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", dir, err, want)
 		}
 	}
 }

@@ -3,16 +3,22 @@ package study
 import (
 	"embed"
 	"fmt"
+	"strings"
 )
 
 // Files of the built-in studies. They are plain study files: a copy of one is the
 // start of a study of one's own.
 //
-//go:embed studies/*.yaml
+//go:embed studies/*.yaml folklore/*.yaml
 var studies embed.FS
 
 // names lists the built-in studies in the order in which they are shown.
-var names = []string{"quick", "dispatch", "cold-paths", "recovery", "limit", "recycling", "destroy-strategies", "defaults"}
+var names = []string{
+	"quick", "dispatch", "cold-paths", "recovery", "limit", "recycling", "destroy-strategies", "defaults", "working-set",
+	"folklore-warm-up-io", "folklore-touch-and-mlock", "folklore-mlock-starves", "folklore-pre-touch",
+	"folklore-dirty-ratio", "folklore-transient-pool", "folklore-spin-lock", "folklore-deletion",
+	"folklore-index-pages", "folklore-allocation", "folklore-sync-path",
+}
 
 // Named returns the built-in studies.
 func Named() []Spec {
@@ -25,6 +31,9 @@ func Named() []Spec {
 
 func named(name string) Spec {
 	file := "studies/" + name + ".yaml"
+	if claim, ok := strings.CutPrefix(name, "folklore-"); ok {
+		file = "folklore/" + claim + ".yaml"
+	}
 	text, err := studies.ReadFile(file)
 	if err != nil {
 		panic(err) // the file is part of the program

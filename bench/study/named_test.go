@@ -1,7 +1,11 @@
 package study
 
 import (
+	"errors"
+	"os"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -100,6 +104,41 @@ func TestRatiosOfBuiltInStudiesAreMeasured(t *testing.T) {
 					}
 				}
 			})
+		}
+	}
+}
+
+// Goal: each file of folklore runs by name, has a noise floor, and states the claim and the
+// prediction that results/FOLKLORE.md judges.
+func TestFolkloreIsWhatItsPageStates(t *testing.T) {
+	page, pageErr := os.ReadFile("../../results/FOLKLORE.md")
+	files, err := studies.ReadDir("folklore")
+	if err := errors.Join(pageErr, err); err != nil {
+		t.Fatal(err)
+	}
+	plain := func(text []byte) string {
+		return strings.Join(strings.Fields(strings.ReplaceAll(string(text), "#", "")), " ")
+	}
+	head := regexp.MustCompile(`Claim: (.+) Source: (https\S+).* Prediction: (.+) Verdict:`)
+	for _, f := range files {
+		name := "folklore-" + strings.TrimSuffix(f.Name(), ".yaml")
+		spec, _ := FindNamed(name)
+		study, err := spec.Plan(plenty)
+		if err != nil || study.Name != name {
+			t.Fatalf("%s is planned as %q: %v", name, study.Name, err)
+		}
+		if !slices.ContainsFunc(study.Comparisons, func(c result.Comparison) bool { return c.Kind == result.AA }) {
+			t.Errorf("%s has no A/A pair", name)
+		}
+		text, err := studies.ReadFile("folklore/" + f.Name())
+		parts := head.FindStringSubmatch(plain(text))
+		if parts == nil {
+			t.Fatalf("%s lacks claim, source or prediction (error %v)", name, err)
+		}
+		for _, part := range parts[1:] {
+			if !strings.Contains(plain(page), part) {
+				t.Errorf("%s: the page lacks %q", name, part)
+			}
 		}
 	}
 }

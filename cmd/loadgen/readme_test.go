@@ -69,7 +69,11 @@ func TestReadmeCommandsWork(t *testing.T) {
 					words = append(words, "--out", filepath.Join(t.TempDir(), "run"), "--quiet",
 						"--set", "commitLogFileBytes=1MiB", "--set", "maxBodyBytes=8KiB")
 				}
+				if words[0] == "capacity" { // one round; testdata/script/capacity.txtar has whole searches
+					words = append(words, "--out", t.TempDir(), "--duration", "50ms", "--from", "10000", "--limit", "50ms")
+				}
 				for i, w := range words {
+					words[i] = strings.Trim(w, "'")
 					if short, ok := shorter[w]; ok {
 						words[i] = short
 					}
@@ -199,6 +203,13 @@ func TestTablesOfTheDocumentationAreThoseOfTheCode(t *testing.T) {
 		for _, m := range regexp.MustCompile(`loadgen study ([a-z-]+)(?:\s|$)`).FindAllStringSubmatch(block, -1) {
 			named[m[1]] = true
 		}
+	}
+	folklore, err := os.ReadFile("../../results/FOLKLORE.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range regexp.MustCompile(`\[(folklore-[a-z-]+)\]`).FindAllSubmatch(folklore, -1) {
+		named[string(m[1])] = true // the README leaves these to that page
 	}
 	for _, name := range studies {
 		if !named[name] && name != "quick" { // quick is what loadgen does without arguments

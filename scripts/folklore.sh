@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Runs the studies of bench/study/folklore, or those named, and keeps each as
+# results/reference-folklore-NAME. A study that fails does not stop the others.
+# It takes root (mlock, control groups, a loop device) and a machine at rest: the bytes
+# that the device wrote include those of other processes.
+# Usage: scripts/folklore.sh [NAME…]
+set -euo pipefail
+cd "$(dirname "$0")/.."
+[ "$(id -u)" = 0 ] || { echo "folklore.sh: run it as root" >&2; exit 2; }
+[ $# -gt 0 ] || set -- $(basename -s .yaml bench/study/folklore/*.yaml)
+
+# on_loop_device runs a study on a file system of its own, whose writes bypass the page cache
+# of the disk below it.
+on_loop_device() (
+  work=$(mktemp -d) device=
+  trap 'umount -q "$work/disk"; [ -z "$device" ] || losetup -d "$device"; rm -rf "$work"' EXIT
+  set +e
+  mkdir "$work/disk" && fallocate -l 2G "$work/image" &&
+    mkfs.ext4 -q -E nodiscard,lazy_itable_init=0 "$work/image" &&
+    device=$(losetup --find --show --direct-io=on "$work/image") &&
+    mount "$device" "$work/disk" &&
+    scripts/reference.sh "$1" "$work/disk"
+)
+
+export PACK=1
+failed=
+for name; do
+  run=scripts/reference.sh
+  [ "$name" != dirty-ratio ] || run=on_loop_device
+  "$run" "folklore-$name" || failed+=" $name"
+done
+[ -z "$failed" ] || { echo "folklore.sh: failed:$failed" >&2; exit 1; }
