@@ -1,5 +1,5 @@
 name: working-set
-doc: append, get and lookup with a log of half, once and twice the memory, and four ways to soften the cliff; about 4 min
+doc: append, get and lookup with a log of half, once and twice the memory, and four ways to soften the cliff; about 5 min
 # Every log reaches about 128 MiB. A memory control group (root, or a delegated group) gives the
 # process 256, 128 or 64 MiB, of which heap, queues and index take their part. Reads are uniform.
 #
@@ -65,8 +65,8 @@ scenarios:
   - {scenario: append, name: append-once, rate: 150k, pressure: memory-limit=128MiB, set: *small, only: [fault]}
   - {scenario: append, name: append-twice, rate: 150k, pressure: memory-limit=64MiB, set: *small, only: [fault, mlock]}
   - {scenario: get, name: get-half, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=256MiB, set: *small, only: [fault], duration: 300ms}
-  - {scenario: get, name: get-once, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=128MiB, set: *small, only: [fault]}
-  - {scenario: get, name: get-twice, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=64MiB, set: *small}
+  - {scenario: get, name: get-once, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=128MiB, set: *small, only: [fault], duration: 500ms}
+  - {scenario: get, name: get-twice, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=64MiB, set: *small, duration: 1s}
   - {scenario: lookup, name: lookup-half, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=256MiB, set: *small, only: [fault], duration: 300ms}
-  - {scenario: lookup, name: lookup-once, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=128MiB, set: *small, only: [fault]}
-  - {scenario: lookup, name: lookup-twice, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=64MiB, set: *small}
+  - {scenario: lookup, name: lookup-once, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=128MiB, set: *small, only: [fault], duration: 500ms}
+  - {scenario: lookup, name: lookup-twice, size: 2KiB, maxBytes: 128MiB, pressure: memory-limit=64MiB, set: *small, duration: 1s}
