@@ -168,7 +168,8 @@ func sources(t *testing.T) []source {
 			if err != nil {
 				return err
 			}
-			if d.IsDir() && d.Name() == "testdata" {
+			_, noModule := os.Stat(filepath.Join(path, "go.mod"))
+			if d.IsDir() && (d.Name() == "testdata" || noModule == nil) {
 				return filepath.SkipDir
 			}
 			if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {

@@ -137,25 +137,25 @@ func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 	if d.Count() == 0 {
 		return 0, false
 	}
-	cell := d.cellAt(percent)
-	if d.Extremes.OverRange > 0 && cell == cellOf(HighestNs) {
-		return d.Extremes.MaxNs, true
-	}
-	return min(upperEnd(cell), d.Extremes.MaxNs), true
+	return d.Ascend()(percent), true
 }
 
-// cellAt is the cell of the value of rank ⌈percent/100·count⌉. d is not empty.
-func (d *Dist) cellAt(percent float64) int {
-	exact := min(max(percent, 0), 100) / 100 * float64(d.count)
-	// The product may exceed a whole number by its rounding error.
-	rank := max(int64(math.Ceil(exact-1e-14*exact)), 1)
-	seen := int64(0)
-	for i, n := range d.cell {
-		if seen += n; seen >= rank {
-			return i
+// Ascend returns Percentile as a function that passes over the cells once for all its calls. Their
+// percents must not fall, and d must have values and stay unchanged meanwhile.
+func (d *Dist) Ascend() func(percent float64) (ns int64) {
+	cell, below := 0, int64(0) // values in the cells before cell
+	return func(percent float64) int64 {
+		exact := min(max(percent, 0), 100) / 100 * float64(d.count)
+		// The product may exceed a whole number by its rounding error.
+		rank := max(int64(math.Ceil(exact-1e-14*exact)), 1)
+		for ; cell < len(d.cell)-1 && below+d.cell[cell] < rank; cell++ {
+			below += d.cell[cell]
 		}
+		if d.Extremes.OverRange > 0 && cell == cellOf(HighestNs) {
+			return d.Extremes.MaxNs
+		}
+		return min(upperEnd(cell), d.Extremes.MaxNs)
 	}
-	return len(d.cell) - 1
 }
 
 // Mean is the mean of the values, each taken as the middle of its cell; by how much some

@@ -143,3 +143,13 @@ func nodes(set CPUs) string {
 
 // errPlacement wraps why threads could not be placed.
 var errPlacement = errors.New("place threads on processors")
+
+// Bind puts the calling thread on the processors of the workers, or back on those of the
+// services. It is for a process for which Services.BindProcess has succeeded.
+func (p *Placement) Bind(worker bool) {
+	cpus := p.Services
+	if worker {
+		cpus = p.Workers
+	}
+	_ = cpus.Bind() // the same call has worked for the whole process
+}

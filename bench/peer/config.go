@@ -22,12 +22,12 @@ type Config struct {
 // they are in manifests and reports, where the key "peer" distinguishes them from
 // those of this module's engine.
 type Options struct {
-	// Peer names the program; see Locate.
+	// Peer names the program.
 	Peer string `json:"peer"`
-	// Generation is the version line of the peer: v4 or v5.
-	Generation string `json:"generation"`
-	// JVM is the flags of the virtual machine, separated by spaces.
-	JVM string `json:"jvm"`
+	// Generation is the version line of RocketMQ, v4 or v5; other peers have none.
+	Generation string `json:"generation,omitempty"`
+	// JVM is the flags of the virtual machine, separated by spaces; empty without one.
+	JVM string `json:"jvm,omitempty"`
 	// Flush is async or sync, Dispatch is on or off; the scenario decides where
 	// they are empty. With dispatch off the store's own dispatch thread is stopped.
 	Flush    string `json:"flush"`
@@ -36,6 +36,9 @@ type Options struct {
 	// named is as the peer has it.
 	Store map[string]string `json:"store,omitempty"`
 }
+
+// Label names the peer and its generation, if it has one.
+func (o Options) Label() string { return strings.TrimSpace(o.Peer + " " + o.Generation) }
 
 // Has reports whether options, as they stand in a manifest or a study, are those
 // of a peer.
@@ -57,38 +60,6 @@ const (
 	on          = "on"
 	off         = "off"
 )
-
-// jvm is a heap that never grows while it is measured and whose pages are there,
-// as RocketMQ's own start script has it, at a quarter of its size: nothing here
-// holds more than a few MiB of it. The rest is room for the transient pool.
-const jvm = "-server -Xms2g -Xmx2g -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=8g"
-
-// Configs lists the named configurations in the order in which they are shown.
-var Configs = []Config{
-	{
-		Name:    "rocketmq-java",
-		Doc:     "Apache RocketMQ's own store on a Java virtual machine, with its defaults and the reentrant lock",
-		Options: rocketMQ(nil),
-	},
-	{
-		Name:    "rocketmq-java-warm",
-		Doc:     "the same with warmMapedFileEnable: pages of a new file touched and locked",
-		Options: rocketMQ(map[string]string{"warmMapedFileEnable": "true"}),
-	},
-	{
-		Name:    "rocketmq-java-transient",
-		Doc:     "the same with transientStorePoolEnable: appends go to 5 buffers of 1 GiB outside of the heap",
-		Options: rocketMQ(map[string]string{"transientStorePoolEnable": "true"}),
-	},
-}
-
-func rocketMQ(store map[string]string) Options {
-	all := map[string]string{"useReentrantLockWhenPutMessage": "true"}
-	for key, value := range store {
-		all[key] = value
-	}
-	return Options{Peer: RocketMQ, Generation: generation4, JVM: jvm, Store: all}
-}
 
 // FindConfig returns the configuration of that name.
 func FindConfig(name string) (Config, bool) {
@@ -131,6 +102,9 @@ func (o *Options) set(key, value string) error {
 		}
 		*field = value
 		return nil
+	}
+	if key == "generation" && o.Generation == "" || key == "jvm" && o.JVM == "" {
+		return fmt.Errorf("option %s: peer %s has none", key, o.Peer)
 	}
 	switch key {
 	case "generation":

@@ -1,7 +1,8 @@
 // Package peer measures a store that is not of this module, in a process of its own, as
 // bench/measure measures one in this process. A peer is any program that speaks the protocol
-// below; the one there is is Apache RocketMQ's own store on a Java virtual machine
-// (scripts/rocketmq). Whether a program speaks it, "loadgen peer check COMMAND…" finds out.
+// below; registry.go lists those of this repository: Apache RocketMQ's own store on a Java virtual
+// machine (scripts/rocketmq) and other logs (scripts/peers).
+// Whether a program speaks it, "loadgen peer check COMMAND…" finds out.
 //
 //	this process                              the peer's process
 //	Job ──► DIR/plan.json ──────────────────► reads it, opens a store in DIR/store,
@@ -63,6 +64,9 @@
 //	get                  reads up to 32 neighbouring messages of a queue, from a random one on
 //	lookup               finds a random message by its unique key, and copies it
 //	destroy              round: fills files and deletes all but the last; expire, the deletion alone
+//	retention, retention_sync   as append and append_sync; whenever the log exceeds 256 MiB, its oldest quarter is deleted
+//	recover_killed       restart: opens, checks and closes a store of maxBytes whose process was killed;
+//	                     recover.open, the opening alone; recover.mib, per MiB
 //
 // # A run
 //
@@ -199,6 +203,10 @@
 // written, bytes that went to a device; stored, bytes that were added to the log, and held,
 // those that the store has at the end; gcs and gcPauseNs, collections and their pauses. What
 // the files take on the disk is measured here.
+//
+// A peer that measures with bench/measure has derived all this already. In the place of facts and
+// used it leaves tail and cost in outcome.json, as bench/result/schema describes them, and ownNs
+// and cause with each outlier.
 //
 // # When there is no peer
 //

@@ -49,6 +49,9 @@ type outcomeJSON struct {
 	FactsLost  uint64             `json:"factsLost"` // of operations that were too many at once
 	Pauses     [][2]int64         `json:"pauses"`    // start and end of garbage collections
 	Used       *measure.Used      `json:"used"`      // null if nothing counts it
+	// Of a peer that derives them itself, in the place of facts and Used.
+	Tail *result.Tail `json:"tail"`
+	Cost *result.Cost `json:"cost"`
 
 	Target Facts `json:"target"`
 }
@@ -77,6 +80,9 @@ type outlierJSON struct {
 	EndNs   int64  `json:"endNs"`
 	Offset  *int64 `json:"offset"` // physical offset of the operation; absent if there is none
 	Facts   *int   `json:"facts"`  // its place among the facts of the tick; absent if there are none
+	// In the place of Facts.
+	OwnNs *int64 `json:"ownNs"`
+	Cause string `json:"cause"`
 }
 
 // intake is the results of a peer, checked against its plan.
@@ -128,7 +134,7 @@ func (o outcomeJSON) tally() measure.Tally {
 		Done: o.Done, Late: o.Late, Failed: o.Failed, Unfinished: o.Unfinished,
 		Ended: o.Ended, Busy: time.Duration(o.BusyNs),
 		OutliersDropped: o.OutliersDropped, Cancelled: o.Cancelled,
-		Accounting: o.Accounting,
+		Accounting: o.Accounting, Tail: o.Tail, Cost: o.Cost,
 	}
 	if o.Started > 0 {
 		t.Delays = &measure.Delays{Started: o.Started, Held: o.Held, Late: time.Duration(o.DelayedNs)}
@@ -155,16 +161,17 @@ func (in *intake) check() error {
 }
 
 // addTail finds what the slowest operations spent their time on, from the accounting that the
-// peer read. lost is how many slow operations have none.
+// peer read. lost is how many slow operations have none. A peer that leaves no facts has no tail.
 func (in *intake) addTail(lost uint64) {
-	if in.tally.Accounting == nil || !in.tally.Accounting.Own {
+	looked := slices.Concat(in.looked...)
+	if a := in.tally.Accounting; in.tally.Tail != nil || a == nil || !a.Own || a.LookedInto > 0 && len(looked) == 0 {
 		return
 	}
 	var service hist.Dist
 	for _, t := range in.ticks {
 		service.Add(t.Ops[0].Service)
 	}
-	in.tally.Tail = measure.TailOf(slices.Concat(in.looked...), in.pauses, lost, &service)
+	in.tally.Tail = measure.TailOf(looked, in.pauses, lost, &service)
 }
 
 // addCost adds what the files of the store take to what the peer used.
@@ -262,7 +269,7 @@ func (in *intake) readOutliers(dir string, p plan) error {
 			return fmt.Errorf("%s: an outlier is in tick %d of %d", outliersFile, line.Tick, len(in.ticks))
 		}
 		o := result.Outlier{
-			Op: p.Ops[0], Worker: line.Worker, Seq: line.N,
+			Op: p.Ops[0], Worker: line.Worker, Seq: line.N, OwnNs: line.OwnNs, Cause: line.Cause,
 			StartNs: line.StartNs - int64(in.tally.Opened), EndNs: line.EndNs - int64(in.tally.Opened),
 		}
 		if p.RatePerSecond > 0 {

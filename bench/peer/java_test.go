@@ -211,7 +211,7 @@ func javaDoes(t *testing.T, generation, name string) {
 	}
 	o, _, err := peer.Run(t.Context(), peer.Job{
 		Options: options, Scenario: name, Workload: data.Spec(), MaxBytes: 8 << 20, Dir: filepath.Join(t.TempDir(), "run"),
-		Plan: measure.Plan{Primary: found.Ops[0], Ops: found.Ops[1:], Workers: min(found.Writers, 4), Duration: 300 * time.Millisecond},
+		Plan: measure.Plan{Primary: found.Ops[0], Ops: found.Ops[1:], Workers: min(found.Writers, 4), Duration: 300 * time.Millisecond, Drain: time.Minute},
 	}, &collector{})
 	if errors.Is(err, peer.ErrUnavailable) {
 		t.Skip(err)

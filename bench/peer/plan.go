@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -81,13 +82,15 @@ func (j Job) plan(p measure.Plan) (plan, error) {
 	if j.Placement != nil {
 		workers, services = j.Placement.Workers.String(), j.Placement.Services.String()
 	}
+	store := make(map[string]string) // an object also without settings, never null
+	maps.Copy(store, j.Options.Store)
 	return plan{
 		Schema: Schema, Scenario: j.Scenario, Ops: append([]string{p.Primary}, p.Ops...), Workers: p.Workers,
 		RatePerSecond: rate, WarmupNs: int64(p.Warmup), DurationNs: int64(p.Duration), DrainNs: int64(p.Drain), TickNs: int64(p.Tick),
 		OutlierOverNs: int64(p.OutlierOver), OutlierLimit: p.OutlierLimit, Seed: p.Seed,
 		WorkerCPUs: workers, ServiceCPUs: services,
 		Workload: j.Workload, MaxBytes: j.MaxBytes,
-		Flush: j.Options.Flush, Dispatch: j.Options.Dispatch, Store: j.Options.Store,
+		Flush: j.Options.Flush, Dispatch: j.Options.Dispatch, Store: store,
 	}, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -24,13 +25,14 @@ const ProgramVariable = "COMMITLAB_ROCKETMQ"
 // exitMissing is the exit code of a program that lacks what it needs.
 const exitMissing = 3
 
-// script is where this repository has the program, from its root.
-const script = "scripts/rocketmq/run.sh"
-
 // locate finds the program: by the variable, or in the repository that the
 // working directory or the executable is in.
-func locate() (string, error) {
-	if path := os.Getenv(ProgramVariable); path != "" {
+func (p program) locate() (string, error) {
+	script, remedy := p.command[0], "run inside the repository"
+	if p.name == RocketMQ {
+		remedy += " or set " + ProgramVariable
+	}
+	if path := os.Getenv(ProgramVariable); path != "" && p.name == RocketMQ {
 		if _, err := os.Stat(path); err != nil {
 			return "", fmt.Errorf("%w: %s: %w", ErrUnavailable, ProgramVariable, err)
 		}
@@ -51,17 +53,21 @@ func locate() (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("%w: no %s in or above %s; run inside the repository or set %s",
-		ErrUnavailable, script, strings.Join(tried, " or "), ProgramVariable)
+	return "", fmt.Errorf("%w: no %s in or above %s; %s",
+		ErrUnavailable, script, strings.Join(tried, " or "), remedy)
 }
 
 // command is a call of the program with these options.
 func (o Options) command(ctx context.Context, words ...string) (*exec.Cmd, error) {
-	program, err := locate()
+	p, err := o.program()
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, program, append([]string{o.Generation}, words...)...)
+	path, err := p.locate()
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.CommandContext(ctx, path, slices.Concat(p.command[1:], strings.Fields(o.Generation), words)...)
 	cmd.Env = append(os.Environ(), "JAVA_OPTIONS="+o.JVM)
 	return cmd, nil
 }

@@ -21,7 +21,7 @@ type needs struct {
 	store map[string]string
 }
 
-// scenarios lists what a peer can do.
+// scenarios lists what the protocol defines.
 var scenarios = []needs{
 	{scenario: "append", flush: async},
 	{scenario: "append_sync", flush: sync},
@@ -29,6 +29,9 @@ var scenarios = []needs{
 	{scenario: "dispatch_rebuild", dispatch: on},
 	{scenario: "lookup", dispatch: on, reads: true},
 	{scenario: "get", dispatch: on, reads: true},
+	{scenario: "recover_killed", reads: true},
+	{scenario: "retention", flush: async},
+	{scenario: "retention_sync", flush: sync},
 	{scenario: "destroy", store: map[string]string{"mappedFileSizeCommitLog": "268435456"}},
 }
 
@@ -44,13 +47,13 @@ func needsOf(scenario string) (needs, bool) {
 // setting that contradicts it and a schedule that the peer cannot keep are
 // errors, all joined.
 func (o Options) Resolve(scenario string, p pace.Pacer) (Options, error) {
+	peer, err := o.program()
+	if err != nil {
+		return o, err
+	}
 	n, ok := needsOf(scenario)
-	if !ok {
-		var names []string
-		for _, n := range scenarios {
-			names = append(names, n.scenario)
-		}
-		return o, fmt.Errorf("scenario %s: peer %s does only %s", scenario, o.Peer, strings.Join(names, ", "))
+	if !ok || !slices.Contains(peer.scenarios, scenario) {
+		return o, fmt.Errorf("scenario %s: peer %s does only %s", scenario, o.Peer, strings.Join(peer.scenarios, ", "))
 	}
 	var errs []error
 	if _, ok := ratePerSecond(p); !ok {
@@ -68,12 +71,10 @@ func (o Options) Resolve(scenario string, p pace.Pacer) (Options, error) {
 	}
 	fill("flush", &o.Flush, n.flush, async)
 	fill("dispatch", &o.Dispatch, n.dispatch, off)
-	o.Store = maps.Clone(o.Store)
-	for key, value := range n.store {
-		if _, given := o.Store[key]; !given {
-			o.Store[key] = value
-		}
-	}
+	store := make(map[string]string)
+	maps.Copy(store, n.store)
+	maps.Copy(store, o.Store)
+	o.Store = store
 	return o, errors.Join(errs...)
 }
 
@@ -92,23 +93,9 @@ func (o Options) Durability(scenario string) string {
 	if n, _ := needsOf(scenario); n.reads {
 		return "nothing is written while it is measured"
 	}
-	transient := o.Store["transientStorePoolEnable"] == "true"
-	switch {
-	case o.Flush == sync && transient:
-		return "sync flush (force): durable when put returns; the store leaves its transient pool out of it"
-	case o.Flush == sync:
-		return "sync flush (force): durable when put returns"
+	p, err := o.program()
+	if err != nil {
+		return "unknown"
 	}
-	interval := func(key, byDefault string) string {
-		if v := o.Store[key]; v != "" {
-			return v
-		}
-		return byDefault
-	}
-	text := fmt.Sprintf("async flush every %s ms of %s pages or more, of all every %s ms",
-		interval("flushIntervalCommitLog", "500"), interval("flushCommitLogLeastPages", "4"), interval("flushCommitLogThoroughInterval", "10000"))
-	if transient {
-		text = fmt.Sprintf("transient buffers, committed every %s ms (lost with the process); ", interval("commitIntervalCommitLog", "200")) + text
-	}
-	return text
+	return p.durability(o)
 }

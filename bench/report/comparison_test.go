@@ -120,6 +120,17 @@ func TestTwinIsTheNoiseFloorAndNoColumn(t *testing.T) {
 	}
 }
 
+// One time of 0 in each run took the whole band away, and left its key in the legend.
+func TestNoiseFloorIsDrawnWhereTheShortestTimeIsZero(t *testing.T) {
+	times := func(_ int, quantile float64) time.Duration { return time.Duration(quantile*10) * time.Millisecond }
+	s := two(6, times, times)
+	s.cells = append(s.cells, syntheticCell{name: "a-again", label: "a", service: times})
+	s.comparisons = []result.Comparison{{Kind: result.AA, A: "a", B: "a-again"}}
+	if svg := s.load(t).Groups[0].percentileFigures("append")[0]; !strings.Contains(svg, `<path class="noise"`) {
+		t.Errorf("the figure has no noise floor:\n%s", svg)
+	}
+}
+
 func TestTwinThatDiffersSpoilsTheStudy(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(2*time.Millisecond))
 	s.cells = append(s.cells, syntheticCell{name: "a-again", label: "a", service: always(1300 * time.Microsecond)})

@@ -13,12 +13,13 @@ import (
 )
 
 // declaredTable is a table that is data: a row per configuration and a column per
-// figure. It is shown where any configuration has the first figure.
+// figure. It is shown where any configuration has the first figure, or with byAny any figure.
 type declaredTable struct {
 	id, title, caption string
 	// unknown names an end value that states why the figures marked so do not exist.
 	unknown string
 	columns []column
+	byAny   bool
 }
 
 // column is a figure of the runs of a configuration that count. It is one of
@@ -66,7 +67,7 @@ var declared = []declaredTable{
 		},
 	},
 	{
-		id: "cpu", title: "Processor time per operation",
+		id: "cpu", title: "Processor time per operation", byAny: true,
 		caption: "Of workers (operations and generator), of the store's services by role, of the collector's threads of a Java virtual machine (gc), and of the rest (the runtime, the lab). A target that does not report its services has services in place of their roles, and workers without threads of their own leave the whole process. Means of the runs.",
 		columns: []column{
 			{"workers", "end cost.cpu_ns.workers", average, chart.Duration, false},
@@ -167,7 +168,7 @@ func (g *Group) declaredTable(d declaredTable) (t table, ok bool) {
 		r := row{Kind: value, Colour: c.class, Label: c.Label}
 		for j, col := range d.columns {
 			v := c.declaredFigure(g.Primary, col)
-			ok = ok || j == 0 && !math.IsNaN(v)
+			ok = ok || (j == 0 || d.byAny) && !math.IsNaN(v)
 			if math.IsNaN(v) || col.measured && unknown != "" {
 				r.Cells = append(r.Cells, chart.NoData)
 			} else {

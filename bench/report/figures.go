@@ -122,9 +122,12 @@ func (g *Group) floorBand(tag string) []chart.CurvePoint {
 				}
 			}
 		}
-		ratios, _ := stat.LogRatios(a, b)
-		if len(ratios) < floor.Needed { // the blocks are too short for percentiles this high
+		if len(a) < floor.Needed { // the blocks are too short for percentiles this high
 			return out[:i]
+		}
+		ratios, _ := stat.LogRatios(a, b)
+		if len(ratios) < floor.Needed { // the shortest own times may be 0, which has no ratio
+			continue
 		}
 		_, low, high, _ := stat.SignedRankInterval(ratios, confidence)
 		out[i].Low, out[i].High = out[i].Nanos*math.Exp(min(low, 0)), out[i].Nanos*math.Exp(max(high, 0))

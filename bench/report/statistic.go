@@ -58,8 +58,9 @@ func curve(d *hist.Dist) []float64 {
 		return nil
 	}
 	var out []float64
+	percentile := d.Ascend()
 	for i := 0; tailAt(i) <= n*(1+1e-9); i++ {
-		out = append(out, at(d, 100*(1-1/tailAt(i))))
+		out = append(out, float64(percentile(100*(1-1/tailAt(i)))))
 	}
 	return out
 }

@@ -40,6 +40,15 @@ func TestTailAndCostOfSeveralRuns(t *testing.T) {
 	wantText(t, got, "a: 6 slow operations left no record")
 }
 
+func TestProcessorTimeIsShownWithoutRoles(t *testing.T) {
+	s := two(1, always(time.Millisecond), always(time.Millisecond))
+	s.end = func(_ string, _ int, e *result.End) bool {
+		e.Cost = &result.Cost{Operations: 500, CPUNs: map[string]float64{"process": 987}}
+		return true
+	}
+	wantText(t, text(t, s.load(t), false), "987 ns")
+}
+
 func TestTailNamesTheOperationThatWorkersRepeat(t *testing.T) {
 	d := new(hist.Dist)
 	d.Record(1, 1)

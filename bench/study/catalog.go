@@ -78,8 +78,9 @@ func Known() (Catalog, error) {
 		c.Configurations = append(c.Configurations, ConfigEntry{Entry: Entry{Name: named.Name, Doc: named.Doc}, Set: set})
 	}
 	for _, named := range peer.Configs {
-		set := maps.Clone(named.Options.Store)
-		set["generation"], set["jvm"] = named.Options.Generation, named.Options.JVM
+		set := map[string]string{"generation": named.Options.Generation, "jvm": named.Options.JVM}
+		maps.DeleteFunc(set, func(_, value string) bool { return value == "" })
+		maps.Copy(set, named.Options.Store)
 		c.Configurations = append(c.Configurations, ConfigEntry{Entry{Name: named.Name, Doc: named.Doc}, true, set})
 	}
 	return c, nil

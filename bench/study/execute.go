@@ -146,13 +146,7 @@ func place(p *host.Placement, plan *measure.Plan) (restore func(), err error) {
 	if err := p.Services.BindProcess(); err != nil {
 		return nil, err
 	}
-	plan.Bind = func(worker bool) {
-		cpus := p.Services
-		if worker {
-			cpus = p.Workers
-		}
-		_ = cpus.Bind() // the same call has worked for the whole process
-	}
+	plan.Bind = p.Bind
 	return func() { _ = append(slices.Clone(p.Workers), p.Services...).BindProcess() }, nil
 }
 
@@ -168,7 +162,8 @@ func (r Run) measured() (measure.Instance, measuring) {
 			Workload: r.Spec.Workload, MaxBytes: r.Spec.MaxBytes, Dir: r.Spec.Dir, Placement: r.placement,
 		}
 		alone := measuring(func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
-			job.Plan, job.Plan.Beside = p, nil
+			job.Plan = p
+			job.Plan.Beside, job.Plan.Bystanders = nil, nil // a peer reports no disturbances
 			return peer.Run(ctx, job, s)
 		})
 		return nil, func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {

@@ -15,6 +15,7 @@ var studies embed.FS
 // names lists the built-in studies in the order in which they are shown.
 var names = []string{
 	"quick", "dispatch", "cold-paths", "recovery", "limit", "recycling", "destroy-strategies", "defaults", "working-set",
+	"landscape", "landscape-small",
 	"folklore-warm-up-io", "folklore-touch-and-mlock", "folklore-mlock-starves", "folklore-pre-touch",
 	"folklore-dirty-ratio", "folklore-transient-pool", "folklore-spin-lock", "folklore-deletion",
 	"folklore-index-pages", "folklore-allocation", "folklore-sync-path",

@@ -59,9 +59,9 @@ func (c *peerCheckCommand) Run(ctx context.Context, con console) error {
 // askPeer makes a peer ready before anything is measured: building it takes a
 // minute, once. That it cannot run is reported here, and again by each of its runs.
 func askPeer(ctx context.Context, p *progress, o peer.Options) {
-	p.at(0, "peer %s %s is made ready", o.Peer, o.Generation)
+	p.at(0, "peer %s is made ready", o.Label())
 	if state, err := o.Check(ctx); err == nil && state != "built" {
-		p.note("peer %s %s: %s", o.Peer, o.Generation, state)
+		p.note("peer %s: %s", o.Label(), state)
 	}
 	facts, err := o.Ask(ctx)
 	if err != nil {
@@ -75,17 +75,17 @@ func askPeer(ctx context.Context, p *progress, o peer.Options) {
 	p.note("peer %s", strings.Join(words, ", "))
 }
 
-// peerFinding reports whether the configurations that are another program can run.
+// peerFinding reports whether the configurations of the real RocketMQ can run.
 func peerFinding(ctx context.Context) host.Finding {
 	o := peer.Configs[0].Options
 	f := host.Finding{
 		Severity: host.Note,
-		Why:      fmt.Sprintf("the configurations %s to %s are the real store in a process of its own", peer.Configs[0].Name, peer.Configs[len(peer.Configs)-1].Name),
+		Why:      fmt.Sprintf("the configurations %s… are the real store in a process of its own", peer.Configs[0].Name),
 	}
 	state, err := o.Check(ctx)
 	if err != nil {
 		f.What = fmt.Sprintf("peer %s cannot run: %v", o.Peer, err)
-		f.Mend = "install a JDK from 17 on and Maven, and run inside the repository; all other configurations need neither"
+		f.Mend = "install a JDK from 17 on and Maven, and run inside the repository; this engine's configurations need neither"
 		return f
 	}
 	f.What = fmt.Sprintf("peer %s can run: %s", o.Peer, state)

@@ -83,7 +83,7 @@ func (f Heat) SVG() string {
 
 	c := newCanvas("heat "+f.Class, f.Title, f.describe(), heatWidth, floor+44)
 	c.text("heading "+f.Class, 0, 14, start, f.Title)
-	c.text("axis", 0, 33, start, "latency, logarithmic; darker is more operations")
+	c.text("axis", 0, 33, start, "latency, logarithmic; more colour, more operations")
 	for level := first; level <= last; level += levelsPerDecade {
 		at := bottom - heatRow*float64(level-first)
 		c.line("grid", left, at, right, at)

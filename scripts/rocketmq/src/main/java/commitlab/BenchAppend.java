@@ -18,14 +18,14 @@ class BenchAppend implements BenchScenario {
 
     /** What belongs to one worker. */
     private static final class Writer {
-        final BenchWorkload.Generator generator;
+        final BenchMessages.Generator generator;
         final BenchSample sample = new BenchSample();
         MessageExt next; // of the generator; null until prepare
         MessageExt last; // what was put last
         long acknowledged;
         boolean full; // the last put reached the end of the byte budget
 
-        Writer(BenchWorkload.Generator generator) {
+        Writer(BenchMessages.Generator generator) {
             this.generator = generator;
         }
     }
@@ -34,7 +34,7 @@ class BenchAppend implements BenchScenario {
         this.plan = plan;
         this.dir = dir;
         this.fileBytes = fileBytes;
-        BenchWorkload workload = new BenchWorkload(plan.workload, false);
+        BenchMessages workload = new BenchMessages(plan.workload, false);
         writers = new Writer[plan.workers];
         for (int id = 0; id < writers.length; id++) {
             writers[id] = new Writer(workload.generator(id));

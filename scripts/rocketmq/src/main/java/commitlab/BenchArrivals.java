@@ -26,7 +26,7 @@ final class BenchArrivals implements MessageArrivingListener {
             for (int id = 0; id < all.length; id++) {
                 all[id] = new Queue();
             }
-            queues.put(BenchWorkload.topic(topic), all);
+            queues.put(BenchMessages.topic(topic), all);
         }
     }
 

@@ -13,7 +13,7 @@ abstract class BenchFilled implements BenchScenario {
     final Path dir;
     final List<Stored> put = new ArrayList<>(); // by sequence
     BenchStore store;
-    private final BenchWorkload.Generator generator;
+    private final BenchMessages.Generator generator;
 
     /** Where a message is and what it is found by. */
     record Stored(long offset, long queueOffset, String topic, int queue, String key) { }
@@ -21,7 +21,7 @@ abstract class BenchFilled implements BenchScenario {
     BenchFilled(BenchPlan plan, Path dir) {
         this.plan = plan;
         this.dir = dir;
-        generator = new BenchWorkload(plan.workload, true).generator(0);
+        generator = new BenchMessages(plan.workload, true).generator(0);
     }
 
     /** Puts the messages of worker 0 until the byte budget is used. */

@@ -43,11 +43,11 @@ public final class Main {
             throw new IllegalArgumentException("no command; want info, write, append, read, bench or dump");
         }
         if (args[0].equals("bench") && args.length == 2) {
-            Bench.run(Path.of(args[1]));
+            Bench.run(new BenchRocketMQ(), Path.of(args[1]));
             return 0;
         }
         if (args[0].equals("dump") && args.length == 2) {
-            Bench.dump(Path.of(args[1]), System.out);
+            BenchRocketMQ.dump(Path.of(args[1]), System.out);
             return 0;
         }
         if (args[0].equals("own") && args.length == 2) {

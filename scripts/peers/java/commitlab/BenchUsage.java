@@ -16,7 +16,7 @@ final class BenchUsage {
     private static final String[][] ROLES = {
         {"FlushRealTime", "flush"}, {"GroupCommit", "flush"}, {"CommitRealTime", "flush"}, {"FlushConsumeQue", "flush"},
         {"AllocateMapped", "populate"}, {"ReputMessage", "dispatch"}, {"StoreScheduled", "destroy"},
-        {"GC Thread", "gc"}, {"G1 ", "gc"},
+        {"pretoucher", "populate"}, {"GC Thread", "gc"}, {"G1 ", "gc"},
     };
 
     private long cpuNs;

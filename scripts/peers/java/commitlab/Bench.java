@@ -2,7 +2,6 @@ package commitlab;
 
 import com.google.gson.JsonObject;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -11,9 +10,6 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.apache.rocketmq.common.MQVersion;
-import org.apache.rocketmq.common.message.MessageExt;
-import org.apache.rocketmq.store.MessageStore;
 
 /**
  * The command bench: measures by the plan in a directory and leaves the result there.
@@ -32,14 +28,14 @@ import org.apache.rocketmq.store.MessageStore;
 final class Bench {
     /**
      * How long the operation is done before anything counts: by scenarios that write, on a store
-     * of small files; by those that read, on their own. The others do the same again and again
+     * that is thrown away; by those that read, on their own. The others do the same again and again
      * for seconds, and compile it in their set-up.
      */
     private static final long COMPILE_NS = 1_500_000_000L;
-    private static final int COMPILE_FILE_BYTES = 64 << 20;
     private static final List<String> WRITE = List.of("append", "append_sync", "dispatch");
     private static final List<String> READ = List.of("lookup", "get");
 
+    private final BenchPeer peer;
     private final Path dir;
     private final BenchPlan plan;
     private final BenchOutput output;
@@ -47,14 +43,15 @@ final class Bench {
     private volatile BenchLoad current;
     private volatile boolean cancelled;
 
-    private Bench(Path dir) throws IOException {
+    private Bench(BenchPeer peer, Path dir) throws IOException {
+        this.peer = peer;
         this.dir = dir;
         plan = BenchPlan.read(dir.resolve("plan.json"));
         output = new BenchOutput(dir);
     }
 
-    static void run(Path dir) throws Exception {
-        Bench bench = new Bench(dir);
+    static void run(BenchPeer peer, Path dir) throws Exception {
+        Bench bench = new Bench(peer, dir);
         bench.endWithStandardInput();
         BenchLoad load = null;
         String failure;
@@ -66,17 +63,7 @@ final class Bench {
             load = bench.current;
             failure = e.getMessage() == null ? e.toString() : e.getMessage();
         }
-        bench.output.end(load, bench.pauses, bench.cancelled, failure, target());
-    }
-
-    /** Writes the bodies of all messages in the store that a run left, in the order of the log. */
-    static void dump(Path dir, OutputStream out) throws Exception {
-        MessageStore store = BenchStore.load(BenchPlan.read(dir.resolve("plan.json")), dir.resolve("store"), 0).store;
-        for (long at = store.getMinPhyOffset(); at < store.getMaxPhyOffset();) {
-            MessageExt message = store.lookMessageByOffset(at);
-            out.write(message.getBody());
-            at += message.getStoreSize();
-        }
+        bench.output.end(load, bench.pauses, bench.cancelled, failure, target(peer));
     }
 
     private void endWithStandardInput() {
@@ -100,13 +87,13 @@ final class Bench {
     private BenchLoad measure() throws Exception {
         if (WRITE.contains(plan.scenario)) {
             Path away = dir.resolve("warm-up");
-            BenchScenario first = scenario(plan.warmUp(COMPILE_NS), away, COMPILE_FILE_BYTES);
+            BenchScenario first = peer.scenario(plan.warmUp(COMPILE_NS), away, true);
             first.setUp();
             compile(first);
             first.close();
             remove(away);
         }
-        BenchScenario scenario = scenario(plan, dir.resolve("store"), 0);
+        BenchScenario scenario = peer.scenario(plan, dir.resolve("store"), false);
         scenario.setUp();
         if (READ.contains(plan.scenario)) {
             compile(scenario);
@@ -148,30 +135,10 @@ final class Bench {
         return !cancelled;
     }
 
-    private static BenchScenario scenario(BenchPlan plan, Path dir, int fileBytes) {
-        switch (plan.scenario) {
-            case "append":
-            case "append_sync":
-                return new BenchAppend(plan, dir, fileBytes);
-            case "dispatch":
-                return new BenchFollow(plan, dir, fileBytes);
-            case "dispatch_rebuild":
-                return new BenchRebuild(plan, dir);
-            case "lookup":
-                return new BenchLookup(plan, dir);
-            case "get":
-                return new BenchGet(plan, dir);
-            case "destroy":
-                return new BenchDestroy(plan, dir);
-            default:
-                throw new IllegalArgumentException("scenario " + plan.scenario + " is not known");
-        }
-    }
-
     /** What was measured and on what. */
-    private static JsonObject target() {
+    static JsonObject target(BenchPeer peer) {
         JsonObject target = new JsonObject();
-        target.addProperty("store", "RocketMQ " + MQVersion.getVersionDesc(MQVersion.CURRENT_VERSION).substring(1).replace('_', '.'));
+        target.addProperty("store", peer.store());
         target.addProperty("runtime", System.getProperty("java.vm.name") + " " + System.getProperty("java.vm.version"));
         target.addProperty("flags", ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
             .filter(a -> !a.startsWith("--add-") && !a.startsWith("-Duser.home=")).collect(Collectors.joining(" ")));

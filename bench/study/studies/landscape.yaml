@@ -1,0 +1,91 @@
+name: landscape
+doc: tuned beside RocketMQ, eight Go logs, Chronicle Queue and io_uring; about 15 min
+# scripts/peers/README.md describes what each store does in each scenario, and what it loses
+# at a power cut. A store is left out of a scenario that it cannot do, and raft-wal and bbolt of
+# those at a rate that one writer does not reach with them. To save time RocketMQ has no sync-1,
+# and its put at a constant rate is that of dispatch.
+#
+# The best Go peer is not chosen beforehand: there is a ratio to each, and a target is met if
+# all of its rows show it. That needs no correction for their number. The one primary claim is
+# against the one peer that does the same job, a log with queues and an index.
+seed: 1
+blocks: 6
+duration: 600ms
+cooldown: 50ms
+aa: false
+primary: [follow.own.p99]
+ratios:
+  - {name: "append rate, to file", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.file, metric: append.rate}, atLeast: 3,
+     note: "In all append ratios tuned writes its log alone; tuned-dispatch also builds its queue. The file's buffer dies with the process, tuned's mapping does not. raft-wal syncs every put."}
+  - {name: "append rate, to raft-wal", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.raft-wal, metric: append.rate}, atLeast: 3}
+  - {name: "append rate, to etcd-wal", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.etcd-wal, metric: append.rate}, atLeast: 3}
+  - {name: "append rate, to tidwall-wal", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.tidwall-wal, metric: append.rate}, atLeast: 3}
+  - {name: "append rate, to nats", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.nats, metric: append.rate}, atLeast: 3}
+  - {name: "append rate, to pebble", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.pebble, metric: append.rate}, atLeast: 3}
+  - {name: "append rate, to badger", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.badger, metric: append.rate}, atLeast: 3}
+  - {name: "append rate, to bbolt", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.bbolt, metric: append.rate}, atLeast: 3}
+  - {name: "sync-64 rate, to file", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.file, metric: append.rate}, atLeast: 1.5,
+     note: "All Go peers get the puts of waiting writers as one batch; nats syncs each message all the same. tuned's files are zero-filled before the window; the peers allocate within it."}
+  - {name: "sync-64 rate, to raft-wal", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.raft-wal, metric: append.rate}, atLeast: 1.5}
+  - {name: "sync-64 rate, to etcd-wal", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.etcd-wal, metric: append.rate}, atLeast: 1.5}
+  - {name: "sync-64 rate, to tidwall-wal", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.tidwall-wal, metric: append.rate}, atLeast: 1.5}
+  - {name: "sync-64 rate, to nats", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.nats, metric: append.rate}, atLeast: 1.5}
+  - {name: "sync-64 rate, to pebble", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.pebble, metric: append.rate}, atLeast: 1.5}
+  - {name: "sync-64 rate, to badger", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.badger, metric: append.rate}, atLeast: 1.5}
+  - {name: "sync-64 rate, to bbolt", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.bbolt, metric: append.rate}, atLeast: 1.5}
+  - {name: "lookup time, to nats", of: {cell: lookup.tuned, metric: lookup.own.p50}, to: {cell: lookup.nats, metric: lookup.own.p50}, atMost: 0.333,
+     note: "In all lookup ratios the data is in memory, and the message is copied."}
+  - {name: "lookup time, to pebble", of: {cell: lookup.tuned, metric: lookup.own.p50}, to: {cell: lookup.pebble, metric: lookup.own.p50}, atMost: 0.333}
+  - {name: "lookup time, to badger", of: {cell: lookup.tuned, metric: lookup.own.p50}, to: {cell: lookup.badger, metric: lookup.own.p50}, atMost: 0.333}
+  - {name: "lookup time, to bbolt", of: {cell: lookup.tuned, metric: lookup.own.p50}, to: {cell: lookup.bbolt, metric: lookup.own.p50}, atMost: 0.333}
+  - {name: "get time, to raft-wal", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.raft-wal, metric: get.own.p50}, atMost: 0.2,
+     note: "In all get ratios nobody reads the bodies. tuned returns views of its mapping and parses their headers; raft-wal and nats copy."}
+  - {name: "get time, to tidwall-wal", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.tidwall-wal, metric: get.own.p50}, atMost: 0.2}
+  - {name: "get time, to nats", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.nats, metric: get.own.p50}, atMost: 0.2}
+  - {name: "get time, to pebble", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.pebble, metric: get.own.p50}, atMost: 0.2}
+  - {name: "get time, to badger", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.badger, metric: get.own.p50}, atMost: 0.2}
+  - {name: "get time, to bbolt", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.bbolt, metric: get.own.p50}, atMost: 0.2}
+  - {name: "longest put while old data goes, to 1 ms", of: {cell: retention.tuned-64MiB, metric: append.own.max}, plus: 1ms, atMost: 1}
+  - {name: "noise: append rate, to tuned again", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.tuned-again, metric: append.rate}}
+  - {name: "noise: sync-64 rate, to tuned again", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.tuned-256MiB-again, metric: append.rate}}
+configs:
+  - {name: tuned}
+  - {name: tuned-again, base: tuned}
+  - {name: tuned-dispatch, base: tuned, set: {dispatch: "on"}}
+  - {name: tuned-64MiB, base: tuned, set: {dispatch: "off", commitLogFileBytes: 16MiB}}
+  - {name: tuned-8MiB, base: tuned, set: {dispatch: "off", commitLogFileBytes: 2MiB, maxBodyBytes: 64KiB}}
+  # With flush=sync two files are zero-filled before a run: smaller ones shorten the study.
+  - {name: tuned-256MiB, base: tuned, set: {commitLogFileBytes: 256MiB}}
+  - {name: tuned-256MiB-again, base: tuned, set: {commitLogFileBytes: 256MiB}}
+  - {name: rocketmq-java}
+  - {name: chronicle}
+  - {name: chronicle-pretouch}
+  - {name: uring}
+  - {name: file}
+  # maxLogBytes matters in the retention scenarios only.
+  - {name: raft-wal, set: {maxLogBytes: 8MiB}}
+  - {name: etcd-wal, set: {maxLogBytes: 64MiB}}
+  - {name: tidwall-wal, set: {maxLogBytes: 64MiB}}
+  - {name: nats, set: {maxLogBytes: 64MiB}}
+  - {name: pebble, set: {maxLogBytes: 64MiB}}
+  - {name: badger, set: {maxLogBytes: 64MiB}}
+  - {name: bbolt, set: {maxLogBytes: 8MiB}}
+scenarios:
+  - {scenario: append, maxBytes: 1GiB,
+     only: [tuned, tuned-again, tuned-dispatch, rocketmq-java, file, raft-wal, etcd-wal, tidwall-wal, nats, pebble, badger, bbolt, chronicle, uring]}
+  - {scenario: append, name: append-20k, rate: 20k, warmup: 500ms,
+     only: [tuned, file, etcd-wal, tidwall-wal, nats, pebble, badger, chronicle, chronicle-pretouch, uring]}
+  - {scenario: append_sync, name: sync-1, writers: 1, duration: 400ms,
+     only: [tuned-256MiB, file, raft-wal, etcd-wal, tidwall-wal, nats, pebble, badger, bbolt, uring]}
+  - {scenario: append_sync, name: sync-64, writers: 64,
+     only: [tuned-256MiB, tuned-256MiB-again, rocketmq-java, file, raft-wal, etcd-wal, tidwall-wal, nats, pebble, badger, bbolt, uring]}
+  - {scenario: dispatch, rate: 20k, warmup: 300ms, only: [tuned, rocketmq-java]}
+  - {scenario: get, maxBytes: 64MiB, duration: 300ms,
+     only: [tuned, rocketmq-java, raft-wal, tidwall-wal, nats, pebble, badger, bbolt, chronicle]}
+  - {scenario: lookup, maxBytes: 64MiB, duration: 300ms, only: [tuned, rocketmq-java, nats, pebble, badger, bbolt]}
+  - {scenario: recover_killed, name: killed, maxBytes: 64MiB, duration: 100ms,
+     only: [tuned, file, raft-wal, etcd-wal, tidwall-wal, nats, pebble, badger, bbolt]}
+  # The log is nearly full when the warm-up ends; three deletions fall into the window.
+  - {scenario: retention, rate: 10k, size: 5KiB, warmup: 1200ms, duration: 1s,
+     only: [tuned-64MiB, etcd-wal, tidwall-wal, nats, pebble, badger]}
+  - {scenario: retention_sync, warmup: 300ms, only: [tuned-8MiB, raft-wal, bbolt]}

@@ -1,0 +1,45 @@
+package main
+
+import (
+	"context"
+
+	"commitlab/bench/measure"
+)
+
+// appender is the measure.Instance of append and append_sync.
+type appender struct {
+	*target
+	sequencer *sequencer
+	next      [][]byte // by worker, who owns it; nil until Prepare
+}
+
+// Setup puts one message, so that the first file exists.
+func (a *appender) Setup(context.Context) error {
+	a.sequencer, a.next = newSequencer(a.plan.Workers, a.commit), make([][]byte, a.plan.Workers)
+	return a.create(1)
+}
+
+// Prepare generates the next message outside of the measured time.
+func (a *appender) Prepare(w *measure.Worker) {
+	if a.next[w.ID] == nil {
+		a.next[w.ID] = a.generators[w.ID].Next().Body
+	}
+}
+
+// Op puts it.
+func (a *appender) Op(w *measure.Worker) error {
+	if a.stored.Load() >= a.plan.MaxBytes {
+		return measure.ErrEnd
+	}
+	body := a.next[w.ID]
+	a.next[w.ID] = nil
+	return a.sequencer.put(body)
+}
+
+// Verify compares every message.
+func (a *appender) Verify(context.Context) error {
+	if err := a.flush(); err != nil {
+		return err
+	}
+	return a.compare()
+}

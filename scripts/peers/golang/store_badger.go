@@ -1,0 +1,76 @@
+package main
+
+import (
+	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/options"
+)
+
+// badgerStore is Dgraph's LSM tree.
+type badgerStore struct{ *badger.DB }
+
+// openBadger leaves the block cache out, as Badger's documentation advises without compression.
+func openBadger(s settings) (store, error) {
+	db, err := badger.Open(badger.DefaultOptions(s.dir).WithSyncWrites(s.durable).WithLoggingLevel(badger.ERROR).
+		WithCompression(options.None).WithBlockCacheSize(0).WithDetectConflicts(false).WithMetricsEnabled(false))
+	return &badgerStore{db}, err
+}
+
+func (b *badgerStore) append(batch []record) error {
+	return b.Update(func(tx *badger.Txn) error {
+		for _, r := range batch {
+			if err := tx.Set(r.key(), r.body); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (b *badgerStore) flush() error { return nil } // append writes to shared mappings
+
+// compact reopens the store, which is the one way to wait until its memtables are written.
+func (b *badgerStore) compact() error {
+	if err := b.Close(); err != nil {
+		return err
+	}
+	db, err := badger.Open(b.Opts())
+	if err != nil {
+		return err
+	}
+	b.DB = db
+	return b.Flatten(1)
+}
+
+func (b *badgerStore) read(from, to uint64, visit visitor) error {
+	return b.View(func(tx *badger.Txn) (err error) {
+		it := tx.NewIterator(badger.IteratorOptions{}) // prefetching costs a goroutine per value
+		defer it.Close()
+		for it.Seek(positionKey(from)); it.Valid() && err == nil && from < to; it.Next() {
+			err = it.Item().Value(visit)
+			from++
+		}
+		return err
+	})
+}
+
+func (b *badgerStore) find(key []byte, visit visitor) error {
+	return b.View(func(tx *badger.Txn) error {
+		item, err := tx.Get(key)
+		if err != nil {
+			return err
+		}
+		return item.Value(visit)
+	})
+}
+
+// trim writes tombstones: DropPrefix would refuse the appends beside it.
+func (b *badgerStore) trim(from, to uint64) error {
+	batch := b.NewWriteBatch()
+	defer batch.Cancel()
+	for ; from < to; from++ {
+		if err := batch.Delete(positionKey(from)); err != nil {
+			return err
+		}
+	}
+	return batch.Flush()
+}

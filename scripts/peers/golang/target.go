@@ -1,0 +1,149 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"commitlab/bench/measure"
+	"commitlab/bench/workload"
+	"commitlab/engine/fsutil"
+	"commitlab/engine/message"
+)
+
+// target is the store of a run and what was put into it: the part that all scenarios share.
+type target struct {
+	plan *plan
+	store
+	generators []*workload.Generator // by worker, who owns it
+
+	// Written by one appender at a time.
+	last, batches atomic.Uint64 // the last position; appends
+	stored        atomic.Int64  // bytes of bodies
+	// Written by the goroutine that trims.
+	deleted, deletions atomic.Uint64 // the last position that is gone; trims
+}
+
+// scenario returns what the plan measures.
+func (t *target) scenario() (measure.Instance, error) {
+	switch t.plan.Scenario {
+	case "append", "append_sync":
+		return &appender{target: t}, nil
+	case "retention", "retention_sync":
+		return &retainer{appender: appender{target: t}}, nil
+	case "get":
+		return &getter{t}, nil
+	case "lookup":
+		return &lookup{target: t}, nil
+	case "recover_killed":
+		return &restarter{target: t}, nil
+	}
+	return nil, fmt.Errorf("scenario %s: want append, append_sync, retention, retention_sync, get, lookup or recover_killed", t.plan.Scenario)
+}
+
+// Where nothing is timed, a batch ends at so many records or bytes.
+const fillRecords, fillBytes = 1024, 1 << 20
+
+// create opens a new store and puts messages of worker 0 until their bodies have that many bytes.
+// After an error the store is closed.
+func (t *target) create(size int64) (err error) {
+	if t.store, err = t.plan.open(); err != nil {
+		return err
+	}
+	for id := range t.plan.Workers {
+		t.generators = append(t.generators, t.plan.data.Generator(id))
+	}
+	for size > 0 && err == nil {
+		var batch []record
+		for until := max(size-fillBytes, 0); size > until && len(batch) < fillRecords; {
+			m := t.generators[0].Next()
+			batch = append(batch, record{unique: bytes.Clone(uniqueKey(m)), body: bytes.Clone(m.Body)})
+			size -= int64(max(len(m.Body), 1))
+		}
+		err = t.commit(batch)
+	}
+	if err == nil {
+		err = t.flush()
+	}
+	if c, ok := t.store.(compacter); ok && err == nil && t.plan.settings.cacheBytes > 0 {
+		err = c.compact()
+	}
+	return t.closeIf(err)
+}
+
+// uniqueKey is nil in a workload without such keys.
+func uniqueKey(m *message.Message) []byte {
+	key, _ := m.Properties.Get(message.PropertyUniqueKey)
+	return key
+}
+
+// closeIf closes the store of a set-up that has failed.
+func (t *target) closeIf(err error) error {
+	if err != nil {
+		err = errors.Join(err, t.Close())
+	}
+	return err
+}
+
+// commit numbers the records and appends them. Calls must not overlap.
+func (t *target) commit(batch []record) error {
+	last, size := t.last.Load(), 0
+	for i := range batch {
+		last++
+		batch[i].position = last
+		size += len(batch[i].body)
+	}
+	if err := t.append(batch); err != nil {
+		return fmt.Errorf("append at position %d: %w", batch[0].position, err)
+	}
+	t.last.Store(last)
+	t.batches.Add(1)
+	t.stored.Add(int64(size))
+	return nil
+}
+
+// compare reads all records that were not deleted and compares them with the workload.
+func (t *target) compare() error {
+	position := t.deleted.Load()
+	generators, next := map[int]*workload.Generator{}, map[int]uint64{} // by worker
+	err := t.read(position+1, endOfLog, func(body []byte) error {
+		position++
+		worker, sequence, ok := t.plan.data.Identify(body)
+		if !ok {
+			return fmt.Errorf("position %d: its %d bytes identify no message (bodies need 24 or more)", position, len(body))
+		}
+		if generators[worker] == nil {
+			generators[worker], next[worker] = t.plan.data.Generator(worker), sequence
+		}
+		if !bytes.Equal(body, generators[worker].At(next[worker]).Body) {
+			return fmt.Errorf("position %d differs from message %d of worker %d", position, next[worker], worker)
+		}
+		next[worker]++
+		return nil
+	})
+	if err == nil && position != t.last.Load() {
+		err = fmt.Errorf("the log ends at position %d, want %d", position, t.last.Load())
+	}
+	return err
+}
+
+// held returns the bytes of the bodies that were not deleted, taking all for equally long.
+func (t *target) held() int64 {
+	gone := float64(t.deleted.Load()) / float64(max(t.last.Load(), 1))
+	return int64(float64(t.stored.Load()) * (1 - gone))
+}
+
+// Storage implements measure.StorageSource.
+func (t *target) Storage() measure.Storage {
+	s := measure.Storage{Stored: t.stored.Load(), Held: t.held()}
+	if onDisk, err := fsutil.Allocated(t.plan.settings.dir); err == nil {
+		s.OnDisk = onDisk
+	}
+	return s
+}
+
+// Counters implements measure.CounterSource.
+func (t *target) Counters() any {
+	return object{"messages": t.last.Load(), "batches": t.batches.Load(), "deleted": t.deleted.Load(), "deletions": t.deletions.Load()}
+}
