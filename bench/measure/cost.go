@@ -13,6 +13,7 @@ type process struct {
 	minor, major int64
 	written      int64 // bytes caused to be written to a device
 	read         int64 // bytes fetched from a device
+	memory       int64 // resident anonymous bytes now
 	hasWritten   bool
 	ok           bool // false where the system counts nothing
 	gcs          int64
@@ -46,7 +47,7 @@ func (r *run) cost() *result.Cost {
 		u.Written = &written
 	}
 	c := u.Per(n)
-	c.IO = r.io(float64(n))
+	c.IO, c.MemoryBytes = r.io(float64(n)), b.memory
 	return c
 }
 

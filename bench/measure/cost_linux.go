@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// readProcess reads getrusage(RUSAGE_SELF) and /proc/self/io.
+// readProcess reads getrusage(RUSAGE_SELF), /proc/self/statm and /proc/self/io.
 func readProcess() process {
 	var use unix.Rusage
 	if unix.Getrusage(unix.RUSAGE_SELF, &use) != nil {
@@ -17,6 +17,9 @@ func readProcess() process {
 	}
 	p := process{cpu: time.Duration(use.Utime.Nano() + use.Stime.Nano()), minor: use.Minflt, major: use.Majflt, ok: true}
 	if self, err := procfs.Self(); err == nil {
+		if pages, err := self.Statm(); err == nil {
+			p.memory = int64(pages.Resident-pages.Shared) * int64(os.Getpagesize())
+		}
 		if io, err := self.IO(); err == nil {
 			p.written, p.hasWritten = int64(io.WriteBytes)-io.CancelledWriteBytes, true
 			p.read = int64(io.ReadBytes)

@@ -187,7 +187,7 @@ func TestJavaDoesEveryScenario(t *testing.T) {
 		t.Skip("takes a Java virtual machine, and Maven once; run with -java")
 	}
 	for _, generation := range []string{"v4", "v5"} {
-		for _, name := range []string{"append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "destroy"} {
+		for _, name := range []string{"append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "retention", "destroy"} {
 			t.Run(generation+"/"+name, func(t *testing.T) { javaDoes(t, generation, name) })
 		}
 	}
@@ -221,7 +221,7 @@ func javaDoes(t *testing.T, generation, name string) {
 	}
 	for _, op := range o.Ops {
 		// The peer does not see into a deletion, and looks at its rebuilding once a second.
-		cannot := strings.HasPrefix(op.Name, "destroy.") || op.Name == "rebuild.mib"
+		cannot := strings.HasPrefix(op.Name, "destroy.") || op.Name == "rebuild.mib" || name == "retention" && op.Name != "append"
 		if (op.Service.Count() == 0) != cannot {
 			t.Errorf("%s was timed %d times", op.Name, op.Service.Count())
 		}

@@ -6,7 +6,7 @@ import "fmt"
 var rocketMQProgram = program{
 	name:       RocketMQ,
 	command:    []string{"scripts/rocketmq/run.sh"},
-	scenarios:  []string{"append", "append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "destroy"},
+	scenarios:  []string{"append", "append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "retention", "destroy"},
 	durability: rocketMQDurability,
 	configs:    rocketMQConfigs,
 }

@@ -81,9 +81,9 @@ func (p *Comparison) divisor(r *Run) float64 {
 	case p.Asked == nil:
 		return r.value(p.ToMetric)
 	case p.To == nil:
-		return float64(p.Asked.PlusNs)
+		return p.Asked.Plus()
 	}
-	return r.value(p.ToMetric) + float64(p.Asked.PlusNs)
+	return r.value(p.ToMetric) + p.Asked.Plus()
 }
 
 // ratios returns the ratio of each block.
@@ -316,7 +316,7 @@ func (r *Run) value(m result.Metric) float64 {
 			return 1e9 / achieved
 		}
 		return achieved
-	case result.CPU, result.Written:
+	case result.CPU, result.Written, result.Stored, result.Memory:
 		if r.Manifest.End != nil {
 			if v, ok := (&result.Summary{Cost: r.Manifest.End.Cost}).Figure(m); ok {
 				return v

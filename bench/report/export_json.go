@@ -61,7 +61,8 @@ func (p *Comparison) jsonRatio() object {
 	low, high := p.bounds()
 	shown := map[string]any{shownYes: true, shownNo: false}[p.shown()] // null: nothing is wanted, or there is no conclusion
 	return object{
-		"name": p.Asked.Name, "of": p.Asked.Of, "to": p.Asked.To, "plus_ns": p.Asked.PlusNs, "at_least": bound(p.Asked.AtLeast), "at_most": bound(p.Asked.AtMost), "note": p.Asked.Note,
+		"name": p.Asked.Name, "of": p.Asked.Of, "to": p.Asked.To, "plus_ns": p.Asked.PlusNs, "plus_bytes": p.Asked.PlusBytes,
+		"at_least": bound(p.Asked.AtLeast), "at_most": bound(p.Asked.AtMost), "note": p.Asked.Note,
 		"of_values": p.OfValues, "to_values": p.ToValues, "uncounted": p.Uncounted,
 		"ratio": null(estimate), "low": null(low), "high": null(high), "shown": shown,
 	}

@@ -84,7 +84,7 @@ func figureText(m result.Metric, v float64) string {
 	if m.Kind == result.Rate && !math.IsNaN(v) {
 		return chart.PerSecond(v) + "/s"
 	}
-	if m.Kind == result.Written && !math.IsNaN(v) {
+	if m.IsSize() && !math.IsNaN(v) {
 		return bytesOf(v)
 	}
 	return chart.Duration(v)

@@ -13,12 +13,14 @@ import (
 //	append.period          the time from one operation to the next: one second divided by that
 //	append.cpu             processor time of the whole process per operation
 //	append.written         bytes that the store's block device wrote per operation; see IO
+//	append.stored          bytes by which the log grew per operation
+//	append.memory          anonymous memory of the process at the end, in bytes
 //
 // Times are in nanoseconds.
 type Metric struct {
 	Op        string // "" for the hiccup meter
-	Kind      Kind   // "" for the hiccup meter; Rate, Period, CPU and Written beside Kinds
-	Statistic string // "p50" to "p99.99" or "max"; "" for those four
+	Kind      Kind   // "" for the hiccup meter; one of Kinds, or of the constants below
+	Statistic string // "p50" to "p99.99" or "max"; "" for those constants
 }
 
 // What a metric can be of an operation beside its times.
@@ -27,11 +29,13 @@ const (
 	Period  Kind = "period"
 	CPU     Kind = "cpu"
 	Written Kind = "written"
+	Stored  Kind = "stored"
+	Memory  Kind = "memory"
 )
 
 // ParseMetric reads a metric; the error describes one.
 func ParseMetric(text string) (Metric, error) {
-	for _, kind := range []Kind{Rate, Period, CPU, Written} {
+	for _, kind := range []Kind{Rate, Period, CPU, Written, Stored, Memory} {
 		if op, ok := strings.CutSuffix(text, "."+string(kind)); ok && op != "" {
 			return Metric{Op: op, Kind: kind}, nil
 		}
@@ -65,12 +69,15 @@ func (m Metric) String() string {
 	return Tag(m.Op, m.Kind) + "." + m.Statistic
 }
 
+// IsSize reports whether the metric is in bytes.
+func (m Metric) IsSize() bool { return m.Kind == Written || m.Kind == Stored || m.Kind == Memory }
+
 // quantity names what the metric measures, with its article.
 func (m Metric) quantity() string {
-	switch m.Kind {
-	case Rate:
+	switch {
+	case m.Kind == Rate:
 		return "a rate"
-	case Written:
+	case m.IsSize():
 		return "a size"
 	}
 	return "a time"
@@ -92,8 +99,8 @@ func (s *Summary) Figure(m Metric) (value float64, ok bool) {
 		return *s.AchievedPerSecond, true
 	case CPU:
 		return s.Cost.CPU()
-	case Written:
-		return s.Cost.Written()
+	case Written, Stored, Memory:
+		return s.Cost.size(m.Kind)
 	}
 	figures := s.Hiccup
 	if m.Op != "" {

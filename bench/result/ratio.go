@@ -8,13 +8,14 @@ import (
 
 // Ratio is a figure that a study sets out to show: one metric divided by another of
 // the same block, of two cells or of one. Both are times, rates or sizes. Or it is a time
-// divided by one that is wanted.
+// or a size divided by one that is wanted.
 type Ratio struct {
 	Name string     `json:"name"` // as printed
 	Of   CellMetric `json:"of"`
-	To   CellMetric `json:"to"` // what Of is divided by; empty for PlusNs alone
-	// PlusNs is added to the figure of To.
-	PlusNs int64 `json:"plus_ns,omitempty"`
+	To   CellMetric `json:"to"` // what Of is divided by; empty for Plus alone
+	// PlusNs, or for sizes PlusBytes, is added to the figure of To.
+	PlusNs    int64 `json:"plus_ns,omitempty"`
+	PlusBytes int64 `json:"plus_bytes,omitempty"`
 	// AtLeast and AtMost are what is wanted of it; 0 for no such bound.
 	AtLeast float64 `json:"at_least,omitempty"`
 	AtMost  float64 `json:"at_most,omitempty"`
@@ -30,13 +31,19 @@ type CellMetric struct {
 
 func (c CellMetric) String() string { return c.Metric + " of " + c.Cell }
 
+// Plus returns what is added to the figure of To, in its unit.
+func (r Ratio) Plus() float64 { return float64(r.PlusNs + r.PlusBytes) }
+
 // Divisor describes what Of is divided by.
 func (r Ratio) Divisor() string {
 	plus := time.Duration(r.PlusNs).String()
+	if r.PlusBytes != 0 {
+		plus = fmt.Sprintf("%d bytes", r.PlusBytes)
+	}
 	switch {
 	case r.To == CellMetric{}:
 		return plus
-	case r.PlusNs == 0:
+	case r.Plus() == 0:
 		return r.To.String()
 	}
 	return r.To.String() + " and " + plus
@@ -48,10 +55,9 @@ func (r Ratio) validate(cells map[string]bool) error {
 	if r.Name == "" {
 		return fmt.Errorf("ratio of %s to %s: want a name", r.Of, r.To)
 	}
-	plus := Metric{}.quantity()
-	quantities := []string{plus, plus}
+	var quantities []string
 	for i, c := range []CellMetric{r.Of, r.To} {
-		if i == 1 && r.To == (CellMetric{}) && r.PlusNs > 0 {
+		if i == 1 && r.To == (CellMetric{}) && r.Plus() > 0 {
 			break
 		}
 		if !cells[c.Cell] {
@@ -61,10 +67,13 @@ func (r Ratio) validate(cells map[string]bool) error {
 		if err != nil {
 			return fmt.Errorf("ratio %q: %w", r.Name, err)
 		}
-		quantities[i] = m.quantity()
+		quantities = append(quantities, m.quantity())
 	}
 	if r.PlusNs != 0 {
-		quantities = append(quantities, plus)
+		quantities = append(quantities, Metric{Kind: Period}.quantity())
+	}
+	if r.PlusBytes != 0 {
+		quantities = append(quantities, Metric{Kind: Memory}.quantity())
 	}
 	slices.Sort(quantities)
 	if q := slices.Compact(quantities); len(q) > 1 {

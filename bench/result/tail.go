@@ -76,6 +76,9 @@ type Cost struct {
 	// Garbage collections, and their pauses in all.
 	GCs       uint32 `json:"gcs"`
 	GCPauseNs int64  `json:"gc_pause_ns"`
+	// MemoryBytes is the resident anonymous memory of the process after the last operation, that
+	// of the lab included; 0 where it is not known.
+	MemoryBytes int64 `json:"memory_bytes,omitempty"`
 	// IO is nil for a peer, a baseline, and a store that is on no block device.
 	IO *IO `json:"io,omitempty"`
 }
@@ -93,12 +96,18 @@ type IO struct {
 	LogEvictedBytes *int64 `json:"log_evicted_bytes"`
 }
 
-// Written returns IO.WrittenBytes. It is false where that is not known.
-func (c *Cost) Written() (bytes float64, ok bool) {
-	if c == nil || c.IO == nil {
-		return 0, false
+// size returns the figure Written, Stored or Memory. It is false where that is not known.
+func (c *Cost) size(kind Kind) (bytes float64, ok bool) {
+	switch {
+	case c == nil:
+	case kind == Written && c.IO != nil:
+		return c.IO.WrittenBytes, true
+	case kind == Stored && c.StoredBytes != nil:
+		return *c.StoredBytes, true
+	case kind == Memory:
+		return float64(c.MemoryBytes), c.MemoryBytes > 0
 	}
-	return c.IO.WrittenBytes, true
+	return 0, false
 }
 
 // CPU returns the processor time of the whole process per operation in nanoseconds. It is

@@ -17,7 +17,7 @@ func (s Spec) ratios(cells []result.Cell) ([]result.Ratio, error) {
 	var errs []error
 	for i, r := range s.Ratios {
 		for _, c := range []CellMetricSpec{r.Of, r.To} {
-			if c == (CellMetricSpec{}) && r.Plus > 0 {
+			if c == (CellMetricSpec{}) && (r.Plus > 0 || r.PlusBytes > 0) {
 				continue // Of is divided by Plus; an empty Of is refused with the study
 			}
 			if err := c.check(cells); err != nil {
@@ -25,7 +25,8 @@ func (s Spec) ratios(cells []result.Cell) ([]result.Ratio, error) {
 			}
 		}
 		all = append(all, result.Ratio{
-			Name: r.Name, Of: result.CellMetric(r.Of), To: result.CellMetric(r.To), PlusNs: int64(r.Plus), AtLeast: r.AtLeast, AtMost: r.AtMost, Note: r.Note,
+			Name: r.Name, Of: result.CellMetric(r.Of), To: result.CellMetric(r.To), PlusNs: int64(r.Plus), PlusBytes: int64(r.PlusBytes),
+			AtLeast: r.AtLeast, AtMost: r.AtMost, Note: r.Note,
 		})
 	}
 	return all, errors.Join(errs...)

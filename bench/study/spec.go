@@ -128,13 +128,14 @@ type ScenarioSpec struct {
 
 // RatioSpec is a result.Ratio.
 type RatioSpec struct {
-	Name    string         `yaml:"name" json:"name"`
-	Of      CellMetricSpec `yaml:"of" json:"of"`
-	To      CellMetricSpec `yaml:"to" json:"to"`               // may be left out beside Plus
-	Plus    Duration       `yaml:"plus" json:"plus,omitempty"` // added to the figure of To
-	AtLeast float64        `yaml:"atLeast" json:"atLeast,omitempty"`
-	AtMost  float64        `yaml:"atMost" json:"atMost,omitempty"`
-	Note    string         `yaml:"note" json:"note,omitempty"` // what the ratio shows; printed below it
+	Name      string         `yaml:"name" json:"name"`
+	Of        CellMetricSpec `yaml:"of" json:"of"`
+	To        CellMetricSpec `yaml:"to" json:"to"`                         // may be left out beside Plus
+	Plus      Duration       `yaml:"plus" json:"plus,omitempty"`           // added to the figure of To
+	PlusBytes Bytes          `yaml:"plusBytes" json:"plusBytes,omitempty"` // the same for sizes
+	AtLeast   float64        `yaml:"atLeast" json:"atLeast,omitempty"`
+	AtMost    float64        `yaml:"atMost" json:"atMost,omitempty"`
+	Note      string         `yaml:"note" json:"note,omitempty"` // what the ratio shows; printed below it
 }
 
 // CellMetricSpec is a result.CellMetric. A cell is named by the name of its

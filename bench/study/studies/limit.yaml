@@ -7,6 +7,7 @@ doc: how near tuned is to what the machine can do, each figure with its target; 
 #   baseline_memcpy   the same bytes copied into pages that exist
 #   baseline_mmap     the same into pages that the copy makes: what they cost belongs to it
 #   baseline_fsync    a group of writes and a sync
+#   baseline_device   direct writes of the same bytes
 #   baseline_map      a map in place of the index
 #   kept              a log of which nothing is deleted, beside one of four files
 #
@@ -76,6 +77,27 @@ ratios:
     of: {cell: sync.tuned, metric: append.rate}
     to: {cell: sync.rocketmq-java, metric: append.rate}
     atLeast: 4
+  - name: "durable log, written to stored"
+    of: {cell: durable.tuned, metric: append.written}
+    to: {cell: durable.tuned, metric: append.stored}
+    atMost: 1.3
+  - name: "recycled durable log, written to stored"
+    of: {cell: durable.recycle, metric: append.written}
+    to: {cell: durable.recycle, metric: append.stored}
+    atMost: 1.3
+  - name: "bounded log alone, to baseline_device"
+    of: {cell: log-alone.tuned, metric: append.rate}
+    to: {cell: device.tuned, metric: write.rate}
+    atLeast: 0.8
+    note: "the target holds against the slower of baseline_device and baseline_memcpy."
+  - name: "bounded log alone, to baseline_memcpy"
+    of: {cell: log-alone.tuned, metric: append.rate}
+    to: {cell: memcpy.tuned, metric: write.rate}
+    atLeast: 0.8
+  - name: "bounded log, rate to rocketmq-java"
+    of: {cell: retention.tuned, metric: append.rate}
+    to: {cell: retention.java-dispatch, metric: append.rate}
+    atLeast: 4
   - name: "bounded log, rate to kept"
     of: {cell: retention.tuned, metric: append.rate}
     to: {cell: retention.kept, metric: append.rate}
@@ -97,6 +119,13 @@ ratios:
     of: {cell: lookup.tuned, metric: lookup.service.p50}
     to: {cell: map.tuned, metric: lookup.service.p50}
     atMost: 1.1
+  - name: "lookup in batches, to baseline_map"
+    of: {cell: batch.tuned, metric: lookup.service.p50}
+    to: {cell: map.tuned, metric: lookup.service.p50}
+    atMost: 0.5
+  - name: "lookup in batches, to one at a time"
+    of: {cell: batch.tuned, metric: lookup.service.p50}
+    to: {cell: lookup.tuned, metric: lookup.service.p50}
   - name: "lookup by key, rocketmq-java to tuned"
     of: {cell: lookup.rocketmq-java, metric: lookup.service.p50}
     to: {cell: lookup.tuned, metric: lookup.service.p50}
@@ -108,11 +137,18 @@ ratios:
     of: {cell: bare.tuned, metric: recover.mib.service.p50}
     to: {cell: bare.tuned, metric: scan.mib.service.p50}
     atMost: 2
+  - name: "memory with 1,000 queues, to 64 MiB"
+    of: {cell: queues.tuned, metric: append.memory}
+    plusBytes: 64MiB
+    atMost: 1
+    note: "the histograms of the lab are in the same process and count too."
 configs:
   - {name: rocketmq-java}
+  - {name: java-dispatch, base: rocketmq-java, set: {dispatch: "on"}}
   - {name: rocketmq}
   - {name: tuned}
   - {name: kept, base: tuned, set: {maxLogBytes: 1TiB}}
+  - {name: recycle, base: tuned, set: {destroy: recycle}}
 scenarios:
   - {scenario: append, maxBytes: 2GiB, only: [rocketmq-java, tuned]}
   - {scenario: append, name: append-8, writers: 8, maxBytes: 2GiB, only: [tuned]}
@@ -124,10 +160,15 @@ scenarios:
   - {scenario: append, name: append-1M, rate: 1M, warmup: 100ms, only: [tuned]}
   - {scenario: append_sync, name: sync, writers: 64, only: [rocketmq-java, tuned]}
   - {scenario: baseline_fsync, name: fsync, writers: 64, maxBytes: 512MiB, only: [tuned]}
-  - {scenario: retention, only: [kept, tuned]}
+  - {scenario: retention_sync, name: durable, set: {commitLogFileBytes: 8MiB, dispatch: "off"}, only: [tuned, recycle]}
+  - {scenario: retention, uniqueKeys: true, only: [kept, tuned, java-dispatch]}
+  - {scenario: retention, name: log-alone, set: {dispatch: "off"}, only: [tuned]}
+  - {scenario: baseline_device, name: device, warmup: 0s, duration: 500ms, maxBytes: 1GiB, only: [tuned]}
+  - {scenario: append, name: queues, rate: 50k, warmup: 300ms, duration: 500ms, topics: 10, queues: 100, uniqueKeys: true, set: {dispatch: "on"}, only: [tuned]}
   - {scenario: dispatch, rate: 200k, warmup: 300ms, only: [tuned]}
   - {scenario: dispatch_rebuild, name: rebuild, maxBytes: 128MiB, only: [rocketmq-java, tuned]}
-  - {scenario: lookup, maxBytes: 128MiB, only: [rocketmq-java, tuned]}
-  - {scenario: baseline_map, name: map, maxBytes: 128MiB, only: [tuned]}
+  - {scenario: lookup, duration: 400ms, maxBytes: 128MiB, only: [rocketmq-java, tuned]}
+  - {scenario: lookup_batch, name: batch, duration: 400ms, maxBytes: 128MiB, only: [tuned]}
+  - {scenario: baseline_map, name: map, duration: 400ms, maxBytes: 128MiB, only: [tuned]}
   - {scenario: recover_killed, name: killed, maxBytes: 2GiB, only: [tuned]}
   - {scenario: recover_bare, name: bare, maxBytes: 256MiB, only: [tuned]}

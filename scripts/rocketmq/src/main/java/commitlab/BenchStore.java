@@ -10,14 +10,16 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.apache.rocketmq.common.ServiceThread;
 import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.store.CommitLog;
 import org.apache.rocketmq.store.DefaultMessageStore;
+import org.apache.rocketmq.store.MappedFileQueue;
 import org.apache.rocketmq.store.MessageArrivingListener;
 import org.apache.rocketmq.store.PutMessageResult;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
 
 /**
  * A store as a plan wants it, and what its API has no call for. That is reached by
- * reflection: stopping the dispatch thread, and asking whether the next file is prepared.
+ * reflection: stopping the dispatch thread, the files of the log, and whether the next file is prepared.
  */
 final class BenchStore {
     private static final int FIRST_PUTS = 12;
@@ -118,6 +120,11 @@ final class BenchStore {
         Field f = of.getDeclaredField(name);
         f.setAccessible(true);
         return f;
+    }
+
+    /** The files of the commit log. */
+    MappedFileQueue log() throws ReflectiveOperationException {
+        return (MappedFileQueue) field(CommitLog.class, "mappedFileQueue").get(store.getCommitLog());
     }
 
     /** Puts a message; anything but the store's OK is an exception. */
