@@ -207,7 +207,8 @@ func (d *delayQueues) Deliver(level int, offset int64, u schedule.Unit) error {
 	if u.PhysicalOffset < d.store.log.Min() {
 		return nil // deleted or lost, and logged then
 	}
-	view, err := d.store.queued(u.PhysicalOffset, message.ScheduleTopic, int32(level-1), offset)
+	var view View
+	err := d.store.queued(&view, u.PhysicalOffset, message.ScheduleTopic, int32(level-1), offset)
 	if errors.Is(err, ErrUnreadable) || err != nil && d.store.isClosing() {
 		return err // the next Step tries again
 	}

@@ -145,6 +145,9 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 		return fmt.Errorf("get %s: %w", q.Dir(), s.orClosing(err))
 	}
 	defer units.Release()
+	if filter == nil { // else few of the records may be read
+		s.prefetch(&units, min(limit, s.reads.cached.messages))
+	}
 	r.Status = NoMatchedMessage
 	for at, u := range units.All() {
 		if !s.fits(r, u, limit) {
@@ -161,7 +164,11 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 		if u.IsPrefill() || filter != nil && !matchUnit(q, u.TagsCode, filter) {
 			continue
 		}
-		view, err := s.queued(u.PhysicalOffset, topic, queueID, at)
+		// Read in its place in the slice: a view is too large to be handed on by value.
+		more := append(r.Messages, View{})
+		view := &more[len(r.Messages)]
+		r.Messages = more[:len(r.Messages)] // it may have grown
+		err := s.queued(view, u.PhysicalOffset, topic, queueID, at)
 		if err != nil && s.isClosing() { // not removed: gone with the store
 			r.Release()
 			return fmt.Errorf("get %s: %w", q.Dir(), ErrClosing)
@@ -179,17 +186,26 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 			}
 			continue
 		}
-		r.Messages = append(r.Messages, view)
-		// Matched in its place in the slice, so that the view need not escape.
-		if last := &r.Messages[len(r.Messages)-1]; filter != nil && !filter.MatchRecord(&last.Record) {
-			last.Release()
-			r.Messages = r.Messages[:len(r.Messages)-1]
+		if filter != nil && !filter.MatchRecord(&view.Record) {
+			view.Release()
 			continue
 		}
+		r.Messages = more
 		r.Bytes += int64(u.Size)
 		r.Status = Found
 	}
 	return nil
+}
+
+// prefetch prefetches what is decoded of the first n records: the head, and topic and
+// properties at the end. The waits for the memory then overlap.
+func (s *Store) prefetch(units *consumequeue.Units, n int) {
+	const partBytes = 96
+	for i := range min(n, units.Len()) {
+		u := units.At(i)
+		s.log.Prefetch(u.PhysicalOffset, partBytes)
+		s.log.Prefetch(u.PhysicalOffset+int64(u.Size)-partBytes, partBytes)
+	}
 }
 
 // isMissing reports whether u, one of units, was lost: there are zeros in its place, because its
@@ -219,20 +235,19 @@ func matchUnit(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
 	return filter.MatchUnit(tagsCode)
 }
 
-// queued returns the record that the unit at a queue offset points at. A record
+// queued reads into view the record that the unit at a queue offset points at. A record
 // of another queue or queue offset means that the unit is damaged.
-func (s *Store) queued(physical int64, topic string, queueID int32, offset int64) (View, error) {
-	view, err := s.At(physical)
-	if err != nil {
-		return View{}, err
+func (s *Store) queued(view *View, physical int64, topic string, queueID int32, offset int64) error {
+	if err := s.at(view, physical, 0); err != nil {
+		return err
 	}
 	if (view.QueueOffset != offset || view.QueueID != queueID || string(view.Topic) != topic) && !isLight(view.Record, topic, queueID) {
 		err := fmt.Errorf("%w: the unit at %d of queue %s/%d points at %d, where message %d of %s/%d stands",
 			ErrNotFound, offset, topic, queueID, physical, view.QueueOffset, view.Topic, view.QueueID)
 		view.Release()
-		return View{}, err
+		return err
 	}
-	return view, nil
+	return nil
 }
 
 // fits reports whether one more message may be added: the first always may.
