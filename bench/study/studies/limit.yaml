@@ -160,11 +160,11 @@ scenarios:
   - {scenario: append, name: append-1M, rate: 1M, warmup: 100ms, only: [tuned]}
   - {scenario: append_sync, name: sync, writers: 64, only: [rocketmq-java, tuned]}
   - {scenario: baseline_fsync, name: fsync, writers: 64, maxBytes: 512MiB, only: [tuned]}
-  - {scenario: retention_sync, name: durable, set: {commitLogFileBytes: 8MiB, dispatch: "off"}, only: [tuned, recycle]}
+  - {scenario: retention_sync, name: durable, warmup: 1s, set: {commitLogFileBytes: 8MiB, dispatch: "off"}, only: [tuned, recycle]}
   - {scenario: retention, uniqueKeys: true, only: [kept, tuned, java-dispatch]}
-  - {scenario: retention, name: log-alone, set: {dispatch: "off"}, only: [tuned]}
+  - {scenario: retention, name: log-alone, warmup: 1s, set: {dispatch: "off"}, only: [tuned]}
   - {scenario: baseline_device, name: device, warmup: 0s, duration: 500ms, maxBytes: 1GiB, only: [tuned]}
-  - {scenario: append, name: queues, rate: 50k, warmup: 300ms, duration: 500ms, topics: 10, queues: 100, uniqueKeys: true, set: {dispatch: "on"}, only: [tuned]}
+  - {scenario: append, name: queues, rate: 50k, warmup: 1s, duration: 500ms, topics: 10, queues: 100, uniqueKeys: true, set: {dispatch: "on"}, only: [tuned]}
   - {scenario: dispatch, rate: 200k, warmup: 300ms, only: [tuned]}
   - {scenario: dispatch_rebuild, name: rebuild, maxBytes: 128MiB, only: [rocketmq-java, tuned]}
   - {scenario: lookup, duration: 400ms, maxBytes: 128MiB, only: [rocketmq-java, tuned]}

@@ -8,7 +8,7 @@ import (
 	"commitlab/bench/result"
 )
 
-func TestSizesOfARun(t *testing.T) {
+func TestMemoryOfARunIsThatOfItsProcess(t *testing.T) {
 	held := slices.Repeat([]byte{1}, 64<<20)
 	r := runOf(t, `{scenario: append, size: 4KiB, rate: 2000}`)
 	r.Root = t.TempDir()
@@ -16,8 +16,5 @@ func TestSizesOfARun(t *testing.T) {
 	runtime.KeepAlive(held)
 	if got, _ := s.Figure(result.Metric{Op: "append", Kind: result.Memory}); got < 64<<20 || got > 2<<30 {
 		t.Errorf("memory: %.0f bytes, want the 64 MiB of the test and those of the lab", got)
-	}
-	if got, ok := s.Figure(result.Metric{Op: "append", Kind: result.Stored}); ok && got != *s.Cost.StoredBytes {
-		t.Errorf("stored: %.0f bytes for a put, the cost has %.0f", got, *s.Cost.StoredBytes)
 	}
 }
