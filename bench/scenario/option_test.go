@@ -86,9 +86,9 @@ func TestEveryOptionIsDescribed(t *testing.T) {
 		}
 	}
 	for _, want := range []Option{
-		{"fileReservedMs", "", "", "engine", "fileReservedTime"},
-		{"destroy", "", "background, inline, blocking, recycle", "engine", ""},
-		{"flush", "", "async, sync", "commitlog", "flushDiskType"},
+		{"fileReservedMs", "", "", "engine", "fileReservedTime", ""},
+		{"destroy", "", "background, inline, blocking, recycle", "engine", "", ""},
+		{"flush", "", "async, sync", "commitlog", "flushDiskType", ""},
 	} {
 		i := slices.IndexFunc(options, func(o Option) bool { return o.Name == want.Name })
 		if got := options[i]; got.Package != want.Package || got.RocketMQ != want.RocketMQ || want.Takes != "" && got.Takes != want.Takes {
