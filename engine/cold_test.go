@@ -137,7 +137,9 @@ func TestB77_OnlyRecordsFarBehindTheEndAreCold(t *testing.T) {
 	} {
 		t.Run(string(how), func(t *testing.T) {
 			var counted reading
-			s := openStore(t, scratch(t), small(Options{Mapper: &counted, LogSettings: LogSettings{ColdRead: how, ColdAfterBytes: 10_000}}))
+			o := small(Options{Mapper: &counted, LogSettings: LogSettings{ColdRead: how, ColdAfterBytes: 10_000}})
+			o.Populate = segment.PopulateNone // the window's calls would be counted too
+			s := openStore(t, scratch(t), o)
 			short := put(t, s, newMessage("t", 0, "short"))
 			long := put(t, s, newMessage("t", 0, text("long", 5000)))
 			recent := short
