@@ -27,8 +27,8 @@ type Writer struct {
 	mu       sync.Mutex // guards all below
 	manifest Manifest
 	latency  *os.File
-	log      *hdrhistogram.HistogramLogWriter // writes to buf
-	buf      *bufio.Writer                    // of latency
+	encoder  hist.Encoder
+	buf      *bufio.Writer // of latency
 	counters *jsonLines
 	outliers *jsonLines
 	seen     map[string]bool // tags that have an interval in the log
@@ -60,7 +60,6 @@ func CreateRun(dir string, m Manifest) (*Writer, error) {
 		return nil, fmt.Errorf("create run: %w", err)
 	}
 	w.buf = bufio.NewWriterSize(w.latency, 64<<10)
-	w.log = hdrhistogram.NewHistogramLogWriter(w.buf)
 	if w.counters, err = createLines(filepath.Join(dir, CountersFile)); err != nil {
 		return nil, errors.Join(fmt.Errorf("create run: %w", err), w.latency.Close())
 	}
@@ -81,13 +80,13 @@ func CreateRun(dir string, m Manifest) (*Writer, error) {
 // times and there is no base line; the start line, which readers use as
 // information only, is written in full through OutputComment.
 func (w *Writer) header() error {
-	start := w.manifest.Start
+	start, log := w.manifest.Start, hdrhistogram.NewHistogramLogWriter(w.buf)
 	return errors.Join(
-		w.log.OutputComment("[Logged with commitlab, "+Schema+"]"),
-		w.log.OutputLogFormatVersion(),
-		w.log.OutputComment(fmt.Sprintf("[StartTime: %d.%03d (seconds since epoch), %s]",
+		log.OutputComment("[Logged with commitlab, "+Schema+"]"),
+		log.OutputLogFormatVersion(),
+		log.OutputComment(fmt.Sprintf("[StartTime: %d.%03d (seconds since epoch), %s]",
 			start.Unix(), start.UnixMilli()-1000*start.Unix(), start.Format("2006-01-02T15:04:05.000Z07:00"))),
-		w.log.OutputLegend(),
+		log.OutputLegend(),
 		w.buf.Flush(),
 	)
 }
@@ -137,16 +136,18 @@ func (w *Writer) Tick(t Tick) error {
 	return nil
 }
 
-// interval writes one log line.
+// interval writes one log line: start and length in seconds, the highest value in milliseconds.
 func (w *Writer) interval(tag string, t Tick, d *hist.Dist) error {
 	if err := checkTag(tag); err != nil {
 		return err
 	}
-	h := d.Histogram()
-	h.SetTag(tag)
-	h.SetStartTimeMs(t.Start.UnixMilli())
-	h.SetEndTimeMs(t.End.UnixMilli())
-	if err := w.log.OutputIntervalHistogram(h); err != nil {
+	startMs, endMs := t.Start.UnixMilli(), t.End.UnixMilli()
+	var highestNs int64
+	for upper := range d.Cells() {
+		highestNs = upper
+	}
+	_, err := fmt.Fprintf(w.buf, "Tag=%s,%f,%f,%f,%s\n", tag, float64(startMs)/1e3, float64(endMs-startMs)/1e3, float64(highestNs)/1e6, w.encoder.Encode(d))
+	if err != nil {
 		return fmt.Errorf("%s: %w", tag, err)
 	}
 	w.seen[tag] = true

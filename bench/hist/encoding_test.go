@@ -51,3 +51,21 @@ func TestDecoderReadsWhatTheLibraryWrites(t *testing.T) {
 		t.Error("a histogram of another range is read")
 	}
 }
+
+func TestLibraryReadsWhatTheEncoderWrites(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	var encoder Encoder
+	for _, values := range []int{2000, 0, 1, 3} {
+		want := new(Dist)
+		for range values {
+			want.Record(random.Int64N(1<<(1+random.IntN(40))), 1+random.Int64N(1<<random.IntN(40)))
+		}
+		got, err := hdrhistogram.Decode(encoder.Encode(want))
+		if err != nil || !got.Equals(want.Histogram()) {
+			t.Errorf("%d values: the library reads another histogram, error %v", values, err)
+		}
+		if n := testing.AllocsPerRun(5, func() { encoder.Encode(want) }); n > 0 {
+			t.Errorf("%d values: %v allocations, want none", values, n)
+		}
+	}
+}
