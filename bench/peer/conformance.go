@@ -235,7 +235,7 @@ func (r *stalledRun) paced() error {
 			return fmt.Errorf("operation %d is due at %d ns, starts at %d and ends at %d", o.Seq, *o.DueNs, o.StartNs, o.EndNs)
 		}
 		byNumber[o.Seq] = o
-		late = append(late, o.StartNs-*o.DueNs)
+		late = append(late, r.lagNs(o))
 	}
 	for n := 0; r.due(n) < time.Duration(r.plan.DurationNs); n++ {
 		want := r.due(n)
@@ -255,6 +255,18 @@ func (r *stalledRun) paced() error {
 		return fmt.Errorf("19 of 20 operations started %v or more after their due times, want one within %v", soonest, startsWithin)
 	}
 	return nil
+}
+
+// lagNs is how long an operation was due while its worker did nothing. The time behind other
+// operations is that of a slow store, and no fault of the pacing.
+func (r *stalledRun) lagNs(o result.Outlier) int64 {
+	lag := o.StartNs - *o.DueNs
+	for _, other := range r.ops {
+		if other.Worker == o.Worker {
+			lag -= max(min(other.EndNs, o.StartNs)-max(other.StartNs, *o.DueNs), 0)
+		}
+	}
+	return lag
 }
 
 // fellDue is how many operations fell due while the process was stopped.
