@@ -16,11 +16,14 @@ const lineWidth = 80
 // the width is left, and else two columns further in than the line. A command to be
 // repeated, which a colon sets apart and which ends the line, can still be copied into a shell.
 // An absolute path stays whole, however long it is.
-func Fold(text string) string {
+func Fold(text string) string { return FoldTable(text, lineWidth/2) }
+
+// FoldTable is Fold for a table whose last column may begin up to lastColumn characters in.
+func FoldTable(text string, lastColumn int) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		if columns(strings.TrimRight(line, "\n")) > lineWidth {
-			head, hang := hanging(line)
+			head, hang := hanging(line, lastColumn)
 			end := line[len(strings.TrimRight(line, "\n")):]
 			if at := command.FindStringIndex(line); at != nil {
 				words := inQuotes.ReplaceAllStringFunc(line[at[0]+2:], func(s string) string { return strings.ReplaceAll(s, " ", unitSpace) })
@@ -58,9 +61,9 @@ func (f Folded) Write(p []byte) (int, error) {
 
 // hanging returns how many bytes of a line stay as they are, and the column in which the
 // lines begin that are broken off it.
-func hanging(line string) (head, hang int) {
+func hanging(line string, lastColumn int) (head, hang int) {
 	indent := len(line) - len(strings.TrimLeft(line, " "))
-	if gap := strings.LastIndex(line, "  "); gap >= indent && columns(line[:gap+2]) <= lineWidth/2 {
+	if gap := strings.LastIndex(line, "  "); gap >= indent && columns(line[:gap+2]) <= lastColumn {
 		return gap + 2, columns(line[:gap+2])
 	}
 	return indent, indent + 2

@@ -108,8 +108,13 @@ func TestTextHasAtMost80Columns(t *testing.T) {
 	for _, args := range [][]string{
 		{dir, "--runs"}, {"compare", dir, dir}, {"--help"}, {"text", "--help"}, {"html", "--help"}, {"export", "--help"},
 		{"compare", "--help"}, {"gate", "--help"}, {"trend", "--help"}, {"archive", "--help"}, {"profile", "--help"},
+		{"profile", dir, "-help"}, {"profile", profiled(t, strings.Repeat("long/", 20)+"name.copy", time.Second), "-top", "-output=", "-focus="},
 	} {
-		for line := range strings.Lines(output(t, args...)) {
+		text := strings.ReplaceAll(output(t, args...), "\t", "        ")
+		if text == "" {
+			t.Errorf("report %v prints nothing", args)
+		}
+		for line := range strings.Lines(text) {
 			if utf8.RuneCountInString(strings.TrimSuffix(line, "\n")) > 80 {
 				t.Errorf("report %v: more than 80 columns: %s", args, line)
 			}
