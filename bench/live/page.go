@@ -87,7 +87,7 @@ func (v *View) await(r *http.Request, after int) {
 func (v *View) render(w http.ResponseWriter, name string) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = templates.ExecuteTemplate(w, name, v.data()) // whoever asked has gone
+	_ = templates.ExecuteTemplate(w, name, v.data()) // the client has gone
 }
 
 func (v *View) data() pageData {

@@ -60,7 +60,7 @@ type run struct {
 	time  *report.Timeline
 }
 
-// Plan tells what the command is going to do.
+// Plan announces what the command is going to do.
 func (v *View) Plan(title string, cells []result.Cell, blocks, runs int) {
 	if v == nil {
 		return
@@ -173,7 +173,7 @@ func (v *View) Ended(status result.Status, reason string) {
 	}
 }
 
-// Done tells that no run follows, although some may be left.
+// Done announces that no run follows, although some may be left.
 func (v *View) Done() {
 	if v == nil {
 		return

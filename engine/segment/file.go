@@ -208,7 +208,7 @@ func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
 	return n, err
 }
 
-// Write puts p into the file at pos with pwrite, whatever the positions say; View
+// Write puts p into the file at pos with pwrite, regardless of the positions; View
 // shows it when Write returns. For recovery, which runs alone: many pages are written in
 // this way for what a few first stores through the mapping cost.
 func (f *File) Write(p []byte, pos int64) error {
