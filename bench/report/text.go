@@ -211,8 +211,11 @@ func (t table) part(w io.Writer, widths []int, from, to int) {
 	if strings.Join(t.Columns, "") != "" {
 		t.line(w, t.Columns[0], "", t.Columns[from:to], widths[0], widths[from:to])
 	}
-	for i, r := range t.Rows {
-		if i > 0 && r.Kind != t.Rows[i-1].Kind && (r.Kind == value || r.Kind == noise) {
+	rows := slices.DeleteFunc(slices.Clone(t.Rows), func(r row) bool { // a label alone is not repeated
+		return from > 1 && r.Kind != value && strings.Join(r.Cells[from-1:to-1], "") == ""
+	})
+	for i, r := range rows {
+		if i > 0 && r.Kind != rows[i-1].Kind && (r.Kind == value || r.Kind == noise) {
 			fmt.Fprintln(w)
 		}
 		t.line(w, r.Label, r.indent(), r.Cells[from-1:to-1], widths[0], widths[from:to])
