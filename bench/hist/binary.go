@@ -8,9 +8,9 @@ func (d *Dist) MarshalBinary() ([]byte, error) {
 	b := binary.AppendVarint(nil, d.Extremes.MaxNs)
 	b = binary.AppendVarint(b, d.Extremes.OverRange)
 	b = binary.AppendVarint(b, d.Extremes.ExcessNs)
-	for i, n := range d.cell {
-		if n > 0 {
-			b = binary.AppendVarint(binary.AppendVarint(b, int64(i)), n)
+	for i := range d.stored() {
+		if cell, n := d.at(i); n > 0 {
+			b = binary.AppendVarint(binary.AppendVarint(b, int64(cell)), n)
 		}
 	}
 	return b, nil

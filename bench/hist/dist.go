@@ -31,8 +31,20 @@ type Dist struct {
 	// Extremes is exact where every part that was added kept its own.
 	Extremes Extremes
 
-	cell  []int64 // len cellCount; nil until something was added
-	count int64
+	cell   []int64 // len cellCount; nil until something was added
+	sparse Cells   // the values of a clone, until something is added
+	count  int64
+}
+
+// stored is the number of cells that d has in memory.
+func (d *Dist) stored() int { return len(d.cell) + len(d.sparse) }
+
+// at returns one of them; they are in ascending order.
+func (d *Dist) at(i int) (cell int, n int64) {
+	if d.cell == nil {
+		return d.sparse[i].cell, d.sparse[i].n
+	}
+	return i, d.cell[i]
 }
 
 // Count is the number of values.
@@ -60,10 +72,23 @@ func (d *Dist) Record(ns, n int64) {
 	d.count += n
 }
 
+// grow gives d all cells.
 func (d *Dist) grow() {
-	if d.cell == nil {
-		d.cell = make([]int64, cellCount)
+	if d.cell != nil {
+		return
 	}
+	d.cell = make([]int64, cellCount)
+	for _, e := range d.sparse {
+		d.cell[e.cell] = e.n
+	}
+	d.sparse = nil
+}
+
+// Prefault empties d and writes to all of its memory, so that its first use allocates nothing
+// and has no page faults.
+func (d *Dist) Prefault() {
+	d.grow()
+	d.Reset()
 }
 
 // Take adds what c holds and empties c.
@@ -93,6 +118,9 @@ func (d *Dist) Add(o *Dist) {
 	for i, n := range o.cell {
 		d.cell[i] += n
 	}
+	for _, e := range o.sparse {
+		d.cell[e.cell] += e.n
+	}
 	d.count += o.count
 	d.Extremes.Add(o.Extremes)
 }
@@ -111,13 +139,20 @@ func (d *Dist) Reset() {
 	*d = Dist{cell: d.cell}
 }
 
-// Clone is an independent copy; nil if d is empty.
+// Clone is an independent copy; nil if d is empty. It takes memory only for the cells that
+// hold values, since a run keeps several clones of each interval while it is measured.
 func (d *Dist) Clone() *Dist {
 	if d.Count() == 0 {
 		return nil
 	}
-	c := new(Dist)
-	c.Add(d)
+	filled := 0
+	for range d.Cells() {
+		filled++
+	}
+	c := &Dist{Extremes: d.Extremes, sparse: make(Cells, 0, filled), count: d.count}
+	for upper, n := range d.Cells() {
+		c.sparse = append(c.sparse, filledCell{cellOf(uint64(upper)), n})
+	}
 	return c
 }
 
@@ -126,8 +161,10 @@ func (d *Dist) Histogram() *hdrhistogram.Histogram {
 	if d.Count() == 0 {
 		return hdrhistogram.New(LowestNs, HighestNs, SignificantDigits)
 	}
+	var all Dist
+	all.Add(d)
 	return hdrhistogram.Import(&hdrhistogram.Snapshot{
-		LowestTrackableValue: LowestNs, HighestTrackableValue: HighestNs, SignificantFigures: SignificantDigits, Counts: d.cell,
+		LowestTrackableValue: LowestNs, HighestTrackableValue: HighestNs, SignificantFigures: SignificantDigits, Counts: all.cell,
 	})
 }
 
@@ -143,13 +180,15 @@ func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 // Ascend returns Percentile as a function that passes over the cells once for all its calls. Their
 // percents must not fall, and d must have values and stay unchanged meanwhile.
 func (d *Dist) Ascend() func(percent float64) (ns int64) {
-	cell, below := 0, int64(0) // values in the cells before cell
+	next, cell, seen := 0, 0, int64(0) // values up to and in cell
 	return func(percent float64) int64 {
 		exact := min(max(percent, 0), 100) / 100 * float64(d.count)
 		// The product may exceed a whole number by its rounding error.
 		rank := max(int64(math.Ceil(exact-1e-14*exact)), 1)
-		for ; cell < len(d.cell)-1 && below+d.cell[cell] < rank; cell++ {
-			below += d.cell[cell]
+		for ; next < d.stored() && seen < rank; next++ {
+			var n int64
+			cell, n = d.at(next)
+			seen += n
 		}
 		if d.Extremes.OverRange > 0 && cell == cellOf(HighestNs) {
 			return d.Extremes.MaxNs
@@ -182,8 +221,8 @@ func (d *Dist) Cells() iter.Seq2[int64, int64] {
 		if d == nil {
 			return
 		}
-		for i, n := range d.cell {
-			if n > 0 && !yield(upperEnd(i), n) {
+		for i := range d.stored() {
+			if cell, n := d.at(i); n > 0 && !yield(upperEnd(cell), n) {
 				return
 			}
 		}
@@ -194,6 +233,9 @@ func (d *Dist) Cells() iter.Seq2[int64, int64] {
 func (d *Dist) Above(ns int64) int64 {
 	if d.Count() == 0 || ns >= HighestNs {
 		return 0
+	}
+	if d.cell == nil {
+		return d.sparse.Above(ns)
 	}
 	sum := int64(0)
 	for _, n := range d.cell[cellOf(uint64(max(ns, 0)))+1:] {

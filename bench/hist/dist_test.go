@@ -4,6 +4,7 @@ package hist
 // their number, range and origin.
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"reflect"
@@ -173,5 +174,27 @@ func TestDistributionIsTheSameInAnotherProcess(t *testing.T) {
 	}
 	for cut := range b {
 		_ = got.UnmarshalBinary(b[:cut]) // must not panic
+	}
+}
+
+// Goal: a clone, which has only its filled cells, answers as its original does, also once it grows.
+func TestCloneAnswersAsItsOriginal(t *testing.T) {
+	d := new(Dist)
+	for ns := int64(0); ns < 3*HighestNs; ns += ns/7 + 1 {
+		d.Record(ns, 1+ns%5)
+	}
+	answers := func(d *Dist) string {
+		mean, _ := d.Mean()
+		sent, _ := d.MarshalBinary()
+		at := d.Ascend()
+		return fmt.Sprint(at(0), at(50), at(50), at(90), at(100), mean, d.Above(5000), d.Histogram().Mean(), sent)
+	}
+	clone := d.Clone().Clone()
+	for range 2 {
+		if got, want := answers(clone), answers(d); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+		clone.Record(77, 300)
+		d.Record(77, 300)
 	}
 }

@@ -53,6 +53,19 @@ func newProgress(sink Sink, ops int) progress {
 	}
 }
 
+// prefault prepares the sums of the primary operation, which has these kinds of time beside its
+// service time, and those of the hiccups. Otherwise the first tick would, within the window.
+func (p *progress) prefault(kinds []int) {
+	for kind := range kindCount {
+		if kind == service || slices.Contains(kinds, kind) {
+			p.tickOps[0][kind].Prefault()
+			p.ops[0][kind].Prefault()
+		}
+	}
+	p.tickHiccup.Prefault()
+	p.hiccups.Prefault()
+}
+
 // date turns a time of the run into a date, monotonically.
 func (p *progress) date(t time.Duration) time.Time { return p.wallStart.Add(t) }
 
@@ -67,9 +80,8 @@ func (p *progress) noteWall(wall time.Time, now time.Duration) {
 
 // discardHiccups forgets the hiccups before the window.
 func (r *run) discardHiccups() {
-	var before hist.Dist
 	b := r.hiccup.exchange()
-	before.Take(b.ops[0][service])
+	*b.ops[0][service] = hist.Counts{}
 	b.reset()
 }
 

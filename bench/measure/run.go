@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -133,6 +134,8 @@ func newRun(inst Instance, plan Plan, sink Sink) *run {
 		recorders[i] = newRecorder(len(plan.Ops)+1, kinds, plan.OutlierLimit, beside...)
 	}
 	r.progress = newProgress(sink, len(plan.Ops)+1)
+	r.prefault(kinds)
+	runtime.GC() // so that the garbage of Setup is not collected within the window
 	cut, end := r.plannedWindow()
 	if !r.closed {
 		n := max(pace.Count(plan.Pacer, end)-pace.Count(plan.Pacer, cut), 1)

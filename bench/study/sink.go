@@ -24,8 +24,7 @@ type sink struct {
 }
 
 // keptFor is how much of a run is kept in memory, more than a run of the usual
-// five seconds; keptTicks bounds it for short ticks, each with about a MiB of
-// histograms.
+// five seconds; keptTicks bounds it for short ticks.
 const (
 	keptFor   = 6 * time.Second
 	keptTicks = 64
