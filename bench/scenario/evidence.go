@@ -1,18 +1,19 @@
 package scenario
 
 // evidence has, for each option whose default is a choice of this engine, the study under
-// results that compared it with its alternatives, or why none did.
+// results that compared it with its alternatives, or why none did. "Not told" marks a study
+// that found neither the default nor its alternative better.
 var evidence = map[string]string{
 	"advise":              "results/reference-pages",
-	"allocate":            "none is kept yet; loadgen study defaults compares it",
-	"appendLock":          "results/reference-defaults",
-	"clock":               "results/reference-defaults",
-	"flushIntervalMs":     "results/reference-defaults",
-	"indexHugePages":      "none is kept yet; loadgen study defaults compares it",
-	"populate":            "none is kept yet; loadgen study defaults compares it",
-	"populateWindowBytes": "results/reference-defaults",
-	"prefetch":            "none is kept yet; loadgen study defaults compares it",
-	"recoveryWorkers":     "none is kept yet; loadgen study defaults compares it",
+	"allocate":            "results/reference-defaults",
+	"appendLock":          "results/reference-defaults (not told)",
+	"clock":               "results/reference-defaults (not told)",
+	"flushIntervalMs":     "results/reference-defaults (not told)",
+	"indexHugePages":      "results/reference-defaults (not told)",
+	"populate":            "results/reference-defaults",
+	"populateWindowBytes": "results/reference-defaults (not told)",
+	"prefetch":            "results/reference-defaults (not told)",
+	"recoveryWorkers":     "results/reference-defaults (not told)",
 	"syncPath":            "results/reference-defaults",
 	"warmUp":              "results/reference-quick",
 	"memoryLock":          "results/reference-quick",
