@@ -262,7 +262,8 @@ func (r *stalledRun) paced() error {
 func (r *stalledRun) lagNs(o result.Outlier) int64 {
 	lag := o.StartNs - *o.DueNs
 	for _, other := range r.ops {
-		if other.Worker == o.Worker {
+		stopped := other.StartNs < int64(r.to) && int64(r.to) <= other.EndNs // by us, not by the store
+		if other.Worker == o.Worker && !stopped {
 			lag -= max(min(other.EndNs, o.StartNs)-max(other.StartNs, *o.DueNs), 0)
 		}
 	}
