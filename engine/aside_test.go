@@ -16,9 +16,11 @@ import (
 
 // indexTroubles are accidents of the index of an open store, and how each heals.
 var indexTroubles = map[string]struct{ begin, heal func(dir string) error }{
-	"directory replaced by a file": {
-		func(dir string) error { return errors.Join(os.Rename(dir, dir+".away"), os.WriteFile(dir, nil, 0o644)) },
-		func(dir string) error { return errors.Join(os.Remove(dir), os.Rename(dir+".away", dir)) },
+	"directory replaced by a file": { // atomically, since the store creates a directory that is missing
+		func(dir string) error {
+			return errors.Join(os.WriteFile(dir+".away", nil, 0o644), exchange(dir, dir+".away"))
+		},
+		func(dir string) error { return errors.Join(exchange(dir, dir+".away"), os.Remove(dir+".away")) },
 	},
 	"live file cut": {
 		func(dir string) error {

@@ -109,10 +109,9 @@
 //	recovery/start.go   where recovery starts: the first place that may lack something  (pure)
 //	commitlog/scan.go   verify the log from that file on, several files at a time
 //	recovery/end.go     the log end: torn tail or damage                               (pure)
-//	recover.go          full disk: expired files go ─► abort marker
-//	settle.go           lower the checkpoint, cut, erase
-//	derive.go           sync the log, and meanwhile
-//	rebuild.go          dispatch again what queues and index may lack ─► services
+//	recover.go          full disk: expired files go ─► abort marker ─► lower the checkpoint, cut,
+//	                    erase; sync the log
+//	rebuild.go          meanwhile dispatch again what queues and index may lack ─► services
 //
 // Nothing is read before the lock is held, and no record, unit or key is changed before
 // the log end is decided. A directory that Open refuses may have got missing directories

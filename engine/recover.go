@@ -1,13 +1,18 @@
 package engine
 
 import (
+	"errors"
+	"fmt"
 	"math"
+	"os"
 	"slices"
 	"time"
 
 	"commitlab/engine/commitlog"
 	"commitlab/engine/consumequeue"
+	"commitlab/engine/fsutil"
 	"commitlab/engine/index"
+	"commitlab/engine/mmap"
 	"commitlab/engine/recovery"
 	"commitlab/engine/segment"
 	"commitlab/engine/storedir"
@@ -37,9 +42,8 @@ type (
 
 // An opener applies what package recovery decides about the directory of a store:
 //
-//	open ─► FindStart ─► scan ─► FindEnd ─► settle ─► derive, while the log is synced
+//	open ─► FindStart ─► scan ─► FindEnd ─► settle ─► rebuild, while the log is synced
 //
-// The last two steps have files of their own.
 // Until the log end is known it changes nothing, except that it creates missing
 // directories and an empty checkpoint, and removes files that waited to be recycled. Then
 // expired files of a full disk go, the abort marker is set, and only then anything else is
@@ -274,6 +278,293 @@ func (o *opener) scan(files int) error {
 	}
 	if s.opt.Damage == DamageSkip {
 		r.NewlySkipped = len(o.end.Damages)
+	}
+	return nil
+}
+
+// settle ends log, queues and index at the log end. The checkpoint is lowered first, so
+// that the next Open does not take what is cut here for something that was lost.
+func (o *opener) settle() error {
+	began := time.Now()
+	s, end := o.store, o.end.Offset
+	skipped := o.skipped
+	for _, gap := range o.end.Skipped {
+		skipped = skipped.Add(gap)
+	}
+	skipped = skipped.Within(s.log.Min(), end)
+	if err := saveSkipped(s.dir, o.skipped, skipped); fsutil.IsDiskFull(err) {
+		s.checkpoint.unsaved = skipped
+	} else if err != nil {
+		return err
+	}
+	next := s.checkpoint.saved
+	next.Positions = o.end.Positions(next.Positions, o.start.Queues)
+	if err := s.checkpoint.save(next); err != nil {
+		return err
+	}
+	settlement := commitlog.Settlement{End: end, Skipped: skipped, Erase: !o.clean, Durable: end}
+	if !o.clean {
+		settlement.Durable = next.Positions.LogDurable
+	}
+	if err := s.log.Settle(settlement); err != nil {
+		return err
+	}
+	if s.queues == nil { // otherwise the queues have the offsets, once they are complete
+		o.raiseQueueOffsets()
+	} else if err := cutQueues(s.queues, end); err != nil {
+		return err
+	}
+	if s.index != nil {
+		if err := cutIndex(s.index, end); err != nil {
+			s.dispatch.aside.add(theIndex, s.log.Min(), err)
+		}
+		next.IndexMs = s.index.DurableMs()
+	} else if !o.clean || len(o.end.Damages) > 0 {
+		if err := o.cutUnused(&next); err != nil {
+			return err
+		}
+	}
+	if err := s.checkpoint.save(next); err != nil {
+		return err
+	}
+	r := &s.recovery
+	r.EndOffset, r.Skipped, r.SettleNs = end, skipped, time.Since(began).Nanoseconds()
+	return nil
+}
+
+// cutQueues ends all queues at the log end.
+func cutQueues(queues *consumequeue.Table, end int64) error {
+	if err := queues.Settle(); err != nil {
+		return err
+	}
+	if err := queues.TruncateTo(end); err != nil {
+		return fmt.Errorf("cut consume queues at log offset %d: %w", end, err)
+	}
+	return nil
+}
+
+// cutIndex ends the index at the log end. After an error it is empty.
+func cutIndex(keys *index.Set, end int64) error {
+	err := keys.Recover()
+	if err == nil {
+		err = keys.Truncate(end)
+	}
+	if err != nil {
+		keys.Clear()
+		return fmt.Errorf("cut index at log offset %d: %w", end, err)
+	}
+	return nil
+}
+
+// cutUnused does for the index, or for deletions, queues and index, what settle does where the
+// options use them. The next Open may use them: by then the store was closed in order, and other
+// records have the places of those that were cut.
+func (o *opener) cutUnused(next *storedir.Checkpoint) error {
+	s, end := o.store, o.end.Offset
+	if mayExist(s.dir.Index()) {
+		keys, err := o.loadIndex(false)
+		if err != nil {
+			return err
+		}
+		if err := cutIndex(keys, end); err != nil {
+			s.opt.Logger.Warn("the index was removed; an Open that uses it builds it again from the log", "err", err)
+		}
+		next.IndexMs = keys.DurableMs()
+		next.Positions.Indexed, next.Positions.IndexEnd = 0, -1 // its last record may lack keys
+		if err := errors.Join(keys.Unavailable(), keys.Close()); err != nil {
+			return err
+		}
+	}
+	if s.queues != nil {
+		return nil
+	}
+	deleted, err := s.dir.LoadDeletedTopics()
+	if err != nil {
+		return err
+	}
+	if err := (&dispatcher{deleted: deleted}).cutDeletions(end, s.dir); err != nil {
+		return err
+	}
+	if !mayExist(s.dir.ConsumeQueue()) {
+		return nil
+	}
+	queues, err := o.loadQueues()
+	if err != nil {
+		return err
+	}
+	defer queues.Close()
+	if err := cutQueues(queues, end); err != nil {
+		return err
+	}
+	_, err = queues.Sync(0, func(consumequeue.Entry, error) {})
+	return err
+}
+
+// mayExist reports whether a directory exists, or cannot be looked at.
+func mayExist(dir string) bool {
+	_, err := os.Stat(dir)
+	return !errors.Is(err, os.ErrNotExist)
+}
+
+// complete syncs the log and meanwhile rebuilds what is derived from it: nothing relies
+// on either before the checkpoint is saved again.
+func (o *opener) complete() error {
+	synced := make(chan error, 1)
+	go func() { synced <- o.store.log.SyncSettled() }()
+	err := o.derive()
+	return errors.Join(err, <-synced)
+}
+
+// derive completes queues and index from the settled log and prepares the delivery of delayed
+// messages, before there are readers.
+func (o *opener) derive() error {
+	s, d := o.store, o.store.dispatch
+	if d == nil {
+		return nil
+	}
+	if err := d.cutDeletions(o.end.Offset, s.dir); err != nil {
+		return err
+	}
+	if err := d.finishDeletions(); err != nil {
+		return err
+	}
+	if err := o.rebuild(); err != nil {
+		return fmt.Errorf("dispatch the log from offset %d: %w", s.recovery.DispatchOffset, err)
+	}
+	if len(s.log.Skipped()) > 0 && o.start.Queues <= s.log.Min() { // all units were compared, but for those of skipped records
+		d.mendHoles()
+	}
+	if err := s.queues.CorrectMin(s.log.Min()); err != nil { // the cleaner tries again
+		s.opt.Logger.Warn("the first offset of a consume queue could not be corrected; until the next cleaning it seems to have messages that are deleted", "err", err)
+	}
+	s.resumeQueueOffsets()
+	if d.complete() < s.log.Committed() { // the queues do not have the last offsets yet
+		o.raiseQueueOffsets()
+		if err := o.raiseLightOffsets(); err != nil {
+			return err
+		}
+	}
+	s.delivery = newDelivery(s, o.delays, o.deliveries.Sources(o.end))
+	s.warnDelayed()
+	return nil
+}
+
+// raiseQueueOffsets lets the log assign only queue offsets behind those of its records.
+func (o *opener) raiseQueueOffsets() {
+	for key, offset := range o.end.Next {
+		o.store.log.RaiseQueueOffset(key.Topic, key.ID, offset)
+	}
+}
+
+// raiseLightOffsets does the same for light queues, which the scan has left out, from the
+// records that are not dispatched yet. It counts these records.
+func (o *opener) raiseLightOffsets() (err error) {
+	defer mmap.Recover(&err, mmap.GuardFaults())
+	s, d := o.store, o.store.dispatch
+	for at := d.complete(); at < d.repairEnd; at = d.batch.next {
+		d.read(d.batch, at, d.repairEnd)
+		for i := range d.batch.jobs {
+			job := &d.batch.jobs[i]
+			if job.record.PhysicalOffset >= d.at.Load() {
+				s.undispatched++
+			}
+			if job.light {
+				for place := range job.record.LightPlaces() {
+					s.log.RaiseQueueOffset(string(place.Topic), place.QueueID, place.QueueOffset+1)
+				}
+			}
+		}
+		d.batch.view.Release()
+		if d.batch.next == at {
+			return d.batch.err
+		}
+	}
+	return nil
+}
+
+// rebuild dispatches what queues and index may lack, up to the log end. All of it counts
+// as durable. What finds no space on a full disk, or is not confirmed, it leaves to the
+// dispatcher, with repair set.
+func (o *opener) rebuild() error {
+	s, d := o.store, o.store.dispatch
+	end := s.log.Committed()
+	from := recovery.Clamp(s.log.Min(), o.start.Dispatch, end)
+	d.at.Store(from)
+	d.queuesFrom, d.repair, d.repairEnd = o.start.Queues, true, end
+	if o.start.Partial {
+		d.assigned = o.end.Next
+	}
+	d.confirmed.Store(math.MaxInt64)
+	if s.opt.Replicated {
+		d.confirmed.Store(recovery.Clamp(s.log.Min(), o.saved.ConfirmOffset, end))
+	}
+	s.recovery.DispatchOffset = from
+	o.meter.Begin("dispatch", 0, end-from)
+	if s.index != nil {
+		s.index.BeginBuild()
+		d.indexFrom = s.index.EndPhysical()
+	}
+	r := rebuild{dispatch: d, end: min(end, d.confirmed.Load()), progress: func(bytes int64) { o.meter.Add(bytes, false) }}
+	err := r.run(s.opt.RecoveryWorkers > 1)
+	if s.opt.Replicated && errors.Is(err, errNoRecord) { // confirmed up to within a message, which waits
+		err = nil
+	}
+	d.endRepair()
+	if fsutil.IsDiskFull(err) {
+		s.opt.Logger.Warn("queues and index lack messages until the disk has space", "from", d.at.Load(), "to", end, "err", err)
+	} else if err != nil {
+		return err
+	}
+	if s.index != nil {
+		if err := s.index.EndBuild(); err != nil {
+			d.aside.add(theIndex, end, err)
+		}
+	}
+	_, took := o.meter.End()
+	s.recovery.RecordsDispatched, s.recovery.DispatchNs = d.messages.Load(), took.Nanoseconds()
+	return nil
+}
+
+// resumeQueueOffsets sets the queue offsets that the log assigns next: the end of each
+// queue, and the end of a deleted topic unless something was put to it since.
+//
+// Note: the records of the log do not have them. RocketMQ assigns the offsets of a topic
+// that it has deleted from 0 again, and the older records, with higher ones, may still be
+// there. No queue takes a unit that leaves a gap behind the last one.
+func (s *Store) resumeQueueOffsets() {
+	for _, e := range s.queues.All() {
+		s.log.RaiseQueueOffset(e.Topic, e.ID, e.Max())
+	}
+	for topic, deletion := range s.dispatch.deleted {
+		for id, next := range deletion.Next {
+			if q := s.queues.Get(topic, id); q == nil || q.MaxPhysical() == 0 {
+				s.log.RaiseQueueOffset(topic, id, next)
+			}
+		}
+	}
+}
+
+// loadSkipped reads the ranges of the log that an earlier Open has skipped.
+func loadSkipped(dir storedir.Layout) (commitlog.Ranges, error) {
+	saved, err := dir.LoadSkipped()
+	var ranges commitlog.Ranges
+	for _, r := range saved {
+		ranges = ranges.Add(commitlog.Range(r))
+	}
+	return ranges, err
+}
+
+// saveSkipped makes the skipped ranges durable, if they have changed.
+func saveSkipped(dir storedir.Layout, before, now commitlog.Ranges) error {
+	if slices.Equal(before, now) {
+		return nil
+	}
+	saved := make([]storedir.SkippedRange, len(now))
+	for i, r := range now {
+		saved[i] = storedir.SkippedRange(r)
+	}
+	if err := dir.SaveSkipped(saved); err != nil {
+		return fmt.Errorf("save the skipped ranges of the commit log: %w", err)
 	}
 	return nil
 }

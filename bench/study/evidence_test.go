@@ -20,7 +20,7 @@ func TestEachDefaultOfOurOwnHasItsStudy(t *testing.T) {
 			t.Errorf("%s is %s and not %s, without a study or a reason", o.Name, o.Default, theirs)
 		}
 		if strings.HasPrefix(o.Study, "results/") {
-			if _, err := os.Stat(filepath.Join("../..", o.Study, "report.txt")); err != nil {
+			if _, err := os.Stat(filepath.Join("../..", strings.TrimSuffix(o.Study, " (not told)"), "report.txt")); err != nil {
 				t.Errorf("%s: %v", o.Name, err)
 			}
 		}
