@@ -164,7 +164,7 @@ func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot, took map[string]time.Duration, mayBegin func() bool) (tally Tally, loads []*result.Load, err error) {
 	count := func(slot result.Slot, m result.Manifest) {
 		tally.count(slot, m)
-		if m.End != nil {
+		if m.End != nil && time.Duration(m.DurationNs)*time.Duration(len(slots)) >= shortestJudged {
 			loads = append(loads, m.End.Load)
 		}
 	}
@@ -217,6 +217,11 @@ const (
 	mostSteal     = 0.25
 	mostThrottled = 0.1
 )
+
+// shortestJudged exempts very short blocks: a run counts in that average if its planned window,
+// times the runs of its block, is at least this long. The kernel reports steal in steps of 10 ms,
+// and a few of them would spoil a shorter block.
+const shortestJudged = 500 * time.Millisecond
 
 // spoiled states why a block must be dropped, whole; "" if it stands. It sees nothing
 // of what the targets did.

@@ -330,9 +330,10 @@ func TestSpoiledBlockIsDroppedWholeAndRepeated(t *testing.T) {
 	dir := create(t, tiny)
 	stolen := map[int]int{1: 1, 2: 2} // by block: attempts that the host spoils
 	var dropped []int
+	window := time.Second
 	r := Runner{
 		Launch: func(_ context.Context, dir *result.Dir, slot result.Slot) error {
-			w, err := dir.CreateRun(result.Manifest{Cell: slot.Cell, Block: slot.Block, Position: slot.Position})
+			w, err := dir.CreateRun(result.Manifest{Cell: slot.Cell, Block: slot.Block, Position: slot.Position, DurationNs: int64(window)})
 			if err != nil {
 				return err
 			}
@@ -360,6 +361,10 @@ func TestSpoiledBlockIsDroppedWholeAndRepeated(t *testing.T) {
 	}
 	if lines, err := dir.Dropped(); err != nil || len(lines) != 3 {
 		t.Errorf("dropped are %v, %v; want three attempts", lines, err)
+	}
+	window, stolen[1] = 50*time.Millisecond, 2
+	if tally, err := r.Run(t.Context(), create(t, tiny)); err != nil || tally.OK != 6 {
+		t.Errorf("tally is %+v, %v; want that blocks too short to be judged stand", tally, err)
 	}
 }
 
