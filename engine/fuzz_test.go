@@ -131,6 +131,8 @@ func (u *fuzzRun) refused(t *testing.T, err error) {
 	if errors.As(err, &damage) {
 		if _, there := u.files["checkpoint"]; !there {
 			delete(after, "checkpoint")
+		} else if len(u.files["checkpoint"]) == 0 { // an empty one is created like a missing one
+			after["checkpoint"] = nil
 		}
 		for name, content := range after {
 			if before, there := u.files[name]; !there || !bytes.Equal(before, content) {
