@@ -8,10 +8,8 @@ func (d *Dist) MarshalBinary() ([]byte, error) {
 	b := binary.AppendVarint(nil, d.Extremes.MaxNs)
 	b = binary.AppendVarint(b, d.Extremes.OverRange)
 	b = binary.AppendVarint(b, d.Extremes.ExcessNs)
-	for i := range d.stored() {
-		if cell, n := d.at(i); n > 0 {
-			b = binary.AppendVarint(binary.AppendVarint(b, int64(cell)), n)
-		}
+	for c := d.cursor(); c.next(); {
+		b = binary.AppendVarint(binary.AppendVarint(b, int64(c.cell)), c.n)
 	}
 	return b, nil
 }

@@ -32,19 +32,8 @@ type Dist struct {
 	Extremes Extremes
 
 	cell   []int64 // len cellCount; nil until something was added
-	sparse Cells   // the values of a clone, until something is added
+	packed []byte  // the values of a clone, until something is added; see pack
 	count  int64
-}
-
-// stored is the number of cells that d has in memory.
-func (d *Dist) stored() int { return len(d.cell) + len(d.sparse) }
-
-// at returns one of them; they are in ascending order.
-func (d *Dist) at(i int) (cell int, n int64) {
-	if d.cell == nil {
-		return d.sparse[i].cell, d.sparse[i].n
-	}
-	return i, d.cell[i]
 }
 
 // Count is the number of values.
@@ -77,11 +66,11 @@ func (d *Dist) grow() {
 	if d.cell != nil {
 		return
 	}
-	d.cell = make([]int64, cellCount)
-	for _, e := range d.sparse {
-		d.cell[e.cell] = e.n
+	c := d.cursor()
+	d.cell, d.packed = make([]int64, cellCount), nil
+	for c.next() {
+		d.cell[c.cell] = c.n
 	}
-	d.sparse = nil
 }
 
 // Prefault empties d and writes to all of its memory, so that its first use allocates nothing
@@ -115,11 +104,8 @@ func (d *Dist) Add(o *Dist) {
 		return
 	}
 	d.grow()
-	for i, n := range o.cell {
-		d.cell[i] += n
-	}
-	for _, e := range o.sparse {
-		d.cell[e.cell] += e.n
+	for c := o.cursor(); c.next(); {
+		d.cell[c.cell] += c.n
 	}
 	d.count += o.count
 	d.Extremes.Add(o.Extremes)
@@ -139,21 +125,13 @@ func (d *Dist) Reset() {
 	*d = Dist{cell: d.cell}
 }
 
-// Clone is an independent copy; nil if d is empty. It takes memory only for the cells that
-// hold values, since a run keeps several clones of each interval while it is measured.
+// Clone is an independent copy; nil if d is empty. It takes about two bytes for each cell that
+// holds values, since a run keeps several clones of each interval while it is measured.
 func (d *Dist) Clone() *Dist {
 	if d.Count() == 0 {
 		return nil
 	}
-	filled := 0
-	for range d.Cells() {
-		filled++
-	}
-	c := &Dist{Extremes: d.Extremes, sparse: make(Cells, 0, filled), count: d.count}
-	for upper, n := range d.Cells() {
-		c.sparse = append(c.sparse, filledCell{cellOf(uint64(upper)), n})
-	}
-	return c
+	return &Dist{Extremes: d.Extremes, packed: d.pack(), count: d.count}
 }
 
 // Histogram is an independent copy in the library's form, without the extremes.
@@ -180,20 +158,18 @@ func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 // Ascend returns Percentile as a function that passes over the cells once for all its calls. Their
 // percents must not fall, and d must have values and stay unchanged meanwhile.
 func (d *Dist) Ascend() func(percent float64) (ns int64) {
-	next, cell, seen := 0, 0, int64(0) // values up to and in cell
+	c, seen := d.cursor(), int64(0) // values up to and in the cursor's cell
 	return func(percent float64) int64 {
 		exact := min(max(percent, 0), 100) / 100 * float64(d.count)
 		// The product may exceed a whole number by its rounding error.
 		rank := max(int64(math.Ceil(exact-1e-14*exact)), 1)
-		for ; next < d.stored() && seen < rank; next++ {
-			var n int64
-			cell, n = d.at(next)
-			seen += n
+		for seen < rank && c.next() {
+			seen += c.n
 		}
-		if d.Extremes.OverRange > 0 && cell == cellOf(HighestNs) {
+		if d.Extremes.OverRange > 0 && c.cell == cellOf(HighestNs) {
 			return d.Extremes.MaxNs
 		}
-		return min(upperEnd(cell), d.Extremes.MaxNs)
+		return min(upperEnd(c.cell), d.Extremes.MaxNs)
 	}
 }
 
@@ -221,8 +197,8 @@ func (d *Dist) Cells() iter.Seq2[int64, int64] {
 		if d == nil {
 			return
 		}
-		for i := range d.stored() {
-			if cell, n := d.at(i); n > 0 && !yield(upperEnd(cell), n) {
+		for c := d.cursor(); c.next(); {
+			if !yield(upperEnd(c.cell), c.n) {
 				return
 			}
 		}
@@ -234,12 +210,11 @@ func (d *Dist) Above(ns int64) int64 {
 	if d.Count() == 0 || ns >= HighestNs {
 		return 0
 	}
-	if d.cell == nil {
-		return d.sparse.Above(ns)
-	}
-	sum := int64(0)
-	for _, n := range d.cell[cellOf(uint64(max(ns, 0)))+1:] {
-		sum += n
+	sum, limit := int64(0), cellOf(uint64(max(ns, 0)))
+	for c := d.cursor(); c.next(); {
+		if c.cell > limit {
+			sum += c.n
+		}
 	}
 	return sum
 }

@@ -1,0 +1,51 @@
+package hist
+
+import "encoding/binary"
+
+// A cursor passes over the cells of a Dist that hold values, in ascending order.
+type cursor struct {
+	filledCell // the current one
+
+	// What follows it, in one of the two forms.
+	all    []int64
+	packed []byte
+}
+
+// cursor stands in front of the first cell.
+func (d *Dist) cursor() cursor { return cursor{filledCell{cell: -1}, d.cell, d.packed} }
+
+// next moves to the next cell and reports whether there is one.
+func (c *cursor) next() bool {
+	for i, n := range c.all {
+		if n > 0 {
+			c.cell, c.n, c.all = c.cell+i+1, n, c.all[i+1:]
+			return true
+		}
+	}
+	if len(c.packed) == 0 {
+		return false
+	}
+	distance, i := binary.Uvarint(c.packed)
+	n, j := binary.Uvarint(c.packed[i:])
+	c.cell, c.n, c.packed = c.cell+int(distance), int64(n), c.packed[i+j:]
+	return true
+}
+
+// pack returns two varints for each cell that holds values: its distance from the one before,
+// and its count. It allocates once.
+func (d *Dist) pack() []byte {
+	var scratch [2 * binary.MaxVarintLen64]byte
+	size := 0
+	for c, before := d.cursor(), -1; c.next(); before = c.cell {
+		size += len(c.appendTo(scratch[:0], before))
+	}
+	packed := make([]byte, 0, size)
+	for c, before := d.cursor(), -1; c.next(); before = c.cell {
+		packed = c.appendTo(packed, before)
+	}
+	return packed
+}
+
+func (e filledCell) appendTo(packed []byte, before int) []byte {
+	return binary.AppendUvarint(binary.AppendUvarint(packed, uint64(e.cell-before)), uint64(e.n))
+}
