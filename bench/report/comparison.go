@@ -353,7 +353,7 @@ func (b *builder) ratios() {
 			var err error
 			var of, to []*Run
 			p.Of, p.OfMetric, of, err = b.askedRuns(b.studyPaths[i], asked.Of, p)
-			to = of // each of which is divided by the same time, unless there is a To
+			p.ToMetric, to = p.OfMetric, of // each of which is divided by the same time or size, unless there is a To
 			if err == nil && asked.To != (result.CellMetric{}) {
 				p.To, p.ToMetric, to, err = b.askedRuns(b.studyPaths[i], asked.To, p)
 			}

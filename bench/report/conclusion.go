@@ -58,7 +58,7 @@ type Conclusion struct {
 }
 
 // conclude draws the conclusions of a group: every configuration with its base, by
-// every primary metric that the group has.
+// every primary metric that the group has, or would have with own times.
 func (g *Group) conclude(primary []result.Metric) []Conclusion {
 	var out []Conclusion
 	for _, c := range g.Cells {
@@ -67,7 +67,7 @@ func (g *Group) conclude(primary []result.Metric) []Conclusion {
 			continue
 		}
 		for _, m := range primary {
-			if g.hasMetric(m) {
+			if g.hasMetric(m) || g.noOwnTime(m) != "" {
 				out = append(out, g.conclusion(c, base, m))
 			}
 		}
@@ -89,6 +89,22 @@ func (g *Group) hasMetric(m result.Metric) bool {
 		}
 	}
 	return false
+}
+
+// noOwnTime states why a run of the group lacks a metric that needs own times; "" if none does.
+func (g *Group) noOwnTime(m result.Metric) string {
+	needsOwn := m.Kind == result.Own || m.Kind == result.Sojourn && !g.Closed
+	if m.Op != g.Primary || !needsOwn {
+		return ""
+	}
+	for _, c := range g.Cells {
+		for _, r := range c.Runs {
+			if end := r.Manifest.End; end != nil && end.Accounting != nil && !end.Accounting.Own {
+				return end.Accounting.Why
+			}
+		}
+	}
+	return ""
 }
 
 func (g *Group) conclusion(c, base *Cell, m result.Metric) Conclusion {
@@ -238,6 +254,9 @@ func (g *Group) missing(c, base *Cell, m result.Metric) string {
 	}
 	if why := g.unjudged(m); why != "" {
 		return "not judged: " + why
+	}
+	if why := g.noOwnTime(m); why != "" && !g.hasMetric(m) {
+		return "own time is not available: " + why
 	}
 	return notOfBoth
 }

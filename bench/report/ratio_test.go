@@ -26,6 +26,7 @@ func asking(t *testing.T, blocks int, change func(cell string, m *result.Manifes
 		{Name: "to a time", Of: metric("append.tuned", "append.service.p50"), PlusNs: 2000, AtMost: 1},
 		{Name: "to more", Of: metric("append.tuned", "append.service.p50"), To: metric("append.tuned", "hiccup.p99"), PlusNs: 1500, AtMost: 1},
 		{Name: "processor", Of: metric("append.tuned", "append.cpu"), To: metric("rebuild.tuned", "rebuild.cpu")},
+		{Name: "to a size", Of: metric("append.tuned", "append.memory"), PlusBytes: 64 << 20},
 		{Name: "never", Of: metric("append.tuned", "roll.service.p99"), To: metric("append.tuned", "hiccup.p99")},
 	}}
 	cells := []string{"append", "rebuild"}
@@ -53,7 +54,7 @@ func asking(t *testing.T, blocks int, change func(cell string, m *result.Manifes
 				ops = append(ops, result.OpTimes{Name: "message", Service: message})
 			}
 			e := result.End{Status: result.OK, WindowNs: int64(time.Second), AchievedPerSecond: &rate, Done: 100,
-				Cost: &result.Cost{CPUNs: map[string]float64{"workers": 500, "rest": 250}}}
+				Cost: &result.Cost{CPUNs: map[string]float64{"workers": 500, "rest": 250}, MemoryBytes: 16 << 20}}
 			if scenario == "rebuild" { // the services are in the whole
 				e.Cost.CPUNs = map[string]float64{"process": 500, result.RoleFlush: 250}
 			}
@@ -114,6 +115,7 @@ func TestReportShowsWhatAStudyAsksFor(t *testing.T) {
 		"to a time":               "900 ns 2.00 µs ×0.450 0.450–0.450 6, 0.450–0.450 at most 1.00 yes",
 		"to more":                 "900 ns 1.80 µs ×0.500 0.500–0.500 6, 0.500–0.500 at most 1.00 yes",
 		"processor":               "750 ns 500 ns ×1.50 1.50–1.50 6, 1.50–1.50 – –",
+		"to a size":               "16 MiB 64 MiB ×0.250 0.250–0.250 6, 0.250–0.250 – –",
 		"never":                   "– – – – none – –",
 	} {
 		if rows[name] != want {
@@ -180,7 +182,7 @@ func TestRatiosAreExported(t *testing.T) {
 		"rebuild, half of append append.period 6 true true", "rebuild, as append append.period 6 true false",
 		"rebuild, at most append.period 6 true null", "to the machine append.service.p99 6 true null",
 		"rates append.rate 6 true false", "to a time append.service.p50 6 true true", "to more append.service.p50 6 true true",
-		"processor append.cpu 6 true null", "never roll.service.p99 0 false null",
+		"processor append.cpu 6 true null", "to a size append.memory 6 true null", "never roll.service.p99 0 false null",
 	}
 	if strings.Join(lines, "\n") != strings.Join(want, "\n") {
 		t.Errorf("exported are\n%s\nwant\n%s", strings.Join(lines, "\n"), strings.Join(want, "\n"))
