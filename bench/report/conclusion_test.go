@@ -400,13 +400,14 @@ func TestPrimaryMetricsOfNoTableAreJudged(t *testing.T) {
 func TestScenarioWithoutOwnTimeIsNotTold(t *testing.T) {
 	same := func(int) float64 { return 1000 }
 	b := simulated(8, same, same, same)
-	b.report.Studies[0].Primary = []string{"append.own.p99", "lookup.own.p50"}
 	for _, c := range b.order {
 		for _, r := range c.Runs {
 			r.Manifest.End.Accounting = &result.Accounting{Why: "64 workers on 2 processors"}
 		}
 	}
-	got := b.finish().Conclusions
+	got := b.finish().Groups[0].conclude([]result.Metric{
+		{Op: "append", Kind: result.Own, Statistic: "p99"}, {Op: "lookup", Kind: result.Own, Statistic: "p50"},
+	})
 	if len(got) != 1 || got[0].line() != "append own p99: not told; own time is not available: 64 workers on 2 processors" {
 		t.Errorf("got %+v, want one conclusion that names the reason", got)
 	}
