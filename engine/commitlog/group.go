@@ -16,7 +16,7 @@ type group struct {
 
 	gathered chan struct{} // gets a token from the last of those awaited
 
-	previous groupSync // used only by the caller of sync
+	previous groupSync // used only by the caller of gather and sync
 }
 
 func newGroup() *group {
@@ -127,7 +127,6 @@ func (g *group) sync(flush func() error) (members int, err error) {
 	if g.waiting() == 0 {
 		return 0, nil
 	}
-	g.gather()
 	g.mu.Lock()
 	r := g.next
 	g.next = nil
@@ -140,12 +139,15 @@ func (g *group) sync(flush func() error) (members int, err error) {
 	return r.members, err
 }
 
-// gather waits a moment for appends that are about to join: the members of the last
-// round, which were just woken and may come back, and those that joined while it was
+// gather, before a sync, waits a moment for appends that are about to join: the members of the
+// last round, which were just woken and may come back, and those that joined while it was
 // synced. Without it the first few to come back would have a sync
 // of their own, and the others would wait for it and for the next. It sleeps, so
 // that they have every processor to themselves; the last of them wakes it.
 func (g *group) gather() {
+	if g.waiting() == 0 {
+		return
+	}
 	limit := g.previous.patience(time.Now())
 	if limit == 0 || !g.await(g.previous.members+g.previous.joined) {
 		return

@@ -35,6 +35,7 @@ func TestSyncWaitsForItsCohort(t *testing.T) {
 				}
 				syncs := 0
 				for served := 0; served < appenders*rounds; {
+					g.gather()
 					n, err := g.sync(func() error { time.Sleep(800 * time.Microsecond); return nil })
 					if err != nil {
 						t.Fatal(err)
@@ -72,6 +73,7 @@ func TestSyncDoesNotWaitLongForThoseWhoDoNotComeBack(t *testing.T) {
 		for served := 0; served < appends; {
 			could := time.Now()
 			began := could
+			g.gather()
 			n, _ := g.sync(func() error { began = time.Now(); time.Sleep(length); return nil })
 			waited += began.Sub(could)
 			if served += n; n == 0 {

@@ -84,7 +84,7 @@ func Open(dir string, o Options) (*Log, error) {
 		so.OnError, so.OnStep = onError, o.OnStep
 		return service.New(svc, so)
 	}
-	l.flushLoop = loop(&flusher{log: l}, service.Options{Interval: ms(o.FlushIntervalMs), Timed: !o.groupSync()})
+	l.flushLoop = loop(&flusher{log: l}, service.Options{Interval: ms(o.FlushIntervalMs), Timed: !o.groupSync(), Before: l.group.gather})
 	l.retired.firstMs = make(map[int64]int64)
 	l.lock.spin = o.AppendLock == LockSpin
 	l.storedMs.Store(l.clock.nowMs())

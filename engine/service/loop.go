@@ -52,6 +52,9 @@ type Options struct {
 	// less priority (see nice(2)), for work that must not take a processor from
 	// those who wait for it. Where threads have no priority nothing happens.
 	Nice int
+	// Before, if not nil, is called before each Step, and may wait for other goroutines. Within
+	// a Step that would cost two switches of threads, since OnStep locks it to one.
+	Before func()
 	// OnError gets the error that a Step returned. The loop then pauses, even if it is
 	// woken, so that a lasting fault is not tried at full speed. With a nil OnError the
 	// first error panics: a service that can fail must set it.
@@ -191,6 +194,9 @@ const failed = -1
 
 // step runs one Step and returns the work done.
 func (l *Loop) step() int {
+	if l.opt.Before != nil {
+		l.opt.Before()
+	}
 	worked, err := l.report(time.Now())
 	if err != nil {
 		if l.opt.OnError == nil {
