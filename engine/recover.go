@@ -121,7 +121,7 @@ func (s *Store) load() error {
 		return err
 	}
 	if s.recycler == nil && reused { // settle has erased the bytes of earlier files
-		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.Disk, true); err != nil {
+		if err := segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.Disk); err != nil {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func (s *Store) load() error {
 		return err
 	}
 	if s.recycler != nil { // not before: see segment.Recycler.Prepare
-		return s.recycler.Prepare()
+		return s.recycler.Prepare(s.dir.CommitLog())
 	}
 	return nil
 }

@@ -69,6 +69,13 @@ func oldBytes(t testing.TB, s *Store) bool {
 	return strings.Contains(string(b[s.log.Appended()-tail.Base:]), "xxxx")
 }
 
+// marked reports whether a log has the file for which RocketMQ refuses it. RocketMQ 5 would delete
+// an empty one.
+func marked(dir string) bool {
+	info, err := os.Stat(filepath.Join(storedir.Layout(dir).CommitLog(), segment.RecycleMarker))
+	return err == nil && info.Size() > 0
+}
+
 // B-37 (apache/rocketmq#10017): old bytes in a file that is used again passed for
 // records and were replayed. All records are of one size here, so that behind the end
 // of the log stands a row of older ones, each sound, in place and of the same queue.
@@ -93,7 +100,11 @@ func TestB37_OldRecordsOfARecycledFileStayDead(t *testing.T) {
 				}
 				end := s.log.Appended()
 				o.MaxLogBytes = 1 << 40 // what is scanned has to stay
-				killed := openStore(t, kill(t, s), o)
+				left := kill(t, s)
+				if !marked(left) {
+					t.Error("RocketMQ would load the killed store, and replay its old records")
+				}
+				killed := openStore(t, left, o)
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
@@ -108,8 +119,14 @@ func TestB37_OldRecordsOfARecycledFileStayDead(t *testing.T) {
 						t.Fatalf("%s: the log ends at %d, want %d", name, got, end)
 					}
 					checkBodies(t, again, all, 0)
+					if oldBytes(t, again) {
+						t.Errorf("%s: old records still stand behind the end", name)
+					}
 					if err := again.Close(); err != nil {
 						t.Fatal(err)
+					}
+					if marked(string(again.dir)) {
+						t.Errorf("%s: RocketMQ would refuse the store after it was closed", name)
 					}
 					verified(t, again)
 				}

@@ -54,7 +54,8 @@ type RetentionSettings struct {
 	// then its pages are exchanged for zeros. Default 120000.
 	DestroyForceMs int64 `json:"destroyForceMs"`
 	// Destroy is how deleted files are taken down: "inline", "background",
-	// "blocking" as in RocketMQ, or "recycle". Default background.
+	// "blocking" as in RocketMQ, or "recycle". Default background. After a crash with
+	// recycle, RocketMQ refuses the directory until this store has opened and closed it.
 	Destroy segment.Destruction `json:"destroy"`
 	// Compatible "strict" keeps from what a RocketMQ store could take for records of
 	// its own if it opened the directory, also after a crash: destroy recycle becomes
@@ -95,7 +96,7 @@ func (s *Store) prepareRetention() (reused bool, err error) {
 		return false, fmt.Errorf("look for recycled files: %w", err)
 	}
 	if s.opt.Destroy == segment.DestroyRecycle {
-		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.Disk, false); err != nil { // a killed process left them
+		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.Disk); err != nil { // a killed process left them
 			return false, err
 		}
 		s.recycler = segment.NewRecycler(s.dir.Recycle(), s.opt.Disk, s.opt.CommitLogFileBytes)

@@ -193,7 +193,7 @@ func (s *Store) close() error {
 	err := s.services.stop()
 	err = errors.Join(err, s.release())
 	if err == nil && s.recycler != nil {
-		err = segment.RemoveRecycled(s.dir.Recycle(), s.opt.Disk, true)
+		err = segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.Disk)
 	}
 	if err == nil && !s.indexLacks {
 		err = s.dir.AbortMarker().Clear()

@@ -39,14 +39,14 @@ done
 log_step() { printf '%s  %-16s %s (%ss)\n' "$g" "$scenario" "$*" "$SECONDS"; }
 fail() { log_step "FAILED: $1"; shift; cat "$@" 2> /dev/null | tail -n 25 | cut -c 1-2000; exit 1; }
 
-# put SIDE SCRIPT END: one side puts a script into ./store, then closes it or is killed.
+# put SIDE SCRIPT END [FLAG OF GO…]: one side puts a script into ./store, then closes it or is killed.
 put() {
   local side=$1 script=$2 end=$3 code=0 want=0 verb=write
   [ "$end" = close ] || want=137
   [ ! -e store ] || verb=append
   { # bash itself reports a process that was killed
     case $side in
-      go) "$interop" apply --release "$g" --end "$end" "$script" store > "$script.results" 2> log || code=$? ;;
+      go) "$interop" apply --release "$g" --end "$end" "${@:4}" "$script" store > "$script.results" 2> log || code=$? ;;
       java) timeout 180 "$peer" "$g" $verb --dir "$PWD/store" --script "$script" --end "$end" > "$script.results" 2> log || code=$? ;;
     esac
   } 2> /dev/null
@@ -91,6 +91,17 @@ turns() {
   same closed
 }
 
+# recycled: Java refuses a store that was killed with destroy=recycle, until Go has recovered it.
+recycled() {
+  puts=()
+  put go a.script kill --recycle
+  timeout 180 "$peer" "$g" read --dir "$PWD/store" --script a.script > /dev/null 2> log || true
+  grep -q 'the store does not load' log || fail "java does not refuse files that may hold older records" log
+  log_step "java refuses the store"
+  put go b.script close
+  same closed
+}
+
 # bytes: both sides create a store from the same script.
 bytes() {
   for script in a.script even.script; do
@@ -129,6 +140,7 @@ all() {
   run java-killed turns java go kill
   run go-first turns go java close
   run go-killed turns go java kill
+  run go-recycled recycled
 }
 
 # The generations run side by side: most of a step is a store that sleeps before it ends.

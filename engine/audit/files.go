@@ -13,6 +13,9 @@ import (
 // nameDigits is the length of the names of log and queue files.
 const nameDigits = 20
 
+// recycleMarker stands beside the files of a log that is open with destroy=recycle, or was at a crash.
+const recycleMarker = "recycled-open-with-commitlab-first"
+
 // A numbered is a file named by the offset of its first byte.
 type numbered struct {
 	name string // relative to the store, for reports
@@ -45,6 +48,10 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	var files chain
 	for _, e := range entries {
 		name := filepath.Join(dir, e.Name())
+		if e.Name() == recycleMarker {
+			r.note("%s: files may hold records of earlier ones; RocketMQ refuses the directory until this store has opened and closed it", name)
+			continue
+		}
 		base, err := strconv.ParseUint(e.Name(), 10, 63) // no sign
 		if err != nil || len(e.Name()) != nameDigits || !e.Type().IsRegular() {
 			r.note("%s is none of the store's files", name)

@@ -40,7 +40,7 @@ func newDestroying(t *testing.T, way Destruction) *destroying {
 	}
 	if way == DestroyRecycle {
 		recycler := NewRecycler(filepath.Join(t.TempDir(), "recycle"), heap, recycleBytes/2)
-		if err := recycler.Prepare(); err != nil {
+		if err := recycler.Prepare(t.TempDir()); err != nil {
 			t.Fatal(err)
 		}
 		ro.Recycler = recycler
@@ -364,20 +364,20 @@ func TestRecycledFilesOfAKilledProcessAreRemoved(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := RemoveRecycled(dir, heap, false); err != nil {
+	if err := RemoveRecycled(dir, heap); err != nil {
 		t.Fatal(err)
 	}
 	if got := entries(t, dir); !slices.Equal(got, []string{"notes"}) {
 		t.Errorf("left: %v", got)
 	}
-	if err := RemoveRecycled(dir, heap, true); err == nil || !exists(dir) {
+	if err := EndRecycling(dir, t.TempDir(), heap); err == nil || !exists(dir) {
 		t.Errorf("a directory that is not empty was removed: %v", err)
 	}
 	if err := os.Remove(filepath.Join(dir, "notes")); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if err := RemoveRecycled(dir, heap, true); err != nil || exists(dir) {
+		if err := EndRecycling(dir, t.TempDir(), heap); err != nil || exists(dir) {
 			t.Errorf("remove: %v", err)
 		}
 	}

@@ -112,6 +112,9 @@ func list(dir string, logger *slog.Logger) ([]entry, error) {
 	}
 	var found []entry
 	for _, e := range names { // sorted by name, so by offset
+		if e.Name() == RecycleMarker {
+			continue
+		}
 		path := filepath.Join(dir, e.Name())
 		base, ok := parseFileName(e.Name())
 		if !ok || e.IsDir() {

@@ -17,6 +17,12 @@ const (
 	mostRecycled = 16
 )
 
+// RecycleMarker is the name of a file of one byte that stands in the directory of a log while
+// its files may hold records of earlier ones. RocketMQ would replay those, since by default it
+// does not compare a record's physical offset with its place. But it refuses to load a log with
+// a file of another length (tested with 4.9.8 and 5.5.1; 4.3 and 4.4 are known to go on).
+const RecycleMarker = "recycled-open-with-commitlab-first"
+
 // An origin is where the bytes come from that a file shows where its log has written nothing.
 type origin int
 
@@ -38,9 +44,8 @@ const (
 // readers were revoked has none, and is removed. It keeps the bytes of its records, too;
 // only its first page is erased. They are records of smaller log offsets than the place where
 // they then stand, so a reader that compares the physical offset that a record states
-// with its place never takes them for records. The directory exists while files may
-// have such bytes: from Prepare until the log was closed in order, and has erased what
-// is left of them, or was recovered.
+// with its place never takes them for records. The directory and the RecycleMarker exist
+// while files may have such bytes: from Prepare to EndRecycling.
 //
 // Safe for concurrent use. No system call is made under the mutex.
 type Recycler struct {
@@ -80,15 +85,18 @@ func NewRecycler(dir string, disk Disk, fileBytes int64) *Recycler {
 	return &Recycler{dir: dir, disk: disk, most: int(max(2, min(recycleBytes/fileBytes, mostRecycled)))}
 }
 
-// Prepare creates the directory if it is absent, and lets files be recycled. All that the
-// log holds by then must be known as durable: a recovery that finds the directory
+// Prepare creates the directory and the RecycleMarker in logDir, and lets files be recycled. All
+// that the log holds by then must be known as durable: a recovery that finds the directory
 // doubts every other record without a checksum over all of it.
-func (r *Recycler) Prepare() error {
+func (r *Recycler) Prepare(logDir string) error {
 	if err := os.MkdirAll(r.dir, 0o755); err != nil {
 		return fmt.Errorf("create the directory of files to be recycled: %w", err)
 	}
 	if err := r.disk.SyncDir(filepath.Dir(r.dir)); err != nil {
 		return fmt.Errorf("sync name of %s: %w", r.dir, err)
+	}
+	if err := r.mark(logDir); err != nil {
+		return fmt.Errorf("mark %s as a log with recycled files: %w", logDir, err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,9 +104,29 @@ func (r *Recycler) Prepare() error {
 	return nil
 }
 
-// RemoveRecycled removes the log files in the directory of a Recycler and, with all,
-// the directory. Without the directory there is nothing to do.
-func RemoveRecycled(dir string, disk Disk, all bool) error {
+// mark makes the RecycleMarker durable. It takes no block, so a full disk has room for it.
+func (r *Recycler) mark(logDir string) error {
+	f, err := os.OpenFile(filepath.Join(logDir, RecycleMarker), os.O_RDWR|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Truncate(1), r.disk.SyncFile(f), f.Close(), r.disk.SyncDir(logDir))
+}
+
+// EndRecycling removes the RecycleMarker in logDir, and then the directory of a Recycler, both
+// durably. The log must have erased the bytes of earlier files, as it does when it is closed in
+// order or recovered. After an error it may be called again.
+func EndRecycling(dir, logDir string, disk Disk) error {
+	err := errors.Join(RemoveRecycled(dir, disk), removeIfThere(disk, filepath.Join(logDir, RecycleMarker)), disk.SyncDir(logDir))
+	if err != nil {
+		return err
+	}
+	return errors.Join(removeIfThere(disk, dir), disk.SyncDir(filepath.Dir(dir)))
+}
+
+// RemoveRecycled removes the log files in the directory of a Recycler.
+// Without the directory there is nothing to do.
+func RemoveRecycled(dir string, disk Disk) error {
 	left, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -107,9 +135,6 @@ func RemoveRecycled(dir string, disk Disk, all bool) error {
 		if _, ok := parseFileName(e.Name()); ok {
 			err = errors.Join(err, disk.Remove(filepath.Join(dir, e.Name())))
 		}
-	}
-	if err == nil && all {
-		err = errors.Join(disk.Remove(dir), disk.SyncDir(filepath.Dir(dir)))
 	}
 	if err != nil {
 		return fmt.Errorf("remove files to be recycled: %w", err)
@@ -222,10 +247,10 @@ func (r *Recycler) Used() int64 {
 }
 
 // Close removes all files of the directory, also those that readers still hold, who
-// keep their pages. The directory stays; see RemoveRecycled.
+// keep their pages. The directory stays; see EndRecycling.
 func (r *Recycler) Close() error {
 	r.mu.Lock()
 	r.open = false
 	r.mu.Unlock()
-	return errors.Join(r.Drop(), RemoveRecycled(r.dir, r.disk, false))
+	return errors.Join(r.Drop(), RemoveRecycled(r.dir, r.disk))
 }

@@ -78,6 +78,7 @@ type storeDir struct {
 	scriptFile `embed:""`
 	Dir        string          `arg:"" help:"Directory of the store."`
 	Release    interop.Release `default:"v5" enum:"v4,v5" help:"Generation of RocketMQ that must be able to read it."`
+	Recycle    bool            `help:"Open the store with destroy=recycle."`
 }
 
 // open runs use on the store and closes it.
@@ -86,7 +87,11 @@ func (d storeDir) open(use func(*interop.Script, *engine.Store) error) error {
 	if err != nil {
 		return err
 	}
-	s, err := engine.Open(d.Dir, script.Head.Options(engine.Options{}))
+	var o engine.Options
+	if d.Recycle {
+		o.Destroy = "recycle"
+	}
+	s, err := engine.Open(d.Dir, script.Head.Options(o))
 	if err != nil {
 		return err
 	}
