@@ -133,7 +133,7 @@ func TestH13_FlushWithoutAReferenceMovesNothing(t *testing.T) {
 // come later too: nobody waits for a sync that never comes.
 func TestClosedGroupAnswersEverybody(t *testing.T) {
 	for _, outcome := range []error{nil, errInjected} {
-		g := newGroup()
+		g := new(group)
 		early := g.join(time.Hour)
 		g.close(outcome)
 		late := g.join(time.Hour)
@@ -148,7 +148,7 @@ func TestClosedGroupAnswersEverybody(t *testing.T) {
 			}
 		}
 	}
-	empty := newGroup()
+	empty := new(group)
 	empty.close(nil)
 	<-empty.join(time.Hour).done
 }

@@ -68,7 +68,7 @@ type Log struct {
 	flushed   atomic.Int64 // written under syncMu
 	durableMs atomic.Int64 // written under syncMu; see DurableMs
 	syncs     syncCounts
-	group     *group
+	group     group
 
 	loops      []*service.Loop // in the order in which they start
 	commitLoop *service.Loop   // nil unless transient buffers are committed apart from flushes
@@ -78,7 +78,7 @@ type Log struct {
 // Open loads the files of the log in dir, which is created if absent. Where the log
 // ends is not known until Settle, and no service runs until Start.
 func Open(dir string, o Options) (*Log, error) {
-	l := &Log{opt: o, skipped: o.Skipped, clock: newClock(o.Clock == ClockExact), group: newGroup()}
+	l := &Log{opt: o, skipped: o.Skipped, clock: newClock(o.Clock == ClockExact)}
 	onError := service.WarnOnce(o.Logger)
 	loop := func(svc service.Service, so service.Options) *service.Loop {
 		so.OnError, so.OnStep = onError, o.OnStep

@@ -52,7 +52,7 @@ type Options struct {
 	// less priority (see nice(2)), for work that must not take a processor from
 	// those who wait for it. Where threads have no priority nothing happens.
 	Nice int
-	// Before, if not nil, is called before each Step, and may wait for other goroutines. Within
+	// Before, if not nil, is called before each Step, and may yield to other goroutines. Within
 	// a Step that would cost two switches of threads, since OnStep locks it to one.
 	Before func()
 	// OnError gets the error that a Step returned. The loop then pauses, even if it is
