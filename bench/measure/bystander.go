@@ -62,7 +62,7 @@ type sorter struct {
 
 	mu        sync.Mutex     // guards all below
 	waiting   []batch        // oldest first
-	free      [][]span       // for batches; room for spansKept at most
+	free      [][]span       // for batches
 	windows   []interruption // of destroy steps; margins included, ascending, apart from each other
 	near      []interruption // the same of all events, with margins on both sides
 	around    []*around
@@ -189,6 +189,9 @@ func (s *sorter) disturb(d disturbance) {
 	if i < 0 {
 		i = len(s.around)
 		s.around = append(s.around, &around{name: d.name})
+		for phase := range result.Phases {
+			s.around[i].phases[phase].Prefault()
+		}
 	}
 	s.around[i].times = join(s.around[i].times, d.interruption)
 }
@@ -229,7 +232,7 @@ func (s *sorter) judge(until time.Duration) {
 			}
 			into.Record(int64(op.end-op.start), 1)
 		}
-		if len(s.free) < spansKept/batchSpans {
+		if len(s.free) <= len(s.waiting)/8 { // enough for some periods, and not all that a burst took
 			s.free = append(s.free, b.spans[:0])
 		}
 		s.judged = b.until

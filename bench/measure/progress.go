@@ -54,7 +54,8 @@ func newProgress(sink Sink, ops int) progress {
 }
 
 // prefault prepares the sums of the primary operation, which has these kinds of time beside its
-// service time, and those of the hiccups. Otherwise the first tick would, within the window.
+// service time, and those of hiccups and tail. Otherwise a tick would, within the window, and
+// for a rare cause of the tail only after minutes.
 func (p *progress) prefault(kinds []int) {
 	for kind := range kindCount {
 		if kind == service || slices.Contains(kinds, kind) {
@@ -64,6 +65,9 @@ func (p *progress) prefault(kinds []int) {
 	}
 	p.tickHiccup.Prefault()
 	p.hiccups.Prefault()
+	for i := range p.tail.classes {
+		p.tail.classes[i].Prefault()
+	}
 }
 
 // date turns a time of the run into a date, monotonically.
