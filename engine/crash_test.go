@@ -27,6 +27,9 @@ func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	if err := m.CrashClone(string(s.dir), clone, rng); err != nil {
 		t.Fatal(err)
 	}
+	if marked(string(s.dir)) && !marked(clone) {
+		t.Error("the power cut took the marker of recycled files: RocketMQ would replay their old records")
+	}
 	file, c, err := storedir.Layout(clone).OpenCheckpoint()
 	if err == nil {
 		c.CommitLogMs = max(c.CommitLogMs, durableMs)

@@ -1,25 +1,26 @@
 name: defaults
-doc: the defaults of tuned, each against an alternative; about 5 min
+doc: the defaults of tuned, each against an alternative; about 8 min
 # Each configuration changes one option. paced shows the tail of a put, max what it costs a
 # writer that never waits, sync the rate of 64 writers that wait for the disk. Ratios show
 # the figures beside the primary metrics that a choice was made for.
 #
-# Eight blocks are the fewest from which six claims can be judged together under Holm's
-# correction: 6 * 2/2^8 < 0.05.
+# Eight blocks would do for Holm's correction, but left seven defaults not told.
 seed: 1
-blocks: 8
+blocks: 16
 warmup: 100ms
 duration: 600ms
 cooldown: 20ms
-limit: 8m
+limit: 12m
 primary: [append.own.p99.99, lookup.own.p50, recover.open.service.p50]
 ratios:
   - {name: "own p50, exact clock", of: {cell: max.exact, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
   - {name: "own p50, spin lock", of: {cell: max.spin, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
   - {name: "own p50, no prefetch", of: {cell: max.no-prefetch, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
+  - {name: "own p50, A/A", of: {cell: max.tuned+aa, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
   - {name: "durable rate, msync", of: {cell: sync.msync, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
   - {name: "durable rate, fdatasync", of: {cell: sync.fdatasync, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
   - {name: "durable rate, fallocate", of: {cell: sync.fallocate, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
+  - {name: "durable rate, A/A", of: {cell: sync.tuned+aa, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
 configs:
   - {name: tuned}
   - {name: no-window, base: tuned, set: {populate: none}}

@@ -90,6 +90,10 @@ ratios:
     to: {cell: device.tuned, metric: write.rate}
     atLeast: 0.8
     note: "the target holds against the slower of baseline_device and baseline_memcpy."
+  - name: "recycled log alone, to baseline_device"
+    of: {cell: log-alone.recycle, metric: append.rate}
+    to: {cell: device.tuned, metric: write.rate}
+    atLeast: 0.8
   - name: "bounded log alone, to baseline_memcpy"
     of: {cell: log-alone.tuned, metric: append.rate}
     to: {cell: memcpy.tuned, metric: write.rate}
@@ -162,7 +166,7 @@ scenarios:
   - {scenario: baseline_fsync, name: fsync, writers: 64, maxBytes: 512MiB, only: [tuned]}
   - {scenario: retention_sync, name: durable, warmup: 1s, set: {commitLogFileBytes: 8MiB, dispatch: "off"}, only: [tuned, recycle]}
   - {scenario: retention, uniqueKeys: true, only: [kept, tuned, java-dispatch]}
-  - {scenario: retention, name: log-alone, warmup: 1s, set: {dispatch: "off"}, only: [tuned]}
+  - {scenario: retention, name: log-alone, warmup: 1s, set: {dispatch: "off"}, only: [tuned, recycle]}
   - {scenario: baseline_device, name: device, warmup: 0s, duration: 500ms, maxBytes: 1GiB, only: [tuned]}
   - {scenario: append, name: queues, rate: 50k, warmup: 1s, duration: 500ms, topics: 10, queues: 100, uniqueKeys: true, set: {dispatch: "on"}, only: [tuned]}
   - {scenario: dispatch, rate: 200k, warmup: 300ms, only: [tuned]}
