@@ -75,7 +75,7 @@ type Storage struct {
 
 // storage returns what the target stored so far; nothing if it is no StorageSource.
 func (r *run) storage() Storage {
-	if source, ok := r.inst.(StorageSource); ok && r.hung == 0 {
+	if source, ok := r.inst.(StorageSource); ok && len(r.hung) == 0 {
 		return source.Storage()
 	}
 	return Storage{}

@@ -181,7 +181,7 @@ func TestB109_RunEndsAlthoughTheTargetHangs(t *testing.T) {
 		if took := time.Since(start); took != 9*time.Second {
 			t.Errorf("run took %v, want the window of 5s and twice the drain limit of 2s", took)
 		}
-		if err == nil || o.Status != result.Failed || !strings.Contains(o.Reason, "3 operations did not return within 2s after the last one was started; the oldest was due ") {
+		if err == nil || o.Status != result.Failed || !strings.Contains(o.Reason, "3 operations did not return within 2s after the last one was started; the oldest were due [6.5s 6.499s 6.498s] ago") {
 			t.Errorf("status %q (%s), error %v: want failed, since 3 operations hang", o.Status, o.Reason, err)
 		}
 		if o.Done != 2500 || o.Unfinished != 3 || o.NeverSent != 2497 {
@@ -195,6 +195,22 @@ func TestB109_RunEndsAlthoughTheTargetHangs(t *testing.T) {
 			t.Error("target was not closed")
 		}
 	})
+}
+
+// An operation of 70 s in the last second failed the run after 10 s, though the run had seen one
+// as long end well.
+func TestDefaultDrainFollowsTheLongestOperation(t *testing.T) {
+	for drain, want := range map[time.Duration]result.Status{0: result.OK, 5 * time.Second: result.Failed} {
+		synctest.Test(t, func(t *testing.T) {
+			const takes = 70 * time.Second
+			inst := &target{op: func(*measure.Worker) error { time.Sleep(takes); return nil }}
+			plan := measure.Plan{Primary: "op", Wait: pace.Timer, Duration: takes + time.Second, Drain: drain}
+			if o, _ := measure.Run(t.Context(), inst, plan.Virtually(), nil); o.Status != want {
+				t.Errorf("drain %v: status %q (%s), want %q", drain, o.Status, o.Reason, want)
+			}
+			time.Sleep(takes) // for the one that was abandoned
+		})
+	}
 }
 
 // A Close that hangs along with its operations must not keep the run either.

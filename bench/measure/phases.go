@@ -132,12 +132,17 @@ func (r *run) drain(ctx context.Context) {
 		r.until(time.Duration(r.end.Load())+r.plan.Drain, ctx.Done(), r.failed, r.gone)
 	}
 	r.halt()
-	r.until(r.clock.Now()+r.grace(), nil, nil, r.gone)
+	halted := r.clock.Now()
+	r.until(halted+r.grace(), nil, nil, r.gone)
+	if orderly && r.plan.drainFollows && !isClosed(r.gone) {
+		longest := time.Duration(r.ops[0][service].Extremes.MaxNs)
+		r.until(halted+2*longest, ctx.Done(), r.failed, r.gone)
+	}
+	r.awaited = r.clock.Now() - halted
 	r.abandoned.Store(true)
 	for _, w := range r.crew {
 		if due, ok := unfinished(w.rec.settled()); ok {
-			r.hung++
-			r.oldest = max(r.oldest, r.clock.Now()-due)
+			r.hung = append(r.hung, (r.clock.Now() - due).Round(time.Millisecond))
 			if int64(due) >= r.cut.Load() {
 				r.left++
 			}

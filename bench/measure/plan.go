@@ -37,7 +37,8 @@ type Plan struct {
 	Duration  time.Duration // of the window that is measured; required
 	// Drain is for how long after the window operations that were due in it are
 	// still started. Those under way then are awaited for as long again, at least
-	// 1 s. Default 5 s, negative for none.
+	// 1 s. Negative for none. Default 5 s; those under way then also get twice the
+	// time of the longest operation so far.
 	Drain time.Duration
 	// Tick is the length of an interval handed to the sink. Default: DefaultTick.
 	Tick time.Duration
@@ -77,6 +78,8 @@ type Plan struct {
 	// default newThreads. Tests in virtual time have their own.
 	threads func() threadSource
 	noOwn   string // why threads returns nil, if it does
+
+	drainFollows bool // Drain was left open
 }
 
 const (
@@ -141,7 +144,7 @@ func (p Plan) Resolve() (Plan, error) {
 		p.Pacer = pace.Closed{}
 	}
 	if p.Drain == 0 {
-		p.Drain = defaultDrain
+		p.Drain, p.drainFollows = defaultDrain, true
 	}
 	p.Drain = max(p.Drain, 0)
 	if p.Tick == 0 {

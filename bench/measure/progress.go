@@ -19,9 +19,9 @@ type progress struct {
 	lastTick  time.Duration
 	drained   time.Duration // end of the run
 	cancelled bool
-	hung      uint64        // operations abandoned inside Op
-	oldest    time.Duration // since the first of them was due, or in a closed loop began
-	left      uint64        // those of them that belong to the window
+	awaited   time.Duration   // for how long operations under way were, at the end
+	hung      []time.Duration // ages of those abandoned: since they were due, or in a closed loop began
+	left      uint64          // those of them that belong to the window
 
 	tickOps    []opTotals // of the current interval; empty between ticks
 	tickHiccup hist.Dist

@@ -23,7 +23,7 @@ import (
 // goroutine is left behind, Verify is not called, and the run has failed. In the
 // worst case Run takes the warm-up and the window, the drain limit three times
 // (backlog, operations under way, Close; of the last two each at least 1 s), and
-// what Setup, Verify and the sink take.
+// what Setup, Verify and the sink take; see also Plan.Drain.
 func Run(ctx context.Context, inst Instance, plan Plan, sink Sink) (Outcome, error) {
 	plan, err := plan.Resolve()
 	if err != nil {
@@ -258,15 +258,20 @@ func (r *run) control(ctx context.Context) {
 	r.drain(ctx)
 }
 
+// agesListed is how many operations that never returned are listed with their age.
+const agesListed = 16
+
 // finish checks and closes the target.
 func (r *run) finish(ctx context.Context) error {
 	var err error
 	switch {
 	case r.hasFailed():
 		err = r.failure
-	case r.hung > 0:
-		err = fmt.Errorf("%d operations did not return within %v after the last one was started; the oldest was due %v ago; want a longer drain, or a target that answers",
-			r.hung, r.grace(), r.oldest.Round(time.Millisecond))
+	case len(r.hung) > 0:
+		slices.Sort(r.hung)
+		slices.Reverse(r.hung)
+		err = fmt.Errorf("%d operations did not return within %v after the last one was started; the oldest were due %v ago; want a longer drain, or a target that answers",
+			len(r.hung), r.awaited.Round(100*time.Millisecond), r.hung[:min(len(r.hung), agesListed)])
 	default:
 		// A cancelled context ends the load, not the check of what was done.
 		if err = r.inst.Verify(context.WithoutCancel(ctx)); err != nil {
@@ -282,7 +287,7 @@ func (r *run) closeInstance() error {
 	closing := make(chan error, 1)
 	go func() { closing <- r.inst.Close() }()
 	var limit <-chan time.Time
-	if r.hung > 0 {
+	if len(r.hung) > 0 {
 		limit = time.After(r.grace())
 	}
 	select {

@@ -37,7 +37,7 @@ type runCommand struct {
 	Rate         string         `default:"max" help:"Schedule: 200000, 200k, ramp:1k-100k/10s, step:1k,5k/10s, poisson:5k, burst:100/10ms, or max for a closed loop."`
 	Duration     time.Duration  `default:"10s" help:"Measured window."`
 	Warmup       *time.Duration `placeholder:"1s" help:"Warm-up before it; default 1s, in a closed loop 100ms, none for an operation of seconds."`
-	Drain        time.Duration  `placeholder:"5s" help:"How long after the window to wait for operations; default 5s, 45s for operations of seconds."`
+	Drain        time.Duration  `placeholder:"5s" help:"How long after the window to wait for operations; default 5s or twice the longest operation, 45s for operations of seconds."`
 	MaxBytes     string         `placeholder:"SIZE" help:"Byte budget at which the run ends early, such as 8GiB; default what the schedule needs, in a closed loop the scenario's."`
 	CPUs         string         `name:"cpus" placeholder:"LIST" help:"Processors of the workers, such as 0-1; all else runs on the others. Default: their own from 4 processors on; none leaves it to the system."`
 	Seed         uint64         `default:"1" help:"Of everything random."`
