@@ -176,12 +176,7 @@ func (o Options) consumeQueue(optional *stats.Optional, reaper *segment.Reaper, 
 	return consumequeue.Options{Files: files, SyncPath: segment.SyncMsync, Clean: clean, Logger: o.Logger}
 }
 
-// index returns the part of resolved options that the index needs. Its slots and items
-// are read in no order, a page of the file for each, so that with small pages a search
-// waits for the translation of the address as well as for the memory: a sixth of its
-// whole time, with some hundred thousand keys. Large ones cost little: slots are
-// used all over their 20 MB soon, and items from their beginning on. The dispatcher
-// waits for one now and then.
+// index returns the part of resolved options that the index needs.
 func (o Options) index(optional *stats.Optional, reaper *segment.Reaper, clean bool, durableMs int64, wake func()) index.Options {
 	files := o.derivedFiles(optional, reaper)
 	files.Advise, files.Writing, files.Unclean = segment.AdviseNormal, "", !clean

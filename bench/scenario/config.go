@@ -42,7 +42,6 @@ var rocketMQ = engine.Options{
 		Prefetch:   engine.Off,
 	},
 	MaxQueryMessages: 64,
-	IndexSettings:    engine.IndexSettings{IndexHugePages: engine.Off},
 	RetentionSettings: engine.RetentionSettings{
 		CleanDelayMs: 60_000,
 		Destroy:      segment.DestroyBlocking,

@@ -18,7 +18,7 @@ type Settings struct {
 	// entries, and nothing here reads them.
 	IndexTags string `json:"indexTags"`
 	// IndexHugePages "on" asks for large pages for the files, whose slots and items are
-	// read in no order. Default on.
+	// read in no order. Default off: no study found a gain.
 	IndexHugePages string `json:"indexHugePages"`
 }
 
@@ -29,5 +29,5 @@ func (s *Settings) Resolve(r *option.Resolver) {
 	r.Count("indexSlots", &s.IndexSlots, DefaultSlots, 1, (room-2*ItemBytes)/SlotBytes)
 	r.Count("indexItems", &s.IndexItems, DefaultItems, 2, (room-SlotBytes*s.IndexSlots)/ItemBytes)
 	option.Word(r, "indexTags", &s.IndexTags, option.Off, option.On)
-	option.Word(r, "indexHugePages", &s.IndexHugePages, option.On, option.Off)
+	option.Word(r, "indexHugePages", &s.IndexHugePages, option.Off, option.On)
 }

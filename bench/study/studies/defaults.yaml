@@ -34,11 +34,11 @@ configs:
   - {name: msync, base: tuned, set: {syncPath: msync}}
   - {name: fdatasync, base: tuned, set: {syncPath: fdatasync}}
   - {name: fallocate, base: tuned, set: {allocate: fallocate}}
-  - {name: small-index-pages, base: tuned, set: {indexHugePages: "off"}}
+  - {name: large-index-pages, base: tuned, set: {indexHugePages: "on"}}
   - {name: one-worker, base: tuned, set: {recoveryWorkers: "1"}}
 scenarios:
   - {scenario: append, name: paced, rate: 200k, set: {commitLogFileBytes: 400MiB}, only: [tuned, no-window, wide, small-pages, sparse, often]}
   - {scenario: append, name: max, duration: 300ms, maxBytes: 1GiB, only: [tuned, exact, spin, no-prefetch]}
   - {scenario: append_sync, name: sync, writers: 64, duration: 400ms, set: {commitLogFileBytes: 128MiB}, only: [tuned, msync, fdatasync, fallocate]}
-  - {scenario: lookup, maxBytes: 64MiB, duration: 200ms, only: [tuned, small-index-pages]}
+  - {scenario: lookup, maxBytes: 64MiB, duration: 200ms, only: [tuned, large-index-pages]}
   - {scenario: recover_bare, name: start, maxBytes: 128MiB, warmup: 0s, duration: 400ms, only: [tuned, one-worker]}
