@@ -302,7 +302,7 @@ func (o *opener) settle() error {
 	if err := s.checkpoint.save(next); err != nil {
 		return err
 	}
-	settlement := commitlog.Settlement{End: end, Skipped: skipped, Erase: !o.clean, Durable: end}
+	settlement := commitlog.Settlement{End: end, Skipped: skipped, Erase: !o.clean, Reused: o.reused, Durable: end}
 	if !o.clean {
 		settlement.Durable = next.Positions.LogDurable
 	}

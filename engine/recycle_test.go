@@ -286,3 +286,15 @@ func TestStrictDoesNotRecycle(t *testing.T) {
 		t.Errorf("recycling without a checksum over the record: %v", err)
 	}
 }
+
+// A copy of a crashed store may lack the recycle directory, which is often empty.
+func TestMarkerAloneEndsRecycling(t *testing.T) {
+	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: 16 << 10}})
+	dir := kill(t, openStore(t, scratch(t), recycling(o)))
+	if err := os.RemoveAll(storedir.Layout(dir).Recycle()); err != nil || !marked(dir) {
+		t.Fatalf("no store with only a marker: %v", err)
+	}
+	if openStore(t, dir, o); marked(dir) {
+		t.Error("the marker is still there after recovery")
+	}
+}

@@ -1,9 +1,7 @@
 package engine
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -55,11 +53,10 @@ type RetentionSettings struct {
 	DestroyForceMs int64 `json:"destroyForceMs"`
 	// Destroy is how deleted files are taken down: "inline", "background",
 	// "blocking" as in RocketMQ, or "recycle". Default background. After a crash with
-	// recycle, RocketMQ refuses the directory until this store has opened and closed it.
+	// recycle, RocketMQ from 4.5 on refuses the directory until this store has opened and closed it.
 	Destroy segment.Destruction `json:"destroy"`
-	// Compatible "strict" keeps from what a RocketMQ store could take for records of
-	// its own if it opened the directory, also after a crash: destroy recycle becomes
-	// background. Default loose.
+	// Compatible "strict" keeps the directory safe to open for any RocketMQ, also right after
+	// a crash: destroy recycle becomes background. Default loose.
 	Compatible string `json:"compatible"`
 }
 
@@ -91,9 +88,8 @@ func (o Options) retention() retention {
 // prepareRetention creates cleaner, reaper, Recycler and disk watch. reused reports that
 // the store was last open with a Recycler, and was not closed.
 func (s *Store) prepareRetention() (reused bool, err error) {
-	_, err = os.Stat(s.dir.Recycle())
-	if reused = err == nil; !reused && !errors.Is(err, os.ErrNotExist) {
-		return false, fmt.Errorf("look for recycled files: %w", err)
+	if reused, err = segment.WasRecycling(s.dir.Recycle(), s.dir.CommitLog()); err != nil {
+		return false, err
 	}
 	if s.opt.Destroy == segment.DestroyRecycle {
 		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.Disk); err != nil { // a killed process left them
@@ -118,7 +114,7 @@ func (s *Store) logRetention(asked segment.Destruction) {
 		"diskMaxUsedPercent", o.DiskMaxUsedPercent, "diskCleanForciblyPercent", o.DiskCleanForciblyPercent,
 		"diskWarningPercent", o.DiskWarningPercent, "cleanFileForcibly", o.CleanFileForcibly, "keepDelayed", o.KeepDelayed, "destroy", string(o.Destroy))
 	if asked != "" && asked != o.Destroy {
-		s.opt.Logger.Warn("destroy=recycle is disabled by compatible=strict: RocketMQ could read older bytes of a recycled file as records; deleted files are not recycled",
+		s.opt.Logger.Warn("destroy=recycle is disabled by compatible=strict: after a crash RocketMQ would refuse the log, or before 4.5 read older bytes of a recycled file as records; deleted files are not recycled",
 			"asked", string(asked), "destroy", string(o.Destroy))
 	}
 }

@@ -9,7 +9,8 @@
 # put, is opened, checked and continued by the other side, and by the first one again, with
 # another table of delays.
 # After every step both read everything on copies of the directory: their answers must
-# be the same and contain every message that was acknowledged.
+# be the same and contain every message that was acknowledged. Java must refuse a store
+# that was killed with destroy=recycle.
 #
 # Prints a line for each step; ends at the first difference and shows both sides. Exit
 # codes: 0 the same; 1 a difference; 3 Java 17, Maven or its registry is missing. Needs

@@ -3,6 +3,7 @@ package main
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -289,4 +290,27 @@ func TestStoreCommandsRevealNoUnconfirmedMessage(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Repair took the older records of a recycled file for damage.
+func TestStoreRepairErasesWhatARecycledFileHeld(t *testing.T) {
+	dir, crashed := operated(t), t.TempDir()
+	o := engine.Options{ByHand: true}
+	o.Destroy, o.Preallocate = "recycle", engine.Off
+	s := openStore(t, dir, o)
+	end := s.Snapshot().CommitLog.AppendedOffset
+	if err := errors.Join(os.CopyFS(crashed, os.DirFS(dir)), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	files, _ := filepath.Glob(filepath.Join(crashed, "commitlog", "0*"))
+	older, olderErr := os.ReadFile(files[0])
+	tail, tailErr := os.ReadFile(files[len(files)-1])
+	copy(tail[int(end)%len(tail):], older)
+	if err := errors.Join(olderErr, tailErr, os.WriteFile(files[len(files)-1], tail, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	if out := operate(t, exitOK, "repair", crashed, "--delay-levels", "0s 1s"); !strings.Contains(out, "of 301 records") || audit.Recycled(crashed) {
+		t.Errorf("repair left the marker or other records than 301: %s", out)
+	}
+	operate(t, exitOK, "verify", crashed, "--delay-levels", "0s 1s")
 }

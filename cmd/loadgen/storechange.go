@@ -147,6 +147,9 @@ type storeRepairCommand struct {
 // the log that have no record yet.
 func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 	o, err := c.options(con, engine.Options{}) // the index has the sizes of the next one
+	if err == nil && audit.Recycled(c.Dir) {
+		err = c.eraseRecycled(o)
+	}
 	if err == nil {
 		err = c.removeDerived(ctx)
 	}
@@ -165,6 +168,16 @@ func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 		return err
 	}
 	return c.print(con.stdout, r, "built anew: consume queues and index, of %d records", r.RecordsDispatched)
+}
+
+// eraseRecycled has a start erase the records of earlier files, which would pass for damage.
+func (c *storeRepairCommand) eraseRecycled(o engine.Options) error {
+	o.RecoverFrom = engine.RecoverFirst // so that real damage is found before anything changes
+	s, err := engine.Open(c.Dir, o)
+	if err != nil {
+		return err
+	}
+	return s.Close()
 }
 
 // removeDerived removes what Run builds anew, while it holds the lock of the store.

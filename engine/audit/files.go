@@ -13,8 +13,15 @@ import (
 // nameDigits is the length of the names of log and queue files.
 const nameDigits = 20
 
-// recycleMarker stands beside the files of a log that is open with destroy=recycle, or was at a crash.
+// recycleMarker is beside the files of a log that is open with destroy=recycle, or was at a crash.
 const recycleMarker = "recycled-open-with-commitlab-first"
+
+// Recycled reports whether the log of the store in dir may hold records of earlier files behind
+// its end. They count as faults until an Open has erased them.
+func Recycled(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "commitlog", recycleMarker))
+	return err == nil
+}
 
 // A numbered is a file named by the offset of its first byte.
 type numbered struct {
@@ -49,7 +56,7 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	for _, e := range entries {
 		name := filepath.Join(dir, e.Name())
 		if e.Name() == recycleMarker {
-			r.note("%s: files may hold records of earlier ones; RocketMQ refuses the directory until this store has opened and closed it", name)
+			r.note("%s: files may hold records of earlier ones; RocketMQ refuses the directory until this store has opened and closed it, as loadgen store repair does", name)
 			continue
 		}
 		base, err := strconv.ParseUint(e.Name(), 10, 63) // no sign

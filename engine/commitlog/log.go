@@ -203,7 +203,7 @@ func (l *Log) Stop() error {
 }
 
 // eraseRecycled erases what a recycled tail shows of an earlier file behind the end of the
-// log: a log that was closed in order holds records and zeros only.
+// log: a log that was closed in order has only zeros there.
 func (l *Log) eraseRecycled() error {
 	tail := l.queue.Last()
 	if tail == nil || !tail.Recycled() {

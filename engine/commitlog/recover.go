@@ -63,6 +63,9 @@ type Settlement struct {
 	// Erase: the rest of the last file is erased in any case; otherwise only if there
 	// are bytes just behind the end.
 	Erase bool
+	// Reused: as Erase, and the rest is synced even if it reads as zeros. A process may have
+	// been killed between erasing older records and syncing that. See History.
+	Reused bool
 }
 
 // Settle ends the log as recovery has decided. It runs alone, before Start.
@@ -80,7 +83,11 @@ func (l *Log) Settle(s Settlement) error {
 		l.opt.Logger.Info("removed commit log files behind the end of the log", "files", n, "end", s.End)
 	}
 	if tail := l.queue.Last(); tail != nil {
-		if err := tail.Erase(s.End-tail.Base(), s.Erase, &l.opt.Files); err != nil {
+		err := tail.Erase(s.End-tail.Base(), s.Erase || s.Reused, &l.opt.Files)
+		if err == nil && s.Reused {
+			err = tail.SyncAll()
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -17,7 +17,7 @@ const (
 	mostRecycled = 16
 )
 
-// RecycleMarker is the name of a file of one byte that stands in the directory of a log while
+// RecycleMarker is the name of a file of one byte that is in the directory of a log while
 // its files may hold records of earlier ones. RocketMQ would replay those, since by default it
 // does not compare a record's physical offset with its place. But it refuses to load a log with
 // a file of another length (tested with 4.9.8 and 5.5.1; 4.3 and 4.4 are known to go on).
@@ -104,7 +104,7 @@ func (r *Recycler) Prepare(logDir string) error {
 	return nil
 }
 
-// mark makes the RecycleMarker durable. It takes no block, so a full disk has room for it.
+// mark makes the RecycleMarker durable. Its byte is a hole, and takes no block.
 func (r *Recycler) mark(logDir string) error {
 	f, err := os.OpenFile(filepath.Join(logDir, RecycleMarker), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
@@ -113,15 +113,31 @@ func (r *Recycler) mark(logDir string) error {
 	return errors.Join(f.Truncate(1), r.disk.SyncFile(f), f.Close(), r.disk.SyncDir(logDir))
 }
 
+// WasRecycling reports whether a Recycler was prepared and EndRecycling has not followed. Either
+// sign counts, since a copy of a store may lack its empty directories.
+func WasRecycling(dir, logDir string) (bool, error) {
+	for _, path := range []string{dir, filepath.Join(logDir, RecycleMarker)} {
+		if _, err := os.Stat(path); err == nil {
+			return true, nil
+		} else if !errors.Is(err, os.ErrNotExist) {
+			return false, fmt.Errorf("look for recycled files: %w", err)
+		}
+	}
+	return false, nil
+}
+
 // EndRecycling removes the RecycleMarker in logDir, and then the directory of a Recycler, both
 // durably. The log must have erased the bytes of earlier files, as it does when it is closed in
 // order or recovered. After an error it may be called again.
 func EndRecycling(dir, logDir string, disk Disk) error {
 	err := errors.Join(RemoveRecycled(dir, disk), removeIfThere(disk, filepath.Join(logDir, RecycleMarker)), disk.SyncDir(logDir))
-	if err != nil {
-		return err
+	if err == nil {
+		err = errors.Join(removeIfThere(disk, dir), disk.SyncDir(filepath.Dir(dir)))
 	}
-	return errors.Join(removeIfThere(disk, dir), disk.SyncDir(filepath.Dir(dir)))
+	if err != nil {
+		return fmt.Errorf("end the recycling of files in %s: %w", logDir, err)
+	}
+	return nil
 }
 
 // RemoveRecycled removes the log files in the directory of a Recycler.
