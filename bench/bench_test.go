@@ -320,9 +320,11 @@ func TestBenchmarksReportServiceTimes(t *testing.T) {
 		t.Fatal(err)
 	}
 	service := new(hist.Dist)
-	service.Record(100, 3)
+	service.Record(100, 300_000)
 	r := testing.Benchmark(func(b *testing.B) { report(b, s, []result.OpTimes{{Name: s.Ops[0], Service: service}}) })
-	if got := r.Extra["ns/op"]; got != 100 {
-		t.Errorf("%v ns/op, want 100", got)
+	for _, unit := range []string{"ns/op", "p50-ns/op", "p99-ns/op", "p99.9-ns/op"} {
+		if r.Extra[unit] != 100 {
+			t.Errorf("got %v, want 100 %s", r.Extra, unit)
+		}
 	}
 }

@@ -227,7 +227,7 @@ func (g *Group) control(p *Comparison) string {
 	case 1+added >= shows:
 		return controlMissed
 	case p.Low > 1:
-		return fmt.Sprintf("%s (%s)", controlNoisy, ratioText(low, high))
+		return fmt.Sprintf("%s (%s); a change of %s would be", controlNoisy, ratioText(low, high), changeText(shows))
 	}
 	return fmt.Sprintf("%s: it adds %s %%, and a change of %s would show",
 		controlSmall, chart.Significant(100*added, 2), changeText(shows))

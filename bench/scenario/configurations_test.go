@@ -1,22 +1,28 @@
 package scenario
 
 import (
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"commitlab/bench/result"
 )
 
-// enumerated lists the options that are one of several words, with every word.
-var enumerated = map[string][]string{
-	"appendCRC": {"off", "on"}, "appendLock": {"mutex", "spin"}, "clock": {"coarse", "exact"},
-	"allocate": {"fallocate", "zerofill", "sparse"}, "preallocate": {"on", "off"},
-	"populate": {"window", "file", "none"}, "warmUp": {"none", "touch"},
-	"memoryLock":     {"none", "file", "onfault"},
-	"advise":         {"normal", "sequential", "random", "willneed", "hugepage"},
-	"transientReady": {"off", "on"}, "indexHugePages": {"on", "off"},
-	"prefetch": {"on", "off"}, "syncPath": {"msync", "fdatasync", "pwrite"},
-	"destroy": {"inline", "background", "blocking", "recycle"},
+// enumerated returns the options that are one of several words, with every word.
+func enumerated(t *testing.T) map[string][]string {
+	all := make(map[string][]string)
+	words := regexp.MustCompile(`^\w+(, \w+)+$`)
+	for _, o := range EngineOptions() {
+		if words.MatchString(o.Takes) {
+			all[o.Name] = strings.Split(o.Takes, ", ")
+		}
+	}
+	if len(all) < 20 {
+		t.Fatalf("found only these options with words: %v", all)
+	}
+	delete(all, "flush") // the scenario chooses it
+	return all
 }
 
 // Goal: no configuration on offer fails in a scenario on offer, and no value of an
@@ -52,7 +58,7 @@ func TestEveryConfigurationRunsInEveryScenario(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for key, words := range enumerated {
+	for key, words := range enumerated(t) {
 		for _, word := range words {
 			t.Run(key+"="+word, func(t *testing.T) {
 				runSmall(t, s, func(p *Spec) {
