@@ -31,8 +31,13 @@ func (i Interval) Length() time.Duration { return i.End.Sub(i.Start) }
 // it cannot parse and cuts the seconds it read to milliseconds instead of
 // rounding them (…001.123 comes back as …001.122).
 func ReadLog(path string) iter.Seq2[Interval, error] {
+	return readLog(path, func(string) bool { return true })
+}
+
+// readLog is ReadLog that decodes the cells only of the tags that are wanted.
+func readLog(path string, wanted func(tag string) bool) iter.Seq2[Interval, error] {
 	return func(yield func(Interval, error) bool) {
-		var c logReader
+		c := logReader{wanted: wanted}
 		for l, err := range lines(path) {
 			if err != nil {
 				yield(Interval{}, err)
@@ -59,6 +64,7 @@ func ReadLog(path string) iter.Seq2[Interval, error] {
 
 // logReader decodes the lines of a log and turns its seconds into times.
 type logReader struct {
+	wanted      func(tag string) bool
 	decoder     hist.Decoder
 	start, base float64 // seconds since the epoch
 	hasStart    bool
@@ -114,7 +120,10 @@ func (c *logReader) interval(text []byte) (Interval, error) {
 		}
 		c.hasBase = true
 	}
-	if i.Cells, err = c.decoder.Decode(f[3]); err != nil {
+	if c.wanted(i.Tag) {
+		i.Cells, err = c.decoder.Decode(f[3])
+	}
+	if err != nil {
 		return i, fmt.Errorf("interval payload: %w", err)
 	}
 	startMs := math.Round(1000 * (start + c.base))

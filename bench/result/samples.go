@@ -1,7 +1,12 @@
 package result
 
 import (
+	"cmp"
 	"errors"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
 
 	"commitlab/bench/hist"
 	"commitlab/bench/stat"
@@ -29,28 +34,48 @@ func (r *Run) samples(m *Merged) (map[string]map[string]Samples, error) {
 	if e := r.Manifest.End; e != nil && e.Samples != nil {
 		return e.Samples, nil
 	}
-	counts := make(map[string]*tailCounts, len(m.Tags))
-	for tag, d := range m.Tags {
-		if d.Count() > 0 {
-			counts[tag] = newTailCounts(d, m.Intervals[tag])
+	// Inflating is most of the work, so several readers share the tags.
+	var parts [4]map[string]*tailCounts
+	for i := range parts {
+		parts[i] = make(map[string]*tailCounts)
+	}
+	for i, tag := range slices.Sorted(maps.Keys(m.Tags)) {
+		if d := m.Tags[tag]; d.Count() > 0 {
+			parts[i%len(parts)][tag] = newTailCounts(d, m.Intervals[tag])
 		}
 	}
-	for i, err := range r.Intervals() {
+	var errs [len(parts)]error
+	var readers sync.WaitGroup
+	for i, part := range parts {
+		readers.Go(func() { errs[i] = r.countTails(part) })
+	}
+	readers.Wait()
+	if err := cmp.Or(errs[:]...); err != nil {
+		return nil, err
+	}
+	all := make(map[string]map[string]Samples)
+	for _, part := range parts {
+		for tag, c := range part {
+			all[tag] = c.samples()
+		}
+	}
+	return all, nil
+}
+
+// countTails adds the intervals of the log to the counts of their tags.
+func (r *Run) countTails(counts map[string]*tailCounts) error {
+	for i, err := range readLog(filepath.Join(r.Dir, LatencyFile), func(tag string) bool { return counts[tag] != nil }) {
 		if errors.Is(err, ErrTorn) {
 			break
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if c := counts[i.Tag]; c != nil {
 			c.add(i)
 		}
 	}
-	all := make(map[string]map[string]Samples, len(counts))
-	for tag, c := range counts {
-		all[tag] = c.samples()
-	}
-	return all, nil
+	return nil
 }
 
 // tailCounts counts the values of one tag above its percentiles, per batch of
