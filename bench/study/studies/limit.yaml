@@ -1,5 +1,5 @@
 name: limit
-doc: how near tuned is to what the machine can do, each figure with its target; about 14 min, needs Java and Maven
+doc: how near tuned is to what the machine can do, each figure with its target; about 13 min, needs Java and Maven
 # Every figure is divided by what the machine does with nothing around it, by the same
 # figure of another store, or by a time that is wanted. The table of ratios shows each with
 # its interval and whether its target is met.
