@@ -86,6 +86,9 @@ func expected(m *Message, got recordLine) recordLine {
 	if _, light := want.Properties[message.PropertyLightQueues]; light {
 		want.Properties[message.PropertyLightOffsets] = got.Properties[message.PropertyLightOffsets]
 	}
+	if crc, ok := got.Properties[message.PropertyRecordCRC]; ok { // a store with appendCRC adds it
+		want.Properties[message.PropertyRecordCRC] = crc
+	}
 	level, err := strconv.Atoi(want.Properties[message.PropertyDelay])
 	if err != nil || level <= 0 || !message.TransactionOf(want.SysFlag).Queued() {
 		return want
