@@ -53,14 +53,14 @@ func TestAppendQueryHoldsWhatItReturnsAndNothingElse(t *testing.T) {
 	}
 }
 
-// Goal: every index file is asked to lie in large pages, new or found, and nothing
+// Goal: with indexHugePages every index file is asked to lie in large pages, new or found, and nothing
 // else is unless the options say so. It takes two calls, for the pages and against
 // reading ahead; other advice is one.
 func TestIndexLiesInLargePages(t *testing.T) {
 	dir := scratch(t)
 	for opened := range 2 {
 		heap := mmaptest.NewHeap()
-		s := openStore(t, dir, small(Options{Dispatch: On, Mapper: heap, Disk: heap, IndexSettings: IndexSettings{IndexSlots: 7, IndexItems: 11}, FileSettings: FileSettings{Advise: segment.AdviseNormal}}))
+		s := openStore(t, dir, small(Options{Dispatch: On, Mapper: heap, Disk: heap, IndexSettings: IndexSettings{IndexSlots: 7, IndexItems: 11, IndexHugePages: On}, FileSettings: FileSettings{Advise: segment.AdviseNormal}}))
 		for i := range 25 * (1 - opened) {
 			put(t, s, keyedMessage("t", "", "k", body(i)))
 		}

@@ -30,6 +30,9 @@ func (f *File) Back(end int64) error {
 }
 
 func (f *File) reserveBlocks(end int64) error {
+	if err := f.Uncut(); err != nil { // fallocate would give it its length again, and hide the loss
+		return err
+	}
 	to := f.opt.blocks(end + min(end, mostAheadBytes))
 	err := f.withFile(func(file *os.File) error {
 		err := f.disk.Fallocate(file, to)
