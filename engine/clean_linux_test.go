@@ -29,9 +29,13 @@ func percentUsed(t testing.TB, dir string) int {
 	return int(ratio*100 + 0.5)
 }
 
-// fillTo makes the disk of dir so full, with a file that grows, and returns the file.
-func fillTo(t testing.TB, dir string, percent int) (path string) {
+// fillTo makes the disk of dir so full, with a file that grows, and returns the file. The
+// cleaner of s waits meanwhile: it could otherwise delete as fast as the file grows, and have
+// nothing left to delete in the end.
+func fillTo(t testing.TB, s *Store, dir string, percent int) (path string) {
 	t.Helper()
+	s.cleaner.mu.Lock()
+	defer s.cleaner.mu.Unlock()
 	path = filepath.Join(dir, "filler")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
@@ -80,13 +84,13 @@ func TestThresholdsOnARealDisk(t *testing.T) {
 			dispatched(t, s)
 			quiet := func() { looked(t, s) }
 
-			fillTo(t, dir, 83) // reclaiming finds nothing that has expired
+			fillTo(t, s, dir, 83) // reclaiming finds nothing that has expired
 			if quiet(); s.log.Min() != 0 {
 				t.Fatalf("at %d %% files went that had not expired", percentUsed(t, dir))
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
 
-			filler := fillTo(t, dir, 88)
+			filler := fillTo(t, s, dir, 88)
 			eventually(t, "the disk is at the forcing limit", func() bool { return percentUsed(t, dir) <= 85 })
 			quiet()
 			after := s.Snapshot()
@@ -100,10 +104,10 @@ func TestThresholdsOnARealDisk(t *testing.T) {
 
 			tail := s.log.End() - size
 			eventually(t, "only the file that is written is left", func() bool {
-				fillTo(t, dir, 97) // again and again, as fast as files go
+				fillTo(t, s, dir, 97) // again and again, as fast as files go
 				return s.log.Min() == s.log.End()-size
 			})
-			fillTo(t, dir, 92)
+			fillTo(t, s, dir, 92)
 			eventually(t, "puts are refused", func() bool {
 				_, err := s.Put(newMessage("t", 0, "x"))
 				return errors.Is(err, ErrDiskFull)
@@ -161,7 +165,7 @@ func TestReclaimingOnARealDisk(t *testing.T) {
 	if looked(t, s); s.log.Min() != 0 {
 		t.Fatalf("at %d %% files went, not in their hour", percentUsed(t, dir))
 	}
-	fillTo(t, dir, 80)
+	fillTo(t, s, dir, 80)
 	eventually(t, "the disk is at its limit", func() bool { return percentUsed(t, dir) <= 75 })
 	looked(t, s)
 	if used := percentUsed(t, dir); used < 72 || s.Snapshot().Retention.ForcedFiles != 0 {
