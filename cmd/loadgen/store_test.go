@@ -309,7 +309,7 @@ func TestStoreRepairErasesWhatARecycledFileHeld(t *testing.T) {
 	if err := errors.Join(olderErr, tailErr, os.WriteFile(files[len(files)-1], tail, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	if out := operate(t, exitOK, "repair", crashed, "--delay-levels", "0s 1s"); !strings.Contains(out, "of 301 records") || audit.Recycled(crashed) {
+	if out := operate(t, exitOK, "repair", crashed, "--delay-levels", "0s 1s", "--index-slots", "3", "--index-items", "50"); !strings.Contains(out, "of 301 records") || audit.Recycled(crashed) {
 		t.Errorf("repair left the marker or other records than 301: %s", out)
 	}
 	operate(t, exitOK, "verify", crashed, "--delay-levels", "0s 1s")

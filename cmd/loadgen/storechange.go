@@ -148,7 +148,7 @@ type storeRepairCommand struct {
 func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 	o, err := c.options(con, engine.Options{}) // the index has the sizes of the next one
 	if err == nil && audit.Recycled(c.Dir) {
-		err = c.eraseRecycled(o)
+		err = c.eraseRecycled(con)
 	}
 	if err == nil {
 		err = c.removeDerived(ctx)
@@ -171,9 +171,12 @@ func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 }
 
 // eraseRecycled has a start erase the records of earlier files, which would pass for damage.
-func (c *storeRepairCommand) eraseRecycled(o engine.Options) error {
+func (c *storeRepairCommand) eraseRecycled(con console) error {
+	var o engine.Options
 	o.RecoverFrom = engine.RecoverFirst // so that real damage is found before anything changes
-	s, err := engine.Open(c.Dir, o)
+	old := c.storeFiles
+	old.IndexSlots, old.IndexItems = 0, 0 // the index that is there has sizes of its own
+	s, err := old.open(con, o)
 	if err != nil {
 		return err
 	}

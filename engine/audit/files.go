@@ -19,8 +19,9 @@ const recycleMarker = "recycled-open-with-commitlab-first"
 // Recycled reports whether the log of the store in dir may hold records of earlier files behind
 // its end. They count as faults until an Open has erased them.
 func Recycled(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, "commitlog", recycleMarker))
-	return err == nil
+	_, markerErr := os.Stat(filepath.Join(dir, "commitlog", recycleMarker))
+	_, filesErr := os.Stat(filepath.Join(dir, "recycle"))
+	return markerErr == nil || filesErr == nil // as for Open, either sign counts
 }
 
 // A numbered is a file named by the offset of its first byte.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A group gathers appends that wait for the next sync. One sync covers all
+// A group holds the appends that wait for the next sync. One sync covers all
 // that joined before it began: each had appended before it joined.
 type group struct {
 	mu   sync.Mutex
@@ -87,7 +87,7 @@ func (r *round) end(err error) {
 // are among them: otherwise the first to append again would have a sync of its own, and the others
 // would wait for that and for the next.
 //
-// Note: a timed wait for them was slower (results/reference-groups).
+// Note: a timed wait for them made paced puts slower (results/reference-groups).
 func (g *group) gather() {
 	if g.waiting() > 0 {
 		runtime.Gosched()

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"errors"
+	"os"
 	"syscall"
 	"testing"
 
@@ -32,5 +33,18 @@ func TestBlocksFollowTheWriter(t *testing.T) {
 	}
 	if err := f.Trim(); err != nil || f.backed != 0 {
 		t.Errorf("trim: %v, blocks for %d", err, f.backed)
+	}
+}
+
+// Goal: fallocate extends a file, and so would hide that another process has cut it.
+func TestReservingBlocksDoesNotHideACut(t *testing.T) {
+	o, _ := newOptions()
+	o.Allocate, o.FileBytes = Stepwise, 4<<20
+	f := newFileAt(t, o, 0)
+	if err := os.Truncate(f.path, 0); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.Back(1 << 20); !errors.Is(err, ErrCut) {
+		t.Errorf("got %v, want %v", err, ErrCut)
 	}
 }

@@ -86,7 +86,7 @@ func NewRecycler(dir string, disk Disk, fileBytes int64) *Recycler {
 }
 
 // Prepare creates the directory and the RecycleMarker in logDir, and lets files be recycled. All
-// that the log holds by then must be known as durable: a recovery that finds the directory
+// that the log holds by then must be known as durable: a recovery that finds either
 // doubts every other record without a checksum over all of it.
 func (r *Recycler) Prepare(logDir string) error {
 	if err := os.MkdirAll(r.dir, 0o755); err != nil {

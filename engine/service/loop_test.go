@@ -2,6 +2,7 @@ package service
 
 import (
 	"errors"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -185,5 +186,15 @@ func TestStepsAreReported(t *testing.T) {
 	// run ahead of the wall clock.
 	if threadCPU() != 0 && r.CPU < 2*time.Millisecond || r.Took <= 0 {
 		t.Errorf("report is %+v, want 2 ms or more of processor time and a duration", r)
+	}
+}
+
+func TestBeforePrecedesEachStep(t *testing.T) {
+	j := &job{}
+	j.left.Store(3)
+	var seen []int64
+	start(j, Options{Interval: time.Hour, Before: func() { seen = append(seen, j.steps.Load()) }}).Stop()
+	if want := []int64{0, 1, 2, 3}; !slices.Equal(seen, want) {
+		t.Errorf("Before saw %v steps done, want %v", seen, want)
 	}
 }
