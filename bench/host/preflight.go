@@ -108,7 +108,7 @@ func (j *findings) processor() {
 		"compare only what ran interleaved in one study")
 	j.when(j.FreePageReporting, Warning, "free memory goes back to the host (free page reporting)",
 		"the first touch of a page that was free for some seconds waits for the host and costs up to ten times as much: creating new files pays it, writing to recycled ones does not",
-		"compare only what ran interleaved in one study, or have the host switch it off")
+		"give runs of up to two seconds a prefault (--prefault 512MiB), or have the host switch it off")
 }
 
 func (j *findings) neighbours() {

@@ -38,7 +38,7 @@ type Plan struct {
 	// Drain is for how long after the window operations that were due in it are
 	// still started. Those under way then are awaited for as long again, at least
 	// 1 s. Negative for none. Default 5 s; those under way then also get twice the
-	// time of the longest operation so far.
+	// time of the longest operation that ended within the window.
 	Drain time.Duration
 	// Tick is the length of an interval handed to the sink. Default: DefaultTick.
 	Tick time.Duration

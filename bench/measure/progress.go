@@ -19,7 +19,7 @@ type progress struct {
 	lastTick  time.Duration
 	drained   time.Duration // end of the run
 	cancelled bool
-	awaited   time.Duration   // for how long operations under way were, at the end
+	awaited   time.Duration   // how long the run waited for its last operations
 	hung      []time.Duration // ages of those abandoned: since they were due, or in a closed loop began
 	left      uint64          // those of them that belong to the window
 

@@ -19,6 +19,8 @@
 // Kinds combine: "held-readers=8,page-writer=200MB/s". Each reports afterwards what it
 // really did, since a machine may not allow what was asked for.
 //
+// Prefault is no kind: it removes a pressure that the host of a virtual machine puts on by chance.
+//
 // # Invariants
 //
 //   - Memory and disk are only taken down to a reserve (see room.go), whatever was

@@ -32,6 +32,9 @@ type Spec struct {
 	// MaxBytes is the byte budget of the run; 0 means the scenario's default.
 	// The store may have one file more than that on disk.
 	MaxBytes int64 `json:"maxBytes"`
+	// PrefaultBytes is how much free memory is touched and freed between Setup and the
+	// warm-up. The caller does that; see pressure.Prefault.
+	PrefaultBytes int64 `json:"prefaultBytes,omitempty"`
 }
 
 // Scenario is something that can be measured.

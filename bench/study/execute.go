@@ -104,7 +104,7 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	}
 	var underPressure []result.Pressure
 	limits, others := r.Pressure.Split()
-	plan.Beside = r.beside(others, instance, &underPressure)
+	plan.Beside = r.prefaulted(r.beside(others, instance, &underPressure))
 	outcome, facts, runErr := measured.under(r.beside(limits, instance, &underPressure))(ctx, plan, out)
 	removeErr := files.remove() // first: it may have filled the disk that the result is on
 	flushErr := out.flush()

@@ -178,6 +178,15 @@ func FindOptions(config string, settings ...string) (engine.Options, *peer.Optio
 	return o, nil, err
 }
 
+// ResolvePeer resolves the options of a peer for a run. It refuses a prefault, which would have
+// worn off before the peer's process is ready, and so would favour this engine.
+func ResolvePeer(o peer.Options, of scenario.Scenario, spec scenario.Spec, p pace.Pacer) (peer.Options, error) {
+	if spec.PrefaultBytes > 0 {
+		return o, errors.New("prefault: it works for this program only; leave it out where another store is measured")
+	}
+	return o.Resolve(of.Name, p)
+}
+
 // cells makes one cell for each configuration.
 func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, room Room) ([]result.Cell, error) {
 	found, err := scenario.Find(sc.Scenario)
@@ -221,7 +230,7 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, room Room) ([]res
 		case c.binary != nil:
 			set, err = c.binary.asCell(found.Name, c.spec.base(), c.spec.Set, sc.Set)
 		case c.peer != nil:
-			set, err = c.peer.Resolve(found.Name, pacer)
+			set, err = ResolvePeer(*c.peer, found, resolved, pacer)
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("configuration %s: %w", c.name, err))
@@ -256,8 +265,9 @@ func (sc ScenarioSpec) name() string { return cmp.Or(sc.Name, sc.Scenario) }
 
 func (sc ScenarioSpec) spec(seed uint64) scenario.Spec {
 	return scenario.Spec{
-		Writers:  sc.Writers,
-		MaxBytes: int64(sc.MaxBytes),
+		Writers:       sc.Writers,
+		MaxBytes:      int64(sc.MaxBytes),
+		PrefaultBytes: int64(sc.Prefault),
 		Workload: workload.Spec{
 			Seed: seed, Body: sc.Size, Compressible: sc.Compressible, Topics: sc.Topics, Queues: sc.Queues,
 			Tags: sc.Tags, Keys: sc.Keys, KeysPerMessage: sc.KeysPerMessage, UniqueKeys: sc.UniqueKeys,

@@ -1,11 +1,13 @@
 package study
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
 	"slices"
 
+	"commitlab/bench/host"
 	"commitlab/bench/measure"
 	"commitlab/bench/peer"
 	"commitlab/bench/pressure"
@@ -34,6 +36,25 @@ func (r Run) beside(set pressure.Set, instance measure.Instance, reports *[]resu
 			}
 			return err
 		}, nil
+	}
+}
+
+// prefaulted returns start, which may be nil, with the run's prefault before it. A prefault that
+// falls short is a warning.
+func (r Run) prefaulted(start starter) starter {
+	want := r.Spec.PrefaultBytes
+	if want == 0 {
+		return start
+	}
+	return func(ctx context.Context) (func() error, error) {
+		if touched, err := pressure.Prefault(want); touched < want {
+			r.Spec.Options.Logger.Warn("less memory was prefaulted than asked for; new pages may cost more in some runs than in others",
+				"wanted", host.Size(want), "touched", host.Size(touched), "err", cmp.Or(err, errors.New("too little is free")))
+		}
+		if start == nil {
+			return func() error { return nil }, nil
+		}
+		return start(ctx)
 	}
 }
 

@@ -3,6 +3,7 @@ package study
 import (
 	"context"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -161,5 +162,30 @@ func TestPlanOfDestroyStrategies(t *testing.T) {
 	each := time.Duration(spec.Duration) + time.Duration(*spec.Warmup) + time.Duration(*spec.Cooldown) + overhead
 	if whole := time.Duration(len(study.Order)) * each; whole > time.Duration(spec.Limit) {
 		t.Errorf("%d blocks take about %s, want at most %s", study.Blocks, whole, spec.Limit)
+	}
+}
+
+// Goal: a prefault touches the memory that it is asked to, and pressure still follows it.
+func TestPrefaultTouchesMemoryBeforeThePressure(t *testing.T) {
+	faults := func() int64 {
+		var usage syscall.Rusage
+		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+			t.Fatal(err)
+		}
+		return int64(usage.Minflt)
+	}
+	const largePages = 32
+	log, r := &warningLog{}, Run{}
+	r.Spec.PrefaultBytes, r.Spec.Options.Logger = largePages<<21, log.logger()
+	before, met := faults(), int64(-1)
+	_, err := r.prefaulted(func(context.Context) (func() error, error) {
+		met = faults() - before
+		return nil, nil
+	})(t.Context())
+	if warnings := log.warnings(); len(warnings) > 0 {
+		t.Skipf("needs 64 MiB of free memory beyond the reserve: %v", warnings)
+	}
+	if err != nil || met < largePages {
+		t.Errorf("pressure began after %d page faults (%v), want %d or more", met, err, largePages)
 	}
 }

@@ -118,6 +118,9 @@ type ScenarioSpec struct {
 	// MaxBytes is the byte budget of a run, such as 8GiB. Default: what the load
 	// needs; in a closed loop the scenario's default, less on a small machine.
 	MaxBytes Bytes `yaml:"maxBytes" json:"maxBytes,omitempty"`
+	// Prefault is how much free memory is touched and freed just before a run, such as
+	// 512MiB: what the run will write. See pressure.Prefault. Not for peers. Default: none.
+	Prefault Bytes `yaml:"prefault" json:"prefault,omitempty"`
 	// Control adds the first configuration once more, with this delay in each
 	// operation: a difference of known size, which the study must find. Default: none.
 	Control Duration `yaml:"control" json:"control,omitempty"`

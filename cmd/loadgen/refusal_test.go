@@ -69,6 +69,8 @@ func TestWhatCannotBeMeasuredIsRefused(t *testing.T) {
 		{"--size 1x0", `weight "0"`},
 		{"--max-bytes 0", "want a size such as 8GiB"},
 		{"--max-bytes 99999999999GiB", "want a size such as 8GiB"},
+		{"--prefault=-1", "is not a size"},
+		{"--prefault 1MiB --config rocketmq-java", "prefault: it works for this program only"},
 		{"--cpus 9999", "--cpus: "},
 		{"--cpus 1-0", "--cpus: "},
 		{"--pressure cpu-hog=0", "want a number of processes from 1 to 1024"},

@@ -39,6 +39,7 @@ type runCommand struct {
 	Warmup       *time.Duration `placeholder:"1s" help:"Warm-up before it; default 1s, in a closed loop 100ms, none for an operation of seconds."`
 	Drain        time.Duration  `placeholder:"5s" help:"How long after the window to wait for operations; default 5s or twice the longest operation, 45s for operations of seconds."`
 	MaxBytes     string         `placeholder:"SIZE" help:"Byte budget at which the run ends early, such as 8GiB; default what the schedule needs, in a closed loop the scenario's."`
+	Prefault     study.Bytes    `placeholder:"SIZE" help:"Touch and free so much memory just before the run, such as 512MiB, so that a virtual machine's host backs the pages that the run gets. It lasts some two seconds."`
 	CPUs         string         `name:"cpus" placeholder:"LIST" help:"Processors of the workers, such as 0-1; all else runs on the others. Default: their own from 4 processors on; none leaves it to the system."`
 	Seed         uint64         `default:"1" help:"Of everything random."`
 	Dir          string         `placeholder:"DIR" predictor:"dir" help:"Where the store lives while it is measured; default inside --out. Choose the disk with it."`
@@ -177,8 +178,9 @@ func (c *runCommand) plan() (study.Run, error) {
 		warmup = *c.Warmup
 	}
 	spec := scenario.Spec{
-		Options: options,
-		Writers: c.Writers,
+		Options:       options,
+		Writers:       c.Writers,
+		PrefaultBytes: int64(c.Prefault),
 		Workload: workload.Spec{
 			Seed: c.Seed, Body: c.Size, Compressible: c.Compressible, Topics: c.Topics, Queues: c.Queues, Tags: c.Tags, Keys: c.Keys,
 		},
@@ -200,7 +202,7 @@ func (c *runCommand) plan() (study.Run, error) {
 		return study.Run{}, err
 	}
 	if peerOptions != nil {
-		resolved, err := peerOptions.Resolve(found.Name, pacer)
+		resolved, err := study.ResolvePeer(*peerOptions, found, spec, pacer)
 		if err != nil {
 			return study.Run{}, err
 		}
@@ -260,6 +262,9 @@ func (c *runCommand) command() []string {
 	}
 	if c.MaxBytes != "" {
 		words = append(words, "--max-bytes", c.MaxBytes)
+	}
+	if c.Prefault != 0 {
+		words = append(words, "--prefault", fmt.Sprint(c.Prefault))
 	}
 	if c.Pressure != "" {
 		words = append(words, "--pressure", c.Pressure)
