@@ -121,7 +121,7 @@ func TestImportsFollowThePicture(t *testing.T) {
 	}
 }
 
-// The comment of package engine says that the number of each hazard stands in a test.
+// The comment of package engine promises that the number of each hazard stands in a test.
 func TestEveryHazardStandsInATest(t *testing.T) {
 	listed, named := regexp.MustCompile(`(?m)^//\tH(\d+)\s`), regexp.MustCompile(`H0*(\d+)(?:[^0-9A-Za-z]|$)`)
 	doc, err := os.ReadFile("doc.go")

@@ -597,7 +597,7 @@ func checkNames(t testing.TB, s *Store) {
 
 // B-19 (alibaba/rocketmq PR 300) for the log: a file that a reader held was never
 // deleted afterwards and kept those behind it from going. B-66 (apache/rocketmq#9371):
-// data went before the bound that tells of it.
+// data went before the lower bound had moved past it.
 func TestB19_B66_HeldFileNeitherStaysNorBlocks(t *testing.T) {
 	s, all := retiring(t, Options{Dispatch: On, RetentionSettings: RetentionSettings{DestroyForceMs: 1000}}, 6)
 	held, err := s.At(0)

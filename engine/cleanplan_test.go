@@ -121,7 +121,7 @@ func hanged(files []commitlog.FileState) []commitlog.FileState {
 
 // B-45 (apache/rocketmq#1948), H24: the time of a file does not change on some systems
 // when it is written through a mapping, and changes when it is copied. The store times
-// of records decide, whatever the file says, in both directions.
+// of records decide, whatever time the file has, in both directions.
 func TestB45_RecordsDecideNotFileTimes(t *testing.T) {
 	for _, c := range []struct {
 		records, file time.Duration

@@ -42,7 +42,7 @@ func allFiles(t testing.TB, dir string) map[string]string {
 // The golden stores with damage, by policy. RocketMQ cuts the log at the damage and
 // so loses every message behind it; by default nothing is opened, and with skip all
 // are there but the damaged one. A damaged tail of a store of RocketMQ is cut by each
-// policy: nothing says that it was durable.
+// policy: nothing shows that it was durable.
 func TestGoldenStoresWithDamage(t *testing.T) {
 	for _, c := range []struct{ damaged, whole string }{
 		{"killed-damaged-middle", "killed"}, {"v4.9.4-killed-damaged-middle", "v4.9.4-killed"},

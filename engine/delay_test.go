@@ -154,7 +154,7 @@ func TestDelayLevels(t *testing.T) {
 	}
 }
 
-// Goal: a clock set back does not keep a message for longer than its level says.
+// Goal: a clock set back does not keep a message for longer than the delay of its level.
 func TestDelayedMessageWhenTheClockWasSetBack(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	p := put(t, s, delayedMessage("t", 0, 1, "late"))

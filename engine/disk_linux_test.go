@@ -508,7 +508,7 @@ func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
 }
 
 // B-59 (mxsm/rocketmq-rust PR 4039): a lock that failed was reported without cause. The
-// store goes on unlocked, with one warning that names errno and limit, and says so in
+// store goes on unlocked, with one warning that names errno and limit, and reports that in
 // its snapshot.
 func TestB59_LockBeyondTheLimitIsOneWarning(t *testing.T) {
 	if !inNamespace(t) {

@@ -121,7 +121,7 @@ func TestB09_CloseSyncsBeforeItVouches(t *testing.T) {
 	}
 }
 
-// B-60 (apache/rocketmq#2706): a failed sync was logged and the sender told OK.
+// B-60 (apache/rocketmq#2706): a failed sync was logged and the sender got OK.
 // Everybody whose record the sync was for gets the error, and the flushed position
 // stays.
 func TestB60_FailedSyncFailsItsWholeGroup(t *testing.T) {
@@ -170,7 +170,7 @@ func TestB60_FailedSyncFailsItsWholeGroup(t *testing.T) {
 	}
 }
 
-// B-88 (wiredtiger/wiredtiger PR 4072): the sync after a failed one said OK, though the
+// B-88 (wiredtiger/wiredtiger PR 4072): the sync after a failed one returned OK, though the
 // system had dropped the pages. After a failure nothing is accepted and nothing is
 // called durable.
 func TestB88_NoSyncAfterAFailedOneIsBelieved(t *testing.T) {

@@ -16,11 +16,11 @@ import (
 //   - Open returns a store or an error, and a refusal for damage changes nothing,
 //   - what a store answers are records that stand in the log, in their places, of
 //     the topic, queue and key asked for, each once,
-//   - a durable record that was not harmed is not lost, unless damage says truncate
+//   - a durable record that was not harmed is not lost, unless the option damage is truncate
 //     and it lies behind something that was,
 //   - the store takes messages, closes, and opens again with all of this.
 //
-// Method: a store that is known record by record is harmed as the input says; see
+// Method: a store that is known record by record is harmed as the input directs; see
 // mutation. The first byte chooses the state of the store and how it is opened.
 func FuzzOpen(f *testing.F) {
 	w := newFuzzStore(f)

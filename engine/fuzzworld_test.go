@@ -60,7 +60,7 @@ func (f files) inLog(offset, n int64) []byte {
 	return nil
 }
 
-// A mutation does harm to the files of a store, as a sequence of fuzzed bytes says:
+// A mutation does harm to the files of a store, as a sequence of fuzzed bytes directs:
 //
 //	kind, file, a (2), b (2)
 //
@@ -211,7 +211,7 @@ type fuzzStore struct {
 }
 
 // newFuzzStore writes a store of several log, queue and index files, with records
-// of all kinds. All of it is durable, and the checkpoint says so.
+// of all kinds. All of it is durable, and the checkpoint records that.
 func newFuzzStore(t testing.TB) *fuzzStore {
 	t.Helper()
 	w := &fuzzStore{opt: small(Options{

@@ -65,7 +65,7 @@ func (g *golden) in(topic string, id int32) (records []goldenRecord) {
 }
 
 // goldenNames are the archives. Some have a damaged tail, or damage in the middle,
-// where RocketMQ cuts the log; so do we, if we are told to.
+// where RocketMQ cuts the log; so do we, with damage=truncate.
 var goldenNames = []string{
 	"clean", "clean-damaged-tail", "expired", "killed", "killed-damaged-middle",
 	"v4.9.4-clean", "v4.9.4-clean-damaged-tail", "v4.9.4-expired", "v4.9.4-killed", "v4.9.4-killed-damaged-middle",

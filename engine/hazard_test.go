@@ -187,7 +187,7 @@ func TestH11_FilesThatCannotBeRemovedAreNotForgotten(t *testing.T) {
 }
 
 // B-09 (apache/rocketmq#4463): the half full index file was not synced by a clean stop,
-// while checkpoint and missing abort marker said that all is well. With H17 in mind:
+// while checkpoint and missing abort marker claimed that all is well. With H17 in mind:
 // what vouches for queues and index comes after them, and nothing is built again.
 func TestB09_IndexAndQueuesAreDurableBeforeTheMarkerGoes(t *testing.T) {
 	m := newSeam()

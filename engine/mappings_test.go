@@ -7,7 +7,7 @@ import (
 )
 
 // B-95 (m3db/m3#960): with many mapped files a start or an unmap failed with 'out of
-// memory', and nothing had said that the limit was near. A start says it once, with
+// memory', and nothing had warned that the limit was near. A start warns once, with
 // need and limit, from where on four fifths of the limit are needed.
 func TestB95_NearTheMapCountLimitAStartWarns(t *testing.T) {
 	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 4 << 10}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}})
@@ -32,7 +32,7 @@ func TestB95_NearTheMapCountLimitAStartWarns(t *testing.T) {
 		t.Errorf("%d files of the index, want %d", n.Index, want)
 	}
 	need := n.Total()
-	least := (need*100 + nearPercent - 1) / nearPercent // of the limits at which nothing is said
+	least := (need*100 + nearPercent - 1) / nearPercent // of the limits at which nothing is logged
 	for _, c := range []struct {
 		name     string
 		limit    int

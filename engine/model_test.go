@@ -14,7 +14,7 @@ import (
 )
 
 // Goal: the store is a list. Method: random calls on a store of small files and
-// on a slice; after each, what the store says must be what the slice says.
+// on a slice; after each, the store must return what the slice holds.
 type model struct {
 	dir   string
 	opt   Options

@@ -193,7 +193,7 @@ func goesOn(t *testing.T, dir string, o Options, want []stored) {
 
 // B-33 (apache/rocketmq#467): a bad record at the tail was passed over instead of cut,
 // and a message put behind it was lost. A record that was not yet durable is cut; one
-// that was is damage, and the log is cut only where the option says so.
+// that was is damage, and the log is cut only where the option allows it.
 func TestB33_BadTailRecordIsCut(t *testing.T) {
 	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
 	for _, killed := range []bool{true, false} {

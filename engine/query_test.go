@@ -340,7 +340,7 @@ func TestB08_DamagedLinksEndTheWalk(t *testing.T) {
 	}
 }
 
-// B-65 (apache/rocketmq#1141): an index file holds one entry less than its size says,
+// B-65 (apache/rocketmq#1141): an index file holds one entry less than its size suggests,
 // so that the last of as many keys was lost. It goes to the next file.
 func TestB65_AsManyKeysAsAFileHasItems(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 100, IndexItems: 400}}))

@@ -314,7 +314,7 @@ func (g *graph) reachImplementations() {
 }
 
 // inDead reports whether an object is a method of a type that is not reached, which
-// says enough.
+// is reported already.
 func (g *graph) inDead(obj types.Object) bool {
 	t := receiver(obj)
 	return t != nil && !g.reached[t]

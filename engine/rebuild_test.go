@@ -610,7 +610,7 @@ func TestPowerCutLeavesQueuesAndIndexThatFollowTheLog(t *testing.T) {
 }
 
 // Goal: a queue or index that cannot take a record now delays it and loses nothing;
-// a store closed like that says so and builds the rest when it is opened again.
+// a store closed like that reports it and builds the rest when it is opened again.
 func TestH25_DispatchGoesOnWhenTheDiskDoes(t *testing.T) {
 	full := errors.New("no space left, says the test")
 	for _, part := range []string{"consumequeue", "index"} {

@@ -185,7 +185,7 @@ func TestDeletedTopicIsForgottenWithItsRecords(t *testing.T) {
 	})
 }
 
-// A deletion says nothing of what is put after a power cut took the end of the log:
+// A deletion does not apply to what is put after a power cut took the end of the log:
 // the log offsets below it are then given again. Method: the list of deleted topics,
 // which is durable, joins a log from before the last messages, which are not.
 func TestDeletionEndsWithTheLogThatAPowerCutLeft(t *testing.T) {

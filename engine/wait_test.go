@@ -141,8 +141,8 @@ func TestTailReadersSeeEveryMessageOnce(t *testing.T) {
 	}
 }
 
-// Goal: who is told that messages are readable can read them, is told in order and up
-// to the last, and of what Open dispatches is told nothing.
+// Goal: a listener can read the messages of which it is notified, is notified in order and up
+// to the last, and is not notified of what Open dispatches.
 func TestReadableTellsHowFarDispatchIs(t *testing.T) {
 	var told []int64
 	var s *Store

@@ -11,7 +11,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// A fakeDisk is as full as the test says.
+// A fakeDisk is as full as the test sets it.
 type fakeDisk struct {
 	mu      sync.Mutex
 	percent int   // guarded by mu

@@ -29,8 +29,8 @@ type process struct {
 type Recent struct {
 	Others float64   // processors that other processes used
 	PSI    *Pressure // in percent of the time; nil where the kernel has none
-	// Throttled is the share of the time in which the control group had no quota left; whoever
-	// reads that sets it.
+	// Throttled is the share of the time in which the control group had no quota left. The
+	// caller reads and sets it.
 	Throttled float64
 
 	busiest []string // of the other processes

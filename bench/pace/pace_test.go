@@ -214,7 +214,7 @@ func TestWaiterInVirtualTimeIsExact(t *testing.T) {
 				t.Errorf("waited until %v, want %v", now, due)
 			}
 		}
-		// Who is late is told the time and does not wait.
+		// A late caller gets the time and does not wait.
 		if now, ok := w.Until(time.Minute); now != time.Hour || !ok {
 			t.Errorf("late by an hour: now %v, want %v", now, time.Hour)
 		}

@@ -341,7 +341,7 @@ func TestResponseOfALateGeneratorIsNotCompared(t *testing.T) {
 	}
 }
 
-// A delay below what the study would have shown says nothing against it.
+// A delay below what the study would have shown does not count against it.
 func TestSmallControlIsNotMissed(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(1001*time.Microsecond, 999*time.Microsecond))
 	s.cells = append(s.cells, syntheticCell{name: "a-delayed", label: "a", service: always(1010*time.Microsecond, 990*time.Microsecond)})

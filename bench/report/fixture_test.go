@@ -71,7 +71,7 @@ func tail(median time.Duration, share float64, slow time.Duration) func(int, flo
 	}
 }
 
-// always is a cell whose every operation takes as long as its block says.
+// always is a cell whose every operation takes as long as is given for its block.
 func always(d ...time.Duration) func(int, float64) time.Duration {
 	return func(block int, _ float64) time.Duration { return d[(block-1)%len(d)] }
 }

@@ -26,7 +26,7 @@ type Budget struct {
 	Limit  float64 // ratio of new to base: 1.05 or 0.95
 }
 
-// ErrBudget is the error of a budget that says nothing about the results: it cannot be
+// ErrBudget is the error of a budget that does not apply to the results: it cannot be
 // read, or no run has its metric.
 var ErrBudget = errors.New("budget")
 
@@ -214,7 +214,7 @@ func (g *Group) judge(b Budget, c Conclusion) (o Outcome, needed int) {
 // is about as large as its budget.
 const mostBlocks = 1000
 
-// blocksFor estimates with how many blocks the change would be told from the budget in four
+// blocksFor estimates with how many blocks the change would differ from the budget in four
 // of five repetitions, from its distance to the budget and the width of its interval, which
 // shrinks with the square root of their number. A regression must be clear of the noise
 // floor, too.

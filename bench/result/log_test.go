@@ -133,7 +133,7 @@ func TestB124_IntervalsOutOfOrderAreCountedAndReported(t *testing.T) {
 	}
 }
 
-// B-148 (tebeka/go2xunit PR 51): a reader stopped at a line over 64 KiB and said
+// B-148 (tebeka/go2xunit PR 51): a reader stopped at a line over 64 KiB and reported
 // nothing.
 func TestB148_LongLinesAreReadWhole(t *testing.T) {
 	want := new(hist.Dist)

@@ -27,7 +27,7 @@ func TestMilestonesTellWhenAnOffsetWasPassed(t *testing.T) {
 	if at, ok := m.when(501, &seen); at != 6 || !ok {
 		t.Errorf("501: at %d, %v", at, ok)
 	}
-	var late int64 // of who asks after the ring went round a later one stands for those gone
+	var late int64 // after the ring went round, a later milestone stands for those that are gone
 	for i := range int64(2 * len(m.ring)) {
 		m.add(700+i, time.Duration(7+i))
 	}

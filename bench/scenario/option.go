@@ -20,8 +20,8 @@ type Option struct {
 	Study    string `json:"study,omitempty"`    // the result that its default rests on, or why there is none
 }
 
-// optionDocs has a line for each option: its name, and what its comment in the source of the
-// engine says. A test writes the file.
+// optionDocs has a line for each option: its name, and its comment in the source of the
+// engine. A test writes the file.
 //
 //go:embed options.txt
 var optionDocs string

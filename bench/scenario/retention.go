@@ -162,7 +162,7 @@ func (r *retainer) Counters() any {
 	return snap
 }
 
-// Verify compares what is left of the log.
+// Verify compares the records that the log still has.
 func (r *retainer) Verify(ctx context.Context) error {
 	if err := r.failure.get(); err != nil {
 		return err

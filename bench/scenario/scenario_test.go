@@ -419,7 +419,7 @@ func (p *interruptingPacer) Due(n uint64) time.Duration {
 }
 
 // Goal: rates and processor time can be compared, since each holds the same work of the
-// generator: whoever puts or writes has a message made outside of the operation.
+// generator: every scenario that writes makes its message outside of the operation.
 func TestWhoeverWritesGeneratesAMessageBefore(t *testing.T) {
 	for _, s := range All {
 		if s.Ops[0] != opAppend && s.Ops[0] != opWrite {

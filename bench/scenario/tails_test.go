@@ -11,7 +11,7 @@ import (
 	"commitlab/engine"
 )
 
-// Goal: the tail readers get every message of every queue, and whoever waits
+// Goal: the tail readers get every message of every queue, and a caller that waits
 // for more than there is learns how many there were.
 func TestTailReadersGetEveryMessage(t *testing.T) {
 	data, err := workload.New(workload.Spec{Topics: 2, Queues: 3})

@@ -76,7 +76,7 @@ func TestTooFewBlocksShowTheRangeAndNoConclusion(t *testing.T) {
 	}
 }
 
-// B-132 (golang/go#19634): identical repeats have no variance, and the tool then said
+// B-132 (golang/go#19634): identical repeats have no variance, and the tool then reported
 // that there is no difference.
 func TestB132_IdenticalRepeatsAreAClearDifference(t *testing.T) {
 	before, after := []float64{115, 114, 115, 115, 115}, []float64{78.8, 78.8, 78.8, 78.8, 78.8}
@@ -230,7 +230,7 @@ func TestSignFlipOfManyIsSampledAndRepeatable(t *testing.T) {
 	}
 }
 
-// The interval must hold the true centre as often as it says, whatever the
+// The interval must hold the true centre as often as its level promises, whatever the
 // distribution; 4,000 draws would show a deviation of two points.
 func TestIntervalCoversAsOftenAsItSays(t *testing.T) {
 	const centre, draws = 0.4, 4000

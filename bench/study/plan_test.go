@@ -102,7 +102,7 @@ func TestPlanRunsEachCellOnceInEachBlock(t *testing.T) {
 }
 
 // Goal: a study that cannot conclude anything is refused before it costs an
-// hour, and says what would help.
+// hour, and the error names what would help.
 func TestPlanRefusesTooFewBlocks(t *testing.T) {
 	for _, c := range []struct {
 		old, new string

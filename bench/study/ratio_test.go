@@ -56,7 +56,7 @@ func TestPlanRefusesRatiosOfWhatIsNotMeasured(t *testing.T) {
 	}
 }
 
-// Goal: a run has the processors that its study says, the manifest tells, and what
+// Goal: a run has the processors that its study sets, the manifest records them, and what
 // comes after it has those from before.
 func TestExecuteSetsProcessors(t *testing.T) {
 	before := runtime.GOMAXPROCS(0)

@@ -273,7 +273,7 @@ func TestB143_NoControlCharactersWithoutATerminal(t *testing.T) {
 	}
 }
 
-// B-144 (oclif/cli-ux#137): without a terminal nothing was said for minutes. Lines come
+// B-144 (oclif/cli-ux#137): without a terminal nothing was printed for minutes. Lines come
 // at least as often as promised, and --quiet silences them.
 func TestB144_StatusLinesWithoutATerminal(t *testing.T) {
 	const every = 20 * time.Millisecond

@@ -243,7 +243,7 @@ func TestPlantedFaultsAreNamedWithTheirPlace(t *testing.T) {
 }
 
 // Whatever bytes are damaged, the audit ends, without an error of its own, and what
-// it says is about files of the store.
+// it reports is about files of the store.
 func TestAnyDamageEndsInAReport(t *testing.T) {
 	const seed = 7
 	random := rand.New(rand.NewPCG(seed, 0))

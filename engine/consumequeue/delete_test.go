@@ -48,7 +48,7 @@ func TestDeleteTakesFilesBelowTheLogButNeverTheLast(t *testing.T) {
 	}
 }
 
-// The end of a file that starts late or was skipped over says nothing about the
+// The end of a file that starts late or was skipped over implies nothing about the
 // units before it.
 func TestDeleteIsNotMisledByFillers(t *testing.T) {
 	o, _ := onHeap(5)

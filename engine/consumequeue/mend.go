@@ -90,7 +90,7 @@ func (q *Queue) Holes() (holes []Hole, err error) {
 	return holes, nil
 }
 
-// Fill stores pre-fill units, which readers pass over, in what is left of a hole, and returns
+// Fill stores pre-fill units, which readers pass over, in the rest of a hole, and returns
 // their number. The caller has put the units of all records of the log since it found the
 // hole. It fails at a file that was cut again meanwhile.
 func (q *Queue) Fill(h Hole) (filled int, err error) {

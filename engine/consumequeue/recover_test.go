@@ -320,7 +320,7 @@ func TestCutIsDurable(t *testing.T) {
 	wantRange(t, openQueue(t, after, o), 0, 3)
 }
 
-// A page that the disk cannot give is an error of who asks for it first, with the file.
+// A page that the disk cannot give is an error for its first reader, with the file.
 func TestUnreadablePagesAreAnErrorOfTheirFirstUse(t *testing.T) {
 	perFile := int64(1024)
 	dir := writeFiles(t, perFile, 0, 1, unitsOf(0, perFile))
@@ -444,7 +444,7 @@ func TestUncleanOpenLeavesToSyncWhatMayNotBeDurable(t *testing.T) {
 }
 
 // Goal: a queue is read only from where it may not be durable, and what it has
-// below a log offset is told whatever lies behind. Method: a unit in a file that is
+// below a log offset is returned whatever lies behind. Method: a unit in a file that is
 // trusted is damaged, which goes unnoticed; one behind is not.
 func TestUncleanOpenTrustsWhatWasDurable(t *testing.T) {
 	o := onDisk(4)

@@ -79,7 +79,7 @@ func TestTableKeepsQueuesByTopicAndId(t *testing.T) {
 	}
 }
 
-// The Java store (H27) makes a queue for everybody who asks for one.
+// The Java store (H27) creates a queue whenever one is looked up.
 func TestLookingAtUnknownQueuesCreatesNothing(t *testing.T) {
 	o, _ := onHeap(5)
 	root := t.TempDir()
@@ -155,7 +155,7 @@ func TestB28_ForeignEntriesAreLeftAlone(t *testing.T) {
 }
 
 // B-44 (apache/rocketmq#472): with many queues the start of the Java store takes
-// minutes, and says nothing.
+// minutes, and logs nothing.
 func TestB44_ManyQueuesOpenTogetherAndSayHowFarTheyAre(t *testing.T) {
 	const topics, ids = 30, 10
 	bothWays(t, func(t *testing.T, clean bool) {

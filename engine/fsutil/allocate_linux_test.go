@@ -13,7 +13,7 @@ import (
 )
 
 // B-71 (etcd-io/etcd#3335): a start was refused because the file system cannot
-// pre-allocate. Whatever errno says so must be recognised, so that the caller falls
+// pre-allocate. Each errno that means this must be recognised, so that the caller falls
 // back to zeros; a full disk and a bad descriptor must not.
 func TestB71_EveryWayToDeclineAllocationIsUnsupported(t *testing.T) {
 	original := fallocateCall

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// The test binary runs itself again as another process; roleVariable tells it its part
+// The test binary runs itself again as another process; roleVariable names its part
 // and pathVariable the lock file.
 const (
 	roleVariable = "FSUTIL_TEST_ROLE"
@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// lockChild is the other process. It says in a line what came of the lock, and as
+// lockChild is the other process. It prints in a line what came of the lock, and as
 // "hold" keeps it until its input ends.
 func lockChild(role string) {
 	_, err := AcquireLock(os.Getenv(pathVariable))

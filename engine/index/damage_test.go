@@ -67,7 +67,7 @@ func TestB08_ADamagedChainEndsTheWalk(t *testing.T) {
 				if !cursor.Damaged() {
 					t.Error("the cursor does not say that the chain is damaged")
 				}
-				// The walk is a few steps; a limit this wide only tells it from an endless one.
+				// The walk is a few steps; a limit this wide only catches an endless one.
 				if took := time.Since(start); took > 10*time.Second {
 					t.Errorf("took %v", took)
 				}

@@ -38,7 +38,7 @@ func scansOf(runs ...[]commitlog.Run) (scans []commitlog.FileScan) {
 func rows(r ...commitlog.Run) []commitlog.Run { return r }
 
 // Goal: bytes that are no record are the torn tail of the log, or damage, which is
-// treated as the policy says. Method: one table of scans, without
+// treated by the policy. Method: one table of scans, without
 // a disk.
 func TestFindEndTellsATornTailFromDamage(t *testing.T) {
 	type damage struct{ at, behind int64 }

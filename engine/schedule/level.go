@@ -154,8 +154,8 @@ func (l *level) deliverRun(r *run, end, nowMs int64, most int) (worked int, err 
 const setBack = time.Minute
 
 // fromTheFuture reports whether the first message of a run was put before the clock was set
-// back. It is delivered at once, since by its time it would wait for longer than its level
-// says.
+// back. It is delivered at once, since by its time it would wait for longer than the delay
+// of its level.
 func (l *level) fromTheFuture(r *run, u Unit, nowMs int64) bool {
 	if r.read != r.at {
 		r.read, r.storedMs = r.at, l.store.StoredMs(u)

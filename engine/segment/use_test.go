@@ -77,7 +77,7 @@ func TestALateQueueMapsWhatIsUsed(t *testing.T) {
 	}
 }
 
-// What Unsync takes for not durable is synced, whoever has used the file.
+// What Unsync takes for not durable is synced, however the file was used.
 func TestUnsyncedBytesOfALateQueueAreSynced(t *testing.T) {
 	o, _ := newOptions()
 	q := newLateQueue(t, o, 2)

@@ -31,7 +31,7 @@ type Behaviour string
 const (
 	Measures Behaviour = "measures"
 	Waits    Behaviour = "waits"   // until it is asked to end early
-	Missing  Behaviour = "missing" // says, also when it is only asked, that there is no Java
+	Missing  Behaviour = "missing" // reports, also to a check, that there is no Java
 	Crashes  Behaviour = "crashes"
 
 	Fails         Behaviour = "fails"           // an operation does, half way
