@@ -34,6 +34,7 @@ type Tally struct {
 	Cost *result.Cost
 	// Steal and Throttled are shares of what the machine took; see Machine.Shares.
 	Steal, Throttled *float64
+	Limits           *result.Limits // see Machine.Limits
 
 	OutliersDropped uint64
 	// Failure is what ended the run early: ErrEnd in order, anything else as a

@@ -122,8 +122,9 @@ func (r *run) load(o *Outcome) *result.Load {
 			l.Made = o.Busy >= targetBusy
 		}
 	}
+	l.Limits = r.machineEnd.Limits(r.machineStart)
 	if l.Steal, l.Throttled = r.machineEnd.Shares(r.machineStart, o.Window); r.tally != nil {
-		l.Steal, l.Throttled = r.tally.Steal, r.tally.Throttled
+		l.Steal, l.Throttled, l.Limits = r.tally.Steal, r.tally.Throttled, r.tally.Limits
 	}
 	l.HiccupP99Ns, l.HiccupP999Ns = nsAt(o.Hiccup, 99), nsAt(o.Hiccup, 99.9)
 	return &l

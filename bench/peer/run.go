@@ -41,12 +41,13 @@ func run(ctx context.Context, job Job, sink measure.Sink) (measure.Outcome, Fact
 		return measure.Outcome{}, nil, err
 	}
 	// Including set-up and warm-up: the peer does not read the machine.
-	steal, throttled := measure.ReadMachine().Shares(before, time.Since(start))
+	after := measure.ReadMachine()
+	steal, throttled := after.Shares(before, time.Since(start))
 	in, err := read(job.Dir, p)
 	if err != nil {
 		return measure.Outcome{}, nil, fmt.Errorf("peer: read its results in %s: %w", job.Dir, err)
 	}
-	in.tally.Steal, in.tally.Throttled = steal, throttled
+	in.tally.Steal, in.tally.Throttled, in.tally.Limits = steal, throttled, after.Limits(before)
 	outcome, err := in.tally.Outcome(job.Plan, in.ticks)
 	if err != nil {
 		return outcome, in.facts, err

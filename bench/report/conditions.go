@@ -36,11 +36,15 @@ func (r *Report) conditions() []fact {
 	m := first.Manifest
 	h := m.Host
 	add("machine", h.CPUModel, counted(h.CPUs, "CPU"), host.Size(h.MemoryBytes)+" of memory", h.Virtualisation)
+	met := r.limitsMet()
 	if n := h.Cgroup.CPUs; n > 0 {
-		add("CPU quota", fmt.Sprintf("%.3g CPUs, of the control group", n))
+		add("CPU quota", fmt.Sprintf("%.3g CPUs, of the control group", n), met.throttling())
 	}
 	if n := h.Cgroup.MemoryBytes; n > 0 {
-		add("memory limit", host.Size(n)+", of the control group")
+		add("memory limit", host.Size(n)+", of the control group", "reached "+counted(int(met.hits), "time"))
+	}
+	if h.Cgroup.MemoryBytes > 0 || met.hits > 0 || met.shortOfMemory() {
+		add("memory pressure", met.memoryPressure())
 	}
 	add("system", strings.TrimSpace(h.OS+" "+h.Kernel), h.Arch, h.GoVersion, fmt.Sprintf("GOMAXPROCS %d", h.GOMAXPROCS), slice(h.SliceNs))
 	add("file system", h.Dir.FileSystem, h.Dir.MountOptions, h.Dir.Device, h.Dir.DeviceModel)
@@ -235,30 +239,17 @@ func (r *Report) limits() []string {
 		out = append(out, "With asynchronous flush an operation ends before its message is on disk: a power cut loses what was not yet synced. Such figures do not compare with those of synchronous flush.")
 	}
 	out = append(out, "The generator runs inside the process it measures and shares its processors; the share started late, lag and hiccups show how much that disturbed it.")
-	if hits := r.memoryLimitHits(); hits > 0 {
-		out = append(out, fmt.Sprintf("While this was measured, the control group reached its memory limit %s: the kernel freed pages, of the store too, and that is in the figures.", counted(int(hits), "time")))
-		if !pressed {
-			return out
-		}
+	met := r.limitsMet()
+	if met.hits > 0 {
+		out = append(out, fmt.Sprintf("While this was measured, the control group reached its memory limit %s: the kernel freed pages, of the store too, and that is in the figures.", counted(int(met.hits), "time")))
 	}
 	if pressed {
 		return append(out, "What went on beside the load did what the table of pressure says, and no more; what it was meant to stand for may do otherwise.")
 	}
-	return append(out, "Nothing here was measured under memory pressure, on a full disk, or beside other load, unless the scenario says so.")
-}
-
-// memoryLimitHits sums up the runs.
-func (r *Report) memoryLimitHits() (hits uint64) {
-	for _, g := range r.Groups {
-		for _, c := range g.Cells {
-			for _, run := range c.Runs {
-				if end := run.Manifest.End; end != nil {
-					hits += end.MemoryLimitHits
-				}
-			}
-		}
+	if met.hits > 0 || met.shortOfMemory() {
+		return out
 	}
-	return hits
+	return append(out, "Nothing here was measured under memory pressure, on a full disk, or beside other load, unless the scenario says so.")
 }
 
 // slice states how long a thread runs on, if the system did.

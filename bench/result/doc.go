@@ -46,6 +46,7 @@
 //	ops.OPERATION   count; service_ns, own_ns, sojourn_ns, response_ns, slip_ns and
 //	                lag_ns, each with p50 to p99.99 and max
 //	load            started_late, held_back, steal, throttled, hiccup_p99_ns   (see Load)
+//	load.limits     periods, throttled_periods, throttled_ns, memory_wait_ns   (see Limits)
 //	tail            threshold_ns, count, time_ns; classes with cause, count, share and
 //	                base_rate                                                  (see Tail)
 //	around          by event and phase, service times of the primary operation (see Phase)

@@ -23,6 +23,8 @@ type Load struct {
 	// had used up its quota. Null where the system does not count it.
 	Steal     *float64 `json:"steal"`
 	Throttled *float64 `json:"throttled"`
+	// Limits is what the CPU quota and scarce memory cost; nil in results of older versions.
+	Limits *Limits `json:"limits,omitempty"`
 	// Made: the load asked for could be made. A run without it is Invalid.
 	Made bool `json:"made"`
 	// ResponseJudged: response and slip may be compared with other runs;
@@ -30,6 +32,21 @@ type Load struct {
 	// on it.
 	ResponseJudged bool   `json:"response_judged"`
 	ResponseWhy    string `json:"response_why,omitempty"`
+}
+
+// Limits is what the kernel counted between the start and the end of the window; for a peer,
+// between the start and the end of its process. Zero is also what the system does not count.
+type Limits struct {
+	// These are from cpu.stat, summed over the control group and those above it: the periods
+	// of a quota that passed, those in which it was used up, and the time without it.
+	Periods          int64 `json:"periods"`
+	ThrottledPeriods int64 `json:"throttled_periods"`
+	ThrottledNs      int64 `json:"throttled_ns"`
+	// MemoryWaitNs is how long some task waited for memory (pressure stall information,
+	// "some"). MemoryWaitOf is whose tasks count: "control group", else "machine", or ""
+	// where the kernel counts neither.
+	MemoryWaitNs int64  `json:"memory_wait_ns"`
+	MemoryWaitOf string `json:"memory_wait_of,omitempty"`
 }
 
 // Accounting is where own times come from, what they cost and how far they are off;

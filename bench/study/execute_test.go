@@ -72,7 +72,7 @@ func TestExecuteWritesWhatWasMeasured(t *testing.T) {
 			s.Due, s.Done, op.Count, op.Response.Count, op.Slip.Count)
 	}
 	m := run.Manifest
-	if m.Durability == "" || len(m.Options) == 0 || len(m.Spec) == 0 || m.Pace != "2000" || m.Workers != 1 || m.End.Counters == nil {
+	if m.Durability == "" || len(m.Options) == 0 || len(m.Spec) == 0 || m.Pace != "2000" || m.Workers != 1 || m.End.Counters == nil || m.End.Load.Limits == nil {
 		t.Errorf("manifest lacks a condition: %+v", m)
 	}
 }

@@ -84,7 +84,7 @@ func TestPeerRunsBesideTheEngine(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := run.Manifest
-	if m.Status() != result.OK || m.End.Target["store"] != "fake" || m.End.Due != 1000 || m.End.Done != 1000 || m.End.Counters == nil || m.End.Steadiness == "" {
+	if m.Status() != result.OK || m.End.Target["store"] != "fake" || m.End.Due != 1000 || m.End.Done != 1000 || m.End.Counters == nil || m.End.Steadiness == "" || m.End.Load.Limits == nil {
 		t.Errorf("end is %+v", m.End)
 	}
 	if !peer.Has(m.Options) || !strings.HasPrefix(m.Durability, "async flush") || m.Scenario != "append" || m.Block != 2 {
