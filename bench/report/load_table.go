@@ -38,6 +38,9 @@ func (g *Group) loadTable() table {
 		if note := c.settledNote(); note != "" {
 			t.Notes = append(t.Notes, note)
 		}
+		if note := c.driftNote(); note != "" {
+			t.Notes = append(t.Notes, note)
+		}
 		if l.Errors > 0 {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s operations failed; their latencies are not in the tables.", c.Label, chart.Count(int64(l.Errors))))
 		}
@@ -70,6 +73,16 @@ func (c *Cell) settledNote() string {
 		return ""
 	}
 	return fmt.Sprintf("WARNING: %s: the window of %s began before it was steady, which is in all figures; repeat with a warm-up of %s.", c.Label, counted(n, "run"), longest)
+}
+
+// driftNote warns of runs that never became steady, "" if there are none.
+func (c *Cell) driftNote() string {
+	drifting := slices.DeleteFunc(slices.Clone(c.shown()), func(r *Run) bool { return !r.Manifest.End.Drifted() })
+	if len(drifting) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("WARNING: %s was not steady in %d of %s (%s: %s); its figures depend on the length of the window.",
+		c.Label, len(drifting), counted(len(c.shown()), "run"), drifting[0].name(), drifting[0].Manifest.End.Steadiness)
 }
 
 // rateRows compare the capacity in closed loop. In open loop the rate is what

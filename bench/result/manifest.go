@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"commitlab/bench/hist"
@@ -105,7 +106,7 @@ type End struct {
 	NeverSent uint64 `json:"never_sent"`
 	Errors    uint64 `json:"errors"`
 
-	Steadiness string `json:"steadiness,omitempty"` // label, for example "steady" or "drifting: p99 +12 %/min"
+	Steadiness string `json:"steadiness,omitempty"` // label, for example "steady" or "p99 rises 12 %"
 	// SettledNs is when the window became steady; 0 if it was from the start, or never.
 	SettledNs int64 `json:"settled_ns,omitempty"`
 	// Extremes holds exact maxima and over-range counts per tag. Writer fills it
@@ -137,6 +138,12 @@ type End struct {
 	// Counters is the instance's last snapshot.
 	Counters json.RawMessage `json:"counters,omitempty"`
 	Warnings []string        `json:"warnings,omitempty"`
+}
+
+// Drifted reports whether latency or rate moved through the window and never settled. e may
+// be nil.
+func (e *End) Drifted() bool {
+	return e != nil && (strings.Contains(e.Steadiness, " rises ") || strings.Contains(e.Steadiness, " falls "))
 }
 
 // Status returns how the run ended; a manifest without an end is of an
