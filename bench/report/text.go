@@ -9,7 +9,8 @@ import (
 )
 
 // Text writes the comparison as plain text: no escape sequences, no carriage
-// returns, no line of more than 80 columns. With runs it lists each run by itself too.
+// returns, no line of more than 80 columns. With runs it lists each run by itself too, and
+// reads the slowest operations from the files of the runs.
 func (r *Report) Text(w io.Writer, runs bool) error {
 	_, err := io.WriteString(w, Fold(r.text(runs, lineWidth)))
 	return err
@@ -30,6 +31,11 @@ func (r *Report) text(runs bool, width int) string {
 		fmt.Fprintf(b, "\n%s\n%s\n", s.Heading, strings.Repeat("=", min(columns(s.Heading), lineWidth)))
 		for _, t := range s.Tables {
 			t.text(b, width)
+		}
+		if runs {
+			if t := s.slowestTable(); len(t.Rows)+len(t.Notes) > 0 {
+				t.text(b, width)
+			}
 		}
 	}
 	conditions := table{Title: "Conditions", Columns: []string{"", ""}, Prose: true}
