@@ -101,12 +101,15 @@ func newPlacement(workers, services CPUs) *Placement {
 	return &Placement{Workers: workers, Services: services}
 }
 
-// String names the processors, and the NUMA nodes where there is more than one.
+// String names the processors, and their NUMA nodes.
 func (p *Placement) String() string {
-	return fmt.Sprintf("workers on CPU %s%s, all else on %s%s", p.Workers, nodes(p.Workers), p.Services, nodes(p.Services))
+	return fmt.Sprintf("workers on CPU %s%s, all else on %s%s", p.Workers, nodes(sysNode, p.Workers), p.Services, nodes(sysNode, p.Services))
 }
 
-const sysCPU = "/sys/devices/system/cpu"
+const (
+	sysCPU  = "/sys/devices/system/cpu"
+	sysNode = "/sys/devices/system/node"
+)
 
 // core is a number that hardware threads of one core share.
 func core(cpu int) int {
@@ -121,12 +124,9 @@ func core(cpu int) int {
 	return siblings[0]
 }
 
-// nodes names the NUMA nodes of a set, "" on a machine with one.
-func nodes(set CPUs) string {
-	all, _ := filepath.Glob("/sys/devices/system/node/node[0-9]*") // the pattern is well formed
-	if len(all) < 2 {
-		return ""
-	}
+// nodes names the NUMA nodes of a set, "" where the kernel lists none in dir.
+func nodes(dir string, set CPUs) string {
+	all, _ := filepath.Glob(filepath.Join(dir, "node[0-9]*")) // the pattern is well formed
 	var names []string
 	for _, node := range all {
 		text, err := os.ReadFile(filepath.Join(node, "cpulist"))
@@ -137,6 +137,9 @@ func nodes(set CPUs) string {
 		if slices.ContainsFunc(set, func(cpu int) bool { return slices.Contains(cpus, cpu) }) {
 			names = append(names, strings.TrimPrefix(filepath.Base(node), "node"))
 		}
+	}
+	if len(names) == 0 {
+		return ""
 	}
 	return " (NUMA node " + strings.Join(names, ", ") + ")"
 }

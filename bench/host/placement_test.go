@@ -1,8 +1,10 @@
 package host
 
 import (
+	"os"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func TestCPUListsAreThoseOfTheKernel(t *testing.T) {
@@ -42,5 +44,21 @@ func TestPlacementLeavesServicesAProcessor(t *testing.T) {
 	}
 	if p, err := Place("", len(all)); p != nil || err != nil {
 		t.Errorf("as many workers as processors: %v (%v), want no placement", p, err)
+	}
+}
+
+func TestNUMANodeIsNamedAlsoWhereThereIsOne(t *testing.T) {
+	for want, files := range map[string]fstest.MapFS{
+		"":                  {},
+		" (NUMA node 0)":    {"node0/cpulist": {Data: []byte("0-3\n")}},
+		" (NUMA node 1, 2)": {"node0/cpulist": {Data: []byte("0\n")}, "node1/cpulist": {Data: []byte("1\n")}, "node2/cpulist": {Data: []byte("2-3\n")}},
+	} {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, files); err != nil {
+			t.Fatal(err)
+		}
+		if got := nodes(dir, CPUs{1, 2}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
