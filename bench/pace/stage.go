@@ -9,6 +9,11 @@ import (
 
 // Stage is a part of a schedule whose rate changes, with figures of its own: a step, a
 // stretch of a ramp, or some bursts with the gaps behind them.
+//
+// Note: a gap is no stage of its own. An operation belongs to the stage in which it is due,
+// and all of a burst are due in one instant: a gap has none, and the burst alone has no length
+// for a rate. Beyond ten bursts neighbours share a stage, because each stage has histograms
+// of its own in every worker.
 type Stage struct {
 	Name     string        // "step2", "ramp4", "burst1-25": numbers are those of the schedule, from 1
 	From, To time.Duration // on the schedule's clock, within the limits of Stages
