@@ -50,6 +50,21 @@ func TestControlIsTheFirstConfigurationDelayed(t *testing.T) {
 	}
 }
 
+// The delay is a lower bound of every operation, however busy the machine is.
+func TestInjectedDelayIsInEachOperation(t *testing.T) {
+	r := smallRun(t, "500", 100*time.Millisecond)
+	r.Inject = 200 * time.Microsecond
+	run, _ := execute(t, t.Context(), r)
+	merged, err := run.Merge()
+	if err != nil {
+		t.Fatal(err)
+	}
+	service := merged.Tags["append.service"]
+	if delayed := service.Above(int64(r.Inject) * 99 / 100); delayed == 0 || delayed != service.Count() {
+		t.Errorf("%d of %d operations took %v, want all", delayed, service.Count(), r.Inject)
+	}
+}
+
 func TestControlOfAnotherProgramIsRefused(t *testing.T) {
 	s, err := Parse([]byte(strings.Replace(withControl, "base: tuned, set: {commitLogFileBytes: 1MiB, maxBodyBytes: 8KiB}", "base: rocketmq-java", 1)))
 	if err != nil {
