@@ -13,6 +13,9 @@ import (
 // the one that the measured goroutines need. A short run is therefore kept in
 // memory and written behind its end; a long one is written every few seconds, so
 // that memory stays bounded and little is lost if the process is killed.
+//
+// Note: the last seconds are written after the run is judged and verified. The store may have
+// filled the disk of the result and is removed first, and judging is bounded in time and memory.
 type sink struct {
 	writer *result.Writer
 	// observe sees every tick before it is written; nil is allowed.

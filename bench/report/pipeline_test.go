@@ -1,0 +1,153 @@
+package report
+
+// These tests go the whole way from samples through the files of a result to a report. At
+// their full size they take too long for go test ./..., so .ci/run passes -long.
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"path/filepath"
+	"runtime"
+	"runtime/metrics"
+	"slices"
+	"testing"
+	"time"
+
+	"commitlab/bench/hist"
+	"commitlab/bench/measure"
+	"commitlab/bench/result"
+)
+
+var long = flag.Bool("long", false, "run the tests of the whole pipeline at their full size")
+
+// Goal: a difference that is claimed is real. Method: 200 studies in which nothing differs are
+// drawn operation by operation, on a machine whose speed changes between blocks and runs.
+func TestPipelineClaimsNoDifferenceInAAStudies(t *testing.T) {
+	const blocks = 8
+	studies, claiming := 2, 0
+	if *long {
+		studies = 200
+	}
+	random := rand.New(rand.NewPCG(3, 3))
+	for i := range studies {
+		t.Run(fmt.Sprint(i), func(t *testing.T) { // its end removes the files
+			s := synthetic{
+				name: "same", blocks: blocks, ticks: 1, perTick: 2000, closed: true,
+				primary:     []string{"append.service.p50", "append.service.p99"},
+				comparisons: []result.Comparison{{Kind: result.AA, A: "a", B: "a+aa"}},
+			}
+			draw := noisy(random, blocks, math.Exp(random.Float64()*3-4))(1)
+			for _, name := range []string{"a", "a+aa", "b"} {
+				var medians [blocks]float64
+				for block := range medians {
+					medians[block] = draw(block + 1)
+				}
+				s.cells = append(s.cells, syntheticCell{name: name, label: name, service: func(block int, _ float64) time.Duration {
+					return time.Duration(medians[block-1] * math.Exp(0.3*random.NormFloat64()))
+				}})
+			}
+			all := s.load(t).Conclusions
+			if len(all) != 2 || all[0].Blocks != blocks || all[1].Blocks != blocks {
+				t.Fatalf("conclusions are %+v, want 2 from %d blocks", all, blocks)
+			}
+			if slices.ContainsFunc(all, func(c Conclusion) bool { return c.Verdict == Better || c.Verdict == Worse }) {
+				claiming++
+			}
+		})
+	}
+	t.Logf("%d of %d studies claim a difference", claiming, studies)
+	if claiming > studies*5/100 {
+		t.Error("want at most 5 %")
+	}
+}
+
+// RickStrahl/WestWindWebSurge#76: a long run was killed for its memory before its end was written.
+//
+// Goal: writing, judging and reporting a day of 1 s ticks holds at most 64 MiB at a time.
+func TestPipelineOfADayIsBounded(t *testing.T) {
+	length := 10 * time.Minute
+	if *long {
+		length = 24 * time.Hour
+	}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	service := new(hist.Dist)
+	for i := range int64(100) {
+		service.Record(1000+10*i, 10)
+	}
+	ops := []result.OpTimes{{Name: "append", Service: service.Clone()}}
+	ticks := make([]result.Tick, length/time.Second)
+	for i := range ticks {
+		from, to := time.Duration(i)*time.Second, time.Duration(i+1)*time.Second
+		ticks[i] = result.Tick{Start: epoch.Add(from), End: epoch.Add(to), From: from, To: to, Ops: ops, Hiccup: ops[0].Service}
+	}
+	s, done := synthetic{closed: true, host: testHost}, uint64(1000*len(ticks))
+	m := s.manifest(syntheticCell{label: "a"}, 0, 0, epoch)
+	m.DurationNs, m.TickNs = int64(length), int64(time.Second)
+	w, err := result.CreateRun(filepath.Join(t.TempDir(), "run"), m)
+	must(err)
+
+	bounded(t, "the ticks", func() {
+		for i, tick := range ticks {
+			tick.System = syntheticSystem(i % 17)
+			must(w.Tick(tick))
+		}
+	})
+	bounded(t, "the end", func() {
+		tally := measure.Tally{Date: epoch, End: length, Drained: length, Done: done, Ended: done}
+		outcome, err := tally.Outcome(measure.Plan{Primary: "append", Duration: length}, ticks)
+		must(err)
+		end, err := outcome.End()
+		must(err)
+		must(w.End(end))
+	})
+	bounded(t, "the report", func() {
+		r, err := Load(w.Dir())
+		must(err)
+		must(r.Text(io.Discard, true))
+		must(r.HTML(io.Discard))
+		if c := r.Groups[0].Cells[0]; c.Tainted || c.Latency["append.service"].Count() != int64(done) || c.Runs[0].Manifest.End.Steadiness != "steady" {
+			t.Errorf("the run is %+v, want it to count, steady and with %d operations", c.Runs[0], done)
+		}
+	})
+}
+
+// bounded fails the test if the live heap, as the collections during f find it, grows by more
+// than 64 MiB.
+func bounded(t *testing.T, what string, f func()) {
+	t.Helper()
+	live := func() int64 {
+		sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		metrics.Read(sample)
+		return int64(sample[0].Value.Uint64())
+	}
+	runtime.GC()
+	before, began := live(), time.Now()
+	stop, grown := make(chan struct{}), make(chan int64)
+	go func() {
+		for most := before; ; most = max(most, live()) {
+			select {
+			case <-stop:
+				grown <- max(most, live()) - before
+				return
+			case <-time.After(5 * time.Millisecond):
+			}
+		}
+	}()
+	defer func() {
+		close(stop)
+		n := <-grown
+		t.Logf("%s took %v and %.1f MiB", what, time.Since(began).Round(time.Millisecond), float64(n)/(1<<20))
+		if n > 64<<20 {
+			t.Error("want at most 64 MiB")
+		}
+	}()
+	f()
+}
