@@ -51,7 +51,6 @@ var testsOnly = map[string]string{
 	"bench/measure.Worker.Do":       "drives the same operations under go test -bench",
 	"bench/measure.Worker.Timed":    "drives the same operations under go test -bench",
 	"bench/measure.Worker.Observed": "drives the same operations under go test -bench",
-	"bench/result.Run.Outliers":     "reads outliers.jsonl, which a run writes for people and other programs",
 }
 
 // Methods that other modules look up by name, and not through an exported interface.
