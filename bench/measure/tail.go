@@ -215,7 +215,7 @@ func (r *run) observeMeanwhile(hiccups []slowOp, throttled time.Duration) *meanw
 			m.marks[result.GarbageCollection] = append(m.marks[result.GarbageCollection], i)
 		}
 	}
-	m.throttled = throttled > r.throttledBefore && r.throttledBefore > 0
+	m.throttled = throttled > r.throttledBefore
 	r.throttledBefore = throttled
 	return m
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"commitlab/bench/hist"
+	"commitlab/bench/pace"
 	"commitlab/bench/result"
 )
 
@@ -117,5 +118,18 @@ func TestTailSharesTheTimeBeyondTheThreshold(t *testing.T) {
 	}
 	if new(tail).result(nil) != nil {
 		t.Error("nothing has a tail")
+	}
+}
+
+// Goal: the first throttling of a control group counts like each later one.
+func TestFirstThrottlingIsSeen(t *testing.T) {
+	r := &run{clock: pace.NewClock(), plan: Plan{Wall: time.Now}}
+	for i, c := range []struct {
+		sum  time.Duration
+		want bool
+	}{{0, false}, {time.Millisecond, true}, {time.Millisecond, false}} {
+		if got := r.observeMeanwhile(nil, c.sum).throttled; got != c.want {
+			t.Errorf("tick %d: throttled is %v, want %v", i, got, c.want)
+		}
 	}
 }
