@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a study and keeps its result as a curated reference, results/reference-NAME: its
 # runs as `report archive` writes them, and the report as text. With PACK=1 the runs go into
-# runs.tar.xz, which must be unpacked before report can read them.
+# runs.tar.xz, which report reads as it is.
 # Usage: scripts/reference.sh STUDY [DIRECTORY FOR THE STORES]
 set -euo pipefail
 cd "$(dirname "$0")/.."

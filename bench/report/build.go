@@ -3,6 +3,7 @@ package report
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -144,13 +145,24 @@ func (b *builder) unseen(runs []*result.Run, side string) []*result.Run {
 	return slices.DeleteFunc(runs, func(r *result.Run) bool {
 		path, err := filepath.Abs(r.Dir)
 		if err == nil {
-			path, err = filepath.EvalSymlinks(path)
+			path, err = withoutLinks(path)
 		}
 		key := side + "\x00" + path
 		seen := err == nil && b.seen[key]
 		b.seen[key] = true
 		return seen
 	})
+}
+
+// withoutLinks resolves the links in that part of an absolute path which exists: a packed run
+// has no directory on disk.
+func withoutLinks(path string) (string, error) {
+	resolved, err := filepath.EvalSymlinks(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		resolved, err = withoutLinks(filepath.Dir(path))
+		resolved = filepath.Join(resolved, filepath.Base(path))
+	}
+	return resolved, err
 }
 
 // damage notes files that are not as they were written.

@@ -44,20 +44,14 @@ func Archive(path, to string) error {
 
 // noRuns explains why there is nothing to report of a study.
 func noRuns(path, study string) error {
-	if has(path, packedRuns) {
-		return fmt.Errorf("result %s: the runs of the study %s are packed; want tar xf %s there first", path, study, packedRuns)
-	}
 	if has(path, archivedReport) {
 		return fmt.Errorf("result %s: the runs of the study %s were not kept, only its report: %s", path, study, filepath.Join(path, archivedReport))
 	}
 	return fmt.Errorf("result %s: the study %s has no run yet", path, study)
 }
 
-// What scripts/reference.sh leaves beside a study.
-const (
-	archivedReport = "report.txt"
-	packedRuns     = "runs.tar.xz"
-)
+// archivedReport is what scripts/reference.sh leaves beside a study.
+const archivedReport = "report.txt"
 
 // notAResult explains what is missing, and names results close by.
 func notAResult(path string) error {

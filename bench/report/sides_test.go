@@ -1,9 +1,9 @@
 package report
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -41,28 +41,42 @@ func TestCompareOfTwoConfigurationsHasARatioOrAReason(t *testing.T) {
 	wantText(t, compared(t, several, rocketmq), "B: rocketmq is not compared: the other result has no configuration of this name")
 }
 
-// Most committed references have no runs, and the error was that they have none yet. Each of
-// the others opens.
-func TestReferencesOpenOrSayWhyNot(t *testing.T) {
+// Issue 16.14: report could not open most of the committed references. Each has its runs, and
+// TestPackedReferenceOpens loads a packed one: to unpack all would take too long.
+func TestReferencesHaveTheirRuns(t *testing.T) {
 	dirs, err := filepath.Glob("../../results/reference-*")
 	if err != nil || len(dirs) == 0 {
 		t.Fatalf("references %v, error %v", dirs, err)
 	}
 	for _, dir := range dirs {
-		if _, err := os.Stat(filepath.Join(dir, "runs")); err == nil {
-			if d, err := result.Open(dir); err != nil || d.Study == nil {
-				t.Errorf("%s: study %v, error %v", dir, d.Study, err)
-			} else if runs, err := d.Runs(); err != nil || len(runs) == 0 {
-				t.Errorf("%s: %d runs, error %v", dir, len(runs), err)
-			}
+		if has(dir, result.PackedFile) {
 			continue
 		}
-		want := "were not kept, only its report: " + filepath.Join(dir, "report.txt")
-		if has(dir, packedRuns) {
-			want = "tar xf " + packedRuns
+		if d, err := result.Open(dir); err != nil || d.Study == nil {
+			t.Errorf("%s: no study, error %v", dir, err)
+		} else if runs, err := d.Runs(); err != nil || len(runs) == 0 {
+			t.Errorf("%s: %d runs, error %v", dir, len(runs), err)
 		}
-		if _, err := Load(dir); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: error %v, want %q", dir, err, want)
-		}
+	}
+}
+
+// Goal: packed runs are read where they are and count once if a link names them again;
+// nothing is written beside them.
+func TestPackedReferenceOpens(t *testing.T) {
+	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
+	if err := errors.Join(os.CopyFS(dir, os.DirFS("../../results/reference-start")), os.Symlink(dir, link)); err != nil {
+		t.Fatal(err)
+	}
+	before, _ := os.ReadDir(dir)
+	r, err := Load(dir, link)
+	if err != nil || r.Damage != nil {
+		t.Fatalf("error %v, report %v", err, r)
+	}
+	if len(r.Sources) != 1 || !has(dir, result.PackedFile) {
+		t.Errorf("the report is of %v, want one packed study", r.Sources)
+	}
+	wantText(t, text(t, r, false), "often against tuned", "7 of 7")
+	if after, _ := os.ReadDir(dir); len(after) != len(before) {
+		t.Errorf("the result holds %v, and before it held %v", after, before)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,6 +19,8 @@ type Dir struct {
 	Path string
 	// Study is nil when the directory is that of a single run.
 	Study *Study
+
+	packed *packed // nil where the runs are on disk
 }
 
 const runsDir = "runs"
@@ -84,10 +87,10 @@ func (d *Dir) View(s Study) (*Dir, error) {
 }
 
 // Open opens the directory of a study or of a run. Any other directory is an
-// error.
+// error. Runs that are in a PackedFile are read into memory.
 func Open(path string) (*Dir, error) {
 	var s Study
-	err := readJSON(filepath.Join(path, StudyFile), &s)
+	err := readJSON(nil, filepath.Join(path, StudyFile), &s)
 	switch {
 	case err == nil:
 		if s.Schema != StudySchema {
@@ -97,7 +100,11 @@ func Open(path string) (*Dir, error) {
 		if err := s.Validate(); err != nil {
 			return nil, fmt.Errorf("open %s: %w", filepath.Join(path, StudyFile), err)
 		}
-		return &Dir{Path: path, Study: &s}, nil
+		packed, err := openPacked(path, maxPackedBytes)
+		if err != nil {
+			return nil, err
+		}
+		return &Dir{Path: path, Study: &s, packed: packed}, nil
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("open study: %w", err)
 	}
@@ -212,7 +219,7 @@ func (d *Dir) Runs() ([]*Run, error) {
 			continue
 		}
 		for _, b := range blocks {
-			r, err := OpenRun(d.RunPath(c.Name, b))
+			r, err := openRun(d.packed, d.RunPath(c.Name, b))
 			if err != nil {
 				errs = append(errs, err)
 				continue
@@ -243,7 +250,7 @@ func (d *Dir) Superseded() ([]string, error) {
 // directories of earlier attempts.
 func (d *Dir) blocks(cell string) (blocks []int, aside []string, err error) {
 	path := filepath.Join(d.Path, runsDir, cell)
-	entries, err := os.ReadDir(path)
+	entries, err := d.packed.readDir(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil // not run yet
 	}
@@ -261,8 +268,13 @@ func (d *Dir) blocks(cell string) (blocks []int, aside []string, err error) {
 	return blocks, aside, nil
 }
 
-func readJSON(path string, v any) error {
-	b, err := os.ReadFile(path)
+func readJSON(from *packed, path string, v any) error {
+	f, err := from.open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close() // it was only read
+	b, err := io.ReadAll(f)
 	if err != nil {
 		return err
 	}

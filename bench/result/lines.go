@@ -68,9 +68,9 @@ type line struct {
 }
 
 // lines reads a file line by line, however long they are.
-func lines(path string) iter.Seq2[line, error] {
+func lines(from *packed, path string) iter.Seq2[line, error] {
 	return func(yield func(line, error) bool) {
-		f, err := os.Open(path)
+		f, err := from.open(path)
 		if err != nil {
 			yield(line{}, err)
 			return
@@ -112,10 +112,12 @@ func lines(path string) iter.Seq2[line, error] {
 // ReadLines decodes a file of one JSON value per line. A line that does not
 // parse ends the sequence with an error; if it is the torn last one the error
 // wraps ErrTorn.
-func ReadLines[T any](path string) iter.Seq2[T, error] {
+func ReadLines[T any](path string) iter.Seq2[T, error] { return readLines[T](nil, path) }
+
+func readLines[T any](from *packed, path string) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var none T
-		for l, err := range lines(path) {
+		for l, err := range lines(from, path) {
 			if err != nil {
 				yield(none, err)
 				return

@@ -31,14 +31,16 @@ func (i Interval) Length() time.Duration { return i.End.Sub(i.Start) }
 // it cannot parse and cuts the seconds it read to milliseconds instead of
 // rounding them (…001.123 comes back as …001.122).
 func ReadLog(path string) iter.Seq2[Interval, error] {
-	return readLog(path, func(string) bool { return true })
+	return readLog(nil, path, everyTag)
 }
 
+func everyTag(string) bool { return true }
+
 // readLog is ReadLog that decodes the cells only of the tags that are wanted.
-func readLog(path string, wanted func(tag string) bool) iter.Seq2[Interval, error] {
+func readLog(from *packed, path string, wanted func(tag string) bool) iter.Seq2[Interval, error] {
 	return func(yield func(Interval, error) bool) {
 		c := logReader{wanted: wanted}
-		for l, err := range lines(path) {
+		for l, err := range lines(from, path) {
 			if err != nil {
 				yield(Interval{}, err)
 				return

@@ -158,10 +158,12 @@ func (m *Manifest) Reason() string {
 
 // ReadManifest reads the manifest of the run in dir. A manifest of another
 // schema is an error.
-func ReadManifest(dir string) (Manifest, error) {
+func ReadManifest(dir string) (Manifest, error) { return readManifest(nil, dir) }
+
+func readManifest(from *packed, dir string) (Manifest, error) {
 	path := filepath.Join(dir, ManifestFile)
 	var m Manifest
-	if err := readJSON(path, &m); err != nil {
+	if err := readJSON(from, path, &m); err != nil {
 		return Manifest{}, err
 	}
 	if m.Schema != Schema {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 )
 
@@ -14,7 +13,7 @@ import (
 func sums(dir string) (map[string]string, error) {
 	all := make(map[string]string)
 	for _, name := range []string{LatencyFile, CountersFile, OutliersFile} {
-		sum, err := sumOf(filepath.Join(dir, name))
+		sum, err := sumOf(nil, filepath.Join(dir, name))
 		if err != nil {
 			return nil, err
 		}
@@ -23,8 +22,8 @@ func sums(dir string) (map[string]string, error) {
 	return all, nil
 }
 
-func sumOf(path string) (string, error) {
-	f, err := os.Open(path)
+func sumOf(from *packed, path string) (string, error) {
+	f, err := from.open(path)
 	if err != nil {
 		return "", err
 	}
@@ -42,7 +41,7 @@ func sumOf(path string) (string, error) {
 func (r *Run) Check() error {
 	var errs []error
 	for name, want := range r.Manifest.Sums {
-		got, err := sumOf(filepath.Join(r.Dir, filepath.Base(name)))
+		got, err := sumOf(r.packed, filepath.Join(r.Dir, filepath.Base(name)))
 		if err == nil && got != want {
 			err = fmt.Errorf("%s has changed since the run ended", filepath.Join(r.Dir, name))
 		}
