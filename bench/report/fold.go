@@ -22,8 +22,8 @@ func Fold(text string) string { return FoldTable(text, lineWidth/2) }
 func FoldTable(text string, lastColumn int) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
-		if columns(strings.TrimRight(line, "\n")) > lineWidth {
-			head, hang := hanging(line, lastColumn)
+		// A line stays whole if its indentation leaves no room, as that of a mark below an error.
+		if head, hang := hanging(line, lastColumn); hang < lineWidth && columns(strings.TrimRight(line, "\n")) > lineWidth {
 			end := line[len(strings.TrimRight(line, "\n")):]
 			if at := command.FindStringIndex(line); at != nil {
 				words := inQuotes.ReplaceAllStringFunc(line[at[0]+2:], func(s string) string { return strings.ReplaceAll(s, " ", unitSpace) })

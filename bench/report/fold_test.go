@@ -85,3 +85,12 @@ func TestFoldedCommandIsReadBackByAShell(t *testing.T) {
 		t.Errorf("%s printed %s, %v, want %s", folded, out, err, want)
 	}
 }
+
+// The mark below an error far to the right in a study file made loadgen panic.
+func TestDeepIndentationIsNoPanic(t *testing.T) {
+	for indent := 70; indent < 90; indent++ {
+		if got := Fold(strings.Repeat(" ", indent) + "^ a mark below\n"); strings.Join(strings.Fields(got), "") != "^amarkbelow" {
+			t.Errorf("with %d spaces: got %q", indent, got)
+		}
+	}
+}
