@@ -84,11 +84,16 @@ func (d *storeDir) remove() error {
 }
 
 // LeftStores lists the directories that killed runs have left, in root and in the results
-// below it.
+// below it. It follows no link out of root.
 func LeftStores(root string) []string {
+	inside, err := os.OpenRoot(root)
+	if err != nil {
+		return nil
+	}
+	defer inside.Close()
 	var left []string
 	for _, pattern := range []string{storePrefix + "*", filepath.Join("*", storePrefix+"*")} {
-		found, _ := fs.Glob(os.DirFS(root), pattern) // the only error is of the pattern
+		found, _ := fs.Glob(inside.FS(), pattern) // the only error is of the pattern
 		for _, name := range found {
 			if path := filepath.Join(root, name); isLeft(path) {
 				left = append(left, path)

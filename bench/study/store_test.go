@@ -25,6 +25,7 @@ func TestOnlyStoresOfDeadRunsAreRemoved(t *testing.T) {
 	}
 	write(t, filepath.Join(victim, storeLock))
 	write(t, filepath.Join(victim, storeFiles, "data"))
+	write(t, filepath.Join(victim, "store-1", storeLock))
 	for link, to := range map[string]string{
 		filepath.Join(root, "store-link"):              victim,
 		filepath.Join(root, "store-linked", storeLock): filepath.Join(victim, storeFiles, "data"),

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -208,5 +209,38 @@ func TestInterruptInEachPhase(t *testing.T) {
 				t.Errorf("left behind: %v, %v", left, err)
 			}
 		})
+	}
+}
+
+// Issue 16.17: through a link in a result, loadgen study DIR overwrote or renamed what was
+// outside of it.
+func TestLinkOutOfAResultIsRefused(t *testing.T) {
+	spec, err := study.Parse([]byte(smallStudy))
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := spec.Plan(study.Room{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(asProgram, "1")
+	for link, to := range map[string]string{
+		"study.lock": "../victim/001", "report.html": "../victim/001", "dropped.jsonl": "../victim/new",
+		"runs": "../victim", "runs/append.tuned": "../../victim",
+	} {
+		t.Chdir(t.TempDir())
+		dir, err := result.CreateStudy(".", plan)
+		if err != nil {
+			t.Fatal(err)
+		}
+		path := filepath.Join(dir.Path, link)
+		if err := errors.Join(os.Mkdir("victim", 0o777), os.WriteFile("victim/001", []byte("precious"), 0o666),
+			os.MkdirAll(filepath.Dir(path), 0o777), os.Symlink(to, path)); err != nil {
+			t.Fatal(err)
+		}
+		refused(t, "the link "+link+" does not lead", "study", dir.Path)
+		if got, err := os.ReadFile("victim/001"); string(got) != "precious" {
+			t.Errorf("%s: the file outside holds %.20q, error %v", link, got, err)
+		}
 	}
 }
