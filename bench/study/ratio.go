@@ -3,6 +3,7 @@ package study
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"commitlab/bench/pace"
@@ -22,6 +23,11 @@ func (s Spec) ratios(cells []result.Cell) ([]result.Ratio, error) {
 			}
 			if err := c.check(cells); err != nil {
 				errs = append(errs, fmt.Errorf("ratios[%d]: %w", i, err))
+			}
+		}
+		for _, bound := range []float64{r.AtLeast, r.AtMost} {
+			if !(bound >= 0 && bound <= math.MaxFloat64) {
+				errs = append(errs, fmt.Errorf("ratios[%d]: atLeast and atMost: got %g, want a finite number, 0 or more", i, bound))
 			}
 		}
 		all = append(all, result.Ratio{

@@ -67,6 +67,9 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	}
 	err = c.search(ctx, p, s, out)
 	p.close()
+	if errors.Is(err, context.Canceled) {
+		err = codedError{exitInterrupted, errors.New("interrupted")}
+	}
 	return errors.Join(err, c.print(con, s, out))
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -102,6 +103,49 @@ func TestWhatCannotBeMeasuredIsRefused(t *testing.T) {
 	}
 }
 
+func TestExtremesOfCapacityAndTortureAreRefused(t *testing.T) {
+	const capacity, most = "capacity --until service.p50<1ms ", "9223372036854775807"
+	t.Chdir(t.TempDir())
+	for _, c := range []struct{ args, want string }{
+		{capacity + "--duration=-1s", "want more than 0"},
+		{capacity + "--duration 1ns", "want at least 9000000000"},
+		{capacity + "--duration 2562047h", "at most 8760h"},
+		{capacity + "--from 0", "want at least 10"},
+		{capacity + "--from=-1", "--from: "},
+		{capacity + "--from " + most, "at most the highest rate"},
+		{capacity + "--to 0", "the highest rate"},
+		{capacity + "--limit 1ns --to " + most, "at most 1e+09"},
+		{capacity + "--resolution NaN", "from 1.1 to 2"},
+		{capacity + "--resolution Inf", "from 1.1 to 2"},
+		{capacity + "--resolution=-1", "from 1.1 to 2"},
+		{capacity + "--limit 0", "want more than 0"},
+		{"torture t --rounds=-1", "at least one round"},
+		{"torture t --acks 0", "one put"},
+		{"torture t --from=-1", "nothing negative"},
+		{"torture t --from " + most, "want at most 67108863"}, // it reported losses that were none
+		{"torture t --duration=-1s", "nothing negative"},
+		{"torture t --seed=-1", "--seed: "},
+		{"torture t --max-log=-1", "is not a size"},
+		{"torture t --max-log 99999999999GiB", "--max-log: "},
+	} {
+		t.Run(c.args, func(t *testing.T) { refused(t, c.want, strings.Fields(c.args)...) })
+	}
+}
+
+// Method: not even root can create a file in /proc.
+func TestReadOnlyOutputIsRefused(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs /proc")
+	}
+	t.Chdir(t.TempDir())
+	for _, command := range []string{"run", "study quick", "capacity --until service.p50<1ms"} {
+		for _, flag := range []string{"--out", "--dir"} {
+			refused(t, flag+": ", append(strings.Fields(command), flag, "/proc")...)
+		}
+	}
+	refused(t, "cannot start in this directory", "torture", "/proc/new")
+}
+
 func TestWrongCommandNamesAWayOut(t *testing.T) {
 	refused(t, "see loadgen --help", "run", "append")
 	refused(t, "see loadgen list", "study", t.TempDir())
@@ -117,6 +161,10 @@ func TestMoreBlocksReplaceThoseOfTheCommand(t *testing.T) {
 
 // Goal: what is wrong in a study file is named with its place and what is possible.
 func TestWrongStudyFileIsRefused(t *testing.T) {
+	ratio := func(field string) string {
+		const metric = "{cell: append.tuned, metric: append.service.p50}"
+		return "ratios: [{" + field + ", name: r, of: " + metric + ", to: " + metric + "}]"
+	}
 	t.Chdir(t.TempDir())
 	for _, c := range []struct{ old, new, want string }{
 		{smallStudy, "", "is empty"},
@@ -131,6 +179,21 @@ func TestWrongStudyFileIsRefused(t *testing.T) {
 		{"aa: false", "limit: -1s", "is not a duration"},
 		{"aa: false", "seed: -1", "line 4: seed: got -1"},
 		{"aa: false", "procs: -1", "procs is -1, want 1 to 1024"},
+		{"aa: false", "procs: 1025", "procs is 1025, want 1 to 1024"},
+		{"aa: false", ratio("atLeast: -1"), "ratios[0]: atLeast and atMost: got -1"},
+		{"aa: false", ratio("atLeast: .nan"), "ratios[0]: atLeast and atMost: got NaN"},
+		{"aa: false", ratio("atMost: .inf"), "ratios[0]: atLeast and atMost: got +Inf"},
+		{"aa: false", ratio("atMost: 1e999"), "1e999"},
+		{"aa: false", ratio("atLeast: 2, atMost: 1"), "no ratio is both"},
+		{"aa: false", ratio("plus: -1s"), "is not a duration"},
+		{"aa: false", ratio("plus: .nan"), "is not a duration"},
+		{"aa: false", ratio("plus: 2562047h"), "want at most 8760h"},
+		{"aa: false", ratio("plusBytes: -1"), "is not a size"},
+		{"aa: false", ratio("plusBytes: .inf"), "is not a size"},
+		{"maxBytes: 1MiB", "warmup: -1s", "line 6: warmup: "},
+		{"maxBytes: 1MiB", "warmup: 2562047h", "line 6: warmup: got 2562047h, want at most 8760h"},
+		{"maxBytes: 1MiB", "duration: 0s", "line 6: duration: got 0s, want more"},
+		{"maxBytes: 1MiB", "duration: 2562047h", "line 6: duration: got 2562047h, want at most 8760h"},
 		{"aa: false", "name: ../../victim", "letters, digits"},
 		{"name: tuned,", "", "configs[0]: want a name"},
 		{"name: tuned,", "name: ../../victim, base: tuned,", "letters, digits"},

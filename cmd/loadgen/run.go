@@ -144,7 +144,7 @@ func (c *runCommand) makeOut() (string, error) {
 	case !errors.Is(err, fs.ErrNotExist):
 		return "", fmt.Errorf("--out: want a directory, which may be new: %w", err)
 	}
-	if err := os.MkdirAll(c.Out, 0o777); err != nil {
+	if err := study.CheckRoot(c.Out); err != nil { // creates it, and finds one that is read-only
 		return "", fmt.Errorf("--out: %w", err)
 	}
 	return c.Out, nil

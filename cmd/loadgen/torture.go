@@ -32,6 +32,9 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	if c.Rounds < 1 || c.From < 0 || c.Acks < 1 || c.Duration < 0 {
 		return usage(fmt.Errorf("--rounds %d, --from %d, --acks %d, --duration %v: want at least one round and one put, and nothing negative", c.Rounds, c.From, c.Acks, c.Duration))
 	}
+	if c.From > torture.MaxRound/2 { // no run lasts for the other half
+		return usage(fmt.Errorf("--from: got %d, want at most %d", c.From, torture.MaxRound/2))
+	}
 	var maxLogBytes int64
 	if c.MaxLog != "" {
 		var err error

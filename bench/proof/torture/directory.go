@@ -38,7 +38,7 @@ var ErrDirectory = errors.New("cannot start in this directory")
 // case of ErrDirectory nothing was changed.
 func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 	if err := os.MkdirAll(string(d), 0o755); err != nil {
-		return 0, nil, fmt.Errorf("torture: %w", err)
+		return 0, nil, fmt.Errorf("%w: %w", ErrDirectory, err)
 	}
 	entries, err := os.ReadDir(string(d))
 	if err != nil {

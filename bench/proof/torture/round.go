@@ -157,6 +157,9 @@ const (
 	workersPerRound = 4 * workersPerLife
 )
 
+// MaxRound is the last round whose writers have numbers of their own.
+const MaxRound = math.MaxUint32 / workersPerRound
+
 // workerOf numbers a writer. Lives and writers count from 0, rounds from 1.
 func workerOf(round, life, writer int) uint32 {
 	return uint32(round*workersPerRound + life*workersPerLife + writer)
