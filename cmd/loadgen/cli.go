@@ -38,8 +38,8 @@ type console struct {
 	statusEvery    time.Duration // between status lines where there is no bar
 }
 
-// statusEvery keeps the promise of a line every ten seconds with a margin.
-const statusEvery = 9 * time.Second
+// statusEvery keeps the promise of a line every ten seconds with a margin. Only tests change it.
+var statusEvery = 9 * time.Second
 
 // ofNoCommand are flags that stand without a command; all others are then those of study.
 var ofNoCommand = []string{"-h", "--help", "--version", "--man"}

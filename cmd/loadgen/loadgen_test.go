@@ -30,8 +30,14 @@ import (
 // process, and for the cells of studies that tests run.
 const asProgram = "LOADGEN_TEST_AS_PROGRAM"
 
+// everyStatus makes such a process write status lines at once, so that a test sees its phase.
+const everyStatus = "LOADGEN_TEST_EVERY_STATUS"
+
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
+		if os.Getenv(everyStatus) != "" {
+			statusEvery = 10 * time.Millisecond
+		}
 		main()
 	}
 	testscript.Main(m, map[string]func(){"loadgen": main})
@@ -440,7 +446,7 @@ func endless(more ...string) []string {
 		"--set", "commitLogFileBytes=1MiB", "--set", "maxBodyBytes=8KiB", "--out", "run"}, more...)
 }
 
-// wantInterrupted waits for the end of a run, which is to leave no store.
+// wantInterrupted waits for the end of a run, which is to record it and to leave no store.
 func wantInterrupted(t *testing.T, cmd *exec.Cmd, stderr *syncBuffer) {
 	t.Helper()
 	var exit *exec.ExitError
@@ -449,6 +455,9 @@ func wantInterrupted(t *testing.T, cmd *exec.Cmd, stderr *syncBuffer) {
 	}
 	if stores, err := filepath.Glob(filepath.Join(cmd.Dir, "run", "store-*")); err != nil || len(stores) > 0 {
 		t.Errorf("stores left behind: %v, %v", stores, err)
+	}
+	if m, err := result.ReadManifest(filepath.Join(cmd.Dir, "run")); err != nil || m.End == nil || m.End.Status != result.Interrupted {
+		t.Errorf("the manifest ends with %+v, error %v; want it interrupted", m.End, err)
 	}
 }
 

@@ -16,17 +16,15 @@ var errNoReader = errors.New("nobody reads the output any more")
 // and the program's outputs, which end it when their reader has gone: everything is then
 // closed, removed and kept as after any other interrupt.
 func untilSignal() (ctx context.Context, stdout, stderr io.Writer) {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal kills
-	ctx, end := context.WithCancel(ctx)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	context.AfterFunc(ctx, stop) // a second ^C kills
+	// These are handled for good: timeout(1) sends SIGTERM twice, and a closed terminal SIGHUP.
+	repeated := []os.Signal{syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // as nohup has it
-		hangup := make(chan os.Signal, 1)
-		signal.Notify(hangup, syscall.SIGHUP) // for good: a closed terminal sends several
-		go func() {
-			<-hangup
-			end()
-		}()
+		repeated = append(repeated, syscall.SIGHUP)
 	}
+	ctx, _ = signal.NotifyContext(ctx, repeated...)
+	ctx, end := context.WithCancel(ctx)
 	// Only so that a write to a closed pipe is an error, and does not kill.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	return ctx, output(os.Stdout, end), output(os.Stderr, end)
