@@ -2,13 +2,17 @@ package bench
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -17,6 +21,7 @@ import (
 	"commitlab/bench/host"
 	"commitlab/bench/measure"
 	"commitlab/bench/pace"
+	reports "commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/scenario"
 	"commitlab/bench/workload"
@@ -326,5 +331,40 @@ func TestBenchmarksReportServiceTimes(t *testing.T) {
 		if r.Extra[unit] != 100 {
 			t.Errorf("got %v, want 100 %s", r.Extra, unit)
 		}
+	}
+}
+
+// Issue 16.20: benchstat compares go test with an export only if the names are the same.
+// Method: this program runs one operation of a benchmark, and a run of that load is exported.
+func TestBenchmarkHasTheNameOfItsExport(t *testing.T) {
+	out, err := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=^BenchmarkAppend$/config=tuned", "-test.benchtime=1x", "-test.cpu=2", "-dir", t.TempDir()).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	s, findErr := scenario.Find("append")
+	spec, specErr := s.Resolve(scenario.Spec{Workload: workload.Spec{Seed: 1}})
+	parameters, jsonErr := json.Marshal(spec)
+	w, err := result.CreateRun(t.TempDir(), result.Manifest{
+		Scenario: s.Name, Primary: s.Primary, Config: "tuned", Spec: parameters,
+		Pace: pace.Closed{}.String(), Closed: true, Workers: spec.Writers, Host: host.Facts{GOMAXPROCS: 2},
+	})
+	if err := errors.Join(findErr, specErr, jsonErr, err); err != nil {
+		t.Fatal(err)
+	}
+	service, start := new(hist.Dist), time.Now()
+	service.Record(100, 1000)
+	tick := result.Tick{Start: start, End: start.Add(time.Second), Ops: []result.OpTimes{{Name: s.Primary, Service: service}}}
+	if err := errors.Join(w.Tick(tick), w.End(result.End{Status: result.OK})); err != nil {
+		t.Fatal(err)
+	}
+	r, err := reports.Load(w.Dir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var exported strings.Builder
+	err = r.Export(&exported, reports.Bench, reports.ExportOptions{})
+	name := regexp.MustCompile(`(?m)^Benchmark\w+/\S+`)
+	if got, want := name.FindString(exported.String()), name.FindString(string(out)); err != nil || got != want || want == "" {
+		t.Errorf("the export has %q and go test %q; error %v", got, want, err)
 	}
 }

@@ -161,6 +161,15 @@ func TestDamagedRunIsNamedAndTheOthersAreShown(t *testing.T) {
 		if csv := export(t, r, CSV, ExportOptions{}); what != "emptied" && !strings.Contains(csv, ",2,damaged,") {
 			t.Errorf("%s: no row of the CSV is damaged:\n%s", what, csv)
 		}
+		var page strings.Builder
+		if err := r.HTML(&page); err != nil || !strings.Contains(page.String(), "b block 2: damaged") {
+			t.Errorf("%s: the page does not name the run; error %v", what, err)
+		}
+		for format, want := range map[Format]string{JSON: `"damaged: `, HGRM: "not counted: block 2: damaged", Bench: ", block 2: damaged"} {
+			if !strings.Contains(export(t, r, format, ExportOptions{}), want) {
+				t.Errorf("%s: %s lacks %q", what, format, want)
+			}
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -23,6 +24,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"commitlab/bench/hist"
+	"commitlab/bench/host"
 	"commitlab/bench/result"
 )
 
@@ -583,11 +585,66 @@ func TestDoctorNamesReasonAndMending(t *testing.T) {
 	}
 }
 
-// Goal: what --fix prints can be given to a shell, and nothing else is in it.
+// Goal: doctor lists the store of a killed run; what --fix prints can be given to a shell,
+// nothing else is in it, and doctor runs none of it.
 func TestDoctorPrintsCommandsOnly(t *testing.T) {
-	stdout, _, _ := call(t, time.Hour, "doctor", "--dir", t.TempDir(), "--fix")
-	if out, err := exec.Command("sh", "-n", "-c", stdout).CombinedOutput(); err != nil || stdout == "" || strings.Contains(stdout, "why:") {
+	dir := filepath.Join(t.TempDir(), "a disk")
+	left := filepath.Join(dir, "results", "a run", "store-1")
+	if err := errors.Join(os.MkdirAll(left, 0o777), os.WriteFile(filepath.Join(left, "loadgen.lock"), nil, 0o666)); err != nil {
+		t.Fatal(err)
+	}
+	stdout, _, _ := call(t, time.Hour, "doctor", "--dir", dir, "--fix")
+	if !strings.Contains(stdout, "# a run that was killed left its store") || !strings.Contains(stdout, "\nrm -r '"+left+"'\n") {
+		t.Errorf("no command removes %s:\n%s", left, stdout)
+	}
+	if out, err := exec.Command("sh", "-n", "-c", stdout).CombinedOutput(); err != nil {
 		t.Errorf("%v: %s\nprinted: %s", err, out, stdout)
+	}
+	if _, err := os.Stat(left); err != nil {
+		t.Errorf("doctor ran the command: %v", err)
+	}
+
+	var b strings.Builder
+	err := (&doctorCommand{Fix: true}).print(console{stdout: &b}, []host.Finding{
+		{What: strings.Repeat("long ", 40) + "\nline", Why: "reason", Mend: "advice", Fix: "command"},
+		{What: "no command mends this", Why: "reason", Mend: "advice"},
+	})
+	if got := regexp.MustCompile(`(?m)^#.*\n`).ReplaceAllString(b.String(), ""); err != nil || got != "command\n" {
+		t.Errorf("without comments it prints %q, error %v; want the command alone", got, err)
+	}
+}
+
+func TestOutAndDirMayBeLinksWithSpacesAndUnicode(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const out, dir = "résultats [1] 結果", "disk * ü"
+	if err := errors.Join(os.Mkdir(out, 0o777), os.Mkdir(dir, 0o777), os.Symlink(out, "to "+out), os.Symlink(dir, "to "+dir)); err != nil {
+		t.Fatal(err)
+	}
+	stdout, stderr, code := call(t, time.Hour, smallRun("to "+out, "--dir", "to "+dir, "--rate", "500", "--duration", "20ms")...)
+	if !measured(code) || !strings.Contains(stdout, "result: to "+out) {
+		t.Errorf("exit code is %d; stdout: %s\nstderr: %s", code, stdout, stderr)
+	}
+	if _, err := result.OpenRun(out); err != nil {
+		t.Error(err)
+	}
+	wantAllEnded(t, ".")
+}
+
+// Issue 16.16: --writers 4096 took 4 GB without a word. Method: the run fails before it
+// allocates, since its store would be below a file.
+func TestManyWritersAreAWarning(t *testing.T) {
+	for writers, want := range map[int]bool{1023: false, 1024: true} {
+		c := runCommand{Scenario: "append", Config: "tuned", Rate: "max", Duration: time.Second, Topics: 1, Queues: 1}
+		r, err := c.plan()
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Spec.Writers, r.Root = writers, "loadgen_test.go/none"
+		var stderr syncBuffer
+		_, _, err = c.measure(t.Context(), console{stderr: &stderr, statusEvery: time.Hour}, nil, r, t.TempDir())
+		if got := strings.Contains(stderr.String(), fmt.Sprintf("warning: %d writers take %[1]d MiB", writers)); got != want || err == nil {
+			t.Errorf("%d writers: error %v, stderr: %s", writers, err, &stderr)
+		}
 	}
 }
 

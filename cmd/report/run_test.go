@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -255,6 +256,27 @@ func TestDamagedRunIsAnErrorBehindTheReport(t *testing.T) {
 	}
 	if !strings.Contains(stdout.String(), "Study small") {
 		t.Errorf("no report:\n%s", stdout.String())
+	}
+}
+
+// Issue 16.11: an export of runs none of which counts ended with exit code 0.
+func TestExportWithoutARunThatCountsFails(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "run")
+	w, err := result.CreateRun(dir, result.Manifest{Scenario: "append", Config: "tuned", Primary: "append", Pace: "1000", Workers: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	d, start := new(hist.Dist), time.Now()
+	d.Record(3000, 1000)
+	tick := result.Tick{Start: start, End: start.Add(time.Second), Ops: []result.OpTimes{{Name: "append", Service: d}}}
+	if err := errors.Join(w.Tick(tick), w.End(result.End{Status: result.Failed, Reason: "on purpose"})); err != nil {
+		t.Fatal(err)
+	}
+	for _, format := range []string{"hgrm", "csv", "json", "bench"} {
+		err := run([]string{"export", "--format", format, dir}, io.Discard, io.Discard)
+		if exitCode(err) != 1 || !strings.Contains(err.Error(), "counts: failed: on purpose") {
+			t.Errorf("%s: exit code is %d, want 1 with the reason: %v", format, exitCode(err), err)
+		}
 	}
 }
 
