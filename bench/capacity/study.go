@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"commitlab/bench/pace"
 	"commitlab/bench/result"
 	"commitlab/bench/scenario"
 	"commitlab/bench/study"
@@ -49,9 +48,6 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	}
 	if s.Window <= 0 || s.Window > study.MaxDuration {
 		return nil, fmt.Errorf("duration is %s, want more than 0 and at most %v", s.Window, study.MaxDuration)
-	}
-	if _, err := pace.Parse(fmt.Sprintf("%.0f", r.Most)); err != nil {
-		return nil, fmt.Errorf("the highest %w", err)
 	}
 	s.Least = s.Condition.leastRate(s.Window)
 	if r.First < s.Least || r.First > r.Most {

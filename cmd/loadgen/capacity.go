@@ -15,6 +15,7 @@ import (
 
 	"commitlab/bench/capacity"
 	"commitlab/bench/host"
+	"commitlab/bench/pace"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
@@ -45,6 +46,9 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	spec, err := c.spec()
 	if err != nil {
 		return usage(err)
+	}
+	if _, err := pace.Parse(fmt.Sprint(c.To)); err != nil {
+		return usage(fmt.Errorf("--to: %w", err))
 	}
 	s, err := capacity.New(spec, c.Until, capacity.Range{First: float64(c.From), Most: float64(c.To), Resolution: c.Resolution})
 	if err != nil {

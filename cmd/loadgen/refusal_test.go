@@ -113,7 +113,7 @@ func TestExtremesOfCapacityAndTortureAreRefused(t *testing.T) {
 		{capacity + "--from 0", "want at least 10"},
 		{capacity + "--from=-1", "--from: "},
 		{capacity + "--from " + most, "at most the highest rate"},
-		{capacity + "--to 0", "the highest rate"},
+		{capacity + "--to 0", "--to: "},
 		{capacity + "--limit 1ns --to " + most, "at most 1e+09"},
 		{capacity + "--resolution NaN", "from 1.1 to 2"},
 		{capacity + "--resolution Inf", "from 1.1 to 2"},
