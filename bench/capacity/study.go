@@ -46,8 +46,8 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	if s.Condition, err = parseCondition(condition, found.Ops[0]); err != nil {
 		return nil, err
 	}
-	if s.Window <= 0 {
-		return nil, fmt.Errorf("duration is %s, want more than 0", s.Window)
+	if s.Window <= 0 || s.Window > study.MaxDuration {
+		return nil, fmt.Errorf("duration is %s, want more than 0 and at most %v", s.Window, study.MaxDuration)
 	}
 	s.Least = s.Condition.leastRate(s.Window)
 	if r.First < s.Least || r.First > r.Most {

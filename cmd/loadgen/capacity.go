@@ -15,6 +15,7 @@ import (
 
 	"commitlab/bench/capacity"
 	"commitlab/bench/host"
+	"commitlab/bench/pace"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
@@ -46,6 +47,9 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return usage(err)
 	}
+	if _, err := pace.Parse(fmt.Sprint(c.To)); err != nil {
+		return usage(fmt.Errorf("--to: %w", err))
+	}
 	s, err := capacity.New(spec, c.Until, capacity.Range{First: float64(c.From), Most: float64(c.To), Resolution: c.Resolution})
 	if err != nil {
 		return usage(err)
@@ -67,6 +71,9 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	}
 	err = c.search(ctx, p, s, out)
 	p.close()
+	if errors.Is(err, context.Canceled) {
+		err = codedError{exitInterrupted, errors.New("interrupted")}
+	}
 	return errors.Join(err, c.print(con, s, out))
 }
 
