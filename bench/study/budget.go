@@ -67,6 +67,15 @@ func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Dura
 	return need, nil
 }
 
+// CheckBudget returns an error if the disk has no room for the byte budget of a scenario that
+// creates all of it before the run: one that reads, or a baseline.
+func CheckBudget(s scenario.Scenario, bytes int64, room Room) error {
+	if (s.Reads || !s.Engine) && bytes > room.Disk {
+		return fmt.Errorf("%s creates its byte budget of %s beforehand, and %s are free; want a smaller one", s.Name, host.Size(bytes), host.Size(room.Disk))
+	}
+	return nil
+}
+
 // WriterBytes is about what the histograms of one writer take, once for the whole window and
 // once for each stage of the schedule.
 const WriterBytes = 1 << 20

@@ -211,6 +211,9 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, room Room) ([]res
 			return nil, err
 		}
 	}
+	if err := CheckBudget(found, spec.MaxBytes, room); err != nil {
+		return nil, err
+	}
 	if time.Duration(sc.Control) >= duration {
 		return nil, fmt.Errorf("control is %s, want less than the window of %s", sc.Control, duration)
 	}

@@ -71,6 +71,7 @@ func TestWhatCannotBeMeasuredIsRefused(t *testing.T) {
 		{"--size 1x0", `weight "0"`},
 		{"--max-bytes 0", "want a size such as 8GiB"},
 		{"--max-bytes 99999999999GiB", "want a size such as 8GiB"},
+		{"--scenario baseline_memcpy --max-bytes 1000000GiB", "creates its byte budget of"},
 		{"--prefault=-1", "is not a size"},
 		{"--prefault 1MiB --config rocketmq-java", "prefault: it works for this program only"},
 		{"--cpus 9999", "--cpus: "},

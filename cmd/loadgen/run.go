@@ -220,7 +220,7 @@ func (c *runCommand) budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, 
 		if err != nil || n == 0 {
 			return 0, fmt.Errorf("--max-bytes: got %q, want a size such as 8GiB", c.MaxBytes)
 		}
-		return n, nil
+		return n, study.CheckBudget(s, n, room)
 	}
 	return study.Budget(s, w, p, length, room)
 }
