@@ -210,13 +210,12 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 	return tally, loads, nil
 }
 
-// A block in which the host took so much of the processor time, or the control group
-// so much of the time of the runs, is dropped: on average over its runs, whatever
-// they measured and whichever configuration they were of.
-const (
-	mostSteal     = 0.25
-	mostThrottled = 0.1
-)
+// A block in which the host took mostSteal of the processor time is dropped: on average over its
+// runs, whatever they measured and whichever configuration they were of.
+//
+// Note: throttling drops no block. A CPU quota is the same in a repetition, and how hard it hits
+// depends on the configuration. Own time leaves it out, and the report has it as a column.
+const mostSteal = 0.25
 
 // shortestJudged exempts very short blocks: a run counts in that average if its planned window,
 // times the runs of its block, is at least this long. The kernel reports steal in steps of 10 ms,
@@ -226,23 +225,14 @@ const shortestJudged = 500 * time.Millisecond
 // spoiled states why a block must be dropped, whole; "" if it stands. It sees nothing
 // of what the targets did.
 func spoiled(loads []*result.Load) string {
-	mean := func(of func(*result.Load) *float64) float64 {
-		sum, n := 0.0, 0
-		for _, l := range loads {
-			if l == nil {
-				continue
-			}
-			if share := of(l); share != nil {
-				sum, n = sum+*share, n+1
-			}
+	sum, n := 0.0, 0
+	for _, l := range loads {
+		if l != nil && l.Steal != nil {
+			sum, n = sum+*l.Steal, n+1
 		}
-		return sum / float64(max(n, 1))
 	}
-	if steal := mean(func(l *result.Load) *float64 { return l.Steal }); steal > mostSteal {
+	if steal := sum / float64(max(n, 1)); steal > mostSteal {
 		return fmt.Sprintf("the host took %.0f %% of the processor time, more than %.0f %%", 100*steal, 100*mostSteal)
-	}
-	if throttled := mean(func(l *result.Load) *float64 { return l.Throttled }); throttled > mostThrottled {
-		return fmt.Sprintf("the control group was throttled for %.0f %% of the time, more than %.0f %%", 100*throttled, 100*mostThrottled)
 	}
 	return ""
 }

@@ -368,7 +368,8 @@ func TestSpoiledBlockIsDroppedWholeAndRepeated(t *testing.T) {
 	}
 }
 
-// Goal: steal and throttling decide, on average over a block, and where they are known.
+// Goal: steal decides, on average over a block, and where it is known. Throttling does not: under a
+// quota of half a CPU (golang/go#33803) every block was dropped.
 func TestSpoiled(t *testing.T) {
 	share := func(v float64) *float64 { return &v }
 	for _, c := range []struct {
@@ -379,7 +380,7 @@ func TestSpoiled(t *testing.T) {
 		{[]*result.Load{nil, {}}, false},
 		{[]*result.Load{{Steal: share(0.9)}, {Steal: share(0)}, {Steal: share(0)}, {Steal: share(0)}}, false},
 		{[]*result.Load{{Steal: share(0.9)}, nil, {Steal: share(0.2)}}, true},
-		{[]*result.Load{{Throttled: share(0.2)}, {Throttled: share(0.1)}}, true},
+		{[]*result.Load{{Throttled: share(0.2)}, {Throttled: share(0.9)}}, false},
 	} {
 		if why := spoiled(c.loads); (why != "") != c.want {
 			t.Errorf("%v: %q, want spoiled %v", c.loads, why, c.want)

@@ -310,3 +310,12 @@ func TestLinkOutOfAResultIsRefused(t *testing.T) {
 		}
 	}
 }
+
+// Goal: a study of which every block was dropped has no run and no reason in its tally, and
+// once panicked on that.
+func TestStudyWithoutABlockEndsWithAReason(t *testing.T) {
+	err := new(studyCommand).verdict(study.Tally{Left: 6}, 6, study.Spec{}, nil)
+	if exitCode(err) != exitInvalid || !strings.Contains(err.Error(), "every block was dropped") {
+		t.Errorf("exit code %d: %v", exitCode(err), err)
+	}
+}

@@ -370,6 +370,8 @@ func (c *studyCommand) verdict(t study.Tally, total int, spec study.Spec, r *rep
 		return codedError{exitFailed, fmt.Errorf("%d of %d runs failed; the first: %s", t.Failed, total, t.Reasons[0])}
 	case t.Unavailable > 0:
 		return codedError{exitUnavailable, fmt.Errorf("%d of %d runs could not be made on this machine; the first: %s", t.Unavailable, total, t.Reasons[0])}
+	case t.OK+t.Invalid == 0:
+		return codedError{exitInvalid, errors.New("nothing could be compared: every block was dropped, because the host took the processors; see loadgen doctor")}
 	case t.OK == 0:
 		return codedError{exitInvalid, fmt.Errorf("the load asked for could not be made in any of %d runs; the first: %s", total, t.Reasons[0])}
 	case !spec.Exploratory && r != nil && nothingCompared(r):
