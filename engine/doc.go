@@ -12,7 +12,8 @@
 //	commitlog/append.go     one lock: room, queue offset, store time; encode straight into the
 //	                        mapping or a transient buffer; publish the position       Appended
 //	                        tail full: blank record, next file from segment/prealloc.go
-//	segment/window.go       pages just ahead of the writer are populated by another thread
+//	segment/window.go       pages just ahead of the writer are populated by another thread,
+//	                        and by a second one when the writer comes near
 //	commitlog/commit.go     with transient buffers (syncPath pwrite): → page cache    Committed
 //	commitlog/flush.go      page cache → disk, every interval, or with one sync for all
 //	                        puts that wait (commitlog/group.go)                       Flushed

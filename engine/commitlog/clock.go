@@ -45,6 +45,7 @@ type pulse struct {
 	limit time.Duration
 
 	window   *service.Loop // nil unless pages are populated ahead
+	second   *service.Loop // the window's second thread; nil if window is
 	windowAt int64         // appended offset at which the window is woken next
 
 	last  int64     // appended offset at the last beat
@@ -61,6 +62,9 @@ func (p *pulse) Step(now time.Time) (int, error) {
 	if at := p.log.Appended(); p.window != nil && at >= p.windowAt {
 		p.windowAt = at + segment.WindowStepBytes
 		p.window.Wake()
+		if p.log.window.Low(at) {
+			p.second.Wake()
+		}
 	}
 	if p.log.lock.tryLock() {
 		p.log.lock.unlock()
@@ -74,3 +78,10 @@ func (p *pulse) Step(now time.Time) (int, error) {
 	p.log.busy.Store(now.Sub(p.since) > p.limit)
 	return 0, nil
 }
+
+// secondWindow is the window as a service of a second loop, which the pulse wakes only when half
+// of the window is used up (results/reference-starved).
+type secondWindow struct{ service.Service }
+
+// Name implements service.Service.
+func (secondWindow) Name() string { return "window-2" }

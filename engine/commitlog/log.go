@@ -114,7 +114,8 @@ func Open(dir string, o Options) (*Log, error) {
 	if o.Files.Populate == segment.PopulateWindow {
 		l.window = segment.NewWindow(queue)
 		beat.window = loop(l.window, service.Options{Interval: time.Second})
-		l.loops = append(l.loops, beat.window)
+		beat.second = loop(secondWindow{l.window}, service.Options{Interval: time.Hour})
+		l.loops = append(l.loops, beat.window, beat.second)
 	}
 	if l.commitLoop != nil {
 		l.loops = append(l.loops, l.commitLoop)

@@ -1,6 +1,8 @@
 package segment
 
 import (
+	"math"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -16,7 +18,9 @@ const WindowStepBytes = 2 << 20
 const refreshAfter = 4 * time.Second
 
 // A Window keeps the pages just ahead of the writer populated, from another
-// thread, again and again. It is a service; its Step is one system call.
+// thread, again and again. It is a service; its Step populates one step. Two
+// threads may call Step at once, and then populate different steps: one alone falls behind
+// where other processes compete for the processors and pages are slow to come.
 //
 //	        wrote            ahead         wrote+bytes
 //	─────────┼─────────────────┼────────────────┼──────
@@ -25,10 +29,12 @@ type Window struct {
 	queue *Queue
 	bytes int64
 
-	file  *File     // the tail that ahead belongs to
-	ahead int64     // position in file below which pages were populated
-	since time.Time // when the current window was begun
+	mu    sync.Mutex
+	file  *File     // guarded by mu; the tail that ahead belongs to
+	ahead int64     // guarded by mu; position in file below which pages are populated, or about to be
+	since time.Time // guarded by mu; when the current window was begun
 
+	lowAt     atomic.Int64 // log offset from which the writer has less than half a window
 	populated atomic.Int64 // bytes asked of the kernel
 	overtaken atomic.Int64 // bytes the writer reached before the window did
 }
@@ -47,6 +53,10 @@ func (w *Window) Populated() int64 { return w.populated.Load() }
 // Overtaken is the number of bytes that the writer reached before the window.
 func (w *Window) Overtaken() int64 { return w.overtaken.Load() }
 
+// Low reports whether a writer at this log offset has less than half of the window ahead.
+// It never blocks.
+func (w *Window) Low(offset int64) bool { return offset > w.lowAt.Load() }
+
 // Step populates up to WindowStepBytes ahead of the writer and returns how
 // many bytes that were.
 func (w *Window) Step(now time.Time) (int, error) {
@@ -55,6 +65,25 @@ func (w *Window) Step(now time.Time) (int, error) {
 		return 0, nil
 	}
 	defer tail.life.release()
+	from, n := w.claim(tail, now)
+	if n == 0 {
+		return 0, nil
+	}
+	if !tail.populate(from, n, w.queue.opt) {
+		w.giveUp(tail, now)
+		return 0, nil
+	}
+	w.populated.Add(n)
+	return int(n), nil
+}
+
+// claim returns the next step of tail, which the caller populates; n is 0 if the window is full.
+func (w *Window) claim(tail *File, now time.Time) (from, n int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if tail != w.queue.Last() { // the log went on while the caller waited
+		return 0, 0
+	}
 	wrote := tail.Wrote()
 	if tail != w.file { // its first window was populated when it was prepared
 		tail.adviseWriting(w.queue.opt)
@@ -69,16 +98,30 @@ func (w *Window) Step(now time.Time) (int, error) {
 		w.ahead, w.since = wrote&^(WindowStepBytes-1), now
 	}
 	target := min((wrote+w.bytes)&^(WindowStepBytes-1), tail.Size())
-	n := min(target-w.ahead, WindowStepBytes)
+	from, n = w.ahead, min(target-w.ahead, WindowStepBytes)
 	if n <= 0 || (n < WindowStepBytes && target != tail.Size()) {
-		return 0, nil
+		return 0, 0
 	}
-	if !tail.populate(w.ahead, n, w.queue.opt) {
-		w.ahead = tail.Size() // not available here: leave the pages to the writer
+	w.advance(from + n)
+	return from, n
+}
+
+// giveUp leaves the pages of tail to the writer: this system cannot populate them.
+func (w *Window) giveUp(tail *File, now time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if tail == w.file {
 		w.since = now.Add(365 * 24 * time.Hour)
-		return 0, nil
+		w.advance(tail.Size())
 	}
-	w.ahead += n
-	w.populated.Add(n)
-	return int(n), nil
+}
+
+// advance sets ahead. The caller holds mu.
+func (w *Window) advance(to int64) {
+	w.ahead = to
+	if to == w.file.Size() {
+		w.lowAt.Store(math.MaxInt64)
+	} else {
+		w.lowAt.Store(w.file.Base() + to - w.bytes/2)
+	}
 }

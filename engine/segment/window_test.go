@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"sync"
 	"testing"
 	"time"
 
@@ -92,5 +93,33 @@ func TestWindowOfAnEmptyQueueRests(t *testing.T) {
 	w := NewWindow(newQueue(t, o, 0, 0))
 	if n := w.drain(t, start); n != 0 {
 		t.Errorf("%d bytes of nothing", n)
+	}
+}
+
+func TestWindowIsLowWhenHalfOfItIsUsed(t *testing.T) {
+	w, f, _ := newWindow(t)
+	w.drain(t, start)
+	if w.Low(WindowStepBytes) || !w.Low(WindowStepBytes+1) {
+		t.Errorf("low from offset %d on, want half of the window", w.lowAt.Load())
+	}
+	f.Publish(7 * WindowStepBytes)
+	if w.drain(t, start); w.Low(f.Size()) {
+		t.Error("low although the file has no more pages to populate")
+	}
+}
+
+// Goal: two threads populate each step once, and leave none out.
+func TestTwoThreadsShareTheSteps(t *testing.T) {
+	w, f, _ := newWindow(t)
+	for range 4 {
+		var threads sync.WaitGroup
+		for range 2 {
+			threads.Go(func() { w.drain(t, start) })
+		}
+		threads.Wait()
+		f.Publish(2 * WindowStepBytes)
+	}
+	if w.Populated() != f.Size() || w.Overtaken() != 0 {
+		t.Errorf("%d of %d bytes populated, %d overtaken", w.Populated(), f.Size(), w.Overtaken())
 	}
 }

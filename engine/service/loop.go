@@ -87,6 +87,8 @@ type Loop struct {
 	opt   Options
 	waker *Waker
 
+	overtaken int64 // of a Follower after its last Step; belongs to the loop's goroutine
+
 	stopOnce sync.Once
 	stop     chan struct{}
 	done     chan struct{}
@@ -215,17 +217,14 @@ func (l *Loop) report(now time.Time) (int, error) {
 	}
 	runtime.LockOSThread() // the system counts CPU time by thread
 	defer runtime.UnlockOSThread()
-	overtaken := func() int64 {
-		if f, ok := l.svc.(Follower); ok {
-			return f.Overtaken()
-		}
-		return 0
-	}
-	cpu, before := threadCPU(), overtaken()
+	cpu, before := threadCPU(), l.overtaken
 	worked, err := l.svc.Step(now)
+	if f, ok := l.svc.(Follower); ok {
+		l.overtaken = f.Overtaken()
+	}
 	l.opt.OnStep(StepReport{
 		Service: l.svc.Name(), Start: now, Took: time.Since(now), CPU: threadCPU() - cpu,
-		Worked: worked, Overtaken: overtaken() - before,
+		Worked: worked, Overtaken: l.overtaken - before,
 	})
 	return worked, err
 }
