@@ -6,6 +6,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -166,10 +167,21 @@ func (g *Group) parameters() []string {
 		if v == "" || v == "0" || v == "false" || name == "writers" || strings.HasSuffix(name, "maxBytes") {
 			continue
 		}
-		words := camel.ReplaceAllStringFunc(name[strings.LastIndexByte(name, '.')+1:], func(c string) string { return " " + strings.ToLower(c) })
-		out = append(out, words+" "+v)
+		out = append(out, parameter(name[strings.LastIndexByte(name, '.')+1:], v))
 	}
 	return out
+}
+
+// parameter writes a parameter of a scenario in words. A value that is empty was not set.
+func parameter(name, value string) string {
+	if n, err := strconv.ParseInt(value, 10, 64); err == nil && name == "prefaultBytes" {
+		value = host.Size(n)
+	}
+	words := camel.ReplaceAllStringFunc(strings.Replace(name, "prefaultBytes", "prefault", 1), func(c string) string { return " " + strings.ToLower(c) })
+	if value == "" {
+		return "no " + words
+	}
+	return words + " " + value
 }
 
 // camel matches the letters that begin a word within a name.

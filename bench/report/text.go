@@ -85,7 +85,7 @@ func (g *Group) heading() string {
 		if name == "maxBytes" && !g.Closed && len(g.telling) > 1 {
 			continue // it follows from the others
 		}
-		parts = append(parts, name[strings.LastIndexByte(name, '.')+1:]+" "+g.Parameters[name])
+		parts = append(parts, parameter(name[strings.LastIndexByte(name, '.')+1:], g.Parameters[name]))
 	}
 	return strings.Join(parts, ", ")
 }
