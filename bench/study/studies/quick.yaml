@@ -21,7 +21,7 @@ doc: "a first look in about 85 s: append, dispatch, lookup by key and destructio
 # block takes 6 s for windows and, on two processors, 4 s for processes and files; beside
 # other work more. The flush of every 500 ms falls into the window of append, whose log
 # stays within its first file, and a commit of transient buffers into that of
-# dispatch. Both prefault what they will write, so that a page costs the same in every run.
+# dispatch.
 seed: 1
 blocks: 7
 cooldown: 20ms
@@ -39,14 +39,12 @@ scenarios:
     rate: 200k
     warmup: 100ms
     duration: 450ms
-    prefault: 192MiB
     set: {commitLogFileBytes: 160MiB}
     only: [rocketmq, rocketmq-warm, tuned]
   - scenario: dispatch
     rate: 50k
     warmup: 50ms
     duration: 350ms
-    prefault: 64MiB
     set: {commitLogFileBytes: 64MiB}
     only: [rocketmq, rocketmq-transient, tuned]
   - scenario: lookup
