@@ -89,9 +89,11 @@ type account struct {
 	cost     time.Duration     // of one reading
 
 	// What happens to a thread that only waits, since it was last counted: how long the
-	// worker spun, and its stalls of more than SlowAfter in which the thread was not switched.
+	// worker spun, and its stalls of more than readingError. Those of more than SlowAfter
+	// count only if the thread was not switched.
 	spun   time.Duration
 	stalls []time.Duration
+	idle   bool // the worker has done nothing but spin since seen
 }
 
 // mostStalls is how many stalls are kept from one operation to the next.
@@ -166,8 +168,12 @@ func (a *account) ready(start time.Duration, anew bool) time.Duration {
 // waiting is called while the worker spins, left before the due time.
 func (a *account) waiting(now, left time.Duration) {
 	before, gap := a.last, now-a.seen
+	if a.idle && gap > readingError && gap <= SlowAfter && len(a.stalls) < mostStalls {
+		a.stalls = append(a.stalls, gap)
+	}
+	a.idle = true
 	if left > spareTime && (gap > SlowAfter || now-before.at > spareAge) {
-		a.last = a.source.read(a.clock, a.last) // costs no operation anything
+		a.last, a.idle = a.source.read(a.clock, a.last), false // costs no operation anything
 	}
 	a.noteWait(gap, before)
 	a.seen = now
@@ -190,7 +196,7 @@ func (a *account) noteWait(gap time.Duration, before reading) {
 // was slow and looked into, and d what the accounting showed: also of an ordinary one if
 // anyway is set.
 func (a *account) own(start, end time.Duration, anyway bool) (own time.Duration, d reading, looked bool) {
-	a.seen = end
+	a.seen, a.idle = end, false
 	service := end - start
 	if a.source == nil || service <= SlowAfter && !anyway {
 		return service, d, false

@@ -102,6 +102,7 @@
 // accounting of a thread. They also hit a worker that only waits for a due time, which
 // sees them as stalls between two readings of the clock. As many of the operations without
 // a cause, and as much of their time, as that rate explains are short stalls of the machine.
+// The others are unexplained, also those in the tail that were too short to be looked into.
 //
 // # What makes a run invalid
 //

@@ -138,8 +138,8 @@ func (r *run) record(w *Worker, b *buffer, t *times) {
 		b.keepSlow(w, t)
 	}
 	if r.accounting {
-		b.spun += w.account.spun
-		if room := cap(b.stalls) - len(b.stalls); len(w.account.stalls) > 0 {
+		if room := cap(b.stalls) - len(b.stalls); room > 0 { // else time and stalls are both left out
+			b.spun += w.account.spun
 			b.stalls = append(b.stalls, w.account.stalls[:min(room, len(w.account.stalls))]...)
 		}
 		w.account.spun, w.account.stalls = 0, w.account.stalls[:0]

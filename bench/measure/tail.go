@@ -150,13 +150,21 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 	}
 	r := &result.Tail{ThresholdNs: threshold, Lost: t.lost, Sampled: t.sampled}
 	r.Count, r.TimeNs = beyond(service, threshold)
-	recorded := int64(0)
 	var times, counts [len(result.Causes)]int64
 	for i := range t.classes {
 		counts[i], times[i] = beyond(&t.classes[i], threshold)
-		recorded += times[i]
 	}
 	stall, unexplained := slices.Index(result.Causes[:], result.ShortStall), slices.Index(result.Causes[:], result.Unexplained)
+	for upper, n := range service.Cells() {
+		if upper > threshold && upper <= int64(SlowAfter) { // too short to be looked into
+			counts[unexplained] += n
+			times[unexplained] += n * (upper - threshold)
+		}
+	}
+	recorded := int64(0)
+	for _, ns := range times {
+		recorded += ns
+	}
 	count, ns := t.shortStalls(service, threshold)
 	counts[stall], times[stall] = min(count, counts[unexplained]), min(ns, times[unexplained])
 	counts[unexplained] -= counts[stall]

@@ -2,6 +2,8 @@ package measure
 
 import (
 	"maps"
+	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -131,5 +133,33 @@ func TestFirstThrottlingIsSeen(t *testing.T) {
 		if got := r.observeMeanwhile(nil, c.sum).throttled; got != c.want {
 			t.Errorf("tick %d: throttled is %v, want %v", i, got, c.want)
 		}
+	}
+}
+
+// Goal: operations beyond p99.9 that were too short to be looked into have their share. It once
+// went to the causes of the others.
+func TestShortOperationsOfTheTailAreUnexplained(t *testing.T) {
+	var sums tail
+	service := new(hist.Dist)
+	service.Record(1000, 99_989)
+	service.Record(11_000, 10)
+	service.Record(101_000, 1)
+	sums.add(&slowOp{times: times{end: 101 * us, own: 101 * us, account: reading{minor: 1}}}, &meanwhile{})
+	got := sums.result(service).Classes
+	if len(got) != 2 || got[1].Cause != result.Unexplained || got[1].Count != 10 || math.Abs(got[1].Share-0.5) > 0.01 {
+		t.Errorf("classes are %+v, want half of the time unexplained, in 10 operations", got)
+	}
+}
+
+// Goal: a gap of microseconds between two turns of a spin is a stall, and one in which the
+// worker recorded an operation is none.
+func TestShortStallsAreSeenWhileSpinning(t *testing.T) {
+	a := account{last: reading{at: 1}}
+	for _, now := range []time.Duration{5 * us, 6 * us, 14 * us} {
+		a.waiting(now, 0)
+	}
+	a.own(14*us, 15*us, false)
+	if a.waiting(25*us, 0); !slices.Equal(a.stalls, []time.Duration{8 * us}) {
+		t.Errorf("stalls are %v, want one of 8µs", a.stalls)
 	}
 }

@@ -295,7 +295,7 @@ func (r *Report) Conclude(w io.Writer) error {
 }
 
 func (r *Report) conclusionText() string {
-	if len(r.Conclusions) == 0 {
+	if !r.concludes() {
 		return ""
 	}
 	var b strings.Builder
@@ -409,6 +409,10 @@ func signed(ratio float64) string {
 	}
 	return "+" + text
 }
+
+// concludes reports whether there is anything to put under Conclusions. A study of one
+// configuration has only its checks.
+func (r *Report) concludes() bool { return len(r.Conclusions)+len(r.checks()) > 0 }
 
 // checks states of each control whether its delay was found, and of each A/A pair that
 // differs by how much; by the primary metrics.

@@ -374,9 +374,10 @@ func TestControlThatShowsIsNotTooSmall(t *testing.T) {
 			{Kind: result.Control, A: "a", B: "a-delayed", InjectedNs: 100_000},
 		}
 		s.primary = []string{"append.service.p50"}
-		checks := s.load(t).checks()
-		if len(checks) != 1 || !strings.Contains(checks[0], test.want) {
-			t.Errorf("%s: %q, want one control that is %q", test.name, checks, test.want)
+		r := s.load(t) // it compares no two configurations, and once left its control out for that
+		checks := r.checks()
+		if len(checks) != 1 || !strings.Contains(checks[0], test.want) || !strings.Contains(r.conclusionText(), "Control: ") {
+			t.Errorf("%s: %q, want one control that is %q, among the conclusions", test.name, checks, test.want)
 		}
 	}
 }

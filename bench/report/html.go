@@ -41,7 +41,7 @@ func (r *Report) HTML(w io.Writer) error {
 	if note := r.floorNote(); note != "" {
 		p.Notes = append(p.Notes, note)
 	}
-	if len(r.Conclusions) > 0 {
+	if r.concludes() {
 		t := r.conclusionTable()
 		t.Notes = nil // they stand below the sentences
 		p.Tables = append(p.Tables, t)

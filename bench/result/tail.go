@@ -16,7 +16,7 @@ const (
 	MinorFaults       = "minor faults"               // pages were mapped or zeroed
 	MachineHiccup     = "hiccup of the machine"      // it overlapped a late wake-up of the hiccup meter
 	ShortStall        = "short stall of the machine" // it ran all the time, and a worker that only waits stalls as often
-	Unexplained       = "unexplained"                // it ran all the time, and nothing is known of it
+	Unexplained       = "unexplained"                // it ran all the time, or was too short to be looked into
 )
 
 // Causes lists the causes in their order.
