@@ -22,7 +22,6 @@ on_loop_device() (
     scripts/reference.sh "$1" "$work/disk"
 )
 
-export PACK=1
 failed=
 for name; do
   run=scripts/reference.sh

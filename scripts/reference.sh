@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Runs a study and keeps its result as a curated reference, results/reference-NAME: its
-# runs as `report archive` writes them, and the report as text. With PACK=1 the runs go into
-# runs.tar.xz, which report reads as it is.
+# runs as `report archive` writes them, packed into runs.tar.xz, and the report as text.
 # Usage: scripts/reference.sh STUDY [DIRECTORY FOR THE STORES]
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -13,5 +12,5 @@ go run ./cmd/loadgen study "$study" --out "$new" ${2:+--dir "$2"}
 rm -rf "results/reference-$name"
 go run ./cmd/report archive "$new"/* "results/reference-$name"
 go run ./cmd/report "results/reference-$name" > "results/reference-$name/report.txt"
-[ -z "${PACK:-}" ] || (cd "results/reference-$name" && tar cJf runs.tar.xz --remove-files runs)
+(cd "results/reference-$name" && tar cJf runs.tar.xz --remove-files runs)
 du -sh --apparent-size "results/reference-$name"

@@ -1,5 +1,5 @@
 name: quick
-doc: "a first look in about 85 s: append, dispatch, lookup by key and destruction of files, three configurations each"
+doc: "a first look in about 80 s: append, dispatch, lookup by key and destruction of files, three configurations each"
 # The four quantities that this lab exists for, each with three configurations between
 # which it really differs:
 #
