@@ -90,7 +90,7 @@ type account struct {
 
 	// What happens to a thread that only waits, since it was last counted: how long the
 	// worker spun, and its stalls of more than readingError. Those of more than SlowAfter
-	// count only if the thread was not switched.
+	// count only if the accounting shows nothing: no switch, and no steal.
 	spun   time.Duration
 	stalls []time.Duration
 	idle   bool // the worker has done nothing but spin since seen
@@ -187,7 +187,8 @@ func (a *account) noteWait(gap time.Duration, before reading) {
 		return
 	}
 	d := a.last.minus(before)
-	if before.at > 0 && d.at > 0 && d.voluntary+d.involuntary == 0 && len(a.stalls) < mostStalls {
+	stolen := ownTime(gap, d) <= gap/2 // an operation would have that as its class
+	if before.at > 0 && d.at > 0 && d.voluntary+d.involuntary == 0 && !stolen && len(a.stalls) < mostStalls {
 		a.stalls = append(a.stalls, gap)
 	}
 }

@@ -100,9 +100,9 @@
 //
 // Interrupts, and a host that takes the processor for microseconds, leave no trace in the
 // accounting of a thread. They also hit a worker that only waits for a due time, which
-// sees them as stalls between two readings of the clock. As many of the operations without
-// a cause, and as much of their time, as that rate explains are short stalls of the machine.
-// The others are unexplained, also those in the tail that were too short to be looked into.
+// sees them as stalls between two readings of the clock. As much of the time of operations
+// without a cause as that rate explains is short stalls of the machine: an estimate, made apart for
+// those that were looked into and those that were too short for that. The rest is unexplained.
 //
 // # What makes a run invalid
 //

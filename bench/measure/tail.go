@@ -114,16 +114,17 @@ func (t *tail) addWaits(b *buffer) {
 	}
 }
 
-// shortStalls is how many operations, and how much of their time beyond a threshold, a
-// machine takes that stalls them as often as workers that only wait.
-func (t *tail) shortStalls(service *hist.Dist, threshold int64) (count, ns int64) {
-	if t.spun == 0 {
-		return 0, 0
+// shortStalls is the share of some time, which operations of more than from and at most to
+// nanoseconds took beyond a threshold, that a machine explains which stalls them as often as
+// workers that only wait. Only stalls of the same lengths count.
+func (t *tail) shortStalls(service *hist.Dist, threshold, from, to, ns int64) float64 {
+	if t.spun == 0 || ns == 0 {
+		return 0
 	}
 	mean, _ := service.Mean()
 	often := mean * float64(service.Count()) / float64(t.spun)
-	count, ns = beyond(&t.stalls, threshold)
-	return int64(math.Round(often * float64(count))), int64(often * float64(ns))
+	_, stalled := beyond(&t.stalls, threshold, from, to)
+	return min(often*float64(stalled)/float64(ns), 1)
 }
 
 func (t *tail) add(op *slowOp, m *meanwhile) {
@@ -149,26 +150,28 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 		return nil
 	}
 	r := &result.Tail{ThresholdNs: threshold, Lost: t.lost, Sampled: t.sampled}
-	r.Count, r.TimeNs = beyond(service, threshold)
+	r.Count, r.TimeNs = beyond(service, threshold, 0, math.MaxInt64)
 	var times, counts [len(result.Causes)]int64
-	for i := range t.classes {
-		counts[i], times[i] = beyond(&t.classes[i], threshold)
-	}
 	stall, unexplained := slices.Index(result.Causes[:], result.ShortStall), slices.Index(result.Causes[:], result.Unexplained)
-	for upper, n := range service.Cells() {
-		if upper > threshold && upper <= int64(SlowAfter) { // too short to be looked into
-			counts[unexplained] += n
-			times[unexplained] += n * (upper - threshold)
-		}
+	for i := range t.classes[:unexplained] {
+		counts[i], times[i] = beyond(&t.classes[i], threshold, 0, math.MaxInt64)
 	}
+	withoutCause := func(d *hist.Dist, from, to int64) {
+		count, ns := beyond(d, threshold, from, to)
+		share := t.shortStalls(service, threshold, from, to, ns)
+		stalled, stalledNs := int64(math.Round(share*float64(count))), int64(share*float64(ns))
+		if stalled == 0 || stalled == count { // a class without operations has no time
+			stalledNs = ns * stalled / max(count, 1)
+		}
+		counts[stall], times[stall] = counts[stall]+stalled, times[stall]+stalledNs
+		counts[unexplained], times[unexplained] = counts[unexplained]+count-stalled, times[unexplained]+ns-stalledNs
+	}
+	withoutCause(service, 0, int64(SlowAfter)) // too short to be looked into
+	withoutCause(&t.classes[unexplained], int64(SlowAfter), math.MaxInt64)
 	recorded := int64(0)
 	for _, ns := range times {
 		recorded += ns
 	}
-	count, ns := t.shortStalls(service, threshold)
-	counts[stall], times[stall] = min(count, counts[unexplained]), min(ns, times[unexplained])
-	counts[unexplained] -= counts[stall]
-	times[unexplained] -= times[stall]
 	for i, cause := range result.Causes {
 		if counts[i] == 0 {
 			continue
@@ -186,10 +189,11 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 	return r
 }
 
-// beyond is how many values are above a threshold, and by how much in all.
-func beyond(d *hist.Dist, threshold int64) (count, ns int64) {
+// beyond is how many of the values above from and up to to are above a threshold, and by how
+// much in all.
+func beyond(d *hist.Dist, threshold, from, to int64) (count, ns int64) {
 	for upper, n := range d.Cells() {
-		if upper > threshold {
+		if upper > max(threshold, from) && upper <= to {
 			count += n
 			ns += n * (upper - threshold)
 		}

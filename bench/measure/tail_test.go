@@ -145,6 +145,7 @@ func TestShortOperationsOfTheTailAreUnexplained(t *testing.T) {
 	service.Record(11_000, 10)
 	service.Record(101_000, 1)
 	sums.add(&slowOp{times: times{end: 101 * us, own: 101 * us, account: reading{minor: 1}}}, &meanwhile{})
+	sums.addWaits(&buffer{spun: time.Millisecond, stalls: []time.Duration{ms}}) // a long stall explains no short operation
 	got := sums.result(service).Classes
 	if len(got) != 2 || got[1].Cause != result.Unexplained || got[1].Count != 10 || math.Abs(got[1].Share-0.5) > 0.01 {
 		t.Errorf("classes are %+v, want half of the time unexplained, in 10 operations", got)
@@ -161,5 +162,16 @@ func TestShortStallsAreSeenWhileSpinning(t *testing.T) {
 	a.own(14*us, 15*us, false)
 	if a.waiting(25*us, 0); !slices.Equal(a.stalls, []time.Duration{8 * us}) {
 		t.Errorf("stalls are %v, want one of 8µs", a.stalls)
+	}
+}
+
+// Goal: a stall that the thread's CPU clock leaves out has a class of its own, and must not
+// explain operations a second time.
+func TestStolenWaitIsNoShortStall(t *testing.T) {
+	for cpu, want := range map[time.Duration]int{ms: 1, ms / 10: 0} {
+		a := account{last: reading{at: 2 * ms, cpu: cpu}}
+		if a.noteWait(ms, reading{at: ms}); len(a.stalls) != want {
+			t.Errorf("%v of 1ms on the CPU clock: %d stalls, want %d", cpu, len(a.stalls), want)
+		}
 	}
 }

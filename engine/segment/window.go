@@ -1,7 +1,6 @@
 package segment
 
 import (
-	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -120,8 +119,7 @@ func (w *Window) giveUp(tail *File, now time.Time) {
 func (w *Window) advance(to int64) {
 	w.ahead = to
 	if to == w.file.Size() {
-		w.lowAt.Store(math.MaxInt64)
-	} else {
-		w.lowAt.Store(w.file.Base() + to - w.bytes/2)
+		to += w.bytes // the next file comes with its first window
 	}
+	w.lowAt.Store(w.file.Base() + to - w.bytes/2)
 }

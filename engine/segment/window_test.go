@@ -103,8 +103,8 @@ func TestWindowIsLowWhenHalfOfItIsUsed(t *testing.T) {
 		t.Errorf("low from offset %d on, want half of the window", w.lowAt.Load())
 	}
 	f.Publish(7 * WindowStepBytes)
-	if w.drain(t, start); w.Low(f.Size()) {
-		t.Error("low although the file has no more pages to populate")
+	if w.drain(t, start); w.Low(f.Size()+WindowStepBytes) || !w.Low(f.Size()+WindowStepBytes+1) {
+		t.Errorf("low from offset %d on, want half of the next file's first window", w.lowAt.Load())
 	}
 }
 
