@@ -3,16 +3,22 @@ package result_test
 import (
 	"fmt"
 	"log"
+	"slices"
 
 	"commitlab/bench/result"
 )
 
 // The distribution of one operation is read from the files of a run.
 func ExampleRun_Merge() {
-	run, err := result.OpenRun("../../results/reference-quick/runs/append.tuned/001")
+	dir, err := result.Open("../../results/reference-quick")
 	if err != nil {
 		log.Fatal(err)
 	}
+	runs, err := dir.Runs()
+	if err != nil {
+		log.Fatal(err)
+	}
+	run := runs[slices.IndexFunc(runs, func(r *result.Run) bool { return r.Manifest.Cell == "append.tuned" })]
 	merged, err := run.Merge()
 	if err != nil {
 		log.Fatal(err)
