@@ -13,6 +13,8 @@ import (
 	"github.com/felixge/fgprof"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"commitlab/bench/profile"
 )
 
 // Listen serves a new View at address, such as 127.0.0.1:6060, until Close. Without a host that is
@@ -65,6 +67,7 @@ func (v *View) handler() http.Handler {
 
 // debug serves the profiles of this process.
 func debug() http.Handler {
+	profile.SampleAllocations()
 	m := http.NewServeMux()
 	m.HandleFunc("/debug/pprof/", pprof.Index)
 	m.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)

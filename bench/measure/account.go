@@ -103,7 +103,7 @@ const mostStalls = 16
 // goroutine that the Go scheduler preempts continues on the same one.
 func (a *account) lock() {
 	runtime.LockOSThread()
-	a.last, a.seen = reading{}, -time.Hour // of another thread
+	a.last, a.seen, a.idle = reading{}, -time.Hour, false // of another thread
 	if a.bind != nil {
 		a.bind(true)
 	}
@@ -150,10 +150,15 @@ func (a *account) read() {
 //
 // anew takes a reading in any case.
 func (a *account) ready(start time.Duration, anew bool) time.Duration {
-	if a.source == nil || !anew && start-a.seen <= SlowAfter && start-a.last.at <= snapshotAge {
+	if a.source == nil {
 		return start
 	}
-	before, gap := a.last, start-a.seen
+	gap := start - a.seen
+	if !anew && gap <= SlowAfter && start-a.last.at <= snapshotAge {
+		a.noteWait(gap, &a.last)
+		return start
+	}
+	before := a.last
 	for range 3 { // again if the thread was preempted right there
 		a.read()
 		start = a.clock.Now()
@@ -161,34 +166,39 @@ func (a *account) ready(start time.Duration, anew bool) time.Duration {
 			break
 		}
 	}
-	a.noteWait(gap, before)
+	a.noteWait(gap, &before)
 	return start
 }
 
 // waiting is called while the worker spins, left before the due time.
 func (a *account) waiting(now, left time.Duration) {
 	before, gap := a.last, now-a.seen
-	if a.idle && gap > readingError && gap <= SlowAfter && len(a.stalls) < mostStalls {
-		a.stalls = append(a.stalls, gap)
+	renew := left > spareTime && (gap > SlowAfter || now-before.at > spareAge)
+	if renew {
+		a.last = a.source.read(a.clock, a.last) // costs no operation anything
 	}
-	a.idle = true
-	if left > spareTime && (gap > SlowAfter || now-before.at > spareAge) {
-		a.last, a.idle = a.source.read(a.clock, a.last), false // costs no operation anything
-	}
-	a.noteWait(gap, before)
-	a.seen = now
+	a.noteWait(gap, &before)
+	a.seen, a.idle = now, !renew
 }
 
-// noteWait notes that the worker did not see the clock for some time, in which it had
-// nothing to do. before is the reading before that.
-func (a *account) noteWait(gap time.Duration, before reading) {
-	if gap <= SlowAfter {
-		a.spun += gap
+// noteWait notes the time between two readings of the clock, if the worker did nothing but spin
+// in it. before is the reading of its accounting before that.
+//
+// Note: the last turn of a spin counts too. A stall that is longer than the time between two
+// operations always ends there.
+func (a *account) noteWait(gap time.Duration, before *reading) {
+	if !a.idle {
 		return
 	}
-	d := a.last.minus(before)
-	stolen := ownTime(gap, d) <= gap/2 // an operation would have that as its class
-	if before.at > 0 && d.at > 0 && d.voluntary+d.involuntary == 0 && !stolen && len(a.stalls) < mostStalls {
+	stall := gap > readingError
+	if gap <= SlowAfter {
+		a.spun += gap
+	} else {
+		d := a.last.minus(*before)
+		stolen := ownTime(gap, d) <= gap/2 // an operation would have that as its class
+		stall = before.at > 0 && d.at > 0 && d.voluntary+d.involuntary == 0 && !stolen
+	}
+	if stall && len(a.stalls) < mostStalls {
 		a.stalls = append(a.stalls, gap)
 	}
 }

@@ -25,7 +25,7 @@ func readProcess() process {
 			p.read = int64(io.ReadBytes)
 		}
 	}
-	return p.readCollections()
+	return p
 }
 
 // readDevice reads the statistics of the block device that path is on. Their seventh field

@@ -138,5 +138,6 @@
 // scheduler in the same units.
 //
 // Memory is bounded by workers, operations and histogram kinds (112 KiB each,
-// twice), not by the rate or by how far the target falls behind.
+// twice), not by the rate, the length of the run, or how far the target falls behind. A long run
+// collects its garbage at a fixed size (garbage.go).
 package measure

@@ -74,7 +74,7 @@ func (r *run) window(ctx context.Context) {
 	closeWindow := r.openWindow()
 	defer closeWindow()
 	r.sampled, r.storageStart = sample(), r.storage()
-	r.machineStart, r.processStart = r.sampled.machine, r.sampled.process
+	r.machineStart, r.processStart = r.sampled.machine, r.sampled.process.readCollections()
 	r.deviceStart = readDevice(r.plan.Files[LogFiles])
 	r.throttledBefore = r.machineStart.throttled
 	defer func() { r.machineEnd = ReadMachine() }()
@@ -93,6 +93,7 @@ func (r *run) window(ctx context.Context) {
 		if target == end {
 			return
 		}
+		collectGarbage(now - r.opened)
 		for next <= now {
 			next += r.plan.Tick
 		}
@@ -148,7 +149,7 @@ func (r *run) drain(ctx context.Context) {
 			}
 		}
 	}
-	r.drained, r.processEnd, r.storageEnd = r.clock.Now(), readProcess(), r.storage()
+	r.drained, r.processEnd, r.storageEnd = r.clock.Now(), readProcess().readCollections(), r.storage()
 	r.deviceEnd = readDevice(r.plan.Files[LogFiles])
 	r.helpers.Wait()
 	if r.sorter != nil {

@@ -37,6 +37,7 @@ type progress struct {
 	tail                     tail
 	stages                   []stageTotals // as run.schedule
 	meanwhile                meanwhile
+	collections              collections
 	throttledBefore          time.Duration
 	sampled                  sampled // at the last tick
 	cache                    map[string]result.Cached
@@ -65,6 +66,7 @@ func (p *progress) prefault(kinds []int) {
 	}
 	p.tickHiccup.Prefault()
 	p.hiccups.Prefault()
+	p.tail.stalls.Prefault()
 	for i := range p.tail.classes {
 		p.tail.classes[i].Prefault()
 	}

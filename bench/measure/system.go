@@ -27,8 +27,9 @@ func sample() sampled { return sampled{readProcess(), ReadMachine(), readWaits()
 func (s sampled) since(before sampled) *result.System {
 	return &result.System{
 		MinorFaults: s.process.minor - before.process.minor, MajorFaults: s.process.major - before.process.major,
-		StealNs:   int64(s.machine.steal - before.machine.steal),
-		CPUWaitNs: int64(s.waits.cpu - before.waits.cpu), MemoryWaitNs: int64(s.waits.memory - before.waits.memory),
+		MemoryBytes: s.process.memory,
+		StealNs:     int64(s.machine.steal - before.machine.steal),
+		CPUWaitNs:   int64(s.waits.cpu - before.waits.cpu), MemoryWaitNs: int64(s.waits.memory - before.waits.memory),
 		IOWaitNs:   int64(s.waits.io - before.waits.io),
 		DirtyBytes: s.waits.dirty, WritebackBytes: s.waits.writeback,
 	}

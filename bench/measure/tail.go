@@ -2,7 +2,6 @@ package measure
 
 import (
 	"math"
-	"runtime/debug"
 	"slices"
 	"time"
 
@@ -221,7 +220,7 @@ func (r *run) observeMeanwhile(hiccups []slowOp, throttled time.Duration) *meanw
 			m.during[cause] = append(m.during[cause], all...)
 		}
 	}
-	m.during[result.GarbageCollection] = r.pauses(oldest)
+	m.during[result.GarbageCollection] = r.collections.pauses(oldest, r.clock.Now())
 	for _, i := range m.during[result.GarbageCollection] {
 		if i.end > r.lastTick {
 			m.marks[result.GarbageCollection] = append(m.marks[result.GarbageCollection], i)
@@ -230,21 +229,4 @@ func (r *run) observeMeanwhile(hiccups []slowOp, throttled time.Duration) *meanw
 	m.throttled = throttled > r.throttledBefore
 	r.throttledBefore = throttled
 	return m
-}
-
-// pauses returns when the Go runtime ended collections, with the length of both of
-// their pauses. The runtime keeps dates: they are compared with the date now, since
-// the wall clock may have been set or slewed since the run began.
-func (r *run) pauses(oldest time.Duration) (all []interruption) {
-	var gc debug.GCStats
-	debug.ReadGCStats(&gc)
-	now, date := r.clock.Now(), time.Now().Round(0)
-	for i, end := range gc.PauseEnd {
-		to := now - date.Sub(end)
-		if to < oldest {
-			break // the latest come first
-		}
-		all = append(all, interruption{to - gc.Pause[i], to})
-	}
-	return all
 }

@@ -165,12 +165,27 @@ func TestShortStallsAreSeenWhileSpinning(t *testing.T) {
 	}
 }
 
+// Goal: a stall that lasts beyond the due time counts. At 200,000 per second all those of more
+// than 5 µs do; they were once missed, and the operations that met the same were unexplained.
+func TestStallAcrossTheDueTimeIsSeen(t *testing.T) {
+	a := account{source: newThreads()(), last: reading{at: 1}}
+	if a.source == nil {
+		t.Skip("the kernel keeps no accounting of a thread")
+	}
+	defer a.source.close()
+	a.waiting(5*us, 2*us)
+	a.waiting(6*us, us)
+	if a.ready(18*us, false); !slices.Equal(a.stalls, []time.Duration{12 * us}) || a.spun != 13*us {
+		t.Errorf("stalls are %v in %v, want one of 12µs in 13µs", a.stalls, a.spun)
+	}
+}
+
 // Goal: a stall that the thread's CPU clock leaves out has a class of its own, and must not
 // explain operations a second time.
 func TestStolenWaitIsNoShortStall(t *testing.T) {
 	for cpu, want := range map[time.Duration]int{ms: 1, ms / 10: 0} {
-		a := account{last: reading{at: 2 * ms, cpu: cpu}}
-		if a.noteWait(ms, reading{at: ms}); len(a.stalls) != want {
+		a := account{last: reading{at: 2 * ms, cpu: cpu}, idle: true}
+		if a.noteWait(ms, &reading{at: ms}); len(a.stalls) != want {
 			t.Errorf("%v of 1ms on the CPU clock: %d stalls, want %d", cpu, len(a.stalls), want)
 		}
 	}

@@ -16,7 +16,17 @@ const (
 	blockRateNs   = 10_000
 )
 
+// SampleAllocations turns on the samples that heap profiles consist of, if the program has
+// turned them off. A program does that to keep its memory flat: the runtime keeps a record of
+// each stack that it has ever sampled, and these reach 2 MiB only after hours.
+func SampleAllocations() {
+	if runtime.MemProfileRate == 0 {
+		runtime.MemProfileRate = 512 << 10 // the runtime's default
+	}
+}
+
 func beginHeap(out io.Writer, w *window) (func() error, error) {
+	SampleAllocations()
 	// The heap profile is as of the last completed collection.
 	runtime.GC()
 	return w.beginDifference(out, "heap", func() {}, runtime.GC)

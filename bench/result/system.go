@@ -6,7 +6,8 @@ package result
 type System struct {
 	MinorFaults int64 `json:"minor_faults,omitempty"` // of this process
 	MajorFaults int64 `json:"major_faults,omitempty"`
-	StealNs     int64 `json:"steal_ns,omitempty"` // taken by the host, of all processors together
+	MemoryBytes int64 `json:"memory_bytes,omitempty"` // resident and anonymous, at the end
+	StealNs     int64 `json:"steal_ns,omitempty"`     // taken by the host, of all processors together
 	// How long some task of the machine waited for a processor, for memory and for a disk
 	// (pressure stall information, "some").
 	CPUWaitNs    int64 `json:"cpu_wait_ns,omitempty"`

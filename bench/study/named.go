@@ -3,6 +3,7 @@ package study
 import (
 	"embed"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -20,6 +21,9 @@ var names = []string{
 	"folklore-dirty-ratio", "folklore-transient-pool", "folklore-spin-lock", "folklore-deletion",
 	"folklore-index-pages", "folklore-allocation", "folklore-sync-path",
 }
+
+// Names returns the names of the built-in studies without reading them, which takes 50 ms.
+func Names() []string { return slices.Clone(names) }
 
 // Named returns the built-in studies.
 func Named() []Spec {
@@ -48,10 +52,8 @@ func named(name string) Spec {
 
 // FindNamed returns a built-in study.
 func FindNamed(name string) (Spec, bool) {
-	for _, n := range names {
-		if n == name {
-			return named(n), true
-		}
+	if !slices.Contains(names, name) {
+		return Spec{}, false
 	}
-	return Spec{}, false
+	return named(name), true
 }

@@ -70,11 +70,8 @@ func (c console) program() commandline.Program {
 		Name:        "loadgen",
 		Description: "Measure a message store under a known load and compare configurations. Without arguments: the study quick, about 80 s. --listen 127.0.0.1:6060 shows runs at that address while they are on.",
 		Commands:    &commandLine{},
-		Words:       map[string][]string{},
+		Words:       map[string][]string{"file": study.Names()},
 		Stdout:      c.stdout, Stderr: c.stderr,
-	}
-	for _, s := range study.Named() {
-		p.Words["file"] = append(p.Words["file"], s.Name)
 	}
 	for _, s := range scenario.All {
 		p.Words["scenario"] = append(p.Words["scenario"], s.Name)

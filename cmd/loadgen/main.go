@@ -28,11 +28,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 
 	"commitlab/bench/report"
 )
 
 func main() {
+	runtime.MemProfileRate = 0 // until somebody wants a profile; see profile.SampleAllocations
 	ctx, stdout, stderr := untilSignal()
 	err := run(ctx, os.Args[1:], os.Stdin, stdout, stderr)
 	if err != nil && !errors.Is(err, errNoReader) {

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"flag"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"commitlab/bench/result"
+)
+
+var soak = flag.Duration("soak", 0, "run the test of long runs for this long, such as 20m; give go test a -timeout beyond it")
+
+// RickStrahl/WestWindWebSurge#76: memory grew with the length of a run.
+//
+// Goal: the resident anonymous memory of a run at 100,000 per second rises by at most 1 MiB per
+// hour. Method: a least-squares line through its ticks, without the first tenth of them, in which
+// the heap fills for the first time. Small bodies keep append within a few GiB of disk.
+func TestLongRunKeepsItsMemory(t *testing.T) {
+	if *soak == 0 {
+		t.Skip("takes 20 minutes: -soak is not set")
+	}
+	for scenario, size := range map[string]string{"append": "16", "retention": "1024"} {
+		t.Run(scenario, func(t *testing.T) {
+			t.Parallel()
+			cmd := process(t, "run", "--scenario", scenario, "--size", size, "--rate", "100k", "--duration", soak.String(), "--out", "soak", "-q")
+			if out, err := cmd.CombinedOutput(); !measured(cmd.ProcessState.ExitCode()) {
+				t.Fatalf("%v: %s", err, out)
+			}
+			hours, mebibytes := memoryOf(t, filepath.Join(cmd.Dir, "soak"))
+			first, last := len(hours)/10, len(hours)-1
+			rise := slope(hours[first:], mebibytes[first:])
+			t.Logf("%.2f MiB after %.0f minutes, %.2f MiB after %.0f: %+.2f MiB per hour, in the second half %+.2f",
+				mebibytes[first], 60*hours[first], mebibytes[last], 60*hours[last], rise, slope(hours[last/2:], mebibytes[last/2:]))
+			if rise > 1 || hours[last] < 0.99*soak.Hours() {
+				t.Errorf("want at most 1 MiB per hour, for %v", *soak)
+			}
+		})
+	}
+}
+
+// memoryOf returns the memory of a run at each of its ticks.
+func memoryOf(t *testing.T, dir string) (hours, mebibytes []float64) {
+	t.Helper()
+	var start time.Time
+	for line, err := range result.ReadLines[result.CountersLine](filepath.Join(dir, result.CountersFile)) {
+		if err != nil || line.System.MemoryBytes == 0 {
+			t.Fatalf("tick %d has no memory; error %v", len(hours), err)
+		}
+		if start.IsZero() {
+			start = line.Start
+		}
+		hours, mebibytes = append(hours, line.End.Sub(start).Hours()), append(mebibytes, float64(line.System.MemoryBytes)/(1<<20))
+	}
+	return hours, mebibytes
+}
+
+// slope is that of the least-squares line.
+func slope(x, y []float64) float64 {
+	var sumX, sumY, sumXX, sumXY float64
+	for i := range x {
+		sumX, sumY, sumXX, sumXY = sumX+x[i], sumY+y[i], sumXX+x[i]*x[i], sumXY+x[i]*y[i]
+	}
+	n := float64(len(x))
+	return (n*sumXY - sumX*sumY) / (n*sumXX - sumX*sumX)
+}
