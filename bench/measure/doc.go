@@ -98,6 +98,10 @@
 // was: how often those met the same is the base rate that separates a cause from a
 // coincidence.
 //
+// The lab has a cause of its own. A worker that yields may go on with another thread on another
+// processor, and its next operation then takes some microseconds. At 200,000 per second that is
+// one operation in a thousand, just what p99.9 reports; they have the class "cold after a yield".
+//
 // Interrupts, and a host that takes the processor for microseconds, leave no trace in the
 // accounting of a thread. They also hit a worker that only waits for a due time, which
 // sees them as stalls between two readings of the clock. As much of the time of operations

@@ -29,6 +29,7 @@ func (r *run) work(w *Worker) {
 		t := times{due: due, start: start, end: end, from: max(due, w.free)}
 		t.sampled = r.accounting && w.operations%sampleEvery == 0
 		t.own, t.account, t.looked = w.account.own(start, end, t.sampled)
+		t.cold = w.isCold(start, end)
 		w.operations++
 		t.ideal = max(due, w.ideallyFree)
 		w.ideallyFree = t.ideal + end - start
@@ -69,6 +70,7 @@ type times struct {
 	left            time.Duration // ideal end; see leave
 	looked          bool          // it was slow, and its accounting was read
 	sampled         bool          // its accounting was read as that of an ordinary one
+	cold            bool          // see Worker.isCold
 	account         reading       // what it showed
 }
 
@@ -134,7 +136,7 @@ func (r *run) record(w *Worker, b *buffer, t *times) {
 	} else {
 		staged[service].Record(int64(end - start))
 	}
-	if t.looked || t.sampled {
+	if t.looked || t.sampled || t.cold {
 		b.keepSlow(w, t)
 	}
 	if r.accounting {

@@ -9,8 +9,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// slowOp is an operation whose accounting was read: a slow one, or a sample of the
-// ordinary ones.
+// slowOp is an operation that is kept for the tail: a slow one, a sample of the
+// ordinary ones, or one that was cold.
 type slowOp struct {
 	times
 	roll bool
@@ -31,13 +31,16 @@ const NoteRoll = "roll"
 
 // keepSlow keeps an operation for the tail.
 func (b *buffer) keepSlow(w *Worker, t *times) {
-	if len(b.slow) == cap(b.slow) {
-		if !t.sampled {
-			b.slowLost++
-		}
-		return
+	room := cap(b.slow)
+	if !t.looked && !t.sampled {
+		room /= 2 // cold ones must not crowd out slow ones
 	}
-	b.slow = append(b.slow, slowOp{*t, rolled(w.notes[:w.noteCount])})
+	switch {
+	case len(b.slow) < room:
+		b.slow = append(b.slow, slowOp{*t, rolled(w.notes[:w.noteCount])})
+	case t.looked:
+		b.slowLost++
+	}
 }
 
 // meanwhile is what went on beside the operations of a tick, and in the time before it
@@ -78,6 +81,7 @@ func (m *meanwhile) met(op *slowOp) causeSet {
 		blocked,
 		a.minor > 0,
 		m.overlaps(result.MachineHiccup, op),
+		op.cold,
 		false, // no single operation shows it; see tail.shortStalls
 		true,
 	}
@@ -88,6 +92,9 @@ func (m *meanwhile) class(op *slowOp) string {
 	met := m.met(op)
 	return result.Causes[slices.Index(met[:], true)]
 }
+
+// classOf is the place of a cause in result.Causes.
+func classOf(cause string) int { return slices.Index(result.Causes[:], cause) }
 
 // rolled reports that an operation noted a roll.
 func rolled(notes []note) bool {
@@ -136,10 +143,12 @@ func (t *tail) add(op *slowOp, m *meanwhile) {
 			}
 		}
 	}
-	if op.end-op.start <= SlowAfter {
-		return
+	switch service := op.end - op.start; {
+	case op.cold:
+		t.classes[classOf(result.AfterYield)].Record(int64(service), 1)
+	case service > SlowAfter:
+		t.classes[slices.Index(met[:], true)].Record(int64(service), 1)
 	}
-	t.classes[slices.Index(met[:], true)].Record(int64(op.end-op.start), 1)
 }
 
 // result is the tail beyond the p99.9 of service; nil without operations.
@@ -151,12 +160,11 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 	r := &result.Tail{ThresholdNs: threshold, Lost: t.lost, Sampled: t.sampled}
 	r.Count, r.TimeNs = beyond(service, threshold, 0, math.MaxInt64)
 	var times, counts [len(result.Causes)]int64
-	stall, unexplained := slices.Index(result.Causes[:], result.ShortStall), slices.Index(result.Causes[:], result.Unexplained)
+	cold, stall, unexplained := classOf(result.AfterYield), classOf(result.ShortStall), classOf(result.Unexplained)
 	for i := range t.classes[:unexplained] {
 		counts[i], times[i] = beyond(&t.classes[i], threshold, 0, math.MaxInt64)
 	}
-	withoutCause := func(d *hist.Dist, from, to int64) {
-		count, ns := beyond(d, threshold, from, to)
+	withoutCause := func(count, ns, from, to int64) {
 		share := t.shortStalls(service, threshold, from, to, ns)
 		stalled, stalledNs := int64(math.Round(share*float64(count))), int64(share*float64(ns))
 		if stalled == 0 || stalled == count { // a class without operations has no time
@@ -165,8 +173,10 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 		counts[stall], times[stall] = counts[stall]+stalled, times[stall]+stalledNs
 		counts[unexplained], times[unexplained] = counts[unexplained]+count-stalled, times[unexplained]+ns-stalledNs
 	}
-	withoutCause(service, 0, int64(SlowAfter)) // too short to be looked into
-	withoutCause(&t.classes[unexplained], int64(SlowAfter), math.MaxInt64)
+	count, ns := beyond(service, threshold, 0, int64(SlowAfter)) // too short to be looked into
+	withoutCause(max(count-counts[cold], 0), max(ns-times[cold], 0), 0, int64(SlowAfter))
+	count, ns = beyond(&t.classes[unexplained], threshold, int64(SlowAfter), math.MaxInt64)
+	withoutCause(count, ns, int64(SlowAfter), math.MaxInt64)
 	recorded := int64(0)
 	for _, ns := range times {
 		recorded += ns

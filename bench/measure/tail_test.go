@@ -152,6 +152,34 @@ func TestShortOperationsOfTheTailAreUnexplained(t *testing.T) {
 	}
 }
 
+// Goal: only the first operation after a yield is cold, and its time is not unexplained as well.
+func TestFirstOperationAfterAYieldIsCold(t *testing.T) {
+	for name, c := range map[string]struct {
+		free, start, took time.Duration // the worker yielded at 10 ms
+		want              bool
+	}{
+		"first":        {9 * ms, 10*ms + 20*us, 5 * us, true},
+		"second":       {10*ms + 25*us, 10*ms + 26*us, 5 * us, false},
+		"after a wait": {9 * ms, 11 * ms, 5 * us, false},
+		"too slow":     {9 * ms, 10*ms + 20*us, 30 * us, false},
+	} {
+		if w := (&Worker{yielded: 10 * ms, free: c.free}); w.isCold(c.start, c.start+c.took) != c.want {
+			t.Errorf("%s: want cold %v", name, c.want)
+		}
+	}
+	var sums tail
+	service := new(hist.Dist)
+	service.Record(1000, 99_990)
+	service.Record(5000, 10)
+	for range 3 {
+		sums.add(&slowOp{times: times{end: 5 * us, own: 5 * us, cold: true}}, &meanwhile{})
+	}
+	got := sums.result(service).Classes
+	if len(got) != 2 || got[0].Cause != result.AfterYield || got[0].Count != 3 || got[1].Count != 7 || math.Abs(got[1].Share-0.7) > 0.01 {
+		t.Errorf("classes are %+v, want 3 cold and 7 unexplained operations", got)
+	}
+}
+
 // Goal: a gap of microseconds between two turns of a spin is a stall, and one in which the
 // worker recorded an operation is none.
 func TestShortStallsAreSeenWhileSpinning(t *testing.T) {

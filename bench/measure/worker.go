@@ -105,6 +105,12 @@ func (w *Worker) yield() {
 	w.yielded = w.clock.Now()
 }
 
+// isCold reports whether the operation that has just ended was the first after a yield, came soon
+// after it, and took as long as caches may explain that hold nothing of the worker.
+func (w *Worker) isCold(start, end time.Duration) bool {
+	return w.yielded > w.free && start-w.yielded < snapshotAge && end-start > readingError && end-start <= SlowAfter
+}
+
 // Now is the run's monotonic clock, for the durations given to Observe. One
 // reading costs some 35 ns.
 func (w *Worker) Now() time.Duration { return w.clock.Now() }

@@ -15,6 +15,7 @@ const (
 	BlockedLock       = "blocked on a lock"          // the thread gave its processor up
 	MinorFaults       = "minor faults"               // pages were mapped or zeroed
 	MachineHiccup     = "hiccup of the machine"      // it overlapped a late wake-up of the hiccup meter
+	AfterYield        = "cold after a yield"         // it was short, and the first since its worker yielded, perhaps on another processor
 	ShortStall        = "short stall of the machine" // it ran all the time, and a worker that only waits stalls as often
 	Unexplained       = "unexplained"                // it ran all the time, or was too short to be looked into
 )
@@ -22,7 +23,7 @@ const (
 // Causes lists the causes in their order.
 var Causes = [...]string{
 	Throttled, Stolen, Preempted, FileRoll, GarbageCollection, DestroyStep, Overtaken,
-	BlockedDisk, SyncInProgress, BlockedLock, MinorFaults, MachineHiccup, ShortStall, Unexplained,
+	BlockedDisk, SyncInProgress, BlockedLock, MinorFaults, MachineHiccup, AfterYield, ShortStall, Unexplained,
 }
 
 // Tail is where the time of the slowest operations went, of the primary operation.
