@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"commitlab/bench/result"
+	"commitlab/bench/stat"
 )
 
 // of returns the one comparison of the report's second cell with its first.
@@ -137,6 +138,24 @@ func TestTwinThatDiffersSpoilsTheStudy(t *testing.T) {
 	s.comparisons = []result.Comparison{{Kind: result.AA, A: "a", B: "a-again"}}
 	s.primary = []string{"append.service.p50"}
 	wantText(t, text(t, s.load(t), false), "UNTRUSTED: a differs from itself (A/A)")
+}
+
+// Goal: the A/A pairs of a study share the level, and a pair whose blocks all agree spoils it
+// however many there are.
+func TestPairsShareTheLevel(t *testing.T) {
+	base := []float64{1, 1, 1, 1, 1, 1, 1, 1}
+	allHigher := []float64{1.01, 1.1, 1.2, 1.3, 1.4, 1.5, 1.6, 1.7}
+	oneLower := append([]float64{0.99}, allHigher[1:]...) // p = 0.016
+	for _, c := range []struct {
+		again []float64
+		pairs int
+		want  bool
+	}{{oneLower, 1, true}, {oneLower, 4, false}, {allHigher, 4, true}, {allHigher, 100, true}} {
+		p := Comparison{Comparison: stat.Paired(base, c.again, confidence)}
+		if p.Adjusted = p.P; p.spoils(c.pairs) != c.want {
+			t.Errorf("p = %.3f among %d pairs: want spoiled %v", p.P, c.pairs, c.want)
+		}
+	}
 }
 
 // Two results that were made one after the other have no blocks in common,

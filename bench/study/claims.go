@@ -14,14 +14,16 @@ const alpha = 0.05
 // EnoughBlocks reports a study that has too few blocks to show a difference, however
 // large, in some scenario.
 func EnoughBlocks(study result.Study) error {
-	n := claims(study)
-	need := stat.BlocksNeeded(alpha, n)
+	n, need := claims(study), blocksNeeded(study)
 	if study.Blocks >= need {
 		return nil
 	}
 	return fmt.Errorf("%d blocks cannot show a difference at any size in %d claims that are judged together (other configurations than the first, by primary metrics), want at least %d blocks (or exploratory: true, and no conclusions)",
 		study.Blocks, n, need)
 }
+
+// blocksNeeded is the fewest blocks from which all claims of a study can be shown.
+func blocksNeeded(study result.Study) int { return stat.BlocksNeeded(alpha, claims(study)) }
 
 // Shows returns about the smallest difference, as a ratio above 1, that a study of so many
 // blocks can tell from none, if the ratio of two equal configurations varies from block to

@@ -223,8 +223,8 @@ func TestPlanOfQuickFitsItsPromise(t *testing.T) {
 			t.Errorf("%s writes up to %d bytes, more than a file of %d: it would measure a roll", slot.Cell, r.Spec.MaxBytes, file)
 		}
 		overhead := 300 * time.Millisecond // process, set-up, verification, removal
-		if strings.Contains(slot.Cell, "warm") {
-			overhead += 500 * time.Millisecond // its pages are made and locked first
+		if strings.Contains(slot.Cell, "transient") {
+			overhead += 300 * time.Millisecond // its buffers are made and locked first
 		}
 		whole += r.Warmup + r.Duration + time.Duration(*spec.Cooldown) + overhead
 		if slot.Block == 1 && !strings.HasSuffix(slot.Cell, aaSuffix) && !strings.HasSuffix(slot.Cell, controlSuffix) {

@@ -55,8 +55,8 @@ type Tally struct {
 // Interrupted runs are repeated, and those for which something was not on the
 // machine: it may be there now. All others stand, but for those of a block that the
 // machine spoiled: it is dropped whole and run once more, after the others. Where the
-// first block shows that the limit does not allow for all blocks, the last scenarios are
-// left out of the others. It returns ctx.Err() when it was interrupted; runs that failed
+// first block shows that the limit does not allow for the blocks that a conclusion needs, the
+// last scenarios are left out of the others. It returns ctx.Err() when it was interrupted; runs that failed
 // or are invalid are in the tally only.
 //
 // One Run at a time works on a study: a second one, of any process, fails with a
@@ -111,7 +111,7 @@ func (r *Runner) leaveOut(study *result.Study, blocks [][]result.Slot, took map[
 			scenarios = append(scenarios, c.Scenario)
 		}
 	}
-	n := fitting(scenarios, took, len(blocks), left)
+	n := fitting(scenarios, took, min(len(blocks), blocksNeeded(*study)-1), left)
 	if n == len(scenarios) {
 		return 0
 	}
@@ -127,9 +127,9 @@ func (r *Runner) leaveOut(study *result.Study, blocks [][]result.Slot, took map[
 	return runs
 }
 
-// fitting returns how many of the scenarios, from the first on and at least one, can run all
-// their remaining blocks in the time left, if each run takes a tenth longer than before. With
-// all their blocks some scenarios reach a conclusion; with a few blocks none does. The choice
+// fitting returns how many of the scenarios, from the first on and at least one, can run so many
+// more blocks in the time left, if each run takes a tenth longer than before. With
+// enough blocks some scenarios reach a conclusion; with a few blocks none does. The choice
 // depends on the times alone and not on results.
 func fitting(scenarios []string, took map[string]time.Duration, blocks int, left time.Duration) int {
 	need := time.Duration(0)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -207,6 +208,21 @@ func TestScenariosThatDoNotFitAreLeftOut(t *testing.T) {
 	} {
 		if got := fitting(scenarios, took, 6, c.left); got != c.want {
 			t.Errorf("%v left: %d scenarios, want %d", c.left, got, c.want)
+		}
+	}
+}
+
+// Goal: a study gives up its spare blocks before it gives up a scenario.
+func TestSpareBlocksGoBeforeAScenario(t *testing.T) {
+	spec, _ := FindNamed("quick")
+	study, err := spec.Plan(Room{Disk: 20 << 30, Memory: 4 << 30})
+	if err != nil {
+		t.Fatal(err)
+	}
+	took := map[string]time.Duration{"append": 4 * time.Second, "dispatch": 3 * time.Second, "lookup": 2 * time.Second, "destroy": time.Second}
+	for left, want := range map[time.Duration]int{66 * time.Second: 0, 65 * time.Second: 7 * 4} { // six more blocks make seven
+		if got := new(Runner).leaveOut(&study, slices.Collect(byBlock(study.Order))[1:], took, left); got != want {
+			t.Errorf("%v left: %d runs are left out, want %d", left, got, want)
 		}
 	}
 }

@@ -68,7 +68,7 @@ func (c console) run(ctx context.Context, args []string) error {
 func (c console) program() commandline.Program {
 	p := commandline.Program{
 		Name:        "loadgen",
-		Description: "Measure a message store under a known load and compare configurations. Without arguments: the study quick, about 80 s. --listen 127.0.0.1:6060 shows runs at that address while they are on.",
+		Description: "Measure a message store under a known load and compare configurations. Without arguments: the study quick, about 60 s. --listen 127.0.0.1:6060 shows runs at that address while they are on.",
 		Commands:    &commandLine{},
 		Words:       map[string][]string{"file": study.Names()},
 		Stdout:      c.stdout, Stderr: c.stderr,

@@ -290,7 +290,7 @@ func (c *studyCommand) runner(p *progress, dir *result.Dir, spec study.Spec, vie
 			p.note("block %d is dropped, all configurations of it, and repeated if there is time: %s", block, why)
 		},
 		LeftOut: func(scenarios []string) {
-			p.note("not all blocks fit into %v: %s left out after the first block, so that the others get theirs", time.Duration(spec.Limit), strings.Join(scenarios, ", "))
+			p.note("too few blocks fit into %v: %s left out after the first block, so that the others get theirs", time.Duration(spec.Limit), strings.Join(scenarios, ", "))
 		},
 		Ended: func(slot result.Slot, m result.Manifest) {
 			view.Ended(m.Status(), m.Reason())

@@ -1,38 +1,40 @@
 name: quick
-doc: "a first look in about 80 s: append, dispatch, lookup by key and destruction of files, three configurations each"
+doc: "a first look in about 60 s: append, dispatch, lookup by key and destruction of files, three configurations each"
 # The four quantities that this lab exists for, each with three configurations between
-# which it really differs:
+# which it really differs. The others are compared with the first:
 #
-#   append     200,000 messages of 1 KiB per second: RocketMQ's defaults, RocketMQ with
-#              warmed and locked files, this engine
-#   dispatch   how long 50,000 per second take until they can be found: RocketMQ's
-#              defaults, its pool of transient buffers, this engine
-#   lookup     by unique key: RocketMQ's defaults, this engine, and with so few hash
-#              slots that keys share them
+#   append     200,000 messages of 1 KiB per second: RocketMQ's defaults, this engine,
+#              and RocketMQ's pool of transient buffers
+#   dispatch   how long 50,000 per second take until they can be found: this engine, the
+#              same with buffers that it commits every 50 ms, and RocketMQ's pool
+#   lookup     by unique key: this engine, with so few hash slots that keys share them,
+#              and with a system call for each record, as for a log that is not in memory
 #   destroy    how long a deleted file takes to be gone, with readers that hold it:
 #              RocketMQ's defaults, this engine, and a file that is used again
 #
+# Dispatch and lookup leave out the configuration rocketmq, which runs the same code there
+# as tuned; the study dispatch compares the two.
+#
 # A first configuration runs twice, so that each quantity has a noise floor of its own;
-# the first one of lookup runs once more with 200 ns in each operation, some 30 to 40 %,
-# which the study must find.
+# the first one of lookup runs once more with 400 ns in each operation, about half of its
+# time, which the study must find.
 #
 # Seven blocks are the fewest from which two configurations can be told from the first
-# under Holm's correction: 2 * 2/2^7 < 0.05; so each scenario has one primary metric. A
-# block takes 6 s for windows and, on two processors, 4 s for processes and files; beside
-# other work more. The flush of every 500 ms falls into the window of append, whose log
-# stays within its first file, and a commit of transient buffers into that of
-# dispatch.
+# under Holm's correction: 2 * 2/2^7 < 0.05; so each scenario has one primary metric. The
+# eighth is a reserve for a block that is dropped or does not fit. A block takes 7 s on two
+# processors, and 10 s beside a compiler. The log of append stays within its first file.
 seed: 1
-blocks: 7
-cooldown: 20ms
+blocks: 8
+cooldown: 10ms
 limit: 95s
-primary: [append.own.p99.99, readable.service.p99, lookup.own.p50, expire.service.p50]
+primary: [append.own.p99.99, readable.service.p50, lookup.own.p50, expire.service.p50]
 configs:
   - {name: rocketmq}
-  - {name: rocketmq-warm}
-  - {name: rocketmq-transient, set: {commitLogFileBytes: 64MiB, transientBufferBytes: 64MiB}}
   - {name: tuned}
-  - {name: few-slots, base: tuned, set: {indexSlots: "100"}}
+  - {name: pwrite, base: tuned, set: {syncPath: pwrite, commitIntervalMs: "50"}}
+  - {name: rocketmq-transient, set: {transientBufferBytes: 32MiB}}
+  - {name: few-slots, base: tuned, set: {indexSlots: "30"}}
+  - {name: pread, base: tuned, set: {coldRead: pread, coldAfterBytes: "1"}}
   - {name: recycle, base: tuned, set: {destroy: recycle}}
 scenarios:
   - scenario: append
@@ -40,23 +42,23 @@ scenarios:
     warmup: 100ms
     duration: 450ms
     set: {commitLogFileBytes: 160MiB}
-    only: [rocketmq, rocketmq-warm, tuned]
+    only: [rocketmq, tuned, rocketmq-transient]
   - scenario: dispatch
     rate: 50k
-    warmup: 50ms
-    duration: 350ms
-    set: {commitLogFileBytes: 64MiB}
-    only: [rocketmq, rocketmq-transient, tuned]
-  - scenario: lookup
-    maxBytes: 32MiB
-    warmup: 50ms
-    duration: 150ms
-    control: 200ns
-    set: {commitLogFileBytes: 64MiB}
-    only: [rocketmq, few-slots, tuned]
-  - scenario: destroy
-    pressure: held-readers=4/2ms
-    maxBytes: 32MiB
+    warmup: 20ms
     duration: 200ms
     set: {commitLogFileBytes: 32MiB}
-    only: [rocketmq, recycle, tuned]
+    only: [tuned, pwrite, rocketmq-transient]
+  - scenario: lookup
+    maxBytes: 16MiB
+    warmup: 20ms
+    duration: 80ms
+    control: 400ns
+    set: {commitLogFileBytes: 32MiB}
+    only: [tuned, few-slots, pread]
+  - scenario: destroy
+    pressure: held-readers=4/2ms
+    maxBytes: 16MiB
+    duration: 100ms
+    set: {commitLogFileBytes: 16MiB}
+    only: [rocketmq, tuned, recycle]
