@@ -3,20 +3,22 @@ doc: "a first look in about 60 s: append, dispatch, lookup by key and destructio
 # The four quantities that this lab exists for, each with three configurations between
 # which it really differs. The others are compared with the first:
 #
-#   append     200,000 messages of 1 KiB per second: RocketMQ's defaults, this engine,
-#              and RocketMQ's pool of transient buffers
+#   append     200,000 messages of 1 KiB per second: this engine, RocketMQ's defaults,
+#              and this engine without the window that it populates ahead of the writer
 #   dispatch   how long 50,000 per second take until they can be found: this engine, the
 #              same with buffers that it commits every 50 ms, and RocketMQ's pool
-#   lookup     by unique key: this engine, with so few hash slots that keys share them,
-#              and with a system call for each record, as for a log that is not in memory
+#   lookup     by unique key: this engine, and the two ways in which it reads a log that
+#              it takes to be cold, each with a system call; all of this log is in memory
 #   destroy    how long a deleted file takes to be gone, with readers that hold it:
 #              RocketMQ's defaults, this engine, and a file that is used again
 #
 # Dispatch and lookup leave out the configuration rocketmq, which runs the same code there
 # as tuned; the study dispatch compares the two.
 #
-# A first configuration runs twice, so that each quantity has a noise floor of its own;
-# the first one of lookup runs once more with 400 ns in each operation, about half of its
+# A first configuration runs twice, so that each quantity has a noise floor of its own.
+# It is therefore the steadiest one: on a virtual machine the tail of the appends of
+# rocketmq varies sevenfold with what ran before (see prefault in the README).
+# The first one of lookup runs once more with 400 ns in each operation, about half of its
 # time, which the study must find.
 #
 # Seven blocks are the fewest from which two configurations can be told from the first
@@ -31,10 +33,11 @@ primary: [append.own.p99.99, readable.service.p50, lookup.own.p50, expire.servic
 configs:
   - {name: rocketmq}
   - {name: tuned}
+  - {name: no-window, base: tuned, set: {populate: none}}
   - {name: pwrite, base: tuned, set: {syncPath: pwrite, commitIntervalMs: "50"}}
-  - {name: rocketmq-transient, set: {transientBufferBytes: 32MiB}}
-  - {name: few-slots, base: tuned, set: {indexSlots: "30"}}
-  - {name: pread, base: tuned, set: {coldRead: pread, coldAfterBytes: "1"}}
+  - {name: rocketmq-transient, set: {transientBufferBytes: 16MiB}}
+  - {name: cold-populate, base: tuned, set: {coldRead: populate, coldAfterBytes: "1"}}
+  - {name: cold-pread, base: tuned, set: {coldRead: pread, coldAfterBytes: "1"}}
   - {name: recycle, base: tuned, set: {destroy: recycle}}
 scenarios:
   - scenario: append
@@ -42,7 +45,7 @@ scenarios:
     warmup: 100ms
     duration: 450ms
     set: {commitLogFileBytes: 160MiB}
-    only: [rocketmq, tuned, rocketmq-transient]
+    only: [tuned, rocketmq, no-window]
   - scenario: dispatch
     rate: 50k
     warmup: 20ms
@@ -54,8 +57,8 @@ scenarios:
     warmup: 20ms
     duration: 80ms
     control: 400ns
-    set: {commitLogFileBytes: 32MiB}
-    only: [tuned, few-slots, pread]
+    set: {commitLogFileBytes: 32MiB, indexSlots: "100000"}
+    only: [tuned, cold-populate, cold-pread]
   - scenario: destroy
     pressure: held-readers=4/2ms
     maxBytes: 16MiB
