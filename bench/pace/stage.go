@@ -30,6 +30,9 @@ type staged interface {
 // Stages divides what is due in [from, to) into stages in their order, without gaps
 // between them. It returns nil where the load is constant.
 func Stages(p Pacer, from, to time.Duration) []Stage {
+	if d, ok := p.(dithered); ok {
+		p = d.Pacer
+	}
 	s, ok := p.(staged)
 	if !ok {
 		return nil

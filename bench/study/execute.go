@@ -247,6 +247,9 @@ func (r Run) plan(dir string) measure.Plan {
 		OutlierOver:  outlierOver,
 		OutlierLimit: min(max(outliersPerTick/r.Spec.Writers, 4), 64),
 	}
+	if r.Peer == nil { // a peer computes its due times itself, by the plain rule of package peer
+		p.Pacer = pace.Dither(r.Pacer)
+	}
 	if r.Scenario.Engine {
 		p.Files = map[string]string{
 			measure.LogFiles: filepath.Join(r.Spec.Dir, "commitlog"), "queues": filepath.Join(r.Spec.Dir, "consumequeue"), "index": filepath.Join(r.Spec.Dir, "index"),
