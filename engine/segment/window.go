@@ -11,9 +11,12 @@ import (
 // loads the whole of a large page, and never two.
 const WindowStepBytes = 2 << 20
 
-// refreshAfter is how old a populated window may get before it is populated again:
+// refreshAfter is how old populated pages may get before they are populated again:
 // the kernel writes dirty pages back after some seconds and write-protects
 // them, after which the first store to each would fault.
+//
+// Note: that makes them dirty, and the kernel writes their zeros once more. So a refresh covers
+// only as much as the writer has written since the last one, and an idle store has none.
 const refreshAfter = 4 * time.Second
 
 // A Window keeps the pages just ahead of the writer populated, from another
@@ -29,13 +32,20 @@ type Window struct {
 	bytes int64
 
 	mu    sync.Mutex
-	file  *File     // guarded by mu; the tail that ahead belongs to
-	ahead int64     // guarded by mu; position in file below which pages are populated, or about to be
-	since time.Time // guarded by mu; when the current window was begun
+	file  *File   // guarded by mu; the tail that ahead belongs to
+	ahead int64   // guarded by mu; position in file below which pages are populated, or about to be
+	last  refresh // guarded by mu
 
 	lowAt     atomic.Int64 // log offset from which the writer has less than half a window
 	populated atomic.Int64 // bytes asked of the kernel
 	overtaken atomic.Int64 // bytes the writer reached before the window did
+}
+
+// A refresh populates the beginning of the window again. Its positions are in the window's file.
+type refresh struct {
+	at       time.Time
+	wrote    int64 // where the writer stood then
+	from, to int64 // what is left to do
 }
 
 // NewWindow returns the window of queue's tail.
@@ -69,7 +79,7 @@ func (w *Window) Step(now time.Time) (int, error) {
 		return 0, nil
 	}
 	if !tail.populate(from, n, w.queue.opt) {
-		w.giveUp(tail, now)
+		w.giveUp(tail)
 		return 0, nil
 	}
 	w.populated.Add(n)
@@ -84,17 +94,22 @@ func (w *Window) claim(tail *File, now time.Time) (from, n int64) {
 		return 0, 0
 	}
 	wrote := tail.Wrote()
-	if tail != w.file { // its first window was populated when it was prepared
+	step := wrote &^ (WindowStepBytes - 1) // in which the writer stands
+	switch {
+	case tail != w.file: // its first window was populated when it was prepared, perhaps long ago
 		tail.adviseWriting(w.queue.opt)
-		w.file, w.ahead, w.since = tail, min(w.bytes, tail.Size()), time.Time{}
-	}
-	if wrote > w.ahead {
+		w.overtaken.Add(max(wrote-w.bytes, 0))
+		w.file, w.ahead, w.last = tail, step, refresh{at: now, wrote: wrote}
+	case wrote > w.ahead:
 		w.overtaken.Add(wrote - w.ahead)
-		w.ahead = wrote &^ (WindowStepBytes - 1)
+		w.ahead = step
 	}
-	if now.Sub(w.since) >= refreshAfter {
-		// Made perhaps long ago. Asking again for pages that are there is cheap.
-		w.ahead, w.since = wrote&^(WindowStepBytes-1), now
+	if written := wrote - w.last.wrote; written >= WindowStepBytes && now.Sub(w.last.at) >= refreshAfter {
+		w.last = refresh{at: now, wrote: wrote, from: step, to: min(wrote+written, w.ahead)}
+	}
+	if from = max(w.last.from, step); from < w.last.to {
+		w.last.from = from + WindowStepBytes
+		return from, min(WindowStepBytes, tail.Size()-from)
 	}
 	target := min((wrote+w.bytes)&^(WindowStepBytes-1), tail.Size())
 	from, n = w.ahead, min(target-w.ahead, WindowStepBytes)
@@ -106,11 +121,11 @@ func (w *Window) claim(tail *File, now time.Time) (from, n int64) {
 }
 
 // giveUp leaves the pages of tail to the writer: this system cannot populate them.
-func (w *Window) giveUp(tail *File, now time.Time) {
+func (w *Window) giveUp(tail *File) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if tail == w.file {
-		w.since = now.Add(365 * 24 * time.Hour)
+		w.last = refresh{wrote: tail.Size()} // there is no other
 		w.advance(tail.Size())
 	}
 }

@@ -61,16 +61,36 @@ func TestWindowStaysAheadOfTheWriter(t *testing.T) {
 	}
 }
 
-// Pages that were written back fault again: after a while the window is made
-// anew.
+// Pages that were written back fault again: after a while as many are populated again as the
+// writer has used.
 func TestWindowIsRefreshed(t *testing.T) {
-	w, _, _ := newWindow(t)
+	w, f, _ := newWindow(t)
 	w.drain(t, start)
-	if n := w.drain(t, start.Add(refreshAfter-1)); n != 0 {
-		t.Errorf("too early: %d bytes", n)
+	f.Publish(WindowStepBytes)
+	if n := w.drain(t, start.Add(refreshAfter-1)); n != WindowStepBytes {
+		t.Errorf("too early: %d bytes, want the next step alone", n)
 	}
-	if n := w.drain(t, start.Add(refreshAfter)); n != 2*WindowStepBytes {
-		t.Errorf("refreshed %d bytes", n)
+	if n := w.drain(t, start.Add(refreshAfter)); n != WindowStepBytes {
+		t.Errorf("refreshed %d bytes, want one step", n)
+	}
+	f.Publish(2 * WindowStepBytes)
+	w.drain(t, start.Add(refreshAfter))
+	f.Publish(WindowStepBytes)
+	w.drain(t, start.Add(refreshAfter))
+	if n := w.drain(t, start.Add(2*refreshAfter)); n != 2*WindowStepBytes {
+		t.Errorf("refreshed %d bytes after three steps, want the window of two", n)
+	}
+}
+
+// An idle store once made its whole window dirty every 4 s: 16 MiB of zeros for the disk each time.
+func TestIdleWindowIsNotRefreshed(t *testing.T) {
+	w, f, _ := newWindow(t)
+	w.drain(t, start)
+	for hour := range time.Duration(24) {
+		f.Publish(1024)
+		if n := w.drain(t, start.Add(hour*time.Hour)); n != 0 {
+			t.Fatalf("%d bytes populated after %d hours with a record each", n, hour)
+		}
 	}
 }
 
