@@ -155,9 +155,18 @@ func (f *File) warm(o *Options) error {
 		}
 	}
 	if o.MemoryLock != LockNone {
-		o.Optional.Record("mlock", f.region.Lock(0, f.size, o.MemoryLock == LockOnFault), "pages stay unlocked")
+		o.Optional.Record("mlock", f.lock(o), "pages stay unlocked")
 	}
 	return nil
+}
+
+// lock keeps the pages in memory, unless this file and the next would take nearly all of it:
+// the kernel then kills a privileged process, and does not refuse.
+func (f *File) lock(o *Options) error {
+	if memory, limit := mmap.Memory(); memory > 0 && 2*f.size > memory/10*9 {
+		return fmt.Errorf("two files of %d bytes do not fit into the memory, %d bytes (%s); use smaller files", f.size, memory, limit)
+	}
+	return f.region.Lock(0, f.size, o.MemoryLock == LockOnFault)
 }
 
 // populate loads the pages of [off, off+n) and reports whether it could.
