@@ -106,10 +106,15 @@ type around struct {
 type sides struct{ inside, outside hist.Dist }
 
 func newSorter(crew []*Worker, events *Events, plan Plan) *sorter {
-	return &sorter{
+	s := &sorter{
 		crew: crew, events: events, margin: plan.Margin, names: plan.Bystanders, first: slices.Index(plan.Bystanders, plan.Primary),
 		tick: make([]sides, len(plan.Bystanders)), all: make([]sides, len(plan.Bystanders)),
 	}
+	for i := range s.all {
+		s.all[i].inside.Prefault()
+		s.all[i].outside.Prefault()
+	}
+	return s
 }
 
 // run gathers and judges until stop is closed.

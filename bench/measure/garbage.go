@@ -1,18 +1,17 @@
 package measure
 
 import (
-	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
 )
 
 // After the first leftAlone of a window, a tick collects the garbage of the process when there is
-// mostGarbage. A tick of one second leaves 150 to 300 KB.
+// mostGarbage, and returns the free memory to the system. A tick of one second leaves 150 to 300 KB.
 //
 // Note: the runtime would wait until the heap has nearly doubled, and the heap is mostly histograms
-// that live as long as the run. Its limit creeps upwards for many minutes, and the memory of the
-// process with it.
+// that live as long as the run. And it keeps what the largest heap so far has taken, so that the
+// memory of the process rises with each stall of the machine that is worse than those before.
 const (
 	leftAlone   = 10 * time.Second
 	mostGarbage = 4 << 20
@@ -26,7 +25,7 @@ func collectGarbage(measured time.Duration) {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	metrics.Read(heap)
 	if heap[0].Value.Uint64() > heap[1].Value.Uint64()+mostGarbage {
-		runtime.GC()
+		debug.FreeOSMemory()
 	}
 }
 

@@ -55,13 +55,15 @@ func newProgress(sink Sink, ops int) progress {
 }
 
 // prefault prepares the sums of the primary operation, which has these kinds of time beside its
-// service time, and those of hiccups and tail. Otherwise a tick would, within the window, and
-// for a rare cause of the tail only after minutes.
+// service time, and those of the other operations, hiccups and tail. Otherwise a tick would, within
+// the window, and for a rare time or cause only after minutes.
 func (p *progress) prefault(kinds []int) {
-	for kind := range kindCount {
-		if kind == service || slices.Contains(kinds, kind) {
-			p.tickOps[0][kind].Prefault()
-			p.ops[0][kind].Prefault()
+	for i := range p.ops {
+		for kind := range kindCount {
+			if kind == service || i == 0 && slices.Contains(kinds, kind) {
+				p.tickOps[i][kind].Prefault()
+				p.ops[i][kind].Prefault()
+			}
 		}
 	}
 	p.tickHiccup.Prefault()
