@@ -86,8 +86,12 @@ func benchmark(b *testing.B, name string) {
 	if err != nil {
 		b.Fatal(err)
 	}
+	keys := fmt.Sprintf("pace=%s/workers=%d", pacer, s.Writers)
+	if name == "destroy" {
+		keys += fmt.Sprintf("/maxBytes=%d", benchDestroyBytes)
+	}
 	for _, config := range configs {
-		b.Run(fmt.Sprintf("config=%s/pace=%s/workers=%d", config, pacer, s.Writers), func(b *testing.B) {
+		b.Run("config="+config+"/"+keys, func(b *testing.B) {
 			measureConfig(b, &driver{scenario: s, root: root, pacer: pacer}, config)
 		})
 	}
@@ -337,12 +341,18 @@ func TestBenchmarksReportServiceTimes(t *testing.T) {
 // Issue 16.20: benchstat compares go test with an export only if the names are the same.
 // Method: this program runs one operation of a benchmark, and a run of that load is exported.
 func TestBenchmarkHasTheNameOfItsExport(t *testing.T) {
-	out, err := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=^BenchmarkAppend$/config=tuned", "-test.benchtime=1x", "-test.cpu=2", "-dir", t.TempDir()).CombinedOutput()
+	for benchmark, name := range map[string]string{"Append": "append", "Destroy": "destroy"} {
+		t.Run(name, func(t *testing.T) { wantNameOfExport(t, benchmark, name) })
+	}
+}
+
+func wantNameOfExport(t *testing.T, benchmark, scenarioName string) {
+	out, err := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=^Benchmark"+benchmark+"$/config=tuned", "-test.benchtime=1x", "-test.cpu=2", "-dir", t.TempDir()).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	s, findErr := scenario.Find("append")
-	spec, specErr := s.Resolve(scenario.Spec{Workload: workload.Spec{Seed: 1}})
+	s, findErr := scenario.Find(scenarioName)
+	spec, specErr := s.Resolve(scenario.Spec{MaxBytes: benchDestroyBytes, Workload: workload.Spec{Seed: 1}})
 	parameters, jsonErr := json.Marshal(spec)
 	w, err := result.CreateRun(t.TempDir(), result.Manifest{
 		Scenario: s.Name, Primary: s.Primary, Config: "tuned", Spec: parameters,

@@ -63,7 +63,7 @@ var picture = map[string][]string{
 	},
 	"bench/report":          {"bench/result", "bench/hist", "bench/stat", "bench/host", "bench/report/chart"},
 	"bench/report/pagetest": {},
-	"bench/live":            {"bench/result", "bench/hist", "bench/report", "bench/report/chart"},
+	"bench/live":            {"bench/result", "bench/hist", "bench/profile", "bench/report", "bench/report/chart"},
 	"bench/commandline":     {"bench/host", "bench/report"},
 	"bench":                 {},
 

@@ -454,7 +454,7 @@ func (r *Report) primaryAA() (n int) {
 // among them (Bonferroni). The smallest p that the blocks can give is always enough, or the
 // check could not fail.
 func (p *Comparison) spoils(pairs int) bool {
-	return p.differs() && p.P <= max(level/float64(pairs), math.Ldexp(2, -p.runs()))
+	return p.differs() && (p.Low > 1 || p.High < 1) && p.P <= max(level/float64(pairs), math.Ldexp(2, -p.runs()))
 }
 
 // floorNote states what is missing where no A/A pair was measured.

@@ -47,6 +47,9 @@ func (r *Report) conditions() []fact {
 	if h.Cgroup.MemoryBytes > 0 || met.hits > 0 || met.shortOfMemory() {
 		add("memory pressure", met.memoryPressure())
 	}
+	if h.AddressBytes > 0 {
+		add("address space", host.Size(h.AddressBytes)+" at most (ulimit -v)")
+	}
 	add("system", strings.TrimSpace(h.OS+" "+h.Kernel), h.Arch, h.GoVersion, fmt.Sprintf("GOMAXPROCS %d", h.GOMAXPROCS), slice(h.SliceNs))
 	add("file system", h.Dir.FileSystem, h.Dir.MountOptions, h.Dir.Device, h.Dir.DeviceModel)
 	add("kernel settings", prefixed("transparent huge pages ", h.THP), prefixed("dirty ratio ", h.DirtyRatio), prefixed("dirty background ratio ", h.DirtyBackgroundRatio),

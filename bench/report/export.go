@@ -1,6 +1,7 @@
 package report
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -73,7 +74,11 @@ func (r *Report) Export(w io.Writer, f Format, o ExportOptions) error {
 		return err
 	}
 	selected := r.distributions(o)
-	if len(selected) == 0 {
+	switch everything := o.Config == "" && o.Tag == ""; {
+	case len(selected) > 0, everything && f == JSON: // which also has the reason why there are none
+	case everything:
+		return errors.New("export: the result has no latencies")
+	default:
 		return fmt.Errorf("export: no latencies of configuration %q and tag %q; there are %s", o.Config, o.Tag, strings.Join(r.choices(), ", "))
 	}
 	switch f {

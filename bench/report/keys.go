@@ -12,13 +12,15 @@ var usual = map[string]string{"body": "1024", "topics": "1", "queues": "1", "key
 
 // keys are what distinguishes the group from others of the same scenario, pace and workers, in
 // this report or in another one: the pressure, the parameters of its workload that are not the
-// usual ones, and others where a group of this report has all else in common.
+// usual ones, and others where a group of this report has all else in common. One operation of
+// destroy is its whole byte budget, which is therefore always a key.
 func (g *Group) keys() []fact {
 	var keys []fact
 	for _, name := range slices.Sorted(maps.Keys(g.Parameters)) {
 		value := g.Parameters[name]
 		short, ofWorkload := strings.CutPrefix(name, "workload.")
 		switch {
+		case g.Scenario == "destroy" && name == "maxBytes":
 		case ofWorkload && value == usual[short], !ofWorkload && !slices.Contains(g.further, name):
 			continue
 		case short == "body":

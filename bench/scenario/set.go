@@ -24,7 +24,7 @@ func setField(target any, key, value string) error {
 	v := reflect.ValueOf(target).Elem()
 	index, ok := fieldIndex(v.Type(), key)
 	if !ok {
-		return fmt.Errorf("option %q does not exist%s", key, suggestion(key, fieldKeys(v.Type())))
+		return fmt.Errorf("option %q does not exist%s", key, Suggestion(key, fieldKeys(v.Type())))
 	}
 	if want, err := parseInto(v.FieldByIndex(index), key, value); err != nil {
 		return fmt.Errorf("option %s: got %q, want %s", key, value, want)
@@ -134,12 +134,12 @@ func find[T any](kind string, items []T, name string, nameOf func(T) string) (T,
 		names = append(names, nameOf(item))
 	}
 	var none T
-	return none, fmt.Errorf("%s %q does not exist%s", kind, name, suggestion(name, names))
+	return none, fmt.Errorf("%s %q does not exist%s", kind, name, Suggestion(name, names))
 }
 
-// suggestion names the known word nearest to a mistyped one, or all of them
-// when none is near.
-func suggestion(got string, known []string) string {
+// Suggestion returns the end of an error message: the known word nearest to a mistyped one, or
+// all of them when none is near.
+func Suggestion(got string, known []string) string {
 	best, distance := "", len(got)/2+1
 	for _, k := range known {
 		if d := editDistance(strings.ToLower(got), strings.ToLower(k)); d < distance {

@@ -80,10 +80,16 @@ func CheckBudget(s scenario.Scenario, bytes int64, room Room) error {
 // once for each stage of the schedule.
 const WriterBytes = 1 << 20
 
+// shortestWindow is the unit of time in the files of a result.
+const shortestWindow = time.Millisecond
+
 // CheckRun returns an error for a run that would measure nothing, since no operation is
 // due in its window, or paging, since its writers' histograms take more than a quarter of
 // the memory.
 func CheckRun(p pace.Pacer, warmup, duration time.Duration, writers int, room Room) error {
+	if duration < shortestWindow {
+		return fmt.Errorf("duration %s: no operation may begin in so short a window; want at least %s", duration, shortestWindow)
+	}
 	if !pace.IsClosed(p) && pace.Count(p, warmup) == pace.Count(p, warmup+duration) {
 		return fmt.Errorf("rate %s: no operation is due in the %s after %s of warm-up; want a higher rate or a longer run", p, duration, warmup)
 	}

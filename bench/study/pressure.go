@@ -47,7 +47,11 @@ func (r Run) prefaulted(start starter) starter {
 		return start
 	}
 	return func(ctx context.Context) (func() error, error) {
-		if touched, err := pressure.Prefault(want); touched < want {
+		touched, err := pressure.Prefault(ctx, want)
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if touched < want {
 			r.Spec.Options.Logger.Warn("less memory was prefaulted than asked for; new pages may cost more in some runs than in others",
 				"wanted", host.Size(want), "touched", host.Size(touched), "err", cmp.Or(err, errors.New("too little is free")))
 		}

@@ -2,6 +2,7 @@ package study
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"syscall"
 	"testing"
@@ -187,5 +188,14 @@ func TestPrefaultTouchesMemoryBeforeThePressure(t *testing.T) {
 	}
 	if err != nil || met < largePages {
 		t.Errorf("pressure began after %d page faults (%v), want %d or more", met, err, largePages)
+	}
+}
+
+// Goal: an interrupt ends a prefault. One of all memory once took minutes and ignored SIGTERM.
+func TestInterruptEndsAPrefault(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if touched, err := pressure.Prefault(ctx, 1<<50); touched > 0 || !errors.Is(err, context.Canceled) {
+		t.Errorf("%d bytes touched, error %v; want none, and that of the context", touched, err)
 	}
 }

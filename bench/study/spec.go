@@ -18,6 +18,7 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 
+	"commitlab/bench/scenario"
 	"commitlab/bench/workload"
 )
 
@@ -42,7 +43,8 @@ type Spec struct {
 	// files were removed and everything was written back. Default 500ms.
 	Cooldown *Duration `yaml:"cooldown" json:"cooldown,omitempty"`
 	// Limit bounds the whole study on a slow machine: no block is begun that
-	// would end later. What is then missing can be run by going on with the
+	// would end later, and where the blocks that a conclusion needs do not fit, the last
+	// scenarios are left out. What is then missing can be run by going on with the
 	// study. Default: none.
 	Limit Duration `yaml:"limit" json:"limit,omitempty"`
 	// AA adds the first configuration a second time under another name. The
@@ -231,12 +233,35 @@ func Parse(text []byte) (Spec, error) {
 	if err := d.Decode(&s); errors.Is(err, io.EOF) {
 		return Spec{}, errors.New("is empty")
 	} else if err != nil {
-		return Spec{}, cmp.Or(checkValues(text), err)
+		return Spec{}, cmp.Or(checkValues(text), withProposal(err))
 	}
 	if err := d.Decode(new(any)); !errors.Is(err, io.EOF) {
 		return Spec{}, errors.New("holds more than one document")
 	}
 	return s, checkValues(text)
+}
+
+// withProposal adds to the error about an unknown field what may have been meant.
+func withProposal(err error) error {
+	var unknown *yaml.UnknownFieldError
+	if !errors.As(err, &unknown) {
+		return err
+	}
+	section := unknown.Token
+	for section.Prev != nil && (section.Position.Column > 1 || section.Type == token.SequenceEntryType) {
+		section = section.Prev
+	}
+	of, ok := map[string]reflect.Type{
+		"configs": reflect.TypeFor[ConfigSpec](), "scenarios": reflect.TypeFor[ScenarioSpec](), "ratios": reflect.TypeFor[RatioSpec](),
+	}[section.Value]
+	if !ok {
+		of = reflect.TypeFor[Spec]()
+	}
+	var fields []string
+	for field := range of.Fields() {
+		fields = append(fields, field.Tag.Get("yaml"))
+	}
+	return fmt.Errorf("%w\nthere is no field %q%s", err, unknown.Token.Value, scenario.Suggestion(unknown.Token.Value, fields))
 }
 
 // aboveZero are the fields that a file must not set to 0: in a Spec 0 means that the file has

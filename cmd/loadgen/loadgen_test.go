@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -36,7 +37,7 @@ const asProgram = "LOADGEN_TEST_AS_PROGRAM"
 const everyStatus = "LOADGEN_TEST_EVERY_STATUS"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(asProgram) != "" {
+	if os.Getenv(asProgram) != "" || slices.Index(os.Args, "cell") == 1 { // a cell must never run the tests again
 		if os.Getenv(everyStatus) != "" {
 			statusEvery = 10 * time.Millisecond
 		}

@@ -280,6 +280,22 @@ func TestExportWithoutARunThatCountsFails(t *testing.T) {
 	}
 }
 
+// Issue 16.18: a lone run whose log is empty is named as damaged in JSON too.
+func TestExportOfAnEmptiedRunNamesTheDamage(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "run")
+	w, err := result.CreateRun(dir, result.Manifest{Scenario: "append", Config: "tuned", Primary: "append", Pace: "1000", Workers: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(w.End(result.End{Status: result.OK}), os.Truncate(filepath.Join(dir, result.LatencyFile), 0)); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := run([]string{"export", "--format", "json", dir}, &out, io.Discard); exitCode(err) != 1 || !strings.Contains(out.String(), "damaged") {
+		t.Errorf("error %v, want exit code 1 and the damage in:\n%s", err, &out)
+	}
+}
+
 func TestHelpIsNoError(t *testing.T) {
 	if got := output(t, "--help"); !strings.Contains(got, "export") || !strings.Contains(got, "compare") {
 		t.Errorf("help lacks commands:\n%s", got)

@@ -1,0 +1,34 @@
+#!/usr/bin/env bash
+# Checks the method of the lab on this machine, with real studies whose true answer is known.
+#
+#   scripts/self-check.sh equal N          N studies of two equal configurations, about 5 s each.
+#                                          At most 1 in 20 should claim "better" or "worse".
+#   scripts/self-check.sh control N DELAY  N studies of lookups, about 15 s each, with a delay such
+#                                          as 80ns in one configuration. Each should find it, or
+#                                          state that only a larger change would show.
+#
+# It prints the conclusion of each study. Run it at rest and beside other work.
+set -euo pipefail
+usage() { echo "usage: $0 equal N | control N DELAY" >&2; exit 2; }
+[ $# -ge 2 ] || usage
+cd "$(dirname "$0")/.."
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+go build -o "$work/loadgen" ./cmd/loadgen
+
+append='scenario: append, maxBytes: 60MiB, set: {commitLogFileBytes: 64MiB}'
+lookup='scenario: lookup, maxBytes: 16MiB, set: {commitLogFileBytes: 32MiB, indexSlots: "100000"}'
+loads=("$append, rate: 100k, duration: 150ms" "$append, duration: 20ms, warmup: 2ms" "$lookup, duration: 100ms")
+metrics=(append.own.p99 append.rate lookup.own.p50)
+
+for seed in $(seq "$2"); do
+  case $1/$# in
+    equal/2) blocks=7 configs='{name: tuned}, {name: same, base: tuned}' load=${loads[seed % 3]} metric=${metrics[seed % 3]} ;;
+    control/3) blocks=10 configs='{name: tuned}' load="$lookup, duration: 400ms, control: $3" metric=lookup.own.p50 ;;
+    *) usage ;;
+  esac
+  echo "{name: $1, seed: $seed, blocks: $blocks, warmup: 20ms, cooldown: 10ms, primary: [$metric], configs: [$configs], scenarios: [{$load}]}" > "$work/study.yaml"
+  "$work/loadgen" study "$work/study.yaml" --quiet --out "$work/$seed" > "$work/report.txt" || echo "exit code $?"
+  sed -n '/^Conclusions/,/^$/p' "$work/report.txt" | tail -n +3 | tr -s ' \n' ' '
+  echo
+done
