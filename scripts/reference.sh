@@ -11,6 +11,7 @@ trap 'rm -rf "$new"' EXIT
 go run ./cmd/loadgen study "$study" --out "$new" ${2:+--dir "$2"}
 rm -rf "results/reference-$name"
 go run ./cmd/report archive "$new"/* "results/reference-$name"
+case $study in *.yaml) cp "$study" "results/reference-$name/" ;; esac
 go run ./cmd/report "results/reference-$name" > "results/reference-$name/report.txt"
 (cd "results/reference-$name" && tar cJf runs.tar.xz --remove-files runs)
 du -sh --apparent-size "results/reference-$name"
