@@ -1,7 +1,7 @@
 name: hogs
 doc: own time at rest and beside four processes that only compute
 seed: 1
-blocks: 7
+blocks: 14
 warmup: 100ms
 duration: 1s
 cooldown: 20ms
