@@ -122,7 +122,7 @@ func (o Options) Resolve() (Options, error) {
 	}
 	o.RetentionSettings.Resolve(r)
 	o.LogSettings.Resolve(r, o.MaxBodyBytes, o.Destroy == segment.DestroyRecycle)
-	o.FileSettings.Resolve(r, o.SyncPath, o.Flush == FlushSync)
+	o.FileSettings.Resolve(r, o.CommitLogFileBytes, o.SyncPath, o.Flush == FlushSync)
 	o.QueueSettings.Resolve(r)
 	o.IndexSettings.Resolve(r)
 	o.RecoverySettings.Resolve(r)

@@ -31,7 +31,7 @@ func TestZeroOptionsResolveToTheDocumentedDefaults(t *testing.T) {
 	}
 	for name, want := range map[string]any{
 		"commitLogFileBytes": 1 << 30, "maxBodyBytes": 4 << 20, "appendCRC": "off", "appendLock": "mutex", "clock": "coarse",
-		"pageCacheBusyMs": 1000, "allocate": "fallocate", "preallocate": "on", "populate": "window", "populateWindowBytes": 16 << 20,
+		"pageCacheBusyMs": 1000, "allocate": "fallocate", "preallocate": "on", "populate": "window", "populateWindowBytes": 64 << 20,
 		"warmUp": "none", "memoryLock": "none", "advise": "hugepage", "flush": "async", "syncPath": "msync",
 		"flushIntervalMs": 500, "flushLeastPages": 4, "flushThoroughIntervalMs": 10_000, "syncFlushTimeoutMs": 5000,
 		"transientBuffers": 4, "transientBufferBytes": 8 << 20, "commitIntervalMs": 200,

@@ -51,7 +51,7 @@ func (p *Comparison) shown() string {
 func (r *Report) ratioTable() table {
 	t := table{
 		ID: "ratios", Title: "Ratios",
-		Caption: "What the study sets out to show: a figure divided by another of the same block, or by a time that is wanted. Both figures are medians of the blocks. Shown: yes or no if all of the interval is on one side.",
+		Caption: "What the study sets out to show: a figure divided by another of the same block, or by a time that is wanted. Both figures are medians of the blocks; the ratio is estimated block by block, and may differ from theirs. Shown: yes or no if all of the interval is on one side.",
 		Columns: []string{"ratio", "figure", "divided by", "ratio", "95 % interval", "blocks, min–max", "wanted", "shown"},
 	}
 	for _, p := range r.Ratios {

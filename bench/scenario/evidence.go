@@ -11,7 +11,7 @@ var evidence = map[string]string{
 	"flushIntervalMs":     "results/reference-defaults (not told)",
 	"indexHugePages":      "results/reference-defaults",
 	"populate":            "results/reference-defaults",
-	"populateWindowBytes": "results/reference-defaults",
+	"populateWindowBytes": "results/reference-wide",
 	"prefetch":            "results/reference-ahead (not told)",
 	"recoveryWorkers":     "results/reference-ahead (not told)",
 	"syncPath":            "results/reference-defaults",

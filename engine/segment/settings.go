@@ -1,8 +1,10 @@
 package segment
 
 import (
+	"cmp"
 	"slices"
 
+	"commitlab/engine/mmap"
 	"commitlab/engine/option"
 )
 
@@ -16,7 +18,8 @@ type Settings struct {
 	// Populate is which pages are loaded ahead of the writer: "window", "file"
 	// or "none". Default window, with syncPath pwrite none.
 	Populate Populate `json:"populate"`
-	// PopulateWindowBytes is the width of the window. Default 16 MiB.
+	// PopulateWindowBytes is the width of the window. Default: a sixteenth of a file, or of the
+	// memory if that is less, but 16 to 64 MiB.
 	PopulateWindowBytes int64 `json:"populateWindowBytes"`
 	// WarmUp "touch" stores a byte to every page of a new file.
 	WarmUp WarmUp `json:"warmUp"`
@@ -36,8 +39,8 @@ type Settings struct {
 }
 
 // Resolve fills in the defaults, which depend on how bytes become durable: on the path,
-// and on whether puts wait for it.
-func (s *Settings) Resolve(r *option.Resolver, path SyncPath, sync bool) {
+// and on whether puts wait for it. fileBytes is the size of a file.
+func (s *Settings) Resolve(r *option.Resolver, fileBytes int64, path SyncPath, sync bool) {
 	allocations := []Allocation{Fallocate, ZeroFill, Sparse}
 	populates := []Populate{PopulateWindow, PopulateFile, PopulateNone}
 	advice := []Advice{AdviseHugePage, AdviseNormal, AdviseSequential, AdviseRandom, AdviseWillNeed}
@@ -52,11 +55,20 @@ func (s *Settings) Resolve(r *option.Resolver, path SyncPath, sync bool) {
 	}
 	option.Word(r, "allocate", &s.Allocate, allocations...)
 	option.Word(r, "populate", &s.Populate, populates...)
-	r.Size("populateWindowBytes", &s.PopulateWindowBytes, 16<<20, WindowStepBytes, 1<<31)
+	r.Size("populateWindowBytes", &s.PopulateWindowBytes, defaultWindowBytes(fileBytes), WindowStepBytes, 1<<31)
 	option.Word(r, "warmUp", &s.WarmUp, WarmUpNone, WarmUpTouch)
 	option.Word(r, "memoryLock", &s.MemoryLock, LockNone, LockFile, LockOnFault)
 	option.Word(r, "prefetch", &s.Prefetch, option.On, option.Off)
 	option.Word(r, "advise", &s.Advise, advice...)
+}
+
+// defaultWindowBytes is wide where it can be: a writer that was preempted catches up in a burst,
+// and overtakes 16 MiB where pages are slow to come (results/reference-wide). The first window
+// of a file is populated before the file can be used, so a small file gets a narrow one.
+func defaultWindowBytes(fileBytes int64) int64 {
+	memory, _ := mmap.Memory()
+	sixteenth := min(fileBytes, cmp.Or(memory, fileBytes)) / 16
+	return min(max(sixteenth&^(WindowStepBytes-1), 16<<20), 64<<20)
 }
 
 // FilesOf returns how files are created by resolved settings; the caller completes it.

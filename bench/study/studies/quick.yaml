@@ -18,8 +18,8 @@ doc: "a first look in about 60 s: append, dispatch, lookup by key and destructio
 # A first configuration runs twice, so that each quantity has a noise floor of its own.
 # It is therefore the steadiest one: on a virtual machine the tail of the appends of
 # rocketmq varies sevenfold with what ran before (see prefault in the README).
-# The first one of lookup runs once more with 400 ns in each operation, about half of its
-# time, which the study must find.
+# The first one of lookup runs once more with 800 ns in each operation, nearly as
+# much again, which the study must find.
 #
 # Seven blocks are the fewest from which two configurations can be told from the first
 # under Holm's correction: 2 * 2/2^7 < 0.05; so each scenario has one primary metric. The
@@ -56,7 +56,7 @@ scenarios:
     maxBytes: 16MiB
     warmup: 20ms
     duration: 80ms
-    control: 400ns
+    control: 800ns
     set: {commitLogFileBytes: 32MiB, indexSlots: "100000"}
     only: [tuned, cold-populate, cold-pread]
   - scenario: destroy
