@@ -180,18 +180,6 @@ func TestRecordLargerThanABufferIsRefused(t *testing.T) {
 
 // Buffers that are to be ready are locked whatever memoryLock is, and more of them than
 // there is memory are refused: the system would kill the process.
-// Goal: files that would take all memory are not locked. The kernel killed a store that ran as
-// root with RocketMQ's warm-up in a control group of 1 GiB.
-func TestFilesBeyondTheMemoryAreNotLocked(t *testing.T) {
-	memory, _ := mmap.Memory()
-	if memory == 0 {
-		t.Skip("the size of the memory is not known here")
-	}
-	if err := (&File{size: memory / 2}).lock(&Options{}); err == nil || !strings.Contains(err.Error(), "do not fit into the memory") {
-		t.Errorf("two files of half the memory: %v", err)
-	}
-}
-
 func TestReadyBuffersAreLockedAndFitIntoMemory(t *testing.T) {
 	o, _ := newOptions()
 	pool, err := NewPool(2, 4096, o, true, func() {})
@@ -204,5 +192,17 @@ func TestReadyBuffersAreLockedAndFitIntoMemory(t *testing.T) {
 	}
 	if _, err := NewPool(1000, 1<<50, o, true, func() {}); err == nil || !strings.Contains(err.Error(), "do not fit into the memory") {
 		t.Errorf("more buffers than memory: %v", err)
+	}
+}
+
+// Goal: files that would take all memory are not locked. The kernel killed a store that ran as
+// root with RocketMQ's warm-up in a control group of 1 GiB.
+func TestFilesBeyondTheMemoryAreNotLocked(t *testing.T) {
+	memory, _ := mmap.Memory()
+	if memory == 0 {
+		t.Skip("the size of the memory is not known here")
+	}
+	if err := (&File{size: memory / 2}).lock(&Options{}); err == nil || !strings.Contains(err.Error(), "do not fit into the memory") {
+		t.Errorf("two files of half the memory: %v", err)
 	}
 }
