@@ -37,6 +37,8 @@ var picture = map[string][]string{
 		"engine/segment", "engine/mmap", "engine/fsutil", "engine/option", "engine/service", "engine/stats",
 	},
 
+	"engine/storedir/dirtest": {},
+
 	"bench/pace":         {},
 	"bench/stat":         {},
 	"bench/profile":      {},
@@ -256,7 +258,7 @@ func TestPackageCommentsNameWhatIsThere(t *testing.T) {
 		}
 		for pkg := range picture {
 			name, inside := strings.CutPrefix(pkg, top+"/")
-			if !inside || slices.Contains([]string{"mmaptest", "peertest", "pagetest", "chart"}, filepath.Base(name)) {
+			if !inside || slices.Contains([]string{"mmaptest", "dirtest", "peertest", "pagetest", "chart"}, filepath.Base(name)) {
 				continue // parts of the package above them
 			}
 			if !regexp.MustCompile(`(?m)^//\t(?:[a-z]+ )?` + name + `(?: |$)`).Match(text) {

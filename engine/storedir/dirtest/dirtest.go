@@ -1,0 +1,103 @@
+// Package dirtest lets a test show that an operation left a directory unchanged.
+package dirtest
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"testing"
+)
+
+// Checksum describes everything under dir, keyed by the path relative to dir: type, mode, owner,
+// and the size and contents of a file or the target of a symbolic link. It follows links, so it
+// also covers what they point to. Times are not included. The map is empty if dir does not exist.
+func Checksum(t testing.TB, dir string) map[string]string {
+	t.Helper()
+	sums := map[string]string{}
+	if _, err := os.Lstat(dir); os.IsNotExist(err) {
+		return sums
+	}
+	if err := describe(sums, dir, ".", nil); err != nil {
+		t.Fatalf("checksum of %s: %v", dir, err)
+	}
+	return sums
+}
+
+// Unchanged runs f and fails the test for every path under dir that f created, removed or changed.
+func Unchanged(t testing.TB, dir string, f func()) {
+	t.Helper()
+	before := Checksum(t, dir)
+	f()
+	after := Checksum(t, dir)
+	all := maps.Clone(before)
+	maps.Copy(all, after)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if before[name] != after[name] {
+			t.Errorf("%s changed: before %q, after %q", filepath.Join(dir, name), before[name], after[name])
+		}
+	}
+}
+
+// describe adds name and everything under it to sums. parents stops a cycle of links.
+func describe(sums map[string]string, dir, name string, parents []fs.FileInfo) error {
+	path := filepath.Join(dir, name)
+	if target, err := os.Readlink(path); err == nil {
+		sums[name] = "link to " + target + ": "
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		if sums[name] != "" {
+			return nil // a dangling link
+		}
+		return err
+	}
+	owner := info.Sys().(*syscall.Stat_t)
+	sums[name] += fmt.Sprintf("%v %d:%d", info.Mode(), owner.Uid, owner.Gid)
+	switch {
+	case info.Mode().IsRegular():
+		sum, err := hashFile(path)
+		sums[name] += fmt.Sprintf(" %d bytes %x", info.Size(), sum)
+		return err
+	case info.IsDir() && !slices.ContainsFunc(parents, func(p fs.FileInfo) bool { return os.SameFile(p, info) }):
+		entries, err := os.ReadDir(path)
+		for _, entry := range entries {
+			if err := describe(sums, dir, filepath.Join(name, entry.Name()), append(parents, info)); err != nil {
+				return err
+			}
+		}
+		return err
+	}
+	return nil
+}
+
+// hashFile hashes the blocks of a file that are not all zeros, each with its offset. Store files
+// are mostly zeros, and comparing is much faster than hashing.
+func hashFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	hash := sha256.New()
+	var block, zeros [32 << 10]byte
+	for offset := 0; ; offset += len(block) {
+		n, err := io.ReadFull(f, block[:])
+		if !bytes.Equal(block[:n], zeros[:n]) {
+			fmt.Fprintf(hash, "%d:", offset)
+			hash.Write(block[:n])
+		}
+		if err == io.EOF || err == io.ErrUnexpectedEOF {
+			return hash.Sum(nil)[:12], nil
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+}
