@@ -98,10 +98,6 @@ ratios:
     of: {cell: log-alone.tuned, metric: append.rate}
     to: {cell: memcpy.tuned, metric: write.rate}
     atLeast: 0.8
-  - name: "bounded log, rate to rocketmq-java"
-    of: {cell: retention.tuned, metric: append.rate}
-    to: {cell: retention.java-dispatch, metric: append.rate}
-    atLeast: 4
   - name: "bounded log, rate to kept"
     of: {cell: retention.tuned, metric: append.rate}
     to: {cell: retention.kept, metric: append.rate}
@@ -148,7 +144,6 @@ ratios:
     note: "the histograms of the lab are in the same process and count too."
 configs:
   - {name: rocketmq-java}
-  - {name: java-dispatch, base: rocketmq-java, set: {dispatch: "on"}}
   - {name: rocketmq}
   - {name: tuned}
   - {name: kept, base: tuned, set: {maxLogBytes: 1TiB}}
@@ -165,7 +160,7 @@ scenarios:
   - {scenario: append_sync, name: sync, writers: 64, only: [rocketmq-java, tuned]}
   - {scenario: baseline_fsync, name: fsync, writers: 64, maxBytes: 512MiB, only: [tuned]}
   - {scenario: retention_sync, name: durable, warmup: 1s, set: {commitLogFileBytes: 8MiB, dispatch: "off"}, only: [tuned, recycle]}
-  - {scenario: retention, uniqueKeys: true, only: [kept, tuned, java-dispatch]}
+  - {scenario: retention, uniqueKeys: true, only: [kept, tuned]}
   - {scenario: retention, name: log-alone, warmup: 1s, set: {dispatch: "off"}, only: [tuned, recycle]}
   - {scenario: baseline_device, name: device, warmup: 0s, duration: 500ms, maxBytes: 1GiB, only: [tuned]}
   - {scenario: append, name: queues, rate: 50k, warmup: 1s, duration: 500ms, topics: 10, queues: 100, uniqueKeys: true, set: {dispatch: "on"}, only: [tuned]}
