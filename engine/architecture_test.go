@@ -28,8 +28,8 @@ var picture = map[string][]string{
 	"engine/storedir":      {"engine/fsutil"},
 	"engine/segment":       {"engine/mmap", "engine/fsutil", "engine/option", "engine/stats"},
 	"engine/commitlog":     {"engine/segment", "engine/mmap", "engine/message", "engine/option", "engine/service"},
-	"engine/consumequeue":  {"engine/segment", "engine/mmap", "engine/option"},
-	"engine/index":         {"engine/segment", "engine/mmap", "engine/message", "engine/option"},
+	"engine/consumequeue":  {"engine/segment", "engine/mmap", "engine/fsutil", "engine/option"},
+	"engine/index":         {"engine/segment", "engine/mmap", "engine/fsutil", "engine/message", "engine/option"},
 	"engine/recovery":      {"engine/commitlog", "engine/storedir", "engine/message", "engine/option"},
 	"engine/audit":         {"engine/message", "engine/consumequeue", "engine/index", "engine/storedir", "engine/fsutil"},
 	"engine": {

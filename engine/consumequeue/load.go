@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"commitlab/engine/fsutil"
 )
 
 // LoadTable loads all queues below root, <root>/<topic>/<queue id>/, several at a
@@ -28,7 +30,7 @@ func LoadTable(root string, o Options) (*Table, error) {
 	}
 	o.Files.Late = true
 	t := &Table{root: root, opt: &o, queues: make(map[string]map[int32]*Queue), failed: make(map[string]map[int32]*Queue)}
-	if err := os.MkdirAll(root, 0o755); err != nil {
+	if err := fsutil.MkdirAll(root); err != nil {
 		return nil, fmt.Errorf("open consume queues: %w", err)
 	}
 	found, err := list(root, o.Logger)

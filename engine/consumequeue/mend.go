@@ -3,7 +3,8 @@ package consumequeue
 import (
 	"cmp"
 	"fmt"
-	"os"
+
+	"commitlab/engine/fsutil"
 )
 
 // Mend makes a queue ready for the units that it lacks, after a Put that failed: files
@@ -17,7 +18,7 @@ func (q *Queue) Mend() (lacks int64, err error) {
 	if q.closed {
 		return 0, ErrClosed
 	}
-	if err := os.MkdirAll(q.dir, 0o755); err != nil {
+	if err := fsutil.MkdirAll(q.dir); err != nil {
 		return 0, fmt.Errorf("mend consume queue: %w", err)
 	}
 	for _, f := range q.files.Files() {

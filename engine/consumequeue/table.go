@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/segment"
 )
 
@@ -85,7 +86,7 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	if !filepath.IsLocal(topic) || filepath.Base(topic) != topic || topic == "." || id < 0 {
 		return nil, fmt.Errorf("%w: topic %q, queue id %d", ErrUnit, topic, id)
 	}
-	err := os.Mkdir(filepath.Join(t.root, topic), 0o755)
+	err := fsutil.Mkdir(filepath.Join(t.root, topic))
 	if err == nil {
 		err = t.opt.Files.Disk.SyncDir(t.root) // load makes the other name durable
 	}

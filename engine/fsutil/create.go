@@ -16,20 +16,26 @@ type NewFile struct {
 	named    bool
 }
 
-// CreateNew creates an empty file to be published at path, where nothing may exist.
+// CreateNew creates an empty file to be published at path, where nothing may exist. It has the
+// owner and mode of its directory.
 func CreateNew(path string) (*NewFile, error) {
 	f, err := createUnnamed(path)
-	if err == nil {
-		return &NewFile{File: f}, nil
+	named := errors.Is(err, errors.ErrUnsupported)
+	if named {
+		f, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
+	} else if err != nil {
+		err = &os.PathError{Op: "create", Path: path, Err: err}
 	}
-	if !errors.Is(err, errors.ErrUnsupported) {
-		return nil, &os.PathError{Op: "create", Path: path, Err: err}
-	}
-	f, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return nil, err
 	}
-	return &NewFile{File: f, named: true}, nil
+	if err := inherit(f, path, false); err != nil {
+		if named {
+			err = errors.Join(err, os.Remove(path))
+		}
+		return nil, errors.Join(err, f.Close())
+	}
+	return &NewFile{File: f, named: named}, nil
 }
 
 // Named reports whether the file has its name, which then outlives a Close.

@@ -1,6 +1,6 @@
 // Package fsutil holds the file-system calls of the store that the os package does
-// not have: real blocks, holes, durable names, an exclusive directory lock, and
-// questions about a file system.
+// not have: real blocks, holes, durable names, inherited owners and modes, an exclusive directory
+// lock, and questions about a file system.
 //
 // What a name and a size are worth after a power cut decides the order of calls:
 //

@@ -36,10 +36,10 @@ func Remove(path string) error {
 // any moment, also after a power cut, the file has the whole old or the whole
 // new content. It is first written as path+".tmp" in the same directory, so calls for
 // the same path must not overlap; a crash may leave that file behind and the next call
-// overwrites it.
+// overwrites it. The file keeps its owner and mode.
 func ReplaceFile(path string, data []byte) error {
 	temporary := path + ".tmp"
-	if err := writeSynced(temporary, data); err != nil {
+	if err := writeSynced(temporary, path, data); err != nil {
 		return errors.Join(fmt.Errorf("fsutil: replace %s by %d bytes: %w", path, len(data), NameFree(path, err)), discard(temporary))
 	}
 	if err := os.Rename(temporary, path); err != nil {
@@ -48,12 +48,15 @@ func ReplaceFile(path string, data []byte) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-func writeSynced(path string, data []byte) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+// writeSynced writes the temporary file that is to replace the one at path.
+func writeSynced(temporary, path string, data []byte) error {
+	f, err := OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|syscall.O_NOFOLLOW)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(data)
+	if err = inherit(f, path, true); err == nil {
+		_, err = f.Write(data)
+	}
 	if err == nil {
 		err = f.Sync()
 	}

@@ -65,7 +65,7 @@ func AcquireLock(path string) (*DirLock, error) {
 	if key, err := keyOf(os.Stat(path)); err == nil && held.locks[key] != nil {
 		return nil, &LockedError{Path: path, HolderPID: os.Getpid()}
 	}
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := OpenFile(path, os.O_RDWR|os.O_CREATE)
 	if err != nil {
 		return nil, fmt.Errorf("fsutil: lock: %w", err)
 	}

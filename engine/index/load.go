@@ -8,13 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/segment"
 )
 
 // load opens the files of the directory that have items, oldest first. The
 // order is that of the log: names of local time may be out of order.
 func (s *Set) load() (files []*File, err error) {
-	if err := os.MkdirAll(s.dir, 0o755); err != nil {
+	if err := fsutil.MkdirAll(s.dir); err != nil {
 		return nil, fmt.Errorf("index: open directory: %w", err)
 	}
 	all, others, err := List(s.dir)

@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/segment"
 )
 
@@ -162,7 +162,7 @@ func (s *Set) create(now time.Time) (*File, error) {
 			return nil, err
 		}
 	}
-	if err := os.MkdirAll(s.dir, 0o755); err != nil {
+	if err := fsutil.MkdirAll(s.dir); err != nil {
 		return nil, fmt.Errorf("index: create directory: %w", err)
 	}
 	name, err := nextName(s.newest, now)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"syscall"
+
+	"commitlab/engine/fsutil"
 )
 
 // A process may have far fewer descriptors than mappings, and the mapping of a file needs
@@ -60,8 +62,8 @@ func (f *File) unshelve() error {
 	return nil
 }
 
-// openFile is os.OpenFile. Of a regular file O_NONBLOCK means nothing to the system. It spares
+// openFile is fsutil.OpenFile. Of a regular file O_NONBLOCK means nothing to the system. It spares
 // the four calls that the os package needs to find out that there is nothing to poll.
 func openFile(path string, flags int) (*os.File, error) {
-	return os.OpenFile(path, flags|syscall.O_NONBLOCK, 0o644)
+	return fsutil.OpenFile(path, flags|syscall.O_NONBLOCK)
 }

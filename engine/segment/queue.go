@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"commitlab/engine/fsutil"
 )
 
 // A Queue is the ordered list of files of one log, contiguous and of equal
@@ -42,7 +44,7 @@ func OpenQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	q.files.Store(&[]*File{})
 	found, err := list(dir, logger)
 	if errors.Is(err, os.ErrNotExist) {
-		err = os.MkdirAll(dir, 0o755)
+		err = fsutil.MkdirAll(dir)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open log directory: %w", err)

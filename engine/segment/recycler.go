@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/mmap"
 )
 
@@ -89,7 +90,7 @@ func NewRecycler(dir string, disk Disk, fileBytes int64) *Recycler {
 // that the log holds by then must be known as durable: a recovery that finds either
 // doubts every other record without a checksum over all of it.
 func (r *Recycler) Prepare(logDir string) error {
-	if err := os.MkdirAll(r.dir, 0o755); err != nil {
+	if err := fsutil.MkdirAll(r.dir); err != nil {
 		return fmt.Errorf("create the directory of files to be recycled: %w", err)
 	}
 	if err := r.disk.SyncDir(filepath.Dir(r.dir)); err != nil {
@@ -106,7 +107,7 @@ func (r *Recycler) Prepare(logDir string) error {
 
 // mark makes the RecycleMarker durable. Its byte is a hole, and takes no block.
 func (r *Recycler) mark(logDir string) error {
-	f, err := os.OpenFile(filepath.Join(logDir, RecycleMarker), os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := fsutil.OpenFile(filepath.Join(logDir, RecycleMarker), os.O_RDWR|os.O_CREATE)
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func (a AbortMarker) Present() (bool, error) {
 
 // Set creates the marker durably. On a full disk it stays empty.
 func (a AbortMarker) Set() error {
-	f, err := os.OpenFile(a.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	f, err := fsutil.OpenFile(a.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
 	if err != nil {
 		return fmt.Errorf("set abort marker: %w", err)
 	}

@@ -151,7 +151,7 @@ type CheckpointFile struct {
 // created, durably, with zeros; on a full disk it stays empty. A file too short for its
 // fields is an error.
 func (l Layout) OpenCheckpoint() (*CheckpointFile, Checkpoint, error) {
-	f, err := os.OpenFile(l.Checkpoint(), os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := fsutil.OpenFile(l.Checkpoint(), os.O_RDWR|os.O_CREATE)
 	if err != nil {
 		return nil, Checkpoint{}, fmt.Errorf("open checkpoint: %w", err)
 	}

@@ -69,7 +69,7 @@ func (l Layout) RemoveQueueCatalog() error { return removeIfThere(l.config("cons
 
 // MakeConfig creates the directory config, durably, if it is absent.
 func (l Layout) MakeConfig() error {
-	err := os.Mkdir(l.at("config"), 0o755)
+	err := fsutil.Mkdir(l.at("config"))
 	if err == nil {
 		return fsutil.SyncDir(string(l))
 	}

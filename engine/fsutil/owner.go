@@ -1,0 +1,126 @@
+package fsutil
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// Everything that this package creates gets the owner, group and mode of the file that it
+// replaces, or else those of its directory, whatever the umask. So root can work in a broker's
+// directory and leave nothing that the broker cannot open. A process that may not give files away
+// keeps them, with the directory's group if it is a member.
+
+// SetOwner gives the file or directory at path the owner, group and mode of like. It fails if the
+// process may not do that.
+func SetOwner(path string, like fs.FileInfo) error {
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW, 0)
+	if err != nil {
+		return fmt.Errorf("fsutil: set owner: %w", err)
+	}
+	return errors.Join(setOwner(f, like, like.Mode()), f.Sync(), f.Close())
+}
+
+// setOwner gives f a mode, and the owner and group of like, as far as it may.
+func setOwner(f *os.File, like fs.FileInfo, mode fs.FileMode) error {
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	have, want := info.Sys().(*syscall.Stat_t), like.Sys().(*syscall.Stat_t)
+	if have.Uid != want.Uid || have.Gid != want.Gid {
+		if err = f.Chown(int(want.Uid), int(want.Gid)); err != nil {
+			_ = f.Chown(-1, int(want.Gid)) // err already reports the failure
+		}
+	}
+	const bits = fs.ModePerm | fs.ModeSetgid | fs.ModeSticky
+	if info.Mode()&bits != mode&bits {
+		err = errors.Join(err, f.Chmod(mode&bits))
+	}
+	return err
+}
+
+// inherit gives f, which was just created for path, the owner and mode of the file at path if f
+// replaces one, and otherwise those of the directory.
+func inherit(f *os.File, path string, replaces bool) error {
+	if replaces {
+		if old, err := os.Stat(path); err == nil {
+			return ifPermitted(setOwner(f, old, old.Mode()))
+		}
+	}
+	dir, err := os.Stat(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	return ifPermitted(setOwner(f, dir, inheritedMode(dir)&0o666))
+}
+
+// inheritedMode is the mode of a new subdirectory of dir. In a sticky directory, such as /tmp,
+// other users cannot replace an entry, so they must not be able to write to it either.
+func inheritedMode(dir fs.FileInfo) fs.FileMode {
+	if dir.Mode()&fs.ModeSticky != 0 {
+		return dir.Mode() &^ (fs.ModeSticky | 0o022)
+	}
+	return dir.Mode()
+}
+
+// ifPermitted drops the errors by which the system refuses an owner or a mode: the process has no
+// privilege, its user namespace has no such id, or the file system has no owners.
+func ifPermitted(err error) error {
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	return err
+}
+
+// Mkdir creates a directory with the owner and mode of its parent. If path exists, the error wraps
+// fs.ErrExist. The name is durable after SyncDir.
+func Mkdir(path string) error {
+	parent, err := os.Stat(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	mode := inheritedMode(parent)
+	if err := os.Mkdir(path, mode.Perm()); err != nil {
+		return err
+	}
+	dir, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(ifPermitted(setOwner(dir, parent, mode)), dir.Close())
+}
+
+// MkdirAll calls Mkdir for path and its parents, as far as they are missing.
+func MkdirAll(path string) error {
+	err := Mkdir(path)
+	if parent := filepath.Dir(path); errors.Is(err, fs.ErrNotExist) && parent != path {
+		if err = MkdirAll(parent); err == nil {
+			err = Mkdir(path)
+		}
+	}
+	if info, statErr := os.Stat(path); statErr == nil && info.IsDir() && errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	return err
+}
+
+// OpenFile is os.OpenFile, except that a file which os.O_CREATE creates has the owner and mode of
+// its directory. os.O_EXCL is not supported; see CreateNew.
+func OpenFile(path string, flags int) (*os.File, error) {
+	f, err := os.OpenFile(path, flags&^os.O_CREATE, 0)
+	if flags&os.O_CREATE == 0 || !errors.Is(err, fs.ErrNotExist) {
+		return f, err
+	}
+	created, err := CreateNew(path)
+	if err == nil {
+		err = errors.Join(created.Publish(), created.Close())
+	}
+	if err != nil && !errors.Is(err, fs.ErrExist) {
+		return nil, err
+	}
+	return os.OpenFile(path, flags&^os.O_CREATE, 0)
+}
