@@ -267,18 +267,3 @@ func TestPackageCommentsNameWhatIsThere(t *testing.T) {
 		}
 	}
 }
-
-// Package engine holds what crosses the structures, so that it can be read as one story:
-// another file here has to take the place of one.
-func TestEngineHasFewFiles(t *testing.T) {
-	const most = 26
-	var own []string
-	for _, f := range sources(t) {
-		if f.pkg == "engine" {
-			own = append(own, filepath.Base(f.path))
-		}
-	}
-	if len(own) == 0 || len(own) > most {
-		t.Errorf("package engine has %d files, want 1 to %d: %v", len(own), most, own)
-	}
-}

@@ -40,9 +40,10 @@ var documented = []string{
 // What only tests reach, with the reason why it is there all the same. A name that
 // ends in a dot stands for all of a package, or all methods of a type.
 var testsOnly = map[string]string{
-	"engine/mmap/mmaptest.":  "mappings on the heap, for tests of every package above mmap",
-	"bench/peer/peertest.":   "a peer that answers as a test asks it to",
-	"bench/report/pagetest.": "shows pages to a browser",
+	"engine/storedir/dirtest.": "checksums of directories, for tests",
+	"engine/mmap/mmaptest.":    "mappings on the heap, for tests of every package above mmap",
+	"bench/peer/peertest.":     "a peer that answers as a test asks it to",
+	"bench/report/pagetest.":   "shows pages to a browser",
 
 	"engine/service.Loop.Name":      "a test of the store stops one service by name",
 	"bench/measure.Events.Start":    "drives the same operations under go test -bench",
