@@ -87,6 +87,10 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 	}
 	b.view = view
 	defer mmap.Recover(&err, mmap.GuardFaults())
+	if fileEnd-b.from < message.BlankBytes && fileEnd <= limit { // no room was left for a blank record
+		b.next = fileEnd
+		return nil
+	}
 	if size, _ := message.Stated(view.Bytes()); limit < r.log.Committed() && b.from+max(size, message.BlankBytes) > limit {
 		return nil // a copy may be confirmed up to within a record
 	}

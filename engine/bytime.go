@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 
 	"commitlab/engine/commitlog"
@@ -16,23 +17,36 @@ const (
 	Upper = consumequeue.Upper // the last message stored at the time or earlier
 )
 
-// OffsetByTime returns the queue offset of a store time, in epoch
-// milliseconds: with Lower that of the first message stored then or later, or
-// the next offset if all are older; with Upper that of the last message stored
-// then or earlier, or the first offset if all are younger. An unknown queue
-// gives 0. It fails with ErrNoDispatch, with ErrClosing when the store closes, and if
-// a file of the queue cannot be opened.
+// OffsetByTime returns the queue offset for a store time in epoch milliseconds. With Lower it is
+// the first message stored at that time or later, or the next offset if there is none. With Upper
+// it is the last message stored at that time or earlier, or the first offset if there is none.
+// An unknown queue gives 0.
+//
+// The result is exact even if the clock was set back, also in a log that RocketMQ wrote, because
+// the dispatcher notes where store times decrease. There are two limits, beyond which a consumer
+// that starts at the result may skip messages. The store keeps at most 1,000 such places and logs
+// a warning about more. And with RecoverFrom set to one of RocketMQ's rules, Open does not
+// dispatch all that RocketMQ wrote, so it may not see them.
+//
+// If a record or queue entry that could be the answer cannot be read, the error is ErrUnreadable.
+// Other errors are ErrNoDispatch and ErrClosing.
 func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bound) (int64, error) {
 	if s.queues == nil {
 		return 0, fmt.Errorf("offset by time in %s/%d: %w", topic, queueID, ErrNoDispatch)
 	}
 	q := s.queue(topic, queueID)
 	if q == nil {
-		return 0, nil
+		return 0, s.orClosing(nil)
 	}
-	offset, err := q.SearchByTime(timeMs, bound, s.storeTime)
-	if s.isClosing() { // records may have been unreadable only because the store closes
+	q.MinIn(s.log.Min())
+	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: bound, Runs: s.dispatch.steps.list(), StoreTime: s.storeTime})
+	if errors.Is(err, consumequeue.ErrLost) {
+		s.dispatch.suspect(topic, queueID, err)
+	}
+	if s.isClosing() { // records may have been skipped only because the store closes
 		err = ErrClosing
+	} else if err != nil && !errors.Is(err, ErrUnreadable) {
+		err = fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("offset by time in %s/%d: %w", topic, queueID, err)
@@ -49,13 +63,16 @@ func (s *Store) queue(topic string, id int32) *consumequeue.Queue {
 }
 
 // storeTime reads the store time of a unit's record.
-func (s *Store) storeTime(u consumequeue.Unit) (ms int64, ok bool) {
+func (s *Store) storeTime(u consumequeue.Unit) (ms int64, err error) {
 	view, err := s.At(u.PhysicalOffset)
+	if errors.Is(err, ErrNotFound) {
+		return 0, consumequeue.ErrNotFound
+	}
 	if err != nil {
-		return 0, false
+		return 0, err
 	}
 	defer view.Release()
-	return view.StoreTimestamp, true
+	return view.StoreTimestamp, nil
 }
 
 // A QueueName is the topic and number of a queue.
@@ -79,7 +96,7 @@ func (s *Store) Queues() []QueueName {
 // the one behind its last. Both are 0 for an unknown queue.
 func (s *Store) QueueBounds(topic string, queueID int32) (first, next int64) {
 	if q := s.queue(topic, queueID); q != nil {
-		return q.Min(), q.Max()
+		return q.MinIn(s.log.Min()), q.Max()
 	}
 	return 0, 0
 }

@@ -1,10 +1,18 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	audits "commitlab/engine/audit"
 	"commitlab/engine/consumequeue"
+	"commitlab/engine/segment"
 )
 
 // B-63 (apache/rocketmq#4890): a search by time failed with several messages of one
@@ -45,5 +53,112 @@ func TestByTimeOfAQueueWithoutMessages(t *testing.T) {
 	}
 	if n := len(s.queues.All()); n != 1 {
 		t.Errorf("looking at unknown queues made them: there are %d, want 1", n)
+	}
+}
+
+// stamped returns a store with one message for each store time, alternating over some queues of
+// the topic t.
+func stamped(t testing.TB, queues int, storeMs []int64) *Store {
+	t.Helper()
+	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	times := make(map[int64]int64)
+	for i, ms := range storeMs {
+		times[put(t, s, newMessage("t", int32(i%queues), text(body(i), 300))).PhysicalOffset] = ms
+	}
+	dispatched(t, s)
+	return restamped(t, s, times)
+}
+
+const epochMs = 1_700_000_000_000
+
+// One message per second, and the clock is set back by 30 s after the 60th. A plain bisection
+// answered 81 for the time of message 51, so that a consumer skipped 30 messages.
+func TestOffsetByTime_SkipsNothingAfterTheClockWasSetBack(t *testing.T) {
+	var times []int64
+	for i := range int64(100) {
+		times = append(times, epochMs+1000*(i-i/60*30))
+	}
+	s := stamped(t, 1, times)
+	for _, state := range []string{"dispatched", "reopened", "list of steps corrupt"} {
+		if got, err := s.OffsetByTime("t", 0, times[51], Lower); got != 51 || err != nil {
+			t.Errorf("%s: got %d, %v; want 51", state, got, err)
+		}
+		if err := s.Close(); err != nil {
+			t.Fatal(err)
+		}
+		err := audits.Query{Topic: "t", Limit: 1}.ByTime(t.Context(), string(s.dir), 0, times[51], func(line fmt.Stringer) error {
+			return fmt.Errorf("%d", line.(audits.RecordLine).QueueOffset)
+		})
+		if fmt.Sprint(err) != "51" {
+			t.Errorf("%s: package audit starts at %v, want 51", state, err)
+		}
+		if state == "reopened" {
+			if err := os.WriteFile(filepath.Join(string(s.dir), "config", "clockSteps.json"), make([]byte, 20), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s = openStore(t, string(s.dir), s.opt)
+	}
+}
+
+func TestOffsetByTime_AgreesWithAWalkForTimesInAnyOrder(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		times := rapid.SliceOfN(rapid.Int64Range(epochMs, epochMs+9), 1, 40).Draw(rt, "times")
+		s := stamped(t, 2, times)
+		defer s.Close()
+		var queued []int64
+		for pair := range slices.Chunk(times, 2) {
+			queued = append(queued, pair[0])
+		}
+		for at := int64(epochMs - 1); at <= epochMs+10; at++ {
+			want := map[Bound]int64{Lower: int64(len(queued)), Upper: 0}
+			for i, ms := range queued {
+				if ms >= at {
+					want[Lower] = min(want[Lower], int64(i))
+				}
+				if ms <= at {
+					want[Upper] = int64(i)
+				}
+			}
+			for bound, want := range want {
+				if got, err := s.OffsetByTime("t", 0, at, bound); got != want || err != nil {
+					rt.Fatalf("time %d, bound %d: got %d, %v; want %d", at, bound, got, err, want)
+				}
+			}
+		}
+	})
+}
+
+// The clock is set back while the store is closed: its newest records then lie in the future.
+func TestOffsetByTime_SeesAClockStepBetweenTwoStarts(t *testing.T) {
+	const future = 1 << 42
+	s := stamped(t, 1, []int64{future, future + 1, future + 2})
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	s = openStore(t, string(s.dir), s.opt)
+	for i := range 20 {
+		put(t, s, newMessage("t", 0, body(i)))
+	}
+	dispatched(t, s)
+	if got, err := s.OffsetByTime("t", 0, future+1, Lower); got != 1 || err != nil {
+		t.Errorf("got %d, %v; want 1", got, err)
+	}
+}
+
+func TestOffsetByTime_FailsIfACandidateCannotBeRead(t *testing.T) {
+	var times []int64
+	for i := range int64(100) {
+		times = append(times, epochMs+i)
+	}
+	s := stamped(t, 1, times)
+	const wanted = 55 // in the second file of the log
+	restore := cutFile(t, filepath.Join(s.dir.CommitLog(), segment.FileName(s.opt.CommitLogFileBytes)), 0)
+	if got, err := s.OffsetByTime("t", 0, times[wanted], Lower); !errors.Is(err, ErrUnreadable) {
+		t.Errorf("got %d, %v; want ErrUnreadable", got, err)
+	}
+	restore()
+	if got, err := s.OffsetByTime("t", 0, times[wanted], Lower); got != wanted || err != nil {
+		t.Errorf("once the file can be read again: got %d, %v; want %d", got, err, wanted)
 	}
 }

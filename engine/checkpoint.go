@@ -88,5 +88,16 @@ func (c *checkpointer) finish() error {
 	case !fsutil.IsDiskFull(err):
 		return err
 	}
-	return c.save(c.now())
+	next := c.now()
+	if d := c.store.dispatch; d != nil {
+		// Open looks for clock steps only after the durable offset of the queues, so that offset
+		// must not advance until the steps before it are saved.
+		if err := d.steps.save(c.store.log.Min()); fsutil.IsDiskFull(err) {
+			next.ConsumeQueueMs = c.saved.ConsumeQueueMs
+			next.Positions.QueuesDurable, next.Positions.QueuesSum = c.saved.Positions.QueuesDurable, c.saved.Positions.QueuesSum
+		} else if err != nil {
+			return err
+		}
+	}
+	return c.save(next)
 }

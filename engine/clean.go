@@ -313,7 +313,6 @@ func (c *cleaner) follow(first int64, now time.Time) (err error) {
 	}
 	if len(c.behind.queues) == 0 && first != c.minAt {
 		c.behind = behind{queues: s.queues.All(), first: first}
-		err = errors.Join(err, s.queues.CorrectMin(first)) // readers see at once what is gone
 	}
 	return errors.Join(err, c.followOn(now))
 }

@@ -416,7 +416,7 @@ func TestQueueFilesGoByBatchesWithPauses(t *testing.T) {
 	now := at(4, 4)
 	pass(t, s, now)
 	for _, e := range s.queues.All() {
-		if first := e.Min(); first == 0 {
+		if first, _ := s.QueueBounds(e.Topic, e.ID); first == 0 {
 			t.Errorf("queue %d still begins with a message that is gone", e.ID)
 		}
 	}

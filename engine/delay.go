@@ -279,8 +279,8 @@ func (d *delayQueues) Sync() error {
 // Save implements schedule.Store. What the progress counts as delivered is made durable
 // first: a power cut may take the progress back, but never a message.
 func (d *delayQueues) Save(offsets map[int]int64, nowMs int64) error {
-	if err := d.store.Flush(); err != nil {
-		return err
+	if err := d.store.log.Flush(); err != nil { // also during Close
+		return classify(err)
 	}
 	d.saves++
 	return d.store.dir.SaveDelayOffsets(storedir.DelayOffsets(offsets), d.saves, nowMs)

@@ -28,8 +28,8 @@ const (
 	dispatchNap      = 50 * time.Microsecond
 )
 
-// A dispatcher follows the log: it enters each record in its consume queue, then in the
-// index, then notifies waiting readers. It is a service and, once Open is done, the only
+// A dispatcher follows the log: it enters each record in the index, then in its
+// consume queue, then notifies waiting readers. It is a service and, once Open is done, the only
 // writer of queues and index.
 //
 // The watermark moves past a record when all three are done. A queue that cannot take
@@ -53,6 +53,7 @@ type dispatcher struct {
 	mending      bool
 	unitsPerFile int64 // of a consume queue
 	aside        *asides
+	steps        *clockSteps
 
 	// mu is held while records are dispatched, and while a topic is deleted: no record
 	// of it is then on its way into a queue.
@@ -80,17 +81,27 @@ func (d *dispatcher) limit() int64 {
 	return min(d.log.Committed(), d.confirmed.Load())
 }
 
-// Confirm lets readers find all messages that end at or below a log offset, the End of a
-// PutResult. It has an effect with the option Replicated only, and never takes anything back.
-// Close, and the checkpoint every second, save the offset for the next Open.
-func (s *Store) Confirm(offset int64) {
-	if s.dispatch == nil {
-		return
+// Confirm lets readers find all messages that end at or before a log offset, usually the End of
+// a PutResult. It has an effect only with the option Replicated, and a lower offset than before
+// changes nothing. The checkpoint saves the offset for the next Open, every second and at Close.
+//
+// An offset past the end of the log would confirm messages that have not been put yet. It fails
+// with ErrInvalidArgument and confirms nothing. After Close the error is ErrClosing.
+func (s *Store) Confirm(offset int64) error {
+	end := s.log.Appended()
+	switch {
+	case s.isClosing():
+		return fmt.Errorf("confirm offset %d: %w", offset, ErrClosing)
+	case offset > end:
+		return fmt.Errorf("confirm offset %d: %w: the log ends at %d", offset, ErrInvalidArgument, end)
+	case s.dispatch == nil:
+		return nil
 	}
 	confirmed := &s.dispatch.confirmed
 	for old := confirmed.Load(); offset > old && !confirmed.CompareAndSwap(old, offset); {
 		old = confirmed.Load()
 	}
+	return nil
 }
 
 // Step dispatches records until dispatchStepBytes are done, or all that may be
@@ -197,8 +208,12 @@ func (d *dispatcher) prefetch(jobs []job) {
 // dispatchAll dispatches the records that are next, then moves the watermark past them,
 // and returns how many that were.
 func (d *dispatcher) dispatchAll(jobs []job) (done int, err error) {
-	at := d.at.Load()
+	at, storeMs := d.at.Load(), d.storeMs.Load()
 	for ; done < len(jobs); done++ {
+		if jobs[done].record.StoreTimestamp < storeMs {
+			d.steps.add(at)
+		}
+		storeMs = jobs[done].record.StoreTimestamp
 		if err = d.dispatch(&jobs[done]); err != nil {
 			err = fmt.Errorf("dispatch at offset %d: %w", at, err)
 			break
@@ -215,6 +230,12 @@ func (d *dispatcher) dispatchAll(jobs []job) (done int, err error) {
 
 func (d *dispatcher) dispatch(job *job) error {
 	rec := &job.record
+	// The index comes first, so that a message that a reader sees in its queue is also found by key.
+	if d.index != nil && !d.aside.has(nil, theIndex.ID) {
+		if err := d.index.Add(&job.entry); err != nil {
+			d.aside.add(theIndex, rec.PhysicalOffset, err)
+		}
+	}
 	queued := job.queued && !d.isDeleted(rec)
 	if queued && d.aside.has(rec.Topic, rec.QueueID) {
 		d.aside.missed.Add(1)
@@ -232,11 +253,6 @@ func (d *dispatcher) dispatch(job *job) error {
 	if job.light {
 		if err := d.dispatchLight(job); err != nil {
 			return err
-		}
-	}
-	if d.index != nil && !d.aside.has(nil, theIndex.ID) {
-		if err := d.index.Add(&job.entry); err != nil {
-			d.aside.add(theIndex, rec.PhysicalOffset, err)
 		}
 	}
 	if queued {

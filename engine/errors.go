@@ -44,6 +44,9 @@ var (
 	ErrNoDispatch = errors.New("store does not dispatch: option dispatch or index is off")
 )
 
+// ErrInvalidArgument means that an argument is out of range. The call changed nothing.
+var ErrInvalidArgument = errors.New("invalid argument")
+
 // ErrDispatchBehind is returned by Close when queues could not follow the log to its
 // end; the next Open builds what is missing. Put returns it beyond maxDispatchLagMs, and
 // then nothing was stored.

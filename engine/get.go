@@ -111,9 +111,12 @@ func (s *Store) GetInto(r *GetResult, topic string, queueID int32, offset int64,
 	if s.queues == nil {
 		return fmt.Errorf("get %s/%d: %w", topic, queueID, ErrNoDispatch)
 	}
+	if s.isClosing() {
+		return fmt.Errorf("get %s/%d: %w", topic, queueID, ErrClosing)
+	}
 	q := s.queues.Get(topic, queueID)
 	if q != nil {
-		r.Min, r.Max = q.Min(), q.Max()
+		r.Min, r.Max = q.MinIn(s.log.Min()), q.Max()
 	}
 	r.NextBegin = offset
 	switch {

@@ -10,10 +10,23 @@ import (
 // A PutResult is where a message was stored.
 type PutResult = commitlog.Position
 
-// Put stores a message. When it returns without error the message can be read
-// and survives the process; with flush sync it survives a power cut as well,
-// unless the message carries the property WAIT=false. The store reads the
-// message only during the call.
+// Put appends a message to the commit log and returns its position. The store reads m only
+// during the call. Put is safe for concurrent use.
+//
+// What holds when Put returns without an error depends on the options Flush and SyncPath:
+//
+//	Flush  SyncPath          At reads it   survives kill -9   survives a power cut
+//	async  msync, fdatasync  yes           yes                after the next flush
+//	async  pwrite            after commit  after commit       after the next flush
+//	sync   any               yes           yes                yes
+//
+// A commit writes the transient buffers of pwrite to the page cache, every CommitIntervalMs and
+// before each flush. A flush happens in the background (see FlushIntervalMs), in Flush and in
+// Close. A message with the property WAIT=false has the guarantees of async in either mode.
+//
+// In every mode, Get, Query and OffsetByTime find the message only after it has been dispatched,
+// which happens in the background. Call Wait first. With synchronous flush, only durable
+// messages are dispatched.
 //
 // A message with the property DELAY waits in the schedule topic until it is due
 // and is then put again; the result is its place in the schedule topic.

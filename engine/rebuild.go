@@ -86,6 +86,9 @@ func (o *opener) rebuild() error {
 	end := s.log.Committed()
 	from := recovery.Clamp(s.log.Min(), o.start.Dispatch, end)
 	d.at.Store(from)
+	if from == o.saved.Positions.QueuesDurable { // the next record may be a clock step
+		d.storeMs.Store(o.saved.ConsumeQueueMs)
+	}
 	d.queuesFrom, d.repair, d.repairEnd = o.start.Queues, true, end
 	if o.start.Partial {
 		d.assigned = o.end.Next

@@ -178,6 +178,9 @@ func (o *opener) open() (d recovery.Directory, err error) {
 		waiters:     s.waiters, readable: s.opt.Readable, durable: s.durable, batch: newBatch(jobsAhead),
 		unitsPerFile: s.opt.ConsumeQueueFileBytes / consumequeue.UnitBytes, aside: newAsides(s.opt.Logger),
 	}
+	if s.dispatch.steps, complete = loadClockSteps(s.dir, s.opt.Logger); !complete {
+		d.QueuesWhole = false
+	}
 	if s.index != nil && !d.Index {
 		s.dispatch.aside.add(theIndex, s.log.Min(), s.index.Unavailable())
 	}

@@ -45,8 +45,6 @@ func newServices(s *Store) services {
 	}
 	every := func(interval time.Duration) service.Options { return service.Options{Interval: interval} }
 	dispatch := s.dispatch != nil
-	disk := loop(s.disk, every(ms(s.opt.CleanIntervalMs)))
-	disk.Wake() // the first look is at once
 	return services{
 		{on: true, loop: loop(s.reaper, service.Options{Interval: time.Second, Nice: reaperNice, Waker: s.wakers.reaper})},
 		{on: true, loop: loop(s.checkpoint, service.Options{Interval: checkpointInterval, Waker: s.wakers.checkpoint}), finish: s.checkpoint.finish},
@@ -56,7 +54,7 @@ func newServices(s *Store) services {
 		{on: dispatch, loop: loop(&s.lagging, every(lagInterval))},
 		{on: true, start: s.log.Start, finish: s.log.Stop},
 		{on: dispatch && !s.opt.ByHand, loop: loop(s.delivery, every(deliveryInterval)), finish: s.delivery.Finish},
-		{on: true, loop: disk},
+		{on: true, loop: loop(s.disk, every(ms(s.opt.CleanIntervalMs)))},
 		{on: true, loop: loop(s.cleaner, every(s.cleaner.tick())), finish: s.cleaner.end},
 	}
 }

@@ -106,6 +106,8 @@ func Open(dir string, o Options) (*Store, error) {
 			Cut:    func(e consumequeue.Entry, err error) { s.dispatch.suspect(e.Topic, e.ID, err) },
 		})
 	}
+	// A full disk must reject the very first put. The service logs a disk that it cannot measure.
+	_, _ = s.disk.Step(time.Now())
 	s.lagging.store = s
 	s.services = newServices(s)
 	s.services.start()
@@ -166,13 +168,24 @@ func (s *Store) orClosing(err error) error {
 // Options are the options as resolved in Open.
 func (s *Store) Options() Options { return s.opt }
 
-// Flush makes every message put before the call durable.
-func (s *Store) Flush() error { return classify(s.log.Flush()) }
+// Flush makes every message that was put before the call durable. It fails with ErrSyncFailed or
+// ErrDiskFull if that is not possible, and with ErrClosing once Close has begun.
+func (s *Store) Flush() error {
+	if s.isClosing() {
+		return fmt.Errorf("flush: %w", ErrClosing)
+	}
+	return classify(s.log.Flush())
+}
 
 // EvictLog makes the commit log durable and asks the system to drop its files from the
 // page cache, so that what is read next comes from the disk. It is for measurements;
 // files that other processes have mapped stay cached. LogCache returns what has stayed.
-func (s *Store) EvictLog() error { return s.log.Evict() }
+func (s *Store) EvictLog() error {
+	if s.isClosing() {
+		return fmt.Errorf("evict the commit log: %w", ErrClosing)
+	}
+	return s.log.Evict()
+}
 
 // LogCache counts the pages of the commit log's files in the page cache. Where the
 // system has no such call, the error wraps errors.ErrUnsupported.

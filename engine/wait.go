@@ -88,7 +88,7 @@ func (s *Store) waitOnce(ctx context.Context, key commitlog.QueueKey, offset int
 	on := s.waiters.join(key) // before the look: a message in between is not missed
 	defer s.waiters.leave(key, on)
 	if q := s.queue(key.Topic, key.ID); q != nil && q.Max() > offset {
-		return true, nil
+		return true, s.orClosing(nil)
 	}
 	select {
 	case <-on.ready:

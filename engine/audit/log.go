@@ -113,7 +113,8 @@ func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckEr
 		return 0, nil, err
 	}
 	if len(head) < message.BlankBytes {
-		return f.size, &message.CheckError{Step: message.StepHeader, Got: left, Want: message.BlankBytes}, nil
+		l.r.note("%s has only %d bytes after its last record, too few for a blank record; RocketMQ's recovery would end the log there", f.name, left)
+		return f.size, nil, nil
 	}
 	size, magic := message.Stated(head)
 	if magic == message.MagicBlank {

@@ -9,6 +9,7 @@ import (
 
 	"commitlab/engine/consumequeue"
 	"commitlab/engine/message"
+	"commitlab/engine/storedir"
 )
 
 // A Query finds messages of one topic by consume queues and index, as readers of the
@@ -73,18 +74,25 @@ func (q Query) ByKey(ctx context.Context, dir, key string, line func(fmt.Stringe
 // ByOffset calls line with a RecordLine for each message of a queue, from a queue offset
 // on.
 func (q Query) ByOffset(ctx context.Context, dir string, id int32, offset int64, line func(fmt.Stringer) error) error {
-	return q.from(ctx, dir, id, line, func(at int64, _ *message.Record) bool { return at >= offset })
+	return q.from(ctx, dir, id, nil, line, func(at int64, _ *message.Record) bool { return at >= offset })
 }
 
-// ByTime is ByOffset from the first message on that was stored at a time, epoch ms, or
-// later.
+// ByTime is ByOffset from the first message that was stored at a time, epoch ms, or later. If the
+// clock was set back while RocketMQ wrote the log, and the engine has not opened the directory
+// since, it may start at a later message.
 func (q Query) ByTime(ctx context.Context, dir string, id int32, ms int64, line func(fmt.Stringer) error) error {
-	return q.from(ctx, dir, id, line, func(_ int64, rec *message.Record) bool { return rec.StoreTimestamp >= ms })
+	steps, err := storedir.Layout(dir).LoadClockSteps()
+	if err != nil {
+		return fmt.Errorf("audit: %w", err)
+	}
+	return q.from(ctx, dir, id, steps, line, func(_ int64, rec *message.Record) bool {
+		return rec.Size == 0 || rec.StoreTimestamp >= ms // an unreadable record could be the answer
+	})
 }
 
-// from shows the messages of a queue from the first on for which reached holds; it then
-// holds for all behind.
-func (q Query) from(ctx context.Context, dir string, id int32, line func(fmt.Stringer) error, reached func(offset int64, rec *message.Record) bool) error {
+// from shows the messages of a queue, starting with the first for which reached is true. The log
+// offsets in steps split the log into runs; within a run, reached must stay true once it is true.
+func (q Query) from(ctx context.Context, dir string, id int32, steps []int64, line func(fmt.Stringer) error, reached func(offset int64, rec *message.Record) bool) error {
 	r := newReport(dir)
 	l, err := newLogWalk(r, dir)
 	if err != nil {
@@ -104,15 +112,29 @@ func (q Query) from(ctx context.Context, dir string, id int32, line func(fmt.Str
 	}
 	read := func(offset int64) (rec message.Record, missing string) {
 		var u consumequeue.Unit
+		if err != nil {
+			return rec, ""
+		}
 		if u, _, _, _, err = queue.read(offset); err == nil {
 			rec, missing, err = l.at(u.PhysicalOffset)
 		}
 		return rec, missing
 	}
-	begin := first + int64(sort.Search(int(next-first), func(i int) bool {
-		rec, _ := read(first + int64(i))
-		return err != nil || reached(first+int64(i), &rec)
-	}))
+	begin := first
+	for _, step := range append(steps, noLimit) {
+		var end int64 // of the run, as a queue offset
+		if err == nil {
+			end, _, err = queue.bounds(step)
+		}
+		from := begin
+		begin += int64(sort.Search(int(end-from), func(i int) bool {
+			rec, _ := read(from + int64(i))
+			return err != nil || reached(from+int64(i), &rec)
+		}))
+		if begin < end {
+			break
+		}
+	}
 	show := Dump{Limit: q.Limit}.upTo(line)
 	for offset := begin; offset < next && err == nil; offset++ {
 		rec, missing := read(offset)

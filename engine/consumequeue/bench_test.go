@@ -100,11 +100,11 @@ func BenchmarkSearchByTime(b *testing.B) {
 	q := openQueue(b, b.TempDir(), onDisk(benchUnits))
 	const units = 1 << 18
 	put(b, q, 0, units)
-	storeTime := func(u Unit) (int64, bool) { return u.PhysicalOffset, true }
+	storeTime := func(u Unit) (int64, error) { return u.PhysicalOffset, nil }
 	b.ReportAllocs()
 	at := int64(0)
 	for b.Loop() {
-		if got, err := q.SearchByTime(at*recordBytes, Lower, storeTime); got != at || err != nil {
+		if got, err := q.SearchByTime(TimeSearch{Ms: at * recordBytes, StoreTime: storeTime}); got != at || err != nil {
 			b.Fatal(got)
 		}
 		at = (at + 7919) % units

@@ -40,3 +40,6 @@ type GapError struct {
 func (e *GapError) Error() string {
 	return fmt.Sprintf("put to consume queue %s: it ends at offset %d, got a unit for offset %d", e.Dir, e.Max, e.QueueOffset)
 }
+
+// ErrLost means that an entry between Min and Max reads as zeros, and must be rebuilt from the log.
+var ErrLost = errors.New("queue entry is lost")

@@ -173,7 +173,12 @@ func corrected(t testing.TB, q *Queue, minPhysical int64) int64 {
 // searched is SearchByTime of a queue whose files can be opened.
 func searched(t testing.TB, q *Queue, timeMs int64, bound Bound, storeTime func(Unit) (int64, bool)) int64 {
 	t.Helper()
-	offset, err := q.SearchByTime(timeMs, bound, storeTime)
+	offset, err := q.SearchByTime(TimeSearch{Ms: timeMs, Bound: bound, StoreTime: func(u Unit) (int64, error) {
+		if ms, ok := storeTime(u); ok {
+			return ms, nil
+		}
+		return 0, ErrNotFound
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -61,6 +61,8 @@ type Queue struct {
 	max         atomic.Int64 // queue offset
 	maxPhysical atomic.Int64 // log offset
 
+	correctedFor atomic.Int64 // the start of the log at the last CorrectMin
+
 	syncMu  sync.Mutex // taken before putMu, if both are
 	syncErr error      // guarded by syncMu; the first failure
 

@@ -68,7 +68,7 @@ func TestReadersSeeWholeUnitsBesideEverythingElse(t *testing.T) {
 			if offset, u, ok := q.LastUnit(); ok && u != unit(offset) {
 				t.Errorf("last unit %d: %+v", offset, u)
 			}
-			at, err := q.SearchByTime((q.Min()+hi)/2*recordBytes, Lower, func(u Unit) (int64, bool) { return u.PhysicalOffset, true })
+			at, err := q.SearchByTime(TimeSearch{Ms: (q.Min() + hi) / 2 * recordBytes, StoreTime: func(u Unit) (int64, error) { return u.PhysicalOffset, nil }})
 			if at > q.Max() || err != nil {
 				t.Errorf("search went to %d of %d (%v)", at, q.Max(), err)
 			}

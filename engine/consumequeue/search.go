@@ -3,6 +3,7 @@ package consumequeue
 import (
 	"errors"
 	"fmt"
+	"math"
 )
 
 // A Bound selects the unit that a search by time returns.
@@ -15,63 +16,125 @@ const (
 	Upper
 )
 
-// SearchByTime returns the queue offset that a time leads to, in [Min, Max]. With
-// Lower that is the first unit stored at timeMs (epoch milliseconds) or later, or
-// Max if all are older. With Upper it is the last unit stored at timeMs or
-// earlier, or Min if all are younger.
-//
-// storeTime gives the store time of a unit's record; false means that it cannot
-// be read, and the unit is passed over. It is called about log2(n) times, and
-// once for each unreadable record in the way. Store times are taken to ascend;
-// where the clock was set back, an offset close by is found. It fails if a file cannot
-// be opened at its first use.
-func (q *Queue) SearchByTime(timeMs int64, bound Bound, storeTime func(Unit) (ms int64, ok bool)) (int64, error) {
-	if err := q.files.Use(); err != nil {
-		return 0, fmt.Errorf("search consume queue %s: %w", q.dir, err)
-	}
-	lo, hi := q.min.Load(), q.max.Load()
-	last, first := q.search(lo, hi, func(u Unit) (before, known bool) {
-		ms, ok := storeTime(u)
-		return ms < timeMs || bound == Upper && ms == timeMs, ok
-	})
-	if bound == Lower {
-		return first, nil
-	}
-	return max(last, lo), nil
+// A TimeSearch looks for the place of a store time in a queue.
+type TimeSearch struct {
+	Ms    int64 // epoch milliseconds
+	Bound Bound
+	// Runs are the log offsets, ascending, that split the log into runs in which store times
+	// never decrease. Without any, the whole log is one run.
+	Runs []int64
+	// StoreTime returns the store time of an entry's record. If the record no longer exists,
+	// it returns ErrNotFound and the entry is skipped. Any other error ends the search.
+	StoreTime func(Unit) (ms int64, err error)
 }
 
-// CorrectMin moves Min to the first unit of a record that the log, which starts
-// at minPhysical, still has; to Max if there is none. It returns Min, which never
-// goes back. It fails, and Min stays, if a file cannot be opened at its first use.
+// SearchByTime returns a queue offset in [Min, Max]. With Lower it is that of the first message
+// stored at the time or later, or Max if there is none. With Upper it is that of the last
+// message stored at the time or earlier, or Min if there is none.
+//
+// It reads about log2(n) records for each run. It fails if it meets an entry or a record that
+// cannot be read, because either could be the answer; for a lost entry the error is ErrLost.
+func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
+	lo, hi := q.min.Load(), q.max.Load()
+	for i := range len(s.Runs) + 1 {
+		if s.Bound == Upper {
+			i = len(s.Runs) - i
+		}
+		from, to := int64(0), int64(math.MaxInt64)
+		if i > 0 {
+			from = s.Runs[i-1]
+		}
+		if i < len(s.Runs) {
+			to = s.Runs[i]
+		}
+		offset, found, err := q.searchRun(lo, hi, from, to, &s)
+		if err != nil {
+			return 0, fmt.Errorf("search consume queue %s: %w", q.dir, err)
+		}
+		if found {
+			return offset, nil
+		}
+	}
+	if s.Bound == Upper {
+		return lo, nil
+	}
+	return hi, nil
+}
+
+// searchRun searches among the entries in [lo, hi) whose records lie in [from, to) of the log.
+func (q *Queue) searchRun(lo, hi, from, to int64, s *TimeSearch) (offset int64, found bool, err error) {
+	var lastInRun, firstInRun bool // of the two results of search
+	last, first, err := q.search(lo, hi, func(u Unit) (bool, error) {
+		if !u.Valid() {
+			return false, ErrLost
+		}
+		before, inRun := u.PhysicalOffset < from, u.PhysicalOffset >= from && u.PhysicalOffset < to
+		if inRun {
+			ms, err := s.StoreTime(u)
+			if err != nil {
+				return false, err
+			}
+			before = ms < s.Ms || s.Bound == Upper && ms == s.Ms
+		}
+		if before {
+			lastInRun = inRun
+		} else {
+			firstInRun = inRun
+		}
+		return before, nil
+	})
+	if s.Bound == Upper {
+		return last, lastInRun, err
+	}
+	return first, firstInRun, err
+}
+
+// MinIn returns Min for a log that starts at minPhysical. The first call after the log has lost
+// a file runs CorrectMin; if that fails, it returns the old Min and the next call tries again.
+func (q *Queue) MinIn(minPhysical int64) int64 {
+	if q.correctedFor.Load() >= minPhysical {
+		return q.min.Load()
+	}
+	first, _ := q.CorrectMin(minPhysical)
+	return first
+}
+
+// CorrectMin moves Min past the entries whose records lie before minPhysical, the start of the
+// log, and returns it. Min never decreases. If an entry cannot be read, Min is unchanged.
 func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
 	first := hi
-	if lo < hi && q.maxPhysical.Load() > minPhysical {
-		if u, ok := q.Read(lo); ok && u.PhysicalOffset >= minPhysical { // mostly, and load has read it
-			return q.min.Load(), nil
-		}
-		if err := q.files.Use(); err != nil { // else all units of the file would be passed over
+	if u, ok := q.Read(lo); ok && u.PhysicalOffset >= minPhysical { // the usual case; opens no file
+		first = lo
+	} else if lo < hi && q.maxPhysical.Load() > minPhysical {
+		last, live, err := q.search(lo, hi, func(u Unit) (bool, error) {
+			if !u.Valid() {
+				return false, ErrNotFound
+			}
+			return u.PhysicalOffset < minPhysical, nil
+		})
+		if err != nil {
 			return lo, fmt.Errorf("correct the minimum of consume queue %s: %w", q.dir, err)
 		}
-		_, first = q.search(lo, hi, func(u Unit) (before, known bool) {
-			return u.PhysicalOffset < minPhysical, true
-		})
+		first = q.firstMessage(max(last+1, lo), live) // the log may still have the records of lost entries
 	}
 	q.raiseMin(first)
+	q.correctedFor.Store(minPhysical)
 	return q.min.Load(), nil
 }
 
-// search splits the messages of [lo, hi) in two: those that before is true for
-// come first. It returns the last of these, or -1, and the first of the others,
-// or hi. Offsets without a message, and those that before does not know, are
-// passed over.
-func (q *Queue) search(lo, hi int64, before func(Unit) (before, known bool)) (last, first int64) {
+// search bisects [lo, hi), in which the entries for which before is true come first. It returns
+// the last of those, or -1, and the first of the others, or hi. It skips pre-fill entries, deleted
+// files, and entries for which before returns ErrNotFound.
+func (q *Queue) search(lo, hi int64, before func(Unit) (bool, error)) (last, first int64, err error) {
 	last, first = -1, hi
 	for lo < hi {
 		mid := lo + (hi-lo)/2
-		at, isBefore := q.nextKnown(mid, hi, before)
+		at, isBefore, err := q.probe(mid, hi, before)
 		switch {
-		case at == hi: // nothing to go by in [mid, hi)
+		case err != nil:
+			return 0, 0, err
+		case at == hi: // all of [mid, hi) was skipped
 			hi = mid
 		case isBefore:
 			last, lo = at, at+1
@@ -79,21 +142,25 @@ func (q *Queue) search(lo, hi int64, before func(Unit) (before, known bool)) (la
 			first, hi = at, mid
 		}
 	}
-	return last, first
+	return last, first, nil
 }
 
-// nextKnown returns the first offset of [from, to) that before knows, or to.
-func (q *Queue) nextKnown(from, to int64, before func(Unit) (before, known bool)) (at int64, isBefore bool) {
+// probe calls before for the first entry of [from, to) that search does not skip, and returns its
+// offset, or to if there is none.
+func (q *Queue) probe(from, to int64, before func(Unit) (bool, error)) (at int64, isBefore bool, err error) {
 	for at = from; at < to; at++ {
-		u, ok := q.Read(at)
-		if !ok {
+		u, err := q.at(at)
+		if at < q.min.Load() || err == nil && u.IsPrefill() {
 			continue
 		}
-		if isBefore, known := before(u); known {
-			return at, isBefore
+		if err == nil {
+			isBefore, err = before(u)
+		}
+		if !errors.Is(err, ErrNotFound) {
+			return at, isBefore, err
 		}
 	}
-	return to, false
+	return to, false, nil
 }
 
 // AddressBounds returns the lowest and the highest extension address in the live units, for

@@ -107,7 +107,7 @@ func TestAFirstUseThatFailsLosesNothing(t *testing.T) {
 		"min":     func(q *Queue) error { _, err := q.CorrectMin(unit(5).PhysicalOffset); return err },
 		"delete":  func(q *Queue) error { _, err := q.DeleteBefore(unit(9).PhysicalOffset, noon); return err },
 		"time": func(q *Queue) error {
-			_, err := q.SearchByTime(5, Lower, func(u Unit) (int64, bool) { return u.TagsCode, true })
+			_, err := q.SearchByTime(TimeSearch{Ms: 5, StoreTime: func(u Unit) (int64, error) { return u.TagsCode, nil }})
 			return err
 		},
 		"addresses": func(q *Queue) error { _, _, _, err := q.AddressBounds(); return err },

@@ -141,6 +141,9 @@ func CheckRecord(rec *Record, b []byte, o CheckOptions) (kind Kind, err error) {
 }
 
 func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error) {
+	if o.BlankSize > 0 && o.BlankSize < BlankBytes { // the rest of the file has no room for a blank record
+		return 0, KindBlank, nil
+	}
 	size, magic, err := RecordSize(b)
 	if err != nil {
 		return 0, KindInvalid, err
