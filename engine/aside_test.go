@@ -138,7 +138,7 @@ func troubleOfOneQueue(t *testing.T, sick string) {
 	putBoth()
 	eventually(t, "both queues end where they should", func() bool { return ends("well", 2*n)() && ends(sick, 2*n)() })
 	for next := int64(0); next < 2*n; {
-		r, err := s.Get(sick, 0, next, 32, nil)
+		r, err := tryGet(s, sick, 0, next, 32, nil)
 		if err != nil && !errors.Is(err, ErrUnreadable) {
 			t.Fatal(err)
 		}
@@ -267,7 +267,7 @@ func TestReadersPassAUnitThatIsLostWithItsRecord(t *testing.T) {
 						return slices.Equal(bodies(t, s, "t", 0), want)
 					})
 				} else if finder == "reader" {
-					if _, err := s.Get(topic, 0, 20, 1, nil); !errors.Is(err, ErrUnreadable) {
+					if _, err := tryGet(s, topic, 0, 20, 1, nil); !errors.Is(err, ErrUnreadable) {
 						t.Fatalf("get at the lost unit: %v, want ErrUnreadable", err)
 					}
 					eventually(t, "the queue is mended", func() bool { return s.Snapshot().Aside == nil })

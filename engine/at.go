@@ -4,49 +4,67 @@ import (
 	"errors"
 	"fmt"
 
-	"commitlab/engine/message"
 	"commitlab/engine/segment"
 )
 
-// A View is a record in place, backed by the mapping (with coldRead pread a copy). The
-// record and all its byte slices may be read until Release and never after; copy what
-// must live longer.
+// A View is the result of At: one message, whose bytes point into the mapped log file and are valid
+// until the view is released. The rules of [Result] for copies and concurrency apply.
 type View struct {
-	message.Record
-	bytes segment.View
+	StoredMessage
+	lease lease
 }
 
-// Bytes is the whole record as stored.
-func (v *View) Bytes() []byte { return v.bytes.Bytes() }
+// Release ends the lifetime of the message's bytes and sets the byte slices of v to nil. Further
+// calls do nothing, whether on v or on a copy of it.
+func (v *View) Release() {
+	if h := v.lease.end(); h != nil {
+		v.dropBytes()
+		h.free()
+	}
+}
 
-// Revoked reports that the file was taken down by force while the view was
-// held: its bytes may read as zeros.
-func (v *View) Revoked() bool { return v.bytes.Revoked() }
+// CopyAndRelease is [Result.CopyAndRelease] for the one message of v.
+func (v *View) CopyAndRelease() (StoredMessage, error) {
+	h := v.lease.end()
+	if h == nil {
+		return StoredMessage{}, errReleased
+	}
+	defer h.free()
+	defer v.dropBytes()
+	copies, err := h.copy([]StoredMessage{v.StoredMessage})
+	if err != nil {
+		return StoredMessage{}, err
+	}
+	return copies[0], nil
+}
 
-// Release releases the mapping. Every View from the store must be released
-// once; a second Release does nothing.
-func (v *View) Release() { v.bytes.Release() }
+// Revoked is [Result.Revoked] for the one message of v.
+func (v *View) Revoked() bool { return v.lease.revoked() }
 
-// At returns the record that begins at a physical offset. ErrNotFound covers
-// offsets outside of the log and between records; a record that the disk does not give
-// is ErrUnreadable.
-func (s *Store) At(offset int64) (View, error) {
-	var v View
-	if err := s.at(&v, offset, 0); err != nil {
+// At returns the message whose record begins at a physical offset. The caller must release the
+// view. The error is ErrNotFound for an offset outside the log or between records, and
+// ErrUnreadable if the record cannot be read from the disk.
+func (s *Store) At(offset int64) (v View, err error) {
+	view, err := s.at(&v.StoredMessage, offset, 0)
+	if err != nil {
 		return View{}, err
 	}
+	v.lease = newLease()
+	v.lease.holder.views = append(v.lease.holder.views, view)
 	return v, nil
 }
 
-// at is At into a view that holds nothing, which it still does on an error. likely is the
-// probable size of the record in bytes, 0 if that is not known.
-func (s *Store) at(v *View, offset, likely int64) (err error) {
-	v.bytes, err = s.log.Record(&v.Record, offset, likely)
+// at reads the record at offset into m and returns the view of its bytes, which the caller must
+// release. likely is the probable size of the record in bytes, 0 if that is not known.
+func (s *Store) at(m *StoredMessage, offset, likely int64) (segment.View, error) {
+	view, err := s.log.Record(&m.Record, offset, likely)
 	if err == nil {
-		return nil
+		m.bytes = view.Bytes()
+		return view, nil
 	}
+	m.dropBytes()
 	if errors.Is(err, segment.ErrClosed) && !s.isClosing() { // deleted just now
-		return fmt.Errorf("at: %w: %w", ErrNotFound, err)
+		return segment.View{}, fmt.Errorf("at: %w: %w", ErrNotFound, err)
 	}
-	return fmt.Errorf("at: %w", classify(err))
+	return segment.View{}, fmt.Errorf("at: %w", classify(err))
 }

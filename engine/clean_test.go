@@ -565,7 +565,7 @@ func TestB22_H15_LogBeginsWithTheFirstAvailableFile(t *testing.T) {
 	if _, err := s.At(all[0].PhysicalOffset); !errors.Is(err, ErrNotFound) {
 		t.Errorf("read below the log: %v", err)
 	}
-	if r, err := s.Get("t", 0, 0, 10, nil); err != nil || r.Status != OffsetTooSmall || r.NextBegin <= 0 {
+	if r, err := tryGet(s, "t", 0, 0, 10, nil); err != nil || r.Status != OffsetTooSmall || r.NextBegin <= 0 {
 		t.Errorf("get below the log: %+v, %v", r, err)
 	}
 	seam.SetRule(nil)
@@ -619,7 +619,7 @@ func TestB19_B66_HeldFileNeitherStaysNorBlocks(t *testing.T) {
 	put(t, s, newMessage("t", 0, "one that is left"))
 	dispatched(t, s)
 	first, _ := s.QueueBounds("t", 0)
-	if r, err := s.Get("t", 0, first, 1, nil); err != nil || r.Status != Found {
+	if r, err := tryGet(s, "t", 0, first, 1, nil); err != nil || r.Status != Found {
 		t.Errorf("get at the bound: %v, %v", r.Status, err)
 	} else {
 		r.Release()

@@ -146,7 +146,7 @@ func TestQueuesAreSetAsideWhileMessagesWait(t *testing.T) {
 	loseUnits(t, string(s.dir), "t", 20, 10)
 	s = openUnaudited(t, string(s.dir), o, "its audit would have to confirm")
 	eventually(t, "the lost units are restored", func() bool {
-		r, err := s.Get("t", 0, 20, 10, nil)
+		r, err := tryGet(s, "t", 0, 20, 10, nil)
 		r.Release()
 		return err == nil
 	})

@@ -222,7 +222,7 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 		var got []int64
 		first, next := s.QueueBounds(q.topic, q.id)
 		for offset, calls := first, 0; offset < next; calls++ {
-			r, err := s.Get(q.topic, q.id, offset, 100, nil)
+			r, err := tryGet(s, q.topic, q.id, offset, 100, nil)
 			if err != nil || r.NextBegin <= offset || calls > 100 {
 				t.Fatalf("get from %v at %d: %v, next %d, %v", q, offset, r.Status, r.NextBegin, err)
 			}

@@ -207,8 +207,8 @@ func (d *delayQueues) Deliver(level int, offset int64, u schedule.Unit) error {
 	if u.PhysicalOffset < d.store.log.Min() {
 		return nil // deleted or lost, and logged then
 	}
-	var view View
-	err := d.store.queued(&view, u.PhysicalOffset, message.ScheduleTopic, int32(level-1), offset)
+	var stored StoredMessage
+	view, err := d.store.queued(&stored, u.PhysicalOffset, message.ScheduleTopic, int32(level-1), offset)
 	if errors.Is(err, ErrUnreadable) || err != nil && d.store.isClosing() {
 		return err // the next Step tries again
 	}
@@ -216,7 +216,7 @@ func (d *delayQueues) Deliver(level int, offset int64, u schedule.Unit) error {
 		return skip(err)
 	}
 	defer view.Release()
-	m := view.Message()
+	m := stored.Message()
 	topic, ok := m.Properties.Get(message.PropertyRealTopic)
 	if !ok {
 		return skip("no " + message.PropertyRealTopic)

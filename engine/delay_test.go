@@ -59,7 +59,7 @@ func bodies(t testing.TB, s *Store, topic string, id int32) (all []string) {
 	t.Helper()
 	first, next := s.QueueBounds(topic, id)
 	for at := first; at < next; {
-		r, err := s.Get(topic, id, at, 32, nil)
+		r, err := tryGet(s, topic, id, at, 32, nil)
 		if err != nil || r.Status != Found {
 			t.Fatalf("get %s/%d at %d: %v, %v", topic, id, at, r.Status, err)
 		}
@@ -95,7 +95,7 @@ func TestDelayedMessageWaitsAndArrivesAsItWasPut(t *testing.T) {
 	if n := deliverAt(t, s, due); n != 1 {
 		t.Fatalf("%d messages delivered when one was due", n)
 	}
-	r, err := s.Get("t", 3, 0, 10, nil)
+	r, err := tryGet(s, "t", 3, 0, 10, nil)
 	if err != nil || len(r.Messages) != 1 {
 		t.Fatalf("when due: %v, %v", r.Status, err)
 	}
@@ -633,7 +633,7 @@ func TestReadersFindACutQueue(t *testing.T) {
 		due, arrived := time.Now().Add(2*time.Hour).UnixMilli(), 0
 		eventually(t, "all are delivered", func() bool { arrived += deliverAt(t, s, due); return arrived == n })
 		eventually(t, "what was cut is read", func() bool {
-			r, err := s.Get("read", 0, perFile-1, 1, nil)
+			r, err := tryGet(s, "read", 0, perFile-1, 1, nil)
 			defer r.Release()
 			return err == nil && len(r.Messages) == 1
 		})

@@ -24,8 +24,9 @@
 //	consumequeue/flusher.go consume queues → disk; index/sync.go: full index files → disk
 //	checkpoint.go           notes how far log, queues and index are durable
 //	get.go query.go         a unit or an index candidate → its place in the log
-//	at.go commitlog/read.go the record there, verified → View; far behind the end by option
+//	at.go commitlog/read.go the record there, verified; far behind the end by option
 //	                        coldRead: page fault, copy or populate (commitlog/cold.go)
+//	result.go               the file references of a result, released exactly once
 //	bytime.go wait.go       search by store time; wait for what comes
 //	delay.go schedule/      delay queues → due → put again
 //	clean.go                deletes files: of the log as cleanplan.go decides, then of index and

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -164,7 +165,7 @@ func (c *churn) delete() {
 // read gets messages of all ages, looks at them, and holds some.
 func (c *churn) read(seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 9))
-	var held []View
+	var held []GetResult
 	defer func() {
 		for i := range held {
 			held[i].Release()
@@ -178,19 +179,17 @@ func (c *churn) read(seed uint64) {
 		if next == first {
 			continue
 		}
-		r, err := c.s.Get(topic, id, first+rng.Int64N(next-first), 4, nil)
+		r, err := tryGet(c.s, topic, id, first+rng.Int64N(next-first), 4, nil)
 		if err != nil {
 			c.t.Errorf("get: %v", err)
 			return
 		}
-		for i := range r.Messages {
-			c.look(&r.Messages[i])
-			if len(held) < 200 && rng.IntN(50) == 0 {
-				held = append(held, r.Messages[i])
-				r.Messages[i] = View{}
-			}
+		c.look(&r)
+		if len(held) < 200 && len(r.Messages) > 0 && rng.IntN(12) == 0 {
+			held = append(held, r)
+		} else {
+			r.Release()
 		}
-		r.Release()
 		if len(held) == 200 || rng.IntN(500) == 0 {
 			for i := range held {
 				c.look(&held[i])
@@ -205,18 +204,14 @@ func (c *churn) read(seed uint64) {
 	}
 }
 
-// look checks that a body is all of one message, or zeros where its file was taken.
-func (c *churn) look(v *View) {
-	body := v.Body
-	for i := 0; i < len(body); i += 16 {
-		word := body[i : i+16]
-		if same := bytes.Equal(word, body[:16]); same && word[0] != 0 {
-			continue
+// look checks that each body is all of one message, or zeros if its file was revoked.
+func (c *churn) look(r *GetResult) {
+	for _, m := range r.Messages {
+		for word := range slices.Chunk(m.Body, 16) {
+			if same := bytes.Equal(word, m.Body[:16]); (!same || word[0] == 0) && !r.Revoked() {
+				c.t.Errorf("body of a message at %d holds %q and %q", m.PhysicalOffset, m.Body[:16], word)
+				return
+			}
 		}
-		if v.Revoked() { // the bytes before may be read just before the exchange
-			continue
-		}
-		c.t.Errorf("body of a message at %d holds %q and %q", v.PhysicalOffset, body[:16], word)
-		return
 	}
 }

@@ -39,12 +39,15 @@ var (
 	// ErrUnreadable: the disk does not give the bytes at an offset. Another attempt
 	// may succeed.
 	ErrUnreadable = commitlog.ErrUnreadable
+	// ErrRevoked: the log file of a message was destroyed by force before the message was copied;
+	// see [Result.Revoked].
+	ErrRevoked = errors.New("log file was deleted and held for longer than destroyForceMs")
 	// ErrNoDispatch: the store was opened with dispatch off (or, for a query,
 	// with index off), so messages can only be read by physical offset.
 	ErrNoDispatch = errors.New("store does not dispatch: option dispatch or index is off")
 )
 
-// ErrInvalidArgument means that an argument is out of range. The call changed nothing.
+// ErrInvalidArgument means that an argument is out of range. The store is unchanged.
 var ErrInvalidArgument = errors.New("invalid argument")
 
 // ErrDispatchBehind is returned by Close when queues could not follow the log to its

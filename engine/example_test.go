@@ -37,21 +37,27 @@ func Example() {
 	}
 	<-readable
 
-	got, err := store.Get("orders", 2, 0, 32, nil)
-	if err != nil {
+	// Without copying: the bytes of the messages are valid until Release.
+	var got engine.GetResult
+	if err := store.Get(&got, "orders", 2, 0, 32, nil); err != nil {
 		log.Fatal(err)
 	}
 	defer got.Release()
 	for _, m := range got.Messages {
 		fmt.Printf("%s, at its offset in the log: %v\n", m.Body, m.PhysicalOffset == put.PhysicalOffset)
 	}
-	found, err := store.Query("orders", "order-7", 1, 0, 1<<62)
+
+	// With copying: the messages are ordinary memory, and nothing is left to release.
+	var found engine.QueryResult
+	if err := store.Query(&found, engine.Query{Topic: "orders", Key: "order-7", Limit: 1}); err != nil {
+		log.Fatal(err)
+	}
+	messages, err := found.CopyAndRelease()
 	if err != nil {
 		log.Fatal(err)
 	}
-	for _, m := range found.Messages {
+	for _, m := range messages {
 		fmt.Printf("%s\n", m.Body)
-		m.Release()
 	}
 	// Output:
 	// two books, at its offset in the log: true

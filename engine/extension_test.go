@@ -41,7 +41,7 @@ func tagged(t testing.TB, s *Store, from, n int) (want []string) {
 func byTag(t testing.TB, s *Store, filter Filter) (bodies []string) {
 	t.Helper()
 	for offset, next := s.QueueBounds("topic", 0); offset < next; {
-		r, err := s.Get("topic", 0, offset, 100, filter)
+		r, err := tryGet(s, "topic", 0, offset, 100, filter)
 		if err != nil || r.NextBegin <= offset {
 			t.Fatalf("get at %d, before %d: %+v, %v", offset, next, r, err)
 		}
@@ -218,7 +218,7 @@ func TestExtensionIsReadWhileItIsWritten(t *testing.T) {
 	for range 2 {
 		reading.Go(func() {
 			for offset := int64(0); offset < 300; {
-				r, err := s.Get("topic", 0, offset, 20, unitsOnly{Tags("1")})
+				r, err := tryGet(s, "topic", 0, offset, 20, unitsOnly{Tags("1")})
 				if err != nil {
 					t.Errorf("get at %d: %v", offset, err)
 					return

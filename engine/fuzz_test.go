@@ -209,7 +209,7 @@ func (u *fuzzRun) checkQueues(t *testing.T, s *Store) {
 	for _, q := range s.queues.All() {
 		steps, next := 0, q.Min()
 		for at := q.Min(); at < q.Max(); {
-			r, err := s.Get(q.Topic, q.ID, at, 7, nil)
+			r, err := tryGet(s, q.Topic, q.ID, at, 7, nil)
 			if err != nil {
 				t.Fatalf("get %s/%d at %d: %v", q.Topic, q.ID, at, err)
 			}
@@ -251,7 +251,7 @@ func (u *fuzzRun) checkFound(t *testing.T, s *Store) {
 		}
 		topic, transaction := string(v.Topic), message.TransactionOf(v.SysFlag)
 		if transaction.Queued() {
-			r, err := s.Get(topic, v.QueueID, v.QueueOffset, 1, nil)
+			r, err := tryGet(s, topic, v.QueueID, v.QueueOffset, 1, nil)
 			if err != nil || len(r.Messages) != 1 || r.Messages[0].PhysicalOffset != v.PhysicalOffset {
 				t.Errorf("record at %d is not found at %d of %s/%d: %v, %v", v.PhysicalOffset, v.QueueOffset, topic, v.QueueID, r.Status, err)
 			}
@@ -275,7 +275,7 @@ func (u *fuzzRun) putMore(t *testing.T, s *Store) (all []stored) {
 	}
 	dispatched(t, s)
 	for i, r := range all {
-		got, err := s.Get(r.topic, r.id, r.queueOffset, 1, nil)
+		got, err := tryGet(s, r.topic, r.id, r.queueOffset, 1, nil)
 		if err != nil || len(got.Messages) != 1 || got.Messages[0].PhysicalOffset != r.offset {
 			t.Errorf("put %+v, got %+v (%v)", r, got, err)
 		}

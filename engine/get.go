@@ -7,6 +7,7 @@ import (
 
 	"commitlab/engine/consumequeue"
 	"commitlab/engine/message"
+	"commitlab/engine/segment"
 )
 
 // A GetStatus is the outcome of Get, by the name that it has in RocketMQ.
@@ -48,28 +49,18 @@ type BitMapFilter interface {
 	MatchBitMap(bits []byte) bool
 }
 
-// A GetResult is the result of Get.
+// A GetResult is the result of Get. Its messages are in queue order. A message that is read from a
+// light queue has the topic, queue ID and queue offset of its own queue.
 type GetResult struct {
+	Result
 	Status GetStatus
 	// NextBegin is the queue offset to ask for next.
 	NextBegin int64
 	// Min and Max are the queue's offsets: the first message it still has, and
 	// the one behind its last.
 	Min, Max int64
-	// Messages are in queue order. Release gives them back. One of a light queue has topic,
-	// queue and queue offset of its own queue.
-	Messages []View
-	// Bytes is the size of their records.
+	// Bytes is the total size of the messages' records.
 	Bytes int64
-}
-
-// Release releases all messages. They must not be used after it.
-func (r *GetResult) Release() {
-	for i := range r.Messages {
-		r.Messages[i].Release()
-	}
-	r.Messages = r.Messages[:0]
-	r.Bytes = 0
 }
 
 // readLimits bound one Get.
@@ -98,16 +89,15 @@ var rocketMQReads = readLimits{filterUnits: 800, cached: transfer{32, 256 << 10}
 // the store closes Get fails with ErrClosing and leaves no message out. A message
 // that cannot be read from the disk ends the result before it; if it is the first one
 // the error is ErrUnreadable, and NextBegin stays there: only the caller can skip it.
-func (s *Store) Get(topic string, queueID int32, offset int64, limit int, filter Filter) (GetResult, error) {
-	var r GetResult
-	err := s.GetInto(&r, topic, queueID, offset, limit, filter)
-	return r, err
-}
-
-// GetInto is Get into a result that is used again: its messages must have been
-// released, their slice is reused.
-func (s *Store) GetInto(r *GetResult, topic string, queueID int32, offset int64, limit int, filter Filter) error {
-	*r = GetResult{Messages: r.Messages[:0]}
+//
+// Get releases r and then stores the result in it. The caller must release r; see [Result] for the
+// lifetime of the bytes. After an error r has no messages. A limit below 1 is ErrInvalidArgument.
+func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, limit int, filter Filter) error {
+	r.reset()
+	*r = GetResult{Result: r.Result, NextBegin: offset}
+	if limit < 1 {
+		return fmt.Errorf("get %s/%d: %w", topic, queueID, limitError(limit))
+	}
 	if s.queues == nil {
 		return fmt.Errorf("get %s/%d: %w", topic, queueID, ErrNoDispatch)
 	}
@@ -118,7 +108,6 @@ func (s *Store) GetInto(r *GetResult, topic string, queueID int32, offset int64,
 	if q != nil {
 		r.Min, r.Max = q.MinIn(s.log.Min()), q.Max()
 	}
-	r.NextBegin = offset
 	switch {
 	case r.Max == 0:
 		r.Status, r.NextBegin = NoMessageInQueue, 0
@@ -134,6 +123,10 @@ func (s *Store) GetInto(r *GetResult, topic string, queueID int32, offset int64,
 		return nil
 	}
 	return s.scan(r, q, topic, queueID, offset, limit, filter)
+}
+
+func limitError(limit int) error {
+	return fmt.Errorf("%w: the limit must be at least 1, got %d", ErrInvalidArgument, limit)
 }
 
 // scan walks the units of one queue file from offset on.
@@ -167,13 +160,11 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 		if u.IsPrefill() || filter != nil && !matchUnit(q, u.TagsCode, filter) {
 			continue
 		}
-		// Read in its place in the slice: a view is too large to be handed on by value.
-		more := append(r.Messages, View{})
-		view := &more[len(r.Messages)]
-		r.Messages = more[:len(r.Messages)] // it may have grown
-		err := s.queued(view, u.PhysicalOffset, topic, queueID, at)
+		m := r.next()
+		view, err := s.queued(m, u.PhysicalOffset, topic, queueID, at)
 		if err != nil && s.isClosing() { // not removed: gone with the store
-			r.Release()
+			r.reset()
+			r.NextBegin, r.Bytes = offset, 0
 			return fmt.Errorf("get %s: %w", q.Dir(), ErrClosing)
 		}
 		if err != nil && !errors.Is(err, ErrNotFound) {
@@ -189,11 +180,11 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 			}
 			continue
 		}
-		if filter != nil && !filter.MatchRecord(&view.Record) {
-			view.Release()
+		if filter != nil && !filter.MatchRecord(&m.Record) {
+			discard(m, view)
 			continue
 		}
-		r.Messages = more
+		r.keep(view)
 		r.Bytes += int64(u.Size)
 		r.Status = Found
 	}
@@ -238,19 +229,20 @@ func matchUnit(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
 	return filter.MatchUnit(tagsCode)
 }
 
-// queued reads into view the record that the unit at a queue offset points at. A record
-// of another queue or queue offset means that the unit is damaged.
-func (s *Store) queued(view *View, physical int64, topic string, queueID int32, offset int64) error {
-	if err := s.at(view, physical, 0); err != nil {
-		return err
+// queued is at for the record that the queue entry at offset points to. A record of another queue
+// or queue offset means that the entry is corrupt.
+func (s *Store) queued(m *StoredMessage, physical int64, topic string, queueID int32, offset int64) (segment.View, error) {
+	view, err := s.at(m, physical, 0)
+	if err != nil {
+		return segment.View{}, err
 	}
-	if (view.QueueOffset != offset || view.QueueID != queueID || string(view.Topic) != topic) && !isLight(view.Record, topic, queueID) {
+	if (m.QueueOffset != offset || m.QueueID != queueID || string(m.Topic) != topic) && !isLight(m.Record, topic, queueID) {
 		err := fmt.Errorf("%w: the unit at %d of queue %s/%d points at %d, where message %d of %s/%d stands",
-			ErrNotFound, offset, topic, queueID, physical, view.QueueOffset, view.Topic, view.QueueID)
-		view.Release()
-		return err
+			ErrNotFound, offset, topic, queueID, physical, m.QueueOffset, m.Topic, m.QueueID)
+		discard(m, view)
+		return segment.View{}, err
 	}
-	return nil
+	return view, nil
 }
 
 // fits reports whether one more message may be added: the first always may.

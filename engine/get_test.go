@@ -14,10 +14,16 @@ import (
 	"commitlab/engine/segment"
 )
 
+// tryGet is Get into a new result.
+func tryGet(s *Store, topic string, id int32, offset int64, limit int, f Filter) (r GetResult, err error) {
+	err = s.Get(&r, topic, id, offset, limit, f)
+	return r, err
+}
+
 // get returns an answer of Get and the queue offsets in it.
 func get(t testing.TB, s *Store, topic string, id int32, offset int64, limit int, f Filter) (r GetResult, at []int64) {
 	t.Helper()
-	r, err := s.Get(topic, id, offset, limit, f)
+	r, err := tryGet(s, topic, id, offset, limit, f)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +63,6 @@ func TestGetSaysWhatItFoundAndWhereToGoOn(t *testing.T) {
 		{"t", 1, -1, 10, OffsetTooSmall, 0, nil, 0, 25},
 		{"t", 1, math.MinInt64, 10, OffsetTooSmall, 0, nil, 0, 25},
 		{"t", 1, 0, 3, Found, 3, span(0, 3), 0, 25},
-		{"t", 1, 0, 0, Found, 1, span(0, 1), 0, 25},    // at least one
 		{"t", 1, 8, 10, Found, 10, span(8, 10), 0, 25}, // one queue file per call
 		{"t", 1, 10, 10, Found, 20, span(10, 20), 0, 25},
 		{"t", 1, 24, 10, Found, 25, span(24, 25), 0, 25},
@@ -278,46 +283,40 @@ func TestReadsDoNotAllocate(t *testing.T) {
 		put(t, s, m)
 	}
 	dispatched(t, s)
+	failed := 0
 	var result GetResult
 	var filter Filter = Tags("tag")
-	var views []View
-	failed := 0
+	var found QueryResult
+	batch := slices.Repeat([]Query{{Topic: "topic", Key: "U40", Limit: 1}}, queriesAtOnce+1)
+	query := func(want int, queries ...Query) {
+		if err := s.Query(&found, queries...); err != nil || len(found.Messages) != want {
+			failed++
+		}
+	}
+	defer found.Release()
 	for name, read := range map[string]func(){
-		"GetInto": func() {
-			if err := s.GetInto(&result, "topic", 0, 10, 32, nil); err != nil || len(result.Messages) != 32 {
+		"Get": func() {
+			if err := s.Get(&result, "topic", 0, 10, 32, nil); err != nil || len(result.Messages) != 32 {
 				failed++
 			}
 			result.Release()
 		},
-		"GetInto with a filter": func() {
-			if err := s.GetInto(&result, "topic", 0, 10, 32, filter); err != nil || len(result.Messages) != 32 {
+		"Get with a filter": func() {
+			if err := s.Get(&result, "topic", 0, 10, 32, filter); err != nil || len(result.Messages) != 32 {
 				failed++
 			}
 			result.Release()
 		},
-		"AppendQuery, one hit": func() {
-			var err error
-			if views, err = s.AppendQuery(views[:0], "topic", "U40", 32, 0, math.MaxInt64); err != nil || len(views) != 1 {
+		"Query, one hit":   func() { query(1, Query{Topic: "topic", Key: "U40", Limit: 32}) },
+		"Query, many hits": func() { query(32, Query{Topic: "topic", Key: "hot", Limit: 32}) },
+		"Query, miss":      func() { query(0, Query{Topic: "topic", Key: "missing", Limit: 32}) },
+		"Query, batch":     func() { query(len(batch), batch...) },
+		"At": func() {
+			v, err := s.At(0)
+			if err != nil {
 				failed++
 			}
-			for i := range views {
-				views[i].Release()
-			}
-		},
-		"AppendQuery, many hits": func() {
-			var err error
-			if views, err = s.AppendQuery(views[:0], "topic", "hot", 32, 0, math.MaxInt64); err != nil || len(views) != 32 {
-				failed++
-			}
-			for i := range views {
-				views[i].Release()
-			}
-		},
-		"AppendQuery, miss": func() {
-			var err error
-			if views, err = s.AppendQuery(views[:0], "topic", "missing", 32, 0, math.MaxInt64); err != nil || len(views) != 0 {
-				failed++
-			}
+			v.Release()
 		},
 		"OffsetByTime": func() {
 			if _, err := s.OffsetByTime("topic", 0, 1, Lower); err != nil {

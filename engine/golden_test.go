@@ -184,7 +184,7 @@ func (g *golden) checkGets(t *testing.T, s *Store) {
 		if expired {
 			want.Min = want.Max
 		}
-		r, err := s.Get(want.Topic, want.QueueID, want.Offset, want.MaxNum, nil)
+		r, err := tryGet(s, want.Topic, want.QueueID, want.Offset, want.MaxNum, nil)
 		if err != nil {
 			t.Fatalf("get %s: %v", name, err)
 		}
@@ -267,15 +267,15 @@ func (g *golden) checkQueries(t *testing.T, s *Store) {
 				want = append(want, r.PhysOffset)
 			}
 		}
-		found, err := s.Query(q.Topic, q.Key, q.Max, q.Begin, q.End)
+		found, err := tryQuery(s, Query{Topic: q.Topic, Key: q.Key, Limit: q.Max, BeginMs: q.Begin, EndMs: q.End})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []int64
 		for i := range found.Messages {
 			got = append(got, found.Messages[i].PhysicalOffset)
-			found.Messages[i].Release()
 		}
+		found.Release()
 		if !slices.Equal(got, want) {
 			t.Errorf("query %s: got %v, want %v", name, got, want)
 		}

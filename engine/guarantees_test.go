@@ -139,8 +139,8 @@ func TestClosedStore_FailsEveryCall(t *testing.T) {
 		"DeleteExpired":              second(s.DeleteExpired()),
 		"Put":                        second(s.Put(newMessage("t", 0, "body"))),
 		"At":                         second(s.At(pos.PhysicalOffset)),
-		"Get":                        second(s.Get("t", 0, 0, 1, nil)),
-		"Get at the end":             second(s.Get("t", 0, 1, 1, nil)),
+		"Get":                        s.Get(new(GetResult), "t", 0, 0, 1, nil),
+		"Get at the end":             s.Get(new(GetResult), "t", 0, 1, 1, nil),
 		"OffsetByTime":               second(s.OffsetByTime("t", 0, 0, Lower)),
 		"OffsetByTime of no queue":   second(s.OffsetByTime("none", 0, 0, Lower)),
 		"Wait":                       s.Wait(t.Context(), "t", 0, 0),
@@ -206,7 +206,7 @@ func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 	if first, _ := s.QueueBounds("t", 0); first != want {
 		t.Errorf("the queue starts at %d, want %d", first, want)
 	}
-	r, err := s.Get("t", 1, 0, 1, nil)
+	r, err := tryGet(s, "t", 1, 0, 1, nil)
 	if err != nil || r.Status != OffsetTooSmall {
 		t.Errorf("get of a deleted message: %v, %v; want %v", r.Status, err, OffsetTooSmall)
 	}

@@ -24,7 +24,7 @@ func lightMessage(topic string, id int32, body string, light ...string) *message
 func lightBodies(t testing.TB, s *Store, topic string) (bodies []string) {
 	t.Helper()
 	for offset, next := s.QueueBounds(topic, 0); offset < next; {
-		r, err := s.Get(topic, 0, offset, 100, Tags("T"))
+		r, err := tryGet(s, topic, 0, offset, 100, Tags("T"))
 		if err != nil || r.Status != Found {
 			t.Fatalf("get %s at %d, before %d: %v, %v", topic, offset, next, r.Status, err)
 		}

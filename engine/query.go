@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -10,81 +11,76 @@ import (
 	"commitlab/engine/message"
 )
 
-// A QueryResult is the result of Query.
+// A Query selects messages of a topic by key. A message is found under its unique key and under
+// each word of its keys.
+type Query struct {
+	Topic, Key string
+	// Limit is the maximum number of messages and must be positive. The option maxQueryMessages
+	// can lower it.
+	Limit int
+	// BeginMs and EndMs bound the store time, in epoch milliseconds and both inclusive.
+	// Zero means no bound.
+	BeginMs, EndMs int64
+}
+
+// A QueryResult is the result of Query. Its messages are in the order of the queries, and newest
+// first for each query.
 type QueryResult struct {
-	Messages []View // newest first; the caller releases each
-	// IndexLastUpdateMs and IndexLastUpdateOffset are store time and physical offset of the
-	// last record that the index had when the query began, 0 and -1 for none: messages
-	// behind it may not be found yet.
+	Result
+	// IndexLastUpdateMs and IndexLastUpdateOffset are the store time and physical offset of the
+	// last record in the index when the query began, or 0 and -1 if there was none. Later messages
+	// may not be found yet.
 	IndexLastUpdateMs, IndexLastUpdateOffset int64
 }
 
-// Query finds messages of a topic by key, newest first: at most limit of them,
-// stored at beginMs or later and at endMs or earlier (epoch milliseconds, both
-// inclusive). A message is found under its unique key and each word of its
-// keys, once.
-//
-// The index only proposes: every answer was compared with the record itself.
-// Two keys with the same hash do not see each other's messages, and a record
-// that is no longer in the log is passed over. If a record that may be an answer
-// cannot be read from the disk, Query returns no messages and ErrUnreadable.
-func (s *Store) Query(topic, key string, limit int, beginMs, endMs int64) (r QueryResult, err error) {
-	if s.index != nil {
-		r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
-	}
-	r.Messages, err = s.AppendQuery(nil, topic, key, limit, beginMs, endMs)
-	return r, err
-}
-
-// AppendQuery is Query for the messages alone. It appends them to dst, so that a caller in
-// a loop need not allocate.
-func (s *Store) AppendQuery(dst []View, topic, key string, limit int, beginMs, endMs int64) ([]View, error) {
-	if s.index == nil {
-		return dst, fmt.Errorf("query %s by key: %w", topic, ErrNoDispatch)
-	}
-	cursor := s.index.Search(message.KeyHash(topic, key), beginMs, endMs)
-	defer cursor.Release()
-	return s.appendAnswers(dst, &cursor, topic, key, limit, beginMs, endMs)
-}
-
-// A KeyQuery is one key of a QueryBatch, and its answer.
-type KeyQuery struct {
-	Topic, Key string
-	// Messages is overwritten with the answer, newest first, and its capacity is used again.
-	// The caller releases each.
-	Messages []View
-}
-
-// queriesAtOnce is how many queries of a batch wait for the memory together.
+// queriesAtOnce is the number of queries whose cache misses overlap.
 const queriesAtOnce = 16
 
-// QueryBatch is AppendQuery for several keys; limit holds for each. A single query waits
-// for the memory three times: for a slot, for an item and for a record. A batch overlaps
-// these waits. If it fails, no query has messages.
-func (s *Store) QueryBatch(queries []KeyQuery, limit int, beginMs, endMs int64) error {
+// Query finds messages by key and stores them in r, which it releases first. The caller must
+// release r; see [Result] for the lifetime of the bytes.
+//
+// Several queries in one call are faster than one call for each: a lookup has three cache misses
+// (index slot, index item and record), and those of different queries overlap.
+// [StoredMessage.QueryIndex] says which query found a message. No query finds a message twice.
+//
+// Every candidate from the index is compared with the record itself, so keys with the same hash do
+// not see each other's messages. Records that are no longer in the log are skipped.
+//
+// After an error r has no messages. The error is ErrInvalidArgument for a limit below 1, and
+// ErrUnreadable if a candidate cannot be read from the disk.
+func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
+	r.reset()
+	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1
 	for i := range queries {
-		queries[i].Messages = queries[i].Messages[:0]
-	}
-	if s.index == nil {
-		return fmt.Errorf("query %d keys: %w", len(queries), ErrNoDispatch)
-	}
-	for some := range slices.Chunk(queries, queriesAtOnce) {
-		if err := s.queryAtOnce(some, limit, beginMs, endMs); err != nil {
-			for i := range queries {
-				releaseAll(queries[i].Messages)
-				queries[i].Messages = queries[i].Messages[:0]
-			}
-			return err
+		if q := &queries[i]; q.Limit < 1 {
+			return fmt.Errorf("query %s by key %q: %w", q.Topic, q.Key, limitError(q.Limit))
 		}
 	}
-	return nil
+	if s.index == nil {
+		return fmt.Errorf("query by key: %w", ErrNoDispatch)
+	}
+	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
+	if len(queries) == 1 { // nothing to overlap
+		cursor := s.search(&queries[0])
+		err = s.answer(&r.Result, &cursor, &queries[0], 0)
+		cursor.Release()
+	} else {
+		for first := 0; first < len(queries) && err == nil; first += queriesAtOnce {
+			err = s.queryAtOnce(&r.Result, queries[first:min(first+queriesAtOnce, len(queries))], first)
+		}
+	}
+	if err != nil {
+		r.reset()
+	}
+	return err
 }
 
-// queryAtOnce takes each step for all queries before the next one.
-func (s *Store) queryAtOnce(queries []KeyQuery, limit int, beginMs, endMs int64) (err error) {
+// queryAtOnce takes each step for all queries before the next one. first is the QueryIndex of
+// queries[0].
+func (s *Store) queryAtOnce(r *Result, queries []Query, first int) (err error) {
 	var cursors [queriesAtOnce]index.Cursor
-	for i, q := range queries {
-		cursors[i] = s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
+	for i := range queries {
+		cursors[i] = s.search(&queries[i])
 		cursors[i].PrefetchSlot()
 	}
 	for i := range queries {
@@ -96,58 +92,59 @@ func (s *Store) queryAtOnce(queries []KeyQuery, limit int, beginMs, endMs int64)
 		}
 	}
 	for i := range queries {
-		if q := &queries[i]; err == nil {
-			q.Messages, err = s.appendAnswers(q.Messages, &cursors[i], q.Topic, q.Key, limit, beginMs, endMs)
+		if err == nil {
+			err = s.answer(r, &cursors[i], &queries[i], first+i)
 		}
 		cursors[i].Release()
 	}
 	return err
 }
 
-// appendAnswers appends those of the cursor's candidates that answer a query.
-func (s *Store) appendAnswers(dst []View, cursor *index.Cursor, topic, key string, limit int, beginMs, endMs int64) ([]View, error) {
+// search returns a cursor over the candidates for q.
+func (s *Store) search(q *Query) index.Cursor {
+	beginMs, endMs := q.bounds()
+	return s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
+}
+
+// answer adds to r those of the cursor's candidates that match q.
+func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int) error {
+	limit := q.Limit
 	if most := s.opt.MaxQueryMessages; most > 0 {
 		limit = int(min(int64(limit), most))
 	}
-	found, oldest := dst, int64(math.MaxInt64)
-	for len(found)-len(dst) < limit && cursor.Next() {
-		known := found[len(dst):]
-		// Read in its place in the slice: a view is too large to be handed on by value.
-		found = append(found, View{})
-		view := &found[len(found)-1]
-		if err := s.at(view, cursor.Physical(), cursor.Reach()); err != nil {
-			found = found[:len(found)-1]
-			if errors.Is(err, ErrUnreadable) {
-				releaseAll(known)
-				return dst, fmt.Errorf("query %s by key: %w", topic, err)
-			}
-			continue // removed with its file
+	first, oldest := len(r.Messages), int64(math.MaxInt64)
+	for len(r.Messages)-first < limit && cursor.Next() {
+		m := r.next()
+		view, err := s.at(m, cursor.Physical(), cursor.Reach())
+		if errors.Is(err, ErrUnreadable) {
+			return fmt.Errorf("query %s by key: %w", q.Topic, err)
 		}
-		// A sound index proposes only what is older than all before.
-		at := view.PhysicalOffset
-		if !view.answers(topic, key, beginMs, endMs) ||
-			at >= oldest && slices.ContainsFunc(known, func(v View) bool { return v.PhysicalOffset == at }) {
-			view.Release()
-			found = found[:len(found)-1]
+		if err != nil {
+			continue // deleted with its file
+		}
+		// An intact index yields decreasing offsets, so only a corrupt one needs the search.
+		at := m.PhysicalOffset
+		if !q.matches(m) ||
+			at >= oldest && slices.ContainsFunc(r.Messages[first:], func(m StoredMessage) bool { return m.PhysicalOffset == at }) {
+			discard(m, view)
 			continue
 		}
-		oldest = min(oldest, at)
+		m.QueryIndex, oldest = queryIndex, min(oldest, at)
+		r.keep(view)
 	}
-	// In a store that closes, what was passed over may have gone with it.
+	// While the store closes, a skipped record may still be in the log.
 	if err := s.orClosing(cursor.Err()); err != nil {
-		releaseAll(found[len(dst):])
-		return dst, fmt.Errorf("query %s by key: %w", topic, err)
+		return fmt.Errorf("query %s by key: %w", q.Topic, err)
 	}
-	return found, nil
+	return nil
 }
 
-// answers reports whether the record is what a query asks for.
-func (v *View) answers(topic, key string, beginMs, endMs int64) bool {
-	return string(v.Topic) == topic && v.StoreTimestamp >= beginMs && v.StoreTimestamp <= endMs && v.Properties.HasKey(key)
+// bounds returns the inclusive range of store times that q selects.
+func (q *Query) bounds() (beginMs, endMs int64) {
+	return cmp.Or(q.BeginMs, math.MinInt64), cmp.Or(q.EndMs, math.MaxInt64)
 }
 
-func releaseAll(views []View) {
-	for i := range views {
-		views[i].Release()
-	}
+func (q *Query) matches(m *StoredMessage) bool {
+	beginMs, endMs := q.bounds()
+	return string(m.Topic) == q.Topic && m.StoreTimestamp >= beginMs && m.StoreTimestamp <= endMs && m.Properties.HasKey(q.Key)
 }

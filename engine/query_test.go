@@ -25,10 +25,16 @@ func keyedMessage(topic, unique, keys, body string) *message.Message {
 	return m
 }
 
+// tryQuery is Query into a new result.
+func tryQuery(s *Store, queries ...Query) (r QueryResult, err error) {
+	err = s.Query(&r, queries...)
+	return r, err
+}
+
 // query returns the physical offsets of an answer, after a look at each message.
 func query(t testing.TB, s *Store, topic, key string, limit int, beginMs, endMs int64) (offsets []int64) {
 	t.Helper()
-	found, err := s.Query(topic, key, limit, beginMs, endMs)
+	found, err := tryQuery(s, Query{Topic: topic, Key: key, Limit: limit, BeginMs: beginMs, EndMs: endMs})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,37 +44,42 @@ func query(t testing.TB, s *Store, topic, key string, limit int, beginMs, endMs 
 			t.Errorf("query %s/%s: message of %s with properties %q", topic, key, v.Topic, v.Properties)
 		}
 		offsets = append(offsets, v.PhysicalOffset)
-		v.Release()
 	}
+	found.Release()
 	return offsets
 }
 
 // Goal: each query of a batch has the answer of a single one, in index files that are full or
 // not, among colliding and missing keys, and in more queries than go at once.
-func TestQueryBatchAnswersAsQueryDoes(t *testing.T) {
+func TestQuery_SeveralQueriesMatchSingleOnes(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 7, IndexItems: 20}}))
 	keys := colliding(3)
 	for i := range 2 * queriesAtOnce {
 		keys = append(keys, fmt.Sprint("k", i))
 	}
-	batch := []KeyQuery{{Topic: "t", Key: "missing"}, {Topic: "other", Key: "k1"}}
+	batch := []Query{{Topic: "t", Key: "missing"}, {Topic: "other", Key: "k1"}}
 	for _, key := range keys {
-		batch = append(batch, KeyQuery{Topic: "t", Key: key})
+		batch = append(batch, Query{Topic: "t", Key: key})
 	}
 	for i := range 3 * len(keys) {
 		put(t, s, keyedMessage("t", fmt.Sprint("U", i), keys[i%len(keys)], "body"))
 	}
 	dispatched(t, s)
-	for _, limit := range []int{5, 2, 1, 0} {
-		if err := s.QueryBatch(batch, limit, 0, math.MaxInt64); err != nil {
+	var found QueryResult
+	defer found.Release()
+	for _, limit := range []int{5, 2, 1} {
+		for i := range batch {
+			batch[i].Limit = limit
+		}
+		if err := s.Query(&found, batch...); err != nil {
 			t.Fatal(err)
 		}
+		rest := found.Messages
 		for i, q := range batch {
 			var got []int64
-			for _, v := range q.Messages {
-				got = append(got, v.PhysicalOffset)
+			for ; len(rest) > 0 && rest[0].QueryIndex == i; rest = rest[1:] {
+				got = append(got, rest[0].PhysicalOffset)
 			}
-			releaseAll(q.Messages)
 			if want := query(t, s, q.Topic, q.Key, limit, 0, math.MaxInt64); !slices.Equal(got, want) || i >= 2 && len(got) != min(limit, 3) {
 				t.Errorf("%s/%s, at most %d: got %v, want %v", q.Topic, q.Key, limit, got, want)
 			}
@@ -85,7 +96,7 @@ func queryAll(t testing.TB, s *Store, topic, key string) []int64 {
 // An answer has how far the index is, and no more messages than the store allows.
 func TestQueryIsBoundedAndDatesTheIndex(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{Dispatch: On, MaxQueryMessages: 3}))
-	if r, err := s.Query("t", "k", 10, 0, math.MaxInt64); err != nil || r.IndexLastUpdateMs != 0 || r.IndexLastUpdateOffset != -1 {
+	if r, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 10}); err != nil || r.IndexLastUpdateMs != 0 || r.IndexLastUpdateOffset != -1 {
 		t.Errorf("without messages: %+v, %v", r, err)
 	}
 	var last PutResult
@@ -93,11 +104,11 @@ func TestQueryIsBoundedAndDatesTheIndex(t *testing.T) {
 		last = put(t, s, keyedMessage("t", "", "k", "body"))
 	}
 	dispatched(t, s)
-	r, err := s.Query("t", "k", 10, 0, math.MaxInt64)
+	r, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 10})
 	if err != nil || len(r.Messages) != 3 || r.IndexLastUpdateOffset != last.PhysicalOffset || r.IndexLastUpdateMs != r.Messages[0].StoreTimestamp {
 		t.Errorf("%+v, %v; want 3 messages and the last record, at %d", r, err, last.PhysicalOffset)
 	}
-	releaseAll(r.Messages)
+	r.Release()
 }
 
 // B-01 (apache/rocketmq#3613): a query for a key that nobody stored gave another
@@ -155,7 +166,7 @@ func TestQueryAmongCollidingKeysFindsExactlyItsOwn(t *testing.T) {
 	}
 	dispatched(t, s)
 	for _, key := range keys {
-		for _, limit := range []int{0, 1, 2, 3, 32} {
+		for _, limit := range []int{1, 2, 3, 32} {
 			got := query(t, s, "t", key, limit, 0, math.MaxInt64)
 			if !slices.Equal(got, want[key][:min(limit, 3)]) {
 				t.Errorf("query %s, at most %d: got %v, want the first of %v", key, limit, got, want[key])
@@ -253,6 +264,9 @@ func TestB05_RangeIsExactToTheMillisecond(t *testing.T) {
 		{T + 1500, T + 2500, []int64{b}},
 		{T + 1999, T + 1999, []int64{b}},
 		{T + 1999, math.MaxInt64, []int64{b}},
+		{T + 1999, 0, []int64{b}}, // zero is no bound
+		{0, T, []int64{a}},
+		{0, 0, []int64{b, a}},
 		{T + 2000, T + 2500, nil},
 		{T + 1, T + 1998, nil},
 		{T, T, []int64{a}},
@@ -392,8 +406,8 @@ func TestTransactionsInQueueAndIndex(t *testing.T) {
 // build what is needed for it: then it is an error.
 func TestReadsOfAStoreThatCannotAnswer(t *testing.T) {
 	reads := func(s *Store) map[string]error {
-		_, get := s.Get("t", 0, 0, 1, nil)
-		_, query := s.Query("t", "k", 1, 0, math.MaxInt64)
+		_, get := tryGet(s, "t", 0, 0, 1, nil)
+		_, query := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 1})
 		_, byTime := s.OffsetByTime("t", 0, 0, Lower)
 		return map[string]error{"get": get, "query": query, "by time": byTime, "wait": s.Wait(t.Context(), "t", 0, 5)}
 	}
@@ -415,7 +429,7 @@ func TestReadsOfAStoreThatCannotAnswer(t *testing.T) {
 		}
 	}
 	s = openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{Index: Off}}))
-	if _, err := s.Query("t", "k", 1, 0, math.MaxInt64); !errors.Is(err, ErrNoDispatch) {
+	if _, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 1}); !errors.Is(err, ErrNoDispatch) {
 		t.Errorf("query with index off: got %v, want ErrNoDispatch", err)
 	}
 }

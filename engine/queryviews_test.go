@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"math"
 	"path/filepath"
 	"testing"
 
@@ -9,10 +8,9 @@ import (
 	"commitlab/engine/segment"
 )
 
-// Goal: a query appends to what the caller has, gives back what it passes over, and
-// holds what it returns. Method: 40 keys of one hash; the mapping of a closed store
-// goes with the last view.
-func TestAppendQueryHoldsWhatItReturnsAndNothingElse(t *testing.T) {
+// A query releases the candidates that it skips and holds the messages that it returns. The 40 keys
+// have the same hash, and the log file of a closed store is unmapped with its last reference.
+func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 	heap := mmaptest.NewHeap()
 	s := openStore(t, scratch(t), small(Options{Dispatch: On, Mapper: heap, Disk: heap, LogSettings: LogSettings{CommitLogFileBytes: 1 << 20}}))
 	keys := colliding(40)
@@ -21,13 +19,15 @@ func TestAppendQueryHoldsWhatItReturnsAndNothingElse(t *testing.T) {
 		want = append(want, put(t, s, keyedMessage("t", "", key, "body of "+key)).PhysicalOffset)
 	}
 	dispatched(t, s)
-	var views []View
+	var queries []Query
 	for _, key := range keys {
-		var err error
-		if views, err = s.AppendQuery(views, "t", key, 32, 0, math.MaxInt64); err != nil {
-			t.Fatal(err)
-		}
+		queries = append(queries, Query{Topic: "t", Key: key, Limit: 32})
 	}
+	found, err := tryQuery(s, queries...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	views := found.Messages
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -37,17 +37,14 @@ func TestAppendQueryHoldsWhatItReturnsAndNothingElse(t *testing.T) {
 	if len(views) != len(keys) {
 		t.Fatalf("%d answers, want %d", len(views), len(keys))
 	}
-	before := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()) // a file that was prepared
 	for i := range views {
 		v := &views[i]
 		if v.PhysicalOffset != want[i] || string(v.Body) != "body of "+keys[i] || len(v.Bytes()) != v.Size {
 			t.Errorf("answer %d: record at %d with body %q in %d bytes", i, v.PhysicalOffset, v.Body, len(v.Bytes()))
 		}
-		if n := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()); n != before {
-			t.Errorf("unmapped with %d views held", len(views)-i)
-		}
-		v.Release()
 	}
+	before := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()) // a file that was prepared
+	found.Release()
 	if n := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()); n != before+1 {
 		t.Errorf("%d log files unmapped after the last view, want one: a view of what was passed over is held", n-before)
 	}

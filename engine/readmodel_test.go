@@ -308,7 +308,7 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 			}
 		}
 	}
-	r, err := m.store.Get(q.topic, q.id, offset, limit, filter)
+	r, err := tryGet(m.store, q.topic, q.id, offset, limit, filter)
 	if err != nil {
 		rt.Fatalf("get: %v", err)
 	}
@@ -336,9 +336,9 @@ func (m *readModel) query(rt *rapid.T) {
 	m.settle(rt)
 	topic := rapid.SampledFrom(append(readTopics, message.ScheduleTopic)).Draw(rt, "topic")
 	key := rapid.SampledFrom(append([]string{"", "u", "missing"}, readKeys...)).Draw(rt, "key")
-	limit := rapid.SampledFrom([]int{0, 1, 2, 5, 1000}).Draw(rt, "limit")
+	limit := rapid.SampledFrom([]int{1, 2, 5, 1000}).Draw(rt, "limit")
 	begin, end := m.time(rt, "begin"), m.time(rt, "end")
-	found, err := m.store.Query(topic, key, limit, begin, end)
+	found, err := tryQuery(m.store, Query{Topic: topic, Key: key, Limit: limit, BeginMs: begin, EndMs: end})
 	if m.store.index == nil {
 		if !errors.Is(err, ErrNoDispatch) {
 			rt.Fatalf("query without index: %v, want ErrNoDispatch", err)
@@ -351,10 +351,10 @@ func (m *readModel) query(rt *rapid.T) {
 	var got, want []int64
 	for i := range found.Messages {
 		got = append(got, found.Messages[i].PhysicalOffset)
-		found.Messages[i].Release()
 	}
+	found.Release()
 	for _, e := range slices.Backward(m.log) {
-		if e.topic == topic && e.has(key) && e.transaction.Indexed() && e.storeMs >= begin && e.storeMs <= end && len(want) < limit {
+		if e.topic == topic && e.has(key) && e.transaction.Indexed() && e.storeMs >= begin && (end == 0 || e.storeMs <= end) && len(want) < limit {
 			want = append(want, e.offset)
 		}
 	}

@@ -3,7 +3,6 @@ package engine
 import (
 	"errors"
 	"fmt"
-	"math"
 	"sync"
 	"testing"
 	"time"
@@ -55,7 +54,7 @@ func TestReadersBesideWritersDispatchAndClose(t *testing.T) {
 			at := int64(0)
 			reader(func(int) error { // reads its queue to the end, again and again
 				r := &result[id]
-				if err := s.GetInto(r, "t", int32(id), at, 5, nil); err != nil {
+				if err := s.Get(r, "t", int32(id), at, 5, nil); err != nil {
 					return err
 				}
 				for i := range r.Messages {
@@ -70,21 +69,20 @@ func TestReadersBesideWritersDispatchAndClose(t *testing.T) {
 				return nil
 			})
 		}
-		var views []View
+		var found QueryResult
 		reader(func(i int) (err error) {
 			key := fmt.Sprintf("U%d-%d", i%writers, i%messages)
 			if i%3 == 0 {
 				key = "hot"
 			}
-			views, err = s.AppendQuery(views[:0], "t", key, 20, 0, math.MaxInt64)
+			err = s.Query(&found, Query{Topic: "t", Key: key, Limit: 20})
+			views := found.Messages
 			for i := range views {
 				if v := &views[i]; !v.Properties.HasKey(key) || i > 0 && v.PhysicalOffset >= views[i-1].PhysicalOffset {
 					err = errors.Join(err, fmt.Errorf("query %s: record at %d with %q", key, v.PhysicalOffset, v.Properties))
 				}
 			}
-			for i := range views {
-				views[i].Release()
-			}
+			found.Release()
 			return err
 		})
 		reader(func(i int) error {

@@ -677,7 +677,7 @@ func TestPartialQueuesAreCompletedAfterAFullDisk(t *testing.T) {
 			disk.SetRule(nil)
 			p := put(t, s, newMessage("t", 0, "next"))
 			dispatched(t, s)
-			if r, err := s.Get("t", 0, p.QueueOffset, 1, nil); p.QueueOffset != 20 || err != nil || r.Status != Found {
+			if r, err := tryGet(s, "t", 0, p.QueueOffset, 1, nil); p.QueueOffset != 20 || err != nil || r.Status != Found {
 				t.Errorf("%s, killed %v: the next message is number %d and read with %v, %v; want 20", rule, killed, p.QueueOffset, r.Status, err)
 			} else {
 				r.Release()

@@ -42,7 +42,7 @@ func queueBodies(t testing.TB, s *Store, topic string, id int32) (first int64, b
 	t.Helper()
 	first, next := s.QueueBounds(topic, id)
 	for offset := first; offset < next; {
-		r, err := s.Get(topic, id, offset, 100, nil)
+		r, err := tryGet(s, topic, id, offset, 100, nil)
 		if err != nil || r.Status != Found {
 			t.Fatalf("get at %d of [%d, %d): %v, %v", offset, first, next, r.Status, err)
 		}
@@ -90,7 +90,7 @@ func TestDeletedTopicStaysDeleted(t *testing.T) {
 					}
 				}
 				reopen()
-				if r, err := s.Get("gone", 0, 0, 10, nil); err != nil || r.Status != NoMessageInQueue {
+				if r, err := tryGet(s, "gone", 0, 0, 10, nil); err != nil || r.Status != NoMessageInQueue {
 					t.Fatalf("get of a deleted topic: %v, %v", r.Status, err)
 				}
 				for i := range 5 {

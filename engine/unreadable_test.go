@@ -36,17 +36,17 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 			restore := cutFile(t, filepath.Join(storedir.Layout(s.dir).CommitLog(), segment.FileName(size)), size/2)
 			var seen, failed int
 			for at := int64(0); at < n; {
-				r, err := s.Get("t", 0, at, n, nil)
+				r, err := tryGet(s, "t", 0, at, n, nil)
 				if err != nil {
 					if !errors.Is(err, ErrUnreadable) || r.NextBegin != at || len(r.Messages) > 0 {
 						t.Fatalf("at %d: %v, next %d with %d messages; want ErrUnreadable, nothing and no progress", at, err, r.NextBegin, len(r.Messages))
 					}
-					if _, err := s.Query("t", "k", n, 0, 1<<60); !errors.Is(err, ErrUnreadable) {
+					if _, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: n}); !errors.Is(err, ErrUnreadable) {
 						t.Errorf("query: %v, want ErrUnreadable", err)
 					}
-					batch := []KeyQuery{{Topic: "t", Key: "0"}, {Topic: "t", Key: "k"}} // the first can be read
-					if err := s.QueryBatch(batch, n, 0, 1<<60); !errors.Is(err, ErrUnreadable) || len(batch[0].Messages) > 0 {
-						t.Errorf("batch: %v and %d messages, want ErrUnreadable and none", err, len(batch[0].Messages))
+					batch := []Query{{Topic: "t", Key: "0", Limit: n}, {Topic: "t", Key: "k", Limit: n}} // the first can be read
+					if found, err := tryQuery(s, batch...); !errors.Is(err, ErrUnreadable) || len(found.Messages) > 0 {
+						t.Errorf("batch: %v and %d messages, want ErrUnreadable and none", err, len(found.Messages))
 					}
 					failed++
 					restore()

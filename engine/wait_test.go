@@ -117,7 +117,7 @@ func TestTailReadersSeeEveryMessageOnce(t *testing.T) {
 					for at := int64(0); at < messages; {
 						err := s.Wait(t.Context(), "t", id, at)
 						if err == nil {
-							err = s.GetInto(&r, "t", id, at, 7, nil)
+							err = s.Get(&r, "t", id, at, 7, nil)
 						}
 						if err != nil || r.Status != Found {
 							t.Errorf("at %d: %v, %v", at, r.Status, err)

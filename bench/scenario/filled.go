@@ -73,25 +73,25 @@ func (f *filled) putAll(ctx context.Context) error {
 // Verify reads a sample of the messages back by physical offset and compares them
 // with the workload.
 func (f *filled) Verify(ctx context.Context) error {
-	return f.verify(ctx, func(m *stored, check func(*engine.View) error) error {
+	return f.verify(ctx, func(m *stored, check func(*engine.StoredMessage) error) error {
 		view, err := f.store.At(m.offset)
 		if err != nil {
 			return err
 		}
 		defer view.Release()
-		return check(&view)
+		return check(&view.StoredMessage)
 	})
 }
 
 // verify calls read for a sample of the messages; read passes the record of each to check.
-func (f *filled) verify(ctx context.Context, read func(m *stored, check func(*engine.View) error) error) error {
+func (f *filled) verify(ctx context.Context, read func(m *stored, check func(*engine.StoredMessage) error) error) error {
 	g := f.data.Generator(0)
 	for i := 0; i < len(f.put); i += max(len(f.put)/sampleSize, 1) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		sequence := uint64(i * max(f.step, 1))
-		if err := read(&f.put[i], func(v *engine.View) error { return g.Check(sequence, v.Topic, v.QueueID, v.Body) }); err != nil {
+		if err := read(&f.put[i], func(v *engine.StoredMessage) error { return g.Check(sequence, v.Topic, v.QueueID, v.Body) }); err != nil {
 			return err
 		}
 	}

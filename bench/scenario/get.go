@@ -48,7 +48,7 @@ func (g *getter) Op(w *measure.Worker) error {
 	q := g.queues[w.Rand.IntN(len(g.queues))]
 	from := w.Rand.Int64N(g.counts[q])
 	r := g.results[w.ID]
-	if err := g.store.GetInto(r, q.topic, q.id, from, getMessages, nil); err != nil {
+	if err := g.store.Get(r, q.topic, q.id, from, getMessages, nil); err != nil {
 		return err
 	}
 	defer r.Release()
@@ -62,8 +62,8 @@ func (g *getter) Op(w *measure.Worker) error {
 // workload.
 func (g *getter) Verify(ctx context.Context) error {
 	var r engine.GetResult
-	return g.verify(ctx, func(m *stored, check func(*engine.View) error) error {
-		if err := g.store.GetInto(&r, m.topic, m.queue, m.queueOffset, 1, nil); err != nil {
+	return g.verify(ctx, func(m *stored, check func(*engine.StoredMessage) error) error {
+		if err := g.store.Get(&r, m.topic, m.queue, m.queueOffset, 1, nil); err != nil {
 			return err
 		}
 		defer r.Release()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"math/rand/v2"
 
 	"commitlab/bench/measure"
@@ -32,7 +31,7 @@ type question struct {
 type keyReader struct {
 	asked question
 	sum   byte // see take
-	found []engine.View
+	found engine.QueryResult
 	copy  []byte     // the last record found; nothing is copied if it has no room
 	zipf  *rand.Zipf // ranks of hot keys
 }
@@ -62,22 +61,21 @@ func (r *keyReader) take(q question) {
 // find looks a key up, copies the record and returns its physical offset; -1 if
 // there is none.
 func (r *keyReader) find(s *engine.Store, topic, key string) (offset int64, err error) {
-	if r.found, err = s.AppendQuery(r.found[:0], topic, key, 1, 0, math.MaxInt64); err != nil {
+	if err := s.Query(&r.found, engine.Query{Topic: topic, Key: key, Limit: 1}); err != nil {
 		return 0, err
 	}
-	return r.consume(r.found), nil
+	offset = -1
+	if len(r.found.Messages) > 0 {
+		offset = r.consume(&r.found.Messages[0])
+	}
+	r.found.Release()
+	return offset, nil
 }
 
-// consume copies and releases records, and returns the physical offset of the last one; -1
-// if there is none.
-func (r *keyReader) consume(found []engine.View) (offset int64) {
-	offset = -1
-	for i := range found {
-		copy(r.copy, found[i].Bytes())
-		offset = found[i].PhysicalOffset
-		found[i].Release()
-	}
-	return offset
+// consume copies a record and returns its physical offset.
+func (r *keyReader) consume(m *engine.StoredMessage) (offset int64) {
+	copy(r.copy, m.Bytes())
+	return m.PhysicalOffset
 }
 
 // answer looks the key of a question up and compares the offset.

@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"fmt"
-	"math"
 
 	"commitlab/bench/measure"
 	"commitlab/engine"
@@ -19,7 +18,7 @@ type batchLookup struct {
 
 // keyBatch is the next queries of a worker, and the offsets that they must lead to.
 type keyBatch struct {
-	queries [batchKeys]engine.KeyQuery
+	queries [batchKeys]engine.Query
 	offsets [batchKeys]int64
 }
 
@@ -32,20 +31,25 @@ func (l *batchLookup) Prepare(w *measure.Worker) {
 	r, b := l.readers[w.ID], &l.batches[w.ID]
 	for i := range b.queries {
 		r.take(chooseUniform(&l.lookup, r, w))
-		b.queries[i].Topic, b.queries[i].Key, b.offsets[i] = r.asked.topic, r.asked.key, r.asked.offset
+		b.queries[i], b.offsets[i] = engine.Query{Topic: r.asked.topic, Key: r.asked.key, Limit: 1}, r.asked.offset
 	}
 }
 
 // Op asks for the keys, copies the answers, and observes the share of one key as a lookup.
 func (l *batchLookup) Op(w *measure.Worker) error {
 	r, b, start := l.readers[w.ID], &l.batches[w.ID], w.Now()
-	err := l.store.QueryBatch(b.queries[:], 1, 0, math.MaxInt64)
+	err := l.store.Query(&r.found, b.queries[:]...)
+	found := r.found.Messages
 	for i := range b.queries {
-		q := &b.queries[i]
-		if offset := r.consume(q.Messages); err == nil && offset != b.offsets[i] {
-			err = fmt.Errorf("%w: key %s led to offset %d, want %d", errAnswer, q.Key, offset, b.offsets[i])
+		offset := int64(-1)
+		if len(found) > 0 && found[0].QueryIndex == i {
+			offset, found = r.consume(&found[0]), found[1:]
+		}
+		if err == nil && offset != b.offsets[i] {
+			err = fmt.Errorf("%w: key %s led to offset %d, want %d", errAnswer, b.queries[i].Key, offset, b.offsets[i])
 		}
 	}
+	r.found.Release()
 	if err == nil {
 		w.Observe(opLookup, (w.Now()-start)/batchKeys)
 	}

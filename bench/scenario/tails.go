@@ -47,7 +47,7 @@ func (t *tails) follow(ctx context.Context, topic string, id int32) error {
 			return err
 		}
 		start := time.Now()
-		if err := t.store.GetInto(&r, topic, id, next, getMessages, nil); err != nil {
+		if err := t.store.Get(&r, topic, id, next, getMessages, nil); err != nil {
 			return err
 		}
 		took := time.Since(start)

@@ -132,7 +132,8 @@ func (u *Units) All() iter.Seq2[int64, Unit] {
 // may read as zeros, which are not Valid.
 func (u *Units) Revoked() bool { return u.view.Revoked() }
 
-// Release releases the units. A second call does nothing.
+// Release releases the entries. A second call on the same value does nothing, but a copy must not
+// be released as well; see [segment.View].
 func (u *Units) Release() { u.view.Release() }
 
 // lastMessage returns the last unit below an offset that is no pre-fill unit.

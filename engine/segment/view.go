@@ -5,6 +5,9 @@ import "commitlab/engine/mmap"
 // A View is a range of a mapped file with a reference on it, or a copy of such
 // a range. Its bytes may be read until Release and never after; they must not be
 // written. The zero View holds nothing.
+//
+// A View has one owner: assigning it moves the reference, and only one of the two values may be
+// released. Package engine therefore never hands one to its callers.
 type View struct {
 	file  *File // nil: bytes are memory of the heap
 	bytes []byte

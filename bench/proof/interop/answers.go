@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math"
 	"slices"
 
 	"commitlab/engine"
@@ -69,14 +68,14 @@ func (a *answers) records() error {
 		if err != nil {
 			return err
 		}
-		a.record(&view)
+		a.record(&view.StoredMessage)
 		at += int64(view.Size)
 		view.Release()
 	}
 	return nil
 }
 
-func (a *answers) record(v *engine.View) {
+func (a *answers) record(v *engine.StoredMessage) {
 	line := recordLine{
 		Kind: "record", Offset: v.PhysicalOffset, Size: v.Size, Topic: string(v.Topic), QueueID: v.QueueID, QueueOffset: v.QueueOffset,
 		Flag: v.Flag, SysFlag: v.SysFlag, BornMs: v.BornTimestamp, BornHost: Host(v.BornHost), StoreMs: v.StoreTimestamp,
@@ -102,7 +101,7 @@ func propertyMap(p message.Properties) map[string]string {
 	return properties
 }
 
-func sum(v *engine.View) string {
+func sum(v *engine.StoredMessage) string {
 	sum := sha256.Sum256(v.Bytes())
 	return hex.EncodeToString(sum[:])
 }
@@ -116,9 +115,10 @@ func (a *answers) queue(q engine.QueueName) error {
 	head := func(kind string) queueHead { return queueHead{kind, q.Topic, q.ID} }
 	a.write(queueLine{queueHead: head("queue"), Min: first, Max: next})
 	var times []int64 // of the records
+	var got engine.GetResult
 	for at := first; at < next; {
 		var units tagsCodes
-		got, err := a.store.Get(q.Topic, q.ID, at, 32, &units)
+		err := a.store.Get(&got, q.Topic, q.ID, at, 32, &units)
 		for i := range got.Messages {
 			v := &got.Messages[i]
 			a.write(messageLine{queueHead: head("message"), At: at, Offset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: units[i], SHA256: sum(v)})
@@ -135,7 +135,7 @@ func (a *answers) queue(q engine.QueueName) error {
 		if at < 0 {
 			continue
 		}
-		got, err := a.store.Get(q.Topic, q.ID, at, 1, nil)
+		err := a.store.Get(&got, q.Topic, q.ID, at, 1, nil)
 		if err != nil {
 			return err
 		}
@@ -181,15 +181,16 @@ func (a *answers) allKeys() error {
 		return cmp.Or(cmp.Compare(x.topic, y.topic), cmp.Compare(x.key, y.key))
 	})
 	for _, k := range keys {
-		found, err := a.store.Query(k.topic, k.key, everything, 0, math.MaxInt64)
+		var found engine.QueryResult
+		err := a.store.Query(&found, engine.Query{Topic: k.topic, Key: k.key, Limit: everything})
 		if err != nil {
 			return fmt.Errorf("query by key %q of %s: %w", k.key, k.topic, err)
 		}
 		line := keyLine{Kind: "key", Topic: k.topic, Key: k.key, Offsets: []int64{}}
 		for i := range found.Messages {
 			line.Offsets = append(line.Offsets, found.Messages[i].PhysicalOffset)
-			found.Messages[i].Release()
 		}
+		found.Release()
 		slices.Sort(line.Offsets)
 		a.write(line)
 	}

@@ -195,7 +195,8 @@ const sampledUnits = 20
 // oldest on, and returns those of a range of queue offsets one after the other.
 func (c *checker) units(queue engine.QueueName, indexes []int, oldest, begin, end int) {
 	for at := begin; at < end; {
-		result, err := c.store.Get(queue.Topic, queue.ID, int64(at), end-at, nil)
+		var result engine.GetResult
+		err := c.store.Get(&result, queue.Topic, queue.ID, int64(at), end-at, nil)
 		if err != nil || result.Status != engine.Found || result.Min != int64(oldest) || result.Max != int64(len(indexes)) {
 			c.add("queue %v at %d: %v, offsets %d to %d, %v; want %d to %d", queue, at, result.Status, result.Min, result.Max, err, oldest, len(indexes))
 			result.Release()
@@ -229,7 +230,8 @@ func (c *checker) byTag(queue engine.QueueName, indexes []int, begin int) {
 		}
 	}
 	for at := int64(begin); at < int64(len(indexes)); {
-		result, err := c.store.Get(queue.Topic, queue.ID, at, len(indexes), engine.Tags(tag))
+		var result engine.GetResult
+		err := c.store.Get(&result, queue.Topic, queue.ID, at, len(indexes), engine.Tags(tag))
 		for i := range result.Messages {
 			got = append(got, result.Messages[i].PhysicalOffset)
 		}
@@ -267,14 +269,15 @@ func (c *checker) byKey(want stored) {
 const manyAnswers = 100_000
 
 func (c *checker) query(want stored, key string, beginMs, endMs int64) (offsets []int64) {
-	found, err := c.store.Query(want.Queue.Topic, key, manyAnswers, beginMs, endMs)
+	var found engine.QueryResult
+	defer found.Release()
+	err := c.store.Query(&found, engine.Query{Topic: want.Queue.Topic, Key: key, Limit: manyAnswers, BeginMs: beginMs, EndMs: endMs})
 	c.counts.ByKey++
 	if err != nil {
 		c.add("%v: query by key %s: %v", want.ID, key, err)
 	}
 	for i := range found.Messages {
 		offsets = append(offsets, found.Messages[i].PhysicalOffset)
-		found.Messages[i].Release()
 	}
 	return offsets
 }
