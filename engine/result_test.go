@@ -157,7 +157,7 @@ func TestResult_ReuseReleasesOnlyThePreviousMessages(t *testing.T) {
 }
 
 func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
-	s, _ := retiring(t, Options{Dispatch: On}, 1)
+	s, _ := retiring(t, Options{Dispatch: On}, 2)
 	for _, releaseFirst := range []bool{false, true} {
 		var a GetResult
 		if err := s.Get(&a, "t", 0, 0, 1, nil); err != nil {
@@ -167,8 +167,8 @@ func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
 			a.Release()
 		}
 		b := a
-		if err := errors.Join(s.Get(&a, "t", 0, 0, 1, nil), s.Get(&b, "t", 1, 0, 1, nil)); err != nil {
-			t.Fatal(err)
+		if err := errors.Join(s.Get(&a, "t", 0, 0, 1, nil), s.Get(&b, "t", 1, 0, 1, nil)); err != nil || b.Status != Found {
+			t.Fatal(b.Status, err)
 		}
 		b.Release()
 		if got := a.Messages[0].Body; string(got) != firstBody {
@@ -260,7 +260,7 @@ func TestCopyAndRelease_ReportsFault(t *testing.T) {
 }
 
 func TestReads_RejectLimitBelowOne(t *testing.T) {
-	s, _ := retiring(t, Options{Dispatch: On}, 1)
+	s, _ := retiring(t, Options{Dispatch: On}, 2)
 	for _, limit := range []int{0, -5} {
 		if r, err := tryGet(s, "t", 0, 3, limit, nil); !errors.Is(err, ErrInvalidArgument) || len(r.Messages) > 0 || r.NextBegin != 3 {
 			t.Errorf("get with limit %d: %d messages, next offset %d, %v", limit, len(r.Messages), r.NextBegin, err)
