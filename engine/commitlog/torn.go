@@ -29,7 +29,8 @@ func torn(rec *message.Record, end int64) bool {
 	properties := end - int64(len(rec.Properties))
 	const lengthBytes = 2
 	topic := properties - lengthBytes - int64(len(rec.Topic))
-	return emptySector(rec.Topic, topic) || emptySector(rec.Properties, properties)
+	return emptySector(rec.Topic, topic) ||
+		emptySector(rec.Properties, properties) && emptySector(rec.Properties.WithoutPadding(), properties)
 }
 
 // emptySector reports whether b, at position pos, has only zeros in one of

@@ -48,6 +48,25 @@ func (r *Record) LightPlaces() iter.Seq[Place] {
 	}
 }
 
+// WithoutPadding returns p without the padding of RocketMQ up to 5.3.0, or p itself if it has none.
+// Those releases reserve room for the record CRC at the end of every record for light queues, and
+// never write it if the CRC is disabled (apache/rocketmq#8350). It holds zeros, or bytes of an
+// earlier message. The beginning of a record CRC followed by zeros is not padding but a torn write.
+func (p Properties) WithoutPadding() Properties {
+	n := len(p) - crcTailBytes
+	if n <= 0 || p[n-1] != propertySeparator {
+		return p
+	}
+	written := bytes.TrimRight(p[n:], "\x00")
+	if name := written[:min(len(written), crcNameBytes)]; len(name) > 0 && strings.HasPrefix(crcTailPrefix, string(name)) {
+		return p
+	}
+	if _, light := p[:n].Get(PropertyLightOffsets); !light {
+		return p
+	}
+	return p[:n]
+}
+
 // TakesLightPlaces reports whether records of a topic get places in light queues. Messages
 // that wait for a retry, or until they are due, do not: they get their places when they are
 // put under their real topic, and offsets in their properties are from an earlier put.

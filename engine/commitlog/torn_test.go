@@ -1,0 +1,40 @@
+package commitlog
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"commitlab/engine/message"
+)
+
+const lightProperties = message.PropertyLightQueues + "\x01%LMQ%a\x02" + message.PropertyLightOffsets + "\x017\x02"
+
+// tornWithLast reports whether a record is torn if its last n bytes are zeros in a new sector.
+func tornWithLast(properties string, n int) bool {
+	rec := message.Record{Topic: []byte("t"), Properties: bytes.Clone([]byte(properties))}
+	clear(rec.Properties[len(properties)-n:])
+	return torn(&rec, int64(sectorBytes+n))
+}
+
+// apache/rocketmq#8350
+func TestTorn_IgnoresOnlyThePaddingOfLightRecords(t *testing.T) {
+	const padding = 20
+	for _, filler := range []string{"\x00", "x"} {
+		padded := lightProperties + strings.Repeat(filler, padding)
+		for n := 1; n < len(padded); n++ {
+			if got, want := tornWithLast(padded, n), n > padding; got != want {
+				t.Errorf("padding of %q, last %d bytes unwritten: torn %v, want %v", filler, n, got, want)
+			}
+		}
+	}
+	const crc = message.PropertyRecordCRC + "\x010123456789\x02"
+	for _, own := range []string{lightProperties, lightProperties + crc, "KEYS\x01a\x02" + crc} {
+		for n := 1; n < len(own); n++ {
+			// If only the whole CRC is lost, the message is complete and equals a padded one.
+			if want := own != lightProperties+crc || n != len(crc); tornWithLast(own, n) != want {
+				t.Errorf("%q, last %d bytes unwritten: torn %v, want %v", own, n, !want, want)
+			}
+		}
+	}
+}
