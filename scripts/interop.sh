@@ -10,7 +10,8 @@
 # another table of delays.
 # After every step both read everything on copies of the directory: their answers must
 # be the same and contain every message that was acknowledged. Java must refuse a store
-# that was killed with destroy=recycle.
+# that was killed with destroy=recycle. Topics are deleted and created again by either side, and
+# `loadgen store repair` must then rebuild the queues that Java has.
 #
 # Prints a line for each step; ends at the first difference and shows both sides. Exit
 # codes: 0 the same; 1 a difference; 3 Java 17, Maven or its registry is missing. Needs
@@ -103,6 +104,51 @@ recycled() {
   same closed
 }
 
+# deleted FILLER DELETER [expire]: FILLER fills topics. DELETER deletes them and creates some again,
+# one with fewer queues and one twice. Then FILLER puts to all of them. With expire the first log
+# file is deleted before the topics are.
+deleted() {
+  puts=()
+  "$interop" steps recreated/1/170 deleted/2/10 fewer/3/9 twice/2/8 kept/1/2 > fill.script
+  # The topic kept comes last: RocketMQ dispatches the log after the end of its queues again,
+  # deleted or not.
+  "$interop" steps delete/{recreated,deleted,fewer,twice} twice/2/6 recreated/1/3 fewer/1/2 delete/twice twice/1/1 kept/1/2 > delete.script
+  "$interop" steps {recreated,deleted,fewer,twice,kept}/3/6 > more.script
+  put "$1" fill.script close
+  if [ -n "${3:-}" ]; then
+    rm store/commitlog/00000000000000000000
+    puts=()
+  fi
+  put "$2" delete.script close
+  same closed
+  repaired
+  put "$1" more.script close
+  same closed
+  repaired
+}
+
+# recreated_killed: Java is killed after it has deleted a topic and created it again.
+recreated_killed() {
+  puts=()
+  "$interop" steps recreated/2/170 delete/recreated recreated/2/3 > delete.script
+  "$interop" steps recreated/2/4 > more.script
+  put java delete.script kill
+  same killed
+  put go more.script close
+  same closed
+  repaired
+}
+
+# repaired: after a repair of a copy of ./store Go answers what Java answered in the last step.
+repaired() {
+  rm -rf copy.go
+  cp -a store copy.go
+  "$loadgen" store repair copy.go > log 2>&1 || fail "repair fails" log
+  "$interop" answers --release "$g" "${puts[0]}" copy.go > answers.go 2> log || fail "go cannot read after a repair" log
+  "$interop" compare --release "$g" answers.java answers.go > log 2>&1 || fail "answers differ after a repair" log
+  log_step "go reads the same after a repair"
+}
+
 # bytes: both sides create a store from the same script.
 bytes() {
   for script in a.script even.script; do
@@ -142,6 +188,10 @@ all() {
   run go-first turns go java close
   run go-killed turns go java kill
   run go-recycled recycled
+  run java-deletes deleted go java
+  run java-expired deleted java java expire
+  run go-deletes deleted java go
+  run recreated-killed recreated_killed
 }
 
 # The generations run side by side: most of a step is a store that sleeps before it ends.

@@ -2,6 +2,7 @@
 // it, package bench/proof/interop describes its files.
 //
 //	interop generate                          prints a script
+//	interop steps STEP…                       prints a script that fills and deletes topics
 //	interop apply SCRIPT DIR                  puts a script into a store, prints the results
 //	interop answers SCRIPT DIR                opens a store and prints all its answers
 //	interop acknowledged SCRIPT RESULTS ANSWERS   checks answers against acknowledged puts
@@ -28,6 +29,7 @@ import (
 
 type commandLine struct {
 	Generate     generate     `cmd:"" help:"Print a script: messages of every kind."`
+	Steps        steps        `cmd:"" help:"Print a script that fills and deletes topics."`
 	Apply        apply        `cmd:"" help:"Put a script into a store, new or old, and print the results."`
 	Answers      answers      `cmd:"" help:"Open a store and print all its answers. Opening recovers, so the directory changes."`
 	Acknowledged acknowledged `cmd:"" help:"Check answers against a script and the results of its puts."`
@@ -58,6 +60,19 @@ type generate struct {
 // Run prints the script.
 func (c *generate) Run() error {
 	return interop.Generate(interop.Spec{Seed: c.Seed, Operations: c.Operations, NoRewritten: c.NoRewritten, Extension: c.Extension, DelayLevels: c.DelayLevels}).Write(os.Stdout)
+}
+
+type steps struct {
+	Steps []string `arg:"" help:"TOPIC/QUEUES/COUNT puts messages to the queues in turn; delete/TOPIC deletes a topic."`
+}
+
+// Run prints the script.
+func (c *steps) Run() error {
+	script, err := interop.Steps(c.Steps...)
+	if err != nil {
+		return err
+	}
+	return script.Write(os.Stdout)
 }
 
 // A scriptFile is a script, whose head has the file sizes of the store.

@@ -36,6 +36,12 @@ func (h Head) Options(o engine.Options) engine.Options {
 // script should be refused.
 func (s *Script) Apply(store *engine.Store, r Release, each func(Result) error) error {
 	for _, o := range s.For(r) {
+		if o.Kind == "delete" {
+			if err := store.DeleteTopic(o.Topic); err != nil {
+				return fmt.Errorf("operation %d: %w", o.Number, err)
+			}
+			continue
+		}
 		result, err := o.apply(store)
 		if err != nil {
 			return fmt.Errorf("put operation %d, a %s to %s/%d: %w", o.Number, o.Kind, o.Messages[0].Topic, o.Messages[0].QueueID, err)

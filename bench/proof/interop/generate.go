@@ -58,6 +58,46 @@ func Generate(spec Spec) *Script {
 	return p
 }
 
+// Steps makes a script that fills and deletes topics, in log files of 16 KiB. The step
+// TOPIC/QUEUES/COUNT puts COUNT messages of 300 bytes to the first QUEUES queues of a topic in
+// turn; with TOPIC+LIGHT in place of TOPIC they also go to a light queue. The step delete/TOPIC
+// deletes a topic. Errors wrap ErrScript.
+func Steps(steps ...string) (*Script, error) {
+	p := &Script{Head: Head{
+		Kind: "script", CommitLogFileBytes: 16 << 10,
+		ConsumeQueueFileBytes: queueFileBytes, IndexSlots: indexSlots, IndexItems: indexItems,
+	}}
+	add := func(o Operation) {
+		o.Number, o.Since = len(p.Operations), V4
+		p.Operations = append(p.Operations, o)
+	}
+	host := Host(netip.MustParseAddrPort("10.0.0.1:10911"))
+	for _, step := range steps {
+		if topic, ok := strings.CutPrefix(step, "delete/"); ok && topic != "" {
+			add(Operation{Kind: "delete", Topic: topic})
+			continue
+		}
+		topic, numbers, _ := strings.Cut(step, "/")
+		var queues, count int
+		if _, err := fmt.Sscanf(numbers, "%d/%d", &queues, &count); err != nil || queues < 1 {
+			return nil, fmt.Errorf("%w: step %q, want TOPIC/QUEUES/COUNT or delete/TOPIC", ErrScript, step)
+		}
+		topic, light, _ := strings.Cut(topic, "+")
+		for i := range count {
+			m := Message{
+				Topic: topic, QueueID: int32(i % queues), BornMs: firstBornMs, BornHost: host, StoreHost: host,
+				Properties: [][2]string{{message.PropertyKeys, "key-" + strconv.Itoa(i%5)}}, BodyBytes: 300,
+			}
+			if light != "" {
+				m.add(message.PropertyLightQueues, light)
+			}
+			add(Operation{Kind: "put", Messages: []Message{m}})
+		}
+	}
+	p.Head.Operations = len(p.Operations)
+	return p, nil
+}
+
 // generator makes operations one after the other.
 type generator struct {
 	spec Spec

@@ -33,12 +33,14 @@ type Head struct {
 	DelayLevels string `json:"delayLevels,omitempty"`
 }
 
-// An Operation is one call of the store: a put of one message, or of a batch.
+// An Operation is one call of the store: a put of one message, a put of a batch, or the deletion
+// of a topic. A deletion has no Result.
 type Operation struct {
-	Kind     string    `json:"kind"` // put or batch
+	Kind     string    `json:"kind"` // put, batch or delete
 	Number   int       `json:"n"`
 	Since    Release   `json:"since"`
-	Messages []Message `json:"messages"`
+	Messages []Message `json:"messages,omitempty"`
+	Topic    string    `json:"topic,omitempty"` // to delete
 }
 
 // A Script is a head and its operations.
@@ -92,11 +94,13 @@ func Read(r io.Reader) (*Script, error) {
 
 func (o *Operation) check() error {
 	switch {
-	case o.Kind != "put" && o.Kind != "batch":
-		return fmt.Errorf("kind %q, want put or batch", o.Kind)
+	case o.Kind != "put" && o.Kind != "batch" && o.Kind != "delete":
+		return fmt.Errorf("kind %q, want put, batch or delete", o.Kind)
+	case (o.Kind == "delete") != (o.Topic != ""):
+		return fmt.Errorf("a %s with topic %q", o.Kind, o.Topic)
 	case o.Since != V4 && o.Since != V5:
 		return fmt.Errorf("since %q, want %s or %s", o.Since, V4, V5)
-	case len(o.Messages) == 0, o.Kind == "put" && len(o.Messages) > 1:
+	case (len(o.Messages) == 0) != (o.Kind == "delete"), o.Kind == "put" && len(o.Messages) > 1:
 		return fmt.Errorf("a %s of %d messages", o.Kind, len(o.Messages))
 	}
 	for _, m := range o.Messages {

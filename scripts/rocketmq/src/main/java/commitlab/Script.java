@@ -23,10 +23,12 @@ final class Script {
     final JsonObject head;
     final List<Operation> operations = new ArrayList<>();
 
-    /** One put, or one batch of messages for the same queue. */
+    /** One put, one batch of messages for the same queue, or the deletion of a topic. */
     static final class Operation {
         long number;
         boolean batch;
+        /** The topic to delete; empty for a put. */
+        String delete;
         List<Content> messages = new ArrayList<>();
     }
 
@@ -63,7 +65,8 @@ final class Script {
             Operation operation = new Operation();
             operation.number = number(o, "n");
             operation.batch = "batch".equals(string(o, "kind"));
-            for (JsonElement m : o.getAsJsonArray("messages")) {
+            operation.delete = string(o, "topic");
+            for (JsonElement m : o.has("messages") ? o.getAsJsonArray("messages") : new JsonArray()) {
                 operation.messages.add(content(m.getAsJsonObject()));
             }
             operations.add(operation);

@@ -2,7 +2,9 @@ package commitlab;
 
 import com.google.gson.JsonObject;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.apache.rocketmq.common.message.MessageAccessor;
 import org.apache.rocketmq.common.message.MessageDecoder;
 import org.apache.rocketmq.common.message.MessageExt;
@@ -35,6 +37,10 @@ final class Write {
         DefaultMessageStore store = Stores.start(settings);
         boolean all = true;
         for (Script.Operation operation : script.operations) {
+            if (!operation.delete.isEmpty()) {
+                delete(store, operation.delete);
+                continue;
+            }
             PutMessageResult result = operation.batch ? putBatch(store, operation.messages) : put(store, operation.messages.get(0));
             print(operation, result);
             all &= result.isOk();
@@ -45,6 +51,14 @@ final class Write {
         }
         Stores.shutdown(store);
         return all ? 0 : 1;
+    }
+
+    /** Deletes a topic as a broker of 4.9 does; in 5.x the same call leads to deleteTopics. */
+    private static void delete(DefaultMessageStore store, String topic) throws InterruptedException {
+        Stores.awaitDispatch(store);
+        Set<String> retained = new HashSet<>(store.getConsumeQueueTable().keySet());
+        retained.remove(topic);
+        store.cleanUnusedTopic(retained);
     }
 
     private static PutMessageResult put(DefaultMessageStore store, Script.Content content) {

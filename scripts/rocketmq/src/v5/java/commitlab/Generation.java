@@ -26,7 +26,9 @@ final class Generation {
 
     /** Makes a store; load and start are the caller's. */
     static DefaultMessageStore open(MessageStoreConfig config, MessageArrivingListener listener) throws Exception {
-        return new DefaultMessageStore(config, new BrokerStatsManager("peer", false), listener, new BrokerConfig(),
+        BrokerConfig broker = new BrokerConfig();
+        broker.setAutoDeleteUnusedStats(false); // deleting a topic would touch statistics that only a broker has
+        return new DefaultMessageStore(config, new BrokerStatsManager("peer", false), listener, broker,
             new java.util.concurrent.ConcurrentHashMap<>());
     }
 
