@@ -31,7 +31,7 @@ var picture = map[string][]string{
 	"engine/consumequeue":  {"engine/segment", "engine/mmap", "engine/fsutil", "engine/option"},
 	"engine/index":         {"engine/segment", "engine/mmap", "engine/fsutil", "engine/message", "engine/option"},
 	"engine/recovery":      {"engine/commitlog", "engine/storedir", "engine/message", "engine/option"},
-	"engine/audit":         {"engine/message", "engine/consumequeue", "engine/index", "engine/storedir", "engine/fsutil"},
+	"engine/audit":         {"engine/recovery", "engine/commitlog", "engine/segment", "engine/message", "engine/consumequeue", "engine/index", "engine/storedir", "engine/fsutil"},
 	"engine": {
 		"engine/commitlog", "engine/consumequeue", "engine/index", "engine/schedule", "engine/recovery", "engine/storedir", "engine/message",
 		"engine/segment", "engine/mmap", "engine/fsutil", "engine/option", "engine/service", "engine/stats",

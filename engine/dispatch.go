@@ -47,7 +47,7 @@ type dispatcher struct {
 	repairEnd int64 // log offset
 	// assigned has the next offset of each queue, by the records that Open has found, if Open
 	// builds only a part of what is missing; see skipUnits.
-	assigned map[commitlog.QueueKey]int64
+	assigned map[commitlog.QueueKey]commitlog.Span
 	// mending is set while queues that were set aside are completed: a unit that differs
 	// from the log is then replaced in its place.
 	mending      bool
@@ -59,6 +59,7 @@ type dispatcher struct {
 	// of it is then on its way into a queue.
 	mu      sync.Mutex
 	deleted storedir.DeletedTopics // guarded by mu once services run
+	unsaved bool                   // guarded by mu; the disk had no space for what Open added to deleted
 	batch   *batch                 // guarded by mu; of Step
 
 	confirmed atomic.Int64 // log offset; see Store.Confirm
@@ -140,8 +141,8 @@ func (d *dispatcher) endRepair() {
 	if !d.repair || d.at.Load() < d.repairEnd {
 		return
 	}
-	for key, next := range d.assigned {
-		if err := d.skipUnits(key, next); err != nil {
+	for key, span := range d.assigned {
+		if err := d.skipUnits(key, span); err != nil {
 			d.aside.add(key, d.log.Min(), fmt.Errorf("skip units: %w", err))
 		}
 	}
@@ -152,10 +153,11 @@ func (d *dispatcher) endRepair() {
 // offset that the log has assigned: the messages between are not found by queue any
 // more, and the next one has its place. A deleted topic that nothing was put to since has
 // no queues, and lacks none. What is set aside gets its units from the log.
-func (d *dispatcher) skipUnits(key commitlog.QueueKey, next int64) error {
-	if d.aside.all[key] != nil || next <= d.deleted[key.Topic].Next[key.ID] && d.queues.Get(key.Topic, key.ID) == nil {
+func (d *dispatcher) skipUnits(key commitlog.QueueKey, span commitlog.Span) error {
+	if d.aside.all[key] != nil || span.To <= d.deleted[key.Topic].BeforeIn(key.ID) {
 		return nil
 	}
+	next := span.Next
 	q, err := d.queues.GetOrCreate(key.Topic, key.ID)
 	if err != nil {
 		return err
@@ -326,7 +328,7 @@ func (d *dispatcher) isDeleted(rec *message.Record) bool {
 	if len(d.deleted) == 0 {
 		return false
 	}
-	return rec.PhysicalOffset < d.deleted[string(rec.Topic)].Before
+	return rec.PhysicalOffset < d.deleted[string(rec.Topic)].BeforeIn(rec.QueueID)
 }
 
 // enqueue puts the unit of a record into its queue, which is created if need be.

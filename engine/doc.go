@@ -232,7 +232,8 @@
 //	     retried or delayed message: in its     once, when it is due, and spends no queue
 //	     light queues again, or a gap there     offset before
 //	     expired queue keeps its minimum        is empty: minimum = maximum (as in 5.x)
-//	     deleted topic: back after a crash      remembered until its records are gone
+//	     deleted topic: back after a crash      remembered until its records are gone;
+//	                                            RocketMQ's own deletions are inferred
 //	     delivery refused for its size, or      limits bind a put; what was accepted is
 //	     dropped                                delivered, and tried again until it is
 //	     one sync for each delayed message      one for all that are due together

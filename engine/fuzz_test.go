@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -18,7 +19,8 @@ import (
 //     the topic, queue and key asked for, each once,
 //   - a durable record that was not harmed is not lost, unless the option damage is truncate
 //     and it lies behind something that was,
-//   - the store takes messages, closes, and opens again with all of this.
+//   - the store takes messages, closes, and opens again with all of this,
+//   - package audit predicts what Open does; see checkAgreement.
 //
 // Method: a store that is known record by record is harmed as the input directs; see
 // mutation. The first byte chooses the state of the store and how it is opened.
@@ -28,7 +30,9 @@ func FuzzOpen(f *testing.F) {
 		if len(input) == 0 {
 			return
 		}
-		newFuzzRun(t, w, input[0], input[1:]).run(t)
+		u := newFuzzRun(t, w, input[0], input[1:])
+		u.run(t)
+		u.checkAgreement(t)
 	})
 }
 
@@ -110,6 +114,27 @@ func (u *fuzzRun) run(t *testing.T) {
 			t.Fatalf("put %+v, read %+v after another start", r, got)
 		}
 	}
+}
+
+// checkAgreement compares verify with Open on another copy of the files.
+func (u *fuzzRun) checkAgreement(t *testing.T) {
+	if u.odd {
+		return // neither can detect what no checksum covers
+	}
+	dir := filepath.Join(scratch(t), "store")
+	u.files.write(t, dir)
+	if err := os.MkdirAll(filepath.Join(dir, "commitlog"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	checkAgreement(t, dir, u.opt, func(s *Store) bool {
+		for i, r := range u.records {
+			// Missing first files have expired, for all that the directory shows.
+			if r.offset >= s.log.Min() && u.durable(i) && !stands(s, r.offset) {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // harmed reports whether bytes of a record are not as they were.

@@ -20,6 +20,8 @@ import (
 	"commitlab/engine/storedir"
 )
 
+var discard = slog.New(slog.DiscardHandler)
+
 // A peerPack is a store that the published RocketMQ wrote, with what was put into it
 // and what it answered; see testdata/rocketmq-peer.
 type peerPack struct {
@@ -100,7 +102,7 @@ func (p *peerPack) open(t *testing.T) *engine.Store {
 	}
 	s, err := engine.Open(p.dir, p.script.Head.Options(engine.Options{
 		LogSettings: engine.LogSettings{TransientBufferBytes: 1 << 20},
-		Logger:      slog.New(slog.NewTextHandler(io.Discard, nil)),
+		Logger:      discard,
 	}))
 	if err != nil {
 		t.Fatal(err)
@@ -118,6 +120,7 @@ func TestPeerPacks(t *testing.T) {
 			if _, err := storedir.Layout(p.dir).LoadDelayOffsets(); err != nil {
 				t.Errorf("progress of delayed messages, as RocketMQ wrote it: %v", err)
 			}
+			p.verify(t, audit.Recoverable)
 			s := p.open(t)
 			got := p.check(t, s)
 			if n, err := interop.CheckAcknowledged(p.script, bytes.NewReader(p.results), strings.NewReader(got)); err != nil || n < p.script.Head.Operations {

@@ -47,8 +47,8 @@ func (o *opener) derive() error {
 
 // raiseQueueOffsets lets the log assign only queue offsets behind those of its records.
 func (o *opener) raiseQueueOffsets() {
-	for key, offset := range o.end.Next {
-		o.store.log.RaiseQueueOffset(key.Topic, key.ID, offset)
+	for key, span := range o.end.Queues {
+		o.store.log.RaiseQueueOffset(key.Topic, key.ID, span.Next)
 	}
 }
 
@@ -91,7 +91,7 @@ func (o *opener) rebuild() error {
 	}
 	d.queuesFrom, d.repair, d.repairEnd = o.start.Queues, true, end
 	if o.start.Partial {
-		d.assigned = o.end.Next
+		d.assigned = o.end.Queues
 	}
 	d.confirmed.Store(math.MaxInt64)
 	if s.opt.Replicated {

@@ -41,7 +41,7 @@ type (
 
 // An opener applies what package recovery decides about the directory of a store:
 //
-//	open ─► FindStart ─► scan ─► FindEnd ─► settle ─► rebuild, while the log is synced
+//	open ─► FindStart ─► scan ─► FindEnd ─► FindDeletions ─► settle ─► rebuild, while the log is synced
 //
 // Until the log end is known it changes nothing, except that it creates missing
 // directories and an empty checkpoint, and removes files that waited to be recycled. Then
@@ -96,6 +96,10 @@ func (s *Store) load() error {
 	if err := o.scan(len(d.Heads)); err != nil {
 		return err
 	}
+	deleted, err := o.findDeletions()
+	if err != nil {
+		return err
+	}
 	storeMs := []int64{o.end.LatestMs}
 	for _, head := range d.Heads {
 		storeMs = append(storeMs, head.StoreMs)
@@ -106,6 +110,9 @@ func (s *Store) load() error {
 	if !s.opt.ByHand {
 		s.cleaner.begin(time.Now(), storeMs...)
 		s.cleaner.makeRoom(time.Now(), o.end.Offset)
+	}
+	if err := o.recordDeletions(deleted); err != nil {
+		return err
 	}
 	if err := marker.Set(); err != nil { // from here on a crash leaves queues and index behind the log
 		return err
@@ -254,7 +261,7 @@ func (o *opener) scan(files int) error {
 	o.meter.Begin("scan", files-o.start.File, int64(files-o.start.File)*s.opt.CommitLogFileBytes)
 	scans, err := s.log.Scan(commitlog.ScanOptions{
 		From: o.start.File, Workers: s.opt.RecoveryWorkers, History: h, Unchecked: s.opt.RecoverCRC == Off, Visit: o.deliveries.Visit, Read: o.meter.Add,
-		Light: s.queues == nil || o.start.Partial, // only then Next is used
+		Light: s.queues == nil || o.start.Partial || !o.saved.Positions.Known, // only then their spans are used
 	})
 	if err != nil {
 		return err

@@ -6,7 +6,10 @@ import (
 	"maps"
 	"time"
 
+	"commitlab/engine/commitlog"
+	"commitlab/engine/fsutil"
 	"commitlab/engine/message"
+	"commitlab/engine/recovery"
 	"commitlab/engine/storedir"
 )
 
@@ -56,10 +59,7 @@ func (d *dispatcher) forget(topic string, dir storedir.Layout) error {
 		if err := d.log.Flush(); err != nil {
 			return err
 		}
-		deleted := maps.Clone(d.deleted)
-		if deleted == nil {
-			deleted = make(storedir.DeletedTopics)
-		}
+		deleted := d.deleted.Clone()
 		deleted[topic] = storedir.DeletedTopic{Before: end, Next: next}
 		if err := d.saveDeletions(deleted, dir); err != nil {
 			return err
@@ -72,14 +72,14 @@ func (d *dispatcher) forget(topic string, dir storedir.Layout) error {
 }
 
 // forgetForgotten drops what is remembered of deleted topics whose records have
-// left the log.
+// left the log, and saves the deletions that Open could not save.
 func (d *dispatcher) forgetForgotten(dir storedir.Layout) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	first := d.log.Min()
 	left := maps.Clone(d.deleted)
-	maps.DeleteFunc(left, func(_ string, t storedir.DeletedTopic) bool { return t.Before <= first })
-	if len(left) == len(d.deleted) {
+	maps.DeleteFunc(left, func(_ string, t storedir.DeletedTopic) bool { return t.Last() <= first })
+	if len(left) == len(d.deleted) && !d.unsaved {
 		return nil
 	}
 	return d.saveDeletions(left, dir)
@@ -91,10 +91,13 @@ func (d *dispatcher) forgetForgotten(dir storedir.Layout) error {
 func (d *dispatcher) cutDeletions(end int64, dir storedir.Layout) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	cut, changed := maps.Clone(d.deleted), false
+	cut, changed := d.deleted.Clone(), false
 	for topic, deletion := range cut {
-		if deletion.Before > end {
-			deletion.Before, changed = end, true
+		if deletion.Last() > end {
+			deletion.Before, changed = min(deletion.Before, end), true
+			for id, before := range deletion.QueueBefore {
+				deletion.QueueBefore[id] = min(before, end)
+			}
 			cut[topic] = deletion
 		}
 	}
@@ -109,7 +112,7 @@ func (d *dispatcher) saveDeletions(deleted storedir.DeletedTopics, dir storedir.
 	if err := dir.SaveDeletedTopics(deleted); err != nil {
 		return err
 	}
-	d.deleted = deleted
+	d.deleted, d.unsaved = deleted, false
 	return nil
 }
 
@@ -130,4 +133,61 @@ func (d *dispatcher) finishDeletions() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// findDeletions infers which topics RocketMQ has deleted, and returns all deletions if any is new.
+// Queues that still have entries of deleted records are marked to be rebuilt. No file changes.
+func (o *opener) findDeletions() (all storedir.DeletedTopics, err error) {
+	s := o.store
+	queues := s.queues
+	if queues == nil { // the evidence is lost once this engine has saved a checkpoint
+		if o.saved.Positions.Known || !mayExist(s.dir.ConsumeQueue()) {
+			return nil, nil
+		}
+		if queues, err = o.loadQueues(); err != nil { // the log alone can still be used
+			s.opt.Logger.Warn("the consume queues cannot be read, so topics that RocketMQ has deleted are not detected", "err", err)
+			return nil, nil
+		}
+		defer queues.Close()
+	}
+	e := recovery.Evidence{
+		Clean: o.clean, Saved: o.saved, Log: o.end.Queues, Listed: s.dir.ListedTopics(),
+		Queues: make(map[commitlog.QueueKey]commitlog.Range),
+	}
+	if e.Known, err = s.dir.LoadDeletedTopics(); err != nil {
+		return nil, err
+	}
+	for _, q := range queues.All() {
+		e.Queues[commitlog.QueueKey{Topic: q.Topic, ID: q.ID}] = commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()}
+	}
+	found, all := recovery.FindDeletions(e)
+	for _, d := range found {
+		s.opt.Logger.Warn("RocketMQ has deleted a topic; its records are kept out of the queue",
+			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before, "evidence", d.Reason, "recordedIn", s.dir.DeletedTopics())
+	}
+	for _, q := range queues.All() {
+		if before := all[q.Topic].BeforeIn(q.ID); q.MaxPhysical() > 0 && q.FirstPhysical() < before {
+			q.Discard()
+			from := recovery.Clamp(s.log.Min(), before, o.end.Offset)
+			o.start.Queues, o.start.Dispatch = min(o.start.Queues, from), min(o.start.Dispatch, from)
+		}
+	}
+	if len(found) == 0 {
+		return nil, nil
+	}
+	return all, nil
+}
+
+// recordDeletions saves what findDeletions returned. It must precede the abort marker and the
+// checkpoint, which overwrite the evidence. If the disk is full, the cleaner saves it later.
+func (o *opener) recordDeletions(all storedir.DeletedTopics) error {
+	if all == nil {
+		return nil
+	}
+	err := o.store.dir.SaveDeletedTopics(all)
+	if d := o.store.dispatch; d != nil && (err == nil || fsutil.IsDiskFull(err)) {
+		d.deleted, d.unsaved = all, err != nil
+		return nil
+	}
+	return err
 }

@@ -353,6 +353,21 @@ func TestH30_OffsetsGoOnBehindThoseGivenTwice(t *testing.T) {
 	}
 }
 
+// RocketMQ does not read the list of deletions. Its recovery may put the records of a deleted
+// topic back into the queue, which then also gets new messages.
+func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
+	o := small(Options{Dispatch: On})
+	dir, records := written(t, o, false, newMessage("t", 0, body(0)), newMessage("t", 0, body(1)), newMessage("t", 0, "new"))
+	deleted := storedir.DeletedTopics{"t": {Before: records[2].offset, Next: map[int32]int64{0: 2}}}
+	if err := storedir.Layout(dir).SaveDeletedTopics(deleted); err != nil {
+		t.Fatal(err)
+	}
+	checkAgreement(t, dir, o, func(s *Store) bool {
+		first, bodies := queueBodies(t, s, "t", 0)
+		return first == 2 && fmt.Sprint(bodies) == "[new]"
+	})
+}
+
 // Recovery by the rules of RocketMQ moves queues on over messages that it does not look
 // for, and made those of deleted topics anew to do so.
 func TestGivingUpUnitsMakesNoQueueOfADeletedTopic(t *testing.T) {

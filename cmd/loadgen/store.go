@@ -18,7 +18,7 @@ import (
 type storeCommand struct {
 	Stat   storeStatCommand   `cmd:"" help:"Print sizes, offsets, times and lag of log, index and each consume queue. Changes nothing."`
 	Query  storeQueryCommand  `cmd:"" help:"Find messages of a topic by key, or in a queue by offset or time. Changes nothing."`
-	Verify storeVerifyCommand `cmd:"" help:"Audit a store that nobody has open: log, consume queues and index against each other. Changes nothing. Exit code 1: damage was found."`
+	Verify storeVerifyCommand `cmd:"" help:"Audit a store that nobody has open: log, consume queues and index against each other. Changes nothing. Exit code 0: the store opens with every durable record, and opening repairs any fault listed. Exit code 1: it needs a repair, does not open, or has lost a durable record."`
 	Dump   storeDumpCommand   `cmd:"" help:"Print records, units of consume queues, headers of index files and the checkpoint. Changes nothing."`
 
 	DeleteExpired storeDeleteExpiredCommand `cmd:"" help:"Delete expired files of the commit log, and what points to them, of a store that nobody has open."`
@@ -32,8 +32,8 @@ type storeVerifyCommand struct {
 	EvenLocked bool `help:"Go on when a process has the store open; what it changes meanwhile looks like damage."`
 }
 
-// Run prints the report. Damage makes it exit with 1, a directory that cannot be
-// audited with 2.
+// Run prints the report. A fault that the next Open does not repair makes it exit with 1, a
+// directory that cannot be audited with 2.
 func (c *storeVerifyCommand) Run(ctx context.Context, con console) error {
 	r, err := audit.Verify(ctx, c.Dir, audit.Options{
 		IndexSlots: c.IndexSlots, IndexItems: c.IndexItems, EvenLocked: c.EvenLocked,
@@ -46,8 +46,11 @@ func (c *storeVerifyCommand) Run(ctx context.Context, con console) error {
 	} else {
 		err = con.text(func(w io.Writer) error { return printAudit(w, r) })
 	}
-	if err == nil && !r.Clean() {
-		err = fmt.Errorf("%s: faults found: %d", c.Dir, r.FaultCount)
+	switch {
+	case err == nil && r.Severity == audit.Fatal:
+		return fmt.Errorf("%s: %d faults; the store does not open, or has lost a durable record", c.Dir, r.FaultCount)
+	case err == nil && r.Severity == audit.Rebuildable:
+		return fmt.Errorf("%s: %d faults; no record is lost, and loadgen store repair rebuilds the queues and the index", c.Dir, r.FaultCount)
 	}
 	return err
 }
@@ -71,13 +74,15 @@ func printAudit(out io.Writer, r *audit.Report) error {
 		fmt.Fprintf(w, "note\t%s\n", n)
 	}
 	for _, f := range r.Faults {
-		fmt.Fprintf(w, "FAULT\t%s\n", f)
+		fmt.Fprintf(w, "FAULT\t%s: %s\n", f.Severity, f)
 	}
 	if more := r.FaultCount - len(r.Faults); more > 0 {
 		fmt.Fprintf(w, "FAULT\t%d more\n", more)
 	}
 	if r.Clean() {
 		fmt.Fprintln(w, "clean")
+	} else if r.Severity == audit.Recoverable {
+		fmt.Fprintln(w, "clean once opened: recovery repairs these faults and loses no durable record")
 	}
 	return w.Flush()
 }

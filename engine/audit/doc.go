@@ -20,10 +20,27 @@
 //
 // # What counts as a fault
 //
-// A [Fault] is what a store that was closed in order never has. It has the
-// file and the position. After a crash a fault may be what opening the store would mend:
-// a torn end of the log, units and items that are missing at the end. What is
-// unusual but lawful is a note.
+// A [Fault] is something that a cleanly closed store never has, with its file and position. What
+// is unusual but valid is a note; so are the topics that RocketMQ has deleted, which are inferred as
+// Open infers them. Each fault has a [Severity], and the report has the highest one.
+//
+// # Agreement with Open
+//
+// For an Open with the file sizes of the store and damage=refuse:
+//
+//  1. The report is not [Fatal] if and only if Open with recoverFrom=first succeeds and keeps every
+//     durable record. With the default recoverFrom, Open does not read old files and so does not
+//     notice corruption in them.
+//  2. If the report is clean or [Recoverable], Open also succeeds with the default recoverFrom, and
+//     after Close the report is clean.
+//
+// That leaves [Rebuildable]: the log is intact, but a queue or the index is wrong in a part that
+// Open may trust. A record that fails only its record CRC counts as lost, although Open checks that
+// CRC only with appendCRC=on. Neither can detect a change that no checksum covers, or distinguish
+// lost first files of the log from expired ones.
+//
+// The rules for the end of the log and for deleted topics are those of package recovery. Records,
+// queues and index are read and compared by separate code.
 //
 // Damage is reported once, where it is. A record whose body is damaged but whose
 // lengths are not still counts for its unit and its items.

@@ -142,6 +142,7 @@ func (d Dump) Records(ctx context.Context, dir string, line func(fmt.Stringer) e
 	show, faults := d.upTo(line), 0
 	showFaults := func() error {
 		for ; faults < len(r.Faults); faults++ {
+			r.Faults[faults].Severity = "" // it depends on the rest of the store
 			if err := line(FaultLine{"fault", r.Faults[faults]}); err != nil {
 				return err
 			}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+
+	"commitlab/engine/segment"
 )
 
 // nameDigits is the length of the names of log and queue files.
@@ -74,10 +76,40 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	// 20 digits with leading zeros: the order of names is that of the bases.
 	for i := 1; i < len(files); i++ {
 		if before, f := files[i-1], files[i]; before.end() != f.base {
-			r.fault(part, f.name, 0, "starts at %d, but %s ends at %d", f.base, before.name, before.end())
+			gap := Fault{Part: part, File: f.name, Severity: derived(part == CommitLog), offset: before.end()} // see findEnd
+			r.add(gap, "starts at %d, but %s ends at %d", f.base, before.name, before.end())
 		}
 	}
 	return files, nil
+}
+
+// auditSizes reports what Open rejects in a chain of files that should have a size: a larger file,
+// a smaller one unless short is allowed, and names that are not spaced by that size. An empty last
+// file is what a crash during its creation leaves.
+func (c chain) auditSizes(r *Report, part Part, size int64, short bool) {
+	for i, f := range c {
+		switch {
+		case f.size == 0 && i == len(c)-1:
+		case f.size > size || f.size < size && !short:
+			r.fault(Fatal, part, f.name, 0, "%d bytes, expected %d", f.size, size)
+		case i > 0 && size > 0 && ((f.base-c[0].base)%size != 0 || (f.base-c[i-1].base)/size > segment.MostMissing+1):
+			r.fault(Fatal, part, f.name, 0, "does not follow %s by whole files of %d bytes", c[i-1].name, size)
+		}
+	}
+}
+
+// usualSize returns the most frequent size of the files that are not empty; of several, the largest.
+func (c chain) usualSize() (size int64) {
+	count := make(map[int64]int)
+	for _, f := range c {
+		if f.size == 0 {
+			continue
+		}
+		if count[f.size]++; count[f.size] > count[size] || count[f.size] == count[size] && f.size > size {
+			size = f.size
+		}
+	}
+	return size
 }
 
 // A window reads files piece by piece, each piece with its own open and close:

@@ -33,7 +33,7 @@ func listIndex(r *Report, root string) (files []indexFile, err error) {
 	for _, e := range entries {
 		f := indexFile{e, filepath.Join("index", filepath.Base(e.Path))}
 		if f.Bytes < index.HeaderBytes {
-			r.fault(Index, f.name, 0, "%d bytes, a header has %d", f.Bytes, index.HeaderBytes)
+			r.fault(Recoverable, Index, f.name, 0, "%d bytes, a header has %d", f.Bytes, index.HeaderBytes)
 			continue
 		}
 		files = append(files, f)
@@ -116,6 +116,15 @@ func loadIndex(r *Report, root string, layout index.Layout, l *logWalk) (*indexW
 		return nil, err
 	}
 	r.Index.Files = len(files)
+	var sizes chain
+	for _, f := range files {
+		sizes = append(sizes, numbered{name: f.name, size: f.Bytes})
+	}
+	size := sizes.usualSize()
+	if layout != (index.Layout{}) {
+		size = layout.FileBytes()
+	}
+	sizes.auditSizes(r, Index, size, true)
 	files = slices.DeleteFunc(files, func(f indexFile) bool {
 		if f.Empty() {
 			r.note("%s has no items", f.name)
@@ -123,6 +132,16 @@ func loadIndex(r *Report, root string, layout index.Layout, l *logWalk) (*indexW
 		return f.Empty()
 	})
 	return &indexWalk{files: files, layout: layout, given: layout != index.Layout{}, exists: len(files) > 0, r: r, l: l}, nil
+}
+
+// unsynced reports whether Open checks files[0] item by item: it was not durable at a crash.
+func (w *indexWalk) unsynced() bool {
+	s := &w.r.State
+	if !s.Abort || len(w.files) == 0 {
+		return false
+	}
+	f := &w.files[0]
+	return s.Checkpoint == nil || f.Header.EndMs > s.Checkpoint.IndexMs || len(w.files) == 1 && f.items() < w.layout.Items-1
 }
 
 // load reads and audits files[0]. A file that cannot be understood is a fault and
@@ -139,13 +158,13 @@ func (w *indexWalk) load() error {
 		}
 	}
 	if w.layout.FileBytes() != int64(len(b)) {
-		w.r.fault(Index, f.name, 0, "%d bytes: its header and items agree with no number of slots and items", len(b))
+		w.r.fault(derived(w.unsynced()), Index, f.name, 0, "%d bytes: its header and items agree with no number of slots and items", len(b))
 		w.files = w.files[1:]
 		return nil
 	}
 	w.r.Index.FileSlots, w.r.Index.FileItems = w.layout.Slots, w.layout.Items
 	w.content, w.next = b, 1
-	w.layout.Audit(b, func(what string) { w.r.fault(Index, f.name, 0, "%s", what) })
+	w.layout.Audit(b, func(what string) { w.r.fault(derived(w.unsynced()), Index, f.name, 0, "%s", what) })
 	if f.items() >= w.layout.Items {
 		f.Header.Count = 0 // a fault by itself
 	}
@@ -195,7 +214,7 @@ func (w *indexWalk) skip() {
 // fault reports a fault of the next item.
 func (w *indexWalk) fault(format string, args ...any) {
 	position := w.layout.FileBytes() - int64(w.layout.Items-w.next)*index.ItemBytes
-	w.r.fault(Index, w.files[0].name, position, "item %d: %s", w.next, fmt.Sprintf(format, args...))
+	w.r.fault(derived(w.unsynced()), Index, w.files[0].name, position, "item %d: %s", w.next, fmt.Sprintf(format, args...))
 }
 
 // record compares the items of a record and audits those before it.
@@ -251,7 +270,8 @@ func (w *indexWalk) match(rec *message.Record) error {
 		w.pass(it)
 	}
 	if len(wanted) > 0 && w.exists {
-		w.r.undispatched(rec, Index, "index", 0, "%d of %d keys of the record at offset %d are missing", len(wanted), len(all), rec.PhysicalOffset)
+		// Open continues an index that ends early.
+		w.r.undispatched(rec, derived(len(w.files) == 0 && (w.r.State.Abort || rec.PhysicalOffset > w.last) || w.unsynced()), Index, "index", 0, "%d of %d keys of the record at offset %d are missing", len(wanted), len(all), rec.PhysicalOffset)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"commitlab/engine/commitlog"
 	"commitlab/engine/message"
 )
 
@@ -34,6 +35,18 @@ type logWalk struct {
 	// visit gets each record that can be decoded and states its own place. A view: valid
 	// until visit returns.
 	visit func(rec *message.Record) error
+
+	// What findEnd needs.
+	history        commitlog.History
+	runs           map[int64][]commitlog.Run // by the base of their file
+	firstFault     int64                     // log offset; noLimit if there is none
+	durableCorrupt map[int64]bool            // log offsets of corrupt records that were durable
+}
+
+// fault reports a fault at a position of a file. findEnd may raise its severity.
+func (l *logWalk) fault(f numbered, at int64, format string, args ...any) {
+	l.firstFault = min(l.firstFault, f.base+at)
+	l.r.add(Fault{Part: CommitLog, File: f.name, Position: at, Severity: Recoverable, offset: f.base + at}, format, args...)
 }
 
 func newLogWalk(r *Report, root string) (*logWalk, error) {
@@ -41,7 +54,11 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &logWalk{files: files, src: window{chunk: logChunk}, probe: window{chunk: probeChunk}, r: r}
+	l := &logWalk{
+		files: files, src: window{chunk: logChunk}, probe: window{chunk: probeChunk}, r: r,
+		history: commitlog.History{Durable: noLimit}, runs: make(map[int64][]commitlog.Run),
+		firstFault: noLimit, durableCorrupt: make(map[int64]bool),
+	}
 	r.CommitLog.Files = len(files)
 	for _, f := range files {
 		r.CommitLog.Bytes += f.size
@@ -82,7 +99,7 @@ func (l *logWalk) run(ctx context.Context) error {
 			if err != nil || j == len(l.files) {
 				return err // the end
 			}
-			l.r.fault(CommitLog, f.name, at, "nothing was written at offset %d, but at byte %d of %s something is", f.base+at, p, l.files[j].name)
+			l.fault(f, at, "nothing was written at offset %d, but at byte %d of %s something is", f.base+at, p, l.files[j].name)
 			// Up to three bytes of a size may be zero.
 			i = j
 			if at, err = l.resume(l.files[i], max(p-3, 0)); err != nil {
@@ -98,7 +115,7 @@ func (l *logWalk) run(ctx context.Context) error {
 		if resume == f.size {
 			behind = "nothing in the rest of the file can be read"
 		}
-		l.r.fault(CommitLog, f.name, at, "offset %d: %v; %s", f.base+at, fault, behind)
+		l.fault(f, at, "offset %d: %v; %s", f.base+at, fault, behind)
 		at = resume
 	}
 	return nil
@@ -114,6 +131,7 @@ func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckEr
 	}
 	if len(head) < message.BlankBytes {
 		l.r.note("%s has only %d bytes after its last record, too few for a blank record; RocketMQ's recovery would end the log there", f.name, left)
+		l.seal(f, at)
 		return f.size, nil, nil
 	}
 	size, magic := message.Stated(head)
@@ -122,6 +140,7 @@ func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckEr
 			return at + 1, &message.CheckError{Step: message.StepBlank, Got: size, Want: left}, nil
 		}
 		l.r.CommitLog.Blanks++
+		l.seal(f, at)
 		return f.size, nil, nil
 	}
 	switch {
@@ -152,6 +171,11 @@ func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *mes
 	}
 	if bad != nil {
 		fault = bad.(*message.CheckError)
+	}
+	if fault == nil && undecodable == nil {
+		l.addToRun(f, at, &rec, b)
+	} else if len(b) >= statedBytes && int64(binary.BigEndian.Uint64(b[statedOffsetAt:])) == f.base+at {
+		l.durableCorrupt[f.base+at] = l.history.Clean || undecodable == nil && rec.StoreTimestamp < l.history.DurableMs
 	}
 	if undecodable != nil || rec.PhysicalOffset != f.base+at {
 		return at + 1, fault, nil

@@ -12,6 +12,7 @@ import (
 	"sort"
 	"strconv"
 
+	"commitlab/engine/commitlog"
 	"commitlab/engine/consumequeue"
 	"commitlab/engine/message"
 )
@@ -24,11 +25,14 @@ type queue struct {
 	topic        string
 	id           int32
 	dir          string // relative to the store
-	files        chain
-	first, limit int64 // queue offsets that the files have place for
+	listed       chain  // all of its files
+	files        chain  // the same, or none if they cannot hold entries
+	first, limit int64  // queue offsets that the files have place for
 	src          window
-	seen         []uint64 // bit for each unit from the first on: a record has it; nil if none has
-	end          int64    // queue offset behind the last unit, once restOf has run
+	seen         []uint64        // bit for each unit from the first on: a record has it; nil if none has
+	end          int64           // queue offset behind the last unit, once restOf has run
+	covers       commitlog.Range // the records from its first entry to its last, once restOf has run
+	trusted      int64           // queue offset after the last entry that Open does not compare with the log
 
 	ext       chain // of its extension; listed when the first unit leads there
 	extSrc    window
@@ -74,10 +78,12 @@ type queueTable struct {
 	all    []*queue                    // by topic, then id
 	r      *Report
 	root   string
+	// pointsAt has, for each queue, the log offset in its first entry that points past the log end.
+	pointsAt map[int64]bool
 }
 
 func loadQueues(r *Report, root string) (*queueTable, error) {
-	t := &queueTable{byName: make(map[string]map[int32]*queue), r: r, root: root}
+	t := &queueTable{byName: make(map[string]map[int32]*queue), r: r, root: root, pointsAt: make(map[int64]bool)}
 	topics, err := subdirectories(r, root, "consumequeue")
 	if err != nil {
 		return nil, err
@@ -97,6 +103,14 @@ func loadQueues(r *Report, root string) (*queueTable, error) {
 	}
 	slices.SortFunc(t.all, func(a, b *queue) int { return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.id, b.id)) })
 	r.Queues.Queues = len(t.all)
+	var files chain
+	for _, q := range t.all {
+		files = append(files, q.listed...)
+	}
+	size := files.usualSize()
+	for _, q := range t.all {
+		q.listed.auditSizes(r, ConsumeQueue, size, true)
+	}
 	return t, nil
 }
 
@@ -111,14 +125,19 @@ func (t *queueTable) load(root, topic, dir string) error {
 		return err
 	}
 	t.r.Queues.Files += len(files)
+	listed := files
 	for _, f := range files {
 		if f.base%consumequeue.UnitBytes != 0 || f.size%consumequeue.UnitBytes != 0 {
-			t.r.fault(ConsumeQueue, f.name, 0, "base %d and size %d are to be multiples of %d; the queue is left out", f.base, f.size, consumequeue.UnitBytes)
+			severity := Rebuildable
+			if f.base%consumequeue.UnitBytes != 0 {
+				severity = Fatal
+			}
+			t.r.fault(severity, ConsumeQueue, f.name, 0, "base %d and size %d are to be multiples of %d; the queue is left out", f.base, f.size, consumequeue.UnitBytes)
 			files = nil
 			break
 		}
 	}
-	q := &queue{topic: topic, id: int32(id), dir: dir, files: files, src: window{chunk: queueChunk}}
+	q := &queue{topic: topic, id: int32(id), dir: dir, listed: listed, files: files, src: window{chunk: queueChunk}}
 	if n := len(files); n > 0 {
 		q.first, q.limit = files[0].base/consumequeue.UnitBytes, files[n-1].end()/consumequeue.UnitBytes
 	}
@@ -197,13 +216,15 @@ func (q *queue) find(physical, guess int64) (offset int64, found bool, err error
 // place compares the unit at one place of a record with it.
 func (t *queueTable) place(rec *message.Record, place message.Place) error {
 	topic := string(place.Topic)
-	if rec.PhysicalOffset < t.r.State.DeletedTopics[topic].Before {
+	if rec.PhysicalOffset < t.r.State.DeletedTopics[topic].BeforeIn(place.QueueID) {
 		return nil
 	}
+	// Open compares the queues with the log from their durable offset on.
+	severity := derived(rec.PhysicalOffset >= t.r.State.positions().QueuesDurable)
 	q := t.byName[topic][place.QueueID]
 	if q == nil {
 		dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(place.QueueID)))
-		t.r.undispatched(rec, ConsumeQueue, dir, 0, "queue is missing, but the record at offset %d belongs in it, at queue offset %d", rec.PhysicalOffset, place.QueueOffset)
+		t.r.undispatched(rec, severity, ConsumeQueue, dir, 0, "queue is missing, but the record at offset %d belongs in it, at queue offset %d", rec.PhysicalOffset, place.QueueOffset)
 		return nil
 	}
 	got, f, position, ok, err := q.read(place.QueueOffset)
@@ -211,19 +232,23 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 		return err
 	}
 	if !ok {
-		t.r.undispatched(rec, ConsumeQueue, q.dir, 0, "no file has queue offset %d, where the record at offset %d belongs", place.QueueOffset, rec.PhysicalOffset)
+		t.r.undispatched(rec, severity, ConsumeQueue, q.dir, 0, "no file has queue offset %d, where the record at offset %d belongs", place.QueueOffset, rec.PhysicalOffset)
 		return nil
 	}
 	fault := func(format string, args ...any) {
-		t.r.fault(ConsumeQueue, f.name, position, "queue offset %d "+format, append([]any{place.QueueOffset}, args...)...)
+		t.r.fault(severity, ConsumeQueue, f.name, position, "queue offset %d "+format, append([]any{place.QueueOffset}, args...)...)
 	}
 	if q.marked(place.QueueOffset) {
 		if got.PhysicalOffset != rec.PhysicalOffset { // else the record names a light queue twice
+			severity = Rebuildable
 			fault("is that of two records, the second at offset %d", rec.PhysicalOffset)
 		}
 		return nil
 	}
 	q.mark(place.QueueOffset)
+	if severity == Rebuildable {
+		q.trusted = max(q.trusted, place.QueueOffset+1)
+	}
 	// RocketMQ 4.9 recovers before it knows its table of delays: units that it creates
 	// then have no time of delivery.
 	want := consumequeue.Unit{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCode(nil)}
@@ -234,7 +259,7 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 	sum := &t.r.Queues
 	switch {
 	case got == consumequeue.Unit{}:
-		t.r.undispatched(rec, ConsumeQueue, f.name, position, "queue offset %d is empty, the record at offset %d is missing", place.QueueOffset, rec.PhysicalOffset)
+		t.r.undispatched(rec, severity, ConsumeQueue, f.name, position, "queue offset %d is empty, the record at offset %d is missing", place.QueueOffset, rec.PhysicalOffset)
 		return nil
 	case got != want:
 		fault("is %s, but the record there is %s", unitText(got), unitText(want))
@@ -304,6 +329,7 @@ func (t *queueTable) unclaimed(l *logWalk) error {
 func (t *queueTable) restOf(q *queue, l *logWalk) error {
 	empty := int64(-1)  // queue offset of the first empty unit
 	var used, live bool // one stood before: of a message, of a record in the log
+	var pastEnd bool    // an earlier entry points past the end of the log
 	for offset := q.first; offset < q.limit; offset++ {
 		u, f, position, ok, err := q.read(offset)
 		if err != nil {
@@ -318,14 +344,22 @@ func (t *queueTable) restOf(q *queue, l *logWalk) error {
 			}
 			continue
 		}
+		// After a crash Open ends the queue at the first entry that is neither durable nor valid.
+		torn := t.r.State.Abort && offset >= q.trusted
 		if empty >= 0 {
-			t.r.fault(ConsumeQueue, f.name, position, "queue offset %d is in use, but %d is empty", offset, empty)
+			t.r.fault(derived(torn && empty >= q.trusted), ConsumeQueue, f.name, position, "queue offset %d is in use, but %d is empty", offset, empty)
 			empty = -1
 		}
 		t.r.Queues.Units++
 		q.end = offset + 1
-		fault := func(what string) {
-			t.r.fault(ConsumeQueue, f.name, position, "queue offset %d is %s: %s", offset, unitText(u), what)
+		first := q.covers.To == 0
+		if u.Valid() && !u.IsPrefill() {
+			if q.covers.To = max(q.covers.To, u.End()); first {
+				q.covers.From = u.PhysicalOffset
+			}
+		}
+		fault := func(repaired bool, what string) {
+			t.r.fault(derived(repaired), ConsumeQueue, f.name, position, "queue offset %d is %s: %s", offset, unitText(u), what)
 		}
 		switch {
 		case q.marked(offset):
@@ -333,17 +367,20 @@ func (t *queueTable) restOf(q *queue, l *logWalk) error {
 			continue
 		case u.IsPrefill():
 			if t.r.Queues.Prefill++; used && len(t.r.State.Skipped) == 0 {
-				fault("a pre-fill unit behind one of a message")
+				fault(false, "a pre-fill unit behind one of a message")
 			}
 			continue
 		case !u.Valid():
-			fault("no unit can be like that")
+			fault(torn, "no unit can be like that")
 		case u.PhysicalOffset < t.r.CommitLog.Min:
 			if t.r.Queues.Expired++; live {
-				fault(fmt.Sprintf("points before the log, which begins at %d, behind a unit that does not", t.r.CommitLog.Min))
+				fault(torn, fmt.Sprintf("points before the log, which begins at %d, behind a unit that does not", t.r.CommitLog.Min))
 			}
 		case u.End() > t.r.CommitLog.End:
-			fault(fmt.Sprintf("points behind the end of the log, %d", t.r.CommitLog.End))
+			if !pastEnd {
+				t.pointsAt[u.PhysicalOffset], pastEnd = true, true
+			}
+			fault(offset >= q.trusted, fmt.Sprintf("points behind the end of the log, %d", t.r.CommitLog.End))
 		default:
 			if _, ok := t.r.skipped(u.PhysicalOffset); ok {
 				break
@@ -352,7 +389,8 @@ func (t *queueTable) restOf(q *queue, l *logWalk) error {
 			if err != nil {
 				return err
 			}
-			fault("points at " + what)
+			// Open rebuilds a queue that starts with deleted records.
+			fault(q.covers.From < t.r.State.DeletedTopics[q.topic].BeforeIn(q.id), "points at "+what)
 		}
 		used = true
 	}

@@ -2,7 +2,9 @@ package audit
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 )
 
 // listLimit is how many faults of one part, and how many notes, a report lists.
@@ -20,12 +22,39 @@ const (
 	Root         Part = "root" // checkpoint, progress of delayed messages
 )
 
+// A Severity is what a fault means for the store; see the package comment.
+type Severity string
+
+// The severities, in ascending order.
+const (
+	// Recoverable: the next Open repairs the fault, and no durable record is lost.
+	Recoverable Severity = "recoverable"
+	// Rebuildable: no record is lost, but readers may miss messages until the queues and the index
+	// are rebuilt from the log.
+	Rebuildable Severity = "rebuildable"
+	// Fatal: Open fails, or a durable record is lost.
+	Fatal Severity = "fatal"
+)
+
+var severities = []Severity{Recoverable, Rebuildable, Fatal}
+
+// derived is the severity of a fault in a queue or the index that Open does or does not repair.
+func derived(repaired bool) Severity {
+	if repaired {
+		return Recoverable
+	}
+	return Rebuildable
+}
+
 // A Fault is one thing that is wrong.
 type Fault struct {
-	Part     Part   `json:"part"`
-	File     string `json:"file"`     // relative to the store
-	Position int64  `json:"position"` // byte in the file
-	What     string `json:"what"`
+	Part     Part     `json:"part"`
+	File     string   `json:"file"`     // relative to the store
+	Position int64    `json:"position"` // byte in the file
+	What     string   `json:"what"`
+	Severity Severity `json:"severity,omitempty"` // empty in a dump
+
+	offset int64 // log offset, for a fault of the commit log
 }
 
 func (f Fault) String() string { return fmt.Sprintf("%s at byte %d: %s", f.File, f.Position, f.What) }
@@ -33,6 +62,7 @@ func (f Fault) String() string { return fmt.Sprintf("%s at byte %d: %s", f.File,
 // A Report is the result of Verify.
 type Report struct {
 	Dir        string       `json:"dir"`
+	Severity   Severity     `json:"severity,omitempty"` // the highest of all faults; empty if there is none
 	FaultCount int          `json:"faultCount"`
 	Faults     []Fault      `json:"faults"` // at most 20 for each part
 	Notes      []string     `json:"notes"`  // lawful, but worth knowing; at most 20
@@ -48,7 +78,13 @@ func newReport(dir string) *Report {
 	return &Report{Dir: dir, Faults: []Fault{}, Notes: []string{}, byPart: make(map[Part]int)}
 }
 
-// Clean reports whether nothing is wrong.
+func (r *Report) clone() *Report {
+	c := *r
+	c.Faults, c.Notes, c.byPart = slices.Clone(r.Faults), slices.Clone(r.Notes), maps.Clone(r.byPart)
+	return &c
+}
+
+// Clean reports whether there is no fault of any severity, as after a clean Close.
 func (r *Report) Clean() bool { return r.FaultCount == 0 }
 
 // LogReport sums up the commit log. Offsets are physical, times epoch ms.
@@ -90,10 +126,18 @@ type IndexReport struct {
 	PhysicalEnd int64 `json:"physicalEnd"`
 }
 
-func (r *Report) fault(part Part, file string, position int64, format string, args ...any) {
+func (r *Report) fault(s Severity, part Part, file string, position int64, format string, args ...any) {
+	r.add(Fault{Part: part, File: file, Position: position, Severity: s}, format, args...)
+}
+
+func (r *Report) add(f Fault, format string, args ...any) {
 	r.FaultCount++
-	if r.byPart[part]++; r.byPart[part] <= listLimit {
-		r.Faults = append(r.Faults, Fault{part, file, position, fmt.Sprintf(format, args...)})
+	if slices.Index(severities, f.Severity) > slices.Index(severities, r.Severity) {
+		r.Severity = f.Severity
+	}
+	if r.byPart[f.Part]++; r.byPart[f.Part] <= listLimit {
+		f.What = fmt.Sprintf(format, args...)
+		r.Faults = append(r.Faults, f)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"commitlab/engine/fsutil"
 	"commitlab/engine/index"
 	"commitlab/engine/message"
+	"commitlab/engine/recovery"
 	"commitlab/engine/storedir"
 )
 
@@ -65,22 +66,46 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 		}
 	}
 	r := newReport(dir)
-	state, err := readState(r, dir, o.EvenLocked)
+	var err error
+	if r.State, err = readState(r, dir, o.EvenLocked); err != nil {
+		return nil, err
+	}
+	again := r.clone()
+	found, all, err := r.audit(ctx, layout)
 	if err != nil {
 		return nil, err
 	}
-	r.State = state
+	if len(found) == 0 {
+		return r, nil
+	}
+	// Only the whole log shows which records were deleted, so it is read a second time.
+	again.State.DeletedTopics = all
+	if _, _, err := again.audit(ctx, layout); err != nil {
+		return nil, err
+	}
+	for _, d := range found {
+		again.note("RocketMQ deleted the records of %s/%d before offset %d: %s", d.Topic, d.ID, d.Before, d.Reason)
+	}
+	return again, nil
+}
+
+// audit reads log, queues and index into a report that has its State. It returns the deletions
+// that are not in the State, and all deletions.
+func (r *Report) audit(ctx context.Context, layout index.Layout) (found []recovery.Deletion, all storedir.DeletedTopics, err error) {
+	dir := r.Dir
 	l, err := newLogWalk(r, dir)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	l.history = r.State.history(dir)
+	l.files.auditSizes(r, CommitLog, l.files.usualSize(), false)
 	queues, err := loadQueues(r, dir)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	items, err := loadIndex(r, dir, layout, l)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	l.visit = func(rec *message.Record) error {
 		if err := queues.record(rec); err != nil {
@@ -89,13 +114,14 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 		return items.record(rec)
 	}
 	if err := l.run(ctx); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if err := errors.Join(queues.unclaimed(l), items.unclaimed()); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	r.auditState(queues)
-	return r, nil
+	found, all = r.findDeletions(l.findEnd(queues), queues)
+	return found, all, nil
 }
 
 // readState reads what lies in the root.
@@ -128,29 +154,37 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	case errors.Is(err, fs.ErrNotExist):
 		r.note("there is no checkpoint")
 	default:
-		r.fault(Root, "checkpoint", 0, "%v", err)
+		r.fault(Fatal, Root, "checkpoint", 0, "%v", err)
 	}
 	if s.DelayOffset, err = layout.LoadDelayOffsets(); err != nil {
-		r.fault(Root, "config/delayOffset.json", 0, "%v", err)
+		r.fault(Fatal, Root, "config/delayOffset.json", 0, "%v", err)
 	}
 	if s.Skipped, err = layout.LoadSkipped(); err != nil {
-		r.fault(Root, "config/skippedRanges.json", 0, "%v", err)
+		r.fault(Fatal, Root, "config/skippedRanges.json", 0, "%v", err)
 	}
 	for _, gap := range s.Skipped {
 		r.note("the log is damaged from offset %d to %d, and the store skips that range", gap.From, gap.To)
 	}
 	if s.DeletedTopics, err = layout.LoadDeletedTopics(); err != nil {
-		r.fault(Root, "config/deletedTopics.json", 0, "%v", err)
+		r.fault(Fatal, Root, "config/deletedTopics.json", 0, "%v", err)
 	}
 	return s, nil
 }
 
 // undispatched adds the fault that a queue or the index lacks a record, unless the record waits
 // to be confirmed.
-func (r *Report) undispatched(rec *message.Record, part Part, file string, position int64, format string, args ...any) {
+func (r *Report) undispatched(rec *message.Record, s Severity, part Part, file string, position int64, format string, args ...any) {
 	if c := r.State.Checkpoint; c == nil || !c.Replicated || rec.PhysicalOffset+int64(rec.Size) <= c.ConfirmOffset {
-		r.fault(part, file, position, format, args...)
+		r.fault(s, part, file, position, format, args...)
 	}
+}
+
+// positions returns the durable positions of the checkpoint; zero if it has none.
+func (s *State) positions() storedir.Positions {
+	if s.Checkpoint == nil {
+		return storedir.Positions{}
+	}
+	return s.Checkpoint.Positions
 }
 
 // skipped returns the skipped range around a log offset.
@@ -167,7 +201,7 @@ func (r *Report) skipped(offset int64) (gap storedir.SkippedRange, ok bool) {
 // that the progress of delayed messages lies within their queues.
 func (r *Report) auditState(queues *queueTable) {
 	if c := r.State.Checkpoint; c != nil && min(c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs) < 0 {
-		r.fault(Root, "checkpoint", 0, "times %d, %d, %d: negative", c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs)
+		r.fault(Rebuildable, Root, "checkpoint", 0, "times %d, %d, %d: negative", c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs)
 	}
 	for _, level := range slices.Sorted(maps.Keys(r.State.DelayOffset)) {
 		end := int64(0)
@@ -175,7 +209,7 @@ func (r *Report) auditState(queues *queueTable) {
 			end = q.end
 		}
 		if offset := r.State.DelayOffset[level]; offset < 0 || offset > end {
-			r.fault(Root, "config/delayOffset.json", 0, "level %d was delivered up to %d, but its queue ends at %d", level, offset, end)
+			r.fault(Recoverable, Root, "config/delayOffset.json", 0, "level %d was delivered up to %d, but its queue ends at %d", level, offset, end)
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"maps"
 	"sync"
 	"sync/atomic"
 
@@ -62,8 +61,8 @@ type Run struct {
 	Sealed bool
 	// Reason is why the bytes at To are no record, nil if Sealed.
 	Reason error
-	// Next has the next queue offset of each queue with records in the run.
-	Next map[QueueKey]int64
+	// Queues has the records of each queue in the run; nil if there are no records.
+	Queues *QueueMap[Span]
 }
 
 // A Place is the queue, queue offset and store time in a record.
@@ -79,7 +78,7 @@ type ScanOptions struct {
 	From    int // index of the first file
 	Workers int // files read at a time
 	History History
-	// Light: Run.Next has light queues as well, whose offsets stand in the properties.
+	// Light: Run.Queues has light queues as well, whose offsets stand in the properties.
 	Light bool
 	// Unchecked: no checksum is verified, unless files were Reused.
 	Unchecked bool
@@ -125,10 +124,9 @@ type scanner struct {
 	file *segment.File
 	data []byte
 
-	read   int64           // position up to which Read was called
-	asked  int64           // position up to which pages were prefetched
-	rec    message.Record  // the one at hand
-	queues QueueMap[int64] // next queue offsets in the run at hand
+	read  int64          // position up to which Read was called
+	asked int64          // position up to which pages were prefetched
+	rec   message.Record // the one at hand
 }
 
 func (s *scanner) run() (scan FileScan, err error) {
@@ -183,7 +181,6 @@ func (s *scanner) progress(pos int64) {
 func (s *scanner) walk(pos int64) (run Run, err error) {
 	base := s.file.Base()
 	run = Run{From: base + pos}
-	s.queues = QueueMap[int64]{}
 	for {
 		if pos >= s.read+progressBytes {
 			s.progress(pos)
@@ -200,43 +197,20 @@ func (s *scanner) walk(pos int64) (run Run, err error) {
 			break
 		}
 		next := pos + int64(rec.Size)
-		if h := &s.opt.History; !h.Covers(base+next, rec.StoreTimestamp) && (torn(rec, next) || h.Reused && !whole(s.data[pos:next])) {
-			run.Reason = errTorn
+		if run.Reason = s.opt.History.Torn(rec, s.data[pos:next], next); run.Reason != nil {
 			break
 		}
-		s.note(&run, rec)
+		run.Add(rec, s.opt.Light)
+		if s.opt.Visit != nil {
+			s.opt.Visit(rec)
+		}
 		pos = next
 		if pos == int64(len(s.data)) {
 			run.To, run.Sealed = base+pos, true
 			break
 		}
 	}
-	run.Next = maps.Collect(s.queues.All())
 	return run, nil
-}
-
-// note adds a valid record to its run.
-func (s *scanner) note(run *Run, rec *message.Record) {
-	queued := message.TransactionOf(rec.SysFlag).Queued()
-	if run.Records == 0 {
-		run.First = Place{QueueKey{string(rec.Topic), rec.QueueID}, rec.QueueOffset, queued, rec.StoreTimestamp}
-		run.LatestMs = rec.StoreTimestamp
-	}
-	run.Records++
-	run.LatestMs = max(run.LatestMs, rec.StoreTimestamp)
-	if queued {
-		next := s.queues.OfBytes(rec.Topic, rec.QueueID)
-		*next = max(*next, rec.QueueOffset+1)
-		if s.opt.Light {
-			for place := range rec.LightPlaces() {
-				next := s.queues.OfBytes(place.Topic, place.QueueID)
-				*next = max(*next, place.QueueOffset+1)
-			}
-		}
-	}
-	if s.opt.Visit != nil {
-		s.opt.Visit(rec)
-	}
 }
 
 // resume returns the position of the next valid record behind the damage at position bad.

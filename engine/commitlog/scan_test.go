@@ -43,8 +43,11 @@ func TestB44_ScanAllocatesNothingPerRecord(t *testing.T) {
 	for _, s := range scans {
 		for _, run := range s.Runs {
 			found += run.Records
-			for key, n := range run.Next {
-				next[key] = max(next[key], n)
+			if run.Records == 0 {
+				continue
+			}
+			for key, span := range run.Queues.All() {
+				next[key] = max(next[key], span.Next)
 			}
 		}
 	}

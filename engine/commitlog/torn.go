@@ -10,6 +10,15 @@ import (
 // errTorn is the reason of a record that torn reports.
 var errTorn = errors.New("a sector of topic or properties was never written")
 
+// Torn returns an error for a valid record that is not known to be durable and that a power cut
+// has left incomplete. b is its bytes, and end is the position of its end within its file.
+func (h *History) Torn(rec *message.Record, b []byte, end int64) error {
+	if !h.Covers(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp) && (torn(rec, end) || h.Reused && !whole(b)) {
+		return errTorn
+	}
+	return nil
+}
+
 // whole reports whether a record is valid by a checksum over all of it. In a recycled
 // file a sector that was never written has older bytes, and nothing else distinguishes
 // them from those of the record.

@@ -74,7 +74,7 @@ func (t *Table) LostFirst(minPhysical int64) (lost bool) {
 			continue
 		}
 		t.opt.Logger.Warn("consume queue has lost its first files; it is built again from the log", "queue", e.dir, "firstFile", files[0].Path())
-		e.lostFirst, lost = true, true
+		e.discard, lost = true, true
 	}
 	return lost
 }

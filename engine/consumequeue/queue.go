@@ -48,8 +48,9 @@ type Queue struct {
 	files *segment.Queue // safe for concurrent use
 
 	// What load has read, so that questions about the ends need no open file; immutable.
-	first, last message
-	lostFirst   bool // set by Table.LostFirst, before settle
+	first, last   message
+	firstPhysical int64
+	discard       bool // set by Discard, before settle
 
 	putMu    sync.Mutex // orders Put, Skip, Reset and what closes, cuts or erases
 	closed   bool       // guarded by putMu
@@ -98,6 +99,13 @@ func (q *Queue) Max() int64 { return q.max.Load() }
 // MaxPhysical is the log offset behind the record of the last unit, 0 if there is
 // none. It is raised before Max, and deleting the unit's file does not lower it.
 func (q *Queue) MaxPhysical() int64 { return q.maxPhysical.Load() }
+
+// FirstPhysical is the log offset of the record of the first entry that the files had when the
+// queue was loaded, 0 if there was none. For recovery.
+func (q *Queue) FirstPhysical() int64 { return q.firstPhysical }
+
+// Discard makes [Table.Settle] empty the queue, so that it is rebuilt from the log.
+func (q *Queue) Discard() { q.discard = true }
 
 // Files is the number of files, each of which costs a mapping and a descriptor once
 // it was used.

@@ -55,8 +55,12 @@ func (q *Queue) recover() error {
 		}
 		q.min.Store(files[0].Base() / UnitBytes)
 		q.place(end)
+		if u, err := q.at(q.min.Load()); err == nil {
+			q.firstPhysical = u.PhysicalOffset
+		}
 		return nil
 	}
+	q.firstPhysical = s.first.unit.PhysicalOffset
 	q.max.Store(end)
 	q.maxPhysical.Store(s.last.unit.End())
 	if q.min.Store(end); s.first.ok() {
@@ -69,7 +73,7 @@ func (q *Queue) recover() error {
 // of the last one with erase. What a killed process left in the page cache
 // counts as not yet synced.
 func (q *Queue) settle() error {
-	if q.lostFirst {
+	if q.discard {
 		return q.reset(0)
 	}
 	end := q.max.Load() * UnitBytes

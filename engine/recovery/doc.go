@@ -1,10 +1,11 @@
 // Package recovery decides what Open does with a store directory, by plain values:
 //
-//	Directory ─► FindStart    the log file from which records are verified, and the log
-//	                          offset from which they are dispatched again
-//	scans     ─► FindEnd      the log end: a torn tail is cut, damage is refused, skipped
-//	                          or truncated
-//	records   ─► Deliveries   the delayed messages that were delivered already
+//	Directory ─► FindStart      the log file from which records are verified, and the log
+//	                            offset from which they are dispatched again
+//	scans     ─► FindEnd        the log end: a torn tail is cut, damage is refused, skipped
+//	                            or truncated
+//	Evidence  ─► FindDeletions  the records of topics that RocketMQ has deleted
+//	records   ─► Deliveries     the delayed messages that were delivered already
 //
 // It reads and writes no file. Package engine gathers the values and applies the
 // decisions (engine/recover.go).

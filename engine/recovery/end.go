@@ -24,8 +24,8 @@ type End struct {
 	Skipped commitlog.Ranges
 	// Damages were found by this scan: they are skipped, or the log is truncated there.
 	Damages []*commitlog.DamageError
-	// Next is the next queue offset of each queue, by the records below Offset.
-	Next map[commitlog.QueueKey]int64
+	// Queues has the records below Offset of each queue.
+	Queues map[commitlog.QueueKey]commitlog.Span
 	// LatestMs is the latest store time of a record below Offset, epoch ms.
 	LatestMs int64
 }
@@ -50,7 +50,7 @@ var errMissingFiles = errors.New("the files that follow are missing")
 //
 // By the policy Refuse damage is returned as a [*commitlog.DamageError].
 func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (End, error) {
-	e := End{Next: make(map[commitlog.QueueKey]int64)}
+	e := End{Queues: make(map[commitlog.QueueKey]commitlog.Span)}
 	if len(scans) == 0 && h.Durable <= 0 {
 		return e, nil
 	}
@@ -119,9 +119,9 @@ func (e End) finish(scans []commitlog.FileScan, h commitlog.History, policy stri
 func (e *End) append(r placedRun) {
 	if r.Records > 0 {
 		e.LatestMs = max(e.LatestMs, r.LatestMs)
-	}
-	for key, next := range r.Next {
-		e.Next[key] = max(e.Next[key], next)
+		for key, span := range r.Queues.All() {
+			e.Queues[key] = e.Queues[key].Then(span)
+		}
 	}
 	e.Offset = r.after
 }
@@ -133,12 +133,13 @@ func (e *End) skip(to int64) {
 }
 
 // stale reports whether a run is left over from before the log was cut: its first
-// record is older than one before it, or its queue offset was given again.
+// record is older than one before it, or its queue offset was given again. Offset 0 is no
+// evidence: the topic may have been deleted and created again.
 func (e *End) stale(r commitlog.Run) bool {
 	if r.Records == 0 {
 		return true // a blank alone
 	}
-	return r.First.StoreMs < e.LatestMs || r.First.Queued && r.First.QueueOffset < e.Next[r.First.Queue]
+	return r.First.StoreMs < e.LatestMs || r.First.Queued && r.First.QueueOffset > 0 && r.First.QueueOffset < e.Queues[r.First.Queue].Next
 }
 
 // damage returns the damage at the end so far, or nil if the log may end there. runs

@@ -14,12 +14,12 @@ var errTest = errors.New("bytes that the test calls bad")
 // record has the queue offset and store time of its place divided by ten.
 func row(from, to int64, sealed bool) commitlog.Run {
 	key := commitlog.QueueKey{Topic: "t"}
-	r := commitlog.Run{From: from, To: to, Sealed: sealed, Next: make(map[commitlog.QueueKey]int64)}
+	r := commitlog.Run{From: from, To: to, Sealed: sealed, Queues: new(commitlog.QueueMap[commitlog.Span])}
 	if to > from {
 		r.Records = (to - from) / 10
 		r.First = commitlog.Place{Queue: key, QueueOffset: from / 10, Queued: true, StoreMs: from / 10}
 		r.LatestMs = to/10 - 1
-		r.Next[key] = to / 10
+		*r.Queues.Of(key.Topic, key.ID) = commitlog.Span{From: from, To: to, Next: to / 10}
 	}
 	if !sealed {
 		r.Reason = errTest
@@ -136,7 +136,7 @@ func TestTheNextQueueOffsetIsThatOfWhatIsKept(t *testing.T) {
 	scans := scansOf(rows(row(0, 90, true)), rows(row(100, 130, false), row(150, 170, false)))
 	for policy, want := range map[string]int64{Skip: 17, Truncate: 13} {
 		e, err := FindEnd(scans, commitlog.History{Durable: 170}, policy)
-		if got := e.Next[commitlog.QueueKey{Topic: "t"}]; err != nil || got != want {
+		if got := e.Queues[commitlog.QueueKey{Topic: "t"}].Next; err != nil || got != want {
 			t.Errorf("%s: next queue offset %d, %v; want %d", policy, got, err, want)
 		}
 	}

@@ -13,9 +13,9 @@ import (
 // disk until Truncate. That takes the file off the list if the queue ends before it, and
 // otherwise creates it without blocks, so that the next Open finds no gap.
 
-// mostMissing is how many files in a row may be missing. Where more seem to be, the names
+// MostMissing is how many files in a row may be missing. Where more seem to be, the names
 // are not those of one queue.
-const mostMissing = 1000
+const MostMissing = 1000
 
 // Missing reports whether there was no such file when the queue was opened.
 func (f *File) Missing() bool { return f.missing }

@@ -64,7 +64,7 @@ func OpenQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 		}
 		if n := len(files); n > 0 {
 			want := files[n-1].End()
-			if gap := e.base - want; gap%o.FileBytes != 0 || gap < 0 || gap > mostMissing*o.FileBytes {
+			if gap := e.base - want; gap%o.FileBytes != 0 || gap < 0 || gap > MostMissing*o.FileBytes {
 				return nil, fmt.Errorf("log directory %s: next file is %s, expected %s: names are not spaced by the configured file size of %d bytes; nothing was changed",
 					dir, FileName(e.base), FileName(want), o.FileBytes)
 			}

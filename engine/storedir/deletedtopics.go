@@ -1,8 +1,10 @@
 package storedir
 
+import "maps"
+
 // DeletedTopics are the topics, by name, that were deleted while the commit log may
-// still have had records of them. RocketMQ does not know of them; after a crash it
-// brings such records back.
+// still have had records of them. It has the deletions of this engine, and those of RocketMQ that
+// recovery has inferred. RocketMQ does not read the list; its recovery may bring such records back.
 type DeletedTopics map[string]DeletedTopic
 
 // A DeletedTopic is the place in the log at which a topic was deleted.
@@ -12,6 +14,42 @@ type DeletedTopic struct {
 	// Next has the next queue offset of each queue at that place: with the queues
 	// gone only these records knew it.
 	Next map[int32]int64 `json:"next"`
+	// QueueBefore is Before for single queues. RocketMQ does not record where it deleted a topic,
+	// so the place is inferred for each queue.
+	QueueBefore map[int32]int64 `json:"queueBefore,omitempty"`
+}
+
+// BeforeIn returns the log offset before which the records of a queue are deleted.
+func (t DeletedTopic) BeforeIn(id int32) int64 { return max(t.Before, t.QueueBefore[id]) }
+
+// Last returns the largest BeforeIn of all queues.
+func (t DeletedTopic) Last() int64 {
+	last := t.Before
+	for _, before := range t.QueueBefore {
+		last = max(last, before)
+	}
+	return last
+}
+
+// Clone returns a deep copy, which is never nil.
+func (d DeletedTopics) Clone() DeletedTopics {
+	clone := make(DeletedTopics, len(d))
+	for topic, t := range d {
+		clone[topic] = DeletedTopic{Before: t.Before, Next: maps.Clone(t.Next), QueueBefore: maps.Clone(t.QueueBefore)}
+	}
+	return clone
+}
+
+// DeleteQueue records that RocketMQ deleted the records of a queue before a log offset. The queue
+// offsets then start at 0 again.
+func (d DeletedTopics) DeleteQueue(topic string, id int32, before int64) {
+	t := d[topic]
+	if t.QueueBefore == nil {
+		t.QueueBefore = make(map[int32]int64)
+	}
+	t.QueueBefore[id] = before
+	delete(t.Next, id)
+	d[topic] = t
 }
 
 // deletedTopicsFile is config/deletedTopics.json.

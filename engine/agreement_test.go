@@ -1,0 +1,79 @@
+package engine
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	auditor "commitlab/engine/audit"
+)
+
+// verifyBefore audits a directory that is about to be opened.
+func verifyBefore(t testing.TB, dir string, o Options) *auditor.Report {
+	t.Helper()
+	r, err := auditor.Verify(t.Context(), dir, auditor.Options{IndexSlots: o.IndexSlots, IndexItems: o.IndexItems})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// checkAgreement tests the property in the comment of package audit on a directory, which it
+// changes. intact reports whether an opened store has all durable records.
+func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) bool) auditor.Severity {
+	t.Helper()
+	r := verifyBefore(t, dir, o)
+	o.Damage, o.RecoverFrom = DamageRefuse, RecoverDurable
+	unattended := r.Clean() || r.Severity == auditor.Recoverable
+	if !unattended {
+		o.RecoverFrom = RecoverFirst
+	}
+	s, err := Open(dir, o)
+	kept := err == nil && intact(s)
+	if err == nil {
+		if err := s.Close(); err != nil {
+			t.Fatalf("close: %v", err)
+		}
+	}
+	if kept == (r.Severity == auditor.Fatal) {
+		t.Fatalf("verify: %q, %v; but Open: %v, all durable records kept: %v", r.Severity, r.Faults, err, kept)
+	}
+	if unattended {
+		if after := verifyBefore(t, dir, o); !after.Clean() {
+			t.Fatalf("verify: %q, %v; but after Open and Close: %v", r.Severity, r.Faults, after.Faults)
+		}
+	}
+	return r.Severity
+}
+
+func TestVerifyAgreesWithOpen_OnGoldenStores(t *testing.T) {
+	for _, name := range goldenNames {
+		t.Run(name, func(t *testing.T) {
+			g := unpackGolden(t, name)
+			g.deliver(t, g.dir)
+			// The records are those that RocketMQ kept. A corrupt one was durable, too, and is lost.
+			corrupt := strings.Contains(name, "damaged")
+			checkAgreement(t, g.dir, g.options(), func(s *Store) bool {
+				return !corrupt && !slices.ContainsFunc(g.records, func(r goldenRecord) bool { return !stands(s, r.PhysOffset) })
+			})
+		})
+	}
+}
+
+// What a crash leaves needs no operator, and the same bytes below the durable offset do.
+func TestVerifyAgreesWithOpen_OnATornTail(t *testing.T) {
+	for durable, want := range map[bool]auditor.Severity{false: auditor.Recoverable, true: auditor.Fatal} {
+		o := small(Options{Dispatch: On})
+		dir, records := written(t, o, true, keyedMessage("t", "", "a", body(0)), keyedMessage("t", "", "b", text("torn", 900)))
+		patch(t, dir, o.CommitLogFileBytes, records[1].offset+200, func(b []byte) { clear(b[:512]) })
+		if !durable {
+			forgetDurable(t, dir)
+		}
+		got := checkAgreement(t, dir, o, func(s *Store) bool {
+			return stands(s, records[0].offset) && (!durable || stands(s, records[1].offset))
+		})
+		if got != want {
+			t.Errorf("durable %v: severity %q, want %q", durable, got, want)
+		}
+	}
+}

@@ -1,0 +1,56 @@
+package commitlog
+
+import "commitlab/engine/message"
+
+// A Span is the records of one queue in a part of the log, since its queue offsets last restarted
+// at 0. The zero Span has no records.
+type Span struct {
+	From, To int64 // log offsets: start of the first record, end of the last
+	Next     int64 // queue offset after the highest one
+	FromZero bool  // the first record has queue offset 0
+	// Earlier is the log offset of the end of the last record before the restart, or 0 if the
+	// queue offsets did not restart.
+	Earlier int64
+}
+
+// Then returns the span of the records of s followed by those of next.
+func (s Span) Then(next Span) Span {
+	switch {
+	case next.Earlier > 0:
+		return next
+	case next.FromZero && s.To > 0 && next.From >= s.To: // a record may list a light queue twice
+		next.Earlier = s.To
+		return next
+	case s.To == 0:
+		s.From, s.FromZero = next.From, next.FromZero
+	}
+	s.To, s.Next = max(s.To, next.To), max(s.Next, next.Next)
+	return s
+}
+
+// Add appends a valid record to the run. With light, Queues includes its light queues.
+func (r *Run) Add(rec *message.Record, light bool) {
+	queued := message.TransactionOf(rec.SysFlag).Queued()
+	if r.Records == 0 {
+		r.First = Place{QueueKey{string(rec.Topic), rec.QueueID}, rec.QueueOffset, queued, rec.StoreTimestamp}
+		r.LatestMs, r.Queues = rec.StoreTimestamp, new(QueueMap[Span])
+	}
+	r.Records++
+	r.To, r.LatestMs = rec.PhysicalOffset+int64(rec.Size), max(r.LatestMs, rec.StoreTimestamp)
+	if !queued {
+		return
+	}
+	span := r.Queues.OfBytes(rec.Topic, rec.QueueID)
+	*span = span.Then(Span{From: rec.PhysicalOffset, To: r.To, Next: rec.QueueOffset + 1, FromZero: rec.QueueOffset == 0})
+	if !light {
+		return
+	}
+	for place := range rec.LightPlaces() {
+		one := Span{Next: place.QueueOffset + 1}
+		if message.TakesLightPlaces(rec.Topic) { // otherwise the offset may be that of an earlier put
+			one.From, one.To, one.FromZero = rec.PhysicalOffset, r.To, place.QueueOffset == 0
+		}
+		span := r.Queues.OfBytes(place.Topic, place.QueueID)
+		*span = span.Then(one)
+	}
+}
