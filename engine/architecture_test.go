@@ -25,7 +25,7 @@ var picture = map[string][]string{
 	"engine/stats":         {},
 	"engine/option":        {},
 	"engine/schedule":      {},
-	"engine/storedir":      {"engine/fsutil"},
+	"engine/storedir":      {"engine/fsutil", "engine/message", "engine/segment", "engine/consumequeue", "engine/index"},
 	"engine/segment":       {"engine/mmap", "engine/fsutil", "engine/option", "engine/stats"},
 	"engine/commitlog":     {"engine/segment", "engine/mmap", "engine/message", "engine/option", "engine/service"},
 	"engine/consumequeue":  {"engine/segment", "engine/mmap", "engine/fsutil", "engine/option"},
@@ -70,7 +70,7 @@ var picture = map[string][]string{
 	"bench":                 {},
 
 	"cmd/loadgen": {
-		"engine", "engine/audit", "engine/fsutil",
+		"engine", "engine/audit", "engine/fsutil", "engine/storedir",
 		"bench/study", "bench/scenario", "bench/workload", "bench/pace", "bench/profile", "bench/result", "bench/host", "bench/report", "bench/report/chart",
 		"bench/capacity", "bench/live", "bench/peer", "bench/pressure", "bench/proof/torture", "bench/commandline",
 	},

@@ -18,9 +18,9 @@ import (
 var indexTroubles = map[string]struct{ begin, heal func(dir string) error }{
 	"directory replaced by a file": { // atomically, since the store creates a directory that is missing
 		func(dir string) error {
-			return errors.Join(os.WriteFile(dir+".away", nil, 0o644), exchange(dir, dir+".away"))
+			return errors.Join(os.WriteFile(away(dir), nil, 0o644), exchange(dir, away(dir)))
 		},
-		func(dir string) error { return errors.Join(exchange(dir, dir+".away"), os.Remove(dir+".away")) },
+		func(dir string) error { return errors.Join(exchange(dir, away(dir)), os.Remove(away(dir))) },
 	},
 	"live file cut": {
 		func(dir string) error {
@@ -279,3 +279,6 @@ func TestReadersPassAUnitThatIsLostWithItsRecord(t *testing.T) {
 		}
 	}
 }
+
+// away is a place for a directory of a store, hidden so that Open accepts it.
+func away(dir string) string { return filepath.Join(filepath.Dir(dir), ".away") }

@@ -17,8 +17,8 @@ const checkpointInterval = time.Second
 // there; they never run ahead of the syncs. It is a service.
 type checkpointer struct {
 	store *Store
-	file  *storedir.CheckpointFile
-	saved storedir.Checkpoint // as in the file, but for what the log has noted since
+	file  *storedir.CheckpointFile // nil until Open has accepted the directory
+	saved storedir.Checkpoint      // as in the file, but for what the log has noted since
 	// unsaved are the ranges that Open has skipped in the log, if the disk had no space for
 	// their list. Until it has, the next Open finds the damage again.
 	unsaved commitlog.Ranges
@@ -26,6 +26,9 @@ type checkpointer struct {
 
 // Name implements service.Service.
 func (c *checkpointer) Name() string { return "checkpoint" }
+
+// NoteLogDurable is called by the log after each sync.
+func (c *checkpointer) NoteLogDurable(offset int64) error { return c.file.NoteLogDurable(offset) }
 
 // Step saves the checkpoint if it has changed.
 func (c *checkpointer) Step(time.Time) (int, error) { return 0, c.finish() }

@@ -87,7 +87,7 @@
 //	index          hash files from key to records
 //	schedule       delivery of delayed messages
 //	recovery       decides what Open does: where it starts, where the log ends, what was delivered
-//	storedir       lock, abort marker, checkpoint, and what config/ remembers
+//	storedir       inspection of a directory; lock, abort marker, checkpoint, files in config/
 //	audit          compares log, queues and index of a directory that nobody has open; only reads
 //	mmap fsutil    the system calls; unsafe lives in mmap
 //	service stats  the loop that runs background jobs; how optional system calls went
@@ -107,6 +107,7 @@
 // # Opening
 //
 //	store.go            lock
+//	options.go          ResolveFor: unsupported features (storedir/inspect.go) and file sizes
 //	recover.go          abort marker, checkpoint ─► queues, log, index: only read
 //	recovery/start.go   where recovery starts: the first place that may lack something  (pure)
 //	commitlog/scan.go   verify the log from that file on, several files at a time
@@ -115,11 +116,14 @@
 //	                    erase; sync the log
 //	rebuild.go          meanwhile dispatch again what queues and index may lack ─► services
 //
-// Nothing is read before the lock is held, and no record, unit or key is changed before
-// the log end is decided. A directory that Open refuses may have got missing directories
-// and an empty checkpoint, and lost files that waited to be recycled. Of each queue the end
+// Nothing is changed or created before the log end is decided, not even the lock file, so a
+// directory that Open rejects is exactly as it was. Of each queue the end
 // is read; its files are opened and mapped when they are first used, so that a start with
 // thousands of queues costs a few system calls for each.
+//
+// Symbolic links to files and directories are followed, and a broken link is an error: its disk
+// may not be mounted. Deleting a file that is a link removes the link and keeps the target, as in
+// RocketMQ. Files in a linked directory are deleted like any others.
 //
 // A start needs no space on the disk. The abort marker may stay empty, and what finds no
 // room in queues and index is left to the dispatcher.
@@ -217,7 +221,7 @@
 //	H30  deleted topic: offsets from 0 again    go on, as long as the store stays open or
 //	                                            the log reaches back to the deletion
 //	H33  no next file: puts fail for a time     an error, nothing stored; heals by itself
-//	H34  a foreign name fails the load          is left alone
+//	H34  a foreign name fails the load          is left alone, among log, queue and index files
 //	H35  a failed read loses messages           what is still in the log is never passed over
 //	H36  index order by local time              by the offsets in the files
 //	H37  unit lost when its append fails        built only when it is stored
@@ -247,7 +251,7 @@
 //
 //	H21  transient buffers run out: a file that an append waits for a buffer
 //	     nobody can read
-//	H23  several log directories                one
+//	H23  several log directories                one; such a store is rejected
 //	H31  writing without a mapping              syncPath pwrite, with buffers for any record
 //	H32  queue files of one unit never cut      cut by the number of the unit, file by file
 //	     delayed messages put together again    properties keep their order, and what no reader

@@ -8,6 +8,7 @@ import (
 	"commitlab/engine/fsutil"
 	"commitlab/engine/message"
 	"commitlab/engine/segment"
+	"commitlab/engine/storedir"
 )
 
 // Errors of Put and PutBatch, by what the caller can do.
@@ -58,6 +59,10 @@ var ErrDispatchBehind = errors.New("dispatch is behind")
 // A LockedError is returned by Open when another process, or this one, has the
 // directory open.
 type LockedError = fsutil.LockedError
+
+// An UnsupportedError is returned by Open when the directory uses a feature of RocketMQ that this
+// store does not have. The features are listed in package storedir.
+type UnsupportedError = storedir.UnsupportedError
 
 // A DamageError is returned by Open when the commit log is damaged in the
 // middle.

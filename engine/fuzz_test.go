@@ -14,7 +14,7 @@ import (
 )
 
 // Goal: whatever happened to a store directory while nobody had it open,
-//   - Open returns a store or an error, and a refusal for damage changes nothing,
+//   - Open returns a store or an error, and a refusal changes nothing,
 //   - what a store answers are records that stand in the log, in their places, of
 //     the topic, queue and key asked for, each once,
 //   - a durable record that was not harmed is not lost, unless the option damage is truncate
@@ -153,26 +153,13 @@ func (u *fuzzRun) refused(t *testing.T, err error) {
 		t.Fatalf("open with damage %s: %v; but all files are there, whole", u.opt.Damage, err)
 	}
 	after := readFiles(t, u.dir)
-	if errors.As(err, &damage) {
-		if _, there := u.files["checkpoint"]; !there {
-			delete(after, "checkpoint")
-		} else if len(u.files["checkpoint"]) == 0 { // an empty one is created like a missing one
-			after["checkpoint"] = nil
+	for name, content := range after {
+		if before, there := u.files[name]; !there || !bytes.Equal(before, content) {
+			t.Errorf("refused (%v), but %s was changed", err, name)
 		}
-		for name, content := range after {
-			if before, there := u.files[name]; !there || !bytes.Equal(before, content) {
-				t.Errorf("refused (%v), but %s was changed", err, name)
-			}
-		}
-		if len(after) != len(u.files) {
-			t.Errorf("refused (%v), but there are %d files instead of %d", err, len(after), len(u.files))
-		}
-		return
 	}
-	for i, r := range u.records {
-		if u.mustStay(i) && !bytes.Equal(after.inLog(r.offset, int64(r.size)), u.raw[i]) {
-			t.Errorf("not opened (%v), and the record at %d is gone", err, r.offset)
-		}
+	if len(after) != len(u.files) {
+		t.Errorf("refused (%v), but there are %d files instead of %d", err, len(after), len(u.files))
 	}
 }
 

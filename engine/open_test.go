@@ -15,6 +15,7 @@ import (
 	"commitlab/engine/message"
 	"commitlab/engine/segment"
 	"commitlab/engine/storedir"
+	"commitlab/engine/storedir/dirtest"
 )
 
 // fileBytes is the size of a log file in the tests of recovery.
@@ -28,45 +29,21 @@ func fiveFiles() (messages []*message.Message) {
 	return messages
 }
 
-// tree is every file below dir with its content, except lock and checkpoint,
-// which Open may create.
-func tree(t testing.TB, dir string) map[string]string {
-	t.Helper()
-	all := make(map[string]string)
-	log := storedir.Layout(dir).CommitLog()
-	for _, name := range names(t, log) {
-		b, err := os.ReadFile(filepath.Join(log, name))
-		if err != nil && !errors.Is(err, errors.ErrUnsupported) && !strings.Contains(err.Error(), "is a directory") {
-			t.Fatal(err)
-		}
-		all[name] = string(b)
-	}
-	return all
-}
-
 // mustRefuse demands that the store is not opened, that the error holds all the
-// words, and that the log is as it was.
-func mustRefuse(t testing.TB, dir string, o Options, words ...string) error {
+// words, and that the directory is unchanged.
+func mustRefuse(t testing.TB, dir string, o Options, words ...string) (err error) {
 	t.Helper()
-	before := tree(t, dir)
-	s, err := Open(dir, o)
-	if err == nil {
-		s.Close()
-		t.Fatal("opened")
-	}
+	dirtest.Unchanged(t, dir, func() {
+		var s *Store
+		if s, err = Open(dir, o); err == nil {
+			s.Close()
+			t.Fatal("opened")
+		}
+	})
 	for _, word := range words {
 		if !strings.Contains(err.Error(), word) {
 			t.Errorf("error does not say %q: %v", word, err)
 		}
-	}
-	after := tree(t, dir)
-	for name := range before {
-		if before[name] != after[name] {
-			t.Errorf("%s was changed", name)
-		}
-	}
-	if len(before) != len(after) {
-		t.Errorf("log directory had %d entries, has %d", len(before), len(after))
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"commitlab/engine/segment"
 	"commitlab/engine/service"
 	"commitlab/engine/stats"
+	"commitlab/engine/storedir"
 )
 
 // Options are the settings of a store: plain data, nested by the package that they act
@@ -142,6 +144,50 @@ func (o Options) Resolve() (Options, error) {
 	if o.Disk == nil {
 		o.Disk = segment.OSDisk{}
 	}
+	return o, r.Err()
+}
+
+// ResolveFor is Resolve for the store in dir, which it inspects and does not change. File sizes
+// that o leaves zero are taken from the files, and one that contradicts them is a bad option. If
+// the directory uses a feature that this store does not have, the error is an *UnsupportedError.
+func (o Options) ResolveFor(dir string) (Options, error) {
+	unsupported, err := storedir.Layout(dir).Unsupported()
+	if err != nil {
+		return o, err
+	}
+	for _, u := range unsupported {
+		if u.Feature != storedir.LogElsewhere {
+			return o, u
+		}
+		if o.Damage != DamageSkip && o.Damage != DamageTruncate {
+			return o, fmt.Errorf("%w (if the files are lost, option damage: skip or truncate)", u)
+		}
+	}
+	found, err := storedir.Layout(dir).Sizes(index.Layout{Slots: cmp.Or(o.IndexSlots, index.DefaultSlots), Items: cmp.Or(o.IndexItems, index.DefaultItems)})
+	if err != nil {
+		return o, err
+	}
+	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, found.CommitLog.Value)
+	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, found.ConsumeQueue.Value)
+	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt.Value)
+	o.IndexSlots = cmp.Or(o.IndexSlots, int(found.IndexSlots.Value))
+	o.IndexItems = cmp.Or(o.IndexItems, int(found.IndexItems.Value))
+	if o, err = o.Resolve(); err != nil {
+		return o, err
+	}
+	r := &option.Resolver{}
+	match := func(name string, set int64, found storedir.Size) {
+		if found.Value != 0 && found.Value != set {
+			r.Reject(name, set, fmt.Sprintf("%d, as in %s, or 0 to use the size of the existing files", found.Value, found.Path))
+		}
+	}
+	match("commitLogFileBytes", o.CommitLogFileBytes, found.CommitLog)
+	match("consumeQueueFileBytes", o.ConsumeQueueFileBytes, found.ConsumeQueue)
+	if o.ConsumeQueueExt == On { // otherwise its files are never opened
+		match("consumeQueueExtFileBytes", o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt)
+	}
+	match("indexSlots", int64(o.IndexSlots), found.IndexSlots)
+	match("indexItems", int64(o.IndexItems), found.IndexItems)
 	return o, r.Err()
 }
 

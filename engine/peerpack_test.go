@@ -1,12 +1,9 @@
 package engine_test
 
 import (
-	"archive/tar"
 	"bytes"
-	"compress/gzip"
 	"context"
 	"encoding/json"
-	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -18,6 +15,7 @@ import (
 	"commitlab/engine/audit"
 	"commitlab/engine/message"
 	"commitlab/engine/storedir"
+	"commitlab/engine/storedir/dirtest"
 )
 
 var discard = slog.New(slog.DiscardHandler)
@@ -33,37 +31,7 @@ type peerPack struct {
 
 func unpackPeer(t *testing.T, name string) *peerPack {
 	t.Helper()
-	f, err := os.Open(filepath.Join("testdata", "rocketmq-peer", name+".tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	zipped, err := gzip.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	root := t.TempDir()
-	for archive := tar.NewReader(zipped); ; {
-		h, err := archive.Next()
-		if err == io.EOF {
-			break
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		path := filepath.Join(root, filepath.FromSlash(h.Name))
-		if h.FileInfo().IsDir() {
-			err = os.MkdirAll(path, 0o755)
-		} else {
-			var b []byte
-			if b, err = io.ReadAll(archive); err == nil {
-				err = os.WriteFile(path, b, 0o644)
-			}
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
+	root := dirtest.Unpack(t, filepath.Join("testdata", "rocketmq-peer", name+".tar.gz"))
 	p := &peerPack{dir: filepath.Join(root, name, "store"), release: interop.Release(name[:2])}
 	read := func(file string) []byte {
 		b, err := os.ReadFile(filepath.Join(root, name, file))
@@ -73,6 +41,7 @@ func unpackPeer(t *testing.T, name string) *peerPack {
 		return b
 	}
 	p.results, p.answers = read("results"), read("answers")
+	var err error
 	if p.script, err = interop.Read(bytes.NewReader(read("script"))); err != nil {
 		t.Fatal(err)
 	}

@@ -38,6 +38,7 @@ var documented = []string{
 	"engine.ErrFlushTimeout",
 	"engine.LockedError",
 	"engine.DamageError",
+	"engine.UnsupportedError",
 }
 
 // What only tests reach, with the reason why it is there all the same. A name that

@@ -5,13 +5,16 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"commitlab/engine/commitlog"
 	"commitlab/engine/consumequeue"
 	"commitlab/engine/fsutil"
 	"commitlab/engine/index"
+	"commitlab/engine/message"
 	"commitlab/engine/recovery"
 	"commitlab/engine/segment"
 	"commitlab/engine/storedir"
@@ -43,10 +46,9 @@ type (
 //
 //	open ─► FindStart ─► scan ─► FindEnd ─► FindDeletions ─► settle ─► rebuild, while the log is synced
 //
-// Until the log end is known it changes nothing, except that it creates missing
-// directories and an empty checkpoint, and removes files that waited to be recycled. Then
-// expired files of a full disk go, the abort marker is set, and only then anything else is
-// cut, erased or written.
+// Until the log end is known it changes nothing, so a rejected directory stays as it was. Then
+// claim creates what is missing, expired files of a full disk are deleted, the abort marker is
+// set, and only then is anything truncated, erased or written.
 type opener struct {
 	store      *Store
 	clean      bool
@@ -72,11 +74,11 @@ func (s *Store) load() error {
 	if err != nil {
 		return err
 	}
-	file, saved, err := s.dir.OpenCheckpoint()
-	if err != nil {
+	saved, err := s.dir.ReadCheckpoint()
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	s.checkpoint = &checkpointer{store: s, file: file, saved: saved}
+	s.checkpoint = &checkpointer{store: s, saved: saved}
 	if s.opt.ByHand && saved.Replicated {
 		s.opt.Replicated = true
 	}
@@ -98,6 +100,9 @@ func (s *Store) load() error {
 	}
 	deleted, err := o.findDeletions()
 	if err != nil {
+		return err
+	}
+	if err := o.claim(); err != nil {
 		return err
 	}
 	storeMs := []int64{o.end.LatestMs}
@@ -141,6 +146,34 @@ func (s *Store) load() error {
 	return nil
 }
 
+// claim makes the first changes to a directory that is accepted: it creates the missing
+// directories, the lock file and the checkpoint. Setting the abort marker makes the names durable.
+func (o *opener) claim() error {
+	s := o.store
+	if err := s.dir.Make(); err != nil {
+		return err
+	}
+	if err := s.lock.Claim(); err != nil {
+		return err
+	}
+	for _, dir := range s.diskPaths() {
+		if err := fsutil.MkdirAll(dir); err != nil {
+			return err
+		}
+	}
+	if s.index != nil {
+		_ = fsutil.MkdirAll(s.dir.Index()) // the store works without an index, which tries again
+	}
+	if s.recycler != nil {
+		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.Disk); err != nil { // a killed process left them
+			return err
+		}
+	}
+	file, _, err := s.dir.OpenCheckpoint()
+	s.checkpoint.file = file
+	return err
+}
+
 // open loads queues, log and index, and changes none of them.
 func (o *opener) open() (d recovery.Directory, err error) {
 	s, p := o.store, o.saved.Positions
@@ -158,11 +191,15 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	}
 	s.warnMappings()
 	options := s.opt.commitLog(s.optional, s.reaper)
-	options.Checkpoint, options.Skipped = s.checkpoint.file, o.skipped
+	options.Checkpoint, options.Skipped = s.checkpoint, o.skipped
 	if s.log, err = commitlog.Open(s.dir.CommitLog(), options); err != nil {
 		return d, err
 	}
-	if d.Heads, err = s.log.Heads(); err != nil || !d.Dispatch {
+	if d.Heads, err = s.log.Heads(); err != nil {
+		return d, err
+	}
+	if !d.Dispatch {
+		_, err = s.dir.LoadDeletedTopics() // cutUnused must not be the first to find it unreadable
 		return d, err
 	}
 	complete := d.Rule == RecoverDurable || d.Rule == RecoverFirst
@@ -259,12 +296,23 @@ func (o *opener) scan(files int) error {
 		h.Durable = o.saved.Positions.LogDurable
 	}
 	o.meter.Begin("scan", files-o.start.File, int64(files-o.start.File)*s.opt.CommitLogFileBytes)
+	var innerBatch atomic.Pointer[UnsupportedError]
+	visit := func(rec *message.Record) {
+		if rec.SysFlag&message.FlagInnerBatch != 0 {
+			file := segment.FileName(rec.PhysicalOffset - (rec.PhysicalOffset-s.log.Min())%s.opt.CommitLogFileBytes)
+			innerBatch.Store(&UnsupportedError{Feature: storedir.InnerBatches, Path: filepath.Join(h.Dir, file)})
+		}
+		o.deliveries.Visit(rec)
+	}
 	scans, err := s.log.Scan(commitlog.ScanOptions{
-		From: o.start.File, Workers: s.opt.RecoveryWorkers, History: h, Unchecked: s.opt.RecoverCRC == Off, Visit: o.deliveries.Visit, Read: o.meter.Add,
+		From: o.start.File, Workers: s.opt.RecoveryWorkers, History: h, Unchecked: s.opt.RecoverCRC == Off, Visit: visit, Read: o.meter.Add,
 		Light: s.queues == nil || o.start.Partial || !o.saved.Positions.Known, // only then their spans are used
 	})
 	if err != nil {
 		return err
+	}
+	if unsupported := innerBatch.Load(); unsupported != nil {
+		return unsupported
 	}
 	done, took := o.meter.End()
 	r := &s.recovery

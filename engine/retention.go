@@ -92,9 +92,6 @@ func (s *Store) prepareRetention() (reused bool, err error) {
 		return false, err
 	}
 	if s.opt.Destroy == segment.DestroyRecycle {
-		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.Disk); err != nil { // a killed process left them
-			return false, err
-		}
 		s.recycler = segment.NewRecycler(s.dir.Recycle(), s.opt.Disk, s.opt.CommitLogFileBytes)
 	}
 	s.reaper = segment.NewReaper(segment.ReaperOptions{

@@ -58,25 +58,31 @@ type Store struct {
 	closeErr  error
 }
 
-// Open opens the store in dir, which is created if absent. It first takes the
-// directory lock, then reads and recovers what is there, then accepts messages.
-// A directory that is open already gives a *LockedError, a commit log that is
-// damaged in the middle a *DamageError; in both cases no message, unit or key was
-// changed or removed.
+// Open opens the store in dir, which is created if absent. It takes the directory lock, inspects
+// and recovers what is there, and then accepts messages. File sizes that o leaves zero are taken
+// from the existing files. Symbolic links are followed.
+//
+// Open rejects a directory, and leaves it exactly as it was, with
+//   - a *LockedError if it is open already,
+//   - an *UnsupportedError if it uses a feature of RocketMQ that this store does not have,
+//   - a *DamageError if its commit log is corrupt or incomplete,
+//   - an error that wraps ErrOption if an option is invalid or contradicts the size of the files,
+//   - another error if the checkpoint, a file in config or a queue cannot be read.
 func Open(dir string, o Options) (*Store, error) {
-	opt, err := o.Resolve()
+	lock, err := fsutil.ReserveLock(storedir.Layout(dir).Lock())
 	if err != nil {
 		return nil, fmt.Errorf("open store %s: %w", dir, err)
+	}
+	opt, err := o.ResolveFor(dir)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), lock.Release())
 	}
 	delays, err := message.ParseDelayLevels(opt.DelayLevels)
 	if err != nil {
 		panic("engine: resolved options with delayLevels " + opt.DelayLevels)
 	}
-	if err := storedir.Layout(dir).Make(); err != nil {
-		return nil, fmt.Errorf("open store: %w", err)
-	}
 	s := &Store{
-		dir: storedir.Layout(dir), opt: opt, delays: delays,
+		dir: storedir.Layout(dir), opt: opt, delays: delays, lock: lock,
 		limits: message.Limits{
 			MaxBodyBytes:   int(opt.MaxBodyBytes),
 			MaxRecordBytes: int(opt.CommitLogFileBytes) - message.BlankBytes,
@@ -89,9 +95,6 @@ func Open(dir string, o Options) (*Store, error) {
 		waiters:  &waiters{},
 		wakers:   newWakers(),
 		closing:  make(chan struct{}),
-	}
-	if s.lock, err = fsutil.AcquireLock(s.dir.Lock()); err != nil {
-		return nil, fmt.Errorf("open store %s: %w", dir, err)
 	}
 	if err := s.load(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), s.release(), s.lock.Release())
@@ -132,7 +135,7 @@ func (s *Store) release() error {
 	if s.recycler != nil {
 		errs = append(errs, s.recycler.Close())
 	}
-	if s.checkpoint != nil {
+	if s.checkpoint != nil && s.checkpoint.file != nil {
 		errs = append(errs, s.checkpoint.file.Close())
 	}
 	return errors.Join(errs...)

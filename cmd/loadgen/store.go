@@ -112,6 +112,9 @@ func (c *storeDumpCommand) Run(ctx context.Context, con console) error {
 	if c.From < 0 || c.Limit < 0 {
 		return usage(fmt.Errorf("--from %d and --limit %d: neither may be negative", c.From, c.Limit))
 	}
+	if err := warnUnsupported(con, c.Dir); err != nil {
+		return err
+	}
 	out := bufio.NewWriter(con.stdout)
 	line := lines(out, c.Format)
 	d := audit.Dump{From: c.From, Limit: c.Limit}

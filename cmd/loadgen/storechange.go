@@ -37,21 +37,18 @@ func (f *storeFiles) open(con console, o engine.Options) (*engine.Store, error) 
 	return s, refusal(err)
 }
 
-// options adds to o what fits the files that are there.
+// options adds to o the file sizes of the store. It rejects a store that is not supported.
 func (f *storeFiles) options(con console, o engine.Options) (engine.Options, error) {
-	sizes, err := audit.ReadSizes(f.Dir)
-	if err != nil {
+	if err := audit.CheckStore(f.Dir); err != nil {
 		return o, refusal(err)
 	}
 	o.ByHand, o.DelayLevels, o.Logger = true, f.DelayLevels, slog.New(slog.NewTextHandler(con.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	o.CommitLogFileBytes, o.ConsumeQueueFileBytes = sizes.CommitLogFileBytes, sizes.ConsumeQueueFileBytes
-	o.MaxBodyBytes = min(4<<20, o.CommitLogFileBytes)
-	o.IndexSlots, o.IndexItems = sizes.Index.Slots, sizes.Index.Items
+	o.Preallocate = engine.Off // nothing will be appended
+	o, err := o.ResolveFor(f.Dir)
 	if f.IndexSlots > 0 {
 		o.IndexSlots, o.IndexItems = f.IndexSlots, f.IndexItems
 	}
-	o.Preallocate = engine.Off // nothing will be appended
-	return o, nil
+	return o, err
 }
 
 // refusal gives errors by which a directory is refused the exit code of a wrong call.

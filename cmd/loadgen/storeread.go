@@ -14,6 +14,7 @@ import (
 
 	"commitlab/bench/report"
 	"commitlab/engine/audit"
+	"commitlab/engine/storedir"
 )
 
 // storeStatCommand sums up a store.
@@ -32,6 +33,7 @@ func (c *storeStatCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	}
+	printSkipped(con, s.State.Unsupported)
 	if c.Topic != "" {
 		kept := s.Queues[:0]
 		for _, q := range s.Queues {
@@ -45,6 +47,19 @@ func (c *storeStatCommand) Run(ctx context.Context, con console) error {
 		return encode(con.stdout, s)
 	}
 	return con.text(func(w io.Writer) error { return printStat(w, s) })
+}
+
+// warnUnsupported says which parts of a store a read-only command skips.
+func warnUnsupported(con console, dir string) error {
+	unsupported, err := storedir.Layout(dir).Unsupported()
+	printSkipped(con, unsupported)
+	return err
+}
+
+func printSkipped(con console, unsupported []*storedir.UnsupportedError) {
+	for _, u := range unsupported {
+		fmt.Fprintf(con.stderr, "skipped, %v\n", u)
+	}
 }
 
 func printStat(out io.Writer, s *audit.Stat) error {
@@ -102,6 +117,9 @@ type storeQueryCommand struct {
 func (c *storeQueryCommand) Run(ctx context.Context, con console) error {
 	if err := audit.CheckStore(c.Dir); err != nil {
 		return usage(err)
+	}
+	if err := warnUnsupported(con, c.Dir); err != nil {
+		return err
 	}
 	out := bufio.NewWriter(con.stdout)
 	q, write, found := audit.Query{Topic: c.Topic, Limit: c.Limit}, lines(out, c.Format), false

@@ -42,6 +42,9 @@
 // The rules for the end of the log and for deleted topics are those of package recovery. Records,
 // queues and index are read and compared by separate code.
 //
+// A feature for which Open rejects the directory is a fault too, and its files are skipped; see
+// [State]. Symbolic links are followed.
+//
 // Damage is reported once, where it is. A record whose body is damaged but whose
 // lengths are not still counts for its unit and its items.
 //

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/segment"
 )
 
@@ -48,7 +49,7 @@ func (c chain) at(offset int64) int {
 // become notes, files that do not adjoin become faults. A missing directory has no
 // files.
 func listChain(r *Report, part Part, root, dir string) (chain, error) {
-	entries, err := os.ReadDir(filepath.Join(root, dir))
+	entries, err := fsutil.ReadDir(filepath.Join(root, dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -43,56 +43,6 @@ func listIndex(r *Report, root string) (files []indexFile, err error) {
 	return files, nil
 }
 
-// layoutOf returns the number of slots and items of a file b. Its size alone allows many
-// answers; header, first and last item, found where they should be, decide. A file
-// without items has no answer.
-func layoutOf(b []byte) (index.Layout, bool) {
-	const ratio = index.DefaultItems / index.DefaultSlots // of nearly every configuration
-	all := int64(len(b)) - index.HeaderBytes
-	fits := func(slots int64) (l index.Layout, agreement int) {
-		l = index.Layout{Slots: int(slots), Items: int((all - slots*index.SlotBytes) / index.ItemBytes)}
-		if l.Check() != nil || l.FileBytes() != int64(len(b)) {
-			return l, 0
-		}
-		return l, agreementOf(l, b)
-	}
-	usual, agreement := fits(all / (index.SlotBytes + ratio*index.ItemBytes))
-	if usual.Items != ratio*usual.Slots {
-		agreement = 0
-	}
-	for slots := int64(1); agreement < agreeAll && slots*index.SlotBytes < all; slots++ {
-		if l, n := fits(slots); n == agreeAll {
-			return l, true
-		}
-	}
-	return usual, agreement >= agreeAll-1 // one of the four may be the damage
-}
-
-// agreeAll is the most that agreementOf can return.
-const agreeAll = 4
-
-// agreementOf counts what of four things is true of a layout: the first item is where
-// the header's begin points, and ends its chain; the last one is where its end points,
-// and its slot leads to it.
-func agreementOf(l index.Layout, b []byte) (n int) {
-	h := index.DecodeHeader(b)
-	if h.Count < 2 || int(h.Count) > l.Items {
-		return 0
-	}
-	first, last := l.Item(b, 1), l.Item(b, int(h.Count)-1)
-	for _, holds := range []bool{
-		first.Physical == h.BeginPhysical,
-		first.Previous == 0,
-		last.Physical == h.EndPhysical,
-		last.Hash >= 0 && l.Slot(b, l.SlotOf(last.Hash)) == h.Count-1,
-	} {
-		if holds {
-			n++
-		}
-	}
-	return n
-}
-
 // An indexWalk goes through the items of all index files beside a walk through
 // the log.
 type indexWalk struct {
@@ -153,7 +103,9 @@ func (w *indexWalk) load() error {
 		return fmt.Errorf("audit: %w", err)
 	}
 	if !w.given {
-		if l, ok := layoutOf(b); ok {
+		if l, ok, err := f.Layout(w.layout); err != nil {
+			return fmt.Errorf("audit: %w", err)
+		} else if ok {
 			w.layout = l
 		}
 	}

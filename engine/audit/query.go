@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"commitlab/engine/consumequeue"
+	"commitlab/engine/index"
 	"commitlab/engine/message"
 	"commitlab/engine/storedir"
 )
@@ -44,7 +45,10 @@ func (q Query) ByKey(ctx context.Context, dir, key string, line func(fmt.Stringe
 		if err != nil {
 			return fmt.Errorf("audit: %w", err)
 		}
-		layout, ok := layoutOf(b)
+		layout, ok, err := f.Layout(index.Layout{})
+		if err != nil {
+			return fmt.Errorf("audit: %w", err)
+		}
 		if !ok {
 			return fmt.Errorf("audit: %s: it is damaged, and how many slots and items it has is unknown; `loadgen store repair` builds the index anew", f.name)
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 	"sort"
@@ -14,6 +13,7 @@ import (
 
 	"commitlab/engine/commitlog"
 	"commitlab/engine/consumequeue"
+	"commitlab/engine/fsutil"
 	"commitlab/engine/message"
 )
 
@@ -149,7 +149,7 @@ func (t *queueTable) load(root, topic, dir string) error {
 // subdirectories lists the directories in a directory below root; none if it is
 // missing. Anything else in it becomes a note.
 func subdirectories(r *Report, root, dir string) (names []string, err error) {
-	entries, err := os.ReadDir(filepath.Join(root, dir))
+	entries, err := fsutil.ReadDir(filepath.Join(root, dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"commitlab/engine/fsutil"
@@ -34,12 +35,15 @@ var (
 	ErrOptions = errors.New("bad audit option")
 )
 
-// CheckStore fails with ErrNoStore if a directory has no commit log.
+// CheckStore fails with ErrNoStore if a directory has neither a commit log nor a checkpoint. A
+// store whose log is elsewhere has only the latter.
 func CheckStore(dir string) error {
-	if info, err := os.Stat(storedir.Layout(dir).CommitLog()); err != nil || !info.IsDir() {
-		return fmt.Errorf("audit: %s: %w: no directory commitlog", dir, ErrNoStore)
+	log, logErr := os.Stat(storedir.Layout(dir).CommitLog())
+	checkpoint, checkpointErr := os.Stat(storedir.Layout(dir).Checkpoint())
+	if logErr == nil && log.IsDir() || checkpointErr == nil && !checkpoint.IsDir() {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("audit: %s: %w: no directory commitlog", dir, ErrNoStore)
 }
 
 // State is what the files in the root of a store hold.
@@ -53,6 +57,8 @@ type State struct {
 	Skipped []storedir.SkippedRange `json:"skipped,omitempty"`
 	// DeletedTopics have records before a log offset that belong to no queue.
 	DeletedTopics storedir.DeletedTopics `json:"deletedTopics,omitempty"`
+	// Unsupported are the features for which Open rejects the directory. Their files are skipped.
+	Unsupported []*storedir.UnsupportedError `json:"unsupported,omitempty"`
 }
 
 // Verify audits the store in a directory. It fails with ErrNoStore, ErrOptions, with a
@@ -107,7 +113,14 @@ func (r *Report) audit(ctx context.Context, layout index.Layout) (found []recove
 	if err != nil {
 		return nil, nil, err
 	}
+	innerBatches := false
 	l.visit = func(rec *message.Record) error {
+		if rec.SysFlag&message.FlagInnerBatch != 0 && !innerBatches {
+			innerBatches = true
+			u := &storedir.UnsupportedError{Feature: storedir.InnerBatches, Path: l.files[l.files.at(rec.PhysicalOffset)].path}
+			r.State.Unsupported = append(r.State.Unsupported, u)
+			r.unsupported(u)
+		}
 		if err := queues.record(rec); err != nil {
 			return err
 		}
@@ -145,6 +158,12 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	if s.Abort && locked == nil {
 		r.note("the abort marker is there: the store was not closed in order; opening it cuts a torn end off and builds what is missing behind")
 	}
+	if s.Unsupported, err = layout.Unsupported(); err != nil {
+		return s, fmt.Errorf("audit: %w", err)
+	}
+	for _, u := range s.Unsupported {
+		r.unsupported(u)
+	}
 	c, err := layout.ReadCheckpoint()
 	switch {
 	case err == nil:
@@ -171,9 +190,20 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	return s, nil
 }
 
+// unsupported adds the fault that Open rejects the directory for a feature.
+func (r *Report) unsupported(u *storedir.UnsupportedError) {
+	name, _ := filepath.Rel(r.Dir, u.Path) // Path begins with Dir
+	r.fault(Fatal, Root, name, 0, "skipped, and the store cannot be opened; not supported: %s", u.Feature)
+}
+
 // undispatched adds the fault that a queue or the index lacks a record, unless the record waits
-// to be confirmed.
+// to be confirmed, or its entry may be in files that were skipped.
 func (r *Report) undispatched(rec *message.Record, s Severity, part Part, file string, position int64, format string, args ...any) {
+	for _, u := range r.State.Unsupported {
+		if part == ConsumeQueue && (u.Feature == storedir.BatchQueues || u.Feature == storedir.RocksDBQueues) {
+			return
+		}
+	}
 	if c := r.State.Checkpoint; c == nil || !c.Replicated || rec.PhysicalOffset+int64(rec.Size) <= c.ConfirmOffset {
 		r.fault(s, part, file, position, format, args...)
 	}

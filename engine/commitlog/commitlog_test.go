@@ -5,7 +5,6 @@ import (
 	"io"
 	"log/slog"
 	"net/netip"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -44,7 +43,7 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 	if change != nil {
 		change(&o)
 	}
-	l, err := Open(filepath.Join(t.TempDir(), "commitlog"), o)
+	l, err := Open(t.TempDir(), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -75,7 +75,7 @@ type Log struct {
 	flushLoop  *service.Loop
 }
 
-// Open loads the files of the log in dir, which is created if absent. Where the log
+// Open loads the files of the log in dir, which Settle creates if absent. Where the log
 // ends is not known until Settle, and no service runs until Start.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{opt: o, skipped: o.Skipped, clock: newClock(o.Clock == ClockExact)}
@@ -102,7 +102,7 @@ func Open(dir string, o Options) (*Log, error) {
 		}
 		l.pool, l.opt.Files.Transient = pool, pool
 	}
-	queue, err := segment.OpenQueue(dir, &l.opt.Files, o.Logger)
+	queue, err := segment.LoadQueue(dir, &l.opt.Files, o.Logger)
 	if err != nil {
 		return nil, errors.Join(err, l.closePool())
 	}

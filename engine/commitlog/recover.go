@@ -77,7 +77,7 @@ func (l *Log) Settle(s Settlement) error {
 		return fmt.Errorf("cut commit log at %d: %w", s.End, err)
 	}
 	if len(files) == 0 {
-		return nil
+		return l.queue.MakeDir()
 	}
 	if n := len(files) - len(l.queue.Files()); n > 0 {
 		l.opt.Logger.Info("removed commit log files behind the end of the log", "files", n, "end", s.End)

@@ -14,7 +14,7 @@ import (
 // Settings are the options of a log: plain data, with defaults that Resolve fills in.
 type Settings struct {
 	// CommitLogFileBytes is the size of each commit log file. A directory can
-	// only be opened with the size it was created with. Default 1 GiB.
+	// only be opened with the size it was created with. Default: that size, else 1 GiB.
 	CommitLogFileBytes int64 `json:"commitLogFileBytes"`
 	// AppendCRC "on" ends each record with a checksum over all of it. Default off,
 	// with destroy recycle on.

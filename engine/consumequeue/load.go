@@ -17,7 +17,7 @@ import (
 )
 
 // LoadTable loads all queues below root, <root>/<topic>/<queue id>/, several at a
-// time, and finds their ends. The root is created if absent. Entries that are no
+// time, and finds their ends. A missing root has no queues. Entries that are no
 // queues are left alone with one warning each. If a queue cannot be loaded none
 // is, and the error names each. Nothing is changed; until Settle the queues may only
 // be read.
@@ -30,9 +30,6 @@ func LoadTable(root string, o Options) (*Table, error) {
 	}
 	o.Files.Late = true
 	t := &Table{root: root, opt: &o, queues: make(map[string]map[int32]*Queue), failed: make(map[string]map[int32]*Queue)}
-	if err := fsutil.MkdirAll(root); err != nil {
-		return nil, fmt.Errorf("open consume queues: %w", err)
-	}
 	found, err := list(root, o.Logger)
 	if err != nil {
 		return nil, fmt.Errorf("open consume queues: %w", err)
@@ -79,15 +76,19 @@ func (t *Table) LostFirst(minPhysical int64) (lost bool) {
 	return lost
 }
 
-// Settle cuts off what lies behind the ends of the queues of LoadTable, durably.
+// Settle cuts off what lies behind the ends of the queues of LoadTable, durably. It creates
+// the root if it is missing.
 func (t *Table) Settle() error {
+	if err := fsutil.MkdirAll(t.root); err != nil {
+		return fmt.Errorf("open consume queues: %w", err)
+	}
 	return eachParallel(t.All(), func(e *Entry) error { return e.settle() })
 }
 
 // list returns the queues below root, not yet loaded, by topic and queue id.
 func list(root string, logger *slog.Logger) (found []Entry, err error) {
-	entries, err := os.ReadDir(root)
-	if err != nil {
+	entries, err := fsutil.ReadDir(root)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 	var mu sync.Mutex
@@ -109,7 +110,7 @@ func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (found []Ent
 		logger.Warn("ignoring an entry that is not a topic of consume queues", "path", dir)
 		return nil, nil
 	}
-	entries, err := os.ReadDir(dir)
+	entries, err := fsutil.ReadDir(dir)
 	for _, e := range entries {
 		id, err := strconv.ParseInt(e.Name(), 10, 32)
 		if err != nil || !e.IsDir() || id < 0 || strconv.FormatInt(id, 10) != e.Name() {

@@ -6,11 +6,11 @@ import "commitlab/engine/option"
 // fills in.
 type Settings struct {
 	// ConsumeQueueFileBytes is the size of each consume queue file, rounded up
-	// to whole units of 20 bytes. Default 6000000.
+	// to whole units of 20 bytes. Default: the size of the existing files, else 6000000.
 	ConsumeQueueFileBytes int64 `json:"consumeQueueFileBytes"`
 	// ConsumeQueueExt "on" keeps store time, tags code and filter bit map of each message in
 	// an extension beside its queue, as RocketMQ does with enableConsumeQueueExt. Its files
-	// have ConsumeQueueExtFileBytes. Defaults off, 48 MiB.
+	// have ConsumeQueueExtFileBytes. Defaults: off; the size of the existing files, else 48 MiB.
 	ConsumeQueueExt          string `json:"consumeQueueExt"`
 	ConsumeQueueExtFileBytes int64  `json:"consumeQueueExtFileBytes"`
 	// FlushIntervalConsumeQueueMs is the pause between flushes of files with at

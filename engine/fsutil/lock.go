@@ -30,7 +30,8 @@ func (e *LockedError) Error() string {
 
 // DirLock is a held lock. The zero value is of no use.
 type DirLock struct {
-	file *os.File
+	path string
+	file *os.File // nil while it is only reserved
 	key  fileKey
 }
 
@@ -59,35 +60,91 @@ var held = struct {
 // Note: an open file description lock would not have that trap, but its holder cannot
 // be named, and the reader of the error wants to know whom to stop.
 func AcquireLock(path string) (*DirLock, error) {
+	l, err := ReserveLock(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.Claim(); err != nil {
+		return nil, errors.Join(err, l.Release())
+	}
+	return l, nil
+}
+
+// ReserveLock is the first half of AcquireLock, and changes nothing. If the file exists it takes
+// the lock. If not, nobody has the store open, and Claim fails if anybody has opened it since. So
+// what the caller reads between the two calls is valid once Claim succeeds.
+func ReserveLock(path string) (*DirLock, error) {
 	held.mu.Lock()
 	defer held.mu.Unlock()
+	l := &DirLock{path: path}
 	// Before the file is opened: to close it again would drop the lock.
 	if key, err := keyOf(os.Stat(path)); err == nil && held.locks[key] != nil {
 		return nil, &LockedError{Path: path, HolderPID: os.Getpid()}
 	}
-	f, err := OpenFile(path, os.O_RDWR|os.O_CREATE)
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return l, nil
+	}
 	if err != nil {
 		return nil, fmt.Errorf("fsutil: lock: %w", err)
 	}
-	key, err := keyOf(f.Stat())
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("fsutil: lock %s: %w", path, err), f.Close())
+	if err := l.take(f); err != nil {
+		return nil, err
 	}
-	if err := lockFirstByte(f, path); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	if err := writeLockContent(f); err != nil {
-		return nil, errors.Join(fmt.Errorf("fsutil: lock %s: %w", path, err), f.Close())
-	}
-	l := &DirLock{file: f, key: key}
-	held.locks[key] = l
 	return l, nil
 }
 
-// Release releases the lock. A second call fails with os.ErrClosed.
+// Claim is the second half of AcquireLock: it creates and writes the file. The caller must call
+// Release whatever the result.
+func (l *DirLock) Claim() error {
+	held.mu.Lock()
+	defer held.mu.Unlock()
+	if l.file == nil {
+		if err := l.create(); errors.Is(err, fs.ErrExist) {
+			return &LockedError{Path: l.path}
+		} else if err != nil {
+			return err
+		}
+	}
+	if err := writeLockContent(l.file); err != nil {
+		return fmt.Errorf("fsutil: lock %s: %w", l.path, err)
+	}
+	return nil
+}
+
+// create creates the file, locked before it has its name. The caller holds held.mu.
+func (l *DirLock) create() error {
+	f, err := CreateNew(l.path)
+	if err != nil {
+		return fmt.Errorf("fsutil: lock: %w", err)
+	}
+	if err := l.take(f.File); err != nil {
+		return err
+	}
+	return f.Publish()
+}
+
+// take locks f, or closes it. The caller holds held.mu.
+func (l *DirLock) take(f *os.File) error {
+	key, err := keyOf(f.Stat())
+	if err != nil {
+		return errors.Join(fmt.Errorf("fsutil: lock %s: %w", l.path, err), f.Close())
+	}
+	if err := lockFirstByte(f, l.path); err != nil {
+		return errors.Join(err, f.Close())
+	}
+	l.file, l.key = f, key
+	held.locks[key] = l
+	return nil
+}
+
+// Release releases the lock. If it was taken, a second call fails with os.ErrClosed.
 func (l *DirLock) Release() error {
 	held.mu.Lock()
 	defer held.mu.Unlock()
+	if l.file == nil {
+		return nil
+	}
 	if held.locks[l.key] == l {
 		delete(held.locks, l.key)
 	}

@@ -15,11 +15,8 @@ import (
 // load opens the files of the directory that have items, oldest first. The
 // order is that of the log: names of local time may be out of order.
 func (s *Set) load() (files []*File, err error) {
-	if err := fsutil.MkdirAll(s.dir); err != nil {
-		return nil, fmt.Errorf("index: open directory: %w", err)
-	}
 	all, others, err := List(s.dir)
-	if err != nil {
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 	for _, path := range others {
@@ -62,7 +59,7 @@ func (e Entry) Empty() bool { return e.Header.Count == 0 || e.Header.Count == 1 
 // List returns the index files of a directory in the order of their names, and the paths
 // of other entries.
 func List(dir string) (files []Entry, others []string, err error) {
-	entries, err := os.ReadDir(dir)
+	entries, err := fsutil.ReadDir(dir)
 	if err != nil {
 		return nil, nil, fmt.Errorf("index: list directory: %w", err)
 	}

@@ -85,7 +85,7 @@ type Set struct {
 	retryIn  time.Duration
 }
 
-// Load opens the files of dir, which is created if absent, and changes nothing: only
+// Load opens the files of dir, which may be missing, and changes nothing: only
 // SoundEnd may be called until Recover. Entries that are no index files are left alone
 // with one warning each. A file that is larger than the layout's is ErrSize; from one that
 // is shorter on, the files count as lost. What else cannot be read leaves the set empty,

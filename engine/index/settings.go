@@ -9,7 +9,7 @@ import (
 // Settings are the options of the index: plain data, with defaults that Resolve fills in.
 type Settings struct {
 	// Index "on" builds the index by key. IndexSlots and IndexItems size its
-	// files; defaults 5000000 and 20000000.
+	// files. Defaults: those of the existing files, else 5000000 and 20000000.
 	Index      string `json:"index"`
 	IndexSlots int    `json:"indexSlots"`
 	IndexItems int    `json:"indexItems"`

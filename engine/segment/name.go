@@ -17,8 +17,8 @@ func FileName(base int64) string {
 
 const fileNameDigits = 20
 
-// parseFileName is the inverse of FileName.
-func parseFileName(name string) (base int64, ok bool) {
+// ParseFileName is the inverse of FileName.
+func ParseFileName(name string) (base int64, ok bool) {
 	if len(name) != fileNameDigits || name[0] < '0' { // no sign
 		return 0, false
 	}

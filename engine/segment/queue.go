@@ -29,7 +29,35 @@ type Queue struct {
 	logger *slog.Logger // immutable
 }
 
-// OpenQueue loads the files of dir, which is created if absent, and opens them, unless
+// OpenQueue is LoadQueue, and creates dir if it is missing.
+func OpenQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
+	q, err := LoadQueue(dir, o, logger)
+	if err == nil {
+		err = q.MakeDir()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return q, nil
+}
+
+// MakeDir creates the directory of a queue without files. Unless Options.SyncLater is set, its name
+// is durable before the first record is.
+func (q *Queue) MakeDir() error {
+	if len(q.Files()) > 0 {
+		return nil
+	}
+	err := fsutil.MkdirAll(q.dir)
+	if err == nil && !q.opt.SyncLater {
+		err = q.opt.Disk.SyncDir(filepath.Dir(q.dir))
+	}
+	if err != nil {
+		return fmt.Errorf("create log directory: %w", err)
+	}
+	return nil
+}
+
+// LoadQueue changes nothing. It loads the files of dir, following links, and opens them, unless
 // Options.Late leaves that to their first use. Every loaded file has its positions at its
 // end; the caller finds the real end and calls Truncate. Entries that are not log files are
 // left alone with one warning each.
@@ -39,20 +67,12 @@ type Queue struct {
 // it is no file of the queue, and the first call that changes the queue removes it. Any
 // other wrong size is an error, and so is a name that does not follow from the one before
 // by whole files. Files that are missing between others are in the list; see File.Missing.
-func OpenQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
+func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	q := &Queue{dir: dir, opt: o, logger: logger}
 	q.files.Store(&[]*File{})
 	found, err := list(dir, logger)
-	if errors.Is(err, os.ErrNotExist) {
-		err = fsutil.MkdirAll(dir)
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("open log directory: %w", err)
-	}
-	if len(found) == 0 && !o.SyncLater { // perhaps the directory is new: its name must be there before the first record
-		if err := o.Disk.SyncDir(filepath.Dir(dir)); err != nil {
-			return nil, fmt.Errorf("sync name of log directory: %w", err)
-		}
 	}
 	if n := len(found); n > 0 && found[n-1].size == 0 {
 		found, q.unfinished = found[:n-1], found[n-1].path
@@ -85,13 +105,16 @@ func OpenQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 		if o.Late {
 			break
 		}
+		if f.missing { // on some file systems its stand-in has a name
+			continue
+		}
 		if err := f.open(); err != nil {
 			for _, g := range files[:i+1] {
 				g.Shutdown()
 			}
 			return nil, err
 		}
-		if i < len(files)-1 && !f.missing {
+		if i < len(files)-1 {
 			f.shelve()
 		}
 	}
@@ -108,7 +131,7 @@ type entry struct {
 
 // list returns the log files of dir in ascending order of offset.
 func list(dir string, logger *slog.Logger) ([]entry, error) {
-	names, err := os.ReadDir(dir)
+	names, err := fsutil.ReadDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("list log directory: %w", err)
 	}
@@ -118,7 +141,7 @@ func list(dir string, logger *slog.Logger) ([]entry, error) {
 			continue
 		}
 		path := filepath.Join(dir, e.Name())
-		base, ok := parseFileName(e.Name())
+		base, ok := ParseFileName(e.Name())
 		if !ok || e.IsDir() {
 			logger.Warn("ignoring an entry that is not a log file", "path", path)
 			continue

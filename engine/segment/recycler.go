@@ -149,7 +149,7 @@ func RemoveRecycled(dir string, disk Disk) error {
 		return nil
 	}
 	for _, e := range left {
-		if _, ok := parseFileName(e.Name()); ok {
+		if _, ok := ParseFileName(e.Name()); ok {
 			err = errors.Join(err, disk.Remove(filepath.Join(dir, e.Name())))
 		}
 	}
@@ -264,10 +264,14 @@ func (r *Recycler) Used() int64 {
 }
 
 // Close removes all files of the directory, also those that readers still hold, who
-// keep their pages. The directory stays; see EndRecycling.
+// keep their pages. The directory stays; see EndRecycling. Before Prepare it does nothing.
 func (r *Recycler) Close() error {
 	r.mu.Lock()
+	prepared := r.open
 	r.open = false
 	r.mu.Unlock()
+	if !prepared {
+		return nil
+	}
 	return errors.Join(r.Drop(), RemoveRecycled(r.dir, r.disk))
 }

@@ -13,5 +13,9 @@
 //
 // All of it is as Apache RocketMQ writes it, or in places that it does not look at, so
 // that either opens the other's directory. The lock is taken before anything in the
-// directory is read or changed, and released after everything else.
+// directory is changed, and released after everything else.
+//
+// [Layout.Unsupported] and [Layout.Sizes] inspect a directory without changing it. The first
+// decides by a list of what is supported (see rules): anything else in the root that is not empty
+// is reported, by the name of the RocketMQ feature if it is a known one.
 package storedir

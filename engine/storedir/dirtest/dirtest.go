@@ -17,7 +17,8 @@ import (
 
 // Checksum describes everything under dir, keyed by the path relative to dir: type, mode, owner,
 // and the size and contents of a file or the target of a symbolic link. It follows links, so it
-// also covers what they point to. Times are not included. The map is empty if dir does not exist.
+// also covers what they point to. Times, and the contents of a file named lock, are not included.
+// The map is empty if dir does not exist.
 func Checksum(t testing.TB, dir string) map[string]string {
 	t.Helper()
 	sums := map[string]string{}
@@ -61,6 +62,8 @@ func describe(sums map[string]string, dir, name string, parents []fs.FileInfo) e
 	owner := info.Sys().(*syscall.Stat_t)
 	sums[name] += fmt.Sprintf("%v %d:%d", info.Mode(), owner.Uid, owner.Gid)
 	switch {
+	case info.Name() == "lock": // closing the file would drop a lock that this process holds
+		sums[name] += fmt.Sprintf(" %d bytes", info.Size())
 	case info.Mode().IsRegular():
 		sum, err := hashFile(path)
 		sums[name] += fmt.Sprintf(" %d bytes %x", info.Size(), sum)

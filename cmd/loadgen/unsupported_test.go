@@ -1,0 +1,47 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"commitlab/engine/storedir"
+	"commitlab/engine/storedir/dirtest"
+)
+
+// On a store with batch queues delete-expired exited with 0 and created a queue, after which
+// RocketMQ did not load (apache/rocketmq#7764). See also apache/rocketmq#3900, #1231 and #8589.
+func TestStore_OnlyReadsAnUnsupportedDirectory(t *testing.T) {
+	for pack, feature := range map[string]storedir.Feature{
+		"batch-queue":            storedir.BatchQueues,
+		"log-in-two-directories": storedir.LogElsewhere,
+		"log-elsewhere":          storedir.LogElsewhere,
+		"rocksdb-queues":         storedir.RocksDBQueues,
+	} {
+		t.Run(pack, func(t *testing.T) {
+			root := dirtest.Unpack(t, filepath.Join("..", "..", "engine", "testdata", "rocketmq-broker", pack+".tar.gz"))
+			dir := filepath.Join(root, pack, "store")
+			if err := os.Remove(filepath.Join(dir, "lock")); err != nil { // no command may create it
+				t.Fatal(err)
+			}
+			dirtest.Unchanged(t, root, func() {
+				for command, want := range map[string]int{
+					"stat": 0, "dump": 0, "query --topic T --key key1": 0,
+					"verify": 1, "delete-expired": 1, "delete-topic T": 1, "repair": 1,
+				} {
+					words := strings.Fields(command)
+					var out syncBuffer
+					con := console{stdout: &out, stderr: &out, statusEvery: time.Hour}
+					err := con.run(t.Context(), append([]string{"store", words[0], dir}, words[1:]...))
+					said := strings.Join(strings.Fields(fmt.Sprint(out.String(), err)), " ")
+					if exitCode(err) != want || !strings.Contains(said, string(feature)) {
+						t.Errorf("%s: exit code %d, want %d and a mention of %s: %s", command, exitCode(err), want, feature, said)
+					}
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,42 @@
+package fsutil
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// ErrBrokenLink is wrapped by the error for a symbolic link whose target cannot be reached.
+var ErrBrokenLink = errors.New("broken symbolic link")
+
+// ReadDir is os.ReadDir that follows symbolic links: the entry of a link has the type and the
+// size of its target. If dir or one of its entries is a broken link, the error wraps ErrBrokenLink
+// and not fs.ErrNotExist, because the target may be on a disk that is not mounted.
+func ReadDir(dir string) ([]fs.DirEntry, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, orBrokenLink(dir, err)
+	}
+	for i, e := range entries {
+		if e.Type()&fs.ModeSymlink == 0 {
+			continue
+		}
+		path := filepath.Join(dir, e.Name())
+		info, err := os.Stat(path)
+		if err == nil {
+			entries[i] = fs.FileInfoToDirEntry(info)
+		} else if err = orBrokenLink(path, err); errors.Is(err, ErrBrokenLink) { // else removed meanwhile
+			return nil, err
+		}
+	}
+	return entries, nil
+}
+
+func orBrokenLink(path string, err error) error {
+	if target, notLink := os.Readlink(path); notLink == nil {
+		return fmt.Errorf("%w from %s to %s: %v", ErrBrokenLink, path, target, errors.Unwrap(err))
+	}
+	return err
+}

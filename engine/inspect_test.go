@@ -1,0 +1,350 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	audits "commitlab/engine/audit"
+	"commitlab/engine/segment"
+	"commitlab/engine/storedir"
+	"commitlab/engine/storedir/dirtest"
+)
+
+// brokerStore unpacks a directory that a real broker wrote; see testdata/rocketmq-broker.
+func brokerStore(t testing.TB, name string) string {
+	t.Helper()
+	return filepath.Join(dirtest.Unpack(t, filepath.Join("testdata", "rocketmq-broker", name+".tar.gz")), name, "store")
+}
+
+// unsized are options that leave the file sizes to Open, and with which it deletes nothing.
+func unsized() Options {
+	o := Options{ByHand: true, Logger: slog.New(slog.DiscardHandler)}
+	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
+	return o
+}
+
+// create writes a file below dir, with its parent directories.
+func create(t testing.TB, dir, name, content string) {
+	t.Helper()
+	if err := writeFile(filepath.Join(dir, name), strings.NewReader(content)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func verify(t testing.TB, dir string) *audits.Report {
+	t.Helper()
+	report, err := audits.Verify(context.Background(), dir, audits.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return report
+}
+
+// mustBeUnsupported demands that Open rejects dir for a feature, with a path below dir that
+// matches a pattern, and that Verify reports the same.
+func mustBeUnsupported(t *testing.T, dir string, o Options, feature storedir.Feature, pattern string) {
+	t.Helper()
+	var got *UnsupportedError
+	if err := mustRefuse(t, dir, o); !errors.As(err, &got) {
+		t.Fatalf("got %v, want %s", err, feature)
+	}
+	if match, _ := filepath.Match(pattern, strings.TrimPrefix(got.Path, dir+"/")); got.Feature != feature || !match {
+		t.Errorf("got %v, want %s in %s", got, feature, pattern)
+	}
+	report := verify(t, dir)
+	if report.Clean() || !slices.ContainsFunc(report.State.Unsupported, func(u *UnsupportedError) bool { return *u == *got }) {
+		t.Errorf("verify: %d faults, unsupported %v; want %v", report.FaultCount, report.State.Unsupported, got)
+	}
+}
+
+// mustContinue opens a store with 70 messages in queue T/0, reads them by queue and by key, adds
+// one, and verifies the directory.
+func mustContinue(t *testing.T, dir string, o Options) Options {
+	t.Helper()
+	s := openUnaudited(t, dir, o, "it has the files of a broker, and is verified below")
+	for i := range int64(70) {
+		if _, at := get(t, s, "T", 0, i, 1, nil); !slices.Equal(at, []int64{i}) {
+			t.Fatalf("queue offset %d: got %v", i, at)
+		}
+		if found := queryAll(t, s, "T", fmt.Sprint("key", i)); len(found) != 1 {
+			t.Fatalf("key%d: found %v", i, found)
+		}
+	}
+	if next := put(t, s, newMessage("T", 0, "next")).QueueOffset; next != 70 {
+		t.Errorf("next queue offset: got %d, want 70", next)
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if report := verify(t, dir); !report.Clean() || report.CommitLog.Records != 71 {
+		t.Errorf("verify: %d records, want 71; faults %v", report.CommitLog.Records, report.Faults)
+	}
+	return s.Options()
+}
+
+var firstFile = segment.FileName(0)
+
+// Batch consume queues: apache/rocketmq#7764. A log in several directories: apache/rocketmq#3900.
+// A log that was moved: apache/rocketmq#1231. RocksDB queues: apache/rocketmq#8589.
+func TestOpen_RejectsUnsupportedFeaturesOfABroker(t *testing.T) {
+	for _, c := range []struct {
+		pack    string
+		remove  []string // other evidence, so that the one in path is tested
+		feature storedir.Feature
+		path    string
+	}{
+		{"batch-queue", nil, storedir.BatchQueues, "batchconsumequeue/T/0/" + firstFile},
+		{"batch-queue", []string{"batchconsumequeue"}, storedir.BatchQueues, "config/topics.json"},
+		{"batch-queue", []string{"batchconsumequeue", "config"}, storedir.InnerBatches, "commitlog/" + firstFile},
+		{"log-in-two-directories", nil, storedir.LogElsewhere, "commitlog/" + segment.FileName(16384)},
+		{"log-in-two-directories", []string{"commitlog/" + segment.FileName(32768)}, storedir.LogElsewhere, "consumequeue/T/0/" + firstFile},
+		{"log-elsewhere", nil, storedir.LogElsewhere, "consumequeue/T/0/" + firstFile},
+		{"log-elsewhere", []string{"consumequeue", "index"}, storedir.LogElsewhere, "checkpoint"},
+		{"rocksdb-queues", nil, storedir.RocksDBQueues, "consumequeue/CURRENT"},
+		{"timer-pending", nil, storedir.PendingTimers, "timerlog/" + firstFile},
+		{"timer-delivered", []string{"config/timercheck"}, storedir.PendingTimers, "consumequeue/rmq_sys_wheel_timer/0/" + firstFile},
+		{"rocksdb-index", nil, storedir.RocksDBMessages, "rocksdbstore/*.sst"},
+		{"compaction", nil, storedir.Compaction, "compaction/compactionCq/T/0/" + firstFile},
+		{"compaction", []string{"compaction"}, storedir.Compaction, "config/topics.json"},
+		{"dledger", []string{"dledger-n0/index"}, storedir.DLedger, "dledger-n0/checkpoint"},
+	} {
+		t.Run(fmt.Sprint(c.pack, c.remove), func(t *testing.T) {
+			t.Parallel()
+			dir := brokerStore(t, c.pack)
+			for _, name := range c.remove {
+				if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			o := unsized()
+			o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 16384, 2000, 100, 400
+			mustBeUnsupported(t, dir, o, c.feature, c.path)
+		})
+	}
+}
+
+func TestOpen_RejectsWhatIsNotListedAsSupported(t *testing.T) {
+	o := small(Options{Dispatch: On})
+	for path, feature := range map[string]storedir.Feature{
+		"future/queue/0":                  storedir.Unknown,
+		"consumequeue_rocksdb/CURRENT":    storedir.RocksDBQueues,
+		"notes.txt":                       storedir.Unknown,
+		"epochFileCheckpoint":             storedir.Controller,
+		"brokerIdentity":                  storedir.Controller,
+		"config/tieredStoreMetadata.json": storedir.TieredStorage,
+		"rocksdbstore/000004.log":         storedir.RocksDBMessages,
+	} {
+		t.Run(path, func(t *testing.T) {
+			dir, _ := written(t, o, false, newMessage("t", 0, "body"))
+			create(t, dir, path, "data")
+			mustBeUnsupported(t, dir, o, feature, path)
+		})
+	}
+}
+
+func TestOpen_LeavesEmptyAndHarmlessEntriesAlone(t *testing.T) {
+	o := small(Options{Dispatch: On})
+	dir, _ := written(t, o, false, newMessage("CURRENT", 0, "a topic named like a file of RocksDB"))
+	files := map[string]string{
+		"future/queue/0": "", "batchconsumequeue/T/0/" + firstFile: "", "epochFileCheckpoint": "",
+		"lost+found/#12": "data", ".DS_Store": "data", "abort.bak": "123", "kvStore/000009.sst": "data", "config/rdb/000009.sst": "data",
+	}
+	for name, content := range files {
+		create(t, dir, name, content)
+	}
+	if err := openUnaudited(t, dir, o, "it has foreign files").Close(); err != nil {
+		t.Fatal(err)
+	}
+	for name, content := range files {
+		if b, err := os.ReadFile(filepath.Join(dir, name)); err != nil || string(b) != content {
+			t.Errorf("%s: got %q, %v; want %q", name, b, err, content)
+		}
+	}
+	if report := verify(t, dir); !report.Clean() {
+		t.Errorf("verify: %v", report.Faults)
+	}
+}
+
+func TestOpen_AcceptsADefaultBroker(t *testing.T) {
+	dir := brokerStore(t, "default")
+	dirtest.Unchanged(t, filepath.Join(dir, "rocksdbstore"), func() { mustContinue(t, dir, unsized()) })
+}
+
+func TestOpen_AcceptsDeliveredTimerMessages(t *testing.T) {
+	s := openUnaudited(t, brokerStore(t, "timer-delivered"), unsized(), "it has the files of a broker")
+	if _, at := get(t, s, "T", 0, 0, 10, nil); !slices.Equal(at, span(0, 3)) {
+		t.Errorf("delivered: got %v, want 3 messages", at)
+	}
+}
+
+// After a power cut the queues may point past the end of the log, even into a file that was lost.
+func TestOpen_RecoversAPowerCutOfABroker(t *testing.T) {
+	dir := brokerStore(t, "default")
+	create(t, dir, "abort", "")
+	remove(t, filepath.Join(dir, "commitlog", segment.FileName(32768)))
+	remove(t, filepath.Join(dir, "commitlog", segment.FileName(16384)))
+	patch(t, dir, 16384, 8192, func(b []byte) { clear(b) })
+	s := openUnaudited(t, dir, unsized(), "it has the files of a broker")
+	if n := len(scan(t, s)); n == 0 || n >= 70 || put(t, s, newMessage("T", 0, "next")).QueueOffset != int64(n) {
+		t.Errorf("the queue does not continue after the %d records that remain", n)
+	}
+}
+
+func TestOpen_TruncatesALostLogOnRequest(t *testing.T) {
+	o := unsized()
+	o.Damage, o.CommitLogFileBytes = DamageTruncate, 16384
+	s := openUnaudited(t, brokerStore(t, "log-elsewhere"), o, "it has the files of a broker")
+	if _, at := get(t, s, "T", 0, 0, 10, nil); len(at) > 0 {
+		t.Errorf("the queue has %v, want nothing", at)
+	}
+}
+
+// apache/rocketmq#1560: queue files of 300,000 bytes were grown to the default size.
+func TestOpen_DetectsFileSizes(t *testing.T) {
+	o := unsized()
+	o.ConsumeQueueExt = On
+	o = mustContinue(t, brokerStore(t, "other-sizes"), o)
+	got := []int64{o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.ConsumeQueueExtFileBytes, int64(o.IndexSlots), int64(o.IndexItems)}
+	if want := []int64{16384, 300_000, 8192, 77, 400}; !slices.Equal(got, want) {
+		t.Errorf("sizes: got %v, want %v", got, want)
+	}
+}
+
+// apache/rocketmq#1560.
+func TestOpen_RejectsOtherFileSizes(t *testing.T) {
+	dir := brokerStore(t, "other-sizes")
+	remove(t, filepath.Join(dir, "timerwheel")) // large, and of no interest here
+	for name, set := range map[string]func(*Options){
+		"larger log":                    func(o *Options) { o.CommitLogFileBytes = 32768 },
+		"larger queue":                  func(o *Options) { o.ConsumeQueueFileBytes = 6_000_000 },
+		"smaller queue":                 func(o *Options) { o.ConsumeQueueFileBytes = 2000 },
+		"larger queue without dispatch": func(o *Options) { o.ConsumeQueueFileBytes, o.Dispatch = 6_000_000, Off },
+		"larger extension":              func(o *Options) { o.ConsumeQueueExtFileBytes = 16384 },
+		"larger index":                  func(o *Options) { o.IndexItems = 500 },
+		"index of the same size":        func(o *Options) { o.IndexSlots, o.IndexItems = 82, 399 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := unsized()
+			o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 16384, 300_000, 77, 400
+			o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = On, 8192
+			set(&o)
+			if err := mustRefuse(t, dir, o, dir+"/"); !errors.Is(err, ErrOption) {
+				t.Errorf("got %v, want a bad option", err)
+			}
+		})
+	}
+}
+
+// The directory has nothing that Open would create, and something that it would remove.
+func TestOpen_RejectionChangesNothing(t *testing.T) {
+	for name, harm := range map[string]func(t *testing.T, dir string, o *Options){
+		"bad option":  func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
+		"other size":  func(t *testing.T, dir string, o *Options) { o.CommitLogFileBytes *= 2; o.TransientBufferBytes *= 2 },
+		"unsupported": func(t *testing.T, dir string, o *Options) { create(t, dir, "future", "data") },
+		"corrupt log": func(t *testing.T, dir string, o *Options) {
+			patch(t, dir, fileBytes, 200, func(b []byte) { b[0] ^= 1 })
+		},
+		"corrupt log and a lock file with other contents": func(t *testing.T, dir string, o *Options) {
+			patch(t, dir, fileBytes, 200, func(b []byte) { b[0] ^= 1 })
+			create(t, dir, "lock", "")
+		},
+		"missing log file": func(t *testing.T, dir string, o *Options) {
+			remove(t, filepath.Join(dir, "commitlog", segment.FileName(fileBytes)))
+		},
+		"short checkpoint": func(t *testing.T, dir string, o *Options) { create(t, dir, "checkpoint", "short") },
+		"delay offsets":    func(t *testing.T, dir string, o *Options) { create(t, dir, "config/delayOffset.json", "\x00\x00") },
+		"skipped ranges":   func(t *testing.T, dir string, o *Options) { create(t, dir, "config/skippedRanges.json", "{") },
+		"deleted topics":   func(t *testing.T, dir string, o *Options) { create(t, dir, "config/deletedTopics.json", "{") },
+		"deleted topics without dispatch": func(t *testing.T, dir string, o *Options) {
+			create(t, dir, "config/deletedTopics.json", "{")
+			create(t, dir, "abort", "")
+			o.Dispatch = Off
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes, AppendCRC: On}})
+			dir, _ := written(t, o, false, fiveFiles()...)
+			remove(t, filepath.Join(dir, "lock"))
+			remove(t, filepath.Join(dir, "checkpoint"))
+			create(t, dir, "recycle/"+firstFile, "left by a killed process")
+			o.Dispatch, o.Destroy = On, segment.DestroyRecycle
+			harm(t, dir, &o)
+			mustRefuse(t, dir, o)
+		})
+	}
+	t.Run("missing log directory", func(t *testing.T) {
+		o := small(Options{})
+		dir, _ := written(t, o, false, fiveFiles()...)
+		if err := os.RemoveAll(filepath.Join(dir, "commitlog")); err != nil {
+			t.Fatal(err)
+		}
+		mustRefuse(t, dir, o)
+	})
+}
+
+// moveAndLink moves a file or directory of a store elsewhere and leaves a symbolic link to it.
+func moveAndLink(t testing.TB, path string) (target string) {
+	t.Helper()
+	target = filepath.Join(t.TempDir(), "moved")
+	if err := errors.Join(os.Rename(path, target), os.Symlink(target, path)); err != nil {
+		t.Fatal(err)
+	}
+	return target
+}
+
+// RocketMQ follows links, and operators use them to move files to another disk.
+func TestOpen_FollowsSymbolicLinks(t *testing.T) {
+	for _, pattern := range []string{
+		"commitlog", "commitlog/" + firstFile, "consumequeue", "consumequeue/T", "consumequeue/T/0", "consumequeue/T/0/*", "index", "index/*",
+	} {
+		t.Run(pattern, func(t *testing.T) {
+			t.Parallel()
+			dir := brokerStore(t, "default")
+			remove(t, filepath.Join(dir, "timerwheel")) // large, and of no interest here
+			paths, _ := filepath.Glob(filepath.Join(dir, pattern))
+			target := moveAndLink(t, paths[0])
+			if r := verify(t, dir); !r.Clean() || r.CommitLog.Records != 70 || r.Queues.Live != 70 || r.Index.Live != r.Index.Keys {
+				t.Errorf("verify: %+v, want 70 records, all in the queue and the index", r)
+			}
+			o := unsized()
+			o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 16384, 2000, 100, 400
+			mustContinue(t, dir, o)
+
+			if err := os.RemoveAll(target); err != nil { // as if its disk were not mounted
+				t.Fatal(err)
+			}
+			mustRefuse(t, dir, o, paths[0], target)
+			if r, err := audits.Verify(context.Background(), dir, audits.Options{}); err == nil && r.Clean() {
+				t.Error("verify: clean with a broken link")
+			}
+		})
+	}
+}
+
+func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
+	for _, destroy := range []segment.Destruction{segment.DestroyInline, segment.DestroyRecycle} {
+		t.Run(string(destroy), func(t *testing.T) {
+			dir := brokerStore(t, "default")
+			link := filepath.Join(dir, "commitlog", firstFile)
+			target := moveAndLink(t, link)
+			o := unsized()
+			o.CommitLogFileBytes, o.FileReservedMs, o.Destroy = 16384, 1, destroy
+			dirtest.Unchanged(t, target, func() {
+				s := openUnaudited(t, dir, o, "it has the files of a broker")
+				if _, err := s.DeleteExpired(); errors.Join(err, s.Close()) != nil {
+					t.Fatal(err, s.Close())
+				}
+			})
+			if _, err := os.Lstat(link); !os.IsNotExist(err) {
+				t.Errorf("the link was not removed: %v", err)
+			}
+		})
+	}
+}
