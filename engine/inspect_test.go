@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"testing"
 
 	audits "commitlab/engine/audit"
+	"commitlab/engine/consumequeue"
 	"commitlab/engine/segment"
 	"commitlab/engine/storedir"
 	"commitlab/engine/storedir/dirtest"
@@ -345,6 +347,39 @@ func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
 			if _, err := os.Lstat(link); !os.IsNotExist(err) {
 				t.Errorf("the link was not removed: %v", err)
 			}
+		})
+	}
+}
+
+// Loading a queue that begins with fillers used to open its files, which extends a short one.
+func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
+	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o.ConsumeQueueFileBytes = 3 * consumequeue.UnitBytes
+	dir, _ := written(t, o, false, fiveFiles()...)
+	queue := filepath.Join(dir, "consumequeue", "t", "0")
+	first, err := os.ReadFile(filepath.Join(queue, firstFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	consumequeue.EncodeUnit(first, consumequeue.Unit{Size: math.MaxInt32})
+	create(t, queue, firstFile, string(first))
+	if err := os.Truncate(filepath.Join(queue, segment.FileName(2*o.ConsumeQueueFileBytes)), consumequeue.UnitBytes); err != nil {
+		t.Fatal(err)
+	}
+	create(t, dir, "config/delayOffset.json", "{")
+	mustRefuse(t, dir, o, "delayOffset.json")
+}
+
+// After a crash Open truncates queues and index even if the options do not use them.
+func TestOpen_RejectsUnusedFilesBeforeItChangesAnything(t *testing.T) {
+	o := small(Options{Dispatch: On})
+	for name, path := range map[string]string{"queue": "consumequeue/z/0/" + firstFile, "index": "index/20990101000000000"} {
+		t.Run(name, func(t *testing.T) {
+			dir, _ := written(t, o, true, newMessage("t", 0, "body"))
+			create(t, dir, path, string(make([]byte, 100_001))) // no valid size
+			o := o
+			o.Dispatch = Off
+			mustRefuse(t, dir, o, path)
 		})
 	}
 }

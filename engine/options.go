@@ -169,6 +169,9 @@ func (o Options) ResolveFor(dir string) (Options, error) {
 	}
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, found.CommitLog.Value)
 	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, found.ConsumeQueue.Value)
+	if o.ConsumeQueueExt != On { // its files are never opened
+		found.ConsumeQueueExt = storedir.Size{}
+	}
 	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt.Value)
 	o.IndexSlots = cmp.Or(o.IndexSlots, int(found.IndexSlots.Value))
 	o.IndexItems = cmp.Or(o.IndexItems, int(found.IndexItems.Value))
@@ -183,9 +186,7 @@ func (o Options) ResolveFor(dir string) (Options, error) {
 	}
 	match("commitLogFileBytes", o.CommitLogFileBytes, found.CommitLog)
 	match("consumeQueueFileBytes", o.ConsumeQueueFileBytes, found.ConsumeQueue)
-	if o.ConsumeQueueExt == On { // otherwise its files are never opened
-		match("consumeQueueExtFileBytes", o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt)
-	}
+	match("consumeQueueExtFileBytes", o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt)
 	match("indexSlots", int64(o.IndexSlots), found.IndexSlots)
 	match("indexItems", int64(o.IndexItems), found.IndexItems)
 	return o, r.Err()

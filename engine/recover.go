@@ -98,6 +98,9 @@ func (s *Store) load() error {
 	if err := o.scan(len(d.Heads)); err != nil {
 		return err
 	}
+	if err := o.checkUnused(); err != nil {
+		return err
+	}
 	deleted, err := o.findDeletions()
 	if err != nil {
 		return err
@@ -195,11 +198,7 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	if s.log, err = commitlog.Open(s.dir.CommitLog(), options); err != nil {
 		return d, err
 	}
-	if d.Heads, err = s.log.Heads(); err != nil {
-		return d, err
-	}
-	if !d.Dispatch {
-		_, err = s.dir.LoadDeletedTopics() // cutUnused must not be the first to find it unreadable
+	if d.Heads, err = s.log.Heads(); err != nil || !d.Dispatch {
 		return d, err
 	}
 	complete := d.Rule == RecoverDurable || d.Rule == RecoverFirst
@@ -376,7 +375,7 @@ func (o *opener) settle() error {
 			s.dispatch.aside.add(theIndex, s.log.Min(), err)
 		}
 		next.IndexMs = s.index.DurableMs()
-	} else if !o.clean || len(o.end.Damages) > 0 {
+	} else if o.cutsUnused() {
 		if err := o.cutUnused(&next); err != nil {
 			return err
 		}
@@ -411,6 +410,32 @@ func cutIndex(keys *index.Set, end int64) error {
 		return fmt.Errorf("cut index at log offset %d: %w", end, err)
 	}
 	return nil
+}
+
+// cutsUnused reports whether settle will call cutUnused.
+func (o *opener) cutsUnused() bool {
+	return o.store.index == nil && (!o.clean || len(o.end.Damages) > 0)
+}
+
+// checkUnused loads what cutUnused will load, so that an error comes before the first change.
+func (o *opener) checkUnused() error {
+	if !o.cutsUnused() {
+		return nil
+	}
+	keys, err := o.loadIndex(false)
+	if err == nil {
+		err = errors.Join(keys.Unavailable(), keys.Close())
+	}
+	if err != nil || o.store.queues != nil {
+		return err
+	}
+	queues, err := o.loadQueues()
+	if err != nil {
+		return err
+	}
+	queues.Close()
+	_, err = o.store.dir.LoadDeletedTopics()
+	return err
 }
 
 // cutUnused does for the index, or for deletions, queues and index, what settle does where the

@@ -36,6 +36,9 @@ func (q *Queue) recover() error {
 	if err != nil {
 		return err
 	}
+	if slices.ContainsFunc(files, func(f *segment.File) bool { return f.Short() || f.Missing() }) {
+		from = 0 // otherwise the files may be opened below, which would extend or create this one
+	}
 	s, err := scan(files, from, q.opt.Logger)
 	if err != nil {
 		return err

@@ -266,3 +266,25 @@ func TestCheckLockNamesTheHolderAndLeavesTheLockAlone(t *testing.T) {
 	}
 	check(0)
 }
+
+func TestClaim_FailsIfTheStoreWasOpenedSinceReserveLock(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "lock")
+	reserved, err := ReserveLock(path)
+	if _, statErr := os.Stat(path); err != nil || statErr == nil {
+		t.Fatalf("ReserveLock: %v; the file was created: %t", err, statErr == nil)
+	}
+	other, err := AcquireLock(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := other.Release(); err != nil {
+		t.Fatal(err)
+	}
+	var locked *LockedError
+	if err := reserved.Claim(); !errors.As(err, &locked) {
+		t.Errorf("Claim: got %v, want a LockedError", err)
+	}
+	if err := reserved.Release(); err != nil {
+		t.Error(err)
+	}
+}
