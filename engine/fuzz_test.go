@@ -121,6 +121,9 @@ func (u *fuzzRun) checkAgreement(t *testing.T) {
 	if u.odd {
 		return // neither can detect what no checksum covers
 	}
+	if u.touched("commitlog") && u.touched("checkpoint") && u.touched("consumequeue") {
+		return // nothing may be left that shows where the log ended
+	}
 	dir := filepath.Join(scratch(t), "store")
 	u.files.write(t, dir)
 	if err := os.MkdirAll(filepath.Join(dir, "commitlog"), 0o755); err != nil {

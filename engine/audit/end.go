@@ -61,9 +61,10 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	}
 	end, _ := recovery.FindEnd(scans, l.history, recovery.Skip) // only Refuse fails
 	r, kept := l.r, end.Offset
-	// After a clean shutdown of RocketMQ the whole log is durable, but only its queues and the
-	// records themselves show where it ended.
-	truncated := l.history.Durable < 0 && (l.durableCorrupt[kept] || l.history.Clean && queues.pointsAt[kept])
+	// RocketMQ saves no durable offset. A record at the end was durable if the shutdown was clean or
+	// the checkpoint is newer, and either its remains or a queue entry show that there was one.
+	h := &l.history
+	truncated := h.Durable < 0 && (l.durableCorrupt[kept] || queues.pointsAt[kept] && (h.Clean || end.LatestMs < h.DurableMs))
 	switch {
 	case len(end.Damages) > 0:
 		kept = noLimit

@@ -117,6 +117,9 @@ func (w *indexWalk) load() error {
 	w.r.Index.FileSlots, w.r.Index.FileItems = w.layout.Slots, w.layout.Items
 	w.content, w.next = b, 1
 	w.layout.Audit(b, func(what string) { w.r.fault(derived(w.unsynced()), Index, f.name, 0, "%s", what) })
+	if f.Header.EndMs < 0 { // Open would copy it into the checkpoint
+		w.r.fault(Rebuildable, Index, f.name, 0, "the header has the negative end time %d", f.Header.EndMs)
+	}
 	if f.items() >= w.layout.Items {
 		f.Header.Count = 0 // a fault by itself
 	}
@@ -151,7 +154,7 @@ func (w *indexWalk) peek() (it index.Item, number int, ok bool, err error) {
 		if it.Physical >= w.last && it.Physical <= end {
 			return it, w.next, true, nil
 		}
-		w.fault("physical offset %d is out of order", it.Physical)
+		w.fault(it.Physical == 0, "physical offset %d is out of order", it.Physical)
 		w.skip()
 	}
 	return it, 0, false, nil
@@ -163,10 +166,10 @@ func (w *indexWalk) skip() {
 	w.r.Index.Items++
 }
 
-// fault reports a fault of the next item.
-func (w *indexWalk) fault(format string, args ...any) {
+// fault reports a fault of the next item. crash reports whether a crash can leave such an item.
+func (w *indexWalk) fault(crash bool, format string, args ...any) {
 	position := w.layout.FileBytes() - int64(w.layout.Items-w.next)*index.ItemBytes
-	w.r.fault(derived(w.unsynced()), Index, w.files[0].name, position, "item %d: %s", w.next, fmt.Sprintf(format, args...))
+	w.r.fault(derived(crash && w.unsynced()), Index, w.files[0].name, position, "item %d: %s", w.next, fmt.Sprintf(format, args...))
 }
 
 // record compares the items of a record and audits those before it.
@@ -217,7 +220,7 @@ func (w *indexWalk) match(rec *message.Record) error {
 		} else if it.Hash == w.tags {
 			w.r.Index.Tags++
 		} else {
-			w.fault("hash %d is that of no key of the record at offset %d", it.Hash, it.Physical)
+			w.fault(false, "hash %d is that of no key of the record at offset %d", it.Hash, it.Physical)
 		}
 		w.pass(it)
 	}
@@ -247,7 +250,7 @@ func (w *indexWalk) before(offset int64) error {
 		case it.Physical < w.r.CommitLog.Min:
 			w.r.Index.Expired++
 		case offset == noLimit && it.Physical >= w.r.CommitLog.End:
-			w.fault("physical offset %d is behind the end of the log, %d", it.Physical, w.r.CommitLog.End)
+			w.fault(true, "physical offset %d is behind the end of the log, %d", it.Physical, w.r.CommitLog.End)
 		default:
 			if _, ok := w.r.skipped(it.Physical); ok {
 				w.pass(it)
@@ -257,7 +260,7 @@ func (w *indexWalk) before(offset int64) error {
 			if err != nil {
 				return err
 			}
-			w.fault("physical offset %d is that of no record with keys: %s", it.Physical, what)
+			w.fault(false, "physical offset %d is that of no record with keys: %s", it.Physical, what)
 		}
 		w.pass(it)
 	}

@@ -380,7 +380,7 @@ func (t *queueTable) restOf(q *queue, l *logWalk) error {
 			if !pastEnd {
 				t.pointsAt[u.PhysicalOffset], pastEnd = true, true
 			}
-			fault(offset >= q.trusted, fmt.Sprintf("points behind the end of the log, %d", t.r.CommitLog.End))
+			fault(torn || offset >= q.trusted && u.PhysicalOffset >= t.r.CommitLog.End, fmt.Sprintf("points behind the end of the log, %d", t.r.CommitLog.End))
 		default:
 			if _, ok := t.r.skipped(u.PhysicalOffset); ok {
 				break

@@ -48,8 +48,9 @@ type Deletion struct {
 //     directory, queues of other topics exist, and no table lists the topic.
 //
 // Rules 2 to 4 apply only if this engine was not the last writer, because it records its own
-// deletions. Rules 2 and 4 do not apply if another queue shows that the topic outlived the records.
-// In every other case a missing queue counts as lost and is rebuilt.
+// deletions. A run of RocketMQ without any put leaves the checkpoint as it was and goes unnoticed.
+// Rules 2 and 4 do not apply if another queue shows that the topic outlived the records. In every
+// other case a missing queue counts as lost and is rebuilt.
 func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 	topics := make(map[string][]commitlog.QueueKey)
 	for key, span := range e.Log {
