@@ -1,11 +1,13 @@
 package engine
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	auditor "commitlab/engine/audit"
+	"commitlab/engine/storedir"
 )
 
 // verifyBefore audits a directory that is about to be opened.
@@ -57,6 +59,27 @@ func TestVerifyAgreesWithOpen_OnGoldenStores(t *testing.T) {
 				return !corrupt && !slices.ContainsFunc(g.records, func(r goldenRecord) bool { return !stands(s, r.PhysOffset) })
 			})
 		})
+	}
+}
+
+func TestVerifyAgreesWithOpen_OnStoresOfABroker(t *testing.T) {
+	packs, err := filepath.Glob(filepath.Join("testdata", "rocketmq-broker", "*.tar.gz"))
+	if err != nil || len(packs) == 0 {
+		t.Fatalf("packs %v, %v", packs, err)
+	}
+	for _, pack := range packs {
+		name := strings.TrimSuffix(filepath.Base(pack), ".tar.gz")
+		t.Run(name, func(t *testing.T) {
+			dir := brokerStore(t, name)
+			records := verify(t, dir).CommitLog.Records
+			checkAgreement(t, dir, unsized(), func(s *Store) bool { return s.recovery.RecordsScanned == records })
+			if deleted, err := storedir.Layout(dir).LoadDeletedTopics(); len(deleted) > 0 || err != nil {
+				t.Errorf("no topic was deleted, but Open recorded %v, %v", deleted, err)
+			}
+		})
+	}
+	if listed := storedir.Layout(brokerStore(t, "default")).ListedTopics(); !listed["T"] {
+		t.Errorf("the broker's table has topic T, got %v", listed)
 	}
 }
 

@@ -37,7 +37,8 @@
 // That leaves [Rebuildable]: the log is intact, but a queue or the index is wrong in a part that
 // Open may trust. A record that fails only its record CRC counts as lost, although Open checks that
 // CRC only with appendCRC=on. Neither can detect a change that no checksum covers, or distinguish
-// lost first files of the log from expired ones.
+// lost first files of the log from expired ones. After a crash of RocketMQ only the time in the
+// checkpoint shows what was durable, so a torn record is rated fatal if the clock was set back.
 //
 // The rules for the end of the log and for deleted topics are those of package recovery. Records,
 // queues and index are read and compared by separate code.

@@ -260,7 +260,8 @@ func (w *indexWalk) before(offset int64) error {
 			if err != nil {
 				return err
 			}
-			w.fault(false, "physical offset %d is that of no record with keys: %s", it.Physical, what)
+			// Past a fault the log is truncated, and the index with it, or else that fault is fatal.
+			w.fault(it.Physical >= w.l.firstFault, "physical offset %d is that of no record with keys: %s", it.Physical, what)
 		}
 		w.pass(it)
 	}

@@ -389,8 +389,9 @@ func (t *queueTable) restOf(q *queue, l *logWalk) error {
 			if err != nil {
 				return err
 			}
-			// Open rebuilds a queue that starts with deleted records.
-			fault(q.covers.From < t.r.State.DeletedTopics[q.topic].BeforeIn(q.id), "points at "+what)
+			// Open rebuilds a queue that starts with deleted records, and truncates it with the log.
+			stale := q.covers.From < t.r.State.DeletedTopics[q.topic].BeforeIn(q.id)
+			fault(stale || torn && u.PhysicalOffset >= l.firstFault, "points at "+what)
 		}
 		used = true
 	}
