@@ -128,3 +128,14 @@ func MapCountLimit() (int, error) {
 func OpenDirect(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_WRONLY|unix.O_DIRECT, 0)
 }
+
+func exchange(a, b string) error {
+	return unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE)
+}
+
+// isMountRoot also recognizes bind mounts, from Linux 5.8 on.
+func isMountRoot(path string) (mounted, known bool) {
+	var s unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, path, 0, 0, &s)
+	return s.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0, err == nil && s.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
+}

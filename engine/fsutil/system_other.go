@@ -52,3 +52,7 @@ func MapCountLimit() (int, error) {
 
 // OpenDirect is not available on this system.
 func OpenDirect(string) (*os.File, error) { return nil, errors.ErrUnsupported }
+
+func exchange(string, string) error { return errors.ErrUnsupported }
+
+func isMountRoot(string) (mounted, known bool) { return false, false }

@@ -7,6 +7,7 @@
 //	├── consumequeue/     <topic>/<queue id>/00000000000000000000, …
 //	├── index/            yyyyMMddHHmmssSSS, …
 //	├── config/           JSON
+//	├── commitlab-repair/ present while a repair runs, or after it was killed; see staging.go
 //	├── abort             present while the store is open, or after a crash
 //	├── checkpoint        4096 bytes: the time and the place up to which each part is durable
 //	└── lock              byte 0 is locked while the store is open

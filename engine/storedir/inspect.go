@@ -52,7 +52,7 @@ type rule struct {
 // rules lists what RocketMQ 4.9 and 5.x, and this store, put into the root directory. An entry
 // that matches no rule is rejected unless it is empty.
 var rules = []rule{
-	{pattern: "abort"}, {pattern: "checkpoint"}, {pattern: "lock"}, {pattern: "recycle"},
+	{pattern: "abort"}, {pattern: "checkpoint"}, {pattern: "lock"}, {pattern: "recycle"}, {pattern: stagingName},
 	{pattern: "index"}, {pattern: "consumequeue_ext"},
 	{pattern: "commitlog"}, // see logElsewhere
 	{"consumequeue", RocksDBQueues, file("CURRENT")},
