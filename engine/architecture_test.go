@@ -34,6 +34,7 @@ var picture = map[string][]string{
 	"engine/audit":         {"engine/recovery", "engine/commitlog", "engine/segment", "engine/message", "engine/consumequeue", "engine/index", "engine/storedir", "engine/fsutil"},
 	"engine": {
 		"engine/commitlog", "engine/consumequeue", "engine/index", "engine/schedule", "engine/recovery", "engine/storedir", "engine/message",
+		"engine/audit",
 		"engine/segment", "engine/mmap", "engine/fsutil", "engine/option", "engine/service", "engine/stats",
 	},
 

@@ -51,6 +51,8 @@ type batchReader struct {
 	indexTags bool
 	extended  bool // queues have extensions
 	delays    message.DelayLevels
+	// deliveryTimes replace those that follow from delays, by log offset; usually nil.
+	deliveryTimes map[int64]int64
 	// queuesFrom: records before this log offset are in their queues.
 	queuesFrom int64
 	// indexFrom: records before this log offset are in the index, and are not prepared for
@@ -164,6 +166,9 @@ func (r *batchReader) prepare(job *job) {
 		}
 		job.queue = *known
 		job.unit = consumequeue.Unit{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCodeOf(words.Tags, r.delays)}
+		if len(r.deliveryTimes) > 0 && rec.IsTagsCode(r.deliveryTimes[rec.PhysicalOffset]) {
+			job.unit.TagsCode = r.deliveryTimes[rec.PhysicalOffset]
+		}
 	}
 	if r.index == nil {
 		return

@@ -37,7 +37,8 @@
 //	                        next in end.go has the order of the steps
 //	segment/reaper.go       unmap and close; or recycler.go: the file is used again
 //
-// topic.go takes down the queues of one topic in the same way.
+// topic.go takes down the queues of one topic in the same way. offline.go and repair.go change a
+// store that is not open.
 //
 // # Where to look
 //

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"commitlab/engine"
 	"commitlab/engine/audit"
 	"commitlab/engine/storedir"
+	"commitlab/engine/storedir/dirtest"
 )
 
 // The queues of the deleted packs when RocketMQ stopped; see scripts/rocketmq/pack.sh.
@@ -101,6 +103,23 @@ func TestPeerDeletedTopics_StayDeleted(t *testing.T) {
 		p.expectQueues(t, liveQueues)
 		// The deletions were recorded, so a rebuild does not need the old queues.
 		p.remove(t, "consumequeue")
+		p.expectQueues(t, liveQueues)
+	})
+}
+
+// apache/rocketmq#4774: a repair left the live messages of a recreated topic in no queue.
+func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
+	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
+		store := engine.Offline{Dir: p.dir, Options: engine.Options{Logger: discard}}
+		dirtest.Unchanged(t, p.dir, func() {
+			if _, err := store.DeleteTopic(t.Context(), "deleted"); !errors.Is(err, engine.ErrTopic) {
+				t.Errorf("deleting the deleted topic: got %v, want %v", err, engine.ErrTopic)
+			}
+		})
+		if _, err := store.Repair(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		p.verify(t, "")
 		p.expectQueues(t, liveQueues)
 	})
 }

@@ -103,7 +103,7 @@ func (o *opener) rebuild() error {
 		s.index.BeginBuild()
 		d.indexFrom = s.index.EndPhysical()
 	}
-	r := rebuild{dispatch: d, end: min(end, d.confirmed.Load()), progress: func(bytes int64) { o.meter.Add(bytes, false) }}
+	r := rebuild{dispatch: d, end: min(end, d.confirmed.Load()), progress: o.dispatched}
 	err := r.run(s.opt.RecoveryWorkers > 1)
 	if s.opt.Replicated && errors.Is(err, errNoRecord) { // confirmed up to within a message, which waits
 		err = nil
@@ -121,6 +121,14 @@ func (o *opener) rebuild() error {
 	}
 	_, took := o.meter.End()
 	s.recovery.RecordsDispatched, s.recovery.DispatchNs = d.messages.Load(), took.Nanoseconds()
+	return nil
+}
+
+// dispatched counts bytes of the log as rebuilt. It fails if a repair has been canceled.
+func (o *opener) dispatched(bytes int64) error {
+	if o.meter.Add(bytes, false); o.store.isStaged() {
+		return o.store.offline.ctx.Err()
+	}
 	return nil
 }
 
@@ -154,8 +162,9 @@ func (s *Store) resumeQueueOffsets() {
 type rebuild struct {
 	dispatch *dispatcher // its batchReader belongs to the goroutine that reads
 	end      int64       // log offset
-	// progress is called, by the caller of run, with how many bytes of the log are done.
-	progress func(bytes int64)
+	// progress is called, by the caller of run, with how many bytes of the log are done. Its
+	// error ends the rebuild.
+	progress func(bytes int64) error
 
 	full, free chan *batch // have room for all batches
 	quit       chan struct{}
@@ -241,7 +250,7 @@ func (r *rebuild) read(b *batch, from int64) {
 func (r *rebuild) store(b *batch) error {
 	_, err := r.dispatch.store(b)
 	if err == nil {
-		r.progress(b.next - b.from)
+		err = r.progress(b.next - b.from)
 	}
 	return err
 }

@@ -105,15 +105,20 @@ func (s *Store) load() error {
 	if err != nil {
 		return err
 	}
-	if err := o.claim(); err != nil {
-		return err
-	}
 	storeMs := []int64{o.end.LatestMs}
 	for _, head := range d.Heads {
 		storeMs = append(storeMs, head.StoreMs)
 	}
 	if s.dispatch != nil { // so that the cleaner knows what waits
 		s.delivery = newDelivery(s, o.delays, o.deliveries.Sources(o.end))
+	}
+	if s.offline != nil {
+		if err := s.offline.approve(o, deleted); err != nil {
+			return err
+		}
+	}
+	if err := o.claim(); err != nil {
+		return err
 	}
 	if !s.opt.ByHand {
 		s.cleaner.begin(time.Now(), storeMs...)
@@ -134,7 +139,7 @@ func (s *Store) load() error {
 	if err := o.complete(); err != nil {
 		return err
 	}
-	if s.recycler == nil && reused { // settle has erased the bytes of earlier files
+	if s.recycler == nil && reused && !s.isStaged() { // settle has erased the bytes of earlier files
 		if err := segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.Disk); err != nil {
 			return err
 		}
@@ -156,8 +161,13 @@ func (o *opener) claim() error {
 	if err := s.dir.Make(); err != nil {
 		return err
 	}
-	if err := s.lock.Claim(); err != nil {
-		return err
+	if !s.isStaged() { // the lock is that of the real store
+		if err := s.lock.Claim(); err != nil {
+			return err
+		}
+	}
+	if err := s.dir.FinishStaging(s.opt.Disk.SyncDir); err != nil {
+		s.opt.Logger.Warn("the files of an interrupted repair cannot be removed", "dir", s.dir.Staging(), "err", err)
 	}
 	for _, dir := range s.diskPaths() {
 		if err := fsutil.MkdirAll(dir); err != nil {
@@ -223,6 +233,9 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	}
 	if s.dispatch.steps, complete = loadClockSteps(s.dir, s.opt.Logger); !complete {
 		d.QueuesWhole = false
+	}
+	if s.offline != nil {
+		s.dispatch.deliveryTimes = s.offline.job.deliveryTimes
 	}
 	if s.index != nil && !d.Index {
 		s.dispatch.aside.add(theIndex, s.log.Min(), s.index.Unavailable())
@@ -302,6 +315,9 @@ func (o *opener) scan(files int) error {
 			innerBatch.Store(&UnsupportedError{Feature: storedir.InnerBatches, Path: filepath.Join(h.Dir, file)})
 		}
 		o.deliveries.Visit(rec)
+		if s.offline != nil {
+			s.offline.visit(rec)
+		}
 	}
 	scans, err := s.log.Scan(commitlog.ScanOptions{
 		From: o.start.File, Workers: s.opt.RecoveryWorkers, History: h, Unchecked: s.opt.RecoverCRC == Off, Visit: visit, Read: o.meter.Add,
@@ -358,7 +374,7 @@ func (o *opener) settle() error {
 	if err := s.checkpoint.save(next); err != nil {
 		return err
 	}
-	settlement := commitlog.Settlement{End: end, Skipped: skipped, Erase: !o.clean, Reused: o.reused, Durable: end}
+	settlement := commitlog.Settlement{End: end, Skipped: skipped, Erase: !o.clean, Reused: o.reused, Durable: end, ReadOnly: s.isStaged()}
 	if !o.clean {
 		settlement.Durable = next.Positions.LogDurable
 	}
@@ -419,7 +435,7 @@ func (o *opener) cutsUnused() bool {
 
 // checkUnused loads what cutUnused will load, so that an error comes before the first change.
 func (o *opener) checkUnused() error {
-	if !o.cutsUnused() {
+	if !o.cutsUnused() || o.store.offline != nil && o.store.queues == nil { // a repair only reads the log
 		return nil
 	}
 	keys, err := o.loadIndex(false)

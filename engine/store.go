@@ -30,6 +30,7 @@ type Store struct {
 	optional *stats.Optional
 
 	lock     *fsutil.DirLock
+	offline  *offlineOpen      // nil unless an operation of Offline has opened the store
 	recycler *segment.Recycler // nil unless destroy is recycle
 	reaper   *segment.Reaper
 	disk     *diskWatch
@@ -73,16 +74,29 @@ func Open(dir string, o Options) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open store %s: %w", dir, err)
 	}
+	if err := finishRepair(storedir.Layout(dir)); err != nil {
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), lock.Release())
+	}
+	s, err := openLocked(dir, o, lock, nil)
+	if err != nil {
+		return nil, errors.Join(err, lock.Release())
+	}
+	return s, nil
+}
+
+// openLocked is Open for a caller that has reserved the lock. Close releases the lock, unless
+// offline is set.
+func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpen) (*Store, error) {
 	opt, err := o.ResolveFor(dir)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), lock.Release())
+		return nil, fmt.Errorf("open store %s: %w", dir, err)
 	}
 	delays, err := message.ParseDelayLevels(opt.DelayLevels)
 	if err != nil {
 		panic("engine: resolved options with delayLevels " + opt.DelayLevels)
 	}
 	s := &Store{
-		dir: storedir.Layout(dir), opt: opt, delays: delays, lock: lock,
+		dir: storedir.Layout(dir), opt: opt, delays: delays, lock: lock, offline: offline,
 		limits: message.Limits{
 			MaxBodyBytes:   int(opt.MaxBodyBytes),
 			MaxRecordBytes: int(opt.CommitLogFileBytes) - message.BlankBytes,
@@ -97,7 +111,7 @@ func Open(dir string, o Options) (*Store, error) {
 		closing:  make(chan struct{}),
 	}
 	if err := s.load(); err != nil {
-		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), s.release(), s.lock.Release())
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), s.release())
 	}
 	s.logRetention(o.Destroy)
 	memory, limit := mmap.Memory()
@@ -214,7 +228,10 @@ func (s *Store) close() error {
 	if err == nil && !s.indexLacks {
 		err = s.dir.AbortMarker().Clear()
 	}
-	if err = errors.Join(err, s.lock.Release()); err != nil {
+	if s.offline == nil {
+		err = errors.Join(err, s.lock.Release())
+	}
+	if err != nil {
 		return fmt.Errorf("close store %s: %w", s.dir, err)
 	}
 	return nil

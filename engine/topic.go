@@ -33,7 +33,7 @@ func (s *Store) DeleteTopic(topic string) error {
 	if s.dispatch == nil {
 		return fmt.Errorf("delete topic %s: %w", topic, ErrNoDispatch)
 	}
-	if topic == message.ScheduleTopic || topic == message.HalfTopic {
+	if isSystemTopic(topic) {
 		return fmt.Errorf("delete topic %s: %w: the topic is the store's own", topic, ErrIllegalMessage)
 	}
 	// Deletions and cleaning are one at a time, and none comes after Close.
@@ -46,6 +46,11 @@ func (s *Store) DeleteTopic(topic string) error {
 		return fmt.Errorf("delete topic %s: %w", topic, err)
 	}
 	return nil
+}
+
+// isSystemTopic reports whether the store needs a topic for its own work.
+func isSystemTopic(topic string) bool {
+	return topic == message.ScheduleTopic || topic == message.HalfTopic
 }
 
 // forget deletes the queues of a topic while dispatch waits.

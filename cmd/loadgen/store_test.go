@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -37,7 +38,8 @@ func operated(t *testing.T) string {
 func openStore(t *testing.T, dir string, o engine.Options) *engine.Store {
 	t.Helper()
 	o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))
-	o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems, o.DelayLevels = 16<<10, 2000, 101, 250, "0s 1s"
+	o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 16<<10, 2000, 101, 250
+	o.DelayLevels = cmp.Or(o.DelayLevels, "0s 1s")
 	s, err := engine.Open(dir, o)
 	if err != nil {
 		t.Fatal(err)
@@ -309,8 +311,11 @@ func TestStoreRepairErasesWhatARecycledFileHeld(t *testing.T) {
 	if err := errors.Join(olderErr, tailErr, os.WriteFile(files[len(files)-1], tail, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	if out := operate(t, exitOK, "repair", crashed, "--delay-levels", "0s 1s", "--index-slots", "3", "--index-items", "50"); !strings.Contains(out, "of 301 records") || audit.Recycled(crashed) {
-		t.Errorf("repair left the marker or other records than 301: %s", out)
+	if out := operate(t, exitOK, "repair", crashed, "--delay-levels", "0s 1s", "--index-slots", "3", "--index-items", "50"); !strings.Contains(out, "of 301 records") {
+		t.Errorf("repair found other records than 301: %s", out)
+	}
+	if left, _ := filepath.Glob(filepath.Join(crashed, "commitlog", "recycle*")); len(left) > 0 {
+		t.Errorf("repair left %v", left)
 	}
 	operate(t, exitOK, "verify", crashed, "--delay-levels", "0s 1s")
 }

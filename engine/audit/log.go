@@ -32,6 +32,7 @@ type logWalk struct {
 	probe window // for looking ahead, and at what units point at
 	r     *Report
 	start int64 // position in the first file where run begins; a record starts there
+	limit int64 // log offset at which run stops
 	// visit gets each record that can be decoded and states its own place. A view: valid
 	// until visit returns.
 	visit func(rec *message.Record) error
@@ -55,7 +56,7 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 		return nil, err
 	}
 	l := &logWalk{
-		files: files, src: window{chunk: logChunk}, probe: window{chunk: probeChunk}, r: r,
+		files: files, src: window{chunk: logChunk}, probe: window{chunk: probeChunk}, r: r, limit: noLimit,
 		history: commitlog.History{Durable: noLimit}, runs: make(map[int64][]commitlog.Run),
 		firstFault: noLimit, durableCorrupt: make(map[int64]bool),
 	}
@@ -74,7 +75,7 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 func (l *logWalk) run(ctx context.Context) error {
 	for i, at := 0, l.start; i < len(l.files); {
 		f := l.files[i]
-		if err := ctx.Err(); err != nil {
+		if err := ctx.Err(); err != nil || f.base+at >= l.limit {
 			return err
 		}
 		if at >= f.size {

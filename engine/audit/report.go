@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 )
 
 // listLimit is how many faults of one part, and how many notes, a report lists.
@@ -71,21 +72,26 @@ type Report struct {
 	Index      IndexReport  `json:"index"`
 	State      State        `json:"state"`
 
-	byPart map[Part]int // faults, all of them
+	byPart       map[Part]int // faults, all of them
+	faultyQueues map[string]bool
 }
 
 func newReport(dir string) *Report {
-	return &Report{Dir: dir, Faults: []Fault{}, Notes: []string{}, byPart: make(map[Part]int)}
+	return &Report{Dir: dir, Faults: []Fault{}, Notes: []string{}, byPart: make(map[Part]int), faultyQueues: make(map[string]bool)}
 }
 
 func (r *Report) clone() *Report {
 	c := *r
 	c.Faults, c.Notes, c.byPart = slices.Clone(r.Faults), slices.Clone(r.Notes), maps.Clone(r.byPart)
+	c.faultyQueues = maps.Clone(r.faultyQueues)
 	return &c
 }
 
 // Clean reports whether there is no fault of any severity, as after a clean Close.
 func (r *Report) Clean() bool { return r.FaultCount == 0 }
+
+// FaultyQueues returns every consume queue with a fault, listed or not, as <topic>/<queue id>.
+func (r *Report) FaultyQueues() []string { return slices.Sorted(maps.Keys(r.faultyQueues)) }
 
 // LogReport sums up the commit log. Offsets are physical, times epoch ms.
 type LogReport struct {
@@ -132,6 +138,9 @@ func (r *Report) fault(s Severity, part Part, file string, position int64, forma
 
 func (r *Report) add(f Fault, format string, args ...any) {
 	r.FaultCount++
+	if names := strings.Split(f.File, "/"); f.Part == ConsumeQueue && len(names) >= 3 {
+		r.faultyQueues[names[1]+"/"+names[2]] = true
+	}
 	if slices.Index(severities, f.Severity) > slices.Index(severities, r.Severity) {
 		r.Severity = f.Severity
 	}

@@ -25,6 +25,9 @@ type Options struct {
 	IndexSlots, IndexItems int
 	// EvenLocked: go on when the store is open.
 	EvenLocked bool
+	// LogEnd, if not nil, is the log offset at which recovery is going to truncate the log. The
+	// bytes from there on are ignored.
+	LogEnd *int64
 }
 
 // Errors of the caller.
@@ -77,7 +80,7 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 		return nil, err
 	}
 	again := r.clone()
-	found, all, err := r.audit(ctx, layout)
+	found, all, err := r.audit(ctx, layout, o.LogEnd)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +89,7 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 	}
 	// Only the whole log shows which records were deleted, so it is read a second time.
 	again.State.DeletedTopics = all
-	if _, _, err := again.audit(ctx, layout); err != nil {
+	if _, _, err := again.audit(ctx, layout, o.LogEnd); err != nil {
 		return nil, err
 	}
 	for _, d := range found {
@@ -97,11 +100,14 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 
 // audit reads log, queues and index into a report that has its State. It returns the deletions
 // that are not in the State, and all deletions.
-func (r *Report) audit(ctx context.Context, layout index.Layout) (found []recovery.Deletion, all storedir.DeletedTopics, err error) {
+func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) (found []recovery.Deletion, all storedir.DeletedTopics, err error) {
 	dir := r.Dir
 	l, err := newLogWalk(r, dir)
 	if err != nil {
 		return nil, nil, err
+	}
+	if logEnd != nil {
+		l.limit = *logEnd
 	}
 	l.history = r.State.history(dir)
 	l.files.auditSizes(r, CommitLog, l.files.usualSize(), false)

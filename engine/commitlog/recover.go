@@ -66,6 +66,8 @@ type Settlement struct {
 	// Reused: as Erase, and the rest is synced even if it reads as zeros. A process may have
 	// been killed between erasing older records and syncing that. See History.
 	Reused bool
+	// ReadOnly ends the log in memory only. Nothing may be appended to it.
+	ReadOnly bool
 }
 
 // Settle ends the log as recovery has decided. It runs alone, before Start.
@@ -73,6 +75,12 @@ type Settlement struct {
 func (l *Log) Settle(s Settlement) error {
 	files := l.queue.Files()
 	l.skipped = s.Skipped
+	l.committed.Store(s.End)
+	l.flushed.Store(min(s.Durable, s.End))
+	if s.ReadOnly {
+		l.queue.Limit(s.End)
+		return nil
+	}
 	if err := l.queue.Truncate(s.End); err != nil {
 		return fmt.Errorf("cut commit log at %d: %w", s.End, err)
 	}
@@ -91,8 +99,6 @@ func (l *Log) Settle(s Settlement) error {
 			return err
 		}
 	}
-	l.committed.Store(s.End)
-	l.flushed.Store(min(s.Durable, s.End))
 	return nil
 }
 

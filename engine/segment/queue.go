@@ -288,6 +288,23 @@ func (q *Queue) Truncate(end int64) error {
 	return nil
 }
 
+// Limit is Truncate without any change on disk: later files are only closed. The queue may then
+// only be read.
+func (q *Queue) Limit(end int64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	var keep []*File
+	for _, f := range q.Files() {
+		if f.base > end {
+			f.Shutdown()
+			continue
+		}
+		f.setPositions(min(end-f.base, f.size))
+		keep = append(keep, f)
+	}
+	q.files.Store(&keep)
+}
+
 // Unsync makes the bytes from the given offset on count as not durable, so that
 // the next Sync of their files covers them. For recovery.
 func (q *Queue) Unsync(from int64) {
