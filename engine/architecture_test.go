@@ -63,6 +63,7 @@ var picture = map[string][]string{
 	"bench/proof/interop": {"engine", "engine/message", "engine/consumequeue", "engine/storedir"},
 	"bench/proof/torture": {
 		"engine", "engine/audit", "engine/message", "engine/segment", "engine/mmap", "engine/mmap/mmaptest", "bench/workload",
+		"engine/fsutil", "engine/index", "engine/storedir",
 	},
 	"bench/report":          {"bench/result", "bench/hist", "bench/stat", "bench/host", "bench/report/chart"},
 	"bench/report/pagetest": {},

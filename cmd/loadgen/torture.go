@@ -22,9 +22,10 @@ type tortureCommand struct {
 	From     int           `help:"First round. Default: where the directory stands. The last round may be repeated; in an empty directory any may be the first."`
 	Acks     int           `default:"400" help:"Puts of a process before it dies, at most."`
 	MaxLog   string        `placeholder:"SIZE" help:"Delete the oldest files of a log that is larger, such as 16MiB, while it is written; it must be more than a round writes. Default: delete nothing."`
+	Commands bool          `help:"Kill store repair, delete-expired and delete-topic instead, each on a new store."`
 	Format   string        `default:"text" enum:"text,json" help:"text or json."`
 	Quiet    bool          `short:"q" help:"No progress."`
-	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop" help:"Put in a fault that must be found."`
+	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,swap" help:"Put in a fault that must be found."`
 }
 
 // Run tortures and prints the report. A violation makes it exit with 1.
@@ -34,6 +35,9 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	}
 	if c.From > torture.MaxRound/2 { // no run lasts for the other half
 		return usage(fmt.Errorf("--from: got %d, want at most %d", c.From, torture.MaxRound/2))
+	}
+	if c.Commands && c.MaxLog != "" {
+		return usage(errors.New("--max-log has no effect with --commands"))
 	}
 	var maxLogBytes int64
 	if c.MaxLog != "" {
@@ -47,7 +51,7 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	}
 	p := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
 	r, err := torture.Run(ctx, torture.Options{
-		Dir: c.Dir, Seed: c.Seed, From: c.From, Rounds: c.Rounds, Duration: c.Duration, Acks: c.Acks, MaxLogBytes: maxLogBytes, Fault: c.Fault,
+		Dir: c.Dir, Seed: c.Seed, From: c.From, Rounds: c.Rounds, Duration: c.Duration, Acks: c.Acks, MaxLogBytes: maxLogBytes, Commands: c.Commands, Fault: c.Fault,
 		Command: func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, program(), "torture-child") },
 		Progress: func(done int, r torture.Round) {
 			p.at(int64(done), "round %d (%d of %d): %s", r.Number, done+1, c.Rounds, r)
@@ -81,6 +85,9 @@ func (c *tortureCommand) words(from, rounds int) []string {
 		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds))
 	if c.MaxLog != "" {
 		words = append(words, "--max-log", c.MaxLog)
+	}
+	if c.Commands {
+		words = append(words, "--commands")
 	}
 	if c.Fault != "" {
 		words = append(words, "--fault", string(c.Fault))

@@ -1,6 +1,7 @@
 package torture
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -33,6 +34,8 @@ type spec struct {
 	// Record: the page cache may be lost in a later life, so what is synced goes into the image.
 	Record bool  `json:"record,omitempty"`
 	Fault  Fault `json:"fault,omitempty"`
+	// Command replaces all of the above. The child does not watch its standard input then.
+	Command *commandSpec `json:"command,omitempty"`
 }
 
 // Child is the program of the process that lives and dies: it reads a spec from in and
@@ -42,6 +45,10 @@ func Child(in io.Reader, out io.Writer) error {
 	var s spec
 	if err := json.NewDecoder(in).Decode(&s); err != nil {
 		return fmt.Errorf("torture child: read the spec: %w", err)
+	}
+	if s.Command != nil {
+		_, err := s.Command.execute(context.Background())
+		return err
 	}
 	go func() {
 		_, _ = io.Copy(io.Discard, in) // with whatever error: it has ended

@@ -60,6 +60,14 @@
 // With a limit on the size of the log its oldest files are deleted while children
 // live, recycled ones among them; then nothing but these may be gone.
 //
+// # Commands
+//
+// With Options.Commands a round writes a new store (fixture.go) and kills repair, delete-expired or
+// delete-topic on it (commands.go): at a random call to the disk, after a random time, or within
+// the swap of a repair. The next Open must find the old state or the new one, with every message
+// that is not expired or deleted, and repeating the command must reach the new state. These rounds
+// are independent of each other and use DIR/commands.
+//
 // # Repeating
 //
 // A round is a pure function of seed and number; when exactly a process dies in it

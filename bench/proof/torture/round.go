@@ -66,6 +66,8 @@ type Round struct {
 	Set    string `json:"set"`
 	Lives  []Life `json:"lives"`
 	Check  Limits `json:"check"` // of the store when it is checked
+	// Command is the command that the round kills, in place of Set, Lives and Check.
+	Command string `json:"command,omitempty"`
 }
 
 // drawRound draws round number, from 1, of a seed. acks bounds the puts of a life
@@ -125,6 +127,9 @@ func scaled(rng *rand.Rand, most int) int {
 
 // String is the option set and how the lives end.
 func (r Round) String() string {
+	if r.Command != "" {
+		return r.Command
+	}
 	var lives []string
 	for _, l := range r.Lives {
 		lives = append(lives, l.String())

@@ -32,6 +32,8 @@ type Summary struct {
 	Checks    Checks          `json:"checks"`
 	// Disturbances are how often each disturbance has taken effect, by name.
 	Disturbances map[string]int `json:"disturbances"`
+	// Kills counts the rounds of Options.Commands by command and by where the kill fell.
+	Kills map[string]int `json:"kills,omitempty"`
 	// Windows are what deaths cost, by option set and by what they left.
 	Windows    []Window    `json:"windows"`
 	Violations []Violation `json:"violations"`
@@ -86,11 +88,34 @@ func (s *Summary) count(h *history, cost loss) {
 
 // Text writes the summary for people.
 func (s *Summary) Text(out io.Writer) error {
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	if s.Kills != nil {
+		s.writeKills(w)
+	} else {
+		s.writeLives(w)
+	}
+	for _, v := range s.Violations {
+		fmt.Fprintf(w, "\nVIOLATION in round %d (%s); store kept in %s\n  %s\n", v.Round.Number, v.Round, v.Store, strings.Join(v.Texts, "\n  "))
+	}
+	if len(s.Violations) == 0 {
+		fmt.Fprintln(w, "\nno violation")
+	}
+	return w.Flush()
+}
+
+func (s *Summary) writeKills(w io.Writer) {
+	fmt.Fprintf(w, "seed %d, rounds %d to %d in %.0f s; %d messages acknowledged\n", s.Seed, s.From, s.From+s.Rounds-1, s.Seconds, s.Acked)
+	fmt.Fprintf(w, "checked: %d messages by queue, %d by key, %d audits\n\nWhere the commands were killed:\n", s.Checks.ByQueue, s.Checks.ByKey, s.Checks.Audits)
+	for _, place := range slices.Sorted(maps.Keys(s.Kills)) {
+		fmt.Fprintf(w, "%s\t%d\n", place, s.Kills[place])
+	}
+}
+
+func (s *Summary) writeLives(w io.Writer) {
 	var ends []string
 	for _, d := range slices.Sorted(maps.Keys(s.Lives)) {
 		ends = append(ends, fmt.Sprintf("%s %d", d, s.Lives[d]))
 	}
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "seed %d, rounds %d to %d in %.0f s; ends: %s\n", s.Seed, s.From, s.From+s.Rounds-1, s.Seconds, strings.Join(ends, ", "))
 	fmt.Fprintf(w, "messages: %d acknowledged; %d records stored in %d bytes of log, %d deleted with old files; %d delayed messages delivered\n", s.Acked, s.Stored, s.LogBytes, s.Deleted, s.Delivered)
 	fmt.Fprintf(w, "refused as they should be: %d puts on a full disk, %d at or after a failed sync\n", s.Refused[DiskFull], s.Refused[SyncFail])
@@ -104,11 +129,4 @@ func (s *Summary) Text(out io.Writer) error {
 	for _, e := range s.Windows {
 		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\n", e.Set, e.Left, e.Lives, e.Acked, e.Lost, e.MostMessages, e.MostBytes, e.AllowedBytes)
 	}
-	for _, v := range s.Violations {
-		fmt.Fprintf(w, "\nVIOLATION in round %d (%s); store kept in %s\n  %s\n", v.Round.Number, v.Round, v.Store, strings.Join(v.Texts, "\n  "))
-	}
-	if len(s.Violations) == 0 {
-		fmt.Fprintln(w, "\nno violation")
-	}
-	return w.Flush()
 }

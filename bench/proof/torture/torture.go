@@ -27,6 +27,9 @@ type Options struct {
 	// MaxLogBytes: while children live, the oldest files of a larger log are deleted.
 	// It must be more than a round writes. 0: nothing is deleted.
 	MaxLogBytes int64
+	// Commands kills repair, delete-expired and delete-topic instead of a store that is written.
+	// Acks and MaxLogBytes are then not used.
+	Commands bool
 	// Command returns the command of a child, with this context: a program that calls Child
 	// with its standard input and output.
 	Command func(context.Context) *exec.Cmd
@@ -43,12 +46,16 @@ type Fault string
 const (
 	FaultLie  Fault = "lie"  // syncs before a power cut do nothing and report success
 	FaultDrop Fault = "drop" // the last message that had to survive is wiped out of the log
+	FaultSwap Fault = "swap" // with Commands: the swap of a killed repair is not completed
 )
 
 // Run tortures the store in a directory round by round. It stops at the first
 // violation, which is in the summary and no error. The summary is of use, as far as
 // it goes, when the error is that of ctx.
 func Run(ctx context.Context, o Options) (*Summary, error) {
+	if o.Commands {
+		return runCommands(ctx, o)
+	}
 	content, err := newContent(o.Seed)
 	if err != nil {
 		return nil, err
@@ -267,10 +274,5 @@ func drop(store string, lives []*history, fileBytes int64) error {
 	if last < 0 {
 		return nil
 	}
-	f, err := os.OpenFile(filepath.Join(store, "commitlog", segment.FileName(last/fileBytes*fileBytes)), os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteAt(make([]byte, fileBytes-last%fileBytes), last%fileBytes)
-	return errors.Join(err, f.Close())
+	return overwrite(filepath.Join(store, "commitlog", segment.FileName(last/fileBytes*fileBytes)), last%fileBytes, make([]byte, fileBytes-last%fileBytes))
 }

@@ -1,0 +1,204 @@
+package torture
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"commitlab/engine"
+	"commitlab/engine/audit"
+	"commitlab/engine/index"
+	"commitlab/engine/message"
+	"commitlab/engine/segment"
+	"commitlab/engine/storedir"
+)
+
+const (
+	doomedTopic      = "doomed" // the topic that delete-topic deletes
+	fixtureFileBytes = 16 << 10
+	fixtureRetention = time.Hour
+	storeTimeAt      = 56 // position of the store time in a record with IPv4 hosts
+)
+
+// A fixture is a store on which a command is killed, and what was acknowledged in it. The first
+// half of its messages has expired; one topic has no others.
+type fixture struct {
+	dir, command string
+	messages     []fixtureMessage
+	keepFrom     int64           // log offset of the first file that has not expired
+	delivery     map[int64]int64 // delivery times of the delayed messages, by log offset
+}
+
+type fixtureMessage struct {
+	engine.QueueName
+	engine.PutResult
+	body []byte
+	key  string
+}
+
+// operatorOptions are all that a command knows of a fixture: neither its sizes nor its delays.
+func operatorOptions() engine.Options {
+	o := engine.Options{ByHand: true, Logger: slog.New(slog.DiscardHandler)}
+	o.FileReservedMs, o.Preallocate = fixtureRetention.Milliseconds(), engine.Off
+	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
+	return o
+}
+
+// writeFixture replaces dir by a random store. For a repair it corrupts a queue and the index.
+func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
+	f := &fixture{dir: dir, command: command}
+	o := operatorOptions()
+	o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.ConsumeQueueExtFileBytes, o.IndexSlots, o.IndexItems = fixtureFileBytes, 400, 1000, 50, 150
+	o.DelayLevels, o.AppendCRC, o.Dispatch = "1h 2h", engine.Off, engine.Off
+	o.ConsumeQueueExt = []string{engine.Off, engine.On}[rng.IntN(2)]
+	if err := errors.Join(os.RemoveAll(dir), f.put(o, rng, "old", "kept", doomedTopic)); err != nil {
+		return nil, err
+	}
+	for _, m := range f.messages { // before they are dispatched, so that queues and index agree
+		expired := binary.BigEndian.AppendUint64(nil, uint64(time.Now().Add(-2*fixtureRetention).UnixMilli()))
+		f.keepFrom = m.PhysicalOffset - m.PhysicalOffset%fixtureFileBytes
+		if err := overwrite(filepath.Join(dir, "commitlog", segment.FileName(f.keepFrom)), m.PhysicalOffset-f.keepFrom+storeTimeAt, expired); err != nil {
+			return nil, err
+		}
+	}
+	o.Dispatch = engine.On
+	err := f.put(o, rng, "kept", doomedTopic, message.ScheduleTopic)
+	if err == nil {
+		f.delivery, err = audit.DeliveryTimes(dir)
+	}
+	if err != nil || command != repair {
+		return f, err
+	}
+	files, _, err := index.List(filepath.Join(dir, "index"))
+	if err != nil {
+		return nil, err
+	}
+	// Open notices neither: the tags code of a queue entry, and the hash of an index item.
+	return f, errors.Join(
+		overwrite(filepath.Join(dir, "consumequeue", "kept", "0", segment.FileName(0)), 12, []byte("\x00corrupt")),
+		overwrite(files[0].Path, int64(index.HeaderBytes+o.IndexSlots*index.SlotBytes+2*index.ItemBytes), []byte("\x00bad")))
+}
+
+// put appends messages to two queues of each topic. Those for the schedule topic are delayed.
+func (f *fixture) put(o engine.Options, rng *rand.Rand, topics ...string) error {
+	s, err := engine.Open(f.dir, o)
+	if err != nil {
+		return err
+	}
+	for i, n := 0, 150+rng.IntN(150); i < n && err == nil; i++ {
+		put := fixtureMessage{QueueName: engine.QueueName{Topic: topics[i%len(topics)], ID: int32(i % 2)}, key: fmt.Sprint("key", len(f.messages))}
+		put.body = bytes.Repeat([]byte(put.key), 1+rng.IntN(60))
+		m := message.Message{Topic: put.Topic, QueueID: put.ID, Body: put.body}
+		m.Properties, err = m.Properties.Set(message.PropertyKeys, put.key)
+		if put.Topic == message.ScheduleTopic && err == nil {
+			m.Topic = "kept"
+			m.Properties, err = m.Properties.Set(message.PropertyDelay, fmt.Sprint(put.ID+1))
+		}
+		if err == nil {
+			put.PutResult, err = s.Put(&m)
+		}
+		f.messages = append(f.messages, put)
+	}
+	return errors.Join(err, s.Close())
+}
+
+func overwrite(path string, at int64, b []byte) error {
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt(b, at)
+	return errors.Join(err, f.Close())
+}
+
+// check opens the store and reports whether it has the new state. Unless it has that or the old
+// one, there is a violation. For delete-expired, every state with some of the oldest files deleted
+// counts as old.
+func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (done bool, err error) {
+	o := operatorOptions()
+	if exists(storedir.Layout(f.dir).ConsumeQueueExt()) {
+		o.ConsumeQueueExt = engine.On
+	}
+	s, err := engine.Open(f.dir, o)
+	if err != nil {
+		v.add("open: %v", err)
+		return false, nil
+	}
+	logMin := s.Snapshot().CommitLog.MinOffset
+	deleted := !slices.ContainsFunc(s.Queues(), func(q engine.QueueName) bool { return q.Topic == doomedTopic })
+	if logMin > f.keepFrom || logMin > 0 && f.command != deleteExpired || deleted && f.command != deleteTopic {
+		v.add("the log begins at %d, unexpired files at %d; topic %s deleted: %t", logMin, f.keepFrom, doomedTopic, deleted)
+	}
+	unindexed := f.read(v, counts, s, logMin, deleted)
+	if err := s.Close(); err != nil {
+		v.add("close: %v", err)
+	}
+	if staging := string(storedir.Layout(f.dir).Staging()); exists(staging) {
+		v.add("%s is still there after Open", staging)
+	}
+	delivery, err := audit.DeliveryTimes(f.dir)
+	if err != nil {
+		return false, err
+	}
+	for offset, want := range f.delivery {
+		if delivery[offset] != want {
+			v.add("the delayed message at offset %d is due at %d, want %d", offset, delivery[offset], want)
+		}
+	}
+	report, err := audit.Verify(ctx, f.dir, audit.Options{})
+	if err != nil {
+		return false, err
+	}
+	counts.Audits++
+	corrupt := func(part audit.Part) bool {
+		return slices.ContainsFunc(report.Faults, func(f audit.Fault) bool { return f.Part == part })
+	}
+	if f.command == repair && corrupt(audit.ConsumeQueue) && corrupt(audit.Index) && unindexed == 1 {
+		return false, nil // as writeFixture left it
+	}
+	if !report.Clean() || unindexed > 0 {
+		v.add("neither the old state nor the new one: %d messages not found by key; audit: %v", unindexed, report.Faults)
+	}
+	return f.command == repair || deleted || logMin == f.keepFrom, nil
+}
+
+// read demands every message from logMin on in its queue, and the next offset of every queue. It
+// returns how many messages are not found by key.
+func (f *fixture) read(v *violations, counts *Checks, s *engine.Store, logMin int64, deleted bool) (unindexed int) {
+	next := make(map[engine.QueueName]int64)
+	for _, m := range f.messages {
+		if deleted && m.Topic == doomedTopic {
+			continue
+		}
+		if next[m.QueueName] = m.QueueOffset + 1; m.PhysicalOffset < logMin {
+			continue
+		}
+		var got engine.GetResult
+		err := s.Get(&got, m.Topic, m.ID, m.QueueOffset, 1, nil)
+		if err != nil || len(got.Messages) != 1 || got.Messages[0].PhysicalOffset != m.PhysicalOffset || !bytes.Equal(got.Messages[0].Body, m.body) {
+			v.add("queue %v has lost message %d: %v, %v", m.QueueName, m.QueueOffset, got.Status, err)
+		}
+		got.Release()
+		var found engine.QueryResult
+		err = s.Query(&found, engine.Query{Topic: m.Topic, Key: m.key, Limit: 1})
+		if err != nil || len(found.Messages) != 1 {
+			unindexed++
+		}
+		found.Release()
+		counts.ByQueue, counts.ByKey = counts.ByQueue+1, counts.ByKey+1
+	}
+	for q, want := range next {
+		if _, got := s.QueueBounds(q.Topic, q.ID); got != want {
+			v.add("the next offset of queue %v is %d, want %d", q, got, want)
+		}
+	}
+	return unindexed
+}
