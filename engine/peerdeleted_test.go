@@ -124,6 +124,29 @@ func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
 	})
 }
 
+func (p *peerPack) repair(t *testing.T) {
+	t.Helper()
+	if _, err := (engine.Offline{Dir: p.dir, Options: engine.Options{Logger: discard}}).Repair(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// No record is lost if a lost queue is taken for a deleted topic.
+func TestPeerDeletedTopics_CanBeRestored(t *testing.T) {
+	p := unpackPeer(t, "v5.5.1-deleted")
+	p.repair(t)
+	deleted, err := storedir.Layout(p.dir).LoadDeletedTopics()
+	if err != nil {
+		t.Fatal(err)
+	}
+	delete(deleted, "deleted")
+	if err := storedir.Layout(p.dir).SaveDeletedTopics(deleted); err != nil {
+		t.Fatal(err)
+	}
+	p.repair(t)
+	p.expectQueues(t, liveAndDeleted)
+}
+
 func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		s := p.open(t)

@@ -190,7 +190,9 @@ all() {
   run go-recycled recycled
   run java-deletes deleted go java
   run java-expired deleted java java expire
-  run go-deletes deleted java go
+  # Go continues the queue offsets of a deleted topic. Until a log file has expired RocketMQ reports
+  # the pre-fill entries as the queue's minimum, a known difference (H29 in engine/doc.go).
+  run go-deletes deleted java go expire
   run recreated-killed recreated_killed
 }
 
