@@ -232,6 +232,9 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 		return err
 	}
 	if !ok {
+		if place.QueueOffset < q.first { // Open may take the missing files for expired ones
+			severity = Rebuildable
+		}
 		t.r.undispatched(rec, severity, ConsumeQueue, q.dir, 0, "no file has queue offset %d, where the record at offset %d belongs", place.QueueOffset, rec.PhysicalOffset)
 		return nil
 	}
