@@ -319,3 +319,28 @@ func TestStoreRepairErasesWhatARecycledFileHeld(t *testing.T) {
 	}
 	operate(t, exitOK, "verify", crashed, "--delay-levels", "0s 1s")
 }
+
+// The same bytes are a torn tail after the end of the log, and a lost record before it.
+func TestStoreVerify_FailsOnlyForWhatOpenDoesNotRepair(t *testing.T) {
+	for before, want := range map[int64]int{0: exitOK, 30: exitFailed} {
+		dir := operated(t)
+		end := statOf(t, dir).CommitLog.End
+		files, _ := filepath.Glob(filepath.Join(dir, "commitlog", "0*"))
+		first, err := os.Stat(files[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		at, size := end-before, first.Size()
+		f, err := os.OpenFile(filepath.Join(dir, "commitlog", fmt.Sprintf("%020d", at/size*size)), os.O_WRONLY, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = f.WriteAt([]byte(strings.Repeat("torn", 7)), at%size)
+		if err := errors.Join(err, f.Close(), os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644)); err != nil {
+			t.Fatal(err)
+		}
+		if out := operate(t, want, "verify", dir); !strings.Contains(out, "FAULT") {
+			t.Errorf("%d bytes before the end: no fault is listed: %s", before, out)
+		}
+	}
+}
