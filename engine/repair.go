@@ -57,7 +57,7 @@ func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 	return r, nil
 }
 
-// finishRepair completes a repair that was killed after its commit point. The caller holds the lock.
+// finishRepair completes a repair that was killed after its commit point, under the lock.
 func finishRepair(dir storedir.Layout) error {
 	if !dir.StagingCommitted() {
 		return nil
@@ -105,7 +105,7 @@ func (j *offlineJob) replace(ctx context.Context) error {
 }
 
 // buildVerified builds the staged queues and index. Recovery corrects the copies of the old queues,
-// which keeps as much of them as possible. A queue that is still corrupt is then built from scratch.
+// which keeps as much of them as possible. A queue that is still corrupt is built from scratch.
 func (j *offlineJob) buildVerified(ctx context.Context) error {
 	staging := j.dir.Staging()
 	report, err := j.build(ctx, staging)

@@ -185,7 +185,7 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	return errors.Join(swapErr, os.RemoveAll(string(staging)), syncDir(string(l)))
 }
 
-// removeStaged removes the staged queues and index: the new ones before the swap, the old ones after.
+// removeStaged removes the staged directories: the new ones before the swap, the old ones after.
 func (l Layout) removeStaged() (err error) {
 	for _, name := range replaced {
 		staged, _ := l.stagedPaths(name)
@@ -238,7 +238,7 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 	return false, err
 }
 
-// adoptStagedFiles takes over what the rebuild has found out about the log, and then the checkpoint.
+// adoptStagedFiles takes over what the rebuild found out about the log, and then the checkpoint.
 // The checkpoint is written in place, which is atomic and needs no free space.
 func (l Layout) adoptStagedFiles() error {
 	for _, path := range []func(Layout) string{Layout.DeletedTopics, Layout.ClockSteps} {
