@@ -106,6 +106,9 @@ func (s *Store) warnDelayed() {
 		s.opt.Logger.Warn("the store has messages with an exact time of delivery; those that still wait are delivered by RocketMQ 5 only: this engine has no timer",
 			"topic", message.TimerTopic, "messages", next-first)
 	}
+	if s.offline != nil && s.offline.job.Options.DelayLevels == "" { // there is no table to compare with
+		return
+	}
 	for _, w := range s.delivery.Waiting(0, math.MaxInt64) {
 		view, err := s.At(w.First.PhysicalOffset)
 		if err != nil {
