@@ -304,14 +304,19 @@ func (d *dispatcher) fill(key commitlog.QueueKey, s *aside) error {
 			return err
 		}
 	}
-	return nil
+	_, err = queue.CorrectMin(d.log.Min())
+	return err
 }
 
-// mendHoles sets aside the queues that have holes, and makes a pass for them at once.
-func (d *dispatcher) mendHoles() {
+// mendHoles quarantines the queues that have lost entries and repairs them at once. Unless everywhere
+// is set, it only checks the first entry of each queue, whose record may have expired.
+func (d *dispatcher) mendHoles(everywhere bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, e := range d.queues.All() {
+		if _, ok := e.Read(e.Min()); !everywhere && (ok || e.Min() == e.Max()) {
+			continue
+		}
 		if holes, err := e.Holes(); err != nil || len(holes) > 0 {
 			d.aside.add(commitlog.QueueKey{Topic: e.Topic, ID: e.ID}, d.log.Min(), cmp.Or(err, errors.New("units are lost")))
 		}

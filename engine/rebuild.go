@@ -27,11 +27,11 @@ func (o *opener) derive() error {
 	if err := o.rebuild(); err != nil {
 		return fmt.Errorf("dispatch the log from offset %d: %w", s.recovery.DispatchOffset, err)
 	}
-	if len(s.log.Skipped()) > 0 && o.start.Queues <= s.log.Min() { // all units were compared, but for those of skipped records
-		d.mendHoles()
-	}
 	if err := s.queues.CorrectMin(s.log.Min()); err != nil { // the cleaner tries again
 		s.opt.Logger.Warn("the first offset of a consume queue could not be corrected; until the next cleaning it seems to have messages that are deleted", "err", err)
+	}
+	if o.start.Queues <= s.log.Min() { // every entry that the log can supply has been rebuilt
+		d.mendHoles(len(s.log.Skipped()) > 0)
 	}
 	s.resumeQueueOffsets()
 	if d.complete() < s.log.Committed() { // the queues do not have the last offsets yet
