@@ -383,3 +383,21 @@ func TestOpen_RejectsUnusedFilesBeforeItChangesAnything(t *testing.T) {
 		})
 	}
 }
+
+func TestOpen_RejectsALogFileThatNeverHeldARecord(t *testing.T) {
+	dir := scratch(t)
+	if err := os.Mkdir(filepath.Join(dir, "commitlog"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "commitlog", "00000000000000000000"), []byte(text("something else", 16<<10)), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	dirtest.Unchanged(t, dir, func() {
+		if s, err := Open(dir, small(Options{})); !errors.As(err, new(*DamageError)) {
+			t.Errorf("got %v, want a DamageError", err)
+			if err == nil {
+				s.Close()
+			}
+		}
+	})
+}

@@ -108,6 +108,9 @@ func (l *logWalk) run(ctx context.Context) error {
 			}
 			continue
 		}
+		if at == 0 {
+			l.runAt(f, at).Reason = fault
+		}
 		resume, err := l.resume(f, next)
 		if err != nil {
 			return err

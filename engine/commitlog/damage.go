@@ -15,7 +15,9 @@ type DamageError struct {
 
 func (e *DamageError) Error() string {
 	behind := fmt.Sprintf("a sound record follows at log offset %d", e.Behind)
-	if e.Behind < 0 {
+	if e.Behind < 0 && e.Durable < 0 {
+		behind = "the file has no valid record, and the store did not crash"
+	} else if e.Behind < 0 {
 		behind = fmt.Sprintf("no sound record follows, but the log was durable up to log offset %d", e.Durable)
 	}
 	return fmt.Sprintf("commit log is damaged in %s at byte %d (log offset %d): %v; %s, so the log was not cut and nothing was changed (option damage: skip or truncate)",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"commitlab/engine/commitlog"
+	"commitlab/engine/message"
 	"commitlab/engine/storedir"
 )
 
@@ -84,6 +85,9 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 			if to < 0 {
 				to = damage.Durable
 			}
+			if to < 0 { // no record follows
+				return e, nil
+			}
 			e.skip(to)
 			runs = from(runs, to)
 		case Truncate:
@@ -109,7 +113,7 @@ func (e End) finish(scans []commitlog.FileScan, h commitlog.History, policy stri
 		return e, damage
 	}
 	e.Damages = append(e.Damages, damage)
-	if policy == Skip && e.Offset < last {
+	if policy == Skip && e.Offset < min(damage.Durable, last) {
 		e.skip(min(damage.Durable, last))
 	}
 	return e, nil
@@ -157,7 +161,7 @@ func (e *End) damage(scans []commitlog.FileScan, runs []placedRun, h commitlog.H
 			break
 		}
 	}
-	if !known && d.Behind < 0 {
+	if !known && d.Behind < 0 && !(h.Clean && e.Offset == scans[0].Base && isForeign(scans[0])) {
 		return nil
 	}
 	for _, s := range scans {
@@ -176,6 +180,13 @@ func (e *End) damage(scans []commitlog.FileScan, runs []placedRun, h commitlog.H
 		d.Position = e.Offset - scans[len(scans)-1].Base
 	}
 	return d
+}
+
+// isForeign reports whether a file starts with bytes that were never a record. Without a crash they
+// are not a torn write, and truncating the log would erase a file that may belong to someone else.
+func isForeign(s commitlog.FileScan) bool {
+	var bad *message.CheckError
+	return len(s.Runs) > 0 && errors.As(s.Runs[0].Reason, &bad) && (bad.Step == message.StepMagic || bad.Step == message.StepBounds)
 }
 
 // placedRun is a run with the offset at which the log goes on behind it.
