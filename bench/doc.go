@@ -23,7 +23,7 @@
 //
 //	proof/torture   nothing that a store acknowledged is lost: kills stores and checks them
 //	proof/interop   either of this store and RocketMQ's opens and continues the other's
-//	                directory; scripts/interop.sh runs it beside scripts/rocketmq
+//	                directory; scripts/interop.sh runs it beside bench/peer/rocketmq
 //
 // # Where to look
 //

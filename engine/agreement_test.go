@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	auditor "commitlab/engine/audit"
-	"commitlab/engine/storedir"
+	"commitlab/engine/internal/storedir"
 )
 
 // verifyBefore audits a directory that is about to be opened.

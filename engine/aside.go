@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
-	"commitlab/engine/segment"
 )
 
 // asideRetry is the time between two attempts to complete what was set aside.
@@ -214,9 +214,9 @@ func (d *dispatcher) mendAll() int64 {
 	for key, s := range d.aside.all {
 		lacks, err := s.lacks, error(nil)
 		if key == theIndex {
-			lacks = d.index.Mend()
+			lacks = d.index.Repair()
 		} else if queue := d.queues.Get(key.Topic, key.ID); queue != nil {
-			if lacks, err = queue.Mend(); err == nil {
+			if lacks, err = queue.Repair(); err == nil {
 				s.holes, err = queue.Holes()
 			}
 		}
@@ -350,7 +350,7 @@ func (a *asides) endPass(now time.Time) {
 // unless the queues have the whole log, as far as it is confirmed. What the index lacks is
 // added by the next Open.
 func (d *dispatcher) finish() error {
-	_, _ = d.queues.Sync(0, func(e consumequeue.Entry, err error) { d.suspect(e.Topic, e.ID, err) }) // finds files that were cut
+	_, _ = d.queues.Sync(0, func(e consumequeue.NamedQueue, err error) { d.suspect(e.Topic, e.ID, err) }) // finds files that were cut
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.aside.passAt = time.Time{}

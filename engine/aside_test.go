@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
 )
 
 // indexTroubles are accidents of the index of an open store, and how each heals.
@@ -229,7 +229,7 @@ func TestPutsAreRefusedBeyondTheLagOfDispatch(t *testing.T) {
 // and the lost units around it come back. Method: units 20 to 29 are zeros, and the first, one
 // in the middle and the last of their records are damaged. Either the Open that skips the
 // records meets the zeros, or a reader does, later.
-func TestReadersPassAUnitThatIsLostWithItsRecord(t *testing.T) {
+func TestReadersPassAEntryThatIsLostWithItsRecord(t *testing.T) {
 	for topic, create := range map[string]func(body string) *message.Message{
 		"t":                   func(body string) *message.Message { return newMessage("t", 0, body) },
 		"%LMQ%t":              func(body string) *message.Message { return lightMessage("t", 0, body, "%LMQ%t") },
@@ -258,7 +258,7 @@ func TestReadersPassAUnitThatIsLostWithItsRecord(t *testing.T) {
 					}
 					o.RecoverFrom = RecoverDurable
 				}
-				loseUnits(t, dir, topic, 20, 10)
+				loseEntries(t, dir, topic, 20, 10)
 				s := openUnaudited(t, dir, o, "its log is damaged")
 				if topic == message.ScheduleTopic {
 					stopService(s, "schedule")

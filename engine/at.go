@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"commitlab/engine/segment"
+	"commitlab/engine/internal/segment"
 )
 
 // A View is the result of At: one message, whose bytes point into the mapped log file and are valid

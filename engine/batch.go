@@ -3,12 +3,12 @@ package engine
 import (
 	"errors"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/consumequeue"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
-	"commitlab/engine/segment"
 )
 
 // A job is a record on its way through the dispatcher.
@@ -17,7 +17,7 @@ type job struct {
 	queued bool                // it has a place in a queue, unless its topic was deleted since
 	light  bool                // it has places in light queues as well
 	queue  *consumequeue.Queue // its queue; nil if there was none yet
-	unit   consumequeue.Unit
+	unit   consumequeue.Entry
 	// extended: the queue gets an extension unit as well. Light queues get none.
 	extended bool
 	entry    index.Record
@@ -165,7 +165,7 @@ func (r *batchReader) prepare(job *job) {
 			*known = r.queues.Get(string(rec.Topic), rec.QueueID)
 		}
 		job.queue = *known
-		job.unit = consumequeue.Unit{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCodeOf(words.Tags, r.delays)}
+		job.unit = consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCodeOf(words.Tags, r.delays)}
 		if len(r.deliveryTimes) > 0 && rec.IsTagsCode(r.deliveryTimes[rec.PhysicalOffset]) {
 			job.unit.TagsCode = r.deliveryTimes[rec.PhysicalOffset]
 		}

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
 )
 
 // A Bound is the side from which a search by time comes to its message.
@@ -63,7 +63,7 @@ func (s *Store) queue(topic string, id int32) *consumequeue.Queue {
 }
 
 // storeTime reads the store time of a unit's record.
-func (s *Store) storeTime(u consumequeue.Unit) (ms int64, err error) {
+func (s *Store) storeTime(u consumequeue.Entry) (ms int64, err error) {
 	view, err := s.At(u.PhysicalOffset)
 	if errors.Is(err, ErrNotFound) {
 		return 0, consumequeue.ErrNotFound

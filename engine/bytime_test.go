@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	audits "commitlab/engine/audit"
-	"commitlab/engine/consumequeue"
-	"commitlab/engine/segment"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
 )
 
 // B-63 (apache/rocketmq#4890): a search by time failed with several messages of one
@@ -21,7 +21,7 @@ func TestB63_ByTimeWithSeveralMessagesOfOneTime(t *testing.T) {
 	const t1, t2, t3 = 1_700_000_000_001, 1_700_000_000_002, 1_700_000_000_003
 	for _, perFile := range []int64{1, 2, 3, 4, 100} {
 		t.Run(fmt.Sprintf("units per file=%d", perFile), func(t *testing.T) {
-			s := openStore(t, scratch(t), small(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: perFile * consumequeue.UnitBytes}}))
+			s := openStore(t, scratch(t), small(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes}}))
 			times := make(map[int64]int64)
 			for i, ms := range []int64{t1, t1, t1, t3, t3} {
 				times[put(t, s, newMessage("t", 0, body(i))).PhysicalOffset] = ms

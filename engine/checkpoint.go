@@ -3,9 +3,9 @@ package engine
 import (
 	"time"
 
-	"commitlab/engine/commitlog"
 	"commitlab/engine/fsutil"
-	"commitlab/engine/storedir"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/storedir"
 )
 
 // checkpointInterval is how often the checkpoint is saved, besides each time when the queues

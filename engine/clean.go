@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/engine/consumequeue"
-	"commitlab/engine/segment"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
 )
 
 // A cleaner deletes what the store need not keep: files of the commit log as
@@ -299,7 +299,7 @@ func (c *cleaner) finish(now time.Time) error {
 
 // behind are the queues whose files are still to be deleted, to a minimum of the log.
 type behind struct {
-	queues []consumequeue.Entry
+	queues []consumequeue.NamedQueue
 	first  int64
 	failed bool // for one of them: all are tried again
 }

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/segment"
-	"commitlab/engine/service"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
 )
 
 // percentUsed is how full the disk of dir is.

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
 )
 
 // A log that must not be larger than so many bytes loses its oldest files while it

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"commitlab/engine/commitlog"
+	"commitlab/engine/internal/commitlog"
 )
 
 // A situation is what a cleaning pass decides by, beside the policy.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/engine/commitlog"
+	"commitlab/engine/internal/commitlog"
 )
 
 const planFile = 1000 // bytes

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // What cleaning does with the files of a store on disk: their times, names that

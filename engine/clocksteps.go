@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"commitlab/engine/storedir"
+	"commitlab/engine/internal/storedir"
 )
 
 // maxClockSteps bounds the cost of a search by time in a log whose store times are in no order.

@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 var coldReads = []segment.ColdRead{segment.ColdPopulate, segment.ColdFault, segment.ColdPread}

@@ -143,7 +143,7 @@ func TestQueuesAreSetAsideWhileMessagesWait(t *testing.T) {
 		t.Fatal(err)
 	}
 	remove(t, s.dir.Index()) // so that the log is dispatched from its begin, but not into queues
-	loseUnits(t, string(s.dir), "t", 20, 10)
+	loseEntries(t, string(s.dir), "t", 20, 10)
 	s = openUnaudited(t, string(s.dir), o, "its audit would have to confirm")
 	eventually(t, "the lost units are restored", func() bool {
 		r, err := tryGet(s, "t", 0, 20, 10, nil)

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"testing"
 
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 )
 
 // afterPowerCut opens what a power cut now would leave of s and returns it. The

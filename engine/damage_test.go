@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/recovery"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // allFiles is every file below dir with its content. The lock is left out: its
@@ -63,9 +63,9 @@ func TestGoldenStoresWithDamage(t *testing.T) {
 				return
 			}
 			before := allFiles(t, g.dir)
-			var damage *DamageError
+			var damage *CorruptionError
 			if _, err := Open(g.dir, o); !errors.As(err, &damage) || damage.Offset != cut || damage.Behind <= cut {
-				t.Fatalf("refuse: got %v, want a DamageError at %d", err, cut)
+				t.Fatalf("refuse: got %v, want a CorruptionError at %d", err, cut)
 			}
 			if after := allFiles(t, g.dir); !maps.Equal(before, after) {
 				t.Error("refuse: something was changed")
@@ -451,7 +451,7 @@ func goesOnDispatching(t *testing.T, dir string, o Options, want []stored) {
 // A lost queue directory, a queue without its last units and an index without some of its
 // files are noticed whichever files of the log are trusted, and completed.
 func TestWhatIsMissingIsBuiltFromTrustedFiles(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 4 * consumequeue.UnitBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 12}})
+	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 12}})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){
 		"nothing": func(*testing.T, storedir.Layout) {},
 		"a queue": func(t *testing.T, dir storedir.Layout) { remove(t, filepath.Join(dir.ConsumeQueue(), "t", "1")) },
@@ -469,7 +469,7 @@ func TestWhatIsMissingIsBuiltFromTrustedFiles(t *testing.T) {
 			remove(t, filepath.Join(dir.Index(), names(t, dir.Index())[0]))
 		},
 		"a middle file of a queue": func(t *testing.T, dir storedir.Layout) {
-			remove(t, filepath.Join(dir.ConsumeQueue(), "t", "0", segment.FileName(2*4*consumequeue.UnitBytes)))
+			remove(t, filepath.Join(dir.ConsumeQueue(), "t", "0", segment.FileName(2*4*consumequeue.EntryBytes)))
 		},
 		"the first file of a queue": func(t *testing.T, dir storedir.Layout) {
 			remove(t, filepath.Join(dir.ConsumeQueue(), "t", "0", segment.FileName(0)))

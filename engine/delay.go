@@ -6,10 +6,10 @@ import (
 	"math"
 	"strconv"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/schedule"
-	"commitlab/engine/storedir"
 )
 
 // delayed returns what is stored for a message with a delay level: the same
@@ -137,15 +137,15 @@ func (d *delayQueues) End(level int) int64 {
 	return max(next, offsets[int32(level-1)])
 }
 
-// Unit implements schedule.Store.
-func (d *delayQueues) Unit(level int, offset int64) (schedule.Unit, bool) {
+// Entry implements schedule.Store.
+func (d *delayQueues) Entry(level int, offset int64) (schedule.Entry, bool) {
 	q := d.store.queues.Get(message.ScheduleTopic, int32(level-1))
 	if q == nil {
-		return schedule.Unit{}, false
+		return schedule.Entry{}, false
 	}
 	u, ok := q.Read(offset)
 	if !ok {
-		return lostUnit, d.isLost(q, level, offset)
+		return lostEntry, d.isLost(q, level, offset)
 	}
 	if ext, extended := q.Extended(u.TagsCode); extended {
 		u.TagsCode = ext.TagsCode
@@ -153,17 +153,17 @@ func (d *delayQueues) Unit(level int, offset int64) (schedule.Unit, bool) {
 	if u.TagsCode <= math.MaxInt32 {
 		u.TagsCode = d.due(u)
 	}
-	return schedule.Unit{PhysicalOffset: u.PhysicalOffset, DeliverAtMs: u.TagsCode}, true
+	return schedule.Entry{PhysicalOffset: u.PhysicalOffset, DeliverAtMs: u.TagsCode}, true
 }
 
-// lostUnit stands for a message that recovery did not find in the log. It is due at once, and
+// lostEntry stands for a message that recovery did not find in the log. It is due at once, and
 // Deliver passes over it as over what retention has deleted.
-var lostUnit = schedule.Unit{PhysicalOffset: -1}
+var lostEntry = schedule.Entry{PhysicalOffset: -1}
 
 // isLost reports whether the queue of a level has a place for a message that the log lacks. A
 // unit that is only missing in the queue is soon restored from the log.
 func (d *delayQueues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
-	units, err := q.Units(offset, 1)
+	units, err := q.Entries(offset, 1)
 	if err != nil {
 		d.store.dispatch.suspectCut(q, message.ScheduleTopic, int32(level-1), offset)
 		return false
@@ -178,7 +178,7 @@ func (d *delayQueues) isLost(q *consumequeue.Queue, level int, offset int64) boo
 // due is the time of delivery that the record of a unit gives, for a unit with the
 // hash of the tags in place of a time. RocketMQ 4.9 writes such units when it recovers,
 // before it has read its table of delays, and then delivers at once.
-func (d *delayQueues) due(u consumequeue.Unit) int64 {
+func (d *delayQueues) due(u consumequeue.Entry) int64 {
 	view, err := d.store.At(u.PhysicalOffset)
 	if err != nil {
 		return u.TagsCode
@@ -188,7 +188,7 @@ func (d *delayQueues) due(u consumequeue.Unit) int64 {
 }
 
 // StoredMs implements schedule.Store.
-func (d *delayQueues) StoredMs(u schedule.Unit) int64 {
+func (d *delayQueues) StoredMs(u schedule.Entry) int64 {
 	view, err := d.store.At(u.PhysicalOffset)
 	if err != nil {
 		return 0
@@ -202,7 +202,7 @@ func (d *delayQueues) StoredMs(u schedule.Unit) int64 {
 // of the record that it came from, so that recovery knows what was delivered. A record
 // that names no destination, or that is damaged, is skipped with a warning; one that
 // cannot be read from the disk or be put now is an error, and those behind it wait.
-func (d *delayQueues) Deliver(level int, offset int64, u schedule.Unit) error {
+func (d *delayQueues) Deliver(level int, offset int64, u schedule.Entry) error {
 	skip := func(why any) error {
 		d.store.opt.Logger.Warn("delayed message cannot be delivered and is skipped", "level", level, "queueOffset", offset, "reason", why)
 		return nil

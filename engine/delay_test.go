@@ -13,12 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // delayedMessage is a message of a delay level.
@@ -615,7 +615,7 @@ func TestMendedDelayQueueKeepsTimes(t *testing.T) {
 // delivery of delayed messages: no put or sync goes to that file any more.
 func TestReadersFindACutQueue(t *testing.T) {
 	for _, perFile := range []int64{100, 1000} { // less than a page, and some pages
-		s := openByHand(t, scratch(t), Options{DelayLevels: "1h", QueueSettings: QueueSettings{ConsumeQueueFileBytes: perFile * consumequeue.UnitBytes}})
+		s := openByHand(t, scratch(t), Options{DelayLevels: "1h", QueueSettings: QueueSettings{ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes}})
 		n := int(perFile) * 3 / 2
 		for i := range n {
 			put(t, s, delayedMessage("t", 0, 1, body(i)))
@@ -732,7 +732,7 @@ func TestDelayedMessagesArriveOnceThoughTheirQueueIsBuiltLate(t *testing.T) {
 // RocketMQ 4.9.8, killed, recovers before it has read its table of delays: units of
 // delayed messages then hold 0, or the hash of tags, instead of the time of
 // delivery, and it delivers two hours early. Here the record has the time.
-func TestDelayedMessageWhoseUnitHasNoTime(t *testing.T) {
+func TestDelayedMessageWhoseEntryHasNoTime(t *testing.T) {
 	dir := scratch(t)
 	s := openByHand(t, dir, Options{DelayLevels: "1s 2h"})
 	p := put(t, s, delayedMessage("t", 0, 2, "late"))
@@ -761,9 +761,9 @@ func takeTime(t *testing.T, s *Store, level int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	u := consumequeue.DecodeUnit(b)
+	u := consumequeue.DecodeEntry(b)
 	u.TagsCode = 0
-	consumequeue.EncodeUnit(b, u)
+	consumequeue.EncodeEntry(b, u)
 	if err := os.WriteFile(path, b, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -771,7 +771,7 @@ func takeTime(t *testing.T, s *Store, level int) {
 
 // A store that RocketMQ has closed is dispatched again as a whole. Seen: behind a unit without
 // a time, all that waited in the level got the times of the table that was now in force.
-func TestDelayedMessagesBehindAUnitWithoutATimeKeepTheirs(t *testing.T) {
+func TestDelayedMessagesBehindAEntryWithoutATimeKeepTheirs(t *testing.T) {
 	dir := scratch(t)
 	s := openByHand(t, dir, Options{DelayLevels: "2h"})
 	put(t, s, delayedMessage("t", 0, 1, "first"))
@@ -791,7 +791,7 @@ func TestDelayedMessagesBehindAUnitWithoutATimeKeepTheirs(t *testing.T) {
 
 // A process that is killed while it restores a queue leaves zeros in place of units. Goal:
 // nobody else reads the queue of a delay level, so its delivery has it restored.
-func TestDelayedMessagesArriveThoughTheirUnitsAreZeros(t *testing.T) {
+func TestDelayedMessagesArriveThoughTheirEntriesAreZeros(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	var want []string
 	for i := range 150 { // a file holds 100
@@ -802,7 +802,7 @@ func TestDelayedMessagesArriveThoughTheirUnitsAreZeros(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	loseUnits(t, string(s.dir), message.ScheduleTopic, 20, 10)
+	loseEntries(t, string(s.dir), message.ScheduleTopic, 20, 10)
 	s = openByHand(t, string(s.dir), Options{DelayLevels: "1h"})
 	due := time.Now().Add(2 * time.Hour).UnixMilli()
 	eventually(t, "all are delivered", func() bool { return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) == len(want) })
@@ -812,12 +812,12 @@ func TestDelayedMessagesArriveThoughTheirUnitsAreZeros(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// loseUnits leaves zeros in place of n units of a closed store, in the first file of queue 0.
-func loseUnits(t *testing.T, dir, topic string, from, n int64) {
+// loseEntries leaves zeros in place of n units of a closed store, in the first file of queue 0.
+func loseEntries(t *testing.T, dir, topic string, from, n int64) {
 	t.Helper()
 	f, err := os.OpenFile(filepath.Join(storedir.Layout(dir).ConsumeQueue(), topic, "0", segment.FileName(0)), os.O_WRONLY, 0)
 	if err == nil {
-		_, err = f.WriteAt(make([]byte, n*consumequeue.UnitBytes), from*consumequeue.UnitBytes)
+		_, err = f.WriteAt(make([]byte, n*consumequeue.EntryBytes), from*consumequeue.EntryBytes)
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
@@ -826,7 +826,7 @@ func loseUnits(t *testing.T, dir, topic string, from, n int64) {
 
 // The same after a kill, when the saved progress is behind the deliveries and the queue behind
 // the log. Goal: nothing arrives twice, and the next message has a place of its own.
-func TestDelayedMessagesArriveOnceThoughTheirUnitsAreZeros(t *testing.T) {
+func TestDelayedMessagesArriveOnceThoughTheirEntriesAreZeros(t *testing.T) {
 	s := openUnaudited(t, scratch(t), small(Options{Dispatch: On, DelayLevels: "1h"}), "its dispatcher is stopped")
 	stopService(s, "schedule")
 	due := time.Now().Add(2 * time.Hour).UnixMilli()
@@ -853,7 +853,7 @@ func TestDelayedMessagesArriveOnceThoughTheirUnitsAreZeros(t *testing.T) {
 		putNext(s)
 	}
 	dir := kill(t, s)
-	loseUnits(t, dir, message.ScheduleTopic, 20, 10)
+	loseEntries(t, dir, message.ScheduleTopic, 20, 10)
 	s = openByHand(t, dir, Options{DelayLevels: "1h"})
 	putNext(s)
 	eventually(t, "all are delivered", func() bool { return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) >= len(want) })

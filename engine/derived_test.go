@@ -11,10 +11,10 @@ import (
 	"time"
 
 	auditor "commitlab/engine/audit"
-	"commitlab/engine/consumequeue"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/storedir"
 )
 
 // checkDerived demands of a store that has dispatched all of its log that
@@ -32,7 +32,7 @@ func checkDerived(t testing.TB, s *Store) {
 	}
 	type placed struct {
 		at   int64
-		unit consumequeue.Unit
+		unit consumequeue.Entry
 	}
 	units := make(map[queue][]placed)
 	items := make(map[index.Item]int) // hash and physical offset only
@@ -40,7 +40,7 @@ func checkDerived(t testing.TB, s *Store) {
 		topic := string(v.Topic)
 		transaction := message.TransactionOf(v.SysFlag)
 		if transaction.Queued() {
-			unit := consumequeue.Unit{PhysicalOffset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: v.TagsCode(s.delays)}
+			unit := consumequeue.Entry{PhysicalOffset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: v.TagsCode(s.delays)}
 			q := queue{topic, v.QueueID}
 			units[q] = append(units[q], placed{v.QueueOffset, unit})
 			for place := range v.LightPlaces() {

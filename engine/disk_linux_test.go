@@ -17,12 +17,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"commitlab/engine/commitlog"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // namespaceVariable lets the test binary know that it is the child of inNamespace.

@@ -7,12 +7,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/consumequeue"
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
-	"commitlab/engine/storedir"
 )
 
 // dispatchStepBytes bounds how much of the log one Step dispatches.
@@ -46,7 +46,7 @@ type dispatcher struct {
 	repair    bool
 	repairEnd int64 // log offset
 	// assigned has the next offset of each queue, by the records that Open has found, if Open
-	// builds only a part of what is missing; see skipUnits.
+	// builds only a part of what is missing; see skipEntries.
 	assigned map[commitlog.QueueKey]commitlog.Span
 	// mending is set while queues that were set aside are completed: a unit that differs
 	// from the log is then replaced in its place.
@@ -116,7 +116,7 @@ func (d *dispatcher) Step(now time.Time) (worked int, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	defer func() { worked += d.catchUp(now) }()
-	if d.endRepair(); d.repair { // before skipUnits a later message would get the place of an earlier one
+	if d.endRepair(); d.repair { // before skipEntries a later message would get the place of an earlier one
 		limit = min(limit, d.repairEnd)
 	}
 	for at := from; at < min(limit, from+dispatchStepBytes); at = d.at.Load() {
@@ -142,18 +142,18 @@ func (d *dispatcher) endRepair() {
 		return
 	}
 	for key, span := range d.assigned {
-		if err := d.skipUnits(key, span); err != nil {
+		if err := d.skipEntries(key, span); err != nil {
 			d.aside.add(key, d.log.Min(), fmt.Errorf("skip units: %w", err))
 		}
 	}
 	d.queuesFrom, d.repair, d.assigned = 0, false, nil
 }
 
-// skipUnits moves a queue that did not get all units of the log on to the next queue
+// skipEntries moves a queue that did not get all units of the log on to the next queue
 // offset that the log has assigned: the messages between are not found by queue any
 // more, and the next one has its place. A deleted topic that nothing was put to since has
 // no queues, and lacks none. What is set aside gets its units from the log.
-func (d *dispatcher) skipUnits(key commitlog.QueueKey, span commitlog.Span) error {
+func (d *dispatcher) skipEntries(key commitlog.QueueKey, span commitlog.Span) error {
 	if d.aside.all[key] != nil || span.To <= d.deleted[key.Topic].BeforeIn(key.ID) {
 		return nil
 	}
@@ -311,7 +311,7 @@ func (d *dispatcher) enqueueLight(job *job, place message.Place) (err error) {
 }
 
 // dispatched is the log offset below which the queues have everything, with the store time of
-// the last record dispatched, or of an earlier one. Before skipUnits it claims nothing: the
+// the last record dispatched, or of an earlier one. Before skipEntries it claims nothing: the
 // next start may have another rule, and skip none.
 func (d *dispatcher) dispatched() consumequeue.Dispatched {
 	d.mu.Lock()
@@ -389,7 +389,7 @@ func (d *dispatcher) mend(job *job, refused error) error {
 
 // has reports whether a unit of the job's queue is that of the record. A delayed message keeps
 // the time in its unit when the table of delays changes.
-func (j *job) has(u consumequeue.Unit) bool {
+func (j *job) has(u consumequeue.Entry) bool {
 	code := u.TagsCode
 	if ext, ok := j.queue.Extended(code); ok && ext.StoreTimestampMs == j.record.StoreTimestamp {
 		code = ext.TagsCode

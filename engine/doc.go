@@ -70,7 +70,7 @@
 //	again from there
 //	a damaged queue is set aside         aside.go add, when dispatch.go cannot put to it, or
 //	                                     suspect, when a reader meets damage; the index as well
-//	and completed from the log           aside.go catchUp, after consumequeue/mend.go Mend
+//	and completed from the log           aside.go catchUp, after consumequeue/mend.go Repair
 //	a unit is zeros, and is restored     get.go isMissing and restore, also for delay.go
 //	or passed, if its record is lost     aside.go fill
 //	a message gets into light queues     commitlog/append.go appendLight, dispatch.go enqueueLight

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"testing"
 
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 var syncPaths = []segment.SyncPath{segment.SyncMsync, segment.SyncFdatasync, segment.SyncPwrite}

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
 )
 
 // A steps counts the steps of destruction.

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 
-	"commitlab/engine/commitlog"
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // Errors of Put and PutBatch, by what the caller can do.
@@ -64,9 +64,9 @@ type LockedError = fsutil.LockedError
 // store does not have. The features are listed in package storedir.
 type UnsupportedError = storedir.UnsupportedError
 
-// A DamageError is returned by Open when the commit log is damaged in the
+// A CorruptionError is returned by Open when the commit log is damaged in the
 // middle.
-type DamageError = commitlog.DamageError
+type CorruptionError = commitlog.CorruptionError
 
 // classify gives an error of the commit log its place in the list above.
 func classify(err error) error {

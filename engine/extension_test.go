@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
 
@@ -110,7 +110,7 @@ func TestExtensionOfAQueue(t *testing.T) {
 type bitFilter struct{}
 
 func (bitFilter) MatchBitMap(bits []byte) bool         { return bits[0]&1 != 0 }
-func (bitFilter) MatchUnit(int64) bool                 { return true }
+func (bitFilter) MatchEntry(int64) bool                { return true }
 func (bitFilter) MatchRecord(rec *message.Record) bool { return true }
 
 // A broker of RocketMQ writes bit maps of the subscriptions that a message matches; a filter
@@ -135,9 +135,9 @@ func TestFilterByBitMap(t *testing.T) {
 	}
 	mapped := make([]byte, 0, len(old))
 	for i := range 40 {
-		unit := consumequeue.DecodeUnit(queue[i*20:])
+		unit := consumequeue.DecodeEntry(queue[i*20:])
 		unit.TagsCode += int64(i)
-		consumequeue.EncodeUnit(queue[i*20:], unit)
+		consumequeue.EncodeEntry(queue[i*20:], unit)
 		b := slices.Clone(old[i*20 : i*20+20])
 		b[1], b[19] = 21, 1
 		mapped = append(append(mapped, b...), byte(i%2))
@@ -251,7 +251,7 @@ func TestATornAddressIsNotKeptWhileTheExtensionIsOff(t *testing.T) {
 	}
 	f, err := os.OpenFile(filepath.Join(dir, "consumequeue/topic/0/00000000000000000000"), os.O_WRONLY, 0)
 	if err == nil {
-		_, err = f.WriteAt(make([]byte, 4), 10*consumequeue.UnitBytes-4)
+		_, err = f.WriteAt(make([]byte, 4), 10*consumequeue.EntryBytes-4)
 	}
 	if err := errors.Join(err, f.Close(), os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644)); err != nil {
 		t.Fatal(err)

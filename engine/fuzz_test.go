@@ -150,7 +150,7 @@ func (u *fuzzRun) durable(i int) bool { return u.clean() || u.times[i] < u.durab
 
 // refused checks a store that was not opened.
 func (u *fuzzRun) refused(t *testing.T, err error) {
-	var damage *DamageError
+	var damage *CorruptionError
 	onlyBytes := !u.touched("config") && len(u.names) == 0
 	if onlyBytes && (u.opt.Damage != DamageRefuse || !u.bytes["commitlog"] || !errors.As(err, &damage)) {
 		t.Fatalf("open with damage %s: %v; but all files are there, whole", u.opt.Damage, err)

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 )
 
 // files are the contents of a directory by their paths within it.

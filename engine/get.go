@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
 )
 
 // A GetStatus is the outcome of Get, by the name that it has in RocketMQ.
@@ -34,15 +34,15 @@ const (
 	Found GetStatus = "FOUND"
 )
 
-// A Filter selects messages. MatchUnit is called first, which is cheap, and
+// A Filter selects messages. MatchEntry is called first, which is cheap, and
 // MatchRecord for those that pass.
 type Filter interface {
-	MatchUnit(tagsCode int64) bool
+	MatchEntry(tagsCode int64) bool
 	MatchRecord(rec *message.Record) bool
 }
 
 // A BitMapFilter is a Filter that also looks at the bit map which a message may have in the
-// extension of its queue (option consumeQueueExt), before MatchUnit. The store writes none;
+// extension of its queue (option consumeQueueExt), before MatchEntry. The store writes none;
 // RocketMQ's broker does, with enableCalcFilterBitMap.
 type BitMapFilter interface {
 	Filter
@@ -65,9 +65,9 @@ type GetResult struct {
 
 // readLimits bound one Get.
 type readLimits struct {
-	filterUnits int      // how many units it looks at, if the caller's limit is lower
-	cached      transfer // what it returns of messages that are likely in memory
-	cold        transfer // and of those more than ColdAfterBytes behind the end of the log
+	filterEntries int      // how many units it looks at, if the caller's limit is lower
+	cached        transfer // what it returns of messages that are likely in memory
+	cold          transfer // and of those more than ColdAfterBytes behind the end of the log
 }
 
 // A transfer is a number of messages and of their bytes.
@@ -77,7 +77,7 @@ type transfer struct {
 }
 
 // rocketMQReads are the defaults of RocketMQ.
-var rocketMQReads = readLimits{filterUnits: 800, cached: transfer{32, 256 << 10}, cold: transfer{8, 64 << 10}}
+var rocketMQReads = readLimits{filterEntries: 800, cached: transfer{32, 256 << 10}, cold: transfer{8, 64 << 10}}
 
 // Get reads messages of a queue from a queue offset on: at most limit, and no
 // more than 32 with 256 KiB, or 8 with 64 KiB that are likely on the disk, but at least
@@ -131,7 +131,7 @@ func limitError(limit int) error {
 
 // scan walks the units of one queue file from offset on.
 func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID int32, offset int64, limit int, filter Filter) error {
-	units, err := q.Units(offset, max(s.reads.filterUnits, limit))
+	units, err := q.Entries(offset, max(s.reads.filterEntries, limit))
 	if errors.Is(err, consumequeue.ErrNotFound) && !s.isClosing() { // deleted since Min was read
 		r.Status, r.NextBegin = OffsetFoundNull, max(q.Min(), offset)
 		return nil
@@ -157,7 +157,7 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 			return fmt.Errorf("get %s: %w", q.Dir(), err)
 		}
 		r.NextBegin = at + 1
-		if u.IsPrefill() || filter != nil && !matchUnit(q, u.TagsCode, filter) {
+		if u.IsPrefill() || filter != nil && !matchEntry(q, u.TagsCode, filter) {
 			continue
 		}
 		m := r.next()
@@ -193,7 +193,7 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 
 // prefetch prefetches what is decoded of the first n records: the head, and topic and
 // properties at the end. The waits for the memory then overlap.
-func (s *Store) prefetch(units *consumequeue.Units, n int) {
+func (s *Store) prefetch(units *consumequeue.Entries, n int) {
 	const partBytes = 96
 	for i := range min(n, units.Len()) {
 		u := units.At(i)
@@ -204,7 +204,7 @@ func (s *Store) prefetch(units *consumequeue.Units, n int) {
 
 // isMissing reports whether u, one of units, was lost: there are zeros in its place, because its
 // file was cut, or a process was killed that restored it.
-func isMissing(q *consumequeue.Queue, units *consumequeue.Units, offset int64, u consumequeue.Unit) bool {
+func isMissing(q *consumequeue.Queue, units *consumequeue.Entries, offset int64, u consumequeue.Entry) bool {
 	return !u.Valid() && !units.Revoked() && offset >= q.Min()
 }
 
@@ -217,16 +217,16 @@ func (s *Store) restore(topic string, queueID int32, offset int64) error {
 	return err
 }
 
-// matchUnit reports whether a filter passes a unit, by what the extension has of it if its
+// matchEntry reports whether a filter passes a unit, by what the extension has of it if its
 // tags code is an address there.
-func matchUnit(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
+func matchEntry(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
 	if ext, ok := q.Extended(tagsCode); ok {
 		if f, looks := filter.(BitMapFilter); looks && len(ext.Filter) > 0 && !f.MatchBitMap(ext.Filter) {
 			return false
 		}
 		tagsCode = ext.TagsCode
 	}
-	return filter.MatchUnit(tagsCode)
+	return filter.MatchEntry(tagsCode)
 }
 
 // queued is at for the record that the queue entry at offset points to. A record of another queue
@@ -247,7 +247,7 @@ func (s *Store) queued(m *StoredMessage, physical int64, topic string, queueID i
 
 // fits reports whether one more message may be added: the first always may.
 // What is likely to come from the disk is limited more tightly.
-func (s *Store) fits(r *GetResult, u consumequeue.Unit, limit int) bool {
+func (s *Store) fits(r *GetResult, u consumequeue.Entry, limit int) bool {
 	n := len(r.Messages)
 	if n == 0 {
 		return true
@@ -275,9 +275,9 @@ func Tags(tags ...string) TagFilter {
 	return f
 }
 
-// MatchUnit implements Filter. An address of an extension unit that is not there, or not
+// MatchEntry implements Filter. An address of an extension unit that is not there, or not
 // read, passes.
-func (f TagFilter) MatchUnit(tagsCode int64) bool {
+func (f TagFilter) MatchEntry(tagsCode int64) bool {
 	return consumequeue.IsExtAddress(tagsCode) || slices.Contains(f.codes, tagsCode)
 }
 

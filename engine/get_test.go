@@ -9,9 +9,9 @@ import (
 	"slices"
 	"testing"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
 )
 
 // tryGet is Get into a new result.
@@ -43,7 +43,7 @@ func span(from, to int64) (all []int64) {
 }
 
 func TestGetSaysWhatItFoundAndWhereToGoOn(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 10 * consumequeue.UnitBytes}}))
+	s := openStore(t, scratch(t), small(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}}))
 	for i := range 25 {
 		put(t, s, newMessage("t", 1, body(i)))
 	}
@@ -121,7 +121,7 @@ func TestGetLimits(t *testing.T) {
 // and a reader gets past what it does not pass.
 func TestGetWithTags(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
-	s.reads.filterUnits = 10
+	s.reads.filterEntries = 10
 	tags := []string{"Aa", "BB", "", "other"} // the first two have the same hash
 	for i := range 40 {
 		m := newMessage("t", 0, body(i))
@@ -176,7 +176,7 @@ func TestB17_ReaderGetsPastAHole(t *testing.T) {
 	s := openUnaudited(t, scratch(t), small(Options{
 		Dispatch: On, Logger: w.logger(),
 		LogSettings:   LogSettings{CommitLogFileBytes: 64 << 10},
-		QueueSettings: QueueSettings{ConsumeQueueFileBytes: 300 * consumequeue.UnitBytes},
+		QueueSettings: QueueSettings{ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes},
 	}), "its log has a hole")
 	var records []PutResult
 	for i := range 1000 {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/storedir"
 )
 
 // The golden stores were written by RocketMQ itself, which also recorded what it

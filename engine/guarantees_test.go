@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
 )
 
 // This test checks every cell of the table in the documentation of Put, including the negative

@@ -20,10 +20,10 @@ import (
 	"go.uber.org/goleak"
 
 	audits "commitlab/engine/audit"
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 func TestMain(m *testing.M) {
@@ -40,7 +40,7 @@ func small(o Options) Options {
 		o.Dispatch = Off // most tests are about the log; those about reads say On
 	}
 	if o.ConsumeQueueFileBytes == 0 {
-		o.ConsumeQueueFileBytes = 100 * consumequeue.UnitBytes
+		o.ConsumeQueueFileBytes = 100 * consumequeue.EntryBytes
 	}
 	if o.ConsumeQueueExtFileBytes == 0 { // copies have no holes: 48 MiB for each queue
 		o.ConsumeQueueExtFileBytes = 64 << 10

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // What the store of RocketMQ does wrong around opening and closing, and what is
@@ -101,10 +101,10 @@ func TestH06_EveryQueueGetsWhatItLacks(t *testing.T) {
 			t.Fatal(err)
 		}
 		n := 0
-		for consumequeue.DecodeUnit(b[n*consumequeue.UnitBytes:]).Size > 0 {
+		for consumequeue.DecodeEntry(b[n*consumequeue.EntryBytes:]).Size > 0 {
 			n++
 		}
-		clear(b[(n-1)*consumequeue.UnitBytes:])
+		clear(b[(n-1)*consumequeue.EntryBytes:])
 		if err := os.WriteFile(path, b, 0o644); err != nil {
 			t.Fatal(err)
 		}

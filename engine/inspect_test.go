@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	audits "commitlab/engine/audit"
-	"commitlab/engine/consumequeue"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
-	"commitlab/engine/storedir/dirtest"
+	"commitlab/engine/fsutil/dirtest"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 )
 
 // brokerStore unpacks a directory that a real broker wrote; see testdata/rocketmq-broker.
@@ -354,16 +354,16 @@ func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
 // Loading a queue that begins with fillers used to open its files, which extends a short one.
 func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
 	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
-	o.ConsumeQueueFileBytes = 3 * consumequeue.UnitBytes
+	o.ConsumeQueueFileBytes = 3 * consumequeue.EntryBytes
 	dir, _ := written(t, o, false, fiveFiles()...)
 	queue := filepath.Join(dir, "consumequeue", "t", "0")
 	first, err := os.ReadFile(filepath.Join(queue, firstFile))
 	if err != nil {
 		t.Fatal(err)
 	}
-	consumequeue.EncodeUnit(first, consumequeue.Unit{Size: math.MaxInt32})
+	consumequeue.EncodeEntry(first, consumequeue.Entry{Size: math.MaxInt32})
 	create(t, queue, firstFile, string(first))
-	if err := os.Truncate(filepath.Join(queue, segment.FileName(2*o.ConsumeQueueFileBytes)), consumequeue.UnitBytes); err != nil {
+	if err := os.Truncate(filepath.Join(queue, segment.FileName(2*o.ConsumeQueueFileBytes)), consumequeue.EntryBytes); err != nil {
 		t.Fatal(err)
 	}
 	create(t, dir, "config/delayOffset.json", "{")
@@ -393,8 +393,8 @@ func TestOpen_RejectsALogFileThatNeverHeldARecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	dirtest.Unchanged(t, dir, func() {
-		if s, err := Open(dir, small(Options{})); !errors.As(err, new(*DamageError)) {
-			t.Errorf("got %v, want a DamageError", err)
+		if s, err := Open(dir, small(Options{})); !errors.As(err, new(*CorruptionError)) {
+			t.Errorf("got %v, want a CorruptionError", err)
 			if err == nil {
 				s.Close()
 			}

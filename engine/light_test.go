@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
 
@@ -152,23 +152,23 @@ func TestDeletedTopicsAndLightQueues(t *testing.T) {
 // RocketMQ 5.1 to 5.3 gave offsets of light queues to messages that got no unit there, and
 // put the next units before their offsets (apache/rocketmq#8693). Such a queue is read as
 // it is, and what it lacks follows.
-func TestLightQueueWithUnitsBeforeTheirOffsets(t *testing.T) {
+func TestLightQueueWithEntriesBeforeTheirOffsets(t *testing.T) {
 	dir, o := t.TempDir(), small(Options{Dispatch: Off})
 	s := openUnaudited(t, dir, o, "its queues are made by hand")
-	var units []consumequeue.Unit
+	var units []consumequeue.Entry
 	for i := range int64(9) {
 		p := put(t, s, lightMessage("topic", 0, body(int(i)), lightA))
 		if i%3 == 0 {
 			s.log.RaiseQueueOffset(lightA, 0, i/3+i+2) // one is skipped
 		}
-		units = append(units, consumequeue.Unit{PhysicalOffset: p.PhysicalOffset, Size: p.Size, TagsCode: int64(message.StringHash("T"))})
+		units = append(units, consumequeue.Entry{PhysicalOffset: p.PhysicalOffset, Size: p.Size, TagsCode: int64(message.StringHash("T"))})
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	content := make([]byte, o.ConsumeQueueFileBytes)
 	for i, u := range units[:7] {
-		consumequeue.EncodeUnit(content[i*consumequeue.UnitBytes:], u)
+		consumequeue.EncodeEntry(content[i*consumequeue.EntryBytes:], u)
 	}
 	queue := filepath.Join(dir, "consumequeue", lightA, "0")
 	if err := errors.Join(os.MkdirAll(queue, 0o755), os.WriteFile(filepath.Join(queue, "00000000000000000000"), content, 0o644)); err != nil {
@@ -229,7 +229,7 @@ func TestAPartialLightQueueGoesOnAtItsPlace(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	loseUnits(t, string(s.dir), lightA, 3, 2)
+	loseEntries(t, string(s.dir), lightA, 3, 2)
 	s = openUnaudited(t, string(s.dir), o, "a light queue lacks messages")
 	p := put(t, s, lightMessage("t", 0, "new", lightA))
 	s.Confirm(p.End())

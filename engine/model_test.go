@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
 )
 
 // Goal: the store is a list. Method: random calls on a store of small files and

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	audits "commitlab/engine/audit"
-	"commitlab/engine/commitlog"
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // Offline changes a store directory that no process has open. Each operation holds the lock of the
@@ -123,7 +123,7 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 		return err
 	}
 	err = do(j)
-	if corrupt := (*DamageError)(nil); errors.As(err, &corrupt) && corrupt.Behind < 0 {
+	if corrupt := (*CorruptionError)(nil); errors.As(err, &corrupt) && corrupt.Behind < 0 {
 		return fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again", err, j.dir.Checkpoint())
 	}
 	return err

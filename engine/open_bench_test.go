@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"testing"
 
-	"commitlab/engine/consumequeue"
-	"commitlab/engine/storedir"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/storedir"
 )
 
 // BenchmarkOpen is the real time of a start with 50 log files of 64 KiB, on the disk
 // of the temporary directory, with few queues and with many. It is warm. The store was
 // closed in order, or killed before anything was put to it.
 func BenchmarkOpen(b *testing.B) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 64 << 10}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 100 * consumequeue.UnitBytes}})
+	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 64 << 10}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes}})
 	for _, queues := range []int{10, 5000} {
 		closed, killed := manyQueues(b, b.TempDir(), queues, o)
 		for _, c := range []struct {

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
+	"commitlab/engine/fsutil/dirtest"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
-	"commitlab/engine/storedir/dirtest"
 )
 
 // fileBytes is the size of a log file in the tests of recovery.
@@ -292,14 +292,14 @@ func TestB86_B99_H08_DamageInTheMiddleIsRefusedAndNamed(t *testing.T) {
 				patch(t, dir, fileBytes, bad.offset+300, func(b []byte) { b[0] ^= 0x04 })
 				file := segment.FileName(bad.offset / fileBytes * fileBytes)
 				err := mustRefuse(t, dir, o, file, fmt.Sprintf("byte %d", bad.offset%fileBytes), fmt.Sprintf("offset %d", bad.offset))
-				var damage *DamageError
+				var damage *CorruptionError
 				if !errors.As(err, &damage) {
-					t.Fatalf("got %v, want a DamageError", err)
+					t.Fatalf("got %v, want a CorruptionError", err)
 				}
 				if damage.Offset != bad.offset || damage.Behind != records[index+1].offset || damage.Position != bad.offset%fileBytes {
 					t.Errorf("got %+v, want damage at %d and a sound record at %d", damage, bad.offset, records[index+1].offset)
 				}
-				// Mended, all is there.
+				// Repaired, all is there.
 				patch(t, dir, fileBytes, bad.offset+300, func(b []byte) { b[0] ^= 0x04 })
 				goesOn(t, dir, o, records)
 			})
@@ -324,9 +324,9 @@ func TestB86_DamagedLengthOrBlankIsRefusedToo(t *testing.T) {
 				was = binary.BigEndian.Uint32(b)
 				binary.BigEndian.PutUint32(b, was^0x01000001)
 			})
-			var damage *DamageError
+			var damage *CorruptionError
 			if err := mustRefuse(t, dir, o, segment.FileName(fileBytes)); !errors.As(err, &damage) {
-				t.Errorf("got %v, want a DamageError", err)
+				t.Errorf("got %v, want a CorruptionError", err)
 			}
 			patch(t, dir, fileBytes, at, func(b []byte) { binary.BigEndian.PutUint32(b, was) })
 		})
@@ -444,7 +444,7 @@ func TestStartWithoutChecksumsTakesADamagedBody(t *testing.T) {
 	}
 	flip()
 	defer flip() // the audit at the end demands a sound store
-	var damage *DamageError
+	var damage *CorruptionError
 	if _, err := Open(string(s.dir), o); !errors.As(err, &damage) || damage.Offset != last.PhysicalOffset {
 		t.Errorf("with checksums: %v, want the damage at %d", err, last.PhysicalOffset)
 	}

@@ -6,18 +6,18 @@ import (
 	"log/slog"
 	"time"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/consumequeue"
 	"commitlab/engine/fsutil"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/option"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
+	"commitlab/engine/internal/stats"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
-	"commitlab/engine/option"
-	"commitlab/engine/recovery"
-	"commitlab/engine/segment"
-	"commitlab/engine/service"
-	"commitlab/engine/stats"
-	"commitlab/engine/storedir"
 )
 
 // Options are the settings of a store: plain data, nested by the package that they act

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/engine/segment"
+	"commitlab/engine/internal/segment"
 )
 
 func TestZeroOptionsResolveToTheDocumentedDefaults(t *testing.T) {

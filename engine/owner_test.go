@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"testing"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
 )
 
 // A store that root opened in a broker's directory left files that the broker could not open.

@@ -11,11 +11,11 @@ import (
 	"commitlab/bench/proof/interop"
 	"commitlab/engine"
 	"commitlab/engine/audit"
-	"commitlab/engine/storedir"
-	"commitlab/engine/storedir/dirtest"
+	"commitlab/engine/fsutil/dirtest"
+	"commitlab/engine/internal/storedir"
 )
 
-// The queues of the deleted packs when RocketMQ stopped; see scripts/rocketmq/pack.sh.
+// The queues of the deleted packs when RocketMQ stopped; see bench/peer/rocketmq/pack.sh.
 const (
 	liveQueues = "fewer/0:[0,2) kept/0:[0,4) recreated/0:[0,3) twice/0:[0,1)"
 	// With the topic that was only deleted, where nothing distinguishes it from a lost one.

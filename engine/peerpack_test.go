@@ -13,9 +13,9 @@ import (
 	"commitlab/bench/proof/interop"
 	"commitlab/engine"
 	"commitlab/engine/audit"
+	"commitlab/engine/fsutil/dirtest"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/storedir"
-	"commitlab/engine/storedir/dirtest"
 )
 
 var discard = slog.New(slog.DiscardHandler)

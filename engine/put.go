@@ -3,7 +3,7 @@ package engine
 import (
 	"fmt"
 
-	"commitlab/engine/commitlog"
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/message"
 )
 

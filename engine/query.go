@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"commitlab/engine/index"
+	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"commitlab/engine/index"
+	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
 

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
 )
 
 // A query releases the candidates that it skips and holds the messages that it returns. The 40 keys

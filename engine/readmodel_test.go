@@ -15,9 +15,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
 )
 
 // Goal: messages are found by queue, key and time exactly as maps and lists of them
@@ -55,7 +55,7 @@ type readModel struct {
 const readModelLevels = "1h 2h"
 
 func readVariants() map[string]Options {
-	units := func(n int64) int64 { return n * consumequeue.UnitBytes }
+	units := func(n int64) int64 { return n * consumequeue.EntryBytes }
 	all := map[string]Options{
 		"default":          {},
 		"a file for each":  {LogSettings: LogSettings{CommitLogFileBytes: 4096}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: units(1)}, IndexSettings: IndexSettings{IndexSlots: 1, IndexItems: 2}},
@@ -89,7 +89,7 @@ func TestStoreFindsMessagesAsMapsDo(t *testing.T) {
 		name := rapid.SampledFrom(names).Draw(rt, "options")
 		m := &readModel{dir: dir, opt: all[name], reads: rocketMQReads}
 		if strings.HasPrefix(name, "tight") {
-			m.reads = readLimits{filterUnits: 3, cached: transfer{2, 600}, cold: transfer{1, 64 << 10}}
+			m.reads = readLimits{filterEntries: 3, cached: transfer{2, 600}, cold: transfer{1, 64 << 10}}
 		}
 		m.open(rt)
 		defer func() { m.store.Close() }()
@@ -291,8 +291,8 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 	case offset > next:
 		status, goOn = OffsetOverflowBadly, next
 	default:
-		perFile := o.ConsumeQueueFileBytes / consumequeue.UnitBytes
-		end := min(next, (offset/perFile+1)*perFile, offset+int64(max(m.reads.filterUnits, limit)))
+		perFile := o.ConsumeQueueFileBytes / consumequeue.EntryBytes
+		end := min(next, (offset/perFile+1)*perFile, offset+int64(max(m.reads.filterEntries, limit)))
 		bytes := int64(0)
 		for ; goOn < end; goOn++ {
 			e := &list[goOn]

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
 )
 
 // Goal: no data race and no wrong answer with writers, readers of every kind and
@@ -16,7 +16,7 @@ import (
 func TestReadersBesideWritersDispatchAndClose(t *testing.T) {
 	for _, o := range []Options{{}, {LogSettings: LogSettings{Flush: FlushSync}}, {LogSettings: LogSettings{SyncPath: "pwrite", AppendLock: LockSpin}}} {
 		o.Dispatch, o.DelayLevels = On, "0s 1h"
-		o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 7*consumequeue.UnitBytes, 5, 30
+		o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 7*consumequeue.EntryBytes, 5, 30
 		o.FlushIntervalConsumeQueueMs = 3
 		s := openStore(t, scratch(t), newSeam().options(o))
 		const writers, messages = 2, 250

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/recovery"
 	"commitlab/engine/mmap"
-	"commitlab/engine/recovery"
 )
 
 // derive completes queues and index from the settled log and prepares the delivery of delayed

@@ -14,12 +14,12 @@ import (
 	"syscall"
 	"testing"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // putAllKinds puts n messages of all kinds: tags, keys, transactions, batches, delayed
@@ -84,7 +84,7 @@ func TestB87_RebuiltFilesEqualTheOriginals(t *testing.T) {
 		"1 MiB":                {Options{LogSettings: LogSettings{CommitLogFileBytes: 4 << 20}}, 12, []int{1 << 20}},
 		"maximum":              {Options{LogSettings: LogSettings{CommitLogFileBytes: 9 << 20}}, 8, []int{message.DefaultMaxBodyBytes}},
 		"mixed":                {Options{LogSettings: LogSettings{CommitLogFileBytes: 2 << 20}}, 20, []int{1, 64 << 10, 0, 1 << 20, 300}},
-		"a file for each unit": {Options{QueueSettings: QueueSettings{ConsumeQueueFileBytes: consumequeue.UnitBytes}, IndexSettings: IndexSettings{IndexSlots: 1, IndexItems: 2}}, 30, []int{100}},
+		"a file for each unit": {Options{QueueSettings: QueueSettings{ConsumeQueueFileBytes: consumequeue.EntryBytes}, IndexSettings: IndexSettings{IndexSlots: 1, IndexItems: 2}}, 30, []int{100}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := c.o
@@ -93,7 +93,7 @@ func TestB87_RebuiltFilesEqualTheOriginals(t *testing.T) {
 				o.IndexSlots, o.IndexItems = 10, 20
 			}
 			if o.ConsumeQueueFileBytes == 0 {
-				o.ConsumeQueueFileBytes = 7 * consumequeue.UnitBytes
+				o.ConsumeQueueFileBytes = 7 * consumequeue.EntryBytes
 			}
 			if o.CommitLogFileBytes > 0 {
 				o.TransientBufferBytes = 8 << 20
@@ -419,7 +419,7 @@ func TestB07_H19_EveryKeyOnceAfterAKill(t *testing.T) {
 // B-15 (apache/rocketmq#10108): a last queue file that exists but holds no entry gave a
 // negative position.
 func TestB15_LastQueueFileWithoutAnEntry(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 10 * consumequeue.UnitBytes}}))
+	s := openStore(t, scratch(t), small(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}}))
 	var tail PutResult
 	for i := range 12 {
 		if p := put(t, s, newMessage("t", 0, body(i))); i == 10 {
@@ -483,7 +483,7 @@ func TestB31_UndispatchedMessagesOfTwoFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	clear(b[keep*consumequeue.UnitBytes:])
+	clear(b[keep*consumequeue.EntryBytes:])
 	if err := os.WriteFile(path, b, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -500,7 +500,7 @@ func TestB31_UndispatchedMessagesOfTwoFiles(t *testing.T) {
 // B-34 (apache/rocketmq#495): after two crashes queue entries led to records of other
 // places.
 func TestB34_QueuesAfterTwoTruncations(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 8 << 10}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 7 * consumequeue.UnitBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}})
+	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 8 << 10}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}})
 	dir := scratch(t)
 	for round := range 2 {
 		s := openStore(t, dir, o)
@@ -540,7 +540,7 @@ func TestB34_QueuesAfterTwoTruncations(t *testing.T) {
 // lost.
 func TestB40_H17_QueuesThatWereNeverSynced(t *testing.T) {
 	m := newSeam()
-	s := openUnaudited(t, scratch(t), m.options(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 300 * consumequeue.UnitBytes}}), "its queues are never synced")
+	s := openUnaudited(t, scratch(t), m.options(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes}}), "its queues are never synced")
 	m.SetRule(func(op mmaptest.Op, path string) error {
 		if isSync(op) && strings.Contains(path, "consumequeue") {
 			return errors.New("blocked")
@@ -579,7 +579,7 @@ func TestPowerCutLeavesQueuesAndIndexThatFollowTheLog(t *testing.T) {
 		s := openUnaudited(t, scratch(t), m.options(Options{
 			Dispatch: On, DelayLevels: "1h",
 			LogSettings:   LogSettings{CommitLogFileBytes: 8 << 10, FlushIntervalMs: 1 << 30, Preallocate: Off},
-			QueueSettings: QueueSettings{ConsumeQueueFileBytes: 9 * consumequeue.UnitBytes, FlushIntervalConsumeQueueMs: int64(1 + rng.IntN(30))},
+			QueueSettings: QueueSettings{ConsumeQueueFileBytes: 9 * consumequeue.EntryBytes, FlushIntervalConsumeQueueMs: int64(1 + rng.IntN(30))},
 			IndexSettings: IndexSettings{IndexSlots: 5, IndexItems: 40},
 			FileSettings:  FileSettings{Populate: segment.PopulateNone},
 		}), "its disk fails before it closes")
@@ -616,7 +616,7 @@ func TestH25_DispatchGoesOnWhenTheDiskDoes(t *testing.T) {
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {
 			m := newSeam()
-			s := openStore(t, scratch(t), m.options(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 5 * consumequeue.UnitBytes}, IndexSettings: IndexSettings{IndexSlots: 5, IndexItems: 6}}))
+			s := openStore(t, scratch(t), m.options(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 5 * consumequeue.EntryBytes}, IndexSettings: IndexSettings{IndexSlots: 5, IndexItems: 6}}))
 			putAllKinds(t, s, 20, 50)
 			dispatched(t, s)
 			var refused atomic.Int64

@@ -10,14 +10,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/consumequeue"
 	"commitlab/engine/fsutil"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/recovery"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // How recovery starts: values of Options.RecoverFrom.
@@ -229,7 +229,7 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	s.dispatch = &dispatcher{
 		batchReader: batchReader{log: s.log, queues: s.queues, index: s.index, indexTags: s.opt.IndexTags == On, extended: s.opt.ConsumeQueueExt == On, delays: s.delays},
 		waiters:     s.waiters, readable: s.opt.Readable, durable: s.durable, batch: newBatch(jobsAhead),
-		unitsPerFile: s.opt.ConsumeQueueFileBytes / consumequeue.UnitBytes, aside: newAsides(s.opt.Logger),
+		unitsPerFile: s.opt.ConsumeQueueFileBytes / consumequeue.EntryBytes, aside: newAsides(s.opt.Logger),
 	}
 	if s.dispatch.steps, complete = loadClockSteps(s.dir, s.opt.Logger); !complete {
 		d.QueuesWhole = false
@@ -344,12 +344,12 @@ func (o *opener) scan(files int) error {
 	if o.end, err = recovery.FindEnd(scans, h, s.opt.Damage); err != nil {
 		return err
 	}
-	for _, d := range o.end.Damages {
+	for _, d := range o.end.Corruptions {
 		s.opt.Logger.Warn("commit log is damaged", "file", d.File, "position", d.Position, "offset", d.Offset,
 			"reason", d.Reason, "nextRecord", d.Behind, "optionDamage", s.opt.Damage, "logEnd", o.end.Offset)
 	}
 	if s.opt.Damage == DamageSkip {
-		r.NewlySkipped = len(o.end.Damages)
+		r.NewlySkipped = len(o.end.Corruptions)
 	}
 	return nil
 }
@@ -430,7 +430,7 @@ func cutIndex(keys *index.Set, end int64) error {
 
 // cutsUnused reports whether settle will call cutUnused.
 func (o *opener) cutsUnused() bool {
-	return o.store.index == nil && (!o.clean || len(o.end.Damages) > 0)
+	return o.store.index == nil && (!o.clean || len(o.end.Corruptions) > 0)
 }
 
 // checkUnused loads what cutUnused will load, so that an error comes before the first change.
@@ -494,7 +494,7 @@ func (o *opener) cutUnused(next *storedir.Checkpoint) error {
 	if err := cutQueues(queues, end); err != nil {
 		return err
 	}
-	_, err = queues.Sync(0, func(consumequeue.Entry, error) {})
+	_, err = queues.Sync(0, func(consumequeue.NamedQueue, error) {})
 	return err
 }
 

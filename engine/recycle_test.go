@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // recycling is options of a store that uses its files again and again.
@@ -222,7 +222,7 @@ func TestFailedOpenLeavesNoDoubtAboutRecords(t *testing.T) {
 	}
 	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, RecoverySettings: RecoverySettings{RecoverFrom: RecoverFirst}})
 	dir, _, _ := damaged(t, o, false, 8)
-	var damage *DamageError
+	var damage *CorruptionError
 	if _, err := Open(dir, recycling(o)); !errors.As(err, &damage) {
 		t.Errorf("open of a damaged log: %v", err)
 	}

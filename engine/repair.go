@@ -10,7 +10,7 @@ import (
 
 	audits "commitlab/engine/audit"
 	"commitlab/engine/fsutil"
-	"commitlab/engine/storedir"
+	"commitlab/engine/internal/storedir"
 )
 
 // Repaired is the result of a repair.
@@ -162,7 +162,7 @@ func (s *Store) keepNextOffsets(old storedir.Layout) error {
 		q, err := s.queues.GetOrCreate(e.Topic, e.QueueID)
 		if err == nil && q.MaxPhysical() <= s.log.Min() && q.Max() <= e.QueueOffset {
 			e.TagsCode = 0 // it may be an address in an extension that is gone
-			err = errors.Join(q.Reset(e.QueueOffset), q.Put(e.QueueOffset, e.Unit))
+			err = errors.Join(q.Reset(e.QueueOffset), q.Put(e.QueueOffset, e.Entry))
 		}
 		if err != nil {
 			return err

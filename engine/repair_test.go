@@ -12,13 +12,13 @@ import (
 	"testing"
 
 	audits "commitlab/engine/audit"
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/fsutil/dirtest"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
-	"commitlab/engine/storedir/dirtest"
 )
 
 func noErrors(t *testing.T, errs ...error) {
@@ -120,7 +120,7 @@ func TestRepair_KeepsTheNextOffsetOfAnExpiredQueue(t *testing.T) {
 		noErrors(t, os.Remove(file))
 	}
 	for topic, entry := range map[string]int64{"old": 220, "new": 20} {
-		corruptAt(t, filepath.Join(dir.ConsumeQueue(), topic, "0"), f.Options.ConsumeQueueFileBytes, entry*consumequeue.UnitBytes, []byte("\xffcorrupt"))
+		corruptAt(t, filepath.Join(dir.ConsumeQueue(), topic, "0"), f.Options.ConsumeQueueFileBytes, entry*consumequeue.EntryBytes, []byte("\xffcorrupt"))
 	}
 	_, err := f.Repair(t.Context())
 	noErrors(t, err)

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
-	"commitlab/engine/segment"
 )
 
 // A StoredMessage is a message as it is stored in the commit log. It is a plain value that owns

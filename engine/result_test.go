@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
 )
 
 // A heldRead is a result of any kind that holds the first message of a store made by retiring.

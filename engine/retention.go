@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/engine/option"
-	"commitlab/engine/segment"
+	"commitlab/engine/internal/option"
+	"commitlab/engine/internal/segment"
 )
 
 // RetentionSettings are the options of what deletes files.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
 )
 
 // variants is every value of every option that changes how records get into a

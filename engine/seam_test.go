@@ -4,8 +4,8 @@ import (
 	"errors"
 	"sync/atomic"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
 )
 
 // A seam is the Heap under a store. Its rule may watch, wait, or refuse calls.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"commitlab/engine/service"
+	"commitlab/engine/internal/service"
 )
 
 const (

@@ -3,8 +3,8 @@ package engine
 import (
 	"time"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/index"
 )
 
 // A Snapshot is the state of a store at one moment, for reports.

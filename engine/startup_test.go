@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/engine/consumequeue"
-	"commitlab/engine/recovery"
-	"commitlab/engine/storedir"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/storedir"
 )
 
 // How long a start takes: what recovery reads and what it costs per queue.
@@ -85,7 +85,7 @@ func processorTime(t testing.TB) time.Duration {
 // (BenchmarkOpen measures how much in real time), and a closed store reads the last files
 // of its log, however many there are. Compared is processor time.
 func TestB44_StartCostsLittlePerQueue(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 64 << 10}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 100 * consumequeue.UnitBytes}})
+	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 64 << 10}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes}})
 	const few, many, most = 10, 2000, 100
 	took := make(map[int][2]time.Duration) // the shortest of three, closed and killed
 	for _, queues := range []int{few, many} {

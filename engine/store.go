@@ -6,16 +6,16 @@ import (
 	"sync"
 	"time"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/consumequeue"
 	"commitlab/engine/fsutil"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/stats"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
-	"commitlab/engine/schedule"
-	"commitlab/engine/segment"
-	"commitlab/engine/stats"
-	"commitlab/engine/storedir"
 )
 
 // A Store is an open store directory. All methods are safe for concurrent use.
@@ -66,7 +66,7 @@ type Store struct {
 // Open rejects a directory, and leaves it exactly as it was, with
 //   - a *LockedError if it is open already,
 //   - an *UnsupportedError if it uses a feature of RocketMQ that this store does not have,
-//   - a *DamageError if its commit log is corrupt or incomplete,
+//   - a *CorruptionError if its commit log is corrupt or incomplete,
 //   - an error that wraps ErrOption if an option is invalid or contradicts the size of the files,
 //   - another error if the checkpoint, a file in config or a queue cannot be read.
 func Open(dir string, o Options) (*Store, error) {
@@ -120,7 +120,7 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 		s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
 			Interval: ms(opt.FlushConsumeQueueThoroughIntervalMs), LogFileBytes: opt.CommitLogFileBytes, Dispatched: s.dispatch.dispatched,
 			Synced: s.wakers.checkpoint.Wake,
-			Cut:    func(e consumequeue.Entry, err error) { s.dispatch.suspect(e.Topic, e.ID, err) },
+			Cut:    func(e consumequeue.NamedQueue, err error) { s.dispatch.suspect(e.Topic, e.ID, err) },
 		})
 	}
 	// A full disk must reject the very first put. The service logs a disk that it cannot measure.

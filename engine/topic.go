@@ -6,11 +6,11 @@ import (
 	"maps"
 	"time"
 
-	"commitlab/engine/commitlog"
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/recovery"
-	"commitlab/engine/storedir"
 )
 
 // DeleteTopic removes all queues of a topic. From then on nothing is found in them

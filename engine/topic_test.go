@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/recovery"
-	"commitlab/engine/storedir"
 )
 
 // long lets tests of endurance run for the time that the reports they stem from
@@ -370,7 +370,7 @@ func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 
 // Recovery by the rules of RocketMQ moves queues on over messages that it does not look
 // for, and made those of deleted topics anew to do so.
-func TestGivingUpUnitsMakesNoQueueOfADeletedTopic(t *testing.T) {
+func TestGivingUpEntriesMakesNoQueueOfADeletedTopic(t *testing.T) {
 	for _, rule := range []string{RecoverRocketMQ, RecoverRocketMQ5} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s killed=%v", rule, killed), func(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // H35: readers went on behind a message that could not be read for a moment, and

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"commitlab/engine/commitlog"
+	"commitlab/engine/internal/commitlog"
 )
 
 // waiters are the readers that wait for a message in a queue.

@@ -26,7 +26,7 @@ trap cleanup EXIT
 # A virtual machine that lives for seconds: no second compiler, no parallel collector.
 export JAVA_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m ${JAVA_OPTIONS:-}"
 loadgen=$work/loadgen interop=$work/interop
-peer=$PWD/scripts/rocketmq/run.sh
+peer=$PWD/bench/peer/rocketmq/run.sh
 
 generations=("$@")
 [ $# -gt 0 ] || generations=(v4 v5)

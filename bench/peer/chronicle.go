@@ -10,7 +10,7 @@ var (
 func chronicle(name, variant, doc string) program {
 	return program{
 		name:      name,
-		command:   []string{"scripts/peers/chronicle/run.sh", variant},
+		command:   []string{"bench/peer/chronicle/run.sh", variant},
 		scenarios: []string{"append", "get"},
 		durability: func(Options) string {
 			return "mapped, never synced: a power cut loses what the kernel has not written back"

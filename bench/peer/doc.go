@@ -1,7 +1,7 @@
 // Package peer measures a store that is not of this module, in a process of its own, as
 // bench/measure measures one in this process. A peer is any program that speaks the protocol
 // below; registry.go lists those of this repository: Apache RocketMQ's own store on a Java virtual
-// machine (scripts/rocketmq) and other logs (scripts/peers).
+// machine (bench/peer/rocketmq) and other logs (bench/peer).
 // Whether a program speaks it, "loadgen peer check COMMAND…" finds out.
 //
 //	this process                              the peer's process

@@ -2,12 +2,12 @@ package peer
 
 import "strings"
 
-// goLog is a store of scripts/peers/golang. It does the scenarios that all of them do, and more.
+// goLog is a store of bench/peer/golang. It does the scenarios that all of them do, and more.
 // fast and durable are what a power cut loses with flush async and with sync.
 func goLog(name, doc, more, fast, durable string) program {
 	return program{
 		name:       name,
-		command:    []string{"scripts/peers/golang/run.sh", name},
+		command:    []string{"bench/peer/golang/run.sh", name},
 		scenarios:  strings.Fields("append append_sync recover_killed " + more),
 		durability: byFlush(fast, durable+": durable when put returns"),
 		configs:    []Config{{Name: name, Doc: doc}},

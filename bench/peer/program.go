@@ -18,7 +18,7 @@ import (
 var ErrUnavailable = errors.New("peer unavailable")
 
 // ProgramVariable names the environment variable that holds the path of another
-// program to be used for RocketMQ in the place of scripts/rocketmq/run.sh. Its first argument
+// program to be used for RocketMQ in the place of bench/peer/rocketmq/run.sh. Its first argument
 // is v4 or v5, what follows are the commands of a peer.
 const ProgramVariable = "COMMITLAB_ROCKETMQ"
 

@@ -18,7 +18,7 @@ type program struct {
 }
 
 // programs lists the peers in the order in which they are shown. A new one needs an entry here
-// and a row for each configuration in the first table of scripts/peers/README.md.
+// and a row for each configuration in the first table of bench/peer/README.md.
 var programs = []program{
 	rocketMQProgram,
 	fileProgram, raftWALProgram, etcdWALProgram, tidwallWALProgram, natsProgram, pebbleProgram, badgerProgram, boltProgram,

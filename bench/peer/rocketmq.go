@@ -5,7 +5,7 @@ import "fmt"
 // rocketMQProgram is Apache RocketMQ's own store.
 var rocketMQProgram = program{
 	name:       RocketMQ,
-	command:    []string{"scripts/rocketmq/run.sh"},
+	command:    []string{"bench/peer/rocketmq/run.sh"},
 	scenarios:  []string{"append", "append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "retention", "destroy"},
 	durability: rocketMQDurability,
 	configs:    rocketMQConfigs,

@@ -3,7 +3,7 @@ package peer
 // uringProgram is a file that a Rust program writes through io_uring.
 var uringProgram = program{
 	name:      "uring",
-	command:   []string{"scripts/peers/uring/run.sh"},
+	command:   []string{"bench/peer/uring/run.sh"},
 	scenarios: []string{"append", "append_sync"},
 	durability: byFlush(
 		"page cache, never synced: a power cut loses what the kernel has not written back",

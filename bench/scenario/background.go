@@ -8,8 +8,6 @@ import (
 	"commitlab/bench/measure"
 	"commitlab/bench/result"
 	"commitlab/engine"
-	"commitlab/engine/segment"
-	"commitlab/engine/service"
 )
 
 // background records what a store does beside the operations: the processor time of its
@@ -18,9 +16,9 @@ import (
 type background struct {
 	events *measure.Events
 	logDir string
-	timed  bool               // the steps of destroying a file of the log are operations
-	files  atomic.Int64       // of the log, destroyed
-	window service.StepReport // the last of the populate window; of its goroutine
+	timed  bool              // the steps of destroying a file of the log are operations
+	files  atomic.Int64      // of the log, destroyed
+	window engine.StepReport // the last of the populate window; of its goroutine
 }
 
 // observe makes a store with these options report to a background, which has events of
@@ -28,7 +26,7 @@ type background struct {
 func observe(o *engine.Options, storeDir string, ops ...string) *background {
 	b := &background{
 		events: measure.NewEvents(ops...), logDir: filepath.Join(storeDir, "commitlog"),
-		timed: slices.Contains(ops, stepOps[segment.StepTotal]),
+		timed: slices.Contains(ops, stepOps[engine.StepTotal]),
 	}
 	o.OnStep, o.OnDestroy = b.stepped, b.destroyed
 	return b
@@ -48,7 +46,7 @@ var roles = map[string]string{
 
 // stepped receives each step of a service (engine.Options.OnStep). A window that was
 // overtaken was behind at some time since its step before.
-func (b *background) stepped(r service.StepReport) {
+func (b *background) stepped(r engine.StepReport) {
 	role, known := roles[r.Service]
 	if known && r.CPU > 0 {
 		b.events.Worked(role, r.CPU)
@@ -69,9 +67,9 @@ func (b *background) stepped(r service.StepReport) {
 // that do work are disturbances. StepWait and StepTotal are not: for most of their time
 // nothing happens. Files of queues and index disturb as well, but their steps are not
 // timed, since these files have other sizes.
-func (b *background) destroyed(step segment.DestroyStep) {
+func (b *background) destroyed(step engine.DestroyStep) {
 	op, ofLog := stepOps[step.Name], filepath.Dir(step.Path) == b.logDir
-	if step.Name != segment.StepWait && step.Name != segment.StepTotal {
+	if step.Name != engine.StepWait && step.Name != engine.StepTotal {
 		b.events.Disturb(result.DestroyStep, op, step.Start, step.Duration)
 	} else if ofLog {
 		b.events.Mark(op, step.Start, step.Duration)
@@ -80,7 +78,7 @@ func (b *background) destroyed(step segment.DestroyStep) {
 		return
 	}
 	b.events.Record(op, step.Start, step.Duration)
-	if step.Name == segment.StepTotal {
+	if step.Name == engine.StepTotal {
 		b.files.Add(1)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"commitlab/engine"
-	"commitlab/engine/segment"
 )
 
 // Config is a named set of engine options.
@@ -25,26 +24,26 @@ var rocketMQ = engine.Options{
 		AppendLock:              engine.LockMutex,
 		Clock:                   engine.ClockExact,
 		Preallocate:             engine.On,
-		SyncPath:                segment.SyncMsync,
+		SyncPath:                engine.SyncMsync,
 		FlushIntervalMs:         500,
 		FlushLeastPages:         4,
 		FlushThoroughIntervalMs: 10_000,
 		SyncFlushTimeoutMs:      5_000,
 		CommitIntervalMs:        200,
-		ColdRead:                segment.ColdFault,
+		ColdRead:                engine.ColdFault,
 	},
 	FileSettings: engine.FileSettings{
-		Allocate:   segment.Sparse,
-		Populate:   segment.PopulateNone,
-		WarmUp:     segment.WarmUpNone,
-		MemoryLock: segment.LockNone,
-		Advise:     segment.AdviseNormal,
+		Allocate:   engine.Sparse,
+		Populate:   engine.PopulateNone,
+		WarmUp:     engine.WarmUpNone,
+		MemoryLock: engine.LockNone,
+		Advise:     engine.AdviseNormal,
 		Prefetch:   engine.Off,
 	},
 	MaxQueryMessages: 64,
 	RetentionSettings: engine.RetentionSettings{
 		CleanDelayMs: 60_000,
-		Destroy:      segment.DestroyBlocking,
+		Destroy:      engine.DestroyBlocking,
 	},
 	RecoverySettings: engine.RecoverySettings{
 		Damage:           engine.DamageTruncate,
@@ -91,21 +90,21 @@ var Configs = []Config{
 	{
 		Name:    "populated",
 		Doc:     "tuned with every page of a file created when the file is prepared",
-		Options: engine.Options{FileSettings: engine.FileSettings{Populate: segment.PopulateFile}},
+		Options: engine.Options{FileSettings: engine.FileSettings{Populate: engine.PopulateFile}},
 	},
 }
 
 func rocketMQWarm() engine.Options {
 	o := rocketMQ
-	o.WarmUp = segment.WarmUpTouch
-	o.MemoryLock = segment.LockFile
-	o.Advise = segment.AdviseWillNeed
+	o.WarmUp = engine.WarmUpTouch
+	o.MemoryLock = engine.LockFile
+	o.Advise = engine.AdviseWillNeed
 	return o
 }
 
 func rocketMQTransient() engine.Options {
 	o := rocketMQ
-	o.SyncPath = segment.SyncPwrite
+	o.SyncPath = engine.SyncPwrite
 	o.TransientBuffers = 5
 	o.TransientBufferBytes = 1 << 30
 	o.TransientReady = engine.On

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"commitlab/bench/measure"
-	"commitlab/engine/segment"
+	"commitlab/engine"
 )
 
 // destroyer fills some files and destroys them, with nothing beside it but pressure:
@@ -75,7 +75,7 @@ func (d *destroyer) expire(within time.Duration) (files int64, err error) {
 	for tries := within / pause; ; tries-- {
 		deleted, err := d.store.DeleteExpired()
 		files += int64(deleted.Files)
-		if err != nil || o.Destroy != segment.DestroyBlocking || d.store.Snapshot().Retention.HeldFiles == 0 {
+		if err != nil || o.Destroy != engine.DestroyBlocking || d.store.Snapshot().Retention.HeldFiles == 0 {
 			return files, err
 		}
 		if tries <= 0 {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"commitlab/engine"
-	"commitlab/engine/segment"
 )
 
 // The functions below fill in the options that a scenario needs and the
@@ -58,7 +57,7 @@ func needRecovery(o *engine.Options) error {
 // needCold has every record read by the way that the option coldRead names, and
 // the kernel read no more than it is asked for.
 func needCold(o *engine.Options) error {
-	o.Advise = cmp.Or(o.Advise, segment.AdviseRandom)
+	o.Advise = cmp.Or(o.Advise, engine.AdviseRandom)
 	o.ColdAfterBytes = cmp.Or(o.ColdAfterBytes, 1)
 	return needDispatch(o)
 }

@@ -12,7 +12,6 @@ import (
 	"commitlab/bench/pace"
 	"commitlab/bench/result"
 	"commitlab/engine"
-	"commitlab/engine/segment"
 )
 
 // rolling makes a small spec in which files come and go several times a second.
@@ -57,7 +56,7 @@ func TestRetentionDestroysWhileItAppends(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, way := range []segment.Destruction{segment.DestroyInline, segment.DestroyBackground, segment.DestroyBlocking, segment.DestroyRecycle} {
+	for _, way := range []engine.Destruction{engine.DestroyInline, engine.DestroyBackground, engine.DestroyBlocking, engine.DestroyRecycle} {
 		t.Run(string(way), func(t *testing.T) {
 			spec := small(t, s, func(p *Spec) { rolling(p); p.MaxBytes = 256 << 20; p.Options.Destroy = way })
 			instance := s.New(spec)

@@ -8,7 +8,6 @@ import (
 	"commitlab/bench/measure"
 	"commitlab/bench/workload"
 	"commitlab/engine"
-	"commitlab/engine/segment"
 )
 
 // noteOffset is the name under which an append notes its physical offset.
@@ -122,7 +121,7 @@ func (s Scenario) Durability(o engine.Options) string {
 	}
 	text := fmt.Sprintf("async flush every %d ms of %d pages or more, of all every %d ms",
 		o.FlushIntervalMs, o.FlushLeastPages, o.FlushThoroughIntervalMs)
-	if o.SyncPath == segment.SyncPwrite {
+	if o.SyncPath == engine.SyncPwrite {
 		text = fmt.Sprintf("transient buffers, committed every %d ms (lost with the process); ", o.CommitIntervalMs) + text
 	}
 	return text

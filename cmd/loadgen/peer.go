@@ -23,7 +23,7 @@ type peerCommand struct {
 // peerCheckCommand runs a program as a peer is run.
 type peerCheckCommand struct {
 	Window  time.Duration `default:"2s" help:"How long it is measured, twice. Longer ones judge a busy machine better."`
-	Command []string      `arg:"" passthrough:"" help:"The program and its first arguments, such as scripts/rocketmq/run.sh v4."`
+	Command []string      `arg:"" passthrough:"" help:"The program and its first arguments, such as bench/peer/rocketmq/run.sh v4."`
 }
 
 // Run prints a line for each demand of the protocol.

@@ -178,7 +178,7 @@ func TestTablesOfTheDocumentationAreThoseOfTheCode(t *testing.T) {
 	}
 	check("configurations", tableNames(t, readme, "## What the configurations mean"), configs)
 	check("configurations of peers", append(tableNames(t, readme, "## Beside the real RocketMQ"),
-		tableNames(t, "../../scripts/peers/README.md", "## Configurations")...), peers)
+		tableNames(t, "../../bench/peer/README.md", "## Configurations")...), peers)
 
 	pressures := tableNames(t, readme, "## Under pressure")
 	for i, example := range pressures {

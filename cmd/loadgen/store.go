@@ -61,7 +61,7 @@ func printAudit(out io.Writer, r *audit.Report) error {
 	fmt.Fprintf(w, "commit log\t%d files, %d records, %d of them damaged, offsets %d to %d, last stored %s\n",
 		l.Files, l.Records, l.Damaged, l.Min, l.End, timeOf(l.LastStoreMs))
 	fmt.Fprintf(w, "consume queues\t%d queues, %d files, %d units: %d live, %d expired, %d pre-fill; up to offset %d\n",
-		q.Queues, q.Files, q.Units, q.Live, q.Expired, q.Prefill, q.PhysicalEnd)
+		q.Queues, q.Files, q.Entries, q.Live, q.Expired, q.Prefill, q.PhysicalEnd)
 	fmt.Fprintf(w, "index\t%d files, %d items: %d live, %d of tags, %d expired, for %d keys; last record at offset %d; files of %d slots, %d items\n",
 		x.Files, x.Items, x.Live, x.Tags, x.Expired, x.Keys, x.PhysicalEnd, x.FileSlots, x.FileItems)
 	if q.Untimed > 0 {
@@ -124,7 +124,7 @@ func (c *storeDumpCommand) Run(ctx context.Context, con console) error {
 	}{
 		{"checkpoint", func() error { return d.Checkpoint(c.Dir, line) }},
 		{"records", func() error { return d.Records(ctx, c.Dir, line) }},
-		{"units", func() error { return d.Units(ctx, c.Dir, line) }},
+		{"units", func() error { return d.Entries(ctx, c.Dir, line) }},
 		{"index", func() error { return d.Index(c.Dir, line) }},
 	} {
 		if !slices.Contains(c.What, kind.name) {

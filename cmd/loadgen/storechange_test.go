@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"commitlab/engine"
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/message"
-	"commitlab/engine/storedir/dirtest"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"commitlab/bench/report"
+	"commitlab/engine"
 	"commitlab/engine/audit"
-	"commitlab/engine/storedir"
 )
 
 // storeStatCommand sums up a store.
@@ -51,12 +51,12 @@ func (c *storeStatCommand) Run(ctx context.Context, con console) error {
 
 // warnUnsupported says which parts of a store a read-only command skips.
 func warnUnsupported(con console, dir string) error {
-	unsupported, err := storedir.Layout(dir).Unsupported()
+	unsupported, err := audit.Unsupported(dir)
 	printSkipped(con, unsupported)
 	return err
 }
 
-func printSkipped(con console, unsupported []*storedir.UnsupportedError) {
+func printSkipped(con console, unsupported []*engine.UnsupportedError) {
 	for _, u := range unsupported {
 		fmt.Fprintf(con.stderr, "skipped, %v\n", u)
 	}

@@ -8,25 +8,25 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/engine/storedir"
-	"commitlab/engine/storedir/dirtest"
+	"commitlab/engine/audit"
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // On a store with batch queues delete-expired exited with 0 and created a queue, after which
 // RocketMQ did not load (apache/rocketmq#7764). See also apache/rocketmq#3900, #1231 and #8589.
 func TestStore_OnlyReadsAnUnsupportedDirectory(t *testing.T) {
-	for pack, feature := range map[string]storedir.Feature{
-		"batch-queue":            storedir.BatchQueues,
-		"log-in-two-directories": storedir.LogElsewhere,
-		"log-elsewhere":          storedir.LogElsewhere,
-		"rocksdb-queues":         storedir.RocksDBQueues,
-	} {
+	for _, pack := range []string{"batch-queue", "log-in-two-directories", "log-elsewhere", "rocksdb-queues"} {
 		t.Run(pack, func(t *testing.T) {
 			root := dirtest.Unpack(t, filepath.Join("..", "..", "engine", "testdata", "rocketmq-broker", pack+".tar.gz"))
 			dir := filepath.Join(root, pack, "store")
 			if err := os.Remove(filepath.Join(dir, "lock")); err != nil { // no command may create it
 				t.Fatal(err)
 			}
+			unsupported, err := audit.Unsupported(dir)
+			if len(unsupported) == 0 {
+				t.Fatalf("no unsupported feature was found: %v", err)
+			}
+			feature := unsupported[0].Feature
 			dirtest.Unchanged(t, root, func() {
 				for command, want := range map[string]int{
 					"stat": 0, "dump": 0, "query --topic T --key key1": 0,

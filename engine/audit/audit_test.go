@@ -13,7 +13,7 @@ import (
 
 	"commitlab/engine"
 	"commitlab/engine/audit"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
 

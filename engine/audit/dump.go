@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"commitlab/engine/consumequeue"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/storedir"
 )
 
 // A Dump lists what a store holds, line by line.
@@ -56,17 +56,17 @@ func (l RecordLine) String() string {
 
 func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// A UnitLine is one unit of a queue.
-type UnitLine struct {
+// A EntryLine is one unit of a queue.
+type EntryLine struct {
 	Kind        string `json:"kind"` // unit
 	Topic       string `json:"topic"`
 	QueueID     int32  `json:"queueId"`
 	QueueOffset int64  `json:"queueOffset"`
-	consumequeue.Unit
+	consumequeue.Entry
 	Prefill bool `json:"prefill"`
 }
 
-func (l UnitLine) String() string {
+func (l EntryLine) String() string {
 	return fmt.Sprintf("unit %s %d at %d record %d size %d tags code %d", l.Topic, l.QueueID, l.QueueOffset, l.PhysicalOffset, l.Size, l.TagsCode)
 }
 
@@ -175,8 +175,8 @@ func recordLine(rec *message.Record) RecordLine {
 	}
 }
 
-// Units calls line with a UnitLine for each unit that is not empty, queue by queue.
-func (d Dump) Units(ctx context.Context, dir string, line func(fmt.Stringer) error) error {
+// Entries calls line with a EntryLine for each unit that is not empty, queue by queue.
+func (d Dump) Entries(ctx context.Context, dir string, line func(fmt.Stringer) error) error {
 	t, err := loadQueues(newReport(dir), dir)
 	if err != nil {
 		return err
@@ -191,10 +191,10 @@ func (d Dump) Units(ctx context.Context, dir string, line func(fmt.Stringer) err
 			if err != nil {
 				return err
 			}
-			if !ok || u == (consumequeue.Unit{}) || u.PhysicalOffset < d.From {
+			if !ok || u == (consumequeue.Entry{}) || u.PhysicalOffset < d.From {
 				continue
 			}
-			if err := show(UnitLine{"unit", q.topic, q.id, offset, u, u.IsPrefill()}); err != nil {
+			if err := show(EntryLine{"unit", q.topic, q.id, offset, u, u.IsPrefill()}); err != nil {
 				return enough(err)
 			}
 		}

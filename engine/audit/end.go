@@ -1,10 +1,10 @@
 package audit
 
 import (
-	"commitlab/engine/commitlog"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/recovery"
-	"commitlab/engine/storedir"
 )
 
 // history returns what Open will know about how the log was left.
@@ -66,9 +66,9 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	h := &l.history
 	truncated := h.Durable < 0 && (l.durableCorrupt[kept] || queues.pointsAt[kept] && (h.Clean || end.LatestMs < h.DurableMs))
 	switch {
-	case len(end.Damages) > 0:
+	case len(end.Corruptions) > 0:
 		kept = noLimit
-		if d := end.Damages[0]; l.firstFault > d.Offset {
+		if d := end.Corruptions[0]; l.firstFault > d.Offset {
 			r.fault(Fatal, CommitLog, d.File, d.Position, "no record at offset %d, although the log was durable beyond it", d.Offset)
 		}
 	case truncated:

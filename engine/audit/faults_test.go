@@ -12,8 +12,8 @@ import (
 
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil"
-	"commitlab/engine/index"
-	"commitlab/engine/storedir"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/storedir"
 )
 
 // planted is a store in which a test damages something.
@@ -365,7 +365,7 @@ func TestDumpShowsAllFromAnOffsetUpToALimit(t *testing.T) {
 		{audit.Dump{From: 1 << 40}, 0, 0, 0},
 	} {
 		records := count(func(line func(fmt.Stringer) error) error { return c.dump.Records(t.Context(), p.dir, line) })
-		units := count(func(line func(fmt.Stringer) error) error { return c.dump.Units(t.Context(), p.dir, line) })
+		units := count(func(line func(fmt.Stringer) error) error { return c.dump.Entries(t.Context(), p.dir, line) })
 		files := count(func(line func(fmt.Stringer) error) error { return c.dump.Index(p.dir, line) })
 		if len(records) != c.records || len(units) != c.units || len(files) != c.file {
 			t.Errorf("%+v: %d records, %d units, %d index files; want %d, %d, %d", c.dump, len(records), len(units), len(files), c.records, c.units, c.file)

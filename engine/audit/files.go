@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/segment"
+	"commitlab/engine/internal/segment"
 )
 
 // nameDigits is the length of the names of log and queue files.

@@ -9,13 +9,13 @@ import (
 	"path/filepath"
 	"slices"
 
-	"commitlab/engine/index"
+	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
 
 // An indexFile is an index file as it lies on disk.
 type indexFile struct {
-	index.Entry
+	index.Listed
 	name string // relative to the store
 }
 

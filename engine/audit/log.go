@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"commitlab/engine/commitlog"
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/message"
 )
 

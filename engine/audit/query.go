@@ -7,10 +7,10 @@ import (
 	"slices"
 	"sort"
 
-	"commitlab/engine/consumequeue"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/storedir"
 )
 
 // A Query finds messages of one topic by consume queues and index, as readers of the
@@ -115,7 +115,7 @@ func (q Query) from(ctx context.Context, dir string, id int32, steps []int64, li
 		return err
 	}
 	read := func(offset int64) (rec message.Record, missing string) {
-		var u consumequeue.Unit
+		var u consumequeue.Entry
 		if err != nil {
 			return rec, ""
 		}

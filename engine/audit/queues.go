@@ -11,9 +11,9 @@ import (
 	"sort"
 	"strconv"
 
-	"commitlab/engine/commitlog"
-	"commitlab/engine/consumequeue"
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
 
@@ -55,21 +55,21 @@ func (q *queue) marked(offset int64) bool {
 
 // read returns the unit at a queue offset, and where it is; false if no file has that
 // place.
-func (q *queue) read(offset int64) (u consumequeue.Unit, f numbered, position int64, ok bool, err error) {
+func (q *queue) read(offset int64) (u consumequeue.Entry, f numbered, position int64, ok bool, err error) {
 	if offset < q.first || offset >= q.limit {
 		return u, f, 0, false, nil
 	}
-	i := q.files.at(offset * consumequeue.UnitBytes)
+	i := q.files.at(offset * consumequeue.EntryBytes)
 	if i < 0 {
 		return u, f, 0, false, nil
 	}
 	f = q.files[i]
-	position = offset*consumequeue.UnitBytes - f.base
-	b, err := q.src.view(f, position, consumequeue.UnitBytes)
-	if err != nil || len(b) < consumequeue.UnitBytes {
+	position = offset*consumequeue.EntryBytes - f.base
+	b, err := q.src.view(f, position, consumequeue.EntryBytes)
+	if err != nil || len(b) < consumequeue.EntryBytes {
 		return u, f, position, false, err
 	}
-	return consumequeue.DecodeUnit(b), f, position, true, nil
+	return consumequeue.DecodeEntry(b), f, position, true, nil
 }
 
 // queueTable is all consume queues of a store.
@@ -127,19 +127,19 @@ func (t *queueTable) load(root, topic, dir string) error {
 	t.r.Queues.Files += len(files)
 	listed := files
 	for _, f := range files {
-		if f.base%consumequeue.UnitBytes != 0 || f.size%consumequeue.UnitBytes != 0 {
+		if f.base%consumequeue.EntryBytes != 0 || f.size%consumequeue.EntryBytes != 0 {
 			severity := Rebuildable
-			if f.base%consumequeue.UnitBytes != 0 {
+			if f.base%consumequeue.EntryBytes != 0 {
 				severity = Fatal
 			}
-			t.r.fault(severity, ConsumeQueue, f.name, 0, "base %d and size %d are to be multiples of %d; the queue is left out", f.base, f.size, consumequeue.UnitBytes)
+			t.r.fault(severity, ConsumeQueue, f.name, 0, "base %d and size %d are to be multiples of %d; the queue is left out", f.base, f.size, consumequeue.EntryBytes)
 			files = nil
 			break
 		}
 	}
 	q := &queue{topic: topic, id: int32(id), dir: dir, listed: listed, files: files, src: window{chunk: queueChunk}}
 	if n := len(files); n > 0 {
-		q.first, q.limit = files[0].base/consumequeue.UnitBytes, files[n-1].end()/consumequeue.UnitBytes
+		q.first, q.limit = files[0].base/consumequeue.EntryBytes, files[n-1].end()/consumequeue.EntryBytes
 	}
 	t.byName[topic][q.id] = q
 	t.all = append(t.all, q)
@@ -201,7 +201,7 @@ func (q *queue) find(physical, guess int64) (offset int64, found bool, err error
 	}
 	points := func(offset int64) int64 {
 		u, _, _, ok, failed := q.read(offset)
-		if err = errors.Join(err, failed); !ok || u == (consumequeue.Unit{}) {
+		if err = errors.Join(err, failed); !ok || u == (consumequeue.Entry{}) {
 			return math.MaxInt64
 		}
 		return u.PhysicalOffset
@@ -254,14 +254,14 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 	}
 	// RocketMQ 4.9 recovers before it knows its table of delays: units that it creates
 	// then have no time of delivery.
-	want := consumequeue.Unit{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCode(nil)}
+	want := consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCode(nil)}
 	extended, known := consumequeue.IsExtAddress(got.TagsCode), rec.IsTagsCode(got.TagsCode)
 	if extended || known {
 		want.TagsCode = got.TagsCode
 	}
 	sum := &t.r.Queues
 	switch {
-	case got == consumequeue.Unit{}:
+	case got == consumequeue.Entry{}:
 		t.r.undispatched(rec, severity, ConsumeQueue, f.name, position, "queue offset %d is empty, the record at offset %d is missing", place.QueueOffset, rec.PhysicalOffset)
 		return nil
 	case got != want:
@@ -286,7 +286,7 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 
 // extension returns the extension unit at an address of a queue. The first that is missing
 // is noted: a reader does without.
-func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtUnit, ok bool, err error) {
+func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtEntry, ok bool, err error) {
 	if !q.extListed {
 		dir := filepath.Join("consumequeue_ext", q.topic, strconv.Itoa(int(q.id)))
 		if q.ext, err = listChain(t.r, ConsumeQueue, t.root, dir); err != nil {
@@ -297,7 +297,7 @@ func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtUnit,
 	offset := consumequeue.ExtOffset(address)
 	if i := q.ext.at(offset); i >= 0 {
 		f := q.ext[i]
-		b, err := q.extSrc.view(f, offset-f.base, consumequeue.MaxExtUnitBytes)
+		b, err := q.extSrc.view(f, offset-f.base, consumequeue.MaxExtEntryBytes)
 		if err != nil {
 			return x, false, err
 		}
@@ -310,7 +310,7 @@ func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtUnit,
 	return x, ok, nil
 }
 
-func unitText(u consumequeue.Unit) string {
+func unitText(u consumequeue.Entry) string {
 	return fmt.Sprintf("(offset %d, size %d, tags code %d)", u.PhysicalOffset, u.Size, u.TagsCode)
 }
 
@@ -341,7 +341,7 @@ func (t *queueTable) restOf(q *queue, l *logWalk) error {
 		if !ok {
 			continue // between two files, which is a fault by itself
 		}
-		if u == (consumequeue.Unit{}) {
+		if u == (consumequeue.Entry{}) {
 			if empty < 0 {
 				empty = offset
 			}
@@ -353,7 +353,7 @@ func (t *queueTable) restOf(q *queue, l *logWalk) error {
 			t.r.fault(derived(torn && empty >= q.trusted), ConsumeQueue, f.name, position, "queue offset %d is in use, but %d is empty", offset, empty)
 			empty = -1
 		}
-		t.r.Queues.Units++
+		t.r.Queues.Entries++
 		q.end = offset + 1
 		first := q.covers.To == 0
 		if u.Valid() && !u.IsPrefill() {

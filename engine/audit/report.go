@@ -110,7 +110,7 @@ type LogReport struct {
 type QueuesReport struct {
 	Queues      int   `json:"queues"`
 	Files       int   `json:"files"`
-	Units       int64 `json:"units"`   // all below
+	Entries     int64 `json:"units"`   // all below
 	Live        int64 `json:"live"`    // of a record in the log
 	Expired     int64 `json:"expired"` // of a record before it
 	Prefill     int64 `json:"prefill"`

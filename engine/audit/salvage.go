@@ -1,7 +1,7 @@
 package audit
 
 import (
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
 
@@ -17,7 +17,7 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 	}
 	times := make(map[int64]int64)
 	for _, q := range t.byName[message.ScheduleTopic] {
-		err := q.eachMessage(func(_ int64, u consumequeue.Unit) error {
+		err := q.eachMessage(func(_ int64, u consumequeue.Entry) error {
 			if consumequeue.IsExtAddress(u.TagsCode) {
 				x, ok, err := t.extension(q, u.TagsCode)
 				if !ok {
@@ -39,16 +39,16 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 
 // LastExpired returns, for each queue that has one, the last entry whose record ends at or before
 // the log offset logMin.
-func LastExpired(dir string, logMin int64) (entries []UnitLine, err error) {
+func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
 	t, err := loadQueues(newReport(dir), dir)
 	if err != nil || logMin == 0 {
 		return nil, err
 	}
 	for _, q := range t.all {
-		last := UnitLine{Topic: q.topic, QueueID: q.id}
-		err := q.eachMessage(func(offset int64, u consumequeue.Unit) error {
+		last := EntryLine{Topic: q.topic, QueueID: q.id}
+		err := q.eachMessage(func(offset int64, u consumequeue.Entry) error {
 			if u.PhysicalOffset >= last.End() && u.End() <= logMin {
-				last.QueueOffset, last.Unit = offset, u
+				last.QueueOffset, last.Entry = offset, u
 			}
 			return nil
 		})
@@ -63,7 +63,7 @@ func LastExpired(dir string, logMin int64) (entries []UnitLine, err error) {
 }
 
 // eachMessage visits the valid entries of a queue, except for pre-fill entries.
-func (q *queue) eachMessage(visit func(offset int64, u consumequeue.Unit) error) error {
+func (q *queue) eachMessage(visit func(offset int64, u consumequeue.Entry) error) error {
 	for offset := q.first; offset < q.limit; offset++ {
 		u, _, _, ok, err := q.read(offset)
 		if ok && u.Valid() && !u.IsPrefill() {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sort"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
 
@@ -118,15 +118,15 @@ func (l *logWalk) statOf(q *queue) (s QueueStat, end int64, err error) {
 // bounds returns the queue offsets of the first message that a log from a physical offset
 // on has, and behind the last one.
 func (q *queue) bounds(logMin int64) (first, next int64, err error) {
-	search := func(holds func(u consumequeue.Unit) bool) int64 {
+	search := func(holds func(u consumequeue.Entry) bool) int64 {
 		return q.first + int64(sort.Search(int(q.limit-q.first), func(i int) bool {
 			u, _, _, _, unread := q.read(q.first + int64(i))
 			err = errors.Join(err, unread)
-			return u == (consumequeue.Unit{}) || holds(u)
+			return u == (consumequeue.Entry{}) || holds(u)
 		}))
 	}
-	first = search(func(u consumequeue.Unit) bool { return !u.IsPrefill() && u.PhysicalOffset >= logMin })
-	next = search(func(consumequeue.Unit) bool { return false })
+	first = search(func(u consumequeue.Entry) bool { return !u.IsPrefill() && u.PhysicalOffset >= logMin })
+	next = search(func(consumequeue.Entry) bool { return false })
 	return first, next, err
 }
 

@@ -11,10 +11,10 @@ import (
 	"slices"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/index"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
-	"commitlab/engine/recovery"
-	"commitlab/engine/storedir"
 )
 
 // Options are what the files of a store do not have. The zero value suits a store
@@ -37,6 +37,12 @@ var (
 	// ErrOptions: no store can have such options.
 	ErrOptions = errors.New("bad audit option")
 )
+
+// Unsupported returns the features of a store directory for which Open rejects it. The functions of
+// this package skip their files.
+func Unsupported(dir string) ([]*storedir.UnsupportedError, error) {
+	return storedir.Layout(dir).Unsupported()
+}
 
 // CheckStore fails with ErrNoStore if a directory has neither a commit log nor a checkpoint. A
 // store whose log is elsewhere has only the latter.

@@ -10,21 +10,21 @@ type text interface{ ~string | ~[]byte }
 //
 // A byte that is not valid UTF-8 counts as U+FFFD. Java groups such bytes
 // differently, so Prepare refuses to store them.
-func StringHash[T text](s T) int32 { return int32(hashUnits(0, s)) }
+func StringHash[T text](s T) int32 { return int32(hashEntries(0, s)) }
 
 // KeyHash is the hash of a key in the index: that of "topic#key", never
 // negative. The smallest int32 has no absolute value; it becomes 0.
 func KeyHash[T, K text](topic T, key K) int32 {
-	return max(absolute(int32(hashUnits(hashUnits(0, topic)*31+'#', key))), 0)
+	return max(absolute(int32(hashEntries(hashEntries(0, topic)*31+'#', key))), 0)
 }
 
 // TagsIndexHash is the hash under which RocketMQ from 5.4 on enters the tags of a
 // record into the index beside its keys: that of "topic#T#tags", all tags as one
 // word.
 func TagsIndexHash[T, K text](topic T, tags K) int32 {
-	h := hashUnits(0, topic)
-	h = hashUnits(h, "#T#")
-	return max(absolute(int32(hashUnits(h, tags))), 0)
+	h := hashEntries(0, topic)
+	h = hashEntries(h, "#T#")
+	return max(absolute(int32(hashEntries(h, tags))), 0)
 }
 
 // absolute leaves the smallest int32 as it is.
@@ -35,8 +35,8 @@ func absolute(h int32) int32 {
 	return h
 }
 
-// hashUnits continues a hash over the units of s.
-func hashUnits[T text](h uint32, s T) uint32 {
+// hashEntries continues a hash over the units of s.
+func hashEntries[T text](h uint32, s T) uint32 {
 	const p8 = 31 * 31 * 31 * 31 * 31 * 31 * 31 * 31 % (1 << 32)
 	for i := 0; i < len(s); {
 		if i+8 <= len(s) { // eight at a time: what is one load

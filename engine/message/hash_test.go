@@ -60,7 +60,7 @@ func TestB04_KeyHashIsNeverNegative(t *testing.T) {
 
 // B-04 (apache/rocketmq#10831): keys outside ASCII must hash over UTF-16 units to be
 // found in Java's files.
-func TestB04_HashRunsOverUTF16Units(t *testing.T) {
+func TestB04_HashRunsOverUTF16Entries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		topic := rapid.String().Draw(t, "topic")
 		key := rapid.String().Draw(t, "key")

@@ -61,7 +61,7 @@ func Use(t *testing.T, b Behaviour) {
 }
 
 // Main is the fake's process if this is one, and does nothing otherwise. The
-// program is called as scripts/rocketmq/run.sh is.
+// program is called as bench/peer/rocketmq/run.sh is.
 func Main() {
 	b := Behaviour(os.Getenv(variable))
 	if b == "" || len(os.Args) < 3 || os.Args[1] != "v4" && os.Args[1] != "v5" {

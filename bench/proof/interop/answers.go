@@ -166,8 +166,8 @@ func (a *answers) queue(q engine.QueueName) error {
 // tagsCodes is a filter that passes everything and collects the tags codes of the units.
 type tagsCodes []int64
 
-// MatchUnit implements engine.Filter.
-func (c *tagsCodes) MatchUnit(tagsCode int64) bool {
+// MatchEntry implements engine.Filter.
+func (c *tagsCodes) MatchEntry(tagsCode int64) bool {
 	*c = append(*c, tagsCode)
 	return true
 }

@@ -132,7 +132,7 @@ func TestCompareNamesTheFirstDifference(t *testing.T) {
 }
 
 // Only what 4.9 is known for is forgiven: the missing time of a delayed message.
-func TestCompareForgivesUntimedUnits(t *testing.T) {
+func TestCompareForgivesUntimedEntries(t *testing.T) {
 	line := func(topic string, at, tagsCode int64) io.Reader {
 		b, _ := json.Marshal(messageLine{queueHead: queueHead{Kind: "message", Topic: topic}, At: at, TagsCode: tagsCode})
 		return bytes.NewReader(b)

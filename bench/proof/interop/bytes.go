@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/message"
 )
 
@@ -17,7 +17,7 @@ var ErrDiffers = errors.New("differs")
 // A BytesComparison counts what was compared, and the differences in what a script
 // cannot fix.
 type BytesComparison struct {
-	Records, Blanks, Queues, Units int
+	Records, Blanks, Queues, Entries int
 
 	StoreTimestamps     int // the clock of the store
 	RewrittenProperties int // records whose property string differs, with the same meaning
@@ -147,7 +147,7 @@ func (c *comparison) queues() error {
 			return fmt.Errorf("queue %s %w: %d units in %s, %d in %s", name, ErrDiffers, len(x), c.a.dir, len(y), c.b.dir)
 		}
 		for i := range x {
-			c.Units++
+			c.Entries++
 			if err := c.unit(x[i], y[i]); err != nil {
 				return fmt.Errorf("unit %d of queue %s: %w", i, name, err)
 			}
@@ -158,7 +158,7 @@ func (c *comparison) queues() error {
 
 // unit compares two units of the same place: both must lead to the same record,
 // each in its own log.
-func (c *comparison) unit(x, y consumequeue.Unit) error {
+func (c *comparison) unit(x, y enginetest.Entry) error {
 	i, okX := c.a.at[x.PhysicalOffset]
 	j, okY := c.b.at[y.PhysicalOffset]
 	if !okX || !okY || i != j {
@@ -185,7 +185,7 @@ func (c *comparison) unit(x, y consumequeue.Unit) error {
 // String lists what was compared, then the differences.
 func (r BytesComparison) String() string {
 	s := fmt.Sprintf("%d records, %d blanks and %d units of %d queues are identical but for what the script cannot fix:\n",
-		r.Records, r.Blanks, r.Units, r.Queues)
+		r.Records, r.Blanks, r.Entries, r.Queues)
 	for _, l := range []struct {
 		count     int
 		what, why string

@@ -16,7 +16,7 @@ func TestStoresOfOneScriptAreIdentical(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Records < 300 || r.Blanks < 2 || r.Queues < 6 || r.Units < 200 || r.DelayedTagsCodes == 0 {
+	if r.Records < 300 || r.Blanks < 2 || r.Queues < 6 || r.Entries < 200 || r.DelayedTagsCodes == 0 {
 		t.Errorf("%+v: want all of the script, and delayed messages", r)
 	}
 	if r.RewrittenProperties+r.Sizes+r.PhysicalOffsets+r.BlankPlaces > 0 {

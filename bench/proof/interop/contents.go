@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"commitlab/engine/consumequeue"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/message"
-	"commitlab/engine/storedir"
 )
 
 // contents are the records and units of one store, read from its files.
@@ -18,7 +17,7 @@ type contents struct {
 	records []record
 	blanks  []record
 	at      map[int64]int // physical offset: index in records
-	queues  map[string][]consumequeue.Unit
+	queues  map[string][]enginetest.Entry
 }
 
 // A record with its place and its bytes.
@@ -29,11 +28,11 @@ type record struct {
 }
 
 func readContents(dir string) (*contents, error) {
-	c := &contents{dir: dir, at: make(map[int64]int), queues: make(map[string][]consumequeue.Unit)}
-	if err := c.readLog(storedir.Layout(dir).CommitLog()); err != nil {
+	c := &contents{dir: dir, at: make(map[int64]int), queues: make(map[string][]enginetest.Entry)}
+	if err := c.readLog(enginetest.Layout(dir).CommitLog()); err != nil {
 		return nil, err
 	}
-	return c, c.readQueues(storedir.Layout(dir).ConsumeQueue())
+	return c, c.readQueues(enginetest.Layout(dir).ConsumeQueue())
 }
 
 // readFiles returns the bytes of the files in a folder, which are named by their offsets
@@ -107,8 +106,8 @@ func (c *contents) readQueues(root string) error {
 		if err != nil {
 			return err
 		}
-		for ; len(b) >= consumequeue.UnitBytes && !allZero(b[:consumequeue.UnitBytes]); b = b[consumequeue.UnitBytes:] {
-			c.queues[name] = append(c.queues[name], consumequeue.DecodeUnit(b))
+		for ; len(b) >= enginetest.EntryBytes && !allZero(b[:enginetest.EntryBytes]); b = b[enginetest.EntryBytes:] {
+			c.queues[name] = append(c.queues[name], enginetest.DecodeEntry(b))
 		}
 		if !allZero(b) {
 			return fmt.Errorf("%s: units behind the end of the queue", folder)

@@ -180,7 +180,7 @@ func (c *checker) byQueue(from int, rng *rand.Rand) {
 		c.units(queue, indexes, oldest, first, len(indexes))
 		if first > oldest {
 			begin := oldest + rng.IntN(first-oldest)
-			c.units(queue, indexes, oldest, begin, min(first, begin+sampledUnits))
+			c.units(queue, indexes, oldest, begin, min(first, begin+sampledEntries))
 		}
 		if queue.Topic != message.ScheduleTopic {
 			c.byTag(queue, indexes, first)
@@ -188,8 +188,8 @@ func (c *checker) byQueue(from int, rng *rand.Rand) {
 	}
 }
 
-// sampledUnits of each queue that were checked before are checked again.
-const sampledUnits = 20
+// sampledEntries of each queue that were checked before are checked again.
+const sampledEntries = 20
 
 // units demands that a queue has exactly the messages of the ledger from the
 // oldest on, and returns those of a range of queue offsets one after the other.

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"commitlab/engine"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
 )
 
 // A spec is what a child is to do: one line of JSON on its standard input, which then
@@ -106,7 +106,7 @@ func (c *child) attach() error {
 		r := &recorder{image: c.Image}
 		c.faults = mmaptest.NewFaults(r, r)
 	default:
-		c.faults = mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+		c.faults = mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	}
 	c.setRule(func(mmaptest.Op, string) error { return nil })
 	c.options.Mapper, c.options.Disk = c.faults, c.faults
@@ -206,7 +206,7 @@ func (c *child) arm() {
 
 // fillDisk leaves no room for the next refused files.
 func (c *child) fillDisk(refused int) {
-	sparse := c.options.Allocate == segment.Sparse && c.options.SyncPath == segment.SyncPwrite
+	sparse := c.options.Allocate == engine.Sparse && c.options.SyncPath == engine.SyncPwrite
 	c.setRule(diskFull(refused, sparse, &c.noRoom))
 }
 

@@ -15,11 +15,10 @@ import (
 	"time"
 
 	"commitlab/engine"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/fsutil"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 // The commands, which take turns.
@@ -50,9 +49,9 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 		select {}
 	}
 	var calls atomic.Int64
-	faults := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	faults := mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	faults.SetRule(func(mmaptest.Op, string) error {
-		if (!c.InSwap || storedir.Layout(c.Store).StagingCommitted()) && calls.Add(1) == c.Call {
+		if (!c.InSwap || enginetest.Layout(c.Store).StagingCommitted()) && calls.Add(1) == c.Call {
 			kill()
 		}
 		return nil
@@ -105,7 +104,7 @@ func runCommands(ctx context.Context, o Options) (*Summary, error) {
 // command, which must reach the new state.
 func (r *run) commandRound(ctx context.Context, v *violations, round Round) error {
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
-	layout := storedir.Layout(r.dir.store())
+	layout := enginetest.Layout(r.dir.store())
 	store, err := writeFixture(r.dir.store(), round.Command, rng)
 	if err == nil {
 		err = copyTree(r.dir.store(), r.dir.clone())
@@ -139,7 +138,7 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 	}
 	phase := "not killed: finished first"
 	if killed {
-		phase = footprintOf(layout).phase(c.Name, before, footprintOf(storedir.Layout(r.dir.clone())))
+		phase = footprintOf(layout).phase(c.Name, before, footprintOf(enginetest.Layout(r.dir.clone())))
 	}
 	r.summary.Kills[c.Name+", "+phase]++
 	if r.Fault == FaultSwap && layout.StagingCommitted() {
@@ -192,7 +191,7 @@ type footprint struct {
 	files                    int      // of the log and the queues
 }
 
-func footprintOf(l storedir.Layout) footprint {
+func footprintOf(l enginetest.Layout) footprint {
 	f := footprint{open: exists(l.Abort()), staging: exists(string(l.Staging())), committed: l.StagingCommitted()}
 	for _, dir := range []string{l.ConsumeQueueExt(), l.ConsumeQueue(), l.Index()} {
 		if exists(dir) {

@@ -15,10 +15,8 @@ import (
 
 	"commitlab/engine"
 	"commitlab/engine/audit"
-	"commitlab/engine/index"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/message"
-	"commitlab/engine/segment"
-	"commitlab/engine/storedir"
 )
 
 const (
@@ -65,7 +63,7 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	for _, m := range f.messages { // before they are dispatched, so that queues and index agree
 		expired := binary.BigEndian.AppendUint64(nil, uint64(time.Now().Add(-2*fixtureRetention).UnixMilli()))
 		f.keepFrom = m.PhysicalOffset - m.PhysicalOffset%fixtureFileBytes
-		if err := overwrite(filepath.Join(dir, "commitlog", segment.FileName(f.keepFrom)), m.PhysicalOffset-f.keepFrom+storeTimeAt, expired); err != nil {
+		if err := overwrite(filepath.Join(dir, "commitlog", enginetest.FileName(f.keepFrom)), m.PhysicalOffset-f.keepFrom+storeTimeAt, expired); err != nil {
 			return nil, err
 		}
 	}
@@ -77,14 +75,14 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	if err != nil || command != repair {
 		return f, err
 	}
-	files, _, err := index.List(filepath.Join(dir, "index"))
+	files, err := filepath.Glob(filepath.Join(dir, "index", "*"))
 	if err != nil {
 		return nil, err
 	}
 	// Open notices neither: the tags code of a queue entry, and the hash of an index item.
 	return f, errors.Join(
-		overwrite(filepath.Join(dir, "consumequeue", "kept", "0", segment.FileName(0)), 12, []byte("\x00corrupt")),
-		overwrite(files[0].Path, int64(index.HeaderBytes+o.IndexSlots*index.SlotBytes+2*index.ItemBytes), []byte("\x00bad")))
+		overwrite(filepath.Join(dir, "consumequeue", "kept", "0", enginetest.FileName(0)), 12, []byte("\x00corrupt")),
+		overwrite(files[0], int64(40+4*o.IndexSlots+2*20), []byte("\x00bad"))) // header, slots, two items
 }
 
 // put appends messages to two queues of each topic. Those for the schedule topic are delayed.
@@ -124,7 +122,7 @@ func overwrite(path string, at int64, b []byte) error {
 // counts as old.
 func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (done bool, err error) {
 	o := operatorOptions()
-	if exists(storedir.Layout(f.dir).ConsumeQueueExt()) {
+	if exists(enginetest.Layout(f.dir).ConsumeQueueExt()) {
 		o.ConsumeQueueExt = engine.On
 	}
 	s, err := engine.Open(f.dir, o)
@@ -141,7 +139,7 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 	if err := s.Close(); err != nil {
 		v.add("close: %v", err)
 	}
-	if staging := string(storedir.Layout(f.dir).Staging()); exists(staging) {
+	if staging := string(enginetest.Layout(f.dir).Staging()); exists(staging) {
 		v.add("%s is still there after Open", staging)
 	}
 	delivery, err := audit.DeliveryTimes(f.dir)

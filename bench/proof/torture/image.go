@@ -10,9 +10,9 @@ import (
 	"sync"
 	"syscall"
 
+	"commitlab/engine/enginetest"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
-	"commitlab/engine/segment"
 )
 
 // An image is what of a store's files a power cut would leave, kept on disk so that
@@ -105,7 +105,7 @@ func (i image) loadFile(h *mmaptest.Heap, f *os.File) error {
 	return errors.Join(write(before), h.SyncFile(f), write(cached))
 }
 
-// files visits the files of the store that go through segment.Disk. What lies in the root
+// files visits the files of the store that go through enginetest.Disk. What lies in the root
 // and in config is written and synced in one go, and is durable.
 func (i image) files(visit func(path string, f *os.File) error) error {
 	return filepath.WalkDir(i.Store, func(path string, entry fs.DirEntry, err error) error {
@@ -124,7 +124,7 @@ func (i image) files(visit func(path string, f *os.File) error) error {
 // they make durable, before they return: what was acknowledged, or is claimed by the
 // checkpoint, is in the image.
 type recorder struct {
-	segment.OSDisk
+	enginetest.OSDisk
 	image image
 	mu    sync.Mutex // orders changes of the image
 }
@@ -142,10 +142,10 @@ func (r *recorder) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, erro
 	return &recordedRegion{Region: region, recorder: r, content: content}, nil
 }
 
-// SyncFile implements segment.Disk.
+// SyncFile implements enginetest.Disk.
 func (r *recorder) SyncFile(f *os.File) error { return r.whole(f, r.OSDisk.SyncFile(f)) }
 
-// ZeroFill implements segment.Disk.
+// ZeroFill implements enginetest.Disk.
 func (r *recorder) ZeroFill(f *os.File, size int64) error {
 	return r.whole(f, r.OSDisk.ZeroFill(f, size))
 }
@@ -164,7 +164,7 @@ func (r *recorder) whole(f *os.File, err error) error {
 	return errors.Join(err, readErr, r.record(durable, bytes, 0, info.Size()))
 }
 
-// SyncDir implements segment.Disk.
+// SyncDir implements enginetest.Disk.
 func (r *recorder) SyncDir(dir string) error {
 	if err := r.OSDisk.SyncDir(dir); err != nil {
 		return err
@@ -178,7 +178,7 @@ func (r *recorder) SyncDir(dir string) error {
 	return err
 }
 
-// Rename implements segment.Disk. That the old name comes back after a power cut is left
+// Rename implements enginetest.Disk. That the old name comes back after a power cut is left
 // out, as in Remove: the heap of the next life only knows files that are there.
 func (r *recorder) Rename(from, to string) error {
 	if err := r.OSDisk.Rename(from, to); err != nil {
@@ -187,7 +187,7 @@ func (r *recorder) Rename(from, to string) error {
 	return os.RemoveAll(r.image.name(from))
 }
 
-// Remove implements segment.Disk.
+// Remove implements enginetest.Disk.
 func (r *recorder) Remove(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -236,6 +236,6 @@ func (r *recordedRegion) synced(off, n int64, err error) error {
 }
 
 var (
-	_ mmap.Mapper  = (*recorder)(nil)
-	_ segment.Disk = (*recorder)(nil)
+	_ mmap.Mapper     = (*recorder)(nil)
+	_ enginetest.Disk = (*recorder)(nil)
 )

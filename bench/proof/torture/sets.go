@@ -6,48 +6,47 @@ import (
 	"log/slog"
 
 	"commitlab/engine"
-	"commitlab/engine/segment"
 )
 
 // A set is a named set of engine options.
 type set struct {
 	name    string
-	destroy segment.Destruction // used where old files are deleted
+	destroy engine.Destruction // used where old files are deleted
 	options engine.Options
 }
 
 // sets are the option sets, one for each round in turn: every flush mode, and
 // every way in which files are created and filled. Queues have extensions in some.
 var sets = []set{
-	{"async-msync", segment.DestroyBackground, engine.Options{
-		LogSettings:   engine.LogSettings{Flush: engine.FlushAsync, SyncPath: segment.SyncMsync},
+	{"async-msync", engine.DestroyBackground, engine.Options{
+		LogSettings:   engine.LogSettings{Flush: engine.FlushAsync, SyncPath: engine.SyncMsync},
 		QueueSettings: engine.QueueSettings{ConsumeQueueExt: engine.On},
 	}},
-	{"sync-pwrite", segment.DestroyRecycle, engine.Options{LogSettings: engine.LogSettings{Flush: engine.FlushSync, SyncPath: segment.SyncPwrite}}},
-	{"async-transient", segment.DestroyRecycle, engine.Options{LogSettings: engine.LogSettings{Flush: engine.FlushAsync, SyncPath: segment.SyncPwrite}}},
-	{"sync-msync-crc", segment.DestroyBackground, engine.Options{LogSettings: engine.LogSettings{Flush: engine.FlushSync, SyncPath: segment.SyncMsync, AppendCRC: engine.On}}},
-	{"async-fdatasync-crc", segment.DestroyInline, engine.Options{
+	{"sync-pwrite", engine.DestroyRecycle, engine.Options{LogSettings: engine.LogSettings{Flush: engine.FlushSync, SyncPath: engine.SyncPwrite}}},
+	{"async-transient", engine.DestroyRecycle, engine.Options{LogSettings: engine.LogSettings{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite}}},
+	{"sync-msync-crc", engine.DestroyBackground, engine.Options{LogSettings: engine.LogSettings{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, AppendCRC: engine.On}}},
+	{"async-fdatasync-crc", engine.DestroyInline, engine.Options{
 		LogSettings: engine.LogSettings{
 			Flush:      engine.FlushAsync,
-			SyncPath:   segment.SyncFdatasync,
+			SyncPath:   engine.SyncFdatasync,
 			AppendCRC:  engine.On,
 			AppendLock: engine.LockSpin,
 			Clock:      engine.ClockExact,
 		},
-		FileSettings: engine.FileSettings{Populate: segment.PopulateFile},
+		FileSettings: engine.FileSettings{Populate: engine.PopulateFile},
 	}},
-	{"sync-fdatasync", segment.DestroyBlocking, engine.Options{
-		LogSettings:   engine.LogSettings{Flush: engine.FlushSync, SyncPath: segment.SyncFdatasync, Preallocate: engine.Off},
-		FileSettings:  engine.FileSettings{Populate: segment.PopulateNone},
+	{"sync-fdatasync", engine.DestroyBlocking, engine.Options{
+		LogSettings:   engine.LogSettings{Flush: engine.FlushSync, SyncPath: engine.SyncFdatasync, Preallocate: engine.Off},
+		FileSettings:  engine.FileSettings{Populate: engine.PopulateNone},
 		QueueSettings: engine.QueueSettings{ConsumeQueueExt: engine.On},
 	}},
-	{"async-transient-sparse", segment.DestroyBackground, engine.Options{
-		LogSettings:  engine.LogSettings{Flush: engine.FlushAsync, SyncPath: segment.SyncPwrite, AppendCRC: engine.On},
-		FileSettings: engine.FileSettings{Allocate: segment.Sparse},
+	{"async-transient-sparse", engine.DestroyBackground, engine.Options{
+		LogSettings:  engine.LogSettings{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, AppendCRC: engine.On},
+		FileSettings: engine.FileSettings{Allocate: engine.Sparse},
 	}},
-	{"sync-msync-warm", segment.DestroyRecycle, engine.Options{
-		LogSettings:  engine.LogSettings{Flush: engine.FlushSync, SyncPath: segment.SyncMsync, ColdRead: segment.ColdPread, ColdAfterBytes: 1 << 16},
-		FileSettings: engine.FileSettings{Allocate: segment.ZeroFill, WarmUp: segment.WarmUpTouch, Populate: segment.PopulateNone},
+	{"sync-msync-warm", engine.DestroyRecycle, engine.Options{
+		LogSettings:  engine.LogSettings{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, ColdRead: engine.ColdPread, ColdAfterBytes: 1 << 16},
+		FileSettings: engine.FileSettings{Allocate: engine.ZeroFill, WarmUp: engine.WarmUpTouch, Populate: engine.PopulateNone},
 	}},
 }
 

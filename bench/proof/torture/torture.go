@@ -13,7 +13,7 @@ import (
 
 	"commitlab/engine"
 	"commitlab/engine/audit"
-	"commitlab/engine/segment"
+	"commitlab/engine/enginetest"
 )
 
 // Options of a run.
@@ -140,7 +140,7 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 				Image: r.dir.image(), Clone: r.dir.clone(), Record: life.keepsCache() && i < len(round.Lives)-1, Fault: r.Fault,
 			},
 			puts: make(map[ID]what), recovered: -1,
-			async: options.Flush == engine.FlushAsync, buffers: options.SyncPath == segment.SyncPwrite,
+			async: options.Flush == engine.FlushAsync, buffers: options.SyncPath == engine.SyncPwrite,
 		}
 		if life.Removal != "" {
 			if h.removed, err = r.dir.image().remove(life.Removal, rand.New(rand.NewPCG(life.Seed, 2))); err != nil {
@@ -274,5 +274,5 @@ func drop(store string, lives []*history, fileBytes int64) error {
 	if last < 0 {
 		return nil
 	}
-	return overwrite(filepath.Join(store, "commitlog", segment.FileName(last/fileBytes*fileBytes)), last%fileBytes, make([]byte, fileBytes-last%fileBytes))
+	return overwrite(filepath.Join(store, "commitlog", enginetest.FileName(last/fileBytes*fileBytes)), last%fileBytes, make([]byte, fileBytes-last%fileBytes))
 }

@@ -1,6 +1,6 @@
 name: landscape-small
 doc: the appends of landscape with the Go logs alone, and a lookup; about 2 min
-# It needs neither Java nor Rust. See landscape.yaml and scripts/peers/README.md.
+# It needs neither Java nor Rust. See landscape.yaml and bench/peer/README.md.
 seed: 1
 blocks: 6
 duration: 300ms

@@ -1,6 +1,6 @@
 name: landscape
 doc: tuned beside RocketMQ, eight Go logs, Chronicle Queue and io_uring; about 18 min
-# scripts/peers/README.md describes what each store does in each scenario, and what it loses
+# bench/peer/README.md describes what each store does in each scenario, and what it loses
 # at a power cut. A store is left out of a scenario that it cannot do, and raft-wal and bbolt of
 # those at a rate that one writer does not reach with them. To save time RocketMQ has no sync-1,
 # and its put at a constant rate is that of dispatch.

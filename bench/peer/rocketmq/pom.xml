@@ -1,0 +1,58 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- One program of our own over the published store of Apache RocketMQ. Profile v4
+     or v5 chooses the version and the folder with what differs between their APIs.
+     run.sh builds and starts it. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>commitlab</groupId>
+    <artifactId>java-peer</artifactId>
+    <version>1</version>
+    <relativePath>../java</relativePath>
+  </parent>
+  <artifactId>rocketmq-peer</artifactId>
+
+  <profiles>
+    <profile>
+      <id>v4</id>
+      <properties>
+        <generation>v4</generation>
+        <rocketmq.version>4.9.8</rocketmq.version>
+      </properties>
+    </profile>
+    <profile>
+      <id>v5</id>
+      <properties>
+        <generation>v5</generation>
+        <rocketmq.version>5.5.1</rocketmq.version>
+      </properties>
+    </profile>
+  </profiles>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.apache.rocketmq</groupId>
+      <artifactId>rocketmq-store</artifactId>
+      <version>${rocketmq.version}</version>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <directory>${project.basedir}/target/${generation}</directory>
+    <plugins>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>generate-sources</phase>
+            <goals><goal>add-source</goal></goals>
+            <configuration>
+              <sources><source>src/${generation}/java</source></sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>

@@ -1,0 +1,51 @@
+package commitlab;
+
+import java.io.OutputStream;
+import java.nio.file.Path;
+import org.apache.rocketmq.common.MQVersion;
+import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.store.MessageStore;
+
+/** RocketMQ's store as the measuring classes of bench/peer/java see it. */
+final class BenchRocketMQ implements BenchPeer {
+    private static final int THROW_AWAY_FILE_BYTES = 64 << 20;
+
+    @Override
+    public String store() {
+        return "RocketMQ " + MQVersion.getVersionDesc(MQVersion.CURRENT_VERSION).substring(1).replace('_', '.');
+    }
+
+    @Override
+    public BenchScenario scenario(BenchPlan plan, Path dir, boolean throwAway) {
+        int fileBytes = throwAway ? THROW_AWAY_FILE_BYTES : 0;
+        switch (plan.scenario) {
+            case "append":
+            case "append_sync":
+                return new BenchAppend(plan, dir, fileBytes);
+            case "dispatch":
+                return new BenchFollow(plan, dir, fileBytes);
+            case "dispatch_rebuild":
+                return new BenchRebuild(plan, dir);
+            case "lookup":
+                return new BenchLookup(plan, dir);
+            case "get":
+                return new BenchGet(plan, dir);
+            case "retention":
+                return new BenchRetention(plan, dir);
+            case "destroy":
+                return new BenchDestroy(plan, dir);
+            default:
+                throw new IllegalArgumentException("scenario " + plan.scenario + " is not known");
+        }
+    }
+
+    /** Writes the bodies of all messages in the store that a run left, in the order of the log. */
+    static void dump(Path dir, OutputStream out) throws Exception {
+        MessageStore store = BenchStore.load(BenchPlan.read(dir.resolve("plan.json")), dir.resolve("store"), 0).store;
+        for (long at = store.getMinPhyOffset(); at < store.getMaxPhyOffset();) {
+            MessageExt message = store.lookMessageByOffset(at);
+            out.write(message.getBody());
+            at += message.getStoreSize();
+        }
+    }
+}

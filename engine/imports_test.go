@@ -1,0 +1,64 @@
+package engine_test
+
+import (
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// forbidden lists, for a package and those below it, what they must not import, directly or not.
+var forbidden = map[string][]string{
+	"commitlab/engine":        {"commitlab/bench", "commitlab/cmd"},
+	"commitlab/bench/measure": {"commitlab/engine", "commitlab/bench/scenario", "commitlab/bench/study"},
+	"commitlab/bench/compare": {"commitlab/bench/report", "commitlab/bench/measure"},
+	"commitlab/bench/report":  {"commitlab/bench/measure", "commitlab/bench/scenario", "commitlab/bench/study"},
+}
+
+// Only these packages may import unsafe, or make system calls through x/sys. Package measure reads
+// a thread's accounting with raw system calls, which bypass the scheduler.
+var (
+	mayUseUnsafe = []string{"commitlab/engine/mmap", "commitlab/bench/measure"}
+	mayUseSys    = []string{"commitlab/engine/mmap", "commitlab/engine/fsutil", "commitlab/bench/host", "commitlab/bench/measure"}
+)
+
+func TestImports_FollowTheRules(t *testing.T) {
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}};{{join .Imports " "}};{{join .Deps " "}}`, "commitlab/...").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	within := func(pkg, root string) bool { return strings.HasPrefix(pkg+"/", root+"/") }
+	unused := make(map[string]bool)
+	for root := range forbidden {
+		unused[root] = true
+	}
+	for line := range strings.Lines(string(out)) {
+		fields := strings.Split(line, ";")
+		pkg := fields[0]
+		for imported := range strings.FieldsSeq(fields[1]) {
+			if imported == "unsafe" && !slices.Contains(mayUseUnsafe, pkg) ||
+				within(imported, "golang.org/x/sys") && !slices.Contains(mayUseSys, pkg) {
+				t.Errorf("%s must not import %s", pkg, imported)
+			}
+		}
+		for dep := range strings.FieldsSeq(fields[2]) {
+			host, _, _ := strings.Cut(dep, "/")
+			if within(pkg, "commitlab/engine") && strings.Contains(host, ".") && !within(dep, "golang.org/x/sys") {
+				t.Errorf("%s depends on %s; the engine may depend on x/sys only", pkg, dep)
+			}
+			for root, banned := range forbidden {
+				if !within(pkg, root) {
+					continue
+				}
+				delete(unused, root)
+				// Package fsutil is only system calls, so the lab may use it.
+				if dep != "commitlab/engine/fsutil" && slices.ContainsFunc(banned, func(b string) bool { return within(dep, b) }) {
+					t.Errorf("%s must not depend on %s", pkg, dep)
+				}
+			}
+		}
+	}
+	for root := range unused {
+		t.Errorf("there is a rule for %s, but no such package", root)
+	}
+}

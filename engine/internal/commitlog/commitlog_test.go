@@ -1,0 +1,98 @@
+package commitlog
+
+import (
+	"errors"
+	"io"
+	"log/slog"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"commitlab/engine/internal/option"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/stats"
+	"commitlab/engine/message"
+	"commitlab/engine/mmap/mmaptest"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+const testFileBytes = 16 << 10
+
+// newLog opens a log of small files on a heap. Its services do not run: the
+// test steps them.
+func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
+	t.Helper()
+	heap := mmaptest.NewHeap()
+	o := Options{
+		Files: segment.Options{
+			FileBytes: testFileBytes,
+			Settings:  segment.Settings{Allocate: segment.Fallocate, Populate: segment.PopulateNone, WarmUp: segment.WarmUpNone, MemoryLock: segment.LockNone, Advise: segment.AdviseNormal},
+			Mapper:    heap, Disk: heap, Optional: stats.NewOptional(nil),
+		},
+		Settings: Settings{CommitLogFileBytes: testFileBytes, TransientBuffers: 2, TransientBufferBytes: testFileBytes, Preallocate: option.Off},
+		Logger:   slog.New(slog.NewTextHandler(io.Discard, nil)),
+	}
+	r := &option.Resolver{}
+	if o.Resolve(r, message.DefaultMaxBodyBytes, false); r.Err() != nil {
+		t.Fatal(r.Err())
+	}
+	if change != nil {
+		change(&o)
+	}
+	l, err := Open(t.TempDir(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := l.Snapshot().CheckWatermarks(); err != nil {
+			t.Error(err)
+		}
+		if err := l.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return l, heap
+}
+
+func newMessage(bodyBytes int) *message.Message {
+	return &message.Message{
+		Topic: "t", Body: []byte(strings.Repeat("b", bodyBytes)),
+		BornHost: netip.MustParseAddrPort("10.0.0.1:1"), StoreHost: netip.MustParseAddrPort("10.0.0.2:2"),
+	}
+}
+
+func tryAppend(t *testing.T, l *Log, bodyBytes int) (Position, error) {
+	t.Helper()
+	m := newMessage(bodyBytes)
+	plan, err := message.Prepare(m, message.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l.Append(m, &plan)
+}
+
+func mustAppend(t *testing.T, l *Log, bodyBytes int) Position {
+	t.Helper()
+	p, err := tryAppend(t, l, bodyBytes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// lockIsFree reports whether nobody holds the append lock.
+func lockIsFree(l *Log) bool {
+	free := l.lock.tryLock()
+	if free {
+		l.lock.unlock()
+	}
+	return free
+}
+
+var errInjected = errors.New("injected")
+
+var start = time.Now()

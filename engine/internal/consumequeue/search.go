@@ -1,0 +1,194 @@
+package consumequeue
+
+import (
+	"errors"
+	"fmt"
+	"math"
+)
+
+// A Bound selects the unit that a search by time returns.
+type Bound int
+
+const (
+	// Lower: the first unit stored at the time or later.
+	Lower Bound = iota
+	// Upper: the last unit stored at the time or earlier.
+	Upper
+)
+
+// A TimeSearch looks for the place of a store time in a queue.
+type TimeSearch struct {
+	Ms    int64 // epoch milliseconds
+	Bound Bound
+	// Runs are the log offsets, ascending, that split the log into runs in which store times
+	// never decrease. Without any, the whole log is one run.
+	Runs []int64
+	// StoreTime returns the store time of an entry's record. If the record no longer exists,
+	// it returns ErrNotFound and the entry is skipped. Any other error ends the search.
+	StoreTime func(Entry) (ms int64, err error)
+}
+
+// SearchByTime returns a queue offset in [Min, Max]. With Lower it is that of the first message
+// stored at the time or later, or Max if there is none. With Upper it is that of the last
+// message stored at the time or earlier, or Min if there is none.
+//
+// It reads about log2(n) records for each run. It fails if it meets an entry or a record that
+// cannot be read, because either could be the answer; for a lost entry the error is ErrLost.
+func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
+	lo, hi := q.min.Load(), q.max.Load()
+	for i := range len(s.Runs) + 1 {
+		if s.Bound == Upper {
+			i = len(s.Runs) - i
+		}
+		from, to := int64(0), int64(math.MaxInt64)
+		if i > 0 {
+			from = s.Runs[i-1]
+		}
+		if i < len(s.Runs) {
+			to = s.Runs[i]
+		}
+		offset, found, err := q.searchRun(lo, hi, from, to, &s)
+		if err != nil {
+			return 0, fmt.Errorf("search consume queue %s: %w", q.dir, err)
+		}
+		if found {
+			return offset, nil
+		}
+	}
+	if s.Bound == Upper {
+		return lo, nil
+	}
+	return hi, nil
+}
+
+// searchRun searches among the entries in [lo, hi) whose records lie in [from, to) of the log.
+func (q *Queue) searchRun(lo, hi, from, to int64, s *TimeSearch) (offset int64, found bool, err error) {
+	var lastInRun, firstInRun bool // of the two results of search
+	last, first, err := q.search(lo, hi, func(u Entry) (bool, error) {
+		if !u.Valid() {
+			return false, ErrLost
+		}
+		before, inRun := u.PhysicalOffset < from, u.PhysicalOffset >= from && u.PhysicalOffset < to
+		if inRun {
+			ms, err := s.StoreTime(u)
+			if err != nil {
+				return false, err
+			}
+			before = ms < s.Ms || s.Bound == Upper && ms == s.Ms
+		}
+		if before {
+			lastInRun = inRun
+		} else {
+			firstInRun = inRun
+		}
+		return before, nil
+	})
+	if s.Bound == Upper {
+		return last, lastInRun, err
+	}
+	return first, firstInRun, err
+}
+
+// MinIn returns Min for a log that starts at minPhysical. The first call after the log has lost
+// a file runs CorrectMin; if that fails, it returns the old Min and the next call tries again.
+func (q *Queue) MinIn(minPhysical int64) int64 {
+	if q.correctedFor.Load() >= minPhysical {
+		return q.min.Load()
+	}
+	first, _ := q.CorrectMin(minPhysical)
+	return first
+}
+
+// CorrectMin moves Min past the entries whose records lie before minPhysical, the start of the
+// log, and returns it. Min never decreases. If an entry cannot be read, Min is unchanged.
+func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
+	lo, hi := q.min.Load(), q.max.Load()
+	first := hi
+	if u, ok := q.Read(lo); ok && u.PhysicalOffset >= minPhysical { // the usual case; opens no file
+		first = lo
+	} else if lo < hi && q.maxPhysical.Load() > minPhysical {
+		last, live, err := q.search(lo, hi, func(u Entry) (bool, error) {
+			if !u.Valid() {
+				return false, ErrNotFound
+			}
+			return u.PhysicalOffset < minPhysical, nil
+		})
+		if err != nil {
+			return lo, fmt.Errorf("correct the minimum of consume queue %s: %w", q.dir, err)
+		}
+		first = q.firstMessage(max(last+1, lo), live) // the log may still have the records of lost entries
+	}
+	q.raiseMin(first)
+	q.correctedFor.Store(minPhysical)
+	return q.min.Load(), nil
+}
+
+// search bisects [lo, hi), in which the entries for which before is true come first. It returns
+// the last of those, or -1, and the first of the others, or hi. It skips pre-fill entries, deleted
+// files, and entries for which before returns ErrNotFound.
+func (q *Queue) search(lo, hi int64, before func(Entry) (bool, error)) (last, first int64, err error) {
+	last, first = -1, hi
+	for lo < hi {
+		mid := lo + (hi-lo)/2
+		at, isBefore, err := q.probe(mid, hi, before)
+		switch {
+		case err != nil:
+			return 0, 0, err
+		case at == hi: // all of [mid, hi) was skipped
+			hi = mid
+		case isBefore:
+			last, lo = at, at+1
+		default:
+			first, hi = at, mid
+		}
+	}
+	return last, first, nil
+}
+
+// probe calls before for the first entry of [from, to) that search does not skip, and returns its
+// offset, or to if there is none.
+func (q *Queue) probe(from, to int64, before func(Entry) (bool, error)) (at int64, isBefore bool, err error) {
+	for at = from; at < to; at++ {
+		u, err := q.at(at)
+		if at < q.min.Load() || err == nil && u.IsPrefill() {
+			continue
+		}
+		if err == nil {
+			isBefore, err = before(u)
+		}
+		if !errors.Is(err, ErrNotFound) {
+			return at, isBefore, err
+		}
+	}
+	return to, false, nil
+}
+
+// AddressBounds returns the lowest and the highest extension address in the live units, for
+// cutting the extension at both ends. It fails if a file cannot be opened at its first use.
+//
+// Addresses ascend, but a power cut may have taken the lower half of that in the last unit:
+// so the highest is one of the last two.
+func (q *Queue) AddressBounds() (lowest, highest int64, ok bool, err error) {
+	from, end := q.min.Load(), q.max.Load()
+	address := func(at int64) (code int64, ok bool) {
+		u, failed := q.at(at)
+		if failed != nil && !errors.Is(failed, ErrNotFound) {
+			err = fmt.Errorf("read extension addresses in consume queue %s: %w", q.dir, failed)
+		}
+		return u.TagsCode, IsExtAddress(u.TagsCode)
+	}
+	for ; from < end && !ok && err == nil; from++ {
+		lowest, ok = address(from)
+	}
+	if !ok || err != nil {
+		return 0, 0, false, err
+	}
+	highest = lowest
+	for left := 2; end > from && left > 0 && err == nil; end-- {
+		if code, found := address(end - 1); found {
+			highest = max(highest, code)
+			left--
+		}
+	}
+	return lowest, highest, err == nil, err
+}

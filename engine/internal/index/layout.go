@@ -1,0 +1,97 @@
+package index
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"os"
+)
+
+// usualRatio is the number of items per slot in nearly every configuration.
+const usualRatio = DefaultItems / DefaultSlots
+
+// Layout finds the number of slots and items of the file, which its header does not record. The
+// size alone allows many answers; the header, the first item and the last item decide. The guess
+// and the usual ratio are tried first, at the cost of a few reads; any other layout takes a read
+// of the whole file. ok is false if the file is too corrupt to tell, or has no items and a size
+// that fits neither.
+func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
+	f, err := os.Open(e.Path)
+	if err != nil {
+		return l, false, fmt.Errorf("index: %w", err)
+	}
+	defer f.Close()
+	slots := int((e.Bytes - HeaderBytes) / (SlotBytes + usualRatio*ItemBytes))
+	for _, likely := range []Layout{guess, {Slots: slots, Items: usualRatio * slots}} {
+		if likely.Check() != nil || likely.FileBytes() != e.Bytes {
+			continue
+		}
+		n := e.agreement(likely, f)
+		if e.Empty() || n == agreeAll {
+			return likely, true, nil
+		}
+		if !ok && n == agreeAll-1 { // after a kill the last item may not be linked yet
+			l, ok = likely, true
+		}
+	}
+	if e.Empty() || ok && l == guess {
+		return l, ok, nil
+	}
+	b, err := os.ReadFile(e.Path)
+	if err != nil {
+		return Layout{}, false, fmt.Errorf("index: %w", err)
+	}
+	content := bytes.NewReader(b)
+	for slots := 1; HeaderBytes+slots*SlotBytes < len(b); slots++ {
+		other := Layout{Slots: slots, Items: (len(b) - HeaderBytes - slots*SlotBytes) / ItemBytes}
+		if other.FileBytes() == int64(len(b)) && e.holds(other) &&
+			other.Item(b, int(e.Header.Count)-1).Physical == e.Header.EndPhysical && // rules out most, cheaply
+			e.agreement(other, content) == agreeAll {
+			consistent := true
+			if guess.FileBytes() == e.Bytes { // corruption must not pass for another layout
+				other.Audit(b, func(string) { consistent = false })
+			}
+			if consistent {
+				return other, true, nil
+			}
+		}
+	}
+	return l, ok, nil
+}
+
+// holds reports whether a file of layout l can have the items that the header counts.
+func (e Listed) holds(l Layout) bool { return e.Header.Count >= 2 && int(e.Header.Count) <= l.Items }
+
+// agreeAll is the highest value that agreement returns.
+const agreeAll = 4
+
+// agreement counts how many of four conditions the file meets if it has layout l: the first item
+// has the header's begin offset and ends its chain; the last item has the header's end offset and
+// its slot points to it. It is 0 if the file cannot be read.
+func (e Listed) agreement(l Layout, file io.ReaderAt) (n int) {
+	if !e.holds(l) {
+		return 0
+	}
+	var b [ItemBytes]byte
+	failed := false
+	read := func(at, size int) []byte {
+		_, err := file.ReadAt(b[:size], int64(at))
+		failed = failed || err != nil
+		return b[:size]
+	}
+	number := e.Header.Count - 1
+	first := decodeItem(read(l.itemAt(1), ItemBytes))
+	last := decodeItem(read(l.itemAt(int(number)), ItemBytes))
+	for _, met := range [...]bool{
+		first.Physical == e.Header.BeginPhysical,
+		first.Previous == 0,
+		last.Physical == e.Header.EndPhysical,
+		last.Hash >= 0 && int32(binary.BigEndian.Uint32(read(l.slotAt(l.SlotOf(last.Hash)), SlotBytes))) == number,
+	} {
+		if met && !failed {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,81 @@
+package recovery
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/storedir"
+)
+
+// logOf returns the spans of a log whose records have 10 bytes each and are written as
+// topic/queue:offset.
+func logOf(t *testing.T, records string) map[commitlog.QueueKey]commitlog.Span {
+	spans := make(map[commitlog.QueueKey]commitlog.Span)
+	for i, record := range strings.Fields(records) {
+		topic, rest, _ := strings.Cut(record, "/")
+		key, offset, at := commitlog.QueueKey{Topic: topic}, int64(0), int64(i)*10
+		if _, err := fmt.Sscanf(rest, "%d:%d", &key.ID, &offset); err != nil {
+			t.Fatal(err)
+		}
+		spans[key] = spans[key].Then(commitlog.Span{From: at, To: at + 10, Next: offset + 1, FromZero: offset == 0})
+	}
+	return spans
+}
+
+func TestFindDeletions(t *testing.T) {
+	type queues = map[commitlog.QueueKey]commitlog.Range
+	t0, t1, other := commitlog.QueueKey{Topic: "t"}, commitlog.QueueKey{Topic: "t", ID: 1}, commitlog.QueueKey{Topic: "o"}
+	covers := func(from, to int64) commitlog.Range { return commitlog.Range{From: from, To: to} }
+	rocketMQ := storedir.Checkpoint{CommitLogMs: 1}
+	own := storedir.Checkpoint{CommitLogMs: 1, Positions: storedir.Positions{Known: true}}
+	onlyOther := map[string]bool{"o": true}
+	for _, c := range []struct {
+		name, log string
+		e         Evidence
+		want      string // topic/queue<offset
+	}{
+		{"restart", "t/0:40 t/0:41 t/0:0", Evidence{Saved: own}, "t/0<20"},
+		{"two restarts", "t/0:0 t/0:0 t/0:1 t/0:0", Evidence{}, "t/0<30"},
+		{"restart after a stale queue", "t/0:0 t/0:1 t/0:0", Evidence{Queues: queues{t0: covers(0, 20)}}, "t/0<20"},
+		{"corrupt queue offset", "t/0:0 t/0:1 t/0:0", Evidence{Queues: queues{t0: covers(0, 30)}}, ""},
+		{"offset repeated after a crash", "t/0:0 t/0:1 t/0:1", Evidence{}, ""},
+		{"restart after a recorded deletion", "t/1:0 t/0:0 t/1:1 t/0:0", Evidence{Known: storedir.DeletedTopics{"t": {Before: 20}}}, ""},
+		{"light queue", "%LMQ%l/0:3 %LMQ%l/0:0", Evidence{}, "%LMQ%l/0<10"},
+
+		{"fewer queues", "t/1:0 t/0:0 t/1:1 t/0:0", Evidence{}, "t/0<20 t/1<30"},
+		{"a queue that may be of the new topic", "t/0:0 t/1:0 t/0:0", Evidence{}, "t/0<10"},
+		{"the same, removed", "t/0:0 t/1:0 t/0:0", Evidence{Clean: true, Saved: rocketMQ}, "t/0<10 t/1<20"},
+		{"an idle queue with entries", "t/1:0 t/0:0 t/0:0", Evidence{Queues: queues{t1: covers(0, 10)}}, "t/0<20"},
+		{"a queue that continues", "t/2:0 t/1:0 t/0:0 t/0:0 t/1:1", Evidence{}, "t/0<30"},
+
+		{"removed", "t/0:0 o/0:0", Evidence{Clean: true, Saved: rocketMQ, Queues: queues{other: covers(10, 20)}}, "t/0<10"},
+		{"lost by this engine", "t/0:0 o/0:0", Evidence{Clean: true, Saved: own, Queues: queues{other: covers(10, 20)}, Listed: onlyOther}, ""},
+		{"lost with the checkpoint", "t/0:0 o/0:0", Evidence{Clean: true, Queues: queues{other: covers(10, 20)}, Listed: onlyOther}, ""},
+		{"lost in a crash", "t/0:0 o/0:0", Evidence{Saved: rocketMQ, Queues: queues{other: covers(10, 20)}}, ""},
+		{"lost files", "t/0:0 o/0:0", Evidence{Clean: true, Saved: rocketMQ, Queues: queues{t0: {}, other: covers(10, 20)}}, ""},
+		{"all lost", "t/0:0 o/0:0", Evidence{Clean: true, Saved: rocketMQ}, ""},
+		{"system topic", "SCHEDULE_TOPIC_XXXX/0:0 o/0:0", Evidence{Clean: true, Saved: rocketMQ, Queues: queues{other: covers(10, 20)}}, ""},
+
+		{"unlisted", "t/0:0 o/0:0 %LMQ%l/0:0", Evidence{Saved: rocketMQ, Listed: onlyOther}, "t/0<10"},
+		{"unlisted, partly dispatched again", "t/0:0 t/0:1", Evidence{Saved: rocketMQ, Listed: onlyOther, Queues: queues{t0: covers(10, 20)}}, "t/0<10"},
+		{"unlisted, with all entries", "t/0:0 t/0:1", Evidence{Saved: rocketMQ, Listed: onlyOther, Queues: queues{t0: covers(0, 20)}}, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			c.e.Log = logOf(t, c.log)
+			found, all := FindDeletions(c.e)
+			var got []string
+			for _, d := range found {
+				got = append(got, fmt.Sprintf("%s/%d<%d", d.Topic, d.ID, d.Before))
+			}
+			if strings.Join(got, " ") != c.want {
+				t.Errorf("got %v, want %q", got, c.want)
+			}
+			c.e.Known = all
+			if again, _ := FindDeletions(c.e); len(again) > 0 {
+				t.Errorf("found again after they were recorded: %v", again)
+			}
+		})
+	}
+}

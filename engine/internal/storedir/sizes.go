@@ -1,0 +1,166 @@
+package storedir
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"sort"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/segment"
+)
+
+// A Size is a value found in the files of a store, and the file that shows it. It is zero if no
+// file does.
+type Size struct {
+	Value int64
+	Path  string
+}
+
+// Sizes are the file sizes that a store was created with.
+type Sizes struct {
+	CommitLog, ConsumeQueue, ConsumeQueueExt Size // bytes
+	IndexSlots, IndexItems                   Size
+}
+
+// Sizes finds the file sizes of the store, and changes nothing. A file may have been truncated, so
+// the largest of each kind decides. guess is the index layout that the caller expects; see
+// [index.Listed.Layout]. The cost does not grow with the number of queues, except for listing the
+// topics. The error is that of reading.
+func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
+	log := func(yield func([]numbered, error) bool) { yield(listNumbered(l.CommitLog())) }
+	var errs [4]error
+	s.CommitLog, errs[0] = largest(log, func(size int64) bool { return size >= leastLogBytes })
+	s.ConsumeQueue, errs[1] = largest(queues(l.ConsumeQueue()), func(size int64) bool { return size%consumequeue.EntryBytes == 0 })
+	s.ConsumeQueueExt, errs[2] = largest(queues(l.ConsumeQueueExt()), func(int64) bool { return true })
+	s.IndexSlots, s.IndexItems, errs[3] = l.indexLayout(guess)
+	if err := cmp.Or(errs[:]...); err != nil {
+		return Sizes{}, fmt.Errorf("find the file sizes: %w", err)
+	}
+	return s, nil
+}
+
+const (
+	leastLogBytes = 4096 // a smaller log file was truncated
+	sampleFiles   = 16   // how many files largest compares; loading rejects a larger one later
+)
+
+// largest returns the largest valid size among the files of the first few directories.
+func largest(dirs iter.Seq2[[]numbered, error], valid func(size int64) bool) (s Size, err error) {
+	seen := 0
+	for files, err := range dirs {
+		if err != nil {
+			return Size{}, err
+		}
+		for _, f := range files {
+			if f.size > s.Value && valid(f.size) {
+				s = Size{f.size, f.path}
+			}
+		}
+		if seen += len(files); seen >= sampleFiles {
+			break
+		}
+	}
+	return s, nil
+}
+
+// indexLayout returns the layout of the largest index files.
+func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
+	files, err := l.indexFiles()
+	if len(files) == 0 {
+		return slots, items, err
+	}
+	// The oldest file with items is the least likely to be incomplete after a crash.
+	empty := func(f index.Listed) int { return int(1 - min(max(f.Header.Count-1, 0), 1)) }
+	f := slices.MinFunc(files, func(a, b index.Listed) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), empty(a)-empty(b)) })
+	found, ok := guess, true
+	if unclean, _ := l.AbortMarker().Present(); !unclean || f.Bytes != guess.FileBytes() { // after a crash the contents prove nothing
+		found, ok, _ = f.Layout(guess) // as in indexFiles, an unreadable file is no error
+	}
+	if ok {
+		slots, items = Size{int64(found.Slots), f.Path}, Size{int64(found.Items), f.Path}
+	}
+	return slots, items, nil
+}
+
+// indexFiles lists the index. A store opens without an index that cannot be read, so only a broken
+// link is an error.
+func (l Layout) indexFiles() ([]index.Listed, error) {
+	files, _, err := index.List(l.Index())
+	if errors.Is(err, fsutil.ErrBrokenLink) {
+		return nil, err
+	}
+	return files, nil
+}
+
+// A numbered is a file of the log or of a queue, named by the offset of its first byte.
+type numbered struct {
+	path       string
+	base, size int64
+}
+
+func (f numbered) end() int64 { return f.base + f.size }
+
+// listNumbered returns the numbered files of dir that are not empty, in order.
+func listNumbered(dir string) (files []numbered, err error) {
+	entries, err := readDir(dir)
+	for _, e := range entries {
+		base, ok := segment.ParseFileName(e.Name())
+		if !ok || e.IsDir() {
+			continue
+		}
+		info, err := e.Info()
+		if unlessMissing(err) != nil {
+			return nil, err
+		}
+		if err == nil && info.Size() > 0 {
+			files = append(files, numbered{filepath.Join(dir, e.Name()), base, info.Size()})
+		}
+	}
+	return files, err
+}
+
+// queues yields the files of each directory <root>/<topic>/<queue id>.
+func queues(root string) iter.Seq2[[]numbered, error] {
+	return func(yield func([]numbered, error) bool) {
+		topics, err := readDir(root)
+		for i := 0; i < len(topics) && err == nil; i++ {
+			var ids []os.DirEntry
+			ids, err = readDir(filepath.Join(root, topics[i].Name()))
+			for _, id := range ids {
+				if !yield(listNumbered(filepath.Join(root, topics[i].Name(), id.Name()))) {
+					return
+				}
+			}
+		}
+		if err != nil {
+			yield(nil, err)
+		}
+	}
+}
+
+// lastEntry returns the number of entries in a queue file, and the last of them.
+func (f numbered) lastEntry() (n int64, last consumequeue.Entry, err error) {
+	file, err := os.Open(f.path)
+	if err != nil {
+		return 0, last, unlessMissing(err)
+	}
+	defer file.Close()
+	b := make([]byte, consumequeue.EntryBytes)
+	n = int64(sort.Search(int(f.size/consumequeue.EntryBytes), func(i int) bool {
+		_, readErr := file.ReadAt(b, int64(i)*consumequeue.EntryBytes)
+		err = cmp.Or(err, readErr)
+		entry := consumequeue.DecodeEntry(b)
+		if entry.Size > 0 {
+			last = entry // the search only moves forward from here
+		}
+		return entry.Size <= 0
+	}))
+	return n, last, err
+}

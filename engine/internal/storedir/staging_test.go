@@ -1,0 +1,69 @@
+package storedir
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/fsutil/dirtest"
+)
+
+// committedRepair returns a store whose repair has just passed the commit point. The file "state"
+// in its queues and index holds "old", and the staged ones hold "new". The index is behind a link.
+func committedRepair(t *testing.T) Layout {
+	l := Layout(t.TempDir())
+	write := func(l Layout, state string) error {
+		return errors.Join(os.WriteFile(l.Checkpoint(), encodePage(Checkpoint{CommitLogMs: int64(state[0])}), 0o644),
+			os.WriteFile(filepath.Join(l.ConsumeQueue(), "state"), []byte(state), 0o644), os.WriteFile(filepath.Join(l.Index(), "state"), []byte(state), 0o644))
+	}
+	err := errors.Join(os.Mkdir(l.ConsumeQueue(), 0o755), os.Symlink(t.TempDir(), l.Index()), write(l, "old"), l.Stage(), write(l.Staging(), "new"), l.CommitStaging())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+// wantState demands that the staging directory is gone, and the state of queues, index and
+// checkpoint.
+func wantState(t *testing.T, l Layout, want string) {
+	t.Helper()
+	queues, _ := os.ReadFile(filepath.Join(l.ConsumeQueue(), "state"))
+	index, _ := os.ReadFile(filepath.Join(l.Index(), "state"))
+	checkpoint, _ := l.ReadCheckpoint()
+	if string(queues) != want || string(index) != want || checkpoint.CommitLogMs != int64(want[0]) {
+		t.Errorf("got queues %q, index %q, checkpoint %c; want all %s", queues, index, checkpoint.CommitLogMs, want)
+	}
+	target, _ := os.Readlink(l.Index())
+	for _, dir := range []string{string(l.Staging()), target + stagedSuffix} {
+		if len(dirtest.Checksum(t, dir)) > 0 {
+			t.Errorf("%s is still there", dir)
+		}
+	}
+}
+
+func TestFinishStaging_ResumesAfterEveryStep(t *testing.T) {
+	for stop, stopped := 1, true; stopped; stop++ {
+		l, syncs := committedRepair(t), 0
+		stopped = nil != l.FinishStaging(func(string) error {
+			if syncs++; syncs >= stop {
+				return errors.New("stopped")
+			}
+			return nil
+		})
+		if err := l.FinishStaging(fsutil.SyncDir); err != nil {
+			t.Fatal(err)
+		}
+		wantState(t, l, "new")
+	}
+}
+
+// RocketMQ does not finish a repair. Once it has used the store, the staged files are outdated.
+func TestFinishStaging_DiscardsARepairThatWasOvertaken(t *testing.T) {
+	l := committedRepair(t)
+	if err := errors.Join(os.WriteFile(l.Checkpoint(), encodePage(Checkpoint{CommitLogMs: 'o', IndexMs: 1}), 0o644), l.FinishStaging(fsutil.SyncDir)); err != nil {
+		t.Fatal(err)
+	}
+	wantState(t, l, "old")
+}
