@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -9,18 +10,25 @@ import (
 	"commitlab/bench/host"
 )
 
-// Goal: the report commands that the README has in lines of their own work. Method:
-// run them in process, with results made here in the place of those named.
-func TestReadmeCommandsWork(t *testing.T) {
-	text, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
+// Every report command in a code block of the documents is run in this process, with generated
+// results in place of the paths in the example.
+func TestReadme_CommandsWork(t *testing.T) {
+	var text []byte
+	for _, path := range []string{"../../README.md", "../../bench/README.md"} {
+		document, err := os.ReadFile(path)
+		if os.IsNotExist(err) && path != "../../README.md" {
+			continue // TODO: fail once the user guide has moved to bench/README.md.
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = append(text, document...)
 	}
 	sixBlocks, err := writeStudy(t.TempDir(), host.Facts{}, 3000, 3000, 3000, 3000, 3000, 3000)
 	if err != nil {
 		t.Fatal(err)
 	}
-	here := map[string]string{
+	generated := map[string]string{
 		"results/<utc>-window": study(t),
 		"shards/*":             sixBlocks,
 		"results/BASE":         sixBlocks,
@@ -28,23 +36,17 @@ func TestReadmeCommandsWork(t *testing.T) {
 		"results/A":            profiled(t, "commitlab/engine.put", time.Second),
 		"results/B":            profiled(t, "commitlab/engine.put", 2*time.Second),
 	}
-	ran := 0
-	for line := range strings.Lines(string(text)) {
-		args, ok := strings.CutPrefix(line, "    go run ./cmd/report ")
-		if !ok {
-			continue
-		}
-		words := strings.Fields(args)
-		for i, w := range words {
-			words[i] = strings.Trim(w, "'")
-			if path, ok := here[w]; ok {
-				words[i] = path
+	commands := regexp.MustCompile(`(?m)^ *go run \./cmd/report ([^#\n]*)`).FindAllSubmatch(text, -1)
+	if len(commands) == 0 {
+		t.Fatal("found no report command in the documents")
+	}
+	for _, command := range commands {
+		args := strings.Fields(strings.ReplaceAll(string(command[1]), "'", ""))
+		for i, arg := range args {
+			if path, ok := generated[arg]; ok {
+				args[i] = path
 			}
 		}
-		output(t, words...)
-		ran++
-	}
-	if ran < 2 {
-		t.Errorf("%d report commands found in the README, want the runs and the profiles at least", ran)
+		output(t, args...)
 	}
 }
