@@ -1,0 +1,54 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"iter"
+)
+
+// Follow returns an iterator over the messages of a queue, in order, starting at the queue offset
+// from. At the end of the queue it waits for the next message. The queue need not exist yet.
+//
+// The messages are copies that the caller may keep. Use [Store.Get] to read without copying or
+// with a filter. Messages that retention has already deleted are skipped, which shows as a gap in
+// QueueOffset. To resume later, pass the last QueueOffset plus 1.
+//
+// The iteration ends when the caller leaves the loop, or after it has yielded one error: the cause
+// of ctx being done, ErrClosing when the store is closed, or an error of Get. Any number of
+// goroutines may follow the same queue.
+func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from int64) iter.Seq2[StoredMessage, error] {
+	return func(yield func(StoredMessage, error) bool) {
+		var r GetResult
+		for offset := from; ; {
+			messages, next, err := s.awaitBatch(ctx, &r, topic, queueID, offset)
+			if err != nil {
+				yield(StoredMessage{}, err)
+				return
+			}
+			for _, m := range messages {
+				if !yield(m, nil) {
+					return
+				}
+			}
+			offset = next
+		}
+	}
+}
+
+// awaitBatch waits until the queue has reached offset, and returns copies of the messages there and
+// the offset at which to continue. The batch is empty if those messages have been deleted.
+func (s *Store) awaitBatch(ctx context.Context, r *GetResult, topic string, queueID int32, offset int64) (messages []StoredMessage, next int64, err error) {
+	if ctx.Err() != nil { // Wait does not check the context while there is a backlog
+		return nil, 0, context.Cause(ctx)
+	}
+	if err := s.Wait(ctx, topic, queueID, offset); err != nil {
+		return nil, 0, err
+	}
+	if err := s.Get(r, topic, queueID, offset, s.reads.cached.messages, nil); err != nil {
+		return nil, 0, err
+	}
+	if messages, err = r.CopyAndRelease(); errors.Is(err, ErrRevoked) {
+		return nil, offset, nil // the file was deleted, and the next Get skips it
+	}
+	return messages, max(offset, r.NextBegin), err // Get goes back to 0 if the topic was just deleted
+}
