@@ -35,7 +35,7 @@ func (c Condition) String() string { return fmt.Sprintf("%s<%s", c.Metric, c.Bel
 
 // leastRate is the rate at which a window has enough operations for the percentile, and at
 // least ten per second.
-func (c Condition) leastRate(window time.Duration) float64 {
+func (c Condition) minRate(window time.Duration) float64 {
 	need := 1.0
 	for _, p := range result.Percentiles {
 		if p.Name == c.Metric.Statistic {
@@ -47,16 +47,16 @@ func (c Condition) leastRate(window time.Duration) float64 {
 
 // delivered is the share of the operations that must end within the window. The rest allows for
 // a stall of the machine just before its end.
-const delivered = 0.9
+const minDelivered = 0.9
 
 // judge returns the outcome of a run at a rate. It is an error if operations ended and the run
 // lacks the metric.
-func (c Condition) judge(rate float64, s result.Summary) (Probe, error) {
+func (c Condition) evaluate(rate float64, s result.Summary) (Probe, error) {
 	ns, ok := s.Figure(c.Metric)
 	if !ok && s.Done > 0 {
 		return Probe{}, fmt.Errorf("the run of %s has no %s", s.Config, c.Metric)
 	}
 	below := ok && ns < float64(c.Below)
-	inTime := s.Status == result.OK && s.NeverSent == 0 && float64(s.Done) >= delivered*float64(s.Due)
-	return Probe{Rate: rate, Met: below && inTime, LatencyNs: ns, Behind: below && !inTime}, nil
+	onSchedule := s.Status == result.OK && s.NeverSent == 0 && float64(s.Done) >= minDelivered*float64(s.Due)
+	return Probe{Rate: rate, Met: below && onSchedule, LatencyNs: ns, Lagging: below && !onSchedule}, nil
 }

@@ -12,12 +12,12 @@ type Probe struct {
 	// LatencyNs is the figure that the condition bounds; 0 if no operation ended.
 	LatencyNs float64 `json:"latency_ns"`
 	// Behind marks a run that missed only because its load was not delivered in time.
-	Behind bool `json:"behind,omitempty"`
+	Lagging bool `json:"behind,omitempty"`
 }
 
 // Range is where a search looks, in operations per second, and how closely.
 type Range struct {
-	First, Most float64
+	First, Max float64
 	// Resolution is the ratio of the ends at which bisection stops, and the first move of an end.
 	// One that is finer than the noise costs runs and gains little.
 	Resolution float64
@@ -27,7 +27,7 @@ type Range struct {
 // function of the probes that it has observed.
 type search struct {
 	Range
-	least      float64
+	minRate    float64
 	probes     []Probe
 	low, high  end
 	confirming bool
@@ -45,12 +45,12 @@ const (
 	// A run that agrees with an end scores 1, any other -penalty. Where at most half of the
 	// runs agree, 1.839^score is a supermartingale, so that the score ever reaches proof with a
 	// probability of at most 1.839^-5 < 1/21 (Ville's inequality).
-	penalty = 3
-	proof   = 5
+	penalty   = 3
+	threshold = 5
 )
 
-func newSearch(least float64, r Range) *search {
-	return &search{Range: r, least: least, low: end{step: 1 / r.Resolution}, high: end{step: r.Resolution}}
+func newSearch(minRate float64, r Range) *search {
+	return &search{Range: r, minRate: minRate, low: end{step: 1 / r.Resolution}, high: end{step: r.Resolution}}
 }
 
 // next returns the rate of the next run; ok is false when the search has ended.
@@ -71,7 +71,7 @@ func (s *search) next() (rate float64, ok bool) {
 	return s.inRange(rate), true
 }
 
-func (s *search) inRange(rate float64) float64 { return min(max(math.Round(rate), s.least), s.Most) }
+func (s *search) inRange(rate float64) float64 { return min(max(math.Round(rate), s.minRate), s.Max) }
 
 // turn returns the end that the next run is to confirm.
 func (s *search) turn() *end {
@@ -91,7 +91,7 @@ func (s *search) observe(p Probe) {
 	case !s.confirming:
 		agrees.rate = p.Rate
 		narrow := s.high.rate > 0 && s.high.rate <= max(s.low.rate*s.Resolution, s.low.rate+1)
-		if s.low.rate == s.Most || s.high.rate == s.least { // one run does not prove that there is no other end
+		if s.low.rate == s.Max || s.high.rate == s.minRate { // one run does not prove that there is no other end
 			s.low.rate, s.high.rate, narrow = p.Rate, p.Rate, true
 		}
 		s.confirming = narrow
@@ -114,7 +114,7 @@ func (s *search) widen(e *end) {
 	*e = end{rate: rate, step: min(max(e.step*e.step, 0.5), 2)}
 }
 
-func (e end) pending() bool { return e.rate > 0 && e.score < proof }
+func (e end) pending() bool { return e.rate > 0 && e.score < threshold }
 
 // confirmed returns the rate of the end, or 0 if it is not confirmed.
 func (e end) confirmed() float64 {

@@ -13,7 +13,7 @@ func find(t *testing.T, meets func(rate float64) bool) Answer {
 	t.Helper()
 	s := newSearch(100, Range{1e5, 1e7, 1.2})
 	for rate, ok := s.next(); ok; rate, ok = s.next() {
-		if a := s.answer(""); a.Ended || a.Rate != 0 || rate < s.least || rate > s.Most || len(a.Probes) > 500 {
+		if a := s.answer(""); a.Ended || a.Rate != 0 || rate < s.minRate || rate > s.Max || len(a.Probes) > 500 {
 			t.Fatalf("the next rate is %v after %+v", rate, a)
 		}
 		s.observe(Probe{Rate: rate, Met: meets(rate)})

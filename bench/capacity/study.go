@@ -15,9 +15,9 @@ import (
 // Study is the searches of all configurations of a study file. Its caller runs what Round
 // returns and passes the result to Observe, until there is no further round.
 type Study struct {
-	Condition   Condition
-	Window      time.Duration // of each run
-	Least, Most float64       // the range of rates, per second
+	Condition Condition
+	Window    time.Duration // of each run
+	Min, Max  float64       // the range of rates, per second
 
 	spec     study.Spec
 	searches []*search // as spec.Configs
@@ -42,20 +42,20 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	if len(load.Only) > 0 || load.MaxBytes > 0 && !found.Reads {
 		return nil, errors.New("scenarios[0]: want no only, and no maxBytes where it would end a run early")
 	}
-	s := &Study{spec: spec, Window: time.Duration(cmp.Or(load.Duration, spec.Duration)), Most: r.Most}
+	s := &Study{spec: spec, Window: time.Duration(cmp.Or(load.Duration, spec.Duration)), Max: r.Max}
 	if s.Condition, err = parseCondition(condition, found.Ops[0]); err != nil {
 		return nil, err
 	}
 	if s.Window <= 0 || s.Window > study.MaxDuration {
 		return nil, fmt.Errorf("duration is %s, want more than 0 and at most %v", s.Window, study.MaxDuration)
 	}
-	s.Least = s.Condition.leastRate(s.Window)
-	if r.First < s.Least || r.First > r.Most {
+	s.Min = s.Condition.minRate(s.Window)
+	if r.First < s.Min || r.First > r.Max {
 		return nil, fmt.Errorf("the first rate is %.0f, want at least %.0f (for a %s in %s) and at most the highest rate, %.0f",
-			r.First, s.Least, s.Condition.Metric.Statistic, s.Window, r.Most)
+			r.First, s.Min, s.Condition.Metric.Statistic, s.Window, r.Max)
 	}
 	for range spec.Configs {
-		s.searches = append(s.searches, newSearch(s.Least, r))
+		s.searches = append(s.searches, newSearch(s.Min, r))
 	}
 	return s, nil
 }
@@ -87,7 +87,7 @@ func (s *Study) Observe(runs []result.Summary) error {
 			continue
 		}
 		rate, _ := s.searches[i].next()
-		p, err := s.Condition.judge(rate, runs[at])
+		p, err := s.Condition.evaluate(rate, runs[at])
 		if err != nil {
 			return fmt.Errorf("round %d: %w", s.rounds, err)
 		}

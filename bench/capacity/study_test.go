@@ -23,7 +23,7 @@ func TestConfigurationsAreSearchedTogether(t *testing.T) {
 	}
 	first := map[string]bool{}
 	for round, ok := s.Round(); ok; round, ok = s.Round() {
-		plan, err := round.Plan(study.Room{Disk: 1 << 40})
+		plan, err := round.Plan(study.Resources{Disk: 1 << 40})
 		if err != nil {
 			t.Fatal(err)
 		}

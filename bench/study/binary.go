@@ -36,7 +36,7 @@ type binary struct {
 }
 
 // listTime bounds how long a binary may take to list what it knows.
-const listTime = 30 * time.Second
+const listTimeout = 30 * time.Second
 
 // openBinary reads what there is to know of the program at path.
 func openBinary(path string) (*binary, error) {
@@ -54,9 +54,9 @@ func openBinary(path string) (*binary, error) {
 	b := &binary{path: path, facts: facts, scenarios: map[string]bool{}, defaults: map[string]string{}, configs: map[string]map[string]string{}}
 	var known Catalog
 	if err := json.Unmarshal(out, &known); err == nil {
-		b.know(known)
+		b.addCatalog(known)
 	} else {
-		b.read(string(out))
+		b.parseText(string(out))
 	}
 	if len(b.scenarios) == 0 || len(b.defaults) == 0 || len(b.configs) == 0 {
 		return nil, fmt.Errorf("list the options of binary %s: its output lacks scenarios, options or configurations; is it a build of loadgen?", path)
@@ -66,7 +66,7 @@ func openBinary(path string) (*binary, error) {
 
 // list returns what the program at path lists.
 func list(path string, args ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), listTime)
+	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, path, append([]string{"list"}, args...)...)
 	stderr := &peer.Tail{}
@@ -106,7 +106,7 @@ func BinaryFacts(path string) (result.Binary, error) {
 }
 
 // know takes what cells of a study can name.
-func (b *binary) know(c Catalog) {
+func (b *binary) addCatalog(c Catalog) {
 	for _, s := range c.Scenarios {
 		b.scenarios[s.Name] = true
 	}
@@ -123,7 +123,7 @@ func (b *binary) know(c Catalog) {
 // read takes the same from the text that `loadgen list` printed before it had a catalog:
 // sections with a heading, an empty line between them, and one name in a line, with two
 // blanks before it.
-func (b *binary) read(text string) {
+func (b *binary) parseText(text string) {
 	section := ""
 	lines := bufio.NewScanner(strings.NewReader(text))
 	for lines.Scan() {
@@ -161,13 +161,13 @@ func (b *binary) options(config string, settings ...map[string]string) (json.Raw
 	all := map[string]any{}
 	for _, set := range append([]map[string]string{named}, settings...) {
 		for _, key := range slices.Sorted(maps.Keys(set)) {
-			byDefault, ok := b.defaults[key]
+			defaultValue, ok := b.defaults[key]
 			if !ok {
 				return nil, fmt.Errorf("binary %s: option %q does not exist there; it has %s",
 					b.facts.Name, key, strings.Join(slices.Sorted(maps.Keys(b.defaults)), ", "))
 			}
 			var err error
-			if all[key], err = optionValue(key, set[key], byDefault); err != nil {
+			if all[key], err = optionValue(key, set[key], defaultValue); err != nil {
 				return nil, fmt.Errorf("binary %s: %w", b.facts.Name, err)
 			}
 		}
@@ -177,8 +177,8 @@ func (b *binary) options(config string, settings ...map[string]string) (json.Raw
 
 // optionValue reads a value as what the option's default is: a number, with the
 // units of --set, or a text.
-func optionValue(key, value, byDefault string) (any, error) {
-	if n, err := strconv.ParseInt(byDefault, 10, 64); err != nil || strconv.FormatInt(n, 10) != byDefault {
+func optionValue(key, value, defaultValue string) (any, error) {
+	if n, err := strconv.ParseInt(defaultValue, 10, 64); err != nil || strconv.FormatInt(n, 10) != defaultValue {
 		return value, nil // a text, such as 04
 	}
 	return scenario.ParseNumber(key, value)
@@ -186,7 +186,7 @@ func optionValue(key, value, byDefault string) (any, error) {
 
 // asCell checks that the binary can run a scenario and returns the resolved
 // options of a cell.
-func (b *binary) asCell(scenarioName, config string, settings ...map[string]string) (json.RawMessage, error) {
+func (b *binary) cellOptions(scenarioName, config string, settings ...map[string]string) (json.RawMessage, error) {
 	if !b.scenarios[scenarioName] {
 		return nil, fmt.Errorf("binary %s: scenario %q does not exist there; it has %v", b.facts.Name, scenarioName, slices.Sorted(maps.Keys(b.scenarios)))
 	}
@@ -202,7 +202,7 @@ func binaryStudy(study *result.Study, cell result.Cell) (result.Study, error) {
 	}
 	own := Spec{
 		Name: spec.Name, Seed: spec.Seed, Blocks: spec.Blocks, Procs: spec.Procs, CPUs: spec.CPUs,
-		Warmup: pointer(Duration(cell.WarmupNs)), Duration: Duration(cell.DurationNs), Cooldown: spec.Cooldown,
+		Warmup: new(Duration(cell.WarmupNs)), Duration: Duration(cell.DurationNs), Cooldown: spec.Cooldown,
 	}
 	cell.Binary = nil
 	s := result.Study{

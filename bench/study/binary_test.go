@@ -60,7 +60,7 @@ func TestBinaryWithACatalogIsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := b.asCell("append", "rocketmq")
+	got, err := b.cellOptions("append", "rocketmq")
 	if _, peer := b.configs["rocketmq-java"]; err != nil || string(got) != `{"populate":"none"}` || peer {
 		t.Errorf("%s, %v; want what rocketmq sets, and no peer", got, err)
 	}

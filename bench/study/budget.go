@@ -15,19 +15,19 @@ import (
 
 // RoomAt measures the room for a run below dir, or below the nearest parent of
 // it that exists.
-func RoomAt(dir string) (Room, error) {
+func ResourcesAt(dir string) (Resources, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return Room{}, err
+		return Resources{}, err
 	}
 	for {
 		facts := host.Collect(dir)
 		if facts.Dir.TotalBytes > 0 {
-			return Room{Disk: int64(facts.Dir.AvailableBytes), Memory: int64(facts.AvailableBytes)}, nil
+			return Resources{Disk: int64(facts.Dir.AvailableBytes), Memory: int64(facts.AvailableBytes)}, nil
 		}
 		parent := filepath.Dir(dir)
 		if parent == dir {
-			return Room{}, errors.New("free space is not known")
+			return Resources{}, errors.New("free space is not known")
 		}
 		dir = parent
 	}
@@ -41,14 +41,14 @@ func RoomAt(dir string) (Room, error) {
 // machine have the same and can be compared; so does a scenario that only reads, whose
 // budget is what it reads from. A scenario that takes old files down writes more
 // than the disk holds, so neither limits it.
-func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Duration, room Room) (int64, error) {
+func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Duration, resources Resources) (int64, error) {
 	if s.Reads || pace.IsClosed(p) {
 		if s.Rolling {
 			return s.MaxBytes, nil
 		}
-		most := room.Disk / 2
-		if room.Memory > 0 {
-			most = min(most, room.Memory/4)
+		most := resources.Disk / 2
+		if resources.Memory > 0 {
+			most = min(most, resources.Memory/4)
 		}
 		if most >= s.MaxBytes {
 			return s.MaxBytes, nil
@@ -60,18 +60,18 @@ func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Dura
 		return 0, err
 	}
 	need := int64(float64(pace.Count(p, length))*record*1.05) + 1<<20
-	if need > room.Disk/2 && !s.Rolling {
+	if need > resources.Disk/2 && !s.Rolling {
 		return 0, fmt.Errorf("rate %s for %s writes %d MiB, more than half of the %d MiB that are free; want a shorter run, a lower rate or a maxBytes at which it may end",
-			p, length, need>>20, room.Disk>>20)
+			p, length, need>>20, resources.Disk>>20)
 	}
 	return need, nil
 }
 
 // CheckBudget returns an error if the disk has no room for the byte budget of a scenario that
 // creates all of it before the run: one that reads, or a baseline.
-func CheckBudget(s scenario.Scenario, bytes int64, room Room) error {
-	if (s.Reads || !s.Engine) && bytes > room.Disk {
-		return fmt.Errorf("%s creates its byte budget of %s beforehand, and %s are free; want a smaller one", s.Name, host.Size(bytes), host.Size(room.Disk))
+func CheckBudget(s scenario.Scenario, bytes int64, resources Resources) error {
+	if (s.Reads || !s.Engine) && bytes > resources.Disk {
+		return fmt.Errorf("%s creates its byte budget of %s beforehand, and %s are free; want a smaller one", s.Name, host.Size(bytes), host.Size(resources.Disk))
 	}
 	return nil
 }
@@ -81,22 +81,22 @@ func CheckBudget(s scenario.Scenario, bytes int64, room Room) error {
 const WriterBytes = 1 << 20
 
 // shortestWindow is the unit of time in the files of a result.
-const shortestWindow = time.Millisecond
+const minWindow = time.Millisecond
 
 // CheckRun returns an error for a run that would measure nothing, since no operation is
 // due in its window, or paging, since its writers' histograms take more than a quarter of
 // the memory.
-func CheckRun(p pace.Pacer, warmup, duration time.Duration, writers int, room Room) error {
-	if duration < shortestWindow {
-		return fmt.Errorf("duration %s: no operation may begin in so short a window; want at least %s", duration, shortestWindow)
+func CheckRun(p pace.Pacer, warmup, duration time.Duration, writers int, resources Resources) error {
+	if duration < minWindow {
+		return fmt.Errorf("duration %s: no operation may begin in so short a window; want at least %s", duration, minWindow)
 	}
 	if !pace.IsClosed(p) && pace.Count(p, warmup) == pace.Count(p, warmup+duration) {
 		return fmt.Errorf("rate %s: no operation is due in the %s after %s of warm-up; want a higher rate or a longer run", p, duration, warmup)
 	}
 	sets := 1 + len(pace.Stages(p, warmup, warmup+duration))
-	if need := int64(writers) * int64(sets) * WriterBytes; room.Memory > 0 && need > room.Memory/4 {
+	if need := int64(writers) * int64(sets) * WriterBytes; resources.Memory > 0 && need > resources.Memory/4 {
 		return fmt.Errorf("%d writers take %d MiB for their histograms, more than a quarter of the %d MiB of memory that are available; want fewer",
-			writers, need>>20, room.Memory>>20)
+			writers, need>>20, resources.Memory>>20)
 	}
 	return nil
 }

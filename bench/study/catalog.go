@@ -58,7 +58,7 @@ func Known() (Catalog, error) {
 	for _, k := range pressure.Kinds {
 		c.Pressure = append(c.Pressure, Entry{k.Name, k.Example, k.Doc})
 	}
-	for _, s := range Named() {
+	for _, s := range builtins() {
 		c.Studies = append(c.Studies, Entry{Name: s.Name, Doc: s.Doc})
 	}
 	c.Differences = scenario.RocketMQDifferences

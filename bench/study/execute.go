@@ -86,7 +86,7 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	if r.placement != nil {
 		manifest.Placement = r.placement.String()
 	}
-	instance, measured := r.measured()
+	instance, measureRun := r.target()
 	w, err := create(manifest)
 	if err != nil {
 		return result.End{}, err
@@ -104,11 +104,11 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	}
 	var underPressure []result.Pressure
 	limits, others := r.Pressure.Split()
-	plan.Beside = r.prefaulted(r.beside(others, instance, &underPressure))
-	outcome, facts, runErr := measured.under(r.beside(limits, instance, &underPressure))(ctx, plan, out)
+	plan.Beside = r.withPrefault(r.pressureStarter(others, instance, &underPressure))
+	outcome, facts, runErr := measureRun.withPressure(r.pressureStarter(limits, instance, &underPressure))(ctx, plan, out)
 	removeErr := files.remove() // first: it may have filled the disk that the result is on
 	flushErr := out.flush()
-	if flushErr != nil && !out.parted {
+	if flushErr != nil && !out.partlyWritten {
 		if again, createErr := create(manifest); createErr == nil {
 			_ = w.Close() // it has failed
 			w, out.writer = again, again
@@ -151,23 +151,23 @@ func place(p *host.Placement, plan *measure.Plan) (restore func(), err error) {
 }
 
 // measuring measures a run by its plan.
-type measuring func(context.Context, measure.Plan, measure.Sink) (measure.Outcome, peer.Facts, error)
+type measureFunc func(context.Context, measure.Plan, measure.Sink) (measure.Outcome, peer.Facts, error)
 
 // measured is what measures the run: this process and its instance, or that of a
 // peer without one.
-func (r Run) measured() (measure.Instance, measuring) {
+func (r Run) target() (measure.Instance, measureFunc) {
 	if r.Peer != nil {
 		job := peer.Job{
 			Options: *r.Peer, Scenario: r.Scenario.Name,
 			Workload: r.Spec.Workload, MaxBytes: r.Spec.MaxBytes, Dir: r.Spec.Dir, Placement: r.placement,
 		}
-		alone := measuring(func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
+		alone := measureFunc(func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
 			job.Plan = p
 			job.Plan.Beside, job.Plan.Bystanders = nil, nil // a peer reports no disturbances
 			return peer.Run(ctx, job, s)
 		})
 		return nil, func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
-			o, facts, err := alone.under(p.Beside)(ctx, p, s) // its process has all pressure from its beginning
+			o, facts, err := alone.withPressure(p.Beside)(ctx, p, s) // its process has all pressure from its beginning
 			if err != nil && o.Status != result.Interrupted {
 				o.Status, o.Reason = result.Failed, err.Error()
 			}
@@ -204,7 +204,7 @@ func (r Run) manifest() (result.Manifest, error) {
 		Pressure:   r.Pressure.String(),
 		Command:    r.Command,
 		WarmupNs:   r.Warmup.Nanoseconds(), DurationNs: r.Duration.Nanoseconds(), TickNs: measure.DefaultTick(r.Duration).Nanoseconds(),
-		Host: host.Collect(existing(r.Spec.Dir)),
+		Host: host.Collect(ExistingParent(r.Spec.Dir)),
 	}
 	for _, k := range r.Profiles {
 		m.Profiles = append(m.Profiles, string(k))
@@ -213,7 +213,7 @@ func (r Run) manifest() (result.Manifest, error) {
 }
 
 // existing is the nearest directory at or above dir that exists.
-func existing(dir string) string {
+func ExistingParent(dir string) string {
 	for !exists(dir) && filepath.Dir(dir) != dir {
 		dir = filepath.Dir(dir)
 	}

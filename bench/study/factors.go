@@ -93,8 +93,8 @@ func isLoad(name string) bool {
 
 // factorName adds a factor to a name, which becomes part of a path.
 func factorName(of, name, value string) string {
-	return of + "+" + name + "=" + noName.ReplaceAllString(value, "_")
+	return of + "+" + name + "=" + invalidNameChar.ReplaceAllString(value, "_")
 }
 
 // noName matches what names of results do not have.
-var noName = regexp.MustCompile(`[^A-Za-z0-9._=+-]`)
+var invalidNameChar = regexp.MustCompile(`[^A-Za-z0-9._=+-]`)

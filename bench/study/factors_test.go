@@ -28,7 +28,7 @@ func TestFactorsAreMultipliedOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan, err := s.Plan(Room{Disk: 1 << 40})
+	plan, err := s.Plan(Resources{Disk: 1 << 40})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestFactorsAreMultipliedOut(t *testing.T) {
 }
 
 func TestMoreBlocksShowSmallerDifferences(t *testing.T) {
-	if few, many, noisy := Shows(7, 0.1), Shows(20, 0.1), Shows(7, 0.5); few <= many || many <= 1.02 || noisy <= few {
+	if few, many, noisy := MinDetectableEffect(7, 0.1), MinDetectableEffect(20, 0.1), MinDetectableEffect(7, 0.5); few <= many || many <= 1.02 || noisy <= few {
 		t.Errorf("7 blocks show %.3f, 20 blocks %.3f, 7 of a noisy machine %.3f", few, many, noisy)
 	}
 }
@@ -79,7 +79,7 @@ func TestWrongFactorsAreRefused(t *testing.T) {
 			s, err = Parse([]byte(strings.Replace(factors, "size: [1KiB, 4KiB]", c.factors, 1)))
 		}
 		if err == nil {
-			_, err = s.Plan(Room{Disk: 1 << 40})
+			_, err = s.Plan(Resources{Disk: 1 << 40})
 		}
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.factors, err, c.want)

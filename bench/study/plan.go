@@ -22,7 +22,7 @@ import (
 )
 
 // Room is what the machine can give to one run, in bytes.
-type Room struct {
+type Resources struct {
 	Disk   int64 // free space below the store
 	Memory int64 // memory that is available without paging out; 0 if not known
 }
@@ -43,7 +43,7 @@ const (
 // Plan resolves a spec: it checks every cell, gives each its byte budget and
 // draws the order. All problems are joined, each with the place it is at.
 // Command, Start and Host of the study are left to the caller.
-func (s Spec) Plan(room Room) (result.Study, error) {
+func (s Spec) Plan(resources Resources) (result.Study, error) {
 	s, err := s.withDefaults().withFactors()
 	if err != nil {
 		return result.Study{}, fmt.Errorf("study %s: %w", s.Name, err)
@@ -73,7 +73,7 @@ func (s Spec) Plan(room Room) (result.Study, error) {
 	}
 	var byScenario [][]result.Cell
 	for i, sc := range s.Scenarios {
-		cells, err := s.cells(sc, configs, room)
+		cells, err := s.cells(sc, configs, resources)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("scenarios[%d]: %w", i, err))
 			continue
@@ -94,11 +94,11 @@ func (s Spec) Plan(room Room) (result.Study, error) {
 	}
 	study.Primary = s.Primary
 	for _, metric := range s.Primary {
-		if err := metricExists(metric, study.Cells); err != nil {
+		if err := checkMetric(metric, study.Cells); err != nil {
 			return result.Study{}, fmt.Errorf("study %s: primary: %w", s.Name, err)
 		}
 	}
-	if err := EnoughBlocks(study); err != nil && !s.Exploratory {
+	if err := CheckBlocks(study); err != nil && !s.Exploratory {
 		return result.Study{}, fmt.Errorf("study %s: %w", s.Name, err)
 	}
 	study.Order = s.slots(byScenario)
@@ -188,7 +188,7 @@ func ResolvePeer(o peer.Options, of scenario.Scenario, spec scenario.Spec, p pac
 }
 
 // cells makes one cell for each configuration.
-func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, room Room) ([]result.Cell, error) {
+func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resources) ([]result.Cell, error) {
 	found, err := scenario.Find(sc.Scenario)
 	if err != nil {
 		return nil, err
@@ -197,7 +197,7 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, room Room) ([]res
 	if err != nil {
 		return nil, fmt.Errorf("rate: %w", err)
 	}
-	beside, err := pressure.Parse(sc.Pressure)
+	pressures, err := pressure.Parse(sc.Pressure)
 	if err != nil {
 		return nil, err
 	}
@@ -207,11 +207,11 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, room Room) ([]res
 	spec := sc.spec(s.Seed)
 	warmup, duration := s.lengths(sc, found, pacer)
 	if spec.MaxBytes == 0 {
-		if spec.MaxBytes, err = Budget(found, spec.Workload, pacer, warmup+duration, room); err != nil {
+		if spec.MaxBytes, err = Budget(found, spec.Workload, pacer, warmup+duration, resources); err != nil {
 			return nil, err
 		}
 	}
-	if err := CheckBudget(found, spec.MaxBytes, room); err != nil {
+	if err := CheckBudget(found, spec.MaxBytes, resources); err != nil {
 		return nil, err
 	}
 	if time.Duration(sc.Control) >= duration {
@@ -221,17 +221,17 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, room Room) ([]res
 	var errs []error
 	for _, c := range configs {
 		var setErr error
-		spec.Options, setErr = sc.over(c)
+		spec.Options, setErr = sc.applyOptions(c)
 		resolved, err := found.Resolve(spec)
 		err = errors.Join(setErr, err)
 		if err == nil {
-			err = CheckRun(pacer, warmup, duration, resolved.Writers, room)
+			err = CheckRun(pacer, warmup, duration, resolved.Writers, resources)
 		}
 		var set any = resolved.Options
 		switch {
 		case err != nil:
 		case c.binary != nil:
-			set, err = c.binary.asCell(found.Name, c.spec.base(), c.spec.Set, sc.Set)
+			set, err = c.binary.cellOptions(found.Name, c.spec.base(), c.spec.Set, sc.Set)
 		case c.peer != nil:
 			set, err = ResolvePeer(*c.peer, found, resolved, pacer)
 		}
@@ -241,7 +241,7 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, room Room) ([]res
 		}
 		cell := result.Cell{
 			Name: sc.name() + "." + c.name, Label: c.name,
-			Scenario: sc.Scenario, Config: c.name, Pace: pacer.String(), Pressure: beside.String(),
+			Scenario: sc.Scenario, Config: c.name, Pace: pacer.String(), Pressure: pressures.String(),
 			WarmupNs: warmup.Nanoseconds(), DurationNs: duration.Nanoseconds(),
 		}
 		if c.binary != nil {
@@ -372,7 +372,7 @@ func (sc ScenarioSpec) only(configs []resolvedConfig, twin bool) ([]resolvedConf
 }
 
 // over puts the scenario's options over those of a configuration.
-func (sc ScenarioSpec) over(c resolvedConfig) (engine.Options, error) {
+func (sc ScenarioSpec) applyOptions(c resolvedConfig) (engine.Options, error) {
 	if c.peer != nil && len(sc.Set) > 0 {
 		return c.options, errors.New("set: the options of a scenario are this engine's, and the configuration is of a peer")
 	}

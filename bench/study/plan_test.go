@@ -18,7 +18,7 @@ import (
 )
 
 // plenty is room for anything these tests plan.
-var plenty = Room{Disk: 1 << 50, Memory: 1 << 50}
+var plenty = Resources{Disk: 1 << 50, Memory: 1 << 50}
 
 func plan(t *testing.T, text string) result.Study {
 	t.Helper()
@@ -134,8 +134,8 @@ func TestPlanRefusesTooFewBlocks(t *testing.T) {
 }
 
 func TestEveryBuiltInStudyCanBePlanned(t *testing.T) {
-	for _, s := range Named() {
-		if _, err := s.Plan(Room{Disk: 60 << 30, Memory: 20 << 30}); err != nil {
+	for _, s := range builtins() {
+		if _, err := s.Plan(Resources{Disk: 60 << 30, Memory: 20 << 30}); err != nil {
 			t.Error(err)
 		}
 		if s.Exploratory || s.Doc == "" {
@@ -187,7 +187,7 @@ func TestRunThatWouldMeasureNothingOrPagingIsRefused(t *testing.T) {
 	if err := CheckRun(slow, time.Second, time.Second, 1, plenty); err == nil || !strings.Contains(err.Error(), "no operation is due") {
 		t.Errorf("0.1/s for a second: %v", err)
 	}
-	if err := CheckRun(slow, 0, 20*time.Second, 4096, Room{Memory: 1 << 30}); err == nil || !strings.Contains(err.Error(), "4096 writers take 4096 MiB") {
+	if err := CheckRun(slow, 0, 20*time.Second, 4096, Resources{Memory: 1 << 30}); err == nil || !strings.Contains(err.Error(), "4096 writers take 4096 MiB") {
 		t.Errorf("4096 writers in 1 GiB: %v", err)
 	}
 	if err := CheckRun(slow, 0, 20*time.Second, 1, plenty); err != nil {
@@ -199,11 +199,11 @@ func TestRunThatWouldMeasureNothingOrPagingIsRefused(t *testing.T) {
 // has enough operations for the percentile that it is read for, and keeps to its
 // time on a machine like those it was seen on.
 func TestPlanOfQuickFitsItsPromise(t *testing.T) {
-	spec, ok := FindNamed("quick")
+	spec, ok := Builtin("quick")
 	if !ok {
 		t.Fatal("there is no study quick")
 	}
-	study, err := spec.Plan(Room{Disk: 20 << 30, Memory: 4 << 30})
+	study, err := spec.Plan(Resources{Disk: 20 << 30, Memory: 4 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -287,26 +287,26 @@ func TestBudget(t *testing.T) {
 		t.Fatal(err)
 	}
 	needs := int64(1_000_000 * record)
-	got, err := Budget(s, w, open, 10*time.Second, Room{Disk: 100 * GiB, Memory: GiB})
+	got, err := Budget(s, w, open, 10*time.Second, Resources{Disk: 100 * GiB, Memory: GiB})
 	if err != nil || got < needs || got > needs*11/10 {
 		t.Errorf("open loop: budget is %d, %v; want %d and a little more", got, err, needs)
 	}
-	if _, err := Budget(s, w, open, 10*time.Second, Room{Disk: 2 * needs}); err == nil || !strings.Contains(err.Error(), "more than half") {
+	if _, err := Budget(s, w, open, 10*time.Second, Resources{Disk: 2 * needs}); err == nil || !strings.Contains(err.Error(), "more than half") {
 		t.Errorf("open loop on a small disk: %v, want an error", err)
 	}
 	for _, c := range []struct {
-		name string
-		room Room
-		want int64
+		name      string
+		resources Resources
+		want      int64
 	}{
 		{"plenty", plenty, s.MaxBytes},
-		{"small disk", Room{Disk: 2 * GiB, Memory: 100 * GiB}, GiB},
-		{"small memory", Room{Disk: 100 * GiB, Memory: 2 * GiB}, GiB / 2},
-		{"a little more memory", Room{Disk: 100 * GiB, Memory: 2*GiB + 4096*977}, GiB / 2},
-		{"memory not known", Room{Disk: 2 * GiB}, GiB},
-		{"nothing", Room{}, 1},
+		{"small disk", Resources{Disk: 2 * GiB, Memory: 100 * GiB}, GiB},
+		{"small memory", Resources{Disk: 100 * GiB, Memory: 2 * GiB}, GiB / 2},
+		{"a little more memory", Resources{Disk: 100 * GiB, Memory: 2*GiB + 4096*977}, GiB / 2},
+		{"memory not known", Resources{Disk: 2 * GiB}, GiB},
+		{"nothing", Resources{}, 1},
 	} {
-		if got, err := Budget(s, w, pace.Closed{}, time.Hour, c.room); err != nil || got != c.want {
+		if got, err := Budget(s, w, pace.Closed{}, time.Hour, c.resources); err != nil || got != c.want {
 			t.Errorf("closed loop, %s: budget is %d, %v; want %d", c.name, got, err, c.want)
 		}
 	}

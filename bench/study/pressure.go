@@ -20,12 +20,12 @@ type starter = func(context.Context) (ended func() error, err error)
 
 // beside returns what puts a set of pressure on; nil for none. What it really did
 // is added to reports when it has ended.
-func (r Run) beside(set pressure.Set, instance measure.Instance, reports *[]result.Pressure) starter {
+func (r Run) pressureStarter(set pressure.Set, instance measure.Instance, reports *[]result.Pressure) starter {
 	if len(set) == 0 {
 		return nil
 	}
 	return func(ctx context.Context) (func() error, error) {
-		session, err := set.Start(ctx, pressureOn(instance, filepath.Dir(r.Spec.Dir)))
+		session, err := set.Start(ctx, pressureEnv(instance, filepath.Dir(r.Spec.Dir)))
 		if err != nil {
 			return nil, err
 		}
@@ -41,7 +41,7 @@ func (r Run) beside(set pressure.Set, instance measure.Instance, reports *[]resu
 
 // prefaulted returns start, which may be nil, with the run's prefault before it. A prefault that
 // falls short is a warning.
-func (r Run) prefaulted(start starter) starter {
+func (r Run) withPrefault(start starter) starter {
 	want := r.Spec.PrefaultBytes
 	if want == 0 {
 		return start
@@ -63,7 +63,7 @@ func (r Run) prefaulted(start starter) starter {
 }
 
 // under returns m with pressure on from before its store is set up until that is closed.
-func (m measuring) under(start starter) measuring {
+func (m measureFunc) withPressure(start starter) measureFunc {
 	if start == nil {
 		return m
 	}
@@ -82,8 +82,8 @@ func (m measuring) under(start starter) measuring {
 }
 
 // pressureOn is where pressure on a run is put: on the disk of dir.
-func pressureOn(instance measure.Instance, dir string) pressure.Env {
-	env := pressure.Env{Dir: existing(dir)}
+func pressureEnv(instance measure.Instance, dir string) pressure.Env {
+	env := pressure.Env{Dir: ExistingParent(dir)}
 	if h, ok := instance.(scenario.Holder); ok {
 		env.Holder = holder{h}
 	}
@@ -92,14 +92,14 @@ func pressureOn(instance measure.Instance, dir string) pressure.Env {
 
 // PressureMissing returns what of a run's pressure cannot be as it was asked for, and
 // why.
-func (r Run) PressureMissing() []string {
-	instance, _ := r.measured()
-	return r.Pressure.Missing(pressureOn(instance, r.Root))
+func (r Run) PressureWarnings() []string {
+	instance, _ := r.target()
+	return r.Pressure.Missing(pressureEnv(instance, r.Root))
 }
 
 // PressureMissing is Run.PressureMissing of all cells of a study whose stores will
 // be below root, each complaint once.
-func PressureMissing(study *result.Study, root string) ([]string, error) {
+func PressureWarnings(study *result.Study, root string) ([]string, error) {
 	var all []string
 	spec, err := SpecOf(study)
 	if err != nil {
@@ -114,7 +114,7 @@ func PressureMissing(study *result.Study, root string) ([]string, error) {
 			return nil, err
 		}
 		r.Root = root
-		all = append(all, r.PressureMissing()...)
+		all = append(all, r.PressureWarnings()...)
 	}
 	slices.Sort(all)
 	return slices.Compact(all), nil

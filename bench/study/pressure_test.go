@@ -29,7 +29,7 @@ func TestExecutePutsPressureOn(t *testing.T) {
 	for _, interrupted := range []bool{false, true} {
 		ctx, cancel := context.WithCancel(t.Context())
 		r := under(t, smallRun(t, "1000", 300*time.Millisecond), asked)
-		if missing := r.PressureMissing(); len(missing) > 0 {
+		if missing := r.PressureWarnings(); len(missing) > 0 {
 			t.Errorf("missing: %q", missing)
 		}
 		if interrupted {
@@ -59,7 +59,7 @@ func TestPressureThatCannotBeIsAFailure(t *testing.T) {
 	if r.Scenario, err = scenario.Find("baseline_mmap"); err != nil {
 		t.Fatal(err)
 	}
-	if missing := r.PressureMissing(); len(missing) != 1 || !strings.Contains(missing[0], "no records") {
+	if missing := r.PressureWarnings(); len(missing) != 1 || !strings.Contains(missing[0], "no records") {
 		t.Errorf("missing: %q", missing)
 	}
 	run, _ := execute(t, t.Context(), r)
@@ -80,7 +80,7 @@ scenarios:
   - {scenario: baseline_mmap, pressure: held-readers=1}
   - {scenario: append, pressure: held-readers=1}
 `)
-	missing, err := PressureMissing(&study, t.TempDir())
+	missing, err := PressureWarnings(&study, t.TempDir())
 	if err != nil || len(missing) != 1 || !strings.Contains(missing[0], "no records") {
 		t.Errorf("missing: %q, %v; want one complaint, of the baseline", missing, err)
 	}
@@ -130,11 +130,11 @@ scenarios:
 }
 
 func TestPlanOfDestroyStrategies(t *testing.T) {
-	spec, ok := FindNamed("destroy-strategies")
+	spec, ok := Builtin("destroy-strategies")
 	if !ok {
 		t.Fatal("there is no study destroy-strategies")
 	}
-	study, err := spec.Plan(Room{Disk: 20 << 30, Memory: 8 << 30})
+	study, err := spec.Plan(Resources{Disk: 20 << 30, Memory: 8 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +179,7 @@ func TestPrefaultTouchesMemoryBeforeThePressure(t *testing.T) {
 	log, r := &warningLog{}, Run{}
 	r.Spec.PrefaultBytes, r.Spec.Options.Logger = largePages<<21, log.logger()
 	before, met := faults(), int64(-1)
-	_, err := r.prefaulted(func(context.Context) (func() error, error) {
+	_, err := r.withPrefault(func(context.Context) (func() error, error) {
 		met = faults() - before
 		return nil, nil
 	})(t.Context())

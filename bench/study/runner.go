@@ -27,14 +27,14 @@ type Runner struct {
 	Limit    time.Duration // for this call of Run; see Spec.Limit. 0 for none
 	// Begin is called before each slot that is run, with how many of the order
 	// are behind it, skipped ones included. Nil is allowed.
-	Begin func(slot result.Slot, behind int)
+	Begin func(slot result.Slot, done int)
 	// Ended is called after each slot that was run. Nil is allowed.
 	Ended func(slot result.Slot, m result.Manifest)
 	// Dropped is called when a block is dropped, with the reason. Nil is allowed.
 	Dropped func(block int, why string)
 	// LeftOut is called with the scenarios that are left out of all blocks but the
 	// first; see fitting. Nil is allowed.
-	LeftOut func(scenarios []string)
+	ScenariosSkipped func(scenarios []string)
 
 	synced chan struct{} // closed when the last sync of rest has ended; nil before the first
 }
@@ -47,7 +47,7 @@ type Tally struct {
 	OK, Invalid, Failed int
 	Unavailable         int // nothing was measured: something is not on this machine
 	Resumed             int // of these, those that an earlier call ran
-	Left                int // not run, because of the limit
+	Skipped             int // not run, because of the limit
 	Reasons             []string
 }
 
@@ -67,7 +67,7 @@ func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err err
 		return tally, fmt.Errorf("run study %s: %w", dir.Path, err)
 	}
 	defer func() { err = errors.Join(err, lock.Release()) }()
-	watch := blockWatch{limit: r.Limit, start: time.Now()}
+	watch := blockTimer{limit: r.Limit, start: time.Now()}
 	blocks := slices.Collect(byBlock(dir.Study.Order))
 	planned := len(blocks)
 	took := make(map[string]time.Duration) // by scenario, in the first block
@@ -75,9 +75,9 @@ func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err err
 		slots := blocks[i]
 		counted, loads, err := r.block(ctx, dir, slots, took, func() bool { return watch.mayBegin(i+1, time.Since(watch.start)) })
 		if i == 0 && r.Limit > 0 && counted.Resumed == 0 {
-			tally.Left += r.leaveOut(dir.Study, blocks[1:], took, r.Limit-time.Since(watch.start))
+			tally.Skipped += r.skipScenarios(dir.Study, blocks[1:], took, r.Limit-time.Since(watch.start))
 		}
-		why := spoiled(loads)
+		why := dropReason(loads)
 		if err != nil || why == "" || counted.Resumed == len(slots) {
 			tally.add(counted)
 			if err != nil {
@@ -94,7 +94,7 @@ func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err err
 		if i < planned {
 			blocks = append(blocks, slots)
 		} else {
-			tally.Left += len(slots)
+			tally.Skipped += len(slots)
 		}
 	}
 	return tally, nil
@@ -102,7 +102,7 @@ func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err err
 
 // leaveOut removes from blocks the scenarios that do not fit, and returns the number of
 // runs removed.
-func (r *Runner) leaveOut(study *result.Study, blocks [][]result.Slot, took map[string]time.Duration, left time.Duration) (runs int) {
+func (r *Runner) skipScenarios(study *result.Study, blocks [][]result.Slot, took map[string]time.Duration, left time.Duration) (runs int) {
 	scenarioOf := make(map[string]string, len(study.Cells))
 	var scenarios []string
 	for _, c := range study.Cells {
@@ -111,7 +111,7 @@ func (r *Runner) leaveOut(study *result.Study, blocks [][]result.Slot, took map[
 			scenarios = append(scenarios, c.Scenario)
 		}
 	}
-	n := fitting(scenarios, took, min(len(blocks), blocksNeeded(*study)-1), left)
+	n := scenariosThatFit(scenarios, took, min(len(blocks), blocksNeeded(*study)-1), left)
 	if n == len(scenarios) {
 		return 0
 	}
@@ -121,8 +121,8 @@ func (r *Runner) leaveOut(study *result.Study, blocks [][]result.Slot, took map[
 		})
 		runs += len(slots) - len(blocks[i])
 	}
-	if r.LeftOut != nil {
-		r.LeftOut(scenarios[n:])
+	if r.ScenariosSkipped != nil {
+		r.ScenariosSkipped(scenarios[n:])
 	}
 	return runs
 }
@@ -131,7 +131,7 @@ func (r *Runner) leaveOut(study *result.Study, blocks [][]result.Slot, took map[
 // more blocks in the time left, if each run takes a tenth longer than before. With
 // enough blocks some scenarios reach a conclusion; with a few blocks none does. The choice
 // depends on the times alone and not on results.
-func fitting(scenarios []string, took map[string]time.Duration, blocks int, left time.Duration) int {
+func scenariosThatFit(scenarios []string, took map[string]time.Duration, blocks int, left time.Duration) int {
 	need := time.Duration(0)
 	for i, s := range scenarios {
 		need += took[s] * time.Duration(blocks) * 11 / 10
@@ -164,13 +164,13 @@ func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot, took map[string]time.Duration, mayBegin func() bool) (tally Tally, loads []*result.Load, err error) {
 	count := func(slot result.Slot, m result.Manifest) {
 		tally.count(slot, m)
-		if m.End != nil && time.Duration(m.DurationNs)*time.Duration(len(slots)) >= shortestJudged {
+		if m.End != nil && time.Duration(m.DurationNs)*time.Duration(len(slots)) >= minBlockLength {
 			loads = append(loads, m.End.Load)
 		}
 	}
 	for _, slot := range slots {
 		m, err := result.ReadManifest(dir.RunPath(slot.Cell, slot.Block))
-		if err == nil && stands(m) {
+		if err == nil && isFinal(m) {
 			tally.Resumed++
 			count(slot, m)
 			continue
@@ -179,7 +179,7 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 			return tally, loads, err
 		}
 		if !mayBegin() {
-			tally.Left++
+			tally.Skipped++
 			continue
 		}
 		begun := time.Now()
@@ -200,7 +200,7 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 			return tally, loads, fmt.Errorf("cell %s, block %d: %s", slot.Cell, slot.Block, m.Reason())
 		}
 		count(slot, m)
-		if err := r.rest(ctx); err != nil {
+		if err := r.settle(ctx); err != nil {
 			return tally, loads, err
 		}
 		if cell, ok := dir.Study.Cell(slot.Cell); ok {
@@ -215,31 +215,31 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 //
 // Note: throttling drops no block. A CPU quota is the same in a repetition, and how hard it hits
 // depends on the configuration. Own time leaves it out, and the report has it as a column.
-const mostSteal = 0.25
+const maxSteal = 0.25
 
 // shortestJudged exempts very short blocks: a run counts in that average if its planned window,
 // times the runs of its block, is at least this long. The kernel reports steal in steps of 10 ms,
 // and a few of them would spoil a shorter block.
-const shortestJudged = 500 * time.Millisecond
+const minBlockLength = 500 * time.Millisecond
 
 // spoiled states why a block must be dropped, whole; "" if it stands. It sees nothing
 // of what the targets did.
-func spoiled(loads []*result.Load) string {
+func dropReason(loads []*result.Load) string {
 	sum, n := 0.0, 0
 	for _, l := range loads {
 		if l != nil && l.Steal != nil {
 			sum, n = sum+*l.Steal, n+1
 		}
 	}
-	if steal := sum / float64(max(n, 1)); steal > mostSteal {
-		return fmt.Sprintf("the host took %.0f %% of the processor time, more than %.0f %%", 100*steal, 100*mostSteal)
+	if steal := sum / float64(max(n, 1)); steal > maxSteal {
+		return fmt.Sprintf("the host took %.0f %% of the processor time, more than %.0f %%", 100*steal, 100*maxSteal)
 	}
 	return ""
 }
 
 // blockWatch decides whether there is time for another block, from the longest
 // one so far.
-type blockWatch struct {
+type blockTimer struct {
 	limit   time.Duration
 	start   time.Time
 	block   int // under way; 0 before the first
@@ -250,7 +250,7 @@ type blockWatch struct {
 
 // mayBegin is asked before each slot that is to be run. Once it has refused a
 // block it refuses all.
-func (w *blockWatch) mayBegin(block int, elapsed time.Duration) bool {
+func (w *blockTimer) mayBegin(block int, elapsed time.Duration) bool {
 	if block == w.block || w.limit == 0 || w.over {
 		return !w.over
 	}
@@ -273,12 +273,12 @@ func (r *Runner) run(ctx context.Context, dir *result.Dir, slot result.Slot) (re
 
 // longestSync bounds the wait for a sync. The files of the run are removed by then; what
 // is left to write back belongs to others, and beside a compiler it never ends.
-const longestSync = 200 * time.Millisecond
+const maxSyncWait = 200 * time.Millisecond
 
 // rest brings the machine back to where the last run found it: everything is written
 // back, or longestSync has passed, then nothing happens for a while. The page cache of
 // the run's files went when they were removed.
-func (r *Runner) rest(ctx context.Context) error {
+func (r *Runner) settle(ctx context.Context) error {
 	if r.synced == nil || isClosed(r.synced) {
 		r.synced = make(chan struct{})
 		go func(done chan struct{}) {
@@ -290,7 +290,7 @@ func (r *Runner) rest(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-r.synced:
-	case <-time.After(longestSync):
+	case <-time.After(maxSyncWait):
 	}
 	select {
 	case <-ctx.Done():
@@ -315,7 +315,7 @@ func (t *Tally) add(o Tally) {
 	t.Failed += o.Failed
 	t.Unavailable += o.Unavailable
 	t.Resumed += o.Resumed
-	t.Left += o.Left
+	t.Skipped += o.Skipped
 	t.Reasons = append(t.Reasons, o.Reasons...)
 }
 

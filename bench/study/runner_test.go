@@ -91,9 +91,9 @@ func TestRunnerFollowsTheOrder(t *testing.T) {
 	ended := 0
 	r := Runner{
 		Launch: pretend(result.OK),
-		Begin: func(slot result.Slot, behind int) {
-			if behind != len(begun) {
-				t.Errorf("slot %d begins with %d behind it", len(begun), behind)
+		Begin: func(slot result.Slot, done int) {
+			if done != len(begun) {
+				t.Errorf("slot %d begins with %d behind it", len(begun), done)
 			}
 			begun = append(begun, slot)
 		},
@@ -171,7 +171,7 @@ func TestRunnerGoesOnAfterFailedAndInvalidRuns(t *testing.T) {
 
 func TestBlockWatchLetsNoBlockOverrunTheLimit(t *testing.T) {
 	at := func(s int) time.Duration { return time.Duration(s) * time.Second }
-	w := blockWatch{limit: at(30)}
+	w := blockTimer{limit: at(30)}
 	for _, c := range []struct {
 		block, elapsed int
 		want           bool
@@ -186,7 +186,7 @@ func TestBlockWatchLetsNoBlockOverrunTheLimit(t *testing.T) {
 			t.Errorf("block %d after %d s: %v, want %v", c.block, c.elapsed, got, c.want)
 		}
 	}
-	long := blockWatch{}
+	long := blockTimer{}
 	for block := range 5 {
 		if !long.mayBegin(block+1, time.Duration(block)*time.Hour) {
 			t.Errorf("without a limit block %d is refused", block+1)
@@ -206,7 +206,7 @@ func TestScenariosThatDoNotFitAreLeftOut(t *testing.T) {
 		{40 * time.Second, 1},
 		{0, 1}, // at least one
 	} {
-		if got := fitting(scenarios, took, 6, c.left); got != c.want {
+		if got := scenariosThatFit(scenarios, took, 6, c.left); got != c.want {
 			t.Errorf("%v left: %d scenarios, want %d", c.left, got, c.want)
 		}
 	}
@@ -214,14 +214,14 @@ func TestScenariosThatDoNotFitAreLeftOut(t *testing.T) {
 
 // Goal: a study gives up its spare blocks before it gives up a scenario.
 func TestSpareBlocksGoBeforeAScenario(t *testing.T) {
-	spec, _ := FindNamed("quick")
-	study, err := spec.Plan(Room{Disk: 20 << 30, Memory: 4 << 30})
+	spec, _ := Builtin("quick")
+	study, err := spec.Plan(Resources{Disk: 20 << 30, Memory: 4 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
 	took := map[string]time.Duration{"append": 4 * time.Second, "dispatch": 3 * time.Second, "lookup": 2 * time.Second, "destroy": time.Second}
 	for left, want := range map[time.Duration]int{66 * time.Second: 0, 65 * time.Second: 7 * 4} { // six more blocks make seven
-		if got := new(Runner).leaveOut(&study, slices.Collect(byBlock(study.Order))[1:], took, left); got != want {
+		if got := new(Runner).skipScenarios(&study, slices.Collect(byBlock(study.Order))[1:], took, left); got != want {
 			t.Errorf("%v left: %d runs are left out, want %d", left, got, want)
 		}
 	}
@@ -231,12 +231,12 @@ func TestRunnerLeavesWhatTheLimitForbids(t *testing.T) {
 	dir := create(t, tiny)
 	r := Runner{Launch: pretend(result.OK), Limit: time.Nanosecond}
 	tally, err := r.Run(t.Context(), dir)
-	if err != nil || tally.OK != 3 || tally.Left != 3 {
+	if err != nil || tally.OK != 3 || tally.Skipped != 3 {
 		t.Errorf("tally is %+v, %v; want one block of three cells run and one left", tally, err)
 	}
 	r.Limit = 0
 	tally, err = r.Run(t.Context(), dir)
-	if err != nil || tally.OK != 6 || tally.Resumed != 3 || tally.Left != 0 {
+	if err != nil || tally.OK != 6 || tally.Resumed != 3 || tally.Skipped != 0 {
 		t.Errorf("going on: tally is %+v, %v; want the other block run", tally, err)
 	}
 }
@@ -368,7 +368,7 @@ func TestSpoiledBlockIsDroppedWholeAndRepeated(t *testing.T) {
 		},
 	}
 	tally, err := r.Run(t.Context(), dir)
-	if err != nil || tally.OK != 3 || tally.Left != 3 || fmt.Sprint(dropped) != "[1 2 2]" {
+	if err != nil || tally.OK != 3 || tally.Skipped != 3 || fmt.Sprint(dropped) != "[1 2 2]" {
 		t.Errorf("tally is %+v, %v, dropped %v; want block 1 repeated, and block 2 left out after two attempts", tally, err, dropped)
 	}
 	runs, err := dir.Runs()
@@ -398,7 +398,7 @@ func TestSpoiled(t *testing.T) {
 		{[]*result.Load{{Steal: share(0.9)}, nil, {Steal: share(0.2)}}, true},
 		{[]*result.Load{{Throttled: share(0.2)}, {Throttled: share(0.9)}}, false},
 	} {
-		if why := spoiled(c.loads); (why != "") != c.want {
+		if why := dropReason(c.loads); (why != "") != c.want {
 			t.Errorf("%v: %q, want spoiled %v", c.loads, why, c.want)
 		}
 	}

@@ -19,29 +19,29 @@ import (
 type sink struct {
 	writer *result.Writer
 	// observe sees every tick before it is written; nil is allowed.
-	observe func(result.Tick)
-	kept    []func() error // ticks and outliers not yet written, in order
-	ticks   int            // of kept
-	written time.Time      // end of the last tick that was written
-	parted  bool           // some ticks are written and no longer kept
+	observe       func(result.Tick)
+	buffered      []func() error // ticks and outliers not yet written, in order
+	ticks         int            // of kept
+	written       time.Time      // end of the last tick that was written
+	partlyWritten bool           // some ticks are written and no longer kept
 }
 
 // keptFor is how much of a run is kept in memory, more than a run of the usual
 // five seconds; keptTicks bounds it for short ticks.
 const (
-	keptFor   = 6 * time.Second
-	keptTicks = 64
+	bufferTime  = 6 * time.Second
+	bufferTicks = 64
 )
 
 // flush writes what is kept, and keeps it if that fails.
 func (s *sink) flush() error {
-	for _, write := range s.kept {
+	for _, write := range s.buffered {
 		if err := write(); err != nil {
 			return err
 		}
 	}
-	s.parted = s.parted || len(s.kept) > 0
-	s.kept, s.ticks = nil, 0
+	s.partlyWritten = s.partlyWritten || len(s.buffered) > 0
+	s.buffered, s.ticks = nil, 0
 	return nil
 }
 
@@ -49,11 +49,11 @@ func (s *sink) Tick(t result.Tick) error {
 	if s.observe != nil {
 		s.observe(t)
 	}
-	s.kept = append(s.kept, func() error { return s.writer.Tick(t) })
+	s.buffered = append(s.buffered, func() error { return s.writer.Tick(t) })
 	if s.written.IsZero() {
 		s.written = t.Start
 	}
-	if s.ticks++; s.ticks < keptTicks && t.End.Sub(s.written) < keptFor {
+	if s.ticks++; s.ticks < bufferTicks && t.End.Sub(s.written) < bufferTime {
 		return nil
 	}
 	s.written = t.End
@@ -61,6 +61,6 @@ func (s *sink) Tick(t result.Tick) error {
 }
 
 func (s *sink) Outlier(o result.Outlier) error {
-	s.kept = append(s.kept, func() error { return s.writer.Outlier(o) })
+	s.buffered = append(s.buffered, func() error { return s.writer.Outlier(o) })
 	return nil
 }

@@ -233,7 +233,7 @@ func Parse(text []byte) (Spec, error) {
 	if err := d.Decode(&s); errors.Is(err, io.EOF) {
 		return Spec{}, errors.New("is empty")
 	} else if err != nil {
-		return Spec{}, cmp.Or(checkValues(text), withProposal(err))
+		return Spec{}, cmp.Or(checkValues(text), withSuggestion(err))
 	}
 	if err := d.Decode(new(any)); !errors.Is(err, io.EOF) {
 		return Spec{}, errors.New("holds more than one document")
@@ -242,7 +242,7 @@ func Parse(text []byte) (Spec, error) {
 }
 
 // withProposal adds to the error about an unknown field what may have been meant.
-func withProposal(err error) error {
+func withSuggestion(err error) error {
 	var unknown *yaml.UnknownFieldError
 	if !errors.As(err, &unknown) {
 		return err
@@ -266,7 +266,7 @@ func withProposal(err error) error {
 
 // aboveZero are the fields that a file must not set to 0: in a Spec 0 means that the file has
 // no such field, and the default holds.
-var aboveZero = []string{"blocks", "duration", "writers", "topics", "queues", "keysPerMessage", "maxBytes"}
+var positiveFields = []string{"blocks", "duration", "writers", "topics", "queues", "keysPerMessage", "maxBytes"}
 
 // checkValues returns an error, with its place, for each value that the decoder would
 // change without a word (a fraction is cut off, a zero becomes the default) or refuse
@@ -324,7 +324,7 @@ func checkValue(key string, field reflect.Type, t *token.Token) error {
 	if err != nil {
 		return fmt.Errorf("got %s, want a whole number", t.Value)
 	}
-	if value.IsZero() && slices.Contains(aboveZero, key) {
+	if value.IsZero() && slices.Contains(positiveFields, key) {
 		return fmt.Errorf("got %s, want more; without the line the default holds", t.Value)
 	}
 	return nil
@@ -342,12 +342,10 @@ func (s Spec) withDefaults() Spec {
 		s.Duration = Duration(10 * time.Second)
 	}
 	if s.Cooldown == nil {
-		s.Cooldown = pointer(Duration(500 * time.Millisecond))
+		s.Cooldown = new(Duration(500 * time.Millisecond))
 	}
 	if s.AA == nil {
-		s.AA = pointer(true)
+		s.AA = new(true)
 	}
 	return s
 }
-
-func pointer[T any](v T) *T { return &v }

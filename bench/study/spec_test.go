@@ -84,7 +84,7 @@ func TestSpecSurvivesJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got Spec
-	if err := strict(b, &got); err != nil {
+	if err := decodeStrict(b, &got); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b workload.Sizes) bool { return a.String() == b.String() })); diff != "" {

@@ -50,7 +50,7 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	if _, err := pace.Parse(fmt.Sprint(c.To)); err != nil {
 		return usage(fmt.Errorf("--to: %w", err))
 	}
-	s, err := capacity.New(spec, c.Until, capacity.Range{First: float64(c.From), Most: float64(c.To), Resolution: c.Resolution})
+	s, err := capacity.New(spec, c.Until, capacity.Range{First: float64(c.From), Max: float64(c.To), Resolution: c.Resolution})
 	if err != nil {
 		return usage(err)
 	}
@@ -65,7 +65,7 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	}
 	p := newProgress(con.stderr, c.Quiet, usualRounds, con.statusEvery)
 	p.note("capacity: %s for at most %s, into %s", s.Condition, c.Limit, out)
-	removeLeftStores(p, cmp.Or(c.Dir, c.Out))
+	removeStaleStores(p, cmp.Or(c.Dir, c.Out))
 	for _, o := range study.Peers(&plan) {
 		askPeer(ctx, p, o)
 	}
@@ -102,12 +102,12 @@ func (c *capacityCommand) spec() (spec study.Spec, err error) {
 
 func (c *capacityCommand) plan(round study.Spec) (result.Study, error) {
 	where := cmp.Or(c.Dir, c.Out)
-	room, err := study.RoomAt(where)
+	resources, err := study.ResourcesAt(where)
 	if err != nil {
 		return result.Study{}, err
 	}
-	plan, err := round.Plan(room)
-	plan.Host = host.Collect(existingParent(where))
+	plan, err := round.Plan(resources)
+	plan.Host = host.Collect(study.ExistingParent(where))
 	return plan, err
 }
 
@@ -203,9 +203,9 @@ func printCapacity(out io.Writer, s *capacity.Study) error {
 		case !a.Ended:
 			fmt.Fprintf(w, "%s: the search was cut short.\n", a.Config)
 		case a.Rate == 0:
-			fmt.Fprintf(w, "%s: an end is open; the search is limited to rates from %s to %s.\n", a.Config, rate(s.Least), rate(s.Most))
+			fmt.Fprintf(w, "%s: an end is open; the search is limited to rates from %s to %s.\n", a.Config, rate(s.Min), rate(s.Max))
 		}
-		if slices.ContainsFunc(a.Probes, func(p capacity.Probe) bool { return p.Behind && p.Rate == a.High }) {
+		if slices.ContainsFunc(a.Probes, func(p capacity.Probe) bool { return p.Lagging && p.Rate == a.High }) {
 			fmt.Fprintf(w, "%s: at the upper end runs met the bound but fell behind the schedule; the limit may be the generator's.\n", a.Config)
 		}
 	}

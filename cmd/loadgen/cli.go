@@ -70,7 +70,7 @@ func (c console) program() commandline.Program {
 		Name:        "loadgen",
 		Description: "Measure a message store under a known load and compare configurations. Without arguments: the study quick, about 60 s. --listen 127.0.0.1:6060 shows runs at that address while they are on.",
 		Commands:    &commandLine{},
-		Words:       map[string][]string{"file": study.Names()},
+		Words:       map[string][]string{"file": study.BuiltinNames()},
 		Stdout:      c.stdout, Stderr: c.stderr,
 	}
 	for _, s := range scenario.All {

@@ -24,7 +24,7 @@ type doctorCommand struct {
 func (c *doctorCommand) Run(ctx context.Context, con console) error {
 	facts := host.Collect(c.Dir)
 	findings := append(study.Calibrate(ctx, facts).Check(facts), peerFinding(ctx))
-	for _, path := range append(study.LeftStores(c.Dir), study.LeftStores(filepath.Join(c.Dir, "results"))...) {
+	for _, path := range append(study.StaleStores(c.Dir), study.StaleStores(filepath.Join(c.Dir, "results"))...) {
 		findings = append(findings, host.Finding{
 			Severity: host.Note, What: "a run that was killed left its store in " + path, Why: "it takes disk space",
 			Mend: report.Quote([]string{"rm", "-r", path}) + ", or let the next run with its store there remove it",

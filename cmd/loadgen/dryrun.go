@@ -18,7 +18,7 @@ const perRun = 350 * time.Millisecond
 
 // printPlan prints what a study would do from where it is, and how large a difference would show.
 func printPlan(w io.Writer, dir *result.Dir, spec study.Spec) error {
-	s, left := dir.Study, study.Left(dir)
+	s, left := dir.Study, study.Remaining(dir)
 	fmt.Fprintf(w, "Study %s: %d cells in %d blocks, %d runs", s.Title(), len(s.Cells), s.OwnBlocks(), len(s.Order))
 	if done := len(s.Order) - len(left); done > 0 {
 		fmt.Fprintf(w, ", %d of them done", done)
@@ -51,7 +51,7 @@ func printPlan(w io.Writer, dir *result.Dir, spec study.Spec) error {
 		fmt.Fprintf(w, ", and no block begins that would end after %s", limit)
 	}
 	fmt.Fprintf(w, ".\nBytes: at most %s at a time, %s in all.\n", host.Size(largest), host.Size(written))
-	if err := study.EnoughBlocks(*s); err != nil {
+	if err := study.CheckBlocks(*s); err != nil {
 		fmt.Fprintf(w, "Conclusions: none, since %v.\n", err)
 		return nil
 	}
@@ -61,7 +61,7 @@ func printPlan(w io.Writer, dir *result.Dir, spec study.Spec) error {
 	}
 	fmt.Fprintf(w, "Smallest difference that %s would show, by how much the ratio of two equal runs varies from block to block:\n", blocks)
 	for _, percent := range []int{2, 10, 50} {
-		fmt.Fprintf(w, "  %3.0f %%  where it varies by %d %%\n", 100*(study.Shows(s.Blocks, float64(percent)/100)-1), percent)
+		fmt.Fprintf(w, "  %3.0f %%  where it varies by %d %%\n", 100*(study.MinDetectableEffect(s.Blocks, float64(percent)/100)-1), percent)
 	}
 	return nil
 }

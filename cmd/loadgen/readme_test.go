@@ -18,9 +18,6 @@ func readDocuments(t *testing.T) string {
 	var all []byte
 	for _, path := range []string{"../../README.md", "../../bench/README.md"} {
 		text, err := os.ReadFile(path)
-		if os.IsNotExist(err) && path != "../../README.md" {
-			continue // TODO: fail once the user guide has moved to bench/README.md.
-		}
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,7 +60,7 @@ func checkStudyCommand(t *testing.T, args []string) {
 	if _, err := (console{}).program().Parse(args); err != nil {
 		t.Fatal(err)
 	}
-	if len(args) > 1 && regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(args[1]) && !slices.Contains(study.Names(), args[1]) {
+	if len(args) > 1 && regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(args[1]) && !slices.Contains(study.BuiltinNames(), args[1]) {
 		t.Errorf("there is no built-in study %s", args[1])
 	}
 }
@@ -115,7 +112,7 @@ func planStudy(t *testing.T, text string) {
 	for i := range spec.Configs {
 		spec.Configs[i].Binary = ""
 	}
-	if _, err := spec.Plan(study.Room{Disk: 100 << 30}); err != nil {
+	if _, err := spec.Plan(study.Resources{Disk: 100 << 30}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -291,7 +291,7 @@ func TestLinkOutOfAResultIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan, err := spec.Plan(study.Room{})
+	plan, err := spec.Plan(study.Resources{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -320,7 +320,7 @@ func TestLinkOutOfAResultIsRefused(t *testing.T) {
 // Goal: a study of which every block was dropped has no run and no reason in its tally, and
 // once panicked on that.
 func TestStudyWithoutABlockEndsWithAReason(t *testing.T) {
-	err := new(studyCommand).verdict(study.Tally{Left: 6}, 6, study.Spec{}, nil)
+	err := new(studyCommand).verdict(study.Tally{Skipped: 6}, 6, study.Spec{}, nil)
 	if exitCode(err) != exitInvalid || !strings.Contains(err.Error(), "every block was dropped") {
 		t.Errorf("exit code %d: %v", exitCode(err), err)
 	}

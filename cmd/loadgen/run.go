@@ -185,11 +185,11 @@ func (c *runCommand) plan() (study.Run, error) {
 			Seed: c.Seed, Body: c.Size, Compressible: c.Compressible, Topics: c.Topics, Queues: c.Queues, Tags: c.Tags, Keys: c.Keys,
 		},
 	}
-	room, err := study.RoomAt(cmp.Or(c.Dir, "."))
+	resources, err := study.ResourcesAt(cmp.Or(c.Dir, "."))
 	if err != nil {
 		return study.Run{}, err
 	}
-	if spec.MaxBytes, err = c.budget(found, spec.Workload, pacer, warmup+c.Duration, room); err != nil {
+	if spec.MaxBytes, err = c.budget(found, spec.Workload, pacer, warmup+c.Duration, resources); err != nil {
 		return study.Run{}, err
 	}
 	if spec, err = found.Resolve(spec); err != nil {
@@ -198,7 +198,7 @@ func (c *runCommand) plan() (study.Run, error) {
 	if _, err := host.Place(c.CPUs, spec.Writers); err != nil {
 		return study.Run{}, fmt.Errorf("--cpus: %w", err)
 	}
-	if err := study.CheckRun(pacer, warmup, c.Duration, spec.Writers, room); err != nil {
+	if err := study.CheckRun(pacer, warmup, c.Duration, spec.Writers, resources); err != nil {
 		return study.Run{}, err
 	}
 	if peerOptions != nil {
@@ -214,15 +214,15 @@ func (c *runCommand) plan() (study.Run, error) {
 	}, nil
 }
 
-func (c *runCommand) budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Duration, room study.Room) (int64, error) {
+func (c *runCommand) budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Duration, resources study.Resources) (int64, error) {
 	if c.MaxBytes != "" {
 		n, err := workload.ParseBytes(c.MaxBytes)
 		if err != nil || n == 0 {
 			return 0, fmt.Errorf("--max-bytes: got %q, want a size such as 8GiB", c.MaxBytes)
 		}
-		return n, study.CheckBudget(s, n, room)
+		return n, study.CheckBudget(s, n, resources)
 	}
-	return study.Budget(s, w, p, length, room)
+	return study.Budget(s, w, p, length, resources)
 }
 
 // configName distinguishes a configuration with settings of its own from the named one.
@@ -292,8 +292,8 @@ func (c *runCommand) measure(ctx context.Context, con console, view *live.View, 
 	if r.Peer != nil {
 		askPeer(ctx, p, *r.Peer)
 	}
-	removeLeftStores(p, cmp.Or(c.Dir, filepath.Dir(r.Root)))
-	for _, m := range r.PressureMissing() {
+	removeStaleStores(p, cmp.Or(c.Dir, filepath.Dir(r.Root)))
+	for _, m := range r.PressureWarnings() {
 		p.note("warning: pressure %s", m)
 	}
 	p.at(0, "%s: set-up and warm-up", what)
@@ -326,8 +326,8 @@ func (c *runCommand) measure(ctx context.Context, con console, view *live.View, 
 }
 
 // removeLeftStores removes what killed runs left where stores are about to be.
-func removeLeftStores(p *progress, root string) {
-	removed, err := study.RemoveLeftStores(root)
+func removeStaleStores(p *progress, root string) {
+	removed, err := study.RemoveStaleStores(root)
 	for _, path := range removed {
 		p.note("removed %s, the store of a run that was killed", path)
 	}

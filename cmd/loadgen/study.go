@@ -62,8 +62,8 @@ func (c *studyCommand) Run(ctx context.Context, con console) error {
 	con.locate(view)
 	p := newProgress(con.stderr, c.Quiet, int64(total), con.statusEvery)
 	c.announce(ctx, p, dir)
-	removeLeftStores(p, cmp.Or(c.Dir, filepath.Dir(dir.Path)))
-	missing, err := study.PressureMissing(dir.Study, c.store(dir))
+	removeStaleStores(p, cmp.Or(c.Dir, filepath.Dir(dir.Path)))
+	missing, err := study.PressureWarnings(dir.Study, c.store(dir))
 	if err != nil {
 		return err
 	}
@@ -75,8 +75,8 @@ func (c *studyCommand) Run(ctx context.Context, con console) error {
 	}
 	tally, runErr := c.runner(p, dir, spec, view).Run(ctx, dir)
 	view.Done()
-	if tally.Left > 0 {
-		p.note("%d of %d runs were left out to end within %s; go on with: %s", tally.Left, total, spec.Limit, report.Quote(c.resume(dir)))
+	if tally.Skipped > 0 {
+		p.note("%d of %d runs were left out to end within %s; go on with: %s", tally.Skipped, total, spec.Limit, report.Quote(c.resume(dir)))
 	}
 	p.close()
 
@@ -131,12 +131,12 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 		if err != nil {
 			return nil, spec, err
 		}
-		if err := study.MayGoOn(dir, facts, host.Collect(c.store(dir))); err != nil {
+		if err := study.CheckResume(dir, facts, host.Collect(c.store(dir))); err != nil {
 			return nil, spec, usage(err)
 		}
 		return dir, spec, nil
 	}
-	spec, ok := study.FindNamed(c.Study)
+	spec, ok := study.Builtin(c.Study)
 	if !ok {
 		var err error
 		if spec, err = study.Load(c.Study); errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EISDIR) {
@@ -163,11 +163,11 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 	if where == "" {
 		where = c.Out
 	}
-	room, err := study.RoomAt(where)
+	resources, err := study.ResourcesAt(where)
 	if err != nil {
 		return nil, spec, err
 	}
-	plan, err := spec.Plan(room)
+	plan, err := spec.Plan(resources)
 	if err != nil {
 		return nil, spec, usage(err)
 	}
@@ -195,7 +195,7 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 		plan.Take(shard)
 		plan.Command = append(plan.Command, "--shard", shard.String())
 	}
-	plan.Host = host.Collect(existingParent(where))
+	plan.Host = host.Collect(study.ExistingParent(where))
 	facts, err := study.BinaryFacts(program())
 	if err != nil {
 		return nil, spec, err
@@ -227,20 +227,11 @@ func begun(out string, plan result.Study) *result.Dir {
 	paths, _ := filepath.Glob(filepath.Join(out, "*-"+plan.Name+"*", result.StudyFile)) // a name has no special characters
 	for _, path := range slices.Backward(paths) {
 		dir, err := result.Open(filepath.Dir(path))
-		if err == nil && dir.Study.SamePlan(plan) && slices.Equal(dir.Study.Order, plan.Order) && study.MayGoOn(dir, *plan.Program, plan.Host) == nil {
+		if err == nil && dir.Study.SamePlan(plan) && slices.Equal(dir.Study.Order, plan.Order) && study.CheckResume(dir, *plan.Program, plan.Host) == nil {
 			return dir
 		}
 	}
 	return nil
-}
-
-func existingParent(dir string) string {
-	for {
-		if _, err := os.Stat(dir); err == nil || dir == filepath.Dir(dir) {
-			return dir
-		}
-		dir = filepath.Dir(dir)
-	}
 }
 
 // resume is the command that goes on with the study.
@@ -289,7 +280,7 @@ func (c *studyCommand) runner(p *progress, dir *result.Dir, spec study.Spec, vie
 		Dropped: func(block int, why string) {
 			p.note("block %d is dropped, all configurations of it, and repeated if there is time: %s", block, why)
 		},
-		LeftOut: func(scenarios []string) {
+		ScenariosSkipped: func(scenarios []string) {
 			p.note("too few blocks fit into %v: %s left out after the first block, so that the others get theirs", time.Duration(spec.Limit), strings.Join(scenarios, ", "))
 		},
 		Ended: func(slot result.Slot, m result.Manifest) {
@@ -347,10 +338,10 @@ func (c *studyCommand) next(dir *result.Dir, tally study.Tally, r *report.Report
 		}
 	}
 	switch {
-	case dir.Study.Shard != nil && tally.Left == 0:
+	case dir.Study.Shard != nil && tally.Skipped == 0:
 		return fmt.Sprintf("report, given the results of all %d shards, concludes from them", dir.Study.Shard.Of)
-	case tally.Left > 0:
-		return fmt.Sprintf("%d runs were left out for lack of time; to run them: %s", tally.Left, report.Quote(c.resume(dir)))
+	case tally.Skipped > 0:
+		return fmt.Sprintf("%d runs were left out for lack of time; to run them: %s", tally.Skipped, report.Quote(c.resume(dir)))
 	case open > 0 && len(dir.Study.Command) > 0:
 		again := slices.Clone(dir.Study.Command)
 		if i := slices.Index(again, "--blocks"); i > 0 {

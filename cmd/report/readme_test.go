@@ -16,9 +16,6 @@ func TestReadme_CommandsWork(t *testing.T) {
 	var text []byte
 	for _, path := range []string{"../../README.md", "../../bench/README.md"} {
 		document, err := os.ReadFile(path)
-		if os.IsNotExist(err) && path != "../../README.md" {
-			continue // TODO: fail once the user guide has moved to bench/README.md.
-		}
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -54,7 +54,7 @@ func TestDeviceCountsDurablePutsUnderADirtyLimit(t *testing.T) {
 func TestMemoryLimitCoversALogThatIsOnlyRead(t *testing.T) {
 	r := runOf(t, `{scenario: get, size: 16KiB, maxBytes: 64MiB, rate: 100, pressure: memory-limit=1GiB}`)
 	r.Root = t.TempDir()
-	if missing := r.PressureMissing(); len(missing) > 0 {
+	if missing := r.PressureWarnings(); len(missing) > 0 {
 		t.Skipf("needs a memory control group: %s", missing)
 	}
 	if _, s := execute(t, t.Context(), r); len(s.Pressure) != 1 || s.Pressure[0].Values["mostBytes"] < 64<<20 {

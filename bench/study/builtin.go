@@ -11,10 +11,10 @@ import (
 // start of a study of one's own.
 //
 //go:embed studies/*.yaml folklore/*.yaml
-var studies embed.FS
+var builtinFiles embed.FS
 
 // names lists the built-in studies in the order in which they are shown.
-var names = []string{
+var builtinNames = []string{
 	"quick", "dispatch", "cold-paths", "recovery", "limit", "recycling", "destroy-strategies", "defaults", "working-set",
 	"landscape", "landscape-small",
 	"folklore-warm-up-io", "folklore-touch-and-mlock", "folklore-mlock-starves", "folklore-pre-touch",
@@ -23,23 +23,23 @@ var names = []string{
 }
 
 // Names returns the names of the built-in studies without reading them, which takes 50 ms.
-func Names() []string { return slices.Clone(names) }
+func BuiltinNames() []string { return slices.Clone(builtinNames) }
 
 // Named returns the built-in studies.
-func Named() []Spec {
+func builtins() []Spec {
 	var all []Spec
-	for _, name := range names {
-		all = append(all, named(name))
+	for _, name := range builtinNames {
+		all = append(all, loadBuiltin(name))
 	}
 	return all
 }
 
-func named(name string) Spec {
+func loadBuiltin(name string) Spec {
 	file := "studies/" + name + ".yaml"
 	if claim, ok := strings.CutPrefix(name, "folklore-"); ok {
 		file = "folklore/" + claim + ".yaml"
 	}
-	text, err := studies.ReadFile(file)
+	text, err := builtinFiles.ReadFile(file)
 	if err != nil {
 		panic(err) // the file is part of the program
 	}
@@ -51,9 +51,9 @@ func named(name string) Spec {
 }
 
 // FindNamed returns a built-in study.
-func FindNamed(name string) (Spec, bool) {
-	if !slices.Contains(names, name) {
+func Builtin(name string) (Spec, bool) {
+	if !slices.Contains(builtinNames, name) {
 		return Spec{}, false
 	}
-	return named(name), true
+	return loadBuiltin(name), true
 }

@@ -18,11 +18,11 @@ import (
 func TestStudiesThatShowSomethingKeepToTheirTime(t *testing.T) {
 	for name, ratios := range map[string]int{"dispatch": 2, "cold-paths": 4, "recovery": 4} {
 		t.Run(name, func(t *testing.T) {
-			spec, ok := FindNamed(name)
+			spec, ok := Builtin(name)
 			if !ok {
 				t.Fatal("there is no such study")
 			}
-			study, err := spec.Plan(Room{Disk: 20 << 30, Memory: 8 << 30})
+			study, err := spec.Plan(Resources{Disk: 20 << 30, Memory: 8 << 30})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -58,7 +58,7 @@ func TestRatiosOfBuiltInStudiesAreMeasured(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"dispatch", "cold-paths", "recovery", "recycling"} {
-		spec, ok := FindNamed(name)
+		spec, ok := Builtin(name)
 		if !ok {
 			t.Fatalf("there is no study %s", name)
 		}
@@ -112,7 +112,7 @@ func TestRatiosOfBuiltInStudiesAreMeasured(t *testing.T) {
 // prediction that results/FOLKLORE.md judges.
 func TestFolkloreIsWhatItsPageStates(t *testing.T) {
 	page, pageErr := os.ReadFile("../../results/FOLKLORE.md")
-	files, err := studies.ReadDir("folklore")
+	files, err := builtinFiles.ReadDir("folklore")
 	if err := errors.Join(pageErr, err); err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func TestFolkloreIsWhatItsPageStates(t *testing.T) {
 	head := regexp.MustCompile(`Claim: (.+) Source: (https\S+).* Prediction: (.+) Verdict:`)
 	for _, f := range files {
 		name := "folklore-" + strings.TrimSuffix(f.Name(), ".yaml")
-		spec, _ := FindNamed(name)
+		spec, _ := Builtin(name)
 		study, err := spec.Plan(plenty)
 		if err != nil || study.Name != name {
 			t.Fatalf("%s is planned as %q: %v", name, study.Name, err)
@@ -130,7 +130,7 @@ func TestFolkloreIsWhatItsPageStates(t *testing.T) {
 		if !slices.ContainsFunc(study.Comparisons, func(c result.Comparison) bool { return c.Kind == result.AA }) {
 			t.Errorf("%s has no A/A pair", name)
 		}
-		text, err := studies.ReadFile("folklore/" + f.Name())
+		text, err := builtinFiles.ReadFile("folklore/" + f.Name())
 		parts := head.FindStringSubmatch(plain(text))
 		if parts == nil {
 			t.Fatalf("%s lacks claim, source or prediction (error %v)", name, err)

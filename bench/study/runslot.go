@@ -56,7 +56,7 @@ func slotRun(study *result.Study, slot result.Slot) (Run, error) {
 // SpecOf returns the spec that a study was planned from, defaults filled in.
 func SpecOf(study *result.Study) (Spec, error) {
 	var s Spec
-	if err := strict(study.Spec, &s); err != nil {
+	if err := decodeStrict(study.Spec, &s); err != nil {
 		return s, fmt.Errorf("study %s: spec: %w", study.Name, err)
 	}
 	return s.withDefaults(), nil
@@ -71,12 +71,12 @@ func cellRun(spec Spec, c result.Cell) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	beside, err := pressure.Parse(c.Pressure)
+	pressures, err := pressure.Parse(c.Pressure)
 	if err != nil {
 		return Run{}, err
 	}
 	var s scenario.Spec
-	if err := strict(c.Spec, &s); err != nil {
+	if err := decodeStrict(c.Spec, &s); err != nil {
 		return Run{}, fmt.Errorf("spec: %w", err)
 	}
 	peerOptions, err := cellOptions(c, &s.Options)
@@ -87,7 +87,7 @@ func cellRun(spec Spec, c result.Cell) (Run, error) {
 		return Run{}, err
 	}
 	return Run{
-		Scenario: found, Spec: s, Config: c.Config, Peer: peerOptions, Pacer: pacer, Pressure: beside,
+		Scenario: found, Spec: s, Config: c.Config, Peer: peerOptions, Pacer: pacer, Pressure: pressures,
 		Warmup: time.Duration(c.WarmupNs), Duration: time.Duration(c.DurationNs), Procs: spec.Procs, CPUs: spec.CPUs,
 	}, nil
 }
@@ -96,10 +96,10 @@ func cellRun(spec Spec, c result.Cell) (Run, error) {
 // those of a peer.
 func cellOptions(c result.Cell, o *engine.Options) (*peer.Options, error) {
 	if !peer.Has(c.Options) {
-		return nil, strict(c.Options, o)
+		return nil, decodeStrict(c.Options, o)
 	}
 	var p peer.Options
-	return &p, strict(c.Options, &p)
+	return &p, decodeStrict(c.Options, &p)
 }
 
 // Peers lists the peers of a study, one set of options for each program that has
@@ -120,7 +120,7 @@ func Peers(study *result.Study) []peer.Options {
 
 // strict decodes JSON and refuses what this version does not know: a study
 // that a later version planned must not be continued as something else.
-func strict(raw json.RawMessage, v any) error {
+func decodeStrict(raw json.RawMessage, v any) error {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.DisallowUnknownFields()
 	return d.Decode(v)

@@ -37,7 +37,7 @@ func TestStudyGoesOnOnlyUnderTheSameConditions(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err = MayGoOn(dir, c.program, c.now)
+		err = CheckResume(dir, c.program, c.now)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: error %v, want %q", name, err, c.want)
 		}

@@ -85,7 +85,7 @@ func (d *storeDir) remove() error {
 
 // LeftStores lists the directories that killed runs have left, in root and in the results
 // below it. It follows no link out of root.
-func LeftStores(root string) []string {
+func StaleStores(root string) []string {
 	inside, err := os.OpenRoot(root)
 	if err != nil {
 		return nil
@@ -95,7 +95,7 @@ func LeftStores(root string) []string {
 	for _, pattern := range []string{storePrefix + "*", filepath.Join("*", storePrefix+"*")} {
 		found, _ := fs.Glob(inside.FS(), pattern) // the only error is of the pattern
 		for _, name := range found {
-			if path := filepath.Join(root, name); isLeft(path) {
+			if path := filepath.Join(root, name); isStale(path) {
 				left = append(left, path)
 			}
 		}
@@ -105,7 +105,7 @@ func LeftStores(root string) []string {
 
 // isLeft reports whether newStoreDir created the directory at path and nobody holds its
 // lock. Neither the directory nor the lock file may be a symbolic link.
-func isLeft(path string) bool {
+func isStale(path string) bool {
 	dir, dirErr := os.Lstat(path)
 	lock, lockErr := os.Lstat(filepath.Join(path, storeLock))
 	return dirErr == nil && lockErr == nil && dir.IsDir() && lock.Mode().IsRegular() &&
@@ -113,8 +113,8 @@ func isLeft(path string) bool {
 }
 
 // RemoveLeftStores removes what LeftStores lists, and returns what it removed.
-func RemoveLeftStores(root string) (removed []string, err error) {
-	for _, path := range LeftStores(root) {
+func RemoveStaleStores(root string) (removed []string, err error) {
+	for _, path := range StaleStores(root) {
 		lock, lockErr := fsutil.AcquireLock(filepath.Join(path, storeLock))
 		if errors.As(lockErr, new(*fsutil.LockedError)) || errors.Is(lockErr, fs.ErrNotExist) {
 			continue // another start removes it

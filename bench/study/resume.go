@@ -16,12 +16,12 @@ import (
 // it has: they would be made by another build of loadgen, or on a machine or with settings
 // that differ. Settings and seeds of the runs are the study's own. It also returns an error
 // if a symbolic link leads out of the result.
-func MayGoOn(dir *result.Dir, program result.Binary, now host.Facts) error {
+func CheckResume(dir *result.Dir, program result.Binary, now host.Facts) error {
 	if err := checkLinks(dir.Path); err != nil {
 		return fmt.Errorf("go on with %s: %w", dir.Path, err)
 	}
 	s := dir.Study
-	if left := len(Left(dir)); left == 0 || left == len(s.Order) || s.Program == nil {
+	if left := len(Remaining(dir)); left == 0 || left == len(s.Order) || s.Program == nil {
 		return nil
 	}
 	if program.SHA256 != s.Program.SHA256 {
@@ -64,17 +64,17 @@ func checkLinks(dir string) error {
 
 // Left returns the part of the order that is still to be run: all of it if the study has no
 // directory yet.
-func Left(dir *result.Dir) []result.Slot {
+func Remaining(dir *result.Dir) []result.Slot {
 	if dir.Path == "" {
 		return dir.Study.Order
 	}
 	return slices.DeleteFunc(slices.Clone(dir.Study.Order), func(slot result.Slot) bool {
 		m, err := result.ReadManifest(dir.RunPath(slot.Cell, slot.Block))
-		return err == nil && stands(m)
+		return err == nil && isFinal(m)
 	})
 }
 
 // stands reports whether a run is not to be repeated.
-func stands(m result.Manifest) bool {
+func isFinal(m result.Manifest) bool {
 	return m.Status() != result.Interrupted && m.Status() != result.Unavailable
 }

@@ -35,7 +35,7 @@ func TestOnlyStoresOfDeadRunsAreRemoved(t *testing.T) {
 		}
 	}
 
-	removed, err := RemoveLeftStores(root)
+	removed, err := RemoveStaleStores(root)
 	if want := []string{dead.path, inResult.path}; err != nil || !slices.Equal(removed, want) {
 		t.Fatalf("removed %v, %v; want %v", removed, err, want)
 	}

@@ -13,8 +13,8 @@ const alpha = 0.05
 
 // EnoughBlocks reports a study that has too few blocks to show a difference, however
 // large, in some scenario.
-func EnoughBlocks(study result.Study) error {
-	n, need := claims(study), blocksNeeded(study)
+func CheckBlocks(study result.Study) error {
+	n, need := familySize(study), blocksNeeded(study)
 	if study.Blocks >= need {
 		return nil
 	}
@@ -23,13 +23,13 @@ func EnoughBlocks(study result.Study) error {
 }
 
 // blocksNeeded is the fewest blocks from which all claims of a study can be shown.
-func blocksNeeded(study result.Study) int { return stat.BlocksNeeded(alpha, claims(study)) }
+func blocksNeeded(study result.Study) int { return stat.BlocksNeeded(alpha, familySize(study)) }
 
 // Shows returns about the smallest difference, as a ratio above 1, that a study of so many
 // blocks can tell from none, if the ratio of two equal configurations varies from block to
 // block by spread, its standard deviation as a share. A difference shows when it exceeds half
 // of its interval and the noise floor, which is as wide.
-func Shows(blocks int, spread float64) float64 {
+func MinDetectableEffect(blocks int, spread float64) float64 {
 	d := make([]float64, blocks) // log ratios as a normal distribution has them
 	for i := range d {
 		p := (float64(i) + 0.5) / float64(blocks)
@@ -42,17 +42,17 @@ func Shows(blocks int, spread float64) float64 {
 // claims is how many claims are judged together, at most: those against one cell, by
 // each primary metric that its scenario times. A cell that repeats another is judged
 // by itself.
-func claims(study result.Study) int {
-	judged := map[string]int{} // by cell
+func familySize(study result.Study) int {
+	perCell := map[string]int{} // by cell
 	for _, c := range study.Comparisons {
 		if c.Kind == result.Claim {
-			judged[c.A]++
+			perCell[c.A]++
 		} else {
-			judged[c.B]++
+			perCell[c.B]++
 		}
 	}
 	most := 1
-	for cell, n := range judged {
+	for cell, n := range perCell {
 		metrics := 0
 		for _, metric := range study.Primary {
 			if err := (CellMetricSpec{Cell: cell, Metric: metric}).check(study.Cells); err == nil {
@@ -65,7 +65,7 @@ func claims(study result.Study) int {
 }
 
 // metricExists reports a metric that none of the cells has.
-func metricExists(metric string, cells []result.Cell) error {
+func checkMetric(metric string, cells []result.Cell) error {
 	var err error
 	for _, c := range cells {
 		if err = (CellMetricSpec{Cell: c.Name, Metric: metric}).check(cells); err == nil {
