@@ -1,17 +1,27 @@
 #!/usr/bin/env bash
-# Runs a study and keeps its result as a curated reference, results/reference-NAME: its
-# runs as `report archive` writes them, packed into runs.tar.xz, and the report as text.
-# Usage: scripts/reference.sh STUDY [DIRECTORY FOR THE STORES]
+# Runs a study and saves it as results/reference-NAME, replacing any earlier version. The directory
+# receives study.json and report.txt, and the study file if STUDY is one. Raw runs are kept (in
+# runs.zip) only for the study "quick", because tests read them.
+# Usage: scripts/reference.sh STUDY [STORE_DIRECTORY]
 set -euo pipefail
 cd "$(dirname "$0")/.."
-study=${1:?usage: scripts/reference.sh STUDY [DIRECTORY FOR THE STORES]}
-name=$(basename "$study" .yaml)
-new=$(mktemp -d)
-trap 'rm -rf "$new"' EXIT
-go run ./cmd/loadgen study "$study" --out "$new" ${2:+--dir "$2"}
-rm -rf "results/reference-$name"
-go run ./cmd/report archive "$new"/* "results/reference-$name"
-case $study in *.yaml) cp "$study" "results/reference-$name/" ;; esac
-go run ./cmd/report "results/reference-$name" > "results/reference-$name/report.txt"
-(cd "results/reference-$name" && tar cJf runs.tar.xz --remove-files runs)
-du -sh --apparent-size "results/reference-$name"
+study=${1:?usage: scripts/reference.sh STUDY [STORE_DIRECTORY]}
+name=reference-$(basename "$study" .yaml)
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+go build -o "$work/" ./cmd/loadgen ./cmd/report
+"$work/loadgen" study "$study" --out "$work/out" ${2:+--dir "$2"}
+case $study in *.yaml) study_file=$(realpath "$study") ;; esac
+(
+  cd "$work"
+  ./report archive out/* "$name"
+  ./report "$name" > report.txt
+  cd "$name"
+  mv ../report.txt .
+  [ -z "${study_file:-}" ] || cp "$study_file" .
+  [ "$name" != reference-quick ] || zip -q -r -9 -D -X runs.zip runs
+  rm -r runs
+)
+rm -rf "results/$name"
+mv "$work/$name" results/
+du -sh --apparent-size "results/$name"

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"commitlab/bench/report/chart"
-	"commitlab/bench/result"
 )
 
 //go:embed page.html
@@ -65,14 +64,13 @@ func (r *Report) HTML(w io.Writer) error {
 	return page.Execute(w, p)
 }
 
-// WriteHTML replaces the file at path by the page, whole or not at all; see
-// result.ReplaceFile.
+// WriteHTML writes the HTML report to path. A regular file is replaced atomically.
 func (r *Report) WriteHTML(path string) error {
 	var b bytes.Buffer
 	if err := r.HTML(&b); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	return result.ReplaceFile(path, b.Bytes())
+	return writeOutput(path, b.Bytes())
 }
 
 // pageData is what the template shows, in the order of the page.

@@ -41,30 +41,11 @@ func TestCompareOfTwoConfigurationsHasARatioOrAReason(t *testing.T) {
 	wantText(t, compared(t, several, rocketmq), "B: rocketmq is not compared: the other result has no configuration of this name")
 }
 
-// Issue 16.14: report could not open most of the committed references. Each has its runs, and
-// TestPackedReferenceOpens loads a packed one: to unpack all would take too long.
-func TestReferencesHaveTheirRuns(t *testing.T) {
-	dirs, err := filepath.Glob("../../results/reference-*")
-	if err != nil || len(dirs) == 0 {
-		t.Fatalf("references %v, error %v", dirs, err)
-	}
-	for _, dir := range dirs {
-		if has(dir, result.PackedFile) {
-			continue
-		}
-		if d, err := result.Open(dir); err != nil || d.Study == nil {
-			t.Errorf("%s: no study, error %v", dir, err)
-		} else if runs, err := d.Runs(); err != nil || len(runs) == 0 {
-			t.Errorf("%s: %d runs, error %v", dir, len(runs), err)
-		}
-	}
-}
-
-// Goal: packed runs are read where they are and count once if a link names them again;
-// nothing is written beside them.
-func TestPackedReferenceOpens(t *testing.T) {
+// Zipped runs are read without extracting them, and a study that is also given through a symbolic
+// link is loaded only once.
+func TestLoad_ReadsZippedRuns(t *testing.T) {
 	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
-	if err := errors.Join(os.CopyFS(dir, os.DirFS("../../results/reference-start")), os.Symlink(dir, link)); err != nil {
+	if err := errors.Join(os.CopyFS(dir, os.DirFS("../../results/reference-quick")), os.Symlink(dir, link)); err != nil {
 		t.Fatal(err)
 	}
 	before, _ := os.ReadDir(dir)
@@ -72,10 +53,10 @@ func TestPackedReferenceOpens(t *testing.T) {
 	if err != nil || r.Damage != nil {
 		t.Fatalf("error %v, report %v", err, r)
 	}
-	if len(r.Sources) != 1 || !has(dir, result.PackedFile) {
-		t.Errorf("the report is of %v, want one packed study", r.Sources)
+	if len(r.Sources) != 1 || !has(dir, result.ZipFile) {
+		t.Errorf("the report is of %v, want one zipped study", r.Sources)
 	}
-	wantText(t, text(t, r, false), "often against tuned", "7 of 7")
+	wantText(t, text(t, r, false), "8 of 8")
 	if after, _ := os.ReadDir(dir); len(after) != len(before) {
 		t.Errorf("the result holds %v, and before it held %v", after, before)
 	}

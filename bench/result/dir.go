@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"commitlab/engine/fsutil"
 )
 
 // Dir is the directory of a study, or of a single run that stands alone.
@@ -20,7 +22,7 @@ type Dir struct {
 	// Study is nil when the directory is that of a single run.
 	Study *Study
 
-	packed *packed // nil where the runs are on disk
+	zipped *zippedRuns // nil where the runs are on disk
 }
 
 const runsDir = "runs"
@@ -87,7 +89,7 @@ func (d *Dir) View(s Study) (*Dir, error) {
 }
 
 // Open opens the directory of a study or of a run. Any other directory is an
-// error. Runs that are in a PackedFile are read into memory.
+// error. Runs that are in a ZipFile are read into memory.
 func Open(path string) (*Dir, error) {
 	var s Study
 	err := readJSON(nil, filepath.Join(path, StudyFile), &s)
@@ -100,11 +102,11 @@ func Open(path string) (*Dir, error) {
 		if err := s.Validate(); err != nil {
 			return nil, fmt.Errorf("open %s: %w", filepath.Join(path, StudyFile), err)
 		}
-		packed, err := openPacked(path, maxPackedBytes)
+		zipped, err := openZippedRuns(path, maxUnzippedBytes)
 		if err != nil {
 			return nil, err
 		}
-		return &Dir{Path: path, Study: &s, packed: packed}, nil
+		return &Dir{Path: path, Study: &s, zipped: zipped}, nil
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("open study: %w", err)
 	}
@@ -219,7 +221,7 @@ func (d *Dir) Runs() ([]*Run, error) {
 			continue
 		}
 		for _, b := range blocks {
-			r, err := openRun(d.packed, d.RunPath(c.Name, b))
+			r, err := openRun(d.zipped, d.RunPath(c.Name, b))
 			if err != nil {
 				errs = append(errs, err)
 				continue
@@ -250,7 +252,7 @@ func (d *Dir) Superseded() ([]string, error) {
 // directories of earlier attempts.
 func (d *Dir) blocks(cell string) (blocks []int, aside []string, err error) {
 	path := filepath.Join(d.Path, runsDir, cell)
-	entries, err := d.packed.readDir(path)
+	entries, err := d.zipped.readDir(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil // not run yet
 	}
@@ -268,7 +270,7 @@ func (d *Dir) blocks(cell string) (blocks []int, aside []string, err error) {
 	return blocks, aside, nil
 }
 
-func readJSON(from *packed, path string, v any) error {
+func readJSON(from *zippedRuns, path string, v any) error {
 	f, err := from.open(path)
 	if err != nil {
 		return err
@@ -284,11 +286,11 @@ func readJSON(from *packed, path string, v any) error {
 	return nil
 }
 
-// writeJSON replaces the file at path by v; see ReplaceFile.
+// writeJSON replaces the file at path with v, atomically.
 func writeJSON(path string, v any) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	return ReplaceFile(path, append(b, '\n'))
+	return fsutil.ReplaceFile(path, append(b, '\n'))
 }

@@ -5,7 +5,7 @@
 //	  20260102T150405Z-quick/        one study
 //	    study.json                   Study: cells, the order drawn, comparisons
 //	    study.lock                   locked while the study runs
-//	    runs/                        or, in a curated reference, runs.tar.xz
+//	    runs/                        or, in a curated reference, runs.zip
 //	      append.tuned/              one cell
 //	        001/                     one block: a run
 //	          manifest.json          Manifest: what was run, on what; and, once it is over, End

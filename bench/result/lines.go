@@ -68,7 +68,7 @@ type line struct {
 }
 
 // lines reads a file line by line, however long they are.
-func lines(from *packed, path string) iter.Seq2[line, error] {
+func lines(from *zippedRuns, path string) iter.Seq2[line, error] {
 	return func(yield func(line, error) bool) {
 		f, err := from.open(path)
 		if err != nil {
@@ -114,7 +114,7 @@ func lines(from *packed, path string) iter.Seq2[line, error] {
 // wraps ErrTorn.
 func ReadLines[T any](path string) iter.Seq2[T, error] { return readLines[T](nil, path) }
 
-func readLines[T any](from *packed, path string) iter.Seq2[T, error] {
+func readLines[T any](from *zippedRuns, path string) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var none T
 		for l, err := range lines(from, path) {

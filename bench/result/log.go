@@ -37,7 +37,7 @@ func ReadLog(path string) iter.Seq2[Interval, error] {
 func everyTag(string) bool { return true }
 
 // readLog is ReadLog that decodes the cells only of the tags that are wanted.
-func readLog(from *packed, path string, wanted func(tag string) bool) iter.Seq2[Interval, error] {
+func readLog(from *zippedRuns, path string, wanted func(tag string) bool) iter.Seq2[Interval, error] {
 	return func(yield func(Interval, error) bool) {
 		c := logReader{wanted: wanted}
 		for l, err := range lines(from, path) {

@@ -167,7 +167,7 @@ func (m *Manifest) Reason() string {
 // schema is an error.
 func ReadManifest(dir string) (Manifest, error) { return readManifest(nil, dir) }
 
-func readManifest(from *packed, dir string) (Manifest, error) {
+func readManifest(from *zippedRuns, dir string) (Manifest, error) {
 	path := filepath.Join(dir, ManifestFile)
 	var m Manifest
 	if err := readJSON(from, path, &m); err != nil {

@@ -17,35 +17,35 @@ type Run struct {
 	Dir      string
 	Manifest Manifest
 
-	packed *packed // nil where the files are on disk
+	zipped *zippedRuns // nil where the files are on disk
 }
 
 // OpenRun reads the manifest of the run in dir.
 func OpenRun(dir string) (*Run, error) { return openRun(nil, dir) }
 
-func openRun(from *packed, dir string) (*Run, error) {
+func openRun(from *zippedRuns, dir string) (*Run, error) {
 	m, err := readManifest(from, dir)
 	if err != nil {
 		return nil, fmt.Errorf("open run: %w", err)
 	}
-	return &Run{Dir: dir, Manifest: m, packed: from}, nil
+	return &Run{Dir: dir, Manifest: m, zipped: from}, nil
 }
 
 // Intervals reads the latency log in file order; see ReadLog.
 func (r *Run) Intervals() iter.Seq2[Interval, error] {
-	return readLog(r.packed, filepath.Join(r.Dir, LatencyFile), everyTag)
+	return readLog(r.zipped, filepath.Join(r.Dir, LatencyFile), everyTag)
 }
 
 // Counters reads the counters, one line per interval. A torn last line ends
 // the sequence with an error that wraps ErrTorn.
 func (r *Run) Counters() iter.Seq2[CountersLine, error] {
-	return readLines[CountersLine](r.packed, filepath.Join(r.Dir, CountersFile))
+	return readLines[CountersLine](r.zipped, filepath.Join(r.Dir, CountersFile))
 }
 
 // Outliers reads the outliers. A torn last line ends the sequence with an
 // error that wraps ErrTorn.
 func (r *Run) Outliers() iter.Seq2[Outlier, error] {
-	return readLines[Outlier](r.packed, filepath.Join(r.Dir, OutliersFile))
+	return readLines[Outlier](r.zipped, filepath.Join(r.Dir, OutliersFile))
 }
 
 // Merged is the whole of one or more runs: per tag one distribution.

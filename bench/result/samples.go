@@ -64,7 +64,7 @@ func (r *Run) samples(m *Merged) (map[string]map[string]Samples, error) {
 
 // countTails adds the intervals of the log to the counts of their tags.
 func (r *Run) countTails(counts map[string]*tailCounts) error {
-	for i, err := range readLog(r.packed, filepath.Join(r.Dir, LatencyFile), func(tag string) bool { return counts[tag] != nil }) {
+	for i, err := range readLog(r.zipped, filepath.Join(r.Dir, LatencyFile), func(tag string) bool { return counts[tag] != nil }) {
 		if errors.Is(err, ErrTorn) {
 			break
 		}

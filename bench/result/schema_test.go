@@ -1,9 +1,11 @@
 package result
 
 import (
+	"archive/zip"
 	"bytes"
 	"encoding/json"
 	"flag"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -33,16 +35,21 @@ func schemaOf[T any](t *testing.T, version string) *jsonschema.Schema {
 // accepts the files of the results in this tree; a test of loadgen has it check those of a new
 // run. After a change of a type: go test ./bench/result -run Schema -update.
 func TestSchemasDescribeTheFiles(t *testing.T) {
+	results := os.DirFS("../../results")
+	runs, err := zip.OpenReader("../../results/reference-quick/" + ZipFile)
+	must(t, err)
+	defer runs.Close()
 	for _, c := range []struct {
 		name   string
 		schema *jsonschema.Schema
-		files  string // below the directory of a study
+		in     fs.FS
+		files  string // pattern of the committed files to validate; empty if there are none
 	}{
-		{"study", schemaOf[Study](t, StudySchema), StudyFile},
-		{"manifest", schemaOf[Manifest](t, Schema), "runs/*/001/" + ManifestFile},
-		{"counters", schemaOf[CountersLine](t, ""), "runs/*/001/" + CountersFile},
-		{"outliers", schemaOf[Outlier](t, ""), "runs/*/001/" + OutliersFile}, // none is kept
-		{"summary", schemaOf[Summary](t, Schema), "summary.json"},            // nor is this, which loadgen prints
+		{"study", schemaOf[Study](t, StudySchema), results, "reference-*/" + StudyFile},
+		{"manifest", schemaOf[Manifest](t, Schema), runs, "runs/*/001/" + ManifestFile},
+		{"counters", schemaOf[CountersLine](t, ""), runs, "runs/*/001/" + CountersFile},
+		{"outliers", schemaOf[Outlier](t, ""), runs, ""},
+		{"summary", schemaOf[Summary](t, Schema), runs, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			text, err := json.MarshalIndent(c.schema, "", " ")
@@ -63,12 +70,15 @@ func TestSchemasDescribeTheFiles(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			files, err := filepath.Glob(filepath.Join("../../results/reference-*", c.files))
+			files, err := fs.Glob(c.in, c.files)
 			if err != nil {
 				t.Fatal(err)
 			}
+			if c.files != "" && len(files) == 0 {
+				t.Fatalf("no file matches %s", c.files)
+			}
 			for _, path := range files {
-				b, err := os.ReadFile(path)
+				b, err := fs.ReadFile(c.in, path)
 				if err != nil {
 					t.Fatal(err)
 				}

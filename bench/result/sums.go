@@ -22,7 +22,7 @@ func sums(dir string) (map[string]string, error) {
 	return all, nil
 }
 
-func sumOf(from *packed, path string) (string, error) {
+func sumOf(from *zippedRuns, path string) (string, error) {
 	f, err := from.open(path)
 	if err != nil {
 		return "", err
@@ -41,7 +41,7 @@ func sumOf(from *packed, path string) (string, error) {
 func (r *Run) Check() error {
 	var errs []error
 	for name, want := range r.Manifest.Sums {
-		got, err := sumOf(r.packed, filepath.Join(r.Dir, filepath.Base(name)))
+		got, err := sumOf(r.zipped, filepath.Join(r.Dir, filepath.Base(name)))
 		if err == nil && got != want {
 			err = fmt.Errorf("%s has changed since the run ended", filepath.Join(r.Dir, name))
 		}

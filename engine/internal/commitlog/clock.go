@@ -80,7 +80,7 @@ func (p *pulse) Step(now time.Time) (int, error) {
 }
 
 // secondWindow is the window as a service of a second loop, which the pulse wakes only when half
-// of the window is used up (results/reference-starved).
+// of the window is used up (results/DECISIONS.md).
 type secondWindow struct{ service.Service }
 
 // Name implements service.Service.

@@ -87,7 +87,7 @@ func (r *round) end(err error) {
 // are among them: otherwise the first to append again would have a sync of its own, and the others
 // would wait for that and for the next.
 //
-// Note: a timed wait for them made paced puts slower (results/reference-groups).
+// Note: a timed wait for them made paced puts slower (results/DECISIONS.md).
 func (g *group) gather() {
 	if g.waiting() > 0 {
 		runtime.Gosched()

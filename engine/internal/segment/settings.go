@@ -63,7 +63,7 @@ func (s *Settings) Resolve(r *option.Resolver, fileBytes int64, path SyncPath, s
 }
 
 // defaultWindowBytes is wide where it can be: a writer that was preempted catches up in a burst,
-// and overtakes 16 MiB where pages are slow to come (results/reference-wide). The first window
+// and overtakes 16 MiB where pages are slow to come (results/DECISIONS.md). The first window
 // of a file is populated before the file can be used, so a small file gets a narrow one.
 func defaultWindowBytes(fileBytes int64) int64 {
 	memory, _ := mmap.Memory()
