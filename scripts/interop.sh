@@ -30,7 +30,7 @@ peer=$PWD/bench/peer/rocketmq/run.sh
 
 generations=("$@")
 [ $# -gt 0 ] || generations=(v4 v5)
-go build -o "$work/" ./cmd/loadgen ./scripts/interop
+go build -o "$work/" ./cmd/loadgen ./bench/proof/interop/cmd/interop
 for g in "${generations[@]}"; do
   "$peer" "$g" build > /dev/null
   "$peer" "$g" info | sed "s/^/$g  /"

@@ -111,7 +111,7 @@ func TestJavaDoesTheArithmeticOfOwnTime(t *testing.T) {
 			want = append(want, strings.Fields(line)[6:]...)
 		}
 	}
-	out, err := exec.CommandContext(t.Context(), "../../bench/peer/rocketmq/run.sh", "v4", "own", file).Output()
+	out, err := exec.CommandContext(t.Context(), "rocketmq/run.sh", "v4", "own", file).Output()
 	if err != nil || !slices.Equal(strings.Fields(string(out)), want) {
 		t.Errorf("own times and sojourns %q, want %q, error %v", out, want, err)
 	}

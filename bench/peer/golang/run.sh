@@ -5,7 +5,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 program=$here/target/peer
 [ $# -ge 2 ] || { echo "usage: run.sh STORE check|info|bench DIR|dump DIR" >&2; exit 2; }
-unavailable() { echo "peers/golang/run.sh: $*" >&2; exit 3; }
+unavailable() { echo "golang/run.sh: $*" >&2; exit 3; }
 
 if [ ! -x "$program" ] || [ -n "$(find "$here" "$here"/../../../{bench,engine} \
   \( -name '*.go' -o -name go.mod \) ! -name '*_test.go' -newer "$program" -print -quit)" ]; then

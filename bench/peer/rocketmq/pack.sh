@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export JAVA_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m"
-go build -o "$work/" ./scripts/interop
+go build -o "$work/" ./bench/proof/interop/cmd/interop
 mkdir -p engine/testdata/rocketmq-peer
 
 # pack NAME END [expire] < SCRIPT: $peer writes a store and ends with close or kill. With expire the
@@ -47,7 +47,7 @@ done
 
 # The last release that pads records for light queues (apache/rocketmq#8350).
 generation=v5 version=5.3.0 peer=$work/bench/peer/rocketmq/run.sh
-mkdir -p "$work/bench/peer/rocketmq" "$work/bench/peer"
+mkdir -p "$work/bench/peer/rocketmq"
 cp -r bench/peer/java "$work/bench/peer"
 cp -r bench/peer/rocketmq/{src,run.sh} "$work/bench/peer/rocketmq"
 sed "s/<rocketmq.version>5[^<]*/<rocketmq.version>$version/" bench/peer/rocketmq/pom.xml > "$work/bench/peer/rocketmq/pom.xml"

@@ -1,6 +1,6 @@
 // Package interop proves that this store and RocketMQ's are interchangeable: either
 // opens, reads and continues the directory that the other one wrote. The command
-// scripts/interop runs its parts here, bench/peer/rocketmq runs their counterparts on
+// cmd/interop runs its parts here, bench/peer/rocketmq runs their counterparts on
 // RocketMQ's own store, and scripts/interop.sh compares what both did.
 //
 //	Script    what is put into a store: messages of every kind, the same for both

@@ -16,7 +16,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /**
- * A script as {@code scripts/interop generate} writes it: JSON lines, a head with the sizes of the
+ * A script as {@code interop generate} writes it: JSON lines, a head with the sizes of the
  * files, then one operation in each line. The Go package bench/proof/interop describes the fields.
  */
 final class Script {
