@@ -74,7 +74,7 @@ func TestTroubleOfTheIndexCostsKeyQueriesAlone(t *testing.T) {
 					t.Fatal(err)
 				}
 				putSome()
-				eventually(t, "the index has all keys", func() bool { return s.Snapshot().Aside == nil })
+				eventually(t, "the index has all keys", func() bool { return s.Snapshot().Quarantined == nil })
 				for i := range next {
 					if got := queryAll(t, s, fmt.Sprint("t", i%3), fmt.Sprint("key-", i)); len(got) != 1 {
 						t.Fatalf("key-%d: found %d messages, want 1", i, len(got))
@@ -122,8 +122,8 @@ func troubleOfOneQueue(t *testing.T, sick string) {
 	}
 	putBoth()
 	eventually(t, "the other queue has all messages", ends("well", n))
-	if s.Dispatched() >= s.log.Committed() || s.Snapshot().Aside[sick+"/0"] == "" {
-		t.Errorf("dispatched %d of %d, set aside %v; want the queue to be named", s.Dispatched(), s.log.Committed(), s.Snapshot().Aside)
+	if s.Dispatched() >= s.log.Committed() || s.Snapshot().Quarantined[sick+"/0"] == "" {
+		t.Errorf("dispatched %d of %d, set aside %v; want the queue to be named", s.Dispatched(), s.log.Committed(), s.Snapshot().Quarantined)
 	}
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
@@ -142,13 +142,13 @@ func troubleOfOneQueue(t *testing.T, sick string) {
 		if err != nil && !errors.Is(err, ErrUnreadable) {
 			t.Fatal(err)
 		}
-		if err == nil && (r.Status != Found || r.NextBegin != next+int64(len(r.Messages))) {
-			t.Fatalf("at %d: %s with %d messages, next is %d; want all", next, r.Status, len(r.Messages), r.NextBegin)
+		if err == nil && (r.Status != Found || r.Next != next+int64(len(r.Messages))) {
+			t.Fatalf("at %d: %s with %d messages, next is %d; want all", next, r.Status, len(r.Messages), r.Next)
 		}
-		next = r.NextBegin
+		next = r.Next
 		r.Release()
 	}
-	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Aside == nil })
+	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
 	checkDerived(t, s)
 
 	for _, file := range []int64{4, 2} { // while it is closed; the last one first
@@ -270,7 +270,7 @@ func TestReadersPassAEntryThatIsLostWithItsRecord(t *testing.T) {
 					if _, err := tryGet(s, topic, 0, 20, 1, nil); !errors.Is(err, ErrUnreadable) {
 						t.Fatalf("get at the lost unit: %v, want ErrUnreadable", err)
 					}
-					eventually(t, "the queue is mended", func() bool { return s.Snapshot().Aside == nil })
+					eventually(t, "the queue is mended", func() bool { return s.Snapshot().Quarantined == nil })
 				}
 				if got := bodies(t, s, topic, 0); !slices.Equal(got, want) {
 					t.Errorf("readers see %q, want %q", got, want)

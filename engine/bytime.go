@@ -4,17 +4,18 @@ import (
 	"errors"
 	"fmt"
 
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 )
 
-// A Bound is the side from which a search by time comes to its message.
-type Bound = consumequeue.Bound
+// A Bound selects which message [Store.OffsetByTime] returns.
+type Bound int
 
-// The bounds.
+// The values of Bound.
 const (
-	Lower = consumequeue.Lower // the first message stored at the time or later
-	Upper = consumequeue.Upper // the last message stored at the time or earlier
+	// Lower selects the first message that was stored at or after the given time.
+	Lower = Bound(consumequeue.Lower)
+	// Upper selects the last message that was stored at or before the given time.
+	Upper = Bound(consumequeue.Upper)
 )
 
 // OffsetByTime returns the queue offset for a store time in epoch milliseconds. With Lower it is
@@ -39,7 +40,7 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 		return 0, s.orClosing(nil)
 	}
 	q.MinIn(s.log.Min())
-	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: bound, Runs: s.dispatch.steps.list(), StoreTime: s.storeTime})
+	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: consumequeue.Bound(bound), Runs: s.dispatch.steps.list(), StoreTime: s.storeTime})
 	if errors.Is(err, consumequeue.ErrLost) {
 		s.dispatch.suspect(topic, queueID, err)
 	}
@@ -75,8 +76,11 @@ func (s *Store) storeTime(u consumequeue.Entry) (ms int64, err error) {
 	return view.StoreTimestamp, nil
 }
 
-// A QueueName is the topic and number of a queue.
-type QueueName = commitlog.QueueKey
+// A QueueName identifies a queue.
+type QueueName struct {
+	Topic string
+	ID    int32 // the QueueID of the queue's messages
+}
 
 // Queues returns the queues of the store, ordered by topic and id. None is there
 // before its first message; one whose messages are all gone still is.

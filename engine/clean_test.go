@@ -565,7 +565,7 @@ func TestB22_H15_LogBeginsWithTheFirstAvailableFile(t *testing.T) {
 	if _, err := s.At(all[0].PhysicalOffset); !errors.Is(err, ErrNotFound) {
 		t.Errorf("read below the log: %v", err)
 	}
-	if r, err := tryGet(s, "t", 0, 0, 10, nil); err != nil || r.Status != OffsetTooSmall || r.NextBegin <= 0 {
+	if r, err := tryGet(s, "t", 0, 0, 10, nil); err != nil || r.Status != OffsetTooSmall || r.Next <= 0 {
 		t.Errorf("get below the log: %+v, %v", r, err)
 	}
 	seam.SetRule(nil)

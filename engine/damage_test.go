@@ -223,13 +223,13 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 		first, next := s.QueueBounds(q.topic, q.id)
 		for offset, calls := first, 0; offset < next; calls++ {
 			r, err := tryGet(s, q.topic, q.id, offset, 100, nil)
-			if err != nil || r.NextBegin <= offset || calls > 100 {
-				t.Fatalf("get from %v at %d: %v, next %d, %v", q, offset, r.Status, r.NextBegin, err)
+			if err != nil || r.Next <= offset || calls > 100 {
+				t.Fatalf("get from %v at %d: %v, next %d, %v", q, offset, r.Status, r.Next, err)
 			}
 			for i := range r.Messages {
 				got = append(got, r.Messages[i].PhysicalOffset)
 			}
-			offset = r.NextBegin
+			offset = r.Next
 			r.Release()
 		}
 		if !slices.Equal(got, want) {

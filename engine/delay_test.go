@@ -66,7 +66,7 @@ func bodies(t testing.TB, s *Store, topic string, id int32) (all []string) {
 		for i := range r.Messages {
 			all = append(all, string(r.Messages[i].Body))
 		}
-		at = r.NextBegin
+		at = r.Next
 		r.Release()
 	}
 	return all
@@ -605,7 +605,7 @@ func TestMendedDelayQueueKeepsTimes(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.dispatch.suspect(message.ScheduleTopic, 0, errors.New("cut"))
-	eventually(t, "the queue is mended", func() bool { return s.Snapshot().Aside == nil })
+	eventually(t, "the queue is mended", func() bool { return s.Snapshot().Quarantined == nil })
 	if u, ok := s.queues.Get(message.ScheduleTopic, 0).Read(149); !ok || u.TagsCode != last.StoreTimestampMs+time.Hour.Milliseconds() {
 		t.Errorf("the last message of the old table is due %d ms after it was stored (%v), want an hour", u.TagsCode-last.StoreTimestampMs, ok)
 	}

@@ -37,7 +37,7 @@ func TestALongLogLeavesDescriptorsForDispatch(t *testing.T) {
 	}
 	unblock()
 	dispatched(t, s)
-	if aside := s.Snapshot().Aside; aside != nil {
+	if aside := s.Snapshot().Quarantined; aside != nil {
 		t.Errorf("set aside: %v", aside)
 	}
 	if err := s.Close(); err != nil {

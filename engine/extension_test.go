@@ -42,13 +42,13 @@ func byTag(t testing.TB, s *Store, filter Filter) (bodies []string) {
 	t.Helper()
 	for offset, next := s.QueueBounds("topic", 0); offset < next; {
 		r, err := tryGet(s, "topic", 0, offset, 100, filter)
-		if err != nil || r.NextBegin <= offset {
+		if err != nil || r.Next <= offset {
 			t.Fatalf("get at %d, before %d: %+v, %v", offset, next, r, err)
 		}
 		for i := range r.Messages {
 			bodies = append(bodies, string(r.Messages[i].Body))
 		}
-		offset = r.NextBegin
+		offset = r.Next
 		r.Release()
 	}
 	return bodies
@@ -228,7 +228,7 @@ func TestExtensionIsReadWhileItIsWritten(t *testing.T) {
 						t.Errorf("message %d has properties %q", r.Messages[i].QueueOffset, tag)
 					}
 				}
-				offset = max(offset, r.NextBegin)
+				offset = max(offset, r.Next)
 				r.Release()
 				runtime.Gosched()
 			}

@@ -50,5 +50,5 @@ func (s *Store) awaitBatch(ctx context.Context, r *GetResult, topic string, queu
 	if messages, err = r.CopyAndRelease(); errors.Is(err, ErrRevoked) {
 		return nil, offset, nil // the file was deleted, and the next Get skips it
 	}
-	return messages, max(offset, r.NextBegin), err // Get goes back to 0 if the topic was just deleted
+	return messages, max(offset, r.Next), err // Get goes back to 0 if the topic was just deleted
 }

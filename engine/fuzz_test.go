@@ -236,10 +236,10 @@ func (u *fuzzRun) checkQueues(t *testing.T, s *Store) {
 				next = v.QueueOffset + 1
 			}
 			r.Release()
-			if steps++; r.NextBegin <= at || steps > 10_000 {
-				t.Fatalf("queue %s/%d: after %d steps from %d to %d", q.Topic, q.ID, steps, at, r.NextBegin)
+			if steps++; r.Next <= at || steps > 10_000 {
+				t.Fatalf("queue %s/%d: after %d steps from %d to %d", q.Topic, q.ID, steps, at, r.Next)
 			}
-			at = r.NextBegin
+			at = r.Next
 		}
 	}
 }

@@ -54,8 +54,8 @@ type BitMapFilter interface {
 type GetResult struct {
 	Result
 	Status GetStatus
-	// NextBegin is the queue offset to ask for next.
-	NextBegin int64
+	// Next is the queue offset to ask for next.
+	Next int64
 	// Min and Max are the queue's offsets: the first message it still has, and
 	// the one behind its last.
 	Min, Max int64
@@ -83,18 +83,18 @@ var rocketMQReads = readLimits{filterEntries: 800, cached: transfer{32, 256 << 1
 // more than 32 with 256 KiB, or 8 with 64 KiB that are likely on the disk, but at least
 // one if there is one. A nil filter passes all.
 //
-// NextBegin is past everything that was looked at, found or filtered out, and
+// Next is past everything that was looked at, found or filtered out, and
 // past units whose records were removed, so that a reader which goes on there
 // always makes progress and never misses a message that is still in the log. While
 // the store closes Get fails with ErrClosing and leaves no message out. A message
 // that cannot be read from the disk ends the result before it; if it is the first one
-// the error is ErrUnreadable, and NextBegin stays there: only the caller can skip it.
+// the error is ErrUnreadable, and Next stays there: only the caller can skip it.
 //
 // Get releases r and then stores the result in it. The caller must release r; see [Result] for the
 // lifetime of the bytes. After an error r has no messages. A limit below 1 is ErrInvalidArgument.
 func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, limit int, filter Filter) error {
 	r.reset()
-	*r = GetResult{Result: r.Result, NextBegin: offset}
+	*r = GetResult{Result: r.Result, Next: offset}
 	if limit < 1 {
 		return fmt.Errorf("get %s/%d: %w", topic, queueID, limitError(limit))
 	}
@@ -110,16 +110,16 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	}
 	switch {
 	case r.Max == 0:
-		r.Status, r.NextBegin = NoMessageInQueue, 0
+		r.Status, r.Next = NoMessageInQueue, 0
 		return nil
 	case offset < r.Min:
-		r.Status, r.NextBegin = OffsetTooSmall, r.Min
+		r.Status, r.Next = OffsetTooSmall, r.Min
 		return nil
 	case offset == r.Max:
 		r.Status = OffsetOverflowOne
 		return nil
 	case offset > r.Max:
-		r.Status, r.NextBegin = OffsetOverflowBadly, r.Max
+		r.Status, r.Next = OffsetOverflowBadly, r.Max
 		return nil
 	}
 	return s.scan(r, q, topic, queueID, offset, limit, filter)
@@ -133,7 +133,7 @@ func limitError(limit int) error {
 func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID int32, offset int64, limit int, filter Filter) error {
 	units, err := q.Entries(offset, max(s.reads.filterEntries, limit))
 	if errors.Is(err, consumequeue.ErrNotFound) && !s.isClosing() { // deleted since Min was read
-		r.Status, r.NextBegin = OffsetFoundNull, max(q.Min(), offset)
+		r.Status, r.Next = OffsetFoundNull, max(q.Min(), offset)
 		return nil
 	}
 	if err != nil {
@@ -156,7 +156,7 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 			}
 			return fmt.Errorf("get %s: %w", q.Dir(), err)
 		}
-		r.NextBegin = at + 1
+		r.Next = at + 1
 		if u.IsPrefill() || filter != nil && !matchEntry(q, u.TagsCode, filter) {
 			continue
 		}
@@ -164,11 +164,11 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 		view, err := s.queued(m, u.PhysicalOffset, topic, queueID, at)
 		if err != nil && s.isClosing() { // not removed: gone with the store
 			r.reset()
-			r.NextBegin, r.Bytes = offset, 0
+			r.Next, r.Bytes = offset, 0
 			return fmt.Errorf("get %s: %w", q.Dir(), ErrClosing)
 		}
 		if err != nil && !errors.Is(err, ErrNotFound) {
-			r.NextBegin = at // it may be there
+			r.Next = at // it may be there
 			if r.Status == Found {
 				return nil
 			}

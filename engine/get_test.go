@@ -71,9 +71,9 @@ func TestGetSaysWhatItFoundAndWhereToGoOn(t *testing.T) {
 		{"t", 1, math.MaxInt64, 10, OffsetOverflowBadly, 25, nil, 0, 25},
 	} {
 		r, at := get(t, s, c.topic, c.id, c.offset, c.limit, nil)
-		if r.Status != c.status || r.NextBegin != c.next || !slices.Equal(at, c.found) || r.Min != c.queueMin || r.Max != c.max {
+		if r.Status != c.status || r.Next != c.next || !slices.Equal(at, c.found) || r.Min != c.queueMin || r.Max != c.max {
 			t.Errorf("get %s/%d at %d, at most %d: %v, next %d of [%d, %d), found %v; want %v, %d of [%d, %d), %v", c.topic, c.id, c.offset, c.limit,
-				r.Status, r.NextBegin, r.Min, r.Max, at, c.status, c.next, c.queueMin, c.max, c.found)
+				r.Status, r.Next, r.Min, r.Max, at, c.status, c.next, c.queueMin, c.max, c.found)
 		}
 	}
 }
@@ -134,13 +134,13 @@ func TestGetWithTags(t *testing.T) {
 	collect := func(f Filter) (at []int64) {
 		for offset := int64(0); offset < 40; {
 			r, found := get(t, s, "t", 0, offset, 3, f)
-			if r.NextBegin <= offset {
-				t.Fatalf("at %d: %v, go on at %d: no progress", offset, r.Status, r.NextBegin)
+			if r.Next <= offset {
+				t.Fatalf("at %d: %v, go on at %d: no progress", offset, r.Status, r.Next)
 			}
 			if want := map[bool]GetStatus{true: Found, false: NoMatchedMessage}[len(found) > 0]; r.Status != want {
 				t.Fatalf("at %d: %v with %d messages", offset, r.Status, len(found))
 			}
-			at, offset = append(at, found...), r.NextBegin
+			at, offset = append(at, found...), r.Next
 		}
 		return at
 	}
@@ -163,8 +163,8 @@ func TestGetWithTags(t *testing.T) {
 			t.Errorf("tags %v: got %v, want %v", c.filter.tags, got, want)
 		}
 	}
-	if r, _ := get(t, s, "t", 0, 0, 3, Tags("missing")); r.NextBegin != 10 {
-		t.Errorf("looked at units up to %d, want 10 as the option says", r.NextBegin)
+	if r, _ := get(t, s, "t", 0, 0, 3, Tags("missing")); r.Next != 10 {
+		t.Errorf("looked at units up to %d, want 10 as the option says", r.Next)
 	}
 }
 
@@ -199,13 +199,13 @@ func TestB17_ReaderGetsPastAHole(t *testing.T) {
 	calls, removed := 0, 0
 	for offset := int64(0); offset < 1000; calls++ {
 		r, at := get(t, s, "t", 0, offset, 32, nil)
-		if r.NextBegin <= offset {
-			t.Fatalf("at %d: %v, go on at %d: no progress", offset, r.Status, r.NextBegin)
+		if r.Next <= offset {
+			t.Fatalf("at %d: %v, go on at %d: no progress", offset, r.Status, r.Next)
 		}
 		if r.Status == MessageWasRemoving {
 			removed++
 		}
-		got, offset = append(got, at...), r.NextBegin
+		got, offset = append(got, at...), r.Next
 	}
 	if !slices.Equal(got, span(600, 1000)) {
 		t.Errorf("got %d messages, want 600 to 999", len(got))
@@ -260,8 +260,8 @@ func TestB13_QueueWithoutAnyRecordStartsAtItsEnd(t *testing.T) {
 			if some && (r.Status != Found || at[0] != want) || !some && r.Status != OffsetOverflowOne {
 				t.Errorf("get %s/%d at its minimum: %v, found %v", name, id, r.Status, at)
 			}
-			if r, _ := get(t, s, name, id, 0, 1, nil); r.Status != OffsetTooSmall || r.NextBegin != want {
-				t.Errorf("get %s/%d at 0: %v, go on at %d; want %d", name, id, r.Status, r.NextBegin, want)
+			if r, _ := get(t, s, name, id, 0, 1, nil); r.Status != OffsetTooSmall || r.Next != want {
+				t.Errorf("get %s/%d at 0: %v, go on at %d; want %d", name, id, r.Status, r.Next, want)
 			}
 			// The queue goes on where it was.
 			if p := put(t, s, newMessage(name, id, "more")); p.QueueOffset != 250 {
@@ -357,8 +357,8 @@ func TestGetNeverAnswersWithAnotherQueuesMessages(t *testing.T) {
 	}
 	s = openUnaudited(t, string(s.dir), o, "its queues point at records of other queues")
 	for id := range int32(2) {
-		if r, at := get(t, s, "t", id, 0, 32, nil); r.Status != MessageWasRemoving || len(at) > 0 || r.NextBegin != 10 {
-			t.Errorf("queue %d: %v, messages %v, next %d; want none, and the way past them", id, r.Status, at, r.NextBegin)
+		if r, at := get(t, s, "t", id, 0, 32, nil); r.Status != MessageWasRemoving || len(at) > 0 || r.Next != 10 {
+			t.Errorf("queue %d: %v, messages %v, next %d; want none, and the way past them", id, r.Status, at, r.Next)
 		}
 		p := put(t, s, newMessage("t", id, "next"))
 		dispatched(t, s)

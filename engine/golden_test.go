@@ -192,9 +192,9 @@ func (g *golden) checkGets(t *testing.T, s *Store) {
 		for i := range r.Messages {
 			offsets = append(offsets, r.Messages[i].PhysicalOffset)
 		}
-		if string(r.Status) != want.Status || r.NextBegin != want.Next || r.Min != want.Min || r.Max != want.Max || !slices.Equal(offsets, want.PhysOffsets) {
+		if string(r.Status) != want.Status || r.Next != want.Next || r.Min != want.Min || r.Max != want.Max || !slices.Equal(offsets, want.PhysOffsets) {
 			t.Errorf("get %s: %v, next %d of [%d, %d), messages %v; want %v, next %d of [%d, %d), %v", name,
-				r.Status, r.NextBegin, r.Min, r.Max, offsets, want.Status, want.Next, want.Min, want.Max, want.PhysOffsets)
+				r.Status, r.Next, r.Min, r.Max, offsets, want.Status, want.Next, want.Min, want.Max, want.PhysOffsets)
 		}
 		r.Release()
 	}

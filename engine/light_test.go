@@ -31,7 +31,7 @@ func lightBodies(t testing.TB, s *Store, topic string) (bodies []string) {
 		for i := range r.Messages {
 			bodies = append(bodies, string(r.Messages[i].Body))
 		}
-		offset = r.NextBegin
+		offset = r.Next
 		r.Release()
 	}
 	return bodies

@@ -128,7 +128,7 @@ func (m *model) putIllegal(rt *rapid.T) {
 	msg, want := newMessage("a", 0, ""), ErrIllegalMessage
 	switch rapid.IntRange(0, 3).Draw(rt, "fault") {
 	case 0:
-		msg.Body = nil
+		msg.QueueID = -1
 	case 1:
 		msg.Topic = ""
 	case 2:

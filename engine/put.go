@@ -2,13 +2,28 @@ package engine
 
 import (
 	"fmt"
+	"slices"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/message"
 )
 
-// A PutResult is where a message was stored.
-type PutResult = commitlog.Position
+// A PutResult describes where and when a message was stored.
+type PutResult struct {
+	// PhysicalOffset is the byte offset of the message's record in the commit log. Pass it to
+	// [Store.At].
+	PhysicalOffset int64
+	// QueueOffset is the position of the message in its queue, counted in messages from 0. Pass it
+	// to [Store.Get] or [Store.Wait].
+	QueueOffset int64
+	// StoreTimestampMs is the time at which the message was stored, in Unix milliseconds.
+	StoreTimestampMs int64
+	// Size is the size of the record in bytes. It is 0 if the message was not stored.
+	Size int32
+}
+
+// End returns the commit log offset just after the message's record.
+func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 
 // Put appends a message to the commit log and returns its position. The store reads m only
 // during the call. Put is safe for concurrent use.
@@ -60,11 +75,11 @@ func (s *Store) put(m *message.Message, plan *message.Plan) (PutResult, error) {
 		return PutResult{}, fmt.Errorf("put: %w", classify(err))
 	}
 	if s.durable && !plan.NoWait {
-		if err := s.awaitDurable(pos); err != nil {
-			return pos, err
+		if err := s.awaitDurable(PutResult(pos)); err != nil {
+			return PutResult(pos), err
 		}
 	}
-	return pos, nil
+	return PutResult(pos), nil
 }
 
 // PutBatch stores messages of one topic and queue next to each other in the
@@ -103,9 +118,14 @@ func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 	if err := s.check(); err != nil {
 		return nil, fmt.Errorf("put batch: %w", err)
 	}
-	results := make([]PutResult, len(batch))
-	if err := s.log.AppendBatch(batch, plans, results); err != nil {
+	positions := make([]commitlog.Position, 0, 64) // on the stack for a batch of usual size
+	positions = slices.Grow(positions, len(batch))[:len(batch)]
+	if err := s.log.AppendBatch(batch, plans, positions); err != nil {
 		return nil, fmt.Errorf("put batch: %w", classify(err))
+	}
+	results := make([]PutResult, len(batch))
+	for i, pos := range positions {
+		results[i] = PutResult(pos)
 	}
 	last := results[len(results)-1]
 	if s.durable && wait {

@@ -98,7 +98,6 @@ func TestRefusedMessagesLeaveNoTrace(t *testing.T) {
 		batch []message.Message
 		want  error
 	}{
-		"no body":             {[]message.Message{{Topic: "t"}}, ErrIllegalMessage},
 		"no topic":            {[]message.Message{*newMessage("", 0, "x")}, ErrIllegalMessage},
 		"negative queue":      {[]message.Message{*newMessage("t", -1, "x")}, ErrIllegalMessage},
 		"body too long":       {[]message.Message{*newMessage("t", 0, text("x", 1001))}, ErrIllegalMessage},
@@ -231,5 +230,21 @@ func TestClosedStoreRefusesEverythingInOrder(t *testing.T) {
 			t.Errorf("view held across Close reads %q", held.Body)
 		}
 		held.Release()
+	}
+}
+
+func TestPut_StoresANilBodyAsAnEmptyBody(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
+	empty := put(t, s, &message.Message{Topic: "t", Body: []byte{}})
+	results, err := s.PutBatch([]message.Message{{Topic: "t"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range append(results, put(t, s, &message.Message{Topic: "t"})) {
+		v, err := s.At(p.PhysicalOffset)
+		if err != nil || len(v.Body) != 0 || p.Size != empty.Size {
+			t.Errorf("got body %q in a record of %d bytes, %v; want an empty body in %d bytes", v.Body, p.Size, err, empty.Size)
+		}
+		v.Release()
 	}
 }

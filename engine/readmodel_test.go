@@ -313,9 +313,9 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 		rt.Fatalf("get: %v", err)
 	}
 	defer r.Release()
-	if r.Status != status || r.NextBegin != goOn || r.Min != 0 || r.Max != next || len(r.Messages) != len(want) {
+	if r.Status != status || r.Next != goOn || r.Min != 0 || r.Max != next || len(r.Messages) != len(want) {
 		rt.Fatalf("get %v at %d, at most %d: %v, next %d of [%d, %d), %d messages; want %v, next %d of [0, %d), %d messages",
-			q, offset, limit, r.Status, r.NextBegin, r.Min, r.Max, len(r.Messages), status, goOn, next, len(want))
+			q, offset, limit, r.Status, r.Next, r.Min, r.Max, len(r.Messages), status, goOn, next, len(want))
 	}
 	for i := range want {
 		if v := &r.Messages[i]; v.PhysicalOffset != want[i].offset || v.QueueOffset != want[i].queueOffset || string(v.Body) != want[i].body {

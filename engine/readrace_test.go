@@ -62,7 +62,7 @@ func TestReadersBesideWritersDispatchAndClose(t *testing.T) {
 						return fmt.Errorf("queue %d at %d: got %d of queue %d", id, at, v.QueueOffset, v.QueueID)
 					}
 				}
-				if at = r.NextBegin; r.Status != Found {
+				if at = r.Next; r.Status != Found {
 					at = 0
 				}
 				r.Release()

@@ -162,7 +162,7 @@ func TestRebuildGoesOnWithoutAQueueThatFails(t *testing.T) {
 				t.Fatal(err)
 			}
 			s := openStore(t, dir, o)
-			if why := s.Snapshot().Aside[sick+"/0"]; sick != "" && !strings.Contains(why, obstacle) {
+			if why := s.Snapshot().Quarantined[sick+"/0"]; sick != "" && !strings.Contains(why, obstacle) {
 				t.Errorf("%d workers: %s is set aside because of %q, want %s", o.RecoveryWorkers, sick, why, obstacle)
 			}
 			if p := put(t, s, lightMessage("topic1", 0, "new", lightA)); p.QueueOffset != int64(700+2*round+workers) {

@@ -130,9 +130,6 @@ func (s *Store) load() error {
 	if err := marker.Set(); err != nil { // from here on a crash leaves queues and index behind the log
 		return err
 	}
-	if err := s.dir.RemoveQueueCatalog(); err != nil {
-		return err
-	}
 	if err := o.settle(); err != nil {
 		return err
 	}

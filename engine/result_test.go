@@ -262,8 +262,8 @@ func TestCopyAndRelease_ReportsFault(t *testing.T) {
 func TestReads_RejectLimitBelowOne(t *testing.T) {
 	s, _ := retiring(t, Options{Dispatch: On}, 2)
 	for _, limit := range []int{0, -5} {
-		if r, err := tryGet(s, "t", 0, 3, limit, nil); !errors.Is(err, ErrInvalidArgument) || len(r.Messages) > 0 || r.NextBegin != 3 {
-			t.Errorf("get with limit %d: %d messages, next offset %d, %v", limit, len(r.Messages), r.NextBegin, err)
+		if r, err := tryGet(s, "t", 0, 3, limit, nil); !errors.Is(err, ErrInvalidArgument) || len(r.Messages) > 0 || r.Next != 3 {
+			t.Errorf("get with limit %d: %d messages, next offset %d, %v", limit, len(r.Messages), r.Next, err)
 		}
 		r, err := tryQuery(s, Query{Topic: "t", Key: "k0", Limit: 1}, Query{Topic: "t", Key: "k1", Limit: limit})
 		if !errors.Is(err, ErrInvalidArgument) || len(r.Messages) > 0 {

@@ -15,11 +15,11 @@ type Snapshot struct {
 	DispatchedOffset int64 `json:"dispatchedOffset"`
 	Dispatched       int64 `json:"dispatched"`
 	Lag              Lag   `json:"lag"`
-	// Aside has what cannot take messages now, with the reason: "index", or a queue as
+	// Quarantined has what cannot take messages now, with the reason: "index", or a queue as
 	// topic/id, at most 10. It is tried again every second.
-	Aside     map[string]string `json:"aside,omitempty"`
-	Index     *index.Snapshot   `json:"index,omitempty"`
-	Retention RetentionSnapshot `json:"retention"`
+	Quarantined map[string]string `json:"quarantined,omitempty"`
+	Index       *index.Snapshot   `json:"index,omitempty"`
+	Retention   RetentionSnapshot `json:"retention"`
 	// Recovery is what Open did; it does not change any more.
 	Recovery Recovery `json:"recovery"`
 	// SystemCalls has the outcome of the optional system calls: "ok", or the first
@@ -44,7 +44,7 @@ func (s *Store) Snapshot() Snapshot {
 	if s.dispatch != nil { // before the log: it follows
 		snap.DispatchedOffset, snap.Dispatched = s.dispatch.complete(), s.dispatch.messages.Load()
 		snap.Lag = s.lag(time.Now())
-		snap.Aside = s.dispatch.aside.reasons(10)
+		snap.Quarantined = s.dispatch.aside.reasons(10)
 	}
 	if s.index != nil {
 		i := s.index.Snapshot()
@@ -67,8 +67,8 @@ type RetentionSnapshot struct {
 	ReaperBacklog int   `json:"reaperBacklog"` // deleted files that wait to be taken down
 	WaitingFiles  int   `json:"waitingFiles"`  // deleted files that wait to be recycled
 	DiskPercent   int   `json:"diskPercent"`   // in use on the fullest disk, at the last look; 0 unknown
-	// Refusing is why puts are refused, empty while they are accepted.
-	Refusing string `json:"refusing,omitempty"`
+	// PutRejection is why puts are refused, empty while they are accepted.
+	PutRejection string `json:"putRejection,omitempty"`
 }
 
 func (s *Store) retentionSnapshot() RetentionSnapshot {
@@ -80,7 +80,7 @@ func (s *Store) retentionSnapshot() RetentionSnapshot {
 		r.RecycledFiles, r.WaitingFiles = s.recycler.Used(), s.recycler.Waiting()
 	}
 	if err := s.check(); err != nil {
-		r.Refusing = err.Error()
+		r.PutRejection = err.Error()
 	}
 	return r
 }

@@ -88,11 +88,11 @@ func TestQueuesAndIndexGoOnAfterAFullDisk(t *testing.T) {
 	for i := range 5000 {
 		put(t, s, keyedMessage(fmt.Sprint("t", i%3), "", fmt.Sprint("key-", i), body(i)))
 	}
-	eventually(t, "the queues are set aside", func() bool { return len(s.Snapshot().Aside) >= 3 })
+	eventually(t, "the queues are set aside", func() bool { return len(s.Snapshot().Quarantined) >= 3 })
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
 	dispatched(t, s)
-	eventually(t, "the index has all keys", func() bool { return s.Snapshot().Aside == nil })
+	eventually(t, "the index has all keys", func() bool { return s.Snapshot().Quarantined == nil })
 	checkDerived(t, s)
 }

@@ -128,26 +128,3 @@ func TestB44_StartCostsLittlePerQueue(t *testing.T) {
 	}
 	t.Logf("%d queues: %v, %d queues: %v (closed, killed)", few, took[few], many, took[many])
 }
-
-// Goal: the catalog of consume queues that an earlier version left is not looked at, and
-// is gone once the store is open.
-func TestOpenRemovesTheQueueCatalogOfAnEarlierVersion(t *testing.T) {
-	o := small(Options{Dispatch: On})
-	s := openStore(t, t.TempDir(), o)
-	put(t, s, newMessage("t", 0, "body"))
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.dir.MakeConfig(); err != nil {
-		t.Fatal(err)
-	}
-	catalog := filepath.Join(string(s.dir), "config", "consumeQueue.catalog")
-	if err := os.WriteFile(catalog, []byte("no sense"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	again := openStore(t, string(s.dir), o)
-	if _, err := os.Lstat(catalog); !os.IsNotExist(err) {
-		t.Errorf("the catalog is there: %v", err)
-	}
-	checkDerived(t, again)
-}

@@ -52,7 +52,7 @@ func queueBodies(t testing.TB, s *Store, topic string, id int32) (first int64, b
 			}
 			bodies = append(bodies, string(r.Messages[i].Body))
 		}
-		offset = r.NextBegin
+		offset = r.Next
 		r.Release()
 	}
 	return first, bodies

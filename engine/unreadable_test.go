@@ -38,8 +38,8 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 			for at := int64(0); at < n; {
 				r, err := tryGet(s, "t", 0, at, n, nil)
 				if err != nil {
-					if !errors.Is(err, ErrUnreadable) || r.NextBegin != at || len(r.Messages) > 0 {
-						t.Fatalf("at %d: %v, next %d with %d messages; want ErrUnreadable, nothing and no progress", at, err, r.NextBegin, len(r.Messages))
+					if !errors.Is(err, ErrUnreadable) || r.Next != at || len(r.Messages) > 0 {
+						t.Fatalf("at %d: %v, next %d with %d messages; want ErrUnreadable, nothing and no progress", at, err, r.Next, len(r.Messages))
 					}
 					if _, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: n}); !errors.Is(err, ErrUnreadable) {
 						t.Errorf("query: %v, want ErrUnreadable", err)
@@ -58,7 +58,7 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 					}
 					seen++
 				}
-				at = r.NextBegin
+				at = r.Next
 				r.Release()
 			}
 			if seen != n || failed != 1 {

@@ -171,7 +171,7 @@ func TestB50_B51_RefusalHealsAndUnknownIsNoMeasurement(t *testing.T) {
 		if _, err := s.PutBatch([]message.Message{*newMessage("t", 0, "a"), *newMessage("t", 0, "b")}); !errors.Is(err, ErrDiskFull) {
 			t.Errorf("batch: %v", err)
 		}
-		if got := s.Snapshot().Retention; got.DiskPercent != 95 || !strings.Contains(got.Refusing, "95 % full") {
+		if got := s.Snapshot().Retention; got.DiskPercent != 95 || !strings.Contains(got.PutRejection, "95 % full") {
 			t.Errorf("snapshot: %+v", got)
 		}
 		disk.set(50, nil)

@@ -42,7 +42,7 @@ func followTails(s *engine.Store, w workload.Spec) *tails {
 // it is not.
 func (t *tails) follow(ctx context.Context, topic string, id int32) error {
 	var r engine.GetResult
-	for next := int64(0); ; next = r.NextBegin {
+	for next := int64(0); ; next = r.Next {
 		if err := t.store.Wait(ctx, topic, id, next); err != nil {
 			return err
 		}
@@ -52,13 +52,13 @@ func (t *tails) follow(ctx context.Context, topic string, id int32) error {
 		}
 		took := time.Since(start)
 		n := int64(len(r.Messages))
-		gapless := n > 0 && r.NextBegin == next+n
+		gapless := n > 0 && r.Next == next+n
 		for i := range r.Messages {
 			gapless = gapless && r.Messages[i].QueueOffset == next+int64(i)
 		}
 		r.Release()
 		if !gapless {
-			return fmt.Errorf("%w: get %s/%d at %d: %v, %d messages, next %d", errAnswer, topic, id, next, r.Status, n, r.NextBegin)
+			return fmt.Errorf("%w: get %s/%d at %d: %v, %d messages, next %d", errAnswer, topic, id, next, r.Status, n, r.Next)
 		}
 		t.gets.add(took)
 		t.read.Add(n)

@@ -212,9 +212,6 @@ func putHost(dst []byte, a netip.AddrPort) int {
 // checkMessage holds the put rules of release 5.x and those that keep every
 // stored record readable.
 func checkMessage(m *Message, l *Limits) error {
-	if m.Body == nil {
-		return fmt.Errorf("%w: no body", ErrIllegal)
-	}
 	if limit := l.maxBodyBytes(); len(m.Body) > limit {
 		return fmt.Errorf("%w: body of %d bytes, at most %d", ErrIllegal, len(m.Body), limit)
 	}

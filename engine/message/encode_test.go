@@ -164,7 +164,7 @@ func TestPrepareRefusesWhatMustNotBeStored(t *testing.T) {
 		limits Limits
 		want   error
 	}{
-		{"nil body", with(func(m *Message) { m.Body = nil }), Limits{}, ErrIllegal},
+		{"nil body", with(func(m *Message) { m.Body = nil }), Limits{}, nil},
 		{"empty body", with(func(m *Message) { m.Body = []byte{} }), Limits{}, nil},
 		{"body at the default limit", with(body(DefaultMaxBodyBytes)), Limits{}, nil},
 		{"body over the default limit", with(body(DefaultMaxBodyBytes + 1)), Limits{}, ErrIllegal},

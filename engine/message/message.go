@@ -21,7 +21,7 @@ type Message struct {
 	ReconsumeTimes int32
 	PreparedOffset int64 // of the prepared record that a commit or rollback belongs to
 	Properties     Properties
-	Body           []byte // as stored; nil is illegal, empty is not
+	Body           []byte // as stored; nil is the same as empty
 }
 
 // Note: hosts. The zero AddrPort is stored as 0.0.0.0:0, an IPv4 address in IPv6

@@ -125,10 +125,10 @@ func (a *answers) queue(q engine.QueueName) error {
 			times = append(times, v.StoreTimestamp)
 			at++
 		}
-		complete := err == nil && len(got.Messages) > 0 && got.NextBegin == at
+		complete := err == nil && len(got.Messages) > 0 && got.Next == at
 		got.Release()
 		if !complete {
-			return fmt.Errorf("get of queue %s/%d: %s, read up to %d, next is %d: %v", q.Topic, q.ID, got.Status, at, got.NextBegin, err)
+			return fmt.Errorf("get of queue %s/%d: %s, read up to %d, next is %d: %v", q.Topic, q.ID, got.Status, at, got.Next, err)
 		}
 	}
 	for _, at := range []int64{first - 1, first, next - 1, next, next + 1} {
@@ -139,7 +139,7 @@ func (a *answers) queue(q engine.QueueName) error {
 		if err != nil {
 			return err
 		}
-		a.write(getLine{queueHead: head("get"), At: at, Status: string(got.Status), Next: got.NextBegin})
+		a.write(getLine{queueHead: head("get"), At: at, Status: string(got.Status), Next: got.Next})
 		got.Release()
 	}
 	if a.release == V4 || len(times) == 0 {

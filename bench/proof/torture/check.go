@@ -211,8 +211,8 @@ func (c *checker) units(queue engine.QueueName, indexes []int, oldest, begin, en
 			c.counts.ByQueue++
 			at++
 		}
-		if result.NextBegin != int64(at) {
-			c.add("queue %v: goes on at %d, want %d", queue, result.NextBegin, at)
+		if result.Next != int64(at) {
+			c.add("queue %v: goes on at %d, want %d", queue, result.Next, at)
 		}
 		result.Release()
 	}
@@ -236,11 +236,11 @@ func (c *checker) byTag(queue engine.QueueName, indexes []int, begin int) {
 			got = append(got, result.Messages[i].PhysicalOffset)
 		}
 		result.Release()
-		if err != nil || result.NextBegin <= at {
-			c.add("queue %v at %d by tag: %v, goes on at %d: %v", queue, at, result.Status, result.NextBegin, err)
+		if err != nil || result.Next <= at {
+			c.add("queue %v at %d by tag: %v, goes on at %d: %v", queue, at, result.Status, result.Next, err)
 			return
 		}
-		at = result.NextBegin
+		at = result.Next
 	}
 	c.counts.ByTag += int64(len(got))
 	if !slices.Equal(got, want) {

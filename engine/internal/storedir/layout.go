@@ -63,10 +63,6 @@ func (l Layout) Checkpoint() string { return l.at("checkpoint") }
 // Lock is the path of the lock file.
 func (l Layout) Lock() string { return l.at("lock") }
 
-// RemoveQueueCatalog removes the catalog of consume queues, a cache of where they end,
-// that earlier versions of this store wrote.
-func (l Layout) RemoveQueueCatalog() error { return removeIfThere(l.config("consumeQueue.catalog")) }
-
 // MakeConfig creates the directory config, durably, if it is absent.
 func (l Layout) MakeConfig() error {
 	err := fsutil.Mkdir(l.at("config"))
