@@ -196,12 +196,12 @@ func TestPutsAreRefusedBeyondTheLagOfDispatch(t *testing.T) {
 	s := openStore(t, t.TempDir(), o)
 	stopService(s, "lag-watch")
 	first := put(t, s, newMessage("t", 0, "dispatched, and the last one for long"))
-	eventually(t, "dispatch stands still", func() bool { return s.dispatch.at.Load() > 0 })
+	eventually(t, "dispatch stands still", func() bool { return s.dispatch.Offset() > 0 })
 	for range 300 { // more than a file, so that a blank record is in the way
 		put(t, s, newMessage("t", 0, "waits"))
 	}
 	look := func(after time.Duration) {
-		if _, err := s.lagging.Step(time.Now().Add(after)); err != nil {
+		if _, err := s.lagWatch.Step(time.Now().Add(after)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,12 +1,5 @@
 package engine
 
-import (
-	"errors"
-	"fmt"
-
-	"commitlab/engine/internal/segment"
-)
-
 // A View is the result of At: one message, whose bytes point into the mapped log file and are valid
 // until the view is released. The rules of [Result] for copies and concurrency apply.
 type View struct {
@@ -45,26 +38,11 @@ func (v *View) Revoked() bool { return v.lease.revoked() }
 // view. The error is ErrNotFound for an offset outside the log or between records, and
 // ErrUnreadable if the record cannot be read from the disk.
 func (s *Store) At(offset int64) (v View, err error) {
-	view, err := s.at(&v.StoredMessage, offset, 0)
+	view, err := s.reader.at(&v.StoredMessage, offset, 0)
 	if err != nil {
 		return View{}, err
 	}
 	v.lease = newLease()
 	v.lease.holder.views = append(v.lease.holder.views, view)
 	return v, nil
-}
-
-// at reads the record at offset into m and returns the view of its bytes, which the caller must
-// release. likely is the probable size of the record in bytes, 0 if that is not known.
-func (s *Store) at(m *StoredMessage, offset, likely int64) (segment.View, error) {
-	view, err := s.log.Record(&m.Record, offset, likely)
-	if err == nil {
-		m.bytes = view.Bytes()
-		return view, nil
-	}
-	m.dropBytes()
-	if errors.Is(err, segment.ErrClosed) && !s.isClosing() { // deleted just now
-		return segment.View{}, fmt.Errorf("at: %w: %w", ErrNotFound, err)
-	}
-	return segment.View{}, fmt.Errorf("at: %w", classify(err))
 }

@@ -80,7 +80,7 @@ func pass(t testing.TB, s *Store, now time.Time) (files int64) {
 	c.mu.Lock()
 	c.passAt, c.nextAt, c.left = now, now, 0
 	c.mu.Unlock()
-	for more := true; more; now = now.Add(c.pause()) {
+	for more := true; more; now = now.Add(c.pause) {
 		if _, err := c.Step(now); err != nil {
 			t.Fatal(err)
 		}
@@ -432,8 +432,8 @@ func TestQueueFilesGoByBatchesWithPauses(t *testing.T) {
 		}
 	}
 	expire(t)
-	if _, err := s.DeleteExpired(); err != nil || len(s.cleaner.behind.queues) > 0 {
-		t.Errorf("by hand: %v, %d queues are left", err, len(s.cleaner.behind.queues))
+	if _, err := s.DeleteExpired(); err != nil || len(s.cleaner.pending.queues) > 0 {
+		t.Errorf("by hand: %v, %d queues are left", err, len(s.cleaner.pending.queues))
 	}
 }
 
@@ -504,7 +504,7 @@ func TestB55_FilesGoOneAtATimeWithPauses(t *testing.T) {
 	s, _ := retiring(t, Options{}, 30)
 	c := s.cleaner
 	c.mu.Lock()
-	c.policy.CleanIntervalMs, c.policy.DeleteFileIntervalMs = 10_000, 100
+	c.interval, c.pause = 10*time.Second, 100*time.Millisecond
 	begin := at(4, 4)
 	c.passAt, c.nextAt, c.left = begin, begin, 0
 	c.mu.Unlock()

@@ -182,7 +182,7 @@ func TestB94_AFileThatCannotBeDeletedKeepsNoStoreShut(t *testing.T) {
 // deleted, however full the disk is; when they are taken down deletion goes on to the
 // end.
 func TestB81_FilesThatWaitToBeTakenDownAreBounded(t *testing.T) {
-	const files = mostBacklog + 10
+	const files = maxBacklog + 10
 	goOn := make(chan struct{})
 	release := sync.OnceFunc(func() { close(goOn) })
 	defer release()
@@ -197,7 +197,7 @@ func TestB81_FilesThatWaitToBeTakenDownAreBounded(t *testing.T) {
 	setBatch(s, files)
 	expire(t)
 	disk.set(99, nil)
-	for i, want := range []int64{mostBacklog, 0} {
+	for i, want := range []int64{maxBacklog, 0} {
 		if n := pass(t, s, time.Now()); n != want {
 			t.Errorf("pass %d: %d files went, want %d", i, n, want)
 		}
@@ -205,8 +205,8 @@ func TestB81_FilesThatWaitToBeTakenDownAreBounded(t *testing.T) {
 	if d, err := s.DeleteExpired(); d.Files != 0 || err != nil {
 		t.Errorf("by hand: %+v, %v", d, err)
 	}
-	if n := s.Snapshot().Retention.ReaperBacklog; n != mostBacklog {
-		t.Errorf("%d files wait, want %d", n, mostBacklog)
+	if n := s.Snapshot().Retention.ReaperBacklog; n != maxBacklog {
+		t.Errorf("%d files wait, want %d", n, maxBacklog)
 	}
 	release()
 	eventually(t, "all but the last are gone", func() bool {

@@ -159,10 +159,11 @@ func TestQueuesAreSetAsideWhileMessagesWait(t *testing.T) {
 	}
 	s.Confirm(last.End())
 	eventually(t, "the other queue has its message", func() bool { return len(bodies(t, s, "free", 0)) == 1 })
+	stopService(s, "dispatch")
 	remove(t, obstacle)
-	s.dispatch.mu.Lock()
-	s.dispatch.aside.passAt = time.Time{} // without a second's wait
-	s.dispatch.mu.Unlock()
+	if _, err := s.dispatch.Step(time.Now().Add(time.Second)); err != nil { // when the retry is due
+		t.Fatal(err)
+	}
 	eventually(t, "the queue has its message", func() bool { return len(bodies(t, s, "blocked", 0)) == 1 })
 	checkDerived(t, s)
 }

@@ -262,7 +262,7 @@ func TestDelayedMessagesSurviveAPowerCut(t *testing.T) {
 			}
 			due := time.Now().UnixMilli() + 2*time.Hour.Milliseconds()
 			if rng.IntN(3) > 0 {
-				eventually(t, "dispatch", func() bool { return s.dispatch.at.Load() == s.log.Appended() })
+				eventually(t, "dispatch", func() bool { return s.dispatch.Offset() == s.log.Appended() })
 				for range 1 + rng.IntN(2) {
 					if _, err := s.delivery.Step(time.UnixMilli(due)); err != nil {
 						t.Fatal(err)
@@ -604,7 +604,7 @@ func TestMendedDelayQueueKeepsTimes(t *testing.T) {
 	if err := os.Truncate(filepath.Join(s.dir.ConsumeQueue(), message.ScheduleTopic, "0", segment.FileName(0)), 30); err != nil {
 		t.Fatal(err)
 	}
-	s.dispatch.suspect(message.ScheduleTopic, 0, errors.New("cut"))
+	s.dispatch.QuarantineQueue(message.ScheduleTopic, 0, errors.New("cut"))
 	eventually(t, "the queue is mended", func() bool { return s.Snapshot().Quarantined == nil })
 	if u, ok := s.queues.Get(message.ScheduleTopic, 0).Read(149); !ok || u.TagsCode != last.StoreTimestampMs+time.Hour.Milliseconds() {
 		t.Errorf("the last message of the old table is due %d ms after it was stored (%v), want an hour", u.TagsCode-last.StoreTimestampMs, ok)

@@ -27,7 +27,7 @@ import (
 // It runs on a store that is open and at rest.
 func checkDerived(t testing.TB, s *Store) {
 	t.Helper()
-	if at, end := s.dispatch.at.Load(), s.log.Committed(); at != end {
+	if at, end := s.dispatch.Offset(), s.log.Committed(); at != end {
 		t.Fatalf("dispatched up to %d of %d", at, end)
 	}
 	type placed struct {

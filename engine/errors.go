@@ -6,6 +6,7 @@ import (
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -54,7 +55,7 @@ var ErrInvalidArgument = errors.New("invalid argument")
 // ErrDispatchBehind is returned by Close when queues could not follow the log to its
 // end; the next Open builds what is missing. Put returns it beyond maxDispatchLagMs, and
 // then nothing was stored.
-var ErrDispatchBehind = errors.New("dispatch is behind")
+var ErrDispatchBehind = dispatch.ErrBehind
 
 // A LockedError is returned by Open when another process, or this one, has the
 // directory open.

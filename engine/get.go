@@ -3,11 +3,9 @@ package engine
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/segment"
-	"commitlab/engine/message"
+	"commitlab/engine/internal/dispatch"
 )
 
 // A GetStatus is the outcome of Get, by the name that it has in RocketMQ.
@@ -33,21 +31,6 @@ const (
 	// Found: at least one message is returned.
 	Found GetStatus = "FOUND"
 )
-
-// A Filter selects messages. MatchEntry is called first, which is cheap, and
-// MatchRecord for those that pass.
-type Filter interface {
-	MatchEntry(tagsCode int64) bool
-	MatchRecord(rec *message.Record) bool
-}
-
-// A BitMapFilter is a Filter that also looks at the bit map which a message may have in the
-// extension of its queue (option consumeQueueExt), before MatchEntry. The store writes none;
-// RocketMQ's broker does, with enableCalcFilterBitMap.
-type BitMapFilter interface {
-	Filter
-	MatchBitMap(bits []byte) bool
-}
 
 // A GetResult is the result of Get. Its messages are in queue order. A message that is read from a
 // light queue has the topic, queue ID and queue offset of its own queue.
@@ -101,7 +84,7 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	if s.queues == nil {
 		return fmt.Errorf("get %s/%d: %w", topic, queueID, ErrNoDispatch)
 	}
-	if s.isClosing() {
+	if s.reader.isClosing() {
 		return fmt.Errorf("get %s/%d: %w", topic, queueID, ErrClosing)
 	}
 	q := s.queues.Get(topic, queueID)
@@ -131,26 +114,26 @@ func limitError(limit int) error {
 
 // scan walks the units of one queue file from offset on.
 func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID int32, offset int64, limit int, filter Filter) error {
-	units, err := q.Entries(offset, max(s.reads.filterEntries, limit))
-	if errors.Is(err, consumequeue.ErrNotFound) && !s.isClosing() { // deleted since Min was read
+	entries, err := q.Entries(offset, max(s.reads.filterEntries, limit))
+	if errors.Is(err, consumequeue.ErrNotFound) && !s.reader.isClosing() { // deleted since Min was read
 		r.Status, r.Next = OffsetFoundNull, max(q.Min(), offset)
 		return nil
 	}
 	if err != nil {
-		s.dispatch.suspectCut(q, topic, queueID, offset)
-		return fmt.Errorf("get %s: %w", q.Dir(), s.orClosing(err))
+		s.dispatch.QuarantineIfTruncated(q, topic, queueID, offset)
+		return fmt.Errorf("get %s: %w", q.Dir(), s.reader.orClosing(err))
 	}
-	defer units.Release()
+	defer entries.Release()
 	if filter == nil { // else few of the records may be read
-		s.prefetch(&units, min(limit, s.reads.cached.messages))
+		s.prefetch(&entries, min(limit, s.reads.cached.messages))
 	}
 	r.Status = NoMatchedMessage
-	for at, u := range units.All() {
+	for at, u := range entries.All() {
 		if !s.fits(r, u, limit) {
 			break
 		}
-		if isMissing(q, &units, at, u) {
-			err := s.restore(topic, queueID, at)
+		if isMissing(q, &entries, at, u) {
+			err := restore(s.dispatch, topic, queueID, at)
 			if r.Status == Found {
 				return nil
 			}
@@ -161,8 +144,8 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 			continue
 		}
 		m := r.next()
-		view, err := s.queued(m, u.PhysicalOffset, topic, queueID, at)
-		if err != nil && s.isClosing() { // not removed: gone with the store
+		view, err := s.reader.queued(m, u.PhysicalOffset, topic, queueID, at)
+		if err != nil && s.reader.isClosing() { // not removed: gone with the store
 			r.reset()
 			r.Next, r.Bytes = offset, 0
 			return fmt.Errorf("get %s: %w", q.Dir(), ErrClosing)
@@ -193,10 +176,10 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 
 // prefetch prefetches what is decoded of the first n records: the head, and topic and
 // properties at the end. The waits for the memory then overlap.
-func (s *Store) prefetch(units *consumequeue.Entries, n int) {
+func (s *Store) prefetch(entries *consumequeue.Entries, n int) {
 	const partBytes = 96
-	for i := range min(n, units.Len()) {
-		u := units.At(i)
+	for i := range min(n, entries.Len()) {
+		u := entries.At(i)
 		s.log.Prefetch(u.PhysicalOffset, partBytes)
 		s.log.Prefetch(u.PhysicalOffset+int64(u.Size)-partBytes, partBytes)
 	}
@@ -204,45 +187,17 @@ func (s *Store) prefetch(units *consumequeue.Entries, n int) {
 
 // isMissing reports whether u, one of units, was lost: there are zeros in its place, because its
 // file was cut, or a process was killed that restored it.
-func isMissing(q *consumequeue.Queue, units *consumequeue.Entries, offset int64, u consumequeue.Entry) bool {
-	return !u.Valid() && !units.Revoked() && offset >= q.Min()
+func isMissing(q *consumequeue.Queue, entries *consumequeue.Entries, offset int64, u consumequeue.Entry) bool {
+	return !u.Valid() && !entries.Revoked() && offset >= q.Min()
 }
 
 // restore has a queue restored from the log, since the unit at an offset is missing. It returns
 // why that cannot be read now. If the log lacks the record too, readers pass over the unit
 // afterwards; see dispatcher.fill.
-func (s *Store) restore(topic string, queueID int32, offset int64) error {
+func restore(d *dispatch.Dispatcher, topic string, queueID int32, offset int64) error {
 	err := fmt.Errorf("%w: unit %d was lost, and is built again from the log", ErrUnreadable, offset)
-	s.dispatch.suspect(topic, queueID, err)
+	d.QuarantineQueue(topic, queueID, err)
 	return err
-}
-
-// matchEntry reports whether a filter passes a unit, by what the extension has of it if its
-// tags code is an address there.
-func matchEntry(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
-	if ext, ok := q.Extended(tagsCode); ok {
-		if f, looks := filter.(BitMapFilter); looks && len(ext.Filter) > 0 && !f.MatchBitMap(ext.Filter) {
-			return false
-		}
-		tagsCode = ext.TagsCode
-	}
-	return filter.MatchEntry(tagsCode)
-}
-
-// queued is at for the record that the queue entry at offset points to. A record of another queue
-// or queue offset means that the entry is corrupt.
-func (s *Store) queued(m *StoredMessage, physical int64, topic string, queueID int32, offset int64) (segment.View, error) {
-	view, err := s.at(m, physical, 0)
-	if err != nil {
-		return segment.View{}, err
-	}
-	if (m.QueueOffset != offset || m.QueueID != queueID || string(m.Topic) != topic) && !isLight(m.Record, topic, queueID) {
-		err := fmt.Errorf("%w: the unit at %d of queue %s/%d points at %d, where message %d of %s/%d stands",
-			ErrNotFound, offset, topic, queueID, physical, m.QueueOffset, m.Topic, m.QueueID)
-		discard(m, view)
-		return segment.View{}, err
-	}
-	return view, nil
 }
 
 // fits reports whether one more message may be added: the first always may.
@@ -257,42 +212,4 @@ func (s *Store) fits(r *GetResult, u consumequeue.Entry, limit int) bool {
 		most = s.reads.cold
 	}
 	return n < limit && n < most.messages && r.Bytes+int64(u.Size) <= most.bytes
-}
-
-// A TagFilter passes messages with one of its tags: it compares the hash in the
-// unit first, then the tags themselves.
-type TagFilter struct {
-	tags  []string
-	codes []int64
-}
-
-// Tags returns a filter for messages whose TAGS property is one of tags.
-func Tags(tags ...string) TagFilter {
-	f := TagFilter{tags: tags}
-	for _, t := range tags {
-		f.codes = append(f.codes, int64(message.StringHash(t)))
-	}
-	return f
-}
-
-// MatchEntry implements Filter. An address of an extension unit that is not there, or not
-// read, passes.
-func (f TagFilter) MatchEntry(tagsCode int64) bool {
-	return consumequeue.IsExtAddress(tagsCode) || slices.Contains(f.codes, tagsCode)
-}
-
-// MatchRecord implements Filter.
-func (f TagFilter) MatchRecord(rec *message.Record) bool {
-	tags, _ := rec.Properties.Get(message.PropertyTags)
-	return slices.Contains(f.tags, string(tags))
-}
-
-// isLight reports whether a record names a queue as one that it is in beside its own.
-func isLight(rec message.Record, topic string, queueID int32) bool {
-	for place := range rec.LightPlaces() {
-		if place.QueueID == queueID && string(place.Topic) == topic {
-			return true
-		}
-	}
-	return false
 }

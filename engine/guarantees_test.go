@@ -114,7 +114,7 @@ func TestConfirm_RejectsAnOffsetPastTheEndOfTheLog(t *testing.T) {
 		t.Errorf("got %v, want ErrInvalidArgument", err)
 	}
 	second := put(t, s, newMessage("t", 0, "second"))
-	if got := s.dispatch.limit(); got != 0 {
+	if got := s.dispatch.Confirmed(); got != 0 {
 		t.Errorf("messages up to offset %d may be dispatched, want none", got)
 	}
 	if err := s.Confirm(second.End()); err != nil {

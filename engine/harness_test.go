@@ -536,7 +536,7 @@ func verified(t testing.TB, s *Store) {
 func setBatch(s *Store, files int) {
 	s.cleaner.mu.Lock()
 	defer s.cleaner.mu.Unlock()
-	s.cleaner.policy.batch = files
+	s.cleaner.policy.Batch = files
 }
 
 // stopService ends one service of a store; those that are left work on.

@@ -32,7 +32,7 @@ func TestB95_NearTheMapCountLimitAStartWarns(t *testing.T) {
 		t.Errorf("%d files of the index, want %d", n.Index, want)
 	}
 	need := n.Total()
-	least := (need*100 + nearPercent - 1) / nearPercent // of the limits at which nothing is logged
+	least := (need*100 + mappingWarningPercent - 1) / mappingWarningPercent // of the limits at which nothing is logged
 	for _, c := range []struct {
 		name     string
 		limit    int

@@ -14,6 +14,7 @@ import (
 	audits "commitlab/engine/audit"
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -193,7 +194,7 @@ func (x *offlineOpen) visit(rec *message.Record) {
 // the result of findDeletions.
 func (x *offlineOpen) approve(o *opener, inferred storedir.DeletedTopics) error {
 	if x.deleted = inferred; inferred == nil && o.store.dispatch != nil {
-		x.deleted = o.store.dispatch.deleted
+		x.deleted = o.store.dispatch.Deletions()
 	}
 	delivered := o.deliveries.Sources(o.end)
 	x.waiting = slices.DeleteFunc(x.waiting, func(w waitingRecord) bool {
@@ -228,20 +229,20 @@ func (o *opener) queuesOf(topic string) int {
 // expired returns what DeleteExpired would delete once Open is done.
 func (o *opener) expired() (d Deleted) {
 	s := o.store
-	now := situation{now: time.Now(), asked: true, limit: o.end.Offset}
-	now.files = slices.DeleteFunc(s.log.FileStates(), func(f commitlog.FileState) bool { return f.Base > o.end.Offset })
+	now := retention.State{Now: time.Now(), Manual: true, Limit: o.end.Offset}
+	now.Files = slices.DeleteFunc(s.log.FileStates(), func(f commitlog.FileState) bool { return f.Base > o.end.Offset })
 	if s.opt.Replicated {
-		now.limit = min(now.limit, o.saved.ConfirmOffset)
+		now.Limit = min(now.Limit, o.saved.ConfirmOffset)
 	}
-	_, now.delayed, _ = s.waitingDelayed(s.log.Min(), math.MaxInt64)
+	_, now.Delayed, _ = waitingDelayed(s.delivery, s.log.Min(), math.MaxInt64)
 	for _, w := range s.offline.waiting { // some may not be in their queues yet
-		if now.delayed == 0 || w.offset < now.delayed {
-			now.delayed = w.offset + 1
+		if now.Delayed == 0 || w.offset < now.Delayed {
+			now.Delayed = w.offset + 1
 		}
 	}
 	policy := s.cleaner.policy
-	policy.batch = len(now.files)
-	for _, f := range policy.plan(now) {
+	policy.Batch = len(now.Files)
+	for _, f := range policy.Plan(now) {
 		d.Files, d.Bytes = d.Files+1, d.Bytes+f.End-f.Base
 	}
 	return d

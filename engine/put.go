@@ -52,34 +52,16 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 // stored.
 func (s *Store) Put(m *message.Message) (PutResult, error) {
 	var plan message.Plan
-	err := plan.Prepare(m, &s.limits)
+	err := plan.Prepare(m, &s.writer.limits)
 	if err == nil && (plan.Delayed || plan.Timed) {
 		if m, err = s.delayed(m, plan.Timed); err == nil {
-			err = plan.Prepare(m, &s.limits)
+			err = plan.Prepare(m, &s.writer.limits)
 		}
 	}
 	if err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
-	return s.put(m, &plan)
-}
-
-// put appends a prepared message and waits until it is durable, if option flush and the
-// message want it.
-func (s *Store) put(m *message.Message, plan *message.Plan) (PutResult, error) {
-	if err := s.check(); err != nil {
-		return PutResult{}, fmt.Errorf("put: %w", err)
-	}
-	pos, err := s.log.Append(m, plan)
-	if err != nil {
-		return PutResult{}, fmt.Errorf("put: %w", classify(err))
-	}
-	if s.durable && !plan.NoWait {
-		if err := s.awaitDurable(PutResult(pos)); err != nil {
-			return PutResult(pos), err
-		}
-	}
-	return PutResult(pos), nil
+	return s.writer.put(m, &plan)
 }
 
 // PutBatch stores messages of one topic and queue next to each other in the
@@ -101,7 +83,7 @@ func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 			return nil, fmt.Errorf("put batch: %w: message %d is part of a transaction", ErrIllegalMessage, i)
 		}
 		plan := &plans[i]
-		if err := plan.Prepare(m, &s.limits); err != nil {
+		if err := plan.Prepare(m, &s.writer.limits); err != nil {
 			return nil, fmt.Errorf("put batch: message %d: %w", i, err)
 		}
 		if plan.Timed {
@@ -115,7 +97,7 @@ func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 		}
 		wait = wait || !plan.NoWait
 	}
-	if err := s.check(); err != nil {
+	if err := s.writer.check(); err != nil {
 		return nil, fmt.Errorf("put batch: %w", err)
 	}
 	positions := make([]commitlog.Position, 0, 64) // on the stack for a batch of usual size
@@ -128,18 +110,10 @@ func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 		results[i] = PutResult(pos)
 	}
 	last := results[len(results)-1]
-	if s.durable && wait {
-		if err := s.awaitDurable(last); err != nil {
+	if s.writer.durable && wait {
+		if err := s.writer.awaitDurable(last); err != nil {
 			return results, err
 		}
 	}
 	return results, nil
-}
-
-// awaitDurable waits until the last record of a put is durable.
-func (s *Store) awaitDurable(last PutResult) error {
-	if err := s.log.WaitDurable(last.End(), s.timeout); err != nil {
-		return fmt.Errorf("put at offset %d: %w", last.PhysicalOffset, classify(err))
-	}
-	return nil
 }

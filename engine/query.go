@@ -115,7 +115,7 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 	first, oldest := len(r.Messages), int64(math.MaxInt64)
 	for len(r.Messages)-first < limit && cursor.Next() {
 		m := r.next()
-		view, err := s.at(m, cursor.Physical(), cursor.Reach())
+		view, err := s.reader.at(m, cursor.Physical(), cursor.Reach())
 		if errors.Is(err, ErrUnreadable) {
 			return fmt.Errorf("query %s by key: %w", q.Topic, err)
 		}
@@ -133,7 +133,7 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 		r.keep(view)
 	}
 	// While the store closes, a skipped record may still be in the log.
-	if err := s.orClosing(cursor.Err()); err != nil {
+	if err := s.reader.orClosing(cursor.Err()); err != nil {
 		return fmt.Errorf("query %s by key: %w", q.Topic, err)
 	}
 	return nil

@@ -361,10 +361,9 @@ func TestCheckpointForgetsTheTimeOfALostIndex(t *testing.T) {
 	eventually(t, "a durable index file", func() bool { return s.index.DurableMs() > 0 })
 	saveCheckpoint(t, s)
 	stopService(s, "checkpoint")
-	s.dispatch.mu.Lock()
-	defer s.dispatch.mu.Unlock()
+	stopService(s, "dispatch")
 	s.index.Clear()
-	s.dispatch.aside.add(theIndex, 0, errors.New("lost"))
+	s.dispatch.QuarantineIndex(0, errors.New("lost"))
 	if c := s.checkpoint.now(); c.IndexMs != 0 {
 		t.Errorf("the checkpoint has the time %d of an empty index", c.IndexMs)
 	}
@@ -467,7 +466,7 @@ func TestB31_UndispatchedMessagesOfTwoFiles(t *testing.T) {
 	}
 	fillUpTo(2*size + size/2)
 	q := s.queues.Get("t", 0)
-	durable, keep := s.dispatch.at.Load(), q.Max()
+	durable, keep := s.dispatch.Offset(), q.Max()
 	if err := s.queueFlush.SyncAll(); err != nil {
 		t.Fatal(err)
 	}
@@ -631,8 +630,8 @@ func TestH25_DispatchGoesOnWhenTheDiskDoes(t *testing.T) {
 			putAllKinds(t, s, 40, 50)
 			eventually(t, "refusal", func() bool { return refused.Load() > 0 })
 			done := func() int64 {
-				indexed, _ := s.dispatch.indexed()
-				return min(s.dispatch.complete(), indexed)
+				indexed, _ := s.dispatch.Indexed()
+				return min(s.dispatch.Offset(), indexed)
 			}
 			if at, end := done(), s.log.Appended(); at >= end {
 				t.Fatalf("dispatched up to %d of %d though there was no room", at, end)

@@ -2,17 +2,15 @@ package engine
 
 import (
 	"errors"
-	"fmt"
-	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/segment"
@@ -78,10 +76,10 @@ func (s *Store) load() error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	s.checkpoint = &checkpointer{store: s, saved: saved}
 	if s.opt.ByHand && saved.Replicated {
 		s.opt.Replicated = true
 	}
+	s.checkpoint = &checkpointer{dir: s.dir, replicated: s.opt.Replicated, saved: saved}
 	o := &opener{
 		store: s, clean: !unclean, reused: reused, saved: saved,
 		deliveries: new(recovery.Deliveries), meter: recovery.NewMeter(s.opt.Progress, s.opt.Logger),
@@ -94,11 +92,12 @@ func (s *Store) load() error {
 	if err != nil {
 		return err
 	}
+	s.connect()
 	o.start = recovery.FindStart(d)
 	if err := o.scan(len(d.Heads)); err != nil {
 		return err
 	}
-	if err := o.checkUnused(); err != nil {
+	if err := o.checkDisabled(); err != nil {
 		return err
 	}
 	deleted, err := o.findDeletions()
@@ -110,7 +109,7 @@ func (s *Store) load() error {
 		storeMs = append(storeMs, head.StoreMs)
 	}
 	if s.dispatch != nil { // so that the cleaner knows what waits
-		s.delivery = newDelivery(s, o.delays, o.deliveries.Sources(o.end))
+		o.prepareDelivery()
 	}
 	if s.offline != nil {
 		if err := s.offline.approve(o, deleted); err != nil {
@@ -121,7 +120,7 @@ func (s *Store) load() error {
 		return err
 	}
 	if !s.opt.ByHand {
-		s.cleaner.begin(time.Now(), storeMs...)
+		s.cleaner.startClock(time.Now(), storeMs...)
 		s.cleaner.makeRoom(time.Now(), o.end.Offset)
 	}
 	if err := o.recordDeletions(deleted); err != nil {
@@ -223,22 +222,15 @@ func (o *opener) open() (d recovery.Directory, err error) {
 		d.Index = s.index.Unavailable() == nil
 		s.recovery.IndexNs = time.Since(began).Nanoseconds()
 	}
-	s.dispatch = &dispatcher{
-		batchReader: batchReader{log: s.log, queues: s.queues, index: s.index, indexTags: s.opt.IndexTags == On, extended: s.opt.ConsumeQueueExt == On, delays: s.delays},
-		waiters:     s.waiters, readable: s.opt.Readable, durable: s.durable, batch: newBatch(jobsAhead),
-		unitsPerFile: s.opt.ConsumeQueueFileBytes / consumequeue.EntryBytes, aside: newAsides(s.opt.Logger),
+	clockStepsLost := false
+	if s.dispatch, clockStepsLost, err = dispatch.New(s.dispatchConfig()); err != nil {
+		return d, err
 	}
-	if s.dispatch.steps, complete = loadClockSteps(s.dir, s.opt.Logger); !complete {
+	if clockStepsLost {
 		d.QueuesWhole = false
 	}
-	if s.offline != nil {
-		s.dispatch.deliveryTimes = s.offline.job.deliveryTimes
-	}
 	if s.index != nil && !d.Index {
-		s.dispatch.aside.add(theIndex, s.log.Min(), s.index.Unavailable())
-	}
-	if s.dispatch.deleted, err = s.dir.LoadDeletedTopics(); err != nil {
-		return d, err
+		s.dispatch.QuarantineIndex(s.log.Min(), s.index.Unavailable())
 	}
 	if o.delays, err = s.dir.LoadDelayOffsets(); err != nil {
 		return d, err
@@ -249,6 +241,19 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	}
 	d.DelaysWhole = sum >= p.DelaysSum
 	return d, nil
+}
+
+func (s *Store) dispatchConfig() dispatch.Config {
+	c := dispatch.Config{
+		Dir: s.dir, Log: s.log, Queues: s.queues, Index: s.index, Waiters: s.waiters, Logger: s.opt.Logger,
+		IndexTags: s.opt.IndexTags == On, Extended: s.opt.ConsumeQueueExt == On,
+		EntriesPerFile: s.opt.ConsumeQueueFileBytes / consumequeue.EntryBytes,
+		DurableOnly:    s.opt.Flush == FlushSync, Delays: s.delays, Readable: s.opt.Readable,
+	}
+	if s.offline != nil {
+		c.DeliveryTimes = s.offline.job.deliveryTimes
+	}
+	return c
 }
 
 func (o *opener) loadQueues() (*consumequeue.Table, error) {
@@ -262,38 +267,17 @@ func (o *opener) loadQueues() (*consumequeue.Table, error) {
 }
 
 // loadIndex loads the index. With complete it looks for missing files.
-func (o *opener) loadIndex(complete bool) (*index.Set, error) {
+func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 	s := o.store
 	options := s.opt.index(s.optional, s.reaper, o.clean, o.saved.IndexMs, s.wakers.index.Wake)
 	if complete {
-		options.Keyed = o.keyed
-	}
-	return index.Load(s.dir.Index(), options)
-}
-
-// keyed implements index.Options.Keyed. It looks at some thousand records at most: where so
-// many have no keys, none is likely to be missing. Behind damage that no earlier Open has
-// skipped there may be keys.
-func (o *opener) keyed(from, to int64, first int32) bool {
-	s := o.store
-	r := batchReader{log: s.log, index: s.index, indexTags: s.opt.IndexTags == On, queuesFrom: math.MaxInt64}
-	for at, left := max(from, s.log.Min()), 256; at < to && left > 0; left-- {
-		b := newBatch(jobsAhead)
-		r.read(b, at, to)
-		found := slices.ContainsFunc(b.jobs, func(j job) bool { return j.record.PhysicalOffset != from && j.entry.HasKeys() })
-		b.view.Release()
-		if found || b.next == at {
-			return found || b.err != nil
+		log, tags := s.log, s.opt.IndexTags == On
+		options.Keyed = func(from, to int64, first int32) bool {
+			return dispatch.MissesKeys(log, set, tags, from, to, first)
 		}
-		at = b.next
 	}
-	if to < s.log.Min() {
-		return false
-	}
-	b := newBatch(1)
-	r.read(b, to, s.log.Appended()) // before the log is settled nothing counts as committed
-	defer b.view.Release()
-	return len(b.jobs) > 0 && !b.jobs[0].entry.BeginsWith(first)
+	set, err = index.Load(s.dir.Index(), options)
+	return set, err
 }
 
 // scan verifies the log from the start of recovery and finds its end. files is the
@@ -347,190 +331,6 @@ func (o *opener) scan(files int) error {
 	}
 	if s.opt.Damage == DamageSkip {
 		r.NewlySkipped = len(o.end.Corruptions)
-	}
-	return nil
-}
-
-// settle ends log, queues and index at the log end. The checkpoint is lowered first, so
-// that the next Open does not take what is cut here for something that was lost.
-func (o *opener) settle() error {
-	began := time.Now()
-	s, end := o.store, o.end.Offset
-	skipped := o.skipped
-	for _, gap := range o.end.Skipped {
-		skipped = skipped.Add(gap)
-	}
-	skipped = skipped.Within(s.log.Min(), end)
-	if err := saveSkipped(s.dir, o.skipped, skipped); fsutil.IsDiskFull(err) {
-		s.checkpoint.unsaved = skipped
-	} else if err != nil {
-		return err
-	}
-	next := s.checkpoint.saved
-	next.Positions = o.end.Positions(next.Positions, o.start.Queues)
-	if err := s.checkpoint.save(next); err != nil {
-		return err
-	}
-	settlement := commitlog.Settlement{End: end, Skipped: skipped, Erase: !o.clean, Reused: o.reused, Durable: end, ReadOnly: s.isStaged()}
-	if !o.clean {
-		settlement.Durable = next.Positions.LogDurable
-	}
-	if err := s.log.Settle(settlement); err != nil {
-		return err
-	}
-	if s.queues == nil { // otherwise the queues have the offsets, once they are complete
-		o.raiseQueueOffsets()
-	} else if err := cutQueues(s.queues, end); err != nil {
-		return err
-	}
-	if s.index != nil {
-		if err := cutIndex(s.index, end); err != nil {
-			s.dispatch.aside.add(theIndex, s.log.Min(), err)
-		}
-		next.IndexMs = s.index.DurableMs()
-	} else if o.cutsUnused() {
-		if err := o.cutUnused(&next); err != nil {
-			return err
-		}
-	}
-	if err := s.checkpoint.save(next); err != nil {
-		return err
-	}
-	r := &s.recovery
-	r.EndOffset, r.Skipped, r.SettleNs = end, skipped, time.Since(began).Nanoseconds()
-	return nil
-}
-
-// cutQueues ends all queues at the log end.
-func cutQueues(queues *consumequeue.Table, end int64) error {
-	if err := queues.Settle(); err != nil {
-		return err
-	}
-	if err := queues.TruncateTo(end); err != nil {
-		return fmt.Errorf("cut consume queues at log offset %d: %w", end, err)
-	}
-	return nil
-}
-
-// cutIndex ends the index at the log end. After an error it is empty.
-func cutIndex(keys *index.Set, end int64) error {
-	err := keys.Recover()
-	if err == nil {
-		err = keys.Truncate(end)
-	}
-	if err != nil {
-		keys.Clear()
-		return fmt.Errorf("cut index at log offset %d: %w", end, err)
-	}
-	return nil
-}
-
-// cutsUnused reports whether settle will call cutUnused.
-func (o *opener) cutsUnused() bool {
-	return o.store.index == nil && (!o.clean || len(o.end.Corruptions) > 0)
-}
-
-// checkUnused loads what cutUnused will load, so that an error comes before the first change.
-func (o *opener) checkUnused() error {
-	if !o.cutsUnused() || o.store.offline != nil && o.store.queues == nil { // a repair only reads the log
-		return nil
-	}
-	keys, err := o.loadIndex(false)
-	if err == nil {
-		err = errors.Join(keys.Unavailable(), keys.Close())
-	}
-	if err != nil || o.store.queues != nil {
-		return err
-	}
-	queues, err := o.loadQueues()
-	if err != nil {
-		return err
-	}
-	queues.Close()
-	_, err = o.store.dir.LoadDeletedTopics()
-	return err
-}
-
-// cutUnused does for the index, or for deletions, queues and index, what settle does where the
-// options use them. The next Open may use them: by then the store was closed in order, and other
-// records have the places of those that were cut.
-func (o *opener) cutUnused(next *storedir.Checkpoint) error {
-	s, end := o.store, o.end.Offset
-	if mayExist(s.dir.Index()) {
-		keys, err := o.loadIndex(false)
-		if err != nil {
-			return err
-		}
-		if err := cutIndex(keys, end); err != nil {
-			s.opt.Logger.Warn("the index was removed; an Open that uses it builds it again from the log", "err", err)
-		}
-		next.IndexMs = keys.DurableMs()
-		next.Positions.Indexed, next.Positions.IndexEnd = 0, -1 // its last record may lack keys
-		if err := errors.Join(keys.Unavailable(), keys.Close()); err != nil {
-			return err
-		}
-	}
-	if s.queues != nil {
-		return nil
-	}
-	deleted, err := s.dir.LoadDeletedTopics()
-	if err != nil {
-		return err
-	}
-	if err := (&dispatcher{deleted: deleted}).cutDeletions(end, s.dir); err != nil {
-		return err
-	}
-	if !mayExist(s.dir.ConsumeQueue()) {
-		return nil
-	}
-	queues, err := o.loadQueues()
-	if err != nil {
-		return err
-	}
-	defer queues.Close()
-	if err := cutQueues(queues, end); err != nil {
-		return err
-	}
-	_, err = queues.Sync(0, func(consumequeue.NamedQueue, error) {})
-	return err
-}
-
-// mayExist reports whether a directory exists, or cannot be looked at.
-func mayExist(dir string) bool {
-	_, err := os.Stat(dir)
-	return !errors.Is(err, os.ErrNotExist)
-}
-
-// complete syncs the log and meanwhile rebuilds what is derived from it: nothing relies
-// on either before the checkpoint is saved again.
-func (o *opener) complete() error {
-	synced := make(chan error, 1)
-	go func() { synced <- o.store.log.SyncSettled() }()
-	err := o.derive()
-	return errors.Join(err, <-synced)
-}
-
-// loadSkipped reads the ranges of the log that an earlier Open has skipped.
-func loadSkipped(dir storedir.Layout) (commitlog.Ranges, error) {
-	saved, err := dir.LoadSkipped()
-	var ranges commitlog.Ranges
-	for _, r := range saved {
-		ranges = ranges.Add(commitlog.Range(r))
-	}
-	return ranges, err
-}
-
-// saveSkipped makes the skipped ranges durable, if they have changed.
-func saveSkipped(dir storedir.Layout, before, now commitlog.Ranges) error {
-	if slices.Equal(before, now) {
-		return nil
-	}
-	saved := make([]storedir.SkippedRange, len(now))
-	for i, r := range now {
-		saved[i] = storedir.SkippedRange(r)
-	}
-	if err := dir.SaveSkipped(saved); err != nil {
-		return fmt.Errorf("save the skipped ranges of the commit log: %w", err)
 	}
 	return nil
 }

@@ -137,34 +137,24 @@ func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audit
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(s.keepNextOffsets(j.dir), s.dispatch.aside.reason(theIndex), s.Close()); err != nil {
+	if err := errors.Join(s.keepNextOffsets(j.dir), s.dispatch.IndexErr(), s.Close()); err != nil {
 		return nil, err
 	}
-	if s.indexLacks {
+	if s.indexIncomplete {
 		return nil, errors.New("the new index could not be written completely")
 	}
 	return audits.Verify(ctx, string(staging), audits.Options{IndexSlots: s.opt.IndexSlots, IndexItems: s.opt.IndexItems, LogEnd: &s.recovery.EndOffset})
 }
 
-// keepNextOffsets restores the last entry of each queue in old whose messages have all expired,
-// where corruption before that entry has made recovery drop it.
+// keepNextOffsets preserves the next offset of each queue in old whose messages have all expired.
+// Recovery drops the last entry of such a queue if an earlier entry is corrupt.
 func (s *Store) keepNextOffsets(old storedir.Layout) error {
 	entries, err := audits.LastExpired(string(old), s.log.Min())
 	if err != nil {
 		return err
 	}
-	s.dispatch.mu.Lock()
-	defer s.dispatch.mu.Unlock()
 	for _, e := range entries {
-		if e.PhysicalOffset < s.dispatch.deleted[e.Topic].BeforeIn(e.QueueID) {
-			continue
-		}
-		q, err := s.queues.GetOrCreate(e.Topic, e.QueueID)
-		if err == nil && q.MaxPhysical() <= s.log.Min() && q.Max() <= e.QueueOffset {
-			e.TagsCode = 0 // it may be an address in an extension that is gone
-			err = errors.Join(q.Reset(e.QueueOffset), q.Put(e.QueueOffset, e.Entry))
-		}
-		if err != nil {
+		if err := s.dispatch.RestoreExpired(e.Topic, e.QueueID, e.QueueOffset, e.Entry); err != nil {
 			return err
 		}
 	}

@@ -1,12 +1,8 @@
 package engine
 
 import (
-	"fmt"
-	"strconv"
-	"strings"
-	"time"
-
 	"commitlab/engine/internal/option"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 )
 
@@ -66,23 +62,24 @@ const (
 	Strict = "strict"
 )
 
-// A retention decides which files of the commit log go.
-type retention struct {
-	RetentionSettings       // resolved
-	hours             hours // DeleteWhen, parsed
-	batch             int   // files of one pass at most
-}
-
 // deleteFileBatch is how many files of the commit log one pass deletes at most.
 const deleteFileBatch = 10
 
-// retention returns the part of resolved options that cleaning decides by.
-func (o Options) retention() retention {
-	hours, err := parseHours(o.DeleteWhen)
+// cleanerSettings extracts the settings of the cleaner from resolved options.
+func (o Options) cleanerSettings() cleanerSettings {
+	hours, err := retention.ParseHours(o.DeleteWhen)
 	if err != nil {
-		panic("engine: resolved options with deleteWhen " + o.DeleteWhen)
+		panic("engine: resolved options have an invalid deleteWhen: " + o.DeleteWhen)
 	}
-	return retention{RetentionSettings: o.RetentionSettings, hours: hours, batch: deleteFileBatch}
+	return cleanerSettings{
+		policy: retention.Policy{
+			FileReserved: ms(o.FileReservedMs), Hours: hours, MaxLogBytes: o.MaxLogBytes, Batch: deleteFileBatch,
+			DiskMaxUsedPercent: o.DiskMaxUsedPercent, DiskCleanForciblyPercent: o.DiskCleanForciblyPercent,
+			CleanFileForcibly: o.CleanFileForcibly == On, KeepDelayed: o.KeepDelayed == On,
+		},
+		delay: ms(o.CleanDelayMs), interval: ms(o.CleanIntervalMs), pause: ms(o.DeleteFileIntervalMs), grace: ms(o.DestroyForceMs),
+		manual: o.ByHand, blocking: o.Destroy == segment.DestroyBlocking, warningPercent: o.DiskWarningPercent,
+	}
 }
 
 // prepareRetention creates cleaner, reaper, Recycler and disk watch. reused reports that
@@ -99,7 +96,6 @@ func (s *Store) prepareRetention() (reused bool, err error) {
 		Recycler: s.recycler, Wake: s.wakers.reaper.Wake, Optional: s.optional,
 	})
 	s.disk = newDiskWatch(s.opt, s.diskPaths()...)
-	s.cleaner = newCleaner(s)
 	return reused, nil
 }
 
@@ -116,33 +112,13 @@ func (s *Store) logRetention(asked segment.Destruction) {
 	}
 }
 
-// hours are hours of the day.
-type hours [24]bool
-
-// parseHours reads numbers from 0 to 23 separated by semicolons, such as "02;14".
-// Spaces around a number and an empty part at the end do not matter.
-func parseHours(text string) (h hours, err error) {
-	parts := strings.Split(strings.TrimSuffix(strings.TrimSpace(text), ";"), ";")
-	for _, part := range parts {
-		n, err := strconv.Atoi(strings.TrimSpace(part))
-		if err != nil || n < 0 || n > 23 {
-			return hours{}, fmt.Errorf("hours from 0 to 23 separated by semicolons; %q is none", part)
-		}
-		h[n] = true
-	}
-	return h, nil
-}
-
-// include reports whether the local hour of t is one of them.
-func (h hours) include(t time.Time) bool { return h[t.Local().Hour()] }
-
 // Resolve fills in the defaults.
 func (s *RetentionSettings) Resolve(r *option.Resolver) {
 	r.Size("fileReservedMs", &s.FileReservedMs, 72*60*60*1000, 1, 1<<40)
 	if s.DeleteWhen == "" {
 		s.DeleteWhen = "04"
 	}
-	if _, err := parseHours(s.DeleteWhen); err != nil {
+	if _, err := retention.ParseHours(s.DeleteWhen); err != nil {
 		r.Reject("deleteWhen", s.DeleteWhen, err.Error())
 	}
 	r.Count("diskMaxUsedPercent", &s.DiskMaxUsedPercent, 75, 1, 100)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/service"
 )
 
@@ -23,7 +24,7 @@ func newWakers() wakers {
 }
 
 // A duty is a background job of the store.
-type duty struct {
+type job struct {
 	on     bool          // the options want it
 	loop   *service.Loop // nil for the log, which has several of its own
 	start  func()        // in place of the loop's
@@ -34,7 +35,7 @@ type duty struct {
 // that each stops before those that it relies on: no message is put any more when the
 // log stops, and the dispatcher follows a stopped log to its end. Queues and index are
 // made durable after the log, and the checkpoint is saved after them.
-type services []duty
+type services []job
 
 // newServices returns the table for a store that is loaded.
 func newServices(s *Store) services {
@@ -44,16 +45,16 @@ func newServices(s *Store) services {
 		return service.New(svc, o)
 	}
 	every := func(interval time.Duration) service.Options { return service.Options{Interval: interval} }
-	dispatch := s.dispatch != nil
+	dispatching := s.dispatch != nil
 	return services{
 		{on: true, loop: loop(s.reaper, service.Options{Interval: time.Second, Nice: reaperNice, Waker: s.wakers.reaper})},
 		{on: true, loop: loop(s.checkpoint, service.Options{Interval: checkpointInterval, Waker: s.wakers.checkpoint}), finish: s.checkpoint.finish},
 		{on: s.index != nil, loop: loop(s.index, service.Options{Interval: time.Second, Waker: s.wakers.index}), finish: s.finishIndex},
-		{on: dispatch, loop: loop(s.queueFlush, every(ms(s.opt.FlushIntervalConsumeQueueMs))), finish: s.queueFlush.SyncAll},
-		{on: dispatch, loop: loop(s.dispatch, service.Options{Interval: dispatchInterval, Nap: dispatchNap}), finish: s.dispatch.finish},
-		{on: dispatch, loop: loop(&s.lagging, every(lagInterval))},
+		{on: dispatching, loop: loop(s.queueFlush, every(ms(s.opt.FlushIntervalConsumeQueueMs))), finish: s.queueFlush.SyncAll},
+		{on: dispatching, loop: loop(s.dispatch, service.Options{Interval: dispatch.Interval, Nap: dispatch.Nap}), finish: s.dispatch.Finish},
+		{on: dispatching, loop: loop(s.lagWatch, every(lagInterval))},
 		{on: true, start: s.log.Start, finish: s.log.Stop},
-		{on: dispatch && !s.opt.ByHand, loop: loop(s.delivery, every(deliveryInterval)), finish: s.delivery.Finish},
+		{on: dispatching && !s.opt.ByHand, loop: loop(s.delivery, every(deliveryInterval)), finish: s.delivery.Finish},
 		{on: true, loop: loop(s.disk, every(ms(s.opt.CleanIntervalMs)))},
 		{on: true, loop: loop(s.cleaner, every(s.cleaner.tick())), finish: s.cleaner.end},
 	}

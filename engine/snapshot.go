@@ -35,16 +35,16 @@ func (s *Store) Dispatched() int64 {
 	if s.dispatch == nil {
 		return 0
 	}
-	return s.dispatch.complete()
+	return s.dispatch.Offset()
 }
 
 // Snapshot returns the state now.
 func (s *Store) Snapshot() Snapshot {
 	snap := Snapshot{Recovery: s.recovery, SystemCalls: s.optional.Outcomes(), SystemCallFailures: s.optional.Failures()}
 	if s.dispatch != nil { // before the log: it follows
-		snap.DispatchedOffset, snap.Dispatched = s.dispatch.complete(), s.dispatch.messages.Load()
-		snap.Lag = s.lag(time.Now())
-		snap.Quarantined = s.dispatch.aside.reasons(10)
+		snap.DispatchedOffset, snap.Dispatched = s.dispatch.Offset(), s.dispatch.Records()
+		snap.Lag = Lag(s.dispatch.Lag(time.Now()))
+		snap.Quarantined = s.dispatch.Quarantined(10)
 	}
 	if s.index != nil {
 		i := s.index.Snapshot()
@@ -53,6 +53,13 @@ func (s *Store) Snapshot() Snapshot {
 	snap.Retention = s.retentionSnapshot()
 	snap.CommitLog = s.log.Snapshot()
 	return snap
+}
+
+// A Lag is how far the queues are behind the log.
+type Lag struct {
+	Bytes    int64 `json:"bytes"`
+	Messages int64 `json:"messages"` // an upper bound
+	Ms       int64 `json:"ms"`       // since the first message that waits was stored
 }
 
 // A RetentionSnapshot is the state of what deletes files. Files of the commit log
@@ -79,7 +86,7 @@ func (s *Store) retentionSnapshot() RetentionSnapshot {
 	if s.recycler != nil {
 		r.RecycledFiles, r.WaitingFiles = s.recycler.Used(), s.recycler.Waiting()
 	}
-	if err := s.check(); err != nil {
+	if err := s.writer.check(); err != nil {
 		r.PutRejection = err.Error()
 	}
 	return r

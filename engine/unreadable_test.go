@@ -76,7 +76,7 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 func TestH35_FailedReadLosesNoDelayedMessage(t *testing.T) {
 	const size = 64 << 10
 	s := openUnaudited(t, scratch(t), small(Options{LogSettings: LogSettings{CommitLogFileBytes: size}, Dispatch: On}), "parts of its files cannot be read")
-	d := newDelivery(s, storedir.DelayOffsets{}, nil)
+	d := newDelivery(s.newDelayQueues(), storedir.DelayOffsets{}, nil)
 	level := len(s.delays) // the longest delay: the store's own service finds nothing due
 	for i := range 40 {
 		m := newMessage("t", 0, text(body(i), 6000))

@@ -12,10 +12,10 @@ import (
 // waitFor starts a Wait and returns its result as a channel, once it is waiting.
 func waitFor(t testing.TB, s *Store, ctx context.Context, topic string, id int32, offset int64) <-chan error {
 	t.Helper()
-	before := s.waiters.count.Load()
+	before, _ := s.waiters.Len()
 	done := make(chan error, 1)
 	go func() { done <- s.Wait(ctx, topic, id, offset) }()
-	eventually(t, "reader waits", func() bool { return s.waiters.count.Load() > before })
+	eventually(t, "reader waits", func() bool { readers, _ := s.waiters.Len(); return readers > before })
 	return done
 }
 
@@ -79,12 +79,10 @@ func TestWaitEndsWithContextOrStore(t *testing.T) {
 	}
 	closing := waitFor(t, s, t.Context(), "t", 0, 1)
 	cancel(reason)
-	eventually(t, "readers gone", func() bool { return s.waiters.count.Load() == 1 })
-	s.waiters.mu.Lock()
-	if n := len(s.waiters.queues); n != 1 {
+	eventually(t, "readers gone", func() bool { readers, _ := s.waiters.Len(); return readers == 1 })
+	if _, n := s.waiters.Len(); n != 1 {
 		t.Errorf("%d queues are kept, one is waited for", n)
 	}
-	s.waiters.mu.Unlock()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

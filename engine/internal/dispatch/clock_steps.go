@@ -1,4 +1,4 @@
-package engine
+package dispatch
 
 import (
 	"log/slog"
@@ -71,3 +71,10 @@ func (c *clockSteps) save(logMin int64) error {
 	c.unsaved = err != nil
 	return err
 }
+
+// ClockSteps returns the log offsets, in ascending order, of the records whose store time is
+// earlier than that of the preceding record. The caller must not modify the slice.
+func (d *Dispatcher) ClockSteps() []int64 { return d.steps.list() }
+
+// SaveClockSteps makes the clock steps durable.
+func (d *Dispatcher) SaveClockSteps() error { return d.steps.save(d.log.Min()) }

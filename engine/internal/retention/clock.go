@@ -1,4 +1,4 @@
-package engine
+package retention
 
 import "time"
 
@@ -11,7 +11,7 @@ import "time"
 //
 // Note: a clock that stays wrong longer is believed. Nothing distinguishes that from a
 // store that nothing was put to for years, whose files have expired.
-type steadyClock struct {
+type Clock struct {
 	running bool
 	wall    time.Time     // as of the last call, without a monotonic part
 	elapsed time.Duration // as of the last call
@@ -27,7 +27,7 @@ const (
 )
 
 // begin starts the clock of a store whose newest record was stored at a time.
-func (c *steadyClock) begin(newest, wall time.Time, elapsed time.Duration) (stepped bool) {
+func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (stepped bool) {
 	c.running, c.wall, c.elapsed, c.stepped = true, wall.Round(0), elapsed, elapsed
 	if idle := c.wall.Sub(newest); idle > stepTime {
 		c.ahead = idle
@@ -37,7 +37,7 @@ func (c *steadyClock) begin(newest, wall time.Time, elapsed time.Duration) (step
 
 // at returns the time to compute ages with, and whether the wall clock stepped forward since
 // the last call. elapsed is what the monotonic clock counts, from any moment on.
-func (c *steadyClock) at(wall time.Time, elapsed time.Duration) (now time.Time, stepped bool) {
+func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, stepped bool) {
 	wall = wall.Round(0)
 	if c.running {
 		switch step := wall.Sub(c.wall) - (elapsed - c.elapsed); {

@@ -5,6 +5,10 @@ import (
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -16,7 +20,17 @@ const checkpointInterval = time.Second
 // as RocketMQ reads them, and in log offsets. Recovery learns from them what must be
 // there; they never run ahead of the syncs. It is a service.
 type checkpointer struct {
-	store *Store
+	dir        storedir.Layout
+	replicated bool // the confirmed offset is saved too
+
+	// The parts whose progress is saved. Open sets each one when it has created it. All but log
+	// are nil if the options disable them.
+	log        *commitlog.Log
+	dispatch   *dispatch.Dispatcher
+	queueFlush *consumequeue.Flusher
+	index      *index.Set
+	delivery   *schedule.Service
+
 	file  *storedir.CheckpointFile // nil until Open has accepted the directory
 	saved storedir.Checkpoint      // as in the file, but for what the log has noted since
 	// unsaved are the ranges that Open has skipped in the log, if the disk had no space for
@@ -35,33 +49,33 @@ func (c *checkpointer) Step(time.Time) (int, error) { return 0, c.finish() }
 
 // now is the checkpoint as it could be saved now.
 func (c *checkpointer) now() storedir.Checkpoint {
-	s, next := c.store, c.saved
+	next := c.saved
 	set := func(field *int64, ms int64) {
 		if ms > 0 {
 			*field = ms
 		}
 	}
-	set(&next.CommitLogMs, s.log.DurableMs())
+	set(&next.CommitLogMs, c.log.DurableMs())
 	p := &next.Positions
 	p.Known = true
-	p.LogDurable = s.log.Flushed()
-	if s.dispatch != nil {
-		if next.Replicated = s.opt.Replicated; next.Replicated {
-			next.ConfirmOffset = s.dispatch.confirmed.Load()
+	p.LogDurable = c.log.Flushed()
+	if c.dispatch != nil {
+		if next.Replicated = c.replicated; next.Replicated {
+			next.ConfirmOffset = c.dispatch.Confirmed()
 		}
 	}
-	if s.queueFlush != nil {
-		if d := s.queueFlush.Durable(); d != nil {
+	if c.queueFlush != nil {
+		if d := c.queueFlush.Durable(); d != nil {
 			set(&next.ConsumeQueueMs, d.StoreMs)
 			p.QueuesDurable, p.QueuesSum = d.Offset, d.Sum
 		}
 	}
-	if s.index != nil {
-		next.IndexMs = s.index.DurableMs() // 0 as well: files that were lost are built anew, with the same times
-		p.Indexed, p.IndexEnd = s.dispatch.indexed()
+	if c.index != nil {
+		next.IndexMs = c.index.DurableMs() // 0 as well: files that were lost are built anew, with the same times
+		p.Indexed, p.IndexEnd = c.dispatch.Indexed()
 	}
-	if s.delivery != nil {
-		if d := s.delivery.Covered(); d != nil {
+	if c.delivery != nil {
+		if d := c.delivery.Covered(); d != nil {
 			p.DelaysSaved, p.DelaysSum = d.LogOffset, d.Sum
 		}
 	}
@@ -85,17 +99,17 @@ func (c *checkpointer) save(next storedir.Checkpoint) error {
 
 // finish saves the checkpoint, for the last time when the store is about to be closed.
 func (c *checkpointer) finish() error {
-	switch err := saveSkipped(c.store.dir, nil, c.unsaved); {
+	switch err := saveSkipped(c.dir, nil, c.unsaved); {
 	case err == nil:
 		c.unsaved = nil
 	case !fsutil.IsDiskFull(err):
 		return err
 	}
 	next := c.now()
-	if d := c.store.dispatch; d != nil {
+	if d := c.dispatch; d != nil {
 		// Open looks for clock steps only after the durable offset of the queues, so that offset
 		// must not advance until the steps before it are saved.
-		if err := d.steps.save(c.store.log.Min()); fsutil.IsDiskFull(err) {
+		if err := d.SaveClockSteps(); fsutil.IsDiskFull(err) {
 			next.ConsumeQueueMs = c.saved.ConsumeQueueMs
 			next.Positions.QueuesDurable, next.Positions.QueuesSum = c.saved.Positions.QueuesDurable, c.saved.Positions.QueuesSum
 		} else if err != nil {

@@ -37,14 +37,14 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 	}
 	q := s.queue(topic, queueID)
 	if q == nil {
-		return 0, s.orClosing(nil)
+		return 0, s.reader.orClosing(nil)
 	}
 	q.MinIn(s.log.Min())
-	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: consumequeue.Bound(bound), Runs: s.dispatch.steps.list(), StoreTime: s.storeTime})
+	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: consumequeue.Bound(bound), Runs: s.dispatch.ClockSteps(), StoreTime: s.storeTime})
 	if errors.Is(err, consumequeue.ErrLost) {
-		s.dispatch.suspect(topic, queueID, err)
+		s.dispatch.QuarantineQueue(topic, queueID, err)
 	}
-	if s.isClosing() { // records may have been skipped only because the store closes
+	if s.reader.isClosing() { // records may have been skipped only because the store closes
 		err = ErrClosing
 	} else if err != nil && !errors.Is(err, ErrUnreadable) {
 		err = fmt.Errorf("%w: %w", ErrUnreadable, err)
@@ -53,14 +53,6 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 		return 0, fmt.Errorf("offset by time in %s/%d: %w", topic, queueID, err)
 	}
 	return offset, nil
-}
-
-// queue returns a queue, nil if there is none or the store does not dispatch.
-func (s *Store) queue(topic string, id int32) *consumequeue.Queue {
-	if s.queues == nil {
-		return nil
-	}
-	return s.queues.Get(topic, id)
 }
 
 // storeTime reads the store time of a unit's record.
@@ -74,33 +66,4 @@ func (s *Store) storeTime(u consumequeue.Entry) (ms int64, err error) {
 	}
 	defer view.Release()
 	return view.StoreTimestamp, nil
-}
-
-// A QueueName identifies a queue.
-type QueueName struct {
-	Topic string
-	ID    int32 // the QueueID of the queue's messages
-}
-
-// Queues returns the queues of the store, ordered by topic and id. None is there
-// before its first message; one whose messages are all gone still is.
-func (s *Store) Queues() []QueueName {
-	if s.queues == nil {
-		return nil
-	}
-	entries := s.queues.All()
-	names := make([]QueueName, len(entries))
-	for i, e := range entries {
-		names[i] = QueueName{Topic: e.Topic, ID: e.ID}
-	}
-	return names
-}
-
-// QueueBounds returns the offset of the first message a queue still has and of
-// the one behind its last. Both are 0 for an unknown queue.
-func (s *Store) QueueBounds(topic string, queueID int32) (first, next int64) {
-	if q := s.queue(topic, queueID); q != nil {
-		return q.MinIn(s.log.Min()), q.Max()
-	}
-	return 0, 0
 }

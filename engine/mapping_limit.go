@@ -58,7 +58,7 @@ func countFiles(dir string) (files int) {
 }
 
 // nearPercent is how much of the limit may be needed without a warning.
-const nearPercent = 80
+const mappingWarningPercent = 80
 
 // warnMappings logs a warning if the files of the store come near the number of mappings that
 // the system allows. If the limit is unknown it does nothing. It is called once the
@@ -73,7 +73,7 @@ func (s *Store) warnMappings() {
 		return
 	}
 	n := s.mappingNeed()
-	if int64(n.Total())*100 <= int64(limit)*nearPercent {
+	if int64(n.Total())*100 <= int64(limit)*mappingWarningPercent {
 		return
 	}
 	s.opt.Logger.Warn("the files of the store come near the number of mappings that the system allows (vm.max_map_count); at the limit no file can be opened or created; raise vm.max_map_count or use larger files",

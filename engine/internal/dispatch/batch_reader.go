@@ -1,4 +1,4 @@
-package engine
+package dispatch
 
 import (
 	"errors"
@@ -17,23 +17,23 @@ type job struct {
 	queued bool                // it has a place in a queue, unless its topic was deleted since
 	light  bool                // it has places in light queues as well
 	queue  *consumequeue.Queue // its queue; nil if there was none yet
-	unit   consumequeue.Entry
+	entry  consumequeue.Entry
 	// extended: the queue gets an extension unit as well. Light queues get none.
 	extended bool
-	entry    index.Record
+	keys     index.Record
 }
 
 // A batch is a row of records that were read from the log and are to be dispatched. It
 // belongs to one goroutine at a time.
 type batch struct {
-	room       []job
+	capacity   []job
 	jobs       []job        // part of room; valid until the view is released
 	view       segment.View // backs the jobs
 	from, next int64        // log offsets: of the batch, and where the log goes on behind it
 	err        error        // why nothing can be read at next
 }
 
-func newBatch(records int) *batch { return &batch{room: make([]job, records)} }
+func newBatch(records int) *batch { return &batch{capacity: make([]job, records)} }
 
 // A batchReader reads batches from the log: it decodes records and prepares all that
 // their dispatch needs, so that the dispatcher has only to store it. It changes nothing,
@@ -102,7 +102,7 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 		}
 		return nil
 	}
-	b.jobs, err = r.decode(view.Bytes(), b.room)
+	b.jobs, err = r.decode(view.Bytes(), b.capacity)
 	if len(b.jobs) == 0 {
 		return errors.Join(err, errNoRecord)
 	}
@@ -123,21 +123,21 @@ func isBlank(data []byte) bool {
 
 // decode makes jobs of the next records of data, up to the room or to what is no
 // record. If there are none it returns why. They are valid as long as data.
-func (r *batchReader) decode(data []byte, room []job) (jobs []job, err error) {
-	for n := range room {
+func (r *batchReader) decode(data []byte, capacity []job) (jobs []job, err error) {
+	for n := range capacity {
 		if len(data) == 0 {
-			return room[:n], nil
+			return capacity[:n], nil
 		}
-		job := &room[n]
+		job := &capacity[n]
 		if err = message.DecodeInto(&job.record, data); err != nil {
-			return room[:n], err
+			return capacity[:n], err
 		}
 		size := job.record.Size
 		prefetchRecord(data, fetchAhead*size, size)
 		r.prepare(job)
 		data = data[size:]
 	}
-	return room, nil
+	return capacity, nil
 }
 
 // prefetchRecord prefetches what dispatching reads of a record: the head, and topic and
@@ -165,22 +165,22 @@ func (r *batchReader) prepare(job *job) {
 			*known = r.queues.Get(string(rec.Topic), rec.QueueID)
 		}
 		job.queue = *known
-		job.unit = consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCodeOf(words.Tags, r.delays)}
+		job.entry = consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCodeOf(words.Tags, r.delays)}
 		if len(r.deliveryTimes) > 0 && rec.IsTagsCode(r.deliveryTimes[rec.PhysicalOffset]) {
-			job.unit.TagsCode = r.deliveryTimes[rec.PhysicalOffset]
+			job.entry.TagsCode = r.deliveryTimes[rec.PhysicalOffset]
 		}
 	}
 	if r.index == nil {
 		return
 	}
-	entry := &job.entry
-	entry.Topic, entry.SysFlag, entry.Physical, entry.StoreMs = rec.Topic, rec.SysFlag, rec.PhysicalOffset, rec.StoreTimestamp
-	entry.UniqueKey, entry.Keys = words.UniqueKey, words.Keys
+	keys := &job.keys
+	keys.Topic, keys.SysFlag, keys.Physical, keys.StoreMs = rec.Topic, rec.SysFlag, rec.PhysicalOffset, rec.StoreTimestamp
+	keys.UniqueKey, keys.Keys = words.UniqueKey, words.Keys
 	if r.indexTags {
-		entry.Tags = words.Tags
+		keys.Tags = words.Tags
 	}
-	entry.Unprepare()
+	keys.Unprepare()
 	if rec.PhysicalOffset >= r.indexFrom {
-		r.index.Prepare(entry)
+		r.index.Prepare(keys)
 	}
 }

@@ -1,0 +1,110 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/retention"
+)
+
+// A diskWatch looks at how full the disks of a store are, and refuses puts while
+// one is too full. It is a service apart from cleaning: the slower files are
+// deleted, the more it is needed.
+//
+//	percent   ≤ forcibly            … ≤ warning            > warning
+//	puts      accepted              as before              refused
+//
+// The percentages are the options diskCleanForciblyPercent and diskWarningPercent. The
+// refusal names the fullest of the disks that are too full. A disk that cannot be measured
+// counts as it did before.
+type diskWatch struct {
+	paths             []string
+	usage             func(path string) (fsutil.DiskUsage, error)
+	warning, forcibly int
+
+	mu   sync.Mutex
+	full map[string]retention.Disk // guarded by mu; the disks that are too full, by path, as measured last
+
+	percent   atomic.Int64          // of the fullest, at the last look
+	rejection atomic.Pointer[error] // what puts fail with; nil while they are accepted
+}
+
+func newDiskWatch(o Options, paths ...string) *diskWatch {
+	d := &diskWatch{
+		paths: paths, usage: o.DiskUsage, warning: o.DiskWarningPercent, forcibly: o.DiskCleanForciblyPercent,
+		full: make(map[string]retention.Disk),
+	}
+	if d.usage == nil {
+		d.usage = fsutil.Usage
+	}
+	return d
+}
+
+// Name implements service.Service.
+func (d *diskWatch) Name() string { return "disk-watch" }
+
+// measure returns the use of all disks that can be measured. The error names
+// the others.
+func (d *diskWatch) measure() (disks []retention.Disk, err error) {
+	var errs []error
+	for _, path := range d.paths {
+		ratio := 0.0
+		usage, err := d.usage(path)
+		if err == nil {
+			ratio, err = usage.Ratio()
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("measure how full the disk of %s is: %w", path, err))
+			continue
+		}
+		disks = append(disks, retention.Disk{Path: path, Percent: int(math.Round(ratio * 100))})
+	}
+	return disks, errors.Join(errs...)
+}
+
+// Step measures the disks once and decides whether puts are accepted.
+func (d *diskWatch) Step(time.Time) (int, error) {
+	disks, err := d.measure()
+	if len(disks) > 0 {
+		d.percent.Store(int64(retention.Fullest(disks).Percent))
+	}
+	d.evaluate(disks)
+	return 0, err
+}
+
+// judge decides whether puts are accepted.
+func (d *diskWatch) evaluate(disks []retention.Disk) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, u := range disks {
+		if _, full := d.full[u.Path]; u.Percent > d.warning || full && u.Percent > d.forcibly {
+			d.full[u.Path] = u
+		} else {
+			delete(d.full, u.Path)
+		}
+	}
+	if len(d.full) == 0 {
+		d.rejection.Store(nil)
+		return
+	}
+	var full []retention.Disk
+	for _, path := range d.paths {
+		full = append(full, d.full[path])
+	}
+	err := fmt.Errorf("%w: %s; puts are refused above diskWarningPercent %d until it is diskCleanForciblyPercent %d or less",
+		ErrDiskFull, retention.Fullest(full), d.warning, d.forcibly)
+	d.rejection.Store(&err)
+}
+
+// check returns an error wrapping ErrDiskFull while puts are refused.
+func (d *diskWatch) check() error {
+	if rejection := d.rejection.Load(); rejection != nil {
+		return *rejection
+	}
+	return nil
+}

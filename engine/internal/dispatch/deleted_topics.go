@@ -1,0 +1,121 @@
+package dispatch
+
+import (
+	"errors"
+	"maps"
+	"time"
+
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
+
+// forget deletes the queues of a topic while dispatch waits.
+func (d *Dispatcher) DeleteTopic(topic string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	end, next := d.log.QueueOffsets(topic)
+	if len(next) > 0 { // else no record of it could come back
+		// A power cut must not leave a log that ends before: what is then put there
+		// was never deleted.
+		if err := d.log.Flush(); err != nil {
+			return err
+		}
+		deleted := d.deleted.Clone()
+		deleted[topic] = storedir.DeletedTopic{Before: end, Next: next}
+		if err := d.saveDeletions(deleted); err != nil {
+			return err
+		}
+	}
+	d.known.DropTopic(topic)
+	d.quarantine.forget(topic)
+	defer d.deletions.Add(1)
+	return d.queues.Delete(topic, time.Now())
+}
+
+// forgetForgotten drops what is remembered of deleted topics whose records have
+// left the log, and saves the deletions that Open could not save.
+func (d *Dispatcher) PruneDeletions() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	first := d.log.Min()
+	left := maps.Clone(d.deleted)
+	maps.DeleteFunc(left, func(_ string, t storedir.DeletedTopic) bool { return t.Last() <= first })
+	if len(left) == len(d.deleted) && !d.unsaved {
+		return nil
+	}
+	return d.saveDeletions(left)
+}
+
+// TruncateDeletions lowers the offsets of topic deletions to end, where recovery has truncated the
+// log, and saves and returns the result. A deletion may have been recorded at an offset that was
+// not durable yet. Without this step it would hide new records that are written at those offsets.
+func TruncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end int64) (storedir.DeletedTopics, error) {
+	lowered, changed := deleted.Clone(), false
+	for topic, deletion := range lowered {
+		if deletion.Last() > end {
+			deletion.Before, changed = min(deletion.Before, end), true
+			for id, before := range deletion.QueueBefore {
+				deletion.QueueBefore[id] = min(before, end)
+			}
+			lowered[topic] = deletion
+		}
+	}
+	if !changed {
+		return deleted, nil
+	}
+	return lowered, dir.SaveDeletedTopics(lowered)
+}
+
+// Deletions returns the deleted topics. The caller must not modify the result.
+func (d *Dispatcher) Deletions() storedir.DeletedTopics {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.deleted
+}
+
+// SetDeletions replaces the deleted topics. If the caller has not saved them, PruneDeletions does.
+func (d *Dispatcher) SetDeletions(deleted storedir.DeletedTopics, saved bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.deleted, d.unsaved = deleted, !saved
+}
+
+// saveDeletions replaces what is remembered of deleted topics. The caller holds mu.
+func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
+	if err := d.dir.SaveDeletedTopics(deleted); err != nil {
+		return err
+	}
+	d.deleted, d.unsaved = deleted, false
+	return nil
+}
+
+// RecoverDeletions applies TruncateDeletions for a log that ends at end. It then completes the
+// topic deletions that a crash interrupted, by removing the queues of every deleted topic that has
+// received no message since its deletion.
+func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
+	if d.deleted, err = TruncateDeletions(d.dir, d.deleted, end); err != nil {
+		return err
+	}
+	if len(d.deleted) == 0 {
+		return nil
+	}
+	newest := make(map[string]int64) // topic: log offset behind its last record with a unit
+	for _, e := range d.queues.All() {
+		newest[e.Topic] = max(newest[e.Topic], e.MaxPhysical())
+	}
+	var errs []error
+	for topic, deletion := range d.deleted {
+		if end, ok := newest[topic]; ok && end <= deletion.Before {
+			errs = append(errs, d.queues.Delete(topic, time.Now()))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// isDeleted reports whether a record was there before its topic was deleted.
+func (d *Dispatcher) isDeleted(rec *message.Record) bool {
+	if len(d.deleted) == 0 {
+		return false
+	}
+	return rec.PhysicalOffset < d.deleted[string(rec.Topic)].BeforeIn(rec.QueueID)
+}

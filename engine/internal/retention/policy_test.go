@@ -1,0 +1,208 @@
+package retention
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"commitlab/engine/internal/commitlog"
+)
+
+const planFile = 1000 // bytes
+
+// four is at four in the morning, local time: the hour in which expired files go.
+var four = time.Date(2026, 3, 2, 4, 30, 0, 0, time.Local)
+
+// ages describes files, oldest first, by the age of the first record of each; the
+// last one is the file that is written.
+func ages(now time.Time, ages ...time.Duration) (files []commitlog.FileState) {
+	for i, age := range ages {
+		files = append(files, commitlog.FileState{
+			Base: int64(i) * planFile, End: int64(i+1) * planFile, FirstMs: now.Add(-age).UnixMilli(), ModifiedMs: now.Add(-age).UnixMilli(),
+		})
+	}
+	return files
+}
+
+// same is n files, of one age.
+func same(now time.Time, n int, age time.Duration) (files []commitlog.FileState) {
+	list := make([]time.Duration, n)
+	for i := range list {
+		list[i] = age
+	}
+	return ages(now, list...)
+}
+
+const hour = time.Hour
+
+// defaults is the policy of a store with default options.
+var defaults = Policy{
+	FileReserved: 72 * hour, Hours: Hours{4: true}, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85,
+	CleanFileForcibly: true, KeepDelayed: true, Batch: 10,
+}
+
+// Goal: the whole of what is deleted when, and why.
+func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
+	noon := four.Add(8 * hour)
+	with := func(change func(p *Policy)) Policy {
+		p := defaults
+		change(&p)
+		return p
+	}
+	at := func(percent int) []Disk { return []Disk{{"/log", percent}, {"/queue", percent / 2}} }
+	for name, c := range map[string]struct {
+		policy  Policy
+		s       State
+		deleted int    // files that go, from the first on
+		reason  string // of the first
+		forced  bool
+	}{
+		"nothing there":                        {defaults, State{Now: four}, 0, "", false},
+		"one file, however old":                {defaults, State{Now: four, Files: same(four, 1, 1000*hour), Disks: at(99)}, 0, "", false},
+		"expired, in its hour":                 {defaults, State{Now: four, Files: same(four, 4, 73*hour)}, 3, "expired", false},
+		"expired, at another hour":             {defaults, State{Now: noon, Files: same(noon, 4, 73*hour)}, 0, "", false},
+		"expired, clock not believed":          {defaults, State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 77*hour)}, 3, "expired", false},
+		"expired only by a clock not believed": {defaults, State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 76*hour)}, 0, "", false},
+		"the hour is that of the wall clock":   {defaults, State{Now: noon, Ahead: 8 * hour, Files: same(noon, 4, 99*hour)}, 0, "", false},
+		"expired, by hand":                     {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Manual: true}, 3, "expired", false},
+		"young, by hand":                       {defaults, State{Now: noon, Files: same(noon, 4, 71*hour), Manual: true}, 0, "", false},
+		"expired, disk at its limit":           {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(75)}, 0, "", false},
+		"expired, disk above":                  {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(76)}, 3, "76 % full, diskMaxUsedPercent is 75", false},
+		"expired, the other disk above":        {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: []Disk{{"/log", 10}, {"/queue", 80}}}, 3, "/queue", false},
+		"a batch at most":                      {defaults, State{Now: four, Files: same(four, 55, 73*hour)}, 10, "expired", false},
+		"in order, none from the middle":       {defaults, State{Now: four, Files: ages(four, 90*hour, 80*hour, 10*hour, 90*hour, 9*hour, 1*hour)}, 1, "expired", false},
+		"the newest record counts":             {defaults, State{Now: four, Files: ages(four, 100*hour, 71*hour, 1*hour)}, 0, "", false},
+		"young, disk at the forcing limit":     {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(85)}, 0, "", false},
+		"young, disk above":                    {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(86)}, 3, "by force: the disk of /log is 86 % full, diskCleanForciblyPercent is 85", true},
+		"young, not by force":                  {with(func(p *Policy) { p.CleanFileForcibly = false }), State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99)}, 0, "", false},
+		"young, space is on its way":           {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99), Freeing: true}, 0, "", false},
+		"expired, space is on its way":         {defaults, State{Now: noon, Files: same(noon, 4, 99*hour), Disks: at(99), Freeing: true}, 3, "expired", false},
+		"disk unknown":                         {defaults, State{Now: noon, Files: same(noon, 4, 99*hour)}, 0, "", false},
+		"larger than it may be":                {with(func(p *Policy) { p.MaxLogBytes = 2 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 3, "maxLogBytes is 2000", false},
+		"as large as it may be":                {with(func(p *Policy) { p.MaxLogBytes = 5 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 0, "", false},
+		"may have no byte":                     {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0)}, 4, "maxLogBytes", false},
+		"not yet dispatched":                   {defaults, State{Now: four, Files: same(four, 4, 73*hour), Limit: 2*planFile - 1}, 1, "expired", false},
+		"larger, but not yet durable":          {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Limit: 1}, 0, "", false},
+		"expired, one waits in the third":      {defaults, State{Now: four, Files: same(four, 5, 73*hour), Delayed: 2*planFile + 1}, 2, "expired", false},
+		"larger, one waits in the first":       {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(85)}, 0, "", false},
+		"one waits, but the disk is fuller":    {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(86)}, 4, "maxLogBytes", false},
+		"one waits, space is on its way":       {defaults, State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1, Disks: at(86), Freeing: true}, 0, "", false},
+		"one waits, and may go":                {with(func(p *Policy) { p.KeepDelayed = false }), State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1}, 4, "expired", false},
+		"several hours":                        {with(func(p *Policy) { p.Hours = Hours{2: true, 12: true} }), State{Now: noon, Files: same(noon, 2, 73*hour)}, 1, "expired", false},
+		"shorter retention":                    {with(func(p *Policy) { p.FileReserved = hour }), State{Now: four, Files: same(four, 2, hour)}, 1, "expired", false},
+		"a name that could not be removed":     {defaults, State{Now: noon, Files: hanged(same(noon, 3, 1*hour))}, 1, "its name could not be removed, or readers held it", false},
+		"some expired, the rest young":         {defaults, State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(80)}, 2, "expired", false},
+		"some expired, the rest goes by force": {defaults, State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(90)}, 4, "expired", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if c.s.Limit == 0 {
+				c.s.Limit = 1 << 40
+			}
+			due := c.policy.Plan(c.s)
+			if len(due) != c.deleted {
+				t.Fatalf("%d files go, want %d: %+v", len(due), c.deleted, due)
+			}
+			for i, r := range due {
+				if r.Base != int64(i)*planFile {
+					t.Errorf("file %d of the plan is the one at %d", i, r.Base)
+				}
+			}
+			if c.deleted > 0 && (!strings.Contains(due[0].Reason, c.reason) || due[0].Forced != c.forced) {
+				t.Errorf("reason %q, forced %v; want %q, %v", due[0].Reason, due[0].Forced, c.reason, c.forced)
+			}
+		})
+	}
+}
+
+func hanged(files []commitlog.FileState) []commitlog.FileState {
+	files[0].Hanged = true
+	return files
+}
+
+// B-45 (apache/rocketmq#1948), H24: the time of a file does not change on some systems
+// when it is written through a mapping, and changes when it is copied. The store times
+// of records decide, whatever time the file has, in both directions.
+func TestPlan_UsesStoreTimesRatherThanFileTimes(t *testing.T) {
+	for _, c := range []struct {
+		records, file time.Duration
+		deleted       int
+	}{{time.Minute, 100 * hour, 0}, {100 * hour, time.Minute, 2}} {
+		files := same(four, 3, c.records)
+		for i := range files {
+			files[i].ModifiedMs = four.Add(-c.file).UnixMilli()
+		}
+		if due := defaults.Plan(State{Now: four, Files: files, Limit: 1 << 40}); len(due) != c.deleted {
+			t.Errorf("records %v old, files %v old: %d files go, want %d", c.records, c.file, len(due), c.deleted)
+		}
+	}
+}
+
+// B-91 (redpanda-data/redpanda#9820): one store time far in the future stopped deletion
+// for ever. It is passed over for what was stored later, and for the time of the file
+// where there is nothing.
+func TestPlan_IgnoresStoreTimesInTheFuture(t *testing.T) {
+	policy := defaults
+	policy.FileReserved = hour
+	tenYears := 10 * 365 * 24 * hour
+	for name, c := range map[string]struct {
+		change  func(files []commitlog.FileState)
+		deleted int
+		warning string
+	}{
+		"record behind the file":  {func(f []commitlog.FileState) { f[1].FirstMs = four.Add(tenYears).UnixMilli() }, 5, "in the future"},
+		"first record of the log": {func(f []commitlog.FileState) { f[0].FirstMs = four.Add(tenYears).UnixMilli() }, 5, ""},
+		"all behind it, old files": {func(f []commitlog.FileState) {
+			for i := range f[1:] {
+				f[i+1].FirstMs = four.Add(tenYears).UnixMilli()
+			}
+		}, 5, "judged by the time of the file"},
+		"all behind it, young files": {func(f []commitlog.FileState) {
+			for i := range f {
+				f[i].FirstMs, f[i].ModifiedMs = four.Add(tenYears).UnixMilli(), four.UnixMilli()
+			}
+		}, 0, ""},
+		"cannot be read": {func(f []commitlog.FileState) {
+			for i := range f {
+				f[i].FirstMs = 0
+			}
+		}, 5, "no store time behind it can be read"},
+		"the clock was set back while the last file was written": {func(f []commitlog.FileState) {
+			for i := range f {
+				f[i].FirstMs, f[i].ModifiedMs = four.UnixMilli(), four.UnixMilli()
+			}
+			f[3].FirstMs = four.Add(-tenYears).UnixMilli()
+		}, 0, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			files := same(four, 6, 5*hour)
+			c.change(files)
+			due := policy.Plan(State{Now: four, Files: files, Limit: 1 << 40})
+			if len(due) != c.deleted || c.deleted > 0 && !strings.Contains(due[0].AgeWarning, c.warning) {
+				t.Errorf("%d files go, want %d: %+v", len(due), c.deleted, due)
+			}
+		})
+	}
+}
+
+// H16: an hour of deletion that made no sense ended all cleaning, also that of a
+// full disk. It is refused by Open.
+func TestParseHours_AcceptsOnlyHoursOfTheDay(t *testing.T) {
+	for text, want := range map[string][]int{"04": {4}, "4": {4}, "02;14": {2, 14}, " 0 ; 23;": {0, 23}} {
+		h, err := ParseHours(text)
+		if err != nil {
+			t.Errorf("%q: %v", text, err)
+		}
+		var expected Hours
+		for _, n := range want {
+			expected[n] = true
+		}
+		if h != expected {
+			t.Errorf("%q: %v", text, h)
+		}
+	}
+	for _, text := range []string{"03:04:05", "24", "-1", "4,5", "four", ";", "4;;5"} {
+		if _, err := ParseHours(text); err == nil {
+			t.Errorf("%q was taken", text)
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package engine
+
+import (
+	"fmt"
+	"time"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/message"
+)
+
+// A logWriter appends prepared messages to the commit log, for Put and for the delivery of delayed
+// messages. It is safe for concurrent use.
+type logWriter struct {
+	log     *commitlog.Log
+	limits  message.Limits
+	durable bool          // puts wait for the flush
+	timeout time.Duration // of that wait
+	disk    *diskWatch
+	lag     *lagWatch
+}
+
+// check returns the reason why puts are rejected, or nil if they are accepted.
+func (w *logWriter) check() error {
+	if rejection := w.lag.rejection.Load(); rejection != nil {
+		return *rejection
+	}
+	return w.disk.check()
+}
+
+// put appends a prepared message and waits until it is durable, if option flush and the
+// message want it.
+func (w *logWriter) put(m *message.Message, plan *message.Plan) (PutResult, error) {
+	if err := w.check(); err != nil {
+		return PutResult{}, fmt.Errorf("put: %w", err)
+	}
+	pos, err := w.log.Append(m, plan)
+	if err != nil {
+		return PutResult{}, fmt.Errorf("put: %w", classify(err))
+	}
+	if w.durable && !plan.NoWait {
+		if err := w.awaitDurable(PutResult(pos)); err != nil {
+			return PutResult(pos), err
+		}
+	}
+	return PutResult(pos), nil
+}
+
+// awaitDurable waits until the last record of a put is durable.
+func (w *logWriter) awaitDurable(last PutResult) error {
+	if err := w.log.WaitDurable(last.End(), w.timeout); err != nil {
+		return fmt.Errorf("put at offset %d: %w", last.PhysicalOffset, classify(err))
+	}
+	return nil
+}

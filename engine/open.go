@@ -1,0 +1,119 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/stats"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+	"commitlab/engine/mmap"
+)
+
+// Open opens the store in dir, which is created if absent. It takes the directory lock, inspects
+// and recovers what is there, and then accepts messages. File sizes that o leaves zero are taken
+// from the existing files. Symbolic links are followed.
+//
+// Open rejects a directory, and leaves it exactly as it was, with
+//   - a *LockedError if it is open already,
+//   - an *UnsupportedError if it uses a feature of RocketMQ that this store does not have,
+//   - a *CorruptionError if its commit log is corrupt or incomplete,
+//   - an error that wraps ErrOption if an option is invalid or contradicts the size of the files,
+//   - another error if the checkpoint, a file in config or a queue cannot be read.
+func Open(dir string, o Options) (*Store, error) {
+	lock, err := fsutil.ReserveLock(storedir.Layout(dir).Lock())
+	if err != nil {
+		return nil, fmt.Errorf("open store %s: %w", dir, err)
+	}
+	if err := finishRepair(storedir.Layout(dir)); err != nil {
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), lock.Release())
+	}
+	s, err := openLocked(dir, o, lock, nil)
+	if err != nil {
+		return nil, errors.Join(err, lock.Release())
+	}
+	return s, nil
+}
+
+// openLocked is Open for a caller that has reserved the lock. Close releases the lock, unless
+// offline is set.
+func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpen) (*Store, error) {
+	opt, err := o.ResolveFor(dir)
+	if err != nil {
+		return nil, fmt.Errorf("open store %s: %w", dir, err)
+	}
+	delays, err := message.ParseDelayLevels(opt.DelayLevels)
+	if err != nil {
+		panic("engine: resolved options with delayLevels " + opt.DelayLevels)
+	}
+	s := &Store{
+		dir: storedir.Layout(dir), opt: opt, delays: delays, lock: lock, offline: offline,
+		reads:    rocketMQReads,
+		optional: stats.NewOptional(opt.Logger),
+		waiters:  new(dispatch.Waiters),
+		wakers:   newWakers(),
+		closing:  make(chan struct{}),
+	}
+	if err := s.load(); err != nil {
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), s.release())
+	}
+	s.logRetention(o.Destroy)
+	memory, limit := mmap.Memory()
+	opt.Logger.Info("messages further than coldAfterBytes behind the end of the log are taken to be on the disk, not in memory", "store", dir, "memoryBytes", memory, "limitedBy", limit, "coldAfterBytes", opt.ColdAfterBytes)
+	if s.queues != nil {
+		s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
+			Interval: ms(opt.FlushConsumeQueueThoroughIntervalMs), LogFileBytes: opt.CommitLogFileBytes, Dispatched: s.dispatch.Progress,
+			Synced: s.wakers.checkpoint.Wake,
+			Cut:    s.dispatch.QuarantineAfterSync,
+		})
+		s.checkpoint.queueFlush = s.queueFlush
+	}
+	// A full disk must reject the very first put. The service logs a disk that it cannot measure.
+	_, _ = s.disk.Step(time.Now())
+	s.services = newServices(s)
+	s.services.start()
+	return s, nil
+}
+
+// connect creates the reader, the writer and the background jobs, and gives each one the parts of
+// the store that it uses. The log, the queues, the index and the dispatcher must be loaded.
+func (s *Store) connect() {
+	o := &s.opt
+	s.lagWatch = &lagWatch{dispatch: s.dispatch, maxLag: ms(o.MaxDispatchLagMs), logger: o.Logger}
+	s.reader = logReader{log: s.log, closing: s.closing}
+	s.writer = logWriter{
+		log: s.log, disk: s.disk, lag: s.lagWatch,
+		durable: o.Flush == FlushSync, timeout: ms(o.SyncFlushTimeoutMs),
+		limits: message.Limits{
+			MaxBodyBytes:   int(o.MaxBodyBytes),
+			MaxRecordBytes: int(o.CommitLogFileBytes) - message.BlankBytes,
+			AppendCRC:      o.AppendCRC == On,
+		},
+	}
+	s.cleaner = &cleaner{
+		log: s.log, disk: s.disk, reaper: s.reaper, recycler: s.recycler,
+		queues: s.queues, dispatch: s.dispatch, index: s.index, logger: o.Logger,
+		cleanerSettings: o.cleanerSettings(), began: time.Now(), warned: make(map[int64]bool),
+	}
+	s.cleaner.passAt = s.cleaner.began.Add(s.cleaner.delay)
+	s.checkpoint.log, s.checkpoint.dispatch, s.checkpoint.index = s.log, s.dispatch, s.index
+}
+
+func (s *Store) newDelayQueues() *delayQueues {
+	return &delayQueues{
+		dir: s.dir, log: s.log, queues: s.queues, dispatch: s.dispatch,
+		reader: s.reader, writer: s.writer, delays: s.delays, logger: s.opt.Logger,
+	}
+}
+
+// prepareDelivery creates the service that delivers delayed messages, for the delay queues that
+// exist at this point of recovery.
+func (o *opener) prepareDelivery() {
+	s := o.store
+	s.delivery = newDelivery(s.newDelayQueues(), o.delays, o.deliveries.Sources(o.end))
+	s.cleaner.delivery, s.checkpoint.delivery = s.delivery, s.delivery
+}
