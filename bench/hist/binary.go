@@ -20,18 +20,18 @@ func (d *Dist) UnmarshalBinary(b []byte) error {
 	for len(b) > 0 {
 		n, size := binary.Varint(b)
 		if size <= 0 {
-			return errCutOff
+			return errTruncated
 		}
 		numbers, b = append(numbers, n), b[size:]
 	}
 	if len(numbers) < 3 || len(numbers)%2 == 0 { // three, and pairs
-		return errCutOff
+		return errTruncated
 	}
 	*d = Dist{Extremes: Extremes{numbers[0], numbers[1], numbers[2]}}
 	d.grow()
 	for pair := numbers[3:]; len(pair) > 0; pair = pair[2:] {
 		if pair[0] < 0 || pair[0] >= cellCount {
-			return errCutOff
+			return errTruncated
 		}
 		d.cell[pair[0]] += pair[1]
 		d.count += pair[1]

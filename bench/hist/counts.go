@@ -5,9 +5,9 @@ import "math/bits"
 // Range and resolution of every histogram of the lab: 1 ns to 100 s with three
 // significant digits.
 const (
-	LowestNs          = 1
+	lowestNs          = 1
 	HighestNs         = 100_000_000_000
-	SignificantDigits = 3
+	significantDigits = 3
 )
 
 // The cell layout of hdrhistogram.New(LowestNs, HighestNs, SignificantDigits), as

@@ -10,7 +10,7 @@ import (
 
 // Counts exists for its speed; it must be the library's histogram in all else.
 func TestCountsHaveTheLayoutOfTheLibrary(t *testing.T) {
-	library := hdrhistogram.New(LowestNs, HighestNs, SignificantDigits)
+	library := hdrhistogram.New(lowestNs, HighestNs, significantDigits)
 	if got := len(library.Export().Counts); got != cellCount {
 		t.Fatalf("library has %d cells, want %d", got, cellCount)
 	}
@@ -67,7 +67,7 @@ func BenchmarkRecord(b *testing.B) {
 		}
 	})
 	b.Run("by=hdrhistogram", func(b *testing.B) {
-		h := hdrhistogram.New(LowestNs, HighestNs, SignificantDigits)
+		h := hdrhistogram.New(lowestNs, HighestNs, significantDigits)
 		for i := 0; b.Loop(); i++ {
 			_ = h.RecordValue(values[i%len(values)])
 		}

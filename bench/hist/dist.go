@@ -137,12 +137,12 @@ func (d *Dist) Clone() *Dist {
 // Histogram is an independent copy in the library's form, without the extremes.
 func (d *Dist) Histogram() *hdrhistogram.Histogram {
 	if d.Count() == 0 {
-		return hdrhistogram.New(LowestNs, HighestNs, SignificantDigits)
+		return hdrhistogram.New(lowestNs, HighestNs, significantDigits)
 	}
 	var all Dist
 	all.Add(d)
 	return hdrhistogram.Import(&hdrhistogram.Snapshot{
-		LowestTrackableValue: LowestNs, HighestTrackableValue: HighestNs, SignificantFigures: SignificantDigits, Counts: all.cell,
+		LowestTrackableValue: lowestNs, HighestTrackableValue: HighestNs, SignificantFigures: significantDigits, Counts: all.cell,
 	})
 }
 

@@ -172,8 +172,8 @@ func TestDistributionIsTheSameInAnotherProcess(t *testing.T) {
 	if err := got.UnmarshalBinary(b); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v: %d values up to %d, want %d up to %d", err, got.Count(), got.Extremes.MaxNs, want.Count(), want.Extremes.MaxNs)
 	}
-	for cut := range b {
-		_ = got.UnmarshalBinary(b[:cut]) // must not panic
+	for size := range b {
+		_ = got.UnmarshalBinary(b[:size]) // must not panic
 	}
 }
 

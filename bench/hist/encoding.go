@@ -41,8 +41,8 @@ func (e *Encoder) Encode(d *Dist) []byte {
 	}
 	be.PutUint32(b, plainCookie|varintWords)
 	be.PutUint32(b[4:], uint32(len(b)-plainHeader))
-	be.PutUint32(b[12:], SignificantDigits)
-	be.PutUint64(b[16:], LowestNs)
+	be.PutUint32(b[12:], significantDigits)
+	be.PutUint64(b[16:], lowestNs)
 	be.PutUint64(b[24:], HighestNs)
 	be.PutUint64(b[32:], math.Float64bits(1)) // the scale of values
 	e.plain = b
@@ -84,7 +84,7 @@ const (
 	plainHeader      = 40
 )
 
-var errCutOff = errors.New("encoded histogram is cut off")
+var errTruncated = errors.New("encoded histogram is cut off")
 
 // Decode returns the cells, which are valid until the next call.
 func (d *Decoder) Decode(encoded []byte) (Cells, error) {
@@ -93,7 +93,7 @@ func (d *Decoder) Decode(encoded []byte) (Cells, error) {
 		return nil, err
 	}
 	if len(d.binary) < 8 || len(d.binary)-8 < int(binary.BigEndian.Uint32(d.binary[4:])) {
-		return nil, errCutOff
+		return nil, errTruncated
 	}
 	if c := binary.BigEndian.Uint32(d.binary) & cookieMask; c != compressedCookie {
 		return nil, fmt.Errorf("encoded histogram begins with %#x, want %#x", c, compressedCookie)
@@ -117,21 +117,21 @@ func (d *Decoder) Decode(encoded []byte) (Cells, error) {
 // read takes the encoding apart once it is inflated.
 func (d *Decoder) read(b []byte) (Cells, error) {
 	if len(b) < plainHeader || len(b)-plainHeader != int(binary.BigEndian.Uint32(b[4:])) {
-		return nil, errCutOff
+		return nil, errTruncated
 	}
 	if c := binary.BigEndian.Uint32(b) & cookieMask; c != plainCookie {
 		return nil, fmt.Errorf("histogram begins with %#x, want %#x", c, plainCookie)
 	}
 	digits, low, high := binary.BigEndian.Uint32(b[12:]), binary.BigEndian.Uint64(b[16:]), binary.BigEndian.Uint64(b[24:])
-	if low != LowestNs || high != HighestNs || digits != SignificantDigits {
-		return nil, fmt.Errorf("histogram has range %d..%d, %d digits, want %d..%d, %d digits", low, high, digits, LowestNs, int64(HighestNs), SignificantDigits)
+	if low != lowestNs || high != HighestNs || digits != significantDigits {
+		return nil, fmt.Errorf("histogram has range %d..%d, %d digits, want %d..%d, %d digits", low, high, digits, lowestNs, int64(HighestNs), significantDigits)
 	}
 	d.cells = d.cells[:0]
 	cell := int64(0)
 	for b = b[plainHeader:]; len(b) > 0; {
 		n, size := zigzag(b)
 		if size == 0 {
-			return nil, errCutOff
+			return nil, errTruncated
 		}
 		b = b[size:]
 		if n < 0 { // -n empty cells

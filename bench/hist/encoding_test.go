@@ -34,11 +34,11 @@ func TestDecoderReadsWhatTheLibraryWrites(t *testing.T) {
 				t.Errorf("p%v of %d values is %d, want %d", p, values, a, b)
 			}
 		}
-		for cut := range len(encoded) {
-			if _, err := decoder.Decode(encoded[:cut]); err == nil {
-				t.Fatalf("%d of %d bytes are read as a histogram", cut, len(encoded))
+		for size := range len(encoded) {
+			if _, err := decoder.Decode(encoded[:size]); err == nil {
+				t.Fatalf("%d of %d bytes are read as a histogram", size, len(encoded))
 			}
-			if cut > 200 {
+			if size > 200 {
 				break
 			}
 		}

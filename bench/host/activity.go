@@ -11,13 +11,13 @@ import (
 // Activity is a reading of what a machine has done so far. Only the difference of two
 // readings has a meaning.
 type Activity struct {
-	at        time.Time
-	processes map[int]process // by PID, without this one
-	waited    *Pressure       // microseconds; nil where the kernel has none
-	swapped   uint64          // pages in and out
-	queued    time.Duration   // of all requests to the disk
-	cooled    uint64          // how often a CPU was slowed down for its temperature
-	mhz       float64         // of the fastest CPU now; 0 if not known
+	at            time.Time
+	processes     map[int]process // by PID, without this one
+	waited        *Pressure       // microseconds; nil where the kernel has none
+	swapped       uint64          // pages in and out
+	queued        time.Duration   // of all requests to the disk
+	thermalEvents uint64          // how often a CPU was slowed down for its temperature
+	mhz           float64         // of the fastest CPU now; 0 if not known
 }
 
 type process struct {
@@ -33,18 +33,18 @@ type Recent struct {
 	// caller reads and sets it.
 	Throttled float64
 
-	busiest []string // of the other processes
-	swapped uint64
-	queue   float64 // mean length of the disk's queue
-	cooled  uint64
-	mhz     float64
+	busiest       []string // of the other processes
+	swapped       uint64
+	queue         float64 // mean length of the disk's queue
+	thermalEvents uint64
+	mhz           float64
 }
 
 // Since returns what went on since an earlier reading.
 func (a Activity) Since(before Activity) Recent {
 	took := a.at.Sub(before.at)
 	r := Recent{
-		swapped: a.swapped - before.swapped, cooled: a.cooled - before.cooled, mhz: a.mhz,
+		swapped: a.swapped - before.swapped, thermalEvents: a.thermalEvents - before.thermalEvents, mhz: a.mhz,
 		queue: float64(a.queued-before.queued) / float64(took),
 	}
 	type use struct {
@@ -77,17 +77,17 @@ func (a Activity) Since(before Activity) Recent {
 }
 
 // recent adds findings about what the machine does now.
-func (j *findings) recent(r Recent) {
-	j.when(r.Others > 0.1, Warning, fmt.Sprintf("other processes use %.1f CPUs now: %s", r.Others, strings.Join(r.busiest, ", ")),
+func (c *findings) recent(r Recent) {
+	c.when(r.Others > 0.1, Warning, fmt.Sprintf("other processes use %.1f CPUs now: %s", r.Others, strings.Join(r.busiest, ", ")),
 		"they take processor time and cache from the generator and the store", "stop them, or wait until they have ended")
-	j.when(r.Throttled > 0, Warning, fmt.Sprintf("the control group is stopped for %.0f %% of the time: its quota is used up", 100*r.Throttled),
+	c.when(r.Throttled > 0, Warning, fmt.Sprintf("the control group is stopped for %.0f %% of the time: its quota is used up", 100*r.Throttled),
 		"a stopped group answers nobody, for up to 100 ms at a time", "end what else runs in the group, or lift the CPU quota")
-	j.when(r.swapped > 0, Warning, fmt.Sprintf("%d pages are being swapped", r.swapped),
+	c.when(r.swapped > 0, Warning, fmt.Sprintf("%d pages are being swapped", r.swapped),
 		"a page of the program that was swapped out is a stall when it is used", "free memory")
-	j.when(r.queue > 1, Warning, fmt.Sprintf("the disk %s has %.0f requests in its queue", j.Dir.Device, r.queue),
+	c.when(r.queue > 1, Warning, fmt.Sprintf("the disk %s has %.0f requests in its queue", c.Dir.Device, r.queue),
 		"a sync waits for the requests of others", "stop what writes there, or wait; see iostat -x 1")
-	j.when(r.cooled > 0, Warning, "a CPU is slowed down for its temperature",
+	c.when(r.thermalEvents > 0, Warning, "a CPU is slowed down for its temperature",
 		"the same work takes longer from one run to the next", "wait, cool the machine, or measure at a lower rate")
-	j.when(r.mhz > 0 && r.mhz < 0.8*j.MaxMHz, Warning, fmt.Sprintf("the fastest CPU runs at %.0f of %.0f MHz", r.mhz, j.MaxMHz),
+	c.when(r.mhz > 0 && r.mhz < 0.8*c.MaxMHz, Warning, fmt.Sprintf("the fastest CPU runs at %.0f of %.0f MHz", r.mhz, c.MaxMHz),
 		"the clock frequency changes with load and temperature, and all times with it", "see governor and cooling")
 }

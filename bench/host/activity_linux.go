@@ -42,7 +42,7 @@ func (s *source) activity() Activity {
 	}
 	cpus, _ := filepath.Glob(filepath.Join(s.sysRoot, "devices/system/cpu/cpu[0-9]*"))
 	for _, cpu := range cpus {
-		a.cooled += number(readWords(cpu, "thermal_throttle/core_throttle_count"))
+		a.thermalEvents += number(readWords(cpu, "thermal_throttle/core_throttle_count"))
 		if khz, err := strconv.ParseFloat(strings.Join(readWords(cpu, "cpufreq/scaling_cur_freq"), ""), 64); err == nil {
 			a.mhz = max(a.mhz, khz/1000)
 		}

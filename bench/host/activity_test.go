@@ -11,7 +11,7 @@ func TestWhatGoesOnNowIsFound(t *testing.T) {
 	start := time.Now()
 	reading := func(after time.Duration, change func(*Activity)) Activity {
 		a := Activity{
-			at: start.Add(after), swapped: 7, queued: time.Hour, cooled: 3, mhz: 3000, waited: &Pressure{CPUSome: 5e9},
+			at: start.Add(after), swapped: 7, queued: time.Hour, thermalEvents: 3, mhz: 3000, waited: &Pressure{CPUSome: 5e9},
 			processes: map[int]process{8: {"make", time.Hour}, 9: {"idle", time.Minute}},
 		}
 		change(&a)
@@ -28,7 +28,7 @@ func TestWhatGoesOnNowIsFound(t *testing.T) {
 		{"new process", func(a *Activity) { a.processes[10] = process{"new", time.Hour} }, ""},
 		{"swap", func(a *Activity) { a.swapped += 4 }, "4 pages are being swapped"},
 		{"disk queue", func(a *Activity) { a.queued += 10 * time.Second }, "5 requests in its queue"},
-		{"heat", func(a *Activity) { a.cooled++ }, "temperature"},
+		{"heat", func(a *Activity) { a.thermalEvents++ }, "temperature"},
 		{"frequency", func(a *Activity) { a.mhz = 1200 }, "1200 of 3000 MHz"},
 		{"pressure", func(a *Activity) { a.waited.CPUSome += 1e6 }, "wait for a CPU in 50 %"},
 	} {

@@ -20,7 +20,7 @@ func (f *Facts) system(dir string) {
 		return
 	}
 	s.kernel()
-	s.processor()
+	s.cpu()
 	s.memory()
 	s.settings()
 	s.pressure()
@@ -97,7 +97,7 @@ func (s *source) kernel() {
 	}
 }
 
-func (s *source) processor() {
+func (s *source) cpu() {
 	if cpus, err := s.proc.CPUInfo(); s.try("cpu", err) && len(cpus) > 0 {
 		s.CPUModel = cpus[0].ModelName
 		s.CPUsOnline = len(cpus)
@@ -172,7 +172,7 @@ func (s *source) waited() *Pressure {
 }
 
 // psi returns one figure of each line; nil where the kernel has none.
-func (s *source) psi(figure func(*procfs.PSILine) float64) *Pressure {
+func (s *source) psi(value func(*procfs.PSILine) float64) *Pressure {
 	var p Pressure
 	for _, r := range []struct {
 		name       string
@@ -187,10 +187,10 @@ func (s *source) psi(figure func(*procfs.PSILine) float64) *Pressure {
 			return nil
 		}
 		if stats.Some != nil {
-			*r.some = figure(stats.Some)
+			*r.some = value(stats.Some)
 		}
 		if stats.Full != nil && r.full != nil {
-			*r.full = figure(stats.Full)
+			*r.full = value(stats.Full)
 		}
 	}
 	return &p

@@ -118,7 +118,7 @@ func TestFactsComeFromProcAndSys(t *testing.T) {
 	}
 	var f Facts
 	s := source{Facts: &f, proc: fs, procRoot: proc, sysRoot: sys}
-	s.processor()
+	s.cpu()
 	s.memory()
 	s.settings()
 	s.pressure()

@@ -16,7 +16,7 @@ import (
 type CPUs []int
 
 // ParseCPUs reads a set of processors.
-func ParseCPUs(text string) (CPUs, error) {
+func parseCPUs(text string) (CPUs, error) {
 	var set CPUs
 	for part := range strings.SplitSeq(strings.TrimSpace(text), ",") {
 		first, last, ranged := strings.Cut(part, "-")
@@ -62,7 +62,7 @@ type Placement struct{ Workers, Services CPUs }
 
 // placedFrom is the number of processors from which workers are placed by default. On
 // fewer the services would have one, or none.
-const placedFrom = 4
+const minPlacementCPUs = 4
 
 // Place returns where this number of workers run: on the processors that text lists, or by
 // default ("") on as many as there are workers, if the process may use at least 4 and half
@@ -73,13 +73,13 @@ func Place(text string, workers int) (*Placement, error) {
 	}
 	all := allowedCPUs()
 	if text == "" {
-		if len(all) < placedFrom || workers > len(all)/2 {
+		if len(all) < minPlacementCPUs || workers > len(all)/2 {
 			return nil, nil
 		}
 		slices.SortStableFunc(all, func(a, b int) int { return cmp.Compare(core(a), core(b)) })
 		return newPlacement(all[len(all)-workers:], all[:len(all)-workers]), nil
 	}
-	chosen, err := ParseCPUs(text)
+	chosen, err := parseCPUs(text)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func core(cpu int) int {
 	if err != nil {
 		return cpu
 	}
-	siblings, err := ParseCPUs(string(text))
+	siblings, err := parseCPUs(string(text))
 	if err != nil {
 		return cpu
 	}
@@ -133,7 +133,7 @@ func nodes(dir string, set CPUs) string {
 		if err != nil {
 			continue
 		}
-		cpus, _ := ParseCPUs(string(text)) // a node without processors has an empty list
+		cpus, _ := parseCPUs(string(text)) // a node without processors has an empty list
 		if slices.ContainsFunc(set, func(cpu int) bool { return slices.Contains(cpus, cpu) }) {
 			names = append(names, strings.TrimPrefix(filepath.Base(node), "node"))
 		}

@@ -9,13 +9,13 @@ import (
 
 func TestCPUListsAreThoseOfTheKernel(t *testing.T) {
 	for text, want := range map[string]string{"0": "0", "0-3,8": "0-3,8", "8,1,0,9,8\n": "0-1,8-9", "5-5": "5"} {
-		set, err := ParseCPUs(text)
+		set, err := parseCPUs(text)
 		if err != nil || set.String() != want {
 			t.Errorf("%q is %s (%v), want %s", text, set, err, want)
 		}
 	}
 	for _, text := range []string{"", "a", "3-1", "-1", "0-99999", "1,,2"} {
-		if set, err := ParseCPUs(text); err == nil || !strings.Contains(err.Error(), "0-3,8") {
+		if set, err := parseCPUs(text); err == nil || !strings.Contains(err.Error(), "0-3,8") {
 			t.Errorf("%q is %s (%v), want an error with an example", text, set, err)
 		}
 	}
@@ -36,7 +36,7 @@ func TestPlacementLeavesServicesAProcessor(t *testing.T) {
 		}
 	}
 	p, err := Place("", 1)
-	if placed := len(all) >= placedFrom; err != nil || (p != nil) != placed {
+	if placed := len(all) >= minPlacementCPUs; err != nil || (p != nil) != placed {
 		t.Fatalf("%d processors: %v (%v), want a placement: %t", len(all), p, err, placed)
 	}
 	if p != nil && (len(p.Workers) != 1 || len(p.Services) != len(all)-1) {

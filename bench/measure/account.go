@@ -13,14 +13,14 @@ const (
 	// SlowAfter is the service time from which an operation is looked into: its
 	// thread's accounting is read and its own time derived. The own time of a
 	// shorter one is its service time.
-	SlowAfter = 20 * time.Microsecond
+	slowAfter = 20 * time.Microsecond
 	// snapshotAge is how old the reading before an operation may be. One that is
 	// older is taken anew before the operation starts: 0.35 µs for each 200 µs.
-	snapshotAge = 200 * time.Microsecond
+	maxReadingAge = 200 * time.Microsecond
 	// spareAge and spareTime are the age from which a reading is renewed while a
 	// worker waits for a due time, and how far that must be off.
-	spareAge  = snapshotAge / 2
-	spareTime = 3 * time.Microsecond
+	idleRefreshAge    = maxReadingAge / 2
+	idleRefreshMargin = 3 * time.Microsecond
 	// readingError is the disagreement of the clock and the thread's CPU clock that
 	// proves nothing.
 	readingError = 2 * time.Microsecond
@@ -97,7 +97,7 @@ type account struct {
 }
 
 // mostStalls is how many stalls are kept from one operation to the next.
-const mostStalls = 16
+const maxStalls = 16
 
 // lock binds the goroutine to its thread, since the kernel accounts for threads: a
 // goroutine that the Go scheduler preempts continues on the same one.
@@ -122,7 +122,7 @@ func (a *account) unlock() {
 func (a *account) open(source threadSource) {
 	a.lock()
 	a.source = source
-	a.stalls = make([]time.Duration, 0, mostStalls)
+	a.stalls = make([]time.Duration, 0, maxStalls)
 	var took [15]time.Duration
 	for i := range took {
 		start := a.clock.Now()
@@ -149,12 +149,12 @@ func (a *account) read() {
 // judged by. It returns the start of the operation.
 //
 // anew takes a reading in any case.
-func (a *account) ready(start time.Duration, anew bool) time.Duration {
+func (a *account) ready(start time.Duration, force bool) time.Duration {
 	if a.source == nil {
 		return start
 	}
 	gap := start - a.seen
-	if !anew && gap <= SlowAfter && start-a.last.at <= snapshotAge {
+	if !force && gap <= slowAfter && start-a.last.at <= maxReadingAge {
 		a.noteWait(gap, &a.last)
 		return start
 	}
@@ -162,7 +162,7 @@ func (a *account) ready(start time.Duration, anew bool) time.Duration {
 	for range 3 { // again if the thread was preempted right there
 		a.read()
 		start = a.clock.Now()
-		if start-a.last.at <= SlowAfter {
+		if start-a.last.at <= slowAfter {
 			break
 		}
 	}
@@ -173,7 +173,7 @@ func (a *account) ready(start time.Duration, anew bool) time.Duration {
 // waiting is called while the worker spins, left before the due time.
 func (a *account) waiting(now, left time.Duration) {
 	before, gap := a.last, now-a.seen
-	renew := left > spareTime && (gap > SlowAfter || now-before.at > spareAge)
+	renew := left > idleRefreshMargin && (gap > slowAfter || now-before.at > idleRefreshAge)
 	if renew {
 		a.last = a.source.read(a.clock, a.last) // costs no operation anything
 	}
@@ -191,14 +191,14 @@ func (a *account) noteWait(gap time.Duration, before *reading) {
 		return
 	}
 	stall := gap > readingError
-	if gap <= SlowAfter {
+	if gap <= slowAfter {
 		a.spun += gap
 	} else {
 		d := a.last.minus(*before)
 		stolen := ownTime(gap, d) <= gap/2 // an operation would have that as its class
 		stall = before.at > 0 && d.at > 0 && d.voluntary+d.involuntary == 0 && !stolen
 	}
-	if stall && len(a.stalls) < mostStalls {
+	if stall && len(a.stalls) < maxStalls {
 		a.stalls = append(a.stalls, gap)
 	}
 }
@@ -206,17 +206,17 @@ func (a *account) noteWait(gap time.Duration, before *reading) {
 // own is the own time of an operation that ended just now. looked reports that it
 // was slow and looked into, and d what the accounting showed: also of an ordinary one if
 // anyway is set.
-func (a *account) own(start, end time.Duration, anyway bool) (own time.Duration, d reading, looked bool) {
+func (a *account) own(start, end time.Duration, always bool) (own time.Duration, d reading, inspected bool) {
 	a.seen, a.idle = end, false
 	service := end - start
-	if a.source == nil || service <= SlowAfter && !anyway {
+	if a.source == nil || service <= slowAfter && !always {
 		return service, d, false
 	}
 	before := a.last
 	a.read()
 	a.seen = a.last.at
 	d = a.last.minus(before)
-	if service <= SlowAfter {
+	if service <= slowAfter {
 		return service, d, false
 	}
 	return ownTime(service, d), d, true
@@ -230,11 +230,11 @@ func (r *run) account() *result.Accounting {
 	case r.tally != nil:
 		return &result.Accounting{Why: "the program that was measured does not record it"}
 	case !r.accounting:
-		return &result.Accounting{Why: r.plan.noOwn}
+		return &result.Accounting{Why: r.plan.noOwnReason}
 	}
 	a := &result.Accounting{
 		Own: true, Sources: []string{"thread CPU clock", "rusage"},
-		SlowAfterNs: int64(SlowAfter), LookedInto: r.sum.looked, TakenOutNs: int64(r.sum.takenOut),
+		SlowAfterNs: int64(slowAfter), LookedInto: r.sum.inspected, TakenOutNs: int64(r.sum.takenOut),
 		ErrorNs: int64(readingError),
 	}
 	if r.sum.hasDelay {

@@ -53,7 +53,7 @@ func TestOwnTimeOfKnownOperations(t *testing.T) {
 		}
 		d.hasDelay = d.delay >= 0
 		own := ownTime(service, d)
-		if sojourn := w.leave(due, own) - due; own != wantOwn || sojourn != wantSojourn {
+		if sojourn := w.advanceSojourn(due, own) - due; own != wantOwn || sojourn != wantSojourn {
 			t.Errorf("%q: own time %d, sojourn %d", line, own, sojourn)
 		}
 		n++

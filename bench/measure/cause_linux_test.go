@@ -65,7 +65,7 @@ func wantCause(t *testing.T, cause string, operations int, inst *caused) {
 	const enough = 20
 	inst.n = uint64(operations) + 1
 	var all outliers
-	plan := Plan{Primary: "op", Duration: time.Hour, Tick: 50 * ms, OutlierOver: SlowAfter, OutlierLimit: operations}
+	plan := Plan{Primary: "op", Duration: time.Hour, Tick: 50 * ms, OutlierOver: slowAfter, OutlierLimit: operations}
 	if _, err := Run(t.Context(), inst, plan, &all); err != nil {
 		t.Fatal(err)
 	}

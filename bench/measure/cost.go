@@ -36,7 +36,7 @@ func (r *run) cost() *result.Cost {
 		return nil
 	}
 	a, b := r.processStart, r.processEnd
-	u := Used{
+	u := Usage{
 		CPUNs:       r.cpuByRole(b.cpu - a.cpu),
 		MinorFaults: b.minor - a.minor, MajorFaults: b.major - a.major,
 		Stored: r.storageEnd.Stored - r.storageStart.Stored, Held: r.storageEnd.Held, OnDisk: r.storageEnd.OnDisk,
@@ -76,7 +76,7 @@ func (r *run) io(n float64) *result.IO {
 }
 
 // Used is what a process used in the window and the drain of a run, in all.
-type Used struct {
+type Usage struct {
 	CPUNs                    map[string]float64 // by role; see result.Cost
 	MinorFaults, MajorFaults int64
 	Written                  *int64 // bytes caused to be written to a device; nil if unknown
@@ -87,7 +87,7 @@ type Used struct {
 }
 
 // Per returns the cost of one of n operations; n is at least 1.
-func (u Used) Per(n uint64) *result.Cost {
+func (u Usage) Per(n uint64) *result.Cost {
 	c := &result.Cost{Operations: n, CPUNs: make(map[string]float64), GCs: u.GCs, GCPauseNs: u.GCPauseNs}
 	for role, ns := range u.CPUNs {
 		c.CPUNs[role] = ns / float64(n)
@@ -124,7 +124,7 @@ func (r *run) cpuByRole(all time.Duration) map[string]float64 {
 		rest -= cpu
 	}
 	if r.events != nil {
-		for role, cpu := range r.events.worked() {
+		for role, cpu := range r.events.cpuTimes() {
 			take(role, cpu)
 		}
 	}

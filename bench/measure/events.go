@@ -38,9 +38,9 @@ type Events struct {
 	split []int          // of each name its place among the bystanders, or -1
 	taken eventSpans
 
-	disturbances map[string][]interruption // by cause, for the tail; the sorter has its own
-	marks        map[string][]interruption // by name, for the clock of the run
-	cpu          map[string]time.Duration  // by role
+	disturbances map[string][]timeRange   // by cause, for the tail; the sorter has its own
+	marks        map[string][]timeRange   // by name, for the clock of the run
+	cpu          map[string]time.Duration // by role
 }
 
 // eventSpans is what the sorter of bystanders takes from Events.
@@ -52,7 +52,7 @@ type eventSpans struct {
 // disturbance is one that operations are compared around.
 type disturbance struct {
 	cause, name string
-	interruption
+	timeRange
 }
 
 // NewEvents returns an Events for operations of these names, which must be among
@@ -113,16 +113,16 @@ func (e *Events) Mark(name string, start time.Time, d time.Duration) {
 }
 
 // mark is Mark for a caller who holds mu, while a run records.
-func (e *Events) mark(name string, start time.Time, d time.Duration) interruption {
+func (e *Events) mark(name string, start time.Time, d time.Duration) timeRange {
 	from := e.clock.At(start)
-	i := interruption{from, from + d}
+	i := timeRange{from, from + d}
 	e.marks[name] = append(e.marks[name], i)
 	return i
 }
 
 // Worked records that a service of the target used processor time in one of the roles
 // of result.Cost.
-func (e *Events) Worked(role string, cpu time.Duration) {
+func (e *Events) AddCPUTime(role string, cpu time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.clock != nil {
@@ -136,7 +136,7 @@ func (e *Events) open(clock *pace.Clock, plan Plan) {
 	defer e.mu.Unlock()
 	e.clock, e.split = clock, nil
 	e.cpu = make(map[string]time.Duration)
-	e.disturbances, e.marks = make(map[string][]interruption), make(map[string][]interruption)
+	e.disturbances, e.marks = make(map[string][]timeRange), make(map[string][]timeRange)
 	for _, name := range e.names {
 		e.split = append(e.split, slices.Index(plan.Bystanders, name))
 	}
@@ -194,16 +194,16 @@ func (e *Events) takeSpans() eventSpans {
 
 // takeDisturbances returns the disturbances since the last call by cause, and the marks by
 // name.
-func (e *Events) takeDisturbances() (disturbances, marks map[string][]interruption) {
+func (e *Events) takeDisturbances() (disturbances, marks map[string][]timeRange) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	disturbances, marks = e.disturbances, e.marks
-	e.disturbances, e.marks = make(map[string][]interruption), make(map[string][]interruption)
+	e.disturbances, e.marks = make(map[string][]timeRange), make(map[string][]timeRange)
 	return disturbances, marks
 }
 
 // worked returns the processor time by role so far.
-func (e *Events) worked() map[string]time.Duration {
+func (e *Events) cpuTimes() map[string]time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return maps.Clone(e.cpu)

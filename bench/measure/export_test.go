@@ -10,7 +10,7 @@ import (
 // Virtually makes a plan fit for virtual time, which the kernel's accounting knows
 // nothing of: threads that are switched voluntarily all the time, so that own times
 // are service times.
-func (p Plan) Virtually() Plan {
+func (p Plan) InVirtualTime() Plan {
 	p.Wait = pace.Timer
 	p.threads = func() threadSource { return new(blocking) }
 	return p

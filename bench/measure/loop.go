@@ -15,7 +15,7 @@ func (r *run) work(w *Worker) {
 	}
 	due, start, ok := r.begin(w)
 	for ok {
-		w.measuring = due >= time.Duration(r.cut.Load())
+		w.measuring = due >= time.Duration(r.windowStart.Load())
 		w.noteCount = 0
 		w.inside = gateInside(due)
 		w.rec.gate.Store(w.inside)
@@ -28,12 +28,12 @@ func (r *run) work(w *Worker) {
 		}
 		t := times{due: due, start: start, end: end, from: max(due, w.free)}
 		t.sampled = r.accounting && w.operations%sampleEvery == 0
-		t.own, t.account, t.looked = w.account.own(start, end, t.sampled)
+		t.own, t.account, t.inspected = w.account.own(start, end, t.sampled)
 		t.cold = w.isCold(start, end)
 		w.operations++
 		t.ideal = max(due, w.ideallyFree)
 		w.ideallyFree = t.ideal + end - start
-		t.left, w.free = w.leave(due, t.own), end
+		t.left, w.free = w.advanceSojourn(due, t.own), end
 
 		b := w.rec.open()
 		if r.abandoned.Load() {
@@ -56,7 +56,7 @@ func (r *run) work(w *Worker) {
 
 // leave returns the ideal end of the worker's next operation, from which its sojourn follows;
 // see the package comment.
-func (w *Worker) leave(due, own time.Duration) time.Duration {
+func (w *Worker) advanceSojourn(due, own time.Duration) time.Duration {
 	w.sojournFree = max(due, w.sojournFree) + own
 	return w.sojournFree
 }
@@ -68,7 +68,7 @@ type times struct {
 	ideal           time.Duration // start, if the generator had never been late
 	own             time.Duration
 	left            time.Duration // ideal end; see leave
-	looked          bool          // it was slow, and its accounting was read
+	inspected       bool          // it was slow, and its accounting was read
 	sampled         bool          // its accounting was read as that of an ordinary one
 	cold            bool          // see Worker.isCold
 	account         reading       // what it showed
@@ -93,7 +93,7 @@ func (r *run) begin(w *Worker) (due, start time.Duration, ok bool) {
 		w.taken++
 		return start, start, start < time.Duration(r.end.Load())
 	}
-	if w.N, due, start, ok = r.tickets.draw(w, &r.end, r.stop); ok {
+	if w.N, due, start, ok = r.sequencer.claim(w, &r.end, r.stop); ok {
 		start = w.account.ready(start, w.operations%sampleEvery == 0)
 	}
 	return due, start, ok && start < time.Duration(r.sendUntil.Load())
@@ -102,9 +102,9 @@ func (r *run) begin(w *Worker) (due, start time.Duration, ok bool) {
 // record counts an operation that ended without an error. b is open.
 func (r *run) record(w *Worker, b *buffer, t *times) {
 	start, end := t.start, t.end
-	cut, limit := time.Duration(r.cut.Load()), time.Duration(r.end.Load())
-	if end >= cut {
-		b.busy += min(end, limit) - min(max(start, cut), limit)
+	windowStart, limit := time.Duration(r.windowStart.Load()), time.Duration(r.end.Load())
+	if end >= windowStart {
+		b.busy += min(end, limit) - min(max(start, windowStart), limit)
 		if end <= limit {
 			b.ended++
 		}
@@ -128,15 +128,15 @@ func (r *run) record(w *Worker, b *buffer, t *times) {
 		staged = r.stage(w, b, t)
 	}
 	worst := end - start
-	if t.looked {
+	if t.inspected {
 		staged[slow].Record(int64(end - start))
 		staged[own].Record(int64(t.own))
-		b.looked++
+		b.inspected++
 		b.takenOut += end - start - t.own
 	} else {
 		staged[service].Record(int64(end - start))
 	}
-	if t.looked || t.sampled || t.cold {
+	if t.inspected || t.sampled || t.cold {
 		b.keepSlow(w, t)
 	}
 	if r.accounting {

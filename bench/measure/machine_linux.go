@@ -22,7 +22,7 @@ func ReadMachine() Machine {
 	if stat, err := proc.Stat(); err == nil {
 		c := stat.CPUTotal // guest time is part of user time
 		all := c.User + c.Nice + c.System + c.Idle + c.Iowait + c.IRQ + c.SoftIRQ + c.Steal
-		m.steal, m.processors, m.hasSteal = seconds(c.Steal), seconds(all), true
+		m.steal, m.totalCPU, m.hasSteal = seconds(c.Steal), seconds(all), true
 	}
 	self, err := proc.Self()
 	if err != nil {

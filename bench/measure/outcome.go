@@ -104,7 +104,7 @@ func (r *run) outcome() Outcome {
 	default:
 		o.Cost = r.cost()
 	}
-	r.judge(&o)
+	r.setStatus(&o)
 	return o
 }
 
@@ -141,8 +141,8 @@ func (r *run) addWindow(o *Outcome) {
 // Beyond some millions, evenly spaced ones stand for their neighbours: a rate far
 // above what the generator can do must not make the end of a run last.
 func (r *run) backlog(first, last uint64) *hist.Dist {
-	const most = 4 << 20
-	stride := (last-first)/most + 1
+	const maxSamples = 4 << 20
+	stride := (last-first)/maxSamples + 1
 	var sum hist.Dist
 	for n := first; n < last; n += stride {
 		waited := r.drained - r.plan.Pacer.Due(n)
@@ -151,7 +151,7 @@ func (r *run) backlog(first, last uint64) *hist.Dist {
 	return sum.Clone()
 }
 
-func (r *run) judge(o *Outcome) {
+func (r *run) setStatus(o *Outcome) {
 	switch {
 	case r.hasFailed():
 		o.Status, o.Reason = result.Failed, r.failure.Error()

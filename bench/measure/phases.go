@@ -11,39 +11,39 @@ import (
 type event int
 
 const (
-	reached   event = iota // the time came
-	cancelled              // the context was
-	broken                 // something failed
-	allGone                // every worker has returned
+	reached         event = iota // the time came
+	cancelled                    // the context was
+	runFailed                    // something failed
+	workersReturned              // every worker has returned
 )
 
 // until waits for time t of the run, or for one of the other events whose channel
 // is not nil.
-func (r *run) until(t time.Duration, cancel, failed, gone <-chan struct{}) event {
+func (r *run) until(t time.Duration, cancel, failed, workersDone <-chan struct{}) event {
 	timer := time.NewTimer(t - r.clock.Now())
 	defer timer.Stop()
 	select {
 	case <-timer.C:
 		return reached
-	case <-gone:
-		return allGone
+	case <-workersDone:
+		return workersReturned
 	case <-cancel:
 		r.cancelled = true
 		return cancelled
 	case <-failed:
-		return broken
+		return runFailed
 	}
 }
 
 // warmUp waits for the window to open; false means that it never will.
 func (r *run) warmUp(ctx context.Context) bool {
-	cut := time.Duration(r.cut.Load())
-	known := cut != math.MaxInt64
+	windowStart := time.Duration(r.windowStart.Load())
+	known := windowStart != math.MaxInt64
 	if !known {
-		cut = r.plan.Warmup
+		windowStart = r.plan.Warmup
 	}
 	// A target may have ended in a window that is open already, before anybody looked.
-	if r.until(cut, ctx.Done(), r.failed, nil) != reached && r.clock.Now() < cut {
+	if r.until(windowStart, ctx.Done(), r.failed, nil) != reached && r.clock.Now() < windowStart {
 		return false
 	}
 	if !known {
@@ -53,17 +53,17 @@ func (r *run) warmUp(ctx context.Context) bool {
 				return false
 			}
 		}
-		cut = r.clock.Now()
-		r.setWindow(cut, cut+r.plan.Duration)
+		windowStart = r.clock.Now()
+		r.setWindow(windowStart, windowStart+r.plan.Duration)
 	}
-	r.opened = cut
+	r.opened = windowStart
 	return true
 }
 
 // warmedOps is the number of operations that a closed loop has done so far.
 func (r *run) warmedOps() uint64 {
 	sum := uint64(0)
-	for _, w := range r.crew {
+	for _, w := range r.workers {
 		sum += w.warmed.Load()
 	}
 	return sum
@@ -130,21 +130,21 @@ func (r *run) openWindow() (closeWindow func()) {
 func (r *run) drain(ctx context.Context) {
 	orderly := !r.cancelled && !isClosed(r.failed)
 	if orderly {
-		r.until(time.Duration(r.end.Load())+r.plan.Drain, ctx.Done(), r.failed, r.gone)
+		r.until(time.Duration(r.end.Load())+r.plan.Drain, ctx.Done(), r.failed, r.workersDone)
 	}
 	r.halt()
 	halted := r.clock.Now()
-	r.until(halted+r.grace(), nil, nil, r.gone)
-	if orderly && r.plan.drainFollows && !isClosed(r.gone) {
+	r.until(halted+r.grace(), nil, nil, r.workersDone)
+	if orderly && r.plan.adaptiveDrain && !isClosed(r.workersDone) {
 		longest := time.Duration(r.ops[0][service].Extremes.MaxNs)
-		r.until(halted+2*longest, ctx.Done(), r.failed, r.gone)
+		r.until(halted+2*longest, ctx.Done(), r.failed, r.workersDone)
 	}
 	r.awaited = r.clock.Now() - halted
 	r.abandoned.Store(true)
-	for _, w := range r.crew {
+	for _, w := range r.workers {
 		if due, ok := unfinished(w.rec.settled()); ok {
 			r.hung = append(r.hung, (r.clock.Now() - due).Round(time.Millisecond))
-			if int64(due) >= r.cut.Load() {
+			if int64(due) >= r.windowStart.Load() {
 				r.left++
 			}
 		}

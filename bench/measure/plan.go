@@ -61,7 +61,7 @@ type Plan struct {
 	// Beside, if set, is called after Setup and before the first Op; the function
 	// it returns is called once, after the last Op and before Verify. For what
 	// goes on beside the load, on purpose.
-	Beside func(ctx context.Context) (ended func() error, err error)
+	Background func(ctx context.Context) (ended func() error, err error)
 	// Bind, if set, is called by a worker with true when its goroutine has got a thread of its
 	// own, and with false before it gives that up. Where there are no own times it is not.
 	Bind func(worker bool)
@@ -76,27 +76,27 @@ type Plan struct {
 
 	// threads returns the accounting of the calling thread, nil if there is none;
 	// default newThreads. Tests in virtual time have their own.
-	threads func() threadSource
-	noOwn   string // why threads returns nil, if it does
+	threads     func() threadSource
+	noOwnReason string // why threads returns nil, if it does
 
-	drainFollows bool // Drain was left open
+	adaptiveDrain bool // Drain was left open
 }
 
 const (
 	defaultDrain        = 5 * time.Second
 	defaultOutlierLimit = 64
 	defaultMargin       = time.Millisecond
-	longestTick         = time.Minute
+	maxTickLength       = time.Minute
 )
 
 // mostTicks is how many intervals a window of up to 20 hours has at most: a report reads
 // all of them.
-const mostTicks = 1200
+const maxTicks = 1200
 
 // DefaultTick is a twentieth of the window, but at least 100 ms, and at most 1 s in the first
 // 20 minutes; in longer windows the intervals become longer and not more, up to a minute.
 func DefaultTick(window time.Duration) time.Duration {
-	return min(max(window/20, 100*time.Millisecond), max(window/mostTicks, time.Second), longestTick)
+	return min(max(window/20, 100*time.Millisecond), max(window/maxTicks, time.Second), maxTickLength)
 }
 
 // Resolve fills in defaults and reports everything that is wrong at once.
@@ -127,8 +127,8 @@ func (p Plan) Resolve() (Plan, error) {
 	if p.Warmup < 0 {
 		problems = append(problems, fmt.Errorf("warm-up %v: want at least 0", p.Warmup))
 	}
-	if p.Tick < 0 || p.Tick > longestTick {
-		problems = append(problems, fmt.Errorf("tick %v: want more than 0 and at most %v", p.Tick, longestTick))
+	if p.Tick < 0 || p.Tick > maxTickLength {
+		problems = append(problems, fmt.Errorf("tick %v: want more than 0 and at most %v", p.Tick, maxTickLength))
 	}
 	if p.Inject < 0 {
 		problems = append(problems, fmt.Errorf("injected delay %v: want at least 0", p.Inject))
@@ -144,7 +144,7 @@ func (p Plan) Resolve() (Plan, error) {
 		p.Pacer = pace.Closed{}
 	}
 	if p.Drain == 0 {
-		p.Drain, p.drainFollows = defaultDrain, true
+		p.Drain, p.adaptiveDrain = defaultDrain, true
 	}
 	p.Drain = max(p.Drain, 0)
 	if p.Tick == 0 {
@@ -163,10 +163,10 @@ func (p Plan) Resolve() (Plan, error) {
 	case p.threads != nil:
 	case p.Workers > runtime.GOMAXPROCS(0):
 		p.threads = func() threadSource { return nil }
-		p.noOwn = fmt.Sprintf("%d workers on %d processors: a thread for each would change what is measured", p.Workers, runtime.GOMAXPROCS(0))
+		p.noOwnReason = fmt.Sprintf("%d workers on %d processors: a thread for each would change what is measured", p.Workers, runtime.GOMAXPROCS(0))
 	default:
 		p.threads = newThreads()
-		p.noOwn = "the kernel keeps no CPU time and switches of a thread"
+		p.noOwnReason = "the kernel keeps no CPU time and switches of a thread"
 	}
 	return p, nil
 }

@@ -82,9 +82,9 @@ type buffer struct {
 	ended uint64        // operations that ended well
 	busy  time.Duration // spent in Op
 
-	facts    generatorFacts // of the operations of the window
-	looked   uint64         // of those, how many were looked into
-	takenOut time.Duration  // and how much longer their service was than their own time
+	facts     generatorFacts // of the operations of the window
+	inspected uint64         // of those, how many were looked into
+	takenOut  time.Duration  // and how much longer their service was than their own time
 
 	accounted time.Duration // spent on readings
 	hasDelay  bool          // readings have the run delay
@@ -110,10 +110,10 @@ type rawOutlier struct {
 
 // newBuffer has room for the service times of all operations but those beside, which
 // no worker does, and for these kinds of the primary one.
-func newBuffer(ops int, kinds []int, outliers int, beside ...int) *buffer {
+func newBuffer(ops int, kinds []int, outliers int, eventOps ...int) *buffer {
 	b := &buffer{ops: make([]series, ops), outliers: make([]rawOutlier, 0, outliers)}
 	for i := range b.ops {
-		if !slices.Contains(beside, i) {
+		if !slices.Contains(eventOps, i) {
 			b.ops[i][service] = hist.NewCounts()
 		}
 	}
@@ -182,7 +182,7 @@ type spanBuffer struct {
 func newSpanBuffer(capacity int) *spanBuffer {
 	b := &spanBuffer{spans: make([]span, capacity)}
 	// Written to once, as in hist.NewCounts, as far as a busy worker gets.
-	for i := 0; i < min(capacity, fewestKept); i++ {
+	for i := 0; i < min(capacity, minSpansKept); i++ {
 		b.spans[i].bystander = 1
 	}
 	b.reset()
@@ -217,9 +217,9 @@ func (r *recorder) exchangeSpans() *spanBuffer {
 	return full
 }
 
-func newRecorder(ops int, kinds []int, outliers int, beside ...int) *recorder {
-	r := &recorder{spare: newBuffer(ops, kinds, outliers, beside...)}
-	r.active.Store(newBuffer(ops, kinds, outliers, beside...))
+func newRecorder(ops int, kinds []int, outliers int, eventOps ...int) *recorder {
+	r := &recorder{spare: newBuffer(ops, kinds, outliers, eventOps...)}
+	r.active.Store(newBuffer(ops, kinds, outliers, eventOps...))
 	return r
 }
 

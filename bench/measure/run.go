@@ -33,7 +33,7 @@ func Run(ctx context.Context, inst Instance, plan Plan, sink Sink) (Outcome, err
 		err = fmt.Errorf("set up: %w", err)
 		return Outcome{Status: result.Failed, Reason: err.Error()}, err
 	}
-	ended, err := beside(ctx, inst, plan)
+	ended, err := startBackground(ctx, inst, plan)
 	if err != nil {
 		err = errors.Join(err, inst.Close())
 		return Outcome{Status: result.Failed, Reason: err.Error()}, err
@@ -55,16 +55,16 @@ func Run(ctx context.Context, inst Instance, plan Plan, sink Sink) (Outcome, err
 }
 
 // beside checks the target against the plan and starts what runs beside the load.
-func beside(ctx context.Context, inst Instance, plan Plan) (ended func() error, err error) {
+func startBackground(ctx context.Context, inst Instance, plan Plan) (ended func() error, err error) {
 	if source, ok := inst.(EventSource); ok {
 		if err := source.Events().check(plan); err != nil {
 			return nil, err
 		}
 	}
-	if plan.Beside == nil {
+	if plan.Background == nil {
 		return func() error { return nil }, nil
 	}
-	if ended, err = plan.Beside(ctx); err != nil {
+	if ended, err = plan.Background(ctx); err != nil {
 		return nil, fmt.Errorf("start what runs beside the load: %w", err)
 	}
 	return ended, nil
@@ -81,27 +81,27 @@ type run struct {
 	// accounting: own times are available.
 	accounting bool
 	clock      *pace.Clock // its zero is the pacer's
-	crew       []*Worker
+	workers    []*Worker
 	hiccup     *recorder
 	events     *Events // nil if the target has none
 	sorter     *sorter // nil without bystanders
 
-	workers sync.WaitGroup
-	helpers sync.WaitGroup // the hiccup meter
-	gone    chan struct{}  // closed when all workers have returned
-	stop    chan struct{}  // closed by halt: ends waits
+	running     sync.WaitGroup
+	helpers     sync.WaitGroup // the hiccup meter
+	workersDone chan struct{}  // closed when all workers have returned
+	stop        chan struct{}  // closed by halt: ends waits
 
-	tickets *tickets // of an open loop
-	delays  delays   // of the generator, in an open loop
+	sequencer *sequencer // of an open loop
+	delays    delays     // of the generator, in an open loop
 
 	_ [64]byte
 	// Limits of the run's clock, in nanoseconds; written by the controlling
 	// goroutine, read by workers for each operation.
-	cut       atomic.Int64 // start of the window; MaxInt64 until a closed loop has done its WarmupOps
-	end       atomic.Int64 // end of the window; operations due later do not exist
-	sendUntil atomic.Int64 // no operation starts later
-	abandoned atomic.Bool  // what ends now is no longer recorded
-	_         [64]byte
+	windowStart atomic.Int64 // start of the window; MaxInt64 until a closed loop has done its WarmupOps
+	end         atomic.Int64 // end of the window; operations due later do not exist
+	sendUntil   atomic.Int64 // no operation starts later
+	abandoned   atomic.Bool  // what ends now is no longer recorded
+	_           [64]byte
 
 	errors   atomic.Uint64
 	failOnce sync.Once
@@ -113,36 +113,36 @@ type run struct {
 
 func newRun(inst Instance, plan Plan, sink Sink) *run {
 	r := &run{
-		inst:   inst,
-		plan:   plan,
-		closed: pace.IsClosed(plan.Pacer),
-		hiccup: newRecorder(1, nil, 0),
-		gone:   make(chan struct{}),
-		stop:   make(chan struct{}),
-		failed: make(chan struct{}),
+		inst:        inst,
+		plan:        plan,
+		closed:      pace.IsClosed(plan.Pacer),
+		hiccup:      newRecorder(1, nil, 0),
+		workersDone: make(chan struct{}),
+		stop:        make(chan struct{}),
+		failed:      make(chan struct{}),
 	}
 	r.preparer, _ = inst.(Preparer)
 	r.hiccup.keepSlow(hiccupsKept)
-	var beside []int
+	var eventOps []int
 	if source, ok := inst.(EventSource); ok {
 		r.events = source.Events()
-		beside = r.events.places(plan)
+		eventOps = r.events.places(plan)
 	}
 	kinds := r.kinds()
 	recorders := make([]*recorder, plan.Workers)
 	for i := range recorders {
-		recorders[i] = newRecorder(len(plan.Ops)+1, kinds, plan.OutlierLimit, beside...)
+		recorders[i] = newRecorder(len(plan.Ops)+1, kinds, plan.OutlierLimit, eventOps...)
 	}
 	r.progress = newProgress(sink, len(plan.Ops)+1)
 	r.prefault(kinds)
 	runtime.GC() // so that the garbage of Setup is not collected within the window
-	cut, end := r.plannedWindow()
+	windowStart, end := r.plannedWindow()
 	if !r.closed {
-		n := max(pace.Count(plan.Pacer, end)-pace.Count(plan.Pacer, cut), 1)
-		r.delays.spacing = (end - cut) * time.Duration(plan.Workers) / time.Duration(n)
+		n := max(pace.Count(plan.Pacer, end)-pace.Count(plan.Pacer, windowStart), 1)
+		r.delays.spacing = (end - windowStart) * time.Duration(plan.Workers) / time.Duration(n)
 	}
 	if !r.closed {
-		r.schedule = pace.Stages(plan.Pacer, cut, end)
+		r.schedule = pace.Stages(plan.Pacer, windowStart, end)
 		r.stages = make([]stageTotals, len(r.schedule))
 	}
 	r.clock = pace.NewClock()
@@ -153,31 +153,31 @@ func newRun(inst Instance, plan Plan, sink Sink) *run {
 		w.account.clock, w.account.bind = r.clock, plan.Bind
 		rec.keepStages(len(r.schedule), kinds)
 		if r.accounting {
-			rec.keepSlow(min(max(slowKept/plan.Workers, slowFewest), slowMost))
+			rec.keepSlow(min(max(slowKept/plan.Workers, minSlowKept), maxSlowKept))
 		}
-		r.crew = append(r.crew, w)
+		r.workers = append(r.workers, w)
 	}
 	if len(plan.Bystanders) > 0 {
 		r.sortBystanders()
 	}
 	if !r.closed {
-		r.tickets = newTickets(plan.Pacer)
+		r.sequencer = newSequencer(plan.Pacer)
 	}
-	r.setWindow(cut, end)
+	r.setWindow(windowStart, end)
 	return r
 }
 
 // plannedWindow is the window as far as it is known beforehand: a closed loop with a
 // number of warm-up operations opens it when they are done.
-func (r *run) plannedWindow() (cut, end time.Duration) {
+func (r *run) plannedWindow() (windowStart, end time.Duration) {
 	if r.closed && r.plan.WarmupOps > 0 {
 		return math.MaxInt64, math.MaxInt64
 	}
-	cut = r.plan.Warmup
+	windowStart = r.plan.Warmup
 	if r.plan.WarmupOps > 0 {
-		cut = max(cut, r.plan.Pacer.Due(r.plan.WarmupOps))
+		windowStart = max(windowStart, r.plan.Pacer.Due(r.plan.WarmupOps))
 	}
-	return cut, cut + r.plan.Duration
+	return windowStart, windowStart + r.plan.Duration
 }
 
 // kinds returns the kinds of time that are recorded of primary operations in addition to
@@ -200,34 +200,34 @@ func (r *run) kinds() []int {
 
 // sortBystanders prepares the workers and the sorter.
 func (r *run) sortBystanders() {
-	for _, w := range r.crew {
-		w.rec.keepSpans(max(spansKept/len(r.crew), fewestKept))
+	for _, w := range r.workers {
+		w.rec.keepSpans(max(spansKept/len(r.workers), minSpansKept))
 		for _, name := range w.names {
 			w.split = append(w.split, slices.Index(r.plan.Bystanders, name))
 		}
 	}
-	r.sorter = newSorter(r.crew, r.events, r.plan)
+	r.sorter = newSorter(r.workers, r.events, r.plan)
 }
 
 // setWindow fixes the window. The end is stored first: a worker that sees the cut
 // sees the end.
-func (r *run) setWindow(cut, end time.Duration) {
+func (r *run) setWindow(windowStart, end time.Duration) {
 	r.sendUntil.Store(int64(end))
 	if !r.closed {
 		r.sendUntil.Store(int64(end + r.plan.Drain))
 	}
 	r.end.Store(int64(end))
-	r.cut.Store(int64(cut))
+	r.windowStart.Store(int64(windowStart))
 }
 
 func (r *run) start() {
 	r.helpers.Go(func() { meterHiccups(r.clock, r.plan.Wait, r.hiccup, r.stop) })
-	for _, w := range r.crew {
-		r.workers.Go(func() { r.work(w) })
+	for _, w := range r.workers {
+		r.running.Go(func() { r.work(w) })
 	}
 	go func() {
-		r.workers.Wait()
-		close(r.gone)
+		r.running.Wait()
+		close(r.workersDone)
 	}()
 }
 

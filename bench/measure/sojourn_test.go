@@ -45,7 +45,7 @@ func within(t *testing.T, name string, d *hist.Dist, percent float64, want time.
 func TestStallOfTheGeneratorIsNotInSojourn(t *testing.T) {
 	inst := &target{op: serving(time.Microsecond)}
 	plan := measure.Plan{Pacer: &stallingPacer{Pacer: constant(t, 1000), part: 100 * time.Millisecond}, Duration: 20 * time.Second}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		op := o.Ops[0]
 		if err != nil || o.Status != result.OK || op.Sojourn.Count() != 20_000 {
 			t.Fatalf("status %s: %s, %d operations, error %v: want ok with 20000", o.Status, o.Reason, op.Sojourn.Count(), err)
@@ -70,7 +70,7 @@ func TestStallOfTheGeneratorIsNotInSojourn(t *testing.T) {
 func TestSojournShowsTheStallOfTheTargetOnly(t *testing.T) {
 	inst := &target{op: stallingOp(5*time.Second, 10*time.Second)}
 	plan := measure.Plan{Workers: 150, Pacer: &stallingPacer{Pacer: constant(t, 1000), part: 100 * time.Millisecond}, Duration: 20 * time.Second}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -87,7 +87,7 @@ func TestSojournShowsTheStallOfTheTargetOnly(t *testing.T) {
 // Where nothing stalls the ideal course is the real one.
 func TestSojournIsResponseWithoutStalls(t *testing.T) {
 	inst := &target{op: serving(700 * time.Microsecond)}
-	virtually(t, inst, measure.Plan{Pacer: constant(t, 1000), Duration: 5 * time.Second}, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, measure.Plan{Pacer: constant(t, 1000), Duration: 5 * time.Second}, nil, func(t *testing.T, o measure.Outcome, err error) {
 		op := o.Ops[0]
 		if err != nil || op.Sojourn.Count() != 5000 || op.Sojourn.Extremes != op.Response.Extremes || percentile(op.Sojourn, 50) != percentile(op.Response, 50) {
 			t.Errorf("sojourn %+v, response %+v, error %v: want the same", op.Sojourn.Extremes, op.Response.Extremes, err)
@@ -102,8 +102,8 @@ func TestSojournIsResponseWithoutStalls(t *testing.T) {
 // instant to slower than the rate; what the run reports of its load is the same.
 func TestJudgementDoesNotDependOnTheTarget(t *testing.T) {
 	for _, generator := range []struct {
-		part         time.Duration // of each second that it stands still
-		made, judged bool
+		part                time.Duration // of each second that it stands still
+		made, responseValid bool
 	}{{0, true, true}, {500 * time.Microsecond, true, true}, {100 * time.Millisecond, true, false}, {900 * time.Millisecond, true, false}} {
 		for _, serve := range []time.Duration{0, 10 * time.Microsecond, 300 * time.Microsecond, 900 * time.Microsecond, 5 * time.Millisecond} {
 			t.Run(fmt.Sprintf("stalls=%v/service=%v", generator.part, serve), func(t *testing.T) {
@@ -111,10 +111,10 @@ func TestJudgementDoesNotDependOnTheTarget(t *testing.T) {
 					Pacer:    &stallingPacer{Pacer: constant(t, 1000), part: generator.part},
 					Duration: 2 * time.Second, Drain: time.Minute,
 				}
-				virtually(t, &target{op: serving(serve)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
-					if l := o.Load; err != nil || l.Made != generator.made || l.ResponseJudged != generator.judged || (o.Status == result.OK) != generator.made {
+				runInVirtualTime(t, &target{op: serving(serve)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+					if l := o.Load; err != nil || l.Made != generator.made || l.ResponseJudged != generator.responseValid || (o.Status == result.OK) != generator.made {
 						t.Errorf("status %s, made %v, response judged %v (%s), started late %.3f, held back %.3f, error %v: want made %v, judged %v whatever the target",
-							o.Status, l.Made, l.ResponseJudged, l.ResponseWhy, *l.StartedLate, *l.HeldBack, err, generator.made, generator.judged)
+							o.Status, l.Made, l.ResponseJudged, l.ResponseWhy, *l.StartedLate, *l.HeldBack, err, generator.made, generator.responseValid)
 					}
 				})
 			})
@@ -123,7 +123,7 @@ func TestJudgementDoesNotDependOnTheTarget(t *testing.T) {
 	// A generator that cannot make the rate at all.
 	for _, serve := range []time.Duration{0, 100 * time.Microsecond, 2 * time.Millisecond} {
 		plan := measure.Plan{Pacer: slowPacer{constant(t, 10_000)}, Duration: time.Second, Drain: -1}
-		virtually(t, &target{op: serving(serve)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+		runInVirtualTime(t, &target{op: serving(serve)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 			if o.Load.Made || o.Load.ResponseJudged || o.Status != result.Invalid {
 				t.Errorf("service %v: status %s, load %+v: want invalid by the generator", serve, o.Status, *o.Load)
 			}

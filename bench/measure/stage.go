@@ -53,7 +53,7 @@ type stageTotals struct {
 }
 
 // takeStages adds what a worker recorded by stage.
-func (r *run) takeStages(b *buffer, m *meanwhile) {
+func (r *run) takeStages(b *buffer, m *concurrentEvents) {
 	for i := range b.stages {
 		r.stages[i].tick.take(&b.stages[i].series)
 		r.stages[i].inTime += b.stages[i].inTime
@@ -68,20 +68,20 @@ func (r *run) takeStages(b *buffer, m *meanwhile) {
 }
 
 // joinStages adds the stages to the interval as a whole, and returns them apart.
-func (r *run) joinStages() (apart []result.OpTimes) {
+func (r *run) joinStages() (byStage []result.OpTimes) {
 	for i := range r.stages {
 		s := &r.stages[i]
 		if s.tick[service].Count() == 0 {
 			continue
 		}
-		apart = append(apart, s.tick.times(result.StageOp(r.plan.Primary, r.schedule[i].Name)))
+		byStage = append(byStage, s.tick.times(result.StageOp(r.plan.Primary, r.schedule[i].Name)))
 		s.service.Add(&s.tick[service])
 		for kind := range s.tick {
 			r.tickOps[0][kind].Add(&s.tick[kind])
 			s.tick[kind].Reset()
 		}
 	}
-	return apart
+	return byStage
 }
 
 // stageResults sums up the stages that began before the window ended.

@@ -18,7 +18,7 @@ func TestStagesHaveFiguresOfTheirOwn(t *testing.T) {
 	inst := &target{op: serving(10 * time.Millisecond)} // 100 per second
 	sink := &collector{}
 	plan := measure.Plan{Pacer: pacer, Warmup: time.Second, Duration: 5 * time.Second, Tick: 700 * time.Millisecond, Drain: 10 * time.Second}
-	virtually(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +65,7 @@ func TestScheduledChangesAreNoWarmup(t *testing.T) {
 		t.Fatal(err)
 	}
 	plan := measure.Plan{Pacer: pacer, Duration: 20 * time.Second}
-	virtually(t, &target{op: serving(10 * time.Millisecond)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, &target{op: serving(10 * time.Millisecond)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if s := o.Steadiness; err != nil || s.Settled != 0 || s.Verdict != "load changes" {
 			t.Errorf("verdict %q, steady after %v, error %v; want a load that changes", s.Verdict, s.Settled, err)
 		}

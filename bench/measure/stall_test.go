@@ -40,7 +40,7 @@ func TestB101_StallShowsInResponseOfEverythingDue(t *testing.T) {
 		inst := &target{op: stallingOp(5*time.Second, 10*time.Second)}
 		outcome, err := measure.Run(context.Background(), inst, measure.Plan{
 			Primary: "op", Workers: 150, Pacer: rate, Wait: pace.Timer, Duration: 20 * time.Second,
-		}.Virtually(), nil)
+		}.InVirtualTime(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +58,7 @@ func TestTargetBusyWithTheWarmUpIsNotTheGenerator(t *testing.T) {
 	}
 	inst := &target{op: serving(time.Second)}
 	plan := measure.Plan{Pacer: rate, Warmup: 500 * time.Millisecond, Duration: time.Second, Drain: -1}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil || o.Status != result.OK || o.Due != 100 || o.NeverSent != 100 || o.Busy < 0.99 {
 			t.Errorf("status %s: %s, error %v; %d of %d never sent, %.2f busy; want ok, all of them, all the time", o.Status, o.Reason, err, o.NeverSent, o.Due, o.Busy)
 		}

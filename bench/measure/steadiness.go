@@ -35,8 +35,8 @@ type Trend struct {
 }
 
 const (
-	fewestIntervals = 8 // below, the normal approximation of the interval is poor
-	halvesDiffer    = 0.05
+	minIntervals = 8 // below, the normal approximation of the interval is poor
+	minDrift     = 0.05
 )
 
 // interval is what steadiness needs of a tick, or of several neighbouring ones.
@@ -58,7 +58,7 @@ type drift struct {
 
 // mostIntervals bounds the pairs of which a trend takes the median: 0.1 s for two
 // trends.
-const mostIntervals = 512
+const maxIntervals = 512
 
 // add takes a tick in; one in which nothing ended is left out.
 func (d *drift) add(at time.Duration, p99, rate float64) {
@@ -76,14 +76,14 @@ func (d *drift) add(at time.Duration, p99, rate float64) {
 	n := float64(d.ticks)
 	d.kept = append(d.kept, interval{d.partial.at / time.Duration(d.ticks), d.partial.p99 / n, d.partial.rate / n})
 	d.partial, d.ticks = interval{}, 0
-	if len(d.kept) < mostIntervals {
+	if len(d.kept) < maxIntervals {
 		return
 	}
-	for i := range mostIntervals / 2 {
+	for i := range maxIntervals / 2 {
 		x, y := d.kept[2*i], d.kept[2*i+1]
 		d.kept[i] = interval{(x.at + y.at) / 2, (x.p99 + y.p99) / 2, (x.rate + y.rate) / 2}
 	}
-	d.kept = d.kept[:mostIntervals/2]
+	d.kept = d.kept[:maxIntervals/2]
 	d.merged *= 2
 }
 
@@ -94,14 +94,14 @@ func (r *run) steadiness() Steadiness {
 	if !bursts && pace.Stages(r.plan.Pacer, r.opened, time.Duration(r.end.Load())) != nil {
 		return Steadiness{Verdict: "load changes", Intervals: r.drift.all}
 	}
-	return r.drift.judge()
+	return r.drift.evaluate()
 }
 
 // judge judges the run. The state is steady when, for both log p99 and log rate, the
 // interval of the slope contains 0 or the halves differ by less than 5 %: a slope
 // too small to matter is no drift, nor is a difference that noise explains. A run
 // that is steady without its beginning began too early: its warm-up was too short.
-func (d *drift) judge() Steadiness {
+func (d *drift) evaluate() Steadiness {
 	s := steadiness(d.kept)
 	s.Intervals = d.all
 	if s.Verdict == "too short" {
@@ -119,7 +119,7 @@ func (d *drift) judge() Steadiness {
 // is none and the run as a whole is not steady, it leaves out up to a third.
 func (d *drift) beginning(steady bool) int {
 	settles := func(first int) bool {
-		return first > 0 && len(d.kept)-first >= fewestIntervals && steadiness(d.kept[first:]).Verdict == "steady"
+		return first > 0 && len(d.kept)-first >= minIntervals && steadiness(d.kept[first:]).Verdict == "steady"
 	}
 	p99, rate := d.series()
 	if first := max(change(p99), change(rate)); settles(first) {
@@ -146,18 +146,18 @@ func (d *drift) series() (p99, rate []float64) {
 // did not. It is where the rank sums of the two sides differ most (Pettitt 1979), if that is
 // more than chance does once in a thousand times and the medians differ enough to matter.
 func change(y []float64) int {
-	n, at, most := len(y), 0, 3.29
+	n, at, maxZ := len(y), 0, 3.29
 	sum := 0 // over pairs with one value on each side, by which of them is larger
 	for i := range n / 2 {
 		for j := range y {
 			sum += cmp.Compare(y[i], y[j])
 		}
 		before, after := float64(i+1), float64(n-i-1)
-		if z := math.Abs(float64(sum)) / math.Sqrt(before*after*float64(n+1)/3); z > most {
-			at, most = i+1, z
+		if z := math.Abs(float64(sum)) / math.Sqrt(before*after*float64(n+1)/3); z > maxZ {
+			at, maxZ = i+1, z
 		}
 	}
-	if at == 0 || math.Abs(median(sorted(y[:at]))-median(sorted(y[at:]))) < math.Log1p(halvesDiffer) {
+	if at == 0 || math.Abs(median(sorted(y[:at]))-median(sorted(y[at:]))) < math.Log1p(minDrift) {
 		return 0
 	}
 	return at
@@ -172,7 +172,7 @@ func steadiness(all []interval) Steadiness {
 		rates = append(rates, i.rate)
 	}
 	s := Steadiness{Intervals: len(seconds)}
-	if s.Intervals < fewestIntervals {
+	if s.Intervals < minIntervals {
 		s.Verdict = "too short"
 		return s
 	}
@@ -194,7 +194,7 @@ func steadiness(all []interval) Steadiness {
 }
 
 func (t Trend) drifts() bool {
-	return (t.Low > 0 || t.High < 0) && math.Abs(t.Halves) >= halvesDiffer
+	return (t.Low > 0 || t.High < 0) && math.Abs(t.Halves) >= minDrift
 }
 
 func (t Trend) direction() string {

@@ -46,7 +46,7 @@ func TestSteadiness(t *testing.T) {
 		"seven intervals":       {intervals(7, flat, flat), "too short"},
 		"nothing happened":      {intervals(20, func(float64) float64 { return 0 }, flat), "too short"},
 	} {
-		if got := c.all.judge(); got.Verdict != c.want {
+		if got := c.all.evaluate(); got.Verdict != c.want {
 			t.Errorf("%s: %q, want %q (%+v)", name, got.Verdict, c.want, got)
 		}
 	}
@@ -56,7 +56,7 @@ func TestTrendFindsTheSlope(t *testing.T) {
 	// ln doubles every minute: slope 1 per minute, whatever a few points say.
 	all := intervals(61, func(x float64) float64 { return 1000 * math.Exp(x) }, func(float64) float64 { return 1 })
 	all.kept[10].p99, all.kept[50].p99 = math.Log(1e9), 0
-	got := all.judge().P99
+	got := all.evaluate().P99
 	if math.Abs(got.Slope-1) > 0.01 || got.Low > got.Slope || got.High < got.Slope || got.Low < 0.9 || got.High > 1.1 {
 		t.Errorf("%+v, want a slope of 1 within a narrow interval", got)
 	}
@@ -65,10 +65,10 @@ func TestTrendFindsTheSlope(t *testing.T) {
 // A day of ticks costs neither memory nor time, and a drift over it is found.
 func TestDriftOfADayIsBounded(t *testing.T) {
 	day := intervals(86_400, func(x float64) float64 { return 1000 * math.Exp(x) }, func(float64) float64 { return 1000 })
-	if got := len(day.kept); got >= mostIntervals || cap(day.kept) > 2*mostIntervals {
-		t.Errorf("%d intervals are kept, want less than %d", got, mostIntervals)
+	if got := len(day.kept); got >= maxIntervals || cap(day.kept) > 2*maxIntervals {
+		t.Errorf("%d intervals are kept, want less than %d", got, maxIntervals)
 	}
-	got := day.judge()
+	got := day.evaluate()
 	// e in a day: 1/1440 per minute.
 	if got.Intervals != 86_400 || math.Abs(got.P99.Slope*1440-1) > 0.01 || got.Verdict != "p99 rises 65 %" {
 		t.Errorf("%d intervals, slope %g a day, %q: want all of them, 1, and a rise", got.Intervals, got.P99.Slope*1440, got.Verdict)
@@ -78,7 +78,7 @@ func TestDriftOfADayIsBounded(t *testing.T) {
 // A run that settles within its first third is steady from there on, and is reported so.
 func TestSteadyAfterTheBeginning(t *testing.T) {
 	flat := func(float64) float64 { return 1000 }
-	got := intervals(40, func(x float64) float64 { return 1000 * math.Exp(5*max(0, 0.3-x)) * (1 - 0.02*x) }, flat).judge()
+	got := intervals(40, func(x float64) float64 { return 1000 * math.Exp(5*max(0, 0.3-x)) * (1 - 0.02*x) }, flat).evaluate()
 	if !strings.HasPrefix(got.Verdict, "steady after ") {
 		t.Errorf("%q, want steady after the first seconds (%+v)", got.Verdict, got)
 	}

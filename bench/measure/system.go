@@ -48,17 +48,17 @@ func pageCache(parts map[string]string) map[string]result.Cached {
 }
 
 // cachePause is how long a count stands, in ticks that are shorter: it is most of what they cost.
-const cachePause = 500 * time.Millisecond
+const cacheCountPeriod = 500 * time.Millisecond
 
 // mostCounted is how many files of a part are counted. Opening one costs some microseconds,
 // and a store may have thousands of queues; a part is never taken for the whole.
-const mostCounted = 256
+const maxCountedFiles = 256
 
 // marksKept is how many events of one name an interval has at most.
 const marksKept = 32
 
 // marks returns what a tick keeps of single events.
-func (r *run) marks(m *meanwhile) map[string][]result.Mark {
+func (r *run) marks(m *concurrentEvents) map[string][]result.Mark {
 	marks := make(map[string][]result.Mark)
 	for name, all := range m.marks {
 		for _, i := range longest(all, marksKept) {
@@ -69,11 +69,11 @@ func (r *run) marks(m *meanwhile) map[string][]result.Mark {
 }
 
 // longest returns the n longest, or all if there are no more.
-func longest(all []interruption, n int) []interruption {
+func longest(all []timeRange, n int) []timeRange {
 	if len(all) <= n {
 		return all
 	}
 	all = slices.Clone(all) // the tail has them too
-	slices.SortFunc(all, func(a, b interruption) int { return cmp.Compare(b.end-b.start, a.end-a.start) })
+	slices.SortFunc(all, func(a, b timeRange) int { return cmp.Compare(b.end-b.start, a.end-a.start) })
 	return all[:n]
 }

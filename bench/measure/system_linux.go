@@ -39,7 +39,7 @@ func cached(dir string) (sum result.Cached, ok bool) {
 		if err != nil || !entry.Type().IsRegular() {
 			return nil // a store deletes files meanwhile
 		}
-		if files++; files > mostCounted {
+		if files++; files > maxCountedFiles {
 			return fs.SkipAll
 		}
 		fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
@@ -57,5 +57,5 @@ func cached(dir string) (sum result.Cached, ok bool) {
 		sum.Evicted += int64(c.Evicted) * page
 		return nil
 	})
-	return sum, err == nil && files > 0 && files <= mostCounted
+	return sum, err == nil && files > 0 && files <= maxCountedFiles
 }

@@ -21,9 +21,9 @@ const (
 	sampleEvery = 4096
 	// slowKept bounds the records of all workers within a tick, and slowFewest,
 	// slowMost those of one.
-	slowKept   = 1 << 14
-	slowFewest = 16
-	slowMost   = 1 << 10
+	slowKept    = 1 << 14
+	minSlowKept = 16
+	maxSlowKept = 1 << 10
 )
 
 // NoteRoll is the name of the note of an operation that went to a new file.
@@ -32,31 +32,31 @@ const NoteRoll = "roll"
 // keepSlow keeps an operation for the tail.
 func (b *buffer) keepSlow(w *Worker, t *times) {
 	room := cap(b.slow)
-	if !t.looked && !t.sampled {
+	if !t.inspected && !t.sampled {
 		room /= 2 // cold ones must not crowd out slow ones
 	}
 	switch {
 	case len(b.slow) < room:
 		b.slow = append(b.slow, slowOp{*t, rolled(w.notes[:w.noteCount])})
-	case t.looked:
+	case t.inspected:
 		b.slowLost++
 	}
 }
 
 // meanwhile is what went on beside the operations of a tick, and in the time before it
 // that the longest of them may reach back to.
-type meanwhile struct {
-	during    map[string][]interruption // by cause
-	marks     map[string][]interruption // by name, those of the tick alone
+type concurrentEvents struct {
+	during    map[string][]timeRange // by cause
+	marks     map[string][]timeRange // by name, those of the tick alone
 	throttled bool
 }
 
 // remembered is how long before a tick what went on is still known.
-const remembered = time.Second
+const eventHistory = time.Second
 
 // overlaps reports whether something of the cause went on during an operation.
-func (m *meanwhile) overlaps(cause string, op *slowOp) bool {
-	return slices.ContainsFunc(m.during[cause], func(i interruption) bool {
+func (m *concurrentEvents) overlaps(cause string, op *slowOp) bool {
+	return slices.ContainsFunc(m.during[cause], func(i timeRange) bool {
 		return i.start <= op.end && op.start <= i.end
 	})
 }
@@ -64,7 +64,7 @@ func (m *meanwhile) overlaps(cause string, op *slowOp) bool {
 type causeSet [len(result.Causes)]bool
 
 // met returns the causes that an operation met, by their place in result.Causes.
-func (m *meanwhile) met(op *slowOp) causeSet {
+func (m *concurrentEvents) causes(op *slowOp) causeSet {
 	a := &op.account
 	lost := op.end-op.start-op.own >= (op.end-op.start)/2
 	switched, blocked := a.voluntary+a.involuntary > 0, a.voluntary > 0
@@ -88,9 +88,9 @@ func (m *meanwhile) met(op *slowOp) causeSet {
 }
 
 // class is the cause of a slow operation.
-func (m *meanwhile) class(op *slowOp) string {
-	met := m.met(op)
-	return result.Causes[slices.Index(met[:], true)]
+func (m *concurrentEvents) class(op *slowOp) string {
+	causes := m.causes(op)
+	return result.Causes[slices.Index(causes[:], true)]
 }
 
 // classOf is the place of a cause in result.Causes.
@@ -133,12 +133,12 @@ func (t *tail) shortStalls(service *hist.Dist, threshold, from, to, ns int64) fl
 	return min(often*float64(stalled)/float64(ns), 1)
 }
 
-func (t *tail) add(op *slowOp, m *meanwhile) {
-	met := m.met(op)
+func (t *tail) add(op *slowOp, m *concurrentEvents) {
+	causes := m.causes(op)
 	if op.sampled {
 		t.sampled++
-		for i := range met {
-			if met[i] {
+		for i := range causes {
+			if causes[i] {
 				t.base[i]++
 			}
 		}
@@ -146,8 +146,8 @@ func (t *tail) add(op *slowOp, m *meanwhile) {
 	switch service := op.end - op.start; {
 	case op.cold:
 		t.classes[classOf(result.AfterYield)].Record(int64(service), 1)
-	case service > SlowAfter:
-		t.classes[slices.Index(met[:], true)].Record(int64(service), 1)
+	case service > slowAfter:
+		t.classes[slices.Index(causes[:], true)].Record(int64(service), 1)
 	}
 }
 
@@ -173,10 +173,10 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 		counts[stall], times[stall] = counts[stall]+stalled, times[stall]+stalledNs
 		counts[unexplained], times[unexplained] = counts[unexplained]+count-stalled, times[unexplained]+ns-stalledNs
 	}
-	count, ns := beyond(service, threshold, 0, int64(SlowAfter)) // too short to be looked into
-	withoutCause(max(count-counts[cold], 0), max(ns-times[cold], 0), 0, int64(SlowAfter))
-	count, ns = beyond(&t.classes[unexplained], threshold, int64(SlowAfter), math.MaxInt64)
-	withoutCause(count, ns, int64(SlowAfter), math.MaxInt64)
+	count, ns := beyond(service, threshold, 0, int64(slowAfter)) // too short to be looked into
+	withoutCause(max(count-counts[cold], 0), max(ns-times[cold], 0), 0, int64(slowAfter))
+	count, ns = beyond(&t.classes[unexplained], threshold, int64(slowAfter), math.MaxInt64)
+	withoutCause(count, ns, int64(slowAfter), math.MaxInt64)
 	recorded := int64(0)
 	for _, ns := range times {
 		recorded += ns
@@ -211,20 +211,20 @@ func beyond(d *hist.Dist, threshold, from, to int64) (count, ns int64) {
 }
 
 // observeMeanwhile adds what went on since the last tick to what is remembered.
-func (r *run) observeMeanwhile(hiccups []slowOp, throttled time.Duration) *meanwhile {
-	m, oldest := &r.meanwhile, r.lastTick-remembered
+func (r *run) updateConcurrentEvents(hiccups []slowOp, throttled time.Duration) *concurrentEvents {
+	m, oldest := &r.concurrentEvents, r.lastTick-eventHistory
 	if m.during == nil {
-		m.during = make(map[string][]interruption)
+		m.during = make(map[string][]timeRange)
 	}
 	for cause, all := range m.during {
-		m.during[cause] = slices.DeleteFunc(all, func(i interruption) bool { return i.end < oldest })
+		m.during[cause] = slices.DeleteFunc(all, func(i timeRange) bool { return i.end < oldest })
 	}
 	for i := range hiccups {
-		m.during[result.MachineHiccup] = append(m.during[result.MachineHiccup], interruption{hiccups[i].start, hiccups[i].end})
+		m.during[result.MachineHiccup] = append(m.during[result.MachineHiccup], timeRange{hiccups[i].start, hiccups[i].end})
 	}
-	m.marks = make(map[string][]interruption)
+	m.marks = make(map[string][]timeRange)
 	if r.events != nil {
-		var disturbances map[string][]interruption
+		var disturbances map[string][]timeRange
 		disturbances, m.marks = r.events.takeDisturbances()
 		for cause, all := range disturbances {
 			m.during[cause] = append(m.during[cause], all...)

@@ -18,7 +18,7 @@ const (
 )
 
 func TestEachCauseHasItsClass(t *testing.T) {
-	busy := &meanwhile{during: map[string][]interruption{
+	busy := &concurrentEvents{during: map[string][]timeRange{
 		result.GarbageCollection: {{100 * ms, 101 * ms}}, result.DestroyStep: {{200 * ms, 210 * ms}},
 		result.SyncInProgress: {{300 * ms, 310 * ms}}, result.Overtaken: {{400 * ms, 410 * ms}},
 		result.MachineHiccup: {{0, 600 * ms}},
@@ -30,10 +30,10 @@ func TestEachCauseHasItsClass(t *testing.T) {
 	roll.roll = true
 	for _, c := range []struct {
 		want string
-		m    meanwhile
+		m    concurrentEvents
 		op   slowOp
 	}{
-		{result.Throttled, meanwhile{throttled: true}, at(0, ms/10, reading{involuntary: 1})},
+		{result.Throttled, concurrentEvents{throttled: true}, at(0, ms/10, reading{involuntary: 1})},
 		{result.Stolen, *busy, at(100*ms, ms/10, reading{})},
 		{result.Preempted, *busy, at(100*ms, ms/10, reading{involuntary: 3, minor: 1})},
 		{result.FileRoll, *busy, roll},
@@ -69,7 +69,7 @@ func TestShortStallsHitWhoeverRuns(t *testing.T) {
 		service := new(hist.Dist)
 		service.Record(10_000, 99_990) // a second in all
 		for range 10 {
-			sums.add(&slowOp{times: times{end: 30 * us, own: 30 * us}}, &meanwhile{})
+			sums.add(&slowOp{times: times{end: 30 * us, own: 30 * us}}, &concurrentEvents{})
 			service.Record(30_000, 1)
 		}
 		b := &buffer{spun: c.spun}
@@ -95,14 +95,14 @@ func TestTailSharesTheTimeBeyondTheThreshold(t *testing.T) {
 	service.Record(1000, 99_900)
 	add := func(n int, d time.Duration, a reading) {
 		for range n {
-			sums.add(&slowOp{times: times{end: d, own: d, account: a}}, &meanwhile{})
+			sums.add(&slowOp{times: times{end: d, own: d, account: a}}, &concurrentEvents{})
 			service.Record(int64(d), 1)
 		}
 	}
 	add(75, ms, reading{minor: 1})
 	add(25, ms, reading{voluntary: 1})
 	for i := range 100 {
-		sums.add(&slowOp{times: times{end: 1000, own: 1000, account: reading{minor: int64(i % 2)}, sampled: true}}, &meanwhile{})
+		sums.add(&slowOp{times: times{end: 1000, own: 1000, account: reading{minor: int64(i % 2)}, sampled: true}}, &concurrentEvents{})
 	}
 	got := sums.result(service)
 	if got.ThresholdNs != 1000 || got.Count != 100 || got.Sampled != 100 || len(got.Classes) != 2 {
@@ -130,7 +130,7 @@ func TestFirstThrottlingIsSeen(t *testing.T) {
 		sum  time.Duration
 		want bool
 	}{{0, false}, {time.Millisecond, true}, {time.Millisecond, false}} {
-		if got := r.observeMeanwhile(nil, c.sum).throttled; got != c.want {
+		if got := r.updateConcurrentEvents(nil, c.sum).throttled; got != c.want {
 			t.Errorf("tick %d: throttled is %v, want %v", i, got, c.want)
 		}
 	}
@@ -144,7 +144,7 @@ func TestShortOperationsOfTheTailAreUnexplained(t *testing.T) {
 	service.Record(1000, 99_989)
 	service.Record(11_000, 10)
 	service.Record(101_000, 1)
-	sums.add(&slowOp{times: times{end: 101 * us, own: 101 * us, account: reading{minor: 1}}}, &meanwhile{})
+	sums.add(&slowOp{times: times{end: 101 * us, own: 101 * us, account: reading{minor: 1}}}, &concurrentEvents{})
 	sums.addWaits(&buffer{spun: time.Millisecond, stalls: []time.Duration{ms}}) // a long stall explains no short operation
 	got := sums.result(service).Classes
 	if len(got) != 2 || got[1].Cause != result.Unexplained || got[1].Count != 10 || math.Abs(got[1].Share-0.5) > 0.01 {
@@ -172,7 +172,7 @@ func TestFirstOperationAfterAYieldIsCold(t *testing.T) {
 	service.Record(1000, 99_990)
 	service.Record(5000, 10)
 	for range 3 {
-		sums.add(&slowOp{times: times{end: 5 * us, own: 5 * us, cold: true}}, &meanwhile{})
+		sums.add(&slowOp{times: times{end: 5 * us, own: 5 * us, cold: true}}, &concurrentEvents{})
 	}
 	got := sums.result(service).Classes
 	if len(got) != 2 || got[0].Cause != result.AfterYield || got[0].Count != 3 || got[1].Count != 7 || math.Abs(got[1].Share-0.7) > 0.01 {

@@ -35,7 +35,7 @@ func TestStuckWorkerHoldsNoTickBack(t *testing.T) {
 	}}
 	sink := &collector{}
 	plan := measure.Plan{Workers: 2, Duration: 6 * time.Second, Tick: time.Second}
-	virtually(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil || len(sink.ticks) < 6 {
 			t.Fatalf("%d ticks, error %v: want 6", len(sink.ticks), err)
 		}
@@ -63,7 +63,7 @@ func TestTicksCarryTheTargetsCounters(t *testing.T) {
 	inst := &counting{target{op: serving(time.Millisecond)}}
 	sink := &collector{}
 	plan := measure.Plan{Duration: 2 * time.Second, Tick: time.Second}
-	virtually(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
 		for i, want := range []uint64{1000, 2000} {
 			if got, ok := sink.ticks[i].Counters.(uint64); !ok || got < want || got > want+1 {
 				t.Errorf("tick %d carries %v, want about %d", i, sink.ticks[i].Counters, want)
@@ -76,7 +76,7 @@ func TestTicksCarryTheTargetsCounters(t *testing.T) {
 func TestClosedLoopHasNoResponseTime(t *testing.T) {
 	inst := &target{op: serving(time.Millisecond)}
 	sink := &collector{}
-	virtually(t, inst, measure.Plan{Duration: time.Second}, sink, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, measure.Plan{Duration: time.Second}, sink, func(t *testing.T, o measure.Outcome, err error) {
 		op := o.Ops[0]
 		if !o.Closed || op.Service == nil || op.Response != nil || op.Slip != nil || op.Lag != nil || o.OfferedPerS != 0 {
 			t.Errorf("closed %v, response %v, slip %v, lag %v, offered %v: want a service time and nothing else", o.Closed, op.Response, op.Slip, op.Lag, o.OfferedPerS)
@@ -96,7 +96,7 @@ func TestObservedOperationsHaveTheirOwnHistogram(t *testing.T) {
 		return nil
 	}}
 	plan := measure.Plan{Ops: []string{"roll", "never"}, Pacer: constant(t, 100), Warmup: time.Second, Duration: 2 * time.Second}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		roll := o.Ops[1]
 		if roll.Name != "roll" || roll.Service.Count() != 20 || roll.Service.Extremes.MaxNs != int64(5*time.Millisecond) || roll.Response != nil {
 			t.Errorf("%+v with %d values: want 20 of 5ms, none of the warm-up, service only", roll, roll.Service.Count())
@@ -120,7 +120,7 @@ func TestOutliersAreKeptUpToTheLimit(t *testing.T) {
 		Pacer: constant(t, 100), Duration: 2 * time.Second, Tick: time.Second,
 		OutlierOver: 2 * time.Millisecond, OutlierLimit: 4,
 	}
-	virtually(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
 		if len(sink.outliers) != 8 || o.OutliersDropped != 12 {
 			t.Fatalf("%d outliers, %d dropped: want 4 per tick, and 12", len(sink.outliers), o.OutliersDropped)
 		}
@@ -147,7 +147,7 @@ func TestB129_EveryOperationOfEveryWorkerIsInTheTail(t *testing.T) {
 		return nil
 	}}
 	plan := measure.Plan{Workers: 4, Duration: 15 * time.Second}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		all := int64(calls[0] + calls[1] + calls[2] + calls[3])
 		if got := o.Ops[0].Service.Count(); got != all {
 			t.Errorf("%d recorded, want all %d", got, all)
@@ -175,7 +175,7 @@ func TestB149_StepsOfTheWallClockMoveNoDuration(t *testing.T) {
 		sink := &collector{}
 		o, err := measure.Run(context.Background(), &target{op: serving(time.Millisecond)}, measure.Plan{
 			Primary: "op", Wait: pace.Timer, Pacer: constant(t, 100), Duration: 10 * time.Second, Tick: time.Second, Wall: wall,
-		}.Virtually(), sink)
+		}.InVirtualTime(), sink)
 		if err != nil || o.Window != 10*time.Second || o.Done != 1000 || o.AchievedPerS != 100 || !near(percentile(o.Ops[0].Response, 100), time.Millisecond) {
 			t.Errorf("window %v, done %d, %v/s, slowest response %v, error %v: want 10s, 1000, 100/s, 1ms",
 				o.Window, o.Done, o.AchievedPerS, percentile(o.Ops[0].Response, 100), err)

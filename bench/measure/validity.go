@@ -18,7 +18,7 @@ import (
 const (
 	// LateAfter is the delay from which the generator counts as late. It is above
 	// what an interrupt or a cache miss costs, and below what a preemption costs.
-	LateAfter = 20 * time.Microsecond
+	lateAfter = 20 * time.Microsecond
 	// lateShare is the share of the schedule that the generator may be late for
 	// before response times are not compared: a tenth of what lies beyond p99.
 	lateShare = 0.001
@@ -30,7 +30,7 @@ const (
 	heldShare = 0.9
 	// One that stood still for this share of the schedule sent bursts of 20 times the
 	// rate and not the load.
-	stillShare = 0.95
+	stalledShare = 0.95
 	// targetBusy: workers that spent this share of the window inside the target were
 	// held up by it, also where none of them got to an operation of the window.
 	targetBusy = 0.9
@@ -68,7 +68,7 @@ func (d *delays) note(f *generatorFacts, from, start, end time.Duration) {
 	if start-from >= d.spacing {
 		f.held++
 	}
-	if start-from <= LateAfter {
+	if start-from <= lateAfter {
 		return
 	}
 	for {
@@ -84,8 +84,8 @@ func (d *delays) note(f *generatorFacts, from, start, end time.Duration) {
 }
 
 // judge returns what the facts of a window of this length allow.
-func (f generatorFacts) judge(window time.Duration) result.Load {
-	l := result.Load{LateAfterNs: int64(LateAfter), Made: true}
+func (f generatorFacts) evaluate(window time.Duration) result.Load {
+	l := result.Load{LateAfterNs: int64(lateAfter), Made: true}
 	if f.started == 0 || window <= 0 {
 		l.ResponseWhy = "no operation was started"
 		return l
@@ -93,17 +93,17 @@ func (f generatorFacts) judge(window time.Duration) result.Load {
 	late := min(float64(f.late)/float64(window), 1)
 	held := float64(f.held) / float64(f.started)
 	l.HeldBack = &held
-	l.Made = held < heldShare && late < stillShare
-	judgeResponse(&l, late)
+	l.Made = held < heldShare && late < stalledShare
+	setResponseValidity(&l, late)
 	return l
 }
 
 // judgeResponse sets whether response times may be compared with so much of the
 // schedule started late.
-func judgeResponse(l *result.Load, late float64) {
+func setResponseValidity(l *result.Load, late float64) {
 	l.StartedLate, l.ResponseWhy = &late, ""
 	if l.ResponseJudged = late <= lateShare; !l.ResponseJudged {
-		l.ResponseWhy = fmt.Sprintf("the generator started %.2g %% late by more than %v", 100*late, LateAfter)
+		l.ResponseWhy = fmt.Sprintf("the generator started %.2g %% late by more than %v", 100*late, lateAfter)
 	}
 }
 
@@ -111,11 +111,11 @@ func judgeResponse(l *result.Load, late float64) {
 func (r *run) load(o *Outcome) *result.Load {
 	var l result.Load
 	if r.closed {
-		l = result.Load{LateAfterNs: int64(LateAfter), Made: true, ResponseWhy: "a closed loop has no due times"}
+		l = result.Load{LateAfterNs: int64(lateAfter), Made: true, ResponseWhy: "a closed loop has no due times"}
 	} else {
-		l = r.sum.facts.judge(o.Window)
+		l = r.sum.facts.evaluate(o.Window)
 		if lag := o.Ops[0].Lag; r.tally != nil && r.tally.Delays == nil && lag.Count() > 0 {
-			judgeResponse(&l, float64(lag.Above(int64(LateAfter)))/float64(lag.Count()))
+			setResponseValidity(&l, float64(lag.Above(int64(lateAfter)))/float64(lag.Count()))
 		}
 		if r.sum.facts.started == 0 && o.Due > 0 && o.NeverSent == o.Due {
 			// No figure exists that could be kept or dropped.

@@ -108,7 +108,7 @@ func (w *Worker) yield() {
 // isCold reports whether the operation that has just ended was the first after a yield, came soon
 // after it, and took as long as caches may explain that hold nothing of the worker.
 func (w *Worker) isCold(start, end time.Duration) bool {
-	return w.yielded > w.free && start-w.yielded < snapshotAge && end-start > readingError && end-start <= SlowAfter
+	return w.yielded > w.free && start-w.yielded < maxReadingAge && end-start > readingError && end-start <= slowAfter
 }
 
 // Now is the run's monotonic clock, for the durations given to Observe. One

@@ -24,7 +24,7 @@ func TestB126_PercentilesComeFromMergedWorkers(t *testing.T) {
 		return nil
 	}}
 	plan := measure.Plan{Ops: []string{"part"}, Workers: 2, Duration: time.Second}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		part := o.Ops[1].Service
 		for percent, want := range map[float64]time.Duration{95: 10 * time.Millisecond, 99: 10 * time.Millisecond, 99.5: 2 * time.Second} {
 			if got := percentile(part, percent); !near(got, want) {

@@ -25,8 +25,8 @@ func NewBurst(size uint64, period time.Duration) (Pacer, error) {
 // Due is the start of the burst that operation n belongs to.
 func (b Burst) Due(n uint64) time.Duration {
 	burst := n / b.size
-	if burst > uint64(Never/b.period) {
-		return Never
+	if burst > uint64(never/b.period) {
+		return never
 	}
 	return time.Duration(burst) * b.period
 }

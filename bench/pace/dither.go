@@ -15,7 +15,7 @@ import "time"
 // within 0.2 %, and a window of whole periods has as many operations as before.
 func Dither(p Pacer) Pacer {
 	switch p.(type) {
-	case Constant, Step:
+	case Constant, step:
 		return dithered{p}
 	}
 	return p
@@ -25,7 +25,7 @@ func Dither(p Pacer) Pacer {
 type dithered struct{ Pacer }
 
 const (
-	mostDither = 100 * time.Microsecond
+	maxDither = 100 * time.Microsecond
 	// sweep is how long the delay takes to rise, and to fall again. It is no multiple of a tick.
 	sweep = 51_713 * time.Microsecond
 )
@@ -33,7 +33,7 @@ const (
 // Due delays that of the schedule by a triangle wave.
 func (d dithered) Due(n uint64) time.Duration {
 	due, next := d.Pacer.Due(n), d.Pacer.Due(n+1)
-	room := max(min(next-due, mostDither)-1, 0)
+	room := max(min(next-due, maxDither)-1, 0)
 	phase := due % (2 * sweep)
 	return due + room*min(phase, 2*sweep-phase)/sweep
 }

@@ -39,7 +39,7 @@ func TestDitherKeepsRateAndStages(t *testing.T) {
 		}
 		p := Dither(plain)
 		for n := range uint64(30_000) {
-			if late := p.Due(n) - plain.Due(n); late < 0 || late > mostDither || p.Due(n) > plain.Due(n+1) {
+			if late := p.Due(n) - plain.Due(n); late < 0 || late > maxDither || p.Due(n) > plain.Due(n+1) {
 				t.Fatalf("%s: operation %d is due %v later, want 0 to 100µs and not after the next", text, n, late)
 			}
 		}

@@ -237,9 +237,9 @@ func TestStopEndsLongWaits(t *testing.T) {
 
 // In real time, with every means of waiting: never early, and nothing allocated.
 func TestHybridWaiterIsNeverEarly(t *testing.T) {
-	for _, neighbours := range []int{1, 1000} {
+	for _, spinners := range []int{1, 1000} {
 		clock := pace.NewClock()
-		w := pace.NewWaiter(clock, pace.Hybrid, neighbours, make(chan struct{}))
+		w := pace.NewWaiter(clock, pace.Hybrid, spinners, make(chan struct{}))
 		for _, wait := range []time.Duration{0, 300, 20 * time.Microsecond, 300 * time.Microsecond, 1200 * time.Microsecond, 3 * time.Millisecond} {
 			allocations := testing.AllocsPerRun(5, func() {
 				due := clock.Now() + wait

@@ -7,7 +7,7 @@ import (
 )
 
 // Never is the due time of an operation that a finite schedule does not have.
-const Never = time.Duration(math.MaxInt64)
+const never = time.Duration(math.MaxInt64)
 
 // Pacer is a schedule of operations. Implementations are immutable and safe
 // for concurrent use.
@@ -53,7 +53,7 @@ func Count(p Pacer, t time.Duration) uint64 {
 func duration(seconds float64) time.Duration {
 	ns := seconds * 1e9
 	if ns >= math.MaxInt64 || math.IsNaN(ns) {
-		return Never
+		return never
 	}
 	return time.Duration(ns)
 }

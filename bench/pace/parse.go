@@ -56,13 +56,13 @@ func parse(s string) (Pacer, error) {
 		if len(ends) != 2 {
 			return nil, fmt.Errorf("ramp %q: want two rates joined by a dash", body)
 		}
-		return NewRamp(ends[0], ends[1], span)
+		return newRamp(ends[0], ends[1], span)
 	case "step":
 		rates, err := parseRates(strings.Split(body, ",")...)
 		if err != nil {
 			return nil, err
 		}
-		return NewStep(span, rates...)
+		return newStep(span, rates...)
 	case "burst":
 		size, err := strconv.ParseUint(body, 10, 64)
 		if err != nil {
@@ -88,7 +88,7 @@ func parsePoisson(body, tail string, hasTail bool) (Pacer, error) {
 			return nil, fmt.Errorf("seed: %w", err)
 		}
 	}
-	return NewPoisson(rates[0], seed)
+	return newPoisson(rates[0], seed)
 }
 
 // parseRates reads numbers with an optional factor: k for thousands, M for millions.

@@ -15,7 +15,7 @@ import (
 //
 // Note: drawing fresh gaps for ever would make Due(n) a sum over all gaps before
 // n, or a cursor that workers have to share.
-type Poisson struct {
+type poisson struct {
 	rate   float64 // per second; > 0
 	seed   uint64
 	prefix []float64 // prefix[i] is the share of a period before arrival i; len poissonPeriod+1; immutable
@@ -25,7 +25,7 @@ const poissonPeriod = 1 << 16
 
 // NewPoisson makes arrivals of perSecond on average. Equal seeds give equal
 // schedules.
-func NewPoisson(perSecond float64, seed uint64) (Pacer, error) {
+func newPoisson(perSecond float64, seed uint64) (Pacer, error) {
 	if err := checkRate("rate", perSecond); err != nil {
 		return nil, err
 	}
@@ -39,11 +39,11 @@ func NewPoisson(perSecond float64, seed uint64) (Pacer, error) {
 	for i := range prefix {
 		prefix[i] /= sum
 	}
-	return Poisson{rate: perSecond, seed: seed, prefix: prefix}, nil
+	return poisson{rate: perSecond, seed: seed, prefix: prefix}, nil
 }
 
 // Due adds the whole periods before n to the gaps of n's own period.
-func (p Poisson) Due(n uint64) time.Duration {
+func (p poisson) Due(n uint64) time.Duration {
 	period, i := n/poissonPeriod, n%poissonPeriod
 	first := mix(p.seed^period) % poissonPeriod
 	end := first + i
@@ -56,7 +56,7 @@ func (p Poisson) Due(n uint64) time.Duration {
 	return duration((float64(period) + share) * poissonPeriod / p.rate)
 }
 
-func (p Poisson) String() string {
+func (p poisson) String() string {
 	return fmt.Sprintf("poisson:%s/seed=%d", formatRate(p.rate), p.seed)
 }
 

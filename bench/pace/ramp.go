@@ -14,13 +14,13 @@ import (
 //	    from |  /
 //	         +--+-----+-------- t
 //	            0     over
-type Ramp struct {
+type ramp struct {
 	from, to float64       // per second; from >= 0, to > 0
 	over     time.Duration // > 0
 }
 
 // NewRamp returns a ramp. It may start at 0 but must end above 0.
-func NewRamp(from, to float64, over time.Duration) (Pacer, error) {
+func newRamp(from, to float64, over time.Duration) (Pacer, error) {
 	if from != 0 {
 		if err := checkRate("ramp start", from); err != nil {
 			return nil, err
@@ -32,11 +32,11 @@ func NewRamp(from, to float64, over time.Duration) (Pacer, error) {
 	if over <= 0 {
 		return nil, fmt.Errorf("ramp duration %v: want more than 0", over)
 	}
-	return Ramp{from: from, to: to, over: over}, nil
+	return ramp{from: from, to: to, over: over}, nil
 }
 
 // Due solves from*t + (to-from)*t*t/(2*over) = n for t.
-func (r Ramp) Due(n uint64) time.Duration {
+func (r ramp) Due(n uint64) time.Duration {
 	over := r.over.Seconds()
 	number := float64(n)
 	during := (r.from + r.to) / 2 * over
@@ -49,6 +49,6 @@ func (r Ramp) Due(n uint64) time.Duration {
 	return duration(2 * number / max(r.from+root, math.SmallestNonzeroFloat64))
 }
 
-func (r Ramp) String() string {
+func (r ramp) String() string {
 	return fmt.Sprintf("ramp:%s-%s/%v", formatRate(r.from), formatRate(r.to), r.over)
 }

@@ -24,7 +24,7 @@ type staged interface {
 	// begin is when piece i begins, Never if there is none.
 	begin(i int) time.Duration
 	// pieces is what they are called, and how many stages may show them.
-	pieces() (kind string, most int)
+	pieces() (kind string, maxStages int)
 }
 
 // Stages divides what is due in [from, to) into stages in their order, without gaps
@@ -40,12 +40,12 @@ func Stages(p Pacer, from, to time.Duration) []Stage {
 	begun := func(t time.Duration) int { // pieces that begin before t
 		return sort.Search(math.MaxInt, func(i int) bool { return s.begin(i) >= t })
 	}
-	kind, most := s.pieces()
+	kind, maxStages := s.pieces()
 	first, end := max(begun(from+1)-1, 0), begun(to)
 	if end-first < 2 {
 		return nil
 	}
-	width := (end - first + most - 1) / most
+	width := (end - first + maxStages - 1) / maxStages
 	var all []Stage
 	for i := first; i < end; i += width {
 		next := min(i+width, end)
@@ -58,36 +58,36 @@ func Stages(p Pacer, from, to time.Duration) []Stage {
 	return all
 }
 
-func (s Step) begin(i int) time.Duration {
+func (s step) begin(i int) time.Duration {
 	if i >= len(s.rates) {
-		return Never
+		return never
 	}
 	return times(s.hold, i)
 }
 
-func (s Step) pieces() (kind string, most int) { return "step", len(s.rates) }
+func (s step) pieces() (kind string, maxStages int) { return "step", len(s.rates) }
 
 // rampStretches is into how many equal stretches a ramp is divided; one more is what
 // follows it.
 const rampStretches = 4
 
-func (r Ramp) begin(i int) time.Duration {
+func (r ramp) begin(i int) time.Duration {
 	if i > rampStretches {
-		return Never
+		return never
 	}
 	return r.over * time.Duration(i) / rampStretches
 }
 
-func (r Ramp) pieces() (kind string, most int) { return "ramp", rampStretches + 1 }
+func (r ramp) pieces() (kind string, maxStages int) { return "ramp", rampStretches + 1 }
 
 func (b Burst) begin(i int) time.Duration { return times(b.period, i) }
 
-func (b Burst) pieces() (kind string, most int) { return "burst", 10 }
+func (b Burst) pieces() (kind string, maxStages int) { return "burst", 10 }
 
 // times returns n times d, at most Never.
 func times(d time.Duration, n int) time.Duration {
-	if n > 0 && d > Never/time.Duration(n) {
-		return Never
+	if n > 0 && d > never/time.Duration(n) {
+		return never
 	}
 	return d * time.Duration(n)
 }

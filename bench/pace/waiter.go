@@ -27,9 +27,9 @@ const (
 	// timerMargin is how long before the due time a runtime timer is set.
 	timerMargin = 1500 * time.Microsecond
 	// napMargin is how long before the due time a system sleep ends on paper.
-	napMargin = 120 * time.Microsecond
+	kernelSleepMargin = 120 * time.Microsecond
 	// shortestNap is the shortest sleep worth a system call.
-	shortestNap = 50 * time.Microsecond
+	minKernelSleep = 50 * time.Microsecond
 )
 
 // Waiter waits for due times on one clock. It belongs to one goroutine.
@@ -49,13 +49,13 @@ type Waiter struct {
 // NewWaiter returns a waiter on clock. Closing stop ends its waits. neighbours is
 // the number of goroutines that may spin at the same time, this one included:
 // if they could take every processor, each spin yields to other goroutines.
-func NewWaiter(clock *Clock, mode Mode, neighbours int, stop <-chan struct{}) *Waiter {
+func NewWaiter(clock *Clock, mode Mode, spinners int, stop <-chan struct{}) *Waiter {
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
 	return &Waiter{
 		clock: clock,
 		mode:  mode,
-		yield: neighbours >= min(runtime.GOMAXPROCS(0), runtime.NumCPU()),
+		yield: spinners >= min(runtime.GOMAXPROCS(0), runtime.NumCPU()),
 		stop:  stop,
 		timer: timer,
 	}
@@ -85,8 +85,8 @@ func (w *Waiter) Until(due time.Duration) (now time.Duration, ok bool) {
 			if !w.sleep(wait - timerMargin) {
 				return w.clock.Now(), false
 			}
-		case wait > napMargin+shortestNap:
-			nap(wait - napMargin)
+		case wait > kernelSleepMargin+minKernelSleep:
+			kernelSleep(wait - kernelSleepMargin)
 		case w.yield:
 			runtime.Gosched()
 		case w.Spinning != nil:
@@ -106,7 +106,7 @@ func (w *Waiter) Sleep(due time.Duration) (now time.Duration, ok bool) {
 	case w.mode == Timer || wait > 10*timerMargin:
 		ok = w.sleep(wait)
 	default:
-		nap(wait)
+		kernelSleep(wait)
 	}
 	return w.clock.Now(), ok
 }

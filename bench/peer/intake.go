@@ -48,7 +48,7 @@ type outcomeJSON struct {
 	Accounting *result.Accounting `json:"accounting"`
 	FactsLost  uint64             `json:"factsLost"` // of operations that were too many at once
 	Pauses     [][2]int64         `json:"pauses"`    // start and end of garbage collections
-	Used       *measure.Used      `json:"used"`      // null if nothing counts it
+	Used       *measure.Usage     `json:"used"`      // null if nothing counts it
 	// Of a peer that derives them itself, in the place of facts and Used.
 	Tail *result.Tail `json:"tail"`
 	Cost *result.Cost `json:"cost"`
@@ -93,8 +93,8 @@ type intake struct {
 	acknowledged uint64
 
 	ticks    []result.Tick
-	outliers [][]result.Outlier // by tick
-	looked   [][]measure.Looked // by tick
+	outliers [][]result.Outlier      // by tick
+	looked   [][]measure.InspectedOp // by tick
 	pauses   []measure.Pause
 }
 
@@ -175,7 +175,7 @@ func (in *intake) addTail(lost uint64) {
 }
 
 // addCost adds what the files of the store take to what the peer used.
-func (in *intake) addCost(dir string, u *measure.Used) error {
+func (in *intake) addCost(dir string, u *measure.Usage) error {
 	n := in.tally.Done + in.tally.Late
 	if u == nil || n == 0 {
 		return nil
@@ -222,9 +222,9 @@ func (in *intake) readTicks(dir string, p plan) error {
 			}
 		}
 		in.ticks = append(in.ticks, tick)
-		looked := make([]measure.Looked, len(line.Facts))
+		looked := make([]measure.InspectedOp, len(line.Facts))
 		for i, f := range line.Facts {
-			looked[i] = measure.Looked{
+			looked[i] = measure.InspectedOp{
 				Start: time.Duration(f[0]), End: time.Duration(f[1]), Own: time.Duration(f[2]),
 				Voluntary: f[3], Involuntary: f[4], Minor: f[5], Major: f[6], Sampled: f[7] != 0,
 			}

@@ -75,7 +75,7 @@ func (j Job) plan(p measure.Plan) (plan, error) {
 	if !ok {
 		return plan{}, fmt.Errorf("peer: rate %s is neither a constant rate nor a closed loop", p.Pacer)
 	}
-	if p.Beside != nil || len(p.Bystanders) > 0 {
+	if p.Background != nil || len(p.Bystanders) > 0 {
 		return plan{}, errors.New("peer: nothing can go on beside a load in another process, and bystanders cannot be sorted there")
 	}
 	var workers, services string

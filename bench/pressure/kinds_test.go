@@ -16,17 +16,17 @@ import (
 
 // records is a holder that counts.
 type records struct {
-	held, released, most atomic.Int64
-	refuse               atomic.Bool
+	held, released, peak atomic.Int64
+	fail                 atomic.Bool
 	revoke               bool
 }
 
 func (r *records) Hold() (Held, error) {
-	if r.refuse.Load() {
+	if r.fail.Load() {
 		return nil, errors.New("nothing there")
 	}
 	r.held.Add(1)
-	raise(&r.most, r.held.Load()-r.released.Load())
+	raise(&r.peak, r.held.Load()-r.released.Load())
 	return heldRecord{r}, nil
 }
 
@@ -37,17 +37,17 @@ func (h heldRecord) Release()      { h.of.released.Add(1) }
 
 func TestHeldReadersHoldAndRelease(t *testing.T) {
 	r := &records{revoke: true}
-	report := put(t, "held-readers=4/20ms", Env{Holder: r}, 100*time.Millisecond)[0]
-	if held := r.held.Load(); held != r.released.Load() || r.most.Load() != 4 || report.Values["holds"] != float64(held) || report.Values["mostHeld"] != 4 {
-		t.Errorf("held %d, released %d, most %d; report %+v", held, r.released.Load(), r.most.Load(), report)
+	report := apply(t, "held-readers=4/20ms", Env{Holder: r}, 100*time.Millisecond)[0]
+	if held := r.held.Load(); held != r.released.Load() || r.peak.Load() != 4 || report.Values["holds"] != float64(held) || report.Values["mostHeld"] != 4 {
+		t.Errorf("held %d, released %d, most %d; report %+v", held, r.released.Load(), r.peak.Load(), report)
 	}
 	if report.Values["revoked"] != report.Values["holds"] || len(report.Notes) > 0 {
 		t.Errorf("report is %+v, want every hold revoked and no note", report)
 	}
 
 	r = &records{}
-	r.refuse.Store(true)
-	report = put(t, "held-readers=2", Env{Holder: r}, 20*time.Millisecond)[0]
+	r.fail.Store(true)
+	report = apply(t, "held-readers=2", Env{Holder: r}, 20*time.Millisecond)[0]
 	if report.Values["holds"] != 0 || report.Values["refused"] < 2 || len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "nothing there") {
 		t.Errorf("report of refused readers is %+v", report)
 	}
@@ -62,7 +62,7 @@ func TestHeldReadersHoldAndRelease(t *testing.T) {
 func TestPageWriterKeepsItsRateAndLeavesNothing(t *testing.T) {
 	dir := t.TempDir()
 	const rate, d = 40e6, 300 * time.Millisecond
-	report := put(t, "page-writer=40MB/s", Env{Dir: dir}, d)[0]
+	report := apply(t, "page-writer=40MB/s", Env{Dir: dir}, d)[0]
 	v := report.Values
 	if v["writtenBytes"] < writeBlock || v["writtenBytes"] > rate*v["seconds"]+writeBlock {
 		t.Errorf("wrote %v bytes in %v s at 40 MB/s", v["writtenBytes"], v["seconds"])
@@ -70,23 +70,23 @@ func TestPageWriterKeepsItsRateAndLeavesNothing(t *testing.T) {
 	if got := v["bytesPerSecond"] * v["seconds"]; got < v["writtenBytes"]*0.99 || got > v["writtenBytes"]*1.01 {
 		t.Errorf("rate %v over %v s is not what was written: %v", v["bytesPerSecond"], v["seconds"], v["writtenBytes"])
 	}
-	if left := leftIn(t, dir); len(left) > 0 || !strings.Contains(report.Did, "of 40.0 asked for") {
+	if left := listDir(t, dir); len(left) > 0 || !strings.Contains(report.Did, "of 40.0 asked for") {
 		t.Errorf("left %q, report %q", left, report.Did)
 	}
 }
 
 func TestPageWriterDropsItsFile(t *testing.T) {
 	dir := t.TempDir()
-	f, err := nameless(dir)
+	f, err := unlinkedFile(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &pageWriter{loop: newLoop(), bytesPerSecond: 1 << 30, file: f, most: 2 * writeBlock}
+	r := &pageWriter{loop: newLoop(), bytesPerSecond: 1 << 30, file: f, maxBytes: 2 * writeBlock}
 	r.run(r.write)
 	for deadline := time.Now().Add(20 * time.Second); time.Since(r.begun) < 50*time.Millisecond && time.Now().Before(deadline); {
 		time.Sleep(5 * time.Millisecond)
-		if info, err := f.Stat(); err != nil || info.Size() > r.most {
-			t.Fatalf("the file has %v bytes, %v; want at most %d", info.Size(), err, r.most)
+		if info, err := f.Stat(); err != nil || info.Size() > r.maxBytes {
+			t.Fatalf("the file has %v bytes, %v; want at most %d", info.Size(), err, r.maxBytes)
 		}
 	}
 	report, err := r.stop()
@@ -121,7 +121,7 @@ func TestLockedBallastSaysWhatIsLocked(t *testing.T) {
 	if _, err := memory(); err != nil {
 		t.Skipf("needs to know free memory: %v", err)
 	}
-	report := put(t, "ballast=8MiB/locked", Env{}, 0)[0]
+	report := apply(t, "ballast=8MiB/locked", Env{}, 0)[0]
 	locked := report.Values["lockedBytes"]
 	if locked != 8*mib && (locked != 0 || len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "not locked")) {
 		t.Errorf("report is %+v", report)
@@ -165,14 +165,14 @@ func resident(t *testing.T) int64 {
 
 func TestFsyncStormCountsItsSyncs(t *testing.T) {
 	dir := t.TempDir()
-	v := put(t, "fsync-storm=100/s", Env{Dir: dir}, 200*time.Millisecond)[0].Values
+	v := apply(t, "fsync-storm=100/s", Env{Dir: dir}, 200*time.Millisecond)[0].Values
 	if v["syncs"] < 1 || v["syncs"] > 100*v["seconds"]+1 || v["maxMs"] < v["meanMs"] {
 		t.Errorf("values are %v, want up to 100 syncs a second", v)
 	}
-	if v = put(t, "fsync-storm=max", Env{Dir: dir}, 50*time.Millisecond)[0].Values; v["syncs"] < 1 {
+	if v = apply(t, "fsync-storm=max", Env{Dir: dir}, 50*time.Millisecond)[0].Values; v["syncs"] < 1 {
 		t.Errorf("values are %v, want at least one sync", v)
 	}
-	if left := leftIn(t, dir); len(left) > 0 {
+	if left := listDir(t, dir); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
 }
@@ -231,7 +231,7 @@ func TestCPUHogEndsWithItsOwner(t *testing.T) {
 func TestToRatioIsWhatTheRatioNeeds(t *testing.T) {
 	u := fsutil.DiskUsage{Total: 1000 * mib, Free: 600 * mib, Available: 550 * mib} // 50 MiB for root
 	for ratio, want := range map[float64]int64{0.5: 75 * mib, 0.9: 455 * mib, 0.4: 0} {
-		if got := toRatio(u, ratio); got != want {
+		if got := bytesToRatio(u, ratio); got != want {
 			t.Errorf("to %.0f %%: %s, want %s", 100*ratio, host.Size(got), host.Size(want))
 		}
 	}

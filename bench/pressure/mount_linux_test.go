@@ -42,7 +42,7 @@ func TestDiskFillerReachesTheRatioAndGivesBack(t *testing.T) {
 	if got := ratioNow(t, dir); got < 0.85 || got > 0.87 {
 		t.Errorf("the disk is used to %v, want 0.85", got)
 	}
-	if left := leftIn(t, dir); len(left) > 0 {
+	if left := listDir(t, dir); len(left) > 0 {
 		t.Errorf("its files have names: %q", left)
 	}
 	reports, err := session.Stop()
@@ -60,7 +60,7 @@ func TestDiskFillerReachesTheRatioAndGivesBack(t *testing.T) {
 // Goal: a reserve is kept whatever is asked for, and that is reported.
 func TestDiskFillerKeepsTheReserve(t *testing.T) {
 	dir := smallDisk(t)
-	f, err := nameless(dir)
+	f, err := unlinkedFile(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func TestDiskFillerKeepsTheReserve(t *testing.T) {
 	if m := parse(t, "disk-filler=90%").Missing(Env{Dir: dir}); len(m) != 1 || !strings.Contains(m[0], "used already") {
 		t.Errorf("missing: %q, want that more is used already", m)
 	}
-	if report := put(t, "disk-filler=90%", Env{Dir: dir}, 0)[0]; report.Values["takenBytes"] != 0 {
+	if report := apply(t, "disk-filler=90%", Env{Dir: dir}, 0)[0]; report.Values["takenBytes"] != 0 {
 		t.Errorf("report is %+v, want nothing taken", report)
 	}
 	if _, err := parse(t, "page-writer=1MB/s").Start(t.Context(), Env{Dir: dir}); err == nil || !strings.Contains(err.Error(), "no room") {
@@ -83,7 +83,7 @@ func TestDiskFillerKeepsTheReserve(t *testing.T) {
 func TestKilledProcessLeavesNoFile(t *testing.T) {
 	dir := smallDisk(t)
 	cmd := exec.Command("sleep", "60")
-	f, err := nameless(dir)
+	f, err := unlinkedFile(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ func parse(t testing.TB, text string) Set {
 }
 
 // put puts pressure on for a while and returns what it reports.
-func put(t testing.TB, text string, env Env, d time.Duration) []Report {
+func apply(t testing.TB, text string, env Env, d time.Duration) []Report {
 	t.Helper()
 	session, err := parse(t, text).Start(t.Context(), env)
 	if err != nil {
@@ -35,7 +35,7 @@ func put(t testing.TB, text string, env Env, d time.Duration) []Report {
 }
 
 // leftIn lists what is left in a directory.
-func leftIn(t testing.TB, dir string) []string {
+func listDir(t testing.TB, dir string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -153,7 +153,7 @@ func TestSessionEndsWithItsContext(t *testing.T) {
 			t.Fatalf("Stop returns %+v, %v", reports, err)
 		}
 	}
-	if left := leftIn(t, dir); len(left) > 0 {
+	if left := listDir(t, dir); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
 }

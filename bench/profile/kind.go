@@ -19,7 +19,7 @@ const (
 )
 
 // Kinds lists all kinds in the order in which they are started.
-var Kinds = []Kind{Heap, Mutex, Block, Trace, Wall, CPU}
+var allKinds = []Kind{Heap, Mutex, Block, Trace, Wall, CPU}
 
 // ParseKinds reads a list such as "cpu,wall". The empty string is no kind; "all"
 // is every kind. A kind named twice counts once.
@@ -28,13 +28,13 @@ func ParseKinds(list string) ([]Kind, error) {
 		return nil, nil
 	}
 	if list == "all" {
-		return slices.Clone(Kinds), nil
+		return slices.Clone(allKinds), nil
 	}
 	var kinds []Kind
 	for word := range strings.SplitSeq(list, ",") {
 		k := Kind(strings.TrimSpace(word))
-		if !slices.Contains(Kinds, k) {
-			return nil, fmt.Errorf("profile kind %q: want all or a list of %s", word, join(Kinds))
+		if !slices.Contains(allKinds, k) {
+			return nil, fmt.Errorf("profile kind %q: want all or a list of %s", word, join(allKinds))
 		}
 		if !slices.Contains(kinds, k) {
 			kinds = append(kinds, k)

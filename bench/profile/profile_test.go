@@ -1,4 +1,4 @@
-package profile_test
+package profile
 
 import (
 	"bytes"
@@ -12,19 +12,17 @@ import (
 	"time"
 
 	pprofile "github.com/google/pprof/profile"
-
-	"commitlab/bench/profile"
 )
 
-var label = profile.Label{Run: "b3", Scenario: "append", Config: "tuned"}
+var label = Label{Run: "b3", Scenario: "append", Config: "tuned"}
 
 // take profiles work for the given kinds and returns the files by kind, with the
 // length of the window as seen from outside.
-func take(t *testing.T, work func(), kinds ...profile.Kind) (map[profile.Kind][]byte, time.Duration) {
+func take(t *testing.T, work func(), kinds ...Kind) (map[Kind][]byte, time.Duration) {
 	t.Helper()
 	dir := t.TempDir()
 	before := time.Now()
-	s, err := profile.Start(dir, label, kinds)
+	s, err := startSession(dir, label, kinds)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +32,7 @@ func take(t *testing.T, work func(), kinds ...profile.Kind) (map[profile.Kind][]
 		t.Fatal(err)
 	}
 	length := time.Since(before)
-	files := map[profile.Kind][]byte{}
+	files := map[Kind][]byte{}
 	for _, kind := range kinds {
 		path := filepath.Join(dir, label.FileName(kind))
 		if !slices.Contains(paths, path) {
@@ -86,8 +84,8 @@ func sleepInTarget(d time.Duration) { time.Sleep(d) }
 // duration, so that tools took it for CPU time.
 func TestB137_WallProfileSaysWhatItIs(t *testing.T) {
 	before := time.Now()
-	files, length := take(t, func() { sleepInTarget(300 * time.Millisecond) }, profile.Wall)
-	p := parse(t, files[profile.Wall])
+	files, length := take(t, func() { sleepInTarget(300 * time.Millisecond) }, Wall)
+	p := parse(t, files[Wall])
 	if p.PeriodType == nil || p.PeriodType.Type != "wallclock" || p.PeriodType.Unit != "nanoseconds" || p.Period <= 0 {
 		t.Errorf("period %d of type %+v, want some nanoseconds of wallclock", p.Period, p.PeriodType)
 	}
@@ -105,14 +103,14 @@ func TestB137_WallProfileSaysWhatItIs(t *testing.T) {
 			t.Errorf("comments %q lack %q", p.Comments, want)
 		}
 	}
-	if got, want := label.FileName(profile.Wall), "b3-append-tuned.wall.pprof"; got != want {
+	if got, want := label.FileName(Wall), "b3-append-tuned.wall.pprof"; got != want {
 		t.Errorf("file name %q, want %q", got, want)
 	}
 }
 
 func TestWallProfileOfNoLengthIsAnError(t *testing.T) {
 	dir := t.TempDir()
-	s, err := profile.Start(dir, label, []profile.Kind{profile.Wall})
+	s, err := startSession(dir, label, []Kind{Wall})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,8 +120,8 @@ func TestWallProfileOfNoLengthIsAnError(t *testing.T) {
 }
 
 func TestCPUProfileCoversTheWindow(t *testing.T) {
-	files, length := take(t, func() { time.Sleep(50 * time.Millisecond) }, profile.CPU)
-	p := parse(t, files[profile.CPU])
+	files, length := take(t, func() { time.Sleep(50 * time.Millisecond) }, CPU)
+	p := parse(t, files[CPU])
 	if p.PeriodType.Type != "cpu" {
 		t.Errorf("period type %q, want cpu", p.PeriodType.Type)
 	}
@@ -150,8 +148,8 @@ func allocateWithin() {
 
 func TestHeapProfileHoldsAllocationsOfTheWindowOnly(t *testing.T) {
 	allocateBefore()
-	files, _ := take(t, allocateWithin, profile.Heap)
-	p := parse(t, files[profile.Heap])
+	files, _ := take(t, allocateWithin, Heap)
+	p := parse(t, files[Heap])
 	if got := total(p, "alloc_space", "allocateWithin"); got < 32<<20 || got > 128<<20 {
 		t.Errorf("%d bytes allocated within the window, want about %d", got, 64<<20)
 	}
@@ -174,15 +172,15 @@ func contend() {
 }
 
 func TestMutexAndBlockProfilesHoldTheWindowOnly(t *testing.T) {
-	take(t, contend, profile.Mutex, profile.Block)
-	files, _ := take(t, func() {}, profile.Mutex, profile.Block)
-	for _, kind := range []profile.Kind{profile.Mutex, profile.Block} {
+	take(t, contend, Mutex, Block)
+	files, _ := take(t, func() {}, Mutex, Block)
+	for _, kind := range []Kind{Mutex, Block} {
 		if got := total(parse(t, files[kind]), "delay", "contend.func1"); got != 0 {
 			t.Errorf("%s profile: %d ns of an earlier window, want none", kind, got)
 		}
 	}
-	files, _ = take(t, contend, profile.Mutex, profile.Block)
-	for _, kind := range []profile.Kind{profile.Mutex, profile.Block} {
+	files, _ = take(t, contend, Mutex, Block)
+	for _, kind := range []Kind{Mutex, Block} {
 		if got := total(parse(t, files[kind]), "delay", "contend.func1"); got <= 0 {
 			t.Errorf("%s profile does not show the contention", kind)
 		}
@@ -190,9 +188,9 @@ func TestMutexAndBlockProfilesHoldTheWindowOnly(t *testing.T) {
 }
 
 func TestTraceIsWritten(t *testing.T) {
-	files, _ := take(t, func() {}, profile.Trace)
-	if !bytes.HasPrefix(files[profile.Trace], []byte("go 1.")) {
-		t.Errorf("trace starts %.16q, want the header of an execution trace", files[profile.Trace])
+	files, _ := take(t, func() {}, Trace)
+	if !bytes.HasPrefix(files[Trace], []byte("go 1.")) {
+		t.Errorf("trace starts %.16q, want the header of an execution trace", files[Trace])
 	}
 }
 
@@ -201,7 +199,7 @@ func TestFailedStartLeavesNothing(t *testing.T) {
 		t.Skipf("the test itself runs under the CPU profiler: %v", err)
 	}
 	dir := t.TempDir()
-	_, err := profile.Start(dir, label, []profile.Kind{profile.CPU, profile.Mutex, profile.Trace})
+	_, err := startSession(dir, label, []Kind{CPU, Mutex, Trace})
 	pprof.StopCPUProfile()
 	if err == nil {
 		t.Fatal("second CPU profile started, want an error")
@@ -210,12 +208,12 @@ func TestFailedStartLeavesNothing(t *testing.T) {
 		t.Errorf("files left: %v", left)
 	}
 	// Nothing of the failed session runs on: the same kinds start again.
-	take(t, func() {}, profile.CPU, profile.Mutex, profile.Trace)
+	take(t, func() {}, CPU, Mutex, Trace)
 }
 
 func TestWindowHookWritesWhenTheWindowCloses(t *testing.T) {
 	dir := t.TempDir()
-	closed, err := profile.Window(dir, label, []profile.Kind{profile.Heap})()
+	closed, err := Window(dir, label, []Kind{Heap})()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -228,27 +226,27 @@ func TestWindowHookWritesWhenTheWindowCloses(t *testing.T) {
 }
 
 func TestParseKinds(t *testing.T) {
-	for list, want := range map[string][]profile.Kind{
+	for list, want := range map[string][]Kind{
 		"":              nil,
-		"cpu":           {profile.CPU},
-		"wall, cpu,cpu": {profile.Wall, profile.CPU},
-		"all":           profile.Kinds,
+		"cpu":           {CPU},
+		"wall, cpu,cpu": {Wall, CPU},
+		"all":           allKinds,
 	} {
-		if got, err := profile.ParseKinds(list); err != nil || !slices.Equal(got, want) {
+		if got, err := ParseKinds(list); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%q: %v, %v; want %v", list, got, err, want)
 		}
 	}
-	if _, err := profile.ParseKinds("cpu,gpu"); err == nil || !strings.Contains(err.Error(), `"gpu"`) {
+	if _, err := ParseKinds("cpu,gpu"); err == nil || !strings.Contains(err.Error(), `"gpu"`) {
 		t.Errorf("error %v, want one that names gpu", err)
 	}
 }
 
 func TestFileNameHoldsNoPath(t *testing.T) {
-	l := profile.Label{Run: "append/4", Config: "lock=none flush"}
-	if got, want := l.FileName(profile.Trace), "append_4-lock_none_flush.trace"; got != want {
+	l := Label{Run: "append/4", Config: "lock=none flush"}
+	if got, want := l.FileName(Trace), "append_4-lock_none_flush.trace"; got != want {
 		t.Errorf("file name %q, want %q", got, want)
 	}
-	if got, want := (profile.Label{}).FileName(profile.CPU), "run.cpu.pprof"; got != want {
+	if got, want := (Label{}).FileName(CPU), "run.cpu.pprof"; got != want {
 		t.Errorf("file name without label %q, want %q", got, want)
 	}
 }

@@ -32,7 +32,7 @@ type window struct {
 }
 
 // Session is a set of profiles being taken.
-type Session struct {
+type session struct {
 	running []*running
 }
 
@@ -45,10 +45,10 @@ type running struct {
 
 // Start begins profiles of the given kinds, to be written to dir, which must
 // exist. On error nothing runs on and no file is left.
-func Start(dir string, label Label, kinds []Kind) (*Session, error) {
-	s := &Session{}
+func startSession(dir string, label Label, kinds []Kind) (*session, error) {
+	s := &session{}
 	// The order of Kinds keeps the snapshots out of the samples.
-	for _, kind := range Kinds {
+	for _, kind := range allKinds {
 		if !slices.Contains(kinds, kind) {
 			continue
 		}
@@ -76,7 +76,7 @@ func start(path string, label Label, kind Kind) (*running, error) {
 // Stop ends the profiles, the last started first, and writes their files. It
 // returns the paths of those that succeeded and the errors of the others. A
 // session is stopped once.
-func (s *Session) Stop() (paths []string, err error) {
+func (s *session) Stop() (paths []string, err error) {
 	var problems []error
 	for _, r := range slices.Backward(s.running) {
 		r.window.end = time.Now()
@@ -91,7 +91,7 @@ func (s *Session) Stop() (paths []string, err error) {
 }
 
 // discard stops the profiles and removes their files.
-func (s *Session) discard() error {
+func (s *session) discard() error {
 	paths, err := s.Stop()
 	for _, path := range paths {
 		err = errors.Join(err, os.Remove(path))
@@ -103,7 +103,7 @@ func (s *Session) discard() error {
 // window opens and writes them when it closes.
 func Window(dir string, label Label, kinds []Kind) func() (closed func() error, err error) {
 	return func() (func() error, error) {
-		s, err := Start(dir, label, kinds)
+		s, err := startSession(dir, label, kinds)
 		if err != nil {
 			return nil, err
 		}

@@ -49,7 +49,7 @@ var roles = map[string]string{
 func (b *background) stepped(r engine.StepReport) {
 	role, known := roles[r.Service]
 	if known && r.CPU > 0 {
-		b.events.Worked(role, r.CPU)
+		b.events.AddCPUTime(role, r.CPU)
 	}
 	switch {
 	case r.Service == "window":

@@ -104,7 +104,7 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	}
 	var underPressure []result.Pressure
 	limits, others := r.Pressure.Split()
-	plan.Beside = r.withPrefault(r.pressureStarter(others, instance, &underPressure))
+	plan.Background = r.withPrefault(r.pressureStarter(others, instance, &underPressure))
 	outcome, facts, runErr := measureRun.withPressure(r.pressureStarter(limits, instance, &underPressure))(ctx, plan, out)
 	removeErr := files.remove() // first: it may have filled the disk that the result is on
 	flushErr := out.flush()
@@ -163,11 +163,11 @@ func (r Run) target() (measure.Instance, measureFunc) {
 		}
 		alone := measureFunc(func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
 			job.Plan = p
-			job.Plan.Beside, job.Plan.Bystanders = nil, nil // a peer reports no disturbances
+			job.Plan.Background, job.Plan.Bystanders = nil, nil // a peer reports no disturbances
 			return peer.Run(ctx, job, s)
 		})
 		return nil, func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
-			o, facts, err := alone.withPressure(p.Beside)(ctx, p, s) // its process has all pressure from its beginning
+			o, facts, err := alone.withPressure(p.Background)(ctx, p, s) // its process has all pressure from its beginning
 			if err != nil && o.Status != result.Interrupted {
 				o.Status, o.Reason = result.Failed, err.Error()
 			}

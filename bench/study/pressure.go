@@ -15,7 +15,7 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// starter puts pressure on, as measure.Plan.Beside does.
+// starter puts pressure on, as measure.Plan.Background does.
 type starter = func(context.Context) (ended func() error, err error)
 
 // beside returns what puts a set of pressure on; nil for none. What it really did

@@ -8,7 +8,7 @@ import (
 )
 
 // DefaultBodyBytes is the body size of the zero Sizes.
-const DefaultBodyBytes = 1024
+const defaultBodyBytes = 1024
 
 // maxBodyBytes bounds what ParseSizes accepts. It is far above what the store
 // takes by default (4 MiB), so that the store's own limit can be tested.
@@ -92,7 +92,7 @@ func parseBodySize(text string) (int, error) {
 // String is the text ParseSizes reads back, sizes in plain bytes.
 func (s Sizes) String() string {
 	if len(s.parts) == 0 {
-		return strconv.Itoa(DefaultBodyBytes)
+		return strconv.Itoa(defaultBodyBytes)
 	}
 	var b strings.Builder
 	for i, r := range s.parts {
@@ -125,7 +125,7 @@ func (s *Sizes) UnmarshalText(text []byte) error {
 // Max is the largest size the distribution can give.
 func (s Sizes) Max() int {
 	if len(s.parts) == 0 {
-		return DefaultBodyBytes
+		return defaultBodyBytes
 	}
 	return s.max
 }
@@ -133,7 +133,7 @@ func (s Sizes) Max() int {
 // Mean is the expected size.
 func (s Sizes) Mean() float64 {
 	if len(s.parts) == 0 {
-		return DefaultBodyBytes
+		return defaultBodyBytes
 	}
 	sum := 0.0
 	for _, r := range s.parts {
@@ -146,7 +146,7 @@ func (s Sizes) Mean() float64 {
 func (s Sizes) fixed() int {
 	switch {
 	case len(s.parts) == 0:
-		return DefaultBodyBytes
+		return defaultBodyBytes
 	case len(s.parts) == 1 && s.parts[0].low == s.parts[0].high:
 		return s.parts[0].low
 	}
@@ -156,7 +156,7 @@ func (s Sizes) fixed() int {
 // at maps 64 random bits to a size.
 func (s *Sizes) at(bits uint64) int {
 	if len(s.parts) == 0 {
-		return DefaultBodyBytes
+		return defaultBodyBytes
 	}
 	r := &s.parts[0]
 	if len(s.parts) > 1 {

@@ -42,9 +42,9 @@ const (
 
 func (s Spec) withDefaults() (Spec, error) {
 	var errs []error
-	check := func(name string, got, most int) {
-		if got < 0 || got > most {
-			errs = append(errs, fmt.Errorf("%s is %d, want 0 to %d", name, got, most))
+	check := func(name string, got, limit int) {
+		if got < 0 || got > limit {
+			errs = append(errs, fmt.Errorf("%s is %d, want 0 to %d", name, got, limit))
 		}
 	}
 	check("topics", s.Topics, maxTopics)

@@ -27,8 +27,8 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 	for _, path := range append(study.StaleStores(c.Dir), study.StaleStores(filepath.Join(c.Dir, "results"))...) {
 		findings = append(findings, host.Finding{
 			Severity: host.Note, What: "a run that was killed left its store in " + path, Why: "it takes disk space",
-			Mend: report.Quote([]string{"rm", "-r", path}) + ", or let the next run with its store there remove it",
-			Fix:  report.Quote([]string{"rm", "-r", path}),
+			Advice: report.Quote([]string{"rm", "-r", path}) + ", or let the next run with its store there remove it",
+			Fix:    report.Quote([]string{"rm", "-r", path}),
 		})
 	}
 	if err := c.print(con, findings); err != nil {
@@ -51,8 +51,8 @@ func (c *doctorCommand) print(con console, findings []host.Finding) error {
 		switch {
 		case !c.Fix:
 			b.WriteString(report.Fold(fmt.Sprintf("%s: %s\n  why:  %s\n", f.Severity, f.What, f.Why)))
-			if f.Mend != "" {
-				b.WriteString(report.Fold(fmt.Sprintf("  mend: %s\n", f.Mend)))
+			if f.Advice != "" {
+				b.WriteString(report.Fold(fmt.Sprintf("  mend: %s\n", f.Advice)))
 			}
 		case f.Fix != "":
 			fmt.Fprintf(&b, "# %s\n%s\n", strings.ReplaceAll(report.Fold(f.What), "\n", "\n#"), f.Fix)

@@ -607,8 +607,8 @@ func TestDoctorPrintsCommandsOnly(t *testing.T) {
 
 	var b strings.Builder
 	err := (&doctorCommand{Fix: true}).print(console{stdout: &b}, []host.Finding{
-		{What: strings.Repeat("long ", 40) + "\nline", Why: "reason", Mend: "advice", Fix: "command"},
-		{What: "no command mends this", Why: "reason", Mend: "advice"},
+		{What: strings.Repeat("long ", 40) + "\nline", Why: "reason", Advice: "advice", Fix: "command"},
+		{What: "no command mends this", Why: "reason", Advice: "advice"},
 	})
 	if got := regexp.MustCompile(`(?m)^#.*\n`).ReplaceAllString(b.String(), ""); err != nil || got != "command\n" {
 		t.Errorf("without comments it prints %q, error %v; want the command alone", got, err)

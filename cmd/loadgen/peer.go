@@ -85,7 +85,7 @@ func peerFinding(ctx context.Context) host.Finding {
 	state, err := o.Check(ctx)
 	if err != nil {
 		f.What = fmt.Sprintf("peer %s cannot run: %v", o.Peer, err)
-		f.Mend = "install a JDK from 17 on and Maven, and run inside the repository; this engine's configurations need neither"
+		f.Advice = "install a JDK from 17 on and Maven, and run inside the repository; this engine's configurations need neither"
 		return f
 	}
 	f.What = fmt.Sprintf("peer %s can run: %s", o.Peer, state)

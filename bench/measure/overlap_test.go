@@ -24,14 +24,14 @@ type disturbing struct {
 	every   time.Duration // from one beginning to the next
 	lasting time.Duration
 	stop    context.CancelFunc
-	gone    chan struct{}
+	done    chan struct{}
 }
 
 func (d *disturbing) Setup(context.Context) error {
 	ctx, stop := context.WithCancel(context.Background())
-	d.stop, d.gone = stop, make(chan struct{})
+	d.stop, d.done = stop, make(chan struct{})
 	go func() {
-		defer close(d.gone)
+		defer close(d.done)
 		for ctx.Err() == nil {
 			time.Sleep(d.every - d.lasting)
 			start := time.Now()
@@ -47,7 +47,7 @@ func (d *disturbing) Events() *measure.Events { return d.events }
 
 func (d *disturbing) Close() error {
 	d.stop()
-	<-d.gone
+	<-d.done
 	return nil
 }
 
@@ -88,7 +88,7 @@ func TestBystandersAreSortedByOverlap(t *testing.T) {
 		Pacer: constant(t, 100), Warmup: 500 * time.Millisecond, Duration: 10 * time.Second,
 	}
 	sink := &collector{}
-	virtually(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -132,7 +132,7 @@ func TestObservedSpansAreSorted(t *testing.T) {
 		Ops: []string{"part", "step"}, Bystanders: []string{"part"}, Margin: time.Nanosecond,
 		Pacer: constant(t, 100), Duration: 5 * time.Second,
 	}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -153,7 +153,7 @@ func TestDisturbanceKnownTooLateIsSaid(t *testing.T) {
 	inst := &disturbing{events: measure.NewEvents("step"), every: 5 * time.Second, lasting: 3 * time.Second}
 	inst.op = serving(time.Millisecond)
 	plan := measure.Plan{Ops: []string{"step"}, Bystanders: []string{"op"}, Pacer: constant(t, 100), Duration: 6 * time.Second}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -176,7 +176,7 @@ func TestEventsBelongToTheWindow(t *testing.T) {
 		Warmup: 950 * time.Millisecond, Duration: 2 * time.Second, Tick: 500 * time.Millisecond,
 	}
 	sink := &collector{}
-	virtually(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -194,7 +194,7 @@ func TestEventsBelongToTheWindow(t *testing.T) {
 
 func TestEventsMustBeInThePlan(t *testing.T) {
 	inst := &disturbing{events: measure.NewEvents("step"), every: time.Second}
-	virtually(t, inst, measure.Plan{Duration: time.Second}, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, measure.Plan{Duration: time.Second}, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err == nil || o.Status != result.Failed {
 			t.Errorf("status %q, error %v: want failed, the plan has no step", o.Status, err)
 		}
@@ -225,27 +225,27 @@ func TestBesideSurroundsTheLoad(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var said []string
+				var calls []string
 				closed := false
-				say := func(word string) func(context.Context) error {
-					return func(context.Context) error { said = append(said, word); return nil }
+				logCall := func(word string) func(context.Context) error {
+					return func(context.Context) error { calls = append(calls, word); return nil }
 				}
-				inst := &target{setup: say("setup"), verify: say("verify"), op: c.op, close: func() error { closed = true; return nil }}
+				inst := &target{setup: logCall("setup"), verify: logCall("verify"), op: c.op, close: func() error { closed = true; return nil }}
 				ctx, cancel := context.WithCancel(t.Context())
 				defer cancel()
-				plan := measure.Plan{Primary: "op", Wait: pace.Timer, Duration: time.Second, Beside: func(context.Context) (func() error, error) {
-					said = append(said, "begin")
+				plan := measure.Plan{Primary: "op", Wait: pace.Timer, Duration: time.Second, Background: func(context.Context) (func() error, error) {
+					calls = append(calls, "begin")
 					if c.cancel {
 						time.AfterFunc(100*time.Millisecond, cancel)
 					}
-					return func() error { said = append(said, "end"); return c.end }, c.begin
+					return func() error { calls = append(calls, "end"); return c.end }, c.begin
 				}}
-				o, err := measure.Run(ctx, inst, plan.Virtually(), nil)
+				o, err := measure.Run(ctx, inst, plan.InVirtualTime(), nil)
 				if o.Status != c.status || !errors.Is(err, c.wantedError) || !closed {
 					t.Errorf("status %q, error %v, closed %v: want %q and %v", o.Status, err, closed, c.status, c.wantedError)
 				}
-				if !slices.Equal(said, c.want) {
-					t.Errorf("came as %q, want %q", said, c.want)
+				if !slices.Equal(calls, c.want) {
+					t.Errorf("came as %q, want %q", calls, c.want)
 				}
 			})
 		})

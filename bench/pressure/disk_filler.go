@@ -23,13 +23,13 @@ type diskFiller struct {
 }
 
 // highestRatio is a hard limit: above it other programs fail.
-const highestRatio = 0.95
+const maxFillRatio = 0.95
 
 func parseDiskFiller(argument string) (source, error) {
 	percent, ok := strings.CutSuffix(argument, "%")
 	n, err := strconv.ParseFloat(percent, 64)
-	if err != nil || !ok || !(n >= 1 && n <= 100*highestRatio) {
-		return nil, fmt.Errorf("a share of the disk from 1%% to %.0f%%", 100*highestRatio)
+	if err != nil || !ok || !(n >= 1 && n <= 100*maxFillRatio) {
+		return nil, fmt.Errorf("a share of the disk from 1%% to %.0f%%", 100*maxFillRatio)
 	}
 	return diskFiller{ratio: n / 100}, nil
 }
@@ -53,7 +53,7 @@ func (p diskFiller) room(dir string) (room, need int64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	room, need = diskRoom(usage), toRatio(usage, p.ratio)
+	room, need = diskRoom(usage), bytesToRatio(usage, p.ratio)
 	name, err := fsutil.FileSystem(dir)
 	if err != nil {
 		return 0, 0, err
@@ -103,7 +103,7 @@ func ratioOf(dir string) (float64, error) {
 
 // take reserves n bytes in a file of its own.
 func (r *diskFiller) take(n int64) error {
-	f, err := nameless(r.dir)
+	f, err := unlinkedFile(r.dir)
 	if err != nil {
 		return err
 	}

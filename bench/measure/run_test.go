@@ -29,11 +29,11 @@ func constant(t testing.TB, perSecond float64) pace.Pacer {
 }
 
 // virtually runs inst in virtual time.
-func virtually(t *testing.T, inst measure.Instance, plan measure.Plan, sink measure.Sink, check func(*testing.T, measure.Outcome, error)) {
+func runInVirtualTime(t *testing.T, inst measure.Instance, plan measure.Plan, sink measure.Sink, check func(*testing.T, measure.Outcome, error)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		plan.Primary, plan.Wait = "op", pace.Timer
-		o, err := measure.Run(context.Background(), inst, plan.Virtually(), sink)
+		o, err := measure.Run(context.Background(), inst, plan.InVirtualTime(), sink)
 		check(t, o, err)
 	})
 }
@@ -63,7 +63,7 @@ func checkSum(t *testing.T, o measure.Outcome) {
 func TestB103_ServiceAndResponseAreSeparateMeasures(t *testing.T) {
 	inst := &target{op: serving(time.Second)}
 	plan := measure.Plan{Pacer: constant(t, 5), Duration: 30 * time.Second, Drain: -1}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil || o.Status != result.OK {
 			t.Errorf("status %q (%s), error %v: want ok, the target is what is slow", o.Status, o.Reason, err)
 		}
@@ -93,7 +93,7 @@ func TestB103_ServiceAndResponseAreSeparateMeasures(t *testing.T) {
 func TestB104_EveryOperationDueIsAccountedFor(t *testing.T) {
 	inst := &target{op: serving(time.Millisecond)}
 	plan := measure.Plan{Workers: 2, Pacer: constant(t, 4000), Duration: 2 * time.Second, Drain: 500 * time.Millisecond}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil || o.Due != 8000 || o.OfferedPerS != 4000 || o.AchievedPerS < 1999 || o.AchievedPerS > 2000 {
 			t.Errorf("due %d, offered %v/s, achieved %v/s, error %v: want 8000, 4000, 2000", o.Due, o.OfferedPerS, o.AchievedPerS, err)
 		}
@@ -120,7 +120,7 @@ func TestB106_LatencyDoesNotDependOnTheRate(t *testing.T) {
 		t.Run(fmt.Sprint(perSecond), func(t *testing.T) {
 			inst := &target{op: serving(time.Millisecond)}
 			plan := measure.Plan{Workers: 2, Pacer: constant(t, perSecond), Duration: 10 * time.Second}
-			virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+			runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 				for name, d := range map[string]*hist.Dist{"service": o.Ops[0].Service, "response": o.Ops[0].Response} {
 					if got := percentile(d, 50); !near(got, time.Millisecond) {
 						t.Errorf("%s p50 %v, want 1ms", name, got)
@@ -141,7 +141,7 @@ func TestB107_StalledTargetCostsNoMemory(t *testing.T) {
 	plan := measure.Plan{Workers: 4, Pacer: constant(t, 20_000), Duration: time.Minute, Drain: time.Second}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		runtime.ReadMemStats(&after)
 		if grown := (after.TotalAlloc - before.TotalAlloc) >> 20; grown > 128 {
 			t.Errorf("%d MiB allocated for 1.2 million operations due, want at most 128", grown)
@@ -177,7 +177,7 @@ func TestB109_RunEndsAlthoughTheTargetHangs(t *testing.T) {
 		o, err := measure.Run(context.Background(), inst, measure.Plan{
 			Primary: "op", Wait: pace.Timer, Workers: 3, Pacer: constant(t, 1000),
 			Duration: 5 * time.Second, Drain: 2 * time.Second,
-		}.Virtually(), nil)
+		}.InVirtualTime(), nil)
 		if took := time.Since(start); took != 9*time.Second {
 			t.Errorf("run took %v, want the window of 5s and twice the drain limit of 2s", took)
 		}
@@ -205,7 +205,7 @@ func TestDefaultDrainFollowsTheLongestOperation(t *testing.T) {
 			const takes = 70 * time.Second
 			inst := &target{op: func(*measure.Worker) error { time.Sleep(takes); return nil }}
 			plan := measure.Plan{Primary: "op", Wait: pace.Timer, Duration: takes + time.Second, Drain: drain}
-			if o, _ := measure.Run(t.Context(), inst, plan.Virtually(), nil); o.Status != want {
+			if o, _ := measure.Run(t.Context(), inst, plan.InVirtualTime(), nil); o.Status != want {
 				t.Errorf("drain %v: status %q (%s), want %q", drain, o.Status, o.Reason, want)
 			}
 			time.Sleep(takes) // for the one that was abandoned
@@ -222,7 +222,7 @@ func TestRunEndsAlthoughCloseHangs(t *testing.T) {
 			op:    func(*measure.Worker) error { <-release; return nil },
 			close: func() error { <-release; return nil },
 		}
-		_, err := measure.Run(context.Background(), inst, measure.Plan{Primary: "op", Wait: pace.Timer, Duration: time.Second}.Virtually(), nil)
+		_, err := measure.Run(context.Background(), inst, measure.Plan{Primary: "op", Wait: pace.Timer, Duration: time.Second}.InVirtualTime(), nil)
 		if err == nil || !strings.Contains(err.Error(), "close did not return") {
 			t.Errorf("error %v, want one that says that Close did not return", err)
 		}
@@ -240,7 +240,7 @@ func TestB135_WarmupIsCutByDueTime(t *testing.T) {
 		return nil
 	}}
 	plan := measure.Plan{Workers: 150, Pacer: constant(t, 1000), Warmup: 10 * time.Second, Duration: 20 * time.Second}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil || o.Done != 20_000 || o.Ops[0].Service.Count() != 20_000 || o.Warmup != 10*time.Second {
 			t.Errorf("done %d, counted %d, warm-up %v, error %v: want 20000 of each and 10s", o.Done, o.Ops[0].Service.Count(), o.Warmup, err)
 		}
@@ -255,7 +255,7 @@ func TestWarmupLastsUntilEnoughOperations(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inst := &target{op: serving(10 * time.Millisecond)}
 			plan := measure.Plan{Pacer: pacer, Warmup: time.Second, WarmupOps: 500, Duration: time.Second}
-			virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+			runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 				if err != nil || o.Warmup < 5*time.Second || o.Warmup > 5100*time.Millisecond {
 					t.Errorf("warm-up %v, error %v: want the 5 s that 500 operations take", o.Warmup, err)
 				}
@@ -295,7 +295,7 @@ func TestPreparationIsNotMeasured(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inst := &preparing{target: target{op: serving(time.Millisecond)}, d: 3 * time.Millisecond}
 			plan := measure.Plan{Pacer: pacer, Workers: 1, Duration: 2 * time.Second}
-			virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+			runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 				ops := int(inst.ops.Load())
 				if err != nil || inst.unreadyOp || ops < 200 || inst.prepared < ops || inst.prepared > ops+1 {
 					t.Fatalf("error %v: %d operations, %d prepared, one not: %v; want each prepared", err, ops, inst.prepared, inst.unreadyOp)
@@ -336,7 +336,7 @@ func TestB141_InterruptKeepsWhatWasMeasured(t *testing.T) {
 		sink := &collector{}
 		o, err := measure.Run(ctx, inst, measure.Plan{
 			Primary: "op", Wait: pace.Timer, Workers: 2, Pacer: constant(t, 1000), Duration: time.Minute,
-		}.Virtually(), sink)
+		}.InVirtualTime(), sink)
 		if err != nil || o.Status != result.Interrupted || o.Window != 7*time.Second {
 			t.Errorf("status %q (%s), window %v, error %v: want interrupted after 7s", o.Status, o.Reason, o.Window, err)
 		}
@@ -361,7 +361,7 @@ func TestInterruptInTheWarmupMeasuresNothing(t *testing.T) {
 			sink := &collector{}
 			o, err := measure.Run(ctx, &target{op: serving(time.Millisecond)}, measure.Plan{
 				Primary: "op", Wait: pace.Timer, Pacer: pacer, Warmup: time.Minute, Duration: time.Minute,
-			}.Virtually(), sink)
+			}.InVirtualTime(), sink)
 			if err != nil || o.Status != result.Interrupted || o.Due != 0 || o.Ops[0].Service != nil || !o.Start.IsZero() || len(sink.ticks) != 0 {
 				t.Errorf("%s: %+v, %d ticks, error %v: want interrupted with nothing measured", name, o, len(sink.ticks), err)
 			}
@@ -372,7 +372,7 @@ func TestInterruptInTheWarmupMeasuresNothing(t *testing.T) {
 func TestSlowGeneratorMakesTheRunInvalid(t *testing.T) {
 	inst := &target{op: serving(10 * time.Microsecond)}
 	plan := measure.Plan{Pacer: slowPacer{constant(t, 10_000)}, Duration: 2 * time.Second, Drain: -1}
-	virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil || o.Status != result.Invalid || !strings.Contains(o.Reason, "whatever the target") {
 			t.Errorf("status %q (%s), error %v: want invalid by the generator's own pace", o.Status, o.Reason, err)
 		}
@@ -402,7 +402,7 @@ func TestErrorsAreCountedAndEndTheRunBeyondTheLimit(t *testing.T) {
 				return nil
 			}}
 			plan := measure.Plan{Pacer: constant(t, 1000), Duration: 2 * time.Second, MaxErrors: limit}
-			virtually(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+			runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 				if o.Status != want || errors.Is(err, broken) != (want == result.Failed) {
 					t.Errorf("status %q (%s), error %v: want %q and the target's error", o.Status, o.Reason, err, want)
 				}
@@ -442,7 +442,7 @@ func TestFailuresOfTheFrame(t *testing.T) {
 				return nil
 			}
 			plan := measure.Plan{Duration: time.Second}
-			virtually(t, c.inst, plan, &c.sink, func(t *testing.T, o measure.Outcome, err error) {
+			runInVirtualTime(t, c.inst, plan, &c.sink, func(t *testing.T, o measure.Outcome, err error) {
 				if !errors.Is(err, broken) || o.Status != result.Failed || o.Reason == "" {
 					t.Errorf("status %q (%s), error %v: want failed for the reason given", o.Status, o.Reason, err)
 				}
@@ -472,7 +472,7 @@ func TestWindowHookCoversTheWindow(t *testing.T) {
 			return func() error { closed = time.Now(); return nil }, nil
 		},
 	}
-	virtually(t, &target{}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
+	runInVirtualTime(t, &target{}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil || !opened.Equal(o.Start) || closed.Sub(opened) != o.Window {
 			t.Errorf("hook covers %v from %v, error %v: want the window of %v from %v", closed.Sub(opened), opened, err, o.Window, o.Start)
 		}

@@ -11,30 +11,30 @@ import (
 
 // ownMemoryGroup finds the memory control group of this process, and where a
 // group for it can be created.
-func ownMemoryGroup() (memoryGroup, error) {
+func ownMemoryCgroup() (memoryCgroup, error) {
 	fs, err := procfs.NewDefaultFS()
 	if err != nil {
-		return memoryGroup{}, err
+		return memoryCgroup{}, err
 	}
 	self, err := fs.Self()
 	if err != nil {
-		return memoryGroup{}, err
+		return memoryCgroup{}, err
 	}
 	groups, err := self.Cgroups()
 	if err != nil {
-		return memoryGroup{}, err
+		return memoryCgroup{}, err
 	}
 	mounts, err := procfs.GetMounts()
 	if err != nil {
-		return memoryGroup{}, err
+		return memoryCgroup{}, err
 	}
-	g, ok := memoryGroupOf(groups, mounts)
+	g, ok := memoryCgroupOf(groups, mounts)
 	if !ok {
-		return memoryGroup{}, fmt.Errorf("%w: no memory controller is mounted", errNoGroup)
+		return memoryCgroup{}, fmt.Errorf("%w: no memory controller is mounted", errNoCgroup)
 	}
 	procs, err := os.OpenFile(filepath.Join(g.home, "cgroup.procs"), os.O_WRONLY, 0)
 	if err != nil {
-		return memoryGroup{}, fmt.Errorf("%w: %w: it takes root, or a group that was delegated to this user", errNoGroup, err)
+		return memoryCgroup{}, fmt.Errorf("%w: %w: it takes root, or a group that was delegated to this user", errNoCgroup, err)
 	}
 	return g, procs.Close()
 }
@@ -43,7 +43,7 @@ func ownMemoryGroup() (memoryGroup, error) {
 // version 1 a group is created below the process's own. With version 2 it is created
 // beside it: a group that has processes may not have groups below it that share
 // memory out, unless it is the root.
-func memoryGroupOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (memoryGroup, bool) {
+func memoryCgroupOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (memoryCgroup, bool) {
 	for _, g := range groups {
 		if !slices.Contains(g.Controllers, "memory") {
 			continue
@@ -51,7 +51,7 @@ func memoryGroupOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (memoryGr
 		for _, m := range mounts {
 			if _, ok := m.SuperOptions["memory"]; m.FSType == "cgroup" && ok {
 				home := filepath.Join(m.MountPoint, g.Path)
-				return memoryGroup{version: 1, home: home, parent: home}, true
+				return memoryCgroup{version: 1, home: home, parent: home}, true
 			}
 		}
 	}
@@ -69,9 +69,9 @@ func memoryGroupOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (memoryGr
 				parent = filepath.Dir(home)
 			}
 			if exists(filepath.Join(parent, "cgroup.procs")) && hasMemory(parent) {
-				return memoryGroup{version: 2, home: home, parent: parent}, true
+				return memoryCgroup{version: 2, home: home, parent: parent}, true
 			}
 		}
 	}
-	return memoryGroup{}, false
+	return memoryCgroup{}, false
 }

@@ -47,7 +47,7 @@ func TestTallyGivesTheOutcomeOfRun(t *testing.T) {
 			}
 			sink := &collector{}
 			plan := measure.Plan{Primary: "op", Wait: pace.Timer, Pacer: pacer, Warmup: 100 * time.Millisecond, Duration: 2 * time.Second, Drain: 100 * time.Millisecond}
-			virtually(t, &target{op: slow}, plan, sink, func(t *testing.T, want measure.Outcome, err error) {
+			runInVirtualTime(t, &target{op: slow}, plan, sink, func(t *testing.T, want measure.Outcome, err error) {
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -20,7 +20,7 @@ import (
 // would sleep with fine system timers at once. Each of those blocks a processor
 // of the Go scheduler until it is noticed: 64 workers at 50,000/s were late by
 // 1 ms in the median.
-type tickets struct {
+type sequencer struct {
 	pacer    pace.Pacer
 	watchers int32 // the most workers that wait for the clock at once; immutable
 
@@ -32,8 +32,8 @@ type tickets struct {
 	wake     chan struct{} // capacity 1: a wake-up is kept for who is about to park
 }
 
-func newTickets(p pace.Pacer) *tickets {
-	return &tickets{
+func newSequencer(p pace.Pacer) *sequencer {
+	return &sequencer{
 		pacer:    p,
 		watchers: int32(min(runtime.GOMAXPROCS(0), runtime.NumCPU())),
 		wake:     make(chan struct{}, 1),
@@ -42,7 +42,7 @@ func newTickets(p pace.Pacer) *tickets {
 
 // draw waits for the next operation that nobody has drawn. ok is false when there
 // is none before end, or stop was closed.
-func (t *tickets) draw(w *Worker, end *atomic.Int64, stop <-chan struct{}) (n uint64, due, start time.Duration, ok bool) {
+func (t *sequencer) claim(w *Worker, end *atomic.Int64, stop <-chan struct{}) (n uint64, due, start time.Duration, ok bool) {
 	for {
 		n = t.next.Load()
 		due = t.pacer.Due(n)
@@ -71,7 +71,7 @@ func (t *tickets) draw(w *Worker, end *atomic.Int64, stop <-chan struct{}) (n ui
 
 // await passes time until due as a watcher, or parks until one is wanted; watched
 // reports which. ok is false when stop was closed.
-func (t *tickets) await(w *Worker, due time.Duration, stop <-chan struct{}) (now time.Duration, watched, ok bool) {
+func (t *sequencer) await(w *Worker, due time.Duration, stop <-chan struct{}) (now time.Duration, watched, ok bool) {
 	if t.watching.Add(1) <= t.watchers {
 		now, ok = w.until(due)
 		t.watching.Add(-1)
@@ -93,7 +93,7 @@ func (t *tickets) await(w *Worker, due time.Duration, stop <-chan struct{}) (now
 
 // replaceWatcher sees to it that somebody watches the clock while the caller
 // operates, if there is anybody; it reports whether that took time.
-func (t *tickets) replaceWatcher() bool {
+func (t *sequencer) replaceWatcher() bool {
 	if t.parked.Load() == 0 || t.watching.Load() > 0 {
 		return false
 	}
@@ -101,7 +101,7 @@ func (t *tickets) replaceWatcher() bool {
 	return true
 }
 
-func (t *tickets) wakeOne() {
+func (t *sequencer) wakeOne() {
 	select {
 	case t.wake <- struct{}{}:
 	default: // a wake-up is under way already

@@ -41,7 +41,7 @@ func diskRoom(u fsutil.DiskUsage) int64 {
 
 // toRatio is how many bytes it takes until the disk is used to a ratio, as
 // fsutil.DiskUsage.Ratio has it; 0 when it is already.
-func toRatio(u fsutil.DiskUsage, ratio float64) int64 {
+func bytesToRatio(u fsutil.DiskUsage, ratio float64) int64 {
 	used := float64(u.Total - u.Free)
 	usable := used + float64(u.Available)
 	return max(int64(math.Ceil(ratio*usable-used)), 0)
@@ -49,7 +49,7 @@ func toRatio(u fsutil.DiskUsage, ratio float64) int64 {
 
 // nameless creates a file without a name in dir: its space is free again when it is
 // closed, however the process ends.
-func nameless(dir string) (*os.File, error) {
+func unlinkedFile(dir string) (*os.File, error) {
 	f, err := os.CreateTemp(dir, "pressure-")
 	if err != nil {
 		return nil, err

@@ -36,7 +36,7 @@ type progress struct {
 	deviceStart, deviceEnd   device
 	tail                     tail
 	stages                   []stageTotals // as run.schedule
-	meanwhile                meanwhile
+	concurrentEvents         concurrentEvents
 	collections              collections
 	throttledBefore          time.Duration
 	sampled                  sampled // at the last tick
@@ -101,10 +101,10 @@ func (r *run) collect(now time.Duration, last bool) {
 	var slow []result.Outlier
 	hiccups := r.hiccup.exchange()
 	sampled := sample()
-	m := r.observeMeanwhile(hiccups.slow, sampled.machine.throttled)
+	m := r.updateConcurrentEvents(hiccups.slow, sampled.machine.throttled)
 	r.tickHiccup.Take(hiccups.ops[0][service])
 	hiccups.reset()
-	for _, w := range r.crew {
+	for _, w := range r.workers {
 		b := w.rec.exchange()
 		for i := range b.slow {
 			r.tail.add(&b.slow[i], m)
@@ -131,7 +131,7 @@ func (r *run) collect(now time.Duration, last bool) {
 	tick := r.makeTick(now, failed)
 	tick.Stages, tick.Bystanders = stages, bystanders
 	tick.System, r.sampled = sampled.since(r.sampled), sampled
-	if r.cache == nil || now-r.cacheAt >= cachePause {
+	if r.cache == nil || now-r.cacheAt >= cacheCountPeriod {
 		r.cache, r.cacheAt = pageCache(r.plan.Files), now
 	}
 	tick.System.Cache = r.cache
@@ -153,7 +153,7 @@ func (r *run) collect(now time.Duration, last bool) {
 
 // takeBuffer adds what w recorded in b to the current interval and to the sums of the run,
 // and empties b. It returns slow with the outliers of b behind.
-func (r *run) takeBuffer(w *Worker, b *buffer, m *meanwhile, slow []result.Outlier) []result.Outlier {
+func (r *run) takeBuffer(w *Worker, b *buffer, m *concurrentEvents, slow []result.Outlier) []result.Outlier {
 	for i := range b.ops {
 		r.tickOps[i].take(&b.ops[i])
 	}
@@ -164,7 +164,7 @@ func (r *run) takeBuffer(w *Worker, b *buffer, m *meanwhile, slow []result.Outli
 	r.sum.busy += b.busy
 	r.sum.dropped += b.dropped
 	r.sum.facts.add(b.facts)
-	r.sum.looked += b.looked
+	r.sum.inspected += b.inspected
 	r.sum.takenOut += b.takenOut
 	r.sum.accounted += b.accounted
 	r.sum.hasDelay = r.sum.hasDelay || b.hasDelay
@@ -175,7 +175,7 @@ func (r *run) takeBuffer(w *Worker, b *buffer, m *meanwhile, slow []result.Outli
 	return slow
 }
 
-func (r *run) outlier(w *Worker, raw *rawOutlier, m *meanwhile) result.Outlier {
+func (r *run) outlier(w *Worker, raw *rawOutlier, m *concurrentEvents) result.Outlier {
 	o := result.Outlier{
 		Op: r.plan.Primary, Worker: w.ID, Seq: raw.n,
 		StartNs: int64(raw.start - r.opened), EndNs: int64(raw.end - r.opened),
@@ -184,7 +184,7 @@ func (r *run) outlier(w *Worker, raw *rawOutlier, m *meanwhile) result.Outlier {
 		due := int64(raw.due - r.opened)
 		o.DueNs = &due
 	}
-	if raw.looked {
+	if raw.inspected {
 		own, a := int64(raw.own), &raw.account
 		op := slowOp{raw.times, rolled(raw.notes[:raw.noteCount])}
 		o.OwnNs, o.Cause = &own, m.class(&op)

@@ -13,32 +13,32 @@ import (
 )
 
 // memoryGroup is a memory control group in which others can be created.
-type memoryGroup struct {
+type memoryCgroup struct {
 	version int    // of control groups, 1 or 2
 	home    string // directory of the group that the process is in
 	parent  string // directory in which a group for it is created
 }
 
 // Names of the files of a group, by version.
-var groupFiles = map[int]struct{ limit, most, refused string }{
+var cgroupFiles = map[int]struct{ limit, peak, hits string }{
 	1: {"memory.limit_in_bytes", "memory.max_usage_in_bytes", "memory.failcnt"},
 	2: {"memory.max", "memory.peak", ""},
 }
 
-const groupPrefix = "commitlab-"
+const cgroupPrefix = "commitlab-"
 
 // confine moves a process to a new group with a limit. Its memory so far stays
 // charged to the old one; what it touches from now on, page cache included, is
 // charged to the new.
-func (g memoryGroup) confine(pid int, bytes int64) (running, error) {
+func (g memoryCgroup) confine(pid int, bytes int64) (running, error) {
 	g.removeAbandoned()
-	r := &confined{memoryGroup: g, pid: pid, bytes: bytes, dir: filepath.Join(g.parent, groupPrefix+strconv.Itoa(pid))}
+	r := &confined{memoryCgroup: g, pid: pid, bytes: bytes, dir: filepath.Join(g.parent, cgroupPrefix+strconv.Itoa(pid))}
 	if err := os.Mkdir(r.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create a memory control group: %w", err)
 	}
-	err := writeNumber(filepath.Join(r.dir, groupFiles[g.version].limit), bytes)
-	if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrPermission) && !exists(filepath.Join(r.dir, groupFiles[g.version].limit)) {
-		err = fmt.Errorf("%w: groups in %s have no memory controller", errNoGroup, g.parent)
+	err := writeNumber(filepath.Join(r.dir, cgroupFiles[g.version].limit), bytes)
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrPermission) && !exists(filepath.Join(r.dir, cgroupFiles[g.version].limit)) {
+		err = fmt.Errorf("%w: groups in %s have no memory controller", errNoCgroup, g.parent)
 	}
 	if err == nil {
 		err = writeNumber(filepath.Join(r.dir, "cgroup.procs"), int64(pid))
@@ -50,10 +50,10 @@ func (g memoryGroup) confine(pid int, bytes int64) (running, error) {
 }
 
 // removeAbandoned removes groups of processes that were killed.
-func (g memoryGroup) removeAbandoned() {
-	dirs, _ := filepath.Glob(filepath.Join(g.parent, groupPrefix+"*"))
+func (g memoryCgroup) removeAbandoned() {
+	dirs, _ := filepath.Glob(filepath.Join(g.parent, cgroupPrefix+"*"))
 	for _, dir := range dirs {
-		pid, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), groupPrefix))
+		pid, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), cgroupPrefix))
 		if err == nil && !exists(filepath.Join("/proc", strconv.Itoa(pid))) {
 			os.Remove(dir) // only works on an empty group, and is tried again next time
 		}
@@ -94,7 +94,7 @@ func readNumber(path string) (n float64, ok bool) {
 
 // confined is a process in a group of its own.
 type confined struct {
-	memoryGroup
+	memoryCgroup
 	pid   int
 	bytes int64
 	dir   string
@@ -105,12 +105,12 @@ func (r *confined) stop() (Report, error) {
 		Did:    fmt.Sprintf("a memory control group (version %d) with a limit of %s", r.version, host.Size(r.bytes)),
 		Values: map[string]float64{"limitBytes": float64(r.bytes), "version": float64(r.version)},
 	}
-	files := groupFiles[r.version]
-	if most, ok := readNumber(filepath.Join(r.dir, files.most)); ok {
-		report.Did += fmt.Sprintf("; at most %s were in use", host.Size(int64(most)))
-		report.Values["mostBytes"] = most
+	files := cgroupFiles[r.version]
+	if peak, ok := readNumber(filepath.Join(r.dir, files.peak)); ok {
+		report.Did += fmt.Sprintf("; at most %s were in use", host.Size(int64(peak)))
+		report.Values["mostBytes"] = peak
 	}
-	if n, ok := readNumber(filepath.Join(r.dir, files.refused)); ok && files.refused != "" {
+	if n, ok := readNumber(filepath.Join(r.dir, files.hits)); ok && files.hits != "" {
 		report.Did += fmt.Sprintf("; the limit was hit %.0f times", n)
 		report.Values["limitHits"] = n
 	}

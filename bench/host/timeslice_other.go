@@ -5,4 +5,4 @@ package host
 import "time"
 
 // Slice is 0: unknown on this system.
-func Slice() time.Duration { return 0 }
+func timeSlice() time.Duration { return 0 }

@@ -16,7 +16,7 @@ import (
 // 1 ms did that all the time: a goroutine that spun beside them saw 4,200 to
 // 10,100 gaps of 5 µs and more per second, and 1,400 to 2,300 since, not more than
 // without naps (2-core virtual machine with other load).
-func nap(d time.Duration) {
+func kernelSleep(d time.Duration) {
 	runtime.Gosched()
 	spec := syscall.NsecToTimespec(int64(d))
 	_ = syscall.Nanosleep(&spec, nil) // EINTR: see above

@@ -13,18 +13,18 @@ import (
 // that live as long as the run. And it keeps what the largest heap so far has taken, so that the
 // memory of the process rises with each stall of the machine that is worse than those before.
 const (
-	leftAlone   = 10 * time.Second
-	mostGarbage = 4 << 20
+	gcGracePeriod = 10 * time.Second
+	maxGarbage    = 4 << 20
 )
 
 // collectGarbage is called after each tick, with the time since the window opened.
 func collectGarbage(measured time.Duration) {
-	if measured <= leftAlone {
+	if measured <= gcGracePeriod {
 		return
 	}
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	metrics.Read(heap)
-	if heap[0].Value.Uint64() > heap[1].Value.Uint64()+mostGarbage {
+	if heap[0].Value.Uint64() > heap[1].Value.Uint64()+maxGarbage {
 		debug.FreeOSMemory()
 	}
 }
@@ -36,7 +36,7 @@ type collections struct{ debug.GCStats }
 // pauses returns when the Go runtime ended collections after oldest, with the length of both of
 // their pauses. now is the run's clock. The runtime keeps dates: they are compared with the date
 // now, since the wall clock may have been set or slewed since the run began.
-func (c *collections) pauses(oldest, now time.Duration) (all []interruption) {
+func (c *collections) pauses(oldest, now time.Duration) (all []timeRange) {
 	debug.ReadGCStats(&c.GCStats)
 	date := time.Now().Round(0)
 	for i, end := range c.PauseEnd {
@@ -44,7 +44,7 @@ func (c *collections) pauses(oldest, now time.Duration) (all []interruption) {
 		if to < oldest {
 			break // the latest come first
 		}
-		all = append(all, interruption{to - c.Pause[i], to})
+		all = append(all, timeRange{to - c.Pause[i], to})
 	}
 	return all
 }

@@ -34,7 +34,7 @@ func TestSorterOfADayIsBounded(t *testing.T) {
 			ops = spansKept
 		}
 		if now%time.Second == 0 {
-			s.disturb(disturbance{result.DestroyStep, "unlink", interruption{start, now}})
+			s.disturb(disturbance{result.DestroyStep, "unlink", timeRange{start, now}})
 			side = &inside
 		}
 		for range ops {
@@ -42,7 +42,7 @@ func TestSorterOfADayIsBounded(t *testing.T) {
 			*side++
 		}
 		s.gather(now)
-		s.judge(now - patience)
+		s.classify(now - classifyDelay)
 		if now == time.Hour {
 			afterAnHour = liveHeap()
 		}
@@ -53,7 +53,7 @@ func TestSorterOfADayIsBounded(t *testing.T) {
 		t.Error("want at most 512 KiB")
 	}
 	w.rec.span(0, 0, day+time.Hour) // has lasted through all that is forgotten
-	s.judge(day)
+	s.classify(day)
 	s.finish(day + time.Hour)
 	s.take(true)
 	var o Outcome

@@ -33,15 +33,15 @@ type heldReaders struct {
 
 const (
 	defaultHold = 2 * time.Second
-	mostReaders = 10_000
+	maxReaders  = 10_000
 )
 
 func parseHeldReaders(argument string) (source, error) {
 	count, hold, timed := strings.Cut(argument, "/")
 	p := heldReaders{hold: defaultHold}
 	var err error
-	if p.count, err = strconv.Atoi(count); err != nil || p.count < 1 || p.count > mostReaders {
-		return nil, fmt.Errorf("a number of readers from 1 to %d, and how long they hold: 8 or 8/5s", mostReaders)
+	if p.count, err = strconv.Atoi(count); err != nil || p.count < 1 || p.count > maxReaders {
+		return nil, fmt.Errorf("a number of readers from 1 to %d, and how long they hold: 8 or 8/5s", maxReaders)
 	}
 	if timed {
 		if p.hold, err = time.ParseDuration(hold); err != nil || p.hold <= 0 {
@@ -76,9 +76,9 @@ type runningReaders struct {
 	heldReaders
 	holder Holder
 
-	held, most, total, revoked, refused atomic.Int64
-	reason                              sync.Once
-	refusal                             error // why the first one was refused; guarded by reason
+	held, peak, total, revoked, failed atomic.Int64
+	firstErrOnce                       sync.Once
+	firstErr                           error // why the first one was refused; guarded by reason
 }
 
 // read holds one record after another.
@@ -87,22 +87,22 @@ func (r *runningReaders) read() {
 	for {
 		h, err := r.holder.Hold()
 		if err != nil {
-			r.refused.Add(1)
-			r.reason.Do(func() { r.refusal = err })
+			r.failed.Add(1)
+			r.firstErrOnce.Do(func() { r.firstErr = err })
 			if !r.pause(retry) {
 				return
 			}
 			continue
 		}
 		r.total.Add(1)
-		raise(&r.most, r.held.Add(1))
-		goOn := r.pause(r.hold)
+		raise(&r.peak, r.held.Add(1))
+		more := r.pause(r.hold)
 		if h.Revoked() {
 			r.revoked.Add(1)
 		}
 		h.Release()
 		r.held.Add(-1)
-		if !goOn {
+		if !more {
 			return
 		}
 	}
@@ -118,14 +118,14 @@ func (r *runningReaders) stop() (Report, error) {
 	r.end()
 	report := Report{
 		Did: fmt.Sprintf("%d readers, at most %d at a time, held %d records for %v each; %d were revoked",
-			r.count, r.most.Load(), r.total.Load(), r.hold, r.revoked.Load()),
+			r.count, r.peak.Load(), r.total.Load(), r.hold, r.revoked.Load()),
 		Values: map[string]float64{
-			"readers": float64(r.count), "mostHeld": float64(r.most.Load()),
-			"holds": float64(r.total.Load()), "revoked": float64(r.revoked.Load()), "refused": float64(r.refused.Load()),
+			"readers": float64(r.count), "mostHeld": float64(r.peak.Load()),
+			"holds": float64(r.total.Load()), "revoked": float64(r.revoked.Load()), "refused": float64(r.failed.Load()),
 		},
 	}
-	if n := r.refused.Load(); n > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("%d times there was nothing to hold: %v", n, r.refusal))
+	if n := r.failed.Load(); n > 0 {
+		report.Notes = append(report.Notes, fmt.Sprintf("%d times there was nothing to hold: %v", n, r.firstErr))
 	}
 	return report, nil
 }

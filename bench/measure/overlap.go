@@ -32,17 +32,17 @@ type span struct {
 }
 
 // interruption is one disturbance.
-type interruption struct{ start, end time.Duration }
+type timeRange struct{ start, end time.Duration }
 
 const (
 	sortPeriod = 20 * time.Millisecond
 	// patience is how long an operation waits for the end of what went on
 	// beside it.
-	patience = time.Second
+	classifyDelay = time.Second
 	// spansKept is how many operations all workers together may end in a
 	// sortPeriod, before some are left out.
-	spansKept  = 1 << 16
-	fewestKept = 1 << 10
+	spansKept    = 1 << 16
+	minSpansKept = 1 << 10
 	// batchSpans is the capacity of a batch. It is fixed, since buffers that grow and are used
 	// again would all, in a long run, reach the size of its largest burst.
 	batchSpans = 1 << 8
@@ -54,23 +54,23 @@ const (
 // sorter puts the spans of a run's workers into place. Between start and stop it
 // has a goroutine of its own.
 type sorter struct {
-	crew   []*Worker // immutable, as are the next three
-	events *Events   // nil if the target has none
-	margin time.Duration
-	names  []string
-	first  int // place of the primary operation among them, or -1
+	workers []*Worker // immutable, as are the next three
+	events  *Events   // nil if the target has none
+	margin  time.Duration
+	names   []string
+	first   int // place of the primary operation among them, or -1
 
-	mu        sync.Mutex     // guards all below
-	waiting   []batch        // oldest first
-	free      [][]span       // for batches
-	windows   []interruption // of destroy steps; margins included, ascending, apart from each other
-	near      []interruption // the same of all events, with margins on both sides
-	around    []*around
-	judged    time.Duration // operations that ended earlier have been judged
-	tick, all []sides       // by bystander: since the last tick, and altogether
-	unsorted  time.Duration
-	lost      uint64
-	past      pastWindows
+	mu              sync.Mutex  // guards all below
+	waiting         []batch     // oldest first
+	free            [][]span    // for batches
+	windows         []timeRange // of destroy steps; margins included, ascending, apart from each other
+	near            []timeRange // the same of all events, with margins on both sides
+	eventPhases     []*eventPhases
+	classifiedUntil time.Duration  // operations that ended earlier have been judged
+	tick, all       []overlapDists // by bystander: since the last tick, and altogether
+	unsorted        time.Duration
+	lost            uint64
+	past            pastWindows
 }
 
 // pastWindows is the sum of the windows that a sorter has forgotten.
@@ -80,7 +80,7 @@ type pastWindows struct {
 	end   time.Duration // of the last one
 }
 
-func (p *pastWindows) add(windows []interruption) {
+func (p *pastWindows) add(windows []timeRange) {
 	for _, w := range windows {
 		if p.count > 0 {
 			w.start = max(w.start, p.end) // a long step may reach back into forgotten ones
@@ -96,19 +96,19 @@ type batch struct {
 }
 
 // around is what operations of the primary kind did around the disturbances of one name.
-type around struct {
+type eventPhases struct {
 	name   string
-	times  []interruption // ascending, apart from each other
+	times  []timeRange // ascending, apart from each other
 	phases [len(result.Phases)]hist.Dist
 }
 
 // sides are the two distributions of one bystander.
-type sides struct{ inside, outside hist.Dist }
+type overlapDists struct{ inside, outside hist.Dist }
 
-func newSorter(crew []*Worker, events *Events, plan Plan) *sorter {
+func newSorter(workers []*Worker, events *Events, plan Plan) *sorter {
 	s := &sorter{
-		crew: crew, events: events, margin: plan.Margin, names: plan.Bystanders, first: slices.Index(plan.Bystanders, plan.Primary),
-		tick: make([]sides, len(plan.Bystanders)), all: make([]sides, len(plan.Bystanders)),
+		workers: workers, events: events, margin: plan.Margin, names: plan.Bystanders, first: slices.Index(plan.Bystanders, plan.Primary),
+		tick: make([]overlapDists, len(plan.Bystanders)), all: make([]overlapDists, len(plan.Bystanders)),
 	}
 	for i := range s.all {
 		s.all[i].inside.Prefault()
@@ -128,7 +128,7 @@ func (s *sorter) run(now func() time.Duration, stop <-chan struct{}) {
 		case <-ticker.C:
 			t := now()
 			s.gather(t)
-			s.judge(t - patience)
+			s.classify(t - classifyDelay)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func (s *sorter) gather(now time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.beginBatch(now)
-	for _, w := range s.crew {
+	for _, w := range s.workers {
 		taken := w.rec.exchangeSpans()
 		s.keep(taken.spans)
 		s.lost += taken.lost
@@ -181,28 +181,28 @@ func (s *sorter) keep(spans []span) {
 // disturb adds a disturbance. The caller holds mu.
 func (s *sorter) disturb(d disturbance) {
 	if d.cause == result.DestroyStep {
-		if d.start < s.judged {
-			s.unsorted += min(d.end, s.judged) - d.start
+		if d.start < s.classifiedUntil {
+			s.unsorted += min(d.end, s.classifiedUntil) - d.start
 		}
-		s.windows = join(s.windows, interruption{d.start, d.end + s.margin})
+		s.windows = join(s.windows, timeRange{d.start, d.end + s.margin})
 	}
 	if s.first < 0 {
 		return
 	}
-	s.near = join(s.near, interruption{d.start - s.margin, d.end + s.margin})
-	i := slices.IndexFunc(s.around, func(e *around) bool { return e.name == d.name })
+	s.near = join(s.near, timeRange{d.start - s.margin, d.end + s.margin})
+	i := slices.IndexFunc(s.eventPhases, func(e *eventPhases) bool { return e.name == d.name })
 	if i < 0 {
-		i = len(s.around)
-		s.around = append(s.around, &around{name: d.name})
+		i = len(s.eventPhases)
+		s.eventPhases = append(s.eventPhases, &eventPhases{name: d.name})
 		for phase := range result.Phases {
-			s.around[i].phases[phase].Prefault()
+			s.eventPhases[i].phases[phase].Prefault()
 		}
 	}
-	s.around[i].times = join(s.around[i].times, d.interruption)
+	s.eventPhases[i].times = join(s.eventPhases[i].times, d.timeRange)
 }
 
 // join adds an interruption to ascending ones and joins those that touch.
-func join(all []interruption, d interruption) []interruption {
+func join(all []timeRange, d timeRange) []timeRange {
 	first := after(all, d.start)
 	last := first
 	for last < len(all) && all[last].start <= d.end {
@@ -213,12 +213,12 @@ func join(all []interruption, d interruption) []interruption {
 }
 
 // after returns the place of the first of ascending interruptions that does not end before t.
-func after(all []interruption, t time.Duration) int {
+func after(all []timeRange, t time.Duration) int {
 	return sort.Search(len(all), func(i int) bool { return all[i].end >= t })
 }
 
 // judge sorts the operations of batches taken up to a time.
-func (s *sorter) judge(until time.Duration) {
+func (s *sorter) classify(until time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	done := 0
@@ -240,7 +240,7 @@ func (s *sorter) judge(until time.Duration) {
 		if len(s.free) <= len(s.waiting)/8 { // enough for some periods, and not all that a burst took
 			s.free = append(s.free, b.spans[:0])
 		}
-		s.judged = b.until
+		s.classifiedUntil = b.until
 		done++
 	}
 	s.waiting = slices.Delete(s.waiting, 0, done)
@@ -249,23 +249,23 @@ func (s *sorter) judge(until time.Duration) {
 
 // forget drops the disturbances that no operation will be compared with. The caller holds mu.
 func (s *sorter) forget() {
-	old := func(all []interruption) int { return max(after(all, s.judged)-disturbancesKept, 0) }
+	old := func(all []timeRange) int { return max(after(all, s.classifiedUntil)-disturbancesKept, 0) }
 	s.past.add(s.windows[:old(s.windows)])
 	s.windows = slices.Delete(s.windows, 0, old(s.windows))
 	s.near = slices.Delete(s.near, 0, old(s.near))
-	for _, e := range s.around {
+	for _, e := range s.eventPhases {
 		e.times = slices.Delete(e.times, 0, old(e.times))
 	}
 }
 
-func (op span) overlaps(all []interruption) bool {
+func (op span) overlaps(all []timeRange) bool {
 	i := after(all, op.start)
 	return i < len(all) && all[i].start <= op.end
 }
 
 // recordAround records an operation in its phase of the events of each name.
 func (s *sorter) recordAround(op span) {
-	for _, e := range s.around {
+	for _, e := range s.eventPhases {
 		next := after(e.times, op.start)
 		var phase result.Phase
 		switch {
@@ -285,7 +285,7 @@ func (s *sorter) recordAround(op span) {
 // finish judges everything that is left; no operation is recorded any more.
 func (s *sorter) finish(now time.Duration) {
 	s.gather(now)
-	s.judge(now)
+	s.classify(now)
 }
 
 // take returns what was judged since the last call, as operations of a tick. What came around
@@ -305,7 +305,7 @@ func (s *sorter) take(last bool) []result.OpTimes {
 	if !last {
 		return ticks
 	}
-	for _, e := range s.around {
+	for _, e := range s.eventPhases {
 		for i, phase := range result.Phases {
 			ticks = append(ticks, result.OpTimes{Name: result.AroundOp(s.names[s.first], phase, e.name), Service: e.phases[i].Clone()})
 		}
@@ -314,7 +314,7 @@ func (s *sorter) take(last bool) []result.OpTimes {
 }
 
 // times is a copy of the two distributions of an operation.
-func (v *sides) times(op string) []result.OpTimes {
+func (v *overlapDists) times(op string) []result.OpTimes {
 	return []result.OpTimes{
 		{Name: result.InsideOp(op), Service: v.inside.Clone()},
 		{Name: result.OutsideOp(op), Service: v.outside.Clone()},

@@ -22,9 +22,9 @@ type fsyncStorm struct {
 }
 
 const (
-	syncBlock = 4 << 10
-	syncSpan  = 1 << 20 // the blocks of its file are written again and again
-	mostSyncs = 1e6
+	syncBlock   = 4 << 10
+	syncSpan    = 1 << 20 // the blocks of its file are written again and again
+	maxSyncRate = 1e6
 )
 
 func parseFsyncStorm(argument string) (source, error) {
@@ -33,7 +33,7 @@ func parseFsyncStorm(argument string) (source, error) {
 	}
 	rate, ok := strings.CutSuffix(argument, "/s")
 	n, err := strconv.ParseFloat(rate, 64)
-	if err != nil || !ok || !(n > 0 && n <= mostSyncs) {
+	if err != nil || !ok || !(n > 0 && n <= maxSyncRate) {
 		return nil, errors.New("a rate such as 100/s, or max")
 	}
 	return fsyncStorm{perSecond: n}, nil
@@ -42,7 +42,7 @@ func parseFsyncStorm(argument string) (source, error) {
 func (fsyncStorm) missing(Env) string { return "" }
 
 func (p fsyncStorm) start(_ context.Context, env Env) (_ running, err error) {
-	if p.file, err = nameless(env.Dir); err != nil {
+	if p.file, err = unlinkedFile(env.Dir); err != nil {
 		return nil, err
 	}
 	p.loop = newLoop()

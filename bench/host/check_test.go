@@ -37,7 +37,7 @@ func TestQuietMachineHasNoFindings(t *testing.T) {
 func TestWhatSpoilsResultsIsFound(t *testing.T) {
 	for _, c := range []struct {
 		name     string
-		spoil    func(f *Facts)
+		change   func(f *Facts)
 		severity Severity
 		what     string // in the finding's What
 	}{
@@ -89,7 +89,7 @@ func TestWhatSpoilsResultsIsFound(t *testing.T) {
 		{"data=journal", func(f *Facts) { f.Dir.MountOptions = "data=journal,rw" }, Warning, "data=journal"},
 	} {
 		f := quiet()
-		c.spoil(&f)
+		c.change(&f)
 		found := check(f)
 		if len(found) != 1 {
 			t.Errorf("%s: %d findings, want 1: %+v", c.name, len(found), found)

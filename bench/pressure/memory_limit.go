@@ -15,18 +15,18 @@ import (
 type memoryLimit struct{ bytes int64 }
 
 // leastLimit is what a load generator with one worker and small files needs to live.
-const leastLimit = 64 * mib
+const minMemoryLimit = 64 * mib
 
 func parseMemoryLimit(argument string) (source, error) {
 	n, err := workload.ParseBytes(argument)
-	if err != nil || n < leastLimit {
-		return nil, fmt.Errorf("a size of %s or more, such as 2GiB", host.Size(leastLimit))
+	if err != nil || n < minMemoryLimit {
+		return nil, fmt.Errorf("a size of %s or more, such as 2GiB", host.Size(minMemoryLimit))
 	}
 	return memoryLimit{n}, nil
 }
 
 func (p memoryLimit) missing(env Env) string {
-	_, err := ownMemoryGroup()
+	_, err := ownMemoryCgroup()
 	if err == nil {
 		return ""
 	}
@@ -40,19 +40,19 @@ func (p memoryLimit) missing(env Env) string {
 }
 
 func (p memoryLimit) start(ctx context.Context, env Env) (running, error) {
-	group, err := ownMemoryGroup()
+	group, err := ownMemoryCgroup()
 	if err != nil {
-		return p.instead(ctx, env, err)
+		return p.fallBack(ctx, env, err)
 	}
 	r, err := group.confine(os.Getpid(), p.bytes)
-	if errors.Is(err, os.ErrPermission) || errors.Is(err, errNoGroup) {
-		return p.instead(ctx, env, err)
+	if errors.Is(err, os.ErrPermission) || errors.Is(err, errNoCgroup) {
+		return p.fallBack(ctx, env, err)
 	}
 	return r, err
 }
 
 // errNoGroup: no memory control group can be used.
-var errNoGroup = errors.New("no memory control group can be created")
+var errNoCgroup = errors.New("no memory control group can be created")
 
 // ballast leaves as much memory as the limit would.
 func (p memoryLimit) ballast() (ballast, error) {
@@ -64,7 +64,7 @@ func (p memoryLimit) ballast() (ballast, error) {
 }
 
 // instead puts ballast in the place of a limit, with a note in its report.
-func (p memoryLimit) instead(ctx context.Context, env Env, why error) (running, error) {
+func (p memoryLimit) fallBack(ctx context.Context, env Env, why error) (running, error) {
 	b, err := p.ballast()
 	if err != nil {
 		return nil, errors.Join(why, err)
@@ -73,16 +73,16 @@ func (p memoryLimit) instead(ctx context.Context, env Env, why error) (running, 
 	if err != nil {
 		return r, errors.Join(why, err)
 	}
-	return &insteadOf{r, fmt.Sprintf("no memory limit: %v; ballast was put in its place, which also takes memory from others", why)}, nil
+	return &fallback{r, fmt.Sprintf("no memory limit: %v; ballast was put in its place, which also takes memory from others", why)}, nil
 }
 
 // insteadOf is another kind of pressure than was asked for.
-type insteadOf struct {
+type fallback struct {
 	running
 	note string
 }
 
-func (r *insteadOf) stop() (Report, error) {
+func (r *fallback) stop() (Report, error) {
 	report, err := r.running.stop()
 	report.Notes = append([]string{r.note}, report.Notes...)
 	return report, err

@@ -17,7 +17,7 @@ import (
 type pageWriter struct {
 	bytesPerSecond int64
 	file           *os.File
-	most           int64 // bytes of the file before it is dropped
+	maxBytes       int64 // bytes of the file before it is dropped
 	*loop
 
 	// Of the goroutine until it has ended.
@@ -26,16 +26,16 @@ type pageWriter struct {
 
 const (
 	// fewestBytes per second are written at least, mostBytes are on the disk at a time.
-	fewestBytes = 1 << 16
-	mostBytes   = 512 * mib
-	writeBlock  = 256 << 10
-	writePause  = 5 * time.Millisecond
+	minWriteRate       = 1 << 16
+	maxWriterFileBytes = 512 * mib
+	writeBlock         = 256 << 10
+	writePause         = 5 * time.Millisecond
 )
 
 func parsePageWriter(argument string) (source, error) {
 	rate, perSecond := strings.CutSuffix(argument, "/s")
 	n, err := workload.ParseBytes(rate)
-	if err != nil || !perSecond || n < fewestBytes {
+	if err != nil || !perSecond || n < minWriteRate {
 		return nil, errors.New("a rate of 64KiB/s or more, such as 200MB/s")
 	}
 	return pageWriter{bytesPerSecond: n}, nil
@@ -48,10 +48,10 @@ func (p pageWriter) start(_ context.Context, env Env) (running, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.most = min(mostBytes, diskRoom(usage)/2); p.most < writeBlock {
+	if p.maxBytes = min(maxWriterFileBytes, diskRoom(usage)/2); p.maxBytes < writeBlock {
 		return nil, fmt.Errorf("no room: %s are available in %s, of which %s are kept", host.Size(int64(usage.Available)), env.Dir, host.Size(diskReserve(usage)))
 	}
-	if p.file, err = nameless(env.Dir); err != nil {
+	if p.file, err = unlinkedFile(env.Dir); err != nil {
 		return nil, err
 	}
 	p.loop = newLoop()
@@ -68,7 +68,7 @@ func (r *pageWriter) write() {
 	for at := int64(0); r.pause(writePause); {
 		due := int64(time.Since(r.begun).Seconds() * float64(r.bytesPerSecond))
 		for r.written < due && r.pause(0) {
-			if at+writeBlock > r.most {
+			if at+writeBlock > r.maxBytes {
 				r.drop(&at)
 			}
 			n, err := r.file.WriteAt(block, at)
@@ -97,7 +97,7 @@ func (r *pageWriter) stop() (Report, error) {
 	perSecond := float64(r.written) / took.Seconds()
 	return Report{
 		Did: fmt.Sprintf("%s written in %.1f s: %.1f MB/s of %.1f asked for, in a file of at most %s that was dropped %d times",
-			host.Size(r.written), took.Seconds(), perSecond/1e6, float64(r.bytesPerSecond)/1e6, host.Size(r.most), r.drops),
+			host.Size(r.written), took.Seconds(), perSecond/1e6, float64(r.bytesPerSecond)/1e6, host.Size(r.maxBytes), r.drops),
 		Values: map[string]float64{"writtenBytes": float64(r.written), "bytesPerSecond": perSecond, "drops": float64(r.drops), "seconds": took.Seconds()},
 		Notes:  r.notes(),
 	}, r.file.Close()

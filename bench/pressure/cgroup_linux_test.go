@@ -36,16 +36,16 @@ func TestMemoryGroupIsFoundInBothVersions(t *testing.T) {
 	must(os.WriteFile(filepath.Join(root, "two/cgroup.subtree_control"), []byte("cpu\n"), 0o644))
 	one, two := mounted("cgroup", "/cg/memory", "rw", "memory"), mounted("cgroup2", filepath.Join(root, "two"))
 
-	g, ok := memoryGroupOf([]procfs.Cgroup{{Controllers: []string{"cpu"}, Path: "/a"}, {Controllers: []string{"memory"}, Path: "/box"}},
+	g, ok := memoryCgroupOf([]procfs.Cgroup{{Controllers: []string{"cpu"}, Path: "/a"}, {Controllers: []string{"memory"}, Path: "/box"}},
 		[]*procfs.MountInfo{mounted("cgroup", "/cg/cpu", "cpu"), one, two})
-	if !ok || g != (memoryGroup{1, "/cg/memory/box", "/cg/memory/box"}) {
+	if !ok || g != (memoryCgroup{1, "/cg/memory/box", "/cg/memory/box"}) {
 		t.Errorf("version 1: %+v, %v", g, ok)
 	}
-	g, ok = memoryGroupOf([]procfs.Cgroup{{Path: "/slice/unit"}}, []*procfs.MountInfo{two})
+	g, ok = memoryCgroupOf([]procfs.Cgroup{{Path: "/slice/unit"}}, []*procfs.MountInfo{two})
 	if !ok || g.version != 2 || g.parent != filepath.Join(root, "two/slice") || g.home != filepath.Join(root, "two/slice/unit") {
 		t.Errorf("version 2: %+v, %v; want a group beside the own one", g, ok)
 	}
-	if g, ok = memoryGroupOf([]procfs.Cgroup{{Path: "/slice"}}, []*procfs.MountInfo{two}); ok {
+	if g, ok = memoryCgroupOf([]procfs.Cgroup{{Path: "/slice"}}, []*procfs.MountInfo{two}); ok {
 		t.Errorf("a parent without the memory controller is taken: %+v", g)
 	}
 }
@@ -75,18 +75,18 @@ func TestMemoryLimitConfinesAndLetsGo(t *testing.T) {
 	pid := process.Process.Pid
 
 	// Left by a process that was killed: no such number can exist.
-	abandoned := filepath.Join(home, groupPrefix+"2147483647")
+	abandoned := filepath.Join(home, cgroupPrefix+"2147483647")
 	if err := os.Mkdir(abandoned, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	r, err := memoryGroup{version: 1, home: home, parent: home}.confine(pid, gib)
+	r, err := memoryCgroup{version: 1, home: home, parent: home}.confine(pid, gib)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if exists(abandoned) {
 		t.Error("the group of a killed process is still there")
 	}
-	group := filepath.Join(home, groupPrefix+strconv.Itoa(pid))
+	group := filepath.Join(home, cgroupPrefix+strconv.Itoa(pid))
 	if n, ok := readNumber(filepath.Join(group, "memory.limit_in_bytes")); !ok || n != gib {
 		t.Errorf("the limit is %v, %v; want 1 GiB", n, ok)
 	}
@@ -124,7 +124,7 @@ func TestBallastTakesThePlaceOfALimit(t *testing.T) {
 		t.Skipf("needs to know free memory: %v", err)
 	}
 	p := memoryLimit{bytes: m.available + gib} // nothing to take: 1 byte
-	r, err := p.instead(t.Context(), Env{}, errNoGroup)
+	r, err := p.fallBack(t.Context(), Env{}, errNoCgroup)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,10 +134,10 @@ func TestBallastTakesThePlaceOfALimit(t *testing.T) {
 	}
 	// A directory that is no control group: its files are missing.
 	dir := t.TempDir()
-	if _, err := (memoryGroup{version: 2, home: dir, parent: dir}).confine(os.Getpid(), gib); !errors.Is(err, errNoGroup) {
+	if _, err := (memoryCgroup{version: 2, home: dir, parent: dir}).confine(os.Getpid(), gib); !errors.Is(err, errNoCgroup) {
 		t.Errorf("confine in a directory that is no group: %v", err)
 	}
-	if left := leftIn(t, dir); len(left) > 0 {
+	if left := listDir(t, dir); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
 }

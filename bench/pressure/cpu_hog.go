@@ -20,12 +20,12 @@ type cpuHog struct {
 	processes []*exec.Cmd
 }
 
-const mostHogs = 1024
+const maxHogs = 1024
 
 func parseCPUHog(argument string) (source, error) {
 	n, err := strconv.Atoi(argument)
-	if err != nil || n < 1 || n > mostHogs {
-		return nil, fmt.Errorf("a number of processes from 1 to %d", mostHogs)
+	if err != nil || n < 1 || n > maxHogs {
+		return nil, fmt.Errorf("a number of processes from 1 to %d", maxHogs)
 	}
 	return cpuHog{count: n}, nil
 }
