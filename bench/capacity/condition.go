@@ -11,13 +11,15 @@ import (
 	"commitlab/bench/stat"
 )
 
-// Condition is what a run must meet: a latency below a bound, with its load delivered.
+// Condition is the requirement that a benchmark run must meet: a latency metric stays below a
+// bound, and the requested load is delivered.
 type Condition struct {
 	Metric result.Metric
 	Below  time.Duration
 }
 
-// parseCondition reads append.sojourn.p99<1ms. A metric without an operation is one of op.
+// parseCondition parses a condition such as append.sojourn.p99<1ms. If the metric does not include
+// an operation name, op is used.
 func parseCondition(text, op string) (Condition, error) {
 	name, bound, _ := strings.Cut(strings.ReplaceAll(text, " ", ""), "<")
 	if kind, _, _ := strings.Cut(name, "."); slices.Contains(result.Kinds[:], result.Kind(kind)) {
@@ -26,15 +28,15 @@ func parseCondition(text, op string) (Condition, error) {
 	m, metricErr := result.ParseMetric(name)
 	below, boundErr := time.ParseDuration(bound)
 	if metricErr != nil || boundErr != nil || m.Op == "" || m.Statistic == "" || below <= 0 {
-		return Condition{}, fmt.Errorf("condition: got %q, want a latency below a time, such as 'sojourn.p99<1ms'", text)
+		return Condition{}, fmt.Errorf("invalid condition %q: want a latency metric and an upper bound, such as 'sojourn.p99<1ms'", text)
 	}
 	return Condition{m, below}, nil
 }
 
 func (c Condition) String() string { return fmt.Sprintf("%s<%s", c.Metric, c.Below) }
 
-// leastRate is the rate at which a window has enough operations for the percentile, and at
-// least ten per second.
+// minRate returns the lowest rate, in operations per second, at which the measurement window has
+// enough samples for the condition's percentile. It returns at least 10.
 func (c Condition) minRate(window time.Duration) float64 {
 	need := 1.0
 	for _, p := range result.Percentiles {
@@ -45,16 +47,16 @@ func (c Condition) minRate(window time.Duration) float64 {
 	return max(math.Ceil(need/window.Seconds()), 10)
 }
 
-// delivered is the share of the operations that must end within the window. The rest allows for
-// a stall of the machine just before its end.
+// minDelivered is the fraction of the scheduled operations that must complete within the
+// measurement window. The margin tolerates a machine stall just before the window ends.
 const minDelivered = 0.9
 
-// judge returns the outcome of a run at a rate. It is an error if operations ended and the run
-// lacks the metric.
+// evaluate checks whether a run at the given rate met the condition. It returns an error if the run
+// completed operations but did not record the condition's metric.
 func (c Condition) evaluate(rate float64, s result.Summary) (Probe, error) {
 	ns, ok := s.Figure(c.Metric)
 	if !ok && s.Done > 0 {
-		return Probe{}, fmt.Errorf("the run of %s has no %s", s.Config, c.Metric)
+		return Probe{}, fmt.Errorf("the run of configuration %s did not record the metric %s", s.Config, c.Metric)
 	}
 	below := ok && ns < float64(c.Below)
 	onSchedule := s.Status == result.OK && s.NeverSent == 0 && float64(s.Done) >= minDelivered*float64(s.Due)

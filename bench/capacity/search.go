@@ -5,55 +5,58 @@ import (
 	"slices"
 )
 
-// Probe is the outcome of one run.
+// Probe is the outcome of one benchmark run in a capacity search.
 type Probe struct {
 	Rate float64 `json:"rate_per_s"`
 	Met  bool    `json:"met"`
-	// LatencyNs is the figure that the condition bounds; 0 if no operation ended.
+	// LatencyNs is the measured value of the condition's metric, or 0 if no operation completed.
 	LatencyNs float64 `json:"latency_ns"`
-	// Behind marks a run that missed only because its load was not delivered in time.
+	// Lagging is true if the run met the latency bound but did not deliver its load on schedule.
 	Lagging bool `json:"behind,omitempty"`
 }
 
-// Range is where a search looks, in operations per second, and how closely.
+// Range gives the first and the highest rate of a search, in operations per second, and its
+// precision.
 type Range struct {
 	First, Max float64
-	// Resolution is the ratio of the ends at which bisection stops, and the first move of an end.
-	// One that is finer than the noise costs runs and gains little.
+	// Resolution is the ratio of the upper to the lower limit at which bisection stops. It is also
+	// the first step by which a rejected limit moves. A resolution finer than the noise takes more
+	// runs and gains little.
 	Resolution float64
 }
 
-// search chooses the rates for one configuration, in operations per second. It is a pure
-// function of the probes that it has observed.
+// search chooses the rates to try for one configuration, in operations per second. Its choices
+// depend only on the probes observed so far.
 type search struct {
 	Range
 	minRate    float64
 	probes     []Probe
-	low, high  end
+	low, high  limit
 	confirming bool
 }
 
-// end is one end of the interval, with a sequential test of whether most runs at its rate agree
-// with it: meet the condition at the low end, miss it at the high end.
-type end struct {
-	rate  float64 // 0 before there is a candidate, and after the last one in the range has failed
-	step  float64 // factor of its next move
-	score int     // at this rate
+// limit is the lower or upper limit of the capacity interval. It holds the state of a sequential
+// test of whether most runs at its rate agree with it, that is, meet the condition at the lower
+// limit or miss it at the upper limit.
+type limit struct {
+	rate  float64 // 0 if there is no candidate yet, or none is left in the range
+	step  float64 // factor applied to rate when the limit is rejected
+	score int     // test score at the current rate
 }
 
 const (
-	// A run that agrees with an end scores 1, any other -penalty. Where at most half of the
-	// runs agree, 1.839^score is a supermartingale, so that the score ever reaches proof with a
-	// probability of at most 1.839^-5 < 1/21 (Ville's inequality).
+	// A run that agrees with a limit adds 1 to its score, and any other run subtracts penalty. If
+	// at most half of the runs agree, 1.839^score is a supermartingale, so the probability that the
+	// score ever reaches threshold is at most 1.839^-5 < 1/21 (Ville's inequality).
 	penalty   = 3
 	threshold = 5
 )
 
 func newSearch(minRate float64, r Range) *search {
-	return &search{Range: r, minRate: minRate, low: end{step: 1 / r.Resolution}, high: end{step: r.Resolution}}
+	return &search{Range: r, minRate: minRate, low: limit{step: 1 / r.Resolution}, high: limit{step: r.Resolution}}
 }
 
-// next returns the rate of the next run; ok is false when the search has ended.
+// next returns the rate for the next run; ok is false when the search has finished.
 func (s *search) next() (rate float64, ok bool) {
 	switch {
 	case s.confirming:
@@ -73,15 +76,15 @@ func (s *search) next() (rate float64, ok bool) {
 
 func (s *search) inRange(rate float64) float64 { return min(max(math.Round(rate), s.minRate), s.Max) }
 
-// turn returns the end that the next run is to confirm.
-func (s *search) turn() *end {
+// turn returns the limit that the next run should test.
+func (s *search) turn() *limit {
 	if s.low.pending() && (len(s.probes)%2 == 0 || !s.high.pending()) {
 		return &s.low
 	}
 	return &s.high
 }
 
-// observe takes the outcome of a run at the rate that next returned.
+// observe records the outcome of a run at the rate that next returned.
 func (s *search) observe(p Probe) {
 	agrees := &s.high
 	if p.Met {
@@ -91,7 +94,8 @@ func (s *search) observe(p Probe) {
 	case !s.confirming:
 		agrees.rate = p.Rate
 		narrow := s.high.rate > 0 && s.high.rate <= max(s.low.rate*s.Resolution, s.low.rate+1)
-		if s.low.rate == s.Max || s.high.rate == s.minRate { // one run does not prove that there is no other end
+		// Confirm both limits at the edge of the range.
+		if s.low.rate == s.Max || s.high.rate == s.minRate {
 			s.low.rate, s.high.rate, narrow = p.Rate, p.Rate, true
 		}
 		s.confirming = narrow
@@ -105,19 +109,20 @@ func (s *search) observe(p Probe) {
 	s.probes = append(s.probes, p)
 }
 
-// widen moves an end outwards and begins its test anew. At the edge of the range it gives up.
-func (s *search) widen(e *end) {
+// widen moves a rejected limit outward and restarts its test. If the limit is already at the edge
+// of the search range, widen sets its rate to 0.
+func (s *search) widen(e *limit) {
 	rate := s.inRange(e.rate * e.step)
 	if rate == e.rate {
 		rate = 0
 	}
-	*e = end{rate: rate, step: min(max(e.step*e.step, 0.5), 2)}
+	*e = limit{rate: rate, step: min(max(e.step*e.step, 0.5), 2)}
 }
 
-func (e end) pending() bool { return e.rate > 0 && e.score < threshold }
+func (e limit) pending() bool { return e.rate > 0 && e.score < threshold }
 
-// confirmed returns the rate of the end, or 0 if it is not confirmed.
-func (e end) confirmed() float64 {
+// confirmed returns the rate of the limit, or 0 if the limit has not been confirmed.
+func (e limit) confirmed() float64 {
 	if e.pending() {
 		return 0
 	}
@@ -127,14 +132,15 @@ func (e end) confirmed() float64 {
 // Answer is the capacity of one configuration, in operations per second.
 type Answer struct {
 	Config string `json:"config"`
-	// Rate is the estimate; 0 unless both ends are confirmed.
+	// Rate is the estimated capacity. It is 0 unless both Low and High are confirmed.
 	Rate float64 `json:"rate_per_s,omitempty"`
-	// Most runs at Low meet the condition, and most at High miss it; 0 if no such rate is confirmed.
+	// Low is a rate at which most runs meet the condition, and High is a rate at which most runs
+	// miss it. Each is 0 if no such rate was confirmed.
 	Low  float64 `json:"low_per_s,omitempty"`
 	High float64 `json:"high_per_s,omitempty"`
-	// Ended is false for a search that was cut short.
+	// Ended is false if the search was stopped before it finished.
 	Ended  bool    `json:"ended"`
-	Probes []Probe `json:"probes"` // in the order of their runs
+	Probes []Probe `json:"probes"` // in the order run
 }
 
 func (s *search) answer(config string) Answer {
@@ -143,7 +149,8 @@ func (s *search) answer(config string) Answer {
 	if a.Low == 0 || a.High == 0 {
 		return a
 	}
-	// The estimate has as many runs that missed below it as runs that met above it.
+	// Estimate the capacity as the rate at which the number of runs that missed at lower rates
+	// equals the number that met the condition at higher rates.
 	var rates []float64
 	met := 0
 	for _, p := range s.probes {

@@ -8,7 +8,7 @@ import (
 	"commitlab/bench/stat"
 )
 
-// find runs a search from 100 to 10 million per second to its end.
+// find runs a complete search over the rates from 100 to 10 million per second.
 func find(t *testing.T, meets func(rate float64) bool) Answer {
 	t.Helper()
 	s := newSearch(100, Range{1e5, 1e7, 1.2})
@@ -21,14 +21,14 @@ func find(t *testing.T, meets func(rate float64) bool) Answer {
 	return s.answer("")
 }
 
-// Goal: the interval holds the capacity, and noise makes it wider instead of wrong. Method:
-// targets whose capacity varies from run to run (log-normal), some with runs whose outcome is
-// reversed at any rate.
-func TestIntervalHoldsTheCapacityOfNoisyTargets(t *testing.T) {
+// The interval must contain the true capacity, and noise must make it wider, not wrong. The
+// simulated targets have a log-normal capacity that varies from run to run, and some also give the
+// opposite outcome in a fraction of their runs.
+func TestSearch_IntervalContainsTheCapacityOfNoisyTargets(t *testing.T) {
 	for _, c := range []struct {
 		name                  string
 		sigma, reversed       float64
-		coverage, width, runs float64 // at least; medians at most
+		coverage, width, runs float64 // minimum coverage; maximum median width and run count
 	}{
 		{"exact", 0, 0, 1, 1.2, 17},
 		{"quiet", 0.05, 0, 0.95, 1.5, 20},
@@ -54,13 +54,13 @@ func TestIntervalHoldsTheCapacityOfNoisyTargets(t *testing.T) {
 		coverage, width, n, off := held/trials, stat.Median(widths), stat.Median(runs), stat.Median(errs)
 		t.Logf("%s: coverage %.3f, width ×%.2f, %.0f runs, estimate off by %.2f", c.name, coverage, width, n, off)
 		if coverage < c.coverage || width > c.width || n > c.runs || off > 0.06+c.sigma/2 {
-			t.Errorf("want %+v, and a nearer estimate than one run gives", c)
+			t.Errorf("want %+v, and an estimate more accurate than a single run", c)
 		}
 	}
 }
 
-// Goal: the stated error rate holds in the worst case, where a run is a coin toss.
-func TestCoinTossesSeldomConfirmAnEnd(t *testing.T) {
+// The documented error rate must hold in the worst case, in which each run is a coin toss.
+func TestSearch_RandomOutcomesRarelyConfirmALimit(t *testing.T) {
 	const trials = 10_000
 	random := rand.New(rand.NewPCG(3, 4))
 	confirmed := 0
@@ -74,11 +74,11 @@ func TestCoinTossesSeldomConfirmAnEnd(t *testing.T) {
 		}
 	}
 	if confirmed == 0 || confirmed >= trials/20 {
-		t.Errorf("%d of %d attempts confirmed it, want some and less than one in 20", confirmed, trials)
+		t.Errorf("%d of %d attempts confirmed the lower limit, want more than none and fewer than 1 in 20", confirmed, trials)
 	}
 }
 
-func TestCapacityOutsideOfTheRangeLeavesAnEndOpen(t *testing.T) {
+func TestSearch_CapacityOutOfRangeLeavesOneLimitUnconfirmed(t *testing.T) {
 	for meets, want := range map[bool][3]float64{true: {1e7, 0, 0}, false: {0, 0, 100}} {
 		a := find(t, func(float64) bool { return meets })
 		if got := [3]float64{a.Low, a.Rate, a.High}; got != want || !a.Ended {

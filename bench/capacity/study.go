@@ -12,26 +12,27 @@ import (
 	"commitlab/bench/study"
 )
 
-// Study is the searches of all configurations of a study file. Its caller runs what Round
-// returns and passes the result to Observe, until there is no further round.
+// Study holds a capacity search for each configuration of a study file. The caller runs the study
+// that Round returns and passes the results to Observe, until Round reports that all searches have
+// finished.
 type Study struct {
 	Condition Condition
-	Window    time.Duration // of each run
-	Min, Max  float64       // the range of rates, per second
+	Window    time.Duration // measurement window of each run
+	Min, Max  float64       // range of rates, in operations per second
 
 	spec     study.Spec
-	searches []*search // as spec.Configs
-	rounds   int       // observed
+	searches []*search // parallel to spec.Configs
+	rounds   int       // number of completed rounds
 }
 
-// New begins the searches of all configurations within a range. The spec has one scenario and
-// a duration. Its rate, blocks, primary metrics, ratios and control are not used.
+// New starts a search within r for each configuration in spec. The spec must have exactly one
+// scenario and a duration. Its rate, blocks, primary metrics, ratios and control are ignored.
 func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	if !(r.Resolution >= 1.1 && r.Resolution <= 2) {
 		return nil, fmt.Errorf("resolution is %g, want a ratio from 1.1 to 2", r.Resolution)
 	}
 	if len(spec.Scenarios) != 1 || len(spec.Configs) == 0 || len(spec.Factors) > 0 {
-		return nil, fmt.Errorf("got %d scenarios, %d configurations and %d factors, want one scenario, some configurations and no factors",
+		return nil, fmt.Errorf("the study file has %d scenarios, %d configurations and %d factors; a capacity search needs one scenario, at least one configuration and no factors",
 			len(spec.Scenarios), len(spec.Configs), len(spec.Factors))
 	}
 	load := spec.Scenarios[0]
@@ -40,7 +41,7 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 		return nil, err
 	}
 	if len(load.Only) > 0 || load.MaxBytes > 0 && !found.Reads {
-		return nil, errors.New("scenarios[0]: want no only, and no maxBytes where it would end a run early")
+		return nil, errors.New("scenarios[0]: a capacity search does not support the field only, and supports maxBytes only for read scenarios; remove the field")
 	}
 	s := &Study{spec: spec, Window: time.Duration(cmp.Or(load.Duration, spec.Duration)), Max: r.Max}
 	if s.Condition, err = parseCondition(condition, found.Ops[0]); err != nil {
@@ -51,7 +52,7 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	}
 	s.Min = s.Condition.minRate(s.Window)
 	if r.First < s.Min || r.First > r.Max {
-		return nil, fmt.Errorf("the first rate is %.0f, want at least %.0f (for a %s in %s) and at most the highest rate, %.0f",
+		return nil, fmt.Errorf("the first rate is %.0f, want at least %.0f (to have enough samples for a %s in %s) and at most the highest rate, %.0f",
 			r.First, s.Min, s.Condition.Metric.Statistic, s.Window, r.Max)
 	}
 	for range spec.Configs {
@@ -60,8 +61,8 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	return s, nil
 }
 
-// Round returns a study of one block in which each configuration that is still searched runs at
-// its next rate, in random order; ok is false when all searches have ended.
+// Round returns a study of one block in which each configuration with an unfinished search runs
+// once at its next rate, in random order. ok is false when all searches have finished.
 func (s *Study) Round() (round study.Spec, ok bool) {
 	round = s.spec
 	round.Name, round.Seed = fmt.Sprintf("round-%02d", s.rounds+1), s.spec.Seed+uint64(s.rounds)
@@ -77,8 +78,9 @@ func (s *Study) Round() (round study.Spec, ok bool) {
 	return round, len(round.Scenarios) > 0
 }
 
-// Observe advances the searches by the runs of the last Round, each of which is ok or invalid.
-// A configuration without a run, as after a dropped block, keeps its rate for the next round.
+// Observe advances the searches with the runs of the last Round. Each run must have the status OK
+// or Invalid. A configuration that has no run, for example because the block was dropped, keeps its
+// rate for the next round.
 func (s *Study) Observe(runs []result.Summary) error {
 	s.rounds++
 	for i, c := range s.spec.Configs {
@@ -96,7 +98,7 @@ func (s *Study) Observe(runs []result.Summary) error {
 	return nil
 }
 
-// Answers returns what is known so far, in the order of the configurations.
+// Answers returns the results so far, one per configuration, in the order of the study file.
 func (s *Study) Answers() []Answer {
 	var all []Answer
 	for i, c := range s.spec.Configs {

@@ -8,10 +8,10 @@ import (
 	"commitlab/bench/study"
 )
 
-// Goal: configurations, a peer among them, take turns in changing order, and each gets its own
-// answer, also after a dropped round. Method: plan each round and invent its runs. Beyond its
-// capacity tuned keeps the bound and falls behind; the others miss the bound.
-func TestConfigurationsAreSearchedTogether(t *testing.T) {
+// Configurations, including an external store, take turns in varying order, and each gets its own
+// result, even after a dropped round. The test plans each round and fabricates its runs. Above its
+// capacity, tuned meets the latency bound but lags the schedule, and the others miss the bound.
+func TestStudy_SearchesConfigurationsTogether(t *testing.T) {
 	capacities := map[string]float64{"tuned": 900e3, "rocketmq": 150e3, "rocketmq-java": 30e3}
 	spec, err := study.Parse([]byte("duration: 1s\nconfigs: [{name: tuned}, {name: rocketmq}, {name: rocketmq-java}]\nscenarios: [{scenario: append}]"))
 	if err != nil {
@@ -53,10 +53,10 @@ func TestConfigurationsAreSearchedTogether(t *testing.T) {
 	}
 	for _, a := range s.Answers() {
 		if want := capacities[a.Config]; a.Low > want || a.High < want || a.High > 1.2*a.Low || !first["append."+a.Config] {
-			t.Errorf("%s: %v to %v, want %v within a fifth; first in a round were %v", a.Config, a.Low, a.High, want, first)
+			t.Errorf("%s: got %v to %v, want an interval of at most 20 %% that contains %v; cells that ran first in a round: %v", a.Config, a.Low, a.High, want, first)
 		}
 	}
 	if err := s.Observe([]result.Summary{{Config: "tuned", Done: 1}}); err == nil {
-		t.Error("a run without the metric was judged")
+		t.Error("a run without the metric was accepted")
 	}
 }

@@ -1,5 +1,6 @@
-// Package commandline is what the commands of the lab have in common: help, version, man
-// page and completion, all from the one declaration that kong parses.
+// Package commandline provides the help text, version, man page and shell completion of the loadgen
+// and report commands. All four are generated from the struct that the kong library uses to parse
+// the command line.
 package commandline
 
 import (
@@ -20,29 +21,30 @@ import (
 	"commitlab/bench/report"
 )
 
-// Flags are those of every command. Each prints something, and nothing else is done.
+// Flags holds the flags that every command accepts. Each of them prints some text and exits.
 type Flags struct {
 	Version version `help:"Print the version and the commit."`
-	Man     man     `help:"Print the man page; to read it: man -l FILE."`
+	Man     man     `help:"Print the man page. Save it to a file and read it with: man -l FILE."`
 }
 
-// Program is a command.
+// Program describes a command-line program: its name, its subcommands and its output streams.
 type Program struct {
 	Name, Description string
-	Commands          any // a pointer to what kong parses
-	// Words are what shells complete where a field has the tag predictor with this name. The
-	// names file and dir are always there: for paths, beside the words of file.
+	Commands          any // pointer to the struct that kong fills in
+	// Words lists the shell completions for each value of the predictor struct tag. The predictors
+	// "file" and "dir" always exist and complete paths; Words["file"] is offered in addition to
+	// file names.
 	Words          map[string][]string
 	Stdout, Stderr io.Writer
 }
 
-// errDone ends a call that only asked for text.
+// errDone is the panic value that stops parsing after help or similar text has been printed.
 var errDone = errors.New("text was printed")
 
-// Parse parses the arguments. It returns nil after it has printed what help, version, man
-// page or a shell that completes asked for.
+// Parse parses the command-line arguments. It returns nil, nil if it has printed the help text, the
+// version, the man page or shell completions, in which case there is no command to run.
 func (p Program) Parse(args []string) (parsed *kong.Context, err error) {
-	// kong leaves through Exit after it has printed.
+	// After printing help, kong calls its Exit function, which panics with errDone.
 	defer func() {
 		if r := recover(); r == errDone {
 			parsed, err = nil, nil
@@ -63,7 +65,7 @@ func (p Program) Parse(args []string) (parsed *kong.Context, err error) {
 	return parser.Parse(args)
 }
 
-// Parser returns kong's parser, which holds the declaration of all commands.
+// Parser returns the kong parser for the program's subcommands and flags.
 func (p Program) Parser() (*kong.Kong, error) {
 	return kong.New(p.Commands,
 		kong.Name(p.Name),
@@ -79,19 +81,19 @@ func (p Program) Parser() (*kong.Kong, error) {
 
 type version bool
 
-// BeforeApply prints the version, as the go command has stamped it, and the commit.
+// BeforeApply prints the module version, the commit and the Go version of the program.
 func (version) BeforeApply(app *kong.Kong) error {
 	built := "(devel)"
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
 		built = info.Main.Version
 	}
 	facts := host.Collect(".")
-	commit := "not known"
+	commit := "unknown"
 	if facts.Revision != "" {
 		commit = facts.Revision
 	}
 	if facts.Modified {
-		commit += ", with changes"
+		commit += ", with uncommitted changes"
 	}
 	_, err := fmt.Fprintf(app.Stdout, "%s %s\ncommit %s\n%s %s/%s\n", app.Model.Name, built, commit, facts.GoVersion, facts.OS, facts.Arch)
 	app.Exit(0)
@@ -100,8 +102,8 @@ func (version) BeforeApply(app *kong.Kong) error {
 
 type man bool
 
-// BeforeApply prints the man page. The heading of mangokong has the whole description, which
-// is longer than a line, and today's date.
+// BeforeApply prints the man page. It replaces the heading that mangokong generates, which contains
+// today's date and the whole description and is too long for one line.
 func (man) BeforeApply(app *kong.Kong) error {
 	_, page, _ := strings.Cut(mangokong.NewManPage(1, app.Model).Build(document{roff.NewDocument()}), "\n")
 	_, err := fmt.Fprintf(app.Stdout, ".TH %s 1\n%s", strings.ToUpper(app.Model.Name), page)
@@ -109,7 +111,7 @@ func (man) BeforeApply(app *kong.Kong) error {
 	return err
 }
 
-// document takes text as it is, where roff takes it for a format.
+// document escapes percent signs, because roff.Document treats its text as a format string.
 type document struct{ *roff.Document }
 
 var _ mango.Builder = document{}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// commands is a small command line.
+// commands is a minimal command line for the test.
 type commands struct {
 	Flags
 	Walk struct {
@@ -14,10 +14,10 @@ type commands struct {
 	} `cmd:"" help:"Go on foot."`
 }
 
-func TestTextsComeFromOneDeclaration(t *testing.T) {
+func TestParse_PrintsHelpManPageVersionAndCompletions(t *testing.T) {
 	for _, c := range []struct {
 		args []string
-		line string // that a shell completes
+		line string // command line for the shell to complete
 		want string
 	}{
 		{[]string{"--help"}, "", "Go on foot."},

@@ -23,22 +23,22 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// binary is another build of loadgen, which runs the cells of the configurations
-// that name it. Its options, their defaults and its named configurations are its
-// own: they are read from what `loadgen list` prints there, since another commit
-// may have options that this one has not.
+// binary describes another build of loadgen, which runs the cells of each configuration that has a
+// binary field in the study file. Its options, defaults and named configurations are read from its
+// `loadgen list` output, because they may differ from those of this build.
 type binary struct {
 	path      string // absolute
 	facts     result.Binary
 	scenarios map[string]bool
-	defaults  map[string]string            // by option
-	configs   map[string]map[string]string // by name: the options that are not as by default
+	defaults  map[string]string            // option name -> default value
+	configs   map[string]map[string]string // configuration name -> non-default options
 }
 
-// listTime bounds how long a binary may take to list what it knows.
+// listTimeout is how long another build of loadgen may take to run its list command.
 const listTimeout = 30 * time.Second
 
-// openBinary reads what there is to know of the program at path.
+// openBinary identifies the loadgen build at path and asks it for its scenarios, options and
+// configurations.
 func openBinary(path string) (*binary, error) {
 	facts, err := BinaryFacts(path)
 	if err != nil {
@@ -46,7 +46,7 @@ func openBinary(path string) (*binary, error) {
 	}
 	out, err := list(path, "--format", "json")
 	if err != nil {
-		out, err = list(path) // it may be older
+		out, err = list(path) // older builds have no --format flag
 	}
 	if err != nil {
 		return nil, err
@@ -59,12 +59,12 @@ func openBinary(path string) (*binary, error) {
 		b.parseText(string(out))
 	}
 	if len(b.scenarios) == 0 || len(b.defaults) == 0 || len(b.configs) == 0 {
-		return nil, fmt.Errorf("list the options of binary %s: its output lacks scenarios, options or configurations; is it a build of loadgen?", path)
+		return nil, fmt.Errorf("run %s list: the output has no scenarios, options or configurations; is the program a build of loadgen?", path)
 	}
 	return b, nil
 }
 
-// list returns what the program at path lists.
+// list runs the list command of the loadgen build at path and returns its standard output.
 func list(path string, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
@@ -73,12 +73,12 @@ func list(path string, args ...string) ([]byte, error) {
 	cmd.Stderr = stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("list the options of binary %s: %w: %s", path, err, stderr)
+		return nil, fmt.Errorf("run %s list: %w: %s", path, err, stderr)
 	}
 	return out, nil
 }
 
-// BinaryFacts identifies the program at path by its content and its commit.
+// BinaryFacts returns the file name, SHA-256 hash and source commit of the Go program at path.
 func BinaryFacts(path string) (result.Binary, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -105,7 +105,7 @@ func BinaryFacts(path string) (result.Binary, error) {
 	return facts, nil
 }
 
-// know takes what cells of a study can name.
+// addCatalog records the scenarios, options and configurations that a study file can refer to.
 func (b *binary) addCatalog(c Catalog) {
 	for _, s := range c.Scenarios {
 		b.scenarios[s.Name] = true
@@ -120,9 +120,8 @@ func (b *binary) addCatalog(c Catalog) {
 	}
 }
 
-// read takes the same from the text that `loadgen list` printed before it had a catalog:
-// sections with a heading, an empty line between them, and one name in a line, with two
-// blanks before it.
+// parseText is like addCatalog for builds whose `loadgen list` prints only text. The text consists
+// of sections, each with a heading followed by one indented line per name.
 func (b *binary) parseText(text string) {
 	section := ""
 	lines := bufio.NewScanner(strings.NewReader(text))
@@ -150,20 +149,20 @@ func (b *binary) parseText(text string) {
 	}
 }
 
-// options returns what the binary's named configuration sets, with more settings
-// put over it, as the JSON that its cells read: only what differs from its
-// defaults, which it fills in itself.
+// options applies settings to one of the binary's named configurations and returns the result as
+// JSON for a cell. Options that neither of them sets are omitted, so that the binary uses its own
+// defaults.
 func (b *binary) options(config string, settings ...map[string]string) (json.RawMessage, error) {
 	named, ok := b.configs[config]
 	if !ok {
-		return nil, fmt.Errorf("binary %s: configuration %q does not exist there; want one of %v", b.facts.Name, config, slices.Sorted(maps.Keys(b.configs)))
+		return nil, fmt.Errorf("binary %s has no configuration %q; want one of %v", b.facts.Name, config, slices.Sorted(maps.Keys(b.configs)))
 	}
 	all := map[string]any{}
 	for _, set := range append([]map[string]string{named}, settings...) {
 		for _, key := range slices.Sorted(maps.Keys(set)) {
 			defaultValue, ok := b.defaults[key]
 			if !ok {
-				return nil, fmt.Errorf("binary %s: option %q does not exist there; it has %s",
+				return nil, fmt.Errorf("binary %s has no option %q; want one of %s",
 					b.facts.Name, key, strings.Join(slices.Sorted(maps.Keys(b.defaults)), ", "))
 			}
 			var err error
@@ -175,26 +174,26 @@ func (b *binary) options(config string, settings ...map[string]string) (json.Raw
 	return json.Marshal(all)
 }
 
-// optionValue reads a value as what the option's default is: a number, with the
-// units of --set, or a text.
+// optionValue parses value according to the type of the option's default: as a number with the
+// units that --set accepts, or as a string.
 func optionValue(key, value, defaultValue string) (any, error) {
 	if n, err := strconv.ParseInt(defaultValue, 10, 64); err != nil || strconv.FormatInt(n, 10) != defaultValue {
-		return value, nil // a text, such as 04
+		return value, nil // a string, such as 04
 	}
 	return scenario.ParseNumber(key, value)
 }
 
-// asCell checks that the binary can run a scenario and returns the resolved
-// options of a cell.
+// cellOptions checks that the binary supports the scenario and returns the options for a cell as
+// JSON.
 func (b *binary) cellOptions(scenarioName, config string, settings ...map[string]string) (json.RawMessage, error) {
 	if !b.scenarios[scenarioName] {
-		return nil, fmt.Errorf("binary %s: scenario %q does not exist there; it has %v", b.facts.Name, scenarioName, slices.Sorted(maps.Keys(b.scenarios)))
+		return nil, fmt.Errorf("binary %s has no scenario %q; want one of %v", b.facts.Name, scenarioName, slices.Sorted(maps.Keys(b.scenarios)))
 	}
 	return b.options(config, settings...)
 }
 
-// binaryStudy is the study that a cell's own binary gets to read: that cell
-// alone, and of the study file only what every build of loadgen knows.
+// binaryStudy returns a reduced study for another build of loadgen to read. It contains only the
+// given cell and the study file fields that every build understands.
 func binaryStudy(study *result.Study, cell result.Cell) (result.Study, error) {
 	spec, err := SpecOf(study)
 	if err != nil {
@@ -213,8 +212,8 @@ func binaryStudy(study *result.Study, cell result.Cell) (result.Study, error) {
 	return s, err
 }
 
-// binaryOf returns the path of the binary that runs a cell; "" is this program.
-// A binary that is no longer the one that the study was planned with is an error.
+// binaryOf returns the path of the loadgen build that runs a cell, or "" for this program. It
+// returns an error if that file has changed since the study was planned.
 func binaryOf(study *result.Study, cell result.Cell) (string, error) {
 	if cell.Binary == nil {
 		return "", nil
@@ -225,7 +224,7 @@ func binaryOf(study *result.Study, cell result.Cell) (string, error) {
 	}
 	i := slices.IndexFunc(spec.Configs, func(c ConfigSpec) bool { return c.Name == cell.Config })
 	if i < 0 || spec.Configs[i].Binary == "" {
-		return "", fmt.Errorf("configuration %s names no binary any more", cell.Config)
+		return "", fmt.Errorf("configuration %s was planned with another binary, but the saved study does not contain its path", cell.Config)
 	}
 	path := spec.Configs[i].Binary
 	now, err := BinaryFacts(path)
@@ -233,7 +232,7 @@ func binaryOf(study *result.Study, cell result.Cell) (string, error) {
 		return "", err
 	}
 	if now.SHA256 != cell.Binary.SHA256 {
-		return "", fmt.Errorf("binary %s has changed since the study was planned: its SHA-256 is %s, want %s; begin a new study", path, now.SHA256, cell.Binary.SHA256)
+		return "", fmt.Errorf("binary %s has changed since the study was planned: its SHA-256 is %s, want %s; start a new study", path, now.SHA256, cell.Binary.SHA256)
 	}
 	return path, nil
 }

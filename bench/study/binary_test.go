@@ -12,8 +12,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// otherList is what `loadgen list` of another commit prints: it has an option that
-// this one does not have, and others are missing.
+// otherList is the `loadgen list` output of another commit. It has one option that this build does
+// not have, and omits others.
 const otherList = `Scenarios (--scenario)
   append   put messages
   elderly  was removed since
@@ -33,10 +33,12 @@ Where configurations differ from the defaults
   tuned     nowhere
 `
 
-// printsList makes the test binary print the list of another commit; see TestMain.
+// printsList is the environment variable that holds the list output for the test binary to print;
+// see TestMain.
 const printsList = "STUDY_TEST_LIST"
 
-// otherBinary is the path of a program that is this test under another name.
+// otherBinary returns the path of a link to the test binary, which acts as another build of
+// loadgen.
 func otherBinary(t *testing.T) string {
 	t.Helper()
 	self, err := os.Executable()
@@ -51,8 +53,7 @@ func otherBinary(t *testing.T) string {
 	return path
 }
 
-// Goal: of a build with a catalog the same is known as of an older one from its text.
-func TestBinaryWithACatalogIsRead(t *testing.T) {
+func TestBinary_ReadsJSONCatalog(t *testing.T) {
 	path := otherBinary(t)
 	t.Setenv(printsList, `{"scenarios":[{"name":"append"}],"options":[{"name":"populate","default":"window"}],
 		"configurations":[{"name":"tuned","set":{}},{"name":"rocketmq","set":{"populate":"none"}},{"name":"rocketmq-java","peer":true}]}`)
@@ -62,11 +63,11 @@ func TestBinaryWithACatalogIsRead(t *testing.T) {
 	}
 	got, err := b.cellOptions("append", "rocketmq")
 	if _, peer := b.configs["rocketmq-java"]; err != nil || string(got) != `{"populate":"none"}` || peer {
-		t.Errorf("%s, %v; want what rocketmq sets, and no peer", got, err)
+		t.Errorf("got %s, %v; want the options of rocketmq, and no peer configuration", got, err)
 	}
 }
 
-// withBinary is a small study of this program and another.
+// withBinary returns a small study that compares the binary at path with this program.
 func withBinary(path, set string) string {
 	return `
 name: commits
@@ -82,9 +83,7 @@ scenarios: [{scenario: append, maxBytes: 1MiB, set: {deleteWhen: "05"}}]
 `
 }
 
-// Goal: what a binary's configuration sets is decided by that binary's own options
-// and configurations.
-func TestBinaryResolvesItsOwnOptions(t *testing.T) {
+func TestBinary_ResolvesItsOwnOptions(t *testing.T) {
 	b, err := openBinary(otherBinary(t))
 	if err != nil {
 		t.Fatal(err)
@@ -103,14 +102,13 @@ func TestBinaryResolvesItsOwnOptions(t *testing.T) {
 	}
 }
 
-// Goal: what a binary does not have is an error of the plan that names the binary.
-func TestBinaryWithoutAnOptionIsRefused(t *testing.T) {
+func TestPlan_RejectsNamesUnknownToABinary(t *testing.T) {
 	path := otherBinary(t)
 	for text, want := range map[string]string{
-		withBinary(path, "{destroy: inline}"):                                                                                `binary loadgen-old: option "destroy" does not exist there`,
+		withBinary(path, "{destroy: inline}"):                                                                                `binary loadgen-old has no option "destroy"`,
 		withBinary(path, "{oldKnobMs: soon}"):                                                                                `binary loadgen-old: option oldKnobMs: got "soon", want whole milliseconds`,
-		strings.Replace(withBinary(path, "{}"), "scenario: append", "scenario: lookup", 1):                                   `binary loadgen-old: scenario "lookup" does not exist there`,
-		strings.Replace(withBinary(path, "{}"), "name: old, base: tuned", "name: old, base: populated", 1):                   `binary loadgen-old: configuration "populated" does not exist there`,
+		strings.Replace(withBinary(path, "{}"), "scenario: append", "scenario: lookup", 1):                                   `binary loadgen-old has no scenario "lookup"`,
+		strings.Replace(withBinary(path, "{}"), "name: old, base: tuned", "name: old, base: populated", 1):                   `binary loadgen-old has no configuration "populated"`,
 		withBinary(filepath.Join(t.TempDir(), "none"), "{}"):                                                                 "binary: open",
 		strings.Replace(withBinary(path, "{}"), "{commitLogFileBytes: 1MiB,", "{oldKnobMs: 5, commitLogFileBytes: 1MiB,", 1): `option "oldKnobMs" does not exist`,
 	} {
@@ -124,9 +122,8 @@ func TestBinaryWithoutAnOptionIsRefused(t *testing.T) {
 	}
 }
 
-// Goal: cells of another binary run in the blocks of the study, by that binary, and
-// their runs stand beside the others. Method: the other binary is this test.
-func TestCellsOfAnotherBinaryRunInTheSameBlocks(t *testing.T) {
+// The test binary acts as both builds. The results of both must end up in the same study directory.
+func TestBinary_RunsInTheSameBlocks(t *testing.T) {
 	path := otherBinary(t)
 	dir := create(t, withBinary(path, "{commitLogFileBytes: 1MiB, maxBodyBytes: 8KiB}"))
 	self, err := os.Executable()
@@ -150,12 +147,12 @@ func TestCellsOfAnotherBinaryRunInTheSameBlocks(t *testing.T) {
 		t.Errorf("the cell of the other binary is %+v, want its name and its SHA-256", old)
 	}
 	if entries, err := filepath.Glob(filepath.Join(dir.Path, "view-*")); err != nil || len(entries) > 0 {
-		t.Errorf("%v, %v is left of the views of the study", entries, err)
+		t.Errorf("temporary study views were not removed: %v, %v", entries, err)
 	}
 }
 
-// Goal: a study does not go on with a binary that was built anew since.
-func TestChangedBinaryIsRefused(t *testing.T) {
+// A study must not be resumed with a binary that has been rebuilt since it was planned.
+func TestBinary_IsRejectedIfChanged(t *testing.T) {
 	dir := create(t, withBinary(otherBinary(t), "{}"))
 	cell, _ := dir.Study.Cell("append.old")
 	changed := *cell.Binary
@@ -169,8 +166,7 @@ func TestChangedBinaryIsRefused(t *testing.T) {
 	}
 }
 
-// Goal: a path in a study file is relative to that file.
-func TestBinaryIsRelativeToTheStudyFile(t *testing.T) {
+func TestLoad_ResolvesBinaryRelativeToTheStudyFile(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "study.yaml")
 	if err := os.WriteFile(file, []byte(withBinary("../old/loadgen", "{}")), 0o666); err != nil {

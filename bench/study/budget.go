@@ -13,8 +13,8 @@ import (
 	"commitlab/bench/workload"
 )
 
-// RoomAt measures the room for a run below dir, or below the nearest parent of
-// it that exists.
+// ResourcesAt returns the available memory and the free disk space in dir. If dir does not exist,
+// it uses the nearest parent directory that does.
 func ResourcesAt(dir string) (Resources, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -27,20 +27,25 @@ func ResourcesAt(dir string) (Resources, error) {
 		}
 		parent := filepath.Dir(dir)
 		if parent == dir {
-			return Resources{}, errors.New("free space is not known")
+			return Resources{}, errors.New("cannot determine the free disk space")
 		}
 		dir = parent
 	}
 }
 
-// Budget is the byte budget of a run that does not give one. In an open loop it
-// is what the schedule will write, with a twentieth to spare; a disk that
-// would be more than half full of it is an error. A closed loop takes the
-// scenario's default, cut to half of the disk and a quarter of the memory, so
-// that it does not measure paging, and then to a power of two, so that two runs on one
-// machine have the same and can be compared; so does a scenario that only reads, whose
-// budget is what it reads from. A scenario that takes old files down writes more
-// than the disk holds, so neither limits it.
+// Budget returns the default byte budget of a run, which is the amount of data after which the run
+// ends.
+//
+// In an open loop, the budget is the amount that the schedule will write, plus 5 %. Budget returns
+// an error if that is more than half of the free disk space.
+//
+// In a closed loop, and in read-only scenarios, where it is the size of the data set, the budget is
+// the scenario's default. If that exceeds half of the free disk space or a quarter of the available
+// memory, it is reduced to fit, so that the run does not measure paging. The reduced budget is
+// rounded down to a power of two, so that repeated runs on one machine get the same budget and can
+// be compared.
+//
+// These limits do not apply to scenarios that delete old files as they write.
 func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Duration, resources Resources) (int64, error) {
 	if s.Reads || pace.IsClosed(p) {
 		if s.Rolling {
@@ -61,41 +66,41 @@ func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Dura
 	}
 	need := int64(float64(pace.Count(p, length))*record*1.05) + 1<<20
 	if need > resources.Disk/2 && !s.Rolling {
-		return 0, fmt.Errorf("rate %s for %s writes %d MiB, more than half of the %d MiB that are free; want a shorter run, a lower rate or a maxBytes at which it may end",
+		return 0, fmt.Errorf("rate %s for %s would write %d MiB, more than half of the %d MiB of free disk space; shorten the run, lower the rate or set maxBytes to end the run early",
 			p, length, need>>20, resources.Disk>>20)
 	}
 	return need, nil
 }
 
-// CheckBudget returns an error if the disk has no room for the byte budget of a scenario that
-// creates all of it before the run: one that reads, or a baseline.
+// CheckBudget returns an error if the scenario writes its whole byte budget before the run starts
+// and the disk does not have that much free space. Read scenarios and baselines do this.
 func CheckBudget(s scenario.Scenario, bytes int64, resources Resources) error {
 	if (s.Reads || !s.Engine) && bytes > resources.Disk {
-		return fmt.Errorf("%s creates its byte budget of %s beforehand, and %s are free; want a smaller one", s.Name, host.Size(bytes), host.Size(resources.Disk))
+		return fmt.Errorf("scenario %s writes its byte budget of %s before the run, but the disk has only %s free; choose a smaller budget", s.Name, host.Size(bytes), host.Size(resources.Disk))
 	}
 	return nil
 }
 
-// WriterBytes is about what the histograms of one writer take, once for the whole window and
-// once for each stage of the schedule.
+// WriterBytes is the approximate memory, in bytes, of one writer's set of histograms. A writer has
+// one set for the whole measurement window and one for each stage of the schedule.
 const WriterBytes = 1 << 20
 
-// shortestWindow is the unit of time in the files of a result.
+// minWindow is the shortest measurement window, which is the time resolution of the result files.
 const minWindow = time.Millisecond
 
-// CheckRun returns an error for a run that would measure nothing, since no operation is
-// due in its window, or paging, since its writers' histograms take more than a quarter of
-// the memory.
+// CheckRun returns an error if a run would not give a useful measurement: no operation is scheduled
+// in its window, or the writers' histograms need more than a quarter of the available memory and
+// could cause paging.
 func CheckRun(p pace.Pacer, warmup, duration time.Duration, writers int, resources Resources) error {
 	if duration < minWindow {
-		return fmt.Errorf("duration %s: no operation may begin in so short a window; want at least %s", duration, minWindow)
+		return fmt.Errorf("duration %s is too short to measure an operation; want at least %s", duration, minWindow)
 	}
 	if !pace.IsClosed(p) && pace.Count(p, warmup) == pace.Count(p, warmup+duration) {
-		return fmt.Errorf("rate %s: no operation is due in the %s after %s of warm-up; want a higher rate or a longer run", p, duration, warmup)
+		return fmt.Errorf("at rate %s no operation is due in the %s measured after %s of warm-up; use a higher rate or a longer run", p, duration, warmup)
 	}
 	sets := 1 + len(pace.Stages(p, warmup, warmup+duration))
 	if need := int64(writers) * int64(sets) * WriterBytes; resources.Memory > 0 && need > resources.Memory/4 {
-		return fmt.Errorf("%d writers take %d MiB for their histograms, more than a quarter of the %d MiB of memory that are available; want fewer",
+		return fmt.Errorf("%d writers need %d MiB for their histograms, more than a quarter of the %d MiB of available memory; use fewer writers",
 			writers, need>>20, resources.Memory>>20)
 	}
 	return nil

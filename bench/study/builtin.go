@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// Files of the built-in studies. They are plain study files: a copy of one is the
-// start of a study of one's own.
+// builtinFiles holds the built-in studies. They are ordinary study files, which users can copy and
+// adapt.
 //
 //go:embed studies/*.yaml folklore/*.yaml
 var builtinFiles embed.FS
 
-// names lists the built-in studies in the order in which they are shown.
+// builtinNames lists the built-in studies in display order.
 var builtinNames = []string{
 	"quick", "dispatch", "cold-paths", "recovery", "limit", "recycling", "destroy-strategies", "defaults", "working-set",
 	"landscape", "landscape-small",
@@ -22,10 +22,11 @@ var builtinNames = []string{
 	"folklore-index-pages", "folklore-allocation", "folklore-sync-path",
 }
 
-// Names returns the names of the built-in studies without reading them, which takes 50 ms.
+// BuiltinNames returns the names of the built-in studies. It does not parse the study files, which
+// would take about 50 ms.
 func BuiltinNames() []string { return slices.Clone(builtinNames) }
 
-// Named returns the built-in studies.
+// builtins parses and returns all built-in studies.
 func builtins() []Spec {
 	var all []Spec
 	for _, name := range builtinNames {
@@ -41,7 +42,7 @@ func loadBuiltin(name string) Spec {
 	}
 	text, err := builtinFiles.ReadFile(file)
 	if err != nil {
-		panic(err) // the file is part of the program
+		panic(err) // unreachable: the file is embedded
 	}
 	s, err := Parse(text)
 	if err != nil {
@@ -50,7 +51,7 @@ func loadBuiltin(name string) Spec {
 	return s
 }
 
-// FindNamed returns a built-in study.
+// Builtin returns the built-in study with the given name and reports whether it exists.
 func Builtin(name string) (Spec, bool) {
 	if !slices.Contains(builtinNames, name) {
 		return Spec{}, false

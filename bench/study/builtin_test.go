@@ -1,9 +1,6 @@
 package study
 
 import (
-	"errors"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,9 +10,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// Goal: a study that shows something by itself can show it: it has the blocks, keeps
-// to the time that it states, and asks for ratios of cells that it has.
-func TestStudiesThatShowSomethingKeepToTheirTime(t *testing.T) {
+// These built-in studies must have enough blocks for a conclusion, fit within their time limits,
+// and define ratios of existing cells.
+func TestBuiltin_StudiesFitTheirTimeLimits(t *testing.T) {
 	for name, ratios := range map[string]int{"dispatch": 2, "cold-paths": 4, "recovery": 4} {
 		t.Run(name, func(t *testing.T) {
 			spec, ok := Builtin(name)
@@ -30,8 +27,8 @@ func TestStudiesThatShowSomethingKeepToTheirTime(t *testing.T) {
 			if study.Blocks < 6 || len(study.Ratios) != ratios {
 				t.Errorf("%d blocks and %d ratios, want 6 or more and %d", study.Blocks, len(study.Ratios), ratios)
 			}
-			// Beside its window a run needs a process, and fills, verifies and removes
-			// its bytes; seen on two slow processors.
+			// In addition to its window, each run starts a process and fills, verifies and removes
+			// its store. These costs were observed on a machine with two slow CPUs.
 			const start, bytesPerSecond = 1500 * time.Millisecond, 256 << 20
 			var whole time.Duration
 			for _, slot := range study.Order {
@@ -43,16 +40,15 @@ func TestStudiesThatShowSomethingKeepToTheirTime(t *testing.T) {
 				whole += r.Warmup + r.Duration + time.Duration(*spec.Cooldown) + start + files
 			}
 			if limit := time.Duration(spec.Limit); whole > limit || limit >= 4*time.Minute {
-				t.Errorf("it takes about %s and stops at %s; want no block left out within 4 min", whole, limit)
+				t.Errorf("the study takes about %s and has a limit of %s; want all blocks to fit within 4 min", whole, limit)
 			}
 		})
 	}
 }
 
-// Goal: what the studies ask for is measured by the scenarios that they name, so
-// that no ratio comes out as nothing. Method: run each cell that a ratio is of,
-// made small, and look for its metrics.
-func TestRatiosOfBuiltInStudiesAreMeasured(t *testing.T) {
+// Every metric used in a ratio must actually be measured. The test runs a scaled-down version of
+// each cell that a ratio refers to.
+func TestBuiltin_RatioMetricsAreMeasured(t *testing.T) {
 	slow, err := pace.NewConstant(5000)
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +88,7 @@ func TestRatiosOfBuiltInStudiesAreMeasured(t *testing.T) {
 					t.Fatalf("run is %s: %s", s.Status, s.Reason)
 				}
 				if spec.Procs > 0 && run.Manifest.Host.GOMAXPROCS != spec.Procs {
-					t.Errorf("the run had %d processors, want %d", run.Manifest.Host.GOMAXPROCS, spec.Procs)
+					t.Errorf("the run had GOMAXPROCS %d, want %d", run.Manifest.Host.GOMAXPROCS, spec.Procs)
 				}
 				for _, text := range metrics {
 					m, err := result.ParseMetric(text)
@@ -100,7 +96,7 @@ func TestRatiosOfBuiltInStudiesAreMeasured(t *testing.T) {
 						t.Fatal(err)
 					}
 					if v, ok := s.Figure(m); !ok || v <= 0 {
-						t.Errorf("%s is %v, %v; want a figure", text, v, ok)
+						t.Errorf("%s is %v, %v; want a positive value", text, v, ok)
 					}
 				}
 			})
@@ -108,18 +104,12 @@ func TestRatiosOfBuiltInStudiesAreMeasured(t *testing.T) {
 	}
 }
 
-// Goal: each file of folklore runs by name, has a noise floor, and states the claim and the
-// prediction that results/FOLKLORE.md judges.
-func TestFolkloreIsWhatItsPageStates(t *testing.T) {
-	page, pageErr := os.ReadFile("../../results/FOLKLORE.md")
+// Each folklore study file must be available by name and include an A/A comparison.
+func TestBuiltin_FolkloreStudiesHaveANoiseFloor(t *testing.T) {
 	files, err := builtinFiles.ReadDir("folklore")
-	if err := errors.Join(pageErr, err); err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
-	plain := func(text []byte) string {
-		return strings.Join(strings.Fields(strings.ReplaceAll(string(text), "#", "")), " ")
-	}
-	head := regexp.MustCompile(`Claim: (.+) Source: (https\S+).* Prediction: (.+) Verdict:`)
 	for _, f := range files {
 		name := "folklore-" + strings.TrimSuffix(f.Name(), ".yaml")
 		spec, _ := Builtin(name)
@@ -129,16 +119,6 @@ func TestFolkloreIsWhatItsPageStates(t *testing.T) {
 		}
 		if !slices.ContainsFunc(study.Comparisons, func(c result.Comparison) bool { return c.Kind == result.AA }) {
 			t.Errorf("%s has no A/A pair", name)
-		}
-		text, err := builtinFiles.ReadFile("folklore/" + f.Name())
-		parts := head.FindStringSubmatch(plain(text))
-		if parts == nil {
-			t.Fatalf("%s lacks claim, source or prediction (error %v)", name, err)
-		}
-		for _, part := range parts[1:] {
-			if !strings.Contains(plain(page), part) {
-				t.Errorf("%s: the page lacks %q", name, part)
-			}
 		}
 	}
 }

@@ -12,28 +12,28 @@ import (
 	"commitlab/bench/measure"
 )
 
-// Calibration is what the machine does to a program that measures nothing: how late
-// a sleeper wakes, and how far the same work differs from itself. It is taken before
-// a study and decides nothing; it shows a reader what to expect.
+// Calibration describes the background noise of the machine: how late a sleeping goroutine wakes
+// up, and how much the time of a fixed computation varies. It is measured before a study to show
+// the user what precision to expect, and does not affect the results.
 type Calibration struct {
 	CPUs   int
-	Steal  float64 // share of the processor time that the host took
+	Steal  float64 // fraction of CPU time taken by the hypervisor
 	Recent host.Recent
 
-	HiccupP99, HiccupMax time.Duration // how much later than asked a sleep of 1 ms ended
-	// WorkLow and WorkHigh are the quartiles of the time of one piece of work, by its
-	// median.
+	HiccupP99, HiccupMax time.Duration // wake-up delay after a 1 ms sleep
+	// WorkLow and WorkHigh are the lower and upper quartiles of the time of a fixed computation,
+	// divided by the median time.
 	WorkLow, WorkHigh float64
 }
 
 const (
 	calibrationSleeps = 400
 	calibrationRounds = 40
-	calibrationBytes  = 1 << 20 // whose CRC is the work: some 0.1 ms
+	calibrationBytes  = 1 << 20 // input to a CRC that takes about 0.1 ms
 )
 
-// Calibrate takes about 0.5 s, in which the program itself does next to nothing: what goes
-// on is others'.
+// Calibrate measures the background noise of the machine for about 0.5 s. It is nearly idle itself,
+// so the activity that it observes comes from other processes.
 func Calibrate(ctx context.Context, facts host.Facts) (c Calibration) {
 	c.CPUs = facts.CPUs
 	began, machine, activity := time.Now(), measure.ReadMachine(), facts.ReadActivity()
@@ -72,25 +72,27 @@ func Calibrate(ctx context.Context, facts host.Facts) (c Calibration) {
 	return c
 }
 
-// quietHiccup is the lateness of a sleeper up to which response times beyond p99 can
-// be a target's: a machine at rest wakes one within 0.1 to 0.3 ms.
+// quietHiccup is the p99 wake-up delay above which the machine is considered busy, so that tail
+// response times cannot be attributed to the store. On an idle machine the delay is 0.1 to 0.3 ms.
 const quietHiccup = time.Millisecond
 
-// Check returns what spoils a run on a machine now, gravest first.
+// Check returns the conditions on this machine that currently disturb measurements, most severe
+// first.
 func (c Calibration) Check(facts host.Facts) []host.Finding {
 	facts.StealFraction = c.Steal
 	return host.Check(facts, c.Recent)
 }
 
-// String is one line: the facts, and what they allow.
+// String summarizes the calibration in one line and says whether the machine is idle enough for
+// precise measurements.
 func (c Calibration) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "calibration: %d CPUs, of which other processes use %.1f; %.1f %% of processor time stolen; a sleeper wakes late by %s at p99, %s at most; the same work differs from itself by %+.0f to %+.0f %%. ",
+	fmt.Fprintf(&b, "calibration: %d CPUs, %.1f of them used by other processes; CPU steal %.1f %%; wake-up delay %s at p99, %s at most; the time of a fixed computation varies by %+.0f to %+.0f %%. ",
 		c.CPUs, c.Recent.Others, 100*c.Steal, c.HiccupP99.Round(10*time.Microsecond), c.HiccupMax.Round(10*time.Microsecond), 100*(c.WorkLow-1), 100*(c.WorkHigh-1))
 	if c.HiccupP99 > quietHiccup || c.Recent.Others > 0.5*float64(c.CPUs) {
-		b.WriteString("This machine is busy: response times will show that and not the store, and all other times only differences well above these.")
+		b.WriteString("This machine is busy: response times will reflect the machine rather than the store, and other metrics can show only differences well above this noise.")
 	} else {
-		b.WriteString("This machine is at rest: all times can be compared, and differences above that can be seen.")
+		b.WriteString("This machine is idle: all metrics can be compared, and differences above this noise can be detected.")
 	}
 	return b.String()
 }

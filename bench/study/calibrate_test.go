@@ -8,16 +8,14 @@ import (
 	"commitlab/bench/host"
 )
 
-// Goal: a calibration has every figure, in order.
-func TestCalibrate(t *testing.T) {
+func TestCalibrate_MeasuresWakeUpDelayAndVariation(t *testing.T) {
 	c := Calibrate(t.Context(), host.Facts{CPUs: 4})
 	if c.HiccupP99 <= 0 || c.HiccupMax < c.HiccupP99 || c.WorkLow <= 0 || c.WorkLow > 1 || c.WorkHigh < 1 {
 		t.Errorf("calibration is %+v; want hiccups above 0 and quartiles around 1", c)
 	}
 }
 
-// Goal: the line shows what the machine allows.
-func TestCalibrationTellsABusyMachine(t *testing.T) {
+func TestCalibration_ReportsABusyMachine(t *testing.T) {
 	quiet := Calibration{CPUs: 2, HiccupP99: 200 * time.Microsecond, HiccupMax: time.Millisecond, WorkLow: 0.99, WorkHigh: 1.02}
 	late, loaded := quiet, quiet
 	late.HiccupP99 = 20 * time.Millisecond
@@ -25,7 +23,7 @@ func TestCalibrationTellsABusyMachine(t *testing.T) {
 	for _, c := range []struct {
 		Calibration
 		want string
-	}{{quiet, "at rest"}, {late, "busy"}, {loaded, "busy"}} {
+	}{{quiet, "idle"}, {late, "busy"}, {loaded, "busy"}} {
 		if text := c.String(); !strings.Contains(text, c.want) || !strings.Contains(text, "-1 to +2 %") {
 			t.Errorf("the line is %q, want %q and the spread of the work in it", text, c.want)
 		}

@@ -12,35 +12,36 @@ import (
 	"commitlab/engine"
 )
 
-// Catalog is all that a build of loadgen can be asked for by name. Other builds read it:
-// see binary.
+// Catalog lists the scenarios, configurations, options and other names that a build of loadgen
+// accepts. `loadgen list --format json` prints it, and other builds read that output when a study
+// compares two binaries.
 type Catalog struct {
 	Scenarios      []Entry       `json:"scenarios"`
-	Operations     []Entry       `json:"operations"` // that scenarios time
+	Operations     []Entry       `json:"operations"` // operations that the scenarios time
 	Configurations []ConfigEntry `json:"configurations"`
 	Options        []OptionEntry `json:"options"`
 	Pressure       []Entry       `json:"pressure"`
 	Studies        []Entry       `json:"studies"`
-	// Differences are what the store does otherwise than RocketMQ under the
-	// configurations with its name.
+	// Differences lists the ways in which the engine still differs from RocketMQ when it uses one
+	// of the rocketmq configurations.
 	Differences []string `json:"rocketmqDifferences"`
 }
 
-// Entry is a name and what it means, in one line.
+// Entry is an item of the Catalog: a name with a one-line description.
 type Entry struct {
 	Name    string `json:"name"`
-	Example string `json:"example,omitempty"` // of what follows the name and =
+	Example string `json:"example,omitempty"` // example value for NAME=VALUE
 	Doc     string `json:"doc"`
 }
 
-// ConfigEntry is a named configuration.
+// ConfigEntry describes a named configuration in the Catalog.
 type ConfigEntry struct {
 	Entry
-	Peer bool              `json:"peer,omitempty"` // another program, with options of its own
-	Set  map[string]string `json:"set"`            // what it sets; the rest is as by default
+	Peer bool              `json:"peer,omitempty"` // an external store with its own options
+	Set  map[string]string `json:"set"`            // options that differ from the defaults
 }
 
-// OptionEntry is an option of the engine.
+// OptionEntry describes an engine option and its default value in the Catalog.
 type OptionEntry struct {
 	scenario.Option
 	Default string `json:"default"`
@@ -86,7 +87,7 @@ func Known() (Catalog, error) {
 	return c, nil
 }
 
-// optionValues is the options, resolved, by their JSON names.
+// optionValues fills in the defaults of o and returns all values as text, keyed by option name.
 func optionValues(o engine.Options) (map[string]string, error) {
 	o, err := o.Resolve()
 	if err != nil {
@@ -97,7 +98,7 @@ func optionValues(o engine.Options) (map[string]string, error) {
 		return nil, err
 	}
 	d := json.NewDecoder(bytes.NewReader(b))
-	d.UseNumber() // a size has all its digits
+	d.UseNumber() // avoid rounding large sizes to float64
 	var raw map[string]any
 	if err := d.Decode(&raw); err != nil {
 		return nil, err

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Goal: wherever tuned differs from rocketmq, list names a study that is in the tree, or a reason.
-func TestEachDefaultOfOurOwnHasItsStudy(t *testing.T) {
+// Each option whose default differs from RocketMQ's must cite a study or give a reason.
+func TestCatalog_DefaultsThatDifferFromRocketMQAreJustified(t *testing.T) {
 	known, err := Known()
 	if err != nil {
 		t.Fatal(err)

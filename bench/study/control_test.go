@@ -21,9 +21,8 @@ configs:
 scenarios: [{scenario: append, rate: 500, control: 200us}]
 `
 
-// Goal: a control is the first configuration with a delay that each of its operations
-// has, and no other cell's.
-func TestControlIsTheFirstConfigurationDelayed(t *testing.T) {
+// Only the control cell gets the delay, and the delay appears in its service time.
+func TestControl_IsTheFirstConfigurationWithADelay(t *testing.T) {
 	study := plan(t, withControl)
 	last := study.Comparisons[len(study.Comparisons)-1]
 	want := result.Comparison{Kind: result.Control, A: "append.small", B: "append.small+control", InjectedNs: 200_000}
@@ -50,8 +49,8 @@ func TestControlIsTheFirstConfigurationDelayed(t *testing.T) {
 	}
 }
 
-// The delay is a lower bound of every operation, however busy the machine is.
-func TestInjectedDelayIsInEachOperation(t *testing.T) {
+// The injected delay is a lower bound on the time of every operation, however busy the machine is.
+func TestControl_DelaysEveryOperation(t *testing.T) {
 	r := smallRun(t, "500", 100*time.Millisecond)
 	r.Inject = 200 * time.Microsecond
 	run, _ := execute(t, t.Context(), r)
@@ -65,12 +64,12 @@ func TestInjectedDelayIsInEachOperation(t *testing.T) {
 	}
 }
 
-func TestControlOfAnotherProgramIsRefused(t *testing.T) {
+func TestControl_IsRejectedForAPeer(t *testing.T) {
 	s, err := Parse([]byte(strings.Replace(withControl, "base: tuned, set: {commitLogFileBytes: 1MiB, maxBodyBytes: 8KiB}", "base: rocketmq-java", 1)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), "control: a delay can be added to operations of this program only") {
-		t.Errorf("Plan says %v, want it to refuse the control", err)
+	if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), "control: cannot inject a delay") {
+		t.Errorf("Plan returned %v, want an error about the control", err)
 	}
 }

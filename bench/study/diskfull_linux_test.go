@@ -11,9 +11,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// Goal: a disk that somebody else fills while a run is measured takes none of its figures.
-// Method: the first place for the result is a small disk, which the first interval fills.
-func TestFiguresGoElsewhereWhenTheirDiskIsFull(t *testing.T) {
+// No measurements are lost if another process fills the disk during a run. The first result
+// directory is on a small tmpfs, which the test fills in the first reporting interval.
+func TestExecute_WritesResultsElsewhereIfTheDiskIsFull(t *testing.T) {
 	disk := t.TempDir()
 	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=4m"); err != nil {
 		t.Skipf("needs to mount a tmpfs: %v", err)
@@ -37,7 +37,7 @@ func TestFiguresGoElsewhereWhenTheirDiskIsFull(t *testing.T) {
 		return result.CreateRun(places[calls-1], m)
 	})
 	if err != nil || calls != 2 {
-		t.Fatalf("%v, after %d places; want no error after 2", err, calls)
+		t.Fatalf("got %v after %d calls of create; want no error after 2", err, calls)
 	}
 	run, err := result.OpenRun(places[1])
 	if err != nil {

@@ -1,31 +1,34 @@
-// Package study compares configurations: it plans which cell runs when, and
-// runs each in a process and a directory of its own.
+// Package study compares store configurations. It plans the order of the benchmark runs and
+// executes each run in its own process and directory.
 //
 //	study file ─ Parse ─► Spec ─ Plan ─► result.Study (study.json) ─ Runner ─► runs/<cell>/<block>/
-//	             strict          cells, byte budgets,                │
-//	                             order                               └ Launch, one process per slot:
-//	                                                                   RunSlot ─► Run.Execute ─► bench/measure or bench/peer
+//	                             cells, byte budgets,                │
+//	                             run order                           └ Launch, one process per slot:
+//	                                                                   RunSlot ─► Run.Execute
 //
-// A cell is a configuration under one load of one scenario. A block runs every
-// cell once; what is compared is compared within a block. The order within
-// blocks is balanced (see order), so that neither the position nor the
-// predecessor favours a configuration. A comparison is between configurations of
-// one scenario. A ratio (RatioSpec) divides any figure by any other of the same block:
-// one scenario by another, or a latency by the machine's own hiccups.
+// A cell is one configuration running one scenario under one load. A block runs every cell once,
+// and a slot is the run of one cell in one block. Configurations of the same scenario are compared
+// within each block. The run order is balanced across blocks, so that no configuration benefits
+// from its position or from the run before it. A ratio (see RatioSpec) divides any metric by any
+// other metric of the same block, for example the throughput of two scenarios. A peer is an
+// external store, such as RocketMQ itself, that is measured through package peer.
 //
-// Between two runs the old files are removed, and with them their pages in the
-// page cache; everything is written back; the machine rests for a while.
+// Own time is the duration of an operation minus the time during which the operating system did not
+// let its thread run. Sojourn is the response time that the store's own time alone would cause,
+// including queueing. Package measure has the exact definitions.
 //
-// A block that the machine spoiled (the host took the processors, the control group's
-// quota was used up) is dropped with all configurations and run once more. The rule
-// sees nothing of what a configuration did; see spoiled.
+// After each run, the Runner removes the store, which also drops it from the page cache, syncs the
+// file systems and waits for a cooldown period.
 //
-// Everything that decides a run is in study.json before the first one begins.
-// A study can therefore be continued after an interrupt, by any process that
-// has its directory: runs that ended stand, the others are done.
+// If the hypervisor steals too much CPU time during a block, all runs of that block are dropped and
+// the block is repeated once. This decision never depends on the measured results.
+//
+// All parameters of all runs are saved in study.json before the first run starts. An interrupted
+// study can therefore be resumed from its directory: completed runs are kept and the others are
+// executed.
 //
 // # Concurrency
 //
-// One Runner works on a directory at a time. RunSlot runs in a process that
-// does nothing else, or the figures are worth nothing.
+// Only one Runner can use a study directory at a time. RunSlot should be called in an otherwise
+// idle process, because any other work would distort the measurements.
 package study

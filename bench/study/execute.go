@@ -20,50 +20,53 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// outlierOver is the time from which an operation leaves a record of its own.
+// outlierOver is the latency above which an operation is recorded individually as an outlier.
 const outlierOver = time.Millisecond
 
-// outliersPerTick bounds those records over all workers, as far as each may leave
-// some: of synchronous puts every one may be an outlier.
+// outliersPerTick is the number of outlier records per reporting interval that the workers share;
+// each worker gets at least a few. A limit is needed because every synchronous put may be an
+// outlier.
 const outliersPerTick = 256
 
-// Run is one run of one cell, complete: no default is left open.
+// Run specifies one benchmark run, with all defaults already filled in.
 type Run struct {
 	Scenario scenario.Scenario
-	Spec     scenario.Spec // resolved; Execute sets its Dir
-	Root     string        // directory in which the run's files live while it runs, in one of their own
+	Spec     scenario.Spec // already resolved; Execute sets Spec.Dir
+	Root     string        // parent of the run's temporary store directory
 	Config   string        // name of the configuration
-	// Peer, if set, is measured in the place of this module's engine. It is
-	// resolved; Spec.Options have no meaning then.
+	// Peer, if not nil, holds the resolved options of an external store to measure instead of the
+	// engine. Spec.Options is then ignored.
 	Peer     *peer.Options
 	Pacer    pace.Pacer
 	Warmup   time.Duration
 	Duration time.Duration
-	Drain    time.Duration  // see measure.Plan; 0 for the default of the scenario
-	Seed     uint64         // of the workers' random sources
-	Profiles []profile.Kind // taken of exactly the window; marks the run as profiled
-	Pressure pressure.Set   // put on beside the load
-	Inject   time.Duration  // added to each operation; see measure.Plan
-	Procs    int            // GOMAXPROCS while it is measured; 0 leaves it as it is
-	CPUs     string         // processors of the workers; see host.Place
+	Drain    time.Duration  // see measure.Plan; 0 for the scenario's default
+	Seed     uint64         // seeds the workers' random sources
+	Profiles []profile.Kind // cover only the window; mark the run as profiled
+	Pressure pressure.Set   // interference applied during the run
+	Inject   time.Duration  // delay added to each operation; see measure.Plan
+	Procs    int            // GOMAXPROCS during the run; 0 for no change
+	CPUs     string         // CPUs for the workers; see host.Place
 
-	placement *host.Placement // by CPUs; nil where the system decides
+	placement *host.Placement // derived from CPUs; nil if threads are not pinned
 
-	// Where the run belongs; zero outside of a study.
+	// Cell, Block and Position identify the run within a study. They are zero for a standalone run.
 	Cell     string
 	Block    int
 	Position int
-	Command  []string // repeats the run
+	Command  []string // command line that repeats the run
 
-	// Observe sees every interval as it ends; nil is allowed.
+	// Observe, if not nil, is called at the end of each reporting interval.
 	Observe func(result.Tick)
 }
 
-// Execute measures the run and writes it with the writer that create returns. When that
-// cannot write, its disk being full for example, create is called once more.
-// Whatever happens after that call, the run's files are given an end; its store is
-// removed in any case. The error is of those files or that store: that a run was
-// interrupted, failed or is invalid is in its End.
+// Execute performs the run and writes the results to the writer that create returns. If writing
+// fails, for example because the disk is full, Execute calls create a second time to get another
+// location.
+//
+// Once create has succeeded, Execute records the final status of the run whatever happens. It
+// always removes the run's store. The returned error concerns the result files or the store
+// directory; an interrupted, failed or invalid run is reported in end.
 func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.Writer, error)) (end result.End, err error) {
 	if r.Procs > 0 {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(r.Procs))
@@ -106,11 +109,12 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	limits, others := r.Pressure.Split()
 	plan.Background = r.withPrefault(r.pressureStarter(others, instance, &underPressure))
 	outcome, facts, runErr := measureRun.withPressure(r.pressureStarter(limits, instance, &underPressure))(ctx, plan, out)
-	removeErr := files.remove() // first: it may have filled the disk that the result is on
+	// Remove the store first, because it may have filled the disk that holds the results.
+	removeErr := files.remove()
 	flushErr := out.flush()
 	if flushErr != nil && !out.partlyWritten {
 		if again, createErr := create(manifest); createErr == nil {
-			_ = w.Close() // it has failed
+			_ = w.Close() // this writer has already failed
 			w, out.writer = again, again
 			flushErr = out.flush()
 		}
@@ -130,7 +134,7 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	}
 	end.Warnings = append(end.Warnings, log.warnings()...)
 	if runErr != nil && errors.Is(runErr, context.Canceled) {
-		end.Status = result.Interrupted // while it was being set up
+		end.Status = result.Interrupted // interrupted during setup
 	}
 	if errors.Is(runErr, peer.ErrUnavailable) {
 		end.Status = result.Unavailable
@@ -138,10 +142,10 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	return end, w.End(end)
 }
 
-// place puts this process's threads where the placement has them, the workers when they
-// begin. The function that it returns lets all run everywhere again.
+// place pins the threads of this process to the service CPUs of p, and arranges for each worker to
+// pin itself to the worker CPUs when it starts. The returned function removes the pinning.
 func place(p *host.Placement, plan *measure.Plan) (restore func(), err error) {
-	// Otherwise the Go runtime would take fewer processors for all there are.
+	// Set GOMAXPROCS explicitly, or the Go runtime would lower it to the number of pinned CPUs.
 	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	if err := p.Services.BindProcess(); err != nil {
 		return nil, err
@@ -150,11 +154,12 @@ func place(p *host.Placement, plan *measure.Plan) (restore func(), err error) {
 	return func() { _ = append(slices.Clone(p.Workers), p.Services...).BindProcess() }, nil
 }
 
-// measuring measures a run by its plan.
+// measureFunc performs the measurement that a plan describes, on the engine or on an external
+// store.
 type measureFunc func(context.Context, measure.Plan, measure.Sink) (measure.Outcome, peer.Facts, error)
 
-// measured is what measures the run: this process and its instance, or that of a
-// peer without one.
+// target returns the scenario instance and the function that measures it. For an external store the
+// instance is nil, and the function runs the store's own benchmark program.
 func (r Run) target() (measure.Instance, measureFunc) {
 	if r.Peer != nil {
 		job := peer.Job{
@@ -163,11 +168,12 @@ func (r Run) target() (measure.Instance, measureFunc) {
 		}
 		alone := measureFunc(func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
 			job.Plan = p
-			job.Plan.Background, job.Plan.Bystanders = nil, nil // a peer reports no disturbances
+			job.Plan.Background, job.Plan.Bystanders = nil, nil // peers do not report disturbances
 			return peer.Run(ctx, job, s)
 		})
 		return nil, func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
-			o, facts, err := alone.withPressure(p.Background)(ctx, p, s) // its process has all pressure from its beginning
+			// Start pressure before the peer's process.
+			o, facts, err := alone.withPressure(p.Background)(ctx, p, s)
 			if err != nil && o.Status != result.Interrupted {
 				o.Status, o.Reason = result.Failed, err.Error()
 			}
@@ -181,8 +187,8 @@ func (r Run) target() (measure.Instance, measureFunc) {
 	}
 }
 
-// options is what was set, as the manifest and the report have it, and what of
-// the data a crash would then lose.
+// options returns the store options to record in the manifest, and a description of the data that a
+// crash could lose with those options.
 func (r Run) options() (options any, durability string) {
 	if r.Peer != nil {
 		return r.Peer, r.Peer.Durability(r.Scenario.Name)
@@ -212,7 +218,7 @@ func (r Run) manifest() (result.Manifest, error) {
 	return m, errors.Join(specErr, optionsErr)
 }
 
-// existing is the nearest directory at or above dir that exists.
+// ExistingParent returns dir if it exists, and otherwise its nearest existing parent directory.
 func ExistingParent(dir string) string {
 	for !exists(dir) && filepath.Dir(dir) != dir {
 		dir = filepath.Dir(dir)
@@ -220,9 +226,9 @@ func ExistingParent(dir string) string {
 	return dir
 }
 
-// slowDrain is the drain of scenarios whose operations take seconds: one that began at
-// the end of the window is awaited for twice as long. An interrupted process has to end
-// within a minute; see peer.RunChild.
+// slowDrain is how long scenarios with multi-second operations wait for unfinished operations after
+// the measurement window. It must stay below one minute, which is how long peer.RunChild waits for
+// an interrupted process.
 const slowDrain = 45 * time.Second
 
 func (r Run) drain() time.Duration {
@@ -247,7 +253,7 @@ func (r Run) plan(dir string) measure.Plan {
 		OutlierOver:  outlierOver,
 		OutlierLimit: min(max(outliersPerTick/r.Spec.Writers, 4), 64),
 	}
-	if r.Peer == nil { // a peer computes its due times itself, by the plain rule of package peer
+	if r.Peer == nil { // peers compute their own schedule, without dithering
 		p.Pacer = pace.Dither(r.Pacer)
 	}
 	if r.Scenario.Engine {

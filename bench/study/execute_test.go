@@ -15,7 +15,7 @@ import (
 	"commitlab/engine"
 )
 
-// smallRun is a run that takes a moment on any machine.
+// smallRun returns a run that finishes quickly on any machine.
 func smallRun(t *testing.T, rate string, duration time.Duration) Run {
 	t.Helper()
 	s, err := scenario.Find("append")
@@ -36,7 +36,7 @@ func smallRun(t *testing.T, rate string, duration time.Duration) Run {
 	return Run{Scenario: s, Spec: spec, Root: t.TempDir(), Config: "tuned", Pacer: pacer, Duration: duration, Seed: 1}
 }
 
-// execute runs r into a fresh directory and reads back what it left.
+// execute runs r with a new result directory and reads the results back.
 func execute(t *testing.T, ctx context.Context, r Run) (*result.Run, result.Summary) {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "run")
@@ -49,21 +49,21 @@ func execute(t *testing.T, ctx context.Context, r Run) (*result.Run, result.Summ
 		t.Fatal(err)
 	}
 	if run.Manifest.Status() != end.Status {
-		t.Errorf("Execute says %s, the manifest %s", end.Status, run.Manifest.Status())
+		t.Errorf("Execute returned the status %s, but the manifest has %s", end.Status, run.Manifest.Status())
 	}
 	s, err := run.Summary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(r.Root); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
+		t.Errorf("files were not removed: %v, %v", left, err)
 	}
 	return run, s
 }
 
-func TestExecuteWritesWhatWasMeasured(t *testing.T) {
+func TestExecute_WritesMeasurements(t *testing.T) {
 	run, s := execute(t, t.Context(), smallRun(t, "2000", 300*time.Millisecond))
-	if s.Status != result.OK && s.Status != result.Invalid { // a busy machine is reported
+	if s.Status != result.OK && s.Status != result.Invalid { // invalid on a busy machine
 		t.Fatalf("run is %s: %s", s.Status, s.Reason)
 	}
 	op := s.Ops["append"]
@@ -73,11 +73,11 @@ func TestExecuteWritesWhatWasMeasured(t *testing.T) {
 	}
 	m := run.Manifest
 	if m.Durability == "" || len(m.Options) == 0 || len(m.Spec) == 0 || m.Pace != "2000" || m.Workers != 1 || m.End.Counters == nil || m.End.Load.Limits == nil {
-		t.Errorf("manifest lacks a condition: %+v", m)
+		t.Errorf("the manifest does not record all run conditions: %+v", m)
 	}
 }
 
-func TestExecuteInAClosedLoopHasNoResponseTime(t *testing.T) {
+func TestExecute_ClosedLoopHasNoResponseTime(t *testing.T) {
 	_, s := execute(t, t.Context(), smallRun(t, "max", 10*time.Second))
 	if s.Status != result.OK || !strings.Contains(s.Reason, "byte budget used") {
 		t.Errorf("run is %s: %q, want ok with the budget used", s.Status, s.Reason)
@@ -87,9 +87,9 @@ func TestExecuteInAClosedLoopHasNoResponseTime(t *testing.T) {
 	}
 }
 
-// B-141 (PragmaticFlow/NBomber#606): interrupting a run lost all results. What was
-// measured until then must be kept and marked, and the store closed.
-func TestB141_InterruptKeepsWhatWasMeasured(t *testing.T) {
+// PragmaticFlow/NBomber#606: interrupting a run lost all results. The measurements so far must be
+// kept and marked as interrupted, and the store must be closed.
+func TestExecute_KeepsMeasurementsWhenInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r := smallRun(t, "1000", time.Minute)
 	r.Observe = func(tick result.Tick) {
@@ -105,11 +105,11 @@ func TestB141_InterruptKeepsWhatWasMeasured(t *testing.T) {
 		t.Errorf("%d of %d operations were kept and %d counted; want those of the time before the interrupt", s.Done, s.Due, s.Ops["append"].Count)
 	}
 	if run.Manifest.End == nil || run.Manifest.End.WindowNs >= time.Minute.Nanoseconds() {
-		t.Error("the manifest's window is not that which was measured")
+		t.Error("the manifest does not have the shortened window")
 	}
 }
 
-func TestInterruptWhileSettingUpIsNoFailure(t *testing.T) {
+func TestExecute_InterruptDuringSetupIsNotAFailure(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	r := smallRun(t, "1000", time.Minute)
@@ -123,41 +123,41 @@ func TestInterruptWhileSettingUpIsNoFailure(t *testing.T) {
 	}
 }
 
-// A store that cannot be opened is a failed run with a reason, not a missing
-// one: a study must show it.
-func TestExecuteKeepsAFailure(t *testing.T) {
+// If the store cannot be set up, the run must be recorded as failed, with a reason, so that the
+// study reports it.
+func TestExecute_RecordsAFailure(t *testing.T) {
 	r := smallRun(t, "1000", time.Second)
 	r.Spec.Workload.Topics = 1
-	r.Spec.Options.MaxBodyBytes = 100 // the bodies have 1024
+	r.Spec.Options.MaxBodyBytes = 100 // bodies are 1024 bytes
 	_, s := execute(t, t.Context(), r)
 	if s.Status != result.Failed || !strings.Contains(s.Reason, "1024") {
 		t.Errorf("run is %s: %q, want failed for bodies of 1024 bytes", s.Status, s.Reason)
 	}
 }
 
-// B-100 (juicedata/juicefs PR 6147): results of two machines with different huge-page
-// settings were taken for a difference in the code. The setting is part of every run.
-func TestB100_HugePageSettingIsRecorded(t *testing.T) {
+// juicedata/juicefs PR 6147: a difference between two machines with different huge page settings
+// was mistaken for a difference in the code. Every run records the setting.
+func TestExecute_RecordsHugePageSetting(t *testing.T) {
 	b, err := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
 	if err != nil {
-		t.Skipf("this kernel does not tell its huge-page setting: %v", err)
+		t.Skipf("this kernel does not report its huge page setting: %v", err)
 	}
 	_, after, _ := strings.Cut(string(b), "[")
 	want, _, _ := strings.Cut(after, "]")
 	run, _ := execute(t, t.Context(), smallRun(t, "1000", 100*time.Millisecond))
 	if got := run.Manifest.Host.THP; got != want {
-		t.Errorf("the run says huge pages are %q, the kernel %q", got, want)
+		t.Errorf("the manifest has the huge page setting %q, the kernel has %q", got, want)
 	}
 }
 
-// B-140 (golang/go#33250): profiling makes latency spikes. A profiled run is marked, so
-// that it is never compared with one that was not.
-func TestB140_ProfiledRunIsMarked(t *testing.T) {
+// golang/go#33250: profiling causes latency spikes. A profiled run is marked, so that it is never
+// compared with an unprofiled run.
+func TestExecute_MarksProfiledRuns(t *testing.T) {
 	r := smallRun(t, "1000", 200*time.Millisecond)
 	r.Profiles = []profile.Kind{profile.CPU, profile.Wall}
 	run, _ := execute(t, t.Context(), r)
 	if got := strings.Join(run.Manifest.Profiles, ","); got != "cpu,wall" {
-		t.Errorf("the manifest says profiles %q, want cpu,wall", got)
+		t.Errorf("the manifest lists the profiles %q, want cpu,wall", got)
 	}
 	for _, kind := range []string{"cpu", "wall"} {
 		if found, err := filepath.Glob(filepath.Join(run.Dir, "*."+kind+".pprof")); err != nil || len(found) != 1 {
@@ -166,7 +166,7 @@ func TestB140_ProfiledRunIsMarked(t *testing.T) {
 	}
 }
 
-func TestWarningsOfTheStoreAreKeptOnce(t *testing.T) {
+func TestWarningLog_DropsDuplicates(t *testing.T) {
 	l := &warningLog{}
 	for range 3 {
 		l.logger().Warn("lock failed", "errno", "ENOMEM")

@@ -10,10 +10,10 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// withFactors returns the study with its factors multiplied out: each configuration once for
-// every combination of options, each entry of scenarios once for every combination of loads.
-// Their names get +name=value for each factor. What the first values make comes first, so
-// that the others are compared with it.
+// withFactors returns the spec with its factors expanded. Each configuration is repeated for every
+// combination of option values, and each scenario for every combination of load values. Each factor
+// appends +name=value to the name. The combination of the first values comes first and is therefore
+// the baseline.
 func (s Spec) withFactors() (Spec, error) {
 	for _, name := range slices.Sorted(maps.Keys(s.Factors)) {
 		values := s.Factors[name]
@@ -42,7 +42,7 @@ func (s Spec) withFactors() (Spec, error) {
 
 func multiply[T any](items []T, name string, values []string, with func(T, string, string) (T, error)) ([]T, error) {
 	if len(items)*len(values) > maxRuns {
-		return nil, fmt.Errorf("%d values of %d are more than %d runs", len(values), len(items), maxRuns)
+		return nil, fmt.Errorf("%d values times %d entries exceed the limit of %d runs", len(values), len(items), maxRuns)
 	}
 	var all []T
 	for _, item := range items {
@@ -57,7 +57,7 @@ func multiply[T any](items []T, name string, values []string, with func(T, strin
 	return all, nil
 }
 
-// with returns the configuration with one more option set.
+// with returns a copy of the configuration with one more option set.
 func (c ConfigSpec) with(name, value string) (ConfigSpec, error) {
 	c.Base, c.Name = c.base(), factorName(c.Name, name, value)
 	c.Set = maps.Clone(c.Set)
@@ -68,7 +68,7 @@ func (c ConfigSpec) with(name, value string) (ConfigSpec, error) {
 	return c, nil
 }
 
-// with returns the entry with one field as a study file would set it.
+// with returns a copy of the scenario entry with one field set, parsing value as in a study file.
 func (sc ScenarioSpec) with(name, value string) (ScenarioSpec, error) {
 	sc.Name = factorName(sc.name(), name, value)
 	text := []byte(name + ": " + value)
@@ -78,7 +78,7 @@ func (sc ScenarioSpec) with(name, value string) (ScenarioSpec, error) {
 	return sc, checkValues(text)
 }
 
-// isLoad reports whether a factor is a field of the entries of scenarios, and no option.
+// isLoad reports whether a factor is a field of ScenarioSpec rather than a store option.
 func isLoad(name string) bool {
 	t := reflect.TypeFor[ScenarioSpec]()
 	for i := range t.NumField() {
@@ -91,10 +91,10 @@ func isLoad(name string) bool {
 	return false
 }
 
-// factorName adds a factor to a name, which becomes part of a path.
+// factorName appends +name=value to a cell name, replacing characters that are unsafe in a path.
 func factorName(of, name, value string) string {
 	return of + "+" + name + "=" + invalidNameChar.ReplaceAllString(value, "_")
 }
 
-// noName matches what names of results do not have.
+// invalidNameChar matches the characters that are not allowed in the name of a result directory.
 var invalidNameChar = regexp.MustCompile(`[^A-Za-z0-9._=+-]`)

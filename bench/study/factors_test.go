@@ -23,7 +23,7 @@ scenarios:
   - {scenario: append, rate: 10k, only: [tuned]}
 `
 
-func TestFactorsAreMultipliedOut(t *testing.T) {
+func TestPlan_ExpandsFactors(t *testing.T) {
 	s, err := Parse([]byte(factors))
 	if err != nil {
 		t.Fatal(err)
@@ -60,13 +60,13 @@ func TestFactorsAreMultipliedOut(t *testing.T) {
 	}
 }
 
-func TestMoreBlocksShowSmallerDifferences(t *testing.T) {
+func TestMinDetectableEffect_ShrinksWithMoreBlocks(t *testing.T) {
 	if few, many, noisy := MinDetectableEffect(7, 0.1), MinDetectableEffect(20, 0.1), MinDetectableEffect(7, 0.5); few <= many || many <= 1.02 || noisy <= few {
-		t.Errorf("7 blocks show %.3f, 20 blocks %.3f, 7 of a noisy machine %.3f", few, many, noisy)
+		t.Errorf("minimum detectable effect: %.3f with 7 blocks, %.3f with 20 blocks, %.3f with 7 blocks on a noisy machine", few, many, noisy)
 	}
 }
 
-func TestWrongFactorsAreRefused(t *testing.T) {
+func TestPlan_RejectsInvalidFactors(t *testing.T) {
 	for _, c := range []struct{ factors, want string }{
 		{"populat: [none]", `option "populat" does not exist; did you mean "populate"?`},
 		{"populate: [never]", "populate: got never"},

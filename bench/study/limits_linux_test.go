@@ -9,7 +9,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// loopDisk mounts a file system that nothing else writes to, and returns its directory.
+// loopDisk mounts a private file system on a loop device and returns the mount point.
 func loopDisk(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -25,9 +25,10 @@ func loopDisk(t *testing.T) string {
 	return dir
 }
 
-// Goal: the metric written is what the device got, and a dirty limit is set for the run and taken
-// back. Method: durable puts of 256 KiB by pwrite, each of which is written about once.
-func TestDeviceCountsDurablePutsUnderADirtyLimit(t *testing.T) {
+// The written metric must count the bytes that reach the device, and the dirty page limit must be
+// set for the run and restored afterward. The run uses synchronous 256 KiB puts through pwrite,
+// each of which is written about once.
+func TestExecute_CountsDeviceWritesUnderADirtyLimit(t *testing.T) {
 	const size = 256 << 10
 	disk := loopDisk(t)
 	settings := func() string {
@@ -50,19 +51,20 @@ func TestDeviceCountsDurablePutsUnderADirtyLimit(t *testing.T) {
 	}
 }
 
-// A store was filled before the limit held, and stayed in memory whatever its size.
-func TestMemoryLimitCoversALogThatIsOnlyRead(t *testing.T) {
+// Regression test: the store was filled before the memory limit applied, so it stayed in the page
+// cache whatever its size.
+func TestExecute_MemoryLimitCoversAPrefilledLog(t *testing.T) {
 	r := runOf(t, `{scenario: get, size: 16KiB, maxBytes: 64MiB, rate: 100, pressure: memory-limit=1GiB}`)
 	r.Root = t.TempDir()
 	if missing := r.PressureWarnings(); len(missing) > 0 {
-		t.Skipf("needs a memory control group: %s", missing)
+		t.Skipf("needs a memory cgroup: %s", missing)
 	}
 	if _, s := execute(t, t.Context(), r); len(s.Pressure) != 1 || s.Pressure[0].Values["mostBytes"] < 64<<20 {
-		t.Errorf("the pressure was %+v, want the log of 64 MiB charged to the group", s.Pressure)
+		t.Errorf("the pressure was %+v, want the 64 MiB log charged to the cgroup", s.Pressure)
 	}
 }
 
-// runOf returns a short run of an entry of scenarios, with small files.
+// runOf returns a short run, with small files, for one entry under scenarios.
 func runOf(t *testing.T, entry string) Run {
 	t.Helper()
 	spec, err := Parse([]byte("warmup: 0s\nduration: 400ms\nconfigs: [{name: rocketmq, set: {commitLogFileBytes: 8MiB}}]\nscenarios: [" + entry + "]"))

@@ -2,17 +2,17 @@ package study
 
 import "math/rand/v2"
 
-// order draws the order in which n treatments (scenarios, or configurations within one) run
-// in each of a number of blocks. Every n blocks (2n for an odd n) form a Williams design:
+// order returns a random run order of n treatments (scenarios, or the configurations of one
+// scenario) for each block. Every n blocks (2n if n is odd) form a Williams design:
 //
-//	block 1   A B D C      every treatment once in each block,
+//	block 1   A B D C      each treatment runs once in each block,
 //	block 2   B C A D      once in each position,
-//	block 3   C D B A      and once right after every other one
-//	block 4   D A C B      (twice in 2n blocks for an odd n)
+//	block 3   C D B A      and once directly after every other treatment
+//	block 4   D A C B      (twice in 2n blocks if n is odd)
 //
-// Which treatment is A and which row is first is drawn from rng. Blocks that
-// do not fill a design take some of its rows, so positions differ by at most
-// one count.
+// The assignment of treatments to letters and the order of the rows are drawn from rng. If the last
+// design is incomplete, the number of times that treatments appear in a position differs by at most
+// one.
 func order(rng *rand.Rand, n, blocks int) [][]int {
 	rows := make([][]int, 0, blocks)
 	for len(rows) < blocks {
@@ -32,9 +32,8 @@ func order(rng *rand.Rand, n, blocks int) [][]int {
 	return rows[:blocks]
 }
 
-// williams returns a Latin square of n rows that is balanced for first-order
-// carry-over; for an odd n a second one that mirrors it, without which there
-// is no balance.
+// williams returns a Latin square of n rows that is balanced for first-order carry-over effects. If
+// n is odd, one square cannot be balanced, so its mirror image is appended.
 func williams(n int) [][]int {
 	first := make([]int, n) // 0, 1, n-1, 2, n-2, …
 	for i := range n {

@@ -10,7 +10,7 @@ import (
 
 func seeded(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) }
 
-// designBlocks is the number of blocks of a whole design.
+// designBlocks returns the number of blocks in a complete Williams design for n treatments.
 func designBlocks(n int) int {
 	if n%2 == 1 && n > 1 {
 		return 2 * n
@@ -18,7 +18,7 @@ func designBlocks(n int) int {
 	return n
 }
 
-func TestOrderIsBalanced(t *testing.T) {
+func TestOrder_IsBalanced(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 9).Draw(t, "treatments")
 		designs := rapid.IntRange(1, 3).Draw(t, "designs")
@@ -50,7 +50,7 @@ func TestOrderIsBalanced(t *testing.T) {
 	})
 }
 
-func TestOrderOfAnyNumberOfBlocks(t *testing.T) {
+func TestOrder_RunsEachTreatmentOncePerBlock(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 8).Draw(t, "treatments")
 		blocks := rapid.IntRange(1, 30).Draw(t, "blocks")
@@ -71,17 +71,17 @@ func TestOrderOfAnyNumberOfBlocks(t *testing.T) {
 			}
 		}
 		if diff := cmp.Diff(rows, order(seeded(seed), n, blocks)); diff != "" {
-			t.Fatalf("the same seed draws another order:\n%s", diff)
+			t.Fatalf("the same seed gave a different order:\n%s", diff)
 		}
 	})
 }
 
-func TestOrderDependsOnSeed(t *testing.T) {
+func TestOrder_DependsOnSeed(t *testing.T) {
 	first := order(seeded(1), 4, 8)
 	for seed := uint64(2); seed < 10; seed++ {
 		if !cmp.Equal(first, order(seeded(seed), 4, 8)) {
 			return
 		}
 	}
-	t.Error("nine seeds draw the same order")
+	t.Error("nine seeds gave the same order")
 }

@@ -13,8 +13,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// beside compares another program with this module's engine.
-const beside = `
+// withPeer is a study that compares an external store with the engine.
+const withPeer = `
 name: beside
 blocks: 2
 exploratory: true
@@ -28,8 +28,8 @@ configs:
 scenarios: [{scenario: append, rate: 10000}]
 `
 
-func TestPlanResolvesTheOptionsOfAPeer(t *testing.T) {
-	study := plan(t, beside)
+func TestPlan_ResolvesPeerOptions(t *testing.T) {
+	study := plan(t, withPeer)
 	var five peer.Options
 	if err := json.Unmarshal(study.Cells[1].Options, &five); err != nil {
 		t.Fatal(err)
@@ -49,27 +49,26 @@ func TestPlanResolvesTheOptionsOfAPeer(t *testing.T) {
 	}
 }
 
-func TestPlanRefusesWhatAPeerCannotDo(t *testing.T) {
+func TestPlan_RejectsLoadsThatAPeerDoesNotSupport(t *testing.T) {
 	for text, want := range map[string]string{
 		"{scenario: append, rate: poisson:5k}": "peer rocketmq keeps a constant rate or a closed loop only",
 		"{scenario: lookup_cold}":              "peer rocketmq does only append",
 	} {
-		s, err := Parse([]byte(strings.Replace(beside, "{scenario: append, rate: 10000}", text, 1)))
+		s, err := Parse([]byte(strings.Replace(withPeer, "{scenario: append, rate: 10000}", text, 1)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err = s.Plan(plenty); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want an error that says %q", text, err, want)
+			t.Errorf("%s: got %v, want an error containing %q", text, err, want)
 		}
 	}
 }
 
-// Goal: the run of a peer leaves the same files as any other, with what the peer
-// is. Method: a study whose cells run in processes of their own, with a fake for
-// the program.
-func TestPeerRunsBesideTheEngine(t *testing.T) {
+// A run of an external store must produce the same result files as any other run, and identify the
+// store. The study runs its cells in child processes, with a fake peer program.
+func TestRunner_RunsAPeerAlongsideTheEngine(t *testing.T) {
 	peertest.Use(t, peertest.Measures)
-	dir := create(t, beside)
+	dir := create(t, withPeer)
 	store := t.TempDir()
 	program, err := os.Executable()
 	if err != nil {
@@ -117,10 +116,10 @@ func TestPeerRunsBesideTheEngine(t *testing.T) {
 	}
 }
 
-// What a machine lacks is no failure of what is measured, and is measured once it
-// is there.
-func TestUnavailablePeerIsRunWhenItIsThere(t *testing.T) {
-	dir := create(t, beside)
+// If required software is missing, the run is unavailable rather than failed, and resuming the
+// study after installing the software runs it.
+func TestRunner_RetriesAnUnavailablePeerOnResume(t *testing.T) {
+	dir := create(t, withPeer)
 	here := Runner{Launch: func(ctx context.Context, dir *result.Dir, slot result.Slot) error {
 		return RunSlot(ctx, dir, slot, filepath.Join(dir.Path, "store"), nil)
 	}}
@@ -135,6 +134,6 @@ func TestUnavailablePeerIsRunWhenItIsThere(t *testing.T) {
 	peertest.Use(t, peertest.Measures)
 	tally, err = here.Run(t.Context(), dir)
 	if err != nil || tally.Unavailable != 0 || tally.OK+tally.Invalid != 8 || tally.Resumed != 2 {
-		t.Errorf("with Java: tally %+v, error %v; want the six that were missing, and two that stand", tally, err)
+		t.Errorf("with Java: tally %+v, error %v; want six new runs and two kept", tally, err)
 	}
 }

@@ -21,28 +21,28 @@ import (
 	"commitlab/engine"
 )
 
-// Room is what the machine can give to one run, in bytes.
+// Resources is the disk space and memory available to one benchmark run, in bytes.
 type Resources struct {
-	Disk   int64 // free space below the store
-	Memory int64 // memory that is available without paging out; 0 if not known
+	Disk   int64 // free space in the store's file system
+	Memory int64 // memory available without paging; 0 if unknown
 }
 
-// maxProcs bounds Spec.Procs.
+// maxProcs is the largest allowed value of Spec.Procs.
 const maxProcs = 1024
 
-// maxRuns bounds a study: at a second each it takes more than a day.
+// maxRuns is the largest number of runs in a study. At one second each, they take more than a day.
 const maxRuns = 100_000
 
-// Suffixes of the cells that repeat the first configuration of a scenario: as it is,
-// and with an injected delay.
+// These suffixes mark the cells that repeat the first configuration of a scenario: unchanged for
+// the A/A comparison, and with an injected delay for the control.
 const (
 	aaSuffix      = "+aa"
 	controlSuffix = "+control"
 )
 
-// Plan resolves a spec: it checks every cell, gives each its byte budget and
-// draws the order. All problems are joined, each with the place it is at.
-// Command, Start and Host of the study are left to the caller.
+// Plan validates the spec, creates its cells with their byte budgets, and chooses the run order.
+// The error lists every problem found, each with its location in the study file. The caller must
+// fill in the Command, Start and Host fields of the returned study.
 func (s Spec) Plan(resources Resources) (result.Study, error) {
 	s, err := s.withDefaults().withFactors()
 	if err != nil {
@@ -63,7 +63,7 @@ func (s Spec) Plan(resources Resources) (result.Study, error) {
 		errs = append(errs, fmt.Errorf("cpus: %w", err))
 	}
 	if runs := float64(s.Blocks) * float64(len(s.Configs)) * float64(len(s.Scenarios)); runs > maxRuns {
-		return result.Study{}, fmt.Errorf("study %s: %d blocks of %d configurations in %d scenarios are %.0f runs, want at most %d",
+		return result.Study{}, fmt.Errorf("study %s: %d blocks of %d configurations in %d scenarios make %.0f runs, want at most %d",
 			s.Name, s.Blocks, len(s.Configs), len(s.Scenarios), runs, maxRuns)
 	}
 	configs, err := s.resolveConfigs()
@@ -82,7 +82,7 @@ func (s Spec) Plan(resources Resources) (result.Study, error) {
 		study.Cells = append(study.Cells, cells...)
 		study.Comparisons = append(study.Comparisons, comparisons(cells, sc.Control)...)
 	}
-	if errors.Join(errs...) == nil { // else cells are missing
+	if errors.Join(errs...) == nil { // ratios can be checked only if all cells exist
 		study.Ratios, err = s.ratios(study.Cells)
 		errs = append(errs, err)
 	}
@@ -108,14 +108,14 @@ func (s Spec) Plan(resources Resources) (result.Study, error) {
 	return study, study.Validate()
 }
 
-// resolvedConfig is a column of the study.
+// resolvedConfig is a configuration from the study file with its options looked up.
 type resolvedConfig struct {
 	name    string
-	options engine.Options // before the scenario's needs and defaults
-	peer    *peer.Options  // instead of them; before the scenario's needs
-	binary  *binary        // instead of this program; it resolves spec's options itself
+	options engine.Options // engine options before the scenario adjusts them
+	peer    *peer.Options  // if not nil, used instead of options
+	binary  *binary        // if not nil, another build that resolves spec itself
 	spec    ConfigSpec
-	twin    bool // repeats the first one
+	twin    bool // the A/A copy of the first configuration
 }
 
 func (s Spec) resolveConfigs() ([]resolvedConfig, error) {
@@ -142,7 +142,7 @@ func (s Spec) resolveConfigs() ([]resolvedConfig, error) {
 func (c ConfigSpec) resolve() (resolvedConfig, error) {
 	resolved := resolvedConfig{name: c.Name, spec: c}
 	if c.Name == "" {
-		return resolved, errors.New("want a name")
+		return resolved, errors.New("the name field is missing")
 	}
 	var err error
 	if c.Binary != "" {
@@ -162,9 +162,9 @@ func (c ConfigSpec) resolve() (resolvedConfig, error) {
 
 func (c ConfigSpec) base() string { return cmp.Or(c.Base, c.Name) }
 
-// FindOptions returns what a named configuration sets, with settings of the form
-// key=value put over it: of this module's engine, or, if the second is not nil,
-// of a peer. The error names the configurations that exist.
+// FindOptions returns the options of a named configuration after applying settings of the form
+// key=value. If the configuration is an external store, the second result is not nil and the first
+// is unused. The error for an unknown name lists the known configurations.
 func FindOptions(config string, settings ...string) (engine.Options, *peer.Options, error) {
 	if c, ok := peer.FindConfig(config); ok {
 		o, err := c.With(settings...)
@@ -178,16 +178,17 @@ func FindOptions(config string, settings ...string) (engine.Options, *peer.Optio
 	return o, nil, err
 }
 
-// ResolvePeer resolves the options of a peer for a run. It refuses a prefault, which would have
-// worn off before the peer's process is ready, and so would favour this engine.
+// ResolvePeer fills in and validates the options of an external store for one run. It rejects a run
+// that prefaults memory: the effect would wear off before the external process is ready, which
+// would bias the comparison toward this engine.
 func ResolvePeer(o peer.Options, of scenario.Scenario, spec scenario.Spec, p pace.Pacer) (peer.Options, error) {
 	if spec.PrefaultBytes > 0 {
-		return o, errors.New("prefault: it works for this program only; leave it out where another store is measured")
+		return o, errors.New("prefault is not supported for external stores; remove it to measure this configuration")
 	}
 	return o.Resolve(of.Name, p)
 }
 
-// cells makes one cell for each configuration.
+// cells creates the cells of one scenario entry, one for each configuration.
 func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resources) ([]result.Cell, error) {
 	found, err := scenario.Find(sc.Scenario)
 	if err != nil {
@@ -215,7 +216,7 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resourc
 		return nil, err
 	}
 	if time.Duration(sc.Control) >= duration {
-		return nil, fmt.Errorf("control is %s, want less than the window of %s", sc.Control, duration)
+		return nil, fmt.Errorf("the control delay is %s, want less than the measurement window of %s", sc.Control, duration)
 	}
 	var cells []result.Cell
 	var errs []error
@@ -278,8 +279,8 @@ func (sc ScenarioSpec) spec(seed uint64) scenario.Spec {
 	}
 }
 
-// lengths are warm-up and window of a run of a scenario: its own, else the study's,
-// else the default warm-up for that kind of load.
+// lengths returns the warm-up time and the measurement window for a scenario entry. The entry's own
+// values take precedence over those of the study, and the warm-up defaults to DefaultWarmup.
 func (s Spec) lengths(sc ScenarioSpec, of scenario.Scenario, p pace.Pacer) (warmup, duration time.Duration) {
 	switch own := cmp.Or(sc.Warmup, s.Warmup); own {
 	case nil:
@@ -290,9 +291,10 @@ func (s Spec) lengths(sc ScenarioSpec, of scenario.Scenario, p pace.Pacer) (warm
 	return warmup, time.Duration(cmp.Or(sc.Duration, s.Duration))
 }
 
-// DefaultWarmup is the warm-up of a run that does not set one. It is short in a closed loop,
-// which uses its byte budget up in a second. Scenarios with slow operations have none: an
-// operation that began in it could take all of the window and count nowhere.
+// DefaultWarmup returns the warm-up time for a run that does not specify one. It is short in a
+// closed loop, which can use up its byte budget in a second. It is zero for scenarios with slow
+// operations, because an operation started during warm-up could last for the whole window and never
+// be recorded.
 func DefaultWarmup(of scenario.Scenario, p pace.Pacer) time.Duration {
 	switch {
 	case of.Slow:
@@ -303,7 +305,7 @@ func DefaultWarmup(of scenario.Scenario, p pace.Pacer) time.Duration {
 	return time.Second
 }
 
-// comparisons sets each cell against the first one of its scenario.
+// comparisons pairs each cell of a scenario with the first cell, which is the baseline.
 func comparisons(cells []result.Cell, control Duration) []result.Comparison {
 	var out []result.Comparison
 	for _, c := range cells[1:] {
@@ -319,22 +321,24 @@ func comparisons(cells []result.Cell, control Duration) []result.Comparison {
 	return out
 }
 
-// withControl adds the cell of the control to those of a scenario.
+// withControl appends the control cell, a copy of the first cell with an injected delay, if the
+// scenario entry asks for one.
 func (sc ScenarioSpec) withControl(cells []result.Cell) ([]result.Cell, error) {
 	if sc.Control == 0 || len(cells) == 0 {
 		return cells, nil
 	}
 	delayed := cells[0]
 	if delayed.Binary != nil || peer.Has(delayed.Options) {
-		return nil, fmt.Errorf("control: a delay can be added to operations of this program only, and %s is another", delayed.Label)
+		return nil, fmt.Errorf("control: cannot inject a delay into configuration %s, because another program runs it", delayed.Label)
 	}
 	delayed.Name += controlSuffix
 	delayed.Label += " (delayed)"
 	return append(cells, delayed), nil
 }
 
-// defaultPrimary is the p99.9 of what a scenario is about: of its own time, or of the
-// service time where that operation is one within others.
+// defaultPrimary returns the default primary metric of a scenario, which is the p99.9 own time of
+// its primary operation. If that operation runs inside another one, its service time is used
+// instead.
 func defaultPrimary(sc ScenarioSpec) string {
 	found, err := scenario.Find(sc.Scenario)
 	switch {
@@ -346,9 +350,8 @@ func defaultPrimary(sc ScenarioSpec) string {
 	return result.Tag(found.Primary, result.Service) + ".p99.9"
 }
 
-// only picks the configurations that run the scenario, in the order in which it
-// names them. The first of them is the one that runs twice, if there is another to
-// compare it with.
+// only returns the configurations listed in sc.Only, in that order, or all configurations if the
+// list is empty. If twin is true and at least two are listed, it appends an A/A copy of the first.
 func (sc ScenarioSpec) only(configs []resolvedConfig, twin bool) ([]resolvedConfig, error) {
 	if len(sc.Only) == 0 {
 		return configs, nil
@@ -358,7 +361,7 @@ func (sc ScenarioSpec) only(configs []resolvedConfig, twin bool) ([]resolvedConf
 	for _, name := range sc.Only {
 		i := slices.IndexFunc(configs, func(c resolvedConfig) bool { return c.name == name })
 		if i < 0 {
-			errs = append(errs, fmt.Errorf("only: configuration %q is none of the study's", name))
+			errs = append(errs, fmt.Errorf("only: configuration %q is not listed under configs", name))
 			continue
 		}
 		picked = append(picked, configs[i])
@@ -371,10 +374,11 @@ func (sc ScenarioSpec) only(configs []resolvedConfig, twin bool) ([]resolvedConf
 	return picked, errors.Join(errs...)
 }
 
-// over puts the scenario's options over those of a configuration.
+// applyOptions returns the engine options of a configuration, overridden by those of the scenario
+// entry.
 func (sc ScenarioSpec) applyOptions(c resolvedConfig) (engine.Options, error) {
 	if c.peer != nil && len(sc.Set) > 0 {
-		return c.options, errors.New("set: the options of a scenario are this engine's, and the configuration is of a peer")
+		return c.options, errors.New("set: a scenario can set only engine options, but this configuration is an external store")
 	}
 	options := c.options
 	if c.binary != nil {
@@ -387,8 +391,9 @@ func (sc ScenarioSpec) applyOptions(c resolvedConfig) (engine.Options, error) {
 	return options, errors.Join(errs...)
 }
 
-// slots draws the order: in each block every cell once, the configurations of
-// one scenario next to each other, both in balanced order.
+// slots returns the run order. Each block runs every cell once, with the configurations of a
+// scenario adjacent to each other. The orders of scenarios and of configurations are both balanced
+// across blocks.
 func (s Spec) slots(cells [][]result.Cell) []result.Slot {
 	scenarios := order(rand.New(rand.NewPCG(s.Seed, 0)), len(s.Scenarios), s.Blocks)
 	configs := make([][][]int, len(s.Scenarios))

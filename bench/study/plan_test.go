@@ -17,7 +17,7 @@ import (
 	"commitlab/bench/workload"
 )
 
-// plenty is room for anything these tests plan.
+// plenty is enough disk space and memory for any study in these tests.
 var plenty = Resources{Disk: 1 << 50, Memory: 1 << 50}
 
 func plan(t *testing.T, text string) result.Study {
@@ -44,7 +44,7 @@ scenarios:
   - {scenario: append, name: flat-out}
 `
 
-func TestPlanMakesACellForEachConfigurationAndScenario(t *testing.T) {
+func TestPlan_CreatesACellPerConfigurationAndScenario(t *testing.T) {
 	study := plan(t, twoByTwo)
 	var names []string
 	for _, c := range study.Cells {
@@ -71,11 +71,11 @@ func TestPlanMakesACellForEachConfigurationAndScenario(t *testing.T) {
 	}
 	twin, original := study.Cells[2], study.Cells[0]
 	if string(twin.Options) != string(original.Options) || string(twin.Spec) != string(original.Spec) || twin.Config != original.Config {
-		t.Errorf("the A/A twin is %+v, want the same as %+v but for its name", twin, original)
+		t.Errorf("the A/A cell is %+v, want the same as %+v except for its name", twin, original)
 	}
 }
 
-func TestPlanRunsEachCellOnceInEachBlock(t *testing.T) {
+func TestPlan_RunsEachCellOncePerBlock(t *testing.T) {
 	study := plan(t, twoByTwo)
 	if len(study.Order) != 12*6 {
 		t.Fatalf("%d slots, want %d", len(study.Order), 12*6)
@@ -101,9 +101,9 @@ func TestPlanRunsEachCellOnceInEachBlock(t *testing.T) {
 	}
 }
 
-// Goal: a study that cannot conclude anything is refused before it costs an
-// hour, and the error names what would help.
-func TestPlanRefusesTooFewBlocks(t *testing.T) {
+// A study that cannot reach any conclusion is rejected before it runs, and the error gives the
+// number of blocks needed.
+func TestPlan_RejectsTooFewBlocks(t *testing.T) {
 	for _, c := range []struct {
 		old, new string
 		need     int // blocks
@@ -112,7 +112,8 @@ func TestPlanRefusesTooFewBlocks(t *testing.T) {
 		{"{name: tuned}", "{name: tuned}, {name: rocketmq-warm}", 7},
 		{"{name: tuned}", "{name: tuned}, {name: a, base: tuned}, {name: b, base: tuned}, {name: c, base: tuned}, {name: d, base: tuned}", 8},
 		{", {name: tuned}", "", 6},
-		{", {name: tuned}]", "]\nprimary: [append.service.p99, append.rate]", 7}, // of the cell that runs twice
+		// This study has only the A/A comparison.
+		{", {name: tuned}]", "]\nprimary: [append.service.p99, append.rate]", 7},
 	} {
 		s, err := Parse([]byte(strings.Replace(twoByTwo+"aa: true\n", c.old, c.new, 1)))
 		if err != nil {
@@ -120,11 +121,11 @@ func TestPlanRefusesTooFewBlocks(t *testing.T) {
 		}
 		s.Blocks = c.need
 		if _, err := s.Plan(plenty); err != nil {
-			t.Errorf("%s: Plan says %v, want it to do with %d blocks", c.new, err, c.need)
+			t.Errorf("%s: Plan returned %v, want no error with %d blocks", c.new, err, c.need)
 		}
 		s.Blocks--
 		if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("want at least %d blocks", c.need)) {
-			t.Errorf("%s: Plan says %v, want it to ask for %d blocks", c.new, err, c.need)
+			t.Errorf("%s: Plan returned %v, want it to ask for %d blocks", c.new, err, c.need)
 		}
 		s.Exploratory = true
 		if _, err := s.Plan(plenty); err != nil {
@@ -133,18 +134,18 @@ func TestPlanRefusesTooFewBlocks(t *testing.T) {
 	}
 }
 
-func TestEveryBuiltInStudyCanBePlanned(t *testing.T) {
+func TestBuiltin_StudiesCanBePlanned(t *testing.T) {
 	for _, s := range builtins() {
 		if _, err := s.Plan(Resources{Disk: 60 << 30, Memory: 20 << 30}); err != nil {
 			t.Error(err)
 		}
 		if s.Exploratory || s.Doc == "" {
-			t.Errorf("%s concludes nothing, or has no doc", s.Name)
+			t.Errorf("%s is exploratory or has no doc", s.Name)
 		}
 	}
 }
 
-func TestPlanJoinsProblemsWithTheirPlaces(t *testing.T) {
+func TestPlan_ReportsAllErrorsWithTheirLocations(t *testing.T) {
 	s, err := Parse([]byte(`
 blocks: -1
 configs: [{name: tuned, set: {populate: sometimes}}, {name: unknown}, {name: fast, base: tuned, set: {flushIntervalMs: soon}}]
@@ -159,27 +160,27 @@ scenarios: [{scenario: append, rate: fast}, {scenario: apend}]
 		"scenarios[0]: rate:", `scenarios[1]: scenario "apend" does not exist; did you mean "append"?`,
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Plan says %v\nwant it to contain %q", err, want)
+			t.Errorf("Plan returned %v\nwant it to contain %q", err, want)
 		}
 	}
 	s.Blocks, s.Configs, s.Scenarios = 10, s.Configs[:1], []ScenarioSpec{{Scenario: "append"}}
 	if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), "scenarios[0]: configuration tuned: ") || !strings.Contains(err.Error(), "populate: got sometimes") {
-		t.Errorf("Plan says %v; want it to name scenario, configuration and option", err)
+		t.Errorf("Plan returned %v; want an error with the scenario, configuration and option", err)
 	}
 	s.Configs = []ConfigSpec{{Name: "tuned"}, {Base: "tuned"}}
-	if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), "configs[1]: want a name") {
-		t.Errorf("Plan says %v; want it to miss a name", err)
+	if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), "configs[1]: the name field is missing") {
+		t.Errorf("Plan returned %v; want an error about the missing name", err)
 	}
 	s.Blocks = 1_000_000
-	if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), "are 2000000 runs, want at most 100000") {
-		t.Errorf("Plan says %v; want it to refuse so many runs with their number", err)
+	if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), "2000000 runs, want at most 100000") {
+		t.Errorf("Plan returned %v; want an error with the number of runs", err)
 	}
 	if _, err := (Spec{}).Plan(plenty); err == nil || !strings.Contains(err.Error(), "configs: want at least one") || !strings.Contains(err.Error(), "scenarios: want at least one") {
-		t.Errorf("Plan of nothing says %v", err)
+		t.Errorf("Plan of an empty spec returned %v", err)
 	}
 }
 
-func TestRunThatWouldMeasureNothingOrPagingIsRefused(t *testing.T) {
+func TestCheckRun_RejectsEmptyWindowsAndTooManyWriters(t *testing.T) {
 	slow, err := pace.Parse("0.1")
 	if err != nil {
 		t.Fatal(err)
@@ -187,7 +188,7 @@ func TestRunThatWouldMeasureNothingOrPagingIsRefused(t *testing.T) {
 	if err := CheckRun(slow, time.Second, time.Second, 1, plenty); err == nil || !strings.Contains(err.Error(), "no operation is due") {
 		t.Errorf("0.1/s for a second: %v", err)
 	}
-	if err := CheckRun(slow, 0, 20*time.Second, 4096, Resources{Memory: 1 << 30}); err == nil || !strings.Contains(err.Error(), "4096 writers take 4096 MiB") {
+	if err := CheckRun(slow, 0, 20*time.Second, 4096, Resources{Memory: 1 << 30}); err == nil || !strings.Contains(err.Error(), "4096 writers need 4096 MiB") {
 		t.Errorf("4096 writers in 1 GiB: %v", err)
 	}
 	if err := CheckRun(slow, 0, 20*time.Second, 1, plenty); err != nil {
@@ -195,10 +196,9 @@ func TestRunThatWouldMeasureNothingOrPagingIsRefused(t *testing.T) {
 	}
 }
 
-// Goal: the study that runs without arguments can tell its configurations apart,
-// has enough operations for the percentile that it is read for, and keeps to its
-// time on a machine like those it was seen on.
-func TestPlanOfQuickFitsItsPromise(t *testing.T) {
+// The default study must have enough blocks to distinguish its configurations and enough operations
+// for a p99.9, and must fit within its time limit on a typical machine.
+func TestBuiltin_QuickHasEnoughSamplesAndFitsItsLimit(t *testing.T) {
 	spec, ok := Builtin("quick")
 	if !ok {
 		t.Fatal("there is no study quick")
@@ -215,16 +215,16 @@ func TestPlanOfQuickFitsItsPromise(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const beyond = 9.0 / (1 - 0.999) // operations of which nine lie beyond p99.9
+		const beyond = 9.0 / (1 - 0.999) // operations needed for nine samples above p99.9
 		if n := pace.Count(r.Pacer, r.Duration); !pace.IsClosed(r.Pacer) && float64(n) < beyond {
 			t.Errorf("%s has %d operations, want %.0f or more", slot.Cell, n, beyond)
 		}
 		if file := r.Spec.Options.CommitLogFileBytes; r.Spec.MaxBytes > file {
 			t.Errorf("%s writes up to %d bytes, more than a file of %d: it would measure a roll", slot.Cell, r.Spec.MaxBytes, file)
 		}
-		overhead := 300 * time.Millisecond // process, set-up, verification, removal
+		overhead := 300 * time.Millisecond // process start, setup, verification, removal
 		if strings.Contains(slot.Cell, "transient") {
-			overhead += 300 * time.Millisecond // its buffers are made and locked first
+			overhead += 300 * time.Millisecond // allocating and locking the buffer pool
 		}
 		whole += r.Warmup + r.Duration + time.Duration(*spec.Cooldown) + overhead
 		if slot.Block == 1 && !strings.HasSuffix(slot.Cell, aaSuffix) && !strings.HasSuffix(slot.Cell, controlSuffix) {
@@ -235,15 +235,15 @@ func TestPlanOfQuickFitsItsPromise(t *testing.T) {
 		t.Errorf("it has the configurations %v, want %v", configs, want)
 	}
 	if limit := time.Duration(spec.Limit); whole > limit || limit > 95*time.Second {
-		t.Errorf("quick takes about %s and stops at %s, want at most 95 s and no block left out", whole, limit)
+		t.Errorf("quick takes about %s and has a limit of %s, want all blocks to fit within 95 s", whole, limit)
 	}
 }
 
-// wantEnoughBlocks fails the test if the study could not show the difference of any
-// of the configurations that it compares, however large.
+// wantEnoughBlocks fails the test if the study has too few blocks for some comparison ever to be
+// statistically significant.
 func wantEnoughBlocks(t *testing.T, study result.Study) {
 	t.Helper()
-	claims := map[string]int{} // by first cell: those that are judged together
+	claims := map[string]int{} // simultaneous comparisons per baseline cell
 	for _, c := range study.Comparisons {
 		if c.Kind != result.Claim {
 			continue
@@ -271,7 +271,7 @@ func wantEnoughBlocks(t *testing.T, study result.Study) {
 	}
 }
 
-func TestBudget(t *testing.T) {
+func TestBudget_FitsDiskAndMemory(t *testing.T) {
 	s, err := scenario.Find("append")
 	if err != nil {
 		t.Fatal(err)
@@ -312,9 +312,9 @@ func TestBudget(t *testing.T) {
 	}
 }
 
-// Goal: what a study was planned from survives in study.json, so that another
-// process runs the same.
-func TestSlotRunIsWhatWasPlanned(t *testing.T) {
+// The plan must survive a round trip through study.json, so that a child process executes the same
+// run.
+func TestSlotRun_MatchesThePlan(t *testing.T) {
 	study := plan(t, twoByTwo)
 	b, err := json.Marshal(study)
 	if err != nil {
@@ -340,7 +340,7 @@ func TestSlotRunIsWhatWasPlanned(t *testing.T) {
 		t.Error("cells of one block must share the seed and differ in options")
 	}
 	if _, err := slotRun(&read, result.Slot{Block: 1, Cell: "append.nothing"}); err == nil {
-		t.Error("a slot of an unknown cell is run")
+		t.Error("slotRun accepted an unknown cell")
 	}
 	read.Cells[1].Options = json.RawMessage(`{"optionOfTheFuture": 1}`)
 	if _, err := slotRun(&read, result.Slot{Block: 1, Cell: "append.tuned"}); err == nil || !strings.Contains(err.Error(), "optionOfTheFuture") {
@@ -348,9 +348,9 @@ func TestSlotRunIsWhatWasPlanned(t *testing.T) {
 	}
 }
 
-// An operation of a second that begins in the warm-up would take the window and
-// count nowhere.
-func TestSlowScenariosHaveNoWarmUp(t *testing.T) {
+// A slow operation that starts during warm-up could last for the whole window and never be
+// recorded.
+func TestDefaultWarmup_IsZeroForSlowScenarios(t *testing.T) {
 	steady, err := pace.NewConstant(1)
 	if err != nil {
 		t.Fatal(err)

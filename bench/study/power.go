@@ -8,29 +8,31 @@ import (
 	"commitlab/bench/stat"
 )
 
-// alpha is the level at which a claim counts.
+// alpha is the significance level of the comparisons in a study.
 const alpha = 0.05
 
-// EnoughBlocks reports a study that has too few blocks to show a difference, however
-// large, in some scenario.
+// CheckBlocks returns an error if the study has too few blocks for some comparison ever to be
+// statistically significant, however large the difference.
 func CheckBlocks(study result.Study) error {
 	n, need := familySize(study), blocksNeeded(study)
 	if study.Blocks >= need {
 		return nil
 	}
-	return fmt.Errorf("%d blocks cannot show a difference at any size in %d claims that are judged together (other configurations than the first, by primary metrics), want at least %d blocks (or exploratory: true, and no conclusions)",
+	return fmt.Errorf("%d blocks are too few to detect a difference of any size in %d simultaneous comparisons (one per primary metric and configuration other than the first); want at least %d blocks, or set exploratory: true to run without conclusions",
 		study.Blocks, n, need)
 }
 
-// blocksNeeded is the fewest blocks from which all claims of a study can be shown.
+// blocksNeeded returns the smallest number of blocks with which every comparison in the study can
+// be statistically significant.
 func blocksNeeded(study result.Study) int { return stat.BlocksNeeded(alpha, familySize(study)) }
 
-// Shows returns about the smallest difference, as a ratio above 1, that a study of so many
-// blocks can tell from none, if the ratio of two equal configurations varies from block to
-// block by spread, its standard deviation as a share. A difference shows when it exceeds half
-// of its interval and the noise floor, which is as wide.
+// MinDetectableEffect estimates the smallest difference that a study with the given number of
+// blocks can detect, as a ratio greater than 1. spread is the relative standard deviation, across
+// blocks, of the ratio between two identical configurations. A difference is detected when it
+// exceeds half the width of its confidence interval plus the noise floor, which is about as large
+// again.
 func MinDetectableEffect(blocks int, spread float64) float64 {
-	d := make([]float64, blocks) // log ratios as a normal distribution has them
+	d := make([]float64, blocks) // log ratios at evenly spaced normal quantiles
 	for i := range d {
 		p := (float64(i) + 0.5) / float64(blocks)
 		d[i] = math.Log1p(spread) * math.Sqrt2 * math.Erfinv(2*p-1)
@@ -39,11 +41,11 @@ func MinDetectableEffect(blocks int, spread float64) float64 {
 	return math.Exp(high - low)
 }
 
-// claims is how many claims are judged together, at most: those against one cell, by
-// each primary metric that its scenario times. A cell that repeats another is judged
-// by itself.
+// familySize returns the largest number of hypotheses that are tested together: the number of
+// comparisons against one baseline cell times the number of primary metrics that its scenario
+// measures. Each A/A or control comparison forms a family of its own.
 func familySize(study result.Study) int {
-	perCell := map[string]int{} // by cell
+	perCell := map[string]int{} // number of comparisons
 	for _, c := range study.Comparisons {
 		if c.Kind == result.Claim {
 			perCell[c.A]++
@@ -64,7 +66,7 @@ func familySize(study result.Study) int {
 	return most
 }
 
-// metricExists reports a metric that none of the cells has.
+// checkMetric returns an error if none of the cells measures the metric.
 func checkMetric(metric string, cells []result.Cell) error {
 	var err error
 	for _, c := range cells {

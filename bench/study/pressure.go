@@ -15,11 +15,11 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// starter puts pressure on, as measure.Plan.Background does.
+// starter starts background pressure and returns a function that stops it.
 type starter = func(context.Context) (ended func() error, err error)
 
-// beside returns what puts a set of pressure on; nil for none. What it really did
-// is added to reports when it has ended.
+// pressureStarter returns a starter for set, or nil if set is empty. When the pressure stops,
+// statistics about the load that it actually produced are appended to reports.
 func (r Run) pressureStarter(set pressure.Set, instance measure.Instance, reports *[]result.Pressure) starter {
 	if len(set) == 0 {
 		return nil
@@ -39,8 +39,8 @@ func (r Run) pressureStarter(set pressure.Set, instance measure.Instance, report
 	}
 }
 
-// prefaulted returns start, which may be nil, with the run's prefault before it. A prefault that
-// falls short is a warning.
+// withPrefault returns a starter that prefaults the run's memory and then calls start, which may be
+// nil. If less memory is prefaulted than requested, it logs a warning.
 func (r Run) withPrefault(start starter) starter {
 	want := r.Spec.PrefaultBytes
 	if want == 0 {
@@ -52,8 +52,8 @@ func (r Run) withPrefault(start starter) starter {
 			return nil, ctx.Err()
 		}
 		if touched < want {
-			r.Spec.Options.Logger.Warn("less memory was prefaulted than asked for; new pages may cost more in some runs than in others",
-				"wanted", host.Size(want), "touched", host.Size(touched), "err", cmp.Or(err, errors.New("too little is free")))
+			r.Spec.Options.Logger.Warn("prefaulted less memory than requested; page faults may be slower in some runs than in others",
+				"wanted", host.Size(want), "touched", host.Size(touched), "err", cmp.Or(err, errors.New("not enough free memory")))
 		}
 		if start == nil {
 			return func() error { return nil }, nil
@@ -62,7 +62,8 @@ func (r Run) withPrefault(start starter) starter {
 	}
 }
 
-// under returns m with pressure on from before its store is set up until that is closed.
+// withPressure returns a measureFunc that starts pressure before m sets up its store and stops it
+// after m has closed the store.
 func (m measureFunc) withPressure(start starter) measureFunc {
 	if start == nil {
 		return m
@@ -81,7 +82,8 @@ func (m measureFunc) withPressure(start starter) measureFunc {
 	}
 }
 
-// pressureOn is where pressure on a run is put: on the disk of dir.
+// pressureEnv returns the environment in which pressure is applied: the disk that holds dir and, if
+// the scenario has them, records for readers to hold.
 func pressureEnv(instance measure.Instance, dir string) pressure.Env {
 	env := pressure.Env{Dir: ExistingParent(dir)}
 	if h, ok := instance.(scenario.Holder); ok {
@@ -90,15 +92,15 @@ func pressureEnv(instance measure.Instance, dir string) pressure.Env {
 	return env
 }
 
-// PressureMissing returns what of a run's pressure cannot be as it was asked for, and
-// why.
+// PressureWarnings returns an explanation for each kind of pressure in the run that cannot be
+// applied as requested on this machine.
 func (r Run) PressureWarnings() []string {
 	instance, _ := r.target()
 	return r.Pressure.Missing(pressureEnv(instance, r.Root))
 }
 
-// PressureMissing is Run.PressureMissing of all cells of a study whose stores will
-// be below root, each complaint once.
+// PressureWarnings returns the distinct results of Run.PressureWarnings for all cells of a study
+// whose stores will be created under root.
 func PressureWarnings(study *result.Study, root string) ([]string, error) {
 	var all []string
 	spec, err := SpecOf(study)
@@ -106,7 +108,7 @@ func PressureWarnings(study *result.Study, root string) ([]string, error) {
 		return nil, err
 	}
 	for _, c := range study.Cells {
-		if c.Pressure == "" || c.Binary != nil { // another binary notes it in its runs
+		if c.Pressure == "" || c.Binary != nil { // another binary reports its own warnings
 			continue
 		}
 		r, err := cellRun(spec, c)
@@ -120,8 +122,8 @@ func PressureWarnings(study *result.Study, root string) ([]string, error) {
 	return slices.Compact(all), nil
 }
 
-// holder makes a scenario's Holder a pressure.Holder, from which held readers take their
-// records.
+// holder adapts a scenario.Holder to pressure.Holder, which supplies records to the held-readers
+// pressure.
 type holder struct{ scenario.Holder }
 
 // Hold implements pressure.Holder.

@@ -13,7 +13,7 @@ import (
 	"commitlab/bench/scenario"
 )
 
-func under(t *testing.T, r Run, text string) Run {
+func withPressure(t *testing.T, r Run, text string) Run {
 	t.Helper()
 	var err error
 	if r.Pressure, err = pressure.Parse(text); err != nil {
@@ -22,13 +22,13 @@ func under(t *testing.T, r Run, text string) Run {
 	return r
 }
 
-// Goal: what was asked for and what was done are in the run's files, and nothing
-// is left on the disk, also when the run is interrupted.
-func TestExecutePutsPressureOn(t *testing.T) {
+// The result files must record the requested and the actual pressure, and no files may be left on
+// the disk, even if the run is interrupted.
+func TestExecute_AppliesPressure(t *testing.T) {
 	const asked = "held-readers=2/5ms,page-writer=1MB/s,fsync-storm=50/s"
 	for _, interrupted := range []bool{false, true} {
 		ctx, cancel := context.WithCancel(t.Context())
-		r := under(t, smallRun(t, "1000", 300*time.Millisecond), asked)
+		r := withPressure(t, smallRun(t, "1000", 300*time.Millisecond), asked)
 		if missing := r.PressureWarnings(); len(missing) > 0 {
 			t.Errorf("missing: %q", missing)
 		}
@@ -51,10 +51,9 @@ func TestExecutePutsPressureOn(t *testing.T) {
 	}
 }
 
-// Goal: pressure that cannot be put on is a failure with its reason, and known
-// before.
-func TestPressureThatCannotBeIsAFailure(t *testing.T) {
-	r := under(t, smallRun(t, "max", 200*time.Millisecond), "held-readers=1")
+// If pressure cannot be applied, there is a warning beforehand and the run fails with a reason.
+func TestExecute_FailsIfPressureCannotBeApplied(t *testing.T) {
+	r := withPressure(t, smallRun(t, "max", 200*time.Millisecond), "held-readers=1")
 	var err error
 	if r.Scenario, err = scenario.Find("baseline_mmap"); err != nil {
 		t.Fatal(err)
@@ -68,9 +67,8 @@ func TestPressureThatCannotBeIsAFailure(t *testing.T) {
 	}
 }
 
-// Goal: a study reports before its first run what its pressure will lack, once for all
-// cells of a scenario.
-func TestStudySaysWhatItsPressureLacks(t *testing.T) {
+// A study reports unsupported pressure before its first run, once for all cells of a scenario.
+func TestPressureWarnings_ListsEachWarningOnce(t *testing.T) {
 	study := plan(t, `
 name: lacking
 blocks: 6
@@ -82,11 +80,11 @@ scenarios:
 `)
 	missing, err := PressureWarnings(&study, t.TempDir())
 	if err != nil || len(missing) != 1 || !strings.Contains(missing[0], "no records") {
-		t.Errorf("missing: %q, %v; want one complaint, of the baseline", missing, err)
+		t.Errorf("warnings: %q, %v; want one, for the baseline", missing, err)
 	}
 }
 
-func TestPlanKeepsPressureOptionsAndChoiceOfAScenario(t *testing.T) {
+func TestPlan_AppliesPressureSetAndOnlyPerScenario(t *testing.T) {
 	study := plan(t, `
 name: choice
 blocks: 7
@@ -122,14 +120,14 @@ scenarios:
 		{Scenario: "append", Only: []string{"other"}}, {Scenario: "append", Pressure: "rain"}, {Scenario: "append", Set: map[string]string{"colour": "red"}},
 	}}
 	_, err = s.Plan(plenty)
-	for _, want := range []string{`only: configuration "other" is none`, `pressure "rain" does not exist`, `option "colour" does not exist`} {
+	for _, want := range []string{`only: configuration "other" is not listed`, `pressure "rain" does not exist`, `option "colour" does not exist`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Plan says %v; want it to contain %q", err, want)
+			t.Errorf("Plan returned %v; want it to contain %q", err, want)
 		}
 	}
 }
 
-func TestPlanOfDestroyStrategies(t *testing.T) {
+func TestBuiltin_DestroyStrategiesCoversAllModes(t *testing.T) {
 	spec, ok := Builtin("destroy-strategies")
 	if !ok {
 		t.Fatal("there is no study destroy-strategies")
@@ -155,7 +153,7 @@ func TestPlanOfDestroyStrategies(t *testing.T) {
 	}
 	for _, load := range []string{"async", "sync"} {
 		if len(ways[load]) != 3 {
-			t.Errorf("%s has the ways %v, want all three", load, ways[load])
+			t.Errorf("%s has the destroy modes %v, want all three", load, ways[load])
 		}
 	}
 	wantEnoughBlocks(t, study)
@@ -166,8 +164,7 @@ func TestPlanOfDestroyStrategies(t *testing.T) {
 	}
 }
 
-// Goal: a prefault touches the memory that it is asked to, and pressure still follows it.
-func TestPrefaultTouchesMemoryBeforeThePressure(t *testing.T) {
+func TestPrefault_RunsBeforePressure(t *testing.T) {
 	faults := func() int64 {
 		var usage syscall.Rusage
 		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
@@ -175,9 +172,9 @@ func TestPrefaultTouchesMemoryBeforeThePressure(t *testing.T) {
 		}
 		return int64(usage.Minflt)
 	}
-	const largePages = 32
+	const hugePages = 32
 	log, r := &warningLog{}, Run{}
-	r.Spec.PrefaultBytes, r.Spec.Options.Logger = largePages<<21, log.logger()
+	r.Spec.PrefaultBytes, r.Spec.Options.Logger = hugePages<<21, log.logger()
 	before, met := faults(), int64(-1)
 	_, err := r.withPrefault(func(context.Context) (func() error, error) {
 		met = faults() - before
@@ -186,16 +183,16 @@ func TestPrefaultTouchesMemoryBeforeThePressure(t *testing.T) {
 	if warnings := log.warnings(); len(warnings) > 0 {
 		t.Skipf("needs 64 MiB of free memory beyond the reserve: %v", warnings)
 	}
-	if err != nil || met < largePages {
-		t.Errorf("pressure began after %d page faults (%v), want %d or more", met, err, largePages)
+	if err != nil || met < hugePages {
+		t.Errorf("pressure began after %d page faults (%v), want %d or more", met, err, hugePages)
 	}
 }
 
-// Goal: an interrupt ends a prefault. One of all memory once took minutes and ignored SIGTERM.
-func TestInterruptEndsAPrefault(t *testing.T) {
+// Regression test: prefaulting all memory took minutes and ignored SIGTERM.
+func TestPrefault_StopsWhenInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if touched, err := pressure.Prefault(ctx, 1<<50); touched > 0 || !errors.Is(err, context.Canceled) {
-		t.Errorf("%d bytes touched, error %v; want none, and that of the context", touched, err)
+		t.Errorf("%d bytes touched, error %v; want 0 and context.Canceled", touched, err)
 	}
 }

@@ -15,22 +15,23 @@ import (
 	"commitlab/bench/result"
 )
 
-// Process launches each slot in a fresh process of a program that takes
+// Process runs each slot of a study in a new child process, with the command line
 //
 //	program cell --dir STORE RESULT CELL BLOCK POSITION
 //
-// and runs it with RunSlot, until peer.RunChild closes its standard input: a cell never
-// outlives its study. A cell of another binary runs in that program, which
-// gets a view of the study that it understands.
+// The child calls RunSlot and stops early when its standard input is closed, so it never outlives
+// the study. If a cell uses another build of loadgen, that build is started instead and is given a
+// reduced copy of the study that it can parse.
 type Process struct {
 	Program string
-	Store   string // directory for the stores of all slots
-	// Watch, if set, reads the standard output of each process of Program, which then gets
-	// --live, to its end.
+	Store   string // parent directory of the runs' stores
+	// Watch, if not nil, is called with the standard output of each Program process and must read
+	// it until EOF. The process is then started with --live.
 	Watch func(io.Reader)
 }
 
-// Launch is a Launch.
+// Launch runs one slot in a child process and waits for it to exit. It can be used as
+// Runner.Launch.
 func (p *Process) Launch(ctx context.Context, dir *result.Dir, slot result.Slot) (err error) {
 	cell, ok := dir.Study.Cell(slot.Cell)
 	if !ok {
@@ -52,7 +53,8 @@ func (p *Process) Launch(ctx context.Context, dir *result.Dir, slot result.Slot)
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(view.Path)) }()
-	// An older build removes what has the name that it wants for its store.
+	// Give the other build a new directory, because older builds delete any existing directory that
+	// has the name they want for their store.
 	store, err := newStoreDir(p.Store)
 	if err != nil {
 		return err
@@ -61,10 +63,11 @@ func (p *Process) Launch(ctx context.Context, dir *result.Dir, slot result.Slot)
 	return p.launch(ctx, program, store.files(), view, slot)
 }
 
-// launch runs a slot in a process of program, with its store below root.
+// launch runs a slot in a child process of program, with its store under root.
 //
-// Note: its working directory is the program's. A program without a stamped commit
-// takes that of the checkout it runs in, which is not its own here.
+// Another build runs with its own directory as the working directory. A build without an embedded
+// commit ID reports the commit of the working directory, which would otherwise be the wrong
+// checkout.
 func (p *Process) launch(ctx context.Context, program, root string, dir *result.Dir, slot result.Slot) error {
 	path, pathErr := filepath.Abs(dir.Path)
 	store, storeErr := filepath.Abs(root)
@@ -85,7 +88,8 @@ func (p *Process) launch(ctx context.Context, program, root string, dir *result.
 	return nil
 }
 
-// watch gives Watch the output of cmd. The function that it returns ends that.
+// watch connects the standard output of cmd to p.Watch. The returned function closes the pipe and
+// waits for p.Watch to return.
 func (p *Process) watch(cmd *exec.Cmd) (end func()) {
 	cmd.Args = append(cmd.Args, "--live")
 	from, to := io.Pipe()
@@ -98,12 +102,12 @@ func (p *Process) watch(cmd *exec.Cmd) (end func()) {
 	}
 }
 
-// UntilClosed returns a context that is cancelled when r ends: what a cell's
-// process does with its standard input. It leaves a goroutine that reads.
+// UntilClosed returns a context that is canceled when r reaches EOF or fails. The child process of
+// a study uses it on its standard input. A goroutine reads and discards data from r until then.
 func UntilClosed(ctx context.Context, r io.Reader) context.Context {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
-		_, _ = io.Copy(io.Discard, r) // whatever ended it, it has ended
+		_, _ = io.Copy(io.Discard, r) // an error is treated like EOF
 		cancel()
 	}()
 	return ctx

@@ -11,15 +11,15 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// ratios checks the ratios that a study asks for against its cells: each names
-// cells that there are, and operations that their scenarios time.
+// ratios validates and returns the ratios in the study file. Each ratio must refer to existing
+// cells and to metrics that their scenarios measure.
 func (s Spec) ratios(cells []result.Cell) ([]result.Ratio, error) {
 	var all []result.Ratio
 	var errs []error
 	for i, r := range s.Ratios {
 		for _, c := range []CellMetricSpec{r.Of, r.To} {
 			if c == (CellMetricSpec{}) && (r.Plus > 0 || r.PlusBytes > 0) {
-				continue // Of is divided by Plus; an empty Of is refused with the study
+				continue // the denominator is Plus alone; Study.Validate rejects an empty Of
 			}
 			if err := c.check(cells); err != nil {
 				errs = append(errs, fmt.Errorf("ratios[%d]: %w", i, err))
@@ -55,16 +55,16 @@ func (c CellMetricSpec) check(cells []result.Cell) error {
 	switch {
 	case err != nil:
 		return err
-	case m.Op == "": // the hiccup meter
+	case m.Op == "": // the hiccup metric exists in every cell
 		return nil
 	case !slices.Contains(found.Ops, m.Op):
-		return fmt.Errorf("metric %s: scenario %s times no %s, only %v", c.Metric, found.Name, m.Op, found.Ops)
+		return fmt.Errorf("metric %s: scenario %s does not measure the operation %s; it measures %v", c.Metric, found.Name, m.Op, found.Ops)
 	case (m.Kind == result.Own || m.Kind == result.Sojourn) && m.Op != found.Ops[0]:
-		return fmt.Errorf("metric %s: scenario %s has the %s time of %s only", c.Metric, found.Name, m.Kind, found.Ops[0])
+		return fmt.Errorf("metric %s: scenario %s measures %s time only for the operation %s", c.Metric, found.Name, m.Kind, found.Ops[0])
 	case m.Kind == result.Sojourn && cells[i].Pace == pace.Closed{}.String():
-		return fmt.Errorf("metric %s: %s has no due times and so no sojourn", c.Metric, c.Cell)
+		return fmt.Errorf("metric %s: cell %s runs in a closed loop, and sojourn time needs a scheduled rate", c.Metric, c.Cell)
 	case m.Statistic == "" && m.Op != found.Ops[0]:
-		return fmt.Errorf("metric %s: the %s of scenario %s is that of %s", c.Metric, m.Kind, found.Name, found.Ops[0])
+		return fmt.Errorf("metric %s: %s is measured in scenario %s only for the operation %s", c.Metric, m.Kind, found.Name, found.Ops[0])
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ configs: [{name: tuned}]
 scenarios: [{scenario: append, name: log}, {scenario: roll}]
 `
 
-func TestPlanKeepsRatiosAndProcessors(t *testing.T) {
+func TestPlan_KeepsRatiosAndProcs(t *testing.T) {
 	study := plan(t, withRatio)
 	want := result.Ratio{
 		Name: "roll to append", AtMost: 1.5, Note: "a roll is dear",
@@ -31,16 +31,16 @@ func TestPlanKeepsRatiosAndProcessors(t *testing.T) {
 	}
 	r, err := slotRun(&study, result.Slot{Block: 1, Position: 1, Cell: "log.tuned"})
 	if err != nil || r.Procs != 3 {
-		t.Errorf("run of a slot: %d processors, %v; want 3", r.Procs, err)
+		t.Errorf("run of a slot: Procs is %d, %v; want 3", r.Procs, err)
 	}
 }
 
-// Goal: a ratio that no run can have is refused before the study costs its time.
-func TestPlanRefusesRatiosOfWhatIsNotMeasured(t *testing.T) {
+// A ratio that can never be computed is rejected before the study runs.
+func TestPlan_RejectsRatiosOfUnmeasuredMetrics(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
 		{"cell: log.tuned", "cell: append.tuned", `ratios[0]: cell "append.tuned" does not exist; want one of [log.tuned roll.tuned]`},
-		{"log.tuned, metric: append.period", "log.tuned, metric: roll.service.p50", "scenario append times no roll"},
-		{"roll.tuned, metric: append.period", "roll.tuned, metric: roll.period", "the period of scenario roll is that of append"},
+		{"log.tuned, metric: append.period", "log.tuned, metric: roll.service.p50", "scenario append does not measure the operation roll"},
+		{"roll.tuned, metric: append.period", "roll.tuned, metric: roll.period", "period is measured in scenario roll only for the operation append"},
 		{"log.tuned, metric: append.period", "log.tuned, metric: append", `metric "append": want one such as`},
 		{"to: {cell: log.tuned, metric: append.period}, ", "", `ratios[0]: cell "" does not exist`},
 		{"to: {cell: log.tuned, metric: append.period}", "plus: 1s, to: {cell: log.tuned, metric: append.rate}", "want two of one unit"},
@@ -51,22 +51,21 @@ func TestPlanRefusesRatiosOfWhatIsNotMeasured(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: Plan says %v, want an error with %q", c.new, err, c.want)
+			t.Errorf("%s: Plan returned %v, want an error with %q", c.new, err, c.want)
 		}
 	}
 }
 
-// Goal: a run has the processors that its study sets, the manifest records them, and what
-// comes after it has those from before.
-func TestExecuteSetsProcessors(t *testing.T) {
+// Execute sets GOMAXPROCS for the run, records it in the manifest and restores it afterward.
+func TestExecute_SetsGOMAXPROCS(t *testing.T) {
 	before := runtime.GOMAXPROCS(0)
 	r := smallRun(t, "max", 50*time.Millisecond)
 	r.Procs = before + 1
 	run, _ := execute(t, t.Context(), r)
 	if got := run.Manifest.Host.GOMAXPROCS; got != before+1 {
-		t.Errorf("the run had %d processors, want %d", got, before+1)
+		t.Errorf("the run had GOMAXPROCS %d, want %d", got, before+1)
 	}
 	if got := runtime.GOMAXPROCS(0); got != before {
-		t.Errorf("after the run there are %d processors, want %d", got, before)
+		t.Errorf("after the run GOMAXPROCS is %d, want %d", got, before)
 	}
 }

@@ -12,37 +12,37 @@ import (
 	"commitlab/bench/result"
 )
 
-// MayGoOn returns an error if runs of the study are missing and would not belong to those that
-// it has: they would be made by another build of loadgen, or on a machine or with settings
-// that differ. Settings and seeds of the runs are the study's own. It also returns an error
-// if a symbolic link leads out of the result.
+// CheckResume returns an error if the remaining runs of a partly completed study would not be
+// comparable with its completed runs, because the loadgen build, the machine or the machine's
+// settings have changed. It also returns an error if a symbolic link points outside the result
+// directory.
 func CheckResume(dir *result.Dir, program result.Binary, now host.Facts) error {
 	if err := checkLinks(dir.Path); err != nil {
-		return fmt.Errorf("go on with %s: %w", dir.Path, err)
+		return fmt.Errorf("cannot resume %s: %w", dir.Path, err)
 	}
 	s := dir.Study
 	if left := len(Remaining(dir)); left == 0 || left == len(s.Order) || s.Program == nil {
 		return nil
 	}
 	if program.SHA256 != s.Program.SHA256 {
-		return fmt.Errorf("go on with %s: it was begun by another build of loadgen (SHA-256 %s, this one has %s); use that one, or begin a new study", dir.Path, s.Program.SHA256, program.SHA256)
+		return fmt.Errorf("cannot resume %s: it was started by another build of loadgen (SHA-256 %s, this build has %s); use that build or start a new study", dir.Path, s.Program.SHA256, program.SHA256)
 	}
 	var differ []string
 	for _, d := range s.Host.Diff(now) {
 		differ = append(differ, fmt.Sprintf("%s was %q and is %q", d.Fact, d.A, d.B))
 	}
 	if len(differ) > 0 {
-		return fmt.Errorf("go on with %s: the machine or its settings have changed since it was begun: %s; begin a new study", dir.Path, strings.Join(differ, ", "))
+		return fmt.Errorf("cannot resume %s: the machine or its settings have changed since the study started: %s; start a new study", dir.Path, strings.Join(differ, ", "))
 	}
 	return nil
 }
 
-// checkLinks returns an error for a symbolic link below dir that does not lead to something
-// inside it. A study renames, truncates and replaces what it finds in its result, and the
-// result may come from somebody else.
+// checkLinks returns an error if a symbolic link under dir does not resolve to a file inside dir. A
+// study renames, truncates and replaces files in its result directory, which may come from an
+// untrusted source.
 //
-// Note: the writers take paths, and some are other builds of loadgen, so that one check stands
-// before all of them. It does not see a link that is created later.
+// The check is done once, up front, because the code that writes results takes plain paths and may
+// be another build of loadgen. Links created later are not detected.
 func checkLinks(dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -50,20 +50,20 @@ func checkLinks(dir string) error {
 	}
 	defer root.Close()
 	return fs.WalkDir(root.FS(), ".", func(name string, e fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrNotExist) { // a study that is running has removed its store
+		if errors.Is(err, fs.ErrNotExist) { // a running study has just removed its store
 			return nil
 		}
 		if err == nil && e.Type() == fs.ModeSymlink {
 			if _, err := root.Stat(name); err != nil {
-				return fmt.Errorf("the link %s does not lead to a file inside the result (%w); remove it, or put a copy in its place", name, err)
+				return fmt.Errorf("the symbolic link %s does not point to a file inside the result directory (%w); remove the link or replace it with a copy", name, err)
 			}
 		}
 		return err
 	})
 }
 
-// Left returns the part of the order that is still to be run: all of it if the study has no
-// directory yet.
+// Remaining returns the slots of a study that still have to be run, in order. If the study has no
+// directory yet, it returns all slots.
 func Remaining(dir *result.Dir) []result.Slot {
 	if dir.Path == "" {
 		return dir.Study.Order
@@ -74,7 +74,7 @@ func Remaining(dir *result.Dir) []result.Slot {
 	})
 }
 
-// stands reports whether a run is not to be repeated.
+// isFinal reports whether a run is kept when its study is resumed, rather than repeated.
 func isFinal(m result.Manifest) bool {
 	return m.Status() != result.Interrupted && m.Status() != result.Unavailable
 }

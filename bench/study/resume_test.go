@@ -8,8 +8,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// A study that was killed went on with any build of loadgen, on any machine.
-func TestStudyGoesOnOnlyUnderTheSameConditions(t *testing.T) {
+// Regression test: a killed study could be resumed with any build of loadgen, on any machine.
+func TestCheckResume_RequiresTheSameBuildAndMachine(t *testing.T) {
 	same, other := result.Binary{SHA256: "a"}, result.Binary{SHA256: "b"}
 	here := host.Facts{OS: "linux", Kernel: "6.12", Load1: 1}
 	busy, elsewhere := here, here
@@ -44,7 +44,7 @@ func TestStudyGoesOnOnlyUnderTheSameConditions(t *testing.T) {
 	}
 }
 
-func TestShardsAreWholeBlocksAndMakeTheStudy(t *testing.T) {
+func TestShards_CoverTheStudyInWholeBlocks(t *testing.T) {
 	const blocks = 2
 	seen := map[result.Slot]bool{}
 	for number := 1; number <= blocks; number++ {

@@ -14,52 +14,50 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Launch runs one slot of a study whose directory is open, in a process of its
-// own or wherever it likes, and returns when the slot's run has ended. When
-// ctx is cancelled it ends the run early, so that what was measured is kept.
-// A run that was measured and came out failed or invalid is no error.
+// Launch is a function that executes one slot of a study, usually in a separate process, and
+// returns when the run has ended. If ctx is canceled, it must end the run early and keep the
+// measurements so far. A run that ends with the status Failed or Invalid is not an error.
 type Launch func(ctx context.Context, dir *result.Dir, slot result.Slot) error
 
-// Runner works through the order of a study.
+// Runner executes the runs of a study in their planned order.
 type Runner struct {
 	Launch   Launch
 	Cooldown time.Duration
-	Limit    time.Duration // for this call of Run; see Spec.Limit. 0 for none
-	// Begin is called before each slot that is run, with how many of the order
-	// are behind it, skipped ones included. Nil is allowed.
+	Limit    time.Duration // time limit for one call of Run (see Spec.Limit); 0 for none
+	// Begin, if not nil, is called before each run. done is the number of earlier slots in the
+	// planned order, including skipped ones.
 	Begin func(slot result.Slot, done int)
-	// Ended is called after each slot that was run. Nil is allowed.
+	// Ended, if not nil, is called after each run.
 	Ended func(slot result.Slot, m result.Manifest)
-	// Dropped is called when a block is dropped, with the reason. Nil is allowed.
+	// Dropped, if not nil, is called with the reason when a block is dropped.
 	Dropped func(block int, why string)
-	// LeftOut is called with the scenarios that are left out of all blocks but the
-	// first; see fitting. Nil is allowed.
+	// ScenariosSkipped, if not nil, is called with the scenarios that are skipped after the first
+	// block to keep within Limit.
 	ScenariosSkipped func(scenarios []string)
 
-	synced chan struct{} // closed when the last sync of rest has ended; nil before the first
+	synced chan struct{} // closed when the latest sync has finished; nil before the first
 }
 
-// studyLock is in the directory of a study, and locked while a Runner works on it.
+// studyLock is the file in a study's result directory that a Runner locks while it runs.
 const studyLock = "study.lock"
 
-// Tally counts the slots of a study by how their runs ended.
+// Tally counts the runs of a study by their final status.
 type Tally struct {
 	OK, Invalid, Failed int
-	Unavailable         int // nothing was measured: something is not on this machine
-	Resumed             int // of these, those that an earlier call ran
-	Skipped             int // not run, because of the limit
+	Unavailable         int // not measured because required software is missing
+	Resumed             int // runs counted above that an earlier call completed
+	Skipped             int // not run because of the time limit, or dropped twice
 	Reasons             []string
 }
 
-// Run runs every slot that has no ended run yet, in the order of the study.
-// Interrupted runs are repeated, and those for which something was not on the
-// machine: it may be there now. All others stand, but for those of a block that the
-// machine spoiled: it is dropped whole and run once more, after the others. Where the
-// first block shows that the limit does not allow for the blocks that a conclusion needs, the
-// last scenarios are left out of the others. It returns ctx.Err() when it was interrupted; runs that failed
-// or are invalid are in the tally only.
+// Run executes, in the planned order, every slot of the study that has no completed run. Runs that
+// were interrupted, or were unavailable because software was missing, are repeated. A block with
+// too much CPU steal is dropped and repeated once, after the other blocks. If the first block shows
+// that too few blocks for a conclusion fit within r.Limit, the last scenarios are skipped in the
+// remaining blocks.
 //
-// One Run at a time works on a study: a second one, of any process, fails with a
+// Run returns ctx.Err() if it is interrupted. Failed and invalid runs are counted in the tally and
+// are not errors. If another Run, in any process, is using the same study, Run returns a
 // *fsutil.LockedError and changes nothing.
 func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err error) {
 	lock, err := fsutil.AcquireLock(filepath.Join(dir.Path, studyLock))
@@ -70,7 +68,7 @@ func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err err
 	watch := blockTimer{limit: r.Limit, start: time.Now()}
 	blocks := slices.Collect(byBlock(dir.Study.Order))
 	planned := len(blocks)
-	took := make(map[string]time.Duration) // by scenario, in the first block
+	took := make(map[string]time.Duration) // time spent per scenario
 	for i := 0; i < len(blocks); i++ {
 		slots := blocks[i]
 		counted, loads, err := r.block(ctx, dir, slots, took, func() bool { return watch.mayBegin(i+1, time.Since(watch.start)) })
@@ -100,8 +98,8 @@ func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err err
 	return tally, nil
 }
 
-// leaveOut removes from blocks the scenarios that do not fit, and returns the number of
-// runs removed.
+// skipScenarios removes from blocks the scenarios that do not fit in the time left, and returns the
+// number of runs removed.
 func (r *Runner) skipScenarios(study *result.Study, blocks [][]result.Slot, took map[string]time.Duration, left time.Duration) (runs int) {
 	scenarioOf := make(map[string]string, len(study.Cells))
 	var scenarios []string
@@ -127,10 +125,11 @@ func (r *Runner) skipScenarios(study *result.Study, blocks [][]result.Slot, took
 	return runs
 }
 
-// fitting returns how many of the scenarios, from the first on and at least one, can run so many
-// more blocks in the time left, if each run takes a tenth longer than before. With
-// enough blocks some scenarios reach a conclusion; with a few blocks none does. The choice
-// depends on the times alone and not on results.
+// scenariosThatFit returns how many scenarios, counting from the first, can run the given number of
+// additional blocks in the time left. It allows 10 % more time than each scenario has taken so far,
+// and returns at least 1. Running enough blocks of some scenarios gives conclusions, whereas too
+// few blocks of all scenarios give none. The choice depends only on elapsed times, never on
+// results.
 func scenariosThatFit(scenarios []string, took map[string]time.Duration, blocks int, left time.Duration) int {
 	need := time.Duration(0)
 	for i, s := range scenarios {
@@ -142,7 +141,7 @@ func scenariosThatFit(scenarios []string, took map[string]time.Duration, blocks 
 	return len(scenarios)
 }
 
-// byBlock splits an order into its blocks.
+// byBlock splits a run order into its blocks.
 func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 	return func(yield func([]result.Slot) bool) {
 		for len(order) > 0 {
@@ -158,9 +157,9 @@ func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 	}
 }
 
-// block runs those slots of a block that have no run yet, if there is time for them.
-// It counts them, adds the time that each scenario took, and returns what the machine did
-// in each run.
+// block runs the slots of one block that have no completed run, as long as mayBegin allows. It adds
+// the elapsed time of each scenario to took, and returns the tally and the machine load recorded in
+// each run.
 func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot, took map[string]time.Duration, mayBegin func() bool) (tally Tally, loads []*result.Load, err error) {
 	count := func(slot result.Slot, m result.Manifest) {
 		tally.count(slot, m)
@@ -193,7 +192,7 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 			r.Ended(slot, m)
 		}
 		if m.Status() == result.Interrupted {
-			// The run knows of the interrupt at its end; the context may not yet.
+			// The child process may see the interrupt before ctx is canceled.
 			if err := ctx.Err(); err != nil {
 				return tally, loads, err
 			}
@@ -210,20 +209,21 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 	return tally, loads, nil
 }
 
-// A block in which the host took mostSteal of the processor time is dropped: on average over its
-// runs, whatever they measured and whichever configuration they were of.
+// maxSteal is the largest acceptable fraction of CPU time taken by the hypervisor, averaged over
+// all runs of a block. A block with more steal is dropped.
 //
-// Note: throttling drops no block. A CPU quota is the same in a repetition, and how hard it hits
-// depends on the configuration. Own time leaves it out, and the report has it as a column.
+// CPU throttling never causes a block to be dropped. A cgroup quota would be the same in the
+// repetition, and its effect depends on the configuration. Own time excludes throttled time, and
+// the report shows it in a separate column.
 const maxSteal = 0.25
 
-// shortestJudged exempts very short blocks: a run counts in that average if its planned window,
-// times the runs of its block, is at least this long. The kernel reports steal in steps of 10 ms,
-// and a few of them would spoil a shorter block.
+// minBlockLength exempts very short blocks from the CPU steal check. A run is included in the check
+// only if its planned window times the number of runs in its block is at least this long. The
+// kernel reports steal in steps of 10 ms, and a few steps would be enough to drop a shorter block.
 const minBlockLength = 500 * time.Millisecond
 
-// spoiled states why a block must be dropped, whole; "" if it stands. It sees nothing
-// of what the targets did.
+// dropReason returns the reason for dropping a block, or "" if the block is kept. It depends only
+// on CPU steal, never on the benchmark results.
 func dropReason(loads []*result.Load) string {
 	sum, n := 0.0, 0
 	for _, l := range loads {
@@ -232,24 +232,24 @@ func dropReason(loads []*result.Load) string {
 		}
 	}
 	if steal := sum / float64(max(n, 1)); steal > maxSteal {
-		return fmt.Sprintf("the host took %.0f %% of the processor time, more than %.0f %%", 100*steal, 100*maxSteal)
+		return fmt.Sprintf("CPU steal by the hypervisor was %.0f %%, above the limit of %.0f %%", 100*steal, 100*maxSteal)
 	}
 	return ""
 }
 
-// blockWatch decides whether there is time for another block, from the longest
-// one so far.
+// blockTimer decides whether another block fits within the time limit, assuming that it takes as
+// long as the longest block so far.
 type blockTimer struct {
 	limit   time.Duration
 	start   time.Time
-	block   int // under way; 0 before the first
+	block   int // current block; 0 before the first
 	begun   time.Duration
 	longest time.Duration
 	over    bool
 }
 
-// mayBegin is asked before each slot that is to be run. Once it has refused a
-// block it refuses all.
+// mayBegin is called before each run and reports whether its block may run. Once it has returned
+// false, it always returns false.
 func (w *blockTimer) mayBegin(block int, elapsed time.Duration) bool {
 	if block == w.block || w.limit == 0 || w.over {
 		return !w.over
@@ -271,13 +271,14 @@ func (r *Runner) run(ctx context.Context, dir *result.Dir, slot result.Slot) (re
 	return m, nil
 }
 
-// longestSync bounds the wait for a sync. The files of the run are removed by then; what
-// is left to write back belongs to others, and beside a compiler it never ends.
+// maxSyncWait limits the wait for sync(2) between runs. The run's own files have been removed by
+// then, so the remaining dirty pages belong to other processes, and the sync may never finish while
+// a compiler is running.
 const maxSyncWait = 200 * time.Millisecond
 
-// rest brings the machine back to where the last run found it: everything is written
-// back, or longestSync has passed, then nothing happens for a while. The page cache of
-// the run's files went when they were removed.
+// settle lets the machine return to an idle state between runs. It syncs all file systems, waiting
+// at most maxSyncWait, and then sleeps for the cooldown period. Removing the previous run's files
+// has already dropped them from the page cache.
 func (r *Runner) settle(ctx context.Context) error {
 	if r.synced == nil || isClosed(r.synced) {
 		r.synced = make(chan struct{})

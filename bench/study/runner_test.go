@@ -17,7 +17,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// TestMain lets the test binary be the program of Process.
+// TestMain lets the test binary act as the child program of a Process.
 func TestMain(m *testing.M) {
 	peertest.Main()
 	if len(os.Args) > 1 && os.Args[1] == "cell" {
@@ -34,7 +34,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// cellProgram takes --dir STORE RESULT CELL BLOCK POSITION.
+// cellProgram implements the cell command, with the arguments --dir STORE RESULT CELL BLOCK
+// POSITION.
 func cellProgram(args []string) error {
 	dir, err := result.Open(args[2])
 	if err != nil {
@@ -74,7 +75,7 @@ func create(t *testing.T, text string) *result.Dir {
 	return dir
 }
 
-// pretend is a Launch that writes a run without doing it.
+// pretend returns a Launch that records a run with the given status without measuring anything.
 func pretend(status result.Status) Launch {
 	return func(_ context.Context, dir *result.Dir, slot result.Slot) error {
 		w, err := dir.CreateRun(result.Manifest{Cell: slot.Cell, Block: slot.Block, Position: slot.Position})
@@ -85,7 +86,7 @@ func pretend(status result.Status) Launch {
 	}
 }
 
-func TestRunnerFollowsTheOrder(t *testing.T) {
+func TestRunner_FollowsThePlannedOrder(t *testing.T) {
 	dir := create(t, tiny)
 	var begun []result.Slot
 	ended := 0
@@ -93,7 +94,7 @@ func TestRunnerFollowsTheOrder(t *testing.T) {
 		Launch: pretend(result.OK),
 		Begin: func(slot result.Slot, done int) {
 			if done != len(begun) {
-				t.Errorf("slot %d begins with %d behind it", len(begun), done)
+				t.Errorf("slot %d began with done = %d", len(begun), done)
 			}
 			begun = append(begun, slot)
 		},
@@ -111,9 +112,9 @@ func TestRunnerFollowsTheOrder(t *testing.T) {
 	}
 }
 
-// Goal: an interrupted study goes on where it was: ended runs stand, the
-// interrupted one is repeated, whatever process it was.
-func TestRunnerResumes(t *testing.T) {
+// When an interrupted study is resumed, completed runs are kept and the interrupted run is
+// repeated.
+func TestRunner_ResumesAnInterruptedStudy(t *testing.T) {
 	dir := create(t, tiny)
 	ctx, cancel := context.WithCancel(t.Context())
 	launched := 0
@@ -144,18 +145,18 @@ func TestRunnerResumes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if launched != 4 || tally.Resumed != 2 || tally.OK != 6 {
-		t.Errorf("launched %d, tally %+v; want 4 launched after 2 that stand", launched, tally)
+		t.Errorf("launched %d, tally %+v; want 4 launched and 2 kept", launched, tally)
 	}
 	runs, err := again.Runs()
 	if err != nil || len(runs) != 6 {
 		t.Errorf("%d runs, %v; want 6", len(runs), err)
 	}
-	if aside, err := again.Superseded(); err != nil || len(aside) != 1 {
-		t.Errorf("moved aside: %v, %v; want the interrupted attempt", aside, err)
+	if superseded, err := again.Superseded(); err != nil || len(superseded) != 1 {
+		t.Errorf("superseded runs: %v, %v; want the interrupted attempt", superseded, err)
 	}
 }
 
-func TestRunnerGoesOnAfterFailedAndInvalidRuns(t *testing.T) {
+func TestRunner_ContinuesAfterFailedAndInvalidRuns(t *testing.T) {
 	dir := create(t, tiny)
 	statuses := []result.Status{result.Failed, result.OK, result.Invalid, result.OK, result.OK, result.OK}
 	n := 0
@@ -169,18 +170,18 @@ func TestRunnerGoesOnAfterFailedAndInvalidRuns(t *testing.T) {
 	}
 }
 
-func TestBlockWatchLetsNoBlockOverrunTheLimit(t *testing.T) {
+func TestBlockTimer_KeepsBlocksWithinTheLimit(t *testing.T) {
 	at := func(s int) time.Duration { return time.Duration(s) * time.Second }
 	w := blockTimer{limit: at(30)}
 	for _, c := range []struct {
 		block, elapsed int
 		want           bool
 	}{
-		{1, 0, true}, {1, 4, true}, // the first block is always run, and never cut
+		{1, 0, true}, {1, 4, true}, // the first block always runs to completion
 		{2, 8, true}, {2, 14, true},
-		{3, 18, true},                  // 18 + the longest, 10, is within 30
-		{4, 21, false},                 // 21 + 10 is not
-		{4, 22, false}, {5, 22, false}, // nor is anything later begun
+		{3, 18, true},                  // 18 s + the longest block (10 s) fits in 30 s
+		{4, 21, false},                 // 21 s + 10 s does not fit
+		{4, 22, false}, {5, 22, false}, // no later block starts either
 	} {
 		if got := w.mayBegin(c.block, at(c.elapsed)); got != c.want {
 			t.Errorf("block %d after %d s: %v, want %v", c.block, c.elapsed, got, c.want)
@@ -189,22 +190,22 @@ func TestBlockWatchLetsNoBlockOverrunTheLimit(t *testing.T) {
 	long := blockTimer{}
 	for block := range 5 {
 		if !long.mayBegin(block+1, time.Duration(block)*time.Hour) {
-			t.Errorf("without a limit block %d is refused", block+1)
+			t.Errorf("block %d was not allowed, although there is no limit", block+1)
 		}
 	}
 }
 
-func TestScenariosThatDoNotFitAreLeftOut(t *testing.T) {
+func TestScenariosThatFit_DependsOnTheTimeLeft(t *testing.T) {
 	took := map[string]time.Duration{"append": 4 * time.Second, "dispatch": 3 * time.Second, "lookup": 2 * time.Second}
 	scenarios := []string{"append", "dispatch", "lookup"}
 	for _, c := range []struct {
 		left time.Duration
 		want int
 	}{
-		{60 * time.Second, 3}, // 6 blocks of 9 s, a tenth more: 59.4 s
+		{60 * time.Second, 3}, // 6 blocks of 9 s, plus 10 %: 59.4 s
 		{59 * time.Second, 2},
 		{40 * time.Second, 1},
-		{0, 1}, // at least one
+		{0, 1}, // always at least one scenario
 	} {
 		if got := scenariosThatFit(scenarios, took, 6, c.left); got != c.want {
 			t.Errorf("%v left: %d scenarios, want %d", c.left, got, c.want)
@@ -212,22 +213,23 @@ func TestScenariosThatDoNotFitAreLeftOut(t *testing.T) {
 	}
 }
 
-// Goal: a study gives up its spare blocks before it gives up a scenario.
-func TestSpareBlocksGoBeforeAScenario(t *testing.T) {
+// When time is short, a study skips its optional blocks before it skips a scenario.
+func TestRunner_SkipsOptionalBlocksBeforeScenarios(t *testing.T) {
 	spec, _ := Builtin("quick")
 	study, err := spec.Plan(Resources{Disk: 20 << 30, Memory: 4 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
 	took := map[string]time.Duration{"append": 4 * time.Second, "dispatch": 3 * time.Second, "lookup": 2 * time.Second, "destroy": time.Second}
-	for left, want := range map[time.Duration]int{66 * time.Second: 0, 65 * time.Second: 7 * 4} { // six more blocks make seven
+	// Seven blocks are needed in total.
+	for left, want := range map[time.Duration]int{66 * time.Second: 0, 65 * time.Second: 7 * 4} {
 		if got := new(Runner).skipScenarios(&study, slices.Collect(byBlock(study.Order))[1:], took, left); got != want {
-			t.Errorf("%v left: %d runs are left out, want %d", left, got, want)
+			t.Errorf("%v left: %d runs are skipped, want %d", left, got, want)
 		}
 	}
 }
 
-func TestRunnerLeavesWhatTheLimitForbids(t *testing.T) {
+func TestRunner_SkipsBlocksPastTheLimit(t *testing.T) {
 	dir := create(t, tiny)
 	r := Runner{Launch: pretend(result.OK), Limit: time.Nanosecond}
 	tally, err := r.Run(t.Context(), dir)
@@ -237,11 +239,11 @@ func TestRunnerLeavesWhatTheLimitForbids(t *testing.T) {
 	r.Limit = 0
 	tally, err = r.Run(t.Context(), dir)
 	if err != nil || tally.OK != 6 || tally.Resumed != 3 || tally.Skipped != 0 {
-		t.Errorf("going on: tally is %+v, %v; want the other block run", tally, err)
+		t.Errorf("after resuming: tally is %+v, %v; want the other block run", tally, err)
 	}
 }
 
-func TestRunnerStopsWhenARunLeavesNothing(t *testing.T) {
+func TestRunner_StopsIfARunWritesNoManifest(t *testing.T) {
 	dir := create(t, tiny)
 	r := Runner{Launch: func(context.Context, *result.Dir, result.Slot) error { return nil }}
 	if _, err := r.Run(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "block 1") {
@@ -258,16 +260,15 @@ func process(t *testing.T) *Process {
 	return &Process{Program: program, Store: t.TempDir()}
 }
 
-// Goal: each slot runs in a process of its own and leaves a run, no store and
-// no process.
-func TestProcessRunsEverySlot(t *testing.T) {
+// Each slot runs in its own process, writes its results and removes its store.
+func TestProcess_RunsEverySlot(t *testing.T) {
 	dir := create(t, tiny)
 	p := process(t)
 	tally, err := (&Runner{Launch: p.Launch}).Run(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if tally.OK+tally.Invalid != 6 { // a busy machine makes invalid runs
+	if tally.OK+tally.Invalid != 6 { // runs are invalid on a busy machine
 		t.Errorf("tally is %+v, want 6 measured runs", tally)
 	}
 	runs, err := dir.Runs()
@@ -280,18 +281,18 @@ func TestProcessRunsEverySlot(t *testing.T) {
 		}
 	}
 	if left, err := os.ReadDir(p.Store); err != nil || len(left) > 0 {
-		t.Errorf("stores left behind: %v, %v", left, err)
+		t.Errorf("stores were not removed: %v, %v", left, err)
 	}
 }
 
-// B-141 (PragmaticFlow/NBomber#606): the cell that runs when the study is interrupted
-// is kept, marked and closed cleanly.
-func TestB141_InterruptReachesTheCellProcess(t *testing.T) {
+// PragmaticFlow/NBomber#606: when a study is interrupted, the current run must be shut down
+// cleanly, kept and marked as interrupted.
+func TestProcess_ForwardsAnInterrupt(t *testing.T) {
 	dir := create(t, strings.Replace(tiny, "duration: 100ms", "duration: 1m", 1))
 	slot := dir.Study.Order[0]
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
-		// The first line of counters shows that the window is open.
+		// The first line in the counters file shows that the measurement has started.
 		path := filepath.Join(dir.RunPath(slot.Cell, slot.Block), result.CountersFile)
 		for {
 			if info, err := os.Stat(path); ctx.Err() != nil || err == nil && info.Size() > 0 {
@@ -313,19 +314,19 @@ func TestB141_InterruptReachesTheCellProcess(t *testing.T) {
 		t.Errorf("the run's end is %+v, want interrupted with what was done", m.End)
 	}
 	if left, err := os.ReadDir(p.Store); err != nil || len(left) > 0 {
-		t.Errorf("stores left behind: %v, %v", left, err)
+		t.Errorf("stores were not removed: %v, %v", left, err)
 	}
 }
 
-func TestProcessTellsWhyACellFailed(t *testing.T) {
+func TestProcess_ReportsTheChildsError(t *testing.T) {
 	t.Setenv("STUDY_TEST_BREAK", "1")
 	dir := create(t, tiny)
 	if err := process(t).Launch(t.Context(), dir, dir.Study.Order[0]); err == nil || !strings.Contains(err.Error(), "broken on purpose") {
-		t.Errorf("Launch says %v, want what the process wrote to stderr", err)
+		t.Errorf("Launch returned %v, want the child's stderr output", err)
 	}
 }
 
-func TestUntilClosedEndsWithItsReader(t *testing.T) {
+func TestUntilClosed_CancelsAtEOF(t *testing.T) {
 	r, w := io.Pipe()
 	ctx := UntilClosed(t.Context(), r)
 	if _, err := w.Write([]byte("ignored")); err != nil {
@@ -340,11 +341,10 @@ func TestUntilClosedEndsWithItsReader(t *testing.T) {
 	<-ctx.Done()
 }
 
-// Goal: a block that the machine spoiled is dropped for all configurations and run
-// again, once; nothing that a configuration did has a say in it.
-func TestSpoiledBlockIsDroppedWholeAndRepeated(t *testing.T) {
+// A block with too much CPU steal is dropped for all configurations and repeated once.
+func TestRunner_DropsAndRepeatsABlockWithHighSteal(t *testing.T) {
 	dir := create(t, tiny)
-	stolen := map[int]int{1: 1, 2: 2} // by block: attempts that the host spoils
+	stolen := map[int]int{1: 1, 2: 2} // per block, the number of attempts with high steal
 	var dropped []int
 	window := time.Second
 	r := Runner{
@@ -360,8 +360,8 @@ func TestSpoiledBlockIsDroppedWholeAndRepeated(t *testing.T) {
 			return w.End(result.End{Status: result.OK, Load: &result.Load{Steal: &steal, Made: true}})
 		},
 		Dropped: func(block int, why string) {
-			if !strings.Contains(why, "the host took 90 %") {
-				t.Errorf("block %d is dropped since %s", block, why)
+			if !strings.Contains(why, "hypervisor was 90 %") {
+				t.Errorf("block %d was dropped because %s", block, why)
 			}
 			stolen[block]--
 			dropped = append(dropped, block)
@@ -380,13 +380,13 @@ func TestSpoiledBlockIsDroppedWholeAndRepeated(t *testing.T) {
 	}
 	window, stolen[1] = 50*time.Millisecond, 2
 	if tally, err := r.Run(t.Context(), create(t, tiny)); err != nil || tally.OK != 6 {
-		t.Errorf("tally is %+v, %v; want that blocks too short to be judged stand", tally, err)
+		t.Errorf("tally is %+v, %v; want very short blocks to be kept", tally, err)
 	}
 }
 
-// Goal: steal decides, on average over a block, and where it is known. Throttling does not: under a
-// quota of half a CPU (golang/go#33803) every block was dropped.
-func TestSpoiled(t *testing.T) {
+// Only the average CPU steal of the runs that report it can cause a block to be dropped. Throttling
+// must not, or every block would be dropped under a quota of half a CPU (golang/go#33803).
+func TestDropReason_DependsOnlyOnAverageSteal(t *testing.T) {
 	share := func(v float64) *float64 { return &v }
 	for _, c := range []struct {
 		loads []*result.Load
@@ -399,7 +399,7 @@ func TestSpoiled(t *testing.T) {
 		{[]*result.Load{{Throttled: share(0.2)}, {Throttled: share(0.9)}}, false},
 	} {
 		if why := dropReason(c.loads); (why != "") != c.want {
-			t.Errorf("%v: %q, want spoiled %v", c.loads, why, c.want)
+			t.Errorf("%v: got the reason %q, want dropped = %v", c.loads, why, c.want)
 		}
 	}
 }

@@ -17,9 +17,9 @@ import (
 	"commitlab/engine"
 )
 
-// RunSlot runs one slot of a study in this process, with its store below root.
-// The run's files record how it ended; the error is of what kept it from being
-// written. observe is Run.Observe.
+// RunSlot executes one slot of a study in this process, with its store under root. The outcome of
+// the run is recorded in its result files, and an error means that the run could not be set up or
+// recorded. observe is used as Run.Observe.
 func RunSlot(ctx context.Context, dir *result.Dir, slot result.Slot, root string, observe func(result.Tick)) error {
 	r, err := slotRun(dir.Study, slot)
 	if err != nil {
@@ -30,7 +30,7 @@ func RunSlot(ctx context.Context, dir *result.Dir, slot result.Slot, root string
 	return err
 }
 
-// slotRun makes the run of a slot from the study as it was planned.
+// slotRun builds the Run for one slot of a planned study.
 func slotRun(study *result.Study, slot result.Slot) (Run, error) {
 	spec, err := SpecOf(study)
 	if err != nil {
@@ -45,15 +45,15 @@ func slotRun(study *result.Study, slot result.Slot) (Run, error) {
 		return Run{}, fmt.Errorf("study %s: cell %s: %w", study.Name, c.Name, err)
 	}
 	r.Cell, r.Block, r.Position = slot.Cell, slot.Block, slot.Position
-	// Another seed for each block, the same for all cells of one: they are
-	// compared within it.
+	// Each block has a different seed. All cells of a block share it, because they are compared
+	// with each other.
 	r.Seed = study.Seed + uint64(slot.Block)
 	r.Command = study.Command
 	r.Inject = time.Duration(study.InjectedNs(c.Name))
 	return r, nil
 }
 
-// SpecOf returns the spec that a study was planned from, defaults filled in.
+// SpecOf returns the spec that a study was planned from, with defaults filled in.
 func SpecOf(study *result.Study) (Spec, error) {
 	var s Spec
 	if err := decodeStrict(study.Spec, &s); err != nil {
@@ -92,8 +92,8 @@ func cellRun(spec Spec, c result.Cell) (Run, error) {
 	}, nil
 }
 
-// cellOptions reads the options of a cell: of this module's engine into o, or
-// those of a peer.
+// cellOptions decodes the options of a cell. It stores engine options in o and returns nil, or
+// returns the options of an external store.
 func cellOptions(c result.Cell, o *engine.Options) (*peer.Options, error) {
 	if !peer.Has(c.Options) {
 		return nil, decodeStrict(c.Options, o)
@@ -102,8 +102,8 @@ func cellOptions(c result.Cell, o *engine.Options) (*peer.Options, error) {
 	return &p, decodeStrict(c.Options, &p)
 }
 
-// Peers lists the peers of a study, one set of options for each program that has
-// to be ready.
+// Peers returns one set of options for each external store program that a study uses, so that the
+// programs can be built before the first run.
 func Peers(study *result.Study) []peer.Options {
 	var all []peer.Options
 	for _, c := range study.Cells {
@@ -118,8 +118,8 @@ func Peers(study *result.Study) []peer.Options {
 	return all
 }
 
-// strict decodes JSON and refuses what this version does not know: a study
-// that a later version planned must not be continued as something else.
+// decodeStrict decodes JSON and rejects unknown fields, so that a study planned by a newer version
+// is never resumed with some of its settings ignored.
 func decodeStrict(raw json.RawMessage, v any) error {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.DisallowUnknownFields()

@@ -6,34 +6,35 @@ import (
 	"commitlab/bench/result"
 )
 
-// sink writes what a run measures to its files. Called from the run's own
-// goroutine only.
+// sink buffers the measurements of a run and writes them to the result files. It must be used only
+// from the run's own goroutine.
 //
-// Encoding a tick takes milliseconds of a processor, which on a small machine is
-// the one that the measured goroutines need. A short run is therefore kept in
-// memory and written behind its end; a long one is written every few seconds, so
-// that memory stays bounded and little is lost if the process is killed.
+// Encoding one reporting interval (a tick) takes milliseconds of CPU time, which on a small machine
+// would compete with the goroutines being measured. A short run is therefore buffered in memory and
+// written after it ends. A long run is written every few seconds, so that memory use stays bounded
+// and little is lost if the process is killed.
 //
-// Note: the last seconds are written after the run is judged and verified. The store may have
-// filled the disk of the result and is removed first, and judging is bounded in time and memory.
+// The last seconds are written only after the run has been evaluated and verified, which takes
+// bounded time and memory. This allows the store, which may have filled the disk, to be removed
+// first.
 type sink struct {
 	writer *result.Writer
-	// observe sees every tick before it is written; nil is allowed.
+	// observe, if not nil, is called with each tick before it is written.
 	observe       func(result.Tick)
-	buffered      []func() error // ticks and outliers not yet written, in order
-	ticks         int            // of kept
-	written       time.Time      // end of the last tick that was written
-	partlyWritten bool           // some ticks are written and no longer kept
+	buffered      []func() error // pending writes of ticks and outliers, in order
+	ticks         int            // number of ticks in buffered
+	written       time.Time      // end time of the last tick written
+	partlyWritten bool           // some ticks have been written and are no longer buffered
 }
 
-// keptFor is how much of a run is kept in memory, more than a run of the usual
-// five seconds; keptTicks bounds it for short ticks.
+// bufferTime is how much of a run is buffered in memory; it exceeds the usual run length of five
+// seconds. bufferTicks limits the buffer when reporting intervals are short.
 const (
 	bufferTime  = 6 * time.Second
 	bufferTicks = 64
 )
 
-// flush writes what is kept, and keeps it if that fails.
+// flush writes the buffered measurements. If a write fails, all of them stay in the buffer.
 func (s *sink) flush() error {
 	for _, write := range s.buffered {
 		if err := write(); err != nil {

@@ -22,86 +22,90 @@ import (
 	"commitlab/bench/workload"
 )
 
-// Spec is a study file: what is compared, under which load, how often. Every
-// field but Configs and Scenarios has a default.
+// Spec is the content of a study file: the configurations to compare, the loads to apply and the
+// number of repetitions. Only Configs and Scenarios are required.
 type Spec struct {
-	// Name becomes part of the result's directory: letters, digits and ._=+-
+	// Name becomes part of the result directory's name. It may contain letters, digits and the
+	// characters ._=+-
 	Name string `yaml:"name" json:"name"`
-	// Doc is what the study shows, in one line, and how long it takes.
+	// Doc is a one-line description of the study, including how long it takes.
 	Doc string `yaml:"doc" json:"-"`
-	// Seed decides the order of the cells and, with it, everything random.
+	// Seed determines the run order and all other random choices.
 	Seed uint64 `yaml:"seed" json:"seed"`
-	// Blocks is how often each cell is run. Plan refuses fewer than it takes to show
-	// each of the claims that are judged together. Default 10.
+	// Blocks is the number of times each cell is run. Plan rejects a number that is too small for
+	// the study's comparisons to be statistically significant. The default is 10.
 	Blocks int `yaml:"blocks" json:"blocks"`
-	// Warmup is measured but not kept. Default 1s, in a closed loop 100ms: it
-	// eats into a byte budget there. None where one operation takes seconds.
+	// Warmup is the time at the start of each run whose measurements are discarded. The default is
+	// 1s, or 100ms in a closed loop, where warm-up uses up the byte budget. Scenarios whose
+	// operations take seconds have no warm-up by default.
 	Warmup *Duration `yaml:"warmup" json:"warmup,omitempty"`
-	// Duration is the measured window of a run. Default 10s.
+	// Duration is the measurement window of each run. The default is 10s.
 	Duration Duration `yaml:"duration" json:"duration"`
-	// Cooldown is how long the machine rests between two runs, after the old
-	// files were removed and everything was written back. Default 500ms.
+	// Cooldown is the idle time between two runs, after the previous store has been removed and the
+	// file systems have been synced. The default is 500ms.
 	Cooldown *Duration `yaml:"cooldown" json:"cooldown,omitempty"`
-	// Limit bounds the whole study on a slow machine: no block is begun that
-	// would end later, and where the blocks that a conclusion needs do not fit, the last
-	// scenarios are left out. What is then missing can be run by going on with the
-	// study. Default: none.
+	// Limit is a time limit for the whole study. No block is started that is expected to end after
+	// the limit. If too few blocks for a conclusion would fit, the last scenarios are skipped.
+	// Resuming the study runs the skipped slots. By default there is no limit.
 	Limit Duration `yaml:"limit" json:"limit,omitempty"`
-	// AA adds the first configuration a second time under another name. The
-	// difference between the two is the noise floor. A scenario of which Only names one
-	// configuration goes without. Default true.
+	// AA runs the first configuration a second time under another name. The difference between the
+	// two copies (the A/A comparison) is the noise floor. A scenario whose Only field lists a
+	// single configuration has no A/A comparison. The default is true.
 	AA *bool `yaml:"aa" json:"aa,omitempty"`
-	// Exploratory allows fewer blocks than any conclusion needs.
+	// Exploratory allows a study with too few blocks to reach any conclusion.
 	Exploratory bool `yaml:"exploratory" json:"exploratory,omitempty"`
-	// Primary names the metrics that are claims, such as append.own.p99.9; each is of
-	// something that a scenario of the study times. Default: the p99.9 of the own time
-	// of the first scenario's primary operation, or of its service time where it is
-	// one within others.
+	// Primary lists the metrics on which conclusions are based, such as append.own.p99.9. Each must
+	// be measured by a scenario of the study. The default is the p99.9 own time of the first
+	// scenario's primary operation, or its service time if it runs inside another operation.
 	Primary []string `yaml:"primary" json:"primary,omitempty"`
-	// Ratios are figures divided by figures, block by block, that no comparison of
-	// configurations shows: of different scenarios, of one run, or of runs of which none
-	// counts.
+	// Ratios lists quotients of two metrics, computed block by block. They cover cases that the
+	// comparison of configurations does not: metrics of different scenarios, two metrics of one
+	// run, or cells without any valid run.
 	Ratios []RatioSpec `yaml:"ratios" json:"ratios,omitempty"`
-	// Procs is GOMAXPROCS of the process of each run. Default: that of the
-	// environment, else what the program takes. A peer has a runtime of its own.
+	// Procs is the GOMAXPROCS value for each run. The default comes from the environment variable
+	// or, if that is unset, from the Go runtime. It does not apply to external stores.
 	Procs int `yaml:"procs" json:"procs,omitempty"`
 
-	// CPUs are the processors of the generator's workers, such as 0-1; all else runs on the
-	// others. "none" leaves it to the system. Default: see host.Place.
+	// CPUs lists the CPUs reserved for the load generator's workers, such as 0-1. All other threads
+	// run on the remaining CPUs. "none" disables pinning. See host.Place for the default.
 	CPUs string `yaml:"cpus" json:"cpus,omitempty"`
 
-	// Configs are compared with the first one.
+	// Configs lists the configurations. The first is the baseline for the others.
 	Configs []ConfigSpec `yaml:"configs" json:"configs"`
-	// Factors give options, or fields of Scenarios, several values: every combination is
-	// measured. Options make configurations, which are compared; loads make scenarios.
+	// Factors gives several values for store options or for fields of Scenarios, and every
+	// combination is measured. Option factors create additional configurations, which are compared
+	// with each other. Load factors create additional scenarios.
 	Factors   map[string][]string `yaml:"factors" json:"-"`
 	Scenarios []ScenarioSpec      `yaml:"scenarios" json:"scenarios"`
 }
 
-// ConfigSpec is a named configuration, or one made from it.
+// ConfigSpec is an entry under configs in a study file: a named configuration, optionally with some
+// options changed.
 type ConfigSpec struct {
 	Name string `yaml:"name" json:"name"`
-	// Base is the named configuration to start from; Name if empty.
+	// Base is the named configuration to start from. The default is Name.
 	Base string `yaml:"base" json:"base,omitempty"`
-	// Set puts options over it, by JSON name, with the units of --set.
+	// Set overrides options of the base configuration, with the same names and units as --set.
 	Set map[string]string `yaml:"set" json:"set,omitempty"`
-	// Binary is another build of loadgen that runs the cells of this configuration,
-	// as a path relative to the study file: two commits in one study. Base and Set
-	// then mean that program's configurations and options. Default: this program.
+	// Binary is the path, relative to the study file, of another build of loadgen that runs this
+	// configuration. It allows one study to compare two commits. Base and Set then refer to that
+	// build's configurations and options. The default is this program.
 	Binary string `yaml:"binary" json:"binary,omitempty"`
 }
 
-// ScenarioSpec is a scenario under one load.
+// ScenarioSpec is an entry under scenarios in a study file: a scenario and the load to run it with.
 type ScenarioSpec struct {
 	Scenario string `yaml:"scenario" json:"scenario"`
-	// Name distinguishes two entries of the same scenario. Default: Scenario.
+	// Name distinguishes entries that use the same scenario. The default is Scenario.
 	Name string `yaml:"name" json:"name,omitempty"`
-	// Rate is a schedule as pace.Parse reads it; empty or max is a closed loop.
+	// Rate is the load schedule, in the syntax of pace.Parse. An empty value or "max" selects a
+	// closed loop.
 	Rate    string `yaml:"rate" json:"rate,omitempty"`
 	Writers int    `yaml:"writers" json:"writers,omitempty"`
-	// Size is a distribution of body sizes as workload.ParseSizes reads it.
+	// Size is the distribution of message body sizes, in the syntax of workload.ParseSizes.
 	Size workload.Sizes `yaml:"size" json:"size"`
-	// Compressible is by how much bodies can be compressed, such as 2:1. Default: not at all.
+	// Compressible is the compression ratio of message bodies, such as 2:1. By default they are
+	// incompressible.
 	Compressible   workload.Ratio `yaml:"compressible" json:"compressible,omitempty"`
 	Topics         int            `yaml:"topics" json:"topics,omitempty"`
 	Queues         int            `yaml:"queues" json:"queues,omitempty"`
@@ -109,59 +113,62 @@ type ScenarioSpec struct {
 	Keys           int            `yaml:"keys" json:"keys,omitempty"`
 	KeysPerMessage int            `yaml:"keysPerMessage" json:"keysPerMessage,omitempty"`
 	UniqueKeys     bool           `yaml:"uniqueKeys" json:"uniqueKeys,omitempty"`
-	// Pressure is put on beside the load, such as held-readers=8,page-writer=200MB/s;
-	// see package pressure.
+	// Pressure is the interference applied during each run, such as
+	// held-readers=8,page-writer=200MB/s. See package pressure.
 	Pressure string `yaml:"pressure" json:"pressure,omitempty"`
-	// Set puts options over each configuration, as ConfigSpec.Set does.
+	// Set overrides options of every configuration in this scenario, like ConfigSpec.Set.
 	Set map[string]string `yaml:"set" json:"set,omitempty"`
-	// Only names those of Configs that run this scenario; the first is what the
-	// others are compared with. Default: all.
+	// Only lists the configurations that run this scenario, with the baseline first. By default all
+	// configurations run it.
 	Only []string `yaml:"only" json:"only,omitempty"`
-	// MaxBytes is the byte budget of a run, such as 8GiB. Default: what the load
-	// needs; in a closed loop the scenario's default, less on a small machine.
+	// MaxBytes is the byte budget of a run, such as 8GiB. The run ends when it has written this
+	// much. See Budget for the default.
 	MaxBytes Bytes `yaml:"maxBytes" json:"maxBytes,omitempty"`
-	// Prefault is how much free memory is touched and freed just before a run, such as
-	// 512MiB: what the run will write. See pressure.Prefault. Not for peers. Default: none.
+	// Prefault is the amount of free memory to touch and release just before each run, such as
+	// 512MiB. It should match the amount that the run writes; see pressure.Prefault. It is not
+	// supported for external stores. The default is 0.
 	Prefault Bytes `yaml:"prefault" json:"prefault,omitempty"`
-	// Control adds the first configuration once more, with this delay in each
-	// operation: a difference of known size, which the study must find. Default: none.
+	// Control, if not zero, runs the first configuration once more with this delay added to each
+	// operation. This is a positive control: a difference of known size that the study should
+	// detect.
 	Control Duration `yaml:"control" json:"control,omitempty"`
-	// Warmup and Duration are of a run of this scenario. Default: the study's.
+	// Warmup and Duration override the study's values for this scenario.
 	Warmup   *Duration `yaml:"warmup" json:"warmup,omitempty"`
 	Duration Duration  `yaml:"duration" json:"duration,omitempty"`
 }
 
-// RatioSpec is a result.Ratio.
+// RatioSpec is an entry under ratios in a study file. See result.Ratio for the meaning of its
+// fields.
 type RatioSpec struct {
 	Name      string         `yaml:"name" json:"name"`
 	Of        CellMetricSpec `yaml:"of" json:"of"`
-	To        CellMetricSpec `yaml:"to" json:"to"`                         // may be left out beside Plus
-	Plus      Duration       `yaml:"plus" json:"plus,omitempty"`           // added to the figure of To
-	PlusBytes Bytes          `yaml:"plusBytes" json:"plusBytes,omitempty"` // the same for sizes
+	To        CellMetricSpec `yaml:"to" json:"to"`                         // optional with Plus
+	Plus      Duration       `yaml:"plus" json:"plus,omitempty"`           // added to To
+	PlusBytes Bytes          `yaml:"plusBytes" json:"plusBytes,omitempty"` // like Plus, for sizes
 	AtLeast   float64        `yaml:"atLeast" json:"atLeast,omitempty"`
 	AtMost    float64        `yaml:"atMost" json:"atMost,omitempty"`
-	Note      string         `yaml:"note" json:"note,omitempty"` // what the ratio shows; printed below it
+	Note      string         `yaml:"note" json:"note,omitempty"` // printed below the ratio
 }
 
-// CellMetricSpec is a result.CellMetric. A cell is named by the name of its
-// scenario, a dot, and the name of its configuration.
+// CellMetricSpec selects one metric of one cell in a study file. A cell name has the form
+// scenario.configuration.
 type CellMetricSpec struct {
 	Cell   string `yaml:"cell" json:"cell"`
 	Metric string `yaml:"metric" json:"metric"`
 }
 
-// Duration is a time.Duration that is written as text: 500ms, 10s.
+// Duration is a time.Duration that is encoded as text, such as 500ms or 10s.
 type Duration time.Duration
 
-// MaxDuration bounds each phase of a run, so that their sum cannot overflow.
+// MaxDuration is the limit for each phase of a run, so that the sum of the phases cannot overflow.
 const MaxDuration = 365 * 24 * time.Hour
 
 func (d Duration) String() string { return time.Duration(d).String() }
 
-// MarshalText writes what UnmarshalText reads.
+// MarshalText encodes d in the format of time.Duration.String.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText reads a Go duration from 0 to MaxDuration.
+// UnmarshalText parses a Go duration between 0 and MaxDuration.
 func (d *Duration) UnmarshalText(text []byte) error {
 	parsed, err := time.ParseDuration(string(text))
 	if err != nil || parsed < 0 {
@@ -174,13 +181,13 @@ func (d *Duration) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Bytes is a number of bytes that may be written with a unit: 8GiB.
+// Bytes is a size in bytes that a study file can give with a unit, such as 8GiB.
 type Bytes int64
 
-// MarshalText writes plain bytes.
+// MarshalText encodes b as a decimal number without a unit.
 func (b Bytes) MarshalText() ([]byte, error) { return strconv.AppendInt(nil, int64(b), 10), nil }
 
-// UnmarshalText reads what workload.ParseBytes reads.
+// UnmarshalText parses a size in the syntax of workload.ParseBytes.
 func (b *Bytes) UnmarshalText(text []byte) error {
 	n, err := workload.ParseBytes(string(text))
 	if err == nil {
@@ -189,11 +196,12 @@ func (b *Bytes) UnmarshalText(text []byte) error {
 	return err
 }
 
-// maxFileBytes bounds a study file: a larger file is no study, and might have no end.
+// maxFileBytes limits the size of a study file, so that reading the wrong file or an endless device
+// fails quickly.
 const maxFileBytes = 1 << 20
 
-// Load reads a study file and makes the paths in it absolute. Unknown fields, wrong types
-// and what comes after the document are errors that show the line.
+// Load reads and parses a study file, and makes the binary paths in it absolute. See Parse for the
+// errors.
 func Load(path string) (Spec, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -202,7 +210,7 @@ func Load(path string) (Spec, error) {
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
 	if err == nil && len(text) > maxFileBytes {
-		err = fmt.Errorf("study file %s: has more than %d bytes", path, maxFileBytes)
+		err = fmt.Errorf("study file %s is too large: it has more than %d bytes", path, maxFileBytes)
 	}
 	if err != nil {
 		return Spec{}, err
@@ -226,22 +234,23 @@ func Load(path string) (Spec, error) {
 	return s, nil
 }
 
-// Parse reads the text of a study file.
+// Parse parses the YAML text of a study file. Unknown fields and values of the wrong type are
+// errors that include the line number. A second YAML document is also an error.
 func Parse(text []byte) (Spec, error) {
 	var s Spec
 	d := yaml.NewDecoder(bytes.NewReader(text), yaml.DisallowUnknownField())
 	if err := d.Decode(&s); errors.Is(err, io.EOF) {
-		return Spec{}, errors.New("is empty")
+		return Spec{}, errors.New("the file is empty")
 	} else if err != nil {
 		return Spec{}, cmp.Or(checkValues(text), withSuggestion(err))
 	}
 	if err := d.Decode(new(any)); !errors.Is(err, io.EOF) {
-		return Spec{}, errors.New("holds more than one document")
+		return Spec{}, errors.New("the file contains more than one document")
 	}
 	return s, checkValues(text)
 }
 
-// withProposal adds to the error about an unknown field what may have been meant.
+// withSuggestion adds the most similar valid field name to an error about an unknown field.
 func withSuggestion(err error) error {
 	var unknown *yaml.UnknownFieldError
 	if !errors.As(err, &unknown) {
@@ -261,16 +270,16 @@ func withSuggestion(err error) error {
 	for field := range of.Fields() {
 		fields = append(fields, field.Tag.Get("yaml"))
 	}
-	return fmt.Errorf("%w\nthere is no field %q%s", err, unknown.Token.Value, scenario.Suggestion(unknown.Token.Value, fields))
+	return fmt.Errorf("%w\nunknown field %q%s", err, unknown.Token.Value, scenario.Suggestion(unknown.Token.Value, fields))
 }
 
-// aboveZero are the fields that a file must not set to 0: in a Spec 0 means that the file has
-// no such field, and the default holds.
+// positiveFields lists the fields that a study file must not set to 0, because in a Spec 0 means
+// that the field was omitted and the default applies.
 var positiveFields = []string{"blocks", "duration", "writers", "topics", "queues", "keysPerMessage", "maxBytes"}
 
-// checkValues returns an error, with its place, for each value that the decoder would
-// change without a word (a fraction is cut off, a zero becomes the default) or refuse
-// without its place.
+// checkValues returns an error, with the line number, for each value that the YAML decoder would
+// silently change (by truncating a fraction, or by treating zero as the default) or would reject
+// without a line number.
 func checkValues(text []byte) error {
 	fields := make(map[string]reflect.Type)
 	for _, t := range []reflect.Type{reflect.TypeFor[Spec](), reflect.TypeFor[ScenarioSpec]()} {
@@ -279,7 +288,7 @@ func checkValues(text []byte) error {
 		}
 	}
 	var errs []error
-	section := "" // the field of the study
+	section := "" // current top-level key
 	for _, t := range lexer.Tokenize(string(text)) {
 		if t.Position.Column == 1 {
 			section = t.Value
@@ -289,7 +298,8 @@ func checkValues(text []byte) error {
 			continue
 		}
 		key := colon.Prev.Value
-		if field, ok := fields[key]; ok && section != "factors" { // whose lists are checked value by value
+		// Factors are checked on expansion.
+		if field, ok := fields[key]; ok && section != "factors" {
 			if err := checkValue(key, field, t); err != nil {
 				errs = append(errs, fmt.Errorf("line %d: %s: %w", t.Position.Line, key, err))
 			}
@@ -325,12 +335,12 @@ func checkValue(key string, field reflect.Type, t *token.Token) error {
 		return fmt.Errorf("got %s, want a whole number", t.Value)
 	}
 	if value.IsZero() && slices.Contains(positiveFields, key) {
-		return fmt.Errorf("got %s, want more; without the line the default holds", t.Value)
+		return fmt.Errorf("got %s, want more than 0; omit the field to use the default", t.Value)
 	}
 	return nil
 }
 
-// withDefaults fills in what a study file left out.
+// withDefaults fills in the fields that the study file omitted.
 func (s Spec) withDefaults() Spec {
 	if s.Name == "" {
 		s.Name = "study"

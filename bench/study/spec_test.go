@@ -48,7 +48,7 @@ scenarios:
     maxBytes: 1073741824
 `
 
-func TestParseReadsEveryField(t *testing.T) {
+func TestParse_ReadsEveryField(t *testing.T) {
 	s, err := Parse([]byte(sample))
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestParseReadsEveryField(t *testing.T) {
 	}
 }
 
-func TestSpecSurvivesJSON(t *testing.T) {
+func TestSpec_RoundTripsThroughJSON(t *testing.T) {
 	want, err := Parse([]byte(sample))
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func TestSpecSurvivesJSON(t *testing.T) {
 	}
 }
 
-func TestParseIsStrict(t *testing.T) {
+func TestParse_RejectsInvalidFiles(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"empty", "", "is empty"},
 		{"unknown field", strings.Replace(sample, "blocks:", "block:", 1), "[4:1]"},
@@ -116,7 +116,7 @@ func TestParseIsStrict(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := Parse([]byte(c.text))
 			if err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("Parse says %v, want an error with %q", err, c.want)
+				t.Errorf("Parse returned %v, want an error with %q", err, c.want)
 			}
 		})
 	}

@@ -10,13 +10,13 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// storeDir is a fresh directory for the files of one run:
+// storeDir is a temporary directory for the store of one run:
 //
-//	ROOT/store-1234/loadgen.lock   locked by the process of the run, as long as it lives
+//	ROOT/store-1234/loadgen.lock   locked by the run's process until it exits
 //	ROOT/store-1234/files/         the store
 //
-// A directory whose lock nobody holds was left by a process that was killed. Nothing
-// else is ever removed: neither by its name, nor from another run.
+// If no process holds the lock, the directory is stale: its process was killed. Only stale
+// directories are cleaned up, and a matching name alone is never enough.
 type storeDir struct {
 	path string
 	lock *fsutil.DirLock
@@ -28,10 +28,9 @@ const (
 	storeFiles  = "files"
 )
 
-// newStoreDir creates a directory below root, which is created if missing.
-//
-// Note: it is locked before it gets its name, so that no other process takes it for one that
-// was left.
+// newStoreDir creates and locks a store directory under root, creating root if necessary. The
+// directory is locked before it is renamed to its final name, so that no other process can mistake
+// it for a stale one.
 func newStoreDir(root string) (*storeDir, error) {
 	if err := os.MkdirAll(root, 0o777); err != nil {
 		return nil, fmt.Errorf("create a directory for the run's store: %w", err)
@@ -51,8 +50,7 @@ func newStoreDir(root string) (*storeDir, error) {
 	return d, nil
 }
 
-// CheckRoot returns an error if no store can be created below root, which is created if
-// missing.
+// CheckRoot returns an error if a store cannot be created under root. It creates root if necessary.
 func CheckRoot(root string) error {
 	d, err := newStoreDir(root)
 	if err != nil {
@@ -61,12 +59,12 @@ func CheckRoot(root string) error {
 	return d.remove()
 }
 
-// files is the directory of the store, which does not exist yet.
+// files returns the path at which the run should create its store.
 func (d *storeDir) files() string { return filepath.Join(d.path, storeFiles) }
 
-// remove removes the directory, the lock file last, so that the next start finds what could
-// not be removed. Removing a file also drops its pages from the page cache. A second call
-// does nothing.
+// remove deletes the store directory, which also drops its files from the page cache. The lock file
+// is deleted last, so that a later run can find and clean up a partly deleted store. Calling remove
+// again does nothing.
 func (d *storeDir) remove() error {
 	if d.lock == nil {
 		return nil
@@ -83,8 +81,8 @@ func (d *storeDir) remove() error {
 	return nil
 }
 
-// LeftStores lists the directories that killed runs have left, in root and in the results
-// below it. It follows no link out of root.
+// StaleStores returns the store directories left by killed runs in root and in its immediate
+// subdirectories. It does not follow symbolic links out of root.
 func StaleStores(root string) []string {
 	inside, err := os.OpenRoot(root)
 	if err != nil {
@@ -93,7 +91,7 @@ func StaleStores(root string) []string {
 	defer inside.Close()
 	var left []string
 	for _, pattern := range []string{storePrefix + "*", filepath.Join("*", storePrefix+"*")} {
-		found, _ := fs.Glob(inside.FS(), pattern) // the only error is of the pattern
+		found, _ := fs.Glob(inside.FS(), pattern) // fails only for a malformed pattern
 		for _, name := range found {
 			if path := filepath.Join(root, name); isStale(path) {
 				left = append(left, path)
@@ -103,8 +101,8 @@ func StaleStores(root string) []string {
 	return left
 }
 
-// isLeft reports whether newStoreDir created the directory at path and nobody holds its
-// lock. Neither the directory nor the lock file may be a symbolic link.
+// isStale reports whether path is a directory created by newStoreDir whose lock no process holds.
+// It returns false if the directory or the lock file is a symbolic link.
 func isStale(path string) bool {
 	dir, dirErr := os.Lstat(path)
 	lock, lockErr := os.Lstat(filepath.Join(path, storeLock))
@@ -112,12 +110,12 @@ func isStale(path string) bool {
 		fsutil.CheckLock(filepath.Join(path, storeLock)) == nil
 }
 
-// RemoveLeftStores removes what LeftStores lists, and returns what it removed.
+// RemoveStaleStores deletes the directories that StaleStores finds and returns their paths.
 func RemoveStaleStores(root string) (removed []string, err error) {
 	for _, path := range StaleStores(root) {
 		lock, lockErr := fsutil.AcquireLock(filepath.Join(path, storeLock))
 		if errors.As(lockErr, new(*fsutil.LockedError)) || errors.Is(lockErr, fs.ErrNotExist) {
-			continue // another start removes it
+			continue // another process is removing it
 		}
 		if lockErr == nil {
 			lockErr = (&storeDir{path: path, lock: lock}).remove()

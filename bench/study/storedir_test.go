@@ -10,13 +10,13 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Goal: of all there is below a directory, only stores of processes that are dead are
-// removed. Method: one of each kind, and links that would lead elsewhere.
-func TestOnlyStoresOfDeadRunsAreRemoved(t *testing.T) {
+// Only the stores of dead processes are removed. The test also creates a live store, unrelated
+// directories and symbolic links that point elsewhere.
+func TestRemoveStaleStores_RemovesOnlyStoresOfDeadRuns(t *testing.T) {
 	root, victim := t.TempDir(), t.TempDir()
 	live, dead, inResult := newStore(t, root), newStore(t, root), newStore(t, filepath.Join(root, "20260102T150405Z-append"))
 	for _, d := range []*storeDir{dead, inResult} {
-		if err := d.lock.Release(); err != nil { // as the system does when a process ends
+		if err := d.lock.Release(); err != nil { // as happens when a process exits
 			t.Fatal(err)
 		}
 	}
@@ -44,7 +44,7 @@ func TestOnlyStoresOfDeadRunsAreRemoved(t *testing.T) {
 		filepath.Join(root, "append.tuned-001/data"), filepath.Join(root, "store-linked/precious"),
 	} {
 		if _, err := os.Stat(path); err != nil {
-			t.Errorf("not a dead run's: %v", err)
+			t.Errorf("removed a file that was not part of a stale store: %v", err)
 		}
 	}
 	if err := live.remove(); err != nil {
@@ -72,8 +72,8 @@ func write(t *testing.T, path string) {
 	}
 }
 
-// Two that went on with one study at once spoiled it.
-func TestStudyIsRunByOneAtATime(t *testing.T) {
+// Regression test: two processes that resumed the same study concurrently corrupted its results.
+func TestRunner_RejectsALockedStudy(t *testing.T) {
 	dir := create(t, tiny)
 	lock, err := fsutil.AcquireLock(filepath.Join(dir.Path, studyLock))
 	if err != nil {
@@ -82,9 +82,9 @@ func TestStudyIsRunByOneAtATime(t *testing.T) {
 	defer lock.Release()
 	_, err = (&Runner{Launch: pretend("ok")}).Run(t.Context(), dir)
 	if !errors.As(err, new(*fsutil.LockedError)) {
-		t.Errorf("a second Runner says %v, want a LockedError", err)
+		t.Errorf("a second Runner returned %v, want a LockedError", err)
 	}
 	if runs, err := dir.Runs(); err != nil || len(runs) > 0 {
-		t.Errorf("it left %d runs, %v", len(runs), err)
+		t.Errorf("the second Runner wrote %d runs, %v", len(runs), err)
 	}
 }

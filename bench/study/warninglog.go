@@ -7,19 +7,19 @@ import (
 	"sync"
 )
 
-// maxWarnings bounds what one run keeps; a store that complains more often
-// complains about the same.
+// maxWarnings limits the number of store warnings recorded for one run. Further warnings are
+// usually variations of the same problem.
 const maxWarnings = 32
 
-// warningLog keeps what a store logs as a warning or worse, each line once, for
-// the end of the run: on a terminal nobody would find it again.
+// warningLog collects the distinct warnings and errors that a store logs during a run, so that they
+// are saved with the results instead of scrolling past in the terminal.
 type warningLog struct {
 	mu    sync.Mutex
 	lines []string // guarded by mu
 }
 
-// logger returns a logger that keeps its lines here. Dates and levels are left
-// out, so that a repeated warning is the same line.
+// logger returns a logger that writes to l. It omits the time and level, so that repeated warnings
+// produce identical lines.
 func (l *warningLog) logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(l, &slog.HandlerOptions{
 		Level: slog.LevelWarn,
@@ -32,7 +32,7 @@ func (l *warningLog) logger() *slog.Logger {
 	}))
 }
 
-// Write takes one line from the handler.
+// Write records one log line, unless it is a duplicate or the log is full.
 func (l *warningLog) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -72,11 +72,11 @@ func TestWhatCannotBeMeasuredIsRefused(t *testing.T) {
 		{"--size 1x0", `weight "0"`},
 		{"--max-bytes 0", "want a size such as 8GiB"},
 		{"--max-bytes 99999999999GiB", "want a size such as 8GiB"},
-		{"--scenario baseline_memcpy --max-bytes 1000000GiB", "creates its byte budget of"},
+		{"--scenario baseline_memcpy --max-bytes 1000000GiB", "writes its byte budget of"},
 		{"--prefault=-1", "is not a size"},
 		{"--prefault 99999999999GiB", "--prefault: "},
 		{"--listen :99999", "--listen :99999: "},
-		{"--prefault 1MiB --config rocketmq-java", "prefault: it works for this program only"},
+		{"--prefault 1MiB --config rocketmq-java", "prefault is not supported for external stores"},
 		{"--cpus 9999", "--cpus: "},
 		{"--cpus 1-0", "--cpus: "},
 		{"--pressure cpu-hog=0", "want a number of processes from 1 to 1024"},
@@ -204,7 +204,7 @@ func TestWrongStudyFileIsRefused(t *testing.T) {
 		{"maxBytes: 1MiB", "duration: 0s", "line 6: duration: got 0s, want more"},
 		{"maxBytes: 1MiB", "duration: 2562047h", "line 6: duration: got 2562047h, want at most 8760h"},
 		{"aa: false", "name: ../../victim", "letters, digits"},
-		{"name: tuned,", "", "configs[0]: want a name"},
+		{"name: tuned,", "", "configs[0]: the name field is missing"},
 		{"name: tuned,", "name: ../../victim, base: tuned,", "letters, digits"},
 		{"maxBytes: 1MiB", "topics: 0", "line 6: topics: got 0, want more"},
 		{"maxBytes: 1MiB", "queues: -1", "want 0 to 1000"},
@@ -216,7 +216,7 @@ func TestWrongStudyFileIsRefused(t *testing.T) {
 		{"maxBytes: 1MiB", "size: 0", "line 6: size: "},
 		{"maxBytes: 1MiB", "rate: 0", "scenarios[0]: rate: "},
 		{"maxBytes: 1MiB", "writers: 10000", "want 1 to 4096"},
-		{"maxBytes: 1MiB", "control: 1h", "control is 1h0m0s, want less than the window of 20ms"},
+		{"maxBytes: 1MiB", "control: 1h", "control delay is 1h0m0s, want less than the measurement window of 20ms"},
 		{"maxBytes: 1MiB", "name: a b", "letters, digits"},
 	} {
 		t.Run(c.new[:min(len(c.new), 40)], func(t *testing.T) {
@@ -310,7 +310,7 @@ func TestLinkOutOfAResultIsRefused(t *testing.T) {
 			os.MkdirAll(filepath.Dir(path), 0o777), os.Symlink(to, path)); err != nil {
 			t.Fatal(err)
 		}
-		refused(t, "the link "+link+" does not lead", "study", dir.Path)
+		refused(t, "the symbolic link "+link+" does not point", "study", dir.Path)
 		if got, err := os.ReadFile("victim/001"); string(got) != "precious" {
 			t.Errorf("%s: the file outside holds %.20q, error %v", link, got, err)
 		}
