@@ -7,36 +7,35 @@ import (
 	"syscall"
 )
 
-// Fallocate reserves real blocks of f for the bytes [0,size) and a length of at least
-// size, so that a full disk is an error here and not a fault in a mapping later.
-// Bytes that were not in the file before read as zeros; others stay.
+// Fallocate allocates disk blocks for the first size bytes of f, extending the file if necessary. A
+// full disk is then reported here, instead of as a fault on a later write through a mapping.
+// Existing data is kept, and new bytes read as zeros.
 //
-// Errors wrap syscall.ENOSPC when the disk is full; some of the blocks may then be
-// allocated already, and removing the file frees them. If the file system cannot do
-// it (EOPNOTSUPP, ENOSYS, EINVAL) the error wraps errors.ErrUnsupported as well and
-// the caller may turn to ZeroFill.
+// If the disk is full, the error wraps syscall.ENOSPC; blocks allocated by then are freed when the
+// file is removed. If the file system does not support allocation (EOPNOTSUPP, ENOSYS or EINVAL),
+// the error wraps errors.ErrUnsupported and the caller can fall back to ZeroFill.
 func Fallocate(f *os.File, size int64) error {
 	if size <= 0 {
 		return fmt.Errorf("fsutil: allocate %s: size %d is not positive", f.Name(), size)
 	}
 	if err := withDescriptor(f, func(fd int) error { return fallocate(fd, size) }); err != nil {
-		return fmt.Errorf("fsutil: allocate %d bytes of %s: %w", size, f.Name(), NameFree(f.Name(), asUnsupported(err)))
+		return fmt.Errorf("fsutil: allocate %d bytes of %s: %w", size, f.Name(), WithFreeSpace(f.Name(), asUnsupported(err)))
 	}
 	return nil
 }
 
-// zeroBlock is what ZeroFill writes at a time, in bytes.
+// zeroBlock is the size in bytes of each write made by ZeroFill.
 const zeroBlock = 1 << 20
 
-// ZeroFill writes zeros over the bytes [0,size) of f, so that it has blocks that
-// were written once: a later durable write then needs no change of the file's
-// extents, and any file system can do it. It syncs after every chunk bytes, to
-// bound the dirty memory and the stall at the end, and always at the end; a chunk
-// of 0 syncs at the end only. When it returns nil, size and zeros are durable
-// (the name is not, see SyncDir). On a full disk the error wraps syscall.ENOSPC.
+// ZeroFill overwrites the first size bytes of f with zeros. Unlike Fallocate, it works on every
+// file system, and later synced writes do not need to update the file's extent metadata.
+//
+// It syncs after every chunk bytes, to limit dirty memory and the duration of the last sync, and
+// once at the end. If chunk is 0, it syncs only at the end. On success the length and contents are
+// durable; the name is not until SyncDir. If the disk is full, the error wraps syscall.ENOSPC.
 func ZeroFill(f *os.File, size, chunk int64) error {
 	if size <= 0 || chunk < 0 {
-		return fmt.Errorf("fsutil: zero-fill %s: bad size %d or chunk %d", f.Name(), size, chunk)
+		return fmt.Errorf("fsutil: zero-fill %s: size %d must be positive and chunk size %d must not be negative", f.Name(), size, chunk)
 	}
 	zeros := make([]byte, min(size, zeroBlock))
 	var written, synced int64
@@ -44,11 +43,11 @@ func ZeroFill(f *os.File, size, chunk int64) error {
 		n, err := f.WriteAt(zeros[:min(size-written, zeroBlock)], written)
 		written += int64(n)
 		if err != nil {
-			return fmt.Errorf("fsutil: zero-fill %s at %d of %d bytes: %w", f.Name(), written, size, NameFree(f.Name(), err))
+			return fmt.Errorf("fsutil: zero-fill %s failed after %d of %d bytes: %w", f.Name(), written, size, WithFreeSpace(f.Name(), err))
 		}
 		if done := written == size; done || chunk > 0 && written-synced >= chunk {
 			if err := f.Sync(); err != nil {
-				return fmt.Errorf("fsutil: zero-fill %s: sync at %d of %d bytes: %w", f.Name(), written, size, err)
+				return fmt.Errorf("fsutil: zero-fill %s: sync failed after %d of %d bytes: %w", f.Name(), written, size, err)
 			}
 			synced = written
 		}
@@ -56,41 +55,39 @@ func ZeroFill(f *os.File, size, chunk int64) error {
 	return nil
 }
 
-// PunchHole frees the blocks that lie wholly within the n bytes at off; the range
-// reads as zeros, also through a mapping, and the length of f stays. Errors are
-// those of Fallocate.
+// PunchHole frees the disk blocks that lie entirely within the n bytes at off. The range then reads
+// as zeros, including through mappings, and the length of f is unchanged. It returns the same
+// errors as Fallocate.
 func PunchHole(f *os.File, off, n int64) error {
 	if off < 0 || n <= 0 {
-		return fmt.Errorf("fsutil: punch hole in %s: bad range: %d bytes at %d", f.Name(), n, off)
+		return fmt.Errorf("fsutil: punch hole in %s: invalid range of %d bytes at offset %d", f.Name(), n, off)
 	}
 	if err := withDescriptor(f, func(fd int) error { return punchHole(fd, off, n) }); err != nil {
-		return fmt.Errorf("fsutil: punch hole of %d bytes at %d in %s: %w", n, off, f.Name(), asUnsupported(err))
+		return fmt.Errorf("fsutil: punch hole of %d bytes at offset %d in %s: %w", n, off, f.Name(), asUnsupported(err))
 	}
 	return nil
 }
 
-// Evict asks the system to drop the pages of the n bytes at off from the page
-// cache (POSIX_FADV_DONTNEED). Dirty pages and pages that some process has mapped
-// stay, without an error; so do the first and the last if they are shared with bytes
-// beyond the range.
+// Evict asks the kernel to drop the n bytes at off from the page cache (POSIX_FADV_DONTNEED). The
+// kernel silently keeps dirty pages, mapped pages, and pages that are only partly within the range.
 func Evict(f *os.File, off, n int64) error {
 	if err := withDescriptor(f, func(fd int) error { return evict(fd, off, n) }); err != nil {
-		return fmt.Errorf("fsutil: evict %d bytes at %d of %s: %w", n, off, f.Name(), err)
+		return fmt.Errorf("fsutil: evict %d bytes at offset %d of %s from the page cache: %w", n, off, f.Name(), err)
 	}
 	return nil
 }
 
-// asUnsupported adds errors.ErrUnsupported to the three errnos by which file systems
-// decline a fallocate whose arguments are right.
+// asUnsupported makes EINVAL match errors.ErrUnsupported. Some file systems return EINVAL for a
+// valid call that they do not implement.
 func asUnsupported(err error) error {
 	if errors.Is(err, errors.ErrUnsupported) || !errors.Is(err, syscall.EINVAL) {
-		return err // EOPNOTSUPP and ENOSYS answer to errors.ErrUnsupported by themselves
+		return err // EOPNOTSUPP and ENOSYS already match errors.ErrUnsupported
 	}
 	return fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
 }
 
-// withDescriptor runs call with the descriptor of f, which cannot be closed
-// meanwhile, and repeats it when a signal interrupts it.
+// withDescriptor runs call with the descriptor of f, keeps the descriptor open until call returns,
+// and retries on EINTR.
 func withDescriptor(f *os.File, call func(fd int) error) error {
 	conn, err := f.SyscallConn()
 	if err != nil {

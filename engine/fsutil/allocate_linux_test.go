@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// B-71 (etcd-io/etcd#3335): a start was refused because the file system cannot
-// pre-allocate. Each errno that means this must be recognised, so that the caller falls
-// back to zeros; a full disk and a bad descriptor must not.
-func TestB71_EveryWayToDeclineAllocationIsUnsupported(t *testing.T) {
+// In etcd-io/etcd#3335, startup failed on a file system without preallocation. Every errno that
+// means "unsupported" must be recognized, so that the caller can write zeros instead. A full disk
+// and a bad descriptor must not be mistaken for it.
+func TestFallocate_RecognizesUnsupportedFileSystems(t *testing.T) {
 	original := fallocateCall
 	t.Cleanup(func() { fallocateCall = original })
 	for errno, want := range map[unix.Errno]bool{
@@ -35,7 +35,7 @@ func TestB71_EveryWayToDeclineAllocationIsUnsupported(t *testing.T) {
 	}
 }
 
-func TestInterruptedAllocationIsRepeated(t *testing.T) {
+func TestFallocate_RetriesOnEINTR(t *testing.T) {
 	original := fallocateCall
 	t.Cleanup(func() { fallocateCall = original })
 	calls := 0
@@ -50,9 +50,10 @@ func TestInterruptedAllocationIsRepeated(t *testing.T) {
 	}
 }
 
-// B-67 (golang/go#36109): a file sized by truncation on a full disk let the process die
-// at the first store. Real blocks move the failure to the creation of the file.
-func TestB67_FullDiskIsAnErrorBeforeMapping(t *testing.T) {
+// In golang/go#36109, a file extended with ftruncate on a full disk crashed the process at the
+// first write through its mapping. Allocating the blocks reports the failure when the file is
+// created.
+func TestAllocation_ReportsAFullDisk(t *testing.T) {
 	if os.Getenv(roleVariable) == "" {
 		command := child("full disk", "", "-test.run=^"+t.Name()+"$", "-test.v")
 		command.SysProcAttr = &syscall.SysProcAttr{

@@ -22,7 +22,7 @@ func newFile(t *testing.T, content []byte) *os.File {
 	return f
 }
 
-// allocated is the space that the file's blocks take, in bytes.
+// allocated returns the disk space used by a file, in bytes.
 func allocated(t *testing.T, f *os.File) int64 {
 	t.Helper()
 	info, err := f.Stat()
@@ -41,7 +41,7 @@ func content(t *testing.T, f *os.File) []byte {
 	return b
 }
 
-func TestFallocateMakesRealBlocksAndKeepsBytes(t *testing.T) {
+func TestFallocate_AllocatesBlocksAndKeepsData(t *testing.T) {
 	const size = 300_000
 	f := newFile(t, []byte("kept"))
 	err := Fallocate(f, size)
@@ -61,7 +61,7 @@ func TestFallocateMakesRealBlocksAndKeepsBytes(t *testing.T) {
 	}
 }
 
-func TestFallocateNeverShortens(t *testing.T) {
+func TestFallocate_NeverShortensAFile(t *testing.T) {
 	f := newFile(t, make([]byte, 10_000))
 	err := Fallocate(f, 10)
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -75,7 +75,7 @@ func TestFallocateNeverShortens(t *testing.T) {
 	}
 }
 
-func TestZeroFillMakesRealBlocksOverOldBytes(t *testing.T) {
+func TestZeroFill_AllocatesBlocksAndOverwritesData(t *testing.T) {
 	const size = 2*zeroBlock + 12_345
 	for _, chunk := range []int64{0, 1, zeroBlock + 1, 10 * size} {
 		f := newFile(t, bytes.Repeat([]byte{1}, 5000))
@@ -91,10 +91,10 @@ func TestZeroFillMakesRealBlocksOverOldBytes(t *testing.T) {
 	}
 }
 
-func TestPunchHoleFreesBlocksAndKeepsTheRest(t *testing.T) {
+func TestPunchHole_FreesOnlyTheRange(t *testing.T) {
 	const size = 1 << 20
 	f := newFile(t, bytes.Repeat([]byte{1}, size))
-	if err := f.Sync(); err != nil { // blocks may not exist before
+	if err := f.Sync(); err != nil { // blocks may not be allocated until the sync
 		t.Fatal(err)
 	}
 	before := allocated(t, f)
@@ -115,7 +115,7 @@ func TestPunchHoleFreesBlocksAndKeepsTheRest(t *testing.T) {
 	}
 }
 
-func TestBadSizesAreErrors(t *testing.T) {
+func TestAllocation_RejectsInvalidSizes(t *testing.T) {
 	f := newFile(t, []byte("kept"))
 	for name, err := range map[string]error{
 		"allocate 0":      Fallocate(f, 0),
@@ -134,7 +134,7 @@ func TestBadSizesAreErrors(t *testing.T) {
 	}
 }
 
-func TestAllocationOfAClosedFileIsAnError(t *testing.T) {
+func TestAllocation_FailsOnAClosedFile(t *testing.T) {
 	f := newFile(t, nil)
 	f.Close()
 	if err := Fallocate(f, 10); err == nil || errors.Is(err, errors.ErrUnsupported) {

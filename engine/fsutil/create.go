@@ -6,18 +6,18 @@ import (
 	"os"
 )
 
-// A NewFile is a file that gets its name when it is ready, so that it is never seen
-// incomplete: a process that dies before Publish leaves nothing behind.
+// A NewFile is a file that has no name until Publish is called (O_TMPFILE). Other processes never
+// see it incomplete, and a crash before Publish leaves no file.
 //
-// Where the file system has no unnamed files, or /proc is not there, it has its
-// name from the start.
+// If the file system does not support unnamed files, or /proc is not mounted, the file has its name
+// from the start.
 type NewFile struct {
-	*os.File // Name is the path it will have
+	*os.File // Name returns the path that Publish will create
 	named    bool
 }
 
-// CreateNew creates an empty file to be published at path, where nothing may exist. It has the
-// owner and mode of its directory.
+// CreateNew creates an empty file that Publish will link at path, which must not exist. The file
+// inherits the owner and mode of its directory.
 func CreateNew(path string) (*NewFile, error) {
 	f, err := createUnnamed(path)
 	named := errors.Is(err, errors.ErrUnsupported)
@@ -38,17 +38,17 @@ func CreateNew(path string) (*NewFile, error) {
 	return &NewFile{File: f, named: named}, nil
 }
 
-// Named reports whether the file has its name, which then outlives a Close.
+// Named reports whether the file is linked into its directory and will therefore survive Close.
 func (f *NewFile) Named() bool { return f.named }
 
-// Publish creates the name of the file. The name is durable after SyncDir. It fails if
-// the path exists.
+// Publish links the file into its directory. It fails if the path already exists. The name is not
+// durable until SyncDir.
 func (f *NewFile) Publish() error {
 	if f.named {
 		return nil
 	}
 	if err := publish(f.File); err != nil {
-		return fmt.Errorf("publish %s: %w", f.Name(), err)
+		return fmt.Errorf("link new file as %s: %w", f.Name(), err)
 	}
 	f.named = true
 	return nil

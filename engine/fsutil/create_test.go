@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// A file that is being made is not in its directory until it is published.
-func TestNewFileAppearsWhole(t *testing.T) {
+// A new file does not appear in its directory until it is published.
+func TestCreateNew_IsInvisibleUntilPublished(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "00000000000000000000")
 	f, err := CreateNew(path)
 	if err != nil {
@@ -36,7 +36,7 @@ func TestNewFileAppearsWhole(t *testing.T) {
 	}
 }
 
-func TestNewFileReplacesNothing(t *testing.T) {
+func TestCreateNew_NeverReplacesAFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(path, []byte("old"), 0o644); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestNewFileReplacesNothing(t *testing.T) {
 	}
 }
 
-func TestNewFileNeedsItsDirectory(t *testing.T) {
+func TestCreateNew_FailsInAMissingDirectory(t *testing.T) {
 	if _, err := CreateNew(filepath.Join(t.TempDir(), "none", "file")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("got %v, want no such directory", err)
 	}

@@ -1,16 +1,17 @@
-// Package fsutil holds the file-system calls of the store that the os package does
-// not have: real blocks, holes, durable names, inherited owners and modes, an exclusive directory
-// lock, and questions about a file system.
+// Package fsutil provides the file system operations that the store needs beyond package os: block
+// allocation, hole punching, crash-safe creation and replacement of files, inheritance of owners
+// and modes, an exclusive directory lock, and disk usage queries.
 //
-// What a name and a size are worth after a power cut decides the order of calls:
+// To create a file that survives a power failure, make these calls in order:
 //
-//	CreateNew, Fallocate, ZeroFill  the file has blocks and no name
-//	(*os.File).Sync                 its size and blocks are durable
-//	Publish                         it is there as a whole; its name may be lost
-//	SyncDir                         its name is durable; only now promise anything in it
-//	Remove, ReplaceFile             come with their own SyncDir
+//	CreateNew, Fallocate, ZeroFill  create an unnamed file and allocate its blocks
+//	(*os.File).Sync                 makes its length and blocks durable
+//	Publish                         links the complete file into its directory
+//	SyncDir                         makes the name durable
 //
-// Functions here keep no state, except that [AcquireLock] knows the locks held by
-// this process. All may be called concurrently. Errors wrap the errno; a call that
-// the file system or the operating system does not have wraps errors.ErrUnsupported.
+// Remove and ReplaceFile call SyncDir themselves.
+//
+// All functions are safe for concurrent use. The only state in the package is the set of locks that
+// this process holds. Errors wrap the errno, and also errors.ErrUnsupported if the file system or
+// the operating system does not support the operation.
 package fsutil

@@ -9,10 +9,10 @@ import (
 	"syscall"
 )
 
-// SyncDir makes the names in dir durable: those created, renamed or removed before.
+// SyncDir makes all earlier creations, renames and removals of files in dir durable.
 func SyncDir(dir string) error {
-	// Of a directory O_NONBLOCK means nothing to the system. It spares the four calls that the
-	// os package needs to find out that there is nothing to poll.
+	// O_NONBLOCK has no effect on a directory, but it saves the four system calls that package os
+	// would make to find out that the descriptor cannot be polled.
 	d, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return fmt.Errorf("fsutil: sync directory: %w", err)
@@ -23,8 +23,8 @@ func SyncDir(dir string) error {
 	return nil
 }
 
-// Remove removes the file and makes that durable: after a power cut it is not back.
-// A missing file is an error that wraps fs.ErrNotExist.
+// Remove deletes a file and syncs its directory, so that the deletion survives a power failure. If
+// the file does not exist, the error wraps fs.ErrNotExist.
 func Remove(path string) error {
 	if err := os.Remove(path); err != nil {
 		return fmt.Errorf("fsutil: %w", err)
@@ -32,15 +32,16 @@ func Remove(path string) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// ReplaceFile makes data the content of the file at path, durably and at once: at
-// any moment, also after a power cut, the file has the whole old or the whole
-// new content. It is first written as path+".tmp" in the same directory, so calls for
-// the same path must not overlap; a crash may leave that file behind and the next call
-// overwrites it. The file keeps its owner and mode.
+// ReplaceFile atomically and durably replaces the contents of the file at path with data. Even
+// after a power failure, the file has either all of its old or all of its new contents. It keeps
+// its owner and mode.
+//
+// The data is first written to path+".tmp", so calls for the same path must not overlap. A crash
+// may leave that temporary file; the next call overwrites it.
 func ReplaceFile(path string, data []byte) error {
 	temporary := path + ".tmp"
 	if err := writeSynced(temporary, path, data); err != nil {
-		return errors.Join(fmt.Errorf("fsutil: replace %s by %d bytes: %w", path, len(data), NameFree(path, err)), discard(temporary))
+		return errors.Join(fmt.Errorf("fsutil: replace %s: write %d bytes: %w", path, len(data), WithFreeSpace(path, err)), discard(temporary))
 	}
 	if err := os.Rename(temporary, path); err != nil {
 		return errors.Join(fmt.Errorf("fsutil: replace %s: %w", path, err), discard(temporary))
@@ -48,7 +49,7 @@ func ReplaceFile(path string, data []byte) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// writeSynced writes the temporary file that is to replace the one at path.
+// writeSynced writes and syncs the temporary file that will replace the file at path.
 func writeSynced(temporary, path string, data []byte) error {
 	f, err := OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|syscall.O_NOFOLLOW)
 	if err != nil {
@@ -63,7 +64,7 @@ func writeSynced(temporary, path string, data []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// discard removes what a failed ReplaceFile left, if anything.
+// discard removes the temporary file of a failed ReplaceFile, if it exists.
 func discard(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -20,10 +20,10 @@ func names(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-func TestReplaceFileLeavesOnlyTheNewContent(t *testing.T) {
+func TestReplaceFile_LeavesOnlyTheNewContents(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")
-	leftOver := path + ".tmp" // of a crash, longer than what follows
+	leftOver := path + ".tmp" // left by a crash, and longer than the new data
 	if err := os.WriteFile(leftOver, []byte("the rest of an older attempt"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -44,9 +44,9 @@ func TestReplaceFileLeavesOnlyTheNewContent(t *testing.T) {
 	}
 }
 
-// A reader of the old file keeps the old content: the replacement is a new file, not
-// one written in place.
-func TestReplaceFileDoesNotWriteInPlace(t *testing.T) {
+// A process that has the old file open still sees the old contents, because the replacement is a
+// new file.
+func TestReplaceFile_DoesNotWriteInPlace(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	if err := ReplaceFile(path, []byte("old")); err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func TestReplaceFileDoesNotWriteInPlace(t *testing.T) {
 	}
 }
 
-func TestFailedReplaceFileLeavesNothingBehind(t *testing.T) {
+func TestReplaceFile_CleansUpAfterFailure(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "occupied")
 	if err := os.MkdirAll(filepath.Join(path, "child"), 0o755); err != nil {
@@ -82,7 +82,7 @@ func TestFailedReplaceFileLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-func TestRemove(t *testing.T) {
+func TestRemove_DeletesAFileOnce(t *testing.T) {
 	f := newFile(t, []byte("x"))
 	if err := Remove(f.Name()); err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestRemove(t *testing.T) {
 	}
 }
 
-func TestSyncDirOfAMissingDirectoryIsAnError(t *testing.T) {
+func TestSyncDir_FailsOnAMissingDirectory(t *testing.T) {
 	dir := t.TempDir()
 	if err := SyncDir(dir); err != nil {
 		t.Error(err)

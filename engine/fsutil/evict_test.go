@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestEvictLeavesTheBytesAlone(t *testing.T) {
+func TestEvict_KeepsFileContents(t *testing.T) {
 	f := newFile(t, []byte("here before"))
 	if err := f.Sync(); err != nil {
 		t.Fatal(err)

@@ -11,14 +11,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockContent is what the lock file of a store holds. It only informs: what excludes
-// others is the record lock on its first byte.
+// lockContent is the text of a store's lock file. It has no effect on locking, which uses a record
+// lock on the first byte of the file.
 const lockContent = "lock"
 
-// LockedError reports that the lock is held, by another process or in this one.
+// LockedError reports that a store's lock is already held, by this process or another.
 type LockedError struct {
-	Path      string // of the lock file, as asked for
-	HolderPID int    // process that holds it; 0 if it is unknown
+	Path      string // path of the lock file, as given by the caller
+	HolderPID int    // process that holds the lock; 0 if unknown
 }
 
 func (e *LockedError) Error() string {
@@ -28,37 +28,34 @@ func (e *LockedError) Error() string {
 	return fmt.Sprintf("fsutil: %s is locked by process %d", e.Path, e.HolderPID)
 }
 
-// DirLock is a held lock. The zero value is of no use.
+// A DirLock is the exclusive lock on a store directory. Obtain one from AcquireLock or ReserveLock.
 type DirLock struct {
 	path string
-	file *os.File // nil while it is only reserved
+	file *os.File // nil until Claim if the lock file did not exist
 	key  fileKey
 }
 
-// fileKey identifies a file whatever path led to it.
+// fileKey identifies a file independently of its path.
 type fileKey struct{ device, inode uint64 }
 
-// held are the locks of this process. Record locks belong to the process: the
-// system would grant a second one, and closing that one would drop the first.
+// held lists the locks that this process holds. POSIX record locks are per process, so the kernel
+// would grant the same lock twice, and closing either descriptor would release it.
 var held = struct {
 	mu    sync.Mutex
 	locks map[fileKey]*DirLock // guarded by mu
 }{locks: make(map[fileKey]*DirLock)}
 
-// AcquireLock takes the exclusive lock of a store, without waiting: a POSIX record
-// lock (fcntl) on the byte [0,1) of the file at path, which is created if missing and
-// then holds exactly "lock". A Java broker takes the same lock, so it keeps out and
-// is kept out. The file stays after Release; existence means nothing, and a file left
-// by a killed process is no lock.
+// AcquireLock takes the exclusive lock on a store without waiting. The lock is a POSIX record lock
+// (fcntl) on the first byte of the file at path, which is created if necessary and contains the
+// text "lock". A RocketMQ broker takes the same lock, so the two exclude each other. Release does
+// not delete the file, and a file left by a killed process does not block anyone.
 //
-// If it is held, in this process or another, by this path or through a link, the error
-// is a *LockedError.
+// If this process or another already holds the lock, even through a different path, the error is a
+// *LockedError.
 //
-// While the lock is held no other code of this process may open and close that file:
-// the system drops a process's record locks with any descriptor of the file.
-//
-// Note: an open file description lock would not have that trap, but its holder cannot
-// be named, and the reader of the error wants to know whom to stop.
+// While the lock is held, no other code in this process may open and close the file, because
+// closing any descriptor of a file releases the process's record locks on it. Open file description
+// locks do not have this problem, but they do not report the PID of the holder.
 func AcquireLock(path string) (*DirLock, error) {
 	l, err := ReserveLock(path)
 	if err != nil {
@@ -70,14 +67,15 @@ func AcquireLock(path string) (*DirLock, error) {
 	return l, nil
 }
 
-// ReserveLock is the first half of AcquireLock, and changes nothing. If the file exists it takes
-// the lock. If not, nobody has the store open, and Claim fails if anybody has opened it since. So
-// what the caller reads between the two calls is valid once Claim succeeds.
+// ReserveLock is the first half of AcquireLock and does not modify the directory. If the lock file
+// exists, it takes the lock. Otherwise no process has the store open, and Claim will fail if one
+// opens it in the meantime. Either way, anything that the caller reads between the two calls is
+// still valid when Claim succeeds.
 func ReserveLock(path string) (*DirLock, error) {
 	held.mu.Lock()
 	defer held.mu.Unlock()
 	l := &DirLock{path: path}
-	// Before the file is opened: to close it again would drop the lock.
+	// Check before opening the file, because closing it again would release the lock.
 	if key, err := keyOf(os.Stat(path)); err == nil && held.locks[key] != nil {
 		return nil, &LockedError{Path: path, HolderPID: os.Getpid()}
 	}
@@ -94,8 +92,8 @@ func ReserveLock(path string) (*DirLock, error) {
 	return l, nil
 }
 
-// Claim is the second half of AcquireLock: it creates and writes the file. The caller must call
-// Release whatever the result.
+// Claim is the second half of AcquireLock: it creates and writes the lock file. The caller must
+// call Release even if Claim fails.
 func (l *DirLock) Claim() error {
 	held.mu.Lock()
 	defer held.mu.Unlock()
@@ -112,7 +110,8 @@ func (l *DirLock) Claim() error {
 	return nil
 }
 
-// create creates the file, locked before it has its name. The caller holds held.mu.
+// create creates the lock file and locks it before linking it into the directory. The caller holds
+// held.mu.
 func (l *DirLock) create() error {
 	f, err := CreateNew(l.path)
 	if err != nil {
@@ -124,7 +123,7 @@ func (l *DirLock) create() error {
 	return f.Publish()
 }
 
-// take locks f, or closes it. The caller holds held.mu.
+// take locks f, and closes it on failure. The caller holds held.mu.
 func (l *DirLock) take(f *os.File) error {
 	key, err := keyOf(f.Stat())
 	if err != nil {
@@ -138,7 +137,7 @@ func (l *DirLock) take(f *os.File) error {
 	return nil
 }
 
-// Release releases the lock. If it was taken, a second call fails with os.ErrClosed.
+// Release releases the lock. Releasing an acquired lock twice returns os.ErrClosed.
 func (l *DirLock) Release() error {
 	held.mu.Lock()
 	defer held.mu.Unlock()
@@ -148,36 +147,36 @@ func (l *DirLock) Release() error {
 	if held.locks[l.key] == l {
 		delete(held.locks, l.key)
 	}
-	if err := l.file.Close(); err != nil { // drops the lock
+	if err := l.file.Close(); err != nil { // closing releases the lock
 		return fmt.Errorf("fsutil: release lock: %w", err)
 	}
 	return nil
 }
 
-// CheckLock returns a *LockedError if the lock of a store is held, nil if it is free or
-// the file is missing. It takes no lock and changes nothing. The result may be outdated
-// when it returns.
+// CheckLock returns a *LockedError if a store's lock is held, and nil if the lock is free or the
+// file does not exist. It neither takes the lock nor modifies the file, so the result may already
+// be out of date when it returns.
 func CheckLock(path string) error {
-	held.mu.Lock() // also keeps AcquireLock out while the descriptor below exists
+	held.mu.Lock() // prevents AcquireLock while the file is open below
 	defer held.mu.Unlock()
 	key, err := keyOf(os.Stat(path))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("fsutil: look at lock: %w", err)
+		return fmt.Errorf("fsutil: check lock: %w", err)
 	}
 	if held.locks[key] != nil {
 		return &LockedError{Path: path, HolderPID: os.Getpid()}
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return fmt.Errorf("fsutil: look at lock: %w", err)
+		return fmt.Errorf("fsutil: check lock: %w", err)
 	}
 	defer f.Close()
 	lock, err := recordLock(f, unix.F_GETLK)
 	if err != nil {
-		return fmt.Errorf("fsutil: look at lock %s: %w", path, err)
+		return fmt.Errorf("fsutil: check lock %s: %w", path, err)
 	}
 	if lock.Type == unix.F_UNLCK {
 		return nil
@@ -185,7 +184,7 @@ func CheckLock(path string) error {
 	return &LockedError{Path: path, HolderPID: max(int(lock.Pid), 0)}
 }
 
-// recordLock calls fcntl with a command about the record lock on the first byte of f.
+// recordLock runs an fcntl locking command for a write lock on the first byte of f.
 func recordLock(f *os.File, command int) (unix.Flock_t, error) {
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Whence: io.SeekStart, Start: 0, Len: 1}
 	err := withDescriptor(f, func(fd int) error { return unix.FcntlFlock(uintptr(fd), command, &lock) })
@@ -199,8 +198,7 @@ func keyOf(info os.FileInfo, err error) (fileKey, error) {
 	return statKey(info)
 }
 
-// lockFirstByte takes the record lock. If another process has it, the error is a
-// *LockedError.
+// lockFirstByte takes the record lock on f. It returns a *LockedError if another process holds it.
 func lockFirstByte(f *os.File, path string) error {
 	_, err := recordLock(f, unix.F_SETLK)
 	if !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EACCES) {

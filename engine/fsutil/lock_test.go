@@ -12,15 +12,14 @@ import (
 	"testing"
 )
 
-// The test binary runs itself again as another process; roleVariable names its part
-// and pathVariable the lock file.
+// The test binary reruns itself as a child process. roleVariable and pathVariable pass the child's
+// role and the path of the lock file.
 const (
 	roleVariable = "FSUTIL_TEST_ROLE"
 	pathVariable = "FSUTIL_TEST_PATH"
 )
 
-// child is a command that runs this binary in the given role, with the path if it
-// needs one.
+// child returns a command that runs this binary in the given role.
 func child(role, path string, arguments ...string) *exec.Cmd {
 	command := exec.Command(os.Args[0], arguments...)
 	command.Env = append(os.Environ(), roleVariable+"="+role, pathVariable+"="+path)
@@ -35,8 +34,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// lockChild is the other process. It prints in a line what came of the lock, and as
-// "hold" keeps it until its input ends.
+// lockChild is the main function of the child process. It tries to take the lock and prints the
+// result on one line. In the role "hold", it keeps the lock until its standard input is closed.
 func lockChild(role string) {
 	_, err := AcquireLock(os.Getenv(pathVariable))
 	var locked *LockedError
@@ -53,7 +52,7 @@ func lockChild(role string) {
 	}
 }
 
-// result waits for the child's line.
+// result waits for the child process to print its result.
 func result(t *testing.T, output io.Reader) string {
 	t.Helper()
 	lines := bufio.NewScanner(output)
@@ -66,7 +65,7 @@ func result(t *testing.T, output io.Reader) string {
 	return ""
 }
 
-// tryElsewhere asks for the lock in another process.
+// tryElsewhere tries to take the lock in another process.
 func tryElsewhere(t *testing.T, path string) string {
 	t.Helper()
 	output, err := child("try", path).Output()
@@ -76,7 +75,7 @@ func tryElsewhere(t *testing.T, path string) string {
 	return result(t, strings.NewReader(string(output)))
 }
 
-// holdElsewhere starts a process that has the lock until it is killed or the test ends.
+// holdElsewhere starts a process that holds the lock until it is killed or the test ends.
 func holdElsewhere(t *testing.T, path string) *os.Process {
 	t.Helper()
 	command := child("hold", path)
@@ -111,7 +110,7 @@ func acquire(t *testing.T, path string) *DirLock {
 	return l
 }
 
-// viaLink is the same file by way of a linked directory.
+// viaLink returns another path to the same file, through a symbolic link to its directory.
 func viaLink(t *testing.T, path string) string {
 	t.Helper()
 	link := filepath.Join(t.TempDir(), "link")
@@ -141,19 +140,19 @@ func wantLocked(t *testing.T, path string, holder int) {
 	}
 }
 
-// B-97 (dgraph-io/dgraph#1185): two processes on one directory corrupted it, the second
-// perhaps through a link.
-func TestB97_SecondProcessIsKeptOut(t *testing.T) {
+// In dgraph-io/dgraph#1185, two processes opened the same directory, possibly through a link, and
+// corrupted it.
+func TestAcquireLock_ExcludesOtherProcesses(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	holder := holdElsewhere(t, path)
 	wantLocked(t, path, holder.Pid)
 	wantLocked(t, viaLink(t, path), holder.Pid)
 }
 
-// B-97 (dgraph-io/dgraph#1185), the other way round. The system gives a process a
-// record lock that it has already, and takes it away when any descriptor of the file is
-// closed: neither may happen through a second attempt in the same process.
-func TestB97_SecondOpenInTheProcessIsKeptOutAndHarmless(t *testing.T) {
+// This is dgraph-io/dgraph#1185 within one process. The kernel grants a record lock to a process
+// that already holds it, and releases it when any descriptor of the file is closed. A second
+// attempt must neither succeed nor release the lock.
+func TestAcquireLock_RejectsASecondAttemptAndKeepsTheLock(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	l := acquire(t, path)
 	link := viaLink(t, path)
@@ -172,9 +171,8 @@ func TestB97_SecondOpenInTheProcessIsKeptOutAndHarmless(t *testing.T) {
 	acquire(t, path)
 }
 
-// B-98 (Graylog2/graylog2-server#1449): a left-over lock file blocked the start after a
-// crash.
-func TestB98_LeftOverLockFileStopsNobody(t *testing.T) {
+// In Graylog2/graylog2-server#1449, a stale lock file prevented startup after a crash.
+func TestAcquireLock_IgnoresAStaleLockFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	holder := holdElsewhere(t, path)
 	if err := holder.Kill(); err != nil {
@@ -191,7 +189,7 @@ func TestB98_LeftOverLockFileStopsNobody(t *testing.T) {
 			t.Fatal(err)
 		}
 		l := acquire(t, path)
-		// Reading the file here would drop the lock, so it is given up first.
+		// Reading the file would release the lock as a side effect, so release it first.
 		if err := l.Release(); err != nil {
 			t.Fatal(err)
 		}
@@ -205,7 +203,7 @@ func TestB98_LeftOverLockFileStopsNobody(t *testing.T) {
 	}
 }
 
-func TestReleaseTwiceIsAnErrorAndHarmless(t *testing.T) {
+func TestRelease_FailsHarmlesslyTheSecondTime(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	first := acquire(t, path)
 	if err := first.Release(); err != nil {
@@ -221,12 +219,12 @@ func TestReleaseTwiceIsAnErrorAndHarmless(t *testing.T) {
 	}
 }
 
-func TestLocksOfDifferentDirectoriesAreIndependent(t *testing.T) {
+func TestAcquireLock_IsPerDirectory(t *testing.T) {
 	acquire(t, filepath.Join(t.TempDir(), "lock"))
 	acquire(t, filepath.Join(t.TempDir(), "lock"))
 }
 
-func TestLockInAMissingDirectoryIsNotALockedError(t *testing.T) {
+func TestAcquireLock_ReportsAMissingDirectory(t *testing.T) {
 	_, err := AcquireLock(filepath.Join(t.TempDir(), "missing", "lock"))
 	var locked *LockedError
 	if !errors.Is(err, os.ErrNotExist) || errors.As(err, &locked) {
@@ -234,8 +232,8 @@ func TestLockInAMissingDirectoryIsNotALockedError(t *testing.T) {
 	}
 }
 
-// Whoever only looks must see every owner, take nothing and drop nothing.
-func TestCheckLockNamesTheHolderAndLeavesTheLockAlone(t *testing.T) {
+// CheckLock must see every holder, and must neither take nor release the lock.
+func TestCheckLock_ReportsTheHolderWithoutSideEffects(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	check := func(holder int) {
 		t.Helper()
@@ -247,7 +245,7 @@ func TestCheckLockNamesTheHolderAndLeavesTheLockAlone(t *testing.T) {
 	}
 	check(0)
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
-		t.Fatalf("looking made the file: %v", err)
+		t.Fatalf("CheckLock created the file: %v", err)
 	}
 	other := holdElsewhere(t, path)
 	check(other.Pid)
@@ -259,7 +257,7 @@ func TestCheckLockNamesTheHolderAndLeavesTheLockAlone(t *testing.T) {
 	l := acquire(t, path)
 	check(os.Getpid())
 	if got, err := child("try", path).Output(); err != nil || !strings.Contains(string(got), fmt.Sprintf("locked by %d", os.Getpid())) {
-		t.Fatalf("after looking, another process: %s, %v", got, err)
+		t.Fatalf("another process after CheckLock: %s, %v", got, err)
 	}
 	if err := l.Release(); err != nil {
 		t.Fatal(err)

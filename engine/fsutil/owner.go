@@ -9,13 +9,13 @@ import (
 	"syscall"
 )
 
-// Everything that this package creates gets the owner, group and mode of the file that it
-// replaces, or else those of its directory, whatever the umask. So root can work in a broker's
-// directory and leave nothing that the broker cannot open. A process that may not give files away
-// keeps them, with the directory's group if it is a member.
+// Regardless of the umask, every file that this package creates gets the owner, group and mode of
+// the file that it replaces, or else those of its directory. This lets root work in a broker's
+// directory without leaving files that the broker cannot open. A process that is not allowed to
+// change the owner keeps the file, and sets only the group if it is a member of that group.
 
-// SetOwner gives the file or directory at path the owner, group and mode of like. It fails if the
-// process may not do that.
+// SetOwner copies the owner, group and mode in like to the file or directory at path. It fails if
+// the process lacks permission.
 func SetOwner(path string, like fs.FileInfo) error {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW, 0)
 	if err != nil {
@@ -24,7 +24,8 @@ func SetOwner(path string, like fs.FileInfo) error {
 	return errors.Join(setOwner(f, like, like.Mode()), f.Sync(), f.Close())
 }
 
-// setOwner gives f a mode, and the owner and group of like, as far as it may.
+// setOwner sets the mode of f and copies the owner and group from like. If the owner cannot be
+// changed, it still tries to set the group and mode.
 func setOwner(f *os.File, like fs.FileInfo, mode fs.FileMode) error {
 	info, err := f.Stat()
 	if err != nil {
@@ -43,8 +44,8 @@ func setOwner(f *os.File, like fs.FileInfo, mode fs.FileMode) error {
 	return err
 }
 
-// inherit gives f, which was just created for path, the owner and mode of the file at path if f
-// replaces one, and otherwise those of the directory.
+// inherit sets the owner and mode of the new file f. If replaces is set and a file exists at path,
+// they are copied from that file, and otherwise from the directory of path.
 func inherit(f *os.File, path string, replaces bool) error {
 	if replaces {
 		if old, err := os.Stat(path); err == nil {
@@ -67,8 +68,8 @@ func inheritedMode(dir fs.FileInfo) fs.FileMode {
 	return dir.Mode()
 }
 
-// ifPermitted drops the errors by which the system refuses an owner or a mode: the process has no
-// privilege, its user namespace has no such id, or the file system has no owners.
+// ifPermitted ignores the errors which mean that an owner or mode cannot be set: the process is
+// unprivileged, the ID is not mapped in its user namespace, or the file system has no owners.
 func ifPermitted(err error) error {
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		return nil
@@ -94,7 +95,7 @@ func Mkdir(path string) error {
 	return errors.Join(ifPermitted(setOwner(dir, parent, mode)), dir.Close())
 }
 
-// MkdirAll calls Mkdir for path and its parents, as far as they are missing.
+// MkdirAll creates path and any missing parent directories with Mkdir.
 func MkdirAll(path string) error {
 	err := Mkdir(path)
 	if parent := filepath.Dir(path); errors.Is(err, fs.ErrNotExist) && parent != path {
@@ -108,8 +109,8 @@ func MkdirAll(path string) error {
 	return err
 }
 
-// OpenFile is os.OpenFile, except that a file which os.O_CREATE creates has the owner and mode of
-// its directory. os.O_EXCL is not supported; see CreateNew.
+// OpenFile is like os.OpenFile, except that a newly created file inherits the owner and mode of its
+// directory. os.O_EXCL is not supported; use CreateNew instead.
 func OpenFile(path string, flags int) (*os.File, error) {
 	f, err := os.OpenFile(path, flags&^os.O_CREATE, 0)
 	if flags&os.O_CREATE == 0 || !errors.Is(err, fs.ErrNotExist) {

@@ -7,15 +7,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Peek copies len(p) bytes at off of the file at path. If the file has fewer there it
-// returns how many that were, and io.EOF. It makes three system calls, about a third
-// of what it costs to open an *os.File for one read.
+// Peek reads len(p) bytes at offset off from the file at path. If the file ends sooner, it returns
+// the number of bytes read and io.EOF. It makes three system calls, and costs about a third as much
+// as opening an *os.File for a single read.
 func Peek(path string, p []byte, off int64) (n int, err error) {
 	fd, err := uninterrupted(func() (int, error) { return unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0) })
 	if err != nil {
 		return 0, &os.PathError{Op: "open", Path: path, Err: err}
 	}
-	defer unix.Close(fd) // of a file that was only read; no error matters
+	defer unix.Close(fd) // the file was only read, so the error does not matter
 	for n < len(p) {
 		read, err := uninterrupted(func() (int, error) { return unix.Pread(fd, p[n:], off+int64(n)) })
 		if err != nil {
@@ -29,7 +29,7 @@ func Peek(path string, p []byte, off int64) (n int, err error) {
 	return n, nil
 }
 
-// uninterrupted repeats a system call that a signal interrupted.
+// uninterrupted repeats a system call until it returns something other than EINTR.
 func uninterrupted[T any](call func() (T, error)) (result T, err error) {
 	for {
 		if result, err = call(); err != unix.EINTR {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestPeekReadsAsReadAt(t *testing.T) {
+func TestPeek_BehavesLikeReadAt(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(path, []byte("0123456789"), 0o644); err != nil {
 		t.Fatal(err)

@@ -11,9 +11,9 @@ import (
 // ErrBrokenLink is wrapped by the error for a symbolic link whose target cannot be reached.
 var ErrBrokenLink = errors.New("broken symbolic link")
 
-// ReadDir is os.ReadDir that follows symbolic links: the entry of a link has the type and the
+// ReadDir is like os.ReadDir but follows symbolic links, so the entry for a link has the type and
 // size of its target. If dir or one of its entries is a broken link, the error wraps ErrBrokenLink
-// and not fs.ErrNotExist, because the target may be on a disk that is not mounted.
+// rather than fs.ErrNotExist, because the target may be on a disk that is not mounted.
 func ReadDir(dir string) ([]fs.DirEntry, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -27,7 +27,7 @@ func ReadDir(dir string) ([]fs.DirEntry, error) {
 		info, err := os.Stat(path)
 		if err == nil {
 			entries[i] = fs.FileInfoToDirEntry(info)
-		} else if err = orBrokenLink(path, err); errors.Is(err, ErrBrokenLink) { // else removed meanwhile
+		} else if err = orBrokenLink(path, err); errors.Is(err, ErrBrokenLink) {
 			return nil, err
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fallocateCall is unix.Fallocate, replaced by tests that need a file system without it.
+// fallocateCall is a variable so that tests can simulate a file system without fallocate.
 var fallocateCall = unix.Fallocate
 
 func fallocate(fd int, size int64) error { return fallocateCall(fd, 0, 0, size) }
@@ -25,7 +25,7 @@ func evict(fd int, off, n int64) error {
 	return unix.Fadvise(fd, off, n, unix.FADV_DONTNEED)
 }
 
-// createUnnamed creates a file in the directory of path that has no name yet.
+// createUnnamed creates an unnamed file (O_TMPFILE) in the directory of path.
 func createUnnamed(path string) (*os.File, error) {
 	fd, err := unix.Open(filepath.Dir(path), unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o644)
 	switch {
@@ -35,13 +35,13 @@ func createUnnamed(path string) (*os.File, error) {
 		return nil, err
 	}
 	f := os.NewFile(uintptr(fd), path)
-	if _, err := os.Lstat(descriptorPath(f)); err != nil { // no name without /proc
+	if _, err := os.Lstat(descriptorPath(f)); err != nil { // linking the file needs /proc
 		return nil, errors.Join(errors.ErrUnsupported, f.Close())
 	}
 	return f, nil
 }
 
-// publish links f to its path.
+// publish links the unnamed file f into its directory as f.Name().
 func publish(f *os.File) error {
 	return unix.Linkat(unix.AT_FDCWD, descriptorPath(f), unix.AT_FDCWD, f.Name(), unix.AT_SYMLINK_FOLLOW)
 }
@@ -55,12 +55,12 @@ func seekHole(fd int, off int64) (int64, error) { return unix.Seek(fd, off, unix
 func statKey(info os.FileInfo) (fileKey, error) {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
-		return fileKey{}, errors.New("no device and inode number")
+		return fileKey{}, errors.New("cannot determine the device and inode number of the file")
 	}
 	return fileKey{device: stat.Dev, inode: stat.Ino}, nil
 }
 
-// fileSystemNames are the names of the magic numbers of statfs(2).
+// fileSystemNames maps the magic numbers of statfs(2) to file system names.
 var fileSystemNames = map[uint32]string{
 	unix.EXT4_SUPER_MAGIC:      "ext4",
 	unix.XFS_SUPER_MAGIC:       "xfs",
@@ -91,8 +91,7 @@ func statfs(path string) (statfsResult, error) {
 	if err != nil {
 		return statfsResult{}, err
 	}
-	// Block counts are in fragments; a few file systems report the size of one only
-	// as the block size.
+	// Block counts are in units of the fragment size. Some file systems report only a block size.
 	unit := uint64(s.Frsize)
 	if unit == 0 {
 		unit = uint64(s.Bsize)
@@ -107,24 +106,23 @@ func statfs(path string) (statfsResult, error) {
 	}, nil
 }
 
-// MapCountLimit is the number of mappings that the system allows a process
-// (vm.max_map_count). Every mapped file takes one, and one more where a part of it is
-// locked or advised differently.
+// MapCountLimit returns the maximum number of memory mappings per process (vm.max_map_count). Each
+// mapped file counts once, plus once for each part that is locked or advised differently.
 func MapCountLimit() (int, error) {
 	const path = "/proc/sys/vm/max_map_count"
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return 0, fmt.Errorf("fsutil: map count limit: %w", err)
+		return 0, fmt.Errorf("fsutil: read vm.max_map_count: %w", err)
 	}
 	limit, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil {
-		return 0, fmt.Errorf("fsutil: map count limit in %s: %w", path, err)
+		return 0, fmt.Errorf("fsutil: parse %s: %w", path, err)
 	}
 	return limit, nil
 }
 
-// OpenDirect opens a file for writes that bypass the page cache (O_DIRECT). Their offsets,
-// lengths and addresses must be multiples of the device's block.
+// OpenDirect opens a file for writes that bypass the page cache (O_DIRECT). The offset, length and
+// buffer address of each write must be multiples of the device's block size.
 func OpenDirect(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_WRONLY|unix.O_DIRECT, 0)
 }
@@ -133,7 +131,8 @@ func exchange(a, b string) error {
 	return unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE)
 }
 
-// isMountRoot also recognizes bind mounts, from Linux 5.8 on.
+// isMountRoot asks statx whether path is a mount point, which also detects bind mounts. known is
+// false before Linux 5.8.
 func isMountRoot(path string) (mounted, known bool) {
 	var s unix.Statx_t
 	err := unix.Statx(unix.AT_FDCWD, path, 0, 0, &s)

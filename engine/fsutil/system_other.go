@@ -28,7 +28,7 @@ func seekHole(int, int64) (int64, error) { return 0, errors.ErrUnsupported }
 func statKey(info os.FileInfo) (fileKey, error) {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
-		return fileKey{}, errors.New("no device and inode number")
+		return fileKey{}, errors.New("cannot determine the device and inode number of the file")
 	}
 	return fileKey{device: uint64(stat.Dev), inode: stat.Ino}, nil
 }
@@ -45,9 +45,9 @@ func statfs(path string) (statfsResult, error) {
 	}, nil
 }
 
-// MapCountLimit has no answer here: the error wraps errors.ErrUnsupported.
+// MapCountLimit returns an error that wraps errors.ErrUnsupported on this platform.
 func MapCountLimit() (int, error) {
-	return 0, fmt.Errorf("fsutil: map count limit: %w", errors.ErrUnsupported)
+	return 0, fmt.Errorf("fsutil: read vm.max_map_count: %w", errors.ErrUnsupported)
 }
 
 // OpenDirect is not available on this system.

@@ -9,17 +9,17 @@ import (
 	"syscall"
 )
 
-// ErrNoSize: the file system reports no size to take a ratio of, as /proc does.
-var ErrNoSize = errors.New("file system has no size")
+// errNoSize means that a file system, such as /proc, reports no usable capacity.
+var errNoSize = errors.New("file system reports no capacity")
 
-// DiskUsage is the space of the file system that holds a path, in bytes.
+// DiskUsage holds the capacity and free space of a file system, in bytes.
 type DiskUsage struct {
 	Total     uint64 `json:"total"`
 	Free      uint64 `json:"free"`      // includes the blocks reserved for root
-	Available uint64 `json:"available"` // to an ordinary user
+	Available uint64 `json:"available"` // free space that an ordinary user can use
 }
 
-// Usage returns the space of the file system that holds path.
+// Usage returns the capacity and free space of the file system that contains path.
 func Usage(path string) (DiskUsage, error) {
 	s, err := statfs(path)
 	if err != nil {
@@ -28,22 +28,21 @@ func Usage(path string) (DiskUsage, error) {
 	return s.usage, nil
 }
 
-// Ratio is the used part of the space that an ordinary user can ever use, rounded up
-// to whole percent, between 0 and 1: 0.9 for a total of 1000, 150 free, 100 available,
-// as RocketMQ and df compute it. Reserved blocks count neither as used nor as usable.
-// The error wraps ErrNoSize where there is nothing to divide by; another one means that
-// the figures contradict each other.
+// Ratio returns the used fraction of the file system, between 0 and 1 and rounded up to a whole
+// percent. Like df and RocketMQ, it ignores the blocks reserved for root: with 1000 bytes in total,
+// 150 free and 100 available, the ratio is 850/950, rounded up to 0.9. It returns an error if the
+// file system has no usable capacity or the values are inconsistent.
 func (u DiskUsage) Ratio() (float64, error) {
 	if u.Total == 0 {
-		return 0, fmt.Errorf("fsutil: disk usage ratio: %w", ErrNoSize)
+		return 0, fmt.Errorf("fsutil: disk usage ratio: %w", errNoSize)
 	}
 	if u.Free > u.Total || u.Available > u.Free {
-		return 0, fmt.Errorf("fsutil: disk usage ratio: total %d, free %d, available %d bytes contradict each other", u.Total, u.Free, u.Available)
+		return 0, fmt.Errorf("fsutil: inconsistent disk usage: %d bytes in total, %d free, %d available", u.Total, u.Free, u.Available)
 	}
 	used := u.Total - u.Free
 	usable := used + u.Available // at most Total
 	if usable == 0 {
-		return 0, fmt.Errorf("fsutil: disk usage ratio: %w: all of it is reserved", ErrNoSize)
+		return 0, fmt.Errorf("fsutil: disk usage ratio: %w: all blocks are reserved for root", errNoSize)
 	}
 	high, low := bits.Mul64(used, 100)
 	percent, rest := bits.Div64(high, low, usable)
@@ -53,13 +52,14 @@ func (u DiskUsage) Ratio() (float64, error) {
 	return float64(percent) / 100, nil
 }
 
-// IsDiskFull reports whether err means that there is no space left.
+// IsDiskFull reports whether err was caused by a full disk or an exceeded disk quota.
 func IsDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// NameFree adds to the error of a full disk how much is free in the directory of path.
-func NameFree(path string, err error) error {
+// WithFreeSpace appends the free space in the directory of path to a disk-full error. It returns
+// other errors unchanged.
+func WithFreeSpace(path string, err error) error {
 	if !IsDiskFull(err) {
 		return err
 	}
@@ -70,26 +70,24 @@ func NameFree(path string, err error) error {
 	return fmt.Errorf("%w: %d bytes are free", err, usage.Available)
 }
 
-// FileSystem names the type of the file system that holds path, such as "ext4",
-// "xfs" or "tmpfs"; an unknown one by its magic number, such as "0x1234". All of the
-// ext family are "ext4".
+// FileSystem returns the type of the file system that contains path, such as "ext4", "xfs" or
+// "tmpfs". ext2 and ext3 are reported as "ext4", and an unknown type as its magic number in hex.
 func FileSystem(path string) (string, error) {
 	s, err := statfs(path)
 	if err != nil {
-		return "", fmt.Errorf("fsutil: file system of %s: %w", path, err)
+		return "", fmt.Errorf("fsutil: determine the file system type of %s: %w", path, err)
 	}
 	return s.name, nil
 }
 
-// statfsResult is what the operating systems' different statfs structures have in common.
+// statfsResult is the platform-independent part of the result of statfs(2).
 type statfsResult struct {
 	usage DiskUsage
 	name  string
 }
 
-// Allocated is how many bytes the files below a directory take on their device: blocks
-// that were reserved and not written count, holes do not. A file that is deleted
-// meanwhile counts or not.
+// Allocated returns the disk space used by the files under dir, in bytes. It includes allocated but
+// unwritten blocks and excludes holes. Files deleted during the call may or may not be counted.
 func Allocated(dir string) (bytes int64, err error) {
 	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		var info fs.FileInfo
@@ -107,7 +105,7 @@ func Allocated(dir string) (bytes int64, err error) {
 		return err
 	})
 	if err != nil {
-		return 0, fmt.Errorf("fsutil: add up the blocks of the files below %s: %w", dir, err)
+		return 0, fmt.Errorf("fsutil: measure the disk space used by %s: %w", dir, err)
 	}
 	return bytes, nil
 }

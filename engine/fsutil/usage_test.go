@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// B-96 (giampaolo/psutil#829): the usage ratio differed from df's because of reserved
-// blocks, and a file system without size gave 0 or NaN.
-func TestB96_RatioCountsReservedBlocksAsNeither(t *testing.T) {
+// In giampaolo/psutil#829, the usage ratio differed from that of df because of reserved blocks, and
+// was 0 or NaN for a file system without capacity.
+func TestRatio_IgnoresReservedBlocks(t *testing.T) {
 	for _, c := range []struct {
 		usage DiskUsage
 		want  float64
@@ -29,8 +29,8 @@ func TestB96_RatioCountsReservedBlocksAsNeither(t *testing.T) {
 		}
 	}
 	for _, none := range []DiskUsage{{}, {Total: 1000, Free: 1000, Available: 0}} {
-		if got, err := none.Ratio(); !errors.Is(err, ErrNoSize) {
-			t.Errorf("%+v: got %v, %v, want ErrNoSize", none, got, err)
+		if got, err := none.Ratio(); !errors.Is(err, errNoSize) {
+			t.Errorf("%+v: got %v, %v, want errNoSize", none, got, err)
 		}
 	}
 	for _, impossible := range []DiskUsage{{Total: 10, Free: 11}, {Total: 10, Free: 5, Available: 6}} {
@@ -40,7 +40,7 @@ func TestB96_RatioCountsReservedBlocksAsNeither(t *testing.T) {
 	}
 }
 
-func TestUsageOfARealFileSystem(t *testing.T) {
+func TestUsage_ReadsARealFileSystem(t *testing.T) {
 	usage, err := Usage(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestUsageOfARealFileSystem(t *testing.T) {
 	}
 }
 
-func TestProcHasNoSize(t *testing.T) {
+func TestRatio_FailsForProc(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs /proc")
 	}
@@ -62,15 +62,15 @@ func TestProcHasNoSize(t *testing.T) {
 	if err != nil {
 		t.Skipf("no /proc: %v", err)
 	}
-	if ratio, err := usage.Ratio(); !errors.Is(err, ErrNoSize) {
-		t.Errorf("got %v, %v, want ErrNoSize", ratio, err)
+	if ratio, err := usage.Ratio(); !errors.Is(err, errNoSize) {
+		t.Errorf("got %v, %v, want errNoSize", ratio, err)
 	}
 	if name, err := FileSystem("/proc"); err != nil || name != "proc" {
 		t.Errorf("file system of /proc: %q, %v", name, err)
 	}
 }
 
-func TestMapCountLimit(t *testing.T) {
+func TestMapCountLimit_ReadsTheKernelSetting(t *testing.T) {
 	limit, err := MapCountLimit()
 	if errors.Is(err, errors.ErrUnsupported) {
 		t.Skipf("not here: %v", err)
@@ -80,7 +80,7 @@ func TestMapCountLimit(t *testing.T) {
 	}
 }
 
-func TestAllocatedAddsUpBlocks(t *testing.T) {
+func TestAllocated_CountsBlocksAndSkipsHoles(t *testing.T) {
 	dir := t.TempDir()
 	empty, err := Allocated(dir)
 	if err != nil || empty != 0 {
@@ -98,7 +98,7 @@ func TestAllocatedAddsUpBlocks(t *testing.T) {
 	if _, err := f.Write(make([]byte, 1<<20)); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(f.Truncate(1<<30), f.Sync()); err != nil { // blocks are found at write-back
+	if err := errors.Join(f.Truncate(1<<30), f.Sync()); err != nil { // blocks are allocated at write-back
 		t.Fatal(err)
 	}
 	if got, err := Allocated(dir); err != nil || got < 1<<20 || got > 2<<20 {

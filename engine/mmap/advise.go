@@ -8,46 +8,47 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Advice is a hint about the use of a range. No advice changes what the bytes of a
-// file mapping are.
+// Advice is an madvise(2) hint about how a range of a mapping will be used. No advice changes the
+// contents of a file mapping.
 type Advice string
 
 const (
-	// Normal: the system's own read-ahead.
+	// Normal selects the kernel's default read-ahead.
 	Normal Advice = "normal"
-	// Sequential: read ahead far, and drop pages soon after use.
+	// Sequential asks the kernel to read ahead aggressively and to free pages soon after use.
 	Sequential Advice = "sequential"
-	// Random: no read-ahead.
+	// Random disables read-ahead.
 	Random Advice = "random"
-	// WillNeed: start reading the range into the page cache.
+	// WillNeed starts reading the range into the page cache.
 	WillNeed Advice = "willneed"
-	// DontNeed: drop this mapping's view of the pages; the next use faults them in
-	// again. Acts on the pages that lie wholly within the range.
+	// DontNeed removes the pages from this mapping's page tables, so the next access faults them in
+	// again. It affects only pages that lie entirely within the range.
 	DontNeed Advice = "dontneed"
-	// HugePage: back the range by large pages where the file system can.
+	// HugePage asks the kernel to back the range with huge pages if the file system supports them.
 	HugePage Advice = "hugepage"
-	// SmallPage: take HugePage back; what is backed by large pages stays so.
+	// SmallPage cancels HugePage. Huge pages that are already in use are not split.
 	SmallPage Advice = "smallpage"
 )
 
-// PopulateMode is the kind of access that Populate prepares.
+// PopulateMode selects whether Region.Populate prepares pages for reading or for writing.
 type PopulateMode string
 
 const (
-	// PopulateRead maps the pages readable, reading them from storage if need be.
+	// PopulateRead maps the pages for reading, and loads them from storage if necessary.
 	PopulateRead PopulateMode = "populate read"
-	// PopulateWrite maps them writable and dirty: the store that follows takes no
-	// fault until the next write-back cleans the page.
+	// PopulateWrite maps the pages for writing and marks them dirty. Writes to a page then cause no
+	// page fault until the kernel next writes that page back.
 	PopulateWrite PopulateMode = "populate write"
 )
 
-// CacheStat counts pages (of os.Getpagesize bytes) of a file range.
+// CacheStat holds the page cache statistics of a file range, as reported by cachestat(2). All
+// values count pages of os.Getpagesize bytes.
 type CacheStat struct {
 	CachedPages          int64 `json:"cachedPages"`
 	DirtyPages           int64 `json:"dirtyPages"`
-	WritebackPages       int64 `json:"writebackPages"`       // being written now
-	EvictedPages         int64 `json:"evictedPages"`         // were cached once
-	RecentlyEvictedPages int64 `json:"recentlyEvictedPages"` // so recently that memory was too small for the working set
+	WritebackPages       int64 `json:"writebackPages"`       // being written to storage now
+	EvictedPages         int64 `json:"evictedPages"`         // evicted from the page cache
+	RecentlyEvictedPages int64 `json:"recentlyEvictedPages"` // a sign of memory pressure
 }
 
 func (r *region) Advise(off, n int64, a Advice) error {
@@ -71,8 +72,8 @@ func (r *region) Populate(off, n int64, m PopulateMode) error {
 	})
 }
 
-// Prefault makes every page of r writable without a fault: by Populate where the kernel
-// has it, else by a store of 0 to each page.
+// Prefault maps every page of r for writing, so that later writes cause no page fault. It uses
+// Populate if the kernel supports it, and otherwise writes a zero to the first byte of each page.
 func Prefault(r Region) error {
 	b := r.Bytes()
 	err := r.Populate(0, int64(len(b)), PopulateWrite)
@@ -85,8 +86,8 @@ func Prefault(r Region) error {
 	return nil
 }
 
-// populateError explains EINVAL: the range is right, so it is the advice that the
-// kernel does not know.
+// populateError marks EINVAL from madvise as errors.ErrUnsupported. The range has already been
+// validated, so EINVAL means that the kernel does not support MADV_POPULATE_*.
 func populateError(err error) error {
 	if errors.Is(err, unix.EINVAL) {
 		return fmt.Errorf("%w: %w (needs Linux 5.14)", err, errors.ErrUnsupported)
@@ -104,8 +105,8 @@ func (r *region) CacheStat(off, n int64) (stat CacheStat, err error) {
 	return stat, err
 }
 
-// wholePages is the part of a valid range made of pages that hold no byte outside
-// of it. The last page of the mapping counts as whole even if the file ends in it.
+// wholePages returns the pages that lie entirely within the given range, which must be valid. The
+// last page of the mapping counts as whole even if the file ends in the middle of it.
 func (r *region) wholePages(off, n int64) []byte {
 	start := (off + pageSize - 1) &^ (pageSize - 1)
 	end := off + n

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestAdviceNeverChangesBytesOfAFile(t *testing.T) {
+func TestAdvise_NeverChangesFileContents(t *testing.T) {
 	r, _ := newRegion(t, 8*pageSize)
 	want := bytes.Repeat([]byte("advice"), int(8*pageSize)/6)
 	copy(r.Bytes(), want)
@@ -30,9 +30,9 @@ func TestAdviceNeverChangesBytesOfAFile(t *testing.T) {
 	}
 }
 
-// DontNeed empties private memory, so widening the range to whole pages would destroy
-// the neighbours' bytes.
-func TestDontNeedSparesBytesOutsideOfTheRange(t *testing.T) {
+// DontNeed zeroes private memory, so rounding the range out to whole pages would destroy adjacent
+// data.
+func TestAdvise_DontNeedKeepsBytesOutsideTheRange(t *testing.T) {
 	r := newAnonymous(t, 4*pageSize)
 	b := r.Bytes()
 	for i := range b {
@@ -51,7 +51,7 @@ func TestDontNeedSparesBytesOutsideOfTheRange(t *testing.T) {
 	}
 }
 
-func TestPopulateMakesPagesPresent(t *testing.T) {
+func TestPopulate_MakesPagesResident(t *testing.T) {
 	r, _ := newRegion(t, 64*pageSize)
 	err := r.Populate(16*pageSize, 32*pageSize, PopulateWrite)
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -74,9 +74,8 @@ func TestPopulateMakesPagesPresent(t *testing.T) {
 	}
 }
 
-// A hole beyond the end of a file cannot be populated; the answer must be an errno and
-// not a fault.
-func TestPopulateOfUnbackedPagesIsAnError(t *testing.T) {
+// Populating pages past the end of a file must return an error, not fault.
+func TestPopulate_FailsPastTheEndOfTheFile(t *testing.T) {
 	r, f := newRegion(t, 4*pageSize)
 	if err := f.Truncate(pageSize); err != nil {
 		t.Fatal(err)
@@ -90,7 +89,7 @@ func TestPopulateOfUnbackedPagesIsAnError(t *testing.T) {
 	}
 }
 
-func TestPopulateOnAnOldKernelIsUnsupported(t *testing.T) {
+func TestPopulate_IsUnsupportedOnOldKernels(t *testing.T) {
 	err := populateError(unix.EINVAL)
 	if !errors.Is(err, errors.ErrUnsupported) || !errors.Is(err, unix.EINVAL) {
 		t.Errorf("got %v, want an error that wraps both EINVAL and ErrUnsupported", err)

@@ -7,15 +7,16 @@ import (
 	"unsafe"
 )
 
-// LoadUint32BE reads the big-endian word at b[off] as one ordered access: whatever
-// was stored before the StoreUint32BE that it observes is visible after it. The
-// address must be a multiple of 4, which a multiple of 4 as off in Bytes is; else,
-// and if the word does not lie in b, it panics.
+// LoadUint32BE atomically reads the big-endian uint32 at b[off]. If it observes a value written by
+// StoreUint32BE, all writes made before that call are visible too. It panics if the value does not
+// lie within b or its address is not a multiple of 4. The slice returned by Region.Bytes is
+// page-aligned.
 func LoadUint32BE(b []byte, off int) uint32 {
 	return swap32(atomic.LoadUint32(word32(b, off)))
 }
 
-// StoreUint32BE publishes v at b[off]; see LoadUint32BE.
+// StoreUint32BE atomically writes v to b[off] in big-endian byte order. See LoadUint32BE for the
+// ordering guarantee and the alignment requirement.
 func StoreUint32BE(b []byte, off int, v uint32) {
 	atomic.StoreUint32(word32(b, off), swap32(v))
 }
@@ -23,12 +24,12 @@ func StoreUint32BE(b []byte, off int, v uint32) {
 func word32(b []byte, off int) *uint32 {
 	p := unsafe.Pointer(unsafe.SliceData(b[off : off+4]))
 	if uintptr(p)%4 != 0 {
-		panic(fmt.Sprintf("mmap: word of 4 bytes at unaligned offset %d", off))
+		panic(fmt.Sprintf("mmap: atomic access at offset %d is not aligned to 4 bytes", off))
 	}
 	return (*uint32)(p)
 }
 
-// swap32 turns the machine's byte order into big-endian and back.
+// swap32 converts between native and big-endian byte order, in either direction.
 func swap32(v uint32) uint32 {
 	var w [4]byte
 	binary.BigEndian.PutUint32(w[:], v)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestWordsAreBigEndian(t *testing.T) {
+func TestUint32BE_IsBigEndian(t *testing.T) {
 	b := make([]byte, 24)
 	StoreUint32BE(b, 4, 0x01020304)
 	StoreUint32BE(b, 8, 0x05060708)
@@ -19,7 +19,7 @@ func TestWordsAreBigEndian(t *testing.T) {
 	}
 }
 
-func TestWordsMustBeAlignedAndInside(t *testing.T) {
+func TestUint32BE_PanicsIfUnalignedOrOutOfRange(t *testing.T) {
 	b := make([]byte, 32)
 	for name, f := range map[string]func(){
 		"load 4 at 2":     func() { LoadUint32BE(b, 2) },
@@ -38,9 +38,9 @@ func TestWordsMustBeAlignedAndInside(t *testing.T) {
 	}
 }
 
-// The word is what publishes the bytes before it; on Go memory the race detector can
-// confirm that.
-func TestStorePublishesEarlierBytes(t *testing.T) {
+// The atomic store publishes the bytes written before it. The race detector can verify that on Go
+// memory.
+func TestUint32BE_PublishesEarlierWrites(t *testing.T) {
 	const records = 1000
 	b := make([]byte, 8+records)
 	var wg sync.WaitGroup

@@ -1,46 +1,38 @@
-// Package mmap owns the dangers of memory-mapped files: it is the only package
-// of the module that imports unsafe, and the only one that turns a page fault
-// into an error.
+// Package mmap maps files into memory and converts I/O failures on mapped pages (SIGBUS) into
+// errors. It is the only package of the engine that imports unsafe.
 //
-// # The picture
+// A [Mapper] creates a [Region] from an open file that already has its full length. The mapping and
+// the file descriptor share the page cache, so each sees the other's writes immediately:
 //
-//	Bytes()  ── load, store ──►  pages of the mapping ─┐ one page cache: a store, a WriteAt and
-//	WriteAt, ReadAt ── pwrite, pread ──────────────────┤ a ReadAt see each other at once
+//	Bytes()  ── load, store ──►  pages of the mapping ─┐
+//	WriteAt, ReadAt ── pwrite, pread ──────────────────┤ page cache
 //	                                                   ▼
 //	                              Sync (msync), SyncData (fdatasync) ──► storage
 //
-// A [Mapper] makes a [Region] of an open file that already has its full length.
-// Three more kinds of call act on a Region: hints (Advise), preparations
-// (Populate, Lock) and the end of life (ReplaceWithZeros, Unmap). Each hint and
-// preparation may fail on some machine for reasons that do not matter to
-// correctness, such as an old kernel or a small limit; the error wraps the errno
-// so that the caller can report it once and go on.
+// Advise, Populate and Lock are optimizations. They can fail for reasons that do not affect
+// correctness, such as an old kernel or a low resource limit. Their errors wrap the errno, so the
+// caller can log the failure once and continue.
 //
 // # Invariants
 //
-//   - A range is checked against the length of the mapping before the system
-//     sees it; the answer to a bad range is [ErrRange], never a fault.
-//   - Nothing here touches mapped bytes except the loads and stores in atomic.go.
-//   - After ReplaceWithZeros a Region promises nothing about its file: Sync fails
-//     rather than succeed on pages that belong to no file.
-//   - Unmap succeeds once.
+// Every range is checked against the length of the mapping before any system call. An invalid range
+// returns [ErrRange] and never causes a fault. After ReplaceWithZeros, the pages no longer belong
+// to a file, so Sync fails. Only the first successful Unmap returns nil.
 //
 // # Concurrency
 //
-// Every method may be called from several goroutines at once. ReplaceWithZeros
-// and Unmap wait for the other calls in progress and make later ones fail. That
-// does not extend to slices handed out by Bytes: the caller of Unmap must know that
-// nobody uses them any more. Reference counting is the caller's, here there is
-// only the mechanism.
+// The methods of a Region are safe for concurrent use, except for SetName. ReplaceWithZeros and
+// Unmap wait for calls in progress and make later calls fail. They do not protect slices returned
+// by Bytes: the caller of Unmap must make sure, for example by counting references, that those
+// slices are no longer in use.
 //
 // # Faults
 //
-// A page that storage cannot back (a hole on a full disk, a file truncated by
-// someone else, an unreadable block) raises SIGBUS at the load or store that
-// touches it. Allocate real blocks before mapping so that this stays an accident;
-// wrap reads of bytes that an accident may have taken away in [Guard] or
-// [Recover], which turn the fault into a [FaultError].
+// Accessing a page that storage cannot provide raises SIGBUS. This happens for a hole in a file on
+// a full disk, a file that another process truncated, or an unreadable block. Allocate the file's
+// blocks before mapping it to keep such faults rare, and wrap accesses in [Guard] or [Recover],
+// which convert the fault into a [FaultError].
 //
-// The race detector does not watch mapped memory. The package mmaptest has a
-// Mapper on the Go heap for that purpose.
+// The race detector does not monitor mapped memory. Package mmaptest provides a Mapper on the Go
+// heap for tests that need it.
 package mmap

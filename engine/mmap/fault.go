@@ -8,43 +8,44 @@ import (
 	"unsafe"
 )
 
-// FaultError reports a load or store of mapped bytes that storage could not back.
+// FaultError reports that an access to a mapped file raised SIGBUS or SIGSEGV, typically because of
+// a full disk, a truncated file or an I/O error.
 type FaultError struct {
-	Addr   uintptr // of the access, as the system reports it
-	File   string  // the file mapped there
-	Offset int64   // of the access within the file, in bytes
+	Addr   uintptr // faulting address, as reported by the kernel
+	File   string  // name of the mapped file
+	Offset int64   // byte offset of the access within the file
 }
 
 func (e *FaultError) Error() string {
 	return fmt.Sprintf("mmap: fault at byte %d of %s (address %#x): page cannot be read or written", e.Offset, e.File, e.Addr)
 }
 
-// PanicOnFault is a goroutine's earlier setting, to be handed from GuardFaults to Recover.
+// PanicOnFault is a goroutine's previous debug.SetPanicOnFault setting. GuardFaults returns it and
+// Recover restores it.
 type PanicOnFault bool
 
-// GuardFaults makes faults of the calling goroutine panic instead of ending the
-// process, until the Recover that gets its result. See Recover.
+// GuardFaults makes memory faults in the calling goroutine panic instead of crashing the process.
+// Pass its result to a deferred Recover, which restores the previous setting.
 func GuardFaults() PanicOnFault {
 	return PanicOnFault(debug.SetPanicOnFault(true))
 }
 
-// Recover ends what GuardFaults began and turns a fault on mapped bytes into a
-// *FaultError in *err. It is Guard without the closure, for hot paths:
+// Recover restores the setting saved by GuardFaults and converts a fault on a mapped file into a
+// *FaultError in *err. It does the same as Guard without a closure, for hot paths:
 //
 //	func (f *File) checksum(off, n int) (sum uint32, err error) {
 //		defer mmap.Recover(&err, mmap.GuardFaults())
 //		return crc32.ChecksumIEEE(f.bytes[off : off+n]), nil
 //	}
 //
-// It must be deferred directly, not called from another deferred function. Pairs
-// may nest. Any other panic passes through, and so does a fault at an address that
-// belongs to no mapping of this package: that is a slice used after Unmap or a bug
-// elsewhere, not an accident of storage.
+// Recover must be deferred directly, not called from another deferred function. Guards may be
+// nested. All other panics propagate. That includes a fault at an address outside the mappings of
+// this package, which indicates a bug, such as a slice used after Unmap, rather than a storage
+// failure.
 //
-// Only the goroutine that called GuardFaults is covered. A system call that is
-// given unbacked mapped bytes as its buffer does not fault, it fails with EFAULT.
-// On a panic, functions deferred after this one run first; do not hold a lock here
-// that is released without defer.
+// Only the goroutine that called GuardFaults is protected. A system call whose buffer is an
+// inaccessible mapped page does not fault; it fails with EFAULT. A fault unwinds the stack like any
+// panic, so locks taken under the guard must be released with defer.
 func Recover(err *error, before PanicOnFault) {
 	debug.SetPanicOnFault(bool(before))
 	if cause := recover(); cause != nil {
@@ -56,15 +57,15 @@ func Recover(err *error, before PanicOnFault) {
 	}
 }
 
-// Guard runs f and returns its error, or a *FaultError if f touched mapped bytes
-// that storage could not back. What f had done by then is done. See Recover for
-// what is not covered.
+// Guard runs f and returns its error, or a *FaultError if f faulted on a mapped file. The effects
+// that f had before the fault are not undone. See Recover for the limitations.
 func Guard(f func() error) (err error) {
 	defer Recover(&err, GuardFaults())
 	return f()
 }
 
-// faultOf is the fault that a panic value stands for, or nil.
+// faultOf returns a FaultError if the panic value is a fault within a live mapping, and nil
+// otherwise.
 func faultOf(cause any) *FaultError {
 	memory, ok := cause.(interface {
 		runtime.Error
@@ -81,8 +82,8 @@ func faultOf(cause any) *FaultError {
 	return &FaultError{Addr: addr, File: r.name, Offset: int64(addr - r.start())}
 }
 
-// live lists the mappings of the process: it distinguishes an accident of storage
-// from a wild pointer.
+// live lists the current mappings. It is used to distinguish a storage failure inside a mapping
+// from an access through an invalid pointer.
 var live registry
 
 type registry struct {
@@ -105,13 +106,14 @@ func (g *registry) remove(r *region) {
 	delete(g.regions, r)
 }
 
-// find returns the mapping that holds an address, or nil. It looks at all mappings: faults are rare.
+// find returns the mapping that contains addr, or nil. A linear search is enough because faults are
+// rare.
 func (g *registry) find(addr uintptr) *region {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	for r := range g.regions {
 		end := (uintptr(len(r.mem)) + uintptr(pageSize) - 1) &^ (uintptr(pageSize) - 1)
-		if addr-r.start() < end { // an address below start wraps round to a large number
+		if addr-r.start() < end { // an address below start wraps around to a large number
 			return r
 		}
 	}

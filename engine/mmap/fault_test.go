@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lose cuts the file behind a region to its first page.
+// lose truncates the file of a region to one page, so that accesses to later pages fault.
 func lose(t *testing.T, size int64) (Region, string) {
 	t.Helper()
 	r, f := newRegion(t, size)
@@ -20,9 +20,8 @@ func lose(t *testing.T, size int64) (Region, string) {
 	return r, f.Name()
 }
 
-// B-76 (e2b-dev/infra PR 3385): one unreadable page under a mapping killed the whole
-// server.
-func TestB76_LostPageIsAnErrorAndTheRestStaysReadable(t *testing.T) {
+// In e2b-dev/infra PR 3385, one unreadable page of a mapped file crashed the whole server.
+func TestGuard_ReportsALostPageAndKeepsOthersReadable(t *testing.T) {
 	r, path := lose(t, 4*pageSize)
 	checksum := func(off, n int64) (sum uint32, err error) {
 		defer Recover(&err, GuardFaults())
@@ -37,11 +36,11 @@ func TestB76_LostPageIsAnErrorAndTheRestStaysReadable(t *testing.T) {
 		t.Errorf("fault at %d of %s, want within [%d,%d) of %s", fault.Offset, fault.File, 2*pageSize, 3*pageSize, path)
 	}
 	if got, err := checksum(0, pageSize); err != nil || got != crc32.ChecksumIEEE(make([]byte, pageSize)) {
-		t.Errorf("page that is there: %v", err)
+		t.Errorf("reading an intact page: %v", err)
 	}
 }
 
-func TestGuardCoversStoresAndCopies(t *testing.T) {
+func TestGuard_CoversWritesAndCopies(t *testing.T) {
 	r, _ := lose(t, 4*pageSize)
 	buffer := make([]byte, 2*pageSize)
 	for name, f := range map[string]func(){
@@ -59,7 +58,7 @@ func TestGuardCoversStoresAndCopies(t *testing.T) {
 	}
 }
 
-func TestGuardReturnsTheErrorOfF(t *testing.T) {
+func TestGuard_ReturnsTheFunctionsError(t *testing.T) {
 	want := errors.New("reason")
 	if got := Guard(func() error { return want }); got != want {
 		t.Errorf("got %v, want %v", got, want)
@@ -69,7 +68,7 @@ func TestGuardReturnsTheErrorOfF(t *testing.T) {
 	}
 }
 
-func TestGuardsNest(t *testing.T) {
+func TestGuard_Nests(t *testing.T) {
 	r, _ := lose(t, 2*pageSize)
 	touch := func() error { r.Bytes()[pageSize]++; return nil }
 	var inner, fault *FaultError
@@ -77,17 +76,17 @@ func TestGuardsNest(t *testing.T) {
 		if err := Guard(touch); !errors.As(err, &inner) {
 			t.Errorf("inner: got %v, want a FaultError", err)
 		}
-		return touch() // would end the process if the inner guard had switched the outer off
+		return touch() // crashes if the inner guard disabled the outer one
 	})
 	if !errors.As(err, &fault) {
 		t.Errorf("outer: got %v, want a FaultError", err)
 	}
 	if debug.SetPanicOnFault(false) {
-		t.Error("the setting of the goroutine is still on after the outer guard")
+		t.Error("SetPanicOnFault is still enabled after the outer guard")
 	}
 }
 
-func TestOtherPanicsPassThroughAGuard(t *testing.T) {
+func TestGuard_PropagatesOtherPanics(t *testing.T) {
 	panicOf := func(f func()) (cause any) {
 		defer func() { cause = recover() }()
 		err := Guard(func() error { f(); return nil })
@@ -106,9 +105,9 @@ func TestOtherPanicsPassThroughAGuard(t *testing.T) {
 	}
 }
 
-// A fault elsewhere than in a live mapping is a use after unmap or another bug of
-// ours; an error would hide it.
-func TestFaultOutsideOfMappingsPassesThroughAGuard(t *testing.T) {
+// A fault outside a live mapping indicates a bug, such as a use after Unmap. Converting it to an
+// error would hide the bug.
+func TestGuard_PropagatesFaultsOutsideMappings(t *testing.T) {
 	foreign, err := unix.Mmap(-1, 0, int(pageSize), unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANON)
 	if err != nil {
 		t.Fatal(err)
@@ -116,10 +115,10 @@ func TestFaultOutsideOfMappingsPassesThroughAGuard(t *testing.T) {
 	defer unix.Munmap(foreign)
 	defer func() {
 		if _, ok := recover().(runtime.Error); !ok {
-			t.Error("the fault did not stay a panic")
+			t.Error("the fault did not propagate as a panic")
 		}
 		if debug.SetPanicOnFault(false) {
-			t.Error("the setting of the goroutine is still on")
+			t.Error("SetPanicOnFault is still enabled")
 		}
 	}()
 	err = Guard(func() error { foreign[0]++; return nil })
@@ -128,7 +127,7 @@ func TestFaultOutsideOfMappingsPassesThroughAGuard(t *testing.T) {
 
 var sink byte
 
-// The costs of one guarded load: against the plain one, and by the closure form.
+// This compares the cost of an unguarded read with reads under Recover and Guard.
 func BenchmarkGuard(b *testing.B) {
 	r := newAnonymous(b, pageSize)
 	mem := r.Bytes()
@@ -159,7 +158,7 @@ func BenchmarkGuard(b *testing.B) {
 	}
 }
 
-func TestRecoverDoesNotAllocate(t *testing.T) {
+func TestRecover_DoesNotAllocate(t *testing.T) {
 	r := newAnonymous(t, pageSize)
 	load := func() (err error) {
 		defer Recover(&err, GuardFaults())

@@ -29,7 +29,7 @@ func (r *region) Unlock(off, n int64) error {
 	})
 }
 
-// memlockLimit is the soft limit of locked memory in bytes, for messages.
+// memlockLimit formats the soft RLIMIT_MEMLOCK limit for error messages.
 func memlockLimit() string {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit); err != nil {

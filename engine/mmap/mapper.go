@@ -8,111 +8,110 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Prot is the access that a mapping allows.
+// Prot specifies whether a mapping is read-only or writable.
 type Prot int
 
 const (
-	// ReadOnly: a store through Bytes faults. The file may be open for reading only.
+	// ReadOnly maps a file for reading; writing to the mapping faults. The file need not be open
+	// for writing.
 	ReadOnly Prot = iota
-	// ReadWrite: the file must be open for reading and writing.
+	// ReadWrite maps a file for reading and writing. The file must be open for both.
 	ReadWrite
 )
 
 var (
-	// ErrRange: the offsets do not lie within the mapping.
+	// ErrRange means that a range does not lie within the mapping.
 	ErrRange = errors.New("range outside of the mapping")
-	// ErrUnmapped: the Region was unmapped before.
+	// ErrUnmapped means that the Region has already been unmapped.
 	ErrUnmapped = errors.New("already unmapped")
-	// ErrReplaced: the pages of the file were replaced by zeros; there is no file below any more.
-	ErrReplaced = errors.New("mapping was replaced by zeros")
+	// ErrReplaced means that ReplaceWithZeros has detached the Region from its file.
+	ErrReplaced = errors.New("mapping is detached from its file")
 )
 
-// Mapper maps files to Regions. [OS] is the real one.
+// A Mapper maps files into memory. [OS] is the implementation that uses mmap(2).
 type Mapper interface {
-	// Map maps the bytes [0,length) of f, shared with every other user of the
-	// file. The file must already be that long: mapping beyond the end would turn
-	// a mistake into a fault later. The Region borrows f for SyncData, WriteAt,
-	// ReadAt and CacheStat, which fail with os.ErrClosed once f is closed, and never
-	// closes it; the mapping itself outlives f.
+	// Map creates a shared mapping of the first length bytes of f. The file must be at least that
+	// long, because accessing a mapping past the end of its file would fault. The Region uses f for
+	// SyncData, WriteAt, ReadAt and CacheStat, but never closes it. Once f is closed those methods
+	// fail with os.ErrClosed; the mapping itself remains valid.
 	Map(f *os.File, length int64, p Prot) (Region, error)
 }
 
-// Region is one mapping from Map or Anonymous to Unmap.
+// A Region is a memory mapping created by Map or Anonymous. It is valid until Unmap.
 //
-// Offsets and lengths are in bytes and need no alignment; where the system works
-// on pages, every page that holds a byte of the range is meant. A range of zero
-// bytes does nothing. Errors name the operation, the file and the range, and wrap
-// [ErrRange], [ErrUnmapped], [ErrReplaced] or the errno.
+// Offsets and lengths are in bytes and need not be aligned. Operations that work on pages apply to
+// every page that overlaps the range, and an empty range is a no-op. Errors include the operation,
+// the file and the range, and wrap [ErrRange], [ErrUnmapped], [ErrReplaced] or the errno.
 type Region interface {
-	// Bytes is the whole mapping. The slice is valid until Unmap and faults
-	// thereafter; nil if the Region is unmapped already.
+	// Bytes returns the whole mapping, or nil if the Region has been unmapped. The slice is valid
+	// until Unmap; using it later faults.
 	Bytes() []byte
 
-	// Sync writes the pages that hold [off,off+n) to storage and waits for it
-	// (msync, MS_SYNC). Only bytes of the exact range must be quiescent; what is
-	// stored elsewhere in these pages meanwhile may or may not be included.
+	// Sync writes the pages that overlap [off,off+n) to storage and waits for completion (msync
+	// with MS_SYNC). The range must not be modified during the call. Concurrent writes to other
+	// parts of those pages are allowed, and may or may not become durable.
 	//
-	// After an error nothing is known about any byte of the file that was not
-	// durable before: the system may have dropped the pages, and reports the loss
-	// once. Calling again and getting nil does not make them durable.
+	// After an error, any data of the file that was not yet durable may be lost: the kernel may
+	// discard the dirty pages, and it reports the failure only once. A later successful Sync does
+	// not make that data durable.
 	Sync(off, n int64) error
 
-	// SyncData makes [off,off+n) durable with one fdatasync of the file, however
-	// the bytes got there: stored through the mapping or written with WriteAt.
-	// Its errors mean what those of Sync mean.
+	// SyncData makes [off,off+n) durable with one fdatasync of the file, whether the data was
+	// written through the mapping or with WriteAt. As with Sync, data may be lost after an error.
 	SyncData(off, n int64) error
 
-	// WriteAt writes p to the file at off with pwrite; Bytes shows it when WriteAt
-	// returns. It takes no page fault and reports a full disk as an error.
+	// WriteAt writes p to the file at off with pwrite. The data is visible in the mapping when
+	// WriteAt returns. Unlike a write through the mapping, it causes no page fault and returns an
+	// error if the disk is full.
 	WriteAt(p []byte, off int64) (int, error)
 
-	// ReadAt reads from the file at off with pread. An unreadable block is an
-	// error here, where a load through Bytes would fault; a file that someone
-	// truncated gives io.EOF.
+	// ReadAt reads from the file at off with pread. Unlike a read through the mapping, it cannot
+	// fault: it returns an error for an unreadable block, and io.EOF if the file was truncated.
 	ReadAt(p []byte, off int64) (int, error)
 
-	// Advise gives the system a hint about [off,off+n). See Advice.
+	// Advise tells the kernel how [off,off+n) will be used (madvise).
 	Advise(off, n int64, a Advice) error
 
-	// Populate makes the pages of [off,off+n) present (MADV_POPULATE_READ, _WRITE),
-	// so that the loads or stores that follow take no fault. Where the system does
-	// not know the call, the error wraps errors.ErrUnsupported. EFAULT means that
-	// storage cannot back some page, for example a hole on a full disk.
+	// Populate faults in the pages of [off,off+n) in advance (MADV_POPULATE_READ or
+	// MADV_POPULATE_WRITE), so that later accesses cause no page fault. If the kernel does not
+	// support this, the error wraps errors.ErrUnsupported. EFAULT means that storage cannot provide
+	// a page, for example because the file has a hole and the disk is full.
 	Populate(off, n int64, m PopulateMode) error
 
-	// Lock keeps the pages of [off,off+n) in memory: all of them now (mlock), or
-	// each from its first use on (onFault, mlock2). Write-back still cleans locked
-	// pages, and a store to a clean page still takes a minor fault. The error names
-	// RLIMIT_MEMLOCK in bytes, the usual reason.
+	// Lock locks the pages of [off,off+n) in memory, either immediately (mlock) or, if onFault is
+	// set, as each page is first accessed (mlock2). The kernel still writes locked pages back, and
+	// the next write to such a page still causes a minor fault. The error includes the value of
+	// RLIMIT_MEMLOCK, which is the usual cause of failure.
 	Lock(off, n int64, onFault bool) error
 
-	// Unlock takes Lock back. Unmap and ReplaceWithZeros do so too.
+	// Unlock unlocks pages locked by Lock. Unmap and ReplaceWithZeros also unlock them.
 	Unlock(off, n int64) error
 
-	// CacheStat counts the pages of [off,off+n) in the page cache by state
-	// (cachestat, Linux 6.5); elsewhere the error wraps errors.ErrUnsupported.
+	// CacheStat returns page cache statistics for [off,off+n). It needs cachestat(2), added in
+	// Linux 6.5; without it the error wraps errors.ErrUnsupported.
 	CacheStat(off, n int64) (CacheStat, error)
 
-	// Borrow replaces the file of Map by f, the same one opened again.
-	Borrow(f *os.File)
+	// SetFile replaces the descriptor that was passed to Map with f, which must refer to the same
+	// file.
+	SetFile(f *os.File)
 
-	// Renamed sets the name of the file that errors and traces have from now on. No call may
-	// use the Region meanwhile.
-	Renamed(name string)
+	// SetName changes the file name used in errors and traces. It must not be called concurrently
+	// with other methods.
+	SetName(name string)
 
-	// ReplaceWithZeros puts private zero pages in the place of the file's pages.
-	// Readers of Bytes stay safe and see zeros from some moment on; the mapping no
-	// longer keeps the file's blocks alive. Locks on the pages are gone. On error
-	// the mapping is as it was.
+	// ReplaceWithZeros detaches the mapping from its file by mapping private zero pages over it.
+	// Concurrent readers do not fault; they start to see zeros. The mapping then no longer prevents
+	// the file's blocks from being freed, and its memory locks are released. On error the mapping
+	// is unchanged.
 	ReplaceWithZeros() error
 
-	// Unmap frees the address range. No slice from Bytes may be used from
-	// this call on. If it fails the Region is still mapped and Unmap may be called
-	// again; after success every further call fails with ErrUnmapped.
+	// Unmap removes the mapping. Slices returned by Bytes must not be used once it is called. If it
+	// fails, the Region is still mapped and Unmap may be retried. After it succeeds, further calls
+	// fail with ErrUnmapped.
 	Unmap() error
 }
 
-// OS maps files with the system's mmap.
+// OS is the Mapper that uses the mmap system call.
 var OS Mapper = osMapper{}
 
 type osMapper struct{}
@@ -144,19 +143,19 @@ func (osMapper) Map(f *os.File, length int64, p Prot) (Region, error) {
 	return r, nil
 }
 
-// Anonymous maps a Region of length bytes of private zeroed memory outside of the
-// Go heap, for buffers that are to be locked or that the collector need not know.
-// Sync, SyncData, WriteAt, ReadAt and CacheStat return errors.ErrUnsupported.
-// Advise with DontNeed empties whole pages to zeros.
+// Anonymous maps length bytes of private, zeroed memory outside the Go heap. It is meant for
+// buffers that are locked in memory or should not count toward garbage collection. On the returned
+// Region, Sync, SyncData, WriteAt, ReadAt and CacheStat return errors.ErrUnsupported, and Advise
+// with DontNeed resets whole pages to zero.
 func Anonymous(length int64) (Region, error) {
 	if err := checkLength(length); err != nil {
-		return nil, fmt.Errorf("mmap: anonymous memory: %w", err)
+		return nil, fmt.Errorf("mmap: map anonymous memory: %w", err)
 	}
 	r := &region{name: "anonymous memory", protection: protection(ReadWrite)}
 	var err error
 	r.mem, err = unix.Mmap(-1, 0, int(length), r.protection, unix.MAP_PRIVATE|unix.MAP_ANON)
 	if err != nil {
-		return nil, fmt.Errorf("mmap: %d bytes of anonymous memory: %w%s", length, err, mapHint(err))
+		return nil, fmt.Errorf("mmap: map %d bytes of anonymous memory: %w%s", length, err, mapHint(err))
 	}
 	live.add(r)
 	return r, nil
@@ -164,7 +163,7 @@ func Anonymous(length int64) (Region, error) {
 
 func checkLength(length int64) error {
 	if length <= 0 || int64(int(length)) != length {
-		return fmt.Errorf("%w: length %d", ErrRange, length)
+		return fmt.Errorf("%w: invalid length %d", ErrRange, length)
 	}
 	return nil
 }
@@ -176,10 +175,11 @@ func protection(p Prot) int {
 	return unix.PROT_READ
 }
 
-// mapHint explains the errno that hides three different limits.
+// mapHint returns an explanation to append to ENOMEM, which mmap returns for three different
+// limits.
 func mapHint(err error) string {
 	if errors.Is(err, unix.ENOMEM) {
-		return " (address space, memory or vm.max_map_count is used up)"
+		return " (out of address space or memory, or vm.max_map_count reached)"
 	}
 	return ""
 }

@@ -10,24 +10,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Memory is how many bytes of memory this process may use, 0 if that is unknown, and what
-// limits it: the machine, or the file with the limit of the tightest control group.
+// Memory returns the number of bytes of memory available to this process, or 0 if that is unknown.
+// limit is the source of the value: "machine" for physical memory, or the path of the cgroup file
+// with the lowest limit.
 func Memory() (bytes int64, limit string) {
 	var info unix.Sysinfo_t
 	if err := unix.Sysinfo(&info); err != nil {
 		return 0, "unknown"
 	}
 	bytes = int64(info.Totalram) * int64(info.Unit)
-	if group, file := groupMemory("/"); file != "" && group < bytes {
+	if group, file := cgroupMemory("/"); file != "" && group < bytes {
 		return group, file
 	}
 	return bytes, "machine"
 }
 
-// groupMemory returns the least memory limit of the control groups that this process is
-// in, nested ones and those of both versions, and the file that has it; "" without any.
-// The files of the system are read below root.
-func groupMemory(root string) (least int64, file string) {
+// cgroupMemory returns the lowest memory limit among this process's cgroups (v1 and v2) and their
+// ancestors, and the path of the file that sets it. The path is empty if there is no limit. /proc
+// and /sys are looked up under root.
+func cgroupMemory(root string) (least int64, file string) {
 	groups, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
 	mounts, _ := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
 	for mount := range strings.Lines(string(mounts)) {
@@ -43,7 +44,7 @@ func groupMemory(root string) (least int64, file string) {
 			continue
 		}
 		top := filepath.Join(root, from[4])
-		for dir := filepath.Join(top, within(from[3], groupOf(string(groups), controller))); ; dir = filepath.Dir(dir) {
+		for dir := filepath.Join(top, within(from[3], cgroupOf(string(groups), controller))); ; dir = filepath.Dir(dir) {
 			text, _ := os.ReadFile(filepath.Join(dir, name))
 			if n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && (file == "" || n < least) {
 				least, file = n, filepath.Join(dir, name)
@@ -56,9 +57,9 @@ func groupMemory(root string) (least int64, file string) {
 	return least, file
 }
 
-// groupOf finds the control group of a controller in /proc/self/cgroup, that of version 2
-// without one.
-func groupOf(groups, controller string) string {
+// cgroupOf returns the cgroup path for a controller, given the contents of /proc/self/cgroup. An
+// empty controller selects the cgroup v2 hierarchy.
+func cgroupOf(groups, controller string) string {
 	for line := range strings.Lines(groups) {
 		if f := strings.SplitN(strings.TrimSpace(line), ":", 3); len(f) == 3 && slices.Contains(strings.Split(f[1], ","), controller) {
 			return f[2]
@@ -67,8 +68,8 @@ func groupOf(groups, controller string) string {
 	return "/"
 }
 
-// within is the place of a group below the group that is mounted. In a container a group
-// may lie outside of that; what is mounted is then its own.
+// within returns the path of a cgroup relative to the mounted cgroup. In a container the cgroup may
+// appear to lie outside the mount; the mounted cgroup is then the process's own.
 func within(mounted, group string) string {
 	if rel, err := filepath.Rel(mounted, group); err == nil && filepath.IsLocal(rel) {
 		return rel

@@ -6,10 +6,9 @@ import (
 	"testing"
 )
 
-// apache/rocketmq-operator PR 210: in a small container sizes came from the memory of the
-// machine. The least limit of all groups counts, of both versions, and one above the
-// process's own.
-func TestTheTightestControlGroupLimitsMemory(t *testing.T) {
+// In apache/rocketmq-operator PR 210, a small container was sized from the host's memory. The
+// lowest limit applies, in cgroup v1 or v2, including the limits of parent cgroups.
+func TestMemory_UsesTheLowestCgroupLimit(t *testing.T) {
 	const (
 		v1    = "36 32 0:33 / /sys/fs/cgroup/memory rw,relatime shared:9 - cgroup cgroup rw,memory\n"
 		v2    = "42 32 0:39 / /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw\n"
@@ -22,7 +21,7 @@ func TestTheTightestControlGroupLimitsMemory(t *testing.T) {
 		file           string
 	}{
 		"none": {"0::/\n", v2, nil, 0, ""},
-		"version 2, above": {
+		"version 2, parent": {
 			"0::/pod/app\n", v2,
 			map[string]string{"pod/app/memory.max": "max", "pod/memory.max": "1073741824"},
 			1 << 30, "pod/memory.max",
@@ -41,7 +40,7 @@ func TestTheTightestControlGroupLimitsMemory(t *testing.T) {
 			"4:memory:/docker/abc\n", inner,
 			map[string]string{"memory/memory.limit_in_bytes": "1073741824"}, 1 << 30, "memory/memory.limit_in_bytes",
 		},
-		"outside of what is mounted": {
+		"outside the mounted cgroup": {
 			"4:memory:/other\n", inner,
 			map[string]string{"memory/memory.limit_in_bytes": "1073741824"}, 1 << 30, "memory/memory.limit_in_bytes",
 		},
@@ -65,7 +64,7 @@ func TestTheTightestControlGroupLimitsMemory(t *testing.T) {
 		if want != "" {
 			want = filepath.Join(root, "sys/fs/cgroup", want)
 		}
-		if got, file := groupMemory(root); got != c.want || file != want {
+		if got, file := cgroupMemory(root); got != c.want || file != want {
 			t.Errorf("%s: %d by %s, want %d by %s", name, got, file, c.want, want)
 		}
 	}

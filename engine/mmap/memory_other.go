@@ -2,6 +2,5 @@
 
 package mmap
 
-// Memory is how many bytes of memory this process may use, 0 if that is unknown, and what
-// limits it.
+// Memory returns 0, because the memory available to the process is not known on this platform.
 func Memory() (bytes int64, limit string) { return 0, "unknown" }

@@ -12,12 +12,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// childVariable lets the test binary know that it is the child of inNamespace.
+// childVariable is the environment variable that marks the child process of inNamespace.
 const childVariable = "MMAP_TEST_CHILD"
 
-// inNamespace runs the test again in a process of its own, root of a new user and
-// mount namespace: free to mount and, unlike real root, bound by RLIMIT_MEMLOCK. It
-// reports true in that process and, having seen it succeed, false in this one.
+// inNamespace reruns the test in a child process that is root in a new user and mount namespace.
+// The child can mount file systems but, unlike real root, is subject to RLIMIT_MEMLOCK. inNamespace
+// returns true in the child, and false in the parent after the child has passed.
 func inNamespace(t *testing.T) bool {
 	t.Helper()
 	if os.Getenv(childVariable) != "" {
@@ -47,10 +47,9 @@ func inNamespace(t *testing.T) bool {
 	return false
 }
 
-// B-56 (apache/rocketmq#9693): a store through a mapping to a full file system ended
-// the process. Here the file is sparse, as it must not be; with a guard even that is an
-// error.
-func TestB56_StoreToAFullDiskIsAnError(t *testing.T) {
+// In apache/rocketmq#9693, a write through a mapping on a full file system crashed the process.
+// Under a guard it is an error, even for a sparse file.
+func TestGuard_ReportsAWriteToAFullDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -85,7 +84,7 @@ func TestB56_StoreToAFullDiskIsAnError(t *testing.T) {
 		t.Fatalf("stored %d of %d bytes on a disk of 1 MiB: got %v, want a FaultError", stored, size, err)
 	}
 	if stored == 0 || r.Bytes()[0] != 1 {
-		t.Errorf("what was stored before cannot be read")
+		t.Errorf("data written before the fault cannot be read")
 	}
 	if _, err := r.WriteAt([]byte{1}, size-1); !errors.Is(err, unix.ENOSPC) {
 		t.Errorf("WriteAt: got %v, want ENOSPC", err)
@@ -95,8 +94,8 @@ func TestB56_StoreToAFullDiskIsAnError(t *testing.T) {
 	}
 }
 
-// B-59 (mxsm/rocketmq-rust PR 4039): a failed lock was reported without cause.
-func TestB59_LockErrorNamesErrnoAndLimit(t *testing.T) {
+// In mxsm/rocketmq-rust PR 4039, a failed mlock was reported without its cause.
+func TestLock_ReportsErrnoAndLimit(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -118,7 +117,7 @@ func TestB59_LockErrorNamesErrnoAndLimit(t *testing.T) {
 			t.Errorf("onFault=%v: error does not name the limit: %v", onFault, err)
 		}
 	}
-	r.Bytes()[1<<20-1] = 1 // the memory is as good as before
+	r.Bytes()[1<<20-1] = 1 // the memory is still usable
 	if err := r.Unlock(0, limit/2); err != nil {
 		t.Error(err)
 	}

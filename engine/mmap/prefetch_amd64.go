@@ -1,16 +1,14 @@
 package mmap
 
-// Prefetch asks the processor to fetch the cache lines of b, to be read soon. It
-// is a hint that reads nothing: it never faults, whatever became of the pages, it
-// waits for nothing, and it is no access in the sense of the memory model.
-// Elsewhere than on amd64 it does nothing.
+// Prefetch asks the CPU to load the cache lines of b because they will be read soon. It is only a
+// hint: it never faults, even on unmapped pages, never blocks, and does not count as an access in
+// the Go memory model. It does nothing on architectures other than amd64.
 //
 //go:noescape
 func Prefetch(b []byte)
 
-// PrefetchWrite is Prefetch for lines that are to be written. It pays where memory
-// is written once, in order, and every write ends in an ordered store, which has
-// to wait until the lines before it have arrived.
+// PrefetchWrite is like Prefetch, for cache lines that will be written. It helps sequential writes
+// that each end in an atomic store, because that store must wait for the preceding cache lines.
 //
 //go:noescape
 func PrefetchWrite(b []byte)

@@ -9,8 +9,8 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Whatever is behind the addresses, a prefetch neither faults nor changes it.
-func TestPrefetchNeverTouches(t *testing.T) {
+// A prefetch never faults or changes memory, even if the pages are inaccessible.
+func TestPrefetch_NeverFaults(t *testing.T) {
 	const size = 4 * 4096
 	f, err := os.Create(filepath.Join(t.TempDir(), "file"))
 	if err != nil {
@@ -36,7 +36,7 @@ func TestPrefetchNeverTouches(t *testing.T) {
 	if !bytes.HasPrefix(mem, []byte("written before\x00")) {
 		t.Errorf("bytes changed: %q", mem[:16])
 	}
-	if err := f.Truncate(0); err != nil { // a store would now raise SIGBUS
+	if err := f.Truncate(0); err != nil { // a write would now raise SIGBUS
 		t.Fatal(err)
 	}
 	fetch(mem)

@@ -11,25 +11,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// region is a mapping of the operating system.
+// region implements Region with a real memory mapping.
 type region struct {
-	// Immutable after Map.
+	// These fields are set by Map. Only name can change later, through SetName.
 	mem        []byte // the mapping; starts on a page boundary
-	name       string // for messages
+	name       string // file name for error messages
 	protection int    // PROT_*
 
-	// mu is held for reading while a call uses the mapping, for writing while the
-	// mapping changes: a call can then never reach pages that became someone else's.
-	mu   sync.RWMutex
-	file *os.File        // nil for anonymous memory; guarded by mu
-	conn syscall.RawConn // of file; keeps the descriptor alive during a call; guarded by mu
-	gone error           // nil, ErrReplaced or ErrUnmapped; guarded by mu
+	// mu is read-locked while a call uses the mapping and write-locked while the mapping is
+	// replaced or removed, so that a call never touches addresses that have been reused.
+	mu     sync.RWMutex
+	file   *os.File        // nil for anonymous memory; guarded by mu
+	conn   syscall.RawConn // keeps file's descriptor open during a call; guarded by mu
+	closed error           // nil, ErrReplaced or ErrUnmapped; guarded by mu
 }
 
 func (r *region) Bytes() []byte {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if r.gone == ErrUnmapped {
+	if r.closed == ErrUnmapped {
 		return nil
 	}
 	return r.mem
@@ -63,29 +63,29 @@ func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
 	return read, err
 }
 
-func (r *region) Borrow(f *os.File) {
+func (r *region) SetFile(f *os.File) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if conn, err := f.SyscallConn(); err == nil { // else f is closed, as the one before
+	if conn, err := f.SyscallConn(); err == nil { // fails only if f is closed
 		r.file, r.conn = f, conn
 	}
 }
 
-func (r *region) Renamed(name string) { r.name = name }
+func (r *region) SetName(name string) { r.name = name }
 
 func (r *region) ReplaceWithZeros() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	length := int64(len(r.mem))
-	if r.gone != nil {
-		return r.failed("replace", 0, length, r.gone)
+	if r.closed != nil {
+		return r.wrapError("replace", 0, length, r.closed)
 	}
 	flags := unix.MAP_FIXED | unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
 	_, err := unix.MmapPtr(-1, 0, unsafe.Pointer(unsafe.SliceData(r.mem)), uintptr(length), r.protection, flags)
 	if err != nil {
-		return r.failed("replace", 0, length, err)
+		return r.wrapError("replace", 0, length, err)
 	}
-	r.gone = ErrReplaced
+	r.closed = ErrReplaced
 	return nil
 }
 
@@ -93,20 +93,20 @@ func (r *region) Unmap() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	length := int64(len(r.mem))
-	if r.gone == ErrUnmapped {
-		return r.failed("unmap", 0, length, r.gone)
+	if r.closed == ErrUnmapped {
+		return r.wrapError("unmap", 0, length, r.closed)
 	}
-	// Off the list first: the next mapping may get this address as soon as it is free.
+	// Unregister first, because another mapping can reuse the address as soon as it is unmapped.
 	live.remove(r)
 	if err := unix.Munmap(r.mem); err != nil {
 		live.add(r)
-		return r.failed("unmap", 0, length, err)
+		return r.wrapError("unmap", 0, length, err)
 	}
-	r.gone = ErrUnmapped
+	r.closed = ErrUnmapped
 	return nil
 }
 
-// withFile is withRange for what anonymous memory does not have.
+// withFile is like withRange, but returns errors.ErrUnsupported for anonymous memory.
 func (r *region) withFile(op string, off, n int64, call func(mem []byte) error) error {
 	return r.withRange(op, off, n, func(mem []byte) error {
 		if r.file == nil {
@@ -116,47 +116,47 @@ func (r *region) withFile(op string, off, n int64, call func(mem []byte) error) 
 	})
 }
 
-// withRange runs call on the bytes of [off,off+n), widened to the left to a page
-// boundary as the system wants it; it widens the right end itself. The mapping
-// stays in place during call.
+// withRange validates [off,off+n) and runs call on it while preventing the mapping from changing.
+// The start of the range is rounded down to a page boundary, as the kernel requires; the kernel
+// rounds the end up itself.
 func (r *region) withRange(op string, off, n int64, call func(mem []byte) error) error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if r.gone != nil {
-		return r.failed(op, off, n, r.gone)
+	if r.closed != nil {
+		return r.wrapError(op, off, n, r.closed)
 	}
 	if length := int64(len(r.mem)); off < 0 || n < 0 || off > length || n > length-off {
-		return r.failed(op, off, n, fmt.Errorf("%w of %d bytes", ErrRange, length))
+		return r.wrapError(op, off, n, fmt.Errorf("%w of %d bytes", ErrRange, length))
 	}
 	if n == 0 {
 		return nil
 	}
 	if err := call(r.mem[off&^(pageSize-1) : off+n]); err != nil {
-		return r.failed(op, off, n, err)
+		return r.wrapError(op, off, n, err)
 	}
 	return nil
 }
 
-// withDescriptor runs call with the file's descriptor, which cannot be closed meanwhile.
+// withDescriptor runs call with the file's descriptor and keeps it open until call returns.
 func (r *region) withDescriptor(call func(fd int) error) error {
 	var callErr error
 	err := r.conn.Control(func(fd uintptr) {
 		callErr = retry(func() error { return call(int(fd)) })
 	})
 	if err != nil {
-		return os.ErrClosed // Control has no other reason to fail
+		return os.ErrClosed // Control fails only if the file is closed
 	}
 	return callErr
 }
 
-func (r *region) failed(op string, off, n int64, err error) error {
-	return fmt.Errorf("mmap: %s %d bytes at %d of %s: %w", op, n, off, r.name, err)
+func (r *region) wrapError(op string, off, n int64, err error) error {
+	return fmt.Errorf("mmap: %s %d bytes at offset %d of %s: %w", op, n, off, r.name, err)
 }
 
 var pageSize = int64(os.Getpagesize())
 
-// retry repeats a system call that a signal interrupted; the runtime preempts
-// goroutines by signals, so this is not rare.
+// retry repeats a system call until it is not interrupted by a signal. EINTR is common because the
+// Go runtime uses signals to preempt goroutines.
 func retry(call func() error) error {
 	for {
 		if err := call(); err != unix.EINTR {

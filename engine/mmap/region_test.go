@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// newFile makes a file of size zero bytes in a directory of the test's own.
+// newFile creates a file of size bytes, all zero, in a temporary directory.
 func newFile(t testing.TB, size int64) *os.File {
 	t.Helper()
 	f, err := os.Create(filepath.Join(t.TempDir(), "file"))
@@ -56,7 +56,7 @@ func newAnonymous(t testing.TB, size int64) Region {
 	return r
 }
 
-func TestSyncCleansTheTouchedPagesAndSyncDataTheFile(t *testing.T) {
+func TestSync_CleansDirtyPages(t *testing.T) {
 	r, _ := newRegion(t, 8*pageSize)
 	for page := range int64(8) {
 		r.Bytes()[page*pageSize] = 1
@@ -74,7 +74,7 @@ func TestSyncCleansTheTouchedPagesAndSyncDataTheFile(t *testing.T) {
 	if err := r.Sync(pageSize+100, 1); err != nil {
 		t.Fatal(err)
 	}
-	// A large folio is cleaned as a whole, so only the asked page is certain.
+	// A large folio is written back as a whole, so only the requested page is checked.
 	after, err := r.CacheStat(pageSize, 1)
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestSyncCleansTheTouchedPagesAndSyncDataTheFile(t *testing.T) {
 	}
 }
 
-func TestReplaceWithZerosKeepsReadersSafeAndTheFileUntouched(t *testing.T) {
+func TestReplaceWithZeros_KeepsReadersSafeAndTheFileUnchanged(t *testing.T) {
 	r, f := newRegion(t, 3*pageSize+10)
 	view := r.Bytes()
 	for i := range view {
@@ -128,7 +128,7 @@ func TestReplaceWithZerosKeepsReadersSafeAndTheFileUntouched(t *testing.T) {
 	if !bytes.Equal(content, bytes.Repeat([]byte{7}, len(view))) {
 		t.Error("the file changed")
 	}
-	// A sync of pages that belong to no file would succeed and mean nothing.
+	// Syncing pages that belong to no file must fail, because it would make nothing durable.
 	for name, err := range map[string]error{
 		"Sync": r.Sync(0, 1), "SyncData": r.SyncData(0, 1), "Populate": r.Populate(0, 1, PopulateRead), "Replace": r.ReplaceWithZeros(),
 	} {
@@ -141,7 +141,7 @@ func TestReplaceWithZerosKeepsReadersSafeAndTheFileUntouched(t *testing.T) {
 	}
 }
 
-func TestReplaceWithZerosLetsTheBlocksGo(t *testing.T) {
+func TestReplaceWithZeros_ReleasesTheFile(t *testing.T) {
 	r, f := newRegion(t, 16*pageSize)
 	for i := range r.Bytes() {
 		r.Bytes()[i] = 1
@@ -157,7 +157,7 @@ func TestReplaceWithZerosLetsTheBlocksGo(t *testing.T) {
 	}
 }
 
-func TestUnmapGivesTheMappingBack(t *testing.T) {
+func TestUnmap_RemovesTheMapping(t *testing.T) {
 	r, f := newRegion(t, pageSize)
 	if err := r.Unmap(); err != nil {
 		t.Fatal(err)
@@ -177,7 +177,7 @@ func mappingsOf(t *testing.T, path string) int {
 	return strings.Count(string(maps), path)
 }
 
-func TestMappingOutlivesTheDescriptor(t *testing.T) {
+func TestMap_OutlivesTheDescriptor(t *testing.T) {
 	r, f := newRegion(t, pageSize)
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
@@ -191,7 +191,7 @@ func TestMappingOutlivesTheDescriptor(t *testing.T) {
 	}
 }
 
-func TestReadAtOfATruncatedFileIsEOF(t *testing.T) {
+func TestReadAt_ReturnsEOFForATruncatedFile(t *testing.T) {
 	r, f := newRegion(t, 4*pageSize)
 	if err := f.Truncate(pageSize); err != nil {
 		t.Fatal(err)
@@ -202,7 +202,7 @@ func TestReadAtOfATruncatedFileIsEOF(t *testing.T) {
 	}
 }
 
-func TestAnonymousHasNoFile(t *testing.T) {
+func TestAnonymous_RejectsFileOperations(t *testing.T) {
 	r := newAnonymous(t, 2*pageSize)
 	copy(r.Bytes()[100:], "bytes")
 	_, writeErr := r.WriteAt([]byte("x"), 0)
@@ -223,12 +223,11 @@ func TestAnonymousHasNoFile(t *testing.T) {
 	}
 }
 
-// B-95 (m3db/m3#960): many mapped files hit the limit of mappings, and the start failed
-// with nothing but 'out of memory'. Here the address space is what ends; the errno is
-// the same.
-func TestB95_OutOfMappingsNamesTheLimits(t *testing.T) {
+// In m3db/m3#960, startup hit the limit on mappings and reported only "out of memory". This test
+// exhausts the address space instead, which gives the same errno.
+func TestMap_ExplainsENOMEM(t *testing.T) {
 	if math.MaxInt == math.MaxInt32 {
-		t.Skip("needs a length beyond the address space, which an int of 32 bits cannot have")
+		t.Skip("needs a length larger than the address space, which a 32-bit int cannot hold")
 	}
 	_, err := Anonymous(math.MaxInt64 / 2)
 	if !errors.Is(err, unix.ENOMEM) || !strings.Contains(err.Error(), "vm.max_map_count") {

@@ -10,7 +10,7 @@ import (
 
 func fdatasync(fd int) error { return unix.Fsync(fd) }
 
-// adviceNumbers are the values of madvise(2).
+// adviceNumbers maps each Advice to its madvise(2) constant.
 var adviceNumbers = map[Advice]int{
 	Normal: unix.MADV_NORMAL, Sequential: unix.MADV_SEQUENTIAL, Random: unix.MADV_RANDOM,
 	WillNeed: unix.MADV_WILLNEED, DontNeed: unix.MADV_DONTNEED,

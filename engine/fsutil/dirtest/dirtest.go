@@ -1,4 +1,5 @@
-// Package dirtest lets a test show that an operation left a directory unchanged.
+// Package dirtest provides test helpers that unpack a directory from an archive and check that an
+// operation left a directory unchanged.
 package dirtest
 
 import (
@@ -46,7 +47,8 @@ func Unchanged(t testing.TB, dir string, f func()) {
 	}
 }
 
-// describe adds name and everything under it to sums. parents stops a cycle of links.
+// describe adds name and everything under it to sums. parents lists the enclosing directories, to
+// detect cycles of symbolic links.
 func describe(sums map[string]string, dir, name string, parents []fs.FileInfo) error {
 	path := filepath.Join(dir, name)
 	if target, err := os.Readlink(path); err == nil {

@@ -10,59 +10,60 @@ import (
 	"time"
 )
 
-// A level is the queue of one delay level, with what of it is delivered.
+// A level tracks which messages in the queue of one delay level have been delivered.
 type level struct {
 	store  Store
-	number int // from 1
+	number int // starts at 1
 
 	mu   sync.Mutex
-	runs []run // guarded by mu; in the order of the queue, never none. Written by Step only
-	// delivered are the log offsets of messages that were delivered behind the saved queue
-	// offset, as far as they are not found below the queue offset searched. Of Step only.
+	runs []run // in queue order, never empty; guarded by mu and written only by Step
+	// delivered lists the log offsets of messages past the saved queue offset that were delivered
+	// before the store was opened. skipDelivered has matched them against the queue up to the queue
+	// offset searched. Only Step uses these fields.
 	delivered []int64
 	searched  int64
 }
 
-// A run is a part of a queue that is not delivered and whose messages are due in the order
-// of the queue. The last run of a level ends where the queue does.
+// A run is a range of undelivered messages in a delay level's queue whose delivery times are in
+// ascending order. The last run of a level extends to the end of the queue.
 type run struct {
 	at, end int64 // queue offsets [at, end)
-	// Below the queue offset ordered the messages were seen to be due in order, the last of
-	// them at dueMs; see split.
+	// ordered is the queue offset up to which split has verified that delivery times ascend, and
+	// dueMs is the delivery time of the last message verified.
 	ordered, dueMs int64
-	// The message at the queue offset read was put at storedMs; see fromTheFuture.
+	// storedMs caches the store time of the message at queue offset read, for storedInFuture.
 	read, storedMs int64
 }
 
 func newRun(at, end int64) run { return run{at: at, end: end, ordered: at, read: -1} }
 
-// openEnd is the end of the last run.
+// openEnd is the end offset of a level's last run, which grows with the queue.
 const openEnd = math.MaxInt64
 
-// newLevel returns a level of which these messages are delivered: all below the queue
-// offset saved, and behind it those whose records lie at the given log offsets.
+// newLevel returns the state of a delay level. All messages before the queue offset saved have been
+// delivered, and so have the later ones whose log offsets are listed in delivered.
 func newLevel(store Store, number int, saved int64, delivered []int64) *level {
 	first, next := store.Bounds(number)
 	at := min(max(saved, first), store.End(number))
 	l := &level{store: store, number: number, runs: []run{newRun(at, openEnd)}, delivered: delivered, searched: at}
-	l.leaveOut(first, next)
+	l.skipDelivered(first, next)
 	return l
 }
 
-// leaveOut passes over what was delivered behind the saved offset, of the messages at the
-// queue offsets [first, next). It returns up to where that is known: a queue that recovery
-// could not complete, or that has lost units, gets them later.
-func (l *level) leaveOut(first, next int64) (known int64) {
+// skipDelivered removes the messages listed in l.delivered from the runs, looking at the queue
+// offsets [first, next). It returns the queue offset up to which it could check. That is less than
+// next if the queue is missing entries that recovery or a rebuild has yet to restore.
+func (l *level) skipDelivered(first, next int64) (known int64) {
 	for l.searched = max(l.searched, first); l.searched < next && len(l.delivered) > 0; l.searched++ {
 		at := l.searched
-		u, ok := l.store.Entry(l.number, at)
+		e, ok := l.store.Entry(l.number, at)
 		if !ok {
 			return at
 		}
-		for len(l.delivered) > 0 && l.delivered[0] < u.PhysicalOffset { // in front of the saved offset
+		for len(l.delivered) > 0 && l.delivered[0] < e.PhysicalOffset { // before the saved offset
 			l.delivered = l.delivered[1:]
 		}
-		if len(l.delivered) == 0 || l.delivered[0] != u.PhysicalOffset {
+		if len(l.delivered) == 0 || l.delivered[0] != e.PhysicalOffset {
 			continue
 		}
 		last := &l.runs[len(l.runs)-1]
@@ -76,11 +77,12 @@ func (l *level) leaveOut(first, next int64) (known int64) {
 	return next
 }
 
-// offset is that of the first message not delivered.
+// offset returns the queue offset of the level's first undelivered message.
 func (l *level) offset() int64 { return l.runs[0].at }
 
-// overtaken reports whether a message was delivered before one ahead of it in the queue.
-func (l *level) overtaken() bool {
+// outOfOrder reports whether a message has been delivered while an earlier one in the same queue is
+// still waiting.
+func (l *level) outOfOrder() bool {
 	for i, r := range l.runs[1:] {
 		if l.runs[i].end != r.at {
 			return true
@@ -89,16 +91,16 @@ func (l *level) overtaken() bool {
 	return false
 }
 
-// deliver delivers what is due, and returns how many messages that were. A message that
-// cannot be delivered holds up its run.
+// deliver delivers the level's due messages and returns their number. A failed delivery blocks the
+// later messages of the same run.
 func (l *level) deliver(nowMs int64) (worked int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
-	next = l.leaveOut(first, next)
+	next = l.skipDelivered(first, next)
 	for i := 0; i < len(l.runs); i++ {
 		r := &l.runs[i]
-		r.at = min(max(r.at, first), r.end) // retention may have deleted messages that waited
+		r.at = min(max(r.at, first), r.end) // retention may have deleted waiting messages
 		l.split(i, next)
 		n, failed := l.deliverRun(&l.runs[i], min(l.runs[i].end, next), nowMs, stepDeliveries-worked)
 		worked += n
@@ -108,40 +110,39 @@ func (l *level) deliver(nowMs int64) (worked int, err error) {
 	return worked, err
 }
 
-// splitEntries bounds how many units split looks at.
+// splitEntries is the maximum number of queue entries that one call to split examines.
 const splitEntries = 1 << 16
 
-// split ends run i in front of the first message that is due before the one ahead of it; the
-// rest becomes a run of its own. Each message is looked at once.
+// split divides run i at the first message whose delivery time is earlier than that of its
+// predecessor. That message starts a new run. Each message is examined only once.
 func (l *level) split(i int, next int64) {
 	r := &l.runs[i]
 	if r.ordered < r.at {
 		r.ordered, r.dueMs = r.at, 0
 	}
 	for end := min(r.end, next, r.ordered+splitEntries); r.ordered < end; r.ordered++ {
-		u, ok := l.store.Entry(l.number, r.ordered)
+		e, ok := l.store.Entry(l.number, r.ordered)
 		if !ok {
 			return
 		}
-		if u.DeliverAtMs < r.dueMs {
-			behind := newRun(r.ordered, r.end)
+		if e.DeliverAtMs < r.dueMs {
+			rest := newRun(r.ordered, r.end)
 			r.end = r.ordered
-			l.runs = slices.Insert(l.runs, i+1, behind)
+			l.runs = slices.Insert(l.runs, i+1, rest)
 			return
 		}
-		r.dueMs = u.DeliverAtMs
+		r.dueMs = e.DeliverAtMs
 	}
 }
 
-// deliverRun delivers the messages of a run that are due and lie in front of the queue offset
-// end. most is the largest number of them.
-func (l *level) deliverRun(r *run, end, nowMs int64, most int) (worked int, err error) {
-	for ; worked < most && r.at < end; worked++ {
-		u, ok := l.store.Entry(l.number, r.at)
-		if !ok || u.DeliverAtMs > nowMs && !l.fromTheFuture(r, u, nowMs) {
-			return worked, nil // not due, or just being removed
+// deliverRun delivers up to limit due messages of a run, stopping at the queue offset end.
+func (l *level) deliverRun(r *run, end, nowMs int64, limit int) (worked int, err error) {
+	for ; worked < limit && r.at < end; worked++ {
+		e, ok := l.store.Entry(l.number, r.at)
+		if !ok || e.DeliverAtMs > nowMs && !l.storedInFuture(r, e, nowMs) {
+			return worked, nil // not due yet, or being deleted
 		}
-		if err := l.store.Deliver(l.number, r.at, u); err != nil {
+		if err := l.store.Deliver(l.number, r.at, e); err != nil {
 			return worked, fmt.Errorf("queue offset %d: %w", r.at, err)
 		}
 		r.at++
@@ -149,21 +150,21 @@ func (l *level) deliverRun(r *run, end, nowMs int64, most int) (worked int, err 
 	return worked, nil
 }
 
-// setBack is how far the clock must have been set back for messages to be delivered at
-// once. After a smaller step they wait longer, by the step.
+// setBack is the smallest backward clock step that causes waiting messages to be delivered
+// immediately. A smaller step just delays them by its size.
 const setBack = time.Minute
 
-// fromTheFuture reports whether the first message of a run was put before the clock was set
-// back. It is delivered at once, since by its time it would wait for longer than the delay
-// of its level.
-func (l *level) fromTheFuture(r *run, u Entry, nowMs int64) bool {
+// storedInFuture reports whether the first message of a run has a store time in the future, which
+// means that the clock was set back. Such a message is delivered immediately, because waiting for
+// its delivery time would exceed the delay of its level.
+func (l *level) storedInFuture(r *run, e Entry, nowMs int64) bool {
 	if r.read != r.at {
-		r.read, r.storedMs = r.at, l.store.StoredMs(u)
+		r.read, r.storedMs = r.at, l.store.StoredMs(e)
 	}
 	return r.storedMs > nowMs+setBack.Milliseconds()
 }
 
-// waiting returns what waits in a part of the log, [from, to).
+// waiting summarizes the level's undelivered messages whose log offsets are in [from, to).
 func (l *level) waiting(from, to int64) Waiting {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -176,24 +177,24 @@ func (l *level) waiting(from, to int64) Waiting {
 		if n <= 0 {
 			continue
 		}
-		u, _ := l.store.Entry(l.number, at)
+		e, _ := l.store.Entry(l.number, at)
 		if w.Messages == 0 {
-			w.First = u
+			w.First = e
 		}
 		w.Messages += n
-		w.DueMs = min(w.DueMs, u.DeliverAtMs)
+		w.DueMs = min(w.DueMs, e.DeliverAtMs)
 	}
 	return w
 }
 
-// search returns the first of the queue offsets [at, end) whose message lies at a log
-// offset or behind it; end if there is none. A place whose message is lost counts as the one
+// search returns the first queue offset in [at, end) whose message is at or after the log offset
+// physical, or end if there is none. An entry whose message was lost is treated like the entry
 // before it.
 func (l *level) search(at, end, physical int64) int64 {
 	return at + int64(sort.Search(int(max(end-at, 0)), func(i int) bool {
 		for ; i >= 0; i-- {
-			if u, ok := l.store.Entry(l.number, at+int64(i)); ok && u.PhysicalOffset >= 0 {
-				return u.PhysicalOffset >= physical
+			if e, ok := l.store.Entry(l.number, at+int64(i)); ok && e.PhysicalOffset >= 0 {
+				return e.PhysicalOffset >= physical
 			}
 		}
 		return false

@@ -1,21 +1,19 @@
-// Package schedule delivers delayed messages. A message with a delay level waits
-// in the queue level-1 of the topic SCHEDULE_TOPIC_XXXX, whose units carry the
-// time of delivery in place of a tags code; when it is due it is put again,
-// under its real topic and queue.
+// Package schedule delivers delayed messages. A message with delay level n waits in queue n-1 of
+// the topic SCHEDULE_TOPIC_XXXX, whose queue entries hold the delivery time in place of the tags
+// code. When the message is due, it is put again under its real topic and queue.
 //
-//	Put with DELAY ─► SCHEDULE_TOPIC_XXXX/level-1 ─► unit (deliver time) ─► due ─► Put under REAL_TOPIC
-//	                                                   └── offset of the next unit, saved ──┘
+//	Put with DELAY ─► SCHEDULE_TOPIC_XXXX ─► delivery time reached ─► Put under REAL_TOPIC
 //
-// Within a level messages are due in the order in which they were put, so only
-// the first undelivered unit of each level is looked at. Where a level has become
-// shorter, or the clock was set back, a message is due before the one ahead of it: there
-// the queue is split into runs, and the first unit of each is looked at.
+// Within a level, messages normally become due in queue order, so only the first undelivered entry
+// needs to be checked. That order breaks if the level's delay is reduced or the clock is set back.
+// The queue is then split into runs of ascending delivery times, and the first entry of each run is
+// checked.
 //
-// # Once
+// # Exactly-once delivery
 //
-// The offsets are saved every few seconds and when the store closes. After a
-// crash the saved ones are behind what was delivered; the store then looks for what
-// the log holds, and the service leaves that out: nothing is delivered twice.
+// The delivery offset of each level is saved every few seconds and when the store closes. After a
+// crash, the saved offsets may be out of date. The store then searches the commit log for later
+// deliveries and the service skips those messages, so none is delivered twice.
 package schedule
 
 import (
@@ -26,75 +24,75 @@ import (
 	"time"
 )
 
-// A Entry is the place of one delayed message.
+// An Entry holds the commit log offset and the delivery time of a delayed message.
 type Entry struct {
 	PhysicalOffset int64
 	DeliverAtMs    int64
 }
 
-// Store is what delivery needs of the store. Levels count from 1.
+// Store is the part of the message store that the delivery service uses. Delay levels start at 1.
 type Store interface {
-	// Bounds are the first and the next queue offset of a level; equal when it
-	// holds nothing.
+	// Bounds returns the first and the next queue offset of a level. They are equal if the queue is
+	// empty.
 	Bounds(level int) (first, next int64)
-	// End is the queue offset behind all messages of a level, also those that the queue
-	// does not have yet.
+	// End returns the queue offset after the last message of a level, including messages that have
+	// not been dispatched to the queue yet.
 	End(level int) int64
-	// Entry reads one unit; ok is false if it has been removed.
-	Entry(level int, offset int64) (u Entry, ok bool)
-	// StoredMs is when the message of a unit was put; 0 if that cannot be read.
-	StoredMs(u Entry) int64
-	// Deliver puts the message of a unit under its real topic and queue. It does not
-	// wait for the disk.
-	Deliver(level int, offset int64, u Entry) error
-	// Sync returns when all that was delivered is as durable as a put.
+	// Entry reads one queue entry. ok is false if the entry has been deleted.
+	Entry(level int, offset int64) (e Entry, ok bool)
+	// StoredMs returns the store time of an entry's message, or 0 if the message cannot be read.
+	StoredMs(e Entry) int64
+	// Deliver puts an entry's message under its real topic and queue, without waiting for a flush.
+	Deliver(level int, offset int64, e Entry) error
+	// Sync waits until all delivered messages are as durable as an acknowledged put.
 	Sync() error
-	// Save makes the progress durable.
+	// Save durably stores the delivery offset of each level.
 	Save(offsets map[int]int64, nowMs int64) error
-	// LogEnd is the log offset behind everything that Deliver has put.
+	// LogEnd returns a commit log offset that is past all messages delivered so far.
 	LogEnd() int64
 }
 
-// saveInterval is how often the progress is saved while it moves.
+// saveInterval is how often the delivery offsets are saved if they have changed.
 const saveInterval = 10 * time.Second
 
-// stepDeliveries bounds the messages of one level that one Step delivers. They share a
-// sync.
+// stepDeliveries is the maximum number of messages per level that one Step delivers. All deliveries
+// of a Step share one sync.
 const stepDeliveries = 256
 
-// A Service delivers what is due. It is a service of the store. Step and Finish must
-// not be called concurrently.
+// A Service is the background service that delivers delayed messages when they are due. Step and
+// Finish must not be called concurrently.
 type Service struct {
 	store   Store
 	levels  []*level
-	offsets map[int]int64 // of the first message not delivered, by level
-	saved   map[int]int64 // as last saved
+	offsets map[int]int64 // queue offset of each level's first undelivered message
+	saved   map[int]int64 // offsets as last saved
 	savedAt time.Time
 
 	covered atomic.Pointer[Covered]
 }
 
-// Covered is the part of the log whose deliveries are in the saved progress: those
-// below LogOffset. Sum is the sum of the saved offsets of all levels, by which recovery
-// recognises a progress file that is older.
+// Covered records that the saved delivery offsets account for all deliveries before LogOffset in
+// the commit log. Sum is the sum of the saved offsets of all levels; recovery uses it to detect an
+// outdated progress file.
 type Covered struct{ LogOffset, Sum int64 }
 
-// New returns a service that delivers the messages of the given levels from the saved
-// offsets on, brought within the bounds of the queues. delivered has, by level, the log
-// offsets of messages behind the saved offset that were delivered all the same, ascending.
+// New returns a service that delivers the messages of the given levels, starting at the saved queue
+// offsets, which are clamped to the bounds of each queue. delivered lists for each level, in
+// ascending order, the log offsets of messages past the saved offset that were already delivered.
 func New(store Store, levels []int, saved map[int]int64, delivered map[int][]int64) *Service {
 	s := &Service{store: store, offsets: make(map[int]int64), saved: maps.Clone(saved)}
 	maps.Copy(s.offsets, saved)
 	for _, number := range levels {
 		l := newLevel(store, number, saved[number], delivered[number])
 		s.levels = append(s.levels, l)
-		s.note(l)
+		s.updateOffset(l)
 	}
 	return s
 }
 
-// note takes over how far a level is. One that nothing ever waited in has no offset.
-func (s *Service) note(l *level) {
+// updateOffset copies a level's delivery offset to s.offsets. It adds no entry for a level that has
+// never had a message.
+func (s *Service) updateOffset(l *level) {
 	if at := l.offset(); at != s.offsets[l.number] {
 		s.offsets[l.number] = at
 	}
@@ -103,9 +101,8 @@ func (s *Service) note(l *level) {
 // Name implements service.Service.
 func (s *Service) Name() string { return "schedule" }
 
-// Step delivers what is due at now and returns how many messages that were. An
-// error leaves the message where it is, for the next Step, and those behind it; other
-// levels go on.
+// Step delivers the messages that are due at now and returns their number. If a delivery fails,
+// that message and those after it wait for the next Step; other levels are not affected.
 func (s *Service) Step(now time.Time) (worked int, err error) {
 	defer s.cover()
 	for _, l := range s.levels {
@@ -114,7 +111,7 @@ func (s *Service) Step(now time.Time) (worked int, err error) {
 			err = errors.Join(err, fmt.Errorf("deliver delayed messages of level %d: %w", l.number, failed))
 		}
 		worked += n
-		s.note(l)
+		s.updateOffset(l)
 	}
 	if worked > 0 {
 		err = errors.Join(err, s.store.Sync())
@@ -126,26 +123,26 @@ func (s *Service) Step(now time.Time) (worked int, err error) {
 	return worked, err
 }
 
-// Finish saves the progress of a service that has stopped.
+// Finish saves the delivery offsets. Call it after the last Step.
 func (s *Service) Finish() error {
 	defer s.cover()
 	return s.save(time.Now().UnixMilli())
 }
 
-// Covered returns how far the saved progress covers the log, as of the last Step; nil
-// if that is not known. Safe for concurrent use.
+// Covered returns the part of the commit log that the saved delivery offsets account for, as of the
+// last Step, or nil if that is unknown. It is safe for concurrent use.
 func (s *Service) Covered() *Covered { return s.covered.Load() }
 
-// Waiting are the messages of one level that are not delivered.
+// Waiting summarizes the undelivered messages of one delay level.
 type Waiting struct {
 	Level    int
 	Messages int64
-	First    Entry // in the log
-	DueMs    int64 // when the first of them is due
+	First    Entry // the message with the lowest log offset
+	DueMs    int64 // earliest delivery time
 }
 
-// Waiting returns what waits in a part of the log, [from, to), for each level that has
-// any. Safe for concurrent use.
+// Waiting summarizes the undelivered messages whose log offsets are in [from, to), with one element
+// for each level that has any. It is safe for concurrent use.
 func (s *Service) Waiting(from, to int64) (all []Waiting) {
 	for _, l := range s.levels {
 		if w := l.waiting(from, to); w.Messages > 0 {
@@ -155,14 +152,14 @@ func (s *Service) Waiting(from, to int64) (all []Waiting) {
 	return all
 }
 
-// cover notes that the saved progress covers the whole log, if nothing was delivered
-// that it lacks. Nobody delivers meanwhile.
+// cover advances Covered to the end of the commit log if the saved offsets account for every
+// delivery so far. It must not run concurrently with a delivery.
 func (s *Service) cover() {
 	if !maps.Equal(s.offsets, s.saved) {
 		return
 	}
 	for _, l := range s.levels {
-		if l.overtaken() { // only the log has what was delivered behind the saved offset
+		if l.outOfOrder() { // deliveries past the saved offset are recorded only in the log
 			return
 		}
 	}
@@ -173,7 +170,7 @@ func (s *Service) cover() {
 	s.covered.Store(&c)
 }
 
-// save makes the progress durable if it has moved.
+// save durably stores the delivery offsets if they have changed.
 func (s *Service) save(nowMs int64) error {
 	if maps.Equal(s.offsets, s.saved) {
 		return nil

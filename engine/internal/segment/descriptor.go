@@ -33,7 +33,7 @@ func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 		return err
 	}
 	if f.Opened() {
-		f.region.Borrow(file)
+		f.region.SetFile(file)
 	}
 	return errors.Join(do(file), file.Close())
 }
@@ -57,7 +57,7 @@ func (f *File) unshelve() error {
 	if err != nil {
 		return err
 	}
-	f.region.Borrow(file)
+	f.region.SetFile(file)
 	f.file.Store(file)
 	return nil
 }

@@ -143,7 +143,7 @@ func (f *File) perform(due action, recycled string) (freed int64, err error) {
 			if left.file, err = openFile(recycled, os.O_RDWR); err != nil {
 				return 0, errors.Join(err, f.region.Unmap(), f.end.reaper.opt.Recycler.remove(recycled))
 			}
-			f.region.Borrow(left.file)
+			f.region.SetFile(left.file)
 		}
 		o.Optional.Record("keep a file to be recycled", o.Recycler.add(left), "it is removed")
 	case forget:

@@ -274,7 +274,7 @@ func (f *File) Backed(n int64) error {
 	pos := f.wrote.Load()
 	for at := pos; at < min(pos+n, f.size); at = (at/pageBytes + 1) * pageBytes {
 		if _, err := f.region.WriteAt([]byte{0}, at); err != nil {
-			return fmt.Errorf("write at %d of %s: %w", at, f.path, fsutil.NameFree(f.path, err))
+			return fmt.Errorf("write at %d of %s: %w", at, f.path, fsutil.WithFreeSpace(f.path, err))
 		}
 	}
 	return nil

@@ -229,7 +229,7 @@ func (r *Recycler) take(path string) (taken recycledFile, ok bool, err error) {
 	if err != nil {
 		return recycledFile{}, false, errors.Join(fmt.Errorf("recycle %s: %w", taken.path, err), taken.discard(r.disk))
 	}
-	taken.region.Renamed(path)
+	taken.region.SetName(path)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.used++

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// clocked keeps the time that its first step was given.
+// clocked is a service that records the time passed to its first Step.
 type clocked struct{ first chan time.Time }
 
 func (c *clocked) Name() string { return "clocked" }
@@ -19,10 +19,9 @@ func (c *clocked) Step(now time.Time) (int, error) {
 	return 0, nil
 }
 
-// B-47 (apache/rocketmq#6448): a correction of the wall clock was taken for time that
-// passed. Steps are given times with a monotonic part, which differences of times go
-// by.
-func TestB47_StepsAreGivenMonotonicTime(t *testing.T) {
+// In apache/rocketmq#6448, a wall clock correction was mistaken for elapsed time. The times passed
+// to Step must include a monotonic clock reading.
+func TestLoop_PassesMonotonicTime(t *testing.T) {
 	c := &clocked{first: make(chan time.Time, 1)}
 	l := start(c, Options{Interval: time.Hour})
 	defer l.Stop()

@@ -1,6 +1,6 @@
-// Package service gives every background job of the store the same shape: a
-// named Step that does a bounded piece of work, and a Loop that owns the
-// goroutine, the wait between steps, the wake-up and the shutdown.
+// Package service runs the background jobs of the store. A job implements [Service], whose Step
+// method does a bounded amount of work. A [Loop] provides the goroutine, the waiting between steps,
+// wake-ups and shutdown.
 //
 //	            ┌────────────── Wake ──────────────┐
 //	            ▼                                  │
@@ -8,9 +8,8 @@
 //	            │                                         └─ worked = 0 ─► nap, Step, … ─► wait
 //	          Stop ─► Step until worked = 0 (drain) ─► goroutine ends
 //
-// Tests call Step themselves with a time of their choice; a Loop is only the
-// thin shell around it. Services know nothing of each other: they meet in
-// watermarks and wakers.
+// Tests call Step directly with a time of their choice. Services do not refer to each other; they
+// communicate through shared offsets and a [Waker].
 package service
 
 import (
@@ -24,60 +23,63 @@ import (
 
 // A Service is one background job.
 type Service interface {
-	// Name labels the goroutine in profiles (svc=name) and errors.
+	// Name identifies the service in errors and in profiles, as the pprof label svc.
 	Name() string
-	// Step does one bounded piece of work as of now and reports how much it
-	// did, in units of its own; zero means that there was nothing to do. Step
-	// is never called concurrently with itself.
+	// Step does a bounded amount of work, taking now as the current time. It returns the amount
+	// done, in a unit that the service chooses, or zero if there was nothing to do. Calls to Step
+	// never overlap.
 	Step(now time.Time) (worked int, err error)
 }
 
-// Options are when and how a Loop calls Step.
+// Options control when and how a Loop calls Step.
 type Options struct {
 	// Interval is the longest wait between two steps.
 	Interval time.Duration
-	// Timed makes wake-ups not shorten the wait: Step runs once per Interval.
+	// Timed makes the loop ignore wake-ups and call Step once per Interval.
 	Timed bool
-	// Nap, if positive, is for a service that follows others who do not wake it. After
-	// a Step that worked and one that did not, the loop waits only this long, then twice
-	// as long, until the wait reaches Interval. So the service follows closely while
-	// there is something to follow, and its wake-ups cost next to nothing when there is
-	// not. Below a millisecond a nap holds the thread: a timer of the runtime would fire
-	// up to a millisecond late.
+	// Nap, if positive, makes the loop poll for work, for a service whose producers do not wake it.
+	// When the service runs out of work, the loop sleeps for Nap, and doubles the sleep after each
+	// idle Step until it reaches Interval. This keeps latency low under load and costs almost
+	// nothing when idle. The sleep blocks the OS thread, because a runtime timer can fire up to a
+	// millisecond late.
 	Nap time.Duration
-	// Waker wakes the loop. It is for a service that has to be constructed with what
-	// wakes it. Nil: the loop has one of its own.
+	// Waker wakes the loop. Set it if the Waker must exist before the Loop does. If it is nil, the
+	// loop creates its own.
 	Waker *Waker
-	// Nice, if positive, runs the service on a thread of its own with so much
-	// less priority (see nice(2)), for work that must not take a processor from
-	// those who wait for it. Where threads have no priority nothing happens.
+	// Nice, if positive, runs the service on a dedicated thread with this nice value, so that it
+	// does not take CPU time from latency-sensitive work. It has no effect on platforms without
+	// thread priorities.
 	Nice int
-	// Before, if not nil, is called before each Step, and may yield to other goroutines. Within
-	// a Step that would cost two switches of threads, since OnStep locks it to one.
+	// Before, if not nil, is called before each Step and may yield to other goroutines. Yielding
+	// inside Step would cost two thread switches, because the goroutine is locked to its thread
+	// there when OnStep is set.
 	Before func()
-	// OnError gets the error that a Step returned. The loop then pauses, even if it is
-	// woken, so that a lasting fault is not tried at full speed. With a nil OnError the
-	// first error panics: a service that can fail must set it.
+	// OnError receives each error that Step returns. The loop then pauses and ignores wake-ups, so
+	// that a persistent failure is not retried at full speed. If OnError is nil, an error causes a
+	// panic.
 	OnError func(name string, err error)
-	// OnStep, if not nil, is called after each Step, by the goroutine of the loop. It
-	// must not block. The thread's CPU time is read twice for it, 0.3 µs each.
+	// OnStep, if not nil, is called on the loop's goroutine after each Step and must not block.
+	// Setting it adds two reads of the thread's CPU time to each Step, at about 0.3 µs each.
 	OnStep func(StepReport)
 }
 
-// A StepReport is what one Step took.
+// A StepReport describes the duration and result of one call to Step.
 type StepReport struct {
 	Service string
 	Start   time.Time
 	Took    time.Duration
-	CPU     time.Duration // of the thread; 0 where the system does not count it
+	CPU     time.Duration // CPU time of the thread; 0 if the platform does not report it
 	Worked  int
-	// Overtaken is by how much others overtook a Follower since its last Step.
+	// Overtaken is how much Overtaken() of the service has grown since the previous Step. It is 0
+	// for a service without that method.
 	Overtaken int64
 }
 
-// A Follower is a Service that is to keep ahead of others.
-type Follower interface {
-	// Overtaken is by how much others overtook it so far, in units of its own.
+// An overtakable is a Service that must stay ahead of a writer, such as the service that prefaults
+// commit log pages.
+type overtakable interface {
+	// Overtaken returns the total amount of work that the writer reached before the service did, in
+	// a unit that the service chooses.
 	Overtaken() int64
 }
 
@@ -87,15 +89,15 @@ type Loop struct {
 	opt   Options
 	waker *Waker
 
-	overtaken int64 // of a Follower after its last Step; belongs to the loop's goroutine
+	overtaken int64 // svc.Overtaken() after the last Step; used only by the loop's goroutine
 
 	stopOnce sync.Once
 	stop     chan struct{}
 	done     chan struct{}
 }
 
-// New returns a loop that runs svc once it is started. It may be woken before: the
-// first Step then follows Start at once.
+// New returns a Loop for svc. If Wake is called before Start, the first Step runs as soon as the
+// loop starts.
 func New(svc Service, opt Options) *Loop {
 	l := &Loop{svc: svc, opt: opt, waker: opt.Waker, stop: make(chan struct{}), done: make(chan struct{})}
 	if l.waker == nil {
@@ -104,19 +106,19 @@ func New(svc Service, opt Options) *Loop {
 	return l
 }
 
-// Name is the name of the service.
+// Name returns the name of the service.
 func (l *Loop) Name() string { return l.svc.Name() }
 
-// Start begins to run the service and returns at once. It is called once.
+// Start runs the service on a new goroutine. It must be called only once.
 func (l *Loop) Start() {
 	go pprof.Do(context.Background(), pprof.Labels("svc", l.svc.Name()), func(context.Context) { l.run() })
 }
 
-// Wake asks for a Step soon. Safe for concurrent use; never blocks.
+// Wake asks the loop to call Step soon. It never blocks and is safe for concurrent use.
 func (l *Loop) Wake() { l.waker.Wake() }
 
-// Stop drains the service of a loop that was started, waits for its goroutine to end
-// and returns. Further calls only wait.
+// Stop calls Step until the service has no more work, and waits for the loop's goroutine to exit.
+// The loop must have been started. Stop may be called more than once.
 func (l *Loop) Stop() {
 	l.stopOnce.Do(func() { close(l.stop) })
 	<-l.done
@@ -125,8 +127,8 @@ func (l *Loop) Stop() {
 func (l *Loop) run() {
 	defer close(l.done)
 	if l.opt.Nice > 0 {
-		// The thread ends with the goroutine, so its priority is never given
-		// to another one.
+		// The thread is never unlocked and exits with this goroutine, so no other goroutine
+		// inherits its lower priority.
 		runtime.LockOSThread()
 		lowerPriority(l.opt.Nice)
 	}
@@ -151,8 +153,8 @@ func (l *Loop) run() {
 	}
 }
 
-// work runs the service until there is nothing to do, naps included, and returns what
-// the last Step did.
+// work calls Step until the service is idle, polling if Nap is set, and returns the result of the
+// last step.
 func (l *Loop) work() (worked int) {
 	worked = l.step()
 	if l.opt.Timed {
@@ -172,7 +174,7 @@ func (l *Loop) work() (worked int) {
 	return worked
 }
 
-// errorPause is how long a loop leaves a service alone after an error.
+// errorPause is how long a loop waits before it retries a failed Step.
 const errorPause = 50 * time.Millisecond
 
 func (l *Loop) pause() {
@@ -191,10 +193,10 @@ func (l *Loop) stopping() bool {
 	}
 }
 
-// failed is what step returns in place of the work done, after an error.
+// failed is the result of step when the service returned an error.
 const failed = -1
 
-// step runs one Step and returns the work done.
+// step calls Step once and returns the amount of work done, or failed.
 func (l *Loop) step() int {
 	if l.opt.Before != nil {
 		l.opt.Before()
@@ -202,7 +204,7 @@ func (l *Loop) step() int {
 	worked, err := l.report(time.Now())
 	if err != nil {
 		if l.opt.OnError == nil {
-			panic("service " + l.svc.Name() + " failed without an OnError: " + err.Error())
+			panic("service " + l.svc.Name() + " failed and has no OnError handler: " + err.Error())
 		}
 		l.opt.OnError(l.svc.Name(), err)
 		return failed
@@ -210,16 +212,16 @@ func (l *Loop) step() int {
 	return worked
 }
 
-// report runs one Step and reports it to OnStep.
+// report calls Step once and passes its duration and result to OnStep, if that is set.
 func (l *Loop) report(now time.Time) (int, error) {
 	if l.opt.OnStep == nil {
 		return l.svc.Step(now)
 	}
-	runtime.LockOSThread() // the system counts CPU time by thread
+	runtime.LockOSThread() // CPU time is measured per thread
 	defer runtime.UnlockOSThread()
 	cpu, before := threadCPU(), l.overtaken
 	worked, err := l.svc.Step(now)
-	if f, ok := l.svc.(Follower); ok {
+	if f, ok := l.svc.(overtakable); ok {
 		l.overtaken = f.Overtaken()
 	}
 	l.opt.OnStep(StepReport{
@@ -229,8 +231,8 @@ func (l *Loop) report(now time.Time) (int, error) {
 	return worked, err
 }
 
-// WarnOnce returns an OnError that logs a warning whenever a service fails in
-// another way than the last time, so that a lasting fault is one line.
+// WarnOnce returns an OnError handler that logs a warning only if the error differs from the
+// service's previous error, so that a persistent failure is logged once.
 func WarnOnce(logger *slog.Logger) func(name string, err error) {
 	var mu sync.Mutex
 	last := make(map[string]string)
@@ -239,7 +241,7 @@ func WarnOnce(logger *slog.Logger) func(name string, err error) {
 		defer mu.Unlock()
 		if text := err.Error(); last[name] != text {
 			last[name] = text
-			logger.Warn("background service failed; it goes on", "service", name, "err", err)
+			logger.Warn("background service failed and will retry", "service", name, "err", err)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// job hands out a fixed amount of work, one unit a step.
+// job is a service with a fixed number of work items. It completes one per step.
 type job struct {
 	left  atomic.Int64
 	steps atomic.Int64
@@ -40,20 +40,20 @@ func (j *job) Step(time.Time) (int, error) {
 	return 1, nil
 }
 
-// start returns a loop that runs.
+// start creates and starts a loop.
 func start(svc Service, opt Options) *Loop {
 	l := New(svc, opt)
 	l.Start()
 	return l
 }
 
-func TestWakeRunsAllWorkWithoutWaitingForTheInterval(t *testing.T) {
+func TestWake_RunsAllWorkImmediately(t *testing.T) {
 	j := &job{ran: make(chan struct{}, 64)}
 	l := start(j, Options{Interval: time.Hour})
 	defer l.Stop()
 	j.left.Store(5)
 	l.Wake()
-	for range 6 { // five units and the step that finds nothing
+	for range 6 { // five steps that work and one that is idle
 		<-j.ran
 	}
 	if got := j.left.Load(); got != 0 {
@@ -61,7 +61,7 @@ func TestWakeRunsAllWorkWithoutWaitingForTheInterval(t *testing.T) {
 	}
 }
 
-func TestStopDrainsWhatIsLeft(t *testing.T) {
+func TestStop_DrainsRemainingWork(t *testing.T) {
 	j := &job{ran: make(chan struct{}, 64)}
 	l := start(j, Options{Interval: time.Hour})
 	j.left.Store(7)
@@ -72,19 +72,19 @@ func TestStopDrainsWhatIsLeft(t *testing.T) {
 	l.Stop() // a second Stop only waits
 }
 
-func TestTimedLoopIgnoresWakeUps(t *testing.T) {
+func TestLoop_TimedIgnoresWakeUps(t *testing.T) {
 	j := &job{ran: make(chan struct{}, 64)}
 	l := start(j, Options{Interval: time.Hour, Timed: true})
 	for range 100 {
 		l.Wake()
 	}
 	l.Stop()
-	if got := j.steps.Load(); got != 1 { // the drain alone
+	if got := j.steps.Load(); got != 1 { // only the step made by Stop
 		t.Fatalf("steps: got %d, want 1", got)
 	}
 }
 
-func TestErrorsAreReportedAndTheLoopGoesOn(t *testing.T) {
+func TestLoop_ReportsErrorsAndContinues(t *testing.T) {
 	boom := errors.New("boom")
 	j := &job{ran: make(chan struct{}, 64)}
 	j.fail.Store(&boom)
@@ -110,7 +110,7 @@ func TestErrorsAreReportedAndTheLoopGoesOn(t *testing.T) {
 	}
 }
 
-// follower works in steps 1, 2 and 5.
+// follower is a service that finds work in steps 1, 2 and 5.
 type follower struct{ steps int }
 
 func (f *follower) Name() string { return "follower" }
@@ -124,9 +124,9 @@ func (f *follower) Step(time.Time) (int, error) {
 	return 0, nil
 }
 
-// Goal: after work the loop looks again until a nap would be as long as the interval,
-// and work shortens the naps again.
-func TestNapsFollowWork(t *testing.T) {
+// After finding work, the loop polls with growing naps until they reach the interval. More work
+// resets the nap to its initial length.
+func TestLoop_PollsAfterWork(t *testing.T) {
 	f := &follower{}
 	New(f, Options{Interval: 8 * time.Microsecond, Nap: time.Microsecond}).work()
 	if f.steps != 9 { // 3; 4 and 5 after naps of 1 and 2 µs; 6; 7, 8 and 9 after naps of 1, 2 and 4 µs
@@ -141,7 +141,7 @@ func TestNapsFollowWork(t *testing.T) {
 	}
 }
 
-func TestALoopMayBeWokenBeforeItStarts(t *testing.T) {
+func TestWake_IsRememberedUntilStart(t *testing.T) {
 	j := &job{ran: make(chan struct{}, 64)}
 	w := NewWaker()
 	l := New(j, Options{Interval: time.Hour, Waker: w})
@@ -154,8 +154,7 @@ func TestALoopMayBeWokenBeforeItStarts(t *testing.T) {
 	l.Stop()
 }
 
-// overtaken is a service that keeps a processor busy for 2 ms of its thread, whatever
-// else the machine does, and is overtaken once in each Step.
+// overtaken is a service whose Step uses 2 ms of thread CPU time and increases its Overtaken count.
 type overtaken struct{ by int64 }
 
 func (o *overtaken) Name() string     { return "overtaken" }
@@ -168,7 +167,7 @@ func (o *overtaken) Step(time.Time) (int, error) {
 	return 0, nil
 }
 
-func TestStepsAreReported(t *testing.T) {
+func TestLoop_ReportsSteps(t *testing.T) {
 	reports := make(chan StepReport, 1)
 	l := start(new(overtaken), Options{Interval: time.Hour, OnStep: func(r StepReport) {
 		select {
@@ -182,14 +181,14 @@ func TestStepsAreReported(t *testing.T) {
 	if r.Service != "overtaken" || r.Start.IsZero() || r.Overtaken != 7 || r.Worked != 0 {
 		t.Errorf("report is %+v, want one of a step that was overtaken by 7", r)
 	}
-	// The two clocks are not compared: on a virtual machine the clock of the thread may
-	// run ahead of the wall clock.
+	// CPU time is not compared with elapsed time, because on a virtual machine the thread's clock
+	// can run ahead of the wall clock.
 	if threadCPU() != 0 && r.CPU < 2*time.Millisecond || r.Took <= 0 {
-		t.Errorf("report is %+v, want 2 ms or more of processor time and a duration", r)
+		t.Errorf("report is %+v, want at least 2 ms of CPU time and a positive duration", r)
 	}
 }
 
-func TestBeforePrecedesEachStep(t *testing.T) {
+func TestLoop_CallsBeforeForEachStep(t *testing.T) {
 	j := &job{}
 	j.left.Store(3)
 	var seen []int64

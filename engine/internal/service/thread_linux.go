@@ -5,22 +5,22 @@ import (
 	"time"
 )
 
-// threadCPU is the processor time of the calling thread so far, in whole microseconds.
+// threadCPU returns the CPU time that the calling thread has used, with microsecond resolution.
 func threadCPU() time.Duration {
 	const thread = 1 // RUSAGE_THREAD of linux/resource.h
 	var use syscall.Rusage
-	_ = syscall.Getrusage(thread, &use) // every thread has one
+	_ = syscall.Getrusage(thread, &use) // cannot fail for the calling thread
 	return time.Duration(use.Utime.Nano() + use.Stime.Nano())
 }
 
-// lowerPriority makes the calling thread nicer. It needs no privilege and can
-// only fail for a thread that does not exist.
+// lowerPriority sets the nice value of the calling thread. Lowering a thread's priority needs no
+// privilege, so the error is ignored.
 func lowerPriority(nice int) {
 	_ = syscall.Setpriority(syscall.PRIO_PROCESS, syscall.Gettid(), nice)
 }
 
-// nap blocks the calling thread for d, or less if a signal comes.
+// nap blocks the calling thread for d, or until a signal arrives.
 func nap(d time.Duration) {
 	t := syscall.NsecToTimespec(d.Nanoseconds())
-	_ = syscall.Nanosleep(&t, nil) // the only error is the signal
+	_ = syscall.Nanosleep(&t, nil) // can only fail with EINTR
 }

@@ -4,11 +4,10 @@ package service
 
 import "time"
 
-// lowerPriority does nothing: threads have no priority of their own here.
+// lowerPriority does nothing, because this platform has no per-thread priorities.
 func lowerPriority(int) {}
 
-// threadCPU is 0: the system does not count it by thread.
+// threadCPU returns 0, because this platform does not report CPU time per thread.
 func threadCPU() time.Duration { return 0 }
 
-// nap waits for d.
 func nap(d time.Duration) { time.Sleep(d) }

@@ -1,14 +1,13 @@
 package service
 
-// A Waker carries "there may be work" from any goroutine to one waiting Loop.
-// Signals that arrive while one is pending are merged. The zero value is not
-// usable; call NewWaker.
+// A Waker lets any goroutine notify a waiting Loop that there may be work. Notifications are merged
+// while one is pending. Create a Waker with NewWaker.
 type Waker struct{ ch chan struct{} }
 
-// NewWaker returns a Waker with no pending signal.
+// NewWaker returns a Waker with no pending notification.
 func NewWaker() *Waker { return &Waker{ch: make(chan struct{}, 1)} }
 
-// Wake leaves a signal. It never blocks and is safe for concurrent use.
+// Wake notifies the waiter. It never blocks and is safe for concurrent use.
 func (w *Waker) Wake() {
 	select {
 	case w.ch <- struct{}{}:
@@ -16,5 +15,5 @@ func (w *Waker) Wake() {
 	}
 }
 
-// C is the channel that delivers the signal to the one waiter.
+// C returns the channel on which the single waiter receives notifications.
 func (w *Waker) C() <-chan struct{} { return w.ch }

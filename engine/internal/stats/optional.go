@@ -7,23 +7,22 @@ import (
 	"sync"
 )
 
-// Optional records how the system calls went that the store would like but can
-// do without (locking memory, populating pages, allocating blocks, advice).
-// The first failure of a call is logged as one warning; later ones are only
-// counted. The zero value with a nil logger records without logging.
+// Optional records the outcomes of system calls that improve performance but are not required, such
+// as mlock, madvise and fallocate. It logs a warning the first time that each call fails and only
+// counts later failures. The zero value records outcomes without logging.
 type Optional struct {
 	logger *slog.Logger
 
 	mu       sync.Mutex
-	outcomes map[string]string // guarded by mu; call -> "ok" or the first failure
+	outcomes map[string]string // "ok" or the first failure, by call; guarded by mu
 	failures map[string]int64  // guarded by mu
 }
 
-// NewOptional returns an Optional that warns on logger, which may be nil.
+// NewOptional returns an Optional that logs warnings to logger, which may be nil.
 func NewOptional(logger *slog.Logger) *Optional { return &Optional{logger: logger} }
 
-// Record notes that call ended with err (nil for success) and returns whether
-// it worked. fallback is what the store does instead, for the warning.
+// Record records the result of a system call and reports whether it succeeded. fallback describes,
+// for the warning, how the store behaves without the call.
 func (o *Optional) Record(call string, err error, fallback string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -47,15 +46,15 @@ func (o *Optional) Record(call string, err error, fallback string) bool {
 	return false
 }
 
-// Outcomes returns a copy of call -> "ok" or "failed: …" for the calls tried.
+// Outcomes returns the outcome of each system call attempted so far: "ok", or "failed: " followed
+// by the first error.
 func (o *Optional) Outcomes() map[string]string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return maps.Clone(o.outcomes)
 }
 
-// Failures returns a copy of call -> number of failures, for the calls that
-// failed at least once.
+// Failures returns the number of failures of each system call that has failed at least once.
 func (o *Optional) Failures() map[string]int64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestOptionalWarnsOnceAndKeepsTheFirstFailure(t *testing.T) {
+func TestOptionalCalls_WarnsOnceAndKeepsTheFirstFailure(t *testing.T) {
 	var log bytes.Buffer
 	o := NewOptional(slog.New(slog.NewTextHandler(&log, nil)))
 	if !o.Record("populate", nil, "") {

@@ -192,7 +192,7 @@ func (c *CheckpointFile) Save(v Checkpoint) error {
 	_, err := c.f.WriteAt(encodePage(v), 0)
 	c.mu.Unlock()
 	if err != nil {
-		return fmt.Errorf("write checkpoint of %d bytes: %w", checkpointBytes, fsutil.NameFree(c.f.Name(), err))
+		return fmt.Errorf("write checkpoint of %d bytes: %w", checkpointBytes, fsutil.WithFreeSpace(c.f.Name(), err))
 	}
 	if err := c.f.Sync(); err != nil {
 		return fmt.Errorf("sync checkpoint: %w", err)

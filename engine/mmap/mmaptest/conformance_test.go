@@ -13,13 +13,13 @@ import (
 
 const fileBytes = 3*4096 + 100
 
-// onBoth runs a test of behaviour that the heap must share with the system.
+// onBoth runs a test against both the Heap and the operating system, which must behave alike.
 func onBoth(t *testing.T, test func(t *testing.T, m mmap.Mapper)) {
 	t.Run("os", func(t *testing.T) { test(t, mmap.OS) })
 	t.Run("heap", func(t *testing.T) { test(t, mmaptest.NewHeap()) })
 }
 
-// newFile makes a file of zeros with the name path.
+// newFile creates a file of zeros at path.
 func newFile(t *testing.T, path string, size int64) *os.File {
 	t.Helper()
 	f, err := os.Create(path)
@@ -53,7 +53,7 @@ func newRegion(t *testing.T, m mmap.Mapper) (mmap.Region, *os.File) {
 	return mapFile(t, m, f, fileBytes), f
 }
 
-func TestMapNeedsTheWholeFile(t *testing.T) {
+func TestMap_RejectsAShortFile(t *testing.T) {
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		f := newFile(t, filepath.Join(t.TempDir(), "file"), 100)
 		for _, length := range []int64{-1, 0, 101} {
@@ -67,7 +67,7 @@ func TestMapNeedsTheWholeFile(t *testing.T) {
 	})
 }
 
-func TestStoresAndWritesShowEachOther(t *testing.T) {
+func TestRegion_MappingAndDescriptorAreCoherent(t *testing.T) {
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		r, f := newRegion(t, m)
 		copy(r.Bytes()[4000:], "stored through the mapping")
@@ -89,7 +89,7 @@ func TestStoresAndWritesShowEachOther(t *testing.T) {
 	})
 }
 
-func TestBytesSurviveUnmap(t *testing.T) {
+func TestRegion_DataSurvivesUnmap(t *testing.T) {
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		r, f := newRegion(t, m)
 		copy(r.Bytes(), "not synced")
@@ -109,7 +109,7 @@ func TestBytesSurviveUnmap(t *testing.T) {
 	})
 }
 
-// calls are all calls of a Region that take a range.
+// calls lists the Region methods that take a range.
 func calls(r mmap.Region) map[string]func(off, n int64) error {
 	return map[string]func(off, n int64) error{
 		"Sync":     r.Sync,
@@ -131,7 +131,7 @@ func calls(r mmap.Region) map[string]func(off, n int64) error {
 	}
 }
 
-func TestRangeOutsideOfTheMappingIsAnError(t *testing.T) {
+func TestRegion_RejectsRangesOutsideTheMapping(t *testing.T) {
 	const huge = int64(^uint64(0) >> 1)
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		r, _ := newRegion(t, m)
@@ -153,9 +153,9 @@ func TestRangeOutsideOfTheMappingIsAnError(t *testing.T) {
 	})
 }
 
-// Every range within the mapping is good, aligned or not, and an empty one too.
-// Optional calls may not exist here, but may never find the range wrong.
-func TestRangeNeedsNoAlignment(t *testing.T) {
+// Every range within the mapping is valid, including unaligned and empty ones. Optional calls may
+// be unsupported, but must not reject the range.
+func TestRegion_AcceptsUnalignedRanges(t *testing.T) {
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		r, _ := newRegion(t, m)
 		optional := map[string]bool{"Populate": true, "Lock": true, "LockFault": true, "CacheStat": true}
@@ -170,7 +170,7 @@ func TestRangeNeedsNoAlignment(t *testing.T) {
 	})
 }
 
-func TestUnmappedRegionRefusesEveryCall(t *testing.T) {
+func TestRegion_RejectsCallsAfterUnmap(t *testing.T) {
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		r, _ := newRegion(t, m)
 		if err := r.Unmap(); err != nil {
@@ -193,7 +193,7 @@ func TestUnmappedRegionRefusesEveryCall(t *testing.T) {
 	})
 }
 
-func TestReplacedRegionRefusesCallsOnTheFile(t *testing.T) {
+func TestRegion_RejectsCallsAfterReplaceWithZeros(t *testing.T) {
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		r, _ := newRegion(t, m)
 		r.Bytes()[0] = 1
@@ -214,9 +214,9 @@ func TestReplacedRegionRefusesCallsOnTheFile(t *testing.T) {
 	})
 }
 
-// Calls in progress and the end of a mapping may meet; the loser gets an error. For
-// the race detector, and for what the system would do to a reused address.
-func TestCallsMayRaceWithUnmap(t *testing.T) {
+// A call that races with Unmap either completes or returns an error. It must not cause a data race
+// or touch an address that has been reused.
+func TestRegion_CallsMayRaceWithUnmap(t *testing.T) {
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		r, _ := newRegion(t, m)
 		started, done := make(chan struct{}, 2), make(chan error, 2)

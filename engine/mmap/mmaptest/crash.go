@@ -12,21 +12,19 @@ import (
 	"slices"
 )
 
-// SectorBytes is the unit that a power cut leaves whole: a sector is on the disk with
-// its last content or with its durable one.
+// SectorBytes is the size of an atomic disk write. After a simulated power failure, each sector
+// holds either its latest contents or its last synced contents, never a mixture.
 const SectorBytes = 512
 
-// CrashClone writes to dstDir, which it creates, what a power cut now would leave of
-// srcDir: every file that the Heap knows as its durable image, and all others as they
-// are. A file whose length is not durable is empty.
+// CrashClone simulates a power failure. It creates dstDir and copies srcDir into it, keeping only
+// the synced contents of the files that the Heap tracks. A file whose length was never synced
+// becomes empty. Untracked files are copied unchanged.
 //
-// If rng is not nil, the power cut is less tidy: each sector that was changed after it
-// was last made durable is in its newest state with probability one half, and so is,
-// for itself, the length of each file, and with LoseNames its name. Then no goroutine
-// may be storing to mapped bytes meanwhile; with nil the writers may go on.
+// If rng is not nil, each unsynced sector, each unsynced file length and, with LoseNames, each
+// unsynced name survives with probability one half. The same seed gives the same result. No
+// goroutine may write to mapped memory during such a call; if rng is nil, writers may continue.
 //
-// The clone consists of new files, so the same Heap may map them. The same seed gives
-// the same clone.
+// The copies are new files, so the same Heap can map them.
 func (h *Heap) CrashClone(srcDir, dstDir string, rng *rand.Rand) error {
 	h.memory.mu.Lock()
 	defer h.memory.mu.Unlock()
@@ -40,27 +38,27 @@ func (h *Heap) CrashClone(srcDir, dstDir string, rng *rand.Rand) error {
 		err = filepath.WalkDir(src, c.clone)
 	}
 	if err == nil {
-		err = c.bringBack()
+		err = c.restoreNames()
 	}
 	if err != nil {
-		return fmt.Errorf("mmaptest: crash clone of %s: %w", srcDir, err)
+		return fmt.Errorf("mmaptest: simulate a crash of %s: %w", srcDir, err)
 	}
 	return nil
 }
 
-// crash is one power cut; memory.mu is held throughout.
+// crash holds the state of one simulated power failure. memory.mu is held while it is in use.
 type crash struct {
 	memory   *memory
 	src, dst string
-	rng      *rand.Rand     // nil: nothing that is not durable survives
-	oldName  map[*file]bool // changes of the file's names are lost
+	rng      *rand.Rand     // if nil, all unsynced changes are lost
+	oldName  map[*file]bool // files whose unsynced name changes are lost
 }
 
-// loses decides whether something that is not durable is lost.
+// loses decides whether an unsynced change is lost in the crash.
 func (c *crash) loses() bool { return c.rng == nil || c.rng.IntN(2) == 0 }
 
-// clone copies what stands at path now. What was removed or renamed since its directory
-// was read is left out: files that no Heap maps may change meanwhile.
+// clone is the WalkDir callback that copies one entry. It skips entries that were removed or
+// renamed after their directory was read, because files outside the Heap can change concurrently.
 func (c *crash) clone(path string, entry fs.DirEntry, err error) error {
 	if err == nil {
 		err = c.copy(path, entry)
@@ -71,7 +69,7 @@ func (c *crash) clone(path string, entry fs.DirEntry, err error) error {
 	return err
 }
 
-// copy copies the entry, unless its name is lost.
+// copy copies a file or directory to the clone, unless the crash loses its name.
 func (c *crash) copy(path string, entry fs.DirEntry) error {
 	target, err := c.target(path)
 	if err != nil {
@@ -84,7 +82,7 @@ func (c *crash) copy(path string, entry fs.DirEntry) error {
 	case entry.IsDir():
 		return os.MkdirAll(target, 0o755)
 	case !info.Mode().IsRegular():
-		return fmt.Errorf("%s is neither file nor directory", path)
+		return fmt.Errorf("%s is neither a regular file nor a directory", path)
 	}
 	if known := c.memory.find(info); known != nil {
 		if c.oldName[known] && c.memory.names[filepath.Dir(path)][entry.Name()] != known {
@@ -99,17 +97,17 @@ func (c *crash) copy(path string, entry fs.DirEntry) error {
 	return os.WriteFile(target, content, 0o644)
 }
 
-// bringBack writes the files whose removal or renaming is lost.
-func (c *crash) bringBack() error {
+// restoreNames recreates the files whose removal or renaming is lost in the crash.
+func (c *crash) restoreNames() error {
 	for _, dir := range slices.Sorted(maps.Keys(c.memory.names)) {
 		names := c.memory.names[dir]
 		for _, name := range slices.Sorted(maps.Keys(names)) {
 			target, err := c.target(filepath.Join(dir, name))
 			if err != nil || !c.oldName[names[name]] {
-				continue // not below src, or not lost
+				continue // outside src, or the change survived
 			}
 			if _, err := os.Stat(target); !errors.Is(err, fs.ErrNotExist) {
-				continue // stands there still, or another file has the name
+				continue // the name is already in use in the clone
 			}
 			if err := c.write(target, names[name]); err != nil {
 				return err
@@ -119,7 +117,7 @@ func (c *crash) bringBack() error {
 	return nil
 }
 
-// target is the place in the clone of a path, which must be below the source.
+// target maps a path in the source directory to the corresponding path in the clone.
 func (c *crash) target(path string) (string, error) {
 	relative, err := filepath.Rel(c.src, path)
 	if err == nil && !filepath.IsLocal(relative) {
@@ -128,7 +126,7 @@ func (c *crash) target(path string) (string, error) {
 	return filepath.Join(c.dst, relative), err
 }
 
-// write writes a known file as the power cut leaves it.
+// write writes the contents that a tracked file has after the crash to target.
 func (c *crash) write(target string, known *file) error {
 	after, err := c.content(known)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// crash clones dir to a new place and returns that.
+// crash simulates a power failure and returns the directory with the surviving files.
 func crash(t *testing.T, h *mmaptest.Heap, dir string, rng *rand.Rand) string {
 	t.Helper()
 	clone := filepath.Join(t.TempDir(), "clone")
@@ -44,7 +44,7 @@ func exists(t *testing.T, path string) bool {
 	return err == nil
 }
 
-func TestCrashKeepsOnlyWhatWasSynced(t *testing.T) {
+func TestCrashClone_KeepsOnlySyncedData(t *testing.T) {
 	h := mmaptest.NewHeap()
 	r, f := newRegion(t, h)
 	dir := filepath.Dir(f.Name())
@@ -75,7 +75,7 @@ func TestCrashKeepsOnlyWhatWasSynced(t *testing.T) {
 	}
 }
 
-func TestFailedSyncMakesNothingDurable(t *testing.T) {
+func TestCrashClone_LosesDataAfterAFailedSync(t *testing.T) {
 	h := mmaptest.NewHeap()
 	r, f := newRegion(t, h)
 	copy(r.Bytes(), "lost")
@@ -89,10 +89,10 @@ func TestFailedSyncMakesNothingDurable(t *testing.T) {
 	}
 }
 
-// A model of one file: what is stored, what is durable. A tidy power cut leaves the
-// durable bytes exactly; an untidy one leaves each sector in one of the two states, and
-// over many cuts both.
-func TestCrashLeavesEachSectorOldOrNew(t *testing.T) {
+// This compares one file with a model of its current and durable contents. Without an rng, a crash
+// keeps exactly the durable contents. With one, each sector is in either state, and both states
+// occur over many crashes.
+func TestCrashClone_LeavesEachSectorOldOrNew(t *testing.T) {
 	var old, new int
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")
@@ -138,7 +138,7 @@ func TestCrashLeavesEachSectorOldOrNew(t *testing.T) {
 			},
 		})
 		if got := content(t, filepath.Join(crash(t, h, dir, nil), "file")); !bytes.Equal(got, durable) {
-			rt.Fatal("the tidy clone is not the durable image")
+			rt.Fatal("the clone without an rng differs from the durable image")
 		}
 		seed := rapid.Uint64().Draw(rt, "seed")
 		got := content(t, filepath.Join(crash(t, h, dir, rand.New(rand.NewPCG(seed, 0))), "file"))
@@ -164,7 +164,7 @@ func TestCrashLeavesEachSectorOldOrNew(t *testing.T) {
 	}
 }
 
-func TestCrashLeavesOtherFilesAlone(t *testing.T) {
+func TestCrashClone_CopiesUntrackedFiles(t *testing.T) {
 	h := mmaptest.NewHeap()
 	dir := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(dir, "a", "b"), 0o755); err != nil {
@@ -179,7 +179,7 @@ func TestCrashLeavesOtherFilesAlone(t *testing.T) {
 	}
 }
 
-func TestLengthIsLostUntilTheFileIsSynced(t *testing.T) {
+func TestCrashClone_LosesAnUnsyncedLength(t *testing.T) {
 	for name, sync := range map[string]func(h *mmaptest.Heap, f *os.File, r mmap.Region) error{
 		"file":     func(h *mmaptest.Heap, f *os.File, _ mmap.Region) error { return h.SyncFile(f) },
 		"msync":    func(_ *mmaptest.Heap, _ *os.File, r mmap.Region) error { return r.Sync(0, 1) },
@@ -206,9 +206,9 @@ func TestLengthIsLostUntilTheFileIsSynced(t *testing.T) {
 	}
 }
 
-// B-82 (etcd-io/etcd#6368): a new, removed or renamed file is back in its old state
-// after power loss because the directory was not synced.
-func TestB82_NameChangesAreLostUntilTheDirectoryIsSynced(t *testing.T) {
+// In etcd-io/etcd#6368, a power failure undid file creations, removals and renames because the
+// directory was not synced.
+func TestCrashClone_LosesUnsyncedNames(t *testing.T) {
 	h := mmaptest.NewHeap()
 	h.LoseNames = true
 	dir := t.TempDir()
@@ -240,7 +240,7 @@ func TestB82_NameChangesAreLostUntilTheDirectoryIsSynced(t *testing.T) {
 	if got := content(t, filepath.Join(clone, "removed")); string(got[:7]) != "removed" {
 		t.Errorf("removed file came back as %q", got[:7])
 	}
-	for seed := range uint64(20) { // a rename is never lost half
+	for seed := range uint64(20) { // a rename is atomic
 		clone := crash(t, h, dir, rand.New(rand.NewPCG(seed, 0)))
 		if exists(t, filepath.Join(clone, "renamed")) == exists(t, filepath.Join(clone, "target")) {
 			t.Errorf("seed %d: the renamed file has both names or none", seed)
@@ -258,9 +258,9 @@ func TestB82_NameChangesAreLostUntilTheDirectoryIsSynced(t *testing.T) {
 	}
 }
 
-// The number of an unlinked file's inode may be given to the next file, which must not
-// inherit its durable bytes.
-func TestANewFileInheritsNothingFromARemovedOne(t *testing.T) {
+// A new file may reuse the inode number of a deleted file, but must not inherit its durable
+// contents.
+func TestCrashClone_DistinguishesFilesWithAReusedInode(t *testing.T) {
 	h := mmaptest.NewHeap()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")
@@ -289,8 +289,8 @@ func TestANewFileInheritsNothingFromARemovedOne(t *testing.T) {
 	}
 }
 
-// A power cut may come while a program replaces a file that no Heap maps.
-func TestCrashWhileAFileIsReplaced(t *testing.T) {
+// A simulated crash can coincide with the replacement of a file that the Heap does not track.
+func TestCrashClone_ToleratesConcurrentReplacement(t *testing.T) {
 	dir := t.TempDir()
 	path, stop, stopped := filepath.Join(dir, "config"), make(chan bool), make(chan error)
 	go func() {

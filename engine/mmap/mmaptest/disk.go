@@ -6,12 +6,12 @@ import (
 	"path/filepath"
 )
 
-// The calls below stand for those of package fsutil and os of the same meaning, so
-// that a Heap sees the whole life of a file. None of them reserves real blocks: that is for
-// tests on a real file system.
+// These methods simulate the functions of the same name in packages fsutil and os, so that a Heap
+// sees every operation on a file. They do not allocate real blocks; tests that need those use a
+// real file system.
 
-// Fallocate gives f the length size, if it is shorter, and begins to track it:
-// until SyncFile or the Sync of a Region not even the length is durable.
+// Fallocate extends f to size bytes if it is shorter, and starts tracking it. The length is not
+// durable until SyncFile or Region.Sync is called.
 func (m *memory) Fallocate(f *os.File, size int64) error {
 	return m.onFile(f, func(*file) error {
 		info, err := f.Stat()
@@ -22,25 +22,26 @@ func (m *memory) Fallocate(f *os.File, size int64) error {
 	})
 }
 
-// ZeroFill is Fallocate and overwrites what is there; at the end all of it is durable.
-// The file must not be mapped.
+// ZeroFill overwrites the first size bytes of f with zeros and makes the file durable. The file
+// must not be mapped.
 func (m *memory) ZeroFill(f *os.File, size int64) error {
 	return m.onFile(f, func(known *file) error {
 		if known.mappings > 0 {
-			return errors.New("the file is mapped")
+			return errors.New("cannot zero-fill a mapped file")
 		}
 		if _, err := f.WriteAt(make([]byte, size), 0); err != nil {
 			return err
 		}
-		return known.settle()
+		return known.sync()
 	})
 }
 
-// SyncFile makes the length of f durable, and of its bytes those in the page cache:
-// what was only stored to a mapping is left out.
-func (m *memory) SyncFile(f *os.File) error { return m.onFile(f, (*file).settle) }
+// SyncFile makes the length of f and its contents in the simulated page cache durable. Data that
+// was only written through a mapping is not included.
+func (m *memory) SyncFile(f *os.File) error { return m.onFile(f, (*file).sync) }
 
-// PunchHole zeroes the range in the page cache and in mappings. It is not durable yet.
+// PunchHole zeroes a range of f in the page cache and in all mappings. The change is not durable
+// until it is synced.
 func (m *memory) PunchHole(f *os.File, off, n int64) error {
 	return m.onFile(f, func(known *file) error {
 		if live := int64(len(known.live)); off < live {
@@ -51,28 +52,28 @@ func (m *memory) PunchHole(f *os.File, off, n int64) error {
 	})
 }
 
-// NextData returns off: what was stored is in memory, and may be anywhere in the file.
+// NextData always returns off, because the file system does not see writes to a simulated mapping
+// and any part of the file may hold data.
 func (m *memory) NextData(_ *os.File, off, _ int64) (int64, error) { return off, nil }
 
-// NextHole returns size: no hole is known.
+// NextHole always returns size, as if the file had no holes.
 func (m *memory) NextHole(_ *os.File, _, size int64) (int64, error) { return size, nil }
 
-// Rename gives a file another name. Both may come back after a power cut until
-// SyncDir.
+// Rename renames a file. Until SyncDir is called, a simulated crash may undo the rename.
 func (m *memory) Rename(from, to string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return os.Rename(from, to)
 }
 
-// Remove unlinks path. The name may come back after a power cut until SyncDir.
+// Remove deletes a file. Until SyncDir is called, a simulated crash may undo the deletion.
 func (m *memory) Remove(path string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return os.Remove(path)
 }
 
-// SyncDir makes the names in dir durable.
+// SyncDir makes the directory entries of dir durable.
 func (m *memory) SyncDir(dir string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -98,7 +99,7 @@ func (m *memory) SyncDir(dir string) error {
 	return nil
 }
 
-// onFile performs a call on an open file, which is tracked from then on.
+// onFile starts tracking f if necessary and runs call on its state with mu held.
 func (m *memory) onFile(f *os.File, call func(known *file) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

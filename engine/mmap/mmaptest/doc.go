@@ -1,40 +1,40 @@
-// Package mmaptest has a mmap.Mapper whose mappings are ordinary Go memory, for
-// tests that must see data races, injected failures and power cuts.
+// Package mmaptest provides a mmap.Mapper whose mappings are ordinary Go memory. Tests use it to
+// detect data races on mapped files, inject I/O errors and simulate power failures.
 //
-// # Three layers
+// # Model
 //
-//	live bytes       what Region.Bytes shows; one buffer per file, shared by all its
-//	                 Regions. The race detector watches it.
-//	page cache       the file itself: gets the live bytes at Sync, SyncData and
-//	                 WriteAt, and all of them when the last Region is unmapped, as
-//	                 they would be in the system's cache by then.
-//	durable image    what Sync and SyncData covered, byte for byte. For a file that
-//	                 the Heap first meets in Map it starts as the file's content.
+// A [Heap] keeps three copies of each file:
 //
-// [Heap.CrashClone] writes a directory as a power cut would leave it: each file that
-// the Heap knows as its durable image, plus, if asked, any of the 512-byte sectors,
-// lengths and names that happened to reach the disk.
+//	live bytes      The buffer that Region.Bytes returns, shared by all Regions of the
+//	                file and monitored by the race detector.
+//	page cache      The real file. Sync, SyncData and WriteAt update it, and so does
+//	                unmapping the last Region of the file.
+//	durable image   Exactly the bytes that Sync and SyncData have covered. If Map is the
+//	                first call on a file, the image starts as the file's contents.
 //
-// A Heap also has the calls on files and directories that go with mapping (disk.go), so that
-// a name counts as durable only after SyncDir.
+// [Heap.CrashClone] copies a directory as it would be after a power failure: each tracked file is
+// reduced to its durable image, optionally with a random subset of its unsynced changes. A Heap
+// also simulates file and directory operations, so a name becomes durable only after SyncDir.
 //
-// In front of a Heap, or of the operating system, are [Faults]: they keep a trace of the
-// calls in order, and submit each to a rule that lets it pass, fails or skips it, or never
-// returns.
+// [Faults] wraps a Heap or the operating system. It records all calls in order and submits each to
+// a [Rule], which can allow, fail, skip or block it.
 //
-// # Where it is stricter or looser than the system
+// # Differences from real mappings
 //
-//   - Sync makes exactly its range durable, not the rest of the pages. It reads
-//     exactly these bytes, so that a writer elsewhere in the page is no race.
-//   - SyncData too makes only its range durable.
-//   - Memory of the last Region of a file is overwritten at Unmap: use after unmap
-//     shows as a race or as bytes 0xDE.
-//   - ReplaceWithZeros leaves slices handed out before as they were; Bytes called
-//     later shows zeros.
-//   - A file that is written or truncated behind the Region's back shows this only
-//     once it is mapped anew.
-//   - Nothing ever faults.
+// Sync and SyncData read and persist exactly the requested range, not whole pages, so a concurrent
+// write elsewhere in the same page is not a data race.
 //
-// A Heap and its Regions may be used from several goroutines. They share a mutex, which
-// never covers the live bytes that the caller stores by itself, nor a rule.
+// Unmapping the last Region of a file fills its memory with 0xDE, so a use after Unmap shows up as
+// a data race or as that byte pattern.
+//
+// ReplaceWithZeros does not change slices that Bytes has already returned. Later calls to Bytes
+// return zeros.
+//
+// Writes and truncations that bypass the Region become visible only when the file is mapped again.
+// Accesses never fault.
+//
+// # Concurrency
+//
+// A Heap and its Regions are safe for concurrent use. They share one mutex, which does not protect
+// the caller's own accesses to mapped memory and is not held while a Rule runs.
 package mmaptest

@@ -11,8 +11,8 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A Disk has the calls on files and directories that go with mapping: segment.Disk,
-// whose package cannot be imported here.
+// Disk is the set of file and directory operations that the store uses alongside mappings. It
+// mirrors segment.Disk, which this package cannot import.
 type Disk interface {
 	Fallocate(f *os.File, size int64) error
 	ZeroFill(f *os.File, size int64) error
@@ -25,18 +25,18 @@ type Disk interface {
 	Remove(path string) error
 }
 
-// A Rule is called before each call that has an Op. It lets the call pass with nil, makes
-// it fail with an error, skips it with [ErrSkip], and may count, wait or never return. path
-// is that of the Event. Called concurrently.
+// A Rule decides the outcome of each traced call before the call is made. It returns nil to allow
+// the call, [ErrSkip] to skip it, or another error to make it fail. It may also block. path is the
+// same as Event.Path. A Rule must be safe for concurrent use.
 type Rule func(op Op, path string) error
 
-// ErrSkip, returned by a Rule: the call does nothing and reports success, as a disk
-// does that lies about syncs. A Map cannot be skipped.
+// ErrSkip, when returned by a Rule, makes the call report success without doing anything, like a
+// disk that ignores sync requests. Map cannot be skipped.
 var ErrSkip = errors.New("skipped")
 
-// Faults is a Disk and a mmap.Mapper that pass calls on to others, to the operating system
-// or to the memory of a Heap: each call goes into the trace and then to the Rule. Safe for
-// concurrent use if these are.
+// Faults wraps a Disk and a mmap.Mapper to trace calls and inject failures. Each call is recorded,
+// submitted to the current Rule and then forwarded. Faults is safe for concurrent use if the
+// wrapped values are.
 type Faults struct {
 	Disk
 	mapper mmap.Mapper
@@ -45,14 +45,14 @@ type Faults struct {
 	trace  []Event // guarded by mu
 }
 
-// NewFaults returns Faults on top of a disk and a mapper. Without a rule all calls pass.
+// NewFaults wraps d and m. All calls are allowed until a Rule is set.
 func NewFaults(d Disk, m mmap.Mapper) *Faults { return &Faults{Disk: d, mapper: m} }
 
-// SetRule replaces the rule; nil passes all calls. Calls in progress keep the old one.
+// SetRule replaces the current Rule; nil allows all calls. Calls in progress keep the old Rule.
 func (f *Faults) SetRule(r Rule) { f.rule.Store(&r) }
 
-// Fail sets a rule that makes the next times calls of ops, counted together, return err
-// and do nothing else.
+// Fail sets a Rule that makes calls of the given kinds return err without taking effect. The Rule
+// stops failing calls after it has failed the given number of them in total.
 func (f *Faults) Fail(err error, times int64, ops ...Op) {
 	var calls atomic.Int64
 	f.SetRule(func(op Op, _ string) error {
@@ -63,7 +63,7 @@ func (f *Faults) Fail(err error, times int64, ops ...Op) {
 	})
 }
 
-// call performs do unless the rule is against it. The error names the event.
+// call records e and runs do if the Rule allows it. Errors are prefixed with the event.
 func (f *Faults) call(e Event, do func() error) error {
 	f.Record(e)
 	var err error
@@ -164,9 +164,9 @@ func (r *faultyRegion) Lock(off, n int64, onFault bool) error {
 	return r.call(OpLock, off, n, func(off, n int64) error { return r.Region.Lock(off, n, onFault) })
 }
 
-func (r *faultyRegion) Renamed(name string) {
+func (r *faultyRegion) SetName(name string) {
 	r.path = name
-	r.Region.Renamed(name)
+	r.Region.SetName(name)
 }
 
 func (r *faultyRegion) ReplaceWithZeros() error {

@@ -12,44 +12,45 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Heap is a Disk and a mmap.Mapper on the Go heap, behind Faults; see the package comment.
-// Create one with NewHeap.
+// A Heap is a Disk and a mmap.Mapper that simulates mappings in Go memory and supports fault
+// injection. Create one with NewHeap.
 type Heap struct {
 	*Faults
-	// LoseNames lets CrashClone undo changes of names that no SyncDir covered: a new
-	// file is missing, a removed or renamed one is back. Set it before the first use.
+	// LoseNames makes CrashClone undo directory changes that were not followed by SyncDir: new
+	// files disappear, and removed or renamed files return under their old names. Set it before the
+	// Heap is first used.
 	LoseNames bool
 	memory    *memory
 }
 
-// NewHeap returns a Heap that knows no files.
+// NewHeap returns a Heap that does not track any files yet.
 func NewHeap() *Heap {
 	m := &memory{names: make(map[string]map[string]*file)}
 	return &Heap{Faults: NewFaults(m, m), memory: m}
 }
 
-// memory is what Faults of a Heap pass calls on to.
+// memory is the simulated disk and mapper that a Heap's Faults forwards calls to.
 type memory struct {
 	mu    sync.Mutex
-	files []*file                     // the files known so far, in that order; guarded by mu
-	names map[string]map[string]*file // absolute directory → durable name → known file; guarded by mu
+	files []*file                     // tracked files, oldest first; guarded by mu
+	names map[string]map[string]*file // synced entries of each directory; guarded by mu
 }
 
-// file is one file, whatever names it has had. Its fields are guarded by memory.mu,
-// but for the bytes of live, which are the callers'.
+// file is the state of a tracked file, identified by its inode rather than its name. The fields are
+// guarded by memory.mu, except for the contents of live, which callers access directly.
 type file struct {
-	disk     *os.File    // a descriptor of our own: outlives the caller's and keeps the inode from reuse
+	disk     *os.File    // private descriptor, which also prevents reuse of the inode
 	info     os.FileInfo // for os.SameFile
-	live     []byte      // nil while no Region is mapped
-	mappings int         // Regions not yet unmapped or replaced
+	live     []byte      // mapped contents; nil while no Region is mapped
+	mappings int         // number of Regions not yet unmapped or replaced
 	exposed  bool        // readers of a replaced Region may still use live
-	durable  []byte      // as long as the file at its last load; what lies beyond is zeros
-	sized    bool        // the length of the file is durable
+	durable  []byte      // synced contents; bytes past the end of the slice are zero
+	sized    bool        // whether the length of the file is durable
 }
 
-// Map maps f as the real one does. It fails also if f is mapped already and was shorter
-// than length then. A file whose first descriptor here was read-only cannot be written
-// through a later one.
+// Map simulates mmap.OS.Map with two limitations. A file that is already mapped cannot be mapped
+// again beyond the length that it had at the time. A file first seen through a read-only descriptor
+// cannot be written later.
 func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -58,11 +59,11 @@ func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error)
 		return nil, err
 	}
 	if length <= 0 || info.Size() < length {
-		return nil, fmt.Errorf("map %d bytes: %w: the file has %d", length, mmap.ErrRange, info.Size())
+		return nil, fmt.Errorf("map %d bytes: %w: the file has %d bytes", length, mmap.ErrRange, info.Size())
 	}
 	known, isNew, err := m.track(f)
 	if err == nil && isNew {
-		err = known.settle()
+		err = known.sync()
 	}
 	if err == nil && known.mappings == 0 {
 		known.live, err = known.content()
@@ -72,13 +73,14 @@ func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error)
 		return nil, err
 	}
 	if int64(len(known.live)) < length {
-		return nil, fmt.Errorf("map %d bytes: %w: the file is mapped with %d already", length, errors.ErrUnsupported, len(known.live))
+		return nil, fmt.Errorf("map %d bytes: %w: the file is already mapped with a length of %d bytes", length, errors.ErrUnsupported, len(known.live))
 	}
 	known.mappings++
 	return &region{memory: m, file: known, bytes: known.live[:length:length], writable: p == mmap.ReadWrite}, nil
 }
 
-// track returns the file behind f. If it is new here nothing of it is durable. mu is held.
+// track returns the state of f, and starts tracking the file if necessary. A newly tracked file has
+// no durable contents. The caller holds mu.
 func (m *memory) track(f *os.File) (known *file, isNew bool, err error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -97,7 +99,7 @@ func (m *memory) track(f *os.File) (known *file, isNew bool, err error) {
 	return known, true, nil
 }
 
-// find returns the known file with this identity, or nil; mu is held.
+// find returns the tracked file that info describes, or nil. The caller holds mu.
 func (m *memory) find(info os.FileInfo) *file {
 	for _, known := range m.files {
 		if os.SameFile(known.info, info) {
@@ -107,8 +109,8 @@ func (m *memory) find(info os.FileInfo) *file {
 	return nil
 }
 
-// forget drops files that have neither a name, nor had one that a power cut would
-// bring back, nor a mapping; mu is held.
+// forget stops tracking files that are deleted, are not mapped and cannot be restored by a
+// simulated crash. The caller holds mu.
 func (m *memory) forget() {
 	returning := make(map[*file]bool)
 	for _, names := range m.names {
@@ -126,7 +128,7 @@ func (m *memory) forget() {
 	})
 }
 
-// duplicate is a descriptor for the file of f that lives on when f is closed.
+// duplicate returns a copy of f's descriptor, which remains valid after f is closed.
 func duplicate(f *os.File) (fd int, err error) {
 	conn, err := f.SyscallConn()
 	if err != nil {
@@ -143,7 +145,7 @@ func duplicate(f *os.File) (fd int, err error) {
 	return fd, errors.Join(err, dupErr)
 }
 
-// content reads what the page cache has of the file.
+// content reads the real file, which represents the page cache.
 func (f *file) content() ([]byte, error) {
 	info, err := f.disk.Stat()
 	if err != nil {
@@ -156,8 +158,8 @@ func (f *file) content() ([]byte, error) {
 	return content, nil
 }
 
-// settle makes all that the page cache has of the file durable.
-func (f *file) settle() (err error) {
+// sync copies the file's page cache contents to its durable image.
+func (f *file) sync() (err error) {
 	f.durable, err = f.content()
 	f.sized = f.sized || err == nil
 	return err

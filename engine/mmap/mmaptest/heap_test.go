@@ -16,10 +16,10 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// The appender stores behind the position that it published while the flusher syncs up
-// to it, often in the same page. That is no race, here as on the system; a Sync that
-// touched a byte more would be reported by the race detector.
-func TestSyncTouchesOnlyItsRange(t *testing.T) {
+// The appender writes past its published position while the flusher syncs up to that position,
+// often in the same page. The race detector would report a Sync that read any byte outside its
+// range.
+func TestHeap_SyncReadsOnlyItsRange(t *testing.T) {
 	r, f := newRegion(t, mmaptest.NewHeap())
 	var appended atomic.Int64
 	var wg sync.WaitGroup
@@ -46,7 +46,7 @@ func TestSyncTouchesOnlyItsRange(t *testing.T) {
 	}
 }
 
-func TestUseAfterUnmapShows(t *testing.T) {
+func TestHeap_ExposesUseAfterUnmap(t *testing.T) {
 	r, _ := newRegion(t, mmaptest.NewHeap())
 	view := r.Bytes()
 	copy(view, "record")
@@ -58,7 +58,7 @@ func TestUseAfterUnmapShows(t *testing.T) {
 	}
 }
 
-func TestReadersOfAReplacedRegionAreSafe(t *testing.T) {
+func TestHeap_KeepsReadersOfAReplacedRegionSafe(t *testing.T) {
 	r, f := newRegion(t, mmaptest.NewHeap())
 	view := r.Bytes()
 	copy(view, "record")
@@ -80,7 +80,7 @@ func TestReadersOfAReplacedRegionAreSafe(t *testing.T) {
 	}
 }
 
-func TestInjectedFailuresEndAfterSoManyCalls(t *testing.T) {
+func TestFail_StopsAfterTheGivenNumberOfCalls(t *testing.T) {
 	h := mmaptest.NewHeap()
 	f := newFile(t, filepath.Join(t.TempDir(), "file"), fileBytes)
 	h.Fail(syscall.ENOMEM, 1, mmaptest.OpMap)
@@ -107,7 +107,7 @@ func TestInjectedFailuresEndAfterSoManyCalls(t *testing.T) {
 	}
 }
 
-func TestTraceHasTheCallsInOrder(t *testing.T) {
+func TestTrace_ListsCallsInOrder(t *testing.T) {
 	h := mmaptest.NewHeap()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")
@@ -152,7 +152,7 @@ func TestTraceHasTheCallsInOrder(t *testing.T) {
 	}
 }
 
-func TestPunchHoleShowsInMappings(t *testing.T) {
+func TestHeap_PunchHoleIsVisibleInMappings(t *testing.T) {
 	h := mmaptest.NewHeap()
 	r, f := newRegion(t, h)
 	for i := range r.Bytes() {
@@ -167,7 +167,7 @@ func TestPunchHoleShowsInMappings(t *testing.T) {
 	}
 }
 
-func TestZeroFillOfAMappedFileIsRefused(t *testing.T) {
+func TestHeap_ZeroFillRejectsAMappedFile(t *testing.T) {
 	h := mmaptest.NewHeap()
 	r, f := newRegion(t, h)
 	if err := h.ZeroFill(f, fileBytes); err == nil {

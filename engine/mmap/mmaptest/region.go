@@ -8,23 +8,23 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// unmappedByte fills the memory of a file without mappings.
+// unmappedByte overwrites a file's memory after its last Region is unmapped, to expose later uses.
 const unmappedByte = 0xDE
 
-// region is one mapping of a file; gone and bytes are guarded by memory.mu. Errors name
-// the range at most: Faults adds the call and the file.
+// region is a simulated mapping of a file. bytes and closed are guarded by memory.mu. Its errors
+// omit the operation and the file name, which Faults adds.
 type region struct {
 	memory   *memory
 	file     *file
-	bytes    []byte // the part of file.live that is mapped, or zeros once replaced
+	bytes    []byte // the mapped part of file.live, or zeros after ReplaceWithZeros
 	writable bool
-	gone     error // nil, mmap.ErrReplaced or mmap.ErrUnmapped
+	closed   error // nil, mmap.ErrReplaced or mmap.ErrUnmapped
 }
 
 func (r *region) Bytes() []byte {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	if r.gone == mmap.ErrUnmapped {
+	if r.closed == mmap.ErrUnmapped {
 		return nil
 	}
 	return r.bytes
@@ -54,7 +54,7 @@ func (r *region) WriteAt(p []byte, off int64) (written int, err error) {
 	return written, err
 }
 
-// ReadAt reads the live bytes: the page cache of a real mapping has no others.
+// ReadAt reads from the mapped memory, because a real mapping shares its pages with the page cache.
 func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
 	err = r.do(off, int64(len(p)), func(live []byte) error {
 		read = copy(p, live)
@@ -63,8 +63,8 @@ func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
 	return read, err
 }
 
-func (r *region) Borrow(*os.File) {}
-func (r *region) Renamed(string)  {}
+func (r *region) SetFile(*os.File) {}
+func (r *region) SetName(string)   {}
 
 func (r *region) Advise(off, n int64, _ mmap.Advice) error         { return r.do(off, n, nothing) }
 func (r *region) Populate(off, n int64, _ mmap.PopulateMode) error { return r.do(off, n, nothing) }
@@ -80,10 +80,10 @@ func (r *region) CacheStat(off, n int64) (mmap.CacheStat, error) {
 func (r *region) ReplaceWithZeros() error {
 	return r.do(0, 0, func([]byte) error {
 		r.file.exposed = true
-		if err := r.letGo(); err != nil {
+		if err := r.detach(); err != nil {
 			return err
 		}
-		r.bytes, r.gone = make([]byte, len(r.bytes)), mmap.ErrReplaced
+		r.bytes, r.closed = make([]byte, len(r.bytes)), mmap.ErrReplaced
 		return nil
 	})
 }
@@ -91,22 +91,22 @@ func (r *region) ReplaceWithZeros() error {
 func (r *region) Unmap() error {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	if r.gone == mmap.ErrUnmapped {
-		return r.gone
+	if r.closed == mmap.ErrUnmapped {
+		return r.closed
 	}
-	if r.gone == nil {
-		if err := r.letGo(); err != nil {
+	if r.closed == nil {
+		if err := r.detach(); err != nil {
 			return err
 		}
 	}
-	r.gone = mmap.ErrUnmapped
+	r.closed = mmap.ErrUnmapped
 	return nil
 }
 
-// letGo ends this region's use of the file's live bytes. The last region to do so
-// leaves them in the file and overwrites the memory, unless readers of a replaced region
-// may still use it; mu is held.
-func (r *region) letGo() error {
+// detach ends this region's use of the file's mapped memory. The last region to detach writes the
+// memory back to the file and then overwrites it with unmappedByte, unless readers of a replaced
+// region may still be using it. The caller holds mu.
+func (r *region) detach() error {
 	f := r.file
 	if f.mappings > 1 {
 		f.mappings--
@@ -126,15 +126,15 @@ func (r *region) letGo() error {
 	return nil
 }
 
-// do checks the range and performs a call on its live bytes.
+// do validates the range and runs call on the mapped bytes in it.
 func (r *region) do(off, n int64, call func(live []byte) error) error {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	if r.gone != nil {
-		return r.gone
+	if r.closed != nil {
+		return r.closed
 	}
 	if length := int64(len(r.bytes)); off < 0 || n < 0 || off > length || n > length-off {
-		return fmt.Errorf("%d bytes at %d: %w of %d bytes", n, off, mmap.ErrRange, length)
+		return fmt.Errorf("%d bytes at offset %d: %w of %d bytes", n, off, mmap.ErrRange, length)
 	}
 	return call(r.bytes[off : off+n])
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// Op names a kind of call.
+// Op identifies the kind of a traced call.
 type Op string
 
-// The calls of a Disk, of a Mapper and, from sync on, of a Region. NextData, NextHole,
-// ReadAt and CacheStat change nothing and are left out.
+// These are the traced methods of Disk, Mapper and Region. NextData, NextHole, ReadAt and CacheStat
+// are not traced because they change nothing.
 const (
 	OpAllocate  Op = "allocate"
 	OpZeroFill  Op = "zerofill"
@@ -30,17 +30,17 @@ const (
 	OpUnmap     Op = "unmap"
 )
 
-// MemoryOnly reports whether a call only changes what of a file is in memory: all calls of a
-// mapping but those that sync or write.
+// MemoryOnly reports whether op affects only the mapping and not the file. That is true of all
+// Region operations except syncs and writes.
 func (op Op) MemoryOnly() bool {
 	return slices.Contains([]Op{OpAdvise, OpPopulate, OpLock, OpUnlock, OpReplace, OpUnmap}, op)
 }
 
-// Event is one call, whether it succeeded or not, in the order in which the calls began.
+// An Event records one call. It is recorded when the call begins, whether or not the call succeeds.
 type Event struct {
 	Op   Op
-	Path string // of the file or directory, for a rename the new name
-	Off  int64  // range in bytes, where the call has one
+	Path string // file or directory; for a rename, the new name
+	Off  int64  // Off and N are the byte range, if the call has one
 	N    int64
 }
 
@@ -52,15 +52,15 @@ func (e Event) String() string {
 	return fmt.Sprintf("%s %s [%d,%d)", e.Op, e.Path, e.Off, e.Off+e.N)
 }
 
-// Trace returns a copy of the events so far.
+// Trace returns a copy of the events recorded so far, in the order in which the calls began.
 func (f *Faults) Trace() []Event {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.Clone(f.trace)
 }
 
-// Record adds an event to the trace that Faults cannot see, such as the creation of a file
-// or the moment when a Put returned.
+// Record adds an event to the trace. Tests use it for events that Faults cannot observe, such as
+// the creation of a file or the return of a Put.
 func (f *Faults) Record(e Event) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -37,13 +37,14 @@ func Exchange(a, b string) error {
 	return os.Rename(a+".old", a)
 }
 
-// Inode returns the inode number of path, which a rename does not change, or 0 if there is none.
+// Inode returns the inode number of path, or 0 if path does not exist. The number identifies a file
+// across renames.
 func Inode(path string) uint64 {
 	key, _ := keyOf(os.Lstat(path))
 	return key.inode
 }
 
-// IsMountPoint reports whether a file system is mounted at path, which then cannot be renamed.
+// IsMountPoint reports whether a file system is mounted at path. A mount point cannot be renamed.
 func IsMountPoint(path string) bool {
 	if mounted, known := isMountRoot(path); known {
 		return mounted
@@ -53,8 +54,7 @@ func IsMountPoint(path string) bool {
 	return err == nil && parentErr == nil && key.device != parent.device
 }
 
-// CopyFile copies the file at from to the new file to, with holes in place of zeros. The copy is
-// not synced.
+// CopyFile copies a file to a path that must not exist. The copy is sparse and is not synced.
 func CopyFile(from, to string) (err error) {
 	source, err := os.OpenFile(from, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -83,7 +83,7 @@ func CopyFile(from, to string) (err error) {
 			_, err = target.WriteAt(bytes.TrimRight(block[:n], "\x00"), at)
 		}
 		if err != nil {
-			return fmt.Errorf("fsutil: copy %s: %w", from, NameFree(to, err))
+			return fmt.Errorf("fsutil: copy %s: %w", from, WithFreeSpace(to, err))
 		}
 	}
 }

@@ -1,0 +1,43 @@
+package fsutil
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+)
+
+// NextData returns the first offset at or after off where f may contain nonzero bytes (SEEK_DATA),
+// or size, the length of the file, if there is none. It skips holes and allocated but unwritten
+// blocks if the file system reports them. Unwritten blocks count as data once they have been read
+// into the page cache. NextData changes the file offset of f.
+func NextData(f *os.File, off, size int64) (int64, error) {
+	return seek(f, off, size, seekData, off)
+}
+
+// NextHole returns the offset of the first hole in f at or after off (SEEK_HOLE), or size if there
+// is none. It changes the file offset of f.
+func NextHole(f *os.File, off, size int64) (int64, error) {
+	return seek(f, off, size, seekHole, size)
+}
+
+// seek calls lseek through ask. It returns unknown if the file system does not support the query.
+func seek(f *os.File, off, size int64, ask func(fd int, off int64) (int64, error), unknown int64) (int64, error) {
+	if off >= size {
+		return size, nil
+	}
+	next := off
+	err := withDescriptor(f, func(fd int) (err error) {
+		next, err = ask(fd, off)
+		return err
+	})
+	switch {
+	case errors.Is(err, syscall.ENXIO): // the rest of the file is a hole
+		return size, nil
+	case errors.Is(err, syscall.EINVAL), errors.Is(err, errors.ErrUnsupported):
+		return unknown, nil
+	case err != nil:
+		return 0, fmt.Errorf("fsutil: seek for data or holes in %s from offset %d: %w", f.Name(), off, err)
+	}
+	return min(next, size), nil
+}
