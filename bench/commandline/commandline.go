@@ -18,7 +18,6 @@ import (
 	"github.com/willabides/kongplete"
 
 	"commitlab/bench/host"
-	"commitlab/bench/report"
 )
 
 // Flags holds the flags that every command accepts. Each of them prints some text and exits.
@@ -72,10 +71,6 @@ func (p Program) Parser() (*kong.Kong, error) {
 		kong.Description(p.Description),
 		kong.Writers(p.Stdout, p.Stderr),
 		kong.Exit(func(int) { panic(errDone) }),
-		kong.Help(func(o kong.HelpOptions, ctx *kong.Context) error {
-			ctx.Stdout = report.Folded{Writer: ctx.Stdout}
-			return kong.DefaultHelpPrinter(o, ctx)
-		}),
 	)
 }
 

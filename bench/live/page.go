@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/hist"
 	"commitlab/bench/report"
 	"commitlab/bench/report/chart"
@@ -138,7 +139,7 @@ func (r *run) show(p *pageData, blocks int) {
 		p.Now = fmt.Sprintf("%s of %s; now %s operations per second", chart.Duration(float64(min(int64(r.last.To), r.cell.DurationNs))),
 			chart.Duration(float64(r.cell.DurationNs)), rate(r.last.Ops[0], r.last.To-r.last.From))
 	}
-	for _, s := range report.Statistics {
+	for _, s := range compare.Statistics {
 		p.Columns = append(p.Columns, s.Name)
 	}
 	for i := range r.ops {
@@ -152,7 +153,7 @@ func (r *run) show(p *pageData, blocks int) {
 			}
 		}
 	}
-	p.Heat = template.HTML(r.time.Figure(r.ops[0].Name+" service time", r.cell.class, 2)) // package chart escapes all names
+	p.Heat = template.HTML(r.time.Chart(r.ops[0].Name+" service time", r.cell.class, 2)) // package chart escapes all names
 }
 
 func rate(op result.OpTimes, length time.Duration) string {
@@ -161,7 +162,7 @@ func rate(op result.OpTimes, length time.Duration) string {
 
 func latencies(kind, label string, d *hist.Dist) row {
 	r := row{Kind: kind, Label: label}
-	for _, s := range report.Statistics {
+	for _, s := range compare.Statistics {
 		text := chart.NoData
 		if ns, ok := d.Percentile(s.Percent); ok {
 			text = chart.Duration(float64(ns))

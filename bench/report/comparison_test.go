@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/result"
-	"commitlab/bench/stat"
 )
 
 // of returns the one comparison of the report's second cell with its first.
-func of(t *testing.T, r *Report, tag, statistic string) *Comparison {
+func of(t *testing.T, r *Report, tag, statistic string) *compare.Comparison {
 	t.Helper()
 	g := r.Groups[0]
-	if p := g.comparison(g.Cells[1], metricOf(tag, statistic)); p != nil {
+	if p := g.Comparison(g.Cells[1], compare.MetricOf(tag, statistic)); p != nil {
 		return p
 	}
 	t.Fatalf("no comparison of %s %s", tag, statistic)
@@ -62,8 +62,8 @@ func TestB132_IdenticalRepeatsShowTheirDifference(t *testing.T) {
 	if change := 100 * (p.Ratio - 1); math.Abs(change+31.5) > 0.2 {
 		t.Errorf("change %.1f %%, want -31.5", change)
 	}
-	if p.mark() != "" || p.High >= 1 {
-		t.Errorf("mark %q, interval up to %.3f: want a plain difference", p.mark(), p.High)
+	if ratioMark(p) != "" || p.High >= 1 {
+		t.Errorf("mark %q, interval up to %.3f: want a plain difference", ratioMark(p), p.High)
 	}
 }
 
@@ -74,8 +74,8 @@ func TestNoDifferenceIsMarked(t *testing.T) {
 	b := always(101*us, 108*us, 106*us, 119*us, 99*us, 100*us)
 	r := two(6, a, b).load(t)
 	p := of(t, r, "append.service", "p50")
-	if !strings.HasPrefix(p.mark(), " ~ (≥") || p.Low > 1 || p.High < 1 {
-		t.Errorf("mark %q, interval %.3f to %.3f: want ~ and 1 inside", p.mark(), p.Low, p.High)
+	if !strings.HasPrefix(ratioMark(p), " ~ (≥") || p.Low > 1 || p.High < 1 {
+		t.Errorf("mark %q, interval %.3f to %.3f: want ~ and 1 inside", ratioMark(p), p.Low, p.High)
 	}
 }
 
@@ -98,11 +98,11 @@ func TestClaimsAreCorrectedForTheirNumber(t *testing.T) {
 	s.primary = []string{"append.service.p50", "append.service.p99"}
 	r := s.load(t)
 	claim, explored := of(t, r, "append.service", "p50"), of(t, r, "append.service", "max")
-	if claim.Adjusted != 2*claim.P || claim.mark() != openMark {
-		t.Errorf("claim: p %.4f adjusted %.4f mark %q, want twice p, and that the interval alone is no proof", claim.P, claim.Adjusted, claim.mark())
+	if claim.Adjusted != 2*claim.P || ratioMark(claim) != openMark {
+		t.Errorf("claim: p %.4f adjusted %.4f mark %q, want twice p, and that the interval alone is no proof", claim.P, claim.Adjusted, ratioMark(claim))
 	}
-	if explored.Adjusted != explored.P || explored.mark() != "" {
-		t.Errorf("explored: p %.4f adjusted %.4f mark %q, want p itself and no mark", explored.P, explored.Adjusted, explored.mark())
+	if explored.Adjusted != explored.P || ratioMark(explored) != "" {
+		t.Errorf("explored: p %.4f adjusted %.4f mark %q, want p itself and no mark", explored.P, explored.Adjusted, ratioMark(explored))
 	}
 }
 
@@ -127,7 +127,7 @@ func TestNoiseFloorIsDrawnWhereTheShortestTimeIsZero(t *testing.T) {
 	s := two(6, times, times)
 	s.cells = append(s.cells, syntheticCell{name: "a-again", label: "a", service: times})
 	s.comparisons = []result.Comparison{{Kind: result.AA, A: "a", B: "a-again"}}
-	if svg := s.load(t).Groups[0].percentileFigures("append")[0]; !strings.Contains(svg, `<path class="noise"`) {
+	if svg := s.load(t).groups[0].percentileCharts("append")[0]; !strings.Contains(svg, `<path class="noise"`) {
 		t.Errorf("the figure has no noise floor:\n%s", svg)
 	}
 }
@@ -137,25 +137,7 @@ func TestTwinThatDiffersSpoilsTheStudy(t *testing.T) {
 	s.cells = append(s.cells, syntheticCell{name: "a-again", label: "a", service: always(1300 * time.Microsecond)})
 	s.comparisons = []result.Comparison{{Kind: result.AA, A: "a", B: "a-again"}}
 	s.primary = []string{"append.service.p50"}
-	wantText(t, text(t, s.load(t), false), "UNTRUSTED: a differs from itself (A/A)")
-}
-
-// Goal: the A/A pairs of a study share the level, and a pair whose blocks all agree spoils it
-// however many there are.
-func TestPairsShareTheLevel(t *testing.T) {
-	base := []float64{1, 1, 1, 1, 1, 1, 1, 1}
-	allHigher := []float64{1.01, 1.1, 1.2, 1.3, 1.4, 1.5, 1.6, 1.7}
-	oneLower := append([]float64{0.99}, allHigher[1:]...) // p = 0.016
-	for _, c := range []struct {
-		again []float64
-		pairs int
-		want  bool
-	}{{oneLower, 1, true}, {oneLower, 4, false}, {allHigher, 4, true}, {allHigher, 100, true}} {
-		p := Comparison{Comparison: stat.Paired(base, c.again, confidence)}
-		if p.Adjusted = p.P; p.spoils(c.pairs) != c.want {
-			t.Errorf("p = %.3f among %d pairs: want spoiled %v", p.P, c.pairs, c.want)
-		}
-	}
+	wantText(t, text(t, s.load(t), false), "UNTRUSTED: two measurements of a")
 }
 
 // Two results that were made one after the other have no blocks in common,
@@ -163,14 +145,14 @@ func TestPairsShareTheLevel(t *testing.T) {
 func TestCompareIsUnpaired(t *testing.T) {
 	before := two(6, always(time.Millisecond), always(time.Millisecond)).write(t)
 	after := two(6, always(2*time.Millisecond), always(time.Millisecond)).write(t)
-	r, err := Compare(before, after)
+	r, err := loadUnpaired(before, after)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if n := len(r.Groups[0].Comparisons); n == 0 {
 		t.Error("nothing was compared")
 	}
-	for i := range r.Groups[0].Comparisons {
+	for i := range r.groups[0].Comparisons {
 		p := r.Groups[0].Comparisons[i]
 		if p.Paired || p.To.Config != p.Of.Config || !p.Enough {
 			t.Errorf("%s with %s: paired %v, enough %v; want side against side of one configuration", p.Of.Label, p.To.Label, p.Paired, p.Enough)

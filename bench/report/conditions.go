@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/host"
 	"commitlab/bench/report/chart"
 )
@@ -36,13 +37,13 @@ func (r *Report) conditions() []fact {
 	}
 	m := first.Manifest
 	h := m.Host
-	add("machine", h.CPUModel, counted(h.CPUs, "CPU"), host.Size(h.MemoryBytes)+" of memory", h.Virtualisation)
-	met := r.limitsMet()
+	add("machine", h.CPUModel, plural(h.CPUs, "CPU"), host.Size(h.MemoryBytes)+" of memory", h.Virtualisation)
+	met := r.cgroupUsage()
 	if n := h.Cgroup.CPUs; n > 0 {
 		add("CPU quota", fmt.Sprintf("%.3g CPUs, of the control group", n), met.throttling())
 	}
 	if n := h.Cgroup.MemoryBytes; n > 0 {
-		add("memory limit", host.Size(n)+", of the control group", "reached "+counted(int(met.hits), "time"))
+		add("memory limit", host.Size(n)+", of the control group", "reached "+plural(int(met.hits), "time"))
 	}
 	if h.Cgroup.MemoryBytes > 0 || met.hits > 0 || met.shortOfMemory() {
 		add("memory pressure", met.memoryPressure())
@@ -58,27 +59,27 @@ func (r *Report) conditions() []fact {
 		add("commit", commitText(h.Revision, h.Modified))
 	}
 	for _, s := range r.Studies {
-		add("study", s.Name, "started "+s.Start.Format(time.RFC3339), fmt.Sprintf("seed %d", s.Seed), counted(s.Blocks, "block"), "order of the cells drawn anew for each block")
+		add("study", s.Name, "started "+s.Start.Format(time.RFC3339), fmt.Sprintf("seed %d", s.Seed), plural(s.Blocks, "block"), "order of the cells drawn anew for each block")
 	}
 	if len(r.Studies) == 0 {
 		add("run", "started "+m.Start.Format(time.RFC3339), fmt.Sprintf("seed %d", m.Seed))
 	}
 	add("each run", cmp.Or(prefixed("warm-up ", nonZero(time.Duration(m.WarmupNs))), "no warm-up"), prefixed("measured ", nonZero(time.Duration(m.DurationNs))))
 	add("processors", m.Placement)
-	add("own time", first.accounting()...)
-	for _, g := range r.Groups {
+	add("own time", ownTimeSource(first)...)
+	for _, g := range r.groups {
 		add("load of "+g.Scenario, g.parameters()...)
 	}
-	for _, g := range r.Groups {
+	for _, g := range r.groups {
 		for _, c := range g.Cells {
 			if len(c.Runs) > 0 {
 				add("durability of "+c.Label, c.Runs[0].Manifest.Durability)
 			}
 		}
 	}
-	for _, g := range r.Groups {
+	for _, g := range r.groups {
 		for _, c := range g.Cells {
-			add(c.Label+" is", c.targets()...)
+			add(c.Label+" is", peerVersions(c)...)
 		}
 	}
 	for _, s := range r.Studies {
@@ -93,7 +94,7 @@ func (r *Report) conditions() []fact {
 		command = r.Studies[0].Command
 	}
 	add(repeatWith, Quote(withoutPaths(command)))
-	return once(facts)
+	return mergeEqual(facts)
 }
 
 // commitText names the commit that a program was built from.
@@ -109,7 +110,7 @@ func commitText(revision string, modified bool) string {
 
 // accounting states where own times come from, what they cost and how far they are off,
 // or why there are none.
-func (r *Run) accounting() []string {
+func ownTimeSource(r *compare.Run) []string {
 	if r.Manifest.End == nil || r.Manifest.End.Accounting == nil {
 		return []string{"not available: the run did not record it"}
 	}
@@ -127,7 +128,7 @@ func (r *Run) accounting() []string {
 
 // once joins facts of one kind and value, such as the durability of several
 // configurations, into one.
-func once(facts []fact) []fact {
+func mergeEqual(facts []fact) []fact {
 	var out []fact
 	for _, f := range facts {
 		kind, of, _ := strings.Cut(f.Name, " of ")
@@ -146,7 +147,7 @@ func once(facts []fact) []fact {
 
 // targets states what the cell's runs measured where that was not this program:
 // one text, or one for each that was met.
-func (c *Cell) targets() []string {
+func peerVersions(c *compare.Cell) []string {
 	var all []string
 	for _, r := range c.Runs {
 		if r.Manifest.End == nil || len(r.Manifest.End.Target) == 0 {
@@ -163,7 +164,7 @@ func (c *Cell) targets() []string {
 
 // parameters lists the scenario's parameters that are set, in words. The workers are in
 // the heading, and the bytes of a log follow from the rate and the time.
-func (g *Group) parameters() []string {
+func (g *group) parameters() []string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(g.Parameters)) {
 		v := g.Parameters[name]
@@ -190,8 +191,8 @@ func parameter(name, value string) string {
 // camel matches the letters that begin a word within a name.
 var camel = regexp.MustCompile("[A-Z]")
 
-func (r *Report) firstRun() *Run {
-	for _, g := range r.Groups {
+func (r *Report) firstRun() *compare.Run {
+	for _, g := range r.groups {
 		for _, c := range g.Cells {
 			if len(c.Runs) > 0 {
 				return c.Runs[0]
@@ -213,58 +214,6 @@ func nonZero(d time.Duration) string {
 		return ""
 	}
 	return d.String()
-}
-
-func counted(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}
-
-// limits states what the figures do not show, as far as it holds for this
-// report.
-func (r *Report) limits() []string {
-	out := []string{
-		"One machine, one disk, one moment: the ratios may be other on yours. Run the study there.",
-		"The largest value is a single operation; it says that such a thing happens and not how often.",
-	}
-	closed, async, peers, pressed, compared := false, false, false, false, false
-	for _, g := range r.Groups {
-		for _, p := range g.Comparisons {
-			compared = compared || p.Enough && p.Paired
-		}
-		closed = closed || g.Closed
-		pressed = pressed || g.Pressure != ""
-		for _, c := range g.Cells {
-			async = async || strings.Contains(c.Options["flush"], "async")
-			peers = peers || c.isPeer()
-		}
-	}
-	if compared {
-		out = append(out, "Ratios are Hodges–Lehmann estimates over the blocks, with the exact 95 % interval of the signed-rank test. A ratio is no statement about the configuration beyond these blocks.")
-	}
-	if peers {
-		out = append(out, "A peer is another program on another runtime, which generates its load there: its distance to the others is that of both, with its runtime's pauses in it, and not of one option.")
-	}
-	if closed {
-		out = append(out, "A closed loop slows down together with what it measures, so that a stall costs it one slow operation. Its percentiles do not show what a client that comes at its own time would see.")
-	}
-	if async {
-		out = append(out, "With asynchronous flush an operation ends before its message is on disk: a power cut loses what was not yet synced. Such figures do not compare with those of synchronous flush.")
-	}
-	out = append(out, "The generator runs inside the process it measures and shares its processors; the share started late, lag and hiccups show how much that disturbed it.")
-	met := r.limitsMet()
-	if met.hits > 0 {
-		out = append(out, fmt.Sprintf("While this was measured, the control group reached its memory limit %s: the kernel freed pages, of the store too, and that is in the figures.", counted(int(met.hits), "time")))
-	}
-	if pressed {
-		return append(out, "What went on beside the load did what the table of pressure says, and no more; what it was meant to stand for may do otherwise.")
-	}
-	if met.hits > 0 || met.shortOfMemory() {
-		return out
-	}
-	return append(out, "Nothing here was measured under memory pressure, on a full disk, or beside other load, unless the scenario says so.")
 }
 
 // slice states how long a thread runs on, if the system did.

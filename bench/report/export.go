@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/hist"
 	"commitlab/bench/result"
 )
@@ -62,7 +63,7 @@ type ExportOptions struct {
 	Tag    string // only this distribution, for example "append.service"
 }
 
-func (o ExportOptions) wants(c *Cell, tag string) bool {
+func (o ExportOptions) wants(c *compare.Cell, tag string) bool {
 	return (o.Config == "" || o.Config == c.Config || o.Config == c.Label) && (o.Tag == "" || o.Tag == tag)
 }
 
@@ -97,8 +98,8 @@ func (r *Report) Export(w io.Writer, f Format, o ExportOptions) error {
 // distribution is the merged latencies of one tag of a cell.
 type distribution struct {
 	*hist.Dist
-	group *Group
-	cell  *Cell
+	group *group
+	cell  *compare.Cell
 	tag   string
 }
 
@@ -106,9 +107,9 @@ type distribution struct {
 // last.
 func (r *Report) distributions(o ExportOptions) []distribution {
 	var out []distribution
-	for _, g := range r.Groups {
+	for _, g := range r.groups {
 		for _, c := range g.Cells {
-			for _, tag := range append(slices.Concat(g.Tags(), g.stageTags()), result.HiccupTag) {
+			for _, tag := range append(slices.Concat(g.Tags(), g.StageTags()), result.HiccupTag) {
 				if d := c.Latency[tag]; d != nil && o.wants(c, tag) {
 					out = append(out, distribution{d, g, c, tag})
 				}
@@ -120,18 +121,18 @@ func (r *Report) distributions(o ExportOptions) []distribution {
 
 // Uncounted returns an error with the reasons if o selects runs and none of them counts: an
 // export then has figures to look at, or none.
-func (r *Report) Uncounted(o ExportOptions) error {
+func (r *Report) CheckValid(o ExportOptions) error {
 	var why []string
-	for _, g := range r.Groups {
+	for _, g := range r.groups {
 		for _, c := range g.Cells {
 			if !o.wants(c, o.Tag) {
 				continue
 			}
 			for _, run := range c.Runs {
-				if run.Dropped == "" {
+				if run.Excluded == "" {
 					return nil
 				}
-				why = append(why, run.Dropped)
+				why = append(why, run.Excluded)
 			}
 		}
 	}
@@ -139,13 +140,13 @@ func (r *Report) Uncounted(o ExportOptions) error {
 		return nil
 	}
 	slices.Sort(why)
-	return fmt.Errorf("none of %s counts: %s", counted(len(why), "run"), strings.Join(slices.Compact(why), "; "))
+	return fmt.Errorf("none of %s counts: %s", plural(len(why), "run"), strings.Join(slices.Compact(why), "; "))
 }
 
 // choices lists what ExportOptions can select.
 func (r *Report) choices() []string {
 	var out []string
-	for _, g := range r.Groups {
+	for _, g := range r.groups {
 		for _, c := range g.Cells {
 			out = append(out, c.Label)
 		}

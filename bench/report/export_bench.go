@@ -8,10 +8,11 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/perf/benchfmt"
+
+	"commitlab/bench/compare"
 	"commitlab/bench/host"
 	"commitlab/bench/result"
-
-	"golang.org/x/perf/benchfmt"
 )
 
 // exportBench writes each run that counts as one line of the Go benchmark format, so that
@@ -35,7 +36,7 @@ func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 		errs = append(errs, err)
 	}
 	commit := ""
-	for _, g := range r.Groups {
+	for _, g := range r.groups {
 		var ops []benchOp
 		for _, op := range g.operations() {
 			ops = append(ops, g.benchOp(op, op))
@@ -46,20 +47,20 @@ func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 			}
 			for _, run := range c.Runs {
 				name := g.benchName(c)
-				if run.Dropped != "" {
-					comment("not counted: Benchmark%s, %s: %s", name, run.name(), run.Dropped)
+				if run.Excluded != "" {
+					comment("not counted: Benchmark%s, %s: %s", name, run.Name(), run.Excluded)
 					continue
 				}
 				if revision := revisionText(run.Manifest.Host); revision != commit {
 					commit = revision
 					comment("commit: %s", commit)
 				}
-				_, achieved := run.rates()
-				all := []*benchfmt.Result{run.bench(c, name, ops, achieved, o)}
-				for _, s := range run.stages() {
+				_, achieved := run.Rates()
+				all := []*benchfmt.Result{benchLine(run, c, name, ops, achieved, o)}
+				for _, s := range run.Stages() {
 					rate := float64(s.InTime) / float64(s.ToNs-s.FromNs) * 1e9
-					op := stagedOp(run.Latency)
-					all = append(all, run.bench(c, name+"/stage="+s.Name, []benchOp{g.benchOp(op, result.StageOp(op, s.Name))}, rate, o))
+					op := compare.StagedOp(run.Latency)
+					all = append(all, benchLine(run, c, name+"/stage="+s.Name, []benchOp{g.benchOp(op, result.StageOp(op, s.Name))}, rate, o))
 				}
 				for _, res := range all {
 					if len(res.Values) > 0 {
@@ -73,10 +74,10 @@ func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 }
 
 // operations returns the operations of the group, the primary one first.
-func (g *Group) operations() []string {
+func (g *group) operations() []string {
 	var ops []string
 	for _, tag := range g.Tags() {
-		if op, _ := splitTag(tag); len(ops) == 0 || ops[len(ops)-1] != op {
+		if op, _ := compare.SplitTag(tag); len(ops) == 0 || ops[len(ops)-1] != op {
 			ops = append(ops, op)
 		}
 	}
@@ -84,7 +85,7 @@ func (g *Group) operations() []string {
 }
 
 // benchName names the benchmark of a cell, without its number of processors.
-func (g *Group) benchName(c *Cell) string {
+func (g *group) benchName(c *compare.Cell) string {
 	name := fmt.Sprintf("%s/config=%s/pace=%s/workers=%d", camelCase(g.Scenario), keyValue(c.Label), keyValue(g.Pace), g.Workers)
 	for _, k := range g.keys() {
 		name += "/" + k.Name + "=" + keyValue(k.Value)
@@ -96,7 +97,7 @@ func (g *Group) benchName(c *Cell) string {
 type benchOp struct{ recorded, prefix string }
 
 // benchOp names an operation in units, unless it is the one that the scenario is about.
-func (g *Group) benchOp(op, recorded string) benchOp {
+func (g *group) benchOp(op, recorded string) benchOp {
 	if op == g.Primary {
 		return benchOp{recorded, ""}
 	}
@@ -104,13 +105,13 @@ func (g *Group) benchOp(op, recorded string) benchOp {
 }
 
 // bench is one line: the times of the operations, and how many there were per second.
-func (r *Run) bench(c *Cell, name string, ops []benchOp, achieved float64, o ExportOptions) *benchfmt.Result {
+func benchLine(r *compare.Run, c *compare.Cell, name string, ops []benchOp, achieved float64, o ExportOptions) *benchfmt.Result {
 	h := r.Manifest.Host
 	if h.GOMAXPROCS > 1 {
 		name += fmt.Sprintf("-%d", h.GOMAXPROCS)
 	}
 	res := &benchfmt.Result{Name: benchfmt.Name(name), Iters: 1}
-	for _, f := range machineKeys(h) {
+	for _, f := range compare.MachineKeys(h) {
 		if f.Value != "" {
 			res.Config = append(res.Config, benchfmt.Config{Key: f.Name, Value: []byte(f.Value), File: true})
 		}
@@ -130,7 +131,7 @@ func (r *Run) bench(c *Cell, name string, ops []benchOp, achieved float64, o Exp
 			if i == 0 {
 				res.Iters = int(l.Count)
 			}
-			for j, s := range Statistics {
+			for j, s := range compare.Statistics {
 				res.Values = append(res.Values, benchfmt.Value{Value: l.Values[j], Unit: op.prefix + s.Name + "-" + of + "ns/op"})
 			}
 		}
@@ -139,15 +140,6 @@ func (r *Run) bench(c *Cell, name string, ops []benchOp, achieved float64, o Exp
 		res.Values = append(res.Values, benchfmt.Value{Value: achieved, Unit: "ops/s"})
 	}
 	return res
-}
-
-// machineKeys are the keys of a file. Results in which one differs are of different machines:
-// benchstat keeps them apart, and neither Gate nor Trend compares them.
-func machineKeys(h host.Facts) []fact {
-	return []fact{
-		{"goos", h.OS}, {"goarch", h.Arch}, {"pkg", "commitlab/bench"}, {"cpu", h.CPUModel},
-		{"kernel", h.Kernel}, {"filesystem", h.Dir.FileSystem},
-	}
 }
 
 // revisionText is the commit that measured.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/hist"
 )
 
@@ -19,21 +20,21 @@ import (
 // be read than were written.
 func exportCSV(w io.Writer, all []distribution, unit string, scale float64) error {
 	header := []string{"scenario", "pace", "workers", "pressure", "parameters", "config", "operation", "kind", "block", "status", "counted", "offered_per_s", "achieved_per_s", "count", "over_range"}
-	for _, s := range Statistics {
+	for _, s := range compare.Statistics {
 		header = append(header, s.Name+"_"+unit)
 	}
 	records := [][]string{header}
 	for _, d := range all {
-		op, kind := splitTag(d.tag)
+		op, kind := compare.SplitTag(d.tag)
 		var parameters []string
 		for _, k := range d.group.keys() {
 			if k.Name != "pressure" {
 				parameters = append(parameters, k.Name+"="+k.Value)
 			}
 		}
-		add := func(block, status string, counted bool, offered, achieved float64, count int64, e hist.Extremes, ns []float64) {
+		add := func(block, status string, valid bool, offered, achieved float64, count int64, e hist.Extremes, ns []float64) {
 			record := []string{
-				d.group.Scenario, d.group.Pace, strconv.Itoa(d.group.Workers), d.group.Pressure, strings.Join(parameters, " "), d.cell.Label, op, string(kind), block, status, strconv.FormatBool(counted),
+				d.group.Scenario, d.group.Pace, strconv.Itoa(d.group.Workers), d.group.Pressure, strings.Join(parameters, " "), d.cell.Label, op, string(kind), block, status, strconv.FormatBool(valid),
 				number(offered), number(achieved), strconv.FormatInt(count, 10), strconv.FormatInt(e.OverRange, 10),
 			}
 			for _, v := range ns {
@@ -43,22 +44,14 @@ func exportCSV(w io.Writer, all []distribution, unit string, scale float64) erro
 		}
 		for _, run := range d.cell.Runs {
 			if l := run.Latency[d.tag]; l != nil {
-				offered, achieved := run.ratesOf(op)
-				add(strconv.Itoa(run.Block.Number), run.status(), run.Dropped == "", offered, achieved, l.Count, l.Extremes, l.Values)
+				offered, achieved := run.RatesOf(op)
+				add(strconv.Itoa(run.Block.Number), runStatus(run), run.Excluded == "", offered, achieved, l.Count, l.Extremes, l.Values)
 			}
 		}
-		offered, achieved := d.cell.ratesOf(op)
-		add("all", d.cell.state(), !d.cell.Tainted, offered, achieved, d.Count(), d.Extremes, values(d.Dist))
+		offered, achieved := d.cell.RatesOf(op)
+		add("all", d.cell.State(), !d.cell.NoValidRuns, offered, achieved, d.Count(), d.Extremes, compare.Percentiles(d.Dist))
 	}
 	return csv.NewWriter(w).WriteAll(records)
-}
-
-// status is how the run ended, or that it is damaged.
-func (r *Run) status() string {
-	if r.damaged {
-		return "damaged"
-	}
-	return string(r.Manifest.Status())
 }
 
 // number writes the shortest text that parses to v again, "" for NaN.
@@ -69,16 +62,10 @@ func number(v float64) string {
 	return strconv.FormatFloat(v, 'f', -1, 64)
 }
 
-// rates returns what was offered and achieved, NaN where it is not known.
-func (r *Run) rates() (offered, achieved float64) {
-	offered, achieved = math.NaN(), math.NaN()
-	if end := r.Manifest.End; end != nil {
-		if end.OfferedPerSecond != nil {
-			offered = *end.OfferedPerSecond
-		}
-		if end.AchievedPerSecond != nil {
-			achieved = *end.AchievedPerSecond
-		}
+// runStatus returns the status with which the run ended, or "corrupt" if its files are corrupt.
+func runStatus(r *compare.Run) string {
+	if r.Corrupt {
+		return "corrupt"
 	}
-	return offered, achieved
+	return string(r.Manifest.Status())
 }

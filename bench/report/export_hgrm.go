@@ -20,13 +20,13 @@ func exportHGRM(w io.Writer, all []distribution, unit string, scale float64) err
 	b := bufio.NewWriter(w)
 	for _, d := range all {
 		comment := func(format string, args ...any) { fmt.Fprintf(b, "#[%s]\n", oneLine(fmt.Sprintf(format, args...))) }
-		comment("%s, %s, config = %s, runs = %d, unit = %s", d.group.heading(), d.tag, d.cell.Label, len(d.cell.shown()), unit)
-		if d.cell.Tainted {
+		comment("%s, %s, config = %s, runs = %d, unit = %s", d.group.heading(), d.tag, d.cell.Label, len(d.cell.ShownRuns()), unit)
+		if d.cell.NoValidRuns {
 			comment("no run counts: these figures are of those that do not")
 		}
 		for _, r := range d.cell.Runs {
-			if r.Dropped != "" {
-				comment("not counted: %s: %s", r.name(), r.Dropped)
+			if r.Excluded != "" {
+				comment("not counted: %s: %s", r.Name(), r.Excluded)
 			}
 		}
 		if over := d.Extremes.OverRange; over > 0 {

@@ -6,14 +6,15 @@ import (
 	"math"
 	"strings"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/result"
 )
 
-// The versions of what is written as JSON.
+// The schema names identify the kind and version of each JSON document.
 const (
-	Schema      = "commitlab.report/1" // by Export
-	GateSchema  = "commitlab.gate/1"   // by Gate.JSON
-	TrendSchema = "commitlab.trend/1"  // by Trend.JSON
+	reportSchema = "commitlab.report/1"
+	gateSchema   = "commitlab.gate/1"
+	trendSchema  = "commitlab.trend/1"
 )
 
 // object is a JSON object; encoding/json sorts its names. A figure that does not exist
@@ -22,9 +23,9 @@ type object = map[string]any
 
 func (r *Report) exportJSON(w io.Writer, o ExportOptions) error {
 	return encode(w, object{
-		"schema": Schema, "sources": r.Sources, "unpaired": r.Unpaired, "problems": r.Problems,
-		"conclusions": objects(r.Conclusions, Conclusion.json), "ratios": objects(r.Ratios, (*Comparison).jsonRatio),
-		"groups": objects(r.Groups, func(g *Group) object { return g.json(o) }),
+		"schema": reportSchema, "sources": r.Sources, "unpaired": r.Unpaired, "problems": r.Problems,
+		"conclusions": objects(r.Conclusions, r.conclusionJSON), "ratios": objects(r.Ratios, ratioJSON),
+		"groups": objects(r.groups, func(g *group) object { return g.json(o) }),
 	})
 }
 
@@ -44,26 +45,26 @@ func objects[T any](all []T, convert func(T) object) []object {
 	return out
 }
 
-func (c Conclusion) json() object {
+func (r *Report) conclusionJSON(c compare.Conclusion) object {
 	return object{
-		"group": c.Group, "metric": c.Metric.String(), "configuration": c.Configuration, "base": c.Base,
+		"group": r.headingOf(c.Group), "metric": c.Metric.String(), "configuration": c.Configuration, "base": c.Base,
 		"verdict": c.Verdict, "reason": c.Reason, "blocks": c.Blocks,
 		"ratio": null(c.Ratio), "interval": nullRange(c.Low, c.High), "noise_floor": nullRange(c.FloorLow, c.FloorHigh),
-		"smallest_difference": null(c.Smallest),
+		"smallest_difference": null(c.Detectable),
 	}
 }
 
-func (p *Comparison) jsonRatio() object {
+func ratioJSON(p *compare.Comparison) object {
 	estimate := math.NaN()
 	if p.N > 0 {
 		estimate = p.Ratio
 	}
-	low, high := p.bounds()
-	shown := map[string]any{shownYes: true, shownNo: false}[p.shown()] // null: nothing is wanted, or there is no conclusion
+	low, high := p.Interval()
+	shown := map[compare.TargetOutcome]any{compare.TargetMet: true, compare.TargetMissed: false}[p.Target()] // null: nothing is wanted, or there is no conclusion
 	return object{
 		"name": p.Asked.Name, "of": p.Asked.Of, "to": p.Asked.To, "plus_ns": p.Asked.PlusNs, "plus_bytes": p.Asked.PlusBytes,
 		"at_least": bound(p.Asked.AtLeast), "at_most": bound(p.Asked.AtMost), "note": p.Asked.Note,
-		"of_values": p.OfValues, "to_values": p.ToValues, "uncounted": p.Uncounted,
+		"of_values": p.OfValues, "to_values": p.ToValues, "uncounted": p.WithoutValidRuns,
 		"ratio": null(estimate), "low": null(low), "high": null(high), "shown": shown,
 	}
 }
@@ -76,17 +77,17 @@ func bound(v float64) any {
 	return v
 }
 
-func (g *Group) json(o ExportOptions) object {
+func (g *group) json(o ExportOptions) object {
 	cells, comparisons := []object{}, []object{}
 	for _, c := range g.Cells {
 		if o.wants(c, o.Tag) {
-			cells = append(cells, c.json(o))
+			cells = append(cells, cellJSON(c, o))
 		}
 	}
 	for _, p := range g.Comparisons {
 		tag := strings.TrimSuffix(p.OfMetric.String(), "."+p.OfMetric.Statistic)
 		if (p.Kind != result.Claim || o.wants(p.Of, tag)) && (o.Tag == "" || o.Tag == tag) {
-			comparisons = append(comparisons, p.json())
+			comparisons = append(comparisons, comparisonJSON(p))
 		}
 	}
 	return object{
@@ -95,43 +96,43 @@ func (g *Group) json(o ExportOptions) object {
 	}
 }
 
-func (c *Cell) json(o ExportOptions) object {
+func cellJSON(c *compare.Cell, o ExportOptions) object {
 	latencies := object{}
 	for tag, d := range c.Latency {
 		if !o.wants(c, tag) {
 			continue
 		}
 		figures := object{"count": d.Count(), "over_range": d.Extremes.OverRange}
-		for i, v := range values(d) {
-			figures[Statistics[i].Name] = null(v)
+		for i, v := range compare.Percentiles(d) {
+			figures[compare.Statistics[i].Name] = null(v)
 		}
 		latencies[tag] = figures
 	}
 	t := c.Throughput()
 	return object{
-		"label": c.Label, "config": c.Config, "options": c.Options, "state": c.state(), "compared": !c.Tainted,
+		"label": c.Label, "config": c.Config, "options": c.Options, "state": c.State(), "compared": !c.NoValidRuns,
 		"offered_per_s": null(t.OfferedPerSecond), "achieved_per_s": null(t.AchievedPerSecond),
 		"due": t.Due, "done": t.Done, "late": t.Late, "never_sent": t.NeverSent, "errors": t.Errors,
-		"blocks": len(c.Counted()), "planned_blocks": c.planned, "latency_ns": latencies, "tail": c.tail(),
-		"stages": objects(c.stages(), func(s *stage) object {
-			return object{"name": s.Name, "from_ns": s.FromNs, "to_ns": s.ToNs, "offered_per_s": null(s.offered()), "achieved_per_s": null(s.achieved()), "tail": mergeTails(s.tails)}
+		"blocks": len(c.ValidRuns()), "planned_blocks": c.PlannedRuns, "latency_ns": latencies, "tail": c.Tail(),
+		"stages": objects(c.Stages(), func(s *compare.Stage) object {
+			return object{"name": s.Name, "from_ns": s.FromNs, "to_ns": s.ToNs, "offered_per_s": null(s.Offered()), "achieved_per_s": null(s.Achieved()), "tail": s.MergedTail()}
 		}),
-		"runs": objects(c.Runs, func(r *Run) object {
-			return object{"dir": r.Dir, "dropped": r.Dropped, "summary": r.Summary}
+		"runs": objects(c.Runs, func(r *compare.Run) object {
+			return object{"dir": r.Dir, "dropped": r.Excluded, "summary": r.Summary}
 		}),
 	}
 }
 
-func (p *Comparison) json() object {
-	low, high := p.bounds()
+func comparisonJSON(p *compare.Comparison) object {
+	low, high := p.Interval()
 	chance, adjusted := math.NaN(), math.NaN()
 	if p.Enough {
 		chance, adjusted = p.P, p.Adjusted
 	}
 	return object{
 		"kind": p.Kind, "injected_ns": p.InjectedNs, "primary": p.Primary, "metric": p.OfMetric.String(),
-		"base": p.To.Label, "other": p.Of.Label, "paired": p.Paired, "runs": p.runs(), "needed": p.Needed, "enough": p.Enough,
-		"ratio": p.Ratio, "low": null(low), "high": null(high), "p": null(chance), "p_adjusted": null(adjusted), "block_ratios": p.ratios(),
+		"base": p.To.Label, "other": p.Of.Label, "paired": p.Paired, "runs": p.SampleSize(), "needed": p.Needed, "enough": p.Enough,
+		"ratio": p.Ratio, "low": null(low), "high": null(high), "p": null(chance), "p_adjusted": null(adjusted), "block_ratios": p.BlockRatios(),
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/perf/benchfmt"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/host"
 	"commitlab/bench/result"
 )
@@ -125,7 +126,7 @@ func TestB117_NoOperationsAreNullAndEmpty(t *testing.T) {
 		t.Errorf("count %v, want 0", figures["count"])
 	}
 	_, rows := records(t, export(t, r, CSV, ExportOptions{Config: "a", Tag: "append.service"}))
-	for _, s := range Statistics {
+	for _, s := range compare.Statistics {
 		v, there := figures[s.Name]
 		if !there || v != nil || rows[0][s.Name+"_us"] != "" {
 			t.Errorf("%s: JSON %v (there: %v), CSV %q; want null and an empty field", s.Name, v, there, rows[0][s.Name+"_us"])
@@ -180,7 +181,7 @@ func TestBenchstatComparesTwoCommits(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if got := strings.Count(string(out), "vs base"); got != 1+len(Statistics)+1 { // ns/op, ops/s
+	if got := strings.Count(string(out), "vs base"); got != 1+len(compare.Statistics)+1 { // ns/op, ops/s
 		t.Errorf("%d tables compare, want one per unit:\n%s", got, out)
 	}
 	wantText(t, string(out), "Append/config=a/pace=1000/workers=1-2", "(p=0.002 n=6)")
@@ -232,10 +233,10 @@ func TestExportsMarkRunsThatDoNotCount(t *testing.T) {
 	} {
 		wantText(t, export(t, r, format, ExportOptions{}), want)
 	}
-	if err := r.Uncounted(ExportOptions{}); err == nil || !strings.Contains(err.Error(), "none of 4 runs counts: invalid") {
+	if err := r.CheckValid(ExportOptions{}); err == nil || !strings.Contains(err.Error(), "none of 4 runs counts: invalid") {
 		t.Errorf("error %v, want none counts", err)
 	}
-	if err := errors.Join(quickSix(t).Uncounted(ExportOptions{}), quickSix(t).Uncounted(ExportOptions{Config: "none"})); err != nil {
+	if err := errors.Join(quickSix(t).CheckValid(ExportOptions{}), quickSix(t).CheckValid(ExportOptions{Config: "none"})); err != nil {
 		t.Errorf("of runs that count: %v", err)
 	}
 }

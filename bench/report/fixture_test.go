@@ -3,11 +3,14 @@ package report
 import (
 	"encoding/json"
 	"fmt"
+	"log"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/hist"
 	"commitlab/bench/host"
 	"commitlab/bench/result"
@@ -20,6 +23,7 @@ var epoch = time.Date(2026, 3, 14, 9, 26, 53, 0, time.UTC)
 // as a function of a random number in [0,1).
 type synthetic struct {
 	name        string
+	root        string // parent directory; defaults to a temporary one
 	blocks      int
 	ticks       int
 	perTick     int
@@ -112,7 +116,10 @@ func (s synthetic) write(t testing.TB) string {
 	if s.shard.Of > 0 {
 		study.Take(s.shard)
 	}
-	dir, err := result.CreateStudy(t.TempDir(), study)
+	if s.root == "" {
+		s.root = t.TempDir()
+	}
+	dir, err := result.CreateStudy(s.root, study)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -240,13 +247,37 @@ func (s synthetic) load(t testing.TB) *Report {
 	return r
 }
 
-// quickSix is the report of quick(6), loaded once: a report never changes.
+// quickSix returns the report of quick(6), which is written and loaded only once. TestMain removes
+// its files.
 func quickSix(t testing.TB) *Report {
 	t.Helper()
 	if loadedQuickSix == nil {
-		loadedQuickSix = quick(6).load(t)
+		s := quick(6)
+		s.root = sharedDir
+		loadedQuickSix = s.load(t)
 	}
 	return loadedQuickSix
 }
 
-var loadedQuickSix *Report
+var (
+	loadedQuickSix *Report
+	sharedDir      string // outlives the individual tests
+)
+
+func TestMain(m *testing.M) {
+	var err error
+	if sharedDir, err = os.MkdirTemp("", "report-test-"); err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(sharedDir)
+	m.Run()
+}
+
+// loadUnpaired returns the report that compares two results that were not run together.
+func loadUnpaired(a, b string) (*Report, error) {
+	analysis, err := compare.LoadUnpaired(a, b)
+	if err != nil {
+		return nil, err
+	}
+	return New(analysis), nil
+}

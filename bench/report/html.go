@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
 )
 
@@ -31,32 +32,33 @@ var page = template.Must(template.New("page").Parse(pageText))
 // have, and can be read without running scripts.
 func (r *Report) HTML(w io.Writer) error {
 	p := pageData{
-		Title: r.title(), CSS: Style(), Script: template.JS(compareJS), Notes: r.checks(),
-		Conditions: r.conditions(), Problems: r.Problems, Limits: r.limits(),
+		Title: r.title(), CSS: Style(), Script: template.JS(compareJS), Notes: checkNotes(r.Analysis),
+		Conditions: r.conditions(), Problems: r.Problems, Limits: r.caveats(), Definitions: r.definitions(),
 	}
 	for _, s := range r.Studies {
 		p.Dates = append(p.Dates, s.Start.Format(time.RFC3339))
 	}
-	if note := r.floorNote(); note != "" {
+	if note := floorNote(r.Analysis); note != "" {
 		p.Notes = append(p.Notes, note)
 	}
 	if r.concludes() {
-		t := r.conclusionTable()
-		t.Notes = nil // they stand below the sentences
-		p.Tables = append(p.Tables, t)
+		p.Tables = append(p.Tables, r.conclusionTable())
 	}
 	p.Tables = append(p.Tables, r.tables()...)
 	for i, s := range r.sections(true) {
-		g := s.page(i)
-		if g.Short = s.Scenario; slices.ContainsFunc(r.Groups, func(o *Group) bool { return o != s.Group && o.Scenario == s.Scenario }) {
+		g, err := s.page(i)
+		if err != nil {
+			return err
+		}
+		if g.Short = s.Scenario; slices.ContainsFunc(r.groups, func(o *group) bool { return o != s.group && o.Scenario == s.Scenario }) {
 			g.Short = s.Heading
 		}
-		if v := r.verdicts(s.Group); len(v.Lines) > 0 {
+		if v := r.summary(s.group); len(v.Lines) > 0 {
 			v.ID = g.ID
 			p.Verdicts = append(p.Verdicts, v)
 		}
 		p.Groups = append(p.Groups, g)
-		if d := s.drawn(); len(d.Tags) > 0 {
+		if d := s.chartData(); len(d.Tags) > 0 {
 			p.Distributions = append(p.Distributions, d)
 		}
 	}
@@ -78,11 +80,12 @@ type pageData struct {
 	Title         string
 	CSS           template.CSS
 	Dates         []string
-	Verdicts      []verdicts
-	Notes         []string    // what the verdicts rest on
-	First         *pageFigure // of the first group, which does not show it again
+	Definitions   []string
+	Verdicts      []summary
+	Notes         []string   // what the verdicts rest on
+	First         *pageChart // of the first group, which does not show it again
 	Script        template.JS
-	Distributions []drawnGroup // for the script
+	Distributions []chartGroup // for the script
 	Tables        []table
 	Groups        []*pageGroup
 	Conditions    []fact
@@ -101,14 +104,14 @@ type pageGroup struct {
 type pagePart struct {
 	table
 	Operation   string // heads the charts, "" without any
-	Percentiles *pageFigure
+	Percentiles *pageChart
 	Ratios      []template.HTML
 	Times       []template.HTML // latency over time of one run of each configuration
 	Open        bool            // shown without being asked for
 }
 
 // pageFigure is panels side by side, with what they have in common.
-type pageFigure struct {
+type pageChart struct {
 	Heading string
 	Legend  []row  // the configurations in their styles
 	Kinds   []fact // what the panels show, in words
@@ -116,7 +119,7 @@ type pageFigure struct {
 	Panels  []template.HTML
 }
 
-func (s section) page(number int) *pageGroup {
+func (s section) page(number int) (*pageGroup, error) {
 	out := &pageGroup{ID: fmt.Sprintf("group-%d", number+1), Heading: s.Heading}
 	drawn := map[string]bool{"": true}
 	first := "" // the tag that the last figures are about
@@ -124,44 +127,35 @@ func (s section) page(number int) *pageGroup {
 		p := pagePart{table: t}
 		if !drawn[t.op] {
 			drawn[t.op] = true
-			p.Operation, p.Percentiles = t.op, s.figure(t.op)
+			p.Operation, p.Percentiles = t.op, s.chart(t.op)
 			for i, tag := range s.panels(t.op) {
 				if i == 0 {
 					first = tagText(tag)
 				}
-				if f := s.ratioFigure(tag); f != "" {
+				if f := s.ratioChart(tag); f != "" {
 					p.Ratios = append(p.Ratios, template.HTML(f)) // package chart escapes all names
 				}
 			}
 		}
 		if t.op == s.Primary && p.Operation != "" {
-			p.Times = s.timelines()
+			var err error
+			if p.Times, err = s.timelines(); err != nil {
+				return nil, err
+			}
 		}
 		p.Open = t.ID == "load" || t.Title == first
 		out.Parts = append(out.Parts, p)
 	}
-	return out
-}
-
-func (s section) timelines() []template.HTML {
-	var out []template.HTML
-	for _, c := range s.Cells {
-		if runs := c.shown(); len(runs) > 0 {
-			if f := runs[0].time.Figure(c.Label+", "+runs[0].name(), c.class, 8); f != "" {
-				out = append(out, template.HTML(f))
-			}
-		}
-	}
-	return out
+	return out, nil
 }
 
 // figure draws the latencies of an operation by percentile; nil without any.
-func (s section) figure(op string) *pageFigure {
-	f := &pageFigure{Heading: s.Heading}
+func (s section) chart(op string) *pageChart {
+	f := &pageChart{Heading: s.Heading}
 	for _, c := range s.Cells {
-		f.Legend = append(f.Legend, row{Label: c.Label, Colour: c.class})
+		f.Legend = append(f.Legend, row{Label: c.Label, Colour: s.styles[c.Label]})
 	}
-	for _, svg := range s.percentileFigures(op) {
+	for _, svg := range s.percentileCharts(op) {
 		f.Panels = append(f.Panels, template.HTML(svg))
 	}
 	if len(f.Panels) == 0 {
@@ -169,7 +163,7 @@ func (s section) figure(op string) *pageFigure {
 	}
 	tags := s.panels(op)
 	for _, tag := range tags {
-		_, kind := splitTag(tag)
+		_, kind := compare.SplitTag(tag)
 		f.Kinds = append(f.Kinds, fact{string(kind), explain(kind)})
 	}
 	if s.floorBand(tags[0]) != nil {
@@ -179,7 +173,7 @@ func (s section) figure(op string) *pageFigure {
 }
 
 // lead takes the first figure out of the group, for the head of the page.
-func (g *pageGroup) lead() *pageFigure {
+func (g *pageGroup) lead() *pageChart {
 	for i := range g.Parts {
 		if f := g.Parts[i].Percentiles; f != nil {
 			g.Parts[i].Percentiles = nil
@@ -187,4 +181,24 @@ func (g *pageGroup) lead() *pageFigure {
 		}
 	}
 	return nil
+}
+
+// timelines draws the first run of each configuration over time. It reads the files of these runs
+// again, because the analysis keeps only their merged distributions.
+func (s section) timelines() ([]template.HTML, error) {
+	var out []template.HTML
+	for _, c := range s.Cells {
+		runs := c.ShownRuns()
+		if len(runs) == 0 {
+			continue
+		}
+		t, err := readTimeline(runs[0].Files)
+		if err != nil && !runs[0].Corrupt { // corruption is already listed among the problems
+			return nil, err
+		}
+		if f := t.Chart(c.Label+", "+runs[0].Name(), s.styles[c.Label], 8); f != "" {
+			out = append(out, template.HTML(f))
+		}
+	}
+	return out, nil
 }

@@ -4,41 +4,43 @@ import (
 	"fmt"
 	"slices"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/hist"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
 
 // latencyTable shows one operation and kind for all configurations.
-func (g *Group) latencyTable(tag string) table {
-	op, kind := splitTag(tag)
+func (g *group) latencyTable(tag string) table {
+	op, kind := compare.SplitTag(tag)
 	t := table{
 		ID: "latency-" + op + "-" + string(kind), Title: op + " " + string(kind) + " time", Caption: "Time " + explain(kind) + ".",
 		Columns: latencyColumns(), op: op,
 	}
-	for i, s := range Statistics {
-		if g.isPrimary(metricOf(tag, s.Name)) {
+	for i, s := range compare.Statistics {
+		if g.isPrimary(compare.MetricOf(tag, s.Name)) {
 			t.Columns[i+1] += primaryMark
 			t.Notes = append(t.Notes, primaryNote)
 		}
 	}
 	t.Notes = slices.Compact(t.Notes)
-	thin := map[string]bool{}
-	unjudged := false
+	fewSamples := map[string]bool{}
+	late := false
 	for _, c := range g.Cells {
-		r := c.latencyRow(tag, thin)
-		if kind == result.Response && slices.ContainsFunc(c.shown(), func(r *Run) bool { return r.unjudged() != "" }) {
-			r.Label += unjudgedMark
-			unjudged = true
+		r := latencyRow(c, tag, fewSamples)
+		r.Colour = g.styles[c.Label]
+		if kind == result.Response && slices.ContainsFunc(c.ShownRuns(), func(r *compare.Run) bool { return r.LateReason() != "" }) {
+			r.Label += lateMark
+			late = true
 		}
 		t.Rows = append(t.Rows, r)
-		if c.Tainted {
-			t.Notes = append(t.Notes, fmt.Sprintf("%s has no run that counts (%s): its figures are shown and not compared.", c.Label, c.state()))
+		if c.NoValidRuns {
+			t.Notes = append(t.Notes, fmt.Sprintf("%s has no run that counts (%s): its figures are shown and not compared.", c.Label, c.State()))
 		}
-		if s, ok := c.spreadRow(tag); ok {
+		if s, ok := spreadRow(c, tag); ok {
 			t.Rows = append(t.Rows, s)
 		}
-		t.Rows = append(t.Rows, c.stageLatencyRows(tag, thin)...)
+		t.Rows = append(t.Rows, stageLatencyRows(c, tag, fewSamples)...)
 		t.Rows = append(t.Rows, g.ratioRows(c, tag)...)
 		if d := c.Latency[tag]; d != nil && d.Extremes.OverRange > 0 {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s operations took longer than the %s that a histogram holds; their exact maximum is shown.",
@@ -47,18 +49,18 @@ func (g *Group) latencyTable(tag string) table {
 	}
 	t.Rows = append(t.Rows, g.noiseRows(tag)...)
 	t.Notes = append(t.Notes, markNotes(t.Rows)...)
-	if unjudged {
-		t.Notes = append(t.Notes, unjudgedNote+g.unjudged(metricOf(tag, ""))+".")
+	if late {
+		t.Notes = append(t.Notes, lateNote+g.LateReason(compare.MetricOf(tag, ""))+".")
 	}
-	if len(thin) > 0 {
-		t.Notes = append(t.Notes, thinNote)
+	if len(fewSamples) > 0 {
+		t.Notes = append(t.Notes, fewSamplesNote)
 	}
 	return t
 }
 
 func latencyColumns() []string {
 	columns := []string{"configuration"}
-	for _, s := range Statistics {
+	for _, s := range compare.Statistics {
 		columns = append(columns, s.Name)
 	}
 	return columns
@@ -66,8 +68,8 @@ func latencyColumns() []string {
 
 // unjudgedMark marks response times with runs in which the generator was late.
 const (
-	unjudgedMark = " ‡"
-	unjudgedNote = "‡ Not judged in all runs, and compared only in blocks where it is: "
+	lateMark = " ‡"
+	lateNote = "‡ Not judged in all runs, and compared only in blocks where it is: "
 )
 
 // primaryMark marks what the conclusions are about.
@@ -76,56 +78,32 @@ const (
 	primaryNote = "* Primary metric of the study: the conclusions are about it."
 )
 
-func (g *Group) isPrimary(m result.Metric) bool { return slices.Contains(g.primary, m) }
+func (g *group) isPrimary(m result.Metric) bool { return slices.Contains(g.PrimaryMetrics, m) }
 
 const (
-	thinMark = "†"
-	thinNote = "† Too few independent samples: slow operations came in clusters, or there were few. What is shown did happen; the next study may find another value."
+	fewSamplesMark = "†"
+	fewSamplesNote = "† Too few independent samples: slow operations came in clusters, or there were few. What is shown did happen; the next study may find another value."
 )
 
 // latencyRow is the merged percentiles of a cell. A percentile that stands on
 // too few independent samples is marked.
-func (c *Cell) latencyRow(tag string, thin map[string]bool) row {
-	r := row{Kind: value, Colour: c.class, Label: c.Label}
-	for i, v := range values(c.Latency[tag]) {
+func latencyRow(c *compare.Cell, tag string, fewSamples map[string]bool) row {
+	r := row{Kind: value, Label: c.Label}
+	for i, v := range compare.Percentiles(c.Latency[tag]) {
 		text := chart.Duration(v)
-		if name := Statistics[i].Name; c.thin(tag, name) {
-			text += thinMark
-			thin[name] = true
+		if name := compare.Statistics[i].Name; c.TooFewSamples(tag, name) {
+			text += fewSamplesMark
+			fewSamples[name] = true
 		}
 		r.Cells = append(r.Cells, text)
 	}
 	return r
 }
 
-// thin reports whether a percentile rests on fewer independent samples than it takes.
-// Runs are independent of each other, so their samples add up. Of a run that is too short
-// to measure how its slow operations cluster, all operations count.
-func (c *Cell) thin(tag, percentile string) bool {
-	var have, need float64
-	for _, r := range c.shown() {
-		l := r.Latency[tag]
-		if l == nil || l.Count == 0 {
-			continue
-		}
-		s, ok := l.Samples[percentile]
-		if !ok {
-			continue
-		}
-		need = s.Need
-		if s.NEff != nil {
-			have += *s.NEff
-		} else {
-			have += float64(l.Count)
-		}
-	}
-	return have < need
-}
-
-func (c *Cell) spreadRow(tag string) (row, bool) {
+func spreadRow(c *compare.Cell, tag string) (row, bool) {
 	r := row{Kind: spread}
-	for i := range Statistics {
-		low, high, n := c.spread(tag, i)
+	for i := range compare.Statistics {
+		low, high, n := c.Range(tag, i)
 		if n < 2 {
 			return row{}, false
 		}
@@ -136,11 +114,11 @@ func (c *Cell) spreadRow(tag string) (row, bool) {
 }
 
 // ratioRows are the comparison with the first configuration.
-func (g *Group) ratioRows(c *Cell, tag string) []row {
-	first, enough := (*Comparison)(nil), false
-	ratios := g.ratioCells(c, tag, func(p *Comparison) string {
+func (g *group) ratioRows(c *compare.Cell, tag string) []row {
+	first, enough := (*compare.Comparison)(nil), false
+	ratios := g.ratioCells(c, tag, func(p *compare.Comparison) string {
 		first, enough = p, enough || p.Enough
-		return chart.Ratio(p.Ratio) + p.mark()
+		return chart.Ratio(p.Ratio) + ratioMark(p)
 	})
 	if first == nil {
 		return nil
@@ -148,18 +126,18 @@ func (g *Group) ratioRows(c *Cell, tag string) []row {
 	rows := []row{{Kind: ratio, Label: "ratio to " + first.To.Label, Cells: ratios}}
 	if enough {
 		rows = append(rows,
-			row{Kind: interval, Label: "95 % interval", Cells: g.ratioCells(c, tag, func(p *Comparison) string { return ratioRange(p.bounds()) })},
-			row{Kind: interval, Label: "p (adjusted)", Cells: g.ratioCells(c, tag, (*Comparison).chance)})
+			row{Kind: interval, Label: "95 % interval", Cells: g.ratioCells(c, tag, func(p *compare.Comparison) string { return ratioRange(p.Interval()) })},
+			row{Kind: interval, Label: "p (adjusted)", Cells: g.ratioCells(c, tag, pValueText)})
 	}
 	return rows
 }
 
 // ratioCells writes the comparison of a cell with its base by each statistic of a tag.
-func (g *Group) ratioCells(of *Cell, tag string, write func(*Comparison) string) []string {
+func (g *group) ratioCells(of *compare.Cell, tag string, write func(*compare.Comparison) string) []string {
 	var cells []string
-	for _, s := range Statistics {
+	for _, s := range compare.Statistics {
 		text := chart.NoData
-		if p := g.comparison(of, metricOf(tag, s.Name)); p != nil {
+		if p := g.Comparison(of, compare.MetricOf(tag, s.Name)); p != nil {
 			text = write(p)
 		}
 		cells = append(cells, text)
@@ -168,7 +146,7 @@ func (g *Group) ratioCells(of *Cell, tag string, write func(*Comparison) string)
 }
 
 // chance writes p and, in brackets, p corrected for the number of comparisons, which counts.
-func (p *Comparison) chance() string {
+func pValueText(p *compare.Comparison) string {
 	if !p.Enough {
 		return chart.NoData
 	}
@@ -176,35 +154,35 @@ func (p *Comparison) chance() string {
 }
 
 // noiseRows show the study's checks: the noise floor and the controls.
-func (g *Group) noiseRows(tag string) []row {
+func (g *group) noiseRows(tag string) []row {
 	var rows []row
-	for i := range g.checks {
+	for i := range g.Checks {
 		found := false
-		cells := g.ratioCells(g.checks[i].Of, tag, func(p *Comparison) string {
+		cells := g.ratioCells(g.Checks[i].Of, tag, func(p *compare.Comparison) string {
 			found = true
 			if p.Enough {
-				return ratioRange(p.bounds())
+				return ratioRange(p.Interval())
 			}
 			return chart.Ratio(p.Ratio)
 		})
 		if found {
-			rows = append(rows, row{Kind: noise, Label: g.checks[i].label(), Cells: cells})
+			rows = append(rows, row{Kind: noise, Label: checkLabel(&g.Checks[i]), Cells: cells})
 		}
 	}
 	return rows
 }
 
 // comparisonNotes state what the ratios of the group may be taken for.
-func (g *Group) comparisonNotes() []string {
-	notes := slices.Clone(g.uncompared)
-	var few *Comparison
+func (g *group) comparisonNotes() []string {
+	notes := slices.Clone(g.NotCompared)
+	var few *compare.Comparison
 	unpaired := false
 	for _, p := range g.Comparisons {
 		if p.Kind != result.Claim {
 			continue
 		}
 		unpaired = unpaired || !p.Paired
-		if !p.Enough && (few == nil || p.runs() < few.runs()) {
+		if !p.Enough && (few == nil || p.SampleSize() < few.SampleSize()) {
 			few = p
 		}
 	}
@@ -213,7 +191,7 @@ func (g *Group) comparisonNotes() []string {
 		if unpaired {
 			what = "runs"
 		}
-		notes = append(notes, fmt.Sprintf("Ratios: not enough %s (%d of %d) to tell a difference from chance; they are shown without interval and are no finding.", what, few.runs(), few.Needed))
+		notes = append(notes, fmt.Sprintf("Ratios: not enough %s (%d of %d) to tell a difference from chance; they are shown without interval and are no finding.", what, few.SampleSize(), few.Needed))
 	}
 	if unpaired {
 		notes = append(notes, "Unpaired: the runs have no blocks in common, so that whatever changed on the machine between them is part of the ratio.")

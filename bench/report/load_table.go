@@ -3,9 +3,9 @@ package report
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -14,7 +14,7 @@ import (
 const loadColumns = 9
 
 // loadTable shows what each configuration was asked for and did.
-func (g *Group) loadTable() table {
+func (g *group) loadTable() table {
 	t := table{
 		ID: "load", Title: "Load",
 		Caption: "Rates are operations by measured time of the runs that count.",
@@ -26,19 +26,19 @@ func (g *Group) loadTable() table {
 		if g.Closed {
 			due, late, never = chart.NoData, chart.NoData, chart.NoData
 		}
-		t.Rows = append(t.Rows, row{Kind: value, Colour: c.class, Label: c.Label, Cells: []string{
+		t.Rows = append(t.Rows, row{Kind: value, Colour: g.styles[c.Label], Label: c.Label, Cells: []string{
 			chart.PerSecond(l.OfferedPerSecond), chart.PerSecond(l.AchievedPerSecond), due, chart.Count(int64(l.Done)), late, never,
-			chart.Count(int64(l.Errors)), fmt.Sprintf("%d of %d", len(c.Counted()), c.planned), c.state(),
+			chart.Count(int64(l.Errors)), fmt.Sprintf("%d of %d", len(c.ValidRuns()), c.PlannedRuns), c.State(),
 		}})
 		t.Rows = append(t.Rows, g.rateRows(c)...)
-		if stages := c.stageLoadRows(); len(stages) > 0 {
+		if stages := stageLoadRows(c); len(stages) > 0 {
 			t.Rows = append(t.Rows, stages...)
 			t.Notes = append(t.Notes, stageNote)
 		}
-		if note := c.settledNote(); note != "" {
+		if note := settledNote(c); note != "" {
 			t.Notes = append(t.Notes, note)
 		}
-		if note := c.driftNote(); note != "" {
+		if note := driftNote(c); note != "" {
 			t.Notes = append(t.Notes, note)
 		}
 		if l.Errors > 0 {
@@ -61,9 +61,9 @@ func (g *Group) loadTable() table {
 }
 
 // settledNote warns of runs whose window began before they were steady, "" if there are none.
-func (c *Cell) settledNote() string {
+func settledNote(c *compare.Cell) string {
 	n, longest := 0, time.Duration(0)
-	for _, r := range c.shown() {
+	for _, r := range c.ShownRuns() {
 		if end := r.Manifest.End; end != nil && end.SettledNs > 0 {
 			n++
 			longest = max(longest, result.LongerWarmup(time.Duration(r.Manifest.WarmupNs), time.Duration(end.SettledNs)))
@@ -72,60 +72,33 @@ func (c *Cell) settledNote() string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf("WARNING: %s: the window of %s began before it was steady, which is in all figures; repeat with a warm-up of %s.", c.Label, counted(n, "run"), longest)
+	return fmt.Sprintf("WARNING: %s: the window of %s began before it was steady, which is in all figures; repeat with a warm-up of %s.", c.Label, plural(n, "run"), longest)
 }
 
 // driftNote warns of runs that never became steady, "" if there are none.
-func (c *Cell) driftNote() string {
-	drifting := slices.DeleteFunc(slices.Clone(c.shown()), func(r *Run) bool { return !r.Manifest.End.Drifted() })
+func driftNote(c *compare.Cell) string {
+	drifting := slices.DeleteFunc(slices.Clone(c.ShownRuns()), func(r *compare.Run) bool { return !r.Manifest.End.Drifted() })
 	if len(drifting) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("WARNING: %s was not steady in %d of %s (%s: %s); its figures depend on the length of the window.",
-		c.Label, len(drifting), counted(len(c.shown()), "run"), drifting[0].name(), drifting[0].Manifest.End.Steadiness)
+		c.Label, len(drifting), plural(len(c.ShownRuns()), "run"), drifting[0].Name(), drifting[0].Manifest.End.Steadiness)
 }
 
 // rateRows compare the capacity in closed loop. In open loop the rate is what
 // was asked for and no result.
-func (g *Group) rateRows(c *Cell) []row {
-	p := g.comparison(c, g.rate())
+func (g *group) rateRows(c *compare.Cell) []row {
+	p := g.Comparison(c, g.RateMetric())
 	if p == nil || !g.Closed {
 		return nil
 	}
 	cells := slices.Repeat([]string{""}, loadColumns)
-	cells[1] = chart.Ratio(p.Ratio) + p.mark()
+	cells[1] = chart.Ratio(p.Ratio) + ratioMark(p)
 	rows := []row{{Kind: ratio, Label: "ratio to " + p.To.Label, Cells: cells}}
 	if p.Enough {
 		cells = slices.Clone(cells)
-		cells[1] = ratioRange(p.bounds())
+		cells[1] = ratioRange(p.Interval())
 		rows = append(rows, row{Kind: interval, Label: "95 % interval", Cells: cells})
 	}
 	return rows
-}
-
-func percent(part float64) string { return chart.Significant(100*part, 3) + " %" }
-
-// state sums up how the runs of the cell ended.
-func (c *Cell) state() string {
-	count := map[string]int{}
-	var order []string
-	for _, r := range c.Runs {
-		s := "ok"
-		if r.Dropped != "" {
-			s, _, _ = strings.Cut(r.Dropped, ":")
-		}
-		if r.Manifest.Status() == result.Invalid {
-			s = "INVALID"
-		}
-		if count[s]++; count[s] == 1 {
-			order = append(order, s)
-		}
-	}
-	if len(order) == 1 {
-		return order[0]
-	}
-	for i, s := range order {
-		order[i] = fmt.Sprintf("%d %s", count[s], s)
-	}
-	return strings.Join(order, ", ")
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/host"
 	"commitlab/bench/result"
 )
@@ -23,7 +24,7 @@ func TestB126_PercentilesComeFromMergedHistograms(t *testing.T) {
 	s.count = func(block, _ int) int { return map[int]int{1: 1000, 2: 10}[block] }
 	d := s.load(t).Groups[0].Cells[0].Latency["append.service"]
 	for percent, want := range map[float64]time.Duration{95: 10 * time.Millisecond, 99: 10 * time.Millisecond, 99.5: 2 * time.Second} {
-		if got := time.Duration(at(d, percent)); got < want || got > want*1001/1000 {
+		if got := time.Duration(compare.Percentile(d, percent)); got < want || got > want*1001/1000 {
 			t.Errorf("p%v of the merged runs is %v, want %v", percent, got, want)
 		}
 	}
@@ -66,8 +67,8 @@ func TestB111_LongRunsAreStreamed(t *testing.T) {
 		t.Errorf("the report keeps %d MiB", grown>>20)
 	}
 	got := cell.Latency["append.service"]
-	if got.Count() != want.Count() || math.Abs(at(got, 50)/at(want, 50)-1) > 0.01 {
-		t.Errorf("%d values, p50 %v; like values in few intervals: %d, %v", got.Count(), at(got, 50), want.Count(), at(want, 50))
+	if got.Count() != want.Count() || math.Abs(compare.Percentile(got, 50)/compare.Percentile(want, 50)-1) > 0.01 {
+		t.Errorf("%d values, p50 %v; like values in few intervals: %d, %v", got.Count(), compare.Percentile(got, 50), want.Count(), compare.Percentile(want, 50))
 	}
 	runtime.KeepAlive(r)
 }
@@ -84,8 +85,8 @@ func TestB100_DifferingSettingsAreListed(t *testing.T) {
 		return f
 	}
 	r := s.load(t)
-	if len(r.Hosts) != 1 || r.Hosts[0].Name != "thp" || strings.Join(r.Hosts[0].Values, " ") != "madvise always" {
-		t.Errorf("differences %v, want thp: madvise always", r.Hosts)
+	if rows := r.hostTable().Rows; len(rows) != 1 || rows[0].Label != "thp" || strings.Join(rows[0].Cells, " ") != "madvise always" {
+		t.Errorf("differences %v, want thp: madvise always", rows)
 	}
 	wantText(t, text(t, r, false), "DIFFERING CONDITIONS", "thp", "a block 1", "b block 1")
 }
@@ -107,8 +108,8 @@ func TestB141_InterruptedRunsAreShownAndMarked(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(2*time.Millisecond))
 	s.end = func(cell string, _ int, e *result.End) bool { return cell != "b" }
 	r := s.load(t)
-	if d := r.Groups[0].Cells[1].Latency["append.service"]; d.Count() != 200 || at(d, 100) != 2e6 {
-		t.Errorf("%d values, max %v: want 200 and the exact 2 ms", d.Count(), at(d, 100))
+	if d := r.Groups[0].Cells[1].Latency["append.service"]; d.Count() != 200 || compare.Percentile(d, 100) != 2e6 {
+		t.Errorf("%d values, max %v: want 200 and the exact 2 ms", d.Count(), compare.Percentile(d, 100))
 	}
 	wantText(t, text(t, r, false), "interrupted: the run has no end", "2.00 ms")
 }
@@ -122,7 +123,7 @@ func TestInvalidRunsAreMarkedAndLeftOut(t *testing.T) {
 		return true
 	}
 	r := s.load(t)
-	if got := at(r.Groups[0].Cells[1].Latency["append.service"], 100); got != 2e6 {
+	if got := compare.Percentile(r.Groups[0].Cells[1].Latency["append.service"], 100); got != 2e6 {
 		t.Errorf("max %v holds the invalid run, want 2 ms", got)
 	}
 	if n := of(t, r, "append.service", "p50").N; n != 2 {
@@ -154,11 +155,11 @@ func TestDamagedRunIsNamedAndTheOthersAreShown(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.Damage == nil || !strings.Contains(r.Damage.Error(), path) {
-			t.Errorf("%s: Damage is %v, want an error that names %s", what, r.Damage, path)
+		if r.Corruption == nil || !strings.Contains(r.Corruption.Error(), path) {
+			t.Errorf("%s: Damage is %v, want an error that names %s", what, r.Corruption, path)
 		}
 		wantText(t, text(t, r, false), "Problems", "latency.hlog", "Not counted: b block 2: damaged")
-		if csv := export(t, r, CSV, ExportOptions{}); what != "emptied" && !strings.Contains(csv, ",2,damaged,") {
+		if csv := export(t, r, CSV, ExportOptions{}); what != "emptied" && !strings.Contains(csv, ",2,corrupt,") {
 			t.Errorf("%s: no row of the CSV is damaged:\n%s", what, csv)
 		}
 		var page strings.Builder

@@ -1,8 +1,5 @@
 package report
 
-// These tests go the whole way from samples through the files of a result to a report. At
-// their full size they take too long for go test ./..., so .ci/run passes -long.
-
 import (
 	"flag"
 	"fmt"
@@ -16,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/hist"
 	"commitlab/bench/measure"
 	"commitlab/bench/result"
@@ -39,11 +37,15 @@ func TestPipelineClaimsNoDifferenceInAAStudies(t *testing.T) {
 				primary:     []string{"append.service.p50", "append.service.p99"},
 				comparisons: []result.Comparison{{Kind: result.AA, A: "a", B: "a+aa"}},
 			}
-			draw := noisy(random, blocks, math.Exp(random.Float64()*3-4))(1)
+			noise := math.Exp(random.Float64()*3 - 4)
+			var speeds [blocks]float64 // of the machine, logarithmic
+			for block := range speeds {
+				speeds[block] = 0.5 * random.NormFloat64()
+			}
 			for _, name := range []string{"a", "a+aa", "b"} {
 				var medians [blocks]float64
 				for block := range medians {
-					medians[block] = draw(block + 1)
+					medians[block] = 1e6 * math.Exp(speeds[block]+noise*random.NormFloat64())
 				}
 				s.cells = append(s.cells, syntheticCell{name: name, label: name, service: func(block int, _ float64) time.Duration {
 					return time.Duration(medians[block-1] * math.Exp(0.3*random.NormFloat64()))
@@ -53,7 +55,7 @@ func TestPipelineClaimsNoDifferenceInAAStudies(t *testing.T) {
 			if len(all) != 2 || all[0].Blocks != blocks || all[1].Blocks != blocks {
 				t.Fatalf("conclusions are %+v, want 2 from %d blocks", all, blocks)
 			}
-			if slices.ContainsFunc(all, func(c Conclusion) bool { return c.Verdict == Better || c.Verdict == Worse }) {
+			if slices.ContainsFunc(all, func(c compare.Conclusion) bool { return c.Verdict == compare.Better || c.Verdict == compare.Worse }) {
 				claiming++
 			}
 		})
@@ -113,7 +115,7 @@ func TestPipelineOfADayIsBounded(t *testing.T) {
 		must(err)
 		must(r.Text(io.Discard, true))
 		must(r.HTML(io.Discard))
-		if c := r.Groups[0].Cells[0]; c.Tainted || c.Latency["append.service"].Count() != int64(done) || c.Runs[0].Manifest.End.Steadiness != "steady" {
+		if c := r.Groups[0].Cells[0]; c.NoValidRuns || c.Latency["append.service"].Count() != int64(done) || c.Runs[0].Manifest.End.Steadiness != "steady" {
 			t.Errorf("the run is %+v, want it to count, steady and with %d operations", c.Runs[0], done)
 		}
 	})

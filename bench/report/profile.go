@@ -9,9 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/result"
-
 	"github.com/google/pprof/profile"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/result"
 )
 
 // profileOperations is the number of operations that the values of a scaled profile
@@ -68,7 +69,7 @@ func Profile(name, path, kind string) (*profile.Profile, error) {
 
 // findProfile finds the run that a path leads to and its profile of a kind.
 func findProfile(path, kind string) (*result.Run, string, error) {
-	dir, err := open(path)
+	dir, err := compare.Open(path)
 	if err != nil {
 		return nil, "", err
 	}
@@ -79,7 +80,7 @@ func findProfile(path, kind string) (*result.Run, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	if below := filepath.Join(run.Dir, result.ProfiledDir); len(run.Manifest.Profiles) == 0 && has(below, result.ManifestFile) {
+	if below := filepath.Join(run.Dir, result.ProfiledDir); len(run.Manifest.Profiles) == 0 && isFile(filepath.Join(below, result.ManifestFile)) {
 		if run, err = result.OpenRun(below); err != nil {
 			return nil, "", err
 		}
@@ -118,4 +119,9 @@ func readProfile(path string) (*profile.Profile, error) {
 		return nil, fmt.Errorf("profile %s: %w", path, err)
 	}
 	return p, nil
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
 }

@@ -109,7 +109,7 @@ func TestReportShowsWhatAStudyAsksFor(t *testing.T) {
 	for name, want := range map[string]string{
 		"rebuild, half of append": "1.00 µs 1.63 µs ×0.614 0.607–0.622 6, 0.607–0.622 at least 0.500 yes",
 		"rebuild, as append":      "1.00 µs 1.63 µs ×0.614 0.607–0.622 6, 0.607–0.622 at least 1.00 no",
-		"rebuild, at most":        "1.00 µs 1.63 µs ×0.614 0.607–0.622 6, 0.607–0.622 at least 0.100, at most 0.620 not told",
+		"rebuild, at most":        "1.00 µs 1.63 µs ×0.614 0.607–0.622 6, 0.607–0.622 at least 0.100, at most 0.620 inconclusive",
 		"to the machine":          "900 ns 300 ns ×3.00 3.00–3.00 6, 3.00–3.00 – –",
 		"rates":                   "1,000,000/s 4.00/s ×250000 250000–250000 6, 250000–250000 at most 2.00 no",
 		"to a time":               "900 ns 2.00 µs ×0.450 0.450–0.450 6, 0.450–0.450 at most 1.00 yes",
@@ -193,7 +193,7 @@ func TestRatiosAreExported(t *testing.T) {
 // asks for nothing has no table.
 func TestNoRatiosWhereNoneAreAskedFor(t *testing.T) {
 	path := asking(t, 2, nil)
-	compared, err := Compare(path, path)
+	compared, err := loadUnpaired(path, path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/host"
 	"commitlab/bench/result"
 )
@@ -33,25 +34,25 @@ func TestShardsMakeOneStudy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c := r.Conclusions[0]; c.Verdict != Worse || c.Blocks != 6 || c.Low < 1.99 || c.High > 2.51 {
-		t.Errorf("%s, %d blocks; want 2 to 2.5 times as slow in 6", c.line(), c.Blocks)
+	if c := r.Conclusions[0]; c.Verdict != compare.Worse || c.Blocks != 6 || c.Low < 1.99 || c.High > 2.51 {
+		t.Errorf("%s, %d blocks; want 2 to 2.5 times as slow in 6", conclusionLine(c), c.Blocks)
 	}
 	if len(r.Problems) > 0 {
 		t.Errorf("problems %q, want none of a study that is complete", r.Problems)
 	}
-	wantText(t, text(t, r, false), "Study two\n", "DIFFERING CONDITIONS", "Old CPU", "append service p50: b against a  +100 % (4 blocks)", "×2.50 (2 blocks)", "\n  study               two, started")
+	wantText(t, text(t, r, false), "Study two\n", "DIFFERING CONDITIONS", "Old CPU", "append service p50: b vs a  +100 % (4 blocks)", "2.5 times higher (2 blocks)", "\n  study               two, started")
 
-	if g, err := NewGate([]string{"append.service.p50<=+50%"}, shards...); err != nil || g.Outcome != Regression || g.checked[0].Blocks != 6 {
+	if g, err := compare.NewGate([]string{"append.service.p50<=+50%"}, shards...); err != nil || g.Outcome != compare.GateRegression || g.Results[0].Blocks != 6 {
 		t.Errorf("gate %+v, error %v, want a regression in 6 blocks", g, err)
 	}
-	if _, err := NewTrend(nil, shards...); err == nil || !strings.Contains(err.Error(), "is shard 1/3") {
+	if _, err := compare.NewTrend(nil, shards...); err == nil || !strings.Contains(err.Error(), "is shard 1/3") {
 		t.Errorf("trend of shards: error %v", err)
 	}
 	if r, err = Load(shards[:2]...); err != nil || !strings.Contains(strings.Join(r.Problems, "\n"), "1 of 3 shards of the study two are missing") {
 		t.Errorf("problems %q, error %v, want one about the third shard", r.Problems, err)
 	}
 	run := filepath.Join(two(1, always(time.Millisecond), always(time.Millisecond)).write(t), "runs", "a", "001")
-	if _, err := NewGate([]string{"append.service.p50<=+50%"}, shards[0], run); err == nil || !strings.Contains(err.Error(), run+" is no shard") {
+	if _, err := compare.NewGate([]string{"append.service.p50<=+50%"}, shards[0], run); err == nil || !strings.Contains(err.Error(), run+" is no shard") {
 		t.Errorf("gate of a shard and a run: error %v, want one that names the run", err)
 	}
 	s.shard.Number, s.blocks = 2, 7

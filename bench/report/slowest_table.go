@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -25,14 +26,14 @@ func (o slowOperation) serviceNs() int64 { return o.EndNs - o.StartNs }
 // slowestTable lists the outliers of each configuration that have the longest service times.
 //
 // Note: Load does not read them, because a day can leave millions that no other table needs.
-func (g *Group) slowestTable() table {
+func (g *group) slowestTable() table {
 	t := table{
 		Title:   "Slowest recorded operations",
 		Caption: "These are from " + result.OutliersFile + ", which keeps only the first slow operations of each interval. The start is counted from that of the window.",
 		Columns: []string{"run", "start", "service", "own", "cause"},
 	}
 	for _, c := range g.Cells {
-		slowest, err := c.slowest()
+		slowest, err := slowestOperations(c)
 		if err != nil {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: not all outliers could be read: %v.", c.Label, err))
 		}
@@ -51,10 +52,10 @@ func (g *Group) slowestTable() table {
 
 // slowest returns the slowest outliers of the runs that the cell shows, and the first error
 // in reading them. An archived run has no file of outliers, which is no error.
-func (c *Cell) slowest() (slowest []slowOperation, first error) {
-	for _, r := range c.shown() {
-		name := r.name()
-		for o, err := range (&result.Run{Dir: r.Dir}).Outliers() {
+func slowestOperations(c *compare.Cell) (slowest []slowOperation, first error) {
+	for _, r := range c.ShownRuns() {
+		name := r.Name()
+		for o, err := range r.Files.Outliers() {
 			if err != nil {
 				if !errors.Is(err, fs.ErrNotExist) {
 					first = cmp.Or(first, err)

@@ -3,85 +3,27 @@ package report
 import (
 	"fmt"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
 
-// tail returns where the time of the slowest operations of the shown runs went.
-func (c *Cell) tail() *result.Tail {
-	var tails []*result.Tail
-	for _, r := range c.shown() {
-		if r.Manifest.End != nil {
-			tails = append(tails, r.Manifest.End.Tail)
-		}
-	}
-	return mergeTails(tails)
-}
-
-// mergeTails puts the tails of several runs together, nil where none is known. Shares are
-// weighted by the time beyond the threshold of each run, base rates by their samples; the
-// threshold is the highest.
-func mergeTails(tails []*result.Tail) *result.Tail {
-	var all *result.Tail
-	share, base, sampled := map[string]float64{}, map[string]float64{}, map[string]float64{}
-	count := map[string]int64{}
-	for _, t := range tails {
-		if t == nil {
-			continue
-		}
-		if all == nil {
-			all = new(result.Tail)
-		}
-		all.ThresholdNs = max(all.ThresholdNs, t.ThresholdNs)
-		all.Count += t.Count
-		all.TimeNs += t.TimeNs
-		all.Lost += t.Lost
-		all.Sampled += t.Sampled
-		for _, class := range t.Classes {
-			count[class.Cause] += class.Count
-			share[class.Cause] += class.Share * float64(t.TimeNs)
-			if class.Base != nil {
-				base[class.Cause] += *class.Base * float64(t.Sampled)
-				sampled[class.Cause]++
-			}
-		}
-	}
-	if all == nil {
-		return nil
-	}
-	for _, cause := range result.Causes {
-		if count[cause] == 0 && base[cause] == 0 {
-			continue
-		}
-		class := result.TailClass{Cause: cause, Count: count[cause]}
-		if all.TimeNs > 0 {
-			class.Share = share[cause] / float64(all.TimeNs)
-		}
-		if all.Sampled > 0 && sampled[cause] > 0 {
-			rate := base[cause] / float64(all.Sampled)
-			class.Base = &rate
-		}
-		all.Classes = append(all.Classes, class)
-	}
-	return all
-}
-
 // tailTable shows where the time beyond p99.9 went, cause by cause.
-func (g *Group) tailTable() table {
+func (g *group) tailTable() table {
 	t := table{
 		ID: "tail", Title: "Where the tail comes from",
 		Caption: fmt.Sprintf("Operations of %s beyond the p99.9 of their run's service time. Share: part of the time beyond it. Base rate: share of ordinary operations that met the same; a cause that they meet as often is a coincidence.", g.repeated()),
 		Columns: []string{"configuration, cause", "operations", "share of time", "base rate", "p99.9, highest"},
 	}
 	for _, c := range g.Cells {
-		tail := c.tail()
+		tail := c.Tail()
 		if tail == nil {
 			continue
 		}
-		t.Rows = append(t.Rows, tailRows(row{Kind: value, Colour: c.class, Label: c.Label}, "", tail)...)
-		for _, s := range c.stages() {
-			if tail := mergeTails(s.tails); tail != nil {
-				t.Rows = append(t.Rows, tailRows(row{Kind: spread, Label: s.label()}, s.Name+": ", tail)...)
+		t.Rows = append(t.Rows, tailRows(row{Kind: value, Colour: g.styles[c.Label], Label: c.Label}, "", tail)...)
+		for _, s := range c.Stages() {
+			if tail := s.MergedTail(); tail != nil {
+				t.Rows = append(t.Rows, tailRows(row{Kind: spread, Label: stageLabel(s)}, s.Name+": ", tail)...)
 			}
 		}
 		if tail.Lost > 0 {
@@ -93,9 +35,9 @@ func (g *Group) tailTable() table {
 
 // repeated is the operation that the workers repeat, whose tails are known: the one with an
 // own time. A study may be about another, such as how long its messages take to be found.
-func (g *Group) repeated() string {
+func (g *group) repeated() string {
 	for _, tag := range g.Tags() {
-		if op, kind := splitTag(tag); kind == result.Own {
+		if op, kind := compare.SplitTag(tag); kind == result.Own {
 			return op
 		}
 	}

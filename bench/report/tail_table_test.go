@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/hist"
 	"commitlab/bench/result"
 )
@@ -52,6 +53,6 @@ func TestProcessorTimeIsShownWithoutRoles(t *testing.T) {
 func TestTailNamesTheOperationThatWorkersRepeat(t *testing.T) {
 	d := new(hist.Dist)
 	d.Record(1, 1)
-	g := Group{Primary: "readable", Cells: []*Cell{{Latency: map[string]*hist.Dist{"readable.service": d, "follow.own": d}}}}
+	g := group{Group: &compare.Group{Primary: "readable", Cells: []*compare.Cell{{Latency: map[string]*hist.Dist{"readable.service": d, "follow.own": d}}}}}
 	wantText(t, g.tailTable().Caption, "Operations of follow beyond")
 }

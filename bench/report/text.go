@@ -6,13 +6,15 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"commitlab/bench/compare"
 )
 
 // Text writes the comparison as plain text: no escape sequences, no carriage
 // returns, no line of more than 80 columns. With runs it lists each run by itself too, and
 // reads the slowest operations from the files of the runs.
 func (r *Report) Text(w io.Writer, runs bool) error {
-	_, err := io.WriteString(w, Fold(r.text(runs, lineWidth)))
+	_, err := io.WriteString(w, r.text(runs, lineWidth))
 	return err
 }
 
@@ -23,6 +25,7 @@ func (r *Report) text(runs bool, width int) string {
 	for _, s := range r.Sources {
 		fmt.Fprintf(b, "from %s\n", filepath.Base(s))
 	}
+	fmt.Fprintf(b, "\n%s\n", strings.Join(r.definitions(), "\n"))
 	b.WriteString(r.conclusionText())
 	for _, t := range r.tables() {
 		t.text(b, width)
@@ -39,14 +42,17 @@ func (r *Report) text(runs bool, width int) string {
 		}
 	}
 	conditions := table{Title: "Conditions", Columns: []string{"", ""}, Prose: true}
+	command := "" // not wrapped, so that it can be copied
 	for _, f := range r.conditions() {
 		if f.Name == repeatWith {
-			conditions.Notes = append(conditions.Notes, f.Name+": "+f.Value)
+			command = "  " + f.Name + ": " + f.Value + "\n"
 			continue
 		}
 		conditions.Rows = append(conditions.Rows, row{Kind: value, Label: f.Name, Cells: []string{f.Value}})
 	}
 	conditions.text(b, width)
+	body := wrap(b.String(), width)
+	b.Reset()
 	if len(r.Problems) > 0 {
 		fmt.Fprintf(b, "\nProblems\n")
 		for _, p := range r.Problems {
@@ -54,10 +60,10 @@ func (r *Report) text(runs bool, width int) string {
 		}
 	}
 	fmt.Fprintf(b, "\nWhat the numbers do not say\n")
-	for _, s := range r.limits() {
+	for _, s := range r.caveats() {
 		fmt.Fprintf(b, "  - %s\n", s)
 	}
-	return b.String()
+	return body + command + wrap(b.String(), width)
 }
 
 // title names the report by its study.
@@ -66,7 +72,7 @@ func (r *Report) title() string {
 	case r.Unpaired:
 		return "Comparison of two results that were not run together (unpaired)"
 	case len(r.Studies) == 0:
-		return "Report on " + counted(len(r.Sources), "run")
+		return "Report on " + plural(len(r.Sources), "run")
 	}
 	var names []string
 	for _, s := range r.Studies {
@@ -77,31 +83,9 @@ func (r *Report) title() string {
 	return "Study " + strings.Join(names, " and ")
 }
 
-// heading names a group in words: the scenario, the load, the pressure, and of the
-// scenario's parameters those in which groups like it differ.
-func (g *Group) heading() string {
-	parts := []string{g.shortHeading(), counted(g.Workers, "worker")}
-	for _, name := range g.telling {
-		if name == "maxBytes" && !g.Closed && len(g.telling) > 1 {
-			continue // it follows from the others
-		}
-		parts = append(parts, parameter(name[strings.LastIndexByte(name, '.')+1:], g.Parameters[name]))
-	}
-	return strings.Join(parts, ", ")
-}
-
-// shortHeading names a group by scenario, load and pressure.
-func (g *Group) shortHeading() string {
-	text := g.Scenario + ", " + paceText(g.Pace, g.Closed)
-	if g.Pressure != "" {
-		text += ", under " + g.Pressure
-	}
-	return text
-}
-
 // section is one group as it is shown.
 type section struct {
-	*Group
+	*group
 	Heading string
 	Tables  []table
 }
@@ -116,8 +100,8 @@ func (r *Report) sections(runs bool) []section {
 		return before
 	}
 	var out []section
-	for _, g := range r.Groups {
-		s := section{Group: g, Heading: g.heading()}
+	for _, g := range r.groups {
+		s := section{group: g, Heading: g.heading()}
 		for _, t := range g.tables(runs) {
 			if again(t.Caption) {
 				t.Caption = ""
@@ -133,8 +117,8 @@ func (r *Report) sections(runs bool) []section {
 // tables returns those that stand before the groups, without the conclusions.
 func (r *Report) tables() []table {
 	var out []table
-	if len(r.Hosts) > 0 {
-		out = append(out, r.hostTable())
+	if t := r.hostTable(); len(t.Rows) > 0 {
+		out = append(out, t)
 	}
 	if len(r.Ratios) > 0 {
 		out = append(out, r.ratioTable())
@@ -143,16 +127,16 @@ func (r *Report) tables() []table {
 }
 
 // tables returns the tables of a group in the order in which they are read.
-func (g *Group) tables(runs bool) []table {
+func (g *group) tables(runs bool) []table {
 	tables := []table{g.loadTable()}
 	for _, tag := range g.Tags() {
-		if _, kind := splitTag(tag); !disturbance(kind) {
+		if _, kind := compare.SplitTag(tag); !compare.IsGeneratorDelay(kind) {
 			tables = append(tables, g.latencyTable(tag))
 		}
 	}
 	tables = append(tables, g.tailTable())
-	tables = append(tables, g.aroundTable())
-	tables = append(tables, g.declaredTables()...)
+	tables = append(tables, g.eventTable())
+	tables = append(tables, g.resourceTables()...)
 	tables = append(tables, g.pressureTable(runs), g.optionsTable(), g.runsTable(runs))
 	return slices.DeleteFunc(tables, func(t table) bool { return len(t.Rows) == 0 && len(t.Notes) == 0 })
 }
@@ -167,8 +151,8 @@ func Tabulate(w io.Writer, title string, heads []string, rows [][]string) {
 	t.text(w, lineWidth)
 }
 
-// writeSentences writes the rows of a table as sentences, and its notes, in lines of at most 80
-// columns.
+// writeSentences writes each row of a table as a sentence, followed by the notes. Lines are not
+// wrapped, so that they can be searched in a CI log.
 func writeSentences(w io.Writer, t table, sentence func(row) string) error {
 	var b strings.Builder
 	fmt.Fprintln(&b, t.Title)
@@ -178,7 +162,7 @@ func writeSentences(w io.Writer, t table, sentence func(row) string) error {
 	for _, note := range t.Notes {
 		fmt.Fprintf(&b, "  %s\n", note)
 	}
-	_, err := io.WriteString(w, Fold(b.String()))
+	_, err := io.WriteString(w, b.String())
 	return err
 }
 
@@ -265,11 +249,16 @@ func (t table) widths(width int) []int {
 
 // line writes a row, in as many lines as its longest text takes.
 func (t table) line(w io.Writer, label, indent string, cells []string, first int, widths []int) {
-	labels := fold(label, first-len(indent), first-len(indent))
+	labels := wrapLines(label, first-len(indent))
+	if slices.ContainsFunc(labels, func(s string) bool { return columns(indent+s) > first }) {
+		// A word of the label does not fit its column, so the label gets a line of its own.
+		fmt.Fprintln(w, "  "+indent+label)
+		labels = nil
+	}
 	rest := make([][]string, len(cells))
 	lines := len(labels)
 	for i, c := range cells {
-		rest[i] = fold(c, widths[i], widths[i])
+		rest[i] = wrapLines(c, widths[i])
 		lines = max(lines, len(rest[i]))
 	}
 	at := func(texts []string, i int) string {

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"iter"
 	"math"
 	"slices"
@@ -16,18 +17,18 @@ import (
 // Timeline is a run in columns of equal length: how long its operations took, and what was
 // counted meanwhile. An archived run is one column, which is nothing to draw.
 type Timeline struct {
-	tag        string // what the latencies are of
-	start      time.Time
-	tick       time.Duration
-	width      time.Duration // of a column: some ticks
-	processors int
-	columns    []moment
+	tag     string // what the latencies are of
+	start   time.Time
+	tick    time.Duration
+	width   time.Duration // of a column: some ticks
+	cpus    int
+	columns []timeColumn
 	// events holds by name the longest of each column; zero without any.
 	events map[string][]chart.Event
 }
 
 // moment is one column.
-type moment struct {
+type timeColumn struct {
 	levels     chart.Levels
 	operations int64
 	seconds    float64 // that the intervals in it cover
@@ -40,18 +41,18 @@ type moment struct {
 }
 
 // mostColumns bounds what a run of any length takes, in memory and on the page.
-const mostColumns = 80
+const maxColumns = 80
 
 // NewTimeline returns the timeline of a run whose primary operation is given, with intervals of
 // length tick in a window of length window, on a machine of that many processors.
-func NewTimeline(primary string, tick, window time.Duration, processors int) *Timeline {
+func NewTimeline(primary string, tick, window time.Duration, cpus int) *Timeline {
 	tick = max(tick, 1)
 	ticks := max(1, (window+tick-1)/tick)
 	return &Timeline{
 		tag: result.Tag(primary, result.Service), tick: tick,
-		width:      tick * ((ticks + mostColumns - 1) / mostColumns),
-		processors: max(processors, 1),
-		events:     map[string][]chart.Event{},
+		width:  tick * ((ticks + maxColumns - 1) / maxColumns),
+		cpus:   max(cpus, 1),
+		events: map[string][]chart.Event{},
 	}
 }
 
@@ -89,10 +90,10 @@ func (t *Timeline) record(start time.Time, length time.Duration, cells iter.Seq2
 }
 
 // at returns the column of an interval. Its start may be off by a little.
-func (t *Timeline) at(start time.Time) *moment {
-	i := min(max(0, int((start.Sub(t.start)+t.tick/2)/t.width)), mostColumns-1)
+func (t *Timeline) at(start time.Time) *timeColumn {
+	i := min(max(0, int((start.Sub(t.start)+t.tick/2)/t.width)), maxColumns-1)
 	for len(t.columns) <= i {
-		t.columns = append(t.columns, moment{})
+		t.columns = append(t.columns, timeColumn{})
 	}
 	return &t.columns[i]
 }
@@ -104,24 +105,30 @@ type storeCounters struct {
 	} `json:"commitLog"`
 }
 
-// count reads what was counted at the end of each interval.
-func (t *Timeline) count(r *result.Run) {
-	if len(t.columns) < 2 {
-		return
+// readTimeline builds the timeline of a finished run from its result files. After an error, it
+// returns the part that could be read.
+func readTimeline(r *result.Run) (*Timeline, error) {
+	m := r.Manifest
+	t := NewTimeline(m.Primary, time.Duration(m.TickNs), time.Duration(m.DurationNs), cmp.Or(m.Host.CPUsOnline, m.Host.CPUs))
+	if _, err := r.MergeEach(t.add); err != nil || len(t.columns) < 2 {
+		return t, err
 	}
 	for line, err := range r.Counters() {
-		if err != nil {
-			return // damage is reported with the sums of the files
+		if errors.Is(err, result.ErrTorn) {
+			break // the run was interrupted while it wrote this line
+		} else if err != nil {
+			return t, err
 		}
 		c := t.at(line.Start)
 		c.hiccupNs = max(c.hiccupNs, line.Extremes[result.HiccupTag].MaxNs)
 		c.count(line.Counters)
 		t.system(c, line.System, line.Marks)
 	}
+	return t, nil
 }
 
 // system takes what a tick has beside the operations and the counters of the target.
-func (t *Timeline) system(c *moment, s *result.System, marks map[string][]result.Mark) {
+func (t *Timeline) system(c *timeColumn, s *result.System, marks map[string][]result.Mark) {
 	if s != nil {
 		c.addSystem(*s)
 	}
@@ -131,7 +138,7 @@ func (t *Timeline) system(c *moment, s *result.System, marks map[string][]result
 }
 
 // count takes what the target had counted at the end of an interval.
-func (m *moment) count(counters json.RawMessage) {
+func (m *timeColumn) count(counters json.RawMessage) {
 	var s storeCounters
 	if json.Unmarshal(counters, &s) == nil { // another program counts other things
 		m.unflushed = s.CommitLog.AppendedOffset - s.CommitLog.FlushedOffset
@@ -140,7 +147,7 @@ func (m *moment) count(counters json.RawMessage) {
 }
 
 // addSystem adds an interval to the column.
-func (c *moment) addSystem(s result.System) {
+func (c *timeColumn) addSystem(s result.System) {
 	s.MinorFaults += c.system.MinorFaults
 	s.MajorFaults += c.system.MajorFaults
 	s.StealNs += c.system.StealNs
@@ -154,7 +161,7 @@ func (c *moment) addSystem(s result.System) {
 func (t *Timeline) mark(name string, marks []result.Mark) {
 	for _, m := range marks {
 		at := time.Duration(max(0, m[0])) * time.Microsecond
-		i := min(int(at/t.width), mostColumns-1)
+		i := min(int(at/t.width), maxColumns-1)
 		for len(t.events[name]) <= i {
 			t.events[name] = append(t.events[name], chart.Event{At: -1})
 		}
@@ -188,7 +195,7 @@ func compareEvents(a, b string) int {
 
 // Figure draws the timeline of a configuration in a style of chart.Class, "" where there are
 // fewer columns than asked for.
-func (t *Timeline) Figure(title, class string, fewest int) string {
+func (t *Timeline) Chart(title, class string, fewest int) string {
 	if len(t.columns) < fewest {
 		return ""
 	}
@@ -206,7 +213,7 @@ func (t *Timeline) Figure(title, class string, fewest int) string {
 
 // values evaluates a figure of each column. A column without an interval repeats the one
 // before, and the first has none before it: what the warm-up counted is not shown.
-func (t *Timeline) values(value func(c, before *moment) float64) []float64 {
+func (t *Timeline) values(value func(c, before *timeColumn) float64) []float64 {
 	var out []float64
 	before := &t.columns[0]
 	for i := range t.columns {
@@ -223,18 +230,18 @@ func (t *Timeline) values(value func(c, before *moment) float64) []float64 {
 // storeLanes are what the store did. What has a strip of its own is not counted again.
 func (t *Timeline) storeLanes() []chart.Lane {
 	var lanes []chart.Lane
-	lane := func(name string, write unit, value func(c, before *moment) float64) {
+	lane := func(name string, write unit, value func(c, before *timeColumn) float64) {
 		lanes = append(lanes, chart.Lane{Name: name, Write: write, Values: t.values(value)})
 	}
-	lane("operations per second", chart.PerSecond, func(c, _ *moment) float64 { return float64(c.operations) / math.Max(c.seconds, 1e-9) })
-	lane("longest hiccup of the machine", chart.Duration, func(c, _ *moment) float64 { return float64(c.hiccupNs) })
-	lane("bytes not yet on disk", bytesOf, func(c, _ *moment) float64 { return float64(c.unflushed) })
-	lane("syncs of the log", countOf, func(c, before *moment) float64 { return float64(c.syncs - before.syncs) })
+	lane("operations per second", chart.PerSecond, func(c, _ *timeColumn) float64 { return float64(c.operations) / math.Max(c.seconds, 1e-9) })
+	lane("longest hiccup of the machine", chart.Duration, func(c, _ *timeColumn) float64 { return float64(c.hiccupNs) })
+	lane("bytes not yet on disk", bytesOf, func(c, _ *timeColumn) float64 { return float64(c.unflushed) })
+	lane("syncs of the log", countOf, func(c, before *timeColumn) float64 { return float64(c.syncs - before.syncs) })
 	if t.events["roll"] == nil {
-		lane("new log files", countOf, func(c, before *moment) float64 { return float64(c.rolls - before.rolls) })
+		lane("new log files", countOf, func(c, before *timeColumn) float64 { return float64(c.rolls - before.rolls) })
 	}
 	if t.events["destroy.total"] == nil {
-		lane("log files destroyed", countOf, func(c, before *moment) float64 { return float64(c.destroyed - before.destroyed) })
+		lane("log files destroyed", countOf, func(c, before *timeColumn) float64 { return float64(c.destroyed - before.destroyed) })
 	}
 	return lanes
 }
@@ -243,11 +250,11 @@ func (t *Timeline) storeLanes() []chart.Lane {
 func (t *Timeline) systemLanes() []chart.Lane {
 	var lanes []chart.Lane
 	lane := func(name string, write unit, value func(*result.System) int64) {
-		lanes = append(lanes, chart.Lane{Name: name, Write: write, Values: t.values(func(c, _ *moment) float64 { return float64(value(&c.system)) })})
+		lanes = append(lanes, chart.Lane{Name: name, Write: write, Values: t.values(func(c, _ *timeColumn) float64 { return float64(value(&c.system)) })})
 	}
 	// share is of the time of each column; a reading may be a little later than its end.
 	share := func(name string, ns func(*result.System) int64) {
-		lanes = append(lanes, chart.Lane{Name: name, Write: percent, Values: t.values(func(c, _ *moment) float64 {
+		lanes = append(lanes, chart.Lane{Name: name, Write: percent, Values: t.values(func(c, _ *timeColumn) float64 {
 			return math.Min(1, float64(ns(&c.system))/1e9/math.Max(c.seconds, 1e-9))
 		})})
 	}
@@ -256,7 +263,7 @@ func (t *Timeline) systemLanes() []chart.Lane {
 	for _, part := range []string{"log", "queues", "index"} {
 		lane(part+" in the page cache", bytesOf, func(s *result.System) int64 { return s.Cache[part].Cached })
 		whole := &lanes[len(lanes)-1]
-		whole.Parted, whole.Part = "dirty", t.values(func(c, _ *moment) float64 { return float64(c.system.Cache[part].Dirty) })
+		whole.Parted, whole.Part = "dirty", t.values(func(c, _ *timeColumn) float64 { return float64(c.system.Cache[part].Dirty) })
 		lane(part+" being written", bytesOf, func(s *result.System) int64 { return s.Cache[part].Writeback })
 		lane(part+" evicted", bytesOf, func(s *result.System) int64 { return s.Cache[part].Evicted })
 	}
@@ -265,6 +272,6 @@ func (t *Timeline) systemLanes() []chart.Lane {
 	share("tasks waited for a CPU", func(s *result.System) int64 { return s.CPUWaitNs })
 	share("tasks waited for memory", func(s *result.System) int64 { return s.MemoryWaitNs })
 	share("tasks waited for a disk", func(s *result.System) int64 { return s.IOWaitNs })
-	share("taken by the host", func(s *result.System) int64 { return s.StealNs / int64(t.processors) })
+	share("taken by the host", func(s *result.System) int64 { return s.StealNs / int64(t.cpus) })
 	return lanes
 }

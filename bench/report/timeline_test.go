@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
+
 	"commitlab/bench/hist"
 	"commitlab/bench/result"
-
-	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
 func TestTimelineOfALongRunHasFewColumnsWithAllOperations(t *testing.T) {
@@ -34,17 +34,17 @@ func TestTimelineOfALongRunHasFewColumnsWithAllOperations(t *testing.T) {
 	for _, c := range line.columns {
 		count += c.operations
 	}
-	if len(line.columns) > mostColumns || count != 3*ticks {
-		t.Errorf("%d columns with %d operations, want at most %d with %d", len(line.columns), count, mostColumns, 3*ticks)
+	if len(line.columns) > maxColumns || count != 3*ticks {
+		t.Errorf("%d columns with %d operations, want at most %d with %d", len(line.columns), count, maxColumns, 3*ticks)
 	}
 }
 
 // A page of 100 configurations stays below 3 MiB only if what it draws over time of one of
 // them, with everything that can be counted, takes less than 30 KiB.
 func TestTimelineIsSmallOnThePage(t *testing.T) {
-	line := NewTimeline("append", time.Second, mostColumns*time.Second, 2)
+	line := NewTimeline("append", time.Second, maxColumns*time.Second, 2)
 	random := rand.New(rand.NewPCG(1, 2))
-	for i := range mostColumns {
+	for i := range maxColumns {
 		c := line.at(line.start.Add(time.Duration(i) * time.Second))
 		c.seconds, c.operations, c.hiccupNs = 1, random.Int64N(1e6), random.Int64N(1e6)
 		for range 1000 {
@@ -55,7 +55,7 @@ func TestTimelineIsSmallOnThePage(t *testing.T) {
 			line.mark(name, []result.Mark{{int64(i) * 1e6, random.Int64N(1e6)}})
 		}
 	}
-	if n := len(line.Figure("a", "c0", 8)); n > 25<<10 {
+	if n := len(line.Chart("a", "c0", 8)); n > 25<<10 {
 		t.Errorf("the figure takes %d bytes, want at most 25 KiB", n)
 	}
 }

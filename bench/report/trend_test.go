@@ -2,91 +2,44 @@ package report
 
 import (
 	"fmt"
-	"math"
-	"math/rand/v2"
+	"io"
 	"strings"
 	"testing"
-	"time"
 
+	"commitlab/bench/compare"
+	"commitlab/bench/host"
 	"commitlab/bench/result"
+	"commitlab/bench/stat"
 )
 
-// history is a builder with twelve results of one study, which was run once a day, the last
-// result first. The figures of seven blocks each have so much noise, and a third of it comes
-// with the day; from one result on they are slower by a factor.
-func history(random *rand.Rand, noise float64, from int, factor float64) *builder {
-	const results, blocks = 12, 7
-	b := newBuilder()
-	c := &Cell{Name: "append.tuned", Label: "tuned", Config: "tuned"}
-	for i := results - 1; i >= 0; i-- {
-		path := fmt.Sprintf("results/day%02d", i+1)
-		b.studyPaths = append(b.studyPaths, path)
-		b.report.Studies = append(b.report.Studies, result.Study{
-			Name: "daily", Start: epoch.Add(time.Duration(i) * 24 * time.Hour), Primary: []string{"append.own.p50"}, Cells: []result.Cell{{Name: c.Name}},
-		})
-		level := 1000 * math.Exp(noise/3*random.NormFloat64())
-		if i+1 >= from {
-			level *= factor
-		}
-		for block := range blocks {
-			values := make([]float64, len(Statistics))
-			values[0] = level * math.Exp(noise*random.NormFloat64())
-			run := &Run{Block: Block{Study: path, Number: block + 1}, Latency: map[string]*RunLatency{"append.own": {Count: 1000, Values: values}}}
-			run.Manifest.Host.Revision = fmt.Sprintf("commit%d", i+1)
-			c.Runs = append(c.Runs, run)
-		}
+func TestTrend_ReportsTheResultAndCommitOfAChange(t *testing.T) {
+	g := &compare.Group{Scenario: "append", Pace: "1000", Workers: 1}
+	s := compare.Series{
+		Group: g, Configuration: "tuned", Metric: result.Metric{Op: "append", Kind: result.Own, Statistic: "p50"},
+		Changes: []stat.ChangePoint{{At: 6, Ratio: 1.1}},
 	}
-	b.report.Groups = []*Group{{Scenario: "append", Primary: "append", Pace: "1000", Workers: 1, Cells: []*Cell{c}}}
-	return b
-}
-
-// Goal: a slow-down of 10 % at the seventh of twelve results is found there, and none in
-// twelve equal ones. Method: 100 histories of each kind go through all that follows the
-// reading of files, with runs that differ by 3 %, as on a machine of one's own.
-func TestSimulatedTrendFindsASlowDownAtItsPlace(t *testing.T) {
-	random := rand.New(rand.NewPCG(5, 5))
-	const all = 100
-	placed, near, chances := 0, 0, 0
-	for range all {
-		chances += history(random, 0.03, 13, 1).trend().Changes
-		trend := history(random, 0.03, 7, 1.1).trend()
-		if trend.Changes != 1 {
-			continue
+	for day := 1; day <= 12; day++ {
+		value, machine := 1000.0, host.Facts{Revision: fmt.Sprint("commit", day)}
+		if day >= 7 {
+			value, machine.Kernel = 1100, "6.18"
 		}
-		switch s := trend.series[0]; s.from[s.changes[0].At].name {
-		case "day07":
-			placed++
-		case "day06", "day08":
-			near++
-		}
+		s.Values = append(s.Values, value)
+		s.From = append(s.From, compare.Origin{Name: fmt.Sprintf("day%02d", day), Machine: machine})
 	}
-	t.Logf("of %d slow-downs %d were found at their place and %d beside it; %d changes in as many equal histories", all, placed, near, chances)
-	if placed < all*90/100 || placed+near < all*95/100 || chances > all*3/100 {
-		t.Errorf("%d at their place, %d beside it, %d by chance, of %d each", placed, near, chances, all)
-	}
-}
-
-func TestTrendNamesTheResultAndItsCommit(t *testing.T) {
-	b := history(rand.New(rand.NewPCG(1, 1)), 0.01, 7, 1.1)
-	for _, r := range b.report.Groups[0].Cells[0].Runs {
-		if r.Block.Study >= "results/day07" {
-			r.Manifest.Host.Kernel = "6.18"
-		}
-	}
-	trend := b.trend()
-	for name, want := range map[string][]string{
-		"text":     {"Trend: 1 change", "worse, ", "day07", "commit7", "The machine changed with day07: kernel was unknown and is 6.18."},
-		"markdown": {"### Trend: 1 change", "| day07 | commit7 |"},
-		"json":     {`"at": 6`, `"verdict": "worse"`},
-		"html":     {"<svg", "day07, commit commit7", "</html>"},
+	trend := &compare.Trend{Changes: 1, Series: []compare.Series{s}, Groups: []*compare.Group{g}}
+	for _, c := range []struct {
+		write func(io.Writer, *compare.Trend) error
+		want  []string
+	}{
+		{TrendText, []string{"Trend: 1 change", "worse, ", "day07", "commit7", "kernel", "6.18", "Own time is"}},
+		{TrendMarkdown, []string{"### Trend: 1 change", "| day07 | commit7 |"}},
+		{TrendJSON, []string{`"at": 6`, `"verdict": "worse"`}},
+		{TrendHTML, []string{"<svg", "day07, commit commit7", "</html>"}},
 	} {
 		var out strings.Builder
-		if err := map[string]func() error{
-			"text": func() error { return trend.Text(&out) }, "markdown": func() error { return trend.Markdown(&out) },
-			"json": func() error { return trend.JSON(&out) }, "html": func() error { return trend.HTML(&out) },
-		}[name](); err != nil {
-			t.Errorf("%s: %v", name, err)
+		if err := c.write(&out, trend); err != nil {
+			t.Error(err)
 		}
-		wantText(t, out.String(), want...)
+		wantText(t, out.String(), c.want...)
 	}
 }

@@ -91,7 +91,7 @@ func (c console) text(write func(io.Writer) error) error {
 	if err := write(&b); err != nil {
 		return err
 	}
-	_, err := io.WriteString(c.stdout, report.Fold(b.String()))
+	_, err := io.WriteString(c.stdout, report.Wrap(b.String()))
 	return err
 }
 

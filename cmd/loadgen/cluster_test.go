@@ -11,6 +11,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
@@ -91,7 +92,7 @@ scenarios: [{scenario: append, maxBytes: 4MiB}]
 
 // A shard has too few blocks for a conclusion by itself. Its task failed for that.
 func TestShardNeedNotConclude(t *testing.T) {
-	r := &report.Report{Studies: make([]result.Study, 1), Conclusions: []report.Conclusion{{Low: math.NaN()}}}
+	r := report.New(&compare.Analysis{Studies: make([]result.Study, 1), Conclusions: []compare.Conclusion{{Low: math.NaN()}}})
 	verdict := func() int { return exitCode(new(studyCommand).verdict(study.Tally{OK: 1}, 1, study.Spec{}, r)) }
 	if code := verdict(); code != exitInvalid {
 		t.Errorf("exit code %d of a whole study that compares nothing, want %d", code, exitInvalid)

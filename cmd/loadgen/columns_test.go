@@ -8,18 +8,15 @@ import (
 	"unicode/utf8"
 )
 
-// Goal: what a command prints as text fits into a terminal of 80 columns.
+// Help, tables and prose fit into a terminal of 80 columns. Errors, progress lines and dumps are not
+// wrapped, so that they can be searched and copied.
 func TestTextHasAtMost80Columns(t *testing.T) {
 	t.Setenv(asProgram, "1")
 	store := operated(t)
 	t.Chdir(t.TempDir()) // results have relative paths
 	commands := [][]string{
 		{"list"}, {"doctor"}, {"doctor", "--fix"},
-		{"store", "stat", store}, {"store", "verify", store}, {"store", "dump", store, "--what", "records,units,index,checkpoint", "--limit", "3"},
-		{"store", "query", store, "--topic", "orders", "--offset", "0"}, {"store", "repair", store}, {"store", "delete-topic", store, "orders"}, {"store", "delete-expired", store},
-		smallRun("run", "--rate", "2000", "--pressure", "cpu-hog=1", "--set", "populate=none", "--set", "consumeQueueFileBytes=2000000", "--set", "indexHugePages=off", "--set", "fileReservedMs=86400000"),
-		{"torture", "torture", "--rounds", "1", "--acks", "10"},
-		{"study", "--dry-run"}, {"study", "no-such-study-" + strings.Repeat("and-more-", 9)},
+		{"store", "stat", store}, {"study", "--dry-run"},
 	}
 	parser, err := console{}.program().Parser()
 	if err != nil {

@@ -50,12 +50,12 @@ func (c *doctorCommand) print(con console, findings []host.Finding) error {
 	for _, f := range findings {
 		switch {
 		case !c.Fix:
-			b.WriteString(report.Fold(fmt.Sprintf("%s: %s\n  why:  %s\n", f.Severity, f.What, f.Why)))
+			b.WriteString(report.Wrap(fmt.Sprintf("%s: %s\n  why:  %s\n", f.Severity, f.What, f.Why)))
 			if f.Advice != "" {
-				b.WriteString(report.Fold(fmt.Sprintf("  mend: %s\n", f.Advice)))
+				b.WriteString(report.Wrap(fmt.Sprintf("  mend: %s\n", f.Advice)))
 			}
 		case f.Fix != "":
-			fmt.Fprintf(&b, "# %s\n%s\n", strings.ReplaceAll(report.Fold(f.What), "\n", "\n#"), f.Fix)
+			fmt.Fprintf(&b, "# %s\n%s\n", strings.ReplaceAll(report.Wrap(f.What), "\n", "\n#"), f.Fix)
 		}
 	}
 	if b.Len() == 0 {

@@ -14,7 +14,7 @@
 //	loadgen torture DIR          kills a store again and again and checks what is left
 //
 // Stdout is the result, stderr is progress: a bar on a terminal, else a line at
-// least every ten seconds; none with --quiet. Text has at most 80 columns.
+// least every ten seconds; none with --quiet.
 //
 // Exit codes: 0 measured; 1 an operation, a verification or the program failed,
 // or a store is damaged or has lost something; 2 the command line or the study
@@ -29,8 +29,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-
-	"commitlab/bench/report"
 )
 
 func main() {
@@ -38,7 +36,7 @@ func main() {
 	ctx, stdout, stderr := untilSignal()
 	err := run(ctx, os.Args[1:], os.Stdin, stdout, stderr)
 	if err != nil && !errors.Is(err, errNoReader) {
-		fmt.Fprint(os.Stderr, report.Fold(fmt.Sprintln("loadgen:", err)))
+		fmt.Fprintln(os.Stderr, "loadgen:", err)
 	}
 	os.Exit(exitCode(err))
 }

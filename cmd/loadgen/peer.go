@@ -12,7 +12,6 @@ import (
 
 	"commitlab/bench/host"
 	"commitlab/bench/peer"
-	"commitlab/bench/report"
 )
 
 // peerCommand is for the author of a peer.
@@ -45,7 +44,7 @@ func (c *peerCheckCommand) Run(ctx context.Context, con console) error {
 			return codedError{exitUnavailable, err}
 		case err != nil:
 			failed++
-			fmt.Fprint(con.stdout, report.Fold(fmt.Sprintf("FAILED  %s: %v\n", demand, err)))
+			fmt.Fprintf(con.stdout, "FAILED  %s: %v\n", demand, err)
 		default:
 			fmt.Fprintf(con.stdout, "ok      %s\n", demand)
 		}

@@ -11,8 +11,6 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 	"golang.org/x/term"
-
-	"commitlab/bench/report"
 )
 
 // progress shows on stderr how far a command is and how long it still takes: a bar on a
@@ -133,7 +131,7 @@ func (p *progress) speakUp() {
 // dropped: there is nowhere else to show them.
 func (p *progress) line(text string) {
 	p.spoke = time.Now()
-	_, _ = fmt.Fprint(p.w, report.Fold(text+"\n"))
+	_, _ = fmt.Fprintln(p.w, text)
 }
 
 // at shows how far the work is and what is going on.
@@ -162,7 +160,7 @@ func (p *progress) note(format string, args ...any) {
 	defer p.mu.Unlock()
 	switch text := fmt.Sprintf(format, args...); {
 	case p.bars != nil:
-		text = report.Fold(text + "\n")
+		text += "\n"
 		if strings.HasPrefix(text, "warning: ") {
 			text = colour(yellow, text)
 		}

@@ -51,7 +51,7 @@ func TestProgressOnATerminal(t *testing.T) {
 		program, user := terminal(t)
 		p := newProgress(program, false, 100, time.Hour)
 		p.began = p.began.Add(-time.Minute)
-		p.note("warning: %s", strings.Repeat("word ", 20))
+		p.note("warning: %s", "the disk is slow")
 		p.at(50, "50 of 100: %s, block 3", strings.Repeat("name", 20))
 		var seen []byte
 		for !bytes.Contains(seen, []byte(", block 3")) || !bytes.Contains(seen, []byte("warning")) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
@@ -162,7 +163,7 @@ func TestWrongCommandNamesAWayOut(t *testing.T) {
 
 func TestMoreBlocksReplaceThoseOfTheCommand(t *testing.T) {
 	dir := &result.Dir{Study: &result.Study{Blocks: 3, Command: []string{"loadgen", "study", "a.yaml", "--blocks", "3", "--dir", "d"}}}
-	r := &report.Report{Conclusions: []report.Conclusion{{Verdict: report.NotTold}}}
+	r := report.New(&compare.Analysis{Conclusions: []compare.Conclusion{{Verdict: compare.Inconclusive}}})
 	if next := new(studyCommand).next(dir, study.Tally{}, r); !strings.Contains(next, "loadgen study a.yaml --dir d --blocks 6") {
 		t.Error(next)
 	}

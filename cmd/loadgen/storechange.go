@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"time"
 
-	"commitlab/bench/report"
 	"commitlab/engine"
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil"
@@ -45,7 +44,7 @@ func (c *storeChange) print(out io.Writer, result any, did, would, text string, 
 	if c.DryRun {
 		did = would
 	}
-	_, err := fmt.Fprint(out, report.Fold(did+": "+fmt.Sprintf(text+"\n", values...)))
+	_, err := fmt.Fprintf(out, "%s: %s\n", did, fmt.Sprintf(text, values...))
 	return err
 }
 

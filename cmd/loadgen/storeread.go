@@ -105,8 +105,8 @@ func encode(out io.Writer, v any) error {
 type storeQueryCommand struct {
 	Dir    string `arg:"" predictor:"dir" help:"Directory of the store."`
 	Topic  string `required:"" help:"Topic of the messages."`
-	Key    string `xor:"by" required:"" help:"Messages with this key or unique key, the newest first."`
-	Offset *int64 `xor:"by" required:"" help:"Messages of the queue from this queue offset on."`
+	Key    string `xor:"by" required:"" placeholder:"KEY" help:"Messages with this key or unique key, the newest first."`
+	Offset *int64 `xor:"by" required:"" placeholder:"N" help:"Messages of the queue from this queue offset on."`
 	Time   string `xor:"by" required:"" help:"Messages of the queue that were stored then or later: epoch milliseconds, or like 2026-01-31T12:00:00Z."`
 	Queue  int32  `help:"Number of the queue, with --offset and --time."`
 	Limit  int    `default:"32" help:"Messages at most; 0: all."`
@@ -153,7 +153,7 @@ func lines(out io.Writer, format string) func(fmt.Stringer) error {
 		return func(s fmt.Stringer) error { return e.Encode(s) }
 	}
 	return func(s fmt.Stringer) error {
-		_, err := fmt.Fprint(out, report.Fold(s.String()+"\n"))
+		_, err := fmt.Fprintln(out, s)
 		return err
 	}
 }

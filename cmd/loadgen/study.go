@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/host"
 	"commitlab/bench/live"
 	"commitlab/bench/report"
@@ -109,7 +110,7 @@ func listen(address string) (*live.View, error) {
 // may have chosen the port.
 func (c console) locate(view *live.View) {
 	if view != nil {
-		fmt.Fprint(c.stderr, report.Fold(view.Where()+"\n"))
+		fmt.Fprintln(c.stderr, view.Where())
 	}
 }
 
@@ -325,7 +326,7 @@ func (c *studyCommand) print(con console, dir *result.Dir, tally study.Tally) (*
 	if err := r.WriteHTML(page); err != nil {
 		return r, err
 	}
-	_, err = fmt.Fprint(con.stdout, report.Fold(fmt.Sprintf("\nreport: %s\nnext: %s\n", page, c.next(dir, tally, r))))
+	_, err = fmt.Fprintf(con.stdout, "\nreport: %s\nnext: %s\n", page, c.next(dir, tally, r))
 	return r, err
 }
 
@@ -333,7 +334,7 @@ func (c *studyCommand) print(con console, dir *result.Dir, tally study.Tally) (*
 func (c *studyCommand) next(dir *result.Dir, tally study.Tally, r *report.Report) string {
 	open := 0
 	for _, conclusion := range r.Conclusions {
-		if conclusion.Verdict == report.NotTold {
+		if conclusion.Verdict == compare.Inconclusive {
 			open++
 		}
 	}

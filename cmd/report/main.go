@@ -21,14 +21,12 @@ package main
 import (
 	"fmt"
 	"os"
-
-	"commitlab/bench/report"
 )
 
 func main() {
 	err := run(os.Args[1:], os.Stdout, os.Stderr)
 	if err != nil {
-		fmt.Fprint(os.Stderr, report.Fold(fmt.Sprintln("report:", err)))
+		fmt.Fprintln(os.Stderr, "report:", err)
 	}
 	os.Exit(exitCode(err))
 }

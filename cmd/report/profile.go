@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -22,33 +20,19 @@ type profileCommand struct {
 }
 
 // Run shows one profile, or the difference of two, with pprof's own driver, which
-// writes to the standard output of the process, or to the file of its flag output. The table
-// of -top is folded to 80 columns, unless it goes to a file.
+// writes to the standard output of the process, or to the file of its flag output.
 func (c *profileCommand) Run(stdout io.Writer) error {
 	f := &profileFlags{FlagSet: flag.NewFlagSet("report profile", flag.ContinueOnError), args: c.Args}
-	f.SetOutput(report.Folded{Writer: stdout})
-	err := driver.PProf(&driver.Options{Flagset: f, Fetch: f, Writer: f})
+	f.SetOutput(stdout)
+	err := driver.PProf(&driver.Options{Flagset: f, Fetch: f})
 	switch {
 	case errors.Is(f.err, flag.ErrHelp):
 		return nil
 	case f.err != nil:
 		return f.err
-	case err != nil:
-		return err
 	}
-	_, err = io.WriteString(stdout, report.FoldTable(f.top.String(), topNameColumn))
 	return err
 }
-
-const (
-	topOutput     = "standard output" // pprof's name for profileFlags.top
-	topNameColumn = 48                // functions begin here at the latest
-)
-
-// A closingBuffer keeps what pprof writes.
-type closingBuffer struct{ bytes.Buffer }
-
-func (*closingBuffer) Close() error { return nil }
 
 const profileUsage = `Usage: report profile [--kind cpu|wall|heap|mutex|block] A [B] [pprof flags]
 
@@ -66,7 +50,6 @@ type profileFlags struct {
 	args     []string
 	diffBase []*string
 	profiles map[string]*profile.Profile // by the names that pprof knows: A, B
-	top      closingBuffer               // the table of -top
 	err      error                       // of Parse, which cannot return one
 }
 
@@ -92,7 +75,8 @@ func (f *profileFlags) Parse(func()) []string {
 	f.Usage = func() {
 		fmt.Fprint(f.Output(), profileUsage)
 		f.VisitAll(func(g *flag.Flag) {
-			fmt.Fprintf(f.Output(), "  -%-22s  %s\n", g.Name, strings.Join(strings.Fields(g.Usage), " "))
+			line := fmt.Sprintf("  -%-22s  %s\n", g.Name, strings.Join(strings.Fields(g.Usage), " "))
+			fmt.Fprint(f.Output(), report.Wrap(line))
 		})
 	}
 	quiet := f.Output()
@@ -150,9 +134,6 @@ func (f *profileFlags) sources() []string {
 	if !asked {
 		defaults["top"] = "true"
 	}
-	if (!asked || f.Lookup("top").Value.String() == "true") && f.Lookup("output").Value.String() == "" {
-		defaults["output"] = topOutput
-	}
 	for name, value := range defaults {
 		if f.err = f.Set(name, value); f.err != nil {
 			return nil
@@ -172,12 +153,4 @@ func (f *profileFlags) Fetch(name string, _, _ time.Duration) (*profile.Profile,
 		return nil, "", fmt.Errorf("profile %q: want A or B", name)
 	}
 	return p, "", nil
-}
-
-// Open creates the file of pprof's flag output.
-func (f *profileFlags) Open(name string) (io.WriteCloser, error) {
-	if name == topOutput {
-		return &f.top, nil
-	}
-	return os.Create(name)
 }

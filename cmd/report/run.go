@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"commitlab/bench/commandline"
+	"commitlab/bench/compare"
 	"commitlab/bench/report"
 )
 
@@ -71,7 +72,7 @@ func (e usageError) Unwrap() error { return e.error }
 
 // outcomeError is the outcome of a gate that does not pass.
 type outcomeError struct {
-	outcome report.Outcome
+	outcome compare.Outcome
 	error
 }
 
@@ -86,7 +87,7 @@ func exitCode(err error) int {
 	case errors.As(err, new(usageError)):
 		return 2
 	case errors.As(err, &gate):
-		return map[report.Outcome]int{report.Regression: 1, report.Inconclusive: 3, report.NotComparable: 4}[gate.outcome]
+		return map[compare.Outcome]int{compare.GateRegression: 1, compare.GateInconclusive: 3, compare.GateNotComparable: 4}[gate.outcome]
 	}
 	return 1
 }
@@ -113,30 +114,33 @@ func (c *textCommand) Run(stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.Text(stdout, c.Runs), damage(r))
+	return errors.Join(r.Text(stdout, c.Runs), corruptionError(r))
 }
 
 // Run prints the comparison of two results.
 func (c *compareCommand) Run(stdout io.Writer) error {
-	r, err := report.Compare(c.A, c.B)
+	a, err := compare.LoadUnpaired(c.A, c.B)
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.Text(stdout, c.Runs), damage(r))
+	r := report.New(a)
+	return errors.Join(r.Text(stdout, c.Runs), corruptionError(r))
 }
 
 // Run prints the outcome of each budget, and returns that of all as an error unless they
 // are kept.
 func (c *gateCommand) Run(stdout io.Writer) error {
-	g, err := report.NewGate(c.Budget, c.Results...)
+	g, err := compare.NewGate(c.Budget, c.Results...)
 	switch {
-	case errors.Is(err, report.ErrBudget):
+	case errors.Is(err, compare.ErrBudget):
 		return usageError{err}
 	case err != nil:
-		return outcomeError{report.NotComparable, err}
+		return outcomeError{compare.GateNotComparable, err}
 	}
-	write := map[string]func(io.Writer) error{"text": g.Text, "json": g.JSON, "markdown": g.Markdown}[c.Format]
-	if err := write(stdout); err != nil || g.Outcome == report.Pass {
+	write := map[string]func(io.Writer, *compare.Gate) error{
+		"text": report.GateText, "json": report.GateJSON, "markdown": report.GateMarkdown,
+	}[c.Format]
+	if err := write(stdout, g); err != nil || g.Outcome == compare.GatePass {
 		return err
 	}
 	return outcomeError{g.Outcome, errors.New("the gate does not pass")}
@@ -144,15 +148,24 @@ func (c *gateCommand) Run(stdout io.Writer) error {
 
 // Run prints the trend.
 func (c *trendCommand) Run(stdout io.Writer) error {
-	t, err := report.NewTrend(c.Metric, c.Results...)
+	t, err := compare.NewTrend(c.Metric, c.Results...)
 	if err != nil {
 		return err
 	}
-	return map[string]func(io.Writer) error{"text": t.Text, "html": t.HTML, "json": t.JSON, "markdown": t.Markdown}[c.Format](stdout)
+	write := map[string]func(io.Writer, *compare.Trend) error{
+		"text": report.TrendText, "html": report.TrendHTML, "json": report.TrendJSON, "markdown": report.TrendMarkdown,
+	}[c.Format]
+	return write(stdout, t)
 }
 
 // Run writes the copy.
-func (c *archiveCommand) Run() error { return report.Archive(c.Study, c.Dir) }
+func (c *archiveCommand) Run() error {
+	dir, err := compare.Open(c.Study)
+	if err != nil {
+		return err
+	}
+	return dir.Archive(c.Dir)
+}
 
 // Run prints the export.
 func (c *exportCommand) Run(stdout io.Writer) error {
@@ -161,7 +174,7 @@ func (c *exportCommand) Run(stdout io.Writer) error {
 		return err
 	}
 	o := report.ExportOptions{Unit: report.Unit(c.Unit), Config: c.Config, Tag: c.Tag}
-	return errors.Join(r.Export(stdout, report.Format(c.Format), o), damage(r), r.Uncounted(o))
+	return errors.Join(r.Export(stdout, report.Format(c.Format), o), corruptionError(r), r.CheckValid(o))
 }
 
 // Run writes the page.
@@ -171,15 +184,15 @@ func (c *htmlCommand) Run(stdout io.Writer) error {
 		return err
 	}
 	if c.Output == "-" {
-		return errors.Join(r.HTML(stdout), damage(r))
+		return errors.Join(r.HTML(stdout), corruptionError(r))
 	}
-	return errors.Join(r.WriteHTML(c.Output), damage(r))
+	return errors.Join(r.WriteHTML(c.Output), corruptionError(r))
 }
 
 // damage is the error of a report that was written without some of its runs.
-func damage(r *report.Report) error {
-	if r.Damage == nil {
+func corruptionError(r *report.Report) error {
+	if r.Corruption == nil {
 		return nil
 	}
-	return fmt.Errorf("damaged runs are in no figure that is compared: %w", r.Damage)
+	return fmt.Errorf("damaged runs are in no figure that is compared: %w", r.Corruption)
 }

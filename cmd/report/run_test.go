@@ -109,7 +109,7 @@ func TestTextHasAtMost80Columns(t *testing.T) {
 	for _, args := range [][]string{
 		{dir, "--runs"}, {"compare", dir, dir}, {"--help"}, {"text", "--help"}, {"html", "--help"}, {"export", "--help"},
 		{"compare", "--help"}, {"gate", "--help"}, {"trend", "--help"}, {"archive", "--help"}, {"profile", "--help"},
-		{"profile", dir, "-help"}, {"profile", profiled(t, strings.Repeat("long/", 20)+"name.copy", time.Second), "-top", "-output=", "-focus="},
+		{"profile", dir, "-help"},
 	} {
 		text := strings.ReplaceAll(output(t, args...), "\t", "        ")
 		if text == "" {

@@ -4,7 +4,7 @@ doc: the defaults of tuned, each against an alternative; about 8 min
 # writer that never waits, sync the rate of 64 writers that wait for the disk. Ratios show
 # the figures beside the primary metrics that a choice was made for.
 #
-# Eight blocks would do for Holm's correction, but left seven defaults not told.
+# Eight blocks would do for Holm's correction, but left seven defaults inconclusive.
 seed: 1
 blocks: 16
 warmup: 100ms

@@ -1,0 +1,46 @@
+// Package compare loads benchmark results and evaluates them: percentiles, ratios between
+// configurations, verdicts, regression gates and trends. It returns data only; package report
+// renders that data.
+//
+//	study or run directories
+//	  │ Load: streams the logs, merges histograms per cell, pairs runs by block
+//	  ▼
+//	Analysis ── Groups (one per scenario, load and set of parameters)
+//	              ├─ Cells (one per configuration) ── Runs (one per block)
+//	              └─ Comparisons (with the base configuration, A/A pairs, controls)
+//	            Conclusions (a verdict per configuration and primary metric)
+//	            Ratios (between any two cells, as requested in the study file)
+//
+// [NewGate] checks the conclusions against performance budgets. [NewTrend] finds the points at
+// which a metric changed across repeated results of one study.
+//
+// # Terms
+//
+// A block is one round of a study, in which every configuration runs once, in random order. The
+// base configuration is the first one of a group. An A/A pair runs the same configuration twice
+// per block; the confidence interval of its ratio is the noise floor. A control is a configuration
+// with an injected delay that the study must detect. A tag names one latency distribution, such as
+// "append.service".
+//
+// Own time is the duration of an operation, excluding the time that its thread waited for a CPU or
+// was paused by the hypervisor. Sojourn time is the response time that a first-in, first-out queue
+// would have with these own times and a load generator that is never late.
+//
+// # Rules
+//
+//   - A percentile is always read from a histogram, either of one run or of the merged runs of a
+//     cell. Percentiles are never averaged, and the pauses between runs never enter a rate.
+//   - The statistical unit is the run, never the single operation. With too few runs, the result
+//     is inconclusive.
+//   - No exclusion rule depends on how well a configuration performed. If a run is invalid or
+//     interrupted, its block is excluded for all configurations. Response times are compared only
+//     in blocks in which the load generator kept to its schedule.
+//   - A run that was interrupted, invalid, failed, profiled or corrupt is excluded, and the reason
+//     is recorded. If a cell has no valid run, its excluded runs are shown but never compared.
+//   - A value that does not exist is NaN, never 0.
+//   - Logs are streamed, so memory use depends on the number of cells, runs and tags, and not on
+//     the length of a run.
+//
+// An Analysis does not change after loading and is safe for concurrent use. The package never
+// writes to a result directory.
+package compare

@@ -1,0 +1,438 @@
+package compare
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"commitlab/bench/hist"
+	"commitlab/bench/result"
+)
+
+// Load reads the studies and runs at the paths and computes the report. Runs of
+// several paths that did the same under the same options are blocks of one cell.
+// Logs are streamed: memory depends on the number of cells and not on the length of
+// the runs.
+//
+// A path that is no result is an error. A run inside a study that cannot be read is
+// listed in Problems instead.
+func Load(paths ...string) (*Analysis, error) { return load(false, paths) }
+
+// Compare reads two results that were not run together and compares each
+// configuration of b with the same of a. They have no common blocks to pair runs in,
+// so that everything that changed between the two results is part of the difference;
+// the report states so.
+func LoadUnpaired(a, b string) (*Analysis, error) { return load(true, []string{a, b}) }
+
+func load(unpaired bool, paths []string) (*Analysis, error) {
+	b, err := read(unpaired, paths)
+	if err == nil && !unpaired {
+		err = b.joinShards()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return b.finish(), nil
+}
+
+// read adds the results to a new builder.
+func read(unpaired bool, paths []string) (*builder, error) {
+	if len(paths) == 0 {
+		return nil, errors.New("no result named: want the directory of a study or of a run")
+	}
+	b := newBuilder()
+	b.analysis.Unpaired = unpaired
+	for i, path := range paths {
+		side := ""
+		if unpaired {
+			side = string(rune('A' + i))
+		}
+		if err := b.addPath(path, side); err != nil {
+			return nil, err
+		}
+	}
+	return b, nil
+}
+
+// builder collects runs into cells and groups, in the order they come.
+type builder struct {
+	analysis   *Analysis
+	studyPaths []string          // of report.Studies, as Block.Study has them
+	seen       map[string]bool   // by side and directory of a run
+	excluded   map[string]string // by spoilKey: why the block is dropped
+	groups     map[string]*Group
+	cells      map[string]*cellBuilder
+	order      []*cellBuilder
+}
+
+// cellBuilder keeps the latencies of runs that count apart from the others.
+type cellBuilder struct {
+	*Cell
+	counted map[string]*hist.Dist
+	others  map[string]*hist.Dist
+	blocks  map[Block]int
+}
+
+func newBuilder() *builder {
+	return &builder{analysis: &Analysis{}, seen: map[string]bool{}, excluded: map[string]string{}, groups: map[string]*Group{}, cells: map[string]*cellBuilder{}}
+}
+
+func (b *builder) addPath(path, side string) error {
+	dir, err := Open(path)
+	if err != nil {
+		return err
+	}
+	runs, err := dir.Runs()
+	found := len(runs)
+	if runs = b.unseen(runs, side); len(runs) == 0 && found > 0 {
+		return nil
+	}
+	b.analysis.Sources = append(b.analysis.Sources, path)
+	switch {
+	case err != nil && len(runs) == 0:
+		return fmt.Errorf("result %s: %w", path, err)
+	case err != nil:
+		b.corruption(err)
+	case len(runs) == 0:
+		return noRuns(path, dir.Study.Name)
+	}
+	if dir.Study != nil {
+		b.analysis.Studies = append(b.analysis.Studies, *dir.Study)
+		b.studyPaths = append(b.studyPaths, filepath.Clean(dir.Path))
+		superseded, err := dir.Superseded()
+		if err != nil {
+			b.problem("%v", err)
+		}
+		dropped, err := dir.Dropped()
+		if err != nil {
+			b.problem("%v", err)
+		}
+		for _, d := range dropped {
+			b.problem("an attempt of block %d was dropped, all configurations of it: %s", d.Block, d.Why)
+		}
+		for _, c := range dir.Study.Cells {
+			if !slices.ContainsFunc(runs, func(r *result.Run) bool { return r.Manifest.Cell == c.Name }) {
+				b.problem("%s has no run", c.Name)
+			}
+		}
+		blocks := map[int]bool{}
+		for _, r := range runs {
+			blocks[r.Manifest.Block] = true
+		}
+		if own := dir.Study.OwnBlocks(); len(blocks) < own {
+			b.problem("the study %s has runs of %d of its %d blocks; loadgen study goes on with it", dir.Study.Name, len(blocks), own)
+		}
+		if len(superseded) > 0 {
+			b.problem("%d earlier attempts were moved aside and are not read: %s", len(superseded), strings.Join(superseded, ", "))
+		}
+	}
+	b.excludeBlocks(runs)
+	for _, r := range runs {
+		if err := b.addRun(r, dir, side); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unseen returns those runs that are not in the report yet. A result may be named twice,
+// through a link or as part of its study.
+func (b *builder) unseen(runs []*result.Run, side string) []*result.Run {
+	return slices.DeleteFunc(runs, func(r *result.Run) bool {
+		path, err := filepath.Abs(r.Dir)
+		if err == nil {
+			path, err = withoutLinks(path)
+		}
+		key := side + "\x00" + path
+		seen := err == nil && b.seen[key]
+		b.seen[key] = true
+		return seen
+	})
+}
+
+// withoutLinks resolves the links in that part of an absolute path which exists: a packed run
+// has no directory on disk.
+func withoutLinks(path string) (string, error) {
+	resolved, err := filepath.EvalSymlinks(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		resolved, err = withoutLinks(filepath.Dir(path))
+		resolved = filepath.Join(resolved, filepath.Base(path))
+	}
+	return resolved, err
+}
+
+// damage notes files that are not as they were written.
+func (b *builder) corruption(err error) {
+	b.problem("%v", err)
+	b.analysis.Corruption = errors.Join(b.analysis.Corruption, err)
+}
+
+func (b *builder) problem(format string, args ...any) {
+	b.analysis.Problems = append(b.analysis.Problems, fmt.Sprintf(format, args...))
+}
+
+// cell finds or makes the cell of a run, and its group.
+func (b *builder) cell(r *result.Run, dir *result.Dir, side string) (*cellBuilder, error) {
+	m := r.Manifest
+	options, err := flatten(m.Options)
+	if err != nil {
+		return nil, fmt.Errorf("%s: options: %w", r.Dir, err)
+	}
+	parameters, err := flatten(m.Spec)
+	if err != nil {
+		return nil, fmt.Errorf("%s: spec: %w", r.Dir, err)
+	}
+	maps.DeleteFunc(parameters, func(name, _ string) bool { return !isParameter(name) })
+
+	groupKey := strings.Join([]string{m.Scenario, m.Pace, m.Pressure, fmt.Sprint(m.Workers), fmt.Sprint(parameters)}, "\x00")
+	g := b.groups[groupKey]
+	if g == nil {
+		g = &Group{Scenario: m.Scenario, Primary: m.Primary, Pace: m.Pace, Pressure: m.Pressure, Closed: m.Closed, Workers: m.Workers, Parameters: parameters}
+		b.groups[groupKey] = g
+		b.analysis.Groups = append(b.analysis.Groups, g)
+	}
+	cellKey := strings.Join([]string{groupKey, side, m.Cell, m.Config, fmt.Sprint(options)}, "\x00")
+	c := b.cells[cellKey]
+	if c == nil {
+		c = &cellBuilder{
+			Cell:    &Cell{Name: m.Cell, Label: cellLabel(m, dir.Study, side), Config: m.Config, Side: side, Options: options},
+			counted: map[string]*hist.Dist{}, others: map[string]*hist.Dist{},
+			blocks: map[Block]int{},
+		}
+		b.cells[cellKey] = c
+		b.order = append(b.order, c)
+		g.Cells = append(g.Cells, c.Cell)
+	}
+	return c, nil
+}
+
+// blockOf identifies the block of a run. A study is known by its directory,
+// since a name may be given again; a run on its own is in no study's block.
+func blockOf(r *result.Run) Block {
+	b := Block{Number: r.Manifest.Block}
+	if r.Manifest.Study != "" {
+		b.Study = filepath.Clean(filepath.Join(r.Dir, "..", "..", ".."))
+	}
+	return b
+}
+
+// isParameter reports whether a tag is a scenario's parameter, which must be equal for cells
+// to be compared. The seed need not be: it differs between blocks on purpose.
+func isParameter(name string) bool {
+	return name != "seed" && !strings.HasSuffix(name, ".seed")
+}
+
+func cellLabel(m result.Manifest, study *result.Study, side string) string {
+	label := m.Config
+	if study != nil {
+		for _, c := range study.Cells {
+			if c.Name == m.Cell && c.Label != "" {
+				label = c.Label
+			}
+		}
+	}
+	if label == "" {
+		label = m.Scenario
+	}
+	if side != "" {
+		label = side + ": " + label
+	}
+	return label
+}
+
+// spoil notes the blocks of a study in which the load of some configuration was not the
+// one asked for, or its run was interrupted. Such a block is dropped whole, for all
+// configurations of the scenario: what disturbed one run of it may have disturbed the
+// others, and dropping them one by one would choose between them by their outcome.
+//
+// Note: a run that failed or that this machine cannot make takes no other with it. It
+// has no outcome, and where one configuration never works the others are compared.
+func (b *builder) excludeBlocks(runs []*result.Run) {
+	for _, r := range runs {
+		if s := r.Manifest.Status(); r.Manifest.Study != "" && (s == result.Invalid || s == result.Interrupted) {
+			b.excluded[blockKey(r)] = fmt.Sprintf("block does not count: %s is %s in it, and a block counts for all configurations or none", r.Manifest.Config, s)
+		}
+	}
+}
+
+// spoilKey names a block of one scenario and load.
+func blockKey(r *result.Run) string {
+	block := blockOf(r)
+	return strings.Join([]string{block.Study, fmt.Sprint(block.Number), r.Manifest.Scenario, r.Manifest.Pace, r.Manifest.Pressure}, "\x00")
+}
+
+// addRun reads one run and adds it to its cell.
+func (b *builder) addRun(r *result.Run, dir *result.Dir, side string) error {
+	cell, err := b.cell(r, dir, side)
+	if err != nil {
+		return err
+	}
+	run, totals, err := readRun(r)
+	if err != nil {
+		b.corruption(err)
+	}
+	run.Block = blockOf(r)
+	if why := b.excluded[blockKey(r)]; run.Excluded == "" && why != "" {
+		run.Excluded = why
+	}
+	first := run.Block
+	run.Block.Repeat = cell.blocks[first]
+	cell.blocks[first]++
+	cell.Runs = append(cell.Runs, run)
+
+	into := cell.counted
+	if run.Excluded != "" {
+		into = cell.others
+	}
+	mergeAll(into, totals)
+	return nil
+}
+
+func mergeAll(into, from map[string]*hist.Dist) {
+	for tag, d := range from {
+		if into[tag] == nil {
+			into[tag] = d
+			continue
+		}
+		into[tag].Add(d)
+	}
+}
+
+// finish completes the report once all runs are in.
+func (b *builder) finish() *Analysis {
+	for _, c := range b.order {
+		slices.SortStableFunc(c.Runs, func(x, y *Run) int { return x.Block.compare(y.Block) })
+		c.PlannedRuns = b.planned(c.Cell)
+		c.Latency = c.counted
+		if len(c.ValidRuns()) == 0 {
+			c.Latency, c.NoValidRuns = c.others, true
+		}
+	}
+	primary, metrics := b.primary()
+	for _, g := range b.analysis.Groups {
+		g.PrimaryMetrics = metrics
+		b.separateChecks(g)
+		label(g)
+		pairSides(g)
+		g.Options = optionDifferences(g)
+		g.compare(primary)
+	}
+	if b.analysis.Unpaired {
+		explainSides(b.analysis.Groups)
+	}
+	for _, g := range b.analysis.Groups {
+		b.analysis.Conclusions = append(b.analysis.Conclusions, g.conclude(metrics)...)
+	}
+	b.ratios()
+	return b.analysis
+}
+
+// planned returns how many runs the studies of a cell want of it. A run on its own is one.
+func (b *builder) planned(c *Cell) int {
+	n := 0
+	var studies []string
+	for _, r := range c.Runs {
+		i := slices.Index(b.studyPaths, r.Block.Study)
+		switch {
+		case i < 0:
+			n++
+		case !slices.Contains(studies, r.Block.Study):
+			n += b.analysis.Studies[i].OwnBlocks()
+			studies = append(studies, r.Block.Study)
+		}
+	}
+	return max(n, len(c.Runs))
+}
+
+// primary returns the primary metrics of the studies that some run has. One that none
+// has is a problem, which names the metrics that there are.
+func (b *builder) primary() (names []string, metrics []result.Metric) {
+	for _, s := range b.analysis.Studies {
+		for _, name := range s.Primary {
+			m, err := result.ParseMetric(name)
+			exists := slices.ContainsFunc(b.analysis.Groups, func(g *Group) bool { return err == nil && g.hasMetric(m) })
+			switch {
+			case slices.Contains(names, name):
+			case exists:
+				names, metrics = append(names, name), append(metrics, m)
+			case err != nil:
+				b.problem("study %s: primary metric: %v", s.Name, err)
+			default:
+				b.problem("study %s: primary metric %s: no run has it; there are %s, each with %s", s.Name, name, strings.Join(b.analysis.tags(), ", "), statisticNames())
+			}
+		}
+	}
+	return names, metrics
+}
+
+// tags lists the tags of all groups and the rates that are measured.
+func (r *Analysis) tags() []string {
+	var out []string
+	for _, g := range r.Groups {
+		tags := g.Tags()
+		if g.Closed {
+			tags = append(tags, g.RateMetric().String())
+		}
+		for _, tag := range tags {
+			if !slices.Contains(out, tag) {
+				out = append(out, tag)
+			}
+		}
+	}
+	return out
+}
+
+func statisticNames() string {
+	var names []string
+	for _, s := range Statistics {
+		names = append(names, s.Name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// separateChecks moves the B cells of A/A pairs and controls out of the
+// columns.
+func (b *builder) separateChecks(g *Group) {
+	byName := map[string]*Cell{}
+	for _, c := range g.Cells {
+		byName[c.Side+"\x00"+c.Name] = c
+	}
+	hidden := map[*Cell]bool{}
+	for _, s := range b.analysis.Studies {
+		for _, c := range s.Comparisons {
+			for _, side := range []string{"", "A", "B"} {
+				first, second := byName[side+"\x00"+c.A], byName[side+"\x00"+c.B]
+				if c.Kind == result.Claim || first == nil || second == nil || hidden[second] {
+					continue
+				}
+				g.Checks = append(g.Checks, Comparison{Kind: c.Kind, Of: second, To: first, InjectedNs: c.InjectedNs})
+				hidden[second] = true
+			}
+		}
+	}
+	g.Cells = slices.DeleteFunc(g.Cells, func(c *Cell) bool { return hidden[c] })
+}
+
+// label makes the labels of a group's cells distinct.
+func label(g *Group) {
+	count := map[string]int{}
+	for _, c := range g.Cells {
+		count[c.Label]++
+	}
+	for _, c := range g.Cells {
+		if count[c.Label] > 1 && c.Name != "" && c.Name != c.Label {
+			c.Label += " (" + c.Name + ")"
+		}
+	}
+	seen := map[string]int{}
+	for _, c := range g.Cells {
+		seen[c.Label]++
+		if n := seen[c.Label]; n > 1 {
+			c.Label = fmt.Sprintf("%s #%d", c.Label, n)
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package compare
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"commitlab/bench/host"
+)
+
+// machineKeys are the keys of a file. Results in which one differs are of different machines:
+// benchstat keeps them apart, and neither Gate nor Trend compares them.
+func MachineKeys(h host.Facts) []MachineKey {
+	return []MachineKey{
+		{"goos", h.OS}, {"goarch", h.Arch}, {"pkg", "commitlab/bench"}, {"cpu", h.CPUModel},
+		{"kernel", h.Kernel}, {"filesystem", h.Dir.FileSystem},
+	}
+}
+
+// machineChange lists what makes two machines different ones for a benchmark.
+func machineChange(a, b host.Facts) string {
+	var differ []string
+	of := MachineKeys(b)
+	for i, f := range MachineKeys(a) {
+		if f.Value != of[i].Value {
+			differ = append(differ, fmt.Sprintf("%s was %s and is %s", f.Name, cmp.Or(f.Value, "unknown"), cmp.Or(of[i].Value, "unknown")))
+		}
+	}
+	return strings.Join(differ, ", ")
+}
+
+// otherMachine states in which of the keys that benchstat keeps results apart by two results
+// differ; "" if they are of the same machine, or were run together.
+func (r *Analysis) otherMachine() string {
+	if !r.Unpaired {
+		return ""
+	}
+	hosts := map[string]host.Facts{}
+	for _, g := range r.Groups {
+		for _, c := range g.Cells {
+			for _, run := range c.Runs {
+				hosts[c.Side] = run.Manifest.Host
+			}
+		}
+	}
+	return machineChange(hosts["A"], hosts["B"])
+}
+
+// MachineKey is one identifying property of a machine, named as in the Go benchmark format.
+type MachineKey struct{ Name, Value string }
+
+// Machine is a host with one set of settings, together with the runs that were made on it.
+type Machine struct {
+	Facts host.Facts
+	Runs  []string // configuration label and run name, such as "tuned block 3"
+}
+
+// Machines groups the runs of the analysis by the hardware and settings of their host.
+func (r *Analysis) Machines() []Machine {
+	var machines []Machine
+	for _, g := range r.Groups {
+		for _, c := range g.allCells() {
+			for _, run := range c.Runs {
+				i := slices.IndexFunc(machines, run.ranOn)
+				if i < 0 {
+					i, machines = len(machines), append(machines, Machine{Facts: run.Manifest.Host})
+				}
+				machines[i].Runs = append(machines[i].Runs, c.Label+" "+run.Name())
+			}
+		}
+	}
+	return machines
+}
+
+func (r *Run) ranOn(m Machine) bool { return len(m.Facts.Diff(r.Manifest.Host)) == 0 }
+
+// RatiosOn returns the ratio of each block in which both compared runs were made on machine m.
+func (p *Comparison) RatiosOn(m Machine) []float64 {
+	var ratios []float64
+	for _, of := range p.Of.ValidRuns() {
+		for _, to := range p.To.ValidRuns() {
+			if of.Block != to.Block || of.Block.Study == "" {
+				continue
+			}
+			ratio := of.value(p.OfMetric) / to.value(p.ToMetric)
+			if of.ranOn(m) && to.ranOn(m) && ratio > 0 {
+				ratios = append(ratios, ratio)
+			}
+		}
+	}
+	return ratios
+}

@@ -1,0 +1,86 @@
+package compare
+
+import (
+	"slices"
+
+	"commitlab/bench/result"
+)
+
+// ratios evaluates the ratios that the studies ask for, each from its own runs. A
+// report on two results that were not run together has none.
+func (b *builder) ratios() {
+	if b.analysis.Unpaired {
+		return
+	}
+	for i, s := range b.analysis.Studies {
+		for _, asked := range s.Ratios {
+			p := &Comparison{Kind: Asked, Asked: &asked}
+			var err error
+			var of, to []*Run
+			p.Of, p.OfMetric, of, err = b.askedRuns(b.studyPaths[i], asked.Of, p)
+			p.ToMetric, to = p.OfMetric, of // each of which is divided by the same time or size, unless there is a To
+			if err == nil && asked.To != (result.CellMetric{}) {
+				p.To, p.ToMetric, to, err = b.askedRuns(b.studyPaths[i], asked.To, p)
+			}
+			if err != nil {
+				b.problem("study %s: ratio %q: %v", s.Name, asked.Name, err)
+				continue
+			}
+			p.evaluate(of, to)
+			b.analysis.Ratios = append(b.analysis.Ratios, p)
+		}
+	}
+}
+
+// askedRuns returns the runs of a cell in one study, by block, and notes in p if none
+// of them counts.
+func (b *builder) askedRuns(study string, asked result.CellMetric, p *Comparison) (cell *Cell, m result.Metric, runs []*Run, err error) {
+	if m, err = result.ParseMetric(asked.Metric); err != nil {
+		return nil, m, nil, err
+	}
+	for _, c := range b.order {
+		if c.Name != asked.Cell {
+			continue
+		}
+		cell = c.Cell
+		for _, r := range c.ShownRuns() {
+			if r.Block.Study != study {
+				continue
+			}
+			runs = append(runs, r)
+			if c.NoValidRuns && !slices.Contains(p.WithoutValidRuns, asked.Cell) {
+				p.WithoutValidRuns = append(p.WithoutValidRuns, asked.Cell)
+			}
+		}
+	}
+	slices.SortStableFunc(runs, func(x, y *Run) int { return x.Block.compare(y.Block) })
+	return cell, m, runs, nil
+}
+
+// TargetOutcome says whether a ratio that a study requested is within its target range.
+type TargetOutcome int
+
+const (
+	// TargetNotEvaluated means that the ratio has no target, too few blocks, or no valid runs.
+	TargetNotEvaluated TargetOutcome = iota
+	// TargetMet means that the whole confidence interval is inside the target range.
+	TargetMet
+	// TargetMissed means that the whole confidence interval is outside the target range.
+	TargetMissed
+	// TargetInconclusive means that the confidence interval contains a bound of the target range.
+	TargetInconclusive
+)
+
+// Target checks p, which must be of the kind Asked, against its target range.
+func (p *Comparison) Target() TargetOutcome {
+	low, high := p.Asked.AtLeast, p.Asked.AtMost
+	switch {
+	case low == 0 && high == 0 || !p.Enough || len(p.WithoutValidRuns) > 0:
+		return TargetNotEvaluated
+	case p.Low >= low && (high == 0 || p.High <= high):
+		return TargetMet
+	case p.High < low || high > 0 && p.Low > high:
+		return TargetMissed
+	}
+	return TargetInconclusive
+}

@@ -1,0 +1,62 @@
+package compare
+
+import "commitlab/bench/result"
+
+// tail returns where the time of the slowest operations of the shown runs went.
+func (c *Cell) Tail() *result.Tail {
+	var tails []*result.Tail
+	for _, r := range c.ShownRuns() {
+		if r.Manifest.End != nil {
+			tails = append(tails, r.Manifest.End.Tail)
+		}
+	}
+	return mergeTails(tails)
+}
+
+// mergeTails puts the tails of several runs together, nil where none is known. Shares are
+// weighted by the time beyond the threshold of each run, base rates by their samples; the
+// threshold is the highest.
+func mergeTails(tails []*result.Tail) *result.Tail {
+	var all *result.Tail
+	share, base, sampled := map[string]float64{}, map[string]float64{}, map[string]float64{}
+	count := map[string]int64{}
+	for _, t := range tails {
+		if t == nil {
+			continue
+		}
+		if all == nil {
+			all = new(result.Tail)
+		}
+		all.ThresholdNs = max(all.ThresholdNs, t.ThresholdNs)
+		all.Count += t.Count
+		all.TimeNs += t.TimeNs
+		all.Lost += t.Lost
+		all.Sampled += t.Sampled
+		for _, class := range t.Classes {
+			count[class.Cause] += class.Count
+			share[class.Cause] += class.Share * float64(t.TimeNs)
+			if class.Base != nil {
+				base[class.Cause] += *class.Base * float64(t.Sampled)
+				sampled[class.Cause]++
+			}
+		}
+	}
+	if all == nil {
+		return nil
+	}
+	for _, cause := range result.Causes {
+		if count[cause] == 0 && base[cause] == 0 {
+			continue
+		}
+		class := result.TailClass{Cause: cause, Count: count[cause]}
+		if all.TimeNs > 0 {
+			class.Share = share[cause] / float64(all.TimeNs)
+		}
+		if all.Sampled > 0 && sampled[cause] > 0 {
+			rate := base[cause] / float64(all.Sampled)
+			class.Base = &rate
+		}
+		all.Classes = append(all.Classes, class)
+	}
+	return all
+}

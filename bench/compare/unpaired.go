@@ -1,0 +1,95 @@
+package compare
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// pairSides puts each cell of side B behind the same configuration of side A.
+func pairSides(g *Group) {
+	rank := map[string]int{}
+	for i, c := range g.Cells {
+		if _, ok := rank[c.Config]; !ok {
+			rank[c.Config] = i
+		}
+	}
+	slices.SortStableFunc(g.Cells, func(x, y *Cell) int {
+		if x.Side == "" && y.Side == "" {
+			return 0
+		}
+		return cmp.Or(cmp.Compare(rank[x.Config], rank[y.Config]), strings.Compare(x.Side, y.Side))
+	})
+}
+
+// side returns the cells of side "A" or "B" of Compare.
+func (g *Group) side(name string) []*Cell {
+	return slices.DeleteFunc(slices.Clone(g.Cells), func(c *Cell) bool { return c.Side != name })
+}
+
+// counterpart returns the cell of side A that one of side B is compared with: that of the
+// same configuration or, where each side has one configuration only, that one. Nil if there
+// is none.
+func (g *Group) counterpart(c *Cell) *Cell {
+	a := g.side("A")
+	for _, other := range a {
+		if other.Config == c.Config {
+			return other
+		}
+	}
+	if len(a) == 1 && len(g.side("B")) == 1 {
+		return a[0]
+	}
+	return nil
+}
+
+// explainSides notes in each group what Compare does not compare, and why.
+func explainSides(groups []*Group) {
+	for _, g := range groups {
+		a, b := g.side("A"), g.side("B")
+		switch {
+		case len(a) == 0:
+			g.NotCompared = append(g.NotCompared, "Not compared: "+g.whyNoCell("A", groups))
+		case len(b) == 0:
+			g.NotCompared = append(g.NotCompared, "Not compared: "+g.whyNoCell("B", groups))
+		}
+		for _, c := range b {
+			if len(a) > 0 && g.counterpart(c) == nil {
+				g.NotCompared = append(g.NotCompared, fmt.Sprintf("%s is not compared: the other result has no configuration of this name, and several others.", c.Label))
+			}
+		}
+	}
+}
+
+// lacking states why a side has no cell in the group: what differs in its most similar load.
+func (g *Group) whyNoCell(side string, groups []*Group) string {
+	var least []string
+	for _, other := range groups {
+		if other.Scenario != g.Scenario || len(other.side(side)) == 0 {
+			continue
+		}
+		var differ []string
+		for _, d := range Differences([]map[string]string{g.load(), other.load()}) {
+			differ = append(differ, fmt.Sprintf("%s is %s here and %s there", d.Name, cmp.Or(d.Values[0], "none"), cmp.Or(d.Values[1], "none")))
+		}
+		if least == nil || len(differ) < len(least) {
+			least = differ
+		}
+	}
+	if least == nil {
+		return fmt.Sprintf("result %s has no run of the scenario %s.", side, g.Scenario)
+	}
+	return fmt.Sprintf("result %s has no run under the same load: %s.", side, strings.Join(least, ", "))
+}
+
+// load returns what must be equal for cells to be compared, by name.
+func (g *Group) load() map[string]string {
+	load := map[string]string{"rate": g.Pace, "pressure": g.Pressure, "workers": fmt.Sprint(g.Workers)}
+	for name, value := range g.Parameters {
+		if name != "writers" { // as many as workers
+			load[name[strings.LastIndexByte(name, '.')+1:]] = value
+		}
+	}
+	return load
+}

@@ -1,0 +1,41 @@
+package report
+
+import "commitlab/bench/result"
+
+// drawnGroup is a group as compare.js reads it: distributions that readers may compare.
+type chartGroup struct {
+	Name string     `json:"name"`
+	Tags []chartTag `json:"tags"`
+}
+
+// drawnTag is one kind of latency of all configurations.
+type chartTag struct {
+	Name   string        `json:"name"`
+	Series []chartSeries `json:"series"`
+}
+
+// drawnSeries is the latencies of one configuration at each tailAt, and the maximum.
+type chartSeries struct {
+	Name  string  `json:"name"`
+	Class string  `json:"class"`
+	Count int64   `json:"count"`
+	Ns    []int64 `json:"ns"`
+}
+
+func (g *group) chartData() chartGroup {
+	out := chartGroup{Name: g.heading()}
+	for _, tag := range append(g.Tags(), result.HiccupTag) {
+		t := chartTag{Name: tagText(tag)}
+		for _, curve := range g.curves(tag) {
+			s := chartSeries{Name: curve.Name, Class: curve.Class}
+			for _, p := range curve.Points {
+				s.Count, s.Ns = int64(p.Tail), append(s.Ns, int64(p.Nanos))
+			}
+			t.Series = append(t.Series, s)
+		}
+		if len(t.Series) > 0 {
+			out.Tags = append(out.Tags, t)
+		}
+	}
+	return out
+}

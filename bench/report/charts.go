@@ -1,0 +1,158 @@
+package report
+
+import (
+	"math"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/hist"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+	"commitlab/bench/stat"
+)
+
+// panels are the tags of an operation that its figures show: the times that depend least
+// on the machine, without and with waiting, as far as they were recorded.
+func (g *group) panels(op string) []string {
+	var tags []string
+	for _, kinds := range [][]result.Kind{{result.Own, result.Service}, {result.Sojourn, result.Response}} {
+		for _, kind := range kinds {
+			if tag := result.Tag(op, kind); g.HasTag(tag) {
+				tags = append(tags, tag)
+				break
+			}
+		}
+	}
+	return tags
+}
+
+// percentileFigures draws the panels of an operation on the same latency axis.
+func (g *group) percentileCharts(op string) []string {
+	var figures []chart.Percentiles
+	low, high := math.Inf(1), math.Inf(-1)
+	for _, tag := range g.panels(op) {
+		f := chart.Percentiles{Title: tagText(tag), Curves: g.curves(tag), Floor: g.floorBand(tag)}
+		if l, h, ok := f.Extent(); ok {
+			low, high = min(low, l), max(high, h)
+			figures = append(figures, f)
+		}
+	}
+	var out []string
+	for _, f := range figures {
+		f.Min, f.Max = low, high
+		out = append(out, f.SVG())
+	}
+	return out
+}
+
+func (g *group) curves(tag string) []chart.Curve {
+	var curves []chart.Curve
+	for _, c := range g.Cells {
+		d := c.Latency[tag]
+		if d == nil || d.Count() == 0 {
+			continue
+		}
+		curve := chart.Curve{Name: c.Label, Class: g.styles[c.Label], Points: Points(d)}
+		addBand(c, tag, curve.Points)
+		curves = append(curves, curve)
+	}
+	return curves
+}
+
+// Points is the distribution as a curve that ends at its exact maximum.
+func Points(d *hist.Dist) []chart.CurvePoint {
+	var out []chart.CurvePoint
+	for i, ns := range compare.Curve(d) {
+		out = append(out, chart.CurvePoint{Tail: compare.TailAt(i), Nanos: ns, Low: math.NaN(), High: math.NaN()})
+	}
+	return append(out, chart.CurvePoint{Tail: float64(d.Count()), Nanos: compare.Percentile(d, 100), Low: math.NaN(), High: math.NaN()})
+}
+
+// band notes the smallest and largest value of single runs at each point that
+// all shown runs reach, if there are at least two of them.
+func addBand(c *compare.Cell, tag string, points []chart.CurvePoint) {
+	runs := c.ShownRuns()
+	if len(runs) < 2 {
+		return
+	}
+	for i := range points[:len(points)-1] {
+		low, high := math.Inf(1), math.Inf(-1)
+		for _, r := range runs {
+			l := r.Latency[tag]
+			if l == nil || i >= len(l.Curve) {
+				return
+			}
+			low, high = min(low, l.Curve[i]), max(high, l.Curve[i])
+		}
+		points[i].Low, points[i].High = low, high
+	}
+}
+
+// floorBand is the noise floor along the curve of the first configuration: at each point
+// its latency times the interval by which it differs from itself (A/A). Nil where that was
+// not measured in enough blocks.
+func (g *group) floorBand(tag string) []chart.CurvePoint {
+	base, m := g.Cells[0], compare.MetricOf(tag, "p50")
+	floor := g.NoiseFloor(base, m)
+	if floor == nil || floor.To != base {
+		return nil
+	}
+	out := Points(base.Latency[tag])
+	for i := range out {
+		var a, b []float64
+		for _, r := range g.ComparableRuns(base, m) {
+			for _, twin := range g.ComparableRuns(floor.Of, m) {
+				x, y := r.Latency[tag], twin.Latency[tag]
+				if r.Block == twin.Block && x != nil && y != nil && i < min(len(x.Curve), len(y.Curve)) {
+					a, b = append(a, x.Curve[i]), append(b, y.Curve[i])
+				}
+			}
+		}
+		if len(a) < floor.Needed { // the blocks are too short for percentiles this high
+			return out[:i]
+		}
+		ratios, _ := stat.LogRatios(a, b)
+		if len(ratios) < floor.Needed { // the shortest own times may be 0, which has no ratio
+			continue
+		}
+		_, low, high, _ := stat.SignedRankInterval(ratios, compare.Confidence)
+		out[i].Low, out[i].High = out[i].Nanos*math.Exp(min(low, 0)), out[i].Nanos*math.Exp(max(high, 0))
+	}
+	return out
+}
+
+// ratioFigure draws the comparisons of a tag with the first configuration.
+func (g *group) ratioChart(tag string) string {
+	f := chart.Ratios{Title: "ratio of " + tagText(tag), Noise: g.noiseIntervals(tag)}
+	for _, statistic := range compare.Statistics {
+		for _, c := range g.Cells {
+			p := g.Comparison(c, compare.MetricOf(tag, statistic.Name))
+			if p == nil {
+				continue
+			}
+			f.Base = p.To.Label
+			if c.Side != "" {
+				f.Base = "A"
+			}
+			low, high := p.Interval()
+			f.Rows = append(f.Rows, chart.RatioRow{
+				Name: c.Label, Statistic: statistic.Name, Primary: p.Primary, Class: g.styles[c.Label],
+				Estimate: p.Ratio, Low: low, High: high, Blocks: p.BlockRatios(),
+			})
+		}
+	}
+	return f.SVG()
+}
+
+// noiseIntervals returns what the A/A pair, if there is one with enough
+// blocks, differed by in each statistic.
+func (g *group) noiseIntervals(tag string) map[string]chart.Interval {
+	out := map[string]chart.Interval{}
+	for _, c := range g.Checks {
+		for _, s := range compare.Statistics {
+			if p := g.Comparison(c.Of, compare.MetricOf(tag, s.Name)); p != nil && c.Kind == result.AA && p.Enough {
+				out[s.Name] = chart.Interval{Low: p.Low, High: p.High}
+			}
+		}
+	}
+	return out
+}

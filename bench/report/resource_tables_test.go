@@ -1,0 +1,143 @@
+package report
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"commitlab/bench/hist"
+	"commitlab/bench/result"
+)
+
+// Goal: a report shows how cold a log was that was read from the disk, or that
+// nobody knows.
+func TestReportTellsHowColdALogWas(t *testing.T) {
+	cold := func(unknown string) string {
+		rounds := 0
+		_, text := ratioLines(t, asking(t, 2, func(cell string, _ *result.Manifest, e *result.End) {
+			if cell == "append.tuned" {
+				rounds++
+				e.Counters = fmt.Appendf(nil, `{"other":1,"cache":{"logBytes":2147483648,"blocks":8192,"rounds":%d,"filledBytes":1073741824,"roundBytes":%d,"leftBytes":0,"unknown":%q}}`,
+					rounds, rounds<<20, unknown)
+			}
+		}))
+		if strings.Count(text, "How cold the log was") != 1 {
+			t.Error("want one table of it: the other scenario tells nothing of its log")
+		}
+		return strings.Join(strings.Fields(text), " ")
+	}
+	wantText(t, cold(""), "tuned 2 GiB 8,192 3 1 GiB 2 MiB 0 B")
+	wantText(t, cold("cachestat is missing"), "tuned 2 GiB 8,192 3 tuned: figures are missing: cachestat is missing.")
+}
+
+// destroying writes a study of retention: in each of six blocks appends to a log
+// that keeps all, and to two that take files down, one of them with harm.
+func destroying(t *testing.T, pressure string) string {
+	t.Helper()
+	study := result.Study{Name: "destroying", Start: epoch, Seed: 1, Blocks: 6, Host: testHost("", 0)}
+	tails := map[string]int64{"kept": 10_000, "inline": 90_000, "recycle": 12_000}
+	names := []string{"kept", "inline", "recycle"}
+	for _, name := range names {
+		study.Cells = append(study.Cells, result.Cell{Name: name, Scenario: "retention", Config: name, Pace: "1000", Pressure: pressure})
+	}
+	dir, err := result.CreateStudy(t.TempDir(), study)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for block := 1; block <= 6; block++ {
+		for _, name := range names {
+			start := epoch.Add(time.Duration(block) * time.Minute)
+			w, err := dir.CreateRun(result.Manifest{
+				Cell: name, Block: block, Scenario: "retention", Config: name, Primary: "append", Pace: "1000",
+				Workers: 1, Start: start, Pressure: pressure, Host: testHost("", 0), TickNs: int64(time.Second), DurationNs: int64(time.Second),
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			at := func(ns, n int64) result.OpTimes {
+				d := new(hist.Dist)
+				d.Record(ns*int64(100+block)/100, n)
+				return result.OpTimes{Service: d}
+			}
+			named := func(name string, op result.OpTimes) result.OpTimes { op.Name = name; return op }
+			ops := []result.OpTimes{named("append", at(tails[name], 100)), named(result.OutsideOp("append"), at(8_000, 50))}
+			end := result.End{Status: result.OK, WindowNs: int64(time.Second)}
+			if name != "kept" {
+				ops = append(ops, named(result.InsideOp("append"), at(tails[name], 50)), named("destroy.total", at(5e6, 3)),
+					named(result.AroundOp("append", result.Before, "destroy.munmap"), at(8_000, 20)), named(result.AroundOp("append", result.After, "destroy.munmap"), at(9_000, 20)),
+					named(result.AroundOp("append", result.During, "destroy.munmap"), at(tails[name], 30)), named("destroy.replace", result.OpTimes{}))
+				end.Disturbed = &result.Disturbed{MarginNs: 1e6, Count: 3, TimeNs: 1e8}
+			}
+			if pressure != "" {
+				end.Pressure = []result.Pressure{{Kind: "cpu-hog", Asked: "1", Did: "1 process computed", Notes: []string{"it was slow"}}}
+			}
+			if err := w.Tick(result.Tick{Start: start, End: start.Add(time.Second), Ops: ops}); err != nil {
+				t.Fatal(err)
+			}
+			if err := w.End(end); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return dir.Path
+}
+
+func reportText(t *testing.T, path string) string {
+	t.Helper()
+	r, err := Load(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var page bytes.Buffer
+	if err := r.HTML(&page); err != nil {
+		t.Fatal(err)
+	}
+	for _, title := range []string{"Inside and outside of disturbances", "Taking files down"} {
+		if !strings.Contains(page.String(), title) {
+			t.Errorf("the page has no table %q", title)
+		}
+	}
+	return text(t, r, false)
+}
+
+// Goal: operations beside the taking down of files stand apart from the others, and
+// how long a destruction takes is beside them.
+func TestReportShowsWhatTakingFilesDownCosts(t *testing.T) {
+	text := reportText(t, destroying(t, ""))
+	for _, want := range []string{
+		`(?m)^  kept +– +– +– +– +300 +8.25 µs +8.48 µs +8.48 µs +–`,
+		`(?m)^  inline +300 +92.7 µs +95.4 µs +95.4 µs +300 +8.25 µs +8.48 µs +8.48 µs +18 +600 ms`,
+		`(?m)^  kept +– +– +– +–$`,
+		`(?m)^  recycle +18 +5.15 ms +5.30 ms +5.30 ms$`,
+		`(?m)^  inline *\n    destroy.munmap +180 +8.48 µs +95.4 µs +9.54 µs +95.4 µs$`,
+	} {
+		if !regexp.MustCompile(want).MatchString(text) {
+			t.Errorf("the report has no line %q", want)
+		}
+	}
+	for _, no := range []string{"append.inside service time", "append.during", "destroy.replace", "Pressure"} {
+		if strings.Contains(text, no) {
+			t.Errorf("the report says %q: parts have no tables of their own, and what did not occur has none", no)
+		}
+	}
+	if t.Failed() {
+		t.Log(text)
+	}
+}
+
+// Goal: what went on beside the load is in the heading, in a table, and no reader
+// sees that there was nothing.
+func TestReportTellsPressure(t *testing.T) {
+	text := reportText(t, destroying(t, "cpu-hog=1"))
+	for _, want := range []string{"under cpu-hog=1", "cpu-hog 1", "1 process computed; it was slow", "what the table of pressure says"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the report does not say %q", want)
+		}
+	}
+	if strings.Contains(text, "Nothing here was measured under memory pressure") {
+		t.Error("the report denies the pressure")
+	}
+}

@@ -1,0 +1,56 @@
+package report
+
+import (
+	"strings"
+
+	"commitlab/bench/compare"
+)
+
+// verdicts are the conclusions of one group as sentences, for the head of the page.
+type summary struct {
+	ID      string // of the group on the page
+	Heading string
+	Lines   []summaryLine
+	More    int // conclusions that are left to the table
+}
+
+// verdictLine is a conclusion in words. Mark is its class: better, worse, same or open.
+type summaryLine struct {
+	Mark, Colour, Configuration, Claim, Details string
+}
+
+// mostVerdicts is how many sentences a group gets: what is beyond it nobody reads.
+const maxSummaryLines = 8
+
+func (r *Report) summary(g *group) summary {
+	out := summary{Heading: g.heading()}
+	for _, c := range r.Conclusions {
+		switch {
+		case c.Group != g.Group:
+		case len(out.Lines) == maxSummaryLines:
+			out.More++
+		default:
+			out.Lines = append(out.Lines, g.summaryLine(c))
+		}
+	}
+	return out
+}
+
+// summaryLine turns a conclusion into a sentence, followed by the values that support it.
+func (g *group) summaryLine(c compare.Conclusion) summaryLine {
+	out := summaryLine{Colour: g.styles[c.Configuration], Configuration: c.Configuration}
+	details := []string{strings.TrimSpace(metricText(c.Metric) + " " + measuredText(c.Comparison))}
+	switch c.Verdict {
+	case compare.Better:
+		out.Mark, out.Claim = "better", "is better than "+c.Base
+	case compare.Worse:
+		out.Mark, out.Claim = "worse", "is worse than "+c.Base
+	case compare.NoDifference:
+		out.Mark, out.Claim = "same", "is no different from "+c.Base
+	default:
+		out.Mark, out.Claim = "open", "compared with "+c.Base+" is inconclusive"
+		details = append(details, c.Reason)
+	}
+	out.Details = numberAndUnit.ReplaceAllString(joinNonEmpty(append(details, detectableText(c)), "; "), "$1\u00a0$2")
+	return out
+}

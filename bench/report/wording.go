@@ -1,0 +1,172 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+)
+
+// metricText writes a metric in words: append own p99.99.
+func metricText(m result.Metric) string {
+	if m.Op == "" {
+		return result.HiccupTag + " " + m.Statistic
+	}
+	return strings.TrimSpace(m.Op + " " + string(m.Kind) + " " + m.Statistic)
+}
+
+func orNoData(text string) string {
+	if text == "" {
+		return chart.NoData
+	}
+	return text
+}
+
+func plural(n int, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}
+
+// tagText names a distribution: append own time.
+func tagText(tag string) string {
+	op, kind := compare.SplitTag(tag)
+	if kind == "" {
+		return "hiccup: how late a thread wakes up that only sleeps"
+	}
+	return fmt.Sprintf("%s %s time", op, kind)
+}
+
+func percent(part float64) string { return chart.Significant(100*part, 3) + " %" }
+
+// figureText writes a figure in the unit of its metric.
+func valueText(m result.Metric, v float64) string {
+	if m.Kind == result.Rate && !math.IsNaN(v) {
+		return chart.PerSecond(v) + "/s"
+	}
+	if m.IsSize() && !math.IsNaN(v) {
+		return bytesOf(v)
+	}
+	return chart.Duration(v)
+}
+
+func ratioRange(low, high float64) string {
+	if math.IsNaN(low) || math.IsNaN(high) {
+		return chart.NoData
+	}
+	return chart.Significant(low, 3) + "–" + chart.Significant(high, 3)
+}
+
+// explain describes in words what a kind of latency measures.
+func explain(k result.Kind) string {
+	switch k {
+	case result.Service:
+		return "from the start of the operation to its end"
+	case result.Own:
+		return "of the operation without the time in which its thread was ready and did not run, or the host had taken the processor"
+	case result.Sojourn:
+		return "from due to completion in a first-in-first-out server with these own times and a generator that is never late"
+	case result.Response:
+		return "from the time the operation was due to its end, waiting included"
+	default:
+		return ""
+	}
+}
+
+// paceText describes in words how operations came.
+func paceText(pace string, closed bool) string {
+	if closed {
+		return "closed loop, as fast as it goes"
+	}
+	if rate, err := strconv.ParseFloat(pace, 64); err == nil {
+		return chart.PerSecond(rate) + " per second"
+	}
+	return "pace " + pace
+}
+
+// definitions returns a sentence that defines own time or sojourn time for each of these kinds
+// that occurs in kinds. The definition of sojourn time relies on that of own time.
+func definitions(kinds []result.Kind) []string {
+	var out []string
+	if slices.Contains(kinds, result.Own) || slices.Contains(kinds, result.Sojourn) {
+		out = append(out, "Own time is the time "+explain(result.Own)+".")
+	}
+	if slices.Contains(kinds, result.Sojourn) {
+		out = append(out, "Sojourn time is the time "+explain(result.Sojourn)+".")
+	}
+	return out
+}
+
+// ratioText formats a ratio for a sentence: "+20 %", "33 times higher" or "10 times lower".
+func ratioText(ratio float64) string {
+	switch {
+	case ratio > 2:
+		return chart.Significant(ratio, 2) + " times higher"
+	case ratio < 0.5:
+		return chart.Significant(1/ratio, 2) + " times lower"
+	}
+	return signed(ratio) + " %"
+}
+
+// rangeText formats a range of ratios for a sentence, such as "−17 to +7.9 %".
+func rangeText(low, high float64) string {
+	switch {
+	case low == high:
+		return ratioText(low)
+	case low < 0.5 || high > 2:
+		return ratioText(low) + " to " + ratioText(high)
+	}
+	return signed(low) + " to " + signed(high) + " %"
+}
+
+// changeText formats a ratio with its confidence interval, such as "33 times higher (95 % CI
+// 22–46)". It omits an interval that is NaN, and returns "" if p is nil or compared no runs.
+func changeText(p *compare.Comparison) string {
+	if p == nil || p.SampleSize() == 0 || math.IsNaN(p.Ratio) {
+		return ""
+	}
+	low, high := p.Interval()
+	var interval string
+	switch {
+	case math.IsNaN(low):
+		return ratioText(p.Ratio)
+	case p.Ratio < 0.5 && high < 1:
+		interval = chart.Significant(1/high, 2) + "–" + chart.Significant(1/low, 2)
+	case p.Ratio > 2 && low > 1:
+		interval = chart.Significant(low, 2) + "–" + chart.Significant(high, 2)
+	default:
+		interval = rangeText(low, high)
+	}
+	return ratioText(p.Ratio) + " (95 % CI " + interval + ")"
+}
+
+// effectText formats the size of a change in either direction, given as a ratio above 1: "12 %" or
+// "3.1-fold".
+func effectText(ratio float64) string {
+	if ratio > 2 {
+		return chart.Significant(ratio, 2) + "-fold"
+	}
+	return chart.Significant(100*(ratio-1), 2) + " %"
+}
+
+// signed formats a ratio as a percentage change with a sign and without the percent symbol.
+func signed(ratio float64) string {
+	v := 100 * (ratio - 1)
+	text := fmt.Sprintf("%.1f", math.Abs(v))
+	if math.Abs(v) >= 10 {
+		text = fmt.Sprintf("%.0f", math.Abs(v))
+	}
+	switch {
+	case text == "0.0":
+		return "0"
+	case v < 0:
+		return "−" + text
+	}
+	return "+" + text
+}

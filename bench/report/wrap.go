@@ -1,0 +1,48 @@
+package report
+
+import (
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/mitchellh/go-wordwrap"
+)
+
+// lineWidth is the number of columns at which text is wrapped.
+const lineWidth = 80
+
+// Wrap wraps prose at 80 columns. Continuation lines are indented by two more spaces than their
+// first line. In a list whose columns are separated by two or more spaces, they are aligned with
+// the last column instead. Words, such as paths, are never split.
+//
+// Do not wrap text that is meant to be copied or searched, such as a command or an error.
+func Wrap(text string) string { return wrap(text, lineWidth) }
+
+func wrap(text string, width int) string {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		if columns(line) <= width {
+			continue
+		}
+		start := len(line) - len(strings.TrimLeft(line, " "))
+		indent := start + 2
+		if gap := strings.LastIndex(line, "  "); gap >= start && columns(line[:gap+2]) <= width/2 {
+			start, indent = gap+2, columns(line[:gap+2])
+		}
+		lines[i] = line[:start] + strings.Join(wrapLines(line[start:], width-indent), "\n"+strings.Repeat(" ", indent))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// wrapLines splits text at spaces into lines of at most width columns, unless a word is longer.
+func wrapLines(text string, width int) []string {
+	text = numberAndUnit.ReplaceAllString(text, "$1\u00a0$2")
+	wrapped := wordwrap.WrapString(text, uint(max(width, 1)))
+	return strings.Split(strings.ReplaceAll(wrapped, "\u00a0", " "), "\n")
+}
+
+// numberAndUnit matches the space between a number and its unit, where a line must not break.
+var numberAndUnit = regexp.MustCompile(`([0-9]) (%|(?:[nµm]?s|[KMGT]?i?B)\b)`)
+
+// columns returns the width of s on a terminal.
+func columns(s string) int { return utf8.RuneCountInString(s) }
