@@ -106,7 +106,7 @@ func TestRefusedMessagesLeaveNoTrace(t *testing.T) {
 		"transaction":         {[]message.Message{*ok, *prepared}, ErrIllegalMessage},
 		"delayed":             {[]message.Message{*ok, {Topic: "t", Body: []byte("x"), Properties: message.Properties("DELAY\x013\x02")}}, ErrIllegalMessage},
 		"empty batch":         {nil, ErrIllegalMessage},
-		"last one bad":        {[]message.Message{*ok, *ok, {Topic: "t"}}, ErrIllegalMessage},
+		"last one bad":        {[]message.Message{*ok, *ok, {Topic: "t", Body: make([]byte, message.DefaultMaxBodyBytes+1)}}, ErrIllegalMessage},
 	} {
 		if _, err := s.PutBatch(c.batch); !errors.Is(err, c.want) {
 			t.Errorf("batch, %s: got %v, want %v", name, err, c.want)
