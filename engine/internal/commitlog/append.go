@@ -10,36 +10,36 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A Position is where and when an append stored its record.
+// A Position holds the offsets, store time and size of an appended record.
 type Position struct {
-	PhysicalOffset   int64 // of the record's first byte in the log
-	QueueOffset      int64 // in units of its consume queue
+	PhysicalOffset   int64 // log offset of the record's first byte
+	QueueOffset      int64 // index of the record's entry in its consume queue
 	StoreTimestampMs int64
-	Size             int32 // of the record, in bytes
+	Size             int32 // size of the record in bytes
 }
 
-// End is the offset behind the record.
+// End returns the log offset just past the record.
 func (p Position) End() int64 { return p.PhysicalOffset + int64(p.Size) }
 
-// AppendCounts are what appends did since Open.
+// AppendCounts holds the append and file rollover counters since Open.
 type AppendCounts struct {
 	Appends       int64 `json:"appends"`
 	AppendBytes   int64 `json:"appendBytes"`
 	Rolls         int64 `json:"rolls"`
-	RollWaits     int64 `json:"rollWaits"` // rolls that waited 10 µs or more for their file
+	RollWaits     int64 `json:"rollWaits"` // rollovers that waited at least 10 µs for the next file
 	RollWaitNs    int64 `json:"rollWaitNs"`
 	RollWaitMaxNs int64 `json:"rollWaitMaxNs"`
 }
 
-// Append stores one planned message at the end of the log. When it returns
-// without error the record can be read (with transient buffers: after the next
-// commit) and survives the process; WaitDurable returns when it survives the
-// machine. On error nothing was stored. It allocates nothing.
+// Append writes one message, whose encoding plan has been computed, at the end of the log. On
+// success the record is readable and survives a process crash; with transient buffers, that holds
+// only after the next commit. Use WaitDurable to wait until it would also survive a power failure.
+// On error nothing is stored. Append does not allocate, except for messages with light queues.
 func (l *Log) Append(m *message.Message, plan *message.Plan) (Position, error) {
 	if !l.enter() {
 		return Position{}, ErrBusy
 	}
-	defer l.lock.unlock() // also if it panics: a message was changed under its plan
+	defer l.lock.unlock() // deferred because encoding panics if m no longer matches plan
 	pos, err := Position{}, error(nil)
 	if plan.Light {
 		pos, err = l.appendLight(m, *plan)
@@ -52,7 +52,8 @@ func (l *Log) Append(m *message.Message, plan *message.Plan) (Position, error) {
 	return pos, err
 }
 
-// enter takes the append lock, unless it is held and has been for too long.
+// enter acquires the append lock. It returns false instead of waiting if another append has held
+// the lock for too long.
 func (l *Log) enter() bool {
 	if l.lock.tryLock() {
 		return true
@@ -64,7 +65,7 @@ func (l *Log) enter() bool {
 	return true
 }
 
-// append runs under the append lock.
+// append writes one record at the end of the log. The caller holds the append lock.
 func (l *Log) append(m *message.Message, plan *message.Plan) (pos Position, err error) {
 	size := int64(plan.Size)
 	defer mmap.Recover(&err, mmap.GuardFaults())
@@ -91,8 +92,8 @@ func (l *Log) append(m *message.Message, plan *message.Plan) (pos Position, err 
 	return pos, nil
 }
 
-// appendLight is append for a message that names light queues: the record also has the
-// queue offsets that the message gets there. It allocates.
+// appendLight appends a message that is also dispatched to light queues. It assigns the message's
+// offset in each of those queues and stores the offsets in the record.
 func (l *Log) appendLight(m *message.Message, plan message.Plan) (Position, error) {
 	topics := m.LightQueues()
 	offsets := make([]int64, len(topics))
@@ -113,9 +114,9 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan) (Position, erro
 	return pos, nil
 }
 
-// AppendBatch stores the messages one behind the other, all or none, and never
-// across two files. They share a topic and queue and carry no transaction
-// flag; plans and out are as long as batch.
+// AppendBatch writes the messages consecutively into one file, either all of them or none. They
+// must have the same topic and queue and no transaction flag. plans and out must have the same
+// length as batch; out receives the positions.
 func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []Position) error {
 	if !l.enter() {
 		return ErrBusy
@@ -155,8 +156,8 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 	return nil
 }
 
-// unbacked adds its cause to a fault in an append of size bytes: the tail takes
-// no more because the disk is full, or because another process cut the file.
+// explainFault adds the cause to a memory fault in an append of size bytes: a full disk, or a file
+// that another process truncated. Other errors are returned unchanged.
 func (l *Log) unbacked(err error, size int64) error {
 	var fault *mmap.FaultError
 	if errors.As(err, &fault) {
@@ -165,7 +166,7 @@ func (l *Log) unbacked(err error, size int64) error {
 	return err
 }
 
-// appended counts records that were stored at storeMs, size bytes in all.
+// appended updates the counters and the last store time after an append of size bytes in total.
 func (l *Log) appended(records, size, storeMs int64) {
 	l.counts.Appends += records
 	l.counts.AppendBytes += size
@@ -174,14 +175,14 @@ func (l *Log) appended(records, size, storeMs int64) {
 	}
 }
 
-// room returns a tail with place for size bytes and the blank record behind
-// them.
+// room returns the file to append to, rolling over to the next one unless the current file has room
+// for size bytes plus the blank record that marks its end.
 func (l *Log) room(size int64) (*segment.File, error) {
 	if r := l.refused.Load(); r != nil {
 		return nil, *r
 	}
 	if size > l.largest {
-		return nil, fmt.Errorf("%w: %d bytes, at most %d fit a file and a transient buffer", ErrRecordTooLarge, size, l.largest)
+		return nil, fmt.Errorf("%w: %d bytes; the file and transient buffer sizes allow at most %d", ErrRecordTooLarge, size, l.largest)
 	}
 	tail := l.queue.Last()
 	if tail != nil && tail.Wrote()+size+message.BlankBytes <= tail.Size() {
@@ -190,13 +191,11 @@ func (l *Log) room(size int64) (*segment.File, error) {
 	return l.roll(tail)
 }
 
-// rollWaitFloorNs separates a roll that found its file ready from one that
-// waited.
+// rollWaitFloorNs is the shortest wait for the next file that is counted in RollWaits.
 const rollWaitFloorNs = 10_000
 
-// roll closes the tail with a blank record and makes the next file the tail.
-// The next file comes first: without it the tail stays as it is, and smaller
-// records may still fit.
+// roll ends the current file with a blank record and switches to the next file. It obtains the next
+// file first, so that on failure the current file is unchanged and can still take smaller records.
 func (l *Log) roll(tail *segment.File) (*segment.File, error) {
 	var base int64
 	if tail != nil {
@@ -207,7 +206,7 @@ func (l *Log) roll(tail *segment.File) (*segment.File, error) {
 		if errors.Is(err, segment.ErrPreallocStopped) {
 			return nil, ErrClosing
 		}
-		return nil, fmt.Errorf("next commit log file: %w", err)
+		return nil, fmt.Errorf("create the next commit log file: %w", err)
 	}
 	if tail != nil && !tail.Full() {
 		if err := seal(tail); err != nil {
@@ -230,8 +229,8 @@ func (l *Log) roll(tail *segment.File) (*segment.File, error) {
 	return next, nil
 }
 
-// seal ends a file with a blank record. It has a guard of its own, for its
-// caller has a file to give back after a fault.
+// seal ends a file with a blank record. It recovers from faults itself, so that roll can delete the
+// next file after one.
 func seal(tail *segment.File) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	blank, err := tail.Reserve(message.BlankBytes)

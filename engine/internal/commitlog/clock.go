@@ -8,9 +8,9 @@ import (
 	"commitlab/engine/internal/service"
 )
 
-// A clock gives the store time in epoch milliseconds. The coarse clock is a
-// word that the pulse refreshes, so that an append reads no system clock: a
-// read costs 60 ns on some virtual machines, most of an append.
+// A clock provides store times in Unix milliseconds. Unless exact is set, it returns a cached value
+// that the pulse service refreshes. Reading the system clock takes 60 ns on some virtual machines,
+// which would be most of the cost of an append.
 type clock struct {
 	exact bool // immutable
 	wall  atomic.Int64
@@ -31,32 +31,30 @@ func (c *clock) nowMs() int64 {
 	return c.wall.Load()
 }
 
-// pulseInterval is how often the pulse beats, hence the step of the coarse
-// clock.
+// pulseInterval is how often the pulse service runs, and thus the resolution of the cached clock.
 const pulseInterval = time.Millisecond
 
-// The pulse does what appends would otherwise have to do on their way. It
-// refreshes the coarse clock. It wakes the window, because to wake a thread costs
-// the waker tens of microseconds on a virtual machine. And it watches the append
-// lock: when one append has held it for longer than the limit, the page cache is
-// busy and further appends are refused until it is free. It is a service.
+// pulse is the background service that takes periodic work off the append path. It refreshes the
+// cached clock. It wakes the service that populates pages ahead of the writer, because waking a
+// thread costs tens of microseconds on a virtual machine. It also monitors the append lock: while
+// one append has held the lock for longer than limit, other appends are rejected with ErrBusy.
 type pulse struct {
 	log   *Log
 	limit time.Duration
 
-	window   *service.Loop // nil unless pages are populated ahead
-	second   *service.Loop // the window's second thread; nil if window is
-	windowAt int64         // appended offset at which the window is woken next
+	window   *service.Loop // nil unless pages are populated ahead of the writer
+	second   *service.Loop // second thread for the window; nil if window is nil
+	windowAt int64         // log offset at which to wake the window next
 
-	last  int64     // appended offset at the last beat
-	since time.Time // monotonic; when the lock was first seen held at last
+	last  int64     // appended offset when since was set
+	since time.Time // when the append lock was first seen held at that offset
 }
 
 // Name implements service.Service.
 func (p *pulse) Name() string { return "pulse" }
 
-// Step is one beat. Durations come from the monotonic part of now, so that a step of
-// the wall clock does not count as a long append.
+// Step runs the pulse once. It measures durations with the monotonic clock, so that an adjustment
+// of the wall clock is not mistaken for a slow append.
 func (p *pulse) Step(now time.Time) (int, error) {
 	p.log.clock.set(now)
 	if at := p.log.Appended(); p.window != nil && at >= p.windowAt {
@@ -79,8 +77,8 @@ func (p *pulse) Step(now time.Time) (int, error) {
 	return 0, nil
 }
 
-// secondWindow is the window as a service of a second loop, which the pulse wakes only when half
-// of the window is used up (results/DECISIONS.md).
+// secondWindow runs the populate window on a second thread, which the pulse wakes only when less
+// than half of the window is left. See results/DECISIONS.md for the measurements.
 type secondWindow struct{ service.Service }
 
 // Name implements service.Service.

@@ -8,20 +8,19 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// coldProbe is what is read of a cold record before its size is known: no page
-// that the record may not need. A record that ends in another page than it
-// begins in takes a second system call.
+// coldProbe returns how many bytes to read of an uncached record whose size is not yet known: up to
+// the end of the page that holds its header. A record that extends past that page needs a second
+// system call.
 func coldProbe(pos, readable int64) int64 {
 	n := pageBytes - pos%pageBytes
-	if n < message.BlankBytes { // no room for the header
+	if n < message.BlankBytes { // the header continues on the next page
 		n += pageBytes
 	}
 	return min(n, readable)
 }
 
-// coldView returns a view that begins at pos and holds at least the record
-// there, if the readable bytes behind pos do. The wait for the disk is where the
-// option ColdRead puts it.
+// coldView returns a view that starts at pos and contains the whole record there, provided that the
+// record fits in readable bytes. It loads the data in the way that the ColdRead option selects.
 func (l *Log) coldView(f *segment.File, pos, readable int64) (segment.View, error) {
 	switch l.opt.ColdRead {
 	case segment.ColdPread:
@@ -32,7 +31,7 @@ func (l *Log) coldView(f *segment.File, pos, readable int64) (segment.View, erro
 	return f.View(pos, readable)
 }
 
-// copied reads the record at pos into memory of the heap.
+// copied reads the record at pos into a heap buffer with pread.
 func copied(f *segment.File, pos, readable int64) (segment.View, error) {
 	probe := coldProbe(pos, readable)
 	view, err := f.Copy(pos, probe)
@@ -47,9 +46,8 @@ func copied(f *segment.File, pos, readable int64) (segment.View, error) {
 	return view, nil
 }
 
-// populated loads the pages of the record at pos before the caller touches
-// them. Where that cannot be done the caller's touch is a fault, as it would
-// have been.
+// populated loads the pages of the record at pos and returns a view of the mapping. If they cannot
+// be loaded, the caller faults them in as usual.
 func (l *Log) populated(f *segment.File, pos, readable int64) (segment.View, error) {
 	view, err := f.View(pos, readable)
 	if err != nil {
@@ -66,12 +64,11 @@ func (l *Log) populated(f *segment.File, pos, readable int64) (segment.View, err
 }
 
 func (l *Log) prefetch(f *segment.File, pos, n int64) bool {
-	return l.opt.Files.Optional.Record("populate cold record", f.Prefetch(pos, n), "its reader faults the pages in")
+	return l.opt.Files.Optional.Record("populate cold record", f.Prefetch(pos, n), "readers take page faults")
 }
 
-// statedSize is the size of the record that begins with the view, as it states
-// itself; 0 if that is more than limit. Whether it is a record is for the caller
-// to see. The error is a fault.
+// statedSize returns the size field of the record at the start of view, or 0 if it exceeds limit.
+// It does not validate the record, and fails only on a memory fault.
 func statedSize(view *segment.View, limit int64) (size int64, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	if n, _ := message.Stated(view.Bytes()); n <= limit {
@@ -80,8 +77,8 @@ func statedSize(view *segment.View, limit int64) (size int64, err error) {
 	return size, nil
 }
 
-// Evict makes the log durable and asks the system to drop its files from the
-// page cache. For measurements of cold reads; CacheStat counts what has stayed.
+// Evict flushes the log and asks the kernel to drop its files from the page cache, so that
+// benchmarks can measure cold reads. CacheStat shows how many pages remain cached.
 func (l *Log) Evict() error {
 	if err := l.Flush(); err != nil {
 		return err
@@ -94,12 +91,12 @@ func (l *Log) Evict() error {
 	return nil
 }
 
-// CacheStat counts the pages of all files of the log in the page cache.
+// CacheStat returns page cache statistics summed over all files of the log.
 func (l *Log) CacheStat() (sum mmap.CacheStat, err error) {
 	for _, f := range l.queue.Files() {
 		s, err := f.CacheStat()
 		if err != nil {
-			return mmap.CacheStat{}, fmt.Errorf("cached pages of %s: %w", f.Path(), err)
+			return mmap.CacheStat{}, fmt.Errorf("count the cached pages of %s: %w", f.Path(), err)
 		}
 		sum.CachedPages += s.CachedPages
 		sum.DirtyPages += s.DirtyPages

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// commit moves everything appended so far from the transient buffers to the
-// page cache and returns how many bytes that were. Called under syncMu.
+// commit writes all appended data from the transient buffers to the page cache and returns the
+// number of bytes written. The caller holds syncMu.
 func (l *Log) commit() (int64, error) {
 	if l.pool == nil {
 		return 0, nil
@@ -32,29 +32,29 @@ func (l *Log) commit() (int64, error) {
 	}
 }
 
-// pageBytes is the page in which least-pages options count and cold records are
-// read.
+// pageBytes is the page size used for the least-pages thresholds and for cold reads.
 const pageBytes = 4096
 
-// A commit waits for commitLeastPages full pages, but at most commitThorough. Both are
-// RocketMQ's defaults.
+// The committer waits until commitLeastPages pages are pending, but no longer than commitThorough.
+// Both values are RocketMQ's defaults.
 const (
 	commitLeastPages = 4
 	commitThorough   = 200 * time.Millisecond
 )
 
-// A committer commits transient buffers every interval. It is a service, used
-// with asynchronous flush only: a group sync commits by itself.
+// committer is the background service that periodically writes the transient buffers to the page
+// cache. It runs only with asynchronous flush, because a synchronous flush commits the buffers
+// itself.
 type committer struct {
 	log      *Log
-	thorough time.Time // of the last commit that took whatever there was
+	thorough time.Time // time of the last commit that ignored commitLeastPages
 }
 
 // Name implements service.Service.
 func (c *committer) Name() string { return "commit" }
 
-// Step commits once if enough pages wait, or if it has been long enough. A full
-// buffer wakes it too, and then it commits in any case.
+// Step commits the transient buffers if enough pages are pending, enough time has passed, or an
+// append is waiting for a buffer.
 func (c *committer) Step(now time.Time) (int, error) {
 	l := c.log
 	pending := l.Appended()/pageBytes - l.committed.Load()/pageBytes

@@ -1,32 +1,31 @@
-// Package commitlog is the append-only log of message records over a queue of
-// mapped files. It assigns physical and queue offsets, decides when a file is
-// full, and makes records durable, one by one or in groups.
+// Package commitlog implements the append-only log of message records on a queue of mapped files.
+// It assigns physical and queue offsets, rolls over to a new file when one is full, and syncs
+// records to disk, periodically or by group commit.
 //
 //	Append ─ lock ─► room for the record? ── no ─► blank record, next file from segment.Prealloc
 //	                     │ yes
 //	                     ▼
-//	         queue offset, store time, encode straight into the mapping
+//	         assign queue offset and store time, encode into the mapping
 //	         (or a transient buffer), publish the position ─ unlock
 //
-//	Commit    transient buffers ─► page cache                 (only with SyncPwrite)
-//	Flush     page cache ─► disk, every interval, or one sync for a group of waiting appends
+//	Commit    transient buffers ─► page cache (only with SyncPwrite)
+//	Flush     page cache ─► disk, periodically or once for a group of waiting appends
 //
 // # Watermarks
 //
 //	Min ≤ Flushed ≤ Committed ≤ Appended
 //
-// All are byte offsets in the log. None goes back while the log is open.
-// Without transient buffers Committed equals Appended.
+// All four are byte offsets in the log, and never decrease while the log is open. Without transient
+// buffers, Committed equals Appended.
 //
 // # Concurrency
 //
-// Append, AppendBatch, Record, Flush and Snapshot may be called from any
-// goroutine. One append lock orders the appends; one sync lock orders commits
-// and syncs. Reads take neither.
+// Append, AppendBatch, Record, Flush and Snapshot are safe for concurrent use. One lock serializes
+// appends, and another serializes commits and syncs. Reads take neither.
 //
 // # Errors
 //
-// A sync that failed ends acceptance for good: the kernel may have dropped the
-// pages, and a later sync that succeeds would prove nothing about them. A full
-// disk does not: the next append tries again.
+// After a failed sync the log rejects all appends until it is reopened, because the kernel may have
+// discarded the dirty pages and a later successful sync would not cover them. A full disk is not
+// permanent: the next append tries again.
 package commitlog

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// syncCounts are what commits and syncs did since Open. All but groups and grouped are
+// syncCounts holds the commit and sync counters since Open. All except groups and grouped are
 // written under syncMu.
 type syncCounts struct {
 	commitBytes atomic.Int64
@@ -16,16 +16,16 @@ type syncCounts struct {
 	syncNs      atomic.Int64
 	syncMax     atomic.Int64
 	groups      atomic.Int64
-	grouped     atomic.Int64 // appends that a group sync answered
+	grouped     atomic.Int64 // appends completed by a group sync
 }
 
-// Flush makes everything appended before the call durable and has the checkpoint note
-// it. After a failed sync it fails for good.
+// Flush makes all records appended before the call durable, and records the new durable offset in
+// the checkpoint. Once a sync has failed, every later Flush fails too.
 func (l *Log) Flush() (err error) {
 	l.syncMu.Lock()
 	defer l.syncMu.Unlock()
 	if l.Failed() {
-		err := *l.refused.Load() // with the cause
+		err := *l.refused.Load() // includes the cause
 		if l.pool != nil {
 			l.pool.Fail(err)
 		}
@@ -50,7 +50,7 @@ func (l *Log) Flush() (err error) {
 		n, err := f.Sync(l.opt.SyncPath)
 		if err != nil {
 			err = fmt.Errorf("%w: %w", ErrSyncFailed, err)
-			l.refused.Store(&err) // also in place of ErrClosing: no later flush may succeed
+			l.refused.Store(&err) // overrides ErrClosing, so that the final flush fails too
 			return err
 		}
 		if n > 0 {
@@ -69,9 +69,9 @@ func (l *Log) Flush() (err error) {
 	return nil
 }
 
-// publishedMs returns a time such that every record with an earlier store time
-// is published. An append under way may have read its store time long ago; then
-// only the last published one counts.
+// publishedMs returns a time such that all records with an earlier store time have been published.
+// An append in progress may have read the clock long ago, so while there is one, the result is the
+// store time of the last published record.
 func (l *Log) publishedMs() int64 {
 	if l.lock.tryLock() {
 		defer l.lock.unlock()
@@ -80,18 +80,19 @@ func (l *Log) publishedMs() int64 {
 	return l.storedMs.Load()
 }
 
-// A flusher makes the log durable: for the group of appends that wait, and every
-// interval for the others. It is a service.
+// flusher is the background service that syncs the commit log, immediately if appends are waiting
+// for a sync and otherwise periodically.
 type flusher struct {
 	log      *Log
-	thorough time.Time // of the last flush that took whatever there was
-	grouped  time.Time // of the last Step that did a group sync
+	thorough time.Time // time of the last flush that ignored FlushLeastPages
+	grouped  time.Time // time of the last group sync
 }
 
 // Name implements service.Service.
 func (f *flusher) Name() string { return "flush" }
 
-// Step flushes once and returns the number of bytes or waiting appends served.
+// Step flushes the log if a flush is due. It returns the number of waiting appends served or, if
+// there were none, the number of bytes flushed.
 func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
 	starved := l.pool != nil && l.pool.Starved()
@@ -107,22 +108,22 @@ func (f *flusher) Step(now time.Time) (int, error) {
 		}
 	}
 	if l.Failed() && !starved {
-		return 0, nil // reported when it happened
+		return 0, nil // the failure has already been reported
 	}
 	if now.Sub(f.thorough) >= ms(l.opt.FlushThoroughIntervalMs) || starved {
 		f.thorough = now
 	} else if !l.opt.groupSync() && l.Appended()/pageBytes-l.flushed.Load()/pageBytes < int64(l.opt.FlushLeastPages) {
-		return 0, nil // with group sync readers wait for it: they see only what is durable
+		return 0, nil // not with group sync, where readers see only flushed records
 	}
 	before := l.flushed.Load()
 	err := l.Flush()
 	return int(l.flushed.Load() - before), err
 }
 
-// WaitDurable returns when the log is durable up to end, an offset that was
-// appended. It fails with ErrFlushTimeout after timeout, with ErrSyncFailed if
-// the sync failed, or with a disk error if the bytes could not be committed.
-// For logs with flush sync: otherwise only Stop ends the wait.
+// WaitDurable blocks until the log is durable up to the offset end, which must already have been
+// appended. It returns ErrFlushTimeout after timeout, ErrSyncFailed if the sync fails, or an I/O
+// error if the data cannot be committed. Use it only with synchronous flush; otherwise no sync
+// serves the wait until Stop.
 func (l *Log) WaitDurable(end int64, timeout time.Duration) error {
 	if l.flushed.Load() >= end {
 		return nil

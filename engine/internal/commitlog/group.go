@@ -7,29 +7,29 @@ import (
 	"time"
 )
 
-// A group holds the appends that wait for the next sync. One sync covers all
-// that joined before it began: each had appended before it joined.
+// A group implements group commit by collecting the appends that wait for the next sync. An append
+// joins only after it has written its record, so one sync covers all that joined before it began.
 type group struct {
 	mu   sync.Mutex
 	next *round // guarded by mu; nil while nobody waits
-	last *round // guarded by mu; the outcome for all, once the group is closed
+	last *round // guarded by mu; set by close, and returned to all later callers
 }
 
-// A round is one sync and the appends that wait for it.
+// A round is one sync together with the appends, its members, that are waiting for it.
 type round struct {
 	members int           // guarded by group.mu until the round is taken
 	done    chan struct{} // closed when err is final
 	err     error
-	// woken is closed after done, or when the first member's time is up. Until then members
-	// wait for it alone, and need no timer and no select each.
+	// woken is closed after done, or when the first member's timeout expires. Until then members
+	// wait only on this channel, which saves a timer and a select for each of them.
 	woken chan struct{}
-	timer *time.Timer // closes woken; nil in a round that nobody has joined
+	timer *time.Timer // closes woken on timeout; nil if the round has no members
 }
 
 func newRound() *round { return &round{done: make(chan struct{}), woken: make(chan struct{})} }
 
-// join makes the caller, who has appended, a member of the next round. All callers
-// have the same timeout.
+// join adds the caller, which has already appended its record, to the next round. All callers must
+// use the same timeout.
 func (g *group) join(timeout time.Duration) *round {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -45,7 +45,7 @@ func (g *group) join(timeout time.Duration) *round {
 	return g.next
 }
 
-// waiting is the number of members of the round to come.
+// waiting returns the number of appends that are waiting for the next sync.
 func (g *group) waiting() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -55,7 +55,7 @@ func (g *group) waiting() int {
 	return g.next.members
 }
 
-// wait returns the result of the sync of the round, or ErrFlushTimeout.
+// wait blocks until the round's sync ends and returns its result, or ErrFlushTimeout after timeout.
 func (r *round) wait(timeout time.Duration) error {
 	start := time.Now()
 	<-r.woken
@@ -74,7 +74,7 @@ func (r *round) wait(timeout time.Duration) error {
 	}
 }
 
-// end wakes the members with the result of the sync.
+// end records the result of the sync and wakes the round's members.
 func (r *round) end(err error) {
 	r.err = err
 	close(r.done)
@@ -83,19 +83,18 @@ func (r *round) end(err error) {
 	}
 }
 
-// gather lets the goroutines that are ready run before a sync begins. The members of the last round
-// are among them: otherwise the first to append again would have a sync of its own, and the others
-// would wait for that and for the next.
-//
-// Note: a timed wait for them made paced puts slower (results/DECISIONS.md).
+// gather yields the CPU before a sync, so that the appenders woken by the previous sync can append
+// again and join this one. Otherwise the first of them would get a sync to itself, and the rest
+// would wait for two syncs. A timed wait instead of the yield made paced puts slower; see
+// results/DECISIONS.md.
 func (g *group) gather() {
 	if g.waiting() > 0 {
 		runtime.Gosched()
 	}
 }
 
-// sync takes the waiting round, runs flush for it and wakes its members with
-// the outcome. It returns how many they were.
+// sync runs flush for the appends that are waiting and wakes them with its result. It returns the
+// number of appends served, and does nothing if there are none.
 func (g *group) sync(flush func() error) (members int, err error) {
 	g.mu.Lock()
 	r := g.next
@@ -109,8 +108,7 @@ func (g *group) sync(flush func() error) (members int, err error) {
 	return r.members, err
 }
 
-// close ends the waits, and all that begin later, with the result of the final
-// flush. No sync follows.
+// close completes all current and future waits with err, the result of the log's final flush.
 func (g *group) close(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

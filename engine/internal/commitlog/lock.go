@@ -6,15 +6,15 @@ import (
 	"sync/atomic"
 )
 
-// appendLock orders appends: a mutex, or a spin lock that yields. It is one
-// struct and not an interface so that the uncontended mutex stays inlined.
+// appendLock serializes appends with either a mutex or a yielding spin lock. It is a struct rather
+// than an interface so that the mutex's fast path can be inlined.
 type appendLock struct {
 	spin bool // immutable
 	mu   sync.Mutex
-	word atomic.Bool // held, when spin
+	word atomic.Bool // state of the spin lock
 }
 
-// spinTries is how often a spinning appender looks before it yields.
+// spinTries is the number of attempts to take the spin lock between yields.
 const spinTries = 64
 
 func (l *appendLock) lock() {

@@ -14,25 +14,24 @@ import (
 	"commitlab/engine/message"
 )
 
-// Errors of a Log. ErrClosing, ErrSyncFailed and ErrBusy end one append;
-// nothing was stored.
+// These errors are returned by Log. An append that fails with ErrClosing, ErrSyncFailed or ErrBusy
+// has stored nothing.
 var (
-	// ErrClosing refuses appends while the log closes.
+	// ErrClosing is returned by appends after the log has started to close.
 	ErrClosing = errors.New("commit log is closing")
-	// ErrSyncFailed refuses appends for good after a failed sync.
-	ErrSyncFailed = errors.New("a sync of the commit log failed: what was not durable may be lost, and nothing more is accepted until the store is opened again")
-	// ErrBusy refuses an append because another one has held the append lock
-	// for too long.
+	// ErrSyncFailed is returned by all appends and flushes after a sync has failed.
+	ErrSyncFailed = errors.New("a sync of the commit log failed: unsynced messages may be lost, and writes are rejected until the store is reopened")
+	// ErrBusy is returned by an append when another append has held the append lock for too long.
 	ErrBusy = errors.New("page cache is busy: an append is taking too long")
-	// ErrRecordTooLarge refuses a record that fits no file.
+	// ErrRecordTooLarge is returned for a record that does not fit in a file or a transient buffer.
 	ErrRecordTooLarge = message.ErrRecordTooLarge
-	// ErrFlushTimeout ends the wait for a sync. The record is stored and may
+	// ErrFlushTimeout is returned when the wait for a sync times out. The record is stored and may
 	// become durable later.
 	ErrFlushTimeout = errors.New("record is stored, but was not synced in time")
-	// ErrUnreadable means that the bytes at an offset cannot be read from the disk: whether
-	// a record begins there is not known.
+	// ErrUnreadable means that an I/O error prevented reading at an offset, so it is unknown
+	// whether a record starts there.
 	ErrUnreadable = errors.New("record cannot be read")
-	// ErrNotFound means that no record begins at an offset.
+	// ErrNotFound means that no record starts at the requested log offset.
 	ErrNotFound = errors.New("no record at this offset")
 )
 
@@ -41,19 +40,19 @@ type Log struct {
 	opt      Options
 	queue    *segment.Queue
 	prealloc *segment.Prealloc
-	window   *segment.Window // nil unless pages are populated ahead
+	window   *segment.Window // nil unless pages are populated ahead of the writer
 	pool     *segment.Pool   // nil unless appends go to transient buffers
 	clock    *clock
-	largest  int64  // immutable; bytes that one append may have
-	skipped  Ranges // immutable after Settle
+	largest  int64  // immutable; maximum size of one append in bytes
+	skipped  Ranges // immutable after ApplyRecovery
 	busy     atomic.Bool
 
 	lock appendLock
-	// Guarded by lock.
-	offsets QueueMap[int64] // next queue offset, in units
+	// offsets and counts are guarded by lock.
+	offsets QueueMap[int64] // next queue offset of each consume queue
 	counts  AppendCounts
 
-	lastCounts atomic.Pointer[AppendCounts] // as of the last snapshot that got the lock
+	lastCounts atomic.Pointer[AppendCounts] // counts as of the last Snapshot that got the lock
 
 	storedMs atomic.Int64 // store time of the last published append; written under lock
 
@@ -61,22 +60,22 @@ type Log struct {
 
 	retired retired
 
-	refused atomic.Pointer[error] // why appends are refused; nil while accepted
+	refused atomic.Pointer[error] // why appends are rejected; nil while they are accepted
 
-	syncMu    sync.Mutex   // orders commits and syncs
+	syncMu    sync.Mutex   // serializes commits and syncs
 	committed atomic.Int64 // written under syncMu
 	flushed   atomic.Int64 // written under syncMu
 	durableMs atomic.Int64 // written under syncMu; see DurableMs
 	syncs     syncCounts
 	group     group
 
-	loops      []*service.Loop // in the order in which they start
-	commitLoop *service.Loop   // nil unless transient buffers are committed apart from flushes
+	loops      []*service.Loop // in start order
+	commitLoop *service.Loop   // nil unless transient buffers are used with asynchronous flush
 	flushLoop  *service.Loop
 }
 
-// Open loads the files of the log in dir, which Settle creates if absent. Where the log
-// ends is not known until Settle, and no service runs until Start.
+// Open loads the commit log files in dir without modifying them. The caller must then set the end
+// of the log with ApplyRecovery, which also creates dir if necessary, and call Start.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{opt: o, skipped: o.Skipped, clock: newClock(o.Clock == ClockExact)}
 	onError := service.WarnOnce(o.Logger)
@@ -124,9 +123,9 @@ func Open(dir string, o Options) (*Log, error) {
 	return l, nil
 }
 
-// Start begins the background services, in the order in which data flows.
+// Start starts the log's background services and requests the next file.
 func (l *Log) Start() {
-	l.clock.set(time.Now()) // recovery may have taken long
+	l.clock.set(time.Now()) // recovery may have taken a long time
 	for _, loop := range l.loops {
 		loop.Start()
 	}
@@ -137,10 +136,10 @@ func (l *Log) Start() {
 	l.prealloc.Request(next)
 }
 
-// Min is the offset of the first byte still in the log.
+// Min returns the lowest offset that is still in the log.
 func (l *Log) Min() int64 { return l.queue.MinOffset() }
 
-// End is the offset behind the file that is written.
+// End returns the log offset at which the current file ends, or 0 if the log has no files.
 func (l *Log) End() int64 {
 	if tail := l.queue.Last(); tail != nil {
 		return tail.End()
@@ -148,7 +147,7 @@ func (l *Log) End() int64 {
 	return 0
 }
 
-// Appended is the offset behind the last appended byte.
+// Appended returns the log offset just past the last appended record.
 func (l *Log) Appended() int64 {
 	if tail := l.queue.Last(); tail != nil {
 		return tail.Base() + tail.Wrote()
@@ -156,7 +155,7 @@ func (l *Log) Appended() int64 {
 	return 0
 }
 
-// Committed is the offset up to which records can be read.
+// Committed returns the log offset up to which records can be read.
 func (l *Log) Committed() int64 {
 	if l.pool == nil {
 		return l.Appended()
@@ -164,28 +163,28 @@ func (l *Log) Committed() int64 {
 	return l.committed.Load()
 }
 
-// Flushed is the offset up to which the log is durable.
+// Flushed returns the log offset up to which records are durable.
 func (l *Log) Flushed() int64 { return l.flushed.Load() }
 
-// DurableMs is a time in epoch milliseconds such that every record with an
-// earlier store time is durable; 0 before the first sync. If the wall clock is
-// set back it follows, with the next sync.
+// DurableMs returns a Unix time in milliseconds such that all records with an earlier store time
+// are durable, or 0 before the first sync. If the wall clock is set back, the value decreases at
+// the next sync.
 func (l *Log) DurableMs() int64 { return l.durableMs.Load() }
 
-// refuse ends acceptance with err. The first reason stays.
+// reject makes all further appends fail with err, unless they are already being rejected.
 func (l *Log) refuse(err error) { l.refused.CompareAndSwap(nil, &err) }
 
-// Failed reports whether a sync failed.
+// Failed reports whether a sync has failed, after which the log rejects all appends.
 func (l *Log) Failed() bool {
 	r := l.refused.Load()
 	return r != nil && errors.Is(*r, ErrSyncFailed)
 }
 
-// Stop refuses further appends, ends the services, makes everything appended
-// durable and removes the file prepared ahead. Reads go on until Close. The
-// error names what is not durable.
+// Stop rejects further appends, stops the background services, flushes the log and deletes the
+// preallocated next file. The log remains readable until Close. If the flush fails, the error
+// describes the data that is not durable.
 func (l *Log) Stop() error {
-	l.lock.lock() // after this an append that began before is complete
+	l.lock.lock() // waits for an append in progress
 	l.refuse(ErrClosing)
 	l.lock.unlock()
 
@@ -203,8 +202,8 @@ func (l *Log) Stop() error {
 	return errors.Join(errs...)
 }
 
-// eraseRecycled erases what a recycled tail shows of an earlier file behind the end of the
-// log: a log that was closed in order has only zeros there.
+// eraseRecycled zeroes the stale records after the end of the log if the last file was recycled.
+// After a clean shutdown, the log must be followed by zeros only.
 func (l *Log) eraseRecycled() error {
 	tail := l.queue.Last()
 	if tail == nil || !tail.Recycled() {
@@ -213,8 +212,8 @@ func (l *Log) eraseRecycled() error {
 	return tail.Erase(tail.Wrote(), true, &l.opt.Files)
 }
 
-// Close unmaps all files of a log that was stopped, or never started.
-// Views that are still held stay valid until their Release.
+// Close unmaps all files of the log, which must be stopped or never have been started. Views that
+// are still held remain valid until they are released.
 func (l *Log) Close() error {
 	l.queue.Close()
 	return l.closePool()

@@ -5,19 +5,19 @@ import (
 	"maps"
 )
 
-// A QueueKey names one consume queue.
+// A QueueKey identifies a consume queue by topic and queue ID.
 type QueueKey struct {
 	Topic string
 	ID    int32
 }
 
-// A QueueMap holds a value for each consume queue, created at its first use, which
-// stays at its address. The queues used last are looked up without hashing their topic,
-// which would cost a third of an append and as much of the scan of a record. The zero
-// QueueMap is empty. Not safe for concurrent use.
+// A QueueMap maps consume queues to values, which are created on first use and never move in
+// memory. It caches recently used queues to avoid hashing the topic, which would take a third of
+// the time needed to append or scan a record. The zero QueueMap is empty. It is not safe for
+// concurrent use.
 type QueueMap[V any] struct {
 	all    map[QueueKey]*queueValue[V]
-	recent [recentQueues]*queueValue[V] // by recentPlace
+	recent [recentQueues]*queueValue[V] // indexed by cacheSlot
 }
 
 type queueValue[V any] struct {
@@ -25,11 +25,11 @@ type queueValue[V any] struct {
 	value V
 }
 
-// recentQueues is how many queues are found without the map. A power of two.
+// recentQueues is the number of slots in a QueueMap's cache. It is a power of two.
 const recentQueues = 256
 
-// recentPlace spreads the queues of one topic by their ids, and topics that are
-// numbered by their last digits.
+// cacheSlot is a cheap hash of the queue ID and the last two bytes of the topic, which distinguish
+// numbered topics.
 func recentPlace[T ~string | ~[]byte](topic T, id int32) uint32 {
 	place := uint32(id)
 	if n := len(topic); n > 1 {
@@ -38,7 +38,7 @@ func recentPlace[T ~string | ~[]byte](topic T, id int32) uint32 {
 	return place % recentQueues
 }
 
-// Of returns where the value of a queue is kept.
+// Of returns a pointer to the value for a queue, and creates a zero value if there is none.
 func (m *QueueMap[V]) Of(topic string, id int32) *V {
 	r := &m.recent[recentPlace(topic, id)]
 	if v := *r; v != nil && v.ID == id && v.Topic == topic {
@@ -52,13 +52,13 @@ func (m *QueueMap[V]) Of(topic string, id int32) *V {
 	return &v.value
 }
 
-// OfBytes is Of for a topic in bytes, which are copied only for a new queue.
+// OfBytes is like Of, but takes the topic as a byte slice and copies it only for a new queue.
 func (m *QueueMap[V]) OfBytes(topic []byte, id int32) *V {
 	r := &m.recent[recentPlace(topic, id)]
 	if v := *r; v != nil && v.ID == id && v.Topic == string(topic) {
 		return &v.value
 	}
-	v := m.all[QueueKey{string(topic), id}] // as a literal the key costs no copy
+	v := m.all[QueueKey{string(topic), id}] // converting inside the index does not allocate
 	if v == nil {
 		v = m.add(QueueKey{string(topic), id})
 	}
@@ -75,7 +75,7 @@ func (m *QueueMap[V]) add(key QueueKey) *queueValue[V] {
 	return v
 }
 
-// All iterates over the queues and their values, in no order.
+// All returns an iterator over the queues and their values, in unspecified order.
 func (m *QueueMap[V]) All() iter.Seq2[QueueKey, V] {
 	return func(yield func(QueueKey, V) bool) {
 		for key, v := range m.all {
@@ -86,7 +86,7 @@ func (m *QueueMap[V]) All() iter.Seq2[QueueKey, V] {
 	}
 }
 
-// DropTopic forgets the queues of a topic.
+// DropTopic removes all queues of a topic from the map.
 func (m *QueueMap[V]) DropTopic(topic string) {
 	maps.DeleteFunc(m.all, func(key QueueKey, _ *queueValue[V]) bool { return key.Topic == topic })
 	clear(m.recent[:])

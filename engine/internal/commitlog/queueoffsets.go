@@ -1,7 +1,7 @@
 package commitlog
 
-// QueueOffsets returns the end of the log, and the next queue offset of each queue
-// of a topic that was given any, as of one moment. Appends wait meanwhile.
+// QueueOffsets returns a consistent snapshot of the end of the log and the next queue offset of
+// each of a topic's queues that has received a message. It blocks appends while it runs.
 func (l *Log) QueueOffsets(topic string) (end int64, next map[int32]int64) {
 	l.lock.lock()
 	defer l.lock.unlock()
@@ -14,8 +14,8 @@ func (l *Log) QueueOffsets(topic string) (end int64, next map[int32]int64) {
 	return l.Appended(), next
 }
 
-// RaiseQueueOffset makes the next offset of a queue at least next: the queue may
-// know of records that are no longer in the log.
+// RaiseQueueOffset raises the next offset of a queue to at least next. This is needed when the
+// consume queue has entries for records that are no longer in the log.
 func (l *Log) RaiseQueueOffset(topic string, id int32, next int64) {
 	l.lock.lock()
 	defer l.lock.unlock()

@@ -6,7 +6,7 @@ import (
 	"sort"
 )
 
-// A Range is a part of the log: [From, To), in log offsets.
+// A Range is the half-open range [From, To) of commit log offsets.
 type Range struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
@@ -15,10 +15,11 @@ type Range struct {
 // Contains reports whether an offset lies in the range.
 func (r Range) Contains(offset int64) bool { return offset >= r.From && offset < r.To }
 
-// Ranges are damaged parts of the log that were skipped: ascending, apart from each other.
+// Ranges is a sorted list of disjoint commit log ranges. It records the corrupt parts of the log
+// that recovery has skipped.
 type Ranges []Range
 
-// At returns the first range that contains offset or lies behind it.
+// At returns the first range that contains offset or starts after it.
 func (rs Ranges) At(offset int64) (Range, bool) {
 	i := sort.Search(len(rs), func(i int) bool { return rs[i].To > offset })
 	if i == len(rs) {
@@ -27,7 +28,7 @@ func (rs Ranges) At(offset int64) (Range, bool) {
 	return rs[i], true
 }
 
-// Add returns the ranges with one more. What it touches becomes one range with it.
+// Add returns a copy of rs that includes r, with overlapping and adjacent ranges merged.
 func (rs Ranges) Add(r Range) Ranges {
 	all := append(slices.Clone(rs), r)
 	slices.SortFunc(all, func(a, b Range) int { return cmp.Compare(a.From, b.From) })
@@ -42,7 +43,7 @@ func (rs Ranges) Add(r Range) Ranges {
 	return merged
 }
 
-// Within returns the ranges as far as they lie in [first, end).
+// Within returns the parts of the ranges that lie in [first, end).
 func (rs Ranges) Within(first, end int64) Ranges {
 	var kept Ranges
 	for _, r := range rs {

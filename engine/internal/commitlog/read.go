@@ -9,30 +9,29 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Record decodes the record that begins at offset into rec, and returns a view that
-// backs its bytes: the record may be used until the view is released. What lies
-// far behind the end of the log is read by the option coldRead. Size, magic, lengths
-// and the physical offset in the record are verified. Bytes that the disk cannot
-// give are an error, ErrUnreadable, not a fault. It allocates nothing unless it fails, or
-// copies as ColdPread does. If it fails, the content of rec is undefined.
+// Record decodes the record that starts at offset into rec. rec refers to the returned view and is
+// valid until the view is released. Record verifies the size, magic number, field lengths and
+// physical offset. An I/O error is returned as ErrUnreadable rather than causing a fault. After any
+// error, the contents of rec are undefined.
 //
-// likely is how many bytes the record is likely to have, 0 if the caller does not
-// know; see fetch.
+// A record more than ColdAfterBytes before the end of the log is read as the ColdRead option
+// specifies. A successful call does not allocate, except with ColdPread. likely is the expected
+// size of the record in bytes, used for prefetching, or 0 if unknown.
 func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, error) {
 	if len(l.skipped) > 0 {
 		if gap, ok := l.skipped.At(offset); ok && gap.Contains(offset) {
-			return segment.View{}, fmt.Errorf("%w: offset %d lies in the damaged range [%d, %d), which recovery has skipped", ErrNotFound, offset, gap.From, gap.To)
+			return segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped", ErrNotFound, offset, gap.From, gap.To)
 		}
 	}
 	f := l.queue.Find(offset)
 	if f == nil {
-		return segment.View{}, fmt.Errorf("%w: offset %d, the log holds [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
+		return segment.View{}, fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
 	}
 	pos := offset - f.Base()
 	fetch(f, pos, likely)
 	readable := f.ReadPosition() - pos
 	if readable <= 0 {
-		return segment.View{}, fmt.Errorf("%w: offset %d, the log holds [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
+		return segment.View{}, fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
 	}
 	view, err := segment.View{}, error(nil)
 	if l.Committed()-offset > l.opt.ColdAfterBytes {
@@ -54,42 +53,41 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 	if fault := (*mmap.FaultError)(nil); errors.As(err, &fault) {
 		return segment.View{}, l.unreadable(offset, f, err)
 	}
-	return segment.View{}, fmt.Errorf("%w: offset %d in %s at %d: %w", ErrNotFound, offset, f.Path(), pos, err)
+	return segment.View{}, fmt.Errorf("%w: offset %d in %s at byte %d: %w", ErrNotFound, offset, f.Path(), pos, err)
 }
 
-// Prefetch prefetches what Record will read, for a caller that has other work meanwhile.
-// It waits for nothing.
+// Prefetch starts loading the record at offset into the CPU cache, so that the caller can do other
+// work before calling Record. likely is the expected size in bytes. Prefetch never blocks.
 func (l *Log) Prefetch(offset, likely int64) {
 	if f := l.queue.Find(offset); f != nil {
 		fetch(f, offset-f.Base(), likely)
 	}
 }
 
-// fetchBytes bounds what is fetched on a guess. Of what is longer the processor
-// fetches the rest by itself, once it sees it read in order.
+// fetchBytes limits how much of a record is prefetched. The CPU's hardware prefetcher loads the
+// rest of a longer record as it is read sequentially.
 const fetchBytes = 2 << 10
 
-// fetch prefetches the cache lines of a record, whose probable size in bytes is
-// likely, before the first of them is read. Without it the reader waits for the memory
-// twice: for the head, and for what the head leads to, topic and properties at the
-// end; and each time for as long as for a step in the index. It waits for nothing, and
-// if the guess is wrong some lines came in vain.
+// fetch prefetches the cache lines of a record whose expected size is likely bytes. Without it, a
+// reader has two cache misses in a row: one for the header, and one for the topic and properties at
+// the end of the record. Each costs as much as a step in the index. A wrong guess only loads some
+// lines unnecessarily.
 //
-// Note: with the lines of head and end alone a lookup took a fifth longer. Its caller
-// reads the body, too, as a rule.
+// Prefetching only the start and end of the record made lookups 20 % slower, because callers
+// usually read the body too.
 func fetch(f *segment.File, pos, likely int64) {
 	if likely > 0 {
 		f.FetchLines(pos, min(likely, fetchBytes))
 	}
 }
 
-// unreadable counts a read that failed with err.
+// unreadable counts a failed read and wraps err in ErrUnreadable.
 func (l *Log) unreadable(offset int64, f *segment.File, err error) error {
 	l.failedReads.Add(1)
-	return fmt.Errorf("%w: offset %d in %s at %d: %w", ErrUnreadable, offset, f.Path(), offset-f.Base(), err)
+	return fmt.Errorf("%w: offset %d in %s at byte %d: %w", ErrUnreadable, offset, f.Path(), offset-f.Base(), err)
 }
 
-// decode clips the view to the one record at its start and decodes it.
+// decode decodes the record at the start of view and shortens the view to that record.
 func decode(rec *message.Record, view *segment.View, offset int64) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	if err := message.DecodeInto(rec, view.Bytes()); err != nil {
@@ -102,14 +100,13 @@ func decode(rec *message.Record, view *segment.View, offset int64) (err error) {
 	return view.Touch()
 }
 
-// Readable returns the bytes from offset to the end of what may be read in its
-// file, limited to the log offset limit, with the offset at which the next file
-// begins. An offset at the limit gives an empty view. The caller releases the
-// view.
+// Readable returns a view of the committed data from offset to the end of its file or to the log
+// offset limit, whichever comes first, and the offset at which the next file starts. The view is
+// empty if offset equals limit. The caller must release it.
 func (l *Log) Readable(offset, limit int64) (view segment.View, fileEnd int64, err error) {
 	f := l.queue.Find(offset)
 	if f == nil {
-		return segment.View{}, 0, fmt.Errorf("%w: offset %d, the log holds [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
+		return segment.View{}, 0, fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
 	}
 	pos := offset - f.Base()
 	n := min(f.ReadPosition(), limit-f.Base()) - pos

@@ -8,18 +8,19 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Recovery of a log has three steps, and only the last changes anything: Heads and Scan
-// read the files, package recovery decides where the log ends, and Settle applies that.
+// Recovery has three steps. Heads and Scan read the files, package recovery decides where the log
+// ends, and ApplyRecovery applies that decision. Only the last step modifies anything.
 
-// A Head is the place of a file in the log, and the time of its first record.
+// A Head holds the offset range of a commit log file and the store time of its first record.
 type Head struct {
-	Base, End int64 // the file's place in the log
-	// StoreMs is the store time of the file's first record, epoch ms; 0 if there is none.
+	Base, End int64 // range of log offsets that the file covers
+	// StoreMs is the store time of the file's first record in Unix milliseconds, or 0 if the file
+	// has no record.
 	StoreMs int64
-	Missing bool // the file is not there
+	Missing bool // the file does not exist
 }
 
-// Heads returns the heads of all files, oldest first. No checksum is verified.
+// Heads returns the Head of each commit log file, oldest first. It does not verify checksums.
 func (l *Log) Heads() ([]Head, error) {
 	files := l.queue.Files()
 	heads := make([]Head, len(files))
@@ -36,7 +37,7 @@ func (l *Log) Heads() ([]Head, error) {
 	return heads, nil
 }
 
-// firstMs returns the store time of the first record of a file, 0 if there is none.
+// firstMs returns the store time of the first record in f, or 0 if there is none.
 func firstMs(f *segment.File) (ms int64, err error) {
 	view, err := f.View(0, f.ReadPosition())
 	if err != nil {
@@ -51,27 +52,28 @@ func firstMs(f *segment.File) (ms int64, err error) {
 	return rec.StoreTimestamp, nil
 }
 
-// A Settlement is how recovery ends a log.
+// A RecoveryPlan is recovery's decision on where the commit log ends and how to clean up its tail.
 type Settlement struct {
-	// End is the log end: everything behind it is erased.
+	// End is the log offset at which the log ends. All data after it is erased.
 	End int64
-	// Skipped are the damaged ranges below End.
+	// Skipped lists the corrupt ranges before End that readers must skip.
 	Skipped Ranges
-	// Durable is the durable offset. The log behind it has to be synced: it may be in
-	// the page cache only, where a killed process left it.
+	// Durable is the offset up to which the log is known to be on disk. Later data must be synced,
+	// because a killed process may have left it only in the page cache.
 	Durable int64
-	// Erase: the rest of the last file is erased in any case; otherwise only if there
-	// are bytes just behind the end.
+	// Erase makes ApplyRecovery check all of the last file after End for stale data to erase.
+	// Otherwise it checks only the bytes just after End.
 	Erase bool
-	// Reused: as Erase, and the rest is synced even if it reads as zeros. A process may have
-	// been killed between erasing older records and syncing that. See History.
+	// Reused means that the log may contain recycled files. It implies Erase, and the last file is
+	// synced even if its tail reads as zeros, because a process may have been killed after erasing
+	// stale records but before syncing.
 	Reused bool
-	// ReadOnly ends the log in memory only. Nothing may be appended to it.
+	// ReadOnly applies the plan in memory only. The log must then not be appended to.
 	ReadOnly bool
 }
 
-// Settle ends the log as recovery has decided. It runs alone, before Start.
-// SyncSettled has to follow.
+// ApplyRecovery truncates the log as the plan specifies. It must be called before Start, with no
+// concurrent use of the log, and be followed by SyncRecovered.
 func (l *Log) Settle(s Settlement) error {
 	files := l.queue.Files()
 	l.skipped = s.Skipped
@@ -82,13 +84,13 @@ func (l *Log) Settle(s Settlement) error {
 		return nil
 	}
 	if err := l.queue.Truncate(s.End); err != nil {
-		return fmt.Errorf("cut commit log at %d: %w", s.End, err)
+		return fmt.Errorf("truncate the commit log at offset %d: %w", s.End, err)
 	}
 	if len(files) == 0 {
 		return l.queue.MakeDir()
 	}
 	if n := len(files) - len(l.queue.Files()); n > 0 {
-		l.opt.Logger.Info("removed commit log files behind the end of the log", "files", n, "end", s.End)
+		l.opt.Logger.Info("removed commit log files past the end of the log", "files", n, "end", s.End)
 	}
 	if tail := l.queue.Last(); tail != nil {
 		err := tail.Erase(s.End-tail.Base(), s.Erase || s.Reused, &l.opt.Files)
@@ -102,12 +104,12 @@ func (l *Log) Settle(s Settlement) error {
 	return nil
 }
 
-// SyncSettled syncs the log up to the end that Settle has set. Readers may run beside it.
+// SyncRecovered syncs the log up to the end that ApplyRecovery set. Reads may run concurrently.
 func (l *Log) SyncSettled() error {
 	durable, logEnd := l.flushed.Load(), l.committed.Load()
 	for _, f := range l.queue.Files() {
-		end := min(f.End(), logEnd)                      // the zeros behind need no sync
-		if end <= max(durable, f.Base()) || f.Doomed() { // a doomed file has lost its bytes, and only has a name
+		end := min(f.End(), logEnd)                      // the zeros after the end need no sync
+		if end <= max(durable, f.Base()) || f.Doomed() { // a file being deleted needs no sync
 			continue
 		}
 		if err := f.SyncTo(end - f.Base()); err != nil {
@@ -118,5 +120,6 @@ func (l *Log) SyncSettled() error {
 	return nil
 }
 
-// Skipped are the damaged ranges of the log that were skipped. Immutable after Settle.
+// Skipped returns the corrupt ranges of the log that recovery has skipped. They do not change after
+// ApplyRecovery.
 func (l *Log) Skipped() Ranges { return l.skipped }

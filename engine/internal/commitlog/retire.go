@@ -11,31 +11,31 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// A FileState is what retention decides about a file by.
+// A FileState holds the facts about a commit log file that the retention policy uses.
 type FileState struct {
 	Path      string
 	Base, End int64 // log offsets
-	// FirstMs is the store time of the file's first record, epoch ms; 0 if there is
-	// none to be read. That of the next file bounds the newest record of this one.
+	// FirstMs is the store time of the file's first record in Unix milliseconds, or 0 if no record
+	// can be read. The next file's FirstMs is an upper bound for the store times in this file.
 	FirstMs int64
-	// ModifiedMs is when the file was written last, as the file system reports it.
+	// ModifiedMs is the file's modification time in Unix milliseconds.
 	ModifiedMs int64
-	// Hanged: the file was to go and is still there: its name could not be removed, or
-	// readers held it after Withdraw.
+	// DeletePending is true if deletion of the file has begun but not finished, because it could
+	// not be unlinked or readers still held it after Withdraw.
 	Hanged bool
 }
 
-// retired is what Retire knows beyond the queue's list.
+// retired holds the commit log's bookkeeping for retention.
 type retired struct {
 	mu      sync.Mutex
-	firstMs map[int64]int64 // guarded by mu; by base; does not change once known
-	held    []*segment.File // guarded by mu; off the list, not yet wholly gone
+	firstMs map[int64]int64 // guarded by mu; cached FileState.FirstMs by file offset
+	held    []*segment.File // guarded by mu; deleted files that are not yet unmapped and closed
 
-	files, bytes atomic.Int64 // so far
+	files, bytes atomic.Int64 // totals of the files retired so far
 }
 
-// FileStates returns the files of the log, oldest first. The last one is the file
-// that is written.
+// FileStates returns the state of each commit log file, oldest first. The last one is the file
+// being written.
 func (l *Log) FileStates() []FileState {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
@@ -55,30 +55,31 @@ func (l *Log) FileStates() []FileState {
 	return states
 }
 
-// Withdraw refuses new readers for the oldest file, so that Min is the start of the next,
-// and reports whether present ones hold it up: they have held it for less than patience
-// since the first call. Retire has to follow.
+// Withdraw rejects new readers of the oldest file, which advances Min to the start of the next one.
+// It reports whether readers still hold the file and the grace period, counted from the first call,
+// has not expired. It must be followed by Retire.
 func (l *Log) Withdraw(now time.Time, patience time.Duration) (held bool) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	return l.queue.Files()[0].Withdraw(now, patience)
 }
 
-// Retire takes the oldest file, which begins at base, out of the log and destroys
-// it: from now on Min is the start of the next. Readers that hold it keep it alive;
-// see Reap. A file whose name cannot be removed stays the first, unavailable, until
-// a later Retire succeeds: with a hole between files no log opens. The last file
-// is never retired. The caller sees to it that the file is durable and dispatched.
-// With recycle its blocks may serve the log again, if the reaper has a Recycler.
+// Retire deletes the oldest file, which must start at the offset base, and advances Min to the
+// start of the next one. The caller must make sure that the file is durable and dispatched. The
+// last file cannot be retired. Readers that hold the file keep it mapped; see Reap. If recycle is
+// set and the reaper has a Recycler, the file may be reused instead of deleted.
 //
-// It reports whether the file is off the log. If so an error is of giving back its
-// mapping or descriptor, and nothing is left to try again.
+// If the file cannot be unlinked, it remains the first file, unreadable, until a later Retire
+// succeeds. Deleting later files first would leave a gap in the log.
+//
+// retired reports whether the file was removed from the log. If it was, any error comes from
+// unmapping or closing the file and there is nothing to retry.
 func (l *Log) Retire(base int64, now time.Time, recycle bool) (retired bool, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	files := l.queue.Files()
 	if len(files) < 2 || files[0].Base() != base {
-		return false, fmt.Errorf("retire the file at %d: %w: the log holds [%d, %d)", base, ErrNotFound, l.Min(), l.Appended())
+		return false, fmt.Errorf("delete the commit log file at offset %d: %w: the log's range is [%d, %d)", base, ErrNotFound, l.Min(), l.Appended())
 	}
 	f := files[0]
 	if recycle {
@@ -86,7 +87,7 @@ func (l *Log) Retire(base int64, now time.Time, recycle bool) (retired bool, err
 	}
 	gone, err := f.Destroy(now, segment.Never)
 	if err != nil {
-		err = fmt.Errorf("retire %s: %w", f.Path(), err)
+		err = fmt.Errorf("delete commit log file %s: %w", f.Path(), err)
 		if !gone {
 			return false, err
 		}
@@ -101,8 +102,8 @@ func (l *Log) Retire(base int64, now time.Time, recycle bool) (retired bool, err
 	return true, err
 }
 
-// Waiting is the number of retired files that nobody uses any more and that are still
-// to be taken down.
+// Waiting returns the number of deleted files that have no more readers but are not yet unmapped
+// and closed.
 func (l *Log) Waiting() (files int) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
@@ -114,9 +115,9 @@ func (l *Log) Waiting() (files int) {
 	return files
 }
 
-// Reap looks after retired files that readers held and returns how many they still
-// hold. At least force after the retirement it takes the pages from under the
-// readers, whose views are then revoked.
+// Reap checks the deleted files that readers were holding and returns how many are still held. For
+// files deleted at least grace ago, it replaces the pages with zeros, which revokes the readers'
+// views and frees the disk space.
 func (l *Log) Reap(now time.Time, force time.Duration) (held int, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()

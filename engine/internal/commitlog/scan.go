@@ -13,28 +13,27 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A History is what the store directory knows about how the log was left.
+// A History describes the state in which the previous process left the commit log, according to the
+// other files in the store directory.
 type History struct {
 	// Dir is the directory of the log.
 	Dir string
-	// Clean: the log was closed in order, so everything in it is durable.
+	// Clean is true after a clean shutdown, in which case the whole log is durable.
 	Clean bool
-	// Durable is the durable offset: the log offset below which the log is known to be
-	// synced; -1 if it is unknown.
+	// Durable is the offset up to which the log is known to be synced, or -1 if that is unknown.
 	Durable int64
-	// DurableMs: records stored before this time were durable, epoch ms. Used only
-	// if Durable is unknown.
+	// DurableMs is a Unix time in milliseconds before which all stored records are durable. It is
+	// used only if Durable is unknown.
 	DurableMs int64
-	// Reused: files of the log may hold older bytes of a recycled file where nothing was
-	// written over them. All records written since have a checksum over the whole record.
+	// Reused is true if the log may contain recycled files, whose unwritten parts hold stale
+	// records. All records written since recycling began have a whole-record checksum.
 	Reused bool
-	// Skipped are damaged ranges that an earlier Open has skipped: reading goes on
-	// behind them.
+	// Skipped lists the corrupt ranges that an earlier recovery skipped. A scan resumes after each
+	// of them.
 	Skipped Ranges
 }
 
-// Covers reports whether a record that ends at an offset and was stored at a
-// time is known to have been durable.
+// covers reports whether a record with the given end offset and store time is known to be durable.
 func (h History) Covers(end, storeMs int64) bool {
 	if h.Durable >= 0 {
 		return end <= h.Durable
@@ -42,58 +41,59 @@ func (h History) Covers(end, storeMs int64) bool {
 	return h.Clean || storeMs < h.DurableMs
 }
 
-// A FileScan is the content of one file of the log.
+// A FileScan is the result of scanning one commit log file.
 type FileScan struct {
 	Path      string
-	Base, End int64 // the file's place in the log
-	// Runs are the rows of valid records in it, ascending. The first begins at
-	// Base and is empty if there is no record.
+	Base, End int64 // range of log offsets that the file covers
+	// Runs lists the sequences of valid records in the file, in ascending order. The first starts
+	// at Base, and is empty if no valid record starts there.
 	Runs []Run
 }
 
-// A Run is a row of valid records with nothing between them.
+// A Run is a contiguous sequence of valid records in a commit log file.
 type Run struct {
 	From, To int64 // log offsets
 	Records  int64
-	First    Place // of the first record
-	LatestMs int64 // store time: the latest of its records
-	// Sealed: at To a blank record fills the rest of the file, or the file ends.
+	First    Place
+	LatestMs int64 // highest store time in the run
+	// Sealed is true if the run ends at the end of the file or at the blank record that fills the
+	// rest of it.
 	Sealed bool
-	// Reason is why the bytes at To are no record, nil if Sealed.
+	// Reason explains why the bytes at To are not a valid record. It is nil if Sealed is true.
 	Reason error
-	// Queues has the records of each queue in the run; nil if there are no records.
+	// Queues holds the span of each consume queue's records in the run. It is nil for an empty run.
 	Queues *QueueMap[Span]
 }
 
-// A Place is the queue, queue offset and store time in a record.
+// A RecordInfo holds the queue, queue offset and store time of a record.
 type Place struct {
 	Queue       QueueKey
 	QueueOffset int64
-	Queued      bool // not a part of a transaction that no queue has
+	Queued      bool // false for transaction records that are not dispatched to a queue
 	StoreMs     int64
 }
 
-// ScanOptions describe one scan.
+// ScanOptions configure a call to Scan.
 type ScanOptions struct {
-	From    int // index of the first file
-	Workers int // files read at a time
+	From    int // index of the first file to scan
+	Workers int // number of files to scan concurrently
 	History History
-	// Light: Run.Queues has light queues as well, whose offsets stand in the properties.
+	// Light includes light queues, whose offsets are stored in the record's properties, in
+	// Run.Queues.
 	Light bool
-	// Unchecked: no checksum is verified, unless files were Reused.
+	// Unchecked skips checksum verification, unless History.Reused is set.
 	Unchecked bool
-	// Visit, if not nil, is called with every valid record, from several goroutines and
-	// in no order. The record must not be kept.
+	// Visit, if not nil, is called for every valid record, concurrently and in no particular order.
+	// It must not retain the record.
 	Visit func(rec *message.Record)
-	// Read, if not nil, is called with the number of bytes read since the last call, and
-	// with file true when a file is done, from several goroutines.
+	// Read, if not nil, reports progress and may be called concurrently. bytes is the amount read
+	// since the previous call, and file is true when a file has been completed.
 	Read func(bytes int64, file bool)
 }
 
-// Scan verifies all records of the files from number From on: lengths, checksum
-// and the physical offset that each states. It changes nothing. Where bytes are no
-// record it searches for the next one in the same file, as far as the log may be durable
-// there.
+// Scan validates the lengths, checksum and physical offset of every record, starting at the file
+// with index o.From. It does not modify the log. After invalid data, it searches for the next valid
+// record in the same file, up to the durable offset if that is known.
 func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 	files := l.queue.Files()[o.From:]
 	scans, errs := make([]FileScan, len(files)), make([]error, len(files))
@@ -105,7 +105,7 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 				s := scanner{log: l, opt: &o, file: files[i]}
 				if scans[i], errs[i] = s.run(); errs[i] != nil {
 					errs[i] = fmt.Errorf("recover %s: %w", files[i].Path(), errs[i])
-					next.Store(int64(len(files))) // no use to read on
+					next.Store(int64(len(files))) // stop the other workers
 				}
 			}
 		})
@@ -114,19 +114,19 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 	return scans, errors.Join(errs...)
 }
 
-// errMissing is the reason why there are no records in a file that is missing.
+// errMissing is the Run.Reason for a file that does not exist.
 var errMissing = errors.New("the file is missing")
 
-// A scanner reads one file.
+// A scanner validates the records of one commit log file.
 type scanner struct {
 	log  *Log
 	opt  *ScanOptions
 	file *segment.File
 	data []byte
 
-	read  int64          // position up to which Read was called
-	asked int64          // position up to which pages were prefetched
-	rec   message.Record // the one at hand
+	read  int64          // position up to which progress has been reported
+	asked int64          // position up to which pages have been loaded
+	rec   message.Record // the current record
 }
 
 func (s *scanner) run() (scan FileScan, err error) {
@@ -166,8 +166,8 @@ func (s *scanner) run() (scan FileScan, err error) {
 	return scan, nil
 }
 
-// progressBytes is how often a scan reports how far it is, and how much of a file it
-// prefetches at a time.
+// progressBytes is the number of bytes between progress reports during a scan, and the number of
+// bytes loaded into memory at a time.
 const progressBytes = 8 << 20
 
 func (s *scanner) progress(pos int64) {
@@ -177,7 +177,7 @@ func (s *scanner) progress(pos int64) {
 	s.read = pos
 }
 
-// walk reads records from a position on, to the first bytes that are no record.
+// walk reads consecutive valid records from pos and returns them as a Run.
 func (s *scanner) walk(pos int64) (run Run, err error) {
 	base := s.file.Base()
 	run = Run{From: base + pos}
@@ -187,7 +187,7 @@ func (s *scanner) walk(pos int64) (run Run, err error) {
 		}
 		if pos >= s.asked {
 			s.asked = min(pos+progressBytes, int64(len(s.data)))
-			_ = s.file.Prefetch(pos, s.asked-pos) // else they are faulted in
+			_ = s.file.Prefetch(pos, s.asked-pos) // on failure the pages are faulted in
 		}
 		rec := &s.rec
 		kind, reason := message.CheckRecord(rec, s.data[pos:], s.checks(pos))
@@ -213,7 +213,7 @@ func (s *scanner) walk(pos int64) (run Run, err error) {
 	return run, nil
 }
 
-// resume returns the position of the next valid record behind the damage at position bad.
+// resume returns the position of the first valid record after the invalid data at position bad.
 func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
 	base, h := s.file.Base(), &s.opt.History
 	if gap, ok := h.Skipped.At(base + bad); ok && gap.Contains(base+bad) {
@@ -242,15 +242,16 @@ func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
 	return 0, false, nil
 }
 
-// searchBytes is how much is searched before the next look, by the file system, for
-// data of a sparse file.
+// searchBytes is how many bytes resume searches before it asks the file system again for the next
+// data, in order to skip holes.
 const searchBytes = 1 << 20
 
-// magicPrefix is the common begin of the magics of all records.
+// magicPrefix holds the first three bytes of a record's magic number, which all record versions
+// share.
 var magicPrefix = binary.BigEndian.AppendUint32(nil, message.MagicV1)[:3]
 
-// search tries every place in [from, to) where the magic of a record would stand
-// as it should.
+// search returns the position of the first valid record that starts in [from, to). It finds
+// candidates by their magic number.
 func (s *scanner) search(from, to int64) (pos int64, found bool, err error) {
 	const magicAt = 4
 	end := min(to+magicAt+int64(len(magicPrefix))-1, int64(len(s.data)))
@@ -267,7 +268,7 @@ func (s *scanner) search(from, to int64) (pos int64, found bool, err error) {
 	return 0, false, nil
 }
 
-// sound reports whether there is a valid record at a position.
+// valid reports whether a valid record starts at pos.
 func (s *scanner) sound(pos int64) (bool, error) {
 	_, kind, err := message.Check(s.data[pos:], s.checks(pos))
 	var bad *message.CheckError
@@ -277,7 +278,7 @@ func (s *scanner) sound(pos int64) (bool, error) {
 	return kind == message.KindRecord, nil
 }
 
-// checks returns what is verified of a record at a position.
+// checks returns the options for validating the record at pos.
 func (s *scanner) checks(pos int64) message.CheckOptions {
 	o := message.CheckOptions{Checksum: s.log.opt.checksum(), Position: true, PhysicalOffset: s.file.Base() + pos, BlankSize: int64(len(s.data)) - pos}
 	if s.opt.Unchecked && !s.opt.History.Reused {

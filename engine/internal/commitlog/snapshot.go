@@ -6,16 +6,15 @@ import (
 	"slices"
 )
 
-// A Snapshot is the state of a log at one moment, for reports. Counters count
-// from Open; fields ending in Ns are nanoseconds.
+// A Snapshot holds the offsets and counters of a commit log at one moment. Counters start at zero
+// at Open. Fields whose names end in Ns are in nanoseconds.
 type Snapshot struct {
 	MinOffset       int64 `json:"minOffset"`
 	AppendedOffset  int64 `json:"appendedOffset"`
 	CommittedOffset int64 `json:"committedOffset"`
 	FlushedOffset   int64 `json:"flushedOffset"`
 	Files           int   `json:"files"`
-	// Prepared reports that no file is being created: the next one is ready, or
-	// is created only when it is needed.
+	// Prepared is false while the next file is being created in the background.
 	Prepared bool `json:"prepared"`
 
 	AppendCounts
@@ -29,20 +28,20 @@ type Snapshot struct {
 	SyncGroups     int64 `json:"syncGroups"`
 	GroupedAppends int64 `json:"groupedAppends"`
 
-	RetiredFiles int64 `json:"retiredFiles"` // taken out of the log
+	RetiredFiles int64 `json:"retiredFiles"` // deleted by retention
 	RetiredBytes int64 `json:"retiredBytes"`
 
-	FailedReads int64 `json:"failedReads"` // of records whose bytes the disk did not give
+	FailedReads int64 `json:"failedReads"` // reads that failed with an I/O error
 
 	PopulatedBytes int64 `json:"populatedBytes"`
-	OvertakenBytes int64 `json:"overtakenBytes"` // written before the window had populated them
+	OvertakenBytes int64 `json:"overtakenBytes"` // bytes written before their pages were populated
 }
 
-// countsTries is how often a snapshot tries for the append lock.
+// countsTries is the number of attempts that Snapshot makes to take the append lock.
 const countsTries = 200
 
-// countsNow returns the append counts; those of the last snapshot if an append
-// holds the lock for long, since a report must not wait for it.
+// countsNow returns the append counters. If a slow append holds the lock, it returns the counters
+// of the previous snapshot rather than wait.
 func (l *Log) countsNow() AppendCounts {
 	for range countsTries {
 		if l.lock.tryLock() {
@@ -59,8 +58,8 @@ func (l *Log) countsNow() AppendCounts {
 	return AppendCounts{}
 }
 
-// Snapshot returns the state now. It does not block: while one append takes
-// long, the append counters are those of the snapshot before.
+// Snapshot returns the log's current offsets and counters. It never blocks: during a slow append,
+// the append counters are those of the previous snapshot.
 func (l *Log) Snapshot() Snapshot {
 	s := Snapshot{
 		AppendCounts: l.countsNow(),
@@ -81,11 +80,12 @@ func (l *Log) Snapshot() Snapshot {
 	return s
 }
 
-// CheckWatermarks returns an error if the watermarks are out of order.
+// CheckWatermarks returns an error unless the minimum, flushed, committed and appended offsets are
+// in ascending order.
 func (s Snapshot) CheckWatermarks() error {
 	offsets := []int64{s.MinOffset, s.FlushedOffset, s.CommittedOffset, s.AppendedOffset}
 	if !slices.IsSorted(offsets) {
-		return fmt.Errorf("watermarks out of order: min, flushed, committed and appended offset are %d", offsets)
+		return fmt.Errorf("commit log offsets are out of order: the minimum, flushed, committed and appended offsets are %d", offsets)
 	}
 	return nil
 }

@@ -2,8 +2,8 @@ package commitlog
 
 import "commitlab/engine/message"
 
-// A Span is the records of one queue in a part of the log, since its queue offsets last restarted
-// at 0. The zero Span has no records.
+// A Span summarizes the records of one consume queue in a part of the commit log, counting from the
+// last time that its queue offsets restarted at 0. The zero Span has no records.
 type Span struct {
 	From, To int64 // log offsets: start of the first record, end of the last
 	Next     int64 // queue offset after the highest one
@@ -28,7 +28,8 @@ func (s Span) Then(next Span) Span {
 	return s
 }
 
-// Add appends a valid record to the run. With light, Queues includes its light queues.
+// Add appends a valid record to the run. If light is set, the record's light queues are added to
+// Queues too.
 func (r *Run) Add(rec *message.Record, light bool) {
 	queued := message.TransactionOf(rec.SysFlag).Queued()
 	if r.Records == 0 {

@@ -2,21 +2,21 @@ package segment
 
 import "commitlab/engine/mmap"
 
-// advise describes the use of the file to the kernel. Normal is the default already.
+// advise applies madvise advice to the whole file. It skips AdviseNormal, which is the default.
 func (f *File) advise(a Advice, o *Options) {
 	if a == "" || a == AdviseNormal {
 		return
 	}
 	err := f.region.Advise(0, f.size, a)
 	if err == nil && a == AdviseHugePage {
-		// Else the kernel reads ahead as far as the device reports as its optimum, and one call
-		// may keep a processor for many milliseconds.
+		// Disable read-ahead. Otherwise the kernel reads ahead by the device's optimal I/O size,
+		// and a single call can occupy a CPU for many milliseconds.
 		err = f.region.Advise(0, f.size, mmap.Random)
 	}
-	o.Optional.Record("madvise "+string(a), err, "the kernel's default is kept")
+	o.Optional.Record("madvise "+string(a), err, "the kernel's default paging behaviour applies")
 }
 
-// adviseWriting advises the kernel that the file is written to from now on.
+// adviseWriting applies the madvise advice for a file that is about to be written.
 func (f *File) adviseWriting(o *Options) {
 	if o.Writing == "" {
 		f.advise(o.Advise, o)
@@ -27,10 +27,11 @@ func (f *File) adviseWriting(o *Options) {
 	}
 }
 
-// endWriting takes back what adviseWriting has advised.
+// endWriting resets the advice that adviseWriting applied. It ignores errors, because advice is
+// only a hint and the file may already have been unmapped.
 func (f *File) endWriting() {
 	if f.writing.Swap(false) {
-		_ = f.region.Advise(0, f.size, mmap.SmallPage) // these are hints, and an early end
-		_ = f.region.Advise(0, f.size, mmap.Normal)    // of the file is no harm
+		_ = f.region.Advise(0, f.size, mmap.SmallPage)
+		_ = f.region.Advise(0, f.size, mmap.Normal)
 	}
 }

@@ -6,22 +6,23 @@ import (
 	"os"
 )
 
-// The blocks of a Stepwise file follow its writer:
+// maxAheadBytes limits how far ahead of the writer the disk blocks of a Stepwise file are
+// allocated.
 //
-//	0              wrote            backed                       size
+//	0              wrote           allocated                     size
 //	├────────────────┼─────────────────┼───────────────────────────┤
-//	│     bytes      │   has blocks    │  a hole, reads as zeros   │
+//	│      data      │ allocated ahead │   hole, reads as zeros    │
 //
-// What is reserved ahead is as long as what the file holds, but at most mostAheadBytes: a
-// queue of a few messages takes a page, and one that grows quickly needs few calls.
+// Below this limit each allocation doubles the allocated size, so a queue with few messages uses
+// one page and a fast-growing queue needs few system calls.
 const mostAheadBytes = 1 << 20
 
-// largePageBytes is the step for files in large pages: a store to such a page needs
-// blocks for all of it.
+// hugePageBytes is the allocation granularity for files mapped with huge pages. A write to a huge
+// page needs disk blocks for the whole page.
 const largePageBytes = 2 << 20
 
-// Back reserves blocks for the bytes below a position, so that a store to them cannot fault
-// because the disk is full. Only the appender calls it.
+// AllocateTo allocates disk blocks for the file up to the position end, so that writes before that
+// position cannot fault on a full disk. Only the appender may call it.
 func (f *File) Back(end int64) error {
 	if end <= f.backed {
 		return nil
@@ -30,28 +31,28 @@ func (f *File) Back(end int64) error {
 }
 
 func (f *File) reserveBlocks(end int64) error {
-	if err := f.Uncut(); err != nil { // fallocate would give it its length again, and hide the loss
+	if err := f.Uncut(); err != nil { // fallocate would re-extend a truncated file and hide the loss
 		return err
 	}
 	to := f.opt.blocks(end + min(end, mostAheadBytes))
 	err := f.withFile(func(file *os.File) error {
 		err := f.disk.Fallocate(file, to)
-		if least := f.opt.blocks(end); err != nil && least < to { // perhaps the disk is almost full
+		if least := f.opt.blocks(end); err != nil && least < to { // the disk may be almost full
 			to, err = least, f.disk.Fallocate(file, least)
 		}
 		return err
 	})
-	if errors.Is(err, errors.ErrUnsupported) { // then all blocks were written when the file was created
+	if errors.Is(err, errors.ErrUnsupported) { // the whole file was zero-filled at creation
 		to, err = f.size, nil
 	}
 	if err != nil {
-		return fmt.Errorf("reserve blocks of %s up to byte %d: %w", f.path, to, err)
+		return fmt.Errorf("allocate blocks of %s up to byte %d: %w", f.path, to, err)
 	}
 	f.backed = to
 	return nil
 }
 
-// blocks rounds a position up to whole steps within the file.
+// blocks rounds a position up to the allocation granularity, limited to the file size.
 func (o *Options) blocks(end int64) int64 {
 	step := int64(pageBytes)
 	if o.Advise == AdviseHugePage {
@@ -60,9 +61,9 @@ func (o *Options) blocks(end int64) int64 {
 	return min((end+step-1)/step*step, o.FileBytes)
 }
 
-// Trim gives back the blocks behind the wrote position of a Stepwise file. A file that is
-// not open is not mapped for that. The appender must not run. Where the system cannot free
-// a part of a file nothing happens.
+// Trim frees the disk blocks past the wrote position of a Stepwise file. It does not map a file
+// that is not open, and does nothing if the file system cannot punch holes. It must not run
+// concurrently with the appender.
 func (f *File) Trim() error {
 	from := min((f.Wrote()+pageBytes-1)/pageBytes*pageBytes, f.size)
 	if f.opt.Allocate != Stepwise || from == f.size || f.trimmed == from && f.backed <= from {
@@ -70,15 +71,15 @@ func (f *File) Trim() error {
 	}
 	err := f.withFile(func(file *os.File) error { return f.disk.PunchHole(file, from, f.size-from) })
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		return fmt.Errorf("give back blocks of %s from byte %d on: %w", f.path, from, err)
+		return fmt.Errorf("free the blocks of %s after byte %d: %w", f.path, from, err)
 	}
 	f.trimmed, f.backed = from, min(f.backed, from)
 	return nil
 }
 
-// Restore gives a file that another process has cut or removed its length again, with
-// zeros in place of the bytes that were lost. Views stay valid. If the file has a descriptor
-// and only its name was removed, nothing is done. Only the appender calls it.
+// RestoreLength extends a file that another process has truncated or deleted to its full length.
+// The lost bytes read as zeros, and existing views remain valid. A deleted file is not recreated
+// while its descriptor is still open. Only the appender may call it.
 func (f *File) Restore() error {
 	return f.withFileAs(os.O_RDWR|os.O_CREATE, func(file *os.File) error {
 		info, err := file.Stat()

@@ -8,17 +8,16 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Prefetch loads the pages of [pos, pos+n), with one system call that
-// waits for the disk. The caller holds a View on the file. An error means that
-// the pages are to be faulted in: the system does not know the call
-// (errors.ErrUnsupported) or could not back a page.
+// LoadPages reads the pages of [pos, pos+n) into memory with one blocking system call. The caller
+// must hold a View of the file. It fails if the kernel does not support the call
+// (errors.ErrUnsupported) or cannot read a page; the caller can then still fault the pages in.
 func (f *File) Prefetch(pos, n int64) error {
 	return f.region.Populate(pos, n, mmap.PopulateRead)
 }
 
-// Copy returns a View on a copy of [pos, pos+n), read with pread: it holds no
-// reference on the file and outlives it. It fails as View does, and where the
-// disk does not give all bytes.
+// Copy reads [pos, pos+n) with pread and returns a View of the copy. The View holds no reference to
+// the file and remains valid after the file is closed. Copy fails in the same cases as View, and on
+// a read error.
 func (f *File) Copy(pos, n int64) (View, error) {
 	var v View
 	if err := f.Extend(&v, pos, n); err != nil {
@@ -27,8 +26,7 @@ func (f *File) Copy(pos, n int64) (View, error) {
 	return v, nil
 }
 
-// Extend makes a View from Copy that begins at pos n bytes long. Only the bytes
-// it lacks are read.
+// Extend grows a View that Copy returned for pos to n bytes. It reads only the additional bytes.
 func (f *File) Extend(v *View, pos, n int64) error {
 	if err := f.readable(pos, n); err != nil {
 		return err
@@ -36,25 +34,25 @@ func (f *File) Extend(v *View, pos, n int64) error {
 	have := min(int64(len(v.bytes)), n)
 	b := make([]byte, n)
 	copy(b, v.bytes[:have])
-	if _, err := f.ReadAt(b[have:], pos+have); err != nil { // io.EOF: the file was cut from outside
+	if _, err := f.ReadAt(b[have:], pos+have); err != nil { // io.EOF if the file was truncated
 		return fmt.Errorf("segment: read [%d, +%d) of %s: %w", pos, n, f.path, err)
 	}
 	v.bytes = b
 	return nil
 }
 
-// Evict makes the file durable and asks the system to drop its pages from the page cache.
-// Locked pages are unlocked. What is in use at the moment stays; CacheStat counts it.
-// It is for measurements.
+// Evict syncs the file, unlocks its pages and asks the kernel to drop them from the page cache.
+// Pages in use may remain cached, which CacheStat shows. Benchmarks use Evict to measure cold
+// reads.
 func (f *File) Evict() error {
 	if !f.life.hold() {
 		return ErrClosed
 	}
 	defer f.life.release()
-	if err := f.SyncAll(); err != nil { // dirty pages would stay
+	if err := f.SyncAll(); err != nil { // dirty pages cannot be evicted
 		return err
 	}
-	// The mapping's own use of the pages first: what is mapped would stay, too.
+	// Mapped pages cannot be evicted either, so remove them from the page tables first.
 	if err := f.region.Unlock(0, f.size); err != nil {
 		return fmt.Errorf("unlock pages of %s: %w", f.path, err)
 	}
@@ -67,7 +65,7 @@ func (f *File) Evict() error {
 	return nil
 }
 
-// CacheStat counts the pages of the file in the page cache.
+// CacheStat returns page cache statistics for the whole file.
 func (f *File) CacheStat() (stat mmap.CacheStat, err error) {
 	if !f.life.hold() {
 		return mmap.CacheStat{}, ErrClosed

@@ -8,21 +8,19 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// A process may have far fewer descriptors than mappings, and the mapping of a file needs
-// none. A file that is full and durable gives its own back, so that a long log leaves
-// descriptors for queues, index and connections:
-//
-//	created, opened ─► has a descriptor ── all durable ─► shelve ─► withFile opens it for a moment
+// A process can usually have many more mappings than file descriptors, and a mapping remains valid
+// after its descriptor is closed. With Options.CloseFullFiles, a file therefore closes its
+// descriptor once it is full and synced. This keeps a long commit log from using up the descriptors
+// needed for consume queues, the index and connections.
 
-// withFile calls do with the open file, which system calls of the mapping use as well. If
-// the file has no descriptor, because it was shelved or is not open yet, it is opened for
-// the call.
+// withFile calls do with an open descriptor for the file, which the mapping's methods use too. If
+// the file has no descriptor, it is opened for the duration of the call.
 func (f *File) withFile(do func(*os.File) error) error { return f.withFileAs(os.O_RDWR, do) }
 
-// withFileAs is withFile with other flags for opening the file.
+// withFileAs is like withFile, but opens the file with the given flags if it must be opened.
 func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 	if file := f.file.Load(); file != nil {
-		if err := do(file); !errors.Is(err, os.ErrClosed) { // else it was just shelved
+		if err := do(file); !errors.Is(err, os.ErrClosed) { // the descriptor may just have been closed
 			return err
 		}
 	}
@@ -38,17 +36,17 @@ func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 	return errors.Join(do(file), file.Close())
 }
 
-// shelve closes the descriptor of a file that is full and durable; the mapping stays.
+// closeDescriptor closes the descriptor of a file that is full and synced, but keeps the mapping.
 func (f *File) shelve() {
 	if !f.opt.Shelve || f.flushed.Load() < f.size {
 		return
 	}
 	if file := f.file.Swap(nil); file != nil {
-		_ = file.Close() // all is durable
+		_ = file.Close() // the file is synced, so nothing can be lost
 	}
 }
 
-// unshelve gives a shelved file a descriptor of its own again, because the log goes on in it.
+// reopenDescriptor undoes closeDescriptor for a file that will be appended to again.
 func (f *File) unshelve() error {
 	if !f.Opened() || f.file.Load() != nil {
 		return nil
@@ -62,8 +60,9 @@ func (f *File) unshelve() error {
 	return nil
 }
 
-// openFile is fsutil.OpenFile. Of a regular file O_NONBLOCK means nothing to the system. It spares
-// the four calls that the os package needs to find out that there is nothing to poll.
+// openFile calls fsutil.OpenFile with O_NONBLOCK. The flag has no effect on a regular file, but it
+// saves the four system calls that package os would make to find out that the file cannot be
+// polled.
 func openFile(path string, flags int) (*os.File, error) {
 	return fsutil.OpenFile(path, flags|syscall.O_NONBLOCK)
 }

@@ -9,36 +9,37 @@ import (
 	"time"
 )
 
-// Never as the patience of Destroy leaves readers their pages for as long as they
-// like.
+// Never is a grace period for Destroy that never expires, so readers are never revoked.
 const Never = time.Duration(math.MaxInt64)
 
-// Destroy takes the file down: it removes the name and refuses new references; mapping
-// and blocks go when the last reference is gone, by the reaper as the option destroy has it. It
-// reports whether the file is wholly gone. A name that could not be removed, and pages
-// that could not be replaced, are tried again with the next call; until the name is
-// gone the mapping stays. Called again while readers still hold the file, and at least
-// force after the first call, it exchanges the pages under the readers for zeros, so
-// that the disk space is free; their views are revoked and the address range goes with
-// the last Release. Safe to call again after success, and from several goroutines.
+// Destroy deletes the file and rejects new references to it. The mapping and the disk blocks are
+// released after the last reader has finished, in the way that the reaper's Destroy option selects.
+// done reports whether all resources have been released.
+//
+// If readers still hold the file when Destroy is called again, at least grace after the first call,
+// their pages are replaced with zeros to free the disk space. Their views are then revoked, and the
+// last Release unmaps the address range.
+//
+// If the file cannot be deleted or its pages cannot be replaced, the next call tries again; the
+// mapping is kept until the deletion succeeds. Destroy is idempotent and safe for concurrent use.
 func (f *File) Destroy(now time.Time, force time.Duration) (gone bool, err error) {
 	e := &f.end
 	e.mu.Lock()
-	if first := e.begin(now); first && e.state == unnamed || e.state == serving { // unnamed: after Shutdown, while readers hold it
+	if first := e.begin(now); first && e.state == unnamed || e.state == serving { // unnamed if readers still hold it after Shutdown
 		e.state = retired
 	} else if now.Sub(e.destroyedAt) >= force {
 		e.overdue = true
 	}
 	e.mu.Unlock()
 
-	acted, _, err := f.act(true) // the name
+	acted, _, err := f.act(true) // remove the name
 	first := f.life.shutdown()
 	if err == nil {
 		var again bool
-		again, _, err = f.act(true) // the pages
+		again, _, err = f.act(true) // replace the pages, if overdue
 		acted = acted || again
 	}
-	if acted && !first { // else the last Release has handed it over, or will
+	if acted && !first { // otherwise the last Release schedules the teardown
 		f.handOver()
 	}
 	e.mu.Lock()
@@ -49,9 +50,9 @@ func (f *File) Destroy(now time.Time, force time.Duration) (gone bool, err error
 	return false, err
 }
 
-// Withdraw begins a Destroy, which has to follow: it refuses new references, and leaves
-// all else as it is. It reports whether readers hold the file, and have for less than
-// patience since the first call.
+// Withdraw rejects new references to the file without deleting it, and must be followed by Destroy.
+// It reports whether readers still hold the file and the grace period, counted from the first call,
+// has not expired.
 func (f *File) Withdraw(now time.Time, patience time.Duration) (held bool) {
 	e := &f.end
 	e.mu.Lock()
@@ -62,8 +63,8 @@ func (f *File) Withdraw(now time.Time, patience time.Duration) (held bool) {
 	return held && f.Held()
 }
 
-// begin notes when the destruction began, and reports whether that is now. The caller
-// holds mu.
+// begin records the start of the file's destruction and reports whether this is the first call. The
+// caller holds mu.
 func (e *ending) begin(now time.Time) (first bool) {
 	if first = !e.destroyed.Load(); first {
 		e.destroyedAt, e.began = now, time.Now()
@@ -72,8 +73,8 @@ func (e *ending) begin(now time.Time) (first bool) {
 	return first
 }
 
-// Shutdown refuses new references; the mapping goes with the last Release and a name
-// that is still there stays.
+// Shutdown closes the file without deleting it. New references are rejected, and the file is
+// unmapped when the last reference is released.
 func (f *File) Shutdown() {
 	f.end.mu.Lock()
 	f.end.state = max(f.end.state, unnamed)
@@ -83,31 +84,31 @@ func (f *File) Shutdown() {
 	}
 }
 
-// Doomed reports whether Destroy or Withdraw was called.
+// Destroying reports whether Destroy or Withdraw has been called.
 func (f *File) Doomed() bool { return f.end.destroyed.Load() }
 
-// Held reports whether the owner or readers hold the file.
+// Held reports whether the file's owner or any reader still holds a reference to it.
 func (f *File) Held() bool { return !f.life.idle() }
 
-// Waiting reports whether a destroyed file that nobody uses any more is still to be
-// taken down, by the reaper.
+// Waiting reports whether the file has no references left and is waiting for the reaper to unmap
+// and close it.
 func (f *File) Waiting() bool {
 	f.end.mu.Lock()
 	defer f.end.mu.Unlock()
 	return f.end.state != closed && f.life.idle()
 }
 
-// OfferRecycling lets the Destroy that follows give the file to the reaper's Recycler,
-// if it has one and all bytes of the file are the log's own.
+// OfferRecycling allows a later Destroy to pass the file to the reaper's Recycler. It has no effect
+// on a file that existed when the log was opened, because such a file may contain arbitrary bytes.
 func (f *File) OfferRecycling() {
 	f.end.mu.Lock()
 	defer f.end.mu.Unlock()
 	f.end.offered = f.origin != found
 }
 
-// perform takes one action and returns how many bytes of the disk that freed. The caller
-// has claimed it; recycled is the path in the Recycler's directory, if the file went
-// there.
+// perform executes one teardown action, which the caller has claimed, and returns the number of
+// disk bytes freed. recycled is the file's path in the Recycler's directory, or empty if it was not
+// moved there.
 func (f *File) perform(due action, recycled string) (freed int64, err error) {
 	start := time.Now()
 	step := StepClose
@@ -116,7 +117,7 @@ func (f *File) perform(due action, recycled string) (freed int64, err error) {
 		step, err = f.removeName(recycled)
 	case replacePages:
 		step = StepReplace
-		f.revoked.Store(true) // before the bytes change
+		f.revoked.Store(true) // before the pages turn into zeros
 		if err = f.region.ReplaceWithZeros(); err != nil {
 			f.revoked.Store(false)
 			err = fmt.Errorf("replace mapping of %s: %w", f.path, err)
@@ -132,20 +133,20 @@ func (f *File) perform(due action, recycled string) (freed int64, err error) {
 				err = fmt.Errorf("close %s: %w", f.path, err)
 			}
 		}
-		if freed = f.size; recycled != "" { // readers were revoked
+		if freed = f.size; recycled != "" { // a revoked file has no mapping to recycle
 			err = errors.Join(err, f.end.reaper.opt.Recycler.remove(recycled))
 		}
 	case recycle:
 		f.endWriting()
 		o := &f.end.reaper.opt
 		left := recycledFile{path: recycled, file: f.file.Load(), region: f.region}
-		if left.file == nil { // shelved
+		if left.file == nil { // closeDescriptor has closed it
 			if left.file, err = openFile(recycled, os.O_RDWR); err != nil {
 				return 0, errors.Join(err, f.region.Unmap(), f.end.reaper.opt.Recycler.remove(recycled))
 			}
 			f.region.SetFile(left.file)
 		}
-		o.Optional.Record("keep a file to be recycled", o.Recycler.add(left), "it is removed")
+		o.Optional.Record("keep a file for recycling", o.Recycler.add(left), "the file is deleted")
 	case forget:
 		return f.size, nil
 	}
@@ -156,8 +157,8 @@ func (f *File) perform(due action, recycled string) (freed int64, err error) {
 	return freed, err
 }
 
-// removeName takes the file out of the directory of the log, durably: to the Recycler
-// if it was offered and there is room, else for good. It returns what it did.
+// removeName durably removes the file from the log's directory. It moves the file to the Recycler
+// if possible and deletes it otherwise. It returns StepRecycle or StepUnlink accordingly.
 func (f *File) removeName(recycled string) (step string, err error) {
 	step = StepRecycle
 	if recycled == "" && !f.rename() {
@@ -172,8 +173,8 @@ func (f *File) removeName(recycled string) (step string, err error) {
 	return step, nil
 }
 
-// rename moves a file that was offered to the Recycler's directory, and reports whether
-// it did.
+// rename moves the file to the Recycler's directory if it was offered for recycling and the
+// Recycler has room. It reports whether the file was moved.
 func (f *File) rename() bool {
 	e := &f.end
 	e.mu.Lock()
@@ -184,7 +185,7 @@ func (f *File) rename() bool {
 	}
 	path, ok, err := e.reaper.opt.Recycler.accept(f.path)
 	if !ok {
-		e.reaper.opt.Optional.Record("recycle", err, "files are removed")
+		e.reaper.opt.Optional.Record("recycle", err, "files are deleted")
 		return false
 	}
 	e.mu.Lock()
@@ -193,7 +194,7 @@ func (f *File) rename() bool {
 	return true
 }
 
-// observe reports a step of a destruction to the observer.
+// observe reports a completed step of the file's destruction to ReaperOptions.Observe.
 func (f *File) observe(step string, start time.Time, bytes int64) {
 	if r := f.end.reaper; r != nil && r.opt.Observe != nil && f.end.destroyed.Load() {
 		r.opt.Observe(DestroyStep{Path: f.path, Name: step, Start: start, Duration: time.Since(start), Bytes: bytes})

@@ -2,29 +2,30 @@ package segment
 
 import "time"
 
-// A DestroyStep is one step of taking a file down, for measurements.
+// A DestroyStep records the timing of one step in the deletion of a file, for benchmarks.
 type DestroyStep struct {
-	Path     string // of the file, as it was named
-	Name     string // what was done, one of the Step constants
+	Path     string // original path of the file
+	Name     string // one of the Step constants
 	Start    time.Time
 	Duration time.Duration
-	Bytes    int64 // what it was done to, or waited for
+	Bytes    int64 // size of the file
 }
 
-// The steps of a destruction.
+// These are the values of DestroyStep.Name.
 const (
-	// StepWait lasts from the first Destroy to the last Release.
+	// StepWait is the wait for readers, from the first Destroy to the last Release.
 	StepWait = "wait"
-	// StepUnlink removes the name and syncs the directory.
+	// StepUnlink deletes the file and syncs its directory.
 	StepUnlink = "unlink"
-	// StepReplace exchanges the pages under readers who hold on for zeros.
+	// StepReplace replaces the file's pages with zeros because readers held it past the grace
+	// period.
 	StepReplace = "replace"
-	// StepUnmap removes the mapping.
+	// StepUnmap unmaps the file.
 	StepUnmap = "munmap"
-	// StepClose closes the descriptor, which frees the blocks.
+	// StepClose closes the file's descriptor, which frees its disk blocks.
 	StepClose = "close"
-	// StepRecycle renames the file into the Recycler's directory, in place of StepUnlink.
+	// StepRecycle moves the file to the Recycler's directory instead of deleting it.
 	StepRecycle = "recycle"
-	// StepTotal lasts from the first Destroy until nothing is left.
+	// StepTotal is the time from the first Destroy until all resources of the file are released.
 	StepTotal = "total"
 )

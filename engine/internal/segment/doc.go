@@ -1,72 +1,56 @@
-// Package segment owns the mapped file: its three positions, its reference-
-// counted lifetime, how its bytes come to be (allocated, populated, warmed,
-// locked), and the ordered queue of equally sized files that forms a log.
+// Package segment manages the memory-mapped files of a log. A [File] is one reference-counted
+// mapped file, and a [Queue] is the sequence of equally sized files that forms a log. The package
+// does not interpret the contents of the files.
 //
 // # Positions within a file
 //
 //	0            flushed        committed          wrote            size
 //	├──────────────┼────────────────┼────────────────┼────────────────┤
-//	│   on disk    │ in the page    │ only in the    │  zero bytes    │
+//	│   on disk    │ in the page    │ only in a      │   unwritten    │
 //	│              │ cache          │ transient      │                │
 //	│              │                │ buffer         │                │
 //
-// Without transient buffers a store goes straight through the mapping, and
-// committed follows wrote at once. Readers see bytes below the read position,
-// which is committed. All positions only grow, except in Truncate, which
-// belongs to recovery and runs alone.
+// Readers see the data before the committed position. Without transient buffers, appends write
+// directly to the mapping and committed equals wrote. Positions never decrease, except during
+// recovery.
 //
-// # Life of a file
+// # Creating and opening files
 //
-//	create ─► allocate ─► sync file, sync directory ─► map ─► advise ─► populate or touch ─► lock
-//	   ─► appended to (tail) ─► full ─► unlock ─► read, synced
-//	   ─► Destroy
+//	create ─► allocate ─► sync file and directory ─► map ─► advise ─► populate or touch ─► lock
+//	   ─► append ─► full ─► unlock ─► read only ─► Destroy
 //
-// Of files that are allocated stepwise the blocks follow the appender; see blocks.go.
+// Existing files are mapped when their queue is opened or, with Options.Lazy, on first use. A file
+// that is missing from the middle of a queue is represented by a placeholder that reads as zeros.
 //
-// A file that is there when its queue is opened is opened and mapped at once or, with
-// Options.Late, by its first use: until then it is a name, a size and positions, and
-// ends with its name.
+// # Deleting files
 //
-// A file that is missing between others when the queue is opened has a place in the list;
-// see missing.go.
-//
-// # End of a file
-//
-//	serving ──Destroy──► retired ──name removed, or moved to the Recycler──► unnamed
-//	   └──Shutdown: the name stays─────────────────────────────────────────────┘ │
+//	serving ──Destroy──► retired ──deleted, or moved to the Recycler─────────► unnamed
+//	   └──Shutdown: the file stays on disk─────────────────────────────────────┘ │
 //	                                                                             │
-//	   ┌──last Release──────────────────────────────────────────────────────────┤
+//	   ┌──last Release───────────────────────────────────────────────────────────┤
 //	   ├─► unmap ─► unmapped ─► close ─► closed                                  │
-//	   ├─► recycled: mapping and descriptor go to the Recycler ─► closed         │
+//	   ├─► pass mapping and descriptor to the Recycler ─► closed                 │
 //	   └─► never opened ─► closed                                                │
 //	                                                                             │
-//	   ┌──Destroy again, after force: zeros under the readers────────────────────┘
-//	   └─► revoked ─► close ─► emptied ──last Release──► unmap ─► closed   (not recycled)
+//	   ┌──Destroy again after the grace period: replace the pages with zeros─────┘
+//	   └─► revoked ─► close ─► emptied ──last Release──► unmap ─► closed
 //
-// The caller of Destroy removes the name and replaces the pages; if that fails the state
-// stays, and the next Destroy tries again. The reaper does the rest, or the goroutine
-// of the last Release if there is none: an unmap or close that fails is reported, and
-// the state goes on. end.go has the states, destroy.go the system calls.
+// The caller of Destroy deletes the file and, if necessary, replaces its pages. If either fails,
+// the state is unchanged and the next Destroy tries again. The [Reaper] unmaps and closes the file;
+// without one, the goroutine that calls the last Release does. Failures of those two calls are
+// reported but not retried.
 //
-// With Withdraw before Destroy, as the option destroy "blocking" has it, a file refuses new
-// readers and keeps its name until those that it has are gone.
+// A file is never unmapped while a reader holds a [View] of it. A reader that holds a View past the
+// grace period cannot keep the disk space in use, however: Destroy replaces the pages with zeros
+// and marks the View revoked. With a Reaper, Release never waits for a system call.
 //
-// The bytes of a View stay mapped until its Release: a file is never unmapped
-// under a reader. A reader that holds on longer than the caller's patience does
-// not keep the disk space: Destroy then exchanges the pages under it for zeros
-// and marks its views revoked. Nor does a reader pay for the end of a file: with a
-// Reaper, the last Release only hands it over, and it never waits for a system call
-// that another goroutine makes on the file.
-//
-// A recycled file shows bytes of an earlier file where nothing was written since. See
-// Recycler for what keeps them from being taken for records.
+// A recycled file still contains old records wherever it has not been overwritten. [Recycler]
+// explains why they are not mistaken for new ones.
 //
 // # Concurrency
 //
-// One goroutine at a time appends to a queue (the log's append lock). Commit
-// and Sync may run beside it, one goroutine each. Reads, Hold, Release and
-// Snapshot are safe from any goroutine. Structural changes of a Queue take its
-// mutex; readers see an immutable list through an atomic pointer.
-//
-// The package does not know what the bytes mean.
+// Only one goroutine at a time, the appender, may append to a queue. One Commit and one Sync may
+// run concurrently with it. Reading and releasing views is safe from any goroutine. Changes to the
+// file list of a Queue take its mutex, and readers load an immutable list through an atomic
+// pointer.
 package segment

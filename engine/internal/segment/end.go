@@ -7,49 +7,47 @@ import (
 	"time"
 )
 
-// A state is how far the end of a file has come; see the picture in the package
-// comment. It only grows, except that Destroy takes a file that was shut down back to
-// retired, to remove its name.
+// A state is a stage in the teardown of a file; the package comment has the diagram. States only
+// advance, except that Destroy moves a file that was shut down back to retired in order to delete
+// it.
 type state int
 
 const (
-	serving  state = iota // the log reads and writes the file
-	retired               // Destroy was called; the name is still there
-	unnamed               // the name is gone, or stays for good after Shutdown
-	revoked               // by force: readers see zeros; the descriptor keeps the blocks
-	emptied               // by force: the blocks are free; readers hold addresses of zeros
-	unmapped              // no reader is left, nor the mapping
-	closed                // nothing is left
+	serving  state = iota // in normal use
+	retired               // Destroy was called, but the file is not deleted yet
+	unnamed               // deleted, or kept on disk after Shutdown
+	revoked               // pages replaced with zeros; the descriptor still holds the blocks
+	emptied               // descriptor closed; readers still hold the zero pages
+	unmapped              // no readers and no mapping
+	closed                // all resources released
 )
 
-// An action is what leads from one state to the next: some system calls, of which one
-// may be slow.
+// An action is the group of system calls that moves a file from one teardown state to the next.
 type action int
 
 const (
 	nothing      action = iota
 	removeName          // unlink or rename, and sync the directory
-	replacePages        // exchange the pages under readers for zeros
+	replacePages        // replace the pages that readers hold with zeros
 	unmap               // remove the mapping
 	closeFile           // close the descriptor, which frees the blocks
-	recycle             // give mapping and descriptor to the Recycler
-	forget              // a file that was never opened has neither
+	recycle             // pass the mapping and descriptor to the Recycler
+	forget              // no system call, because the file was never opened
 )
 
-// ofCaller reports whether the caller of Destroy takes the action. All others are the
-// reaper's.
+// byCaller reports whether the caller of Destroy performs the action. The reaper performs the rest.
 func (a action) ofCaller() bool { return a == removeName || a == replacePages }
 
-// A situation is what else decides about the next action.
+// conditions holds the facts, other than its state, that determine a file's next teardown action.
 type situation struct {
-	idle    bool // the last reference is gone
-	opened  bool // there are mapping and descriptor; a file of a Late queue may have none
-	renamed bool // the file went to the Recycler's directory
-	overdue bool // its readers have had their time
+	idle    bool // no references are left
+	opened  bool // the file is mapped; files of a Lazy queue may not be
+	renamed bool // the file was moved to the Recycler's directory
+	overdue bool // the readers' grace period has expired
 }
 
-// next returns the action that is due in a state, and the state that it leads to.
-// nothing means that the end waits: for Destroy, or for the last Release.
+// next returns the next teardown action and the state that results from it. It returns nothing if
+// the teardown is complete or must wait for Destroy or for the last Release.
 func next(s state, by situation) (due action, to state) {
 	switch {
 	case s == retired:
@@ -72,34 +70,35 @@ func next(s state, by situation) (due action, to state) {
 	return nothing, s
 }
 
-// ending is the end of a file, from the first Destroy or Shutdown on. The only system
-// calls under mu are those of the first use of a file. One goroutine at a time takes an
-// action; what happens meanwhile, it sees when it looks for the next one.
+// teardown tracks the release of a file's resources after the first Destroy or Shutdown. Only one
+// goroutine at a time performs an action, and it does so without holding mu. The only system calls
+// made under mu are those that open a file on first use.
 type ending struct {
-	reaper    *Reaper     // immutable; nil: the last Release takes the file down
-	destroyed atomic.Bool // Destroy was called: the log begins behind this file
+	reaper    *Reaper     // immutable; if nil, the last Release tears the file down
+	destroyed atomic.Bool // Destroy or Withdraw was called
 
 	mu          sync.Mutex
 	state       state     // guarded by mu
-	acting      bool      // guarded by mu; a goroutine takes an action
-	overdue     bool      // guarded by mu; see situation
+	acting      bool      // guarded by mu; an action is in progress
+	overdue     bool      // guarded by mu; the grace period has expired
 	offered     bool      // guarded by mu; see OfferRecycling
-	recycled    string    // guarded by mu; the path in the Recycler's directory, if it went there
-	destroyedAt time.Time // guarded by mu; of the first Destroy, by its caller's clock
-	began       time.Time // guarded by mu; the same by the clock of the process
-	err         error     // guarded by mu; of giving mapping and descriptor back
+	recycled    string    // guarded by mu; path in the Recycler's directory, if moved there
+	destroyedAt time.Time // guarded by mu; the time passed to the first Destroy
+	began       time.Time // guarded by mu; the real time of the first Destroy
+	err         error     // guarded by mu; errors from unmapping and closing
 }
 
-// due returns the action that is due. The caller holds mu.
+// due returns the file's next teardown action and the resulting state. The caller holds the
+// teardown mutex.
 func (f *File) due() (due action, to state) {
 	e := &f.end
 	return next(e.state, situation{idle: f.life.idle(), opened: f.opened.Load(), renamed: e.recycled != "", overdue: e.overdue})
 }
 
-// act takes the action that is due, if it is one of the caller of Destroy's, or else
-// one of the reaper's, and no other goroutine takes one. It reports whether it did, and
-// how many bytes of the disk that freed. An action of the caller's that failed is due
-// again; the error of another one is kept for Destroy.
+// act performs the next teardown action, provided that no other action is in progress and that the
+// action belongs to the given role: the caller of Destroy if asCaller is set, otherwise the reaper.
+// It reports whether it acted and how many disk bytes were freed. A failed caller action is
+// returned and remains due. The error of a failed reaper action is saved for Destroy to return.
 func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
 	e := &f.end
 	e.mu.Lock()
@@ -128,8 +127,7 @@ func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
 	return true, freed, nil
 }
 
-// takeDown takes the actions of the reaper that are due and returns how many bytes of
-// the disk that freed.
+// tearDown performs all reaper actions that are due and returns the number of disk bytes freed.
 func (f *File) takeDown() (freed int64) {
 	for {
 		acted, n, _ := f.act(false)
@@ -140,8 +138,8 @@ func (f *File) takeDown() (freed int64) {
 	}
 }
 
-// handOver gives the file to the reaper if there is something for it to do. A file that
-// stays on disk is taken down at once: its log is being closed.
+// scheduleTeardown passes a destroyed file to the reaper if a reaper action is due. A file that was
+// only shut down, because its log is closing, is unmapped and closed immediately.
 func (f *File) handOver() {
 	f.end.mu.Lock()
 	due, _ := f.due()
@@ -155,7 +153,7 @@ func (f *File) handOver() {
 	}
 }
 
-// lastRelease runs once, when the last reference is gone. A reader may run it.
+// lastRelease runs once, when the last reference is released, possibly on a reader's goroutine.
 func (f *File) lastRelease() {
 	if f.stage != nil {
 		f.stage.drop()

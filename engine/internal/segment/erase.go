@@ -11,14 +11,14 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// zeroProbeBytes is how far behind the end Erase looks for stale bytes before
-// it believes that the rest of the file is zero.
+// zeroProbeBytes is how many bytes past the end of the log Erase checks for stale data before it
+// assumes that the rest of the file is zero.
 const zeroProbeBytes = 1 << 20
 
-// Erase makes the bytes behind pos zero and durable, so that a truncated tail
-// can never be taken for records again. With all it looks at the rest of the file;
-// without it only if there are stale bytes just behind pos. Where all is zero
-// nothing is done. For recovery, which runs alone.
+// Erase durably zeroes the file from pos to its end, so that a truncated tail can never be mistaken
+// for records. It first checks for nonzero bytes, in the rest of the file if all is set and
+// otherwise only in the next zeroProbeBytes, and does nothing if there are none. It must not run
+// concurrently with other methods.
 func (f *File) Erase(pos int64, all bool, o *Options) error {
 	if pos >= f.size {
 		return nil
@@ -36,31 +36,31 @@ func (f *File) Erase(pos int64, all bool, o *Options) error {
 	return f.withFile(func(file *os.File) error { return f.erase(file, pos, o) })
 }
 
-// erase is the part of Erase that changes the file.
+// erase zeroes the file from pos to its end and syncs it.
 func (f *File) erase(file *os.File, pos int64, o *Options) error {
-	// The partial page first, then the whole pages by freeing their blocks.
+	// Overwrite the partial page, then free the blocks of the whole pages after it.
 	edge := min((pos+pageBytes-1)/pageBytes*pageBytes, f.size)
 	if edge > pos {
 		if _, err := f.region.WriteAt(make([]byte, edge-pos), pos); err != nil {
-			return fmt.Errorf("erase %s from %d: %w", f.path, pos, err)
+			return fmt.Errorf("erase %s from byte %d: %w", f.path, pos, err)
 		}
 	}
 	if err := f.eraseWhole(file, edge, o); err != nil {
-		return fmt.Errorf("erase %s from %d: %w", f.path, pos, err)
+		return fmt.Errorf("erase %s from byte %d: %w", f.path, pos, err)
 	}
 	if err := f.region.SyncData(pos, f.size-pos); err != nil {
-		return fmt.Errorf("sync erased bytes of %s from %d: %w", f.path, pos, err)
+		return fmt.Errorf("sync %s after erasing from byte %d: %w", f.path, pos, err)
 	}
 	return nil
 }
 
-// eraseWhole zeroes [edge, size). Blocks that were freed are allocated again,
-// as the options ask: appends rely on them.
+// eraseWhole zeroes the file from the page boundary edge to its end. In Fallocate mode it allocates
+// the freed blocks again, because appends rely on them.
 func (f *File) eraseWhole(file *os.File, edge int64, o *Options) error {
 	if edge == f.size {
 		return nil
 	}
-	if o.Allocate != ZeroFill { // whose blocks must stay written ones
+	if o.Allocate != ZeroFill { // ZeroFill files must keep their written blocks
 		if o.Allocate == Stepwise {
 			f.backed = min(f.backed, edge)
 		}
@@ -74,7 +74,7 @@ func (f *File) eraseWhole(file *os.File, edge int64, o *Options) error {
 		if !errors.Is(err, errors.ErrUnsupported) {
 			return err
 		}
-		o.Optional.Record("punch hole", err, "the tail is overwritten with zeros")
+		o.Optional.Record("punch hole", err, "the rest of the file is overwritten with zeros")
 	}
 	zeros := make([]byte, 1<<20)
 	for off := edge; off < f.size; off += int64(len(zeros)) {
@@ -85,8 +85,8 @@ func (f *File) eraseWhole(file *os.File, edge int64, o *Options) error {
 	return nil
 }
 
-// zeroUpTo reports whether [pos, limit) holds only zeros. It reads only what, by the
-// file system, was ever written.
+// zeroUpTo reports whether [pos, limit) contains only zeros. It skips the ranges that the file
+// system reports as never written.
 func (f *File) zeroUpTo(pos, limit int64) (zero bool, err error) {
 	stored, err := f.Stored(pos, limit)
 	if err != nil {
@@ -104,13 +104,12 @@ func (f *File) zeroUpTo(pos, limit int64) (zero bool, err error) {
 	return true, nil
 }
 
-// An Extent is a part of a file: positions [From, To).
+// An Extent is the range [From, To) of byte positions within a file.
 type Extent struct{ From, To int64 }
 
-// Stored returns the parts of [pos, limit) in which something may be stored, in
-// order. What reads as zeros because it was never written is left out, as far as the
-// file system reports. For recovery: it looks at the file, not at the mapping, and must
-// be called before the first read: a read loads pages ahead of it, and these count.
+// DataExtents returns the parts of [pos, limit) that may contain data, in ascending order. It omits
+// the ranges that the file system reports as never written. Recovery must call it before reading
+// the file, because pages loaded by read-ahead are reported as data.
 func (f *File) Stored(pos, limit int64) (parts []Extent, err error) {
 	if err := f.use(); err != nil {
 		return nil, err
@@ -131,15 +130,15 @@ func (f *File) Stored(pos, limit int64) (parts []Extent, err error) {
 			return nil, err
 		}
 		if pos <= from {
-			return nil, fmt.Errorf("segment: %s has data and a hole at %d", f.path, from)
+			return nil, fmt.Errorf("segment: the file system reports both data and a hole in %s at byte %d", f.path, from)
 		}
 		parts = append(parts, Extent{from, min(pos, limit)})
 	}
 	return parts, nil
 }
 
-// NextData returns the first position from pos on at which something may be stored;
-// the size of the file if there is nothing. See Stored.
+// NextData returns the first position at or after pos that may contain data, or the file size if
+// there is none. Pages that have been read count as data even if they were never written.
 func (f *File) NextData(pos int64) (next int64, err error) {
 	if err := f.use(); err != nil {
 		return 0, err

@@ -12,58 +12,59 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// pageBytes is the page of all position arithmetic, whatever the platform's.
+// pageBytes is the page size used for rounding file positions, regardless of the platform.
 const pageBytes = 4096
 
-// ErrClosed is returned for a file that was shut down and takes no more references.
+// ErrClosed is returned when a file that has been shut down or destroyed is accessed.
 var ErrClosed = errors.New("segment: file is closed")
 
-// A File is one mapped file of a Queue.
+// A File is one memory-mapped file of a Queue.
 type File struct {
 	path string   // immutable
-	base int64    // immutable; offset of the first byte within the log
+	base int64    // immutable; log offset of the first byte
 	size int64    // immutable
 	opt  *Options // immutable
 
-	// Immutable once opened is true; see use.
+	// region and data are immutable once opened is true.
 	opened atomic.Bool
 	region mmap.Region
 	data   []byte // region.Bytes()
 
-	file    atomic.Pointer[os.File] // nil: not opened, or shelved; see withFile
-	lending sync.Mutex              // held while a file without a descriptor is open for a call
+	file    atomic.Pointer[os.File] // nil before opening and after closeDescriptor
+	lending sync.Mutex              // held while withFile has the file open temporarily
 
 	disk   Disk
-	stage  *stage // nil: appends store through the mapping
+	stage  *stage // nil if appends write directly to the mapping
 	origin origin // immutable
 
-	prefetch bool // immutable; see Settings.Prefetch
+	prefetch bool // immutable; prefetch cache lines for the next append
 
-	// Changed by recovery only, which runs alone; see missing.go.
+	// missing and unnamed are changed only by recovery, which has exclusive access.
 	missing bool
-	unnamed *fsutil.NewFile // stands in for the missing file once that is opened
+	unnamed *fsutil.NewFile // placeholder for a missing file, once opened
 
 	name    naming
-	writing atomic.Bool // Options.Writing was given and not taken back
+	writing atomic.Bool // Options.WriteAdvice is in effect
 
 	life    lifetime
 	revoked atomic.Bool
 
-	short bool // the file on disk has not its full length; changed by Restore and the first use
+	short bool // the file on disk is too short; cleared by RestoreLength and on first use
 
-	// Of the appender; see Back and Trim.
+	// allocated is the position up to which disk blocks exist, and trimmed is the position from
+	// which Trim last freed them. Only the appender uses them.
 	backed  int64
 	trimmed int64
 
 	wrote     atomic.Int64 // written by the appender only
-	committed atomic.Int64 // with a stage: written by Commit only
+	committed atomic.Int64 // written by Commit only; unused without transient buffers
 	flushed   atomic.Int64 // written by Sync only
 
 	end ending
 }
 
-// newFile is a file of which only the name is known. Nobody may use it before open or
-// attach, or else use.
+// newFile returns a File that is not yet open or mapped. Its contents must not be accessed before
+// open, attach or ensureOpen has succeeded.
 func newFile(path string, base int64, o *Options) *File {
 	f := &File{path: path, base: base, size: o.FileBytes, opt: o, disk: o.Disk}
 	if o.Allocate != Stepwise {
@@ -78,25 +79,25 @@ func newFile(path string, base int64, o *Options) *File {
 	return f
 }
 
-// Path is the name the file was opened under.
+// Path returns the path under which the file was opened.
 func (f *File) Path() string { return f.path }
 
-// Base is the log offset of the first byte.
+// Base returns the log offset of the file's first byte.
 func (f *File) Base() int64 { return f.base }
 
-// Size is the length of the file in bytes.
+// Size returns the length of the file in bytes.
 func (f *File) Size() int64 { return f.size }
 
-// End is the log offset behind the last byte.
+// End returns the log offset just past the file's last byte.
 func (f *File) End() int64 { return f.base + f.size }
 
-// Wrote is the position behind the last appended byte.
+// Wrote returns the position in the file at which the next append will start.
 func (f *File) Wrote() int64 { return f.wrote.Load() }
 
-// Flushed is the position up to which bytes are known to be durable.
+// Flushed returns the position in the file up to which data is known to be durable.
 func (f *File) Flushed() int64 { return f.flushed.Load() }
 
-// ReadPosition is the position up to which bytes may be read.
+// ReadPosition returns the position in the file up to which data may be read.
 func (f *File) ReadPosition() int64 {
 	if f.stage == nil {
 		return f.wrote.Load()
@@ -104,23 +105,23 @@ func (f *File) ReadPosition() int64 {
 	return f.committed.Load()
 }
 
-// Recycled reports that the file was an earlier one of its log, whose bytes show where
-// nothing was written since.
+// Recycled reports whether the file reuses an expired file of the same log, and so contains old
+// records wherever it has not been overwritten.
 func (f *File) Recycled() bool { return f.origin == recycled }
 
-// Full reports whether the file takes no more appends.
+// Full reports whether the file has no room for further appends.
 func (f *File) Full() bool { return f.wrote.Load() >= f.size }
 
-// Available reports whether references can still be taken on the file.
+// Available reports whether the file still accepts new references.
 func (f *File) Available() bool { return f.life.available() }
 
-// Reserve returns the n bytes behind the wrote position, to be filled and then
-// published. Only the appender calls it; the caller has seen that n bytes are
-// left in the file. It waits when all transient buffers are full.
+// Reserve returns a buffer for the next n bytes of the file, which the caller fills and then passes
+// on with Publish. It fails if fewer than n bytes remain, and blocks while all transient buffers
+// are full. Only the appender may call it.
 func (f *File) Reserve(n int64) ([]byte, error) {
 	pos := f.wrote.Load()
 	if pos+n > f.size {
-		return nil, fmt.Errorf("segment: reserve %d bytes at %d of %s: file has %d", n, pos, f.path, f.size)
+		return nil, fmt.Errorf("segment: cannot reserve %d bytes at position %d of %s: the file size is %d bytes", n, pos, f.path, f.size)
 	}
 	if f.stage != nil {
 		return f.stage.reserve(pos, n)
@@ -134,31 +135,30 @@ func (f *File) Reserve(n int64) ([]byte, error) {
 	return f.data[pos : pos+n : pos+n], nil
 }
 
-// Publish makes the n bytes last reserved visible to readers (with transient
-// buffers: to Commit). Only the appender calls it.
+// Publish makes the n bytes from the last Reserve visible to readers or, with transient buffers, to
+// Commit. Only the appender may call it.
 func (f *File) Publish(n int64) {
 	end := f.wrote.Load() + n
 	f.wrote.Store(end)
-	if f.prefetch { // a guess: the next record is as long as this one
+	if f.prefetch { // guess that the next record has the same size
 		mmap.PrefetchWrite(f.data[end:min(end+n, f.size)])
 	}
-	if f.stage != nil { // behind: committed must not pass wrote
+	if f.stage != nil { // after updating wrote, which committed must not pass
 		f.stage.publish(n)
 	}
 }
 
-// Seal moves the wrote position to the end of the file. What was not stored
-// stays as it is. Only the appender calls it.
+// Seal marks the file as full by moving the wrote position to its end. The skipped bytes are not
+// modified. Only the appender may call it.
 func (f *File) Seal() {
 	f.wrote.Store(f.size)
-	if f.stage != nil { // behind, as in Publish
+	if f.stage != nil { // after updating wrote, as in Publish
 		f.stage.sealed.Store(true)
 	}
 }
 
-// View returns [pos, pos+n) with a reference on the file. It fails when the
-// range is not wholly readable, the file is closed, or this is its first use and it
-// cannot be opened.
+// View returns a view of [pos, pos+n) that holds a reference to the file until it is released. It
+// fails if the range extends past the read position, or the file is closed or cannot be opened.
 func (f *File) View(pos, n int64) (View, error) {
 	if err := f.readable(pos, n); err != nil {
 		return View{}, err
@@ -173,26 +173,25 @@ func (f *File) View(pos, n int64) (View, error) {
 	return View{file: f, bytes: f.data[pos : pos+n : pos+n]}, nil
 }
 
-// FetchLines has the processor fetch the cache lines of [pos, pos+n), as far as they
-// lie in the file, for a reader that follows. It waits for nothing and needs no
-// reference (see mmap.Prefetch), and of a file that is not open yet it fetches
-// nothing.
+// PrefetchLines asks the CPU to load the cache lines of [pos, pos+n) for an upcoming read. It never
+// blocks and needs no reference to the file. It ignores any part of the range outside the file, and
+// does nothing if the file is not mapped yet.
 func (f *File) FetchLines(pos, n int64) {
 	if end := min(pos+n, f.size); 0 <= pos && pos < end && f.opened.Load() {
 		mmap.Prefetch(f.data[pos:end])
 	}
 }
 
-// readable returns an error unless [pos, pos+n) lies below the read position.
+// readable returns an error if [pos, pos+n) does not lie before the read position.
 func (f *File) readable(pos, n int64) error {
 	if end := f.ReadPosition(); pos < 0 || n < 0 || n > end || pos > end-n {
-		return fmt.Errorf("segment: view [%d, +%d) of %s: readable bytes end at %d", pos, n, f.path, end)
+		return fmt.Errorf("segment: cannot read [%d, +%d) of %s: the readable data ends at byte %d", pos, n, f.path, end)
 	}
 	return nil
 }
 
-// ReadAt copies from the file with pread, without touching the mapping. It
-// reads what is in the page cache, so bytes beyond ReadPosition are undefined.
+// ReadAt reads from the file with pread instead of through the mapping. The contents of bytes past
+// ReadPosition are undefined.
 func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
 	if !f.life.hold() {
 		return 0, ErrClosed
@@ -208,9 +207,9 @@ func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
 	return n, err
 }
 
-// Write puts p into the file at pos with pwrite, regardless of the positions; View
-// shows it when Write returns. For recovery, which runs alone: many pages are written in
-// this way for what a few first stores through the mapping cost.
+// Write writes p at pos with pwrite, and neither checks nor moves the file's positions. The data is
+// visible in the mapping when Write returns. Recovery uses it because writing many pages this way
+// costs as much as a few page faults. The caller must have exclusive access to the file.
 func (f *File) Write(p []byte, pos int64) error {
 	if err := f.use(); err != nil {
 		return err
@@ -225,9 +224,8 @@ func (f *File) Write(p []byte, pos int64) error {
 	return nil
 }
 
-// Commit writes what is in transient buffers to the file and returns how many
-// bytes that were. Without transient buffers there is nothing to do. One
-// goroutine at a time.
+// Commit writes the contents of the transient buffers to the file and returns the number of bytes
+// written. It does nothing for a file without transient buffers. Calls must not overlap.
 func (f *File) Commit() (int64, error) {
 	if f.stage == nil {
 		return 0, nil
@@ -243,11 +241,11 @@ func (f *File) Commit() (int64, error) {
 	return f.committed.Load() - before, nil
 }
 
-// ErrCut: another process has shortened a file.
-var ErrCut = errors.New("cut from outside")
+// ErrTruncated means that another process has shortened a file that is in use.
+var ErrCut = errors.New("truncated by another process")
 
-// Uncut returns ErrCut if another process has shortened the file, which is open. The
-// mapping then has no pages behind the end, and a write there would make a hole.
+// CheckLength returns an error that wraps ErrTruncated if another process has shortened the open
+// file. Accessing the mapping past the new end would fault, and pwrite there would leave a hole.
 func (f *File) Uncut() error {
 	var info os.FileInfo
 	err := f.withFile(func(file *os.File) (err error) {
@@ -263,10 +261,9 @@ func (f *File) Uncut() error {
 	return nil
 }
 
-// Backed returns why a store to the n bytes behind the wrote position faulted:
-// another process has shortened the file, or the disk has no block for one
-// of the pages. It returns nil if the file takes a byte in each of them now.
-// Only the appender calls it.
+// DiagnoseFault finds out why a write of n bytes at the wrote position faulted: the file was
+// truncated, or the disk has no block for one of the pages. It writes a zero byte to each page with
+// pwrite, and returns nil if that now succeeds. Only the appender may call it.
 func (f *File) Backed(n int64) error {
 	if err := f.Uncut(); err != nil {
 		return err
@@ -274,15 +271,14 @@ func (f *File) Backed(n int64) error {
 	pos := f.wrote.Load()
 	for at := pos; at < min(pos+n, f.size); at = (at/pageBytes + 1) * pageBytes {
 		if _, err := f.region.WriteAt([]byte{0}, at); err != nil {
-			return fmt.Errorf("write at %d of %s: %w", at, f.path, fsutil.WithFreeSpace(f.path, err))
+			return fmt.Errorf("write at byte %d of %s: %w", at, f.path, fsutil.WithFreeSpace(f.path, err))
 		}
 	}
 	return nil
 }
 
-// Sync makes the bytes below the read position durable and returns how many
-// were not before. A position moves only after the system call succeeded. One
-// goroutine at a time.
+// Sync makes the data before the read position durable and returns the number of bytes newly
+// synced. The flushed position advances only on success. Calls must not overlap.
 func (f *File) Sync(path SyncPath) (int64, error) {
 	from, to := f.flushed.Load(), f.ReadPosition()
 	if from >= to {
@@ -302,7 +298,7 @@ func (f *File) Sync(path SyncPath) (int64, error) {
 		err = f.withFile(func(*os.File) error { return f.region.SyncData(from, to-from) })
 	}
 	if err == nil {
-		err = f.Uncut() // else the call had nothing to sync
+		err = f.Uncut() // a sync of truncated pages succeeds without writing them
 	}
 	if err == nil {
 		err = f.endSync()
@@ -318,16 +314,15 @@ func (f *File) Sync(path SyncPath) (int64, error) {
 	return to - from, nil
 }
 
-// SyncAll makes the whole file durable, whatever the positions are: recovery does not
-// know what a killed process had synced.
+// SyncAll syncs the whole file regardless of its positions. Recovery uses it because it cannot know
+// how much a killed process had synced.
 func (f *File) SyncAll() error { return f.syncTo(f.size, mmap.Region.SyncData) }
 
-// SyncTo is SyncAll for the bytes below a position alone, by msync: pages behind it
-// that were only populated are not written.
+// SyncTo syncs the file up to pos with msync, regardless of its positions. Unlike SyncAll, it does
+// not write back the pages after pos that were dirtied by populating them.
 func (f *File) SyncTo(pos int64) error { return f.syncTo(pos, mmap.Region.Sync) }
 
-// syncTo syncs the bytes below a position, and the name unless the file was taken down
-// meanwhile.
+// syncTo syncs the data before pos, and then the file's name unless the file has been closed.
 func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) error {
 	err := f.use()
 	if err != nil {
@@ -342,7 +337,8 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 	return nil
 }
 
-// setPositions places all three positions, for load and recovery only.
+// setPositions sets the wrote, committed and flushed positions. It is used only while a file is
+// being opened or recovered.
 func (f *File) setPositions(pos int64) {
 	f.wrote.Store(pos)
 	f.committed.Store(pos)

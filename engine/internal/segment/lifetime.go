@@ -2,12 +2,12 @@ package segment
 
 import "sync/atomic"
 
-// A lifetime counts the references to a file and runs its cleanup exactly
-// once, when the file has been shut down and the last reference is gone.
+// A lifetime counts the references to a file. It runs cleanup exactly once, when the file has been
+// shut down and the last reference is released.
 //
 //	state = references<<1 | closed
 //
-// The owner holds the first reference and releases it in shutdown.
+// The file's owner holds the first reference, which shutdown releases.
 type lifetime struct {
 	state   atomic.Int64
 	cleanup func() // set before first use; called once
@@ -23,7 +23,7 @@ func (l *lifetime) init(cleanup func()) {
 	l.state.Store(oneReference)
 }
 
-// hold takes a reference; false means that the file is shut down.
+// hold acquires a reference. It returns false if the file has been shut down.
 func (l *lifetime) hold() bool {
 	for {
 		s := l.state.Load()
@@ -36,18 +36,18 @@ func (l *lifetime) hold() bool {
 	}
 }
 
-// release releases a reference. One release too many is a broken invariant.
+// release releases a reference. It panics if there are more releases than references.
 func (l *lifetime) release() {
 	switch s := l.state.Add(-oneReference); {
 	case s == closedBit:
 		l.cleanup()
 	case s < closedBit:
-		panic("segment: reference released more often than held")
+		panic("segment: a file reference was released more often than it was acquired")
 	}
 }
 
-// shutdown refuses new references and releases the owner's. It reports whether
-// this call was the first.
+// shutdown rejects new references and releases the owner's reference. It reports whether this was
+// the first call.
 func (l *lifetime) shutdown() bool {
 	for {
 		s := l.state.Load()
@@ -66,5 +66,5 @@ func (l *lifetime) shutdown() bool {
 // available reports whether hold would succeed.
 func (l *lifetime) available() bool { return l.state.Load()&closedBit == 0 }
 
-// idle reports whether the last reference is gone.
+// idle reports whether the file has been shut down and all references have been released.
 func (l *lifetime) idle() bool { return l.state.Load() == closedBit }

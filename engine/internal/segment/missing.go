@@ -8,19 +8,19 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// A file that is missing between others of its queue has a place in the list all the
-// same: it reads as zeros, and the caller decides what its loss means. Nothing is changed on
-// disk until Truncate. That takes the file off the list if the queue ends before it, and
-// otherwise creates it without blocks, so that the next Open finds no gap.
+// A file that is missing from the middle of a queue is represented by a placeholder that reads as
+// zeros, and the caller decides how to handle the loss. Nothing changes on disk until Truncate,
+// which drops the placeholder if the queue ends before it. Otherwise Truncate creates an empty
+// sparse file, so that the queue has no gap the next time it is opened.
 
-// MostMissing is how many files in a row may be missing. Where more seem to be, the names
-// are not those of one queue.
+// MaxMissing is the maximum number of consecutive files that may be missing from a queue. A larger
+// gap suggests that the files do not belong to the same queue.
 const MostMissing = 1000
 
-// Missing reports whether there was no such file when the queue was opened.
+// Missing reports whether the file did not exist when its queue was opened.
 func (f *File) Missing() bool { return f.missing }
 
-// standIn opens an empty file without a name in place of the one that is missing.
+// openPlaceholder maps an empty unnamed file in place of the missing one.
 func (f *File) standIn() error {
 	file, err := fsutil.CreateNew(f.path)
 	if err != nil {
@@ -33,7 +33,8 @@ func (f *File) standIn() error {
 	return f.attach(file.File)
 }
 
-// restore gives the missing file its name, durably.
+// publishPlaceholder durably links the placeholder into the directory under the missing file's
+// name.
 func (f *File) restore() error {
 	err := f.use()
 	if err == nil {
@@ -43,7 +44,7 @@ func (f *File) restore() error {
 		err = errors.Join(f.disk.SyncFile(f.unnamed.File), f.disk.SyncDir(filepath.Dir(f.path)))
 	}
 	if err != nil {
-		return fmt.Errorf("restore the missing log file %s as an empty one: %w", f.path, err)
+		return fmt.Errorf("replace the missing log file %s with an empty one: %w", f.path, err)
 	}
 	f.missing, f.unnamed = false, nil
 	return nil

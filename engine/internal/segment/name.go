@@ -9,39 +9,39 @@ import (
 	"sync/atomic"
 )
 
-// FileName is the name of the file whose first byte has the given log offset:
-// 20 decimal digits.
+// FileName returns the name of the file that starts at the log offset base. The name is the offset
+// in 20 decimal digits.
 func FileName(base int64) string {
 	return fmt.Sprintf("%0*d", fileNameDigits, base)
 }
 
 const fileNameDigits = 20
 
-// ParseFileName is the inverse of FileName.
+// ParseFileName returns the log offset encoded in a file name. ok is false unless the name consists
+// of 20 decimal digits.
 func ParseFileName(name string) (base int64, ok bool) {
-	if len(name) != fileNameDigits || name[0] < '0' { // no sign
+	if len(name) != fileNameDigits || name[0] < '0' { // reject a sign
 		return 0, false
 	}
 	base, err := strconv.ParseInt(name, 10, 64)
 	return base, err == nil
 }
 
-// naming is what remains to be synced of a file created with Options.SyncLater.
+// nameState tracks the deferred metadata sync of a file created with Options.SyncLater.
 type naming struct {
-	pending atomic.Bool // blocks, length and name are not durable yet
-	first   bool        // immutable; the name of the file's directory may not be, either
+	pending atomic.Bool // the blocks, length and name are not durable yet
+	first   bool        // immutable; the file's directory may be new and unsynced too
 
 	mu   sync.Mutex            // held during the syncs
-	lost atomic.Pointer[error] // stored under mu, before pending is cleared
+	lost atomic.Pointer[error] // first failed fsync; stored under mu before pending is cleared
 }
 
-// SyncName makes the blocks, the length and the name of a file durable that was created
-// with Options.SyncLater, unless a sync of its bytes has done so. The file behind it in
-// a log must not be created before: a crash could leave a gap. A file that was taken down
-// needs no name. It may run beside a sync of the bytes.
+// SyncName makes the blocks, length and name of a file created with Options.SyncLater durable,
+// unless an earlier sync has done so or the file has been closed. Call it before creating the next
+// file of the log, or a crash could leave a gap between files. It may run concurrently with Sync.
 func (f *File) SyncName() error {
 	if err := f.syncName(); err != nil && !errors.Is(err, ErrClosed) {
-		return fmt.Errorf("sync name of %s: %w", f.path, err)
+		return fmt.Errorf("sync the metadata of %s: %w", f.path, err)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (f *File) syncName() error {
 		err = f.disk.SyncDir(filepath.Dir(dir))
 	}
 	if err != nil {
-		if !f.Available() { // and the directory with it, perhaps
+		if !f.Available() { // the file was deleted, perhaps along with its directory
 			return ErrClosed
 		}
 		return err
@@ -81,15 +81,15 @@ func (f *File) syncName() error {
 	return nil
 }
 
-// endSync is the end of a sync of bytes: it makes the name durable and returns nil if no
-// sync for that has failed. The kernel reports bytes that were lost once, perhaps to
-// that sync.
+// endSync completes a data sync by making the file's name durable. It also fails if an earlier
+// fsync of the metadata failed, because the kernel reports lost writes only once and may have
+// reported them to that call.
 func (f *File) endSync() error {
 	if err := f.syncName(); err != nil {
 		return err
 	}
 	if lost := f.name.lost.Load(); lost != nil {
-		return fmt.Errorf("an earlier sync of the name failed: %w", *lost)
+		return fmt.Errorf("an earlier sync of the file's metadata failed: %w", *lost)
 	}
 	return nil
 }

@@ -8,18 +8,16 @@ import (
 	"time"
 )
 
-// ErrPreallocStopped is returned to an appender that waits for a file while
-// the store closes.
+// ErrPreallocStopped is returned to an appender that needs a new file while the store is closing.
 var ErrPreallocStopped = errors.New("segment: preallocation is stopped")
 
-// retryAfter is the pause after a failed attempt to create a file. Until it is
-// over, every roll fails at once with the error of the last attempt.
+// retryAfter is the delay after a failed attempt to create a file. During the delay, Take
+// immediately returns the error of that attempt.
 const retryAfter = 100 * time.Millisecond
 
-// Prealloc creates the next file of a queue while the current one is written, so
-// that a roll finds it allocated, populated and locked. It is a service; its
-// Step creates at most one file. Inline, without a service, a roll creates
-// the file itself.
+// Prealloc is the background service that creates the next file of a queue while the current one is
+// being written, so that the appender gets a file that is already allocated, populated and locked.
+// In inline mode there is no background work and Take creates the file.
 type Prealloc struct {
 	dir    string
 	opt    *Options
@@ -27,17 +25,17 @@ type Prealloc struct {
 	wake   func()
 
 	mu      sync.Mutex
-	want    int64         // guarded by mu; base of the file to create, -1 for none
+	want    int64         // guarded by mu; log offset of the file to create, or -1
 	ready   *File         // guarded by mu; created and not yet taken
-	failed  error         // guarded by mu; of the last attempt at want
-	retryAt time.Time     // guarded by mu; no attempt before
+	failed  error         // guarded by mu; error of the last attempt
+	retryAt time.Time     // guarded by mu; earliest time of the next attempt
 	rolled  []*File       // guarded by mu; full files still to be unlocked
-	change  chan struct{} // guarded by mu; closed and renewed when ready or failed changes
+	change  chan struct{} // guarded by mu; closed and replaced when ready or failed changes
 	stopped bool          // guarded by mu
 }
 
-// NewPrealloc returns the preallocation of the queue in dir. wake is called
-// when there is work for Step; with inline there never is.
+// NewPrealloc returns a Prealloc for the queue in dir. It calls wake when Step has work to do,
+// which never happens in inline mode.
 func NewPrealloc(dir string, o *Options, inline bool, wake func()) *Prealloc {
 	return &Prealloc{dir: dir, opt: o, inline: inline, wake: wake, want: -1, change: make(chan struct{})}
 }
@@ -45,8 +43,8 @@ func NewPrealloc(dir string, o *Options, inline bool, wake func()) *Prealloc {
 // Name implements service.Service.
 func (p *Prealloc) Name() string { return "prealloc" }
 
-// Step creates the file that is wanted, if any, and unlocks files that were
-// rolled. It returns the number of files it created or unlocked.
+// Step creates the requested file, if any, and unlocks the pages of files that have become full. It
+// returns the number of files created or unlocked.
 func (p *Prealloc) Step(now time.Time) (int, error) {
 	p.mu.Lock()
 	rolled := p.rolled
@@ -64,7 +62,7 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.stopped { // Stop came while the file was created
+	if p.stopped { // Stop was called while the file was being created
 		if file != nil {
 			_, err = file.Destroy(now, 0)
 		}
@@ -81,13 +79,13 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 	return len(rolled) + 1, nil
 }
 
-// announce wakes all that wait in Take. Called under mu.
+// announce wakes all goroutines waiting in Take. The caller holds mu.
 func (p *Prealloc) announce() {
 	close(p.change)
 	p.change = make(chan struct{})
 }
 
-// Request asks for the file at base ahead of its Take.
+// Request starts creating the file at the log offset base in the background, for a later Take.
 func (p *Prealloc) Request(base int64) {
 	if p.inline {
 		return
@@ -98,17 +96,17 @@ func (p *Prealloc) Request(base int64) {
 	p.wake()
 }
 
-// Idle reports that no file is being created: the requested one is ready or could
-// not be created, or none is requested.
+// Idle reports whether no file is being created: none was requested, or the attempt has succeeded
+// or failed.
 func (p *Prealloc) Idle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.want < 0 || p.ready != nil || p.failed != nil
 }
 
-// Take returns the file at base and how long the caller waited for it. It
-// fails with the reason if the file cannot be created, and does not wait until it
-// can: the next Take tries again.
+// Take returns the file that starts at the log offset base, and how long the caller waited for it.
+// If the file cannot be created, Take returns the error instead of waiting; a later call tries
+// again.
 func (p *Prealloc) Take(base int64) (file *File, waited time.Duration, err error) {
 	start := time.Now()
 	if p.inline {
@@ -124,7 +122,7 @@ func (p *Prealloc) Take(base int64) (file *File, waited time.Duration, err error
 		if p.ready != nil {
 			if p.ready.Base() != base {
 				p.mu.Unlock()
-				return nil, time.Since(start), fmt.Errorf("segment: prepared file starts at %d, wanted %d", p.ready.Base(), base)
+				return nil, time.Since(start), fmt.Errorf("segment: the preallocated file starts at log offset %d, expected %d", p.ready.Base(), base)
 			}
 			file, p.ready, p.want = p.ready, nil, -1
 			p.mu.Unlock()
@@ -145,7 +143,7 @@ func (p *Prealloc) Take(base int64) (file *File, waited time.Duration, err error
 	}
 }
 
-// Rolled hands over a file that is full, to be unlocked in the background.
+// Rolled schedules the pages of a full file to be unlocked from memory.
 func (p *Prealloc) Rolled(f *File) {
 	if p.opt.MemoryLock == LockNone {
 		return
@@ -160,7 +158,7 @@ func (p *Prealloc) Rolled(f *File) {
 	p.wake()
 }
 
-// Stop refuses further work and removes a file that was created and not taken.
+// Stop rejects further requests and deletes the preallocated file if it was never taken.
 func (p *Prealloc) Stop() error {
 	p.mu.Lock()
 	p.stopped = true

@@ -10,17 +10,16 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Create creates a new file at path that is ready for the appender: blocks, name
-// and length durable, mapped, populated, warmed and locked as the options ask. The
-// file appears at path in full length: RocketMQ before 5.1.4 does not open a
-// directory with a file of another.
-// On failure nothing is left behind. The path must not exist.
+// Create creates a file at path, which must not exist, and prepares it for appending. Depending on
+// the options, the file is allocated, synced, mapped, populated and locked. It appears in the
+// directory only at its full length, because RocketMQ before 5.1.4 does not load a directory that
+// contains a file of any other length. On failure no file is left.
 func Create(path string, base int64, o *Options) (*File, error) {
 	return CreateWith(path, base, nil, o)
 }
 
-// CreateWith is Create for a file that begins with the bytes of head: a process
-// that finds the file finds these.
+// CreateWith is like Create, but writes head at the start of the file before the file becomes
+// visible to other processes.
 func CreateWith(path string, base int64, head []byte, o *Options) (*File, error) {
 	f, err := fsutil.CreateNew(path)
 	if err != nil {
@@ -52,8 +51,8 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 	return file, nil
 }
 
-// publish allocates the blocks of a new file, writes its first bytes and creates its
-// name, all durable unless that is left to its first sync.
+// publish allocates a new file, writes head to it and links it into its directory. It syncs the
+// file and the directory unless Options.SyncLater is set.
 func publish(f *fsutil.NewFile, head []byte, o *Options) error {
 	if err := allocate(f.File, o); err != nil {
 		return fmt.Errorf("allocate %d bytes: %w", o.FileBytes, err)
@@ -73,8 +72,8 @@ func publish(f *fsutil.NewFile, head []byte, o *Options) error {
 	return o.Disk.SyncDir(filepath.Dir(f.Name()))
 }
 
-// Next creates the file at path for a log that goes on there: one that is recycled if the
-// Recycler has one, else a new one, as Create.
+// Next returns the next file of a log at path. It reuses a recycled file if one is available, and
+// otherwise calls Create.
 func Next(path string, base int64, o *Options) (*File, error) {
 	if o.Reaper == nil || o.Reaper.opt.Recycler == nil {
 		return Create(path, base, o)
@@ -88,13 +87,13 @@ func Next(path string, base int64, o *Options) (*File, error) {
 		err = errors.Join(err, o.Disk.Remove(path))
 	}
 	if err != nil {
-		o.Optional.Record("recycle a file", err, "a new one is made")
+		o.Optional.Record("recycle a file", err, "a new file is created")
 	}
 	return Create(path, base, o)
 }
 
-// again makes a recycled file ready for the appender. It takes over the rest of the
-// earlier file, also on failure.
+// reuse prepares a recycled file for appending. It takes ownership of the mapping and the
+// descriptor, even on failure.
 func again(s recycledFile, base int64, o *Options) (file *File, err error) {
 	file = newFile(s.path, base, o)
 	file.adopt(s.file, s.region)
@@ -108,7 +107,8 @@ func again(s recycledFile, base int64, o *Options) (file *File, err error) {
 	return file, nil
 }
 
-// Open maps an existing file of o.FileBytes bytes, all positions at its end.
+// Open maps an existing file of o.FileBytes bytes and sets all its positions to the end of the
+// file.
 func Open(path string, base int64, o *Options) (*File, error) {
 	f := known(path, base, o)
 	if err := f.open(); err != nil {
@@ -117,9 +117,8 @@ func Open(path string, base int64, o *Options) (*File, error) {
 	return f, nil
 }
 
-// allocate sets the length of f and reserves its blocks, with Stepwise the first of them. The
-// length is set first: a crash in between leaves an empty file or one of full size, never a
-// third kind.
+// allocate sets the length of f and allocates its blocks, or only the first step in Stepwise mode.
+// The length is set first, so that a crash leaves either an empty file or one of full length.
 func allocate(f *os.File, o *Options) error {
 	if err := f.Truncate(o.FileBytes); err != nil {
 		return err
@@ -141,7 +140,7 @@ func allocate(f *os.File, o *Options) error {
 	return o.Disk.ZeroFill(f, o.FileBytes)
 }
 
-// warm populates, touches and locks the pages of a new file.
+// warm populates, touches and locks the pages of a new file, as the options specify.
 func (f *File) warm(o *Options) error {
 	switch o.Populate {
 	case PopulateFile:
@@ -160,34 +159,34 @@ func (f *File) warm(o *Options) error {
 	return nil
 }
 
-// lock keeps the pages in memory, unless this file and the next would take nearly all of it:
-// the kernel then kills a privileged process, and does not refuse.
+// lock locks the file's pages in memory, unless this file and the next together would fill nearly
+// all of it. For a privileged process the kernel would not fail the call, but kill the process.
 func (f *File) lock(o *Options) error {
 	if memory, limit := mmap.Memory(); memory > 0 && 2*f.size > memory/10*9 {
-		return fmt.Errorf("two files of %d bytes do not fit into the memory, %d bytes (%s); use smaller files", f.size, memory, limit)
+		return fmt.Errorf("two files of %d bytes do not fit into the memory limit of %d bytes (%s); use smaller files", f.size, memory, limit)
 	}
 	return f.region.Lock(0, f.size, o.MemoryLock == LockOnFault)
 }
 
-// populate loads the pages of [off, off+n) and reports whether it could.
+// populate maps the pages of [off, off+n) for writing and reports whether it succeeded.
 //
-// Note: large pages are mapped for reading first. Newer kernels (seen on 7.3, not on 6.18)
-// count each page that a fault creates as a miss of read-ahead, and only faults that read as
-// hits. After 100 misses they create pages of 4 KiB, one fault for each.
+// Huge pages are populated for reading first. Newer kernels (seen on 7.3, not on 6.18) count each
+// page created by a fault as a read-ahead miss, and only read faults as hits. After 100 misses they
+// fall back to 4 KiB pages, with one fault for each.
 func (f *File) populate(off, n int64, o *Options) bool {
 	for end := off + n; off < end; off += WindowStepBytes {
 		step := min(WindowStepBytes, end-off)
 		if o.Writing == AdviseHugePage {
-			_ = f.region.Populate(off, step, mmap.PopulateRead) // the next call reports a failure
+			_ = f.region.Populate(off, step, mmap.PopulateRead) // the next call reports any failure
 		}
-		if !o.Optional.Record("populate", f.region.Populate(off, step, mmap.PopulateWrite), "the writer makes pages as it goes") {
+		if !o.Optional.Record("populate", f.region.Populate(off, step, mmap.PopulateWrite), "appends take page faults") {
 			return false
 		}
 	}
 	return true
 }
 
-// touchPages stores a zero to every page. The file is new: it holds zeros.
+// touchPages writes a zero byte to every page of a new file, to fault the pages in.
 func (f *File) touchPages() (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for off := int64(0); off < f.size; off += pageBytes {
@@ -196,9 +195,9 @@ func (f *File) touchPages() (err error) {
 	return nil
 }
 
-// unlock lets the pages be paged out again, once the file is full.
+// unlock releases the memory lock on a file that has become full.
 func (f *File) unlock(o *Options) {
-	if o.MemoryLock != LockNone && f.life.hold() { // else it is on its way out, and its locks with it
+	if o.MemoryLock != LockNone && f.life.hold() { // unmapping a closed file releases its locks anyway
 		defer f.life.release()
 		o.Optional.Record("munlock", f.region.Unlock(0, f.size), "pages stay locked until the file is unmapped")
 	}

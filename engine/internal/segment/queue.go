@@ -14,22 +14,21 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// A Queue is the ordered list of files of one log, contiguous and of equal
-// size. Readers work on an immutable list; Add, Truncate and Close are the
-// only calls that change it.
+// A Queue is the ordered list of contiguous, equally sized files that form one log. Changes replace
+// the list atomically, so readers need no lock.
 type Queue struct {
 	dir string
 	opt *Options
 
 	files atomic.Pointer[[]*File] // replaced as a whole under mu
 	mu    sync.Mutex
-	// unfinished is the path of an empty last file, what a crash during creation leaves.
+	// unfinished is the path of an empty last file, left by a crash while it was being created.
 	unfinished string // guarded by mu
 
 	logger *slog.Logger // immutable
 }
 
-// OpenQueue is LoadQueue, and creates dir if it is missing.
+// OpenQueue is like LoadQueue, but also creates dir if it does not exist.
 func OpenQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	q, err := LoadQueue(dir, o, logger)
 	if err == nil {
@@ -41,8 +40,8 @@ func OpenQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	return q, nil
 }
 
-// MakeDir creates the directory of a queue without files. Unless Options.SyncLater is set, its name
-// is durable before the first record is.
+// MakeDir creates the directory of an empty queue. It also makes the directory durable, unless
+// Options.SyncLater is set.
 func (q *Queue) MakeDir() error {
 	if len(q.Files()) > 0 {
 		return nil
@@ -57,16 +56,17 @@ func (q *Queue) MakeDir() error {
 	return nil
 }
 
-// LoadQueue changes nothing. It loads the files of dir, following links, and opens them, unless
-// Options.Late leaves that to their first use. Every loaded file has its positions at its
-// end; the caller finds the real end and calls Truncate. Entries that are not log files are
-// left alone with one warning each.
+// LoadQueue loads the files in dir without modifying anything, following symbolic links. It maps
+// them unless Options.Lazy is set. The positions of every file are at its end, so the caller must
+// find the real end of the log and call Truncate. Other directory entries are ignored with a
+// warning.
 //
-// With Late a file may be too short: it reads as zeros from there on, and gets its length
-// when it is used or by Truncate. An empty last file is what a crash during creation leaves:
-// it is no file of the queue, and the first call that changes the queue removes it. Any
-// other wrong size is an error, and so is a name that does not follow from the one before
-// by whole files. Files that are missing between others are in the list; see File.Missing.
+// A file of the wrong size is an error, with two exceptions. With Options.Lazy, a short file reads
+// as zeros past its end and is extended on first use or by Truncate. An empty last file, left by a
+// crash while it was being created, is ignored and later deleted by Truncate.
+//
+// It is also an error if the file names are not a multiple of the file size apart. Files missing
+// from the middle of the queue get placeholders; see File.Missing.
 func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	q := &Queue{dir: dir, opt: o, logger: logger}
 	q.files.Store(&[]*File{})
@@ -97,7 +97,7 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 		f := known(e.path, e.base, o)
 		f.name.first = len(files) == 0
 		if f.short = e.size < o.FileBytes; f.short {
-			logger.Warn("a file is shorter than configured, or was cut; what is missing at its end reads as zeros", "file", e.path, "bytes", e.size, "expected", o.FileBytes)
+			logger.Warn("file is shorter than the configured size and may have been truncated; the missing bytes read as zeros", "file", e.path, "bytes", e.size, "expected", o.FileBytes)
 		}
 		files = append(files, f)
 	}
@@ -105,7 +105,7 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 		if o.Late {
 			break
 		}
-		if f.missing { // on some file systems its stand-in has a name
+		if f.missing { // on some file systems, opening the placeholder would create the file
 			continue
 		}
 		if err := f.open(); err != nil {
@@ -122,7 +122,7 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	return q, nil
 }
 
-// entry is one file of a log directory before it is opened.
+// entry describes a log file that was found in a directory and has not been opened.
 type entry struct {
 	path string
 	base int64
@@ -136,19 +136,19 @@ func list(dir string, logger *slog.Logger) ([]entry, error) {
 		return nil, fmt.Errorf("list log directory: %w", err)
 	}
 	var found []entry
-	for _, e := range names { // sorted by name, so by offset
+	for _, e := range names { // sorted by name, and therefore by offset
 		if e.Name() == RecycleMarker {
 			continue
 		}
 		path := filepath.Join(dir, e.Name())
 		base, ok := ParseFileName(e.Name())
 		if !ok || e.IsDir() {
-			logger.Warn("ignoring an entry that is not a log file", "path", path)
+			logger.Warn("ignoring a directory entry that is not a log file", "path", path)
 			continue
 		}
 		info, err := e.Info()
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // removed meanwhile
+			continue // deleted since the directory was read
 		}
 		if err != nil {
 			return nil, fmt.Errorf("list log directory: %w", err)
@@ -158,13 +158,13 @@ func list(dir string, logger *slog.Logger) ([]entry, error) {
 	return found, nil
 }
 
-// Dir is the directory of the queue.
+// Dir returns the directory that holds the queue's files.
 func (q *Queue) Dir() string { return q.dir }
 
-// Files is the current list, oldest first. It must not be changed.
+// Files returns the queue's files, oldest first. The caller must not modify the slice.
 func (q *Queue) Files() []*File { return *q.files.Load() }
 
-// Last is the file that is appended to, nil in an empty queue.
+// Last returns the file that is being appended to, or nil if the queue is empty.
 func (q *Queue) Last() *File {
 	files := q.Files()
 	if len(files) == 0 {
@@ -173,8 +173,8 @@ func (q *Queue) Last() *File {
 	return files[len(files)-1]
 }
 
-// MinOffset is the log offset of the first byte of the first file that is not
-// being destroyed, or 0 in an empty queue.
+// MinOffset returns the log offset at which the first file that is not being destroyed starts, or 0
+// if there is no such file.
 func (q *Queue) MinOffset() int64 {
 	for _, f := range q.Files() {
 		if !f.Doomed() {
@@ -197,24 +197,24 @@ func (q *Queue) Find(offset int64) *File {
 	return files[i]
 }
 
-// Add appends a file behind the last one.
+// Add appends f to the queue. It panics if f does not start where the last file ends.
 func (q *Queue) Add(f *File) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	old := q.Files()
 	if n := len(old); n > 0 && old[n-1].End() != f.base {
-		panic(fmt.Sprintf("segment: file at %d added behind %d", f.base, old[n-1].End()))
+		panic(fmt.Sprintf("segment: cannot add a file at log offset %d to a queue that ends at %d", f.base, old[n-1].End()))
 	}
 	files := append(old[:len(old):len(old)], f)
 	q.files.Store(&files)
 }
 
-// removeUnfinished removes the empty file that OpenQueue found. The caller holds mu.
+// removeUnfinished deletes the empty last file that LoadQueue found, if any. The caller holds mu.
 func (q *Queue) removeUnfinished() error {
 	if q.unfinished == "" {
 		return nil
 	}
-	q.logger.Warn("removing an empty last log file, left by a crash while it was created", "file", q.unfinished)
+	q.logger.Warn("removing an empty last log file, left by a crash while it was being created", "file", q.unfinished)
 	if err := errors.Join(q.opt.Disk.Remove(q.unfinished), q.opt.Disk.SyncDir(q.dir)); err != nil {
 		return fmt.Errorf("remove empty last log file: %w", err)
 	}
@@ -222,7 +222,7 @@ func (q *Queue) removeUnfinished() error {
 	return nil
 }
 
-// Create creates the file at base and adds it.
+// Create creates the file that starts at the log offset base and appends it to the queue.
 func (q *Queue) Create(base int64) (*File, error) {
 	if last := q.Last(); last != nil {
 		if err := last.SyncName(); err != nil {
@@ -238,8 +238,7 @@ func (q *Queue) Create(base int64) (*File, error) {
 	return f, nil
 }
 
-// RemoveFirst takes the first file from the list when it is f, after its
-// Destroy.
+// RemoveFirst removes f from the queue if it is the first file. Call it after destroying f.
 func (q *Queue) RemoveFirst(f *File) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -249,10 +248,9 @@ func (q *Queue) RemoveFirst(f *File) {
 	}
 }
 
-// Truncate sets the end of the log to the given offset, for recovery: the
-// positions of the file that contains it are set, later files are destroyed,
-// from the last one back, so that a crash leaves no gap between files. Bytes
-// behind the end are not erased; see File.Erase.
+// Truncate makes the log end at the given offset during recovery. It sets the positions of the
+// remaining files and deletes later files, newest first, so that a crash leaves no gap. It does not
+// zero the bytes after the new end; File.Erase does that.
 func (q *Queue) Truncate(end int64) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -275,7 +273,7 @@ func (q *Queue) Truncate(end int64) error {
 		f.setPositions(min(end-f.base, f.size))
 		if f.short {
 			if err := f.Restore(); err != nil {
-				return fmt.Errorf("give %s its length: %w", f.path, err)
+				return fmt.Errorf("extend %s to its full length: %w", f.path, err)
 			}
 		}
 	}
@@ -288,8 +286,8 @@ func (q *Queue) Truncate(end int64) error {
 	return nil
 }
 
-// Limit is Truncate without any change on disk: later files are only closed. The queue may then
-// only be read.
+// Limit is like Truncate but changes nothing on disk: later files are closed rather than deleted.
+// The queue is read-only afterwards.
 func (q *Queue) Limit(end int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -305,8 +303,8 @@ func (q *Queue) Limit(end int64) {
 	q.files.Store(&keep)
 }
 
-// Unsync makes the bytes from the given offset on count as not durable, so that
-// the next Sync of their files covers them. For recovery.
+// MarkUnsynced marks the data from the given log offset onward as not durable, so that the next
+// Sync of each file includes it. It is used by recovery.
 func (q *Queue) Unsync(from int64) {
 	for _, f := range q.Files() {
 		if pos := max(from-f.base, 0); f.flushed.Load() > pos {
@@ -315,8 +313,8 @@ func (q *Queue) Unsync(from int64) {
 	}
 }
 
-// Close shuts down all files. Mappings of files that are still held go with
-// their last View.
+// Close shuts down all files of the queue. A file that readers still hold is unmapped when its last
+// View is released.
 func (q *Queue) Close() {
 	for _, f := range q.Files() {
 		f.Shutdown()

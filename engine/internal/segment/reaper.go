@@ -8,52 +8,51 @@ import (
 	"commitlab/engine/internal/stats"
 )
 
-// ReaperOptions are how files are taken down. They are immutable after NewReaper.
+// ReaperOptions configure how a Reaper releases deleted files.
 type ReaperOptions struct {
 	Destroy Destruction
-	// Observe, if not nil, is called for every step by the goroutine that took it. It
-	// must not block.
+	// Observe, if not nil, is called after each step of a file's deletion, on the goroutine that
+	// performed the step. It must not block.
 	Observe func(DestroyStep)
-	// Recycler, if not nil, takes the files that were offered to it.
+	// Recycler, if not nil, receives the files marked with OfferRecycling.
 	Recycler *Recycler
-	// Wake is called when there is work for Step.
+	// Wake is called when Reaper.Step has work to do.
 	Wake func()
-	// Optional records the calls that may fail without harm.
+	// Optional records the outcomes of system calls whose failure is not fatal.
 	Optional *stats.Optional
 }
 
-// A Reaper takes down the files that were destroyed, once they are not used any more:
-// it unmaps and closes them, which frees their blocks. It is a service; one Step is one
-// action. The last Release of a file hands it over, so that no reader waits for the disk.
+// A Reaper is the background service that unmaps and closes deleted files, which frees their disk
+// blocks. The last Release of a file passes it to the Reaper, so readers never wait for that work.
 type Reaper struct {
 	opt ReaperOptions
 
 	mu      sync.Mutex
-	queue   []*File // guarded by mu; the first is being worked on
+	queue   []*File // guarded by mu; the first file is in progress
 	stopped bool    // guarded by mu
 
-	bytes atomic.Int64 // freed so far
+	bytes atomic.Int64 // disk bytes freed so far
 }
 
-// NewReaper returns a reaper without work.
+// NewReaper returns a Reaper with an empty backlog.
 func NewReaper(o ReaperOptions) *Reaper { return &Reaper{opt: o} }
 
 // Name implements service.Service.
 func (r *Reaper) Name() string { return "reaper" }
 
-// Backlog is the number of files that wait to be taken down. Those that readers
-// hold do not count.
+// Backlog returns the number of files waiting to be unmapped and closed. It does not count files
+// that readers still hold.
 func (r *Reaper) Backlog() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.queue)
 }
 
-// FreedBytes is how much of the disk was given back so far.
+// FreedBytes returns the total disk space that the Reaper has freed, in bytes.
 func (r *Reaper) FreedBytes() int64 { return r.bytes.Load() }
 
-// give hands over a file of which something is to be done now. With DestroyInline
-// and DestroyBlocking, after Stop, and without a reaper, the caller does it.
+// give queues a file that has a teardown action due. The action runs on the calling goroutine
+// instead if r is nil or stopped, or the mode is DestroyInline or DestroyBlocking.
 func (r *Reaper) give(f *File) {
 	if r == nil {
 		f.takeDown()
@@ -72,7 +71,8 @@ func (r *Reaper) give(f *File) {
 	r.opt.Wake()
 }
 
-// Step makes one system call for the oldest file and returns the number of calls.
+// Step performs one teardown action for the oldest queued file. It returns 1, or 0 if the queue was
+// empty.
 func (r *Reaper) Step(time.Time) (int, error) {
 	r.mu.Lock()
 	if len(r.queue) == 0 {
@@ -93,7 +93,8 @@ func (r *Reaper) Step(time.Time) (int, error) {
 	return 1, nil
 }
 
-// Drain takes down at once all that waits. The service must not run.
+// Drain tears down all queued files on the calling goroutine. It must not run concurrently with
+// Step.
 func (r *Reaper) Drain() {
 	r.mu.Lock()
 	left := r.queue
@@ -104,8 +105,8 @@ func (r *Reaper) Drain() {
 	}
 }
 
-// Stop drains, and from now on the last Release takes a file down. The service must
-// have ended.
+// Stop drains the queue. Afterwards each file is torn down by the goroutine that releases it last.
+// Step must no longer be running.
 func (r *Reaper) Stop() {
 	r.mu.Lock()
 	r.stopped = true

@@ -11,64 +11,65 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// recycleBytes bounds the disk space that waits to be recycled, mostRecycled the files.
-// Two may wait whatever their size: deletion comes in batches.
+// recycleBytes and maxRecycled limit the total size and the number of files kept for recycling. Two
+// files are always allowed, whatever their size, because files are deleted in batches.
 const (
 	recycleBytes = 1 << 30
 	mostRecycled = 16
 )
 
-// RecycleMarker is the name of a file of one byte that is in the directory of a log while
-// its files may hold records of earlier ones. RocketMQ would replay those, since by default it
-// does not compare a record's physical offset with its place. But it refuses to load a log with
-// a file of another length (tested with 4.9.8 and 5.5.1; 4.3 and 4.4 are known to go on).
+// RecycleMarker is the name of a one-byte file that exists in a log's directory while the log may
+// contain stale records from recycled files. RocketMQ would replay such records, because by default
+// it does not check a record's physical offset against its position. The marker prevents that,
+// since RocketMQ does not load a log that has a file of the wrong length. This was tested with
+// 4.9.8 and 5.5.1; versions 4.3 and 4.4 are known to load the log anyway.
 const RecycleMarker = "recycled-open-with-commitlab-first"
 
-// An origin is where the bytes come from that a file shows where its log has written nothing.
+// An origin records how a file came to exist, which determines what its unwritten parts contain.
 type origin int
 
 const (
-	found    origin = iota // it was there when the log was opened: any bytes
-	created                // a new file: zeros
-	recycled               // an earlier file of the log: that one's bytes
+	found    origin = iota // existed when the log was opened; may contain anything
+	created                // newly created; contains zeros
+	recycled               // reused; contains older records of the same log
 )
 
-// A Recycler turns destroyed files of a log into its next ones: their blocks were
-// written once, and need neither be freed nor allocated. They wait in a directory of
-// their own, next to that of the log.
+// A Recycler reuses expired files of a log as its next files, which avoids freeing and allocating
+// their disk blocks. Files wait for reuse in a separate directory next to that of the log.
 //
 //	log directory ──Destroy: accept──► recycle directory ──last Release: add──► waiting
 //	      ▲                                                                        │
 //	      └──────────────────────────── Next: take ◄───────────────────────────────┘
 //
-// A waiting file keeps its mapping, so that its pages need not be found again; one whose
-// readers were revoked has none, and is removed. It keeps the bytes of its records, too;
-// only its first page is erased. They are records of smaller log offsets than the place where
-// they then stand, so a reader that compares the physical offset that a record states
-// with its place never takes them for records. The directory and the RecycleMarker exist
-// while files may have such bytes: from Prepare to EndRecycling.
+// A waiting file keeps its mapping, so its pages need not be faulted in again. A file whose readers
+// were revoked has lost its mapping and is deleted instead.
 //
-// Safe for concurrent use. No system call is made under the mutex.
+// Only the first page of a recycled file is erased. The remaining old records have physical offsets
+// lower than their new position in the log, so a reader that checks the physical offset rejects
+// them. The recycle directory and the RecycleMarker exist for as long as the log may contain such
+// records, from Prepare until EndRecycling.
+//
+// A Recycler is safe for concurrent use. It makes no system calls while holding its mutex.
 type Recycler struct {
 	dir  string // immutable
 	disk Disk   // immutable
-	most int    // immutable; files in the directory
+	most int    // immutable; maximum number of files in dir
 
 	mu       sync.Mutex
-	accepted int            // guarded by mu; files in the directory that are still in use
-	waiting  []recycledFile // guarded by mu; files that may be taken
-	used     int64          // guarded by mu; files taken so far
-	open     bool           // guarded by mu; from Prepare to Close
+	accepted int            // guarded by mu; files in dir that readers still hold
+	waiting  []recycledFile // guarded by mu; files ready for reuse
+	used     int64          // guarded by mu; files reused so far
+	open     bool           // guarded by mu; true between Prepare and Close
 }
 
-// A recycledFile is a file of the directory that is not in use.
+// A recycledFile is an open, mapped file that is waiting to be reused.
 type recycledFile struct {
 	path   string
 	file   *os.File
-	region mmap.Region // of file
+	region mmap.Region
 }
 
-// discard removes the file.
+// discard deletes, unmaps and closes the file.
 func (r recycledFile) discard(disk Disk) error {
 	return errors.Join(removeIfThere(disk, r.path), r.region.Unmap(), r.file.Close())
 }
@@ -80,24 +81,24 @@ func removeIfThere(disk Disk, path string) error {
 	return nil
 }
 
-// NewRecycler returns a Recycler of files of fileBytes each that takes none before
-// Prepare.
+// NewRecycler returns a Recycler that keeps files of fileBytes bytes in dir. It accepts no files
+// until Prepare is called.
 func NewRecycler(dir string, disk Disk, fileBytes int64) *Recycler {
 	return &Recycler{dir: dir, disk: disk, most: int(max(2, min(recycleBytes/fileBytes, mostRecycled)))}
 }
 
-// Prepare creates the directory and the RecycleMarker in logDir, and lets files be recycled. All
-// that the log holds by then must be known as durable: a recovery that finds either
-// doubts every other record without a checksum over all of it.
+// Prepare creates the recycle directory and the RecycleMarker in logDir, and enables recycling. All
+// existing records must already be recorded as durable, because once recovery sees the directory or
+// the marker, it accepts later records only if they have a whole-record checksum.
 func (r *Recycler) Prepare(logDir string) error {
 	if err := fsutil.MkdirAll(r.dir); err != nil {
-		return fmt.Errorf("create the directory of files to be recycled: %w", err)
+		return fmt.Errorf("create the directory for recycled files: %w", err)
 	}
 	if err := r.disk.SyncDir(filepath.Dir(r.dir)); err != nil {
-		return fmt.Errorf("sync name of %s: %w", r.dir, err)
+		return fmt.Errorf("sync the parent directory of %s: %w", r.dir, err)
 	}
 	if err := r.mark(logDir); err != nil {
-		return fmt.Errorf("mark %s as a log with recycled files: %w", logDir, err)
+		return fmt.Errorf("create the recycling marker in %s: %w", logDir, err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -105,7 +106,7 @@ func (r *Recycler) Prepare(logDir string) error {
 	return nil
 }
 
-// mark makes the RecycleMarker durable. Its byte is a hole, and takes no block.
+// mark durably creates the RecycleMarker. The file is sparse, so it needs no disk block.
 func (r *Recycler) mark(logDir string) error {
 	f, err := fsutil.OpenFile(filepath.Join(logDir, RecycleMarker), os.O_RDWR|os.O_CREATE)
 	if err != nil {
@@ -114,35 +115,35 @@ func (r *Recycler) mark(logDir string) error {
 	return errors.Join(f.Truncate(1), r.disk.SyncFile(f), f.Close(), r.disk.SyncDir(logDir))
 }
 
-// WasRecycling reports whether a Recycler was prepared and EndRecycling has not followed. Either
-// sign counts, since a copy of a store may lack its empty directories.
+// WasRecycling reports whether a log may contain recycled files, that is, whether Prepare was
+// called without a later EndRecycling. It checks for both the recycle directory and the
+// RecycleMarker, because a copy of a store may omit empty directories.
 func WasRecycling(dir, logDir string) (bool, error) {
 	for _, path := range []string{dir, filepath.Join(logDir, RecycleMarker)} {
 		if _, err := os.Stat(path); err == nil {
 			return true, nil
 		} else if !errors.Is(err, os.ErrNotExist) {
-			return false, fmt.Errorf("look for recycled files: %w", err)
+			return false, fmt.Errorf("check for recycled files: %w", err)
 		}
 	}
 	return false, nil
 }
 
-// EndRecycling removes the RecycleMarker in logDir, and then the directory of a Recycler, both
-// durably. The log must have erased the bytes of earlier files, as it does when it is closed in
-// order or recovered. After an error it may be called again.
+// EndRecycling durably removes the RecycleMarker from logDir and then the recycle directory dir.
+// The log's stale records must already have been erased, which a clean shutdown and recovery both
+// do. It may be retried after an error.
 func EndRecycling(dir, logDir string, disk Disk) error {
 	err := errors.Join(RemoveRecycled(dir, disk), removeIfThere(disk, filepath.Join(logDir, RecycleMarker)), disk.SyncDir(logDir))
 	if err == nil {
 		err = errors.Join(removeIfThere(disk, dir), disk.SyncDir(filepath.Dir(dir)))
 	}
 	if err != nil {
-		return fmt.Errorf("end the recycling of files in %s: %w", logDir, err)
+		return fmt.Errorf("stop recycling files in %s: %w", logDir, err)
 	}
 	return nil
 }
 
-// RemoveRecycled removes the log files in the directory of a Recycler.
-// Without the directory there is nothing to do.
+// RemoveRecycled deletes the log files in the recycle directory dir, if that directory exists.
 func RemoveRecycled(dir string, disk Disk) error {
 	left, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -154,14 +155,14 @@ func RemoveRecycled(dir string, disk Disk) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("remove files to be recycled: %w", err)
+		return fmt.Errorf("delete the files kept for recycling: %w", err)
 	}
 	return nil
 }
 
-// accept moves the file at path to the directory and returns its new path; the caller
-// syncs the old directory, and the new name need not last. ok is false before Prepare,
-// and if the directory has enough files already.
+// accept moves the file at path to the recycle directory and returns its new path. The caller must
+// sync the old directory; the new name need not be durable. ok is false if recycling is not enabled
+// or the directory is full.
 func (r *Recycler) accept(path string) (to string, ok bool, err error) {
 	r.mu.Lock()
 	if ok = r.open && r.accepted+len(r.waiting) < r.most; ok {
@@ -176,15 +177,15 @@ func (r *Recycler) accept(path string) (to string, ok bool, err error) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.accepted--
-		return "", false, fmt.Errorf("move %s to be recycled: %w", path, err)
+		return "", false, fmt.Errorf("move %s to the recycle directory: %w", path, err)
 	}
 	return to, true, nil
 }
 
-// add takes over the rest of an accepted file that is not used any more. It erases
-// the first page now, so that no append waits for that.
+// add takes ownership of an accepted file that has no more readers and makes it available for
+// reuse. It erases the first page now, so that no append has to wait for that later.
 func (r *Recycler) add(left recycledFile) error {
-	// Durably, so that a reader that looks only at the first page sees a new file.
+	// Sync the erased page, so that a reader that checks only the first page sees an empty file.
 	_, err := left.region.WriteAt(make([]byte, pageBytes), 0)
 	err = errors.Join(err, left.region.SyncData(0, pageBytes))
 	r.mu.Lock()
@@ -203,7 +204,7 @@ func (r *Recycler) add(left recycledFile) error {
 	return errors.Join(err, left.discard(r.disk))
 }
 
-// remove removes an accepted file that has no mapping any more.
+// remove deletes an accepted file that cannot be reused because it has lost its mapping.
 func (r *Recycler) remove(path string) error {
 	r.mu.Lock()
 	r.accepted--
@@ -211,7 +212,7 @@ func (r *Recycler) remove(path string) error {
 	return removeIfThere(r.disk, path)
 }
 
-// take renames a waiting file to path, durably, and reports whether there was one.
+// take durably renames a waiting file to path and returns it. ok is false if none is available.
 func (r *Recycler) take(path string) (taken recycledFile, ok bool, err error) {
 	r.mu.Lock()
 	if ok = len(r.waiting) > 0; ok {
@@ -236,7 +237,7 @@ func (r *Recycler) take(path string) (taken recycledFile, ok bool, err error) {
 	return taken, true, nil
 }
 
-// Drop removes the files that wait, to make room on the disk.
+// Drop deletes the files that are waiting for reuse, to free disk space.
 func (r *Recycler) Drop() error {
 	r.mu.Lock()
 	waiting := r.waiting
@@ -249,22 +250,23 @@ func (r *Recycler) Drop() error {
 	return errors.Join(errs...)
 }
 
-// Waiting is the number of files that may be taken.
+// Waiting returns the number of files that are ready for reuse.
 func (r *Recycler) Waiting() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.waiting)
 }
 
-// Used is the number of files that were recycled so far.
+// Used returns the number of files that have been reused so far.
 func (r *Recycler) Used() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.used
 }
 
-// Close removes all files of the directory, also those that readers still hold, who
-// keep their pages. The directory stays; see EndRecycling. Before Prepare it does nothing.
+// Close stops recycling and deletes all files in the recycle directory. Readers that still hold one
+// of them can continue to read it. The directory itself remains until EndRecycling. Close does
+// nothing if Prepare was not called.
 func (r *Recycler) Close() error {
 	r.mu.Lock()
 	prepared := r.open

@@ -9,36 +9,35 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// ErrBuffersClosed is returned to an appender that waited for a transient
-// buffer while the pool was closed.
+// ErrBuffersClosed is returned to an appender that is waiting for a transient buffer when the pool
+// is closed.
 var ErrBuffersClosed = errors.New("segment: transient buffer pool is closed")
 
-// A Pool lends equally sized memory buffers to stages. Appends are collected
-// there and reach the file in one write per commit; readers see them only
-// then. Safe for concurrent use.
+// A Pool holds equally sized transient buffers. Appends are collected in these buffers, and become
+// visible to readers only when a commit writes them to the file. A Pool is safe for concurrent use.
 type Pool struct {
 	bytes int64 // immutable; size of one buffer
 	free  chan []byte
 	done  chan struct{}
-	// onEmpty is called when a borrower has to wait, so that the buffers are committed.
+	// onEmpty is called when an append has to wait for a buffer, to trigger a commit.
 	onEmpty func()
-	waits   atomic.Int64 // borrowers that had to wait, ever
-	waiting atomic.Int64 // borrowers that wait now
+	waits   atomic.Int64 // total number of waits for a buffer
+	waiting atomic.Int64 // number of appends waiting now
 
 	mu      sync.Mutex
-	failure chan struct{} // guarded by mu; closed and renewed by Fail
-	err     error         // guarded by mu; of the last Fail
+	failure chan struct{} // guarded by mu; closed and replaced by Fail
+	err     error         // guarded by mu; the error last passed to Fail
 
 	regions   []mmap.Region // immutable after NewPool
 	closeOnce sync.Once
 }
 
-// NewPool creates count buffers of size bytes each, outside of the Go heap. They
-// are locked in memory as the files are; ready has every page touched and locked now.
-// onEmpty must not block.
+// NewPool allocates count buffers of size bytes each outside the Go heap. If ready is set, all
+// their pages are touched and locked immediately; otherwise they are locked according to the
+// MemoryLock option. onEmpty is called when an append has to wait for a buffer, and must not block.
 func NewPool(count int, size int64, o *Options, ready bool, onEmpty func()) (*Pool, error) {
 	if memory, _ := mmap.Memory(); ready && memory > 0 && size > memory/int64(count) {
-		return nil, fmt.Errorf("touch %d transient buffers of %d bytes: they do not fit into the memory, %d bytes; use smaller ones, or do not touch them at the start", count, size, memory)
+		return nil, fmt.Errorf("%d transient buffers of %d bytes do not fit into the memory limit of %d bytes; use smaller buffers, or do not prefault them at startup", count, size, memory)
 	}
 	p := &Pool{
 		bytes: size, free: make(chan []byte, count), done: make(chan struct{}),
@@ -51,7 +50,7 @@ func NewPool(count int, size int64, o *Options, ready bool, onEmpty func()) (*Po
 		}
 		p.regions = append(p.regions, region)
 		if ready {
-			clear(region.Bytes()) // a lock may be refused
+			clear(region.Bytes()) // touch the pages, because mlock may fail
 		}
 		if ready || o.MemoryLock != LockNone {
 			o.Optional.Record("mlock transient buffers", region.Lock(0, size, !ready && o.MemoryLock == LockOnFault), "buffers stay unlocked")
@@ -61,15 +60,14 @@ func NewPool(count int, size int64, o *Options, ready bool, onEmpty func()) (*Po
 	return p, nil
 }
 
-// Waits is how often an append had to wait for a buffer.
+// Waits returns the number of times that an append has had to wait for a buffer.
 func (p *Pool) Waits() int64 { return p.waits.Load() }
 
-// Starved reports whether an append waits for a buffer now.
+// Starved reports whether an append is currently waiting for a buffer.
 func (p *Pool) Starved() bool { return p.waiting.Load() > 0 }
 
-// Fail ends all present waits for a buffer with err, because the
-// buffers could not be written out. What is in the buffers stays there for the
-// next commit.
+// Fail makes all appends that are waiting for a buffer return err. It is called when a commit
+// fails. The buffered data is kept for the next commit.
 func (p *Pool) Fail(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -78,8 +76,8 @@ func (p *Pool) Fail(err error) {
 	p.failure = make(chan struct{})
 }
 
-// Close unmaps the buffers. All stages that borrowed from the pool must be
-// gone; a borrower still waiting gets ErrBuffersClosed.
+// Close unmaps the buffers. No file may still be using one. An append that is waiting for a buffer
+// returns ErrBuffersClosed.
 func (p *Pool) Close() error {
 	var errs []error
 	p.closeOnce.Do(func() {
@@ -112,14 +110,14 @@ func (p *Pool) borrow() ([]byte, error) {
 	case <-failure:
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		return nil, fmt.Errorf("transient buffers cannot be written out: %w", p.err)
+		return nil, fmt.Errorf("cannot write the transient buffers to the file: %w", p.err)
 	}
 }
 
 func (p *Pool) giveBack(b []byte) { p.free <- b }
 
-// A stage holds the bytes of one file between append and commit, as a chain of
-// borrowed buffers. The appender writes at its end, Commit empties its front.
+// A stage holds the uncommitted data of one file in a list of buffers borrowed from a Pool. The
+// appender adds data at the end, and Commit removes it from the front.
 type stage struct {
 	pool   *Pool
 	tail   *chunk // owned by the appender
@@ -129,19 +127,19 @@ type stage struct {
 	chunks []*chunk // guarded by mu; oldest first, the last one is tail
 }
 
-// A chunk covers the file from base on with the first used bytes of buf.
+// A chunk is one transient buffer. Its first used bytes belong at the file position base.
 type chunk struct {
 	base int64
 	buf  []byte
-	used atomic.Int64 // grown by the appender
+	used atomic.Int64 // increased by the appender
 }
 
 func newStage(p *Pool) *stage { return &stage{pool: p} }
 
-// reserve returns n bytes for the file position pos.
+// reserve returns buffer space for n bytes that belong at the file position pos.
 func (s *stage) reserve(pos, n int64) ([]byte, error) {
 	if n > s.pool.bytes {
-		return nil, fmt.Errorf("segment: record of %d bytes: transient buffers hold %d", n, s.pool.bytes)
+		return nil, fmt.Errorf("segment: a record of %d bytes does not fit in a transient buffer of %d bytes", n, s.pool.bytes)
 	}
 	if c := s.tail; c != nil {
 		if used := c.used.Load(); used+n <= s.pool.bytes {
@@ -162,10 +160,10 @@ func (s *stage) reserve(pos, n int64) ([]byte, error) {
 
 func (s *stage) publish(n int64) { s.tail.used.Add(n) }
 
-// commit writes all published bytes to f and moves its committed position.
+// commit writes all published data to f and advances its committed position.
 func (s *stage) commit(f *File) error {
 	for {
-		sealed := s.sealed.Load() // before used: after it nothing is added
+		sealed := s.sealed.Load() // load before used, which is final once sealed is set
 		s.mu.Lock()
 		if len(s.chunks) == 0 {
 			s.mu.Unlock()
@@ -186,7 +184,7 @@ func (s *stage) commit(f *File) error {
 				return err
 			}
 			if _, err := f.region.WriteAt(c.buf[pos-c.base:used], pos); err != nil {
-				return fmt.Errorf("write %d bytes at %d of %s: %w", c.base+used-pos, pos, f.path, err)
+				return fmt.Errorf("write %d bytes at position %d of %s: %w", c.base+used-pos, pos, f.path, err)
 			}
 			f.committed.Store(c.base + used)
 		}
@@ -200,21 +198,22 @@ func (s *stage) commit(f *File) error {
 	}
 }
 
-// newPage writes zeros to the page in which a write of [pos, end) to a recycled file
-// ends, unless the page has bytes below pos: a page that is written in part only, and is
-// not in memory any more, the system would first have to read from the disk.
+// zeroLastPage prepares a write of [pos, end) to a recycled file by zeroing the whole page in which
+// the write ends, unless that page holds data before pos. Without this, a partial write to an
+// uncached page would make the kernel read the page from disk first.
 func (f *File) newPage(pos, end int64) error {
 	page := end / pageBytes * pageBytes
 	if f.origin != recycled || page < pos || page == end {
 		return nil
 	}
 	if _, err := f.region.WriteAt(make([]byte, min(pageBytes, f.size-page)), page); err != nil {
-		return fmt.Errorf("write zeros to the page at %d of %s: %w", page, f.path, err)
+		return fmt.Errorf("write zeros to the page at position %d of %s: %w", page, f.path, err)
 	}
 	return nil
 }
 
-// drop returns all buffers without writing them, when the file goes away.
+// drop returns all buffers to the pool without committing them. It is called when the file is
+// closed.
 func (s *stage) drop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,17 +10,13 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A file of a queue with Options.Late is known by name, size and positions, until
-// its bytes are used:
+// With Options.Lazy, an existing file is not opened or mapped until its contents are first needed,
+// for example by View, Reserve or Sync. Peek, Destroy and the position getters do not map it.
 //
-//	OpenQueue ─► known ─► Peek, positions, Destroy: no descriptor, no mapping
-//	               └► View, Reserve, Sync, … ─► use ─► opened and mapped, to the end
-//
-// The first use may fail, for want of descriptors or mappings, or because the file
-// was changed from outside meanwhile. The caller that wanted the bytes gets the
-// error, and the next one tries again.
+// Opening can then fail, because the process has run out of descriptors or mappings or because
+// another process changed the file. The caller gets the error, and the next access tries again.
 
-// known is a file that is there in its full size, all positions at its end.
+// existing returns an unopened File for a full-size file on disk, with all positions at its end.
 func known(path string, base int64, o *Options) *File {
 	f := newFile(path, base, o)
 	f.name.pending.Store(o.SyncLater && o.Unclean)
@@ -28,12 +24,11 @@ func known(path string, base int64, o *Options) *File {
 	return f
 }
 
-// Opened reports whether the file is open and mapped. It stays so until the file is
-// taken down.
+// Opened reports whether the file has been opened and mapped.
 func (f *File) Opened() bool { return f.opened.Load() }
 
-// Use opens and maps the file unless it is. It fails with ErrClosed if that was not
-// done before the file was shut down.
+// EnsureOpen opens and maps the file if necessary. It returns ErrClosed if the file was shut down
+// before it was ever opened.
 func (f *File) Use() error {
 	if f.opened.Load() {
 		return nil
@@ -45,7 +40,7 @@ func (f *File) Use() error {
 	return f.firstUse()
 }
 
-// use is Use for a caller that holds a reference, or is alone with the file.
+// ensureOpen is like EnsureOpen, for a caller that holds a reference or has exclusive access.
 func (f *File) use() error {
 	if f.opened.Load() {
 		return nil
@@ -65,13 +60,13 @@ func (f *File) firstUse() error {
 	return f.open()
 }
 
-// open opens and maps the file. Until it returns no other goroutine may use it.
+// open opens and maps the file. No other goroutine may use the file until open returns.
 func (f *File) open() error {
 	if f.missing {
 		return f.standIn()
 	}
 	file, err := openFile(f.path, os.O_RDWR)
-	if f.Doomed() { // after the call: by then another file may have had the name
+	if f.Doomed() { // checked after opening, because a newer file may have taken the name
 		if err == nil {
 			_ = file.Close() // nothing was written
 		}
@@ -82,7 +77,7 @@ func (f *File) open() error {
 	}
 	if f.short {
 		if err := file.Truncate(f.size); err != nil {
-			return errors.Join(fmt.Errorf("give a log file its length: %w", err), file.Close())
+			return errors.Join(fmt.Errorf("extend a log file to its full length: %w", err), file.Close())
 		}
 		f.short = false
 	}
@@ -93,7 +88,7 @@ func (f *File) open() error {
 	return nil
 }
 
-// attach maps an open file that has its size. It takes it over, also on failure.
+// attach maps an open file of full length. It takes ownership of the descriptor, even on failure.
 func (f *File) attach(file *os.File) error {
 	region, err := f.opt.Mapper.Map(file, f.size, mmap.ReadWrite)
 	if err != nil {
@@ -103,16 +98,16 @@ func (f *File) attach(file *os.File) error {
 	return nil
 }
 
-// adopt takes over an open file and its mapping.
+// adopt takes ownership of an open file and its mapping.
 func (f *File) adopt(file *os.File, region mmap.Region) {
 	f.region, f.data = region, region.Bytes()
 	f.file.Store(file)
 	f.opened.Store(true)
 }
 
-// Peek copies len(p) bytes at pos, whatever the positions are. A file that is not open is
-// opened for the call only, and not mapped. Fewer bytes come with an error, but for a file that
-// is too short: the rest of p is then zeros. For recovery.
+// Peek reads len(p) bytes at pos, regardless of the file's positions, without mapping the file.
+// Recovery uses it. A short read returns an error, except for a file that was already too short
+// when it was loaded; the rest of p is then filled with zeros.
 func (f *File) Peek(p []byte, pos int64) (int, error) {
 	if f.opened.Load() {
 		return f.ReadAt(p, pos)
@@ -129,7 +124,8 @@ func (f *File) Peek(p []byte, pos int64) (int, error) {
 	return n, err
 }
 
-// Short reports whether the file is shorter on disk than it should be, and was not used yet.
+// Short reports whether the file on disk is shorter than the configured size. Opening the file
+// extends it, after which Short returns false.
 func (f *File) Short() bool {
 	if f.opened.Load() {
 		return false
@@ -139,8 +135,7 @@ func (f *File) Short() bool {
 	return f.short
 }
 
-// Use opens and maps all files of the queue that are not open yet. Those that are
-// shut down are passed over.
+// EnsureOpen opens and maps all files of the queue, skipping those that have been shut down.
 func (q *Queue) Use() error {
 	for _, f := range q.Files() {
 		if err := f.Use(); err != nil && !errors.Is(err, ErrClosed) {

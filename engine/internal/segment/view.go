@@ -2,26 +2,26 @@ package segment
 
 import "commitlab/engine/mmap"
 
-// A View is a range of a mapped file with a reference on it, or a copy of such
-// a range. Its bytes may be read until Release and never after; they must not be
-// written. The zero View holds nothing.
+// A View is a read-only range of a mapped file, which holds a reference to that file, or a copy of
+// such a range. Its bytes are valid until Release. The zero View is empty.
 //
-// A View has one owner: assigning it moves the reference, and only one of the two values may be
-// released. Package engine therefore never hands one to its callers.
+// A View has a single owner. Copying the struct does not add a reference, so only one of the copies
+// may be released. For that reason package engine does not expose Views to its users.
 type View struct {
-	file  *File // nil: bytes are memory of the heap
+	file  *File // nil if bytes is a copy on the heap
 	bytes []byte
 }
 
-// Bytes are the bytes of the view, backed by the mapping unless it is a copy.
+// Bytes returns the contents of the view. The slice is valid until Release and must not be
+// modified.
 func (v *View) Bytes() []byte { return v.bytes }
 
-// Revoked reports that the file was destroyed by force while the view was
-// held: the bytes may read as zeros.
+// Revoked reports whether the file was forcibly destroyed while the view was held. If so, the
+// view's bytes may read as zeros.
 func (v *View) Revoked() bool { return v.file != nil && v.file.revoked.Load() }
 
-// Release releases the reference. Calling it again on the same View does
-// nothing; releasing a copy of a released View panics.
+// Release releases the view's reference to its file. A second call on the same View does nothing,
+// but releasing a copy of an already released View panics.
 func (v *View) Release() {
 	f := v.file
 	v.file, v.bytes = nil, nil
@@ -33,15 +33,15 @@ func (v *View) Release() {
 // Clip shortens the view to its first n bytes.
 func (v *View) Clip(n int) { v.bytes = v.bytes[:n:n] }
 
-// Touch reads one byte of every page of the view, so that a page which the
-// disk cannot back is an error here and not a fault later.
+// Touch reads one byte from every page of the view, so that an unreadable page causes an error now
+// rather than a fault later.
 func (v *View) Touch() (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	touch(v.bytes)
 	return nil
 }
 
-// touch is kept apart so that the loads are not optimised away.
+// touch is not inlined, so that the compiler cannot remove the loads.
 //
 //go:noinline
 func touch(b []byte) (sum byte) {

@@ -6,23 +6,24 @@ import (
 	"time"
 )
 
-// WindowStepBytes is how much the window grows with one system call, and after
-// how many appended bytes it is woken. Steps begin at multiples of it, so that one call
-// loads the whole of a large page, and never two.
+// WindowStepBytes is the number of bytes that a Window populates with one system call, and the
+// number of appended bytes after which it is woken. Steps are aligned to this size, so each covers
+// exactly one huge page.
 const WindowStepBytes = 2 << 20
 
-// refreshAfter is how old populated pages may get before they are populated again:
-// the kernel writes dirty pages back after some seconds and write-protects
-// them, after which the first store to each would fault.
+// refreshAfter is the minimum interval at which populated pages are populated again. The kernel
+// writes dirty pages back after a few seconds and write-protects them, so the next write to each
+// page would fault.
 //
-// Note: that makes them dirty, and the kernel writes their zeros once more. So a refresh covers
-// only as much as the writer has written since the last one, and an idle store has none.
+// A refresh dirties the pages and makes the kernel write their zeros again. It therefore covers
+// only as many bytes as were appended since the previous refresh, and an idle store does no
+// refreshes.
 const refreshAfter = 4 * time.Second
 
-// A Window keeps the pages just ahead of the writer populated, from another
-// thread, again and again. It is a service; its Step populates one step. Two
-// threads may call Step at once, and then populate different steps: one alone falls behind
-// where other processes compete for the processors and pages are slow to come.
+// A Window is the background service that populates (prefaults) the pages just ahead of the writer,
+// so that appends do not take page faults. Two threads may call Step concurrently, each populating
+// a different range, because one thread cannot keep up when CPUs are contended and page allocation
+// is slow.
 //
 //	        wrote            ahead         wrote+bytes
 //	─────────┼─────────────────┼────────────────┼──────
@@ -32,23 +33,24 @@ type Window struct {
 	bytes int64
 
 	mu    sync.Mutex
-	file  *File   // guarded by mu; the tail that ahead belongs to
-	ahead int64   // guarded by mu; position in file below which pages are populated, or about to be
+	file  *File   // guarded by mu; the file being written
+	ahead int64   // guarded by mu; position in file up to which steps have been claimed
 	last  refresh // guarded by mu
 
-	lowAt     atomic.Int64 // log offset from which the writer has less than half a window
-	populated atomic.Int64 // bytes asked of the kernel
-	overtaken atomic.Int64 // bytes the writer reached before the window did
+	lowAt     atomic.Int64 // log offset past which less than half of the window is left
+	populated atomic.Int64 // total bytes populated
+	overtaken atomic.Int64 // total bytes written before they were populated
 }
 
-// A refresh populates the beginning of the window again. Its positions are in the window's file.
+// A refresh is a pass that populates the start of the window again after the kernel may have
+// write-protected it. Its positions are relative to Window.file.
 type refresh struct {
 	at       time.Time
-	wrote    int64 // where the writer stood then
-	from, to int64 // what is left to do
+	wrote    int64 // the writer's position when the refresh began
+	from, to int64 // range still to be populated
 }
 
-// NewWindow returns the window of queue's tail.
+// NewWindow returns a Window that populates pages in the last file of queue.
 func NewWindow(queue *Queue) *Window {
 	return &Window{queue: queue, bytes: queue.opt.PopulateWindowBytes}
 }
@@ -56,18 +58,19 @@ func NewWindow(queue *Queue) *Window {
 // Name implements service.Service.
 func (w *Window) Name() string { return "window" }
 
-// Populated is the number of bytes the window has populated so far.
+// Populated returns the total number of bytes that the window has populated.
 func (w *Window) Populated() int64 { return w.populated.Load() }
 
-// Overtaken is the number of bytes that the writer reached before the window.
+// Overtaken returns the total number of bytes that were written before the window had populated
+// their pages.
 func (w *Window) Overtaken() int64 { return w.overtaken.Load() }
 
-// Low reports whether a writer at this log offset has less than half of the window ahead.
-// It never blocks.
+// Low reports whether less than half of the window is populated ahead of a writer at the given log
+// offset. It never blocks.
 func (w *Window) Low(offset int64) bool { return offset > w.lowAt.Load() }
 
-// Step populates up to WindowStepBytes ahead of the writer and returns how
-// many bytes that were.
+// Step populates up to WindowStepBytes ahead of the writer and returns the number of bytes
+// populated.
 func (w *Window) Step(now time.Time) (int, error) {
 	tail := w.queue.Last()
 	if tail == nil || !tail.life.hold() {
@@ -86,17 +89,17 @@ func (w *Window) Step(now time.Time) (int, error) {
 	return int(n), nil
 }
 
-// claim returns the next step of tail, which the caller populates; n is 0 if the window is full.
+// claim reserves the next range of tail for the caller to populate. n is 0 if the window is full.
 func (w *Window) claim(tail *File, now time.Time) (from, n int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if tail != w.queue.Last() { // the log went on while the caller waited
+	if tail != w.queue.Last() { // the log moved to a new file while waiting for mu
 		return 0, 0
 	}
 	wrote := tail.Wrote()
-	step := wrote &^ (WindowStepBytes - 1) // in which the writer stands
+	step := wrote &^ (WindowStepBytes - 1) // start of the step that contains the writer
 	switch {
-	case tail != w.file: // its first window was populated when it was prepared, perhaps long ago
+	case tail != w.file: // the pages populated at creation may have been written back since
 		tail.adviseWriting(w.queue.opt)
 		w.overtaken.Add(max(wrote-w.bytes, 0))
 		w.file, w.ahead, w.last = tail, step, refresh{at: now, wrote: wrote}
@@ -120,21 +123,21 @@ func (w *Window) claim(tail *File, now time.Time) (from, n int64) {
 	return from, n
 }
 
-// giveUp leaves the pages of tail to the writer: this system cannot populate them.
+// giveUp stops populating tail after a failure. The writer will fault its pages in.
 func (w *Window) giveUp(tail *File) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if tail == w.file {
-		w.last = refresh{wrote: tail.Size()} // there is no other
+		w.last = refresh{wrote: tail.Size()} // prevents further refreshes
 		w.advance(tail.Size())
 	}
 }
 
-// advance sets ahead. The caller holds mu.
+// advance moves ahead to the given position and updates lowAt. The caller holds mu.
 func (w *Window) advance(to int64) {
 	w.ahead = to
 	if to == w.file.Size() {
-		to += w.bytes // the next file comes with its first window
+		to += w.bytes // the start of the next file is populated when it is created
 	}
 	w.lowAt.Store(w.file.Base() + to - w.bytes/2)
 }
