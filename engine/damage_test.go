@@ -87,7 +87,7 @@ func TestGoldenStoresWithDamage(t *testing.T) {
 				switch {
 				case lost.Contains(r.PhysOffset):
 					missing++
-					if !errors.Is(err, ErrNotFound) || !strings.Contains(err.Error(), "damaged range") {
+					if !errors.Is(err, ErrNotFound) || !strings.Contains(err.Error(), "corrupt range") {
 						t.Errorf("skip: record at %d: %v, want a refusal that names the range", r.PhysOffset, err)
 					}
 				case err != nil:

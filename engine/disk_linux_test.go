@@ -435,7 +435,7 @@ func TestB70_ManyWritersOnAFullDiskAreAllAnswered(t *testing.T) {
 }
 
 // B-76 (e2b-dev/infra PR 3385): one page under a mapping that could not be read killed
-// the process. A log file is cut from outside: reads and appends there are errors, all
+// the process. A log file is truncated by another process: reads and appends there are errors, all
 // else goes on.
 func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
 	for _, path := range syncPaths {
@@ -488,7 +488,7 @@ func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
 				for range 5 {
 					if _, err := s.Put(newMessage("t", 0, text("behind the cut", 1900))); err != nil {
 						refused++
-						if !strings.Contains(err.Error(), "cut from outside") && !errors.Is(err, ErrSyncFailed) {
+						if !strings.Contains(err.Error(), "truncated by another process") && !errors.Is(err, ErrSyncFailed) {
 							t.Errorf("put into the cut tail: %v", err)
 						}
 					}

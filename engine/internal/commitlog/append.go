@@ -47,7 +47,7 @@ func (l *Log) Append(m *message.Message, plan *message.Plan) (Position, error) {
 		pos, err = l.append(m, plan)
 	}
 	if err != nil {
-		err = l.unbacked(err, int64(plan.Size))
+		err = l.explainFault(err, int64(plan.Size))
 	}
 	return pos, err
 }
@@ -127,7 +127,7 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 		total += int64(plans[i].Size)
 	}
 	if err := l.appendBatch(batch, plans, out, total); err != nil {
-		return l.unbacked(err, total)
+		return l.explainFault(err, total)
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 
 // explainFault adds the cause to a memory fault in an append of size bytes: a full disk, or a file
 // that another process truncated. Other errors are returned unchanged.
-func (l *Log) unbacked(err error, size int64) error {
+func (l *Log) explainFault(err error, size int64) error {
 	var fault *mmap.FaultError
 	if errors.As(err, &fault) {
 		err = errors.Join(err, l.queue.Last().Backed(max(size, message.BlankBytes)))
@@ -178,7 +178,7 @@ func (l *Log) appended(records, size, storeMs int64) {
 // room returns the file to append to, rolling over to the next one unless the current file has room
 // for size bytes plus the blank record that marks its end.
 func (l *Log) room(size int64) (*segment.File, error) {
-	if r := l.refused.Load(); r != nil {
+	if r := l.rejected.Load(); r != nil {
 		return nil, *r
 	}
 	if size > l.largest {
@@ -210,8 +210,8 @@ func (l *Log) roll(tail *segment.File) (*segment.File, error) {
 	}
 	if tail != nil && !tail.Full() {
 		if err := seal(tail); err != nil {
-			_, gone := next.Destroy(time.Now(), 0)
-			return nil, errors.Join(err, gone)
+			_, destroyErr := next.Destroy(time.Now(), 0)
+			return nil, errors.Join(err, destroyErr)
 		}
 	}
 	l.queue.Add(next)

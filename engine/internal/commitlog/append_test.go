@@ -14,9 +14,9 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// B-48 (apache/rocketmq#285): after one failed append the mark "lock held since"
-// stayed, and all later writes were refused.
-func TestB48_FailedAppendLeavesNothingBehind(t *testing.T) {
+// In apache/rocketmq#285, a failed append left the lock timestamp set, and all later writes were
+// rejected as busy.
+func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
 	for _, lock := range []string{LockMutex, LockSpin} {
 		l, heap := newLog(t, func(o *Options) { o.AppendLock = lock })
 		p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
@@ -68,15 +68,15 @@ func TestB48_FailedAppendLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-// A message that cannot have a place in the tail goes to the next file, behind a
-// blank record; one that fits by the last byte stays.
-func TestRecordAndBlankFillAFileToTheLastByte(t *testing.T) {
+// A record that does not fit in the current file goes to the next one, and a blank record fills the
+// gap. A record that fits exactly stays in the current file.
+func TestAppend_FillsAFileExactly(t *testing.T) {
 	l, _ := newLog(t, nil)
 	empty := int(mustAppend(t, l, 0).Size)
 	left := testFileBytes - empty - message.BlankBytes
 	p := mustAppend(t, l, left-empty)
 	if p.End() != testFileBytes-message.BlankBytes {
-		t.Fatalf("record ends at %d, want room for the blank alone behind it", p.End())
+		t.Fatalf("record ends at %d, want exactly enough room after it for the blank record", p.End())
 	}
 	if p := mustAppend(t, l, 0); p.PhysicalOffset != testFileBytes {
 		t.Errorf("next record at %d, want the start of the next file", p.PhysicalOffset)
@@ -87,12 +87,12 @@ func TestRecordAndBlankFillAFileToTheLastByte(t *testing.T) {
 	}
 	defer view.Release()
 	if _, kind, err := message.Check(view.Bytes(), message.CheckOptions{BlankSize: message.BlankBytes}); kind != message.KindBlank {
-		t.Errorf("behind the last record: kind %v, %v, want a blank record", kind, err)
+		t.Errorf("after the last record: kind %v, %v, want a blank record", kind, err)
 	}
 }
 
-// A roll that fails leaves the tail as it is, and smaller messages still fit.
-func TestFailedRollLeavesTheTailInUse(t *testing.T) {
+// A failed rollover leaves the current file unchanged, so smaller messages can still be appended.
+func TestRoll_KeepsTheCurrentFileOnFailure(t *testing.T) {
 	l, heap := newLog(t, nil)
 	mustAppend(t, l, testFileBytes/2)
 	heap.Fail(errInjected, 1, mmaptest.OpMap)
@@ -110,9 +110,9 @@ func TestFailedRollLeavesTheTailInUse(t *testing.T) {
 	}
 }
 
-// The next file was made, but the blank record has no place: the file must not
-// stay behind, for it could never be made again.
-func TestRollThatCannotSealGivesTheNextFileBack(t *testing.T) {
+// If the blank record cannot be written after the next file was created, that file must be deleted.
+// Otherwise every later attempt to create it would fail.
+func TestRoll_DeletesTheNextFileIfSealingFails(t *testing.T) {
 	const record = testFileBytes / 4
 	l, heap := newLog(t, func(o *Options) {
 		o.SyncPath, o.TransientBuffers, o.TransientBufferBytes, o.CommitIntervalMs = segment.SyncPwrite, 3, record, time.Hour.Milliseconds()
@@ -138,15 +138,15 @@ func TestRollThatCannotSealGivesTheNextFileBack(t *testing.T) {
 	}
 }
 
-// B-47 (apache/rocketmq#6448): a correction of the clock during a write made the store
-// call itself busy. An append is slow by the monotonic clock alone, and busy ends with
-// it.
-func TestB47_BusyIsTimeThatPassed(t *testing.T) {
+// In apache/rocketmq#6448, a clock correction during a write made the store report itself busy.
+// Only the monotonic clock decides whether an append is slow, and the busy state ends with the
+// append.
+func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
 	for _, lock := range []string{LockMutex, LockSpin} {
 		l, _ := newLog(t, func(o *Options) { o.AppendLock = lock })
 		mustAppend(t, l, 10)
 		p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
-		l.lock.lock() // an append that takes long
+		l.lock.lock() // simulate a slow append
 		for _, beat := range []struct {
 			after time.Duration
 			busy  bool
@@ -157,10 +157,10 @@ func TestB47_BusyIsTimeThatPassed(t *testing.T) {
 			}
 		}
 		if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrBusy) {
-			t.Errorf("append beside it: got %v, want ErrBusy", err)
+			t.Errorf("concurrent append: got %v, want ErrBusy", err)
 		}
 		l.lock.unlock()
-		mustAppend(t, l, 10) // at once, even before the next beat
+		mustAppend(t, l, 10) // succeeds immediately, even before the next pulse
 		p.Step(start.Add(3 * time.Second))
 		if l.busy.Load() {
 			t.Error("busy after the slow append is over")
@@ -168,8 +168,8 @@ func TestB47_BusyIsTimeThatPassed(t *testing.T) {
 	}
 }
 
-// Many appends one behind the other are not one slow append.
-func TestBusyNeedsOneSlowAppend(t *testing.T) {
+// Many consecutive appends are not mistaken for one slow append.
+func TestBusy_IgnoresManyFastAppends(t *testing.T) {
 	l, _ := newLog(t, nil)
 	p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
 	for i := range 20 {
@@ -178,12 +178,12 @@ func TestBusyNeedsOneSlowAppend(t *testing.T) {
 		p.Step(start.Add(time.Duration(i) * 900 * time.Millisecond))
 		l.lock.unlock()
 		if l.busy.Load() {
-			t.Fatalf("busy at beat %d, though appends go on", i)
+			t.Fatalf("busy at pulse %d, although appends make progress", i)
 		}
 	}
 }
 
-func TestCoarseClockFollowsThePulseInBothDirections(t *testing.T) {
+func TestClock_FollowsThePulseInBothDirections(t *testing.T) {
 	l, _ := newLog(t, nil)
 	p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
 	for _, now := range []time.Time{start.Add(time.Hour), start.Add(-time.Hour)} {
@@ -199,7 +199,7 @@ func TestCoarseClockFollowsThePulseInBothDirections(t *testing.T) {
 	}
 }
 
-func TestLocksExclude(t *testing.T) {
+func TestAppendLock_IsExclusive(t *testing.T) {
 	for _, spin := range []bool{false, true} {
 		l := appendLock{spin: spin}
 		n := 0
@@ -223,9 +223,9 @@ func TestLocksExclude(t *testing.T) {
 	}
 }
 
-// Seen: the first messages after a long recovery were stored under the time at which it had
-// begun, and delayed ones looked as if they had arrived early.
-func TestTheFirstStoreTimeIsThatOfTheStart(t *testing.T) {
+// The first messages after a long recovery once got the time at which recovery began as their store
+// time, so delayed messages appeared to be delivered early.
+func TestStart_RefreshesTheClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := newLog(t, nil)
 		time.Sleep(time.Hour) // recovery

@@ -22,8 +22,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const testFileBytes = 16 << 10
 
-// newLog opens a log of small files on a heap. Its services do not run: the
-// test steps them.
+// newLog opens a log of small files on a simulated disk. Its services are not started; tests call
+// their Step methods directly.
 func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 	t.Helper()
 	heap := mmaptest.NewHeap()
@@ -84,7 +84,6 @@ func mustAppend(t *testing.T, l *Log, bodyBytes int) Position {
 	return p
 }
 
-// lockIsFree reports whether nobody holds the append lock.
 func lockIsFree(l *Log) bool {
 	free := l.lock.tryLock()
 	if free {

@@ -14,14 +14,14 @@ type CorruptionError struct {
 }
 
 func (e *CorruptionError) Error() string {
-	behind := fmt.Sprintf("a valid record follows at log offset %d", e.Behind)
+	detail := fmt.Sprintf("a valid record follows at log offset %d", e.Behind)
 	if e.Behind < 0 && e.Durable < 0 {
-		behind = "the file has no valid record, and the store did not crash"
+		detail = "the file has no valid record, and the store did not crash"
 	} else if e.Behind < 0 {
-		behind = fmt.Sprintf("no valid record follows, but the log was durable up to log offset %d", e.Durable)
+		detail = fmt.Sprintf("no valid record follows, but the log was durable up to log offset %d", e.Durable)
 	}
 	return fmt.Sprintf("commit log is corrupt in %s at byte %d (log offset %d): %v; %s, so the log was not truncated and nothing was changed (to open it anyway, set the option damage to skip or truncate)",
-		e.File, e.Position, e.Offset, e.Reason, behind)
+		e.File, e.Position, e.Offset, e.Reason, detail)
 }
 
 func (e *CorruptionError) Unwrap() error { return e.Reason }

@@ -25,7 +25,7 @@ func (l *Log) Flush() (err error) {
 	l.syncMu.Lock()
 	defer l.syncMu.Unlock()
 	if l.Failed() {
-		err := *l.refused.Load() // includes the cause
+		err := *l.rejected.Load() // includes the cause
 		if l.pool != nil {
 			l.pool.Fail(err)
 		}
@@ -50,7 +50,7 @@ func (l *Log) Flush() (err error) {
 		n, err := f.Sync(l.opt.SyncPath)
 		if err != nil {
 			err = fmt.Errorf("%w: %w", ErrSyncFailed, err)
-			l.refused.Store(&err) // overrides ErrClosing, so that the final flush fails too
+			l.rejected.Store(&err) // overrides ErrClosing, so that the final flush fails too
 			return err
 		}
 		if n > 0 {

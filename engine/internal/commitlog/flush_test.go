@@ -11,7 +11,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-func TestAsynchronousFlushWaitsForPagesOrTime(t *testing.T) {
+func TestAsyncFlush_WaitsForPagesOrTime(t *testing.T) {
 	l, _ := newLog(t, nil)
 	f := &flusher{log: l, thorough: start}
 	step := func(after time.Duration) int {
@@ -41,7 +41,7 @@ func TestAsynchronousFlushWaitsForPagesOrTime(t *testing.T) {
 	}
 }
 
-func TestCommitWaitsForPagesOrTime(t *testing.T) {
+func TestCommit_WaitsForPagesOrTime(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.SyncPath = segment.SyncPwrite })
 	c := &committer{log: l, thorough: start}
 	p := mustAppend(t, l, 10)
@@ -65,8 +65,8 @@ func TestCommitWaitsForPagesOrTime(t *testing.T) {
 	}
 }
 
-// One sync serves all who wait.
-func TestGroupSyncServesAllMembersWithOneSync(t *testing.T) {
+// One sync completes all waiting appends.
+func TestGroupSync_ServesAllWaitersWithOneSync(t *testing.T) {
 	l, heap := newLog(t, func(o *Options) { o.Flush = FlushSync })
 	f := &flusher{log: l, thorough: start}
 	var rounds []*round
@@ -95,8 +95,8 @@ func TestGroupSyncServesAllMembersWithOneSync(t *testing.T) {
 	}
 }
 
-// What nobody waits for is flushed like in asynchronous mode.
-func TestGroupSyncFlushesWhatNobodyWaitsFor(t *testing.T) {
+// Records that no append waits for are flushed periodically, as in asynchronous mode.
+func TestGroupSync_FlushesPeriodicallyWithoutWaiters(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.Flush, o.FlushLeastPages = FlushSync, 2 })
 	f := &flusher{log: l, thorough: start, grouped: start}
 	p := mustAppend(t, l, 5*testFileBytes/8)
@@ -108,9 +108,9 @@ func TestGroupSyncFlushesWhatNobodyWaitsFor(t *testing.T) {
 	}
 }
 
-// H13: a flush that got no reference to its file moved the flushed position all
-// the same. It is a failed sync like any other.
-func TestH13_FlushWithoutAReferenceMovesNothing(t *testing.T) {
+// If Flush cannot get a reference to a file, it must fail like any other failed sync and not
+// advance the flushed offset.
+func TestFlush_FailsOnAClosedFile(t *testing.T) {
 	for _, path := range []segment.SyncPath{segment.SyncMsync, segment.SyncFdatasync, segment.SyncPwrite} {
 		l, _ := newLog(t, func(o *Options) { o.SyncPath = path })
 		first := mustAppend(t, l, 100)
@@ -129,9 +129,9 @@ func TestH13_FlushWithoutAReferenceMovesNothing(t *testing.T) {
 	}
 }
 
-// Those who wait when the log stops get the outcome of the last flush, those who
-// come later too: nobody waits for a sync that never comes.
-func TestClosedGroupAnswersEverybody(t *testing.T) {
+// Appends that are waiting when the log stops, or that start to wait later, get the result of the
+// final flush.
+func TestGroup_CloseCompletesAllWaits(t *testing.T) {
 	for _, outcome := range []error{nil, errInjected} {
 		g := new(group)
 		early := g.join(time.Hour)
@@ -141,7 +141,7 @@ func TestClosedGroupAnswersEverybody(t *testing.T) {
 			select {
 			case <-r.done:
 			default:
-				t.Fatal("somebody is left waiting")
+				t.Fatal("an append is still waiting")
 			}
 			if r.err != outcome {
 				t.Errorf("got %v, want %v", r.err, outcome)
@@ -153,9 +153,9 @@ func TestClosedGroupAnswersEverybody(t *testing.T) {
 	<-empty.join(time.Hour).done
 }
 
-// B-62 (apache/rocketmq#574) in small: a caller that appended before the log
-// stopped, but asks for the sync only afterwards, gets an answer.
-func TestB62_WaitThatBeginsAfterTheLastSyncIsAnswered(t *testing.T) {
+// A caller that appended before the log stopped, but waits for the sync only afterwards, must get a
+// result (see apache/rocketmq#574).
+func TestWaitDurable_ReturnsAfterStop(t *testing.T) {
 	for _, failure := range []error{nil, syscall.EIO} {
 		l, heap := newLog(t, func(o *Options) { o.Flush, o.FlushIntervalMs = FlushSync, time.Hour.Milliseconds() })
 		l.Start()
@@ -169,7 +169,7 @@ func TestB62_WaitThatBeginsAfterTheLastSyncIsAnswered(t *testing.T) {
 		select {
 		case <-l.group.join(time.Hour).done:
 		default:
-			t.Fatal("whoever joins now waits for ever")
+			t.Fatal("an append that joins now would wait forever")
 		}
 		if err := l.WaitDurable(p.End(), time.Hour); !errors.Is(err, failure) {
 			t.Errorf("wait: got %v, want %v", err, failure)
@@ -177,9 +177,9 @@ func TestB62_WaitThatBeginsAfterTheLastSyncIsAnswered(t *testing.T) {
 	}
 }
 
-// The durable time must not cover an append under way, which read its store time
-// earlier and is not in this sync.
-func TestDurableTimeDoesNotCoverAnAppendUnderWay(t *testing.T) {
+// DurableMs must not cover an append in progress, which has an earlier store time but is not
+// included in the sync.
+func TestDurableMs_ExcludesAnAppendInProgress(t *testing.T) {
 	l, _ := newLog(t, nil)
 	p := &pulse{log: l, limit: time.Hour}
 	p.Step(start)
@@ -201,7 +201,7 @@ func TestDurableTimeDoesNotCoverAnAppendUnderWay(t *testing.T) {
 	}
 }
 
-func TestFlushCrossesFiles(t *testing.T) {
+func TestFlush_CrossesFiles(t *testing.T) {
 	for _, path := range []segment.SyncPath{segment.SyncMsync, segment.SyncFdatasync, segment.SyncPwrite} {
 		l, _ := newLog(t, func(o *Options) { o.SyncPath, o.TransientBuffers = path, 8 })
 		var p Position
@@ -217,7 +217,7 @@ func TestFlushCrossesFiles(t *testing.T) {
 	}
 }
 
-func TestFailedSyncIsFinal(t *testing.T) {
+func TestFlush_FailsPermanentlyAfterAFailedSync(t *testing.T) {
 	l, heap := newLog(t, nil)
 	mustAppend(t, l, 10)
 	heap.Fail(syscall.EIO, 1, mmaptest.OpSync, mmaptest.OpSyncData)
@@ -232,7 +232,7 @@ func TestFailedSyncIsFinal(t *testing.T) {
 	}
 	f := &flusher{log: l}
 	if n, err := f.Step(start); n != 0 || err != nil {
-		t.Errorf("service goes on: %d, %v", n, err)
+		t.Errorf("Step after the failure: %d, %v", n, err)
 	}
 }
 
@@ -245,18 +245,18 @@ func syncs(heap *mmaptest.Heap) (n int) {
 	return n
 }
 
-// failingCheckpoint takes no note.
+// failingCheckpoint is a Checkpoint whose writes fail.
 type failingCheckpoint struct{ err error }
 
 func (c failingCheckpoint) NoteLogDurable(int64) error { return c.err }
 
-// Seen: a failed note of what is durable was dropped. The flush returns the error, and the
-// log goes on: what was synced is durable.
-func TestAFlushFailsWhoseNoteFails(t *testing.T) {
+// If the checkpoint cannot be written, Flush returns the error. The log remains usable, because the
+// synced data is durable.
+func TestFlush_ReportsACheckpointFailure(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.Checkpoint = failingCheckpoint{errInjected} })
 	p := mustAppend(t, l, 10)
 	if err := l.Flush(); !errors.Is(err, errInjected) || errors.Is(err, ErrSyncFailed) {
-		t.Errorf("got %v, want the failure of the note", err)
+		t.Errorf("got %v, want the checkpoint's error", err)
 	}
 	if got := l.Flushed(); got != p.End() {
 		t.Errorf("durable up to %d, want %d", got, p.End())

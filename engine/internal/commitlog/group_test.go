@@ -11,9 +11,9 @@ import (
 	"commitlab/engine/internal/service"
 )
 
-// Goal: where the members of a sync append again at once, one sync serves most of them. Method:
-// one processor, on which the first of them to join would hand over to the flusher.
-func TestSyncServesAllThatAreReady(t *testing.T) {
+// If the appenders woken by a sync append again immediately, the next sync serves most of them. The
+// test uses one CPU, where the first appender to join would otherwise switch to the flusher.
+func TestGroupSync_IncludesRunnableAppenders(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	const appenders, rounds = 16, 200
 	var g group
@@ -41,8 +41,8 @@ func TestSyncServesAllThatAreReady(t *testing.T) {
 	}
 }
 
-// The members of a round share a timer, and each waits for its own timeout all the same.
-func TestEachMemberHasItsWholeTimeout(t *testing.T) {
+// The members of a round share one timer, but each still waits for its own full timeout.
+func TestGroup_GivesEachWaiterItsFullTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 5 * time.Second
 		g := new(group)

@@ -60,7 +60,7 @@ type Log struct {
 
 	retired retired
 
-	refused atomic.Pointer[error] // why appends are rejected; nil while they are accepted
+	rejected atomic.Pointer[error] // why appends are rejected; nil while they are accepted
 
 	syncMu    sync.Mutex   // serializes commits and syncs
 	committed atomic.Int64 // written under syncMu
@@ -172,11 +172,11 @@ func (l *Log) Flushed() int64 { return l.flushed.Load() }
 func (l *Log) DurableMs() int64 { return l.durableMs.Load() }
 
 // reject makes all further appends fail with err, unless they are already being rejected.
-func (l *Log) refuse(err error) { l.refused.CompareAndSwap(nil, &err) }
+func (l *Log) reject(err error) { l.rejected.CompareAndSwap(nil, &err) }
 
 // Failed reports whether a sync has failed, after which the log rejects all appends.
 func (l *Log) Failed() bool {
-	r := l.refused.Load()
+	r := l.rejected.Load()
 	return r != nil && errors.Is(*r, ErrSyncFailed)
 }
 
@@ -185,7 +185,7 @@ func (l *Log) Failed() bool {
 // describes the data that is not durable.
 func (l *Log) Stop() error {
 	l.lock.lock() // waits for an append in progress
-	l.refuse(ErrClosing)
+	l.reject(ErrClosing)
 	l.lock.unlock()
 
 	errs := []error{l.prealloc.Stop()}

@@ -30,7 +30,7 @@ const recentQueues = 256
 
 // cacheSlot is a cheap hash of the queue ID and the last two bytes of the topic, which distinguish
 // numbered topics.
-func recentPlace[T ~string | ~[]byte](topic T, id int32) uint32 {
+func cacheSlot[T ~string | ~[]byte](topic T, id int32) uint32 {
 	place := uint32(id)
 	if n := len(topic); n > 1 {
 		place += 29*uint32(topic[n-1]) + 11*uint32(topic[n-2])
@@ -40,7 +40,7 @@ func recentPlace[T ~string | ~[]byte](topic T, id int32) uint32 {
 
 // Of returns a pointer to the value for a queue, and creates a zero value if there is none.
 func (m *QueueMap[V]) Of(topic string, id int32) *V {
-	r := &m.recent[recentPlace(topic, id)]
+	r := &m.recent[cacheSlot(topic, id)]
 	if v := *r; v != nil && v.ID == id && v.Topic == topic {
 		return &v.value
 	}
@@ -54,7 +54,7 @@ func (m *QueueMap[V]) Of(topic string, id int32) *V {
 
 // OfBytes is like Of, but takes the topic as a byte slice and copies it only for a new queue.
 func (m *QueueMap[V]) OfBytes(topic []byte, id int32) *V {
-	r := &m.recent[recentPlace(topic, id)]
+	r := &m.recent[cacheSlot(topic, id)]
 	if v := *r; v != nil && v.ID == id && v.Topic == string(topic) {
 		return &v.value
 	}

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// Goal: a QueueMap is a map, whatever queues share a place among the recent ones.
-// Method: random calls, with topics in both forms, beside a map.
-func TestQueueMapIsAMap(t *testing.T) {
+// Random operations on a QueueMap give the same results as on a Go map, even when queues collide in
+// its cache.
+func TestQueueMap_BehavesLikeAMap(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var m QueueMap[int]
 	want := make(map[QueueKey]int)
@@ -36,7 +36,7 @@ func TestQueueMapIsAMap(t *testing.T) {
 	}
 }
 
-func TestQueueMapAllocatesOnlyForNewQueues(t *testing.T) {
+func TestQueueMap_AllocatesOnlyForNewQueues(t *testing.T) {
 	var m QueueMap[int64]
 	topics := make([][]byte, 50)
 	for i := range topics {

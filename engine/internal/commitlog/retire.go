@@ -58,10 +58,10 @@ func (l *Log) FileStates() []FileState {
 // Withdraw rejects new readers of the oldest file, which advances Min to the start of the next one.
 // It reports whether readers still hold the file and the grace period, counted from the first call,
 // has not expired. It must be followed by Retire.
-func (l *Log) Withdraw(now time.Time, patience time.Duration) (held bool) {
+func (l *Log) Withdraw(now time.Time, grace time.Duration) (held bool) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
-	return l.queue.Files()[0].Withdraw(now, patience)
+	return l.queue.Files()[0].Withdraw(now, grace)
 }
 
 // Retire deletes the oldest file, which must start at the offset base, and advances Min to the
@@ -85,10 +85,10 @@ func (l *Log) Retire(base int64, now time.Time, recycle bool) (retired bool, err
 	if recycle {
 		f.OfferRecycling()
 	}
-	gone, err := f.Destroy(now, segment.Never)
+	done, err := f.Destroy(now, segment.Never)
 	if err != nil {
 		err = fmt.Errorf("delete commit log file %s: %w", f.Path(), err)
-		if !gone {
+		if !done {
 			return false, err
 		}
 	}
@@ -96,7 +96,7 @@ func (l *Log) Retire(base int64, now time.Time, recycle bool) (retired bool, err
 	delete(l.retired.firstMs, base)
 	l.retired.files.Add(1)
 	l.retired.bytes.Add(f.Size())
-	if !gone {
+	if !done {
 		l.retired.held = append(l.retired.held, f)
 	}
 	return true, err
@@ -118,15 +118,15 @@ func (l *Log) Waiting() (files int) {
 // Reap checks the deleted files that readers were holding and returns how many are still held. For
 // files deleted at least grace ago, it replaces the pages with zeros, which revokes the readers'
 // views and frees the disk space.
-func (l *Log) Reap(now time.Time, force time.Duration) (held int, err error) {
+func (l *Log) Reap(now time.Time, grace time.Duration) (held int, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	var errs []error
 	kept := l.retired.held[:0]
 	for _, f := range l.retired.held {
-		gone, err := f.Destroy(now, force)
+		done, err := f.Destroy(now, grace)
 		errs = append(errs, err)
-		if gone {
+		if done {
 			continue
 		}
 		kept = append(kept, f)

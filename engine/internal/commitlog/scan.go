@@ -34,7 +34,7 @@ type History struct {
 }
 
 // covers reports whether a record with the given end offset and store time is known to be durable.
-func (h History) Covers(end, storeMs int64) bool {
+func (h History) covers(end, storeMs int64) bool {
 	if h.Durable >= 0 {
 		return end <= h.Durable
 	}
@@ -220,8 +220,8 @@ func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
 		if gap.To >= s.file.End() {
 			return 0, false, nil
 		}
-		if sound, err := s.sound(gap.To - base); sound || err != nil {
-			return gap.To - base, sound, err
+		if valid, err := s.valid(gap.To - base); valid || err != nil {
+			return gap.To - base, valid, err
 		}
 		bad = gap.To - base
 	}
@@ -261,7 +261,7 @@ func (s *scanner) search(from, to int64) (pos int64, found bool, err error) {
 			break
 		}
 		pos += int64(i)
-		if found, err = s.sound(pos); found || err != nil {
+		if found, err = s.valid(pos); found || err != nil {
 			return pos, found, err
 		}
 	}
@@ -269,7 +269,7 @@ func (s *scanner) search(from, to int64) (pos int64, found bool, err error) {
 }
 
 // valid reports whether a valid record starts at pos.
-func (s *scanner) sound(pos int64) (bool, error) {
+func (s *scanner) valid(pos int64) (bool, error) {
 	_, kind, err := message.Check(s.data[pos:], s.checks(pos))
 	var bad *message.CheckError
 	if kind == message.KindInvalid && !errors.As(err, &bad) {

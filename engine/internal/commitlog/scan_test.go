@@ -9,10 +9,9 @@ import (
 	"commitlab/engine/message"
 )
 
-// B-44 (apache/rocketmq#472): each record whose queue was another than that of the
-// record before cost the scan an allocation and two operations on a map. What a scan
-// allocates depends on the number of queues and files only.
-func TestB44_ScanAllocatesNothingPerRecord(t *testing.T) {
+// This is related to apache/rocketmq#472. A scan once allocated whenever consecutive records
+// belonged to different queues. Its allocations must depend only on the number of queues and files.
+func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 	l, _ := newLog(t, nil)
 	const queues, records = 8, 4000
 	want := make(map[QueueKey]int64)
@@ -29,7 +28,7 @@ func TestB44_ScanAllocatesNothingPerRecord(t *testing.T) {
 		}
 		want[QueueKey{m.Topic, m.QueueID}] = p.QueueOffset + 1
 	}
-	l.queue.Last().Seal() // as a file is when it was just opened
+	l.queue.Last().Seal() // as in a file that was just opened
 	var visited atomic.Int64
 	scan := func() []FileScan {
 		scans, err := l.Scan(ScanOptions{Workers: 2, History: History{Durable: -1}, Visit: func(*message.Record) { visited.Add(1) }})

@@ -25,7 +25,7 @@ type Settings struct {
 	// "exact" reads the system clock for each message.
 	Clock string `json:"clock"`
 	// PageCacheBusyMs: while one append holds the append lock for longer,
-	// others are refused. Default 1000.
+	// others are rejected. Default 1000.
 	PageCacheBusyMs int64 `json:"pageCacheBusyMs"`
 	// Preallocate "on" creates the next file while the current one is written.
 	Preallocate string `json:"preallocate"`

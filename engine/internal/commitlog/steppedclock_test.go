@@ -7,14 +7,14 @@ import (
 	"unsafe"
 )
 
-// stepped is t as read from a system whose wall clock was set by so much, in whole
-// seconds, while its monotonic clock went on. Package time offers no way to such a
-// time; its layout is checked before it is relied on.
+// stepped returns t with its wall clock shifted by whole seconds and its monotonic reading
+// unchanged. Package time has no API for this, so stepped modifies the representation and verifies
+// the result.
 func stepped(t testing.TB, now time.Time, by time.Duration) time.Time {
 	t.Helper()
 	after := now
 	wall := (*struct {
-		wall uint64 // 1 bit: with a monotonic part; 33 bits of seconds; 30 bits of nanoseconds
+		wall uint64 // 1 flag bit, 33 bits of seconds, 30 bits of nanoseconds
 		ext  int64
 		loc  *time.Location
 	})(unsafe.Pointer(&after))
@@ -25,15 +25,15 @@ func stepped(t testing.TB, now time.Time, by time.Duration) time.Time {
 	return after
 }
 
-// B-47 (apache/rocketmq#6448): a correction of the clock during a write made the store
-// call itself busy. The wall clock is set by 5 s, forth and back, while an append holds
-// the lock for 1 ms; store times follow it, busy follows the monotonic clock alone.
-func TestB47_StepOfTheWallClockMakesNobodyBusy(t *testing.T) {
+// In apache/rocketmq#6448, a clock correction during a write made the store report itself busy.
+// Here the wall clock jumps 5 s in each direction during a 1 ms append. Store times follow the wall
+// clock, but the busy state does not.
+func TestBusy_IgnoresWallClockSteps(t *testing.T) {
 	for _, by := range []time.Duration{5 * time.Second, -5 * time.Second} {
 		l, _ := newLog(t, nil)
 		p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
 		mustAppend(t, l, 10)
-		began := time.Now() // with the monotonic clock, unlike start
+		began := time.Now() // has a monotonic reading, unlike start
 		l.lock.lock()
 		for _, beat := range []struct {
 			after time.Duration
@@ -50,7 +50,7 @@ func TestB47_StepOfTheWallClockMakesNobodyBusy(t *testing.T) {
 			}
 		}
 		if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrBusy) {
-			t.Errorf("clock set by %v: append beside it: got %v, want ErrBusy", by, err)
+			t.Errorf("clock set by %v: concurrent append: got %v, want ErrBusy", by, err)
 		}
 		l.lock.unlock()
 		mustAppend(t, l, 10)

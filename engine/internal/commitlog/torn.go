@@ -14,7 +14,7 @@ var errTorn = errors.New("the record is incomplete: a disk sector of its topic o
 // partly written before a power failure. b holds the record's bytes, and end is the position in its
 // file at which it ends.
 func (h *History) Torn(rec *message.Record, b []byte, end int64) error {
-	if !h.Covers(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp) && (torn(rec, end) || h.Reused && !whole(b)) {
+	if !h.covers(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp) && (torn(rec, end) || h.Reused && !whole(b)) {
 		return errTorn
 	}
 	return nil

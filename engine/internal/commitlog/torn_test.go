@@ -10,7 +10,8 @@ import (
 
 const lightProperties = message.PropertyLightQueues + "\x01%LMQ%a\x02" + message.PropertyLightOffsets + "\x017\x02"
 
-// tornWithLast reports whether a record is torn if its last n bytes are zeros in a new sector.
+// tornWithLast reports whether a record counts as torn when its last n bytes start a new sector and
+// are zero.
 func tornWithLast(properties string, n int) bool {
 	rec := message.Record{Topic: []byte("t"), Properties: bytes.Clone([]byte(properties))}
 	clear(rec.Properties[len(properties)-n:])
@@ -31,7 +32,8 @@ func TestTorn_IgnoresOnlyThePaddingOfLightRecords(t *testing.T) {
 	const crc = message.PropertyRecordCRC + "\x010123456789\x02"
 	for _, own := range []string{lightProperties, lightProperties + crc, "KEYS\x01a\x02" + crc} {
 		for n := 1; n < len(own); n++ {
-			// If only the whole CRC is lost, the message is complete and equals a padded one.
+			// If only the CRC is lost, and all of it, the message is intact and looks like a padded
+			// record.
 			if want := own != lightProperties+crc || n != len(crc); tornWithLast(own, n) != want {
 				t.Errorf("%q, last %d bytes unwritten: torn %v, want %v", own, n, !want, want)
 			}

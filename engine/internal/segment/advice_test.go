@@ -8,15 +8,14 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// The advice for a file that is written to is taken back when it is full and durable,
-// once.
-func TestAdviceForWritingEndsWithTheFile(t *testing.T) {
+// The advice for writing is reset exactly once, when the file is full and durable.
+func TestWriteAdvice_EndsWhenTheFileIsFull(t *testing.T) {
 	o, heap := newOptions()
 	o.Writing = AdviseHugePage
 	f := newFileAt(t, o, 0)
 	calls := func() int { return count(heap, mmaptest.OpAdvise) }
 	if got := calls(); got != 2 {
-		t.Errorf("new file: %d calls, want 2: large pages, no read-ahead", got)
+		t.Errorf("new file: %d calls, want 2: huge pages and no read-ahead", got)
 	}
 	f.adviseWriting(o)
 	appendBytes(t, f, testFileBytes/2, 1)
@@ -40,9 +39,9 @@ func TestAdviceForWritingEndsWithTheFile(t *testing.T) {
 	}
 }
 
-// A file that is only read keeps the advice for reading; the one that is gone on with
-// after a restart gets that for writing.
-func TestAdviceForWritingIsForTheTail(t *testing.T) {
+// After a restart, files that are only read keep the advice for reading, and the file that is
+// appended to gets the advice for writing.
+func TestWriteAdvice_AppliesOnlyToTheLastFile(t *testing.T) {
 	o, heap := newOptions()
 	o.FileBytes, o.PopulateWindowBytes, o.Writing = 2*WindowStepBytes, WindowStepBytes, AdviseRandom
 	f := newFileAt(t, o, 0)
@@ -70,9 +69,9 @@ func TestAdviceForWritingIsForTheTail(t *testing.T) {
 	}
 }
 
-// Linux 7.3 created small pages from 200 MiB of a file on, 512 faults for each step. Method:
-// the major faults of the last steps of a real file beside those of its first.
-func TestLargePagesLastBeyondTheHundredth(t *testing.T) {
+// Linux 7.3 fell back to 4 KiB pages after the first 200 MiB of a file, which took 512 faults per
+// step. The test compares the major faults at the start and at the end of a real file.
+func TestPopulate_KeepsUsingHugePages(t *testing.T) {
 	const part = 10 * WindowStepBytes
 	o, _ := newOptions()
 	o.FileBytes, o.Writing, o.Mapper, o.Disk = 12*part, AdviseHugePage, mmap.OS, OSDisk{}

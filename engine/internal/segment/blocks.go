@@ -15,16 +15,16 @@ import (
 //
 // Below this limit each allocation doubles the allocated size, so a queue with few messages uses
 // one page and a fast-growing queue needs few system calls.
-const mostAheadBytes = 1 << 20
+const maxAheadBytes = 1 << 20
 
 // hugePageBytes is the allocation granularity for files mapped with huge pages. A write to a huge
 // page needs disk blocks for the whole page.
-const largePageBytes = 2 << 20
+const hugePageBytes = 2 << 20
 
 // AllocateTo allocates disk blocks for the file up to the position end, so that writes before that
 // position cannot fault on a full disk. Only the appender may call it.
 func (f *File) Back(end int64) error {
-	if end <= f.backed {
+	if end <= f.allocated {
 		return nil
 	}
 	return f.reserveBlocks(end)
@@ -34,7 +34,7 @@ func (f *File) reserveBlocks(end int64) error {
 	if err := f.Uncut(); err != nil { // fallocate would re-extend a truncated file and hide the loss
 		return err
 	}
-	to := f.opt.blocks(end + min(end, mostAheadBytes))
+	to := f.opt.blocks(end + min(end, maxAheadBytes))
 	err := f.withFile(func(file *os.File) error {
 		err := f.disk.Fallocate(file, to)
 		if least := f.opt.blocks(end); err != nil && least < to { // the disk may be almost full
@@ -48,7 +48,7 @@ func (f *File) reserveBlocks(end int64) error {
 	if err != nil {
 		return fmt.Errorf("allocate blocks of %s up to byte %d: %w", f.path, to, err)
 	}
-	f.backed = to
+	f.allocated = to
 	return nil
 }
 
@@ -56,7 +56,7 @@ func (f *File) reserveBlocks(end int64) error {
 func (o *Options) blocks(end int64) int64 {
 	step := int64(pageBytes)
 	if o.Advise == AdviseHugePage {
-		step = largePageBytes
+		step = hugePageBytes
 	}
 	return min((end+step-1)/step*step, o.FileBytes)
 }
@@ -66,14 +66,14 @@ func (o *Options) blocks(end int64) int64 {
 // concurrently with the appender.
 func (f *File) Trim() error {
 	from := min((f.Wrote()+pageBytes-1)/pageBytes*pageBytes, f.size)
-	if f.opt.Allocate != Stepwise || from == f.size || f.trimmed == from && f.backed <= from {
+	if f.opt.Allocate != Stepwise || from == f.size || f.trimmed == from && f.allocated <= from {
 		return nil
 	}
 	err := f.withFile(func(file *os.File) error { return f.disk.PunchHole(file, from, f.size-from) })
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		return fmt.Errorf("free the blocks of %s after byte %d: %w", f.path, from, err)
 	}
-	f.trimmed, f.backed = from, min(f.backed, from)
+	f.trimmed, f.allocated = from, min(f.allocated, from)
 	return nil
 }
 
@@ -87,7 +87,7 @@ func (f *File) Restore() error {
 			return err
 		}
 		f.name.pending.Store(true)
-		f.backed, f.short = 0, false
+		f.allocated, f.short = 0, false
 		return file.Truncate(f.size)
 	})
 }

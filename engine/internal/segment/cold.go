@@ -71,7 +71,7 @@ func (f *File) CacheStat() (stat mmap.CacheStat, err error) {
 		return mmap.CacheStat{}, ErrClosed
 	}
 	defer f.life.release()
-	if err := f.use(); err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return mmap.CacheStat{}, err
 	}
 	err = f.withFile(func(*os.File) (err error) {

@@ -24,8 +24,8 @@ func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 			return err
 		}
 	}
-	f.lending.Lock()
-	defer f.lending.Unlock()
+	f.reopenMu.Lock()
+	defer f.reopenMu.Unlock()
 	file, err := openFile(f.path, flags)
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 }
 
 // closeDescriptor closes the descriptor of a file that is full and synced, but keeps the mapping.
-func (f *File) shelve() {
+func (f *File) closeDescriptor() {
 	if !f.opt.Shelve || f.flushed.Load() < f.size {
 		return
 	}
@@ -47,7 +47,7 @@ func (f *File) shelve() {
 }
 
 // reopenDescriptor undoes closeDescriptor for a file that will be appended to again.
-func (f *File) unshelve() error {
+func (f *File) reopenDescriptor() error {
 	if !f.Opened() || f.file.Load() != nil {
 		return nil
 	}

@@ -22,12 +22,12 @@ const Never = time.Duration(math.MaxInt64)
 //
 // If the file cannot be deleted or its pages cannot be replaced, the next call tries again; the
 // mapping is kept until the deletion succeeds. Destroy is idempotent and safe for concurrent use.
-func (f *File) Destroy(now time.Time, force time.Duration) (gone bool, err error) {
-	e := &f.end
+func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error) {
+	e := &f.teardown
 	e.mu.Lock()
 	if first := e.begin(now); first && e.state == unnamed || e.state == serving { // unnamed if readers still hold it after Shutdown
 		e.state = retired
-	} else if now.Sub(e.destroyedAt) >= force {
+	} else if now.Sub(e.destroyedAt) >= grace {
 		e.overdue = true
 	}
 	e.mu.Unlock()
@@ -40,7 +40,7 @@ func (f *File) Destroy(now time.Time, force time.Duration) (gone bool, err error
 		acted = acted || again
 	}
 	if acted && !first { // otherwise the last Release schedules the teardown
-		f.handOver()
+		f.scheduleTeardown()
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -53,11 +53,11 @@ func (f *File) Destroy(now time.Time, force time.Duration) (gone bool, err error
 // Withdraw rejects new references to the file without deleting it, and must be followed by Destroy.
 // It reports whether readers still hold the file and the grace period, counted from the first call,
 // has not expired.
-func (f *File) Withdraw(now time.Time, patience time.Duration) (held bool) {
-	e := &f.end
+func (f *File) Withdraw(now time.Time, grace time.Duration) (held bool) {
+	e := &f.teardown
 	e.mu.Lock()
 	e.begin(now)
-	held = now.Sub(e.destroyedAt) < patience
+	held = now.Sub(e.destroyedAt) < grace
 	e.mu.Unlock()
 	f.life.shutdown()
 	return held && f.Held()
@@ -65,7 +65,7 @@ func (f *File) Withdraw(now time.Time, patience time.Duration) (held bool) {
 
 // begin records the start of the file's destruction and reports whether this is the first call. The
 // caller holds mu.
-func (e *ending) begin(now time.Time) (first bool) {
+func (e *teardown) begin(now time.Time) (first bool) {
 	if first = !e.destroyed.Load(); first {
 		e.destroyedAt, e.began = now, time.Now()
 		e.destroyed.Store(true)
@@ -76,16 +76,16 @@ func (e *ending) begin(now time.Time) (first bool) {
 // Shutdown closes the file without deleting it. New references are rejected, and the file is
 // unmapped when the last reference is released.
 func (f *File) Shutdown() {
-	f.end.mu.Lock()
-	f.end.state = max(f.end.state, unnamed)
-	f.end.mu.Unlock()
+	f.teardown.mu.Lock()
+	f.teardown.state = max(f.teardown.state, unnamed)
+	f.teardown.mu.Unlock()
 	if !f.life.shutdown() {
-		f.handOver()
+		f.scheduleTeardown()
 	}
 }
 
 // Destroying reports whether Destroy or Withdraw has been called.
-func (f *File) Doomed() bool { return f.end.destroyed.Load() }
+func (f *File) Doomed() bool { return f.teardown.destroyed.Load() }
 
 // Held reports whether the file's owner or any reader still holds a reference to it.
 func (f *File) Held() bool { return !f.life.idle() }
@@ -93,17 +93,17 @@ func (f *File) Held() bool { return !f.life.idle() }
 // Waiting reports whether the file has no references left and is waiting for the reaper to unmap
 // and close it.
 func (f *File) Waiting() bool {
-	f.end.mu.Lock()
-	defer f.end.mu.Unlock()
-	return f.end.state != closed && f.life.idle()
+	f.teardown.mu.Lock()
+	defer f.teardown.mu.Unlock()
+	return f.teardown.state != closed && f.life.idle()
 }
 
 // OfferRecycling allows a later Destroy to pass the file to the reaper's Recycler. It has no effect
 // on a file that existed when the log was opened, because such a file may contain arbitrary bytes.
 func (f *File) OfferRecycling() {
-	f.end.mu.Lock()
-	defer f.end.mu.Unlock()
-	f.end.offered = f.origin != found
+	f.teardown.mu.Lock()
+	defer f.teardown.mu.Unlock()
+	f.teardown.offered = f.origin != found
 }
 
 // perform executes one teardown action, which the caller has claimed, and returns the number of
@@ -134,15 +134,15 @@ func (f *File) perform(due action, recycled string) (freed int64, err error) {
 			}
 		}
 		if freed = f.size; recycled != "" { // a revoked file has no mapping to recycle
-			err = errors.Join(err, f.end.reaper.opt.Recycler.remove(recycled))
+			err = errors.Join(err, f.teardown.reaper.opt.Recycler.remove(recycled))
 		}
 	case recycle:
 		f.endWriting()
-		o := &f.end.reaper.opt
+		o := &f.teardown.reaper.opt
 		left := recycledFile{path: recycled, file: f.file.Load(), region: f.region}
 		if left.file == nil { // closeDescriptor has closed it
 			if left.file, err = openFile(recycled, os.O_RDWR); err != nil {
-				return 0, errors.Join(err, f.region.Unmap(), f.end.reaper.opt.Recycler.remove(recycled))
+				return 0, errors.Join(err, f.region.Unmap(), f.teardown.reaper.opt.Recycler.remove(recycled))
 			}
 			f.region.SetFile(left.file)
 		}
@@ -150,7 +150,7 @@ func (f *File) perform(due action, recycled string) (freed int64, err error) {
 	case forget:
 		return f.size, nil
 	}
-	if due.ofCaller() && err != nil {
+	if due.byCaller() && err != nil {
 		return 0, err
 	}
 	f.observe(step, start, f.size)
@@ -176,7 +176,7 @@ func (f *File) removeName(recycled string) (step string, err error) {
 // rename moves the file to the Recycler's directory if it was offered for recycling and the
 // Recycler has room. It reports whether the file was moved.
 func (f *File) rename() bool {
-	e := &f.end
+	e := &f.teardown
 	e.mu.Lock()
 	offered := e.offered
 	e.mu.Unlock()
@@ -196,7 +196,7 @@ func (f *File) rename() bool {
 
 // observe reports a completed step of the file's destruction to ReaperOptions.Observe.
 func (f *File) observe(step string, start time.Time, bytes int64) {
-	if r := f.end.reaper; r != nil && r.opt.Observe != nil && f.end.destroyed.Load() {
+	if r := f.teardown.reaper; r != nil && r.opt.Observe != nil && f.teardown.destroyed.Load() {
 		r.opt.Observe(DestroyStep{Path: f.path, Name: step, Start: start, Duration: time.Since(start), Bytes: bytes})
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// destroying are options of files that a reaper takes down, and what it reports.
+// destroying is a test fixture with file options that use a reaper. It records the reaper's steps.
 type destroying struct {
 	*Options
 	heap  *mmaptest.Heap
@@ -49,7 +49,7 @@ func newDestroying(t *testing.T, way Destruction) *destroying {
 	return d
 }
 
-// names are the steps taken.
+// names returns the names of the recorded steps.
 func (d *destroying) names() string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -60,7 +60,7 @@ func (d *destroying) names() string {
 	return strings.Join(names, " ")
 }
 
-// run steps the reaper until it has no work.
+// run calls the reaper's Step until it has no work.
 func (d *destroying) run(t *testing.T) (calls int) {
 	t.Helper()
 	for {
@@ -75,9 +75,9 @@ func (d *destroying) run(t *testing.T) (calls int) {
 	}
 }
 
-// Goal: each way of taking a file down takes the steps it promises, in this order,
-// and nobody else but the reaper takes those that may last.
-func TestEveryWayOfTakingDownHasItsSteps(t *testing.T) {
+// Each destroy mode performs its documented steps in order, and in the background modes only the
+// reaper performs the slow ones.
+func TestDestroy_PerformsTheStepsOfEachMode(t *testing.T) {
 	for way, want := range map[Destruction]struct{ caller, reaper string }{
 		DestroyInline:     {"unlink wait munmap close total", ""},
 		DestroyBlocking:   {"unlink wait munmap close total", ""},
@@ -117,9 +117,9 @@ func TestEveryWayOfTakingDownHasItsSteps(t *testing.T) {
 	}
 }
 
-// B-81 (OpenHFT/Chronicle-Queue#457): unmapping made hiccups where it was done. The
-// last reader of a deleted file only hands it over, and so does the cleaning pass.
-func TestB81_NobodyWhoReleasesUnmaps(t *testing.T) {
+// In OpenHFT/Chronicle-Queue#457, unmapping caused latency spikes in the thread that did it.
+// Neither the last reader of a deleted file nor the cleaner unmaps it; both pass it to the reaper.
+func TestRelease_LeavesUnmappingToTheReaper(t *testing.T) {
 	d := newDestroying(t, DestroyBackground)
 	f := newFileAt(t, d.Options, 0)
 	appendBytes(t, f, 100, 1)
@@ -146,9 +146,9 @@ func TestB81_NobodyWhoReleasesUnmaps(t *testing.T) {
 	}
 }
 
-// By force the blocks are freed under the readers, whose pages are zeros by then,
-// and the address range goes with the last of them.
-func TestForcedFileIsFreedUnderItsReaders(t *testing.T) {
+// A forced Destroy replaces the readers' pages with zeros and frees the disk blocks. The address
+// range is unmapped after the last reader releases it.
+func TestDestroy_FreesSpaceAfterTheGracePeriod(t *testing.T) {
 	for _, way := range []Destruction{DestroyInline, DestroyBackground} {
 		d := newDestroying(t, way)
 		f := newFileAt(t, d.Options, 0)
@@ -180,8 +180,8 @@ func TestForcedFileIsFreedUnderItsReaders(t *testing.T) {
 	}
 }
 
-// A stopped reaper leaves nothing behind, and a reader that comes late does the work.
-func TestStoppedReaperLeavesTheWorkToTheLastReader(t *testing.T) {
+// Stop drains the reaper's backlog, and a reader that releases a file later tears it down itself.
+func TestReaper_LeavesWorkToTheLastReaderAfterStop(t *testing.T) {
 	d := newDestroying(t, DestroyBackground)
 	var views []View
 	for range 2 {
@@ -207,9 +207,9 @@ func TestStoppedReaperLeavesTheWorkToTheLastReader(t *testing.T) {
 	}
 }
 
-// A file that is not accepted, or that this process did not write, is removed; there are
-// never more than two that wait.
-func TestRecycledFilesAreFewAndKnown(t *testing.T) {
+// At most two files wait for reuse. Further files, and files that this process did not create, are
+// deleted.
+func TestRecycler_AcceptsOnlyAFewFilesOfThisProcess(t *testing.T) {
 	d := newDestroying(t, DestroyRecycle)
 	dir := t.TempDir()
 	for i := range int64(4) {
@@ -238,9 +238,9 @@ func TestRecycledFilesAreFewAndKnown(t *testing.T) {
 	}
 }
 
-// A file is recycled once nobody uses it any more; it is as large as a new file, its
-// first page is empty, and its positions are at its beginning.
-func TestRecycledFileBecomesTheNextOne(t *testing.T) {
+// A file is recycled once it has no readers. It then has the full size, a zeroed first page and all
+// positions at 0.
+func TestNext_ReusesARecycledFile(t *testing.T) {
 	d := newDestroying(t, DestroyRecycle)
 	dir := t.TempDir()
 	next := func(i int64) *File {
@@ -278,11 +278,12 @@ func TestRecycledFileBecomesTheNextOne(t *testing.T) {
 	}
 }
 
-// What fails on the way to or from the Recycler costs a recycled file, never one of the log.
-func TestFileThatCannotBeRecycled(t *testing.T) {
+// A failure while moving a file to or from the Recycler loses only that file, never part of the
+// log.
+func TestRecycler_DeletesAFileOnFailure(t *testing.T) {
 	for _, c := range []struct {
 		op    mmaptest.Op
-		first bool // fails when the file is destroyed, else when it is to be used
+		first bool // fail when the file is destroyed rather than when it is reused
 	}{
 		{op: mmaptest.OpRename, first: true}, {op: mmaptest.OpWrite, first: true}, {op: mmaptest.OpSyncData, first: true},
 		{op: mmaptest.OpRename}, {op: mmaptest.OpSyncDir},
@@ -321,8 +322,8 @@ func TestFileThatCannotBeRecycled(t *testing.T) {
 	}
 }
 
-// A waiting file keeps its mapping, and loses it when the Recycler is closed.
-func TestRecycledFileKeepsItsMapping(t *testing.T) {
+// A file that waits for reuse stays mapped until the Recycler is closed.
+func TestRecycler_KeepsFilesMapped(t *testing.T) {
 	d := newDestroying(t, DestroyRecycle)
 	dir := t.TempDir()
 	calls := func() [2]int { return [2]int{count(d.heap, mmaptest.OpMap), count(d.heap, mmaptest.OpUnmap)} }
@@ -333,7 +334,7 @@ func TestRecycledFileKeepsItsMapping(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := f.region.Sync(-1, 1); err == nil || !strings.Contains(err.Error(), path) {
-			t.Errorf("the mapping calls the file otherwise than %s: %v", path, err)
+			t.Errorf("the mapping's errors do not mention the new name %s: %v", path, err)
 		}
 		f.OfferRecycling()
 		if _, err := f.Destroy(start, Never); err != nil {
@@ -352,8 +353,8 @@ func TestRecycledFileKeepsItsMapping(t *testing.T) {
 	}
 }
 
-// The recycled files of a killed process are removed; other things are not.
-func TestRecycledFilesOfAKilledProcessAreRemoved(t *testing.T) {
+// Recycled files left by a killed process are deleted, but other files in the directory are not.
+func TestRecycler_LeftoverFilesAreRemoved(t *testing.T) {
 	_, heap := newOptions()
 	dir := filepath.Join(t.TempDir(), "recycle")
 	if err := os.Mkdir(dir, 0o755); err != nil {

@@ -36,10 +36,10 @@ const (
 )
 
 // byCaller reports whether the caller of Destroy performs the action. The reaper performs the rest.
-func (a action) ofCaller() bool { return a == removeName || a == replacePages }
+func (a action) byCaller() bool { return a == removeName || a == replacePages }
 
 // conditions holds the facts, other than its state, that determine a file's next teardown action.
-type situation struct {
+type conditions struct {
 	idle    bool // no references are left
 	opened  bool // the file is mapped; files of a Lazy queue may not be
 	renamed bool // the file was moved to the Recycler's directory
@@ -48,7 +48,7 @@ type situation struct {
 
 // next returns the next teardown action and the state that results from it. It returns nothing if
 // the teardown is complete or must wait for Destroy or for the last Release.
-func next(s state, by situation) (due action, to state) {
+func next(s state, by conditions) (due action, to state) {
 	switch {
 	case s == retired:
 		return removeName, unnamed
@@ -73,7 +73,7 @@ func next(s state, by situation) (due action, to state) {
 // teardown tracks the release of a file's resources after the first Destroy or Shutdown. Only one
 // goroutine at a time performs an action, and it does so without holding mu. The only system calls
 // made under mu are those that open a file on first use.
-type ending struct {
+type teardown struct {
 	reaper    *Reaper     // immutable; if nil, the last Release tears the file down
 	destroyed atomic.Bool // Destroy or Withdraw was called
 
@@ -91,8 +91,8 @@ type ending struct {
 // due returns the file's next teardown action and the resulting state. The caller holds the
 // teardown mutex.
 func (f *File) due() (due action, to state) {
-	e := &f.end
-	return next(e.state, situation{idle: f.life.idle(), opened: f.opened.Load(), renamed: e.recycled != "", overdue: e.overdue})
+	e := &f.teardown
+	return next(e.state, conditions{idle: f.life.idle(), opened: f.opened.Load(), renamed: e.recycled != "", overdue: e.overdue})
 }
 
 // act performs the next teardown action, provided that no other action is in progress and that the
@@ -100,10 +100,10 @@ func (f *File) due() (due action, to state) {
 // It reports whether it acted and how many disk bytes were freed. A failed caller action is
 // returned and remains due. The error of a failed reaper action is saved for Destroy to return.
 func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
-	e := &f.end
+	e := &f.teardown
 	e.mu.Lock()
 	due, to := f.due()
-	if due == nothing || e.acting || due.ofCaller() != asCaller {
+	if due == nothing || e.acting || due.byCaller() != asCaller {
 		e.mu.Unlock()
 		return false, 0, nil
 	}
@@ -121,14 +121,14 @@ func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
 	e.err = errors.Join(e.err, err)
 	e.state = to
 	e.mu.Unlock()
-	if to == closed && f.end.destroyed.Load() {
+	if to == closed && f.teardown.destroyed.Load() {
 		f.observe(StepTotal, began, f.size)
 	}
 	return true, freed, nil
 }
 
 // tearDown performs all reaper actions that are due and returns the number of disk bytes freed.
-func (f *File) takeDown() (freed int64) {
+func (f *File) tearDown() (freed int64) {
 	for {
 		acted, n, _ := f.act(false)
 		if !acted {
@@ -140,16 +140,16 @@ func (f *File) takeDown() (freed int64) {
 
 // scheduleTeardown passes a destroyed file to the reaper if a reaper action is due. A file that was
 // only shut down, because its log is closing, is unmapped and closed immediately.
-func (f *File) handOver() {
-	f.end.mu.Lock()
+func (f *File) scheduleTeardown() {
+	f.teardown.mu.Lock()
 	due, _ := f.due()
-	f.end.mu.Unlock()
+	f.teardown.mu.Unlock()
 	switch {
-	case due == nothing || due.ofCaller():
-	case f.end.destroyed.Load():
-		f.end.reaper.give(f)
+	case due == nothing || due.byCaller():
+	case f.teardown.destroyed.Load():
+		f.teardown.reaper.give(f)
 	default:
-		f.takeDown()
+		f.tearDown()
 	}
 }
 
@@ -158,11 +158,11 @@ func (f *File) lastRelease() {
 	if f.stage != nil {
 		f.stage.drop()
 	}
-	if f.end.destroyed.Load() {
-		f.end.mu.Lock()
-		began := f.end.began
-		f.end.mu.Unlock()
+	if f.teardown.destroyed.Load() {
+		f.teardown.mu.Lock()
+		began := f.teardown.began
+		f.teardown.mu.Unlock()
 		f.observe(StepWait, began, f.size)
 	}
-	f.handOver()
+	f.scheduleTeardown()
 }

@@ -16,12 +16,12 @@ var stateNames = map[state]string{
 	serving: "serving", retired: "retired", unnamed: "unnamed", revoked: "revoked", emptied: "emptied", unmapped: "unmapped", closed: "closed",
 }
 
-// Goal: in every state and situation the next action takes nothing from a reader, and
-// a file whose readers are gone ends.
-func TestEveryTransitionIsSafeAndLeadsToTheEnd(t *testing.T) {
+// In every state and under all conditions, the next teardown action is safe for readers, and a file
+// without readers eventually reaches the closed state.
+func TestTeardown_IsSafeAndTerminates(t *testing.T) {
 	for s := serving; s <= closed; s++ {
 		for bits := range 16 {
-			by := situation{idle: bits&1 > 0, opened: bits&2 > 0, renamed: bits&4 > 0, overdue: bits&8 > 0}
+			by := conditions{idle: bits&1 > 0, opened: bits&2 > 0, renamed: bits&4 > 0, overdue: bits&8 > 0}
 			due, to := next(s, by)
 			at := fmt.Sprintf("%s, %+v: action %d to %s", stateNames[s], by, due, stateNames[to])
 			if due == nothing && to != s || due != nothing && to <= s {
@@ -50,12 +50,12 @@ func TestEveryTransitionIsSafeAndLeadsToTheEnd(t *testing.T) {
 	}
 }
 
-// Goal: a real file goes through the states as drawn, failed system calls included.
-// Method: a script of calls; after each the state of the file is noted.
-func TestEndOfAFile(t *testing.T) {
+// A real file follows the state diagram in the package comment, including when system calls fail.
+// Each case is a script of calls and the expected state after each.
+func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 	for _, c := range []struct {
 		name, script, states string
-		left                 string // the names that are there at the end: log, recycle
+		left                 string // directories that still contain the file at the end: log, recycle
 		failed               bool   // the last Destroy returns an error
 	}{
 		{"no reader", "destroy destroy", "closed closed", "", false},
@@ -65,7 +65,7 @@ func TestEndOfAFile(t *testing.T) {
 		{"a reader", "hold destroy release", "unnamed closed", "", false},
 		{"a reader is revoked", "hold destroy destroy destroy release", "unnamed emptied emptied closed", "", false},
 		{"the pages cannot be replaced", "hold destroy fail:replace destroy destroy release", "unnamed unnamed emptied closed", "", false},
-		{"the pages cannot be replaced, and the reader goes", "hold destroy fail:replace destroy release", "unnamed unnamed closed", "", true},
+		{"the pages cannot be replaced, and the reader finishes", "hold destroy fail:replace destroy release", "unnamed unnamed closed", "", true},
 		{"unmap fails", "fail:unmap destroy destroy", "closed closed", "", true},
 		{"close fails", "close destroy destroy", "closed closed", "", true},
 		{"close fails under a revoked reader", "hold close destroy destroy release destroy", "unnamed emptied closed closed", "", true},
@@ -75,7 +75,7 @@ func TestEndOfAFile(t *testing.T) {
 		{"its first page cannot be erased", "offer fail:write destroy", "closed", "", false},
 		{"recycled after its reader", "offer hold destroy release", "unnamed closed", "recycle", false},
 		{"a revoked reader of a file that was to be recycled", "offer hold destroy destroy release", "unnamed emptied closed", "", false},
-		{"the Recycler closes before its reader goes", "offer hold destroy drop release", "unnamed closed", "", false},
+		{"the Recycler closes before the reader finishes", "offer hold destroy drop release", "unnamed closed", "", false},
 		{"withdrawn", "withdraw destroy", "serving closed", "", false},
 		{"withdrawn from a reader", "hold withdraw release withdraw destroy", "serving serving serving closed", "", false},
 		{"withdrawn from a reader, who is revoked", "hold withdraw destroy destroy release", "serving unnamed emptied closed", "", false},
@@ -123,7 +123,7 @@ func TestEndOfAFile(t *testing.T) {
 					}
 					d.run(t)
 					if call == "destroy" || call == "withdraw" || call == "shutdown" || call == "release" {
-						states = append(states, stateNames[f.end.state])
+						states = append(states, stateNames[f.teardown.state])
 					} else if err != nil {
 						t.Fatal(err)
 					}
@@ -134,7 +134,7 @@ func TestEndOfAFile(t *testing.T) {
 				if (err != nil) != c.failed {
 					t.Errorf("destroy: %v", err)
 				}
-				if f.end.state == closed && !strings.Contains(c.script, "fail:unmap") {
+				if f.teardown.state == closed && !strings.Contains(c.script, "fail:unmap") {
 					if _, err := f.file.Load().Stat(); err == nil && c.left != "recycle" {
 						t.Error("the descriptor is open")
 					}
@@ -157,10 +157,9 @@ func TestEndOfAFile(t *testing.T) {
 	}
 }
 
-// Goal: a reader never waits for a system call that another goroutine makes to end the
-// file, nor do those who ask for its state. Method: the goroutine is stopped behind the
-// call, in its observer, until the reader is done.
-func TestReleaseWaitsForNoSystemCall(t *testing.T) {
+// Neither Release nor the state queries wait for a teardown system call on another goroutine. The
+// test blocks that goroutine in the observer callback until the reader is done.
+func TestRelease_NeverWaitsForASystemCall(t *testing.T) {
 	for _, during := range []string{StepUnlink, StepReplace, StepClose} {
 		t.Run(during, func(t *testing.T) {
 			d := newDestroying(t, DestroyBackground)
@@ -192,12 +191,12 @@ func TestReleaseWaitsForNoSystemCall(t *testing.T) {
 			<-reached
 			view.Release()
 			if !f.Doomed() || f.Waiting() != !f.Held() {
-				t.Errorf("doomed %v, held %v, waiting %v", f.Doomed(), f.Held(), f.Waiting())
+				t.Errorf("destroying %v, held %v, waiting %v", f.Doomed(), f.Held(), f.Waiting())
 			}
 			close(goOn)
 			destroyer.Wait()
 			d.run(t)
-			if gone, err := f.Destroy(start, 0); !gone || err != nil || f.end.state != closed {
+			if gone, err := f.Destroy(start, 0); !gone || err != nil || f.teardown.state != closed {
 				t.Errorf("gone %v, %v", gone, err)
 			}
 			if n := count(d.heap, mmaptest.OpUnmap); n != 1 || d.Reaper.FreedBytes() != f.Size() {

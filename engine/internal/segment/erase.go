@@ -27,7 +27,7 @@ func (f *File) Erase(pos int64, all bool, o *Options) error {
 	if !all {
 		limit = min(pos+zeroProbeBytes, f.size)
 	}
-	if err := f.use(); err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return err
 	}
 	if zero, err := f.zeroUpTo(pos, limit); err != nil || zero {
@@ -62,7 +62,7 @@ func (f *File) eraseWhole(file *os.File, edge int64, o *Options) error {
 	}
 	if o.Allocate != ZeroFill { // ZeroFill files must keep their written blocks
 		if o.Allocate == Stepwise {
-			f.backed = min(f.backed, edge)
+			f.allocated = min(f.allocated, edge)
 		}
 		err := o.Disk.PunchHole(file, edge, f.size-edge)
 		if err == nil && o.Allocate == Fallocate {
@@ -111,7 +111,7 @@ type Extent struct{ From, To int64 }
 // the ranges that the file system reports as never written. Recovery must call it before reading
 // the file, because pages loaded by read-ahead are reported as data.
 func (f *File) Stored(pos, limit int64) (parts []Extent, err error) {
-	if err := f.use(); err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return nil, err
 	}
 	for pos < limit {
@@ -140,7 +140,7 @@ func (f *File) Stored(pos, limit int64) (parts []Extent, err error) {
 // NextData returns the first position at or after pos that may contain data, or the file size if
 // there is none. Pages that have been read count as data even if they were never written.
 func (f *File) NextData(pos int64) (next int64, err error) {
-	if err := f.use(); err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}
 	err = f.withFile(func(file *os.File) (err error) {

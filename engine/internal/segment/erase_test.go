@@ -8,13 +8,13 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// B-44 (apache/rocketmq#472): after a kill each queue file was read to find that
-// nothing was behind its units, which made a MiB of pages per queue that nobody had
-// written. What lies far behind is found all the same.
-func TestB44_EraseMakesNoPagesWhereNothingWasWritten(t *testing.T) {
+// This is related to apache/rocketmq#472. After a kill, checking the tail of each queue file loaded
+// 1 MiB of never-written pages per queue. Erase must skip those and still find stale data far past
+// the end.
+func TestErase_DoesNotLoadUnwrittenPages(t *testing.T) {
 	o, _ := newOptions()
 	o.Mapper, o.Disk, o.FileBytes = mmap.OS, OSDisk{}, 16<<20
-	o.Advise = AdviseRandom // else the first store makes pages ahead of it, and these count as written
+	o.Advise = AdviseRandom // otherwise read-ahead loads pages, which then count as data
 	const end, stale = 5000, 9<<20 + 77
 	for _, allocate := range []Allocation{Sparse, Fallocate} {
 		t.Run(string(allocate), func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestB44_EraseMakesNoPagesWhereNothingWasWritten(t *testing.T) {
 				t.Fatal(err)
 			}
 			if f.data[stale] != 0 || !bytes.Equal(f.data[:end], bytes.Repeat([]byte{'x'}, end)) {
-				t.Error("stale bytes are left, or sound ones are gone")
+				t.Error("stale bytes remain, or valid bytes were erased")
 			}
 		})
 	}

@@ -30,8 +30,8 @@ type File struct {
 	region mmap.Region
 	data   []byte // region.Bytes()
 
-	file    atomic.Pointer[os.File] // nil before opening and after closeDescriptor
-	lending sync.Mutex              // held while withFile has the file open temporarily
+	file     atomic.Pointer[os.File] // nil before opening and after closeDescriptor
+	reopenMu sync.Mutex              // held while withFile has the file open temporarily
 
 	disk   Disk
 	stage  *stage // nil if appends write directly to the mapping
@@ -43,7 +43,7 @@ type File struct {
 	missing bool
 	unnamed *fsutil.NewFile // placeholder for a missing file, once opened
 
-	name    naming
+	name    nameState
 	writing atomic.Bool // Options.WriteAdvice is in effect
 
 	life    lifetime
@@ -53,14 +53,14 @@ type File struct {
 
 	// allocated is the position up to which disk blocks exist, and trimmed is the position from
 	// which Trim last freed them. Only the appender uses them.
-	backed  int64
-	trimmed int64
+	allocated int64
+	trimmed   int64
 
 	wrote     atomic.Int64 // written by the appender only
 	committed atomic.Int64 // written by Commit only; unused without transient buffers
 	flushed   atomic.Int64 // written by Sync only
 
-	end ending
+	teardown teardown
 }
 
 // newFile returns a File that is not yet open or mapped. Its contents must not be accessed before
@@ -68,9 +68,9 @@ type File struct {
 func newFile(path string, base int64, o *Options) *File {
 	f := &File{path: path, base: base, size: o.FileBytes, opt: o, disk: o.Disk}
 	if o.Allocate != Stepwise {
-		f.backed = f.size
+		f.allocated = f.size
 	}
-	f.end.reaper = o.Reaper
+	f.teardown.reaper = o.Reaper
 	f.life.init(f.lastRelease)
 	f.prefetch = o.Prefetch == option.On && o.Transient == nil
 	if o.Transient != nil {
@@ -126,7 +126,7 @@ func (f *File) Reserve(n int64) ([]byte, error) {
 	if f.stage != nil {
 		return f.stage.reserve(pos, n)
 	}
-	if err := f.use(); err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return nil, err
 	}
 	if err := f.Back(pos + n); err != nil {
@@ -166,7 +166,7 @@ func (f *File) View(pos, n int64) (View, error) {
 	if !f.life.hold() {
 		return View{}, ErrClosed
 	}
-	if err := f.use(); err != nil {
+	if err := f.ensureOpen(); err != nil {
 		f.life.release()
 		return View{}, err
 	}
@@ -197,7 +197,7 @@ func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
 		return 0, ErrClosed
 	}
 	defer f.life.release()
-	if err := f.use(); err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}
 	err = f.withFile(func(*os.File) (err error) {
@@ -211,7 +211,7 @@ func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
 // visible in the mapping when Write returns. Recovery uses it because writing many pages this way
 // costs as much as a few page faults. The caller must have exclusive access to the file.
 func (f *File) Write(p []byte, pos int64) error {
-	if err := f.use(); err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return err
 	}
 	err := f.withFile(func(*os.File) error {
@@ -288,7 +288,7 @@ func (f *File) Sync(path SyncPath) (int64, error) {
 		return 0, ErrClosed
 	}
 	defer f.life.release()
-	err := f.use()
+	err := f.ensureOpen()
 	if err != nil {
 		return 0, err
 	}
@@ -309,7 +309,7 @@ func (f *File) Sync(path SyncPath) (int64, error) {
 	f.flushed.Store(to)
 	if to == f.size {
 		f.endWriting()
-		f.shelve()
+		f.closeDescriptor()
 	}
 	return to - from, nil
 }
@@ -324,7 +324,7 @@ func (f *File) SyncTo(pos int64) error { return f.syncTo(pos, mmap.Region.Sync) 
 
 // syncTo syncs the data before pos, and then the file's name unless the file has been closed.
 func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) error {
-	err := f.use()
+	err := f.ensureOpen()
 	if err != nil {
 		return err
 	}

@@ -16,8 +16,8 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// Create, step by step: blocks, then length and name durable, then the mapping.
-func TestCreateMakesAFileDurableBeforeItIsMapped(t *testing.T) {
+// Create allocates the blocks, then syncs the length and name, and only then maps the file.
+func TestCreate_SyncsBeforeMapping(t *testing.T) {
 	steps := []mmaptest.Op{mmaptest.OpAllocate, mmaptest.OpZeroFill, mmaptest.OpSyncFile, mmaptest.OpSyncDir, mmaptest.OpMap, mmaptest.OpPopulate, mmaptest.OpLock}
 	for allocate, first := range map[Allocation]mmaptest.Op{Fallocate: mmaptest.OpAllocate, ZeroFill: mmaptest.OpZeroFill, Sparse: mmaptest.OpSyncFile} {
 		o, heap := newOptions()
@@ -34,9 +34,9 @@ func TestCreateMakesAFileDurableBeforeItIsMapped(t *testing.T) {
 	}
 }
 
-// B-10 (apache/rocketmq#7539): when mapping failed, each retry left another big file.
-// Whatever step fails, nothing is left, and the next attempt works.
-func TestB10_FailedCreationLeavesNoFile(t *testing.T) {
+// In apache/rocketmq#7539, each retry after a failed mapping left another large file. No failed
+// step may leave a file, and the next attempt must succeed.
+func TestCreate_LeavesNoFileOnFailure(t *testing.T) {
 	for _, op := range []mmaptest.Op{mmaptest.OpAllocate, mmaptest.OpSyncFile, mmaptest.OpSyncDir, mmaptest.OpMap} {
 		o, heap := newOptions()
 		dir := t.TempDir()
@@ -58,9 +58,9 @@ func TestB10_FailedCreationLeavesNoFile(t *testing.T) {
 	}
 }
 
-// B-71 (etcd-io/etcd#3335): the start was refused because the file system could not
-// allocate. The call is optional: zeros are written instead, with one notice.
-func TestB71_MissingFallocateIsReplacedByZeros(t *testing.T) {
+// In etcd-io/etcd#3335, startup failed on a file system without fallocate. Create must write zeros
+// instead and log one warning.
+func TestCreate_WritesZerosWithoutFallocate(t *testing.T) {
 	for _, errno := range []error{syscall.EOPNOTSUPP, syscall.ENOSYS, syscall.EINVAL} {
 		o, heap := newOptions()
 		var notices bytes.Buffer
@@ -86,8 +86,8 @@ func TestB71_MissingFallocateIsReplacedByZeros(t *testing.T) {
 	}
 }
 
-// Locks, populates and advice that fail are recorded, not fatal.
-func TestOptionalCallsMayFail(t *testing.T) {
+// Failures of mlock, populate and madvise are recorded but are not fatal.
+func TestCreate_ToleratesFailedOptionalCalls(t *testing.T) {
 	o, heap := newOptions()
 	o.Populate, o.MemoryLock, o.Advise = PopulateFile, LockFile, AdviseHugePage
 	heap.Fail(errInjected, 1<<30, mmaptest.OpPopulate, mmaptest.OpLock, mmaptest.OpAdvise)
@@ -100,10 +100,9 @@ func TestOptionalCallsMayFail(t *testing.T) {
 	}
 }
 
-// H10: bounds were compared in 32 bits, so that a size from a damaged record passed,
-// and the file stayed referenced for ever. Sums that overflow are refused, and what was
-// refused holds nothing.
-func TestReserveAndViewKeepWithinTheirBounds(t *testing.T) {
+// A 32-bit bounds check would accept the size field of a corrupt record and leak a reference to the
+// file. Ranges that overflow are rejected, and a rejected call holds no reference.
+func TestFile_ChecksBounds(t *testing.T) {
 	o, _ := newOptions()
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 1000, 1)
@@ -137,8 +136,8 @@ func TestReserveAndViewKeepWithinTheirBounds(t *testing.T) {
 	}
 }
 
-// Only what the call covered counts as flushed, and nothing after a failure.
-func TestSyncMovesThePositionOnlyOnSuccess(t *testing.T) {
+// The flushed position covers only the synced range, and does not move after a failure.
+func TestSync_AdvancesOnlyOnSuccess(t *testing.T) {
 	for _, path := range []SyncPath{SyncMsync, SyncFdatasync} {
 		o, heap := newOptions()
 		f := newFileAt(t, o, 0)
@@ -160,23 +159,23 @@ func TestSyncMovesThePositionOnlyOnSuccess(t *testing.T) {
 	}
 }
 
-func TestSyncOfAFileCutFromOutsideFails(t *testing.T) {
+func TestSync_FailsOnATruncatedFile(t *testing.T) {
 	o, _ := newOptions()
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 1000, 1)
 	if err := os.Truncate(f.Path(), 500); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Sync(SyncMsync); err == nil || !strings.Contains(err.Error(), "cut from outside") || f.Flushed() != 0 {
+	if _, err := f.Sync(SyncMsync); err == nil || !strings.Contains(err.Error(), "truncated by another process") || f.Flushed() != 0 {
 		t.Errorf("got %v, flushed %d", err, f.Flushed())
 	}
 	if err := f.Backed(1); err == nil || !strings.Contains(err.Error(), "expected 16384") {
-		t.Errorf("backed: got %v", err)
+		t.Errorf("DiagnoseFault: got %v", err)
 	}
 }
 
-// A fault may be on any page of a record, not only on its first.
-func TestBackedLooksAtEveryPage(t *testing.T) {
+// A fault can occur on any page of a record, not only the first.
+func TestDiagnoseFault_ChecksEveryPage(t *testing.T) {
 	o, heap := newOptions()
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 4000, 1)
@@ -185,15 +184,15 @@ func TestBackedLooksAtEveryPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := count(heap, mmaptest.OpWrite) - before; n != 3 {
-		t.Errorf("looked at %d pages, want 3", n)
+		t.Errorf("checked %d pages, want 3", n)
 	}
 	if err := f.Backed(1 << 40); err != nil {
 		t.Errorf("beyond the file: %v", err)
 	}
 }
 
-// Erase makes the tail zero, durably, from any position; what is before stays.
-func TestEraseMakesTheTailZero(t *testing.T) {
+// Erase durably zeroes the file from any position and keeps the data before it.
+func TestErase_ZeroesTheTail(t *testing.T) {
 	for _, hole := range []bool{true, false} {
 		for _, all := range []bool{true, false} {
 			for _, pos := range []int64{0, 1, 100, pageBytes - 1, pageBytes, pageBytes + 1, testFileBytes - 1, testFileBytes} {

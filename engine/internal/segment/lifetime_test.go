@@ -12,7 +12,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-func TestLifetimeCleansUpOnceBehindTheLastRelease(t *testing.T) {
+func TestLifetime_CleansUpOnceAfterTheLastRelease(t *testing.T) {
 	cleaned := 0
 	var l lifetime
 	l.init(func() { cleaned++ })
@@ -25,7 +25,7 @@ func TestLifetimeCleansUpOnceBehindTheLastRelease(t *testing.T) {
 		t.Errorf("references: got %d, want 3 and the owner's", got)
 	}
 	if !l.shutdown() || l.shutdown() {
-		t.Error("not exactly the first shutdown reports itself as such")
+		t.Error("shutdown must return true on the first call only")
 	}
 	if l.hold() || l.available() {
 		t.Error("a reference was given after shutdown")
@@ -47,7 +47,7 @@ func TestLifetimeCleansUpOnceBehindTheLastRelease(t *testing.T) {
 	l.release()
 }
 
-func TestLifetimeUnderContention(t *testing.T) {
+func TestLifetime_CleansUpOnceUnderContention(t *testing.T) {
 	for range 200 {
 		var cleaned, held atomic.Int64
 		var l lifetime
@@ -78,10 +78,9 @@ func TestLifetimeUnderContention(t *testing.T) {
 	}
 }
 
-// B-23 (apache/rocketmq#2094), H2: forced cleanup unmapped a file under its readers.
-// Here the second destroy frees the space; the readers read on, and their late releases
-// are in order.
-func TestB23_ForcedDestroyLeavesReadersTheirMapping(t *testing.T) {
+// In apache/rocketmq#2094, forced cleanup unmapped a file that was still being read. Here a forced
+// Destroy frees the disk space, while readers can still read and release their views safely.
+func TestDestroy_NeverUnmapsAHeldFile(t *testing.T) {
 	o, heap := newOptions()
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 1000, 7)
@@ -109,7 +108,7 @@ func TestB23_ForcedDestroyLeavesReadersTheirMapping(t *testing.T) {
 	if views[0].Revoked() {
 		t.Error("view was revoked before the time")
 	}
-	for range 2 { // the second one finds nothing left to do
+	for range 2 { // the second call has nothing to do
 		if gone, err := f.Destroy(start.Add(force), force); gone || err != nil {
 			t.Fatalf("forced destroy: gone %v, %v", gone, err)
 		}
@@ -119,10 +118,10 @@ func TestB23_ForcedDestroyLeavesReadersTheirMapping(t *testing.T) {
 	}
 	for i := range views {
 		if !views[i].Revoked() {
-			t.Error("view does not know that it was revoked")
+			t.Error("the view is not marked as revoked")
 		}
 		var sum int
-		for _, b := range views[i].Bytes() { // no fault; as the heap keeps old bytes, or zeros
+		for _, b := range views[i].Bytes() { // must not fault; the simulated mapping may show old bytes or zeros
 			sum += int(b)
 		}
 		if sum != 0 && sum != 7000 {
@@ -139,8 +138,8 @@ func TestB23_ForcedDestroyLeavesReadersTheirMapping(t *testing.T) {
 	}
 }
 
-// B-73 (golang/go#33047): bytes handed out from a mapping were read after it was gone.
-func TestB73_ViewOutlivesItsFile(t *testing.T) {
+// In golang/go#33047, a slice of a mapping was read after the mapping had been removed.
+func TestView_OutlivesItsFile(t *testing.T) {
 	o, heap := newOptions()
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 5000, 3)
@@ -168,7 +167,7 @@ func TestB73_ViewOutlivesItsFile(t *testing.T) {
 	}
 }
 
-func TestDestroyWithoutReadersIsOverAtOnce(t *testing.T) {
+func TestDestroy_CompletesImmediatelyWithoutReaders(t *testing.T) {
 	o, _ := newOptions()
 	f := newFileAt(t, o, 0)
 	for range 2 {
@@ -181,9 +180,8 @@ func TestDestroyWithoutReadersIsOverAtOnce(t *testing.T) {
 	}
 }
 
-// A name that could not be removed is not forgotten: the file is not gone, and
-// the next destroy tries again.
-func TestDestroyTriesTheNameAgain(t *testing.T) {
+// If a file cannot be unlinked, Destroy reports that it is not done and the next call tries again.
+func TestDestroy_RetriesAFailedUnlink(t *testing.T) {
 	for _, op := range []mmaptest.Op{mmaptest.OpRemove, mmaptest.OpSyncDir} {
 		o, heap := newOptions()
 		f := newFileAt(t, o, 0)
@@ -200,9 +198,8 @@ func TestDestroyTriesTheNameAgain(t *testing.T) {
 	}
 }
 
-// When the pages cannot be replaced nothing has changed, and the next destroy
-// tries again.
-func TestForcedDestroyTriesAgain(t *testing.T) {
+// If the pages cannot be replaced, nothing changes and the next Destroy tries again.
+func TestDestroy_RetriesAFailedPageReplacement(t *testing.T) {
 	o, heap := newOptions()
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 10, 1)

@@ -21,7 +21,7 @@ const MostMissing = 1000
 func (f *File) Missing() bool { return f.missing }
 
 // openPlaceholder maps an empty unnamed file in place of the missing one.
-func (f *File) standIn() error {
+func (f *File) openPlaceholder() error {
 	file, err := fsutil.CreateNew(f.path)
 	if err != nil {
 		return fmt.Errorf("create an empty file in place of the missing %s: %w", f.path, err)
@@ -35,8 +35,8 @@ func (f *File) standIn() error {
 
 // publishPlaceholder durably links the placeholder into the directory under the missing file's
 // name.
-func (f *File) restore() error {
-	err := f.use()
+func (f *File) publishPlaceholder() error {
+	err := f.ensureOpen()
 	if err == nil {
 		err = f.unnamed.Publish()
 	}

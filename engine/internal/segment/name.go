@@ -28,7 +28,7 @@ func ParseFileName(name string) (base int64, ok bool) {
 }
 
 // nameState tracks the deferred metadata sync of a file created with Options.SyncLater.
-type naming struct {
+type nameState struct {
 	pending atomic.Bool // the blocks, length and name are not durable yet
 	first   bool        // immutable; the file's directory may be new and unsynced too
 
@@ -59,7 +59,7 @@ func (f *File) syncName() error {
 		return ErrClosed
 	}
 	defer f.life.release()
-	if err := f.use(); err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return err
 	}
 	if err := f.withFile(f.disk.SyncFile); err != nil {

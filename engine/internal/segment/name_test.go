@@ -8,15 +8,15 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// nameSyncs counts the calls that make lengths and names durable.
+// nameSyncs counts the file and directory syncs.
 func nameSyncs(h *mmaptest.Heap) [2]int {
 	return [2]int{count(h, mmaptest.OpSyncFile), count(h, mmaptest.OpSyncDir)}
 }
 
-// Seen: a dispatcher that made the next file of a queue waited 136 ms for the two
-// syncs of it, behind the flush of the log. With the first file of a queue the name of its
-// directory becomes durable.
-func TestSyncLaterLeavesTheSyncOfANewFileToItsFirstSync(t *testing.T) {
+// A dispatcher that created a queue file once waited 136 ms for its two syncs, which were queued
+// after a commit log flush. SyncLater defers them. The first sync of a queue also makes its
+// directory durable.
+func TestSyncLater_DefersMetadataToTheFirstSync(t *testing.T) {
 	o, heap := newOptions()
 	o.SyncLater = true
 	before := nameSyncs(heap)
@@ -29,7 +29,7 @@ func TestSyncLaterLeavesTheSyncOfANewFileToItsFirstSync(t *testing.T) {
 		t.Fatalf("creation synced: %v calls, before %v", got, before)
 	}
 	appendBytes(t, f, 100, 1)
-	for i := range 2 { // the second has no name to sync
+	for i := range 2 { // the second sync has no metadata left to sync
 		appendBytes(t, f, 100, 1)
 		if _, err := f.Sync(SyncMsync); err != nil {
 			t.Fatal(err)
@@ -40,8 +40,9 @@ func TestSyncLaterLeavesTheSyncOfANewFileToItsFirstSync(t *testing.T) {
 	}
 }
 
-// Behind a file whose name a crash takes away there must be none.
-func TestSyncLaterMakesANameDurableBeforeTheNextFileIsMade(t *testing.T) {
+// A file must not be created until the name of the previous one is durable, or a crash could leave
+// a gap.
+func TestSyncLater_SyncsANameBeforeCreatingTheNextFile(t *testing.T) {
 	o, heap := newOptions()
 	o.SyncLater = true
 	q := newQueue(t, o, 0, 1)
@@ -51,7 +52,7 @@ func TestSyncLaterMakesANameDurableBeforeTheNextFileIsMade(t *testing.T) {
 		t.Fatalf("got %v, want the error of the sync", err)
 	}
 	if exists(filepath.Join(q.Dir(), FileName(testFileBytes))) {
-		t.Fatal("the next file was made behind one without a durable name")
+		t.Fatal("the next file was created before the previous name was durable")
 	}
 	for i, want := range [][2]int{{before[0] + 2, before[1] + 3}, {before[0] + 3, before[1] + 4}} {
 		if _, err := q.Create(int64(i+1) * testFileBytes); err != nil {
@@ -63,9 +64,9 @@ func TestSyncLaterMakesANameDurableBeforeTheNextFileIsMade(t *testing.T) {
 	}
 }
 
-// A killed process may have made the last file a moment before: the next one, which
-// goes on in it, makes the name durable.
-func TestNamesOfAKilledProcessAreMadeDurable(t *testing.T) {
+// A killed process may have created the last file without syncing its name, so the next process
+// must sync it.
+func TestSyncLater_SyncsNamesAfterACrash(t *testing.T) {
 	for _, unclean := range []bool{false, true} {
 		o, heap := newOptions()
 		o.SyncLater = true
@@ -89,8 +90,8 @@ func TestNamesOfAKilledProcessAreMadeDurable(t *testing.T) {
 	}
 }
 
-// A sync that could not make the name durable proves nothing.
-func TestSyncFailsWhenTheNameCannotBeMadeDurable(t *testing.T) {
+// A sync fails if it cannot make the file's name durable.
+func TestSync_FailsIfTheNameCannotBeSynced(t *testing.T) {
 	o, heap := newOptions()
 	o.SyncLater = true
 	f := newFileAt(t, o, 0)

@@ -10,7 +10,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-func TestPreparedFileIsTakenWithoutWaiting(t *testing.T) {
+func TestPrealloc_CreatesTheFileInAdvance(t *testing.T) {
 	o, _ := newOptions()
 	woken := 0
 	p := NewPrealloc(t.TempDir(), o, false, func() { woken++ })
@@ -21,7 +21,7 @@ func TestPreparedFileIsTakenWithoutWaiting(t *testing.T) {
 	if woken != 1 {
 		t.Errorf("woken %d times, want once", woken)
 	}
-	for _, want := range []int{1, 0} { // one file ahead, not more
+	for _, want := range []int{1, 0} { // only one file is created in advance
 		if n, err := p.Step(start); n != want || err != nil {
 			t.Fatalf("step: %d, %v, want %d", n, err, want)
 		}
@@ -39,11 +39,9 @@ func TestPreparedFileIsTakenWithoutWaiting(t *testing.T) {
 	}
 }
 
-// H33: a file that could not be made left puts failing until a background thread made
-// it, 5 s later at times. A file that is not ready is waited for; when it cannot be made
-// everybody gets the error at once, the attempts keep their distance, and the next one that
-// is due heals it.
-func TestFailureIsToldAndRetriedLater(t *testing.T) {
+// Take waits for a file that is still being created. If creation fails, callers get the error
+// immediately, retries are rate-limited, and the first retry after the delay can succeed.
+func TestPrealloc_ReportsFailureAndRetries(t *testing.T) {
 	o, heap := newOptions()
 	var p *Prealloc
 	steps := make(chan struct{}, 16)
@@ -66,7 +64,7 @@ func TestFailureIsToldAndRetriedLater(t *testing.T) {
 	}
 	var f *File
 	var err error
-	for f == nil { // the pause passes
+	for f == nil { // let the retry delay expire
 		if f, _, err = p.Take(0); err != nil && !errors.Is(err, errInjected) {
 			t.Fatal(err)
 		}
@@ -76,7 +74,7 @@ func TestFailureIsToldAndRetriedLater(t *testing.T) {
 	running.Wait()
 }
 
-func TestStopEndsTheWaitAndRemovesThePreparedFile(t *testing.T) {
+func TestPrealloc_StopEndsWaitsAndDeletesTheFile(t *testing.T) {
 	o, _ := newOptions()
 	dir := t.TempDir()
 	waiting := make(chan struct{}, 1)
@@ -110,8 +108,8 @@ func TestStopEndsTheWaitAndRemovesThePreparedFile(t *testing.T) {
 	}
 }
 
-// Stop may come while a file is being made: it is removed again.
-func TestFileMadeDuringStopIsRemoved(t *testing.T) {
+// A file that is being created when Stop is called is deleted.
+func TestPrealloc_DeletesAFileCreatedDuringStop(t *testing.T) {
 	o, heap := newOptions()
 	dir := t.TempDir()
 	var p *Prealloc
@@ -133,9 +131,8 @@ func TestFileMadeDuringStopIsRemoved(t *testing.T) {
 	}
 }
 
-// B-58 (apache/rocketmq#6209) in small: a file that was rolled is unlocked, by the next
-// step.
-func TestRolledFilesAreUnlocked(t *testing.T) {
+// The next Step unlocks the pages of a full file (see apache/rocketmq#6209).
+func TestPrealloc_UnlocksFullFiles(t *testing.T) {
 	for _, inline := range []bool{false, true} {
 		o, heap := newOptions()
 		o.MemoryLock = LockFile
@@ -153,13 +150,13 @@ func TestRolledFilesAreUnlocked(t *testing.T) {
 	}
 }
 
-func TestInlineTakeMakesTheFile(t *testing.T) {
+func TestPrealloc_InlineCreatesTheFileInTake(t *testing.T) {
 	o, heap := newOptions()
 	dir := t.TempDir()
-	p := NewPrealloc(dir, o, true, func() { t.Error("woken, with nobody to wake") })
+	p := NewPrealloc(dir, o, true, func() { t.Error("wake was called in inline mode") })
 	p.Request(0)
 	if len(entries(t, dir)) != 0 {
-		t.Error("a file was made ahead")
+		t.Error("a file was created in advance")
 	}
 	heap.Fail(errInjected, 1, mmaptest.OpMap)
 	if _, _, err := p.Take(0); !errors.Is(err, errInjected) || len(entries(t, dir)) != 0 {

@@ -41,7 +41,7 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 	file.origin = created
 	file.name.pending.Store(o.SyncLater)
 	if o.Allocate == Stepwise {
-		file.backed = o.blocks(1)
+		file.allocated = o.blocks(1)
 	}
 	file.adviseWriting(o)
 	if err := file.warm(o); err != nil {
@@ -81,7 +81,7 @@ func Next(path string, base int64, o *Options) (*File, error) {
 	taken, ok, err := o.Reaper.opt.Recycler.take(path)
 	if err == nil && ok {
 		var file *File
-		if file, err = again(taken, base, o); err == nil {
+		if file, err = reuse(taken, base, o); err == nil {
 			return file, nil
 		}
 		err = errors.Join(err, o.Disk.Remove(path))
@@ -94,7 +94,7 @@ func Next(path string, base int64, o *Options) (*File, error) {
 
 // reuse prepares a recycled file for appending. It takes ownership of the mapping and the
 // descriptor, even on failure.
-func again(s recycledFile, base int64, o *Options) (file *File, err error) {
+func reuse(s recycledFile, base int64, o *Options) (file *File, err error) {
 	file = newFile(s.path, base, o)
 	file.adopt(s.file, s.region)
 	file.origin = recycled
@@ -110,7 +110,7 @@ func again(s recycledFile, base int64, o *Options) (file *File, err error) {
 // Open maps an existing file of o.FileBytes bytes and sets all its positions to the end of the
 // file.
 func Open(path string, base int64, o *Options) (*File, error) {
-	f := known(path, base, o)
+	f := existing(path, base, o)
 	if err := f.open(); err != nil {
 		return nil, err
 	}

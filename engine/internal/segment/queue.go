@@ -89,12 +89,12 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 					dir, FileName(e.base), FileName(want), o.FileBytes)
 			}
 			for ; want < e.base; want += o.FileBytes {
-				f := known(filepath.Join(dir, FileName(want)), want, o)
+				f := existing(filepath.Join(dir, FileName(want)), want, o)
 				f.missing = true
 				files = append(files, f)
 			}
 		}
-		f := known(e.path, e.base, o)
+		f := existing(e.path, e.base, o)
 		f.name.first = len(files) == 0
 		if f.short = e.size < o.FileBytes; f.short {
 			logger.Warn("file is shorter than the configured size and may have been truncated; the missing bytes read as zeros", "file", e.path, "bytes", e.size, "expected", o.FileBytes)
@@ -115,7 +115,7 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 			return nil, err
 		}
 		if i < len(files)-1 {
-			f.shelve()
+			f.closeDescriptor()
 		}
 	}
 	q.files.Store(&files)
@@ -266,7 +266,7 @@ func (q *Queue) Truncate(end int64) error {
 	}
 	for _, f := range keep {
 		if f.missing {
-			if err := f.restore(); err != nil {
+			if err := f.publishPlaceholder(); err != nil {
 				return err
 			}
 		}
@@ -278,7 +278,7 @@ func (q *Queue) Truncate(end int64) error {
 		}
 	}
 	if n := len(keep); n > 0 {
-		if err := keep[n-1].unshelve(); err != nil {
+		if err := keep[n-1].reopenDescriptor(); err != nil {
 			return err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// newQueue is a queue of n new files from base on.
+// newQueue creates a queue of n files, starting at the log offset base.
 func newQueue(t *testing.T, o *Options, base int64, n int) *Queue {
 	t.Helper()
 	q, err := OpenQueue(filepath.Join(t.TempDir(), "log"), o, quiet())
@@ -26,7 +26,7 @@ func newQueue(t *testing.T, o *Options, base int64, n int) *Queue {
 	return q
 }
 
-func TestFindReturnsTheFileThatContainsTheOffset(t *testing.T) {
+func TestFind_ReturnsTheFileWithTheOffset(t *testing.T) {
 	o, _ := newOptions()
 	const base = 5 * testFileBytes
 	q := newQueue(t, o, base, 3)
@@ -48,14 +48,14 @@ func TestFindReturnsTheFileThatContainsTheOffset(t *testing.T) {
 	if q.MinOffset() != base+testFileBytes {
 		t.Errorf("min with the first file gone: %d", q.MinOffset())
 	}
-	q.RemoveFirst(q.Files()[1]) // is not the first
+	q.RemoveFirst(q.Files()[1]) // not the first file
 	q.RemoveFirst(q.Files()[0])
 	if len(q.Files()) != 2 || q.Find(base) != nil {
 		t.Errorf("%d files after the first was removed", len(q.Files()))
 	}
 }
 
-func TestEmptyQueueHasNoOffsets(t *testing.T) {
+func TestQueue_EmptyHasNoOffsets(t *testing.T) {
 	o, _ := newOptions()
 	q := newQueue(t, o, 0, 0)
 	if q.Last() != nil || q.Find(0) != nil || q.MinOffset() != 0 {
@@ -63,11 +63,11 @@ func TestEmptyQueueHasNoOffsets(t *testing.T) {
 	}
 }
 
-func TestTruncateKeepsTheFileThatEndsThere(t *testing.T) {
+func TestTruncate_KeepsTheFileAtTheNewEnd(t *testing.T) {
 	for _, c := range []struct {
 		end   int64
 		files int
-		wrote int64 // of the last one kept
+		wrote int64 // wrote position of the last remaining file
 	}{
 		{0, 1, 0}, {1, 1, 1}, {testFileBytes - 1, 1, testFileBytes - 1}, {testFileBytes, 2, 0}, {testFileBytes + 5, 2, 5},
 		{3*testFileBytes - 1, 3, testFileBytes - 1}, {3 * testFileBytes, 3, testFileBytes},
@@ -92,8 +92,8 @@ func TestTruncateKeepsTheFileThatEndsThere(t *testing.T) {
 	}
 }
 
-// A crash between two removals must not leave a gap, which no Open accepts.
-func TestTruncateRemovesFromTheEnd(t *testing.T) {
+// A crash between two deletions must not leave a gap between files.
+func TestTruncate_DeletesNewestFilesFirst(t *testing.T) {
 	o, heap := newOptions()
 	q := newQueue(t, o, 0, 5)
 	heap.Fail(errInjected, 1, mmaptest.OpSyncDir)
@@ -105,7 +105,7 @@ func TestTruncateRemovesFromTheEnd(t *testing.T) {
 	}
 }
 
-func TestOpenedQueueIsFullAndKeepsItsBytes(t *testing.T) {
+func TestOpenQueue_LoadsFilesAsFull(t *testing.T) {
 	o, _ := newOptions()
 	q := newQueue(t, o, 0, 2)
 	appendBytes(t, q.Files()[0], 100, 5)
@@ -127,7 +127,7 @@ func TestOpenedQueueIsFullAndKeepsItsBytes(t *testing.T) {
 	v.Release()
 }
 
-func TestQueueThatCannotBeMappedLeaksNothing(t *testing.T) {
+func TestOpenQueue_LeaksNothingIfMappingFails(t *testing.T) {
 	o, heap := newOptions()
 	q := newQueue(t, o, 0, 3)
 	q.Close()
@@ -149,7 +149,7 @@ func TestQueueThatCannotBeMappedLeaksNothing(t *testing.T) {
 	}
 }
 
-func TestAddOfAFileThatDoesNotFollowPanics(t *testing.T) {
+func TestAdd_PanicsOnAGap(t *testing.T) {
 	o, _ := newOptions()
 	q := newQueue(t, o, 0, 1)
 	f, err := Create(filepath.Join(q.Dir(), FileName(2*testFileBytes)), 2*testFileBytes, o)
@@ -166,9 +166,9 @@ func TestAddOfAFileThatDoesNotFollowPanics(t *testing.T) {
 	q.Add(f)
 }
 
-// B-26 (apache/rocketmq#2019): setting the end back dropped the files behind it from
-// the list and left them on the disk, to be loaded by the next start.
-func TestB26_TruncatedFilesAreGoneEverywhere(t *testing.T) {
+// In apache/rocketmq#2019, truncating the log removed later files from the list but not from disk,
+// so the next startup loaded them again.
+func TestTruncate_DeletesLaterFilesFromDisk(t *testing.T) {
 	o, heap := newOptions()
 	q := newQueue(t, o, 0, 4)
 	for _, f := range q.Files() {
@@ -196,9 +196,9 @@ func TestB26_TruncatedFilesAreGoneEverywhere(t *testing.T) {
 	}
 }
 
-// A file that is missing between others reads as zeros and changes nothing on disk, until
-// the queue ends behind it, which gives it its name, or before it.
-func TestAMissingFileHasAPlace(t *testing.T) {
+// A file missing from the middle of a queue reads as zeros, and nothing changes on disk until
+// Truncate. Truncate creates the file only if the queue ends after it.
+func TestOpenQueue_UsesAPlaceholderForAMissingFile(t *testing.T) {
 	for end, want := range map[int64][]string{
 		testFileBytes:     {FileName(0)},
 		3 * testFileBytes: {FileName(0), FileName(testFileBytes), FileName(2 * testFileBytes)},

@@ -55,7 +55,7 @@ func (r *Reaper) FreedBytes() int64 { return r.bytes.Load() }
 // instead if r is nil or stopped, or the mode is DestroyInline or DestroyBlocking.
 func (r *Reaper) give(f *File) {
 	if r == nil {
-		f.takeDown()
+		f.tearDown()
 		return
 	}
 	r.mu.Lock()
@@ -65,7 +65,7 @@ func (r *Reaper) give(f *File) {
 	}
 	r.mu.Unlock()
 	if mine {
-		r.bytes.Add(f.takeDown())
+		r.bytes.Add(f.tearDown())
 		return
 	}
 	r.opt.Wake()
@@ -101,7 +101,7 @@ func (r *Reaper) Drain() {
 	r.queue = nil
 	r.mu.Unlock()
 	for _, f := range left {
-		r.bytes.Add(f.takeDown())
+		r.bytes.Add(f.tearDown())
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // files are always allowed, whatever their size, because files are deleted in batches.
 const (
 	recycleBytes = 1 << 30
-	mostRecycled = 16
+	maxRecycled  = 16
 )
 
 // RecycleMarker is the name of a one-byte file that exists in a log's directory while the log may
@@ -84,7 +84,7 @@ func removeIfThere(disk Disk, path string) error {
 // NewRecycler returns a Recycler that keeps files of fileBytes bytes in dir. It accepts no files
 // until Prepare is called.
 func NewRecycler(dir string, disk Disk, fileBytes int64) *Recycler {
-	return &Recycler{dir: dir, disk: disk, most: int(max(2, min(recycleBytes/fileBytes, mostRecycled)))}
+	return &Recycler{dir: dir, disk: disk, most: int(max(2, min(recycleBytes/fileBytes, maxRecycled)))}
 }
 
 // Prepare creates the recycle directory and the RecycleMarker in logDir, and enables recycling. All

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const testFileBytes = 16 << 10
 
-// newOptions are options of small files on a heap.
+// newOptions returns options for small files on a simulated disk.
 func newOptions() (*Options, *mmaptest.Heap) {
 	heap := mmaptest.NewHeap()
 	return &Options{
@@ -82,7 +82,7 @@ func count(heap *mmaptest.Heap, op mmaptest.Op) (n int) {
 	return n
 }
 
-// ops is the trace reduced to the kinds given.
+// ops returns the traced operations of the given kinds.
 func ops(heap *mmaptest.Heap, kinds ...mmaptest.Op) (list []mmaptest.Op) {
 	for _, e := range heap.Trace() {
 		if slices.Contains(kinds, e.Op) {

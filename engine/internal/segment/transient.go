@@ -180,7 +180,7 @@ func (s *stage) commit(f *File) error {
 			if err := f.Uncut(); err != nil {
 				return err
 			}
-			if err := f.newPage(pos, c.base+used); err != nil {
+			if err := f.zeroLastPage(pos, c.base+used); err != nil {
 				return err
 			}
 			if _, err := f.region.WriteAt(c.buf[pos-c.base:used], pos); err != nil {
@@ -201,7 +201,7 @@ func (s *stage) commit(f *File) error {
 // zeroLastPage prepares a write of [pos, end) to a recycled file by zeroing the whole page in which
 // the write ends, unless that page holds data before pos. Without this, a partial write to an
 // uncached page would make the kernel read the page from disk first.
-func (f *File) newPage(pos, end int64) error {
+func (f *File) zeroLastPage(pos, end int64) error {
 	page := end / pageBytes * pageBytes
 	if f.origin != recycled || page < pos || page == end {
 		return nil

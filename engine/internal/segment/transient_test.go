@@ -14,7 +14,7 @@ import (
 
 const testBufferBytes = 1000
 
-// newStaged is a file whose appends go to count transient buffers.
+// newStaged creates a file that appends through count transient buffers.
 func newStaged(t *testing.T, count int, onEmpty func()) (*File, *Pool, *mmaptest.Heap) {
 	t.Helper()
 	o, heap := newOptions()
@@ -34,12 +34,12 @@ func mustCommit(t *testing.T, f *File, want int64) {
 	}
 }
 
-// Bytes in a buffer are not readable; committed ones are, in order.
-func TestReadersSeeOnlyCommittedBytes(t *testing.T) {
+// Buffered data is not readable until it is committed, and then appears in order.
+func TestTransient_ReadersSeeOnlyCommittedData(t *testing.T) {
 	f, _, _ := newStaged(t, 4, func() {})
 	mustCommit(t, f, 0)
 	var want []byte
-	for i := range 8 { // 400 bytes each: two to a buffer, with a rest unused
+	for i := range 8 { // 400 bytes each, so two fit in a buffer with space to spare
 		appendBytes(t, f, 400, byte(i+1))
 		want = append(want, bytes.Repeat([]byte{byte(i + 1)}, 400)...)
 	}
@@ -52,7 +52,7 @@ func TestReadersSeeOnlyCommittedBytes(t *testing.T) {
 	mustCommit(t, f, 3200)
 	v, err := f.View(0, 3200)
 	if err != nil || !bytes.Equal(v.Bytes(), want) {
-		t.Errorf("committed bytes read otherwise (%v)", err)
+		t.Errorf("committed bytes differ (%v)", err)
 	}
 	v.Release()
 	appendBytes(t, f, 10, 99) // into the buffer that is half full
@@ -60,7 +60,7 @@ func TestReadersSeeOnlyCommittedBytes(t *testing.T) {
 	mustCommit(t, f, 0)
 }
 
-func TestSealedFileIsCommittedToItsEndAndGivesItsBuffersBack(t *testing.T) {
+func TestTransient_SealedFileReturnsItsBuffers(t *testing.T) {
 	f, pool, _ := newStaged(t, 2, func() {})
 	appendBytes(t, f, 800, 1)
 	appendBytes(t, f, 8, 2)
@@ -76,9 +76,9 @@ func TestSealedFileIsCommittedToItsEndAndGivesItsBuffersBack(t *testing.T) {
 	}
 }
 
-// H21: a file that was made when no buffer was free got none, and could never be read.
-// An appender that finds no buffer calls for a commit and goes on after it.
-func TestAppenderWaitsForACommit(t *testing.T) {
+// An appender that finds no free buffer requests a commit and continues after it. This includes the
+// first append to a file that was created while all buffers were in use.
+func TestTransient_AppenderWaitsForACommit(t *testing.T) {
 	called := make(chan struct{}, 1)
 	f, pool, _ := newStaged(t, 2, func() { called <- struct{}{} })
 	appendBytes(t, f, 900, 1)
@@ -92,7 +92,7 @@ func TestAppenderWaitsForACommit(t *testing.T) {
 	}()
 	<-called
 	if !pool.Starved() {
-		t.Error("pool does not know that somebody waits")
+		t.Error("the pool does not report the waiting append")
 	}
 	mustCommit(t, f, 1800)
 	<-done
@@ -101,9 +101,9 @@ func TestAppenderWaitsForACommit(t *testing.T) {
 	}
 }
 
-// When the buffers cannot be written out the appender gets an error, and the bytes
-// stay for a later commit.
-func TestAppenderIsToldThatNothingCanBeCommitted(t *testing.T) {
+// If the buffers cannot be committed, the waiting appender gets the error and the data is kept for
+// a later commit.
+func TestTransient_AppenderGetsTheCommitError(t *testing.T) {
 	called := make(chan struct{}, 1)
 	f, pool, heap := newStaged(t, 2, func() { called <- struct{}{} })
 	appendBytes(t, f, 900, 1)
@@ -129,7 +129,7 @@ func TestAppenderIsToldThatNothingCanBeCommitted(t *testing.T) {
 	}
 }
 
-func TestClosedPoolEndsTheWait(t *testing.T) {
+func TestPool_CloseEndsWaits(t *testing.T) {
 	called := make(chan struct{}, 1)
 	f, pool, _ := newStaged(t, 1, func() { called <- struct{}{} })
 	appendBytes(t, f, 900, 1)
@@ -149,9 +149,9 @@ func TestClosedPoolEndsTheWait(t *testing.T) {
 	}
 }
 
-// A buffer must not be written to a file that somebody cut: that would leave a
-// hole in the place of records.
-func TestBuffersAreNotWrittenToACutFile(t *testing.T) {
+// A buffer must not be written to a file that another process has truncated, because that would
+// leave a hole in place of records.
+func TestCommit_RejectsATruncatedFile(t *testing.T) {
 	f, _, _ := newStaged(t, 2, func() {})
 	appendBytes(t, f, 600, 1)
 	mustCommit(t, f, 600)
@@ -167,8 +167,8 @@ func TestBuffersAreNotWrittenToACutFile(t *testing.T) {
 	}
 }
 
-// H31: a record larger than the shared buffer overflowed it, with its lock held.
-func TestRecordLargerThanABufferIsRefused(t *testing.T) {
+// A record larger than a transient buffer must be rejected rather than overflow the buffer.
+func TestTransient_RejectsARecordLargerThanABuffer(t *testing.T) {
 	f, _, _ := newStaged(t, 2, func() {})
 	if _, err := f.Reserve(testBufferBytes + 1); err == nil {
 		t.Error("reserved more than a buffer has")
@@ -178,9 +178,9 @@ func TestRecordLargerThanABufferIsRefused(t *testing.T) {
 	}
 }
 
-// Buffers that are to be ready are locked whatever memoryLock is, and more of them than
-// there is memory are refused: the system would kill the process.
-func TestReadyBuffersAreLockedAndFitIntoMemory(t *testing.T) {
+// Prefaulted buffers are locked regardless of the memory lock option. A pool larger than the memory
+// limit is rejected, because the kernel would kill the process.
+func TestPool_LocksPrefaultedBuffersWithinTheMemoryLimit(t *testing.T) {
 	o, _ := newOptions()
 	pool, err := NewPool(2, 4096, o, true, func() {})
 	if err != nil {
@@ -195,9 +195,9 @@ func TestReadyBuffersAreLockedAndFitIntoMemory(t *testing.T) {
 	}
 }
 
-// Goal: files that would take all memory are not locked. The kernel killed a store that ran as
-// root with RocketMQ's warm-up in a control group of 1 GiB.
-func TestFilesBeyondTheMemoryAreNotLocked(t *testing.T) {
+// Files that would fill all memory are not locked. The kernel once killed a store that ran as root,
+// with RocketMQ's warm-up settings, in a 1 GiB cgroup.
+func TestLock_SkipsFilesThatExceedMemory(t *testing.T) {
 	memory, _ := mmap.Memory()
 	if memory == 0 {
 		t.Skip("the size of the memory is not known here")

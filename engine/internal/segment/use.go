@@ -17,7 +17,7 @@ import (
 // another process changed the file. The caller gets the error, and the next access tries again.
 
 // existing returns an unopened File for a full-size file on disk, with all positions at its end.
-func known(path string, base int64, o *Options) *File {
+func existing(path string, base int64, o *Options) *File {
 	f := newFile(path, base, o)
 	f.name.pending.Store(o.SyncLater && o.Unclean)
 	f.setPositions(f.size)
@@ -41,7 +41,7 @@ func (f *File) Use() error {
 }
 
 // ensureOpen is like EnsureOpen, for a caller that holds a reference or has exclusive access.
-func (f *File) use() error {
+func (f *File) ensureOpen() error {
 	if f.opened.Load() {
 		return nil
 	}
@@ -49,12 +49,12 @@ func (f *File) use() error {
 }
 
 func (f *File) firstUse() error {
-	f.end.mu.Lock()
-	defer f.end.mu.Unlock()
+	f.teardown.mu.Lock()
+	defer f.teardown.mu.Unlock()
 	switch {
 	case f.opened.Load():
 		return nil
-	case f.end.state == closed:
+	case f.teardown.state == closed:
 		return ErrClosed
 	}
 	return f.open()
@@ -63,7 +63,7 @@ func (f *File) firstUse() error {
 // open opens and maps the file. No other goroutine may use the file until open returns.
 func (f *File) open() error {
 	if f.missing {
-		return f.standIn()
+		return f.openPlaceholder()
 	}
 	file, err := openFile(f.path, os.O_RDWR)
 	if f.Doomed() { // checked after opening, because a newer file may have taken the name
@@ -130,8 +130,8 @@ func (f *File) Short() bool {
 	if f.opened.Load() {
 		return false
 	}
-	f.end.mu.Lock()
-	defer f.end.mu.Unlock()
+	f.teardown.mu.Lock()
+	defer f.teardown.mu.Unlock()
 	return f.short
 }
 

@@ -13,8 +13,8 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// newLateQueue makes n files, full of their numbers from 1 on, and opens them late.
-func newLateQueue(t *testing.T, o *Options, n int) *Queue {
+// newLazyQueue creates n files, each filled with its number starting at 1, and loads them lazily.
+func newLazyQueue(t *testing.T, o *Options, n int) *Queue {
 	t.Helper()
 	q := newQueue(t, o, 0, n)
 	for i, f := range q.Files() {
@@ -30,7 +30,7 @@ func newLateQueue(t *testing.T, o *Options, n int) *Queue {
 	return late
 }
 
-// wantView demands that a file gives a view of its bytes.
+// wantView checks that a view of the file has the expected contents.
 func wantView(t *testing.T, f *File, fill byte) {
 	t.Helper()
 	v, err := f.View(5, 100)
@@ -44,9 +44,9 @@ func wantView(t *testing.T, f *File, fill byte) {
 	}
 }
 
-func TestALateQueueMapsWhatIsUsed(t *testing.T) {
+func TestLazy_MapsOnlyUsedFiles(t *testing.T) {
 	o, heap := newOptions()
-	q := newLateQueue(t, o, 3)
+	q := newLazyQueue(t, o, 3)
 	mapped := count(heap, mmaptest.OpMap)
 	for i, f := range q.Files() {
 		got := make([]byte, 50)
@@ -77,10 +77,10 @@ func TestALateQueueMapsWhatIsUsed(t *testing.T) {
 	}
 }
 
-// What Unsync takes for not durable is synced, however the file was used.
-func TestUnsyncedBytesOfALateQueueAreSynced(t *testing.T) {
+// Data marked with MarkUnsynced is synced, whether or not its file was opened before.
+func TestLazy_SyncsDataMarkedUnsynced(t *testing.T) {
 	o, _ := newOptions()
-	q := newLateQueue(t, o, 2)
+	q := newLazyQueue(t, o, 2)
 	q.Unsync(testFileBytes + 100)
 	if n, err := q.Files()[0].Sync(SyncFdatasync); n != 0 || err != nil || q.Files()[0].Opened() {
 		t.Errorf("the first file: %d, %v", n, err)
@@ -90,9 +90,9 @@ func TestUnsyncedBytesOfALateQueueAreSynced(t *testing.T) {
 	}
 }
 
-func TestFirstUsesAtOnceMapOnce(t *testing.T) {
+func TestLazy_ConcurrentFirstUsesMapOnce(t *testing.T) {
 	o, heap := newOptions()
-	q := newLateQueue(t, o, 4)
+	q := newLazyQueue(t, o, 4)
 	mapped := count(heap, mmaptest.OpMap)
 	var group sync.WaitGroup
 	for range 8 {
@@ -108,9 +108,9 @@ func TestFirstUsesAtOnceMapOnce(t *testing.T) {
 	}
 }
 
-func TestAFirstUseThatFailsCanBeRepeated(t *testing.T) {
+func TestLazy_RetriesAFailedOpen(t *testing.T) {
 	o, heap := newOptions()
-	q := newLateQueue(t, o, 1)
+	q := newLazyQueue(t, o, 1)
 	f := q.Last()
 	heap.Fail(errInjected, 2, mmaptest.OpMap)
 	if _, err := f.View(0, 1); !errors.Is(err, errInjected) || f.life.state.Load()>>1 != 1 {
@@ -122,14 +122,14 @@ func TestAFirstUseThatFailsCanBeRepeated(t *testing.T) {
 	wantView(t, f, 1)
 	q.Close()
 	if f.Use() != nil || f.Available() {
-		t.Error("a file that was used is not closed as any other")
+		t.Error("a file opened on first use was not closed normally")
 	}
 }
 
-// Goal: the file is the one that was there when its queue was opened, or an error.
-func TestFirstUseOfAFileThatWasChangedIsAnError(t *testing.T) {
+// First use fails if the file on disk has changed since the queue was loaded.
+func TestLazy_RejectsAChangedFile(t *testing.T) {
 	o, _ := newOptions()
-	q := newLateQueue(t, o, 2)
+	q := newLazyQueue(t, o, 2)
 	if err := os.Truncate(q.Files()[0].Path(), 100); err != nil {
 		t.Fatal(err)
 	}
@@ -143,13 +143,13 @@ func TestFirstUseOfAFileThatWasChangedIsAnError(t *testing.T) {
 	}
 }
 
-// A file that nobody used has nothing but its name, whatever way files are taken down.
-func TestAFileThatNobodyUsedGoesWithItsName(t *testing.T) {
+// In every destroy mode, a file that was never opened only needs to be unlinked.
+func TestLazy_OnlyUnlinksAnUnusedFile(t *testing.T) {
 	for _, way := range []Destruction{DestroyInline, DestroyBackground} {
 		t.Run(string(way), func(t *testing.T) {
 			d := newDestroying(t, way)
 			d.FileBytes = testFileBytes
-			q := newLateQueue(t, d.Options, 2)
+			q := newLazyQueue(t, d.Options, 2)
 			before := len(d.heap.Trace())
 			f := q.Files()[0]
 			if _, err := f.Destroy(start, Never); err != nil {
@@ -162,7 +162,7 @@ func TestAFileThatNobodyUsedGoesWithItsName(t *testing.T) {
 			}
 			for _, e := range d.heap.Trace()[before:] {
 				if e.Op != mmaptest.OpRemove && e.Op != mmaptest.OpSyncDir {
-					t.Errorf("%s of a file that nobody used", e.Op)
+					t.Errorf("%s of a file that was never opened", e.Op)
 				}
 			}
 			if err := f.Use(); !errors.Is(err, ErrClosed) {
@@ -172,12 +172,11 @@ func TestAFileThatNobodyUsedGoesWithItsName(t *testing.T) {
 	}
 }
 
-// Goal: a reader that found a file just before it was destroyed never gets the bytes of
-// another one that has its name since. Method: the reader holds its reference, and
-// opens the file only then.
-func TestAFirstUseNeverOpensALaterFileOfTheName(t *testing.T) {
+// A reader that found a file just before it was destroyed must never see a newer file of the same
+// name. The test takes the reference first and opens the file only after the replacement.
+func TestLazy_NeverOpensANewerFileOfTheSameName(t *testing.T) {
 	o, heap := newOptions()
-	q := newLateQueue(t, o, 1)
+	q := newLazyQueue(t, o, 1)
 	f := q.Last()
 	mapped := count(heap, mmaptest.OpMap)
 	if !f.life.hold() {
@@ -189,7 +188,7 @@ func TestAFirstUseNeverOpensALaterFileOfTheName(t *testing.T) {
 	if err := os.WriteFile(f.Path(), make([]byte, testFileBytes), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.use(); !errors.Is(err, ErrClosed) {
+	if err := f.ensureOpen(); !errors.Is(err, ErrClosed) {
 		t.Errorf("first use: %v", err)
 	}
 	if _, err := f.Destroy(start, 0); err != nil || f.revoked.Load() {
@@ -204,8 +203,8 @@ func TestAFirstUseNeverOpensALaterFileOfTheName(t *testing.T) {
 	}
 }
 
-// What is wrong with a directory is found when it is opened, early or late.
-func TestALateQueueIsCheckedWhenItIsOpened(t *testing.T) {
+// Errors in a directory are detected when the queue is loaded, with or without Lazy.
+func TestLazy_ValidatesTheDirectoryOnLoad(t *testing.T) {
 	for name, change := range map[string]func(dir string) error{
 		"name": func(dir string) error {
 			return os.Rename(filepath.Join(dir, FileName(testFileBytes)), filepath.Join(dir, FileName(testFileBytes+1)))
@@ -214,19 +213,19 @@ func TestALateQueueIsCheckedWhenItIsOpened(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, _ := newOptions()
-			q := newLateQueue(t, o, 3)
+			q := newLazyQueue(t, o, 3)
 			if err := change(q.Dir()); err != nil {
 				t.Fatal(err)
 			}
 			_, err := OpenQueue(q.Dir(), o, quiet())
 			o.Late = false
 			if _, early := OpenQueue(q.Dir(), o, quiet()); err == nil || early == nil || err.Error() != early.Error() {
-				t.Errorf("late: %v, early: %v", err, early)
+				t.Errorf("lazy: %v, eager: %v", err, early)
 			}
 		})
 	}
 	o, _ := newOptions()
-	q := newLateQueue(t, o, 1)
+	q := newLazyQueue(t, o, 1)
 	if err := os.WriteFile(filepath.Join(q.Dir(), FileName(testFileBytes)), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -246,10 +245,10 @@ func TestALateQueueIsCheckedWhenItIsOpened(t *testing.T) {
 	}
 }
 
-// Goal: to fetch the lines of a file is no use of it, whatever the place.
-func TestFetchedLinesAreNoUse(t *testing.T) {
+// PrefetchLines never opens a file, whatever range it is given.
+func TestLazy_PrefetchDoesNotOpenAFile(t *testing.T) {
 	o, heap := newOptions()
-	q := newLateQueue(t, o, 1)
+	q := newLazyQueue(t, o, 1)
 	mapped := count(heap, mmaptest.OpMap)
 	f := q.Files()[0]
 	for _, opened := range []bool{false, true} {

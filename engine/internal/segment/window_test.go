@@ -8,7 +8,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// newWindow is a window of two steps over one file of eight.
+// newWindow returns a window of two steps over a file of eight steps.
 func newWindow(t *testing.T) (*Window, *File, *mmaptest.Heap) {
 	t.Helper()
 	o, heap := newOptions()
@@ -17,7 +17,7 @@ func newWindow(t *testing.T) (*Window, *File, *mmaptest.Heap) {
 	return NewWindow(q), q.Last(), heap
 }
 
-// drain steps until there is nothing to do and returns the bytes populated.
+// drain calls Step until the window is full and returns the number of bytes populated.
 func (w *Window) drain(t *testing.T, now time.Time) (total int) {
 	t.Helper()
 	for {
@@ -34,7 +34,7 @@ func (w *Window) drain(t *testing.T, now time.Time) (total int) {
 	}
 }
 
-func TestWindowStaysAheadOfTheWriter(t *testing.T) {
+func TestWindow_StaysAheadOfTheWriter(t *testing.T) {
 	w, f, _ := newWindow(t)
 	if n := w.drain(t, start); n != 2*WindowStepBytes {
 		t.Errorf("first window: %d bytes", n)
@@ -47,7 +47,7 @@ func TestWindowStaysAheadOfTheWriter(t *testing.T) {
 	if n := w.drain(t, start); n != WindowStepBytes {
 		t.Errorf("moved by a step: %d bytes", n)
 	}
-	f.Publish(4 * WindowStepBytes) // the writer overtakes by two
+	f.Publish(4 * WindowStepBytes) // the writer gets two steps ahead of the window
 	if n := w.drain(t, start); n != 2*WindowStepBytes || w.Overtaken() != 2*WindowStepBytes {
 		t.Errorf("overtaken: %d bytes, %d counted", n, w.Overtaken())
 	}
@@ -61,9 +61,9 @@ func TestWindowStaysAheadOfTheWriter(t *testing.T) {
 	}
 }
 
-// Pages that were written back fault again: after a while as many are populated again as the
-// writer has used.
-func TestWindowIsRefreshed(t *testing.T) {
+// Pages fault again after write-back, so the window periodically repopulates as many bytes as were
+// appended since the last refresh.
+func TestWindow_RefreshesPages(t *testing.T) {
 	w, f, _ := newWindow(t)
 	w.drain(t, start)
 	f.Publish(WindowStepBytes)
@@ -82,8 +82,8 @@ func TestWindowIsRefreshed(t *testing.T) {
 	}
 }
 
-// An idle store once made its whole window dirty every 4 s: 16 MiB of zeros for the disk each time.
-func TestIdleWindowIsNotRefreshed(t *testing.T) {
+// An idle store once dirtied its whole window every 4 s, writing 16 MiB of zeros to disk each time.
+func TestWindow_DoesNotRefreshWhenIdle(t *testing.T) {
 	w, f, _ := newWindow(t)
 	w.drain(t, start)
 	for hour := range time.Duration(24) {
@@ -94,8 +94,8 @@ func TestIdleWindowIsNotRefreshed(t *testing.T) {
 	}
 }
 
-// Where the system cannot populate, one try a file is enough.
-func TestWindowGivesUpWherePopulateFails(t *testing.T) {
+// If populating fails, the window does not retry within the same file.
+func TestWindow_GivesUpIfPopulateFails(t *testing.T) {
 	w, f, heap := newWindow(t)
 	heap.Fail(errInjected, 1000, mmaptest.OpPopulate)
 	tries := count(heap, mmaptest.OpPopulate)
@@ -108,7 +108,7 @@ func TestWindowGivesUpWherePopulateFails(t *testing.T) {
 	}
 }
 
-func TestSmallFilesGetANarrowWindow(t *testing.T) {
+func TestWindow_IsSmallerForSmallFiles(t *testing.T) {
 	for fileBytes, want := range map[int64]int64{4096: 16 << 20, 256 << 20: 16 << 20, 400 << 20: 24 << 20} {
 		if got := defaultWindowBytes(fileBytes); got != want {
 			t.Errorf("files of %d bytes: a window of %d, want %d", fileBytes, got, want)
@@ -116,7 +116,7 @@ func TestSmallFilesGetANarrowWindow(t *testing.T) {
 	}
 }
 
-func TestWindowOfAnEmptyQueueRests(t *testing.T) {
+func TestWindow_IsIdleOnAnEmptyQueue(t *testing.T) {
 	o, _ := newOptions()
 	w := NewWindow(newQueue(t, o, 0, 0))
 	if n := w.drain(t, start); n != 0 {
@@ -124,7 +124,7 @@ func TestWindowOfAnEmptyQueueRests(t *testing.T) {
 	}
 }
 
-func TestWindowIsLowWhenHalfOfItIsUsed(t *testing.T) {
+func TestWindow_IsLowWhenHalfUsed(t *testing.T) {
 	w, f, _ := newWindow(t)
 	w.drain(t, start)
 	if w.Low(WindowStepBytes) || !w.Low(WindowStepBytes+1) {
@@ -136,8 +136,8 @@ func TestWindowIsLowWhenHalfOfItIsUsed(t *testing.T) {
 	}
 }
 
-// Goal: two threads populate each step once, and leave none out.
-func TestTwoThreadsShareTheSteps(t *testing.T) {
+// Two threads together populate every step exactly once.
+func TestWindow_SharesStepsBetweenThreads(t *testing.T) {
 	w, f, _ := newWindow(t)
 	for range 4 {
 		var threads sync.WaitGroup
