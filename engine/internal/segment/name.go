@@ -1,12 +1,8 @@
 package segment
 
 import (
-	"errors"
 	"fmt"
-	"path/filepath"
 	"strconv"
-	"sync"
-	"sync/atomic"
 )
 
 // FileName returns the name of the file that starts at the log offset base. The name is the offset
@@ -25,71 +21,4 @@ func ParseFileName(name string) (base int64, ok bool) {
 	}
 	base, err := strconv.ParseInt(name, 10, 64)
 	return base, err == nil
-}
-
-// nameState tracks the deferred metadata sync of a file created with Options.SyncLater.
-type nameState struct {
-	pending atomic.Bool // the blocks, length and name are not durable yet
-	first   bool        // immutable; the file's directory may be new and unsynced too
-
-	mu   sync.Mutex            // held during the syncs
-	lost atomic.Pointer[error] // first failed fsync; stored under mu before pending is cleared
-}
-
-// SyncName makes the blocks, length and name of a file created with Options.SyncLater durable,
-// unless an earlier sync has done so or the file has been closed. Call it before creating the next
-// file of the log, or a crash could leave a gap between files. It may run concurrently with Sync.
-func (f *File) SyncName() error {
-	if err := f.syncName(); err != nil && !errors.Is(err, ErrClosed) {
-		return fmt.Errorf("sync the metadata of %s: %w", f.path, err)
-	}
-	return nil
-}
-
-func (f *File) syncName() error {
-	if !f.name.pending.Load() {
-		return nil
-	}
-	f.name.mu.Lock()
-	defer f.name.mu.Unlock()
-	if !f.name.pending.Load() {
-		return nil
-	}
-	if !f.life.hold() {
-		return ErrClosed
-	}
-	defer f.life.release()
-	if err := f.ensureOpen(); err != nil {
-		return err
-	}
-	if err := f.withFile(f.disk.SyncFile); err != nil {
-		f.name.lost.CompareAndSwap(nil, &err)
-		return err
-	}
-	dir := filepath.Dir(f.path)
-	err := f.disk.SyncDir(dir)
-	if err == nil && f.name.first {
-		err = f.disk.SyncDir(filepath.Dir(dir))
-	}
-	if err != nil {
-		if !f.Available() { // the file was deleted, perhaps along with its directory
-			return ErrClosed
-		}
-		return err
-	}
-	f.name.pending.Store(false)
-	return nil
-}
-
-// endSync completes a data sync by making the file's name durable. It also fails if an earlier
-// fsync of the metadata failed, because the kernel reports lost writes only once and may have
-// reported them to that call.
-func (f *File) endSync() error {
-	if err := f.syncName(); err != nil {
-		return err
-	}
-	if lost := f.name.lost.Load(); lost != nil {
-		return fmt.Errorf("an earlier sync of the file's metadata failed: %w", *lost)
-	}
-	return nil
 }

@@ -1,0 +1,61 @@
+package commitlog
+
+import (
+	"time"
+
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
+)
+
+// pulseInterval is how often the pulse service runs, and thus the resolution of the cached clock.
+const pulseInterval = time.Millisecond
+
+// pulse is the background service that takes periodic work off the append path. It refreshes the
+// cached clock. It wakes the service that populates pages ahead of the writer, because waking a
+// thread costs tens of microseconds on a virtual machine. It also monitors the append lock: while
+// one append has held the lock for longer than limit, other appends are rejected with ErrBusy.
+type pulse struct {
+	log   *Log
+	limit time.Duration
+
+	window   *service.Loop // nil unless pages are populated ahead of the writer
+	second   *service.Loop // second thread for the window; nil if window is nil
+	windowAt int64         // log offset at which to wake the window next
+
+	last  int64     // appended offset when since was set
+	since time.Time // when the append lock was first seen held at that offset
+}
+
+// Name implements service.Service.
+func (p *pulse) Name() string { return "pulse" }
+
+// Step runs the pulse once. It measures durations with the monotonic clock, so that an adjustment
+// of the wall clock is not mistaken for a slow append.
+func (p *pulse) Step(now time.Time) (int, error) {
+	p.log.clock.set(now)
+	if at := p.log.Appended(); p.window != nil && at >= p.windowAt {
+		p.windowAt = at + segment.WindowStepBytes
+		p.window.Wake()
+		if p.log.window.Low(at) {
+			p.second.Wake()
+		}
+	}
+	if p.log.lock.tryLock() {
+		p.log.lock.unlock()
+		p.since = time.Time{}
+		p.log.busy.Store(false)
+		return 0, nil
+	}
+	if at := p.log.Appended(); p.since.IsZero() || at != p.last {
+		p.last, p.since = at, now
+	}
+	p.log.busy.Store(now.Sub(p.since) > p.limit)
+	return 0, nil
+}
+
+// secondWindow runs the populate window on a second thread, which the pulse wakes only when less
+// than half of the window is left. See results/DECISIONS.md for the measurements.
+type secondWindow struct{ service.Service }
+
+// Name implements service.Service.
+func (secondWindow) Name() string { return "window-2" }
