@@ -21,27 +21,28 @@ import (
 	"commitlab/bench/study"
 )
 
-// capacityCommand searches for the highest rate that meets a condition.
+// capacityCommand searches for the highest rate at which a latency condition is met.
 type capacityCommand struct {
-	Study      string        `arg:"" optional:"" predictor:"file" help:"A study file with one scenario, for other options and loads than the flags have."`
-	Until      string        `required:"" placeholder:"CONDITION" help:"What a run must meet, such as 'sojourn.p99<1ms'."`
-	Config     []string      `predictor:"config" help:"Named configurations; default tuned,rocketmq."`
-	Scenario   string        `predictor:"scenario" help:"What is done; default append."`
-	Duration   time.Duration `placeholder:"2s" help:"Measured window of a run; default that of the file, or 2s. A fifth of it is the default warm-up."`
-	From       uint          `default:"100000" help:"First rate, per second."`
-	To         uint          `default:"10000000" help:"Highest rate, per second."`
-	Resolution float64       `default:"1.2" help:"Ratio of the rates at which bisection stops, 1.1 to 2. A larger one takes fewer runs."`
-	Limit      time.Duration `default:"30m" help:"No round begins after this time; ends that are not confirmed by then stay open."`
-	Dir        string        `placeholder:"DIR" predictor:"dir" help:"Where the stores live while they are measured; default inside the result."`
-	Out        string        `default:"results" help:"Directory in which the result directory <utc>-capacity is created."`
-	Format     string        `default:"text" enum:"text,json" help:"text or json."`
-	Quiet      bool          `short:"q" help:"No progress."`
+	Study      string        `arg:"" optional:"" predictor:"file" help:"Study file with one scenario. Use it for options and loads that the flags do not cover."`
+	Until      string        `required:"" placeholder:"CONDITION" help:"Latency condition that a run must meet, such as 'sojourn.p99<1ms'."`
+	Config     []string      `predictor:"config" help:"Named configurations to measure. Default: tuned,rocketmq."`
+	Scenario   string        `predictor:"scenario" help:"Scenario to run. Default: append."`
+	Duration   time.Duration `placeholder:"2s" help:"Measurement window of each run. Default: the value in the study file, or 2s. The default warm-up is a fifth of the window."`
+	From       uint          `default:"100000" help:"First rate to try, in operations per second."`
+	To         uint          `default:"10000000" help:"Highest rate to try, in operations per second."`
+	Resolution float64       `default:"1.2" help:"Stop bisecting when the upper and lower rates differ by this factor (1.1 to 2). A larger factor needs fewer runs."`
+	Limit      time.Duration `default:"30m" help:"Time limit for the search. No new round starts after it, and unconfirmed results are omitted."`
+	Dir        string        `placeholder:"DIR" predictor:"dir" help:"Directory for the temporary stores, on the disk to be measured. Default: inside the result directory."`
+	Out        string        `default:"results" help:"Parent of the result directory, which is named <utc>-capacity."`
+	Format     string        `default:"text" enum:"text,json" help:"Output format: text or json."`
+	Quiet      bool          `short:"q" help:"Do not show progress."`
 }
 
-// usualRounds is about how many rounds a search takes; it scales the progress.
+// usualRounds is the typical number of rounds in a capacity search. It scales the progress bar.
 const usualRounds = 22
 
-// Run searches and prints the answers; after an interrupt or a failed run, those so far.
+// Run performs the capacity search and prints the results. After an interrupt or a failed run, it
+// prints the results so far.
 func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	spec, err := c.spec()
 	if err != nil {
@@ -64,10 +65,10 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 		return usage(fmt.Errorf("--out: %w", err))
 	}
 	p := newProgress(con.stderr, c.Quiet, usualRounds, con.statusEvery)
-	p.note("capacity: %s for at most %s, into %s", s.Condition, c.Limit, out)
+	p.note("capacity search for %s with a time limit of %s; writing results to %s", s.Condition, c.Limit, out)
 	removeStaleStores(p, cmp.Or(c.Dir, c.Out))
 	for _, o := range study.Peers(&plan) {
-		askPeer(ctx, p, o)
+		preparePeer(ctx, p, o)
 	}
 	err = c.search(ctx, p, s, out)
 	p.close()
@@ -77,7 +78,7 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	return errors.Join(err, c.print(con, s, out))
 }
 
-// spec returns the study of the file or of the flags.
+// spec loads the study file, or builds a spec from the flags if no file was given.
 func (c *capacityCommand) spec() (spec study.Spec, err error) {
 	switch {
 	case c.Limit <= 0:
@@ -91,7 +92,7 @@ func (c *capacityCommand) spec() (spec study.Spec, err error) {
 			spec.Configs = append(spec.Configs, study.ConfigSpec{Name: name})
 		}
 	case len(c.Config) > 0 || c.Scenario != "":
-		return spec, fmt.Errorf("%s names configurations and scenario: leave out --config and --scenario", c.Study)
+		return spec, fmt.Errorf("the study file %s already defines the configurations and the scenario; omit --config and --scenario", c.Study)
 	default:
 		spec, err = study.Load(c.Study)
 	}
@@ -111,13 +112,14 @@ func (c *capacityCommand) plan(round study.Spec) (result.Study, error) {
 	return plan, err
 }
 
-// search runs round after round, each into a result of its own below out.
+// search runs rounds until all searches have finished. Each round has its own result directory
+// under out.
 func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.Study, out string) error {
 	begun, rounds := time.Now(), int64(0)
 	process := study.Process{Program: program(), Store: cmp.Or(c.Dir, out)}
 	for round, ok := s.Round(); ok; round, ok = s.Round() {
 		if time.Since(begun) > c.Limit {
-			return codedError{exitInvalid, fmt.Errorf("the search did not end within %s; want a longer --limit", c.Limit)}
+			return codedError{exitInvalid, fmt.Errorf("the search did not finish within %s; use a longer --limit", c.Limit)}
 		}
 		plan, err := c.plan(round)
 		if err != nil {
@@ -133,7 +135,7 @@ func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.S
 				cell, _ := plan.Cell(slot.Cell)
 				p.step(min(rounds, usualRounds-1), "%s: %s at %s", plan.Name, cell.Config, cell.Pace)
 			},
-			Dropped: func(_ int, why string) { p.note("%s is dropped and repeated: %s", plan.Name, why) },
+			Dropped: func(_ int, why string) { p.note("%s was dropped and will be repeated: %s", plan.Name, why) },
 		}
 		if _, err := runner.Run(ctx, dir); err != nil {
 			return err
@@ -150,7 +152,8 @@ func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.S
 	return nil
 }
 
-// summaries returns the figures of a round. A run that is neither ok nor invalid is an error.
+// summaries returns the run summaries of one round. It returns an error if a run has a status other
+// than OK or Invalid.
 func summaries(dir *result.Dir) (all []result.Summary, err error) {
 	runs, err := dir.Runs()
 	if err != nil {
@@ -170,7 +173,7 @@ func summaries(dir *result.Dir) (all []result.Summary, err error) {
 	return all, nil
 }
 
-// print writes the answers to stdout, and as capacity.json into out.
+// print writes the results to standard output and to capacity.json in the directory out.
 func (c *capacityCommand) print(con console, s *capacity.Study, out string) error {
 	var data bytes.Buffer
 	if err := encode(&data, map[string]any{"condition": s.Condition.String(), "window_ns": s.Window, "answers": s.Answers()}); err != nil {
@@ -192,21 +195,21 @@ func printCapacity(out io.Writer, s *capacity.Study) error {
 		return chart.Count(int64(perSecond))
 	}
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "Operations per second at which half of the runs of %s meet %s\n\n", s.Window, s.Condition)
+	fmt.Fprintf(w, "Rate (operations per second) at which half of the %s runs meet %s\n\n", s.Window, s.Condition)
 	fmt.Fprintln(w, "  configuration\testimate\tat least\tbelow\truns")
 	for _, a := range s.Answers() {
 		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%d\n", a.Config, rate(a.Rate), rate(a.Low), rate(a.High), len(a.Probes))
 	}
-	fmt.Fprintln(w, "\nFresh runs confirmed each end shown, by a test that a rate on the wrong side passes less than once in 20 attempts.")
+	fmt.Fprintln(w, "\nEach lower and upper limit shown was confirmed by additional runs. A wrong limit passes this test in fewer than 1 in 20 attempts.")
 	for _, a := range s.Answers() {
 		switch {
 		case !a.Ended:
-			fmt.Fprintf(w, "%s: the search was cut short.\n", a.Config)
+			fmt.Fprintf(w, "%s: the search was stopped before it finished.\n", a.Config)
 		case a.Rate == 0:
-			fmt.Fprintf(w, "%s: an end is open; the search is limited to rates from %s to %s.\n", a.Config, rate(s.Min), rate(s.Max))
+			fmt.Fprintf(w, "%s: a limit was not confirmed within the search range of %s to %s per second.\n", a.Config, rate(s.Min), rate(s.Max))
 		}
 		if slices.ContainsFunc(a.Probes, func(p capacity.Probe) bool { return p.Lagging && p.Rate == a.High }) {
-			fmt.Fprintf(w, "%s: at the upper end runs met the bound but fell behind the schedule; the limit may be the generator's.\n", a.Config)
+			fmt.Fprintf(w, "%s: at the upper limit, some runs met the latency bound but did not keep up with the schedule; the load generator may be the bottleneck.\n", a.Config)
 		}
 	}
 	return w.Flush()

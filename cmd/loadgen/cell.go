@@ -8,17 +8,17 @@ import (
 	"commitlab/bench/study"
 )
 
-// cellCommand is the program of study.Process.
+// cellCommand is the hidden command that study.Process starts for each run of a study.
 type cellCommand struct {
-	Dir      string `required:"" help:"Directory for the store."`
-	Result   string `arg:"" help:"Directory of the study."`
+	Dir      string `required:"" help:"Parent directory of the temporary store."`
+	Result   string `arg:"" help:"Result directory of the study."`
 	Cell     string `arg:"" help:"Name of the cell."`
-	Block    int    `arg:"" help:"Block, from 1."`
-	Position int    `arg:"" help:"Place in the order of the block, from 1."`
-	Live     bool   `help:"Send each interval to standard output as it ends; see package live."`
+	Block    int    `arg:"" help:"Block number, starting at 1."`
+	Position int    `arg:"" help:"Position of the run within its block, starting at 1."`
+	Live     bool   `help:"Write each completed reporting interval to standard output, for the live view."`
 }
 
-// Run runs the slot until it ends or standard input does.
+// Run executes one run of a study. It stops early if standard input is closed.
 func (c *cellCommand) Run(ctx context.Context, con console) error {
 	dir, err := result.Open(c.Result)
 	if err != nil {

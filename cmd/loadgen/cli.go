@@ -15,43 +15,45 @@ import (
 	"commitlab/bench/study"
 )
 
-// commandLine is what kong parses.
+// commandLine declares the subcommands and flags of loadgen for the kong parser.
 type commandLine struct {
 	commandline.Flags
 
-	Study        studyCommand        `cmd:"" help:"Compare configurations: run a study, or go on with one. Without arguments: quick."`
-	Run          runCommand          `cmd:"" help:"Measure one scenario under one configuration."`
+	Study        studyCommand        `cmd:"" help:"Run or resume a study that compares configurations. The default is the built-in study named quick."`
+	Run          runCommand          `cmd:"" help:"Measure one scenario with one configuration."`
 	Capacity     capacityCommand     `cmd:"" help:"Find the highest rate at which each configuration keeps a latency below a bound."`
 	List         listCommand         `cmd:"" help:"List scenarios, configurations, options and built-in studies."`
-	Doctor       doctorCommand       `cmd:"" help:"Report what on this machine spoils results, and how to mend it."`
-	Store        storeCommand        `cmd:"" help:"For the operator of a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`
-	Torture      tortureCommand      `cmd:"" help:"Kill a store again and again, by signal, power cut, full disk and failed sync, and check every acknowledged message. Exit code 1: something was lost or wrong."`
-	Peer         peerCommand         `cmd:"" help:"For the author of a program that measures another store."`
-	Cell         cellCommand         `cmd:"" hidden:"" help:"Run one slot of a study; used by study."`
-	TortureChild tortureChildCommand `cmd:"" hidden:"" help:"Live one life of a store; used by torture."`
+	Doctor       doctorCommand       `cmd:"" help:"Check this machine for conditions that distort measurements, and suggest fixes."`
+	Store        storeCommand        `cmd:"" help:"Inspect or maintain a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`
+	Torture      tortureCommand      `cmd:"" help:"Crash a store repeatedly (kill signal, simulated power failure, full disk, failed sync) and check every acknowledged message. Exits with 1 if data was lost or corrupted."`
+	Peer         peerCommand         `cmd:"" help:"Tools for developing a peer, a program that benchmarks another store for loadgen."`
+	Cell         cellCommand         `cmd:"" hidden:"" help:"Execute one run of a study. Used internally by the study command."`
+	TortureChild tortureChildCommand `cmd:"" hidden:"" help:"Run a store until it is killed. Used internally by the torture command."`
 }
 
-// console is what a command talks to.
+// console holds the standard input, output and error streams of a command.
 type console struct {
 	stdin          io.Reader
 	stdout, stderr io.Writer
-	statusEvery    time.Duration // between status lines where there is no bar
+	statusEvery    time.Duration // interval of status lines if stderr is not a terminal
 }
 
-// statusEvery keeps the promise of a line every ten seconds with a margin. Only tests change it.
+// statusEvery is the interval between status lines. It is slightly below the documented maximum of
+// ten seconds. Only tests change it.
 var statusEvery = 9 * time.Second
 
-// ofNoCommand are flags that stand without a command; all others are then those of study.
-var ofNoCommand = []string{"-h", "--help", "--version", "--man"}
+// globalFlags lists the flags that are valid without a subcommand. Any other leading flag implies
+// the study subcommand.
+var globalFlags = []string{"-h", "--help", "--version", "--man"}
 
-// run is the whole program. It returns what went wrong; exitCode makes a number
-// of it.
+// run parses args and executes the selected subcommand. exitCode converts its error to the exit
+// code of the process.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
 	return console{stdin, stdout, stderr, statusEvery}.run(ctx, args)
 }
 
 func (c console) run(ctx context.Context, args []string) error {
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !slices.Contains(ofNoCommand, args[0]) {
+	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !slices.Contains(globalFlags, args[0]) {
 		args = append([]string{"study"}, args...)
 	}
 	parsed, err := c.program().Parse(args)
@@ -68,7 +70,7 @@ func (c console) run(ctx context.Context, args []string) error {
 func (c console) program() commandline.Program {
 	p := commandline.Program{
 		Name:        "loadgen",
-		Description: "Measure a message store under a known load and compare configurations. Without arguments: the study quick, about 60 s. --listen 127.0.0.1:6060 shows runs at that address while they are on.",
+		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which takes about 60 s. Add --listen 127.0.0.1:6060 to watch the runs in a browser.",
 		Commands:    &commandLine{},
 		Words:       map[string][]string{"file": study.BuiltinNames()},
 		Stdout:      c.stdout, Stderr: c.stderr,
@@ -85,7 +87,7 @@ func (c console) program() commandline.Program {
 	return p
 }
 
-// text prints what write writes, in lines of at most 80 columns.
+// text collects the output of write and prints it wrapped at 80 columns.
 func (c console) text(write func(io.Writer) error) error {
 	var b strings.Builder
 	if err := write(&b); err != nil {
@@ -95,5 +97,5 @@ func (c console) text(write func(io.Writer) error) error {
 	return err
 }
 
-// commandOf is the command that repeats a call.
+// commandOf returns the loadgen command line with the given arguments, for showing to the user.
 func commandOf(words ...string) []string { return append([]string{"loadgen"}, words...) }

@@ -17,10 +17,10 @@ import (
 	"commitlab/bench/study"
 )
 
-// Goal: the tasks of scripts/cluster make one study. Method: processes with the environment and
-// the arguments of the tasks, with a tiny study in the place of theirs; the second task of the
-// Job is one of the Slurm array, since both write the same results.
-func TestTasksOfAClusterMakeOneStudy(t *testing.T) {
+// The tasks defined in scripts/cluster must together produce one study. The test runs them with
+// their real arguments and environment, but with a tiny study. Shard 2 is run by the Slurm script
+// and the others as in the Kubernetes Job, because both write the same results.
+func TestCluster_TasksProduceOneStudy(t *testing.T) {
 	text, err := os.ReadFile("../../scripts/cluster/job.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ scenarios: [{scenario: append, maxBytes: 4MiB}]
 	task.Env = append(os.Environ(), "PATH="+root+":"+os.Getenv("PATH"), "TMPDIR="+root,
 		"SLURM_ARRAY_TASK_ID=2", "SLURM_ARRAY_TASK_MIN=1", fmt.Sprintf("SLURM_ARRAY_TASK_COUNT=%d", job.Spec.Completions))
 	if out, err := task.CombinedOutput(); err != nil {
-		t.Fatalf("task of Slurm: %v\n%s", err, out)
+		t.Fatalf("Slurm task: %v\n%s", err, out)
 	}
 	shards, _ := filepath.Glob(filepath.Join(results, "*"))
 	r, err := report.Load(shards...)
@@ -90,8 +90,9 @@ scenarios: [{scenario: append, maxBytes: 4MiB}]
 	}
 }
 
-// A shard has too few blocks for a conclusion by itself. Its task failed for that.
-func TestShardNeedNotConclude(t *testing.T) {
+// Regression test: the task for a shard failed because a shard alone has too few blocks for a
+// conclusion.
+func TestStudy_ShardSucceedsWithoutAConclusion(t *testing.T) {
 	r := report.New(&compare.Analysis{Studies: make([]result.Study, 1), Conclusions: []compare.Conclusion{{Low: math.NaN()}}})
 	verdict := func() int { return exitCode(new(studyCommand).verdict(study.Tally{OK: 1}, 1, study.Spec{}, r)) }
 	if code := verdict(); code != exitInvalid {

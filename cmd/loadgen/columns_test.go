@@ -8,12 +8,12 @@ import (
 	"unicode/utf8"
 )
 
-// Help, tables and prose fit into a terminal of 80 columns. Errors, progress lines and dumps are not
-// wrapped, so that they can be searched and copied.
-func TestTextHasAtMost80Columns(t *testing.T) {
+// Help, tables and prose fit into a terminal of 80 columns. Errors, progress lines and dumps are
+// not wrapped, so that they can be searched and copied.
+func TestOutput_Fits80Columns(t *testing.T) {
 	t.Setenv(asProgram, "1")
-	store := operated(t)
-	t.Chdir(t.TempDir()) // results have relative paths
+	store := sampleStore(t)
+	t.Chdir(t.TempDir()) // so that result paths are relative
 	commands := [][]string{
 		{"list"}, {"doctor"}, {"doctor", "--fix"},
 		{"store", "stat", store}, {"study", "--dry-run"},

@@ -11,9 +11,8 @@ import (
 	"time"
 )
 
-// Goal: the tabulator key completes words of loadgen in both shells, set up as the README has
-// it.
-func TestShellsComplete(t *testing.T) {
+// Tab completion must work in bash and zsh when set up as documented.
+func TestCompletion_WorksInBashAndZsh(t *testing.T) {
 	bin := t.TempDir()
 	self, err := os.Executable()
 	if err != nil {
@@ -45,7 +44,7 @@ func TestShellsComplete(t *testing.T) {
 			}
 			defer cmd.Wait()
 			defer cmd.Process.Kill()
-			program.Close() // so that reading ends when the shell does
+			program.Close() // so that reads return EOF when the shell exits
 			for _, step := range []struct{ await, typed string }{
 				{"ready ", c.setUp}, {"ready ", "loadgen run --scenario recover_k\t"}, {"recover_killed", ""},
 			} {

@@ -12,22 +12,22 @@ import (
 	"commitlab/bench/study"
 )
 
-// doctorCommand judges the machine.
+// doctorCommand checks whether the machine is suitable for benchmarking.
 type doctorCommand struct {
-	Dir    string `default:"." predictor:"dir" help:"Directory whose disk is to be measured."`
-	Format string `default:"text" enum:"text,json" help:"text or json."`
-	Fix    bool   `help:"Print only the commands that mend what can be mended, for a shell; runs none of them."`
+	Dir    string `default:"." predictor:"dir" help:"A directory on the disk that the benchmarks will use."`
+	Format string `default:"text" enum:"text,json" help:"Output format: text or json."`
+	Fix    bool   `help:"Print only the shell commands that would fix the findings, without running them."`
 }
 
-// Run prints the findings, the worst first. A machine on which a run would
-// fail makes it exit with 1.
+// Run prints the findings, most severe first. It returns an error (exit code 1) if a finding would
+// make benchmark runs fail.
 func (c *doctorCommand) Run(ctx context.Context, con console) error {
 	facts := host.Collect(c.Dir)
 	findings := append(study.Calibrate(ctx, facts).Check(facts), peerFinding(ctx))
 	for _, path := range append(study.StaleStores(c.Dir), study.StaleStores(filepath.Join(c.Dir, "results"))...) {
 		findings = append(findings, host.Finding{
-			Severity: host.Note, What: "a run that was killed left its store in " + path, Why: "it takes disk space",
-			Advice: report.Quote([]string{"rm", "-r", path}) + ", or let the next run with its store there remove it",
+			Severity: host.Note, What: "a killed run left its store in " + path, Why: "the stale store uses disk space",
+			Advice: report.Quote([]string{"rm", "-r", path}) + ", or let the next run in that directory remove it",
 			Fix:    report.Quote([]string{"rm", "-r", path}),
 		})
 	}
@@ -36,7 +36,7 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 	}
 	for _, f := range findings {
 		if f.Severity == host.Problem {
-			return fmt.Errorf("a run in %s would not measure what it says: %s", c.Dir, f.What)
+			return fmt.Errorf("measurements in %s would not be valid: %s", c.Dir, f.What)
 		}
 	}
 	return nil
@@ -52,14 +52,14 @@ func (c *doctorCommand) print(con console, findings []host.Finding) error {
 		case !c.Fix:
 			b.WriteString(report.Wrap(fmt.Sprintf("%s: %s\n  why:  %s\n", f.Severity, f.What, f.Why)))
 			if f.Advice != "" {
-				b.WriteString(report.Wrap(fmt.Sprintf("  mend: %s\n", f.Advice)))
+				b.WriteString(report.Wrap(fmt.Sprintf("  fix:  %s\n", f.Advice)))
 			}
 		case f.Fix != "":
 			fmt.Fprintf(&b, "# %s\n%s\n", strings.ReplaceAll(report.Wrap(f.What), "\n", "\n#"), f.Fix)
 		}
 	}
 	if b.Len() == 0 {
-		b.WriteString("# no command mends what was found\n")
+		b.WriteString("# none of the findings can be fixed with a command\n")
 	}
 	_, err := io.WriteString(con.stdout, b.String())
 	return err

@@ -13,10 +13,12 @@ import (
 	"commitlab/bench/study"
 )
 
-// perRun is about what a run takes beside its window, warm-up and rest: a process, its files.
+// perRun is the approximate overhead of a run for starting its process and creating and removing
+// its files. It excludes warm-up, measurement and cooldown.
 const perRun = 350 * time.Millisecond
 
-// printPlan prints what a study would do from where it is, and how large a difference would show.
+// printPlan prints the remaining runs of a study, their expected duration and disk usage, and the
+// minimum detectable effect.
 func printPlan(w io.Writer, dir *result.Dir, spec study.Spec) error {
 	s, left := dir.Study, study.Remaining(dir)
 	fmt.Fprintf(w, "Study %s: %d cells in %d blocks, %d runs", s.Title(), len(s.Cells), s.OwnBlocks(), len(s.Order))
@@ -44,24 +46,24 @@ func printPlan(w io.Writer, dir *result.Dir, spec study.Spec) error {
 		}
 		rows = append(rows, []string{cell.Name, cell.Pace, warmup.String(), window.String(), host.Size(load.MaxBytes)})
 	}
-	report.Tabulate(w, "Runs of each block, in an order drawn anew for each", []string{"cell", "rate", "warm-up", "window", "at most"}, rows)
+	report.Tabulate(w, "Runs in each block (the order is randomized per block)", []string{"cell", "rate", "warm-up", "window", "at most"}, rows)
 
 	fmt.Fprintf(w, "\nDuration: about %s", length.Round(time.Second))
 	if limit := time.Duration(spec.Limit); limit > 0 {
-		fmt.Fprintf(w, ", and no block begins that would end after %s", limit)
+		fmt.Fprintf(w, "; no block starts that would end after %s", limit)
 	}
-	fmt.Fprintf(w, ".\nBytes: at most %s at a time, %s in all.\n", host.Size(largest), host.Size(written))
+	fmt.Fprintf(w, ".\nData written: at most %s per run, %s in total.\n", host.Size(largest), host.Size(written))
 	if err := study.CheckBlocks(*s); err != nil {
-		fmt.Fprintf(w, "Conclusions: none, since %v.\n", err)
+		fmt.Fprintf(w, "No conclusions are possible: %v.\n", err)
 		return nil
 	}
 	blocks := fmt.Sprintf("%d blocks", s.Blocks)
 	if s.Shard != nil {
 		blocks = "the " + blocks + " of all shards"
 	}
-	fmt.Fprintf(w, "Smallest difference that %s would show, by how much the ratio of two equal runs varies from block to block:\n", blocks)
+	fmt.Fprintf(w, "Minimum detectable effect with %s, depending on how much the ratio of two identical runs varies between blocks:\n", blocks)
 	for _, percent := range []int{2, 10, 50} {
-		fmt.Fprintf(w, "  %3.0f %%  where it varies by %d %%\n", 100*(study.MinDetectableEffect(s.Blocks, float64(percent)/100)-1), percent)
+		fmt.Fprintf(w, "  %3.0f %%  if the ratio varies by %d %%\n", 100*(study.MinDetectableEffect(s.Blocks, float64(percent)/100)-1), percent)
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// The exit codes.
+// These are the exit codes of loadgen. The package comment explains them.
 const (
 	exitOK          = 0
 	exitFailed      = 1
@@ -18,7 +18,7 @@ const (
 	exitInterrupted = 130
 )
 
-// codedError is an error that decides the exit code.
+// codedError is an error that specifies the exit code of the process.
 type codedError struct {
 	code int
 	error
@@ -28,7 +28,7 @@ func (e codedError) Unwrap() error { return e.error }
 
 func usage(err error) error { return codedError{exitUsage, err} }
 
-// exitCode is the code of what run returned.
+// exitCode returns the process exit code for an error returned by run.
 func exitCode(err error) int {
 	var coded codedError
 	switch {
@@ -43,7 +43,8 @@ func exitCode(err error) int {
 	}
 }
 
-// statusError is how a run ended; nil if it is ok.
+// statusError converts the final status of a benchmark run to an error with the matching exit code.
+// It returns nil for the status OK.
 func statusError(status result.Status, reason string) error {
 	err := fmt.Errorf("run is %s: %s", status, reason)
 	switch status {

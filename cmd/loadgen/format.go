@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -11,7 +12,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// print writes the result of one run to w, in the format asked for.
+// print writes the result of one run to w in the format selected by --format.
 func (c *runCommand) print(w io.Writer, dir string) error {
 	switch c.Format {
 	case "json":
@@ -49,7 +50,7 @@ func printJSON(w io.Writer, dir string) error {
 	return encode(w, s)
 }
 
-// printMarkdown writes one table: a row for each operation and kind of time.
+// printMarkdown writes a Markdown table with one row for each operation and latency type.
 func printMarkdown(w io.Writer, dir, unit string) error {
 	s, err := summary(dir)
 	if err != nil {
@@ -58,7 +59,11 @@ func printMarkdown(w io.Writer, dir, unit string) error {
 	fmt.Fprintf(w, "**%s, %s**: status %s, offered %s/s, achieved %s/s\n\n", s.Scenario, s.Config, s.Status, rate(s.OfferedPerSecond), rate(s.AchievedPerSecond))
 	fmt.Fprintf(w, "| %s | count |", unit)
 	rule := "|---|--:|"
-	columns := append(slices.Collect(percentileNames()), "max")
+	var columns []string
+	for _, p := range result.Percentiles {
+		columns = append(columns, p.Name)
+	}
+	columns = append(columns, "max")
 	for _, name := range columns {
 		fmt.Fprintf(w, " %s |", name)
 		rule += "--:|"
@@ -80,16 +85,6 @@ func printMarkdown(w io.Writer, dir, unit string) error {
 	return nil
 }
 
-func percentileNames() func(yield func(string) bool) {
-	return func(yield func(string) bool) {
-		for _, p := range result.Percentiles {
-			if !yield(p.Name) {
-				return
-			}
-		}
-	}
-}
-
 func rate(v *float64) string {
 	if v == nil {
 		return "–"
@@ -97,7 +92,7 @@ func rate(v *float64) string {
 	return strconv.FormatFloat(*v, 'f', 0, 64)
 }
 
-// latency writes nanoseconds in a unit with the digits that are known.
+// latency formats a duration in nanoseconds in the given unit, without losing precision.
 func latency(ns *int64, unit string) string {
 	if ns == nil {
 		return "–"
@@ -110,4 +105,11 @@ func latency(ns *int64, unit string) string {
 	default:
 		return strconv.FormatInt(*ns, 10)
 	}
+}
+
+// encode writes v as indented JSON.
+func encode(out io.Writer, v any) error {
+	e := json.NewEncoder(out)
+	e.SetIndent("", "  ")
+	return e.Encode(v)
 }

@@ -12,12 +12,12 @@ import (
 	"commitlab/bench/study"
 )
 
-// listCommand shows what can be named.
+// listCommand lists the scenarios, configurations, options and studies that loadgen knows.
 type listCommand struct {
-	Format string `default:"text" enum:"text,json" help:"text or json."`
+	Format string `default:"text" enum:"text,json" help:"Output format: text or json."`
 }
 
-// Run prints scenarios, configurations, options and studies.
+// Run prints the catalog of this build as text or JSON.
 func (c *listCommand) Run(con console) error {
 	known, err := study.Known()
 	if err != nil {
@@ -38,7 +38,7 @@ func printCatalog(out io.Writer, c study.Catalog) error {
 		}
 	}
 	entries("Scenarios (--scenario)", c.Scenarios)
-	entries("\nOperations that they time, as reports name them", c.Operations)
+	entries("\nOperations that the scenarios measure, as named in reports", c.Operations)
 	var configs []study.Entry
 	for _, named := range c.Configurations {
 		configs = append(configs, named.Entry)
@@ -51,18 +51,18 @@ func printCatalog(out io.Writer, c study.Catalog) error {
 		fmt.Fprintf(w, "  %s  %s\n    %s\n    takes %s; acts in package %s; in RocketMQ: %s\n", o.Name, o.Default, o.Doc, o.Takes, o.Package, cmp.Or(o.RocketMQ, "–"))
 		fmt.Fprintf(w, "    study of the default: %s\n", cmp.Or(o.Study, "none: tuned and rocketmq have the same"))
 	}
-	fmt.Fprintln(w, "\nWhat configurations set; one that is another program also takes its store's own settings by their names")
+	fmt.Fprintln(w, "\nOptions set by each configuration (external stores also accept their own settings by name)")
 	for _, named := range c.Configurations {
-		fmt.Fprintf(w, "  %s\t%s\n", named.Name, cmp.Or(settings(named.Set), "nothing: all defaults"))
+		fmt.Fprintf(w, "  %s\t%s\n", named.Name, cmp.Or(settings(named.Set), "none (all defaults)"))
 	}
-	fmt.Fprintln(w, "\nWhat the store does otherwise than RocketMQ under the configurations with its name")
+	fmt.Fprintln(w, "\nRemaining differences from RocketMQ in the rocketmq configurations")
 	for _, difference := range c.Differences {
 		fmt.Fprintf(w, "  %s\n", difference)
 	}
 	return w.Flush()
 }
 
-// settings writes options as a study file and --set take them.
+// settings formats options as space-separated name=value pairs, sorted by name.
 func settings(set map[string]string) string {
 	var words []string
 	for _, name := range slices.Sorted(maps.Keys(set)) {

@@ -18,14 +18,14 @@ import (
 	"commitlab/bench/result"
 )
 
-// watcher looks at the live view whenever the program writes a line: the address is in one of
-// the first.
+// watcher is an output stream that fetches the live view whenever the program writes a line. It
+// takes the address from the program's output.
 type watcher struct {
 	mu      sync.Mutex
 	written strings.Builder
 	address string
-	metrics string // the last
-	// seen is called when the page shows figures of a run that is on.
+	metrics string // latest response from /metrics
+	// seen is called when the page shows metrics of a run in progress.
 	seen func()
 }
 
@@ -56,7 +56,8 @@ func (w *watcher) get(path string) string {
 	return string(body)
 }
 
-// operations is how many ended in a cell, as Prometheus reads it.
+// operations returns the number of completed operations of a cell, according to the Prometheus
+// metrics.
 func (w *watcher) operations(t *testing.T, cell string) (n uint64) {
 	t.Helper()
 	parser := expfmt.NewTextParser(model.UTF8Validation)
@@ -76,12 +77,11 @@ func (w *watcher) operations(t *testing.T, cell string) (n uint64) {
 	return n
 }
 
-// Goal: a run and a study can be watched while they are on and until the program ends, and what
-// Prometheus reads is what the result has. Method: the program's own lines are the moments at
-// which the test looks, the last when the result is printed. The run goes on until the page shows
-// it, and is then interrupted.
-func TestRunsAreWatchedUntilTheProgramEnds(t *testing.T) {
-	t.Setenv(asProgram, "1") // for the cells of the study
+// The live view of a run or study must be available until the program exits, and its Prometheus
+// metrics must match the saved result. The test fetches the view each time the program prints a
+// line. The standalone run continues until the page shows it, and is then interrupted.
+func TestListen_ServesLiveResultsUntilExit(t *testing.T) {
+	t.Setenv(asProgram, "1") // for the study's child processes
 	file := filepath.Join(t.TempDir(), "watched.yaml")
 	if err := os.WriteFile(file, []byte(`
 name: watched
@@ -133,7 +133,7 @@ scenarios: [{scenario: append, rate: 2000}]
 				t.Errorf("%s: Prometheus reads %d operations, the result has %d", cell, got, want)
 			}
 			if text := w.get("/"); !strings.Contains(text, "refused") {
-				t.Errorf("something listens after the end: %s", text)
+				t.Errorf("the live view is still listening after the program ended: %s", text)
 			}
 		})
 	}

@@ -29,15 +29,17 @@ import (
 	"commitlab/bench/result"
 )
 
-// asProgram makes the test binary behave as loadgen, for tests that need a
-// process, and for the cells of studies that tests run.
+// asProgram is the environment variable that makes the test binary act as loadgen. It is used by
+// tests that need a separate process, and for the child processes of studies.
 const asProgram = "LOADGEN_TEST_AS_PROGRAM"
 
-// everyStatus makes such a process write status lines at once, so that a test sees its phase.
+// everyStatus is the environment variable that makes such a process print status lines very often,
+// so that a test can see which phase it is in.
 const everyStatus = "LOADGEN_TEST_EVERY_STATUS"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(asProgram) != "" || slices.Index(os.Args, "cell") == 1 { // a cell must never run the tests again
+	// A study's child process must never run the tests.
+	if os.Getenv(asProgram) != "" || slices.Index(os.Args, "cell") == 1 {
 		if os.Getenv(everyStatus) != "" {
 			statusEvery = 10 * time.Millisecond
 		}
@@ -50,7 +52,7 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{Dir: "testdata/script", Cmds: map[string]func(*testscript.TestScript, bool, []string){"reports": reports}})
 }
 
-// reports is a command of scripts: it looks for a pattern in stderr, whose lines are broken.
+// reports is a testscript command that matches a pattern against stderr, ignoring line breaks.
 func reports(ts *testscript.TestScript, _ bool, args []string) {
 	stderr := strings.Join(strings.Fields(ts.ReadFile("stderr")), " ")
 	if !regexp.MustCompile(args[0]).MatchString(stderr) {
@@ -76,7 +78,7 @@ func (s *syncBuffer) String() string {
 	return s.b.String()
 }
 
-// call runs the program in process.
+// call runs loadgen in this process and returns its output and exit code.
 func call(t *testing.T, statusEvery time.Duration, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	var out, errOut syncBuffer
@@ -85,7 +87,7 @@ func call(t *testing.T, statusEvery time.Duration, args ...string) (stdout, stde
 	return out.String(), errOut.String(), exitCode(err)
 }
 
-// smallRun is a run that takes a moment on any machine; more arguments follow.
+// smallRun returns the arguments for a run that finishes quickly on any machine, followed by more.
 func smallRun(out string, more ...string) []string {
 	return append([]string{
 		"run", "--duration", "300ms", "--warmup", "20ms", "--out", out,
@@ -93,11 +95,11 @@ func smallRun(out string, more ...string) []string {
 	}, more...)
 }
 
-// measured reports whether a code is that of a run that was measured: on a busy
-// machine the generator may be found too slow.
+// measured reports whether an exit code means that the run was measured. On a busy machine a run
+// may be invalid because the load generator was too slow.
 func measured(code int) bool { return code == exitOK || code == exitInvalid }
 
-func TestExitCodes(t *testing.T) {
+func TestExitCode_MatchesTheOutcome(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		args []string
@@ -132,7 +134,7 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
-func TestStatusDecidesTheExitCode(t *testing.T) {
+func TestExitCode_FollowsRunStatus(t *testing.T) {
 	for status, want := range map[result.Status]int{
 		result.OK: 0, result.Failed: 1, result.Invalid: 4, result.Unavailable: 5, result.Interrupted: 130,
 	} {
@@ -145,7 +147,7 @@ func TestStatusDecidesTheExitCode(t *testing.T) {
 	}
 }
 
-// wantSchema has a validator check each JSON value of a text.
+// wantSchema validates each JSON value in text against the named schema.
 func wantSchema(t *testing.T, name, text string) {
 	t.Helper()
 	file, err := os.ReadFile("../../bench/result/schema/" + name + ".schema.json")
@@ -168,9 +170,9 @@ func wantSchema(t *testing.T, name, text string) {
 	}
 }
 
-// Goal: the JSON object holds what a script needs, and its percentiles are those
-// that any HdrHistogram tool reads from the log beside it.
-func TestJSONAgreesWithTheLog(t *testing.T) {
+// The JSON output must contain the fields that scripts need, and its percentiles must match those
+// that an HdrHistogram tool reads from the latency log.
+func TestRun_JSONMatchesTheHistogramLog(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "run")
 	stdout, stderr, code := call(t, time.Hour, smallRun(out, "--rate", "2000", "--format", "json")...)
 	if !measured(code) {
@@ -184,7 +186,7 @@ func TestJSONAgreesWithTheLog(t *testing.T) {
 		}
 		wantSchema(t, name, string(text))
 	}
-	type figures struct {
+	type percentiles struct {
 		P50   *int64 `json:"p50"`
 		P90   *int64 `json:"p90"`
 		P99   *int64 `json:"p99"`
@@ -200,12 +202,12 @@ func TestJSONAgreesWithTheLog(t *testing.T) {
 		Offered  *float64 `json:"offered_per_s"`
 		Achieved *float64 `json:"achieved_per_s"`
 		Ops      map[string]struct {
-			Count    int64   `json:"count"`
-			Service  figures `json:"service_ns"`
-			Response figures `json:"response_ns"`
-			Slip     figures `json:"slip_ns"`
+			Count    int64       `json:"count"`
+			Service  percentiles `json:"service_ns"`
+			Response percentiles `json:"response_ns"`
+			Slip     percentiles `json:"slip_ns"`
 		} `json:"ops"`
-		Hiccup figures `json:"hiccup_ns"`
+		Hiccup percentiles `json:"hiccup_ns"`
 	}
 	decoder := json.NewDecoder(strings.NewReader(stdout))
 	if err := decoder.Decode(&got); err != nil {
@@ -241,7 +243,7 @@ func TestJSONAgreesWithTheLog(t *testing.T) {
 			merged[h.Tag()].Record(cell.To, cell.Count)
 		}
 	}
-	for tag, f := range map[string]figures{
+	for tag, f := range map[string]percentiles{
 		"append.service": op.Service, "append.response": op.Response, "append.slip": op.Slip, "hiccup": got.Hiccup,
 	} {
 		h := merged[tag]
@@ -253,18 +255,18 @@ func TestJSONAgreesWithTheLog(t *testing.T) {
 			p    float64
 			have *int64
 		}{{50, f.P50}, {90, f.P90}, {99, f.P99}, {99.9, f.P999}, {99.99, f.P9999}, {100, f.Max}} {
-			// The log has no exact maximum: it shows the end of that cell.
+			// The log has no exact maximum, only the upper bound of its bucket.
 			if want, _ := h.Percentile(c.p); c.have == nil || *c.have != min(want, *f.Max) {
-				t.Errorf("%s p%v is %v, the log says %d", tag, c.p, c.have, want)
+				t.Errorf("%s p%v is %v, the log has %d", tag, c.p, c.have, want)
 			}
 		}
 	}
 }
 
-// B-143 (forcedotcom/cli#274): progress with carriage returns flooded logs. Without a
-// terminal there is no control character, and stdout is the report alone. Lines of CSV
-// end with CR and LF, as its standard has it.
-func TestB143_NoControlCharactersWithoutATerminal(t *testing.T) {
+// forcedotcom/cli#274: progress output with carriage returns flooded logs. Without a terminal, the
+// output has no control characters and stdout contains only the report. CSV lines end in CRLF, as
+// the CSV standard requires.
+func TestProgress_HasNoControlCharactersWithoutATerminal(t *testing.T) {
 	for _, format := range []string{"text", "json", "csv", "md", "bench"} {
 		stdout, stderr, code := call(t, time.Hour, smallRun(filepath.Join(t.TempDir(), "run"), "--rate", "500", "--format", format)...)
 		if !measured(code) {
@@ -276,15 +278,15 @@ func TestB143_NoControlCharactersWithoutATerminal(t *testing.T) {
 		if i := strings.IndexAny(stdout+stderr, "\r\x1b"); i >= 0 {
 			t.Errorf("%s: output holds %q", format, (stdout + stderr)[i])
 		}
-		if strings.Contains(stdout, "warm-up, into") || !strings.Contains(stderr, "warm-up, into") {
-			t.Errorf("%s: progress belongs to stderr and only there", format)
+		if strings.Contains(stdout, "warm-up; writing results") || !strings.Contains(stderr, "warm-up; writing results") {
+			t.Errorf("%s: progress must go to stderr only", format)
 		}
 	}
 }
 
-// B-144 (oclif/cli-ux#137): without a terminal nothing was printed for minutes. Lines come
-// at least as often as promised, and --quiet silences them.
-func TestB144_StatusLinesWithoutATerminal(t *testing.T) {
+// oclif/cli-ux#137: without a terminal, nothing was printed for minutes. Status lines must appear
+// at the configured interval, unless --quiet is given.
+func TestProgress_PrintsStatusLinesWithoutATerminal(t *testing.T) {
 	const every = 20 * time.Millisecond
 	_, stderr, code := call(t, every, smallRun(filepath.Join(t.TempDir(), "run"), "--rate", "500")...)
 	if !measured(code) {
@@ -297,16 +299,16 @@ func TestB144_StatusLinesWithoutATerminal(t *testing.T) {
 		}
 	}
 	if status == 0 || strings.Count(stderr, "\n") < 5 {
-		t.Errorf("in 320 ms with a line every %s stderr has %d lines, %d of them with figures:\n%s", every, strings.Count(stderr, "\n"), status, stderr)
+		t.Errorf("in 320 ms with a line every %s, stderr has %d lines, %d of them with metrics:\n%s", every, strings.Count(stderr, "\n"), status, stderr)
 	}
 	if _, stderr, _ := call(t, every, smallRun(filepath.Join(t.TempDir(), "run"), "--rate", "500", "--quiet")...); stderr != "" {
-		t.Errorf("--quiet says:\n%s", stderr)
+		t.Errorf("output with --quiet:\n%s", stderr)
 	}
 }
 
-// B-145 (rabbitmq/rabbitmq-perf-test PR 73): a header named the wrong unit. The same
-// run in three units has other headers and the same latencies.
-func TestB145_UnitAndValuesChangeTogether(t *testing.T) {
+// rabbitmq/rabbitmq-perf-test PR 73: a header showed the wrong unit. Printing one run in three
+// units must change the headers and give the same latencies.
+func TestRun_UnitChangesHeadersAndValues(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "run")
 	if _, stderr, code := call(t, time.Hour, smallRun(out, "--rate", "500")...); !measured(code) {
 		t.Fatalf("exit code is %d: %s", code, stderr)
@@ -354,7 +356,7 @@ func TestB145_UnitAndValuesChangeTogether(t *testing.T) {
 	}
 }
 
-// process is the test binary as loadgen, in a directory of its own.
+// process returns a command that runs the test binary as loadgen in a temporary directory.
 func process(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	path, err := os.Executable()
@@ -366,13 +368,13 @@ func process(t *testing.T, args ...string) *exec.Cmd {
 	cmd.Dir = t.TempDir()
 	t.Cleanup(func() {
 		if cmd.Process != nil {
-			_ = cmd.Process.Kill() // it has ended in a test that passes
+			_ = cmd.Process.Kill() // already exited, unless the test failed
 		}
 	})
 	return cmd
 }
 
-// command starts a process.
+// command starts loadgen as a child process and captures its output.
 func command(t *testing.T, args ...string) (cmd *exec.Cmd, stdout, stderr *syncBuffer) {
 	t.Helper()
 	stdout, stderr = &syncBuffer{}, &syncBuffer{}
@@ -384,7 +386,7 @@ func command(t *testing.T, args ...string) (cmd *exec.Cmd, stdout, stderr *syncB
 	return cmd, stdout, stderr
 }
 
-// awaitFiles waits until n files that match a pattern have content.
+// awaitFiles waits until n non-empty files match the pattern.
 func awaitFiles(t *testing.T, pattern string, n int) {
 	t.Helper()
 	for {
@@ -408,8 +410,8 @@ func awaitFiles(t *testing.T, pattern string, n int) {
 	}
 }
 
-// B-141 (PragmaticFlow/NBomber#606): SIGINT in the middle of a run lost its results.
-func TestB141_SIGINTKeepsTheRun(t *testing.T) {
+// PragmaticFlow/NBomber#606: SIGINT in the middle of a run lost its results.
+func TestRun_KeepsResultsAfterSIGINT(t *testing.T) {
 	cmd, stdout, stderr := command(t, endless("--format", "json")...)
 	awaitFiles(t, filepath.Join(cmd.Dir, "run", result.CountersFile), 1)
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
@@ -425,17 +427,17 @@ func TestB141_SIGINTKeepsTheRun(t *testing.T) {
 	}
 }
 
-// ThomasKaiser/sbc-bench#31: a closed terminal ended a run without its end, and left its
-// files.
-func TestClosedTerminalEndsTheRun(t *testing.T) {
-	// Where these tests run below nohup the signal is ignored, and a child would inherit
-	// that; one that is handled is back at its default there.
+// ThomasKaiser/sbc-bench#31: closing the terminal killed a run before it had recorded its status or
+// removed its files.
+func TestRun_StopsCleanlyOnSIGHUP(t *testing.T) {
+	// Under nohup, SIGHUP is ignored and a child would inherit that. Handling the signal here
+	// resets it to the default in the child.
 	handled := make(chan os.Signal, 1)
 	signal.Notify(handled, syscall.SIGHUP)
 	defer signal.Stop(handled)
 	cmd, _, stderr := command(t, endless()...)
 	awaitFiles(t, filepath.Join(cmd.Dir, "run", "store-*", "*.lock"), 1)
-	for range 2 { // the shell sends one, and the system another
+	for range 2 { // one from the shell and one from the kernel
 		if err := cmd.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
@@ -443,13 +445,15 @@ func TestClosedTerminalEndsTheRun(t *testing.T) {
 	wantInterrupted(t, cmd, stderr)
 }
 
-// endless is a run into the directory run that only a signal ends.
+// endless returns the arguments for a run that lasts until it is interrupted. Its result directory
+// is "run".
 func endless(more ...string) []string {
 	return append([]string{"run", "--rate", "500", "--duration", "1m", "--warmup", "0s",
 		"--set", "commitLogFileBytes=1MiB", "--set", "maxBodyBytes=8KiB", "--out", "run"}, more...)
 }
 
-// wantInterrupted waits for the end of a run, which is to record it and to leave no store.
+// wantInterrupted waits for a run to exit and checks that it recorded the interrupt and removed its
+// store.
 func wantInterrupted(t *testing.T, cmd *exec.Cmd, stderr *syncBuffer) {
 	t.Helper()
 	var exit *exec.ExitError
@@ -457,15 +461,16 @@ func wantInterrupted(t *testing.T, cmd *exec.Cmd, stderr *syncBuffer) {
 		t.Fatalf("%v, want exit code 130; stderr: %s", err, stderr)
 	}
 	if stores, err := filepath.Glob(filepath.Join(cmd.Dir, "run", "store-*")); err != nil || len(stores) > 0 {
-		t.Errorf("stores left behind: %v, %v", stores, err)
+		t.Errorf("stores were not removed: %v, %v", stores, err)
 	}
 	if m, err := result.ReadManifest(filepath.Join(cmd.Dir, "run")); err != nil || m.End == nil || m.End.Status != result.Interrupted {
 		t.Errorf("the manifest ends with %+v, error %v; want it interrupted", m.End, err)
 	}
 }
 
-// ThomasKaiser/sbc-bench#31, with a pipe: a run died of the first line that nobody read.
-func TestClosedPipeEndsTheRun(t *testing.T) {
+// Like ThomasKaiser/sbc-bench#31, but with a pipe: the first write after the reader had exited
+// killed the run.
+func TestRun_StopsCleanlyOnAClosedPipe(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -478,8 +483,8 @@ func TestClosedPipeEndsTheRun(t *testing.T) {
 	wantInterrupted(t, cmd, &syncBuffer{})
 }
 
-// The store of a run that was killed is removed by the next start, which names it.
-func TestNextStartRemovesTheStoreOfAKilledRun(t *testing.T) {
+// The next run removes the store of a killed run and reports that it did so.
+func TestRun_RemovesTheStoreOfAKilledRun(t *testing.T) {
 	cmd, _, stderr := command(t, endless("--dir", "disk")...)
 	awaitFiles(t, filepath.Join(cmd.Dir, "disk", "store-*", "*.lock"), 1)
 	disk := filepath.Join(cmd.Dir, "disk")
@@ -497,21 +502,21 @@ func TestNextStartRemovesTheStoreOfAKilledRun(t *testing.T) {
 		}
 		return stderr
 	}
-	if says := start(); left() != 1 || strings.Contains(says, "removed") {
-		t.Fatalf("beside a run that lives: %d stores are left, want 1; stderr: %s", left(), says)
+	if output := start(); left() != 1 || strings.Contains(output, "removed") {
+		t.Fatalf("while the other run is alive: %d stores remain, want 1; stderr: %s", left(), output)
 	}
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = cmd.Wait() // it was killed
-	if says := start(); left() != 0 || !strings.Contains(says, "the store of a run that was killed") {
-		t.Errorf("after it was killed: %d stores are left, want none; stderr: %s\nof the killed run: %s", left(), says, stderr)
+	_ = cmd.Wait() // fails because the process was killed
+	if output := start(); left() != 0 || !strings.Contains(output, "the store of a run that was killed") {
+		t.Errorf("after it was killed: %d stores are left, want none; stderr: %s\nof the killed run: %s", left(), output, stderr)
 	}
 }
 
-// B-141 (PragmaticFlow/NBomber#606) for a study: the cell under way is kept as
-// interrupted, what was finished is shown, and the study can be gone on with.
-func TestB141_SIGINTKeepsTheStudy(t *testing.T) {
+// PragmaticFlow/NBomber#606, for a study: the current run is kept and marked as interrupted, the
+// completed runs are reported, and the study can be resumed.
+func TestStudy_KeepsResultsAfterSIGINT(t *testing.T) {
 	const file = `
 name: long
 blocks: 1
@@ -539,8 +544,8 @@ scenarios:
 	if err := cmd.Wait(); !errors.As(err, &exit) || exit.ExitCode() != exitInterrupted {
 		t.Fatalf("after SIGINT: %v, want exit code 130; stderr: %s", err, stderr)
 	}
-	if !strings.Contains(stdout.String(), "report: results/") || !strings.Contains(stderr.String(), "go on with: loadgen study results/") {
-		t.Errorf("after SIGINT: want the comparison so far and how to go on; stdout:\n%s\nstderr:\n%s", stdout, stderr)
+	if !strings.Contains(stdout.String(), "report: results/") || !strings.Contains(stderr.String(), "resume with: loadgen study results/") {
+		t.Errorf("after SIGINT: want the report so far and the command to resume; stdout:\n%s\nstderr:\n%s", stdout, stderr)
 	}
 	dirs, err := filepath.Glob(filepath.Join(cmd.Dir, "results/*-long"))
 	if err != nil || len(dirs) != 1 {
@@ -566,7 +571,7 @@ scenarios:
 	}
 }
 
-func TestDoctorNamesReasonAndMending(t *testing.T) {
+func TestDoctor_ExplainsEachFinding(t *testing.T) {
 	stdout, _, code := call(t, time.Hour, "doctor", "--dir", t.TempDir(), "--format", "json")
 	var findings []struct{ Severity, What, Why string }
 	if err := json.Unmarshal([]byte(stdout), &findings); err != nil {
@@ -586,16 +591,16 @@ func TestDoctorNamesReasonAndMending(t *testing.T) {
 	}
 }
 
-// Goal: doctor lists the store of a killed run; what --fix prints can be given to a shell,
-// nothing else is in it, and doctor runs none of it.
-func TestDoctorPrintsCommandsOnly(t *testing.T) {
+// The doctor command reports the store of a killed run. With --fix it prints only comments and
+// valid shell commands, and runs none of them.
+func TestDoctor_FixPrintsOnlyShellCommands(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a disk")
 	left := filepath.Join(dir, "results", "a run", "store-1")
 	if err := errors.Join(os.MkdirAll(left, 0o777), os.WriteFile(filepath.Join(left, "loadgen.lock"), nil, 0o666)); err != nil {
 		t.Fatal(err)
 	}
 	stdout, _, _ := call(t, time.Hour, "doctor", "--dir", dir, "--fix")
-	if !strings.Contains(stdout, "# a run that was killed left its store") || !strings.Contains(stdout, "\nrm -r '"+left+"'\n") {
+	if !strings.Contains(stdout, "# a killed run left its store") || !strings.Contains(stdout, "\nrm -r '"+left+"'\n") {
 		t.Errorf("no command removes %s:\n%s", left, stdout)
 	}
 	if out, err := exec.Command("sh", "-n", "-c", stdout).CombinedOutput(); err != nil {
@@ -608,14 +613,14 @@ func TestDoctorPrintsCommandsOnly(t *testing.T) {
 	var b strings.Builder
 	err := (&doctorCommand{Fix: true}).print(console{stdout: &b}, []host.Finding{
 		{What: strings.Repeat("long ", 40) + "\nline", Why: "reason", Advice: "advice", Fix: "command"},
-		{What: "no command mends this", Why: "reason", Advice: "advice"},
+		{What: "no command fixes this", Why: "reason", Advice: "advice"},
 	})
 	if got := regexp.MustCompile(`(?m)^#.*\n`).ReplaceAllString(b.String(), ""); err != nil || got != "command\n" {
 		t.Errorf("without comments it prints %q, error %v; want the command alone", got, err)
 	}
 }
 
-func TestOutAndDirMayBeLinksWithSpacesAndUnicode(t *testing.T) {
+func TestRun_AcceptsSymlinksSpacesAndUnicodeInPaths(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const out, dir = "résultats [1] 結果", "disk * ü"
 	if err := errors.Join(os.Mkdir(out, 0o777), os.Mkdir(dir, 0o777), os.Symlink(out, "to "+out), os.Symlink(dir, "to "+dir)); err != nil {
@@ -631,9 +636,9 @@ func TestOutAndDirMayBeLinksWithSpacesAndUnicode(t *testing.T) {
 	wantAllEnded(t, ".")
 }
 
-// Issue 16.16: --writers 4096 took 4 GB without a word. Method: the run fails before it
-// allocates, since its store would be below a file.
-func TestManyWritersAreAWarning(t *testing.T) {
+// Regression test: --writers 4096 allocated 4 GB without a warning. The run in this test fails
+// before it allocates, because its store path is under a regular file.
+func TestRun_WarnsAboutMemoryForManyWriters(t *testing.T) {
 	for writers, want := range map[int]bool{1023: false, 1024: true} {
 		c := runCommand{Scenario: "append", Config: "tuned", Rate: "max", Duration: time.Second, Topics: 1, Queues: 1}
 		r, err := c.plan()
@@ -643,13 +648,13 @@ func TestManyWritersAreAWarning(t *testing.T) {
 		r.Spec.Writers, r.Root = writers, "loadgen_test.go/none"
 		var stderr syncBuffer
 		_, _, err = c.measure(t.Context(), console{stderr: &stderr, statusEvery: time.Hour}, nil, r, t.TempDir())
-		if got := strings.Contains(stderr.String(), fmt.Sprintf("warning: %d writers take %[1]d MiB", writers)); got != want || err == nil {
+		if got := strings.Contains(stderr.String(), fmt.Sprintf("warning: %d writers need %[1]d MiB", writers)); got != want || err == nil {
 			t.Errorf("%d writers: error %v, stderr: %s", writers, err, &stderr)
 		}
 	}
 }
 
-func TestProgressIsSilentAfterClose(t *testing.T) {
+func TestProgress_IsSilentAfterClose(t *testing.T) {
 	var b syncBuffer
 	synctest.Test(t, func(t *testing.T) {
 		p := newProgress(&b, false, 10, time.Millisecond)

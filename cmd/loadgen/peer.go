@@ -14,18 +14,18 @@ import (
 	"commitlab/bench/peer"
 )
 
-// peerCommand is for the author of a peer.
+// peerCommand groups the tools for developers of peers, the programs that benchmark other stores.
 type peerCommand struct {
-	Check peerCheckCommand `cmd:"" help:"Find out whether a program speaks the protocol of the package comment of bench/peer. Exit code 1: it does not; 5: it cannot run here."`
+	Check peerCheckCommand `cmd:"" help:"Check that a program implements the peer protocol documented in bench/peer. Exits with 1 if it does not, and with 5 if it cannot run on this machine."`
 }
 
-// peerCheckCommand runs a program as a peer is run.
+// peerCheckCommand tests a program against the peer protocol.
 type peerCheckCommand struct {
-	Window  time.Duration `default:"2s" help:"How long it is measured, twice. Longer ones judge a busy machine better."`
-	Command []string      `arg:"" passthrough:"" help:"The program and its first arguments, such as bench/peer/rocketmq/run.sh v4."`
+	Window  time.Duration `default:"2s" help:"Measurement window of each of the two test runs. A longer window is more reliable on a busy machine."`
+	Command []string      `arg:"" passthrough:"" help:"The program to check and its leading arguments, such as bench/peer/rocketmq/run.sh v4."`
 }
 
-// Run prints a line for each demand of the protocol.
+// Run prints one result line for each requirement of the peer protocol.
 func (c *peerCheckCommand) Run(ctx context.Context, con console) error {
 	if c.Window < 100*time.Millisecond {
 		return usage(fmt.Errorf("--window %v: want 100ms or more", c.Window))
@@ -50,15 +50,16 @@ func (c *peerCheckCommand) Run(ctx context.Context, con console) error {
 		}
 	}
 	if failed > 0 {
-		return fmt.Errorf("%s is no peer: checks failed: %d", strings.Join(c.Command, " "), failed)
+		return fmt.Errorf("%s does not implement the peer protocol: %d checks failed", strings.Join(c.Command, " "), failed)
 	}
 	return nil
 }
 
-// askPeer makes a peer ready before anything is measured: building it takes a
-// minute, once. That it cannot run is reported here, and again by each of its runs.
-func askPeer(ctx context.Context, p *progress, o peer.Options) {
-	p.at(0, "peer %s is made ready", o.Label())
+// preparePeer builds and queries a peer program before the measurements start, because the first
+// build takes about a minute. If the peer cannot run, preparePeer prints a warning, and each of its
+// runs reports the problem again.
+func preparePeer(ctx context.Context, p *progress, o peer.Options) {
+	p.at(0, "preparing peer %s", o.Label())
 	if state, err := o.Check(ctx); err == nil && state != "built" {
 		p.note("peer %s: %s", o.Label(), state)
 	}
@@ -74,17 +75,18 @@ func askPeer(ctx context.Context, p *progress, o peer.Options) {
 	p.note("peer %s", strings.Join(words, ", "))
 }
 
-// peerFinding reports whether the configurations of the real RocketMQ can run.
+// peerFinding reports whether the configurations that use the Java RocketMQ store can run on this
+// machine.
 func peerFinding(ctx context.Context) host.Finding {
 	o := peer.Configs[0].Options
 	f := host.Finding{
 		Severity: host.Note,
-		Why:      fmt.Sprintf("the configurations %s… are the real store in a process of its own", peer.Configs[0].Name),
+		Why:      fmt.Sprintf("the %s… configurations run RocketMQ's own store in a separate process", peer.Configs[0].Name),
 	}
 	state, err := o.Check(ctx)
 	if err != nil {
 		f.What = fmt.Sprintf("peer %s cannot run: %v", o.Peer, err)
-		f.Advice = "install a JDK from 17 on and Maven, and run inside the repository; this engine's configurations need neither"
+		f.Advice = "install JDK 17 or later and Maven, and run loadgen inside the repository; the other configurations of the Go engine do not need them"
 		return f
 	}
 	f.What = fmt.Sprintf("peer %s can run: %s", o.Peer, state)

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// What a program does wrong is in the output and the exit code. The demands themselves are
+// Protocol violations must appear in the output and the exit code. The individual requirements are
 // tested in bench/peer.
-func TestPeerCheckReportsWhatAProgramDoesWrong(t *testing.T) {
+func TestPeerCheck_ReportsProtocolViolations(t *testing.T) {
 	for program, want := range map[string]struct {
 		code int
 		text string

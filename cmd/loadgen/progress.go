@@ -13,28 +13,28 @@ import (
 	"golang.org/x/term"
 )
 
-// progress shows on stderr how far a command is and how long it still takes: a bar on a
-// terminal, in colour unless NO_COLOR is set; lines elsewhere, one for each note and one
-// whenever nothing was written for a while; nothing when quiet. Safe for concurrent use.
+// progress reports the progress and remaining time of a command on standard error. On a terminal it
+// draws a bar, in color unless NO_COLOR is set. Otherwise it writes one line per note, and a status
+// line whenever nothing has been written for a while. It is safe for concurrent use.
 type progress struct {
-	w     io.Writer // nil when quiet
+	w     io.Writer // nil with --quiet
 	every time.Duration
 	total int64
 	began time.Time
 
-	bars *mpb.Progress // nil without a terminal
+	bars *mpb.Progress // nil if w is not a terminal
 	bar  *mpb.Bar
 
-	mu    sync.Mutex
-	text  string    // guarded by mu; what is going on
-	ready int64     // guarded by mu; how much of total is done
-	spoke time.Time // guarded by mu; when the last line was written
+	mu        sync.Mutex
+	text      string    // current activity; guarded by mu
+	completed int64     // units of total completed; guarded by mu
+	lastLine  time.Time // when the last line was written; guarded by mu
 
 	stop chan struct{}
 	done sync.WaitGroup
 }
 
-// newProgress begins; total is how much there is to do, in any unit.
+// newProgress starts a progress display. total is the amount of work, in any unit.
 func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *progress {
 	p := &progress{every: every, total: total, began: time.Now(), stop: make(chan struct{})}
 	switch {
@@ -45,13 +45,13 @@ func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *pro
 		p.startBar(total)
 	default:
 		p.w = w
-		p.spoke = time.Now()
-		p.done.Go(p.speakUp)
+		p.lastLine = time.Now()
+		p.done.Go(p.printStatusLines)
 	}
 	return p
 }
 
-// isTerminal reports whether w understands a bar.
+// isTerminal reports whether w is a terminal that can display a progress bar.
 func isTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd())) && os.Getenv("TERM") != "dumb"
@@ -59,7 +59,7 @@ func isTerminal(w io.Writer) bool {
 
 func (p *progress) startBar(total int64) {
 	p.bars = mpb.New(mpb.WithOutput(p.w), mpb.WithWidth(24))
-	p.bar = p.bars.New(total, mpb.BarStyle().FillerMeta(func(s string) string { return colour(green, s) }),
+	p.bar = p.bars.New(total, mpb.BarStyle().FillerMeta(func(s string) string { return color(green, s) }),
 		mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(decor.Elapsed(decor.ET_STYLE_MMSS), decor.Name(" ")),
 		mpb.AppendDecorators(decor.Percentage(), decor.Any(func(decor.Statistics) string {
@@ -76,18 +76,18 @@ func (p *progress) startBar(total int64) {
 	)
 }
 
-// left states how long the rest takes at the speed so far; "" if that is not known yet. It
-// is called with mu held.
+// left formats the estimated remaining time, or returns "" if there is no estimate yet. The caller
+// must hold p.mu.
 func (p *progress) left() string {
-	if p.ready <= 0 || p.ready >= p.total {
+	if p.completed <= 0 || p.completed >= p.total {
 		return ""
 	}
-	rest := time.Duration(float64(time.Since(p.began)) * float64(p.total-p.ready) / float64(p.ready))
+	rest := time.Duration(float64(time.Since(p.began)) * float64(p.total-p.completed) / float64(p.completed))
 	return fmt.Sprintf(", %s left", rest.Round(time.Second))
 }
 
-// shorten leaves out the middle of a text that has no room in one line: its beginning is how
-// far the work is, its end the latest figures.
+// shorten fits a status text into 80 columns by removing its middle. The beginning shows the
+// progress and the end shows the latest metrics.
 func shorten(text string) string {
 	r := []rune(text)
 	if len(r) <= 80 {
@@ -96,21 +96,22 @@ func shorten(text string) string {
 	return string(r[:39]) + "…" + string(r[len(r)-40:])
 }
 
-// Colours, as terminals take them.
+// These are ANSI terminal color codes.
 const (
 	green  = "32"
 	yellow = "33"
 )
 
-func colour(c, text string) string {
+func color(c, text string) string {
 	if os.Getenv("NO_COLOR") != "" {
 		return text
 	}
 	return "\x1b[" + c + "m" + text + "\x1b[0m"
 }
 
-// speakUp writes a status line whenever nothing was written for a while.
-func (p *progress) speakUp() {
+// printStatusLines writes a status line whenever nothing has been written for p.every, until the
+// progress display is closed.
+func (p *progress) printStatusLines() {
 	tick := time.NewTicker(max(p.every/10, time.Millisecond))
 	defer tick.Stop()
 	for {
@@ -119,7 +120,7 @@ func (p *progress) speakUp() {
 			return
 		case <-tick.C:
 			p.mu.Lock()
-			if time.Since(p.spoke) >= p.every {
+			if time.Since(p.lastLine) >= p.every {
 				p.line(p.text + p.left())
 			}
 			p.mu.Unlock()
@@ -127,24 +128,24 @@ func (p *progress) speakUp() {
 	}
 }
 
-// line is called with mu held. Errors of the writer are
-// dropped: there is nowhere else to show them.
+// line writes one line of text. The caller must hold p.mu. Write errors are ignored, because there
+// is nowhere else to report them.
 func (p *progress) line(text string) {
-	p.spoke = time.Now()
+	p.lastLine = time.Now()
 	_, _ = fmt.Fprintln(p.w, text)
 }
 
-// at shows how far the work is and what is going on.
+// at updates the amount of work done and the description of the current activity.
 func (p *progress) at(done int64, format string, args ...any) {
 	p.mu.Lock()
-	p.text, p.ready = fmt.Sprintf(format, args...), done
+	p.text, p.completed = fmt.Sprintf(format, args...), done
 	p.mu.Unlock()
 	if p.bar != nil {
 		p.bar.SetCurrent(done)
 	}
 }
 
-// step is at for something that begins: without a bar it is a line at once.
+// step is like at, but also prints the description immediately if there is no progress bar.
 func (p *progress) step(done int64, format string, args ...any) {
 	p.at(done, format, args...)
 	if p.bars == nil && p.w != nil {
@@ -154,7 +155,7 @@ func (p *progress) step(done int64, format string, args ...any) {
 	}
 }
 
-// note writes a line that stays.
+// note prints a message that the progress bar does not overwrite.
 func (p *progress) note(format string, args ...any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -162,7 +163,7 @@ func (p *progress) note(format string, args ...any) {
 	case p.bars != nil:
 		text += "\n"
 		if strings.HasPrefix(text, "warning: ") {
-			text = colour(yellow, text)
+			text = color(yellow, text)
 		}
 		_, _ = fmt.Fprint(p.bars, text)
 	case p.w != nil:
@@ -170,7 +171,7 @@ func (p *progress) note(format string, args ...any) {
 	}
 }
 
-// close ends; nothing is written after it has returned.
+// close stops the progress display. Nothing is written after it returns.
 func (p *progress) close() {
 	close(p.stop)
 	p.done.Wait()

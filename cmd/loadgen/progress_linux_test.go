@@ -13,10 +13,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// escape is what steers a terminal.
+// escape matches a terminal escape sequence.
 var escape = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 
-// terminal returns a terminal of 200 columns and the side on which a user sits.
+// terminal opens a pseudo-terminal of 200 columns and returns the program's side and the user's
+// side.
 func terminal(t *testing.T) (program, user *os.File) {
 	t.Helper()
 	user, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
@@ -42,9 +43,9 @@ func terminal(t *testing.T) (program, user *os.File) {
 	return program, user
 }
 
-// Goal: on a terminal there is a bar with the time that is left and a line of text, in colour
-// unless NO_COLOR forbids it, and both fit into 80 columns.
-func TestProgressOnATerminal(t *testing.T) {
+// On a terminal, progress is a bar with the remaining time and a status line. Both fit in 80
+// columns and use color unless NO_COLOR is set.
+func TestProgress_DrawsABarOnATerminal(t *testing.T) {
 	t.Setenv("TERM", "xterm")
 	for _, noColor := range []string{"", "1"} {
 		t.Setenv("NO_COLOR", noColor)
@@ -72,8 +73,8 @@ func TestProgressOnATerminal(t *testing.T) {
 				t.Errorf("more than 80 columns: %q", line)
 			}
 		}
-		if coloured := bytes.Contains(seen, []byte("\x1b[33mwarning")) && bytes.Contains(seen, []byte("\x1b[32m")); coloured != (noColor == "") {
-			t.Errorf("NO_COLOR=%s: colour is %v in %q", noColor, coloured, seen)
+		if colored := bytes.Contains(seen, []byte("\x1b[33mwarning")) && bytes.Contains(seen, []byte("\x1b[32m")); colored != (noColor == "") {
+			t.Errorf("NO_COLOR=%s: colour is %v in %q", noColor, colored, seen)
 		}
 	}
 }

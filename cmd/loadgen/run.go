@@ -22,38 +22,38 @@ import (
 	"commitlab/bench/workload"
 )
 
-// runCommand measures one cell once, in this process.
+// runCommand measures one scenario with one configuration, in this process.
 type runCommand struct {
-	Scenario     string         `default:"append" predictor:"scenario" help:"What is done; see list."`
-	Config       string         `default:"tuned" predictor:"config" help:"Named configuration to start from; see list."`
-	Set          []string       `sep:"none" placeholder:"KEY=VALUE" help:"Put an option over the configuration: --set populate=none --set commitLogFileBytes=256MiB. Repeatable."`
-	Size         workload.Sizes `default:"1024" placeholder:"SIZES" help:"Body sizes: 1024, 256-4KiB, 128x6,1KiBx3,16KiB (default 1024)."`
-	Compressible workload.Ratio `placeholder:"N:1" help:"By how much bodies can be compressed, such as 2:1; default not at all."`
+	Scenario     string         `default:"append" predictor:"scenario" help:"Scenario to run; see loadgen list."`
+	Config       string         `default:"tuned" predictor:"config" help:"Named configuration to start from; see loadgen list."`
+	Set          []string       `sep:"none" placeholder:"KEY=VALUE" help:"Override an option of the configuration. May be repeated: --set populate=none --set commitLogFileBytes=256MiB."`
+	Size         workload.Sizes `default:"1024" placeholder:"SIZES" help:"Message body size: fixed (1024), a range (256-4KiB) or a weighted mix (128x6,1KiBx3,16KiB). Default: 1024."`
+	Compressible workload.Ratio `placeholder:"N:1" help:"Compression ratio of the message bodies, such as 2:1. Default: incompressible."`
 	Topics       int            `default:"1" help:"Number of topics."`
-	Queues       int            `default:"1" help:"Queues of each topic."`
+	Queues       int            `default:"1" help:"Number of queues per topic."`
 	Tags         int            `help:"Number of distinct tags; 0 for none."`
 	Keys         int            `help:"Number of distinct keys; 0 for none."`
-	Writers      int            `help:"Concurrent writers; 0 for the scenario's default."`
-	Rate         string         `default:"max" help:"Schedule: 200000, 200k, ramp:1k-100k/10s, step:1k,5k/10s, poisson:5k, burst:100/10ms, or max for a closed loop."`
-	Duration     time.Duration  `default:"10s" help:"Measured window."`
-	Warmup       *time.Duration `placeholder:"1s" help:"Warm-up before it; default 1s, in a closed loop 100ms, none for an operation of seconds."`
-	Drain        time.Duration  `placeholder:"5s" help:"How long after the window to wait for operations; default 5s or twice the longest operation, 45s for operations of seconds."`
-	MaxBytes     string         `placeholder:"SIZE" help:"Byte budget at which the run ends early, such as 8GiB; default what the schedule needs, in a closed loop the scenario's."`
-	Prefault     study.Bytes    `placeholder:"SIZE" help:"Touch and free so much memory just before the run, such as 512MiB, so that a virtual machine's host backs the pages that the run gets. It lasts some two seconds."`
-	CPUs         string         `name:"cpus" placeholder:"LIST" help:"Processors of the workers, such as 0-1; all else runs on the others. Default: their own from 4 processors on; none leaves it to the system."`
-	Seed         uint64         `default:"1" help:"Of everything random."`
-	Dir          string         `placeholder:"DIR" predictor:"dir" help:"Where the store lives while it is measured; default inside --out. Choose the disk with it."`
-	Out          string         `placeholder:"DIR" help:"Directory for the result; must not hold one yet. Default results/<utc>-<scenario>-<config>."`
-	Format       string         `default:"text" enum:"text,json,csv,md,bench" help:"Of the result on stdout: text, json, csv, md or bench."`
-	Unit         string         `default:"us" enum:"ns,us,ms" help:"Unit of latencies in csv and md: ns, us or ms."`
-	Pressure     string         `placeholder:"KINDS" help:"Put on beside the load: held-readers=8,page-writer=200MB/s; see list."`
-	Profile      string         `placeholder:"KINDS" help:"Run once more with these profiles: cpu, wall, heap, mutex, block, trace or all. That run is kept apart."`
-	Listen       string         `placeholder:"ADDRESS" help:"Show the run while it is on, at 127.0.0.1:6060 for example: a page, Prometheus metrics, pprof and fgprof. Default: nothing listens."`
-	Quiet        bool           `short:"q" help:"No progress."`
+	Writers      int            `help:"Number of concurrent writers; 0 for the scenario's default."`
+	Rate         string         `default:"max" help:"Operations per second: 200000, 200k, ramp:1k-100k/10s, step:1k,5k/10s, poisson:5k, burst:100/10ms, or max for a closed loop."`
+	Duration     time.Duration  `default:"10s" help:"Length of the measurement window."`
+	Warmup       *time.Duration `placeholder:"1s" help:"Warm-up time before the measurement. Default: 1s; 100ms in a closed loop; 0 if operations take seconds."`
+	Drain        time.Duration  `placeholder:"5s" help:"How long to wait for unfinished operations after the measurement window. Default: 5s or twice the longest operation; 45s if operations take seconds."`
+	MaxBytes     string         `placeholder:"SIZE" help:"End the run early after writing this much, such as 8GiB. Default: enough for the requested rate, or the scenario's default in a closed loop."`
+	Prefault     study.Bytes    `placeholder:"SIZE" help:"Touch and free this much memory just before the run, such as 512MiB, so that the host of a virtual machine has already allocated the pages. The effect lasts about two seconds."`
+	CPUs         string         `name:"cpus" placeholder:"LIST" help:"Pin the workers to these CPUs, such as 0-1, and all other threads to the remaining CPUs; none disables pinning. Default: dedicated CPUs on machines with four or more."`
+	Seed         uint64         `default:"1" help:"Seed for all random choices."`
+	Dir          string         `placeholder:"DIR" predictor:"dir" help:"Directory for the temporary store, on the disk to be measured. Default: inside --out."`
+	Out          string         `placeholder:"DIR" help:"Result directory; it must not already contain a result. Default: results/<utc>-<scenario>-<config>."`
+	Format       string         `default:"text" enum:"text,json,csv,md,bench" help:"Output format: text, json, csv, md or bench."`
+	Unit         string         `default:"us" enum:"ns,us,ms" help:"Latency unit for the csv and md formats: ns, us or ms."`
+	Pressure     string         `placeholder:"KINDS" help:"Interference to apply during the run, such as held-readers=8,page-writer=200MB/s; see loadgen list."`
+	Profile      string         `placeholder:"KINDS" help:"Repeat the run with these profiles enabled: cpu, wall, heap, mutex, block, trace or all. The profiled run is saved separately."`
+	Listen       string         `placeholder:"ADDRESS" help:"Serve live results at this address, such as 127.0.0.1:6060: a web page, Prometheus metrics, pprof and fgprof. Default: off."`
+	Quiet        bool           `short:"q" help:"Do not show progress."`
 }
 
-// Run measures, prints the result and, if asked for, measures again with
-// profiles.
+// Run performs the measurement and prints the result. With --profile, it then repeats the run with
+// profiling enabled.
 func (c *runCommand) Run(ctx context.Context, con console) error {
 	r, err := c.plan()
 	if err != nil {
@@ -61,7 +61,7 @@ func (c *runCommand) Run(ctx context.Context, con console) error {
 	}
 	profiles, err := profile.ParseKinds(c.Profile)
 	if err == nil && len(profiles) > 0 && r.Peer != nil {
-		err = fmt.Errorf("--profile: %s is measured in a process of its own, whose profile this program cannot take", c.Config)
+		err = fmt.Errorf("--profile: cannot profile configuration %s, because it runs in a separate program", c.Config)
 	}
 	if err != nil {
 		return usage(err)
@@ -86,14 +86,14 @@ func (c *runCommand) Run(ctx context.Context, con console) error {
 		return usage(err)
 	}
 	if c.Out == "" {
-		defer os.Remove(out) // fails, as it should, unless nothing was written
+		defer os.Remove(out) // succeeds only if the directory is still empty
 	}
-	con.locate(view)
+	con.printURL(view)
 	r.Root = cmp.Or(c.Dir, out)
 	out, end, err := c.measure(ctx, con, view, r, out)
 	if err != nil {
 		if _, openErr := result.OpenRun(out); openErr == nil {
-			err = errors.Join(err, c.print(con.stdout, out)) // what was written before
+			err = errors.Join(err, c.print(con.stdout, out)) // print the partial result
 		}
 		return err
 	}
@@ -113,7 +113,7 @@ func (c *runCommand) Run(ctx context.Context, con console) error {
 	return statusError(end.Status, end.Reason)
 }
 
-// cellOf names a run as a study names its cells.
+// cellOf describes a standalone run as a cell of a study, for the live view.
 func cellOf(r study.Run) result.Cell {
 	c := result.Cell{Name: r.Scenario.Name + "." + r.Config, Label: r.Config, DurationNs: int64(r.Duration)}
 	if len(r.Profiles) > 0 {
@@ -122,7 +122,7 @@ func cellOf(r study.Run) result.Cell {
 	return c
 }
 
-// checkDir returns an error if no store can be created in the directory of --dir.
+// checkDir returns an error if a store cannot be created in the directory given by --dir.
 func checkDir(dir string) error {
 	if dir == "" {
 		return nil
@@ -133,7 +133,7 @@ func checkDir(dir string) error {
 	return nil
 }
 
-// makeOut makes the directory of the result.
+// makeOut creates the result directory and returns its path.
 func (c *runCommand) makeOut() (string, error) {
 	if c.Out == "" {
 		return result.MakeDir("results", time.Now(), c.Scenario+"-"+c.Config)
@@ -141,17 +141,17 @@ func (c *runCommand) makeOut() (string, error) {
 	_, err := os.Lstat(filepath.Join(c.Out, result.ManifestFile))
 	switch {
 	case err == nil:
-		return "", fmt.Errorf("--out %s: it holds a result already", c.Out)
+		return "", fmt.Errorf("--out %s: the directory already contains a result; choose another directory", c.Out)
 	case !errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("--out: want a directory, which may be new: %w", err)
+		return "", fmt.Errorf("--out: must be an existing directory or a new path: %w", err)
 	}
-	if err := study.CheckRoot(c.Out); err != nil { // creates it, and finds one that is read-only
+	if err := study.CheckRoot(c.Out); err != nil { // creates it and checks for write access
 		return "", fmt.Errorf("--out: %w", err)
 	}
 	return c.Out, nil
 }
 
-// plan turns the flags into a run; every error is the user's.
+// plan validates the flags and converts them to a study.Run. All its errors are usage errors.
 func (c *runCommand) plan() (study.Run, error) {
 	found, scenarioErr := scenario.Find(c.Scenario)
 	options, peerOptions, setErr := study.FindOptions(c.Config, c.Set...)
@@ -161,7 +161,7 @@ func (c *runCommand) plan() (study.Run, error) {
 	}
 	var durationErr error
 	if c.Duration <= 0 || c.Drain < 0 || c.Warmup != nil && *c.Warmup < 0 {
-		durationErr = fmt.Errorf("--duration, --warmup and --drain: want a duration above 0 and nothing negative")
+		durationErr = fmt.Errorf("--duration must be positive, and --warmup and --drain must not be negative")
 	} else if max(c.Duration, c.Drain) > study.MaxDuration || c.Warmup != nil && *c.Warmup > study.MaxDuration {
 		durationErr = fmt.Errorf("--duration, --warmup and --drain: want at most %v", study.MaxDuration)
 	}
@@ -169,7 +169,7 @@ func (c *runCommand) plan() (study.Run, error) {
 	if c.Topics < 1 || c.Queues < 1 {
 		topicsErr = fmt.Errorf("--topics and --queues: got %d and %d, want 1 or more of each", c.Topics, c.Queues)
 	}
-	beside, pressureErr := pressure.Parse(c.Pressure)
+	pressures, pressureErr := pressure.Parse(c.Pressure)
 	if err := errors.Join(scenarioErr, setErr, rateErr, durationErr, topicsErr, pressureErr); err != nil {
 		return study.Run{}, err
 	}
@@ -210,7 +210,7 @@ func (c *runCommand) plan() (study.Run, error) {
 	}
 	return study.Run{
 		Scenario: found, Spec: spec, Config: c.configName(), Peer: peerOptions, Pacer: pacer,
-		Warmup: warmup, Duration: c.Duration, Drain: c.Drain, Seed: c.Seed, Pressure: beside, CPUs: c.CPUs, Command: c.command(),
+		Warmup: warmup, Duration: c.Duration, Drain: c.Drain, Seed: c.Seed, Pressure: pressures, CPUs: c.CPUs, Command: c.command(),
 	}, nil
 }
 
@@ -225,7 +225,8 @@ func (c *runCommand) budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, 
 	return study.Budget(s, w, p, length, resources)
 }
 
-// configName distinguishes a configuration with settings of its own from the named one.
+// configName returns the configuration name with any --set overrides appended, so that results
+// distinguish it from the unmodified configuration.
 func (c *runCommand) configName() string {
 	if len(c.Set) == 0 {
 		return c.Config
@@ -233,8 +234,8 @@ func (c *runCommand) configName() string {
 	return c.Config + "+" + strings.Join(c.Set, "+")
 }
 
-// command is the command line that repeats the run: what decides the figures,
-// not where they go.
+// command returns the command line that repeats the run. It includes the flags that affect the
+// measurement and omits those that only select the output.
 func (c *runCommand) command() []string {
 	words := commandOf("run", "--scenario", c.Scenario, "--config", c.Config)
 	for _, s := range c.Set {
@@ -244,8 +245,8 @@ func (c *runCommand) command() []string {
 	if c.Compressible != 0 {
 		words = append(words, "--compressible", c.Compressible.String())
 	}
-	number := func(flag string, n, byDefault int) {
-		if n != byDefault {
+	number := func(flag string, n, defaultValue int) {
+		if n != defaultValue {
 			words = append(words, flag, fmt.Sprint(n))
 		}
 	}
@@ -275,8 +276,8 @@ func (c *runCommand) command() []string {
 	return append(words, "--seed", fmt.Sprint(c.Seed))
 }
 
-// measure does one run into out, and returns where its result is: in a temporary directory
-// if out could not be written to.
+// measure performs one run and returns its result directory. That is out, or a temporary directory
+// if writing to out failed.
 func (c *runCommand) measure(ctx context.Context, con console, view *live.View, r study.Run, out string) (dir string, end result.End, err error) {
 	what := r.Scenario.Name + " " + r.Config
 	if len(r.Profiles) > 0 {
@@ -285,22 +286,22 @@ func (c *runCommand) measure(ctx context.Context, con console, view *live.View, 
 	whole := r.Warmup + r.Duration
 	p := newProgress(con.stderr, c.Quiet, whole.Milliseconds(), con.statusEvery)
 	defer p.close()
-	p.note("%s: rate %s for %s after %s of warm-up, into %s", what, r.Pacer, r.Duration, r.Warmup, out)
+	p.note("%s: rate %s for %s after %s of warm-up; writing results to %s", what, r.Pacer, r.Duration, r.Warmup, out)
 	if need := r.Spec.Writers * study.WriterBytes; need >= 1<<30 {
-		p.note("warning: %d writers take %d MiB of memory for their histograms", r.Spec.Writers, need>>20)
+		p.note("warning: %d writers need %d MiB of memory for their histograms", r.Spec.Writers, need>>20)
 	}
 	if r.Peer != nil {
-		askPeer(ctx, p, *r.Peer)
+		preparePeer(ctx, p, *r.Peer)
 	}
 	removeStaleStores(p, cmp.Or(c.Dir, filepath.Dir(r.Root)))
 	for _, m := range r.PressureWarnings() {
 		p.note("warning: pressure %s", m)
 	}
-	p.at(0, "%s: set-up and warm-up", what)
+	p.at(0, "%s: setup and warm-up", what)
 	view.Begin(cellOf(r).Name, 0, min(len(r.Profiles), 1))
 	r.Observe = func(t result.Tick) {
 		view.Tick(t)
-		p.at((r.Warmup + t.To).Milliseconds(), "%s of %s, %s", t.To.Round(100*time.Millisecond), r.Duration, figures(t))
+		p.at((r.Warmup + t.To).Milliseconds(), "%s of %s, %s", t.To.Round(100*time.Millisecond), r.Duration, tickStatus(t))
 	}
 	end, err = r.Execute(ctx, func(m result.Manifest) (*result.Writer, error) {
 		if dir == "" {
@@ -312,7 +313,7 @@ func (c *runCommand) measure(ctx context.Context, con console, view *live.View, 
 			return nil, err
 		}
 		dir = temporary
-		p.note("warning: %s cannot be written to any more; the result is in %s", out, dir)
+		p.note("warning: cannot write to %s any more; saving the result in %s instead", out, dir)
 		return result.CreateRun(dir, m)
 	})
 	view.Ended(end.Status, end.Reason)
@@ -325,23 +326,23 @@ func (c *runCommand) measure(ctx context.Context, con console, view *live.View, 
 	return dir, end, err
 }
 
-// removeLeftStores removes what killed runs left where stores are about to be.
+// removeStaleStores deletes the stores that killed runs have left under root, and reports each one.
 func removeStaleStores(p *progress, root string) {
 	removed, err := study.RemoveStaleStores(root)
 	for _, path := range removed {
 		p.note("removed %s, the store of a run that was killed", path)
 	}
 	if err != nil {
-		p.note("warning: stores of runs that were killed: %v", err)
+		p.note("warning: could not remove the stores of killed runs: %v", err)
 	}
 }
 
-// figures is what an interval shows, for a status line.
-func figures(t result.Tick) string {
+// tickStatus formats the throughput and latency of one reporting interval for a status line.
+func tickStatus(t result.Tick) string {
 	op := t.Ops[0]
 	p50, ok := op.Service.Percentile(50)
 	if !ok {
-		return "no operation ended"
+		return "no operation completed"
 	}
 	rate := float64(op.Service.Count()) / (t.To - t.From).Seconds()
 	p999, _ := op.Service.Percentile(99.9)

@@ -9,8 +9,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// parseShard reads 2/3, or auto/3: the number of this task of a Kubernetes indexed Job, or of
-// a Slurm array.
+// parseShard parses the --shard flag, such as 2/3. In the form auto/3, the shard number is the task
+// index of a Kubernetes indexed Job or a Slurm job array.
 func parseShard(text string) (result.Shard, error) {
 	number, of, _ := strings.Cut(text, "/")
 	s := result.Shard{}
@@ -23,12 +23,12 @@ func parseShard(text string) (result.Shard, error) {
 		}
 	}
 	if err != nil || s.Number < 1 || s.Number > s.Of {
-		return s, fmt.Errorf("--shard %s: want such as 2/3 for the second of three, or auto/3 in a task of a Kubernetes indexed Job or a Slurm array; this is number %d", text, s.Number)
+		return s, fmt.Errorf("--shard %s: want I/N with I from 1 to N, such as 2/3, or auto/N in a Kubernetes indexed Job or a Slurm job array; got shard number %d", text, s.Number)
 	}
 	return s, nil
 }
 
-// taskNumber counts from 1.
+// taskNumber returns the index of this Kubernetes or Slurm task, starting at 1.
 func taskNumber() (int, error) {
 	if index, ok := os.LookupEnv("JOB_COMPLETION_INDEX"); ok {
 		n, err := strconv.Atoi(index)

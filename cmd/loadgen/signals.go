@@ -9,28 +9,31 @@ import (
 	"syscall"
 )
 
-// errNoReader is the error of a write to an output that nobody reads any more.
-var errNoReader = errors.New("nobody reads the output any more")
+// errNoReader is returned by a write to standard output or error after the reader has closed the
+// pipe.
+var errNoReader = errors.New("the output pipe was closed by its reader")
 
-// untilSignal returns the context of the program, which SIGINT, SIGTERM and SIGHUP end,
-// and the program's outputs, which end it when their reader has gone: everything is then
-// closed, removed and kept as after any other interrupt.
+// untilSignal returns the program's context and output streams. The context is canceled by SIGINT,
+// SIGTERM or SIGHUP, or by a write to a closed pipe. In each case the program shuts down cleanly
+// and keeps the results so far.
 func untilSignal() (ctx context.Context, stdout, stderr io.Writer) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	context.AfterFunc(ctx, stop) // a second ^C kills
-	// These are handled for good: timeout(1) sends SIGTERM twice, and a closed terminal SIGHUP.
+	context.AfterFunc(ctx, stop) // a second Ctrl-C kills the process
+	// Keep handling these signals after the first one, because timeout(1) sends SIGTERM twice and
+	// closing a terminal sends SIGHUP twice.
 	repeated := []os.Signal{syscall.SIGTERM}
-	if !signal.Ignored(syscall.SIGHUP) { // as nohup has it
+	if !signal.Ignored(syscall.SIGHUP) { // ignored under nohup
 		repeated = append(repeated, syscall.SIGHUP)
 	}
 	ctx, _ = signal.NotifyContext(ctx, repeated...)
 	ctx, end := context.WithCancel(ctx)
-	// Only so that a write to a closed pipe is an error, and does not kill.
+	// Handle SIGPIPE so that a write to a closed pipe returns an error instead of killing the
+	// process.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	return ctx, output(os.Stdout, end), output(os.Stderr, end)
 }
 
-// output returns f, which calls end when its reader has gone. A terminal stays as it is.
+// output wraps f so that a write to a closed pipe calls end. A terminal is returned unwrapped.
 func output(f *os.File, end func()) io.Writer {
 	if isTerminal(f) {
 		return f

@@ -13,14 +13,14 @@ import (
 	"commitlab/bench/result"
 )
 
-// Goal: SIGTERM in any phase ends the program in order: each manifest has its end, and no store
-// or temporary file is left. Method: the phase lasts until the signal comes, but for the report,
-// which a signal must not change. The signal is repeated, as timeout(1) does.
-func TestSIGTERMInEachPhase(t *testing.T) {
+// SIGTERM in any phase causes a clean shutdown: every manifest has a final status, and no store or
+// temporary file remains. Each phase lasts until the signal arrives, except printing the report,
+// which the signal must not affect. The signal is sent repeatedly, as timeout(1) does.
+func TestSIGTERM_StopsCleanlyInEachPhase(t *testing.T) {
 	const (
 		file        = "study.yaml"
 		interrupted = "loadgen: run is interrupted"
-		goOn        = "loadgen: interrupted; go on with: loadgen study results/"
+		resume      = "loadgen: interrupted; resume with: loadgen study results/"
 	)
 	study := func(lines string) string {
 		return strings.NewReplacer("blocks: 2", "blocks: 1\n"+lines, "maxBytes: 1MiB", "rate: 500, maxBytes: 64MiB").Replace(smallStudy)
@@ -30,16 +30,16 @@ func TestSIGTERMInEachPhase(t *testing.T) {
 		phase   string
 		args    []string
 		study   string
-		after   string // the signal follows this output or, with a slash, a file of this pattern
-		message string // empty if the signal comes too late to interrupt anything
+		after   string // output text or file pattern that triggers the signal
+		message string // expected error; empty if the signal comes too late
 	}{
 		{"warm-up", endless("--warmup", "1h", "--max-bytes", "1GiB"), "", "run/manifest.json", interrupted},
 		{"window", endless(), "", " of 1m0s, ", interrupted},
 		{"drain", backlog, "", " of 100ms, ", interrupted},
 		{"report", endless("--duration", "20ms"), "", "service time", ""},
-		{"study before a run", []string{"study", file}, study("warmup: 1h"), "results/*/study.json", goOn},
-		{"study in its first run", []string{"study", file}, study("warmup: 1h"), "results/*/runs/*/001/manifest.json", goOn},
-		{"study after a run", []string{"study", file}, study("warmup: 0s\ncooldown: 1h"), "1 of 1 done", goOn},
+		{"study before a run", []string{"study", file}, study("warmup: 1h"), "results/*/study.json", resume},
+		{"study in its first run", []string{"study", file}, study("warmup: 1h"), "results/*/runs/*/001/manifest.json", resume},
+		{"study after a run", []string{"study", file}, study("warmup: 0s\ncooldown: 1h"), "1 of 1 done", resume},
 		{"study in its report", []string{"study", file}, study("warmup: 0s\ncooldown: 0s"), "service time", ""},
 		{"capacity", []string{"capacity", file, "--until", "service.p50<1ms", "--from", "500"},
 			strings.Replace(study("warmup: 1m"), ", maxBytes: 64MiB", "", 1), "results/*/*/runs/*/001/manifest.json", "loadgen: interrupted"},
@@ -59,7 +59,7 @@ func TestSIGTERMInEachPhase(t *testing.T) {
 			go func() { ended <- cmd.Wait() }()
 			for reached := false; len(ended) == 0; time.Sleep(time.Millisecond) {
 				if reached {
-					_ = cmd.Process.Signal(syscall.SIGTERM) // it fails once the process has ended
+					_ = cmd.Process.Signal(syscall.SIGTERM) // fails once the process has exited
 					continue
 				}
 				files, _ := fs.Glob(os.DirFS(cmd.Dir), c.after)
@@ -76,19 +76,19 @@ func TestSIGTERMInEachPhase(t *testing.T) {
 	}
 }
 
-// wantAllEnded expects that each run below dir has its end, and that no store and no temporary
-// file is there. It returns the names of all files.
+// wantAllEnded checks that every run under dir has a final status and that no store or temporary
+// file remains. It returns the names of all files.
 func wantAllEnded(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		name := filepath.Base(path)
 		names = append(names, name)
 		if strings.Contains(name, "store-") || strings.HasSuffix(name, ".tmp") {
-			t.Errorf("left behind: %s", path)
+			t.Errorf("not removed: %s", path)
 		}
 		if name == result.ManifestFile {
 			if m, err := result.ReadManifest(filepath.Dir(path)); err != nil || m.End == nil {
-				t.Errorf("%s has no end; error %v", path, err)
+				t.Errorf("%s has no final status; error %v", path, err)
 			}
 		}
 		return err

@@ -9,14 +9,15 @@ import (
 	"commitlab/bench/result"
 )
 
-var soak = flag.Duration("soak", 0, "run the test of long runs for this long, such as 20m; give go test a -timeout beyond it")
+var soak = flag.Duration("soak", 0, "duration of the soak test, such as 20m; also pass a longer -timeout to go test")
 
-// RickStrahl/WestWindWebSurge#76: memory grew with the length of a run.
+// RickStrahl/WestWindWebSurge#76: memory use grew with the length of a run.
 //
-// Goal: the resident anonymous memory of a run at 100,000 per second rises by at most 1 MiB per
-// hour. Method: a least-squares line through its ticks, without the first tenth of them, in which
-// the heap fills for the first time. Small bodies keep append within a few GiB of disk.
-func TestLongRunKeepsItsMemory(t *testing.T) {
+// At 100,000 operations per second, resident anonymous memory must grow by at most 1 MiB per hour.
+// The test fits a least-squares line to the samples, omitting the first tenth, during which the
+// heap reaches its working size. Small bodies keep the append scenario within a few GiB of disk
+// space.
+func TestRun_MemoryDoesNotGrow(t *testing.T) {
 	if *soak == 0 {
 		t.Skip("takes 20 minutes: -soak is not set")
 	}
@@ -39,7 +40,7 @@ func TestLongRunKeepsItsMemory(t *testing.T) {
 	}
 }
 
-// memoryOf returns the memory of a run at each of its ticks.
+// memoryOf returns the elapsed time and the memory use of a run at each reporting interval.
 func memoryOf(t *testing.T, dir string) (hours, mebibytes []float64) {
 	t.Helper()
 	var start time.Time
@@ -55,7 +56,7 @@ func memoryOf(t *testing.T, dir string) (hours, mebibytes []float64) {
 	return hours, mebibytes
 }
 
-// slope is that of the least-squares line.
+// slope returns the slope of the least-squares line through the points.
 func slope(x, y []float64) float64 {
 	var sumX, sumY, sumXX, sumXY float64
 	for i := range x {

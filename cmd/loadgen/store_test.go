@@ -19,9 +19,9 @@ import (
 	"commitlab/engine/message"
 )
 
-// operated is a store in which an operator is at work: 300 messages of two topics in
-// several files of the log, and a delayed one that is due.
-func operated(t *testing.T) string {
+// sampleStore creates a closed store with 300 messages in two topics, spread over several commit
+// log files, and one delayed message that is due.
+func sampleStore(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	s := openStore(t, dir, engine.Options{ByHand: true})
@@ -58,8 +58,8 @@ func put(t *testing.T, s *engine.Store, m message.Message, name, value string) {
 	}
 }
 
-// operate calls a command of store and returns its output.
-func operate(t *testing.T, want int, args ...string) string {
+// runStore runs a store subcommand, checks its exit code and returns its output.
+func runStore(t *testing.T, want int, args ...string) string {
 	t.Helper()
 	stdout, stderr, code := call(t, time.Hour, append([]string{"store"}, args...)...)
 	if code != want {
@@ -68,7 +68,7 @@ func operate(t *testing.T, want int, args ...string) string {
 	return stdout
 }
 
-// sumOf is a sum over names and bytes of the files below a directory.
+// sumOf returns a checksum of the names and contents of all files under dir.
 func sumOf(t *testing.T, dir string) string {
 	t.Helper()
 	sum := sha256.New()
@@ -87,14 +87,14 @@ func sumOf(t *testing.T, dir string) string {
 
 func statOf(t *testing.T, dir string) (s audit.Stat) {
 	t.Helper()
-	if err := json.Unmarshal([]byte(operate(t, exitOK, "stat", "--format", "json", dir)), &s); err != nil {
+	if err := json.Unmarshal([]byte(runStore(t, exitOK, "stat", "--format", "json", dir)), &s); err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
-func TestStoreStatAndQueryOnlyRead(t *testing.T) {
-	dir := operated(t)
+func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
+	dir := sampleStore(t)
 	before := sumOf(t, dir)
 	s := statOf(t, dir)
 	r, err := audit.Verify(t.Context(), dir, audit.Options{})
@@ -110,12 +110,12 @@ func TestStoreStatAndQueryOnlyRead(t *testing.T) {
 	if len(s.Queues) != 5 || s.Index.Items != r.Index.Items {
 		t.Fatalf("stat: %+v; want 5 queues and %d items", s, r.Index.Items)
 	}
-	for _, q := range s.Queues[1:] { // behind SCHEDULE_TOPIC_XXXX
+	for _, q := range s.Queues[1:] { // after SCHEDULE_TOPIC_XXXX
 		if q.Min != 0 || q.Next != 75 || q.Lag != 0 || q.FirstStoreMs < s.CommitLog.FirstStoreMs || q.LastStoreMs < q.FirstStoreMs {
 			t.Errorf("stat: %+v, want 75 messages and no lag", q)
 		}
 	}
-	if out := operate(t, exitOK, "stat", dir, "--topic", "orders"); strings.Count(out, "orders/") != 2 || strings.Contains(out, "audits") {
+	if out := runStore(t, exitOK, "stat", dir, "--topic", "orders"); strings.Count(out, "orders/") != 2 || strings.Contains(out, "audits") {
 		t.Errorf("stat of a topic shows\n%s", out)
 	}
 
@@ -125,37 +125,38 @@ func TestStoreStatAndQueryOnlyRead(t *testing.T) {
 		first string
 	}{
 		{[]string{"--key", "key42"}, 1, "orders queue 2 at 10 "},
-		{[]string{"--key", "key43"}, 0, ""}, // of the other topic
+		{[]string{"--key", "key43"}, 0, ""}, // belongs to the other topic
 		{[]string{"--offset", "70", "--queue", "2"}, 5, "orders queue 2 at 70 "},
 		{[]string{"--offset", "0", "--limit", "3"}, 3, "orders queue 0 at 0 "},
 		{[]string{"--time", fmt.Sprint(s.CommitLog.FirstStoreMs)}, 32, "orders queue 0 at 0 "},
 		{[]string{"--time", "2199-01-31T12:00:00Z"}, 0, ""},
 	} {
-		out := operate(t, exitOK, append([]string{"query", dir, "--topic", "orders"}, c.args...)...)
+		out := runStore(t, exitOK, append([]string{"query", dir, "--topic", "orders"}, c.args...)...)
 		out = strings.ReplaceAll(out, "\n  ", " ") // the rest of a long line
 		if strings.Count(out, "\n") != c.lines || !strings.Contains(strings.SplitN(out, "\n", 2)[0], c.first) {
 			t.Errorf("query %v: want %d lines, first with %q:\n%s", c.args, c.lines, c.first, out)
 		}
 	}
-	operate(t, exitFailed, "query", dir, "--topic", "orders", "--queue", "9", "--offset", "0")
+	runStore(t, exitFailed, "query", dir, "--topic", "orders", "--queue", "9", "--offset", "0")
 	if _, stderr, _ := call(t, time.Hour, "store", "query", dir, "--topic", "orders", "--key", "nobody's"); stderr != "no message found\n" {
 		t.Errorf("a key without message: stderr %q", stderr)
 	}
-	operate(t, exitUsage, "query", dir, "--topic", "orders")
-	operate(t, exitUsage, "query", dir, "--topic", "orders", "--time", "yesterday")
+	runStore(t, exitUsage, "query", dir, "--topic", "orders")
+	runStore(t, exitUsage, "query", dir, "--topic", "orders", "--time", "yesterday")
 	if sumOf(t, dir) != before {
 		t.Error("reading changed the store")
 	}
 }
 
-// What dispatch has not reached shows as lag, also of a queue that is not there yet.
-func TestStoreStatCountsWhatQueuesLack(t *testing.T) {
-	dir := operated(t)
+// Records that have not been dispatched are reported as lag, even if their queue does not exist
+// yet.
+func TestStoreStat_ReportsDispatchLag(t *testing.T) {
+	dir := sampleStore(t)
 	s := openStore(t, dir, engine.Options{Dispatch: engine.Off, ByHand: true})
 	put(t, s, message.Message{Topic: "orders", Body: []byte("a")}, message.PropertyKeys, "new")
 	put(t, s, message.Message{Topic: "new", Body: []byte("a")}, message.PropertyKeys, "new")
-	if operate(t, exitOK, "stat", dir); statOf(t, dir).State.LockedBy == nil {
-		t.Error("stat of an open store does not name who has it open")
+	if runStore(t, exitOK, "stat", dir); statOf(t, dir).State.LockedBy == nil {
+		t.Error("stat of an open store does not report the process that has it open")
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -169,18 +170,18 @@ func TestStoreStatCountsWhatQueuesLack(t *testing.T) {
 	}
 }
 
-func TestStoreDeletesWhatIsAskedForAndNothingElse(t *testing.T) {
-	dir := operated(t)
+func TestStoreCommands_DeleteOnlyTheRequestedData(t *testing.T) {
+	dir := sampleStore(t)
 	const levels = "--delay-levels=0s 1s"
 	end := statOf(t, dir).CommitLog.End
-	if out := operate(t, exitOK, "delete-topic", dir, "audits", levels); !strings.Contains(out, "2 queues") {
+	if out := runStore(t, exitOK, "delete-topic", dir, "audits", levels); !strings.Contains(out, "2 queues") {
 		t.Errorf("delete-topic: %s", out)
 	}
-	operate(t, exitUsage, "delete-topic", dir, "audits", levels)
-	if out := operate(t, exitOK, "delete-expired", dir, levels); !strings.Contains(out, "deleted: 0 files") {
+	runStore(t, exitUsage, "delete-topic", dir, "audits", levels)
+	if out := runStore(t, exitOK, "delete-expired", dir, levels); !strings.Contains(out, "deleted: 0 commit log files") {
 		t.Errorf("nothing is older than 72 h, but: %s", out)
 	}
-	if out := operate(t, exitOK, "delete-expired", dir, "--older-than", "1ms", levels); strings.Contains(out, "deleted: 0 files") {
+	if out := runStore(t, exitOK, "delete-expired", dir, "--older-than", "1ms", levels); strings.Contains(out, "deleted: 0 commit log files") {
 		t.Errorf("files older than 1 ms: %s", out)
 	}
 	s := statOf(t, dir)
@@ -192,8 +193,8 @@ func TestStoreDeletesWhatIsAskedForAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestStoreRepairBuildsAnewWhatIsDerivedAndLeavesTheLog(t *testing.T) {
-	dir := operated(t)
+func TestStoreRepair_RebuildsQueuesAndIndexAndKeepsTheLog(t *testing.T) {
+	dir := sampleStore(t)
 	log := sumOf(t, filepath.Join(dir, "commitlog"))
 	indexes, err := filepath.Glob(filepath.Join(dir, "index", "*"))
 	if err != nil || len(indexes) < 2 {
@@ -210,16 +211,16 @@ func TestStoreRepairBuildsAnewWhatIsDerivedAndLeavesTheLog(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// A queue whose messages have all expired knows which offset comes next.
+	// A queue whose messages have all expired must be kept, because it holds the next offset.
 	expired := filepath.Join(dir, "consumequeue", "old", "0")
 	if err := os.MkdirAll(expired, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	operate(t, exitFailed, "verify", dir, "--delay-levels", "0s 1s")
-	if out := operate(t, exitOK, "repair", dir, "--delay-levels", "0s 1s"); !strings.Contains(out, "of 301 records") {
+	runStore(t, exitFailed, "verify", dir, "--delay-levels", "0s 1s")
+	if out := runStore(t, exitOK, "repair", dir, "--delay-levels", "0s 1s"); !strings.Contains(out, "of 301 records") {
 		t.Errorf("repair: %s", out)
 	}
-	operate(t, exitOK, "verify", dir, "--delay-levels", "0s 1s")
+	runStore(t, exitOK, "verify", dir, "--delay-levels", "0s 1s")
 	if sumOf(t, filepath.Join(dir, "commitlog")) != log {
 		t.Error("repair changed the commit log")
 	}
@@ -227,34 +228,35 @@ func TestStoreRepairBuildsAnewWhatIsDerivedAndLeavesTheLog(t *testing.T) {
 		t.Error(err)
 	}
 
-	// With a damaged log nothing is removed that could not be built again.
+	// If the commit log is corrupt, repair must not delete data that it could not rebuild.
 	path := filepath.Join(dir, "commitlog", "00000000000000000000")
 	b, err := os.ReadFile(path)
 	if err == nil {
-		b[90] ^= 1 // of the first body
+		b[90] ^= 1 // in the first message body
 		err = os.WriteFile(path, b, 0o644)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	before := sumOf(t, dir)
-	operate(t, exitFailed, "repair", dir, "--delay-levels", "0s 1s")
+	runStore(t, exitFailed, "repair", dir, "--delay-levels", "0s 1s")
 	if sumOf(t, dir) != before {
-		t.Error("a repair that was refused changed the store")
+		t.Error("a failed repair changed the store")
 	}
 }
 
-func TestStoreCommandsRefuseAnOpenStore(t *testing.T) {
-	dir := operated(t)
+func TestStoreCommands_RejectAnOpenStore(t *testing.T) {
+	dir := sampleStore(t)
 	s := openStore(t, dir, engine.Options{ByHand: true})
 	defer s.Close()
 	for _, args := range [][]string{{"repair", dir}, {"delete-expired", dir}, {"delete-topic", dir, "orders"}, {"verify", dir}} {
-		operate(t, exitUsage, args...)
+		runStore(t, exitUsage, args...)
 	}
 }
 
-// The commands opened a replicated store without that option, and so dispatched all messages.
-func TestStoreCommandsRevealNoUnconfirmedMessage(t *testing.T) {
+// Regression test: the store commands opened a replicated store without the Replicated option, and
+// so dispatched unconfirmed messages.
+func TestStoreCommands_DoNotExposeUnconfirmedMessages(t *testing.T) {
 	for _, confirmed := range []int64{0, 3} {
 		for _, args := range [][]string{{"repair"}, {"delete-expired"}, {"delete-topic", "unknown"}} {
 			dir := t.TempDir()
@@ -277,15 +279,15 @@ func TestStoreCommandsRevealNoUnconfirmedMessage(t *testing.T) {
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
-				operate(t, code, append([]string{args[0], dir}, args[1:]...)...)
-				operate(t, exitOK, "verify", dir)
+				runStore(t, code, append([]string{args[0], dir}, args[1:]...)...)
+				runStore(t, exitOK, "verify", dir)
 				s = openStore(t, dir, o)
 				if _, got := s.QueueBounds("orders", 0); got != want {
 					t.Errorf("after %s with %d confirmed: readers see %d messages, want %d", args[0], confirmed, got, want)
 				}
 			}
 			check(engine.Options{Replicated: true}, confirmed)
-			check(engine.Options{}, 5) // the option is off from now on
+			check(engine.Options{}, 5) // no longer replicated
 			check(engine.Options{ByHand: true}, 5)
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
@@ -294,9 +296,9 @@ func TestStoreCommandsRevealNoUnconfirmedMessage(t *testing.T) {
 	}
 }
 
-// Repair took the older records of a recycled file for damage.
-func TestStoreRepairErasesWhatARecycledFileHeld(t *testing.T) {
-	dir, crashed := operated(t), t.TempDir()
+// Regression test: repair mistook the old records in a recycled file for corruption.
+func TestStoreRepair_ErasesOldRecordsInARecycledFile(t *testing.T) {
+	dir, crashed := sampleStore(t), t.TempDir()
 	o := engine.Options{ByHand: true}
 	o.Destroy, o.Preallocate = "recycle", engine.Off
 	s := openStore(t, dir, o)
@@ -311,19 +313,19 @@ func TestStoreRepairErasesWhatARecycledFileHeld(t *testing.T) {
 	if err := errors.Join(olderErr, tailErr, os.WriteFile(files[len(files)-1], tail, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	if out := operate(t, exitOK, "repair", crashed, "--delay-levels", "0s 1s", "--index-slots", "3", "--index-items", "50"); !strings.Contains(out, "of 301 records") {
+	if out := runStore(t, exitOK, "repair", crashed, "--delay-levels", "0s 1s", "--index-slots", "3", "--index-items", "50"); !strings.Contains(out, "of 301 records") {
 		t.Errorf("repair found other records than 301: %s", out)
 	}
 	if left, _ := filepath.Glob(filepath.Join(crashed, "commitlog", "recycle*")); len(left) > 0 {
 		t.Errorf("repair left %v", left)
 	}
-	operate(t, exitOK, "verify", crashed, "--delay-levels", "0s 1s")
+	runStore(t, exitOK, "verify", crashed, "--delay-levels", "0s 1s")
 }
 
 // The same bytes are a torn tail after the end of the log, and a lost record before it.
 func TestStoreVerify_FailsOnlyForWhatOpenDoesNotRepair(t *testing.T) {
 	for before, want := range map[int64]int{0: exitOK, 30: exitFailed} {
-		dir := operated(t)
+		dir := sampleStore(t)
 		end := statOf(t, dir).CommitLog.End
 		files, _ := filepath.Glob(filepath.Join(dir, "commitlog", "0*"))
 		first, err := os.Stat(files[0])
@@ -339,7 +341,7 @@ func TestStoreVerify_FailsOnlyForWhatOpenDoesNotRepair(t *testing.T) {
 		if err := errors.Join(err, f.Close(), os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644)); err != nil {
 			t.Fatal(err)
 		}
-		if out := operate(t, want, "verify", dir); !strings.Contains(out, "FAULT") {
+		if out := runStore(t, want, "verify", dir); !strings.Contains(out, "FAULT") {
 			t.Errorf("%d bytes before the end: no fault is listed: %s", before, out)
 		}
 	}

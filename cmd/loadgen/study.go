@@ -24,23 +24,23 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// studyCommand runs a study or goes on with one.
+// studyCommand runs a new study or resumes an existing one.
 type studyCommand struct {
-	Study    string         `arg:"" default:"quick" predictor:"file" help:"A study file (YAML), the name of a built-in study, or the result directory of a study to go on with."`
-	Dir      string         `placeholder:"DIR" predictor:"dir" help:"Where the stores live while they are measured; default inside the result. Choose the disk with it."`
-	Blocks   *int           `placeholder:"N" help:"Blocks, instead of what the study says."`
-	Duration *time.Duration `placeholder:"TIME" help:"Measured window of a run, instead of what the study says."`
-	CPUs     string         `name:"cpus" placeholder:"LIST" help:"Processors of the workers, such as 0-1, or none, instead of what the study says."`
-	Out      string         `default:"results" help:"Directory in which the result directory <utc>-<name> is made."`
-	Listen   string         `placeholder:"ADDRESS" help:"Show the runs while they are on, at 127.0.0.1:6060 for example: a page, Prometheus metrics, pprof and fgprof. Default: nothing listens."`
-	DryRun   bool           `help:"Print the plan, how long it takes, how much it writes and how large a difference would show, and run nothing."`
-	Shard    string         `placeholder:"I/N" help:"Run only every N-th block, from the I-th on; report joins the shards. auto/N takes I from the task of a Kubernetes indexed Job or a Slurm array."`
-	Resume   bool           `help:"Go on with the last result of the same study in --out, if there is one by this program on this machine; else begin."`
-	Quiet    bool           `short:"q" help:"No progress."`
+	Study    string         `arg:"" default:"quick" predictor:"file" help:"A study file (YAML), the name of a built-in study, or the result directory of a study to resume."`
+	Dir      string         `placeholder:"DIR" predictor:"dir" help:"Directory for the temporary stores, on the disk to be measured. Default: inside the result directory."`
+	Blocks   *int           `placeholder:"N" help:"Number of blocks (repetitions of every run). Overrides the study file."`
+	Duration *time.Duration `placeholder:"TIME" help:"Measurement window of each run. Overrides the study file."`
+	CPUs     string         `name:"cpus" placeholder:"LIST" help:"Pin the workers to these CPUs, such as 0-1; none disables pinning. Overrides the study file."`
+	Out      string         `default:"results" help:"Parent of the result directory, which is named <utc>-<name>."`
+	Listen   string         `placeholder:"ADDRESS" help:"Serve live results at this address, such as 127.0.0.1:6060: a web page, Prometheus metrics, pprof and fgprof. Default: off."`
+	DryRun   bool           `help:"Print the planned runs, the expected duration and disk usage, and the minimum detectable effect, without running anything."`
+	Shard    string         `placeholder:"I/N" help:"Run only every Nth block, starting with block I. The report command combines the results of all shards. With auto/N, I is the task index of a Kubernetes indexed Job or a Slurm job array."`
+	Resume   bool           `help:"Resume the latest result of this study in --out, if this build produced one on this machine. Otherwise start a new study."`
+	Quiet    bool           `short:"q" help:"Do not show progress."`
 }
 
-// Run runs the study and prints the comparison. After an interrupt it prints
-// what there is.
+// Run executes the study and prints its report. After an interrupt, it prints the report for the
+// completed runs.
 func (c *studyCommand) Run(ctx context.Context, con console) error {
 	if c.DryRun {
 		dir, spec, err := c.open()
@@ -60,7 +60,7 @@ func (c *studyCommand) Run(ctx context.Context, con console) error {
 	}
 	total := len(dir.Study.Order)
 	view.Plan("study "+dir.Study.Title(), dir.Study.Cells, dir.Study.Blocks, total)
-	con.locate(view)
+	con.printURL(view)
 	p := newProgress(con.stderr, c.Quiet, int64(total), con.statusEvery)
 	c.announce(ctx, p, dir)
 	removeStaleStores(p, cmp.Or(c.Dir, filepath.Dir(dir.Path)))
@@ -72,24 +72,24 @@ func (c *studyCommand) Run(ctx context.Context, con console) error {
 		p.note("warning: pressure %s", m)
 	}
 	for _, o := range study.Peers(dir.Study) {
-		askPeer(ctx, p, o)
+		preparePeer(ctx, p, o)
 	}
 	tally, runErr := c.runner(p, dir, spec, view).Run(ctx, dir)
 	view.Done()
 	if tally.Skipped > 0 {
-		p.note("%d of %d runs were left out to end within %s; go on with: %s", tally.Skipped, total, spec.Limit, report.Quote(c.resume(dir)))
+		p.note("%d of %d runs were skipped to finish within %s; resume with: %s", tally.Skipped, total, spec.Limit, report.Quote(c.resume(dir)))
 	}
 	p.close()
 
 	r, err := c.print(con, dir, tally)
 	switch {
 	case errors.As(runErr, new(*fsutil.LockedError)):
-		return usage(fmt.Errorf("%w; wait until that process has ended", runErr))
+		return usage(fmt.Errorf("%w; wait for that process to exit", runErr))
 	case errors.Is(runErr, context.Canceled):
 		runErr = codedError{exitInterrupted, errors.New("interrupted")}
 		fallthrough
 	case runErr != nil:
-		return errors.Join(fmt.Errorf("%w; go on with: %s", runErr, report.Quote(c.resume(dir))), err)
+		return errors.Join(fmt.Errorf("%w; resume with: %s", runErr, report.Quote(c.resume(dir))), err)
 	}
 	if err != nil {
 		return err
@@ -97,7 +97,8 @@ func (c *studyCommand) Run(ctx context.Context, con console) error {
 	return c.verdict(tally, total, spec, r)
 }
 
-// listen opens the live view of --listen; nil without an address.
+// listen starts the live view at the address given by --listen. It returns nil if the address is
+// empty.
 func listen(address string) (*live.View, error) {
 	view, err := live.Listen(address)
 	if err != nil {
@@ -106,15 +107,15 @@ func listen(address string) (*live.View, error) {
 	return view, nil
 }
 
-// locate writes where the live view is, if there is one: with --quiet too, since the system
-// may have chosen the port.
-func (c console) locate(view *live.View) {
+// printURL prints the URL of the live view, if there is one. It does so even with --quiet, because
+// the operating system may have chosen the port.
+func (c console) printURL(view *live.View) {
 	if view != nil {
 		fmt.Fprintln(c.stderr, view.Where())
 	}
 }
 
-// open plans a new study or opens one that was begun.
+// open plans a new study, or opens an existing one in order to resume it.
 func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 	if _, err := os.Stat(filepath.Join(c.Study, result.StudyFile)); err == nil {
 		dir, err := result.Open(c.Study)
@@ -122,7 +123,7 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 			return nil, study.Spec{}, usage(err)
 		}
 		if c.Blocks != nil || c.Duration != nil || c.CPUs != "" || c.Shard != "" {
-			return nil, study.Spec{}, usage(fmt.Errorf("%s goes on as it was planned: leave out --blocks, --duration, --cpus and --shard, or name its study file", c.Study))
+			return nil, study.Spec{}, usage(fmt.Errorf("cannot change the plan of %s when resuming it: omit --blocks, --duration, --cpus and --shard, or start a new study from its study file", c.Study))
 		}
 		spec, err := study.SpecOf(dir.Study)
 		if err := errors.Join(err, checkDir(c.Dir)); err != nil {
@@ -141,16 +142,16 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 	if !ok {
 		var err error
 		if spec, err = study.Load(c.Study); errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EISDIR) {
-			return nil, spec, usage(fmt.Errorf("study %q is no file, no result directory and no built-in study; see loadgen list", c.Study))
+			return nil, spec, usage(fmt.Errorf("study %q is not a file, a result directory or a built-in study; see loadgen list", c.Study))
 		} else if err != nil {
 			return nil, spec, usage(err)
 		}
 	}
 	if c.Blocks != nil && *c.Blocks < 1 || c.Duration != nil && *c.Duration <= 0 {
-		return nil, spec, usage(errors.New("--blocks and --duration: want more than 0; without them the study's hold"))
+		return nil, spec, usage(errors.New("--blocks and --duration must be positive; omit the flag to use the value in the study file"))
 	}
 	if c.Blocks != nil {
-		spec.Blocks, spec.Exploratory = *c.Blocks, true // a warning names too few
+		spec.Blocks, spec.Exploratory = *c.Blocks, true // too few blocks cause only a warning
 	}
 	if c.CPUs != "" {
 		spec.CPUs = c.CPUs
@@ -191,7 +192,7 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 			return nil, spec, usage(err)
 		}
 		if shard.Of > plan.Blocks {
-			return nil, spec, usage(fmt.Errorf("--shard %s: the study has only %d blocks, and each is run whole", c.Shard, plan.Blocks))
+			return nil, spec, usage(fmt.Errorf("--shard %s: the study has only %d blocks, and each shard needs at least one", c.Shard, plan.Blocks))
 		}
 		plan.Take(shard)
 		plan.Command = append(plan.Command, "--shard", shard.String())
@@ -207,7 +208,7 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 	}
 	var dir *result.Dir
 	if c.Resume {
-		dir = begun(c.Out, plan)
+		dir = findResumable(c.Out, plan)
 	}
 	switch {
 	case dir != nil:
@@ -222,10 +223,11 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 	return dir, spec, err
 }
 
-// begun returns the last result below out that is of the same study and shard, and was made
-// under the same conditions; nil if there is none.
-func begun(out string, plan result.Study) *result.Dir {
-	paths, _ := filepath.Glob(filepath.Join(out, "*-"+plan.Name+"*", result.StudyFile)) // a name has no special characters
+// findResumable returns the latest result under out that has the same plan and shard and can be
+// resumed by this build on this machine. It returns nil if there is none.
+func findResumable(out string, plan result.Study) *result.Dir {
+	// Study names cannot contain glob characters.
+	paths, _ := filepath.Glob(filepath.Join(out, "*-"+plan.Name+"*", result.StudyFile))
 	for _, path := range slices.Backward(paths) {
 		dir, err := result.Open(filepath.Dir(path))
 		if err == nil && dir.Study.SamePlan(plan) && slices.Equal(dir.Study.Order, plan.Order) && study.CheckResume(dir, *plan.Program, plan.Host) == nil {
@@ -235,7 +237,7 @@ func begun(out string, plan result.Study) *result.Dir {
 	return nil
 }
 
-// resume is the command that goes on with the study.
+// resume returns the command line that resumes the study.
 func (c *studyCommand) resume(dir *result.Dir) []string {
 	words := commandOf("study", dir.Path)
 	if c.Dir != "" {
@@ -244,27 +246,28 @@ func (c *studyCommand) resume(dir *result.Dir) []string {
 	return words
 }
 
-// announce states what the machine allows before anything is measured.
+// announce calibrates the machine and prints the calibration, the size of the study and any
+// warnings, before the first run.
 func (c *studyCommand) announce(ctx context.Context, p *progress, dir *result.Dir) {
 	s := dir.Study
-	p.at(0, "looking at the machine")
+	p.at(0, "calibrating the machine")
 	now := study.Calibrate(ctx, s.Host)
 	p.note("%s", now)
-	p.note("study %s: %d cells in %d blocks, into %s", s.Title(), len(s.Cells), s.OwnBlocks(), dir.Path)
+	p.note("study %s: %d cells in %d blocks; writing results to %s", s.Title(), len(s.Cells), s.OwnBlocks(), dir.Path)
 	for _, f := range now.Check(s.Host) {
 		if f.Severity >= host.Warning {
-			p.note("%s: %s (more: loadgen doctor)", f.Severity, f.What)
+			p.note("%s: %s (run loadgen doctor for details)", f.Severity, f.What)
 		}
 	}
 }
 
-// store is the directory below which the stores of all cells live.
+// store returns the parent directory of the study's temporary stores.
 func (c *studyCommand) store(dir *result.Dir) string { return cmp.Or(c.Dir, dir.Path) }
 
 func (c *studyCommand) runner(p *progress, dir *result.Dir, spec study.Spec, view *live.View) *study.Runner {
 	total := len(dir.Study.Order)
-	behind := 0
-	noted := map[string]bool{} // cells of which it was noted how their runs end
+	done := 0
+	noted := map[string]bool{} // cell and status pairs already reported
 	process := &study.Process{Program: program(), Store: c.store(dir)}
 	if view != nil {
 		process.Watch = view.Receive
@@ -274,28 +277,28 @@ func (c *studyCommand) runner(p *progress, dir *result.Dir, spec study.Spec, vie
 		Cooldown: time.Duration(*spec.Cooldown),
 		Limit:    time.Duration(spec.Limit),
 		Begin: func(slot result.Slot, n int) {
-			behind = n
-			view.Begin(slot.Cell, slot.Block, behind)
-			p.step(int64(behind), "%d of %d: %s, block %d of %d", n+1, total, slot.Cell, slot.Block, dir.Study.Blocks)
+			done = n
+			view.Begin(slot.Cell, slot.Block, done)
+			p.step(int64(done), "%d of %d: %s, block %d of %d", n+1, total, slot.Cell, slot.Block, dir.Study.Blocks)
 		},
 		Dropped: func(block int, why string) {
-			p.note("block %d is dropped, all configurations of it, and repeated if there is time: %s", block, why)
+			p.note("block %d was dropped for all configurations and will be repeated if there is time: %s", block, why)
 		},
 		ScenariosSkipped: func(scenarios []string) {
-			p.note("too few blocks fit into %v: %s left out after the first block, so that the others get theirs", time.Duration(spec.Limit), strings.Join(scenarios, ", "))
+			p.note("too few blocks fit within %v: skipping %s after the first block, so that the other scenarios get enough blocks", time.Duration(spec.Limit), strings.Join(scenarios, ", "))
 		},
 		Ended: func(slot result.Slot, m result.Manifest) {
 			view.Ended(m.Status(), m.Reason())
-			p.at(int64(behind+1), "%d of %d done", behind+1, total)
+			p.at(int64(done+1), "%d of %d done", done+1, total)
 			if key := slot.Cell + " " + string(m.Status()); m.Status() != result.OK && !noted[key] {
-				noted[key] = true // the report has the others
+				noted[key] = true // the report lists any repeats
 				p.note("%s, block %d is %s: %s", slot.Cell, slot.Block, m.Status(), m.Reason())
 			}
 		},
 	}
 }
 
-// program is this program, for the processes of cells.
+// program returns the path of this executable, for starting child processes.
 func program() string {
 	path, err := os.Executable()
 	if err != nil {
@@ -304,8 +307,8 @@ func program() string {
 	return path
 }
 
-// print writes the comparison to stdout and the page beside the study, and last what
-// to do next. The report is nil if there is nothing to print.
+// print writes the text report to standard output and the HTML report to the result directory, and
+// then suggests a next step. It returns a nil report if no run has completed.
 func (c *studyCommand) print(con console, dir *result.Dir, tally study.Tally) (*report.Report, error) {
 	if tally.OK+tally.Invalid+tally.Failed+tally.Unavailable == 0 {
 		return nil, nil
@@ -317,7 +320,7 @@ func (c *studyCommand) print(con console, dir *result.Dir, tally study.Tally) (*
 	if err := r.Text(con.stdout, false); err != nil {
 		return r, err
 	}
-	if isTerminal(con.stdout) { // where the beginning has scrolled away
+	if isTerminal(con.stdout) { // the conclusions have scrolled off the screen
 		if err := r.Conclude(con.stdout); err != nil {
 			return r, err
 		}
@@ -330,49 +333,51 @@ func (c *studyCommand) print(con console, dir *result.Dir, tally study.Tally) (*
 	return r, err
 }
 
-// next is what to do after a study.
+// next returns the suggested next step after a study.
 func (c *studyCommand) next(dir *result.Dir, tally study.Tally, r *report.Report) string {
-	open := 0
+	inconclusive := 0
 	for _, conclusion := range r.Conclusions {
 		if conclusion.Verdict == compare.Inconclusive {
-			open++
+			inconclusive++
 		}
 	}
 	switch {
 	case dir.Study.Shard != nil && tally.Skipped == 0:
-		return fmt.Sprintf("report, given the results of all %d shards, concludes from them", dir.Study.Shard.Of)
+		return fmt.Sprintf("run the report command on the results of all %d shards to get the conclusions", dir.Study.Shard.Of)
 	case tally.Skipped > 0:
-		return fmt.Sprintf("%d runs were left out for lack of time; to run them: %s", tally.Skipped, report.Quote(c.resume(dir)))
-	case open > 0 && len(dir.Study.Command) > 0:
+		return fmt.Sprintf("%d runs were skipped because of the time limit; to run them: %s", tally.Skipped, report.Quote(c.resume(dir)))
+	case inconclusive > 0 && len(dir.Study.Command) > 0:
 		again := slices.Clone(dir.Study.Command)
 		if i := slices.Index(again, "--blocks"); i > 0 {
 			again = slices.Delete(again, i, i+2)
 		}
 		again = append(again, "--blocks", fmt.Sprint(2*dir.Study.Blocks))
-		return fmt.Sprintf("%d of %d questions are open; to ask with twice the blocks, better on a machine at rest (see loadgen doctor): %s", open, len(r.Conclusions), report.Quote(again))
+		return fmt.Sprintf("%d of %d comparisons are inconclusive; to repeat the study with twice as many blocks, preferably on an idle machine (see loadgen doctor): %s", inconclusive, len(r.Conclusions), report.Quote(again))
 	}
-	return "open the report for the figures and their causes; loadgen list shows what else can be compared"
+	return "open the HTML report for charts and details; loadgen list shows other scenarios and studies"
 }
 
-// verdict is the error of a study that ran to its end: nil if anything could be
-// compared, or is to be compared with the other shards.
+// verdict returns the error, and so the exit code, for a study that ran to completion. It returns
+// nil if no run failed and at least one comparison was possible, or will be once the shards are
+// combined.
 func (c *studyCommand) verdict(t study.Tally, total int, spec study.Spec, r *report.Report) error {
 	switch {
 	case t.Failed > 0:
-		return codedError{exitFailed, fmt.Errorf("%d of %d runs failed; the first: %s", t.Failed, total, t.Reasons[0])}
+		return codedError{exitFailed, fmt.Errorf("%d of %d runs failed; first problem: %s", t.Failed, total, t.Reasons[0])}
 	case t.Unavailable > 0:
-		return codedError{exitUnavailable, fmt.Errorf("%d of %d runs could not be made on this machine; the first: %s", t.Unavailable, total, t.Reasons[0])}
+		return codedError{exitUnavailable, fmt.Errorf("%d of %d runs could not be performed on this machine; first problem: %s", t.Unavailable, total, t.Reasons[0])}
 	case t.OK+t.Invalid == 0:
-		return codedError{exitInvalid, errors.New("nothing could be compared: every block was dropped, because the host took the processors; see loadgen doctor")}
+		return codedError{exitInvalid, errors.New("nothing could be compared: every block was dropped because of CPU steal by the hypervisor; see loadgen doctor")}
 	case t.OK == 0:
-		return codedError{exitInvalid, fmt.Errorf("the load asked for could not be made in any of %d runs; the first: %s", total, t.Reasons[0])}
+		return codedError{exitInvalid, fmt.Errorf("none of the %d runs reached the requested load; first problem: %s", total, t.Reasons[0])}
 	case !spec.Exploratory && r != nil && nothingCompared(r):
 		return codedError{exitInvalid, fmt.Errorf("nothing could be compared: %s", r.Conclusions[0].Reason)}
 	}
 	return nil
 }
 
-// nothingCompared reports whether there were questions and none has even an interval.
+// nothingCompared reports whether a complete study has comparisons but none of them has a
+// confidence interval.
 func nothingCompared(r *report.Report) bool {
 	for _, c := range r.Conclusions {
 		if !math.IsNaN(c.Low) {

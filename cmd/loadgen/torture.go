@@ -13,27 +13,28 @@ import (
 	"commitlab/bench/workload"
 )
 
-// tortureCommand kills stores and checks what is left.
+// tortureCommand crashes a store repeatedly and checks its data after each crash.
 type tortureCommand struct {
-	Dir      string        `arg:"" predictor:"dir" help:"Directory for the run: absent, empty, or of an earlier run with this seed, which then goes on. Needs a disk with room for three times what is written."`
+	Dir      string        `arg:"" predictor:"dir" help:"Working directory. It must be new or empty, or hold an earlier run with the same seed, which is then resumed. The disk needs space for three times the data written."`
 	Rounds   int           `default:"20" help:"Number of rounds."`
-	Duration time.Duration `help:"Begin no round after this time; 0 for no limit."`
-	Seed     uint64        `default:"1" help:"Of everything random."`
-	From     int           `help:"First round. Default: where the directory stands. The last round may be repeated; in an empty directory any may be the first."`
-	Acks     int           `default:"400" help:"Puts of a process before it dies, at most."`
-	MaxLog   string        `placeholder:"SIZE" help:"Delete the oldest files of a log that is larger, such as 16MiB, while it is written; it must be more than a round writes. Default: delete nothing."`
-	Commands bool          `help:"Kill store repair, delete-expired and delete-topic instead, each on a new store."`
-	Format   string        `default:"text" enum:"text,json" help:"text or json."`
-	Quiet    bool          `short:"q" help:"No progress."`
-	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,swap" help:"Put in a fault that must be found."`
+	Duration time.Duration `help:"Do not start a new round after this time; 0 for no limit."`
+	Seed     uint64        `default:"1" help:"Seed for all random choices."`
+	From     int           `help:"Number of the first round. Default: the next round in the directory. An existing run can also repeat its last round; a new run can start at any round."`
+	Acks     int           `default:"400" help:"Maximum number of puts before each crash."`
+	MaxLog   string        `placeholder:"SIZE" help:"Delete the oldest commit log files whenever the log exceeds this size, such as 16MiB. It must be larger than the data written in one round. Default: delete nothing."`
+	Commands bool          `help:"Crash the store commands repair, delete-expired and delete-topic instead of a running store, each on a new store."`
+	Format   string        `default:"text" enum:"text,json" help:"Output format: text or json."`
+	Quiet    bool          `short:"q" help:"Do not show progress."`
+	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,swap" help:"Inject a fault that the checks must detect."`
 }
 
-// Run tortures and prints the report. A violation makes it exit with 1.
+// Run executes the crash rounds and prints the report. It returns an error (exit code 1) if data
+// was lost or corrupted.
 func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	if c.Rounds < 1 || c.From < 0 || c.Acks < 1 || c.Duration < 0 {
-		return usage(fmt.Errorf("--rounds %d, --from %d, --acks %d, --duration %v: want at least one round and one put, and nothing negative", c.Rounds, c.From, c.Acks, c.Duration))
+		return usage(fmt.Errorf("--rounds %d, --from %d, --acks %d, --duration %v: want at least one round and one put, and no negative values", c.Rounds, c.From, c.Acks, c.Duration))
 	}
-	if c.From > torture.MaxRound/2 { // no run lasts for the other half
+	if c.From > torture.MaxRound/2 { // leave enough round numbers for any run
 		return usage(fmt.Errorf("--from: got %d, want at most %d", c.From, torture.MaxRound/2))
 	}
 	if c.Commands && c.MaxLog != "" {
@@ -46,7 +47,7 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 			return usage(fmt.Errorf("--max-log: %w", err))
 		}
 		if maxLogBytes > 0 && maxLogBytes < torture.LargestFileBytes {
-			return usage(fmt.Errorf("--max-log: got %s, want at least a file of the log, %d bytes", c.MaxLog, torture.LargestFileBytes))
+			return usage(fmt.Errorf("--max-log: got %s, want at least the size of one commit log file, %d bytes", c.MaxLog, torture.LargestFileBytes))
 		}
 	}
 	p := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
@@ -71,15 +72,15 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w; to go on: %s", err, report.Quote(c.words(r.Next, c.Rounds)))
+		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.words(r.Next, c.Rounds)))
 	case len(r.Violations) > 0:
 		round := r.Violations[0].Round.Number
-		return fmt.Errorf("round %d: something is lost or wrong; to repeat it: %s", round, report.Quote(c.words(round, 1)))
+		return fmt.Errorf("round %d: data was lost or corrupted; to repeat the round: %s", round, report.Quote(c.words(round, 1)))
 	}
 	return nil
 }
 
-// words is the command for some rounds of this run.
+// words returns the command line that runs the given rounds with this run's other flags.
 func (c *tortureCommand) words(from, rounds int) []string {
 	words := commandOf("torture", c.Dir, "--seed", strconv.FormatUint(c.Seed, 10), "--acks", strconv.Itoa(c.Acks),
 		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds))
@@ -95,8 +96,8 @@ func (c *tortureCommand) words(from, rounds int) []string {
 	return words
 }
 
-// tortureChildCommand is the program of a process that is to die.
+// tortureChildCommand is the hidden command for the child process that the torture command crashes.
 type tortureChildCommand struct{}
 
-// Run lives one life.
+// Run operates a store as instructed on standard input, until the process is crashed.
 func (tortureChildCommand) Run(con console) error { return torture.Child(con.stdin, con.stdout) }

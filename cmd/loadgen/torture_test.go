@@ -10,9 +10,9 @@ import (
 	"commitlab/bench/proof/torture"
 )
 
-// Goal: a run that finds nothing reports so, in both formats, and goes on where it
-// stood. Method: the command in process; the processes that die are this test binary.
-func TestTortureThatFindsNothing(t *testing.T) {
+// A torture run without violations reports that in both output formats, and a second run resumes
+// after the last round. The test binary acts as the child process.
+func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 	t.Setenv(asProgram, "1")
 	dir := filepath.Join(t.TempDir(), "torture")
 	stdout, stderr, code := call(t, time.Nanosecond, "torture", dir, "--rounds", "2", "--acks", "30")
@@ -33,13 +33,13 @@ func TestTortureThatFindsNothing(t *testing.T) {
 	if stderr != "" {
 		t.Errorf("quiet, but stderr is %s", stderr)
 	}
-	if _, stderr, code = call(t, time.Hour, "torture", dir, "--seed", "2"); code != exitUsage || !strings.Contains(stderr+dir, dir) {
+	if _, stderr, code = call(t, time.Hour, "torture", dir, "--seed", "2"); code != exitUsage {
 		t.Errorf("another seed: exit code is %d; stderr: %s", code, stderr)
 	}
 }
 
-// Goal: a violation makes the command fail, and the command that it prints repeats the round.
-func TestTortureThatFindsSomething(t *testing.T) {
+// A violation makes the command fail, and the command line that it prints reproduces the round.
+func TestTorture_FailsAndPrintsHowToReproduce(t *testing.T) {
 	t.Setenv(asProgram, "1")
 	dir := filepath.Join(t.TempDir(), "torture")
 	c := console{stdin: strings.NewReader(""), stdout: &syncBuffer{}, stderr: &syncBuffer{}, statusEvery: time.Hour}
@@ -47,7 +47,7 @@ func TestTortureThatFindsSomething(t *testing.T) {
 	if exitCode(err) != exitFailed {
 		t.Fatalf("exit code is %d: %v", exitCode(err), err)
 	}
-	_, command, found := strings.Cut(err.Error(), "to repeat it: loadgen ")
+	_, command, found := strings.Cut(err.Error(), "to repeat the round: loadgen ")
 	if !found {
 		t.Fatalf("no command in %q", err)
 	}

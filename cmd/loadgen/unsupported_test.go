@@ -12,14 +12,16 @@ import (
 	"commitlab/engine/fsutil/dirtest"
 )
 
-// On a store with batch queues delete-expired exited with 0 and created a queue, after which
-// RocketMQ did not load (apache/rocketmq#7764). See also apache/rocketmq#3900, #1231 and #8589.
+// Regression test: on a store with batch queues, delete-expired exited with 0 and created a queue,
+// after which RocketMQ could not load the store (apache/rocketmq#7764). See also
+// apache/rocketmq#3900, #1231 and #8589.
 func TestStore_OnlyReadsAnUnsupportedDirectory(t *testing.T) {
 	for _, pack := range []string{"batch-queue", "log-in-two-directories", "log-elsewhere", "rocksdb-queues"} {
 		t.Run(pack, func(t *testing.T) {
 			root := dirtest.Unpack(t, filepath.Join("..", "..", "engine", "testdata", "rocketmq-broker", pack+".tar.gz"))
 			dir := filepath.Join(root, pack, "store")
-			if err := os.Remove(filepath.Join(dir, "lock")); err != nil { // no command may create it
+			// No command may create it.
+			if err := os.Remove(filepath.Join(dir, "lock")); err != nil {
 				t.Fatal(err)
 			}
 			unsupported, err := audit.Unsupported(dir)
@@ -36,9 +38,9 @@ func TestStore_OnlyReadsAnUnsupportedDirectory(t *testing.T) {
 					var out syncBuffer
 					con := console{stdout: &out, stderr: &out, statusEvery: time.Hour}
 					err := con.run(t.Context(), append([]string{"store", words[0], dir}, words[1:]...))
-					said := strings.Join(strings.Fields(fmt.Sprint(out.String(), err)), " ")
-					if exitCode(err) != want || !strings.Contains(said, string(feature)) {
-						t.Errorf("%s: exit code %d, want %d and a mention of %s: %s", command, exitCode(err), want, feature, said)
+					output := strings.Join(strings.Fields(fmt.Sprint(out.String(), err)), " ")
+					if exitCode(err) != want || !strings.Contains(output, string(feature)) {
+						t.Errorf("%s: exit code %d, want %d and a mention of %s: %s", command, exitCode(err), want, feature, output)
 					}
 				}
 			})

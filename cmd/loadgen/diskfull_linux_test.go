@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// Goal: a store that fills the disk of its own result takes no figures with it.
-func TestFiguresOutliveAFullDisk(t *testing.T) {
+// The measurements are saved even if the store fills the disk that holds the result directory.
+func TestRun_SavesResultsIfTheStoreFillsTheDisk(t *testing.T) {
 	disk := t.TempDir()
 	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=16m"); err != nil {
 		t.Skipf("needs to mount a tmpfs: %v", err)
@@ -27,6 +27,6 @@ func TestFiguresOutliveAFullDisk(t *testing.T) {
 		t.Fatalf("%v; stdout: %s\nstderr: %s", err, stdout, stderr)
 	}
 	if code != exitFailed || s.Status != result.Failed || s.Done == 0 || s.Ops["append"].Service.P50 == nil {
-		t.Errorf("exit code is %d, the run %s with %d operations; want it failed, with figures; stderr: %s", code, s.Status, s.Done, stderr)
+		t.Errorf("exit code is %d, the run is %s with %d operations; want a failed run with measurements; stderr: %s", code, s.Status, s.Done, stderr)
 	}
 }

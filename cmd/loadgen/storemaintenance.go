@@ -13,30 +13,31 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// storeFiles names a store and what its files alone do not always show.
+// storeFiles holds the flags for a store directory and for the settings that cannot always be
+// inferred from its files.
 type storeFiles struct {
-	Dir         string `arg:"" predictor:"dir" help:"Directory of the store, the one with commitlog in it."`
-	Format      string `default:"text" enum:"text,json" help:"text or json."`
-	IndexSlots  int    `help:"Slots of an index file. Default: found out from the files."`
-	IndexItems  int    `help:"Items of an index file."`
-	DelayLevels string `help:"Delay levels of the store, like '1s 5s 10s'. Needed only if the queue entry of a waiting delayed message is lost."`
+	Dir         string `arg:"" predictor:"dir" help:"Store directory (the one that contains commitlog)."`
+	Format      string `default:"text" enum:"text,json" help:"Output format: text or json."`
+	IndexSlots  int    `help:"Number of hash slots per index file. Default: inferred from the files."`
+	IndexItems  int    `help:"Number of items per index file."`
+	DelayLevels string `help:"Delay levels of the store, such as '1s 5s 10s'. Needed only if the queue entry of a pending delayed message has been lost."`
 }
 
-// storeChange is what the commands that change a store have in common.
+// storeChange holds the flags shared by the commands that modify a store.
 type storeChange struct {
 	storeFiles
-	DryRun bool `help:"Print what the command would do, and change nothing."`
+	DryRun bool `help:"Print what the command would do, without changing anything."`
 }
 
-// store returns the store that the flags describe.
+// store returns the closed store that the flags describe.
 func (c *storeChange) store(con console) engine.Offline {
 	o := engine.Options{DelayLevels: c.DelayLevels, Logger: slog.New(slog.NewTextHandler(con.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))}
 	o.IndexSlots, o.IndexItems = c.IndexSlots, c.IndexItems
 	return engine.Offline{Dir: c.Dir, Options: o, DryRun: c.DryRun}
 }
 
-// print writes a result in the requested format. The text begins with did, or in a dry run with
-// would.
+// print writes a result in the requested format. Text output starts with the verb did, or with the
+// verb would in a dry run.
 func (c *storeChange) print(out io.Writer, result any, did, would, text string, values ...any) error {
 	if c.Format == "json" {
 		return encode(out, result)
@@ -48,12 +49,13 @@ func (c *storeChange) print(out io.Writer, result any, did, would, text string, 
 	return err
 }
 
-// refusal gives errors by which a directory is refused the exit code of a wrong call.
-func refusal(err error) error {
+// asUsageError gives the usage exit code to errors that the user can fix by changing the command
+// line or closing the store, and adds a hint. Other errors are returned unchanged.
+func asUsageError(err error) error {
 	var locked *fsutil.LockedError
 	switch {
 	case errors.As(err, &locked):
-		return usage(fmt.Errorf("%w; close the store first (verify also looks at it with --even-locked)", err))
+		return usage(fmt.Errorf("%w; close the store first (or use verify --even-locked to inspect an open store)", err))
 	case errors.Is(err, engine.ErrDelayLevels):
 		return usage(fmt.Errorf("%w; pass the broker's messageDelayLevel as --delay-levels", err))
 	case errors.Is(err, audit.ErrNoStore), errors.Is(err, audit.ErrOptions), errors.Is(err, engine.ErrTopic):
@@ -62,13 +64,14 @@ func refusal(err error) error {
 	return err
 }
 
-// storeDeleteExpiredCommand deletes expired files.
+// storeDeleteExpiredCommand deletes the expired files of a closed store.
 type storeDeleteExpiredCommand struct {
 	storeChange
-	OlderThan time.Duration `default:"72h" help:"Delete a file of the commit log if its newest record is older. The last file is always kept."`
+	OlderThan time.Duration `default:"72h" help:"Delete commit log files whose newest record is older than this. The last file is always kept."`
 }
 
-// Run deletes the files and prints how much that was, also after an error on the way.
+// Run deletes the expired files and prints how many were deleted, even if an error stopped it
+// partway.
 func (c *storeDeleteExpiredCommand) Run(ctx context.Context, con console) error {
 	if c.OlderThan < time.Millisecond {
 		return usage(fmt.Errorf("--older-than %v: want at least 1ms", c.OlderThan))
@@ -77,34 +80,35 @@ func (c *storeDeleteExpiredCommand) Run(ctx context.Context, con console) error 
 	store.Options.FileReservedMs = c.OlderThan.Milliseconds()
 	d, err := store.DeleteExpired(ctx)
 	if err != nil && d.Files == 0 {
-		return refusal(err)
+		return asUsageError(err)
 	}
-	return errors.Join(err, c.print(con.stdout, d, "deleted", "would delete", "%d files of the commit log, %d bytes", d.Files, d.Bytes))
+	return errors.Join(err, c.print(con.stdout, d, "deleted", "would delete", "%d commit log files, %d bytes", d.Files, d.Bytes))
 }
 
-// storeDeleteTopicCommand deletes the queues of a topic.
+// storeDeleteTopicCommand deletes the consume queues of a topic.
 type storeDeleteTopicCommand struct {
 	storeChange
-	Topic string `arg:"" help:"The topic."`
+	Topic string `arg:"" help:"Topic to delete."`
 }
 
-// Run deletes the queues and prints how many there were.
+// Run deletes the topic's consume queues and prints how many there were.
 func (c *storeDeleteTopicCommand) Run(ctx context.Context, con console) error {
 	queues, err := c.store(con).DeleteTopic(ctx, c.Topic)
 	if err != nil {
-		return refusal(err)
+		return asUsageError(err)
 	}
 	return c.print(con.stdout, map[string]any{"topic": c.Topic, "queues": queues}, "deleted", "would delete",
 		"%d queues of topic %s; its records are kept in the commit log until their files expire", queues, c.Topic)
 }
 
-// storeRepairCommand rebuilds the queues and the index.
+// storeRepairCommand rebuilds the consume queues and the index from the commit log.
 type storeRepairCommand struct {
 	storeChange
-	IndexTags bool `help:"Enter tags into the index as well, as RocketMQ does since 5.4."`
+	IndexTags bool `help:"Also index message tags, as RocketMQ 5.4 and later do."`
 }
 
-// Run repairs the store and prints how many records it has.
+// Run rebuilds the consume queues and the index, and prints the number of records in the commit
+// log.
 func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 	store := c.store(con)
 	if c.IndexTags {
@@ -112,7 +116,7 @@ func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 	}
 	r, err := store.Repair(ctx)
 	if err != nil {
-		return refusal(err)
+		return asUsageError(err)
 	}
 	return c.print(con.stdout, r, "rebuilt", "would rebuild", "consume queues and index of %d records", r.Records)
 }

@@ -16,7 +16,7 @@ import (
 	"commitlab/bench/study"
 )
 
-// smallStudy is the study file that the tables below spoil in one place.
+// smallStudy is a valid study file. Each test case below makes one part of it invalid.
 const smallStudy = `blocks: 2
 exploratory: true
 duration: 20ms
@@ -25,9 +25,9 @@ configs: [{name: tuned, set: {commitLogFileBytes: 1MiB, maxBodyBytes: 8KiB}}]
 scenarios: [{scenario: append, maxBytes: 1MiB}]
 `
 
-// Goal: what cannot be measured is refused before anything is made, with what was given
-// and what is possible.
-func TestWhatCannotBeMeasuredIsRefused(t *testing.T) {
+// Invalid flags are rejected before any file is created, with an error that gives the value and the
+// allowed range.
+func TestUsage_RejectsInvalidRunAndStudyFlags(t *testing.T) {
 	const most = "9223372036854775807"
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("file", nil, 0o666); err != nil {
@@ -56,12 +56,12 @@ func TestWhatCannotBeMeasuredIsRefused(t *testing.T) {
 		{"--rate burst:0/1s", "burst of 0 operations"},
 		{"--rate step:1,0/1s", "want more than 0"},
 		{"--rate ramp:1-2/0s", "want more than 0"},
-		{"--duration 0", "want a duration above 0"},
-		{"--duration=-1s", "want a duration above 0"},
+		{"--duration 0", "--duration must be positive"},
+		{"--duration=-1s", "--duration must be positive"},
 		{"--duration 1ns", "want at least 1ms"},
 		{"--duration 999999999h", "--duration: "},
-		{"--warmup=-1s", "nothing negative"},
-		{"--drain=-1s", "nothing negative"},
+		{"--warmup=-1s", "negative"},
+		{"--drain=-1s", "negative"},
 		{"--duration 2562047h", "want at most 8760h"},
 		{"--warmup 2562047h", "want at most 8760h"},
 		{"--drain 2562047h", "want at most 8760h"},
@@ -93,13 +93,13 @@ func TestWhatCannotBeMeasuredIsRefused(t *testing.T) {
 		{"--dir dangling", "--dir: "},
 		{"--dir " + strings.Repeat("x", 300), "--dir: "},
 	} {
-		t.Run(c.flags, func(t *testing.T) { refused(t, c.want, append([]string{"run"}, strings.Fields(c.flags)...)...) })
+		t.Run(c.flags, func(t *testing.T) { wantUsageError(t, c.want, append([]string{"run"}, strings.Fields(c.flags)...)...) })
 	}
 	for _, c := range []struct{ flags, want string }{
-		{"--blocks 0", "want more than 0"},
+		{"--blocks 0", "must be positive"},
 		{"--blocks 999999999", "want at most 100000"},
 		{"--duration 2562047h", "want at most 8760h"},
-		{"--duration 0s", "want more than 0"},
+		{"--duration 0s", "must be positive"},
 		{"--shard 0/3", "--shard"},
 		{"--shard 4/3", "--shard"},
 		{"--shard 1/" + most, "--shard"},
@@ -108,12 +108,12 @@ func TestWhatCannotBeMeasuredIsRefused(t *testing.T) {
 		{"--dir file", "--dir: "},
 	} {
 		t.Run("study "+c.flags, func(t *testing.T) {
-			refused(t, c.want, append([]string{"study", "quick"}, strings.Fields(c.flags)...)...)
+			wantUsageError(t, c.want, append([]string{"study", "quick"}, strings.Fields(c.flags)...)...)
 		})
 	}
 }
 
-func TestExtremesOfCapacityAndTortureAreRefused(t *testing.T) {
+func TestUsage_RejectsInvalidCapacityAndTortureFlags(t *testing.T) {
 	const capacity, most = "capacity --until service.p50<1ms ", "9223372036854775807"
 	t.Chdir(t.TempDir())
 	for _, c := range []struct{ args, want string }{
@@ -131,37 +131,37 @@ func TestExtremesOfCapacityAndTortureAreRefused(t *testing.T) {
 		{capacity + "--limit 0", "want more than 0"},
 		{"torture t --rounds=-1", "at least one round"},
 		{"torture t --acks 0", "one put"},
-		{"torture t --from=-1", "nothing negative"},
-		{"torture t --from " + most, "want at most 67108863"}, // it reported losses that were none
-		{"torture t --duration=-1s", "nothing negative"},
+		{"torture t --from=-1", "negative"},
+		{"torture t --from " + most, "want at most 67108863"}, // once reported false data loss
+		{"torture t --duration=-1s", "negative"},
 		{"torture t --seed=-1", "--seed: "},
 		{"torture t --max-log=-1", "is not a size"},
 		{"torture t --max-log 99999999999GiB", "--max-log: "},
 	} {
-		t.Run(c.args, func(t *testing.T) { refused(t, c.want, strings.Fields(c.args)...) })
+		t.Run(c.args, func(t *testing.T) { wantUsageError(t, c.want, strings.Fields(c.args)...) })
 	}
 }
 
-// Method: not even root can create a file in /proc.
-func TestReadOnlyOutputIsRefused(t *testing.T) {
+// Not even root can create a file in /proc.
+func TestUsage_RejectsReadOnlyDirectories(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs /proc")
 	}
 	t.Chdir(t.TempDir())
 	for _, command := range []string{"run", "study quick", "capacity --until service.p50<1ms"} {
 		for _, flag := range []string{"--out", "--dir"} {
-			refused(t, flag+": ", append(strings.Fields(command), flag, "/proc")...)
+			wantUsageError(t, flag+": ", append(strings.Fields(command), flag, "/proc")...)
 		}
 	}
-	refused(t, "cannot start in this directory", "torture", "/proc/new")
+	wantUsageError(t, "cannot start in this directory", "torture", "/proc/new")
 }
 
-func TestWrongCommandNamesAWayOut(t *testing.T) {
-	refused(t, "see loadgen --help", "run", "append")
-	refused(t, "see loadgen list", "study", t.TempDir())
+func TestUsage_ErrorsPointToHelp(t *testing.T) {
+	wantUsageError(t, "see loadgen --help", "run", "append")
+	wantUsageError(t, "see loadgen list", "study", t.TempDir())
 }
 
-func TestMoreBlocksReplaceThoseOfTheCommand(t *testing.T) {
+func TestStudy_SuggestsTwiceTheBlocks(t *testing.T) {
 	dir := &result.Dir{Study: &result.Study{Blocks: 3, Command: []string{"loadgen", "study", "a.yaml", "--blocks", "3", "--dir", "d"}}}
 	r := report.New(&compare.Analysis{Conclusions: []compare.Conclusion{{Verdict: compare.Inconclusive}}})
 	if next := new(studyCommand).next(dir, study.Tally{}, r); !strings.Contains(next, "loadgen study a.yaml --dir d --blocks 6") {
@@ -169,8 +169,8 @@ func TestMoreBlocksReplaceThoseOfTheCommand(t *testing.T) {
 	}
 }
 
-// Goal: what is wrong in a study file is named with its place and what is possible.
-func TestWrongStudyFileIsRefused(t *testing.T) {
+// Each error in a study file is reported with its location and the allowed values.
+func TestStudy_RejectsInvalidFiles(t *testing.T) {
 	ratio := func(field string) string {
 		const metric = "{cell: append.tuned, metric: append.service.p50}"
 		return "ratios: [{" + field + ", name: r, of: " + metric + ", to: " + metric + "}]"
@@ -225,13 +225,14 @@ func TestWrongStudyFileIsRefused(t *testing.T) {
 			if err := os.WriteFile(file, []byte(strings.Replace(smallStudy, c.old, c.new, 1)), 0o666); err != nil {
 				t.Fatal(err)
 			}
-			refused(t, c.want, "study", file)
+			wantUsageError(t, c.want, "study", file)
 		})
 	}
 }
 
-// refused calls the program and expects a usage error with that text, and nothing else.
-func refused(t *testing.T, want string, args ...string) {
+// wantUsageError runs loadgen and checks that it returns a usage error containing want, and creates
+// no files.
+func wantUsageError(t *testing.T, want string, args ...string) {
 	t.Helper()
 	before, _ := os.ReadDir(".")
 	err := console{stdin: strings.NewReader(""), stdout: os.Stdout, stderr: new(syncBuffer), statusEvery: time.Hour}.run(t.Context(), args)
@@ -239,11 +240,11 @@ func refused(t *testing.T, want string, args ...string) {
 		t.Errorf("exit code is %d, want %d with %q: %v", exitCode(err), exitUsage, want, err)
 	}
 	if after, _ := os.ReadDir("."); len(after) != len(before) {
-		t.Errorf("left behind: %v; before there was %v", after, before)
+		t.Errorf("the directory now contains %v; before, it contained %v", after, before)
 	}
 }
 
-// cancelAt cancels when what is written holds a text.
+// cancelAt is an output stream that calls cancel when the given text is written to it.
 type cancelAt struct {
 	syncBuffer
 	text   string
@@ -257,14 +258,14 @@ func (c *cancelAt) Write(p []byte) (int, error) {
 	return c.syncBuffer.Write(p)
 }
 
-// Goal: an interrupt in any phase ends the run with its exit code, and no store is left.
-func TestInterruptInEachPhase(t *testing.T) {
+// An interrupt in any phase of a run gives exit code 130, and the store is removed.
+func TestRun_StopsCleanlyInEachPhase(t *testing.T) {
 	for _, c := range []struct {
 		phase, text string
 		flags       []string
 	}{
-		{"before set-up", "of warm-up, into", nil},
-		{"warm-up", "set-up and warm-up", []string{"--rate", "1000", "--warmup", "1h"}},
+		{"before set-up", "of warm-up; writing", nil},
+		{"warm-up", "setup and warm-up", []string{"--rate", "1000", "--warmup", "1h"}},
 		{"window", "/s, service", []string{"--rate", "1000", "--duration", "1h"}},
 		{"profiled repetition", "with profiles", []string{"--rate", "1000", "--duration", "100ms", "--profile", "heap"}},
 	} {
@@ -279,15 +280,15 @@ func TestInterruptInEachPhase(t *testing.T) {
 				t.Errorf("exit code is %d, want %d: %v; stderr: %s", exitCode(err), exitInterrupted, err, stderr)
 			}
 			if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-				t.Errorf("left behind: %v, %v", left, err)
+				t.Errorf("files were not removed: %v, %v", left, err)
 			}
 		})
 	}
 }
 
-// Issue 16.17: through a link in a result, loadgen study DIR overwrote or renamed what was
-// outside of it.
-func TestLinkOutOfAResultIsRefused(t *testing.T) {
+// Regression test: loadgen study DIR followed a symbolic link in the result directory and overwrote
+// or renamed files outside it.
+func TestStudy_RejectsSymlinksOutOfTheResult(t *testing.T) {
 	spec, err := study.Parse([]byte(smallStudy))
 	if err != nil {
 		t.Fatal(err)
@@ -311,16 +312,16 @@ func TestLinkOutOfAResultIsRefused(t *testing.T) {
 			os.MkdirAll(filepath.Dir(path), 0o777), os.Symlink(to, path)); err != nil {
 			t.Fatal(err)
 		}
-		refused(t, "the symbolic link "+link+" does not point", "study", dir.Path)
+		wantUsageError(t, "the symbolic link "+link+" does not point", "study", dir.Path)
 		if got, err := os.ReadFile("victim/001"); string(got) != "precious" {
 			t.Errorf("%s: the file outside holds %.20q, error %v", link, got, err)
 		}
 	}
 }
 
-// Goal: a study of which every block was dropped has no run and no reason in its tally, and
-// once panicked on that.
-func TestStudyWithoutABlockEndsWithAReason(t *testing.T) {
+// Regression test: loadgen panicked if every block was dropped, because the tally then has no runs
+// and no reasons.
+func TestStudy_ReportsThatAllBlocksWereDropped(t *testing.T) {
 	err := new(studyCommand).verdict(study.Tally{Skipped: 6}, 6, study.Spec{}, nil)
 	if exitCode(err) != exitInvalid || !strings.Contains(err.Error(), "every block was dropped") {
 		t.Errorf("exit code %d: %v", exitCode(err), err)

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	testLevels = "--delay-levels=0s 1s" // of openStore
+	testLevels = "--delay-levels=0s 1s" // as in openStore
 	firstFile  = "00000000000000000000"
 )
 
@@ -37,8 +37,8 @@ func overwrite(t *testing.T, path string, at int64, b []byte) {
 	must(t, err, f.Close())
 }
 
-// changingCommands are the commands that change a directory, with arguments under which they
-// succeed on the store of operated.
+// changingCommands returns the commands that modify a store, with arguments that succeed on the
+// store from sampleStore.
 func changingCommands(dir string) [][]string {
 	return [][]string{
 		{"repair", dir, testLevels},
@@ -47,8 +47,9 @@ func changingCommands(dir string) [][]string {
 	}
 }
 
-// Each fault makes every command fail without a change, with and without --dry-run. If there is
-// a way out, the error names the file, and the commands succeed once it is removed.
+// Each fault makes every command fail without changing the store, with and without --dry-run. If
+// removing a file solves the problem, the error includes its path, and the commands succeed once it
+// is removed.
 func TestStoreCommands_FailWithoutAChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault  func(t *testing.T, dir string)
@@ -75,7 +76,7 @@ func TestStoreCommands_FailWithoutAChange(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := operated(t)
+			dir := sampleStore(t)
 			c.fault(t, dir)
 			for _, args := range changingCommands(dir) {
 				for _, args := range [][]string{args, append(args, "--dry-run")} {
@@ -92,23 +93,23 @@ func TestStoreCommands_FailWithoutAChange(t *testing.T) {
 			}
 			must(t, os.Remove(filepath.Join(dir, c.remove)))
 			for _, args := range changingCommands(dir) {
-				operate(t, exitOK, args...)
-				operate(t, exitOK, "verify", dir)
+				runStore(t, exitOK, args...)
+				runStore(t, exitOK, "verify", dir)
 			}
 		})
 	}
 }
 
 func TestStoreDeleteTopic_RejectsUnknownAndSystemTopicsWithoutAChange(t *testing.T) {
-	dir := operated(t)
+	dir := sampleStore(t)
 	must(t, os.Remove(filepath.Join(dir, "lock")), os.WriteFile(filepath.Join(dir, "abort"), []byte("1"), 0o644))
 	for _, topic := range []string{"unknown", message.ScheduleTopic} {
-		dirtest.Unchanged(t, dir, func() { operate(t, exitUsage, "delete-topic", dir, topic, testLevels) })
+		dirtest.Unchanged(t, dir, func() { runStore(t, exitUsage, "delete-topic", dir, topic, testLevels) })
 	}
 }
 
 func TestStoreCommands_ChangeNothingWhenInterrupted(t *testing.T) {
-	dir := operated(t)
+	dir := sampleStore(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, args := range changingCommands(dir) {
@@ -122,14 +123,14 @@ func TestStoreCommands_ChangeNothingWhenInterrupted(t *testing.T) {
 }
 
 func TestStoreCommands_DryRunPredictsTheResultAndChangesNothing(t *testing.T) {
-	dir := operated(t)
+	dir := sampleStore(t)
 	for _, args := range changingCommands(dir) {
 		for _, name := range []string{"lock", "checkpoint", "index", "consumequeue/audits"} {
 			must(t, os.RemoveAll(filepath.Join(dir, name)))
 		}
 		var predicted string
-		dirtest.Unchanged(t, dir, func() { predicted = operate(t, exitOK, append(args, "--format=json", "--dry-run")...) })
-		got := operate(t, exitOK, append(args, "--format=json")...)
+		dirtest.Unchanged(t, dir, func() { predicted = runStore(t, exitOK, append(args, "--format=json", "--dry-run")...) })
+		got := runStore(t, exitOK, append(args, "--format=json")...)
 		if got != predicted {
 			t.Errorf("%v: the dry run printed %s, the command %s", args, predicted, got)
 		}
@@ -139,12 +140,12 @@ func TestStoreCommands_DryRunPredictsTheResultAndChangesNothing(t *testing.T) {
 func TestStoreRepair_KeepsSymbolicLinks(t *testing.T) {
 	for _, name := range []string{"commitlog/" + firstFile, "commitlog", "consumequeue", "index"} {
 		t.Run(name, func(t *testing.T) {
-			dir, disk := operated(t), t.TempDir()
+			dir, disk := sampleStore(t), t.TempDir()
 			link, target := filepath.Join(dir, name), filepath.Join(disk, "moved")
 			must(t, os.Rename(link, target), os.Symlink(target, link))
 			overwrite(t, filepath.Join(dir, "consumequeue/orders/2", firstFile), 200, make([]byte, 200))
-			operate(t, exitOK, "repair", dir, testLevels)
-			operate(t, exitOK, "verify", dir)
+			runStore(t, exitOK, "repair", dir, testLevels)
+			runStore(t, exitOK, "verify", dir)
 			entries, err := os.ReadDir(disk)
 			if got, _ := os.Readlink(link); got != target || err != nil || len(entries) != 1 {
 				t.Errorf("the link points to %q, want %q; next to the target: %v, %v", got, target, entries, err)
@@ -162,7 +163,7 @@ func TestStoreCommands_KeepOwnerAndMode(t *testing.T) {
 		t.Log("only root can give files to another user: checking the modes only")
 		uid, gid = os.Getuid(), os.Getgid()
 	}
-	dir := operated(t)
+	dir := sampleStore(t)
 	must(t, os.Remove(filepath.Join(dir, "lock")), os.RemoveAll(filepath.Join(dir, "consumequeue/orders")))
 	each := func(f func(path string, want fs.FileMode) error) {
 		must(t, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
@@ -171,7 +172,8 @@ func TestStoreCommands_KeepOwnerAndMode(t *testing.T) {
 				return err
 			case e.IsDir():
 				return f(path, 0o770)
-			case strings.Contains(path, "/index/") || e.Name() == "checkpoint": // differs from the directory
+			// These files get a mode that differs from their directory's.
+			case strings.Contains(path, "/index/") || e.Name() == "checkpoint":
 				return f(path, 0o600)
 			}
 			return f(path, 0o660)
@@ -181,7 +183,7 @@ func TestStoreCommands_KeepOwnerAndMode(t *testing.T) {
 		return errors.Join(os.Chown(path, uid, gid), os.Chmod(path, mode))
 	})
 	for _, args := range changingCommands(dir) {
-		operate(t, exitOK, args...)
+		runStore(t, exitOK, args...)
 		each(func(path string, want fs.FileMode) error {
 			info, err := os.Stat(path)
 			must(t, err)
@@ -205,7 +207,7 @@ func delayedStore(t *testing.T, extension string) (dir string, entries func() st
 	}
 	put(t, s, message.Message{Topic: "audits", Body: []byte("now")}, message.PropertyKeys, "key")
 	must(t, s.Close())
-	return dir, func() string { return operate(t, exitOK, "dump", dir, "--what=units") }
+	return dir, func() string { return runStore(t, exitOK, "dump", dir, "--what=entries") }
 }
 
 func TestStoreRepair_KeepsDeliveryTimes(t *testing.T) {
@@ -213,14 +215,14 @@ func TestStoreRepair_KeepsDeliveryTimes(t *testing.T) {
 		dir, entries := delayedStore(t, extension)
 		want := entries()
 		for _, levels := range []string{"--delay-levels=", testLevels} {
-			if operate(t, exitOK, "repair", dir, levels); entries() != want {
+			if runStore(t, exitOK, "repair", dir, levels); entries() != want {
 				t.Errorf("extension %s, %s: got\n%swant\n%s", extension, levels, entries(), want)
 			}
 		}
 	}
 }
 
-// The entries after the lost one still have their times, whatever levels are given.
+// The entries after the lost one keep their delivery times, whatever delay levels are given.
 func TestStoreCommands_NeedDelayLevelsForALostDeliveryTime(t *testing.T) {
 	for i := range changingCommands("") {
 		dir, entries := delayedStore(t, engine.Off)
@@ -232,7 +234,7 @@ func TestStoreCommands_NeedDelayLevelsForALostDeliveryTime(t *testing.T) {
 				t.Errorf("%s without levels: exit code %d, want %d: %s", args[0], code, exitUsage, stderr)
 			}
 		})
-		operate(t, exitOK, append(args[:len(args)-1], "--delay-levels=2h")...)
+		runStore(t, exitOK, append(args[:len(args)-1], "--delay-levels=2h")...)
 		if got, want := strings.Split(entries(), "\n"), strings.Split(want, "\n"); got[0] == want[0] || got[1] != want[1] || got[2] != want[2] {
 			t.Errorf("%s: got %q, want another time for the first of %q only", args[0], got, want)
 		}

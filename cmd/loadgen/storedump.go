@@ -1,0 +1,53 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"commitlab/engine/audit"
+)
+
+// storeDumpCommand prints the contents of a store's files.
+type storeDumpCommand struct {
+	Dir    string   `arg:"" predictor:"dir" help:"Store directory."`
+	What   []string `default:"records" enum:"records,entries,index,checkpoint" help:"Comma-separated parts to print: records, entries, index, checkpoint."`
+	From   int64    `help:"Skip records before this commit log offset, and entries that refer to them."`
+	Limit  int      `help:"Maximum number of lines for each part; 0 for no limit."`
+	Format string   `default:"text" enum:"text,json" help:"Output format: text, or json with one object per line."`
+}
+
+// Run prints one line for each record, queue entry, index file or checkpoint.
+func (c *storeDumpCommand) Run(ctx context.Context, con console) error {
+	if err := audit.CheckStore(c.Dir); err != nil {
+		return usage(err)
+	}
+	if c.From < 0 || c.Limit < 0 {
+		return usage(fmt.Errorf("--from %d and --limit %d: neither may be negative", c.From, c.Limit))
+	}
+	if err := warnUnsupported(con, c.Dir); err != nil {
+		return err
+	}
+	out := bufio.NewWriter(con.stdout)
+	line := lines(out, c.Format)
+	d := audit.Dump{From: c.From, Limit: c.Limit}
+	for _, kind := range []struct {
+		name string
+		dump func() error
+	}{
+		{"checkpoint", func() error { return d.Checkpoint(c.Dir, line) }},
+		{"records", func() error { return d.Records(ctx, c.Dir, line) }},
+		{"entries", func() error { return d.Entries(ctx, c.Dir, line) }},
+		{"index", func() error { return d.Index(c.Dir, line) }},
+	} {
+		if !slices.Contains(c.What, kind.name) {
+			continue
+		}
+		if err := kind.dump(); err != nil {
+			return errors.Join(err, out.Flush())
+		}
+	}
+	return out.Flush()
+}

@@ -1,0 +1,77 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+
+	"commitlab/bench/report"
+	"commitlab/engine/audit"
+)
+
+// storeStatCommand prints a summary of a store directory.
+type storeStatCommand struct {
+	Dir    string `arg:"" predictor:"dir" help:"Store directory."`
+	Topic  string `help:"Show only the queues of this topic."`
+	Format string `default:"text" enum:"text,json" help:"Output format: text or json."`
+}
+
+// Run prints the totals for the commit log and the index, and one line for each consume queue.
+func (c *storeStatCommand) Run(ctx context.Context, con console) error {
+	s, err := audit.ReadStat(ctx, c.Dir)
+	if errors.Is(err, audit.ErrNoStore) {
+		return usage(err)
+	}
+	if err != nil {
+		return err
+	}
+	printSkipped(con, s.State.Unsupported)
+	if c.Topic != "" {
+		kept := s.Queues[:0]
+		for _, q := range s.Queues {
+			if q.Topic == c.Topic {
+				kept = append(kept, q)
+			}
+		}
+		s.Queues = kept
+	}
+	if c.Format == "json" {
+		return encode(con.stdout, s)
+	}
+	return con.text(func(w io.Writer) error { return printStat(w, s) })
+}
+
+func printStat(out io.Writer, s *audit.Stat) error {
+	l, x := s.CommitLog, s.Index
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(w, "commit log\t%d files, %d bytes, offsets %d to %d, stored %s to %s\n", l.Files, l.Bytes, l.Min, l.End, timeOf(l.FirstStoreMs), timeOf(l.LastStoreMs))
+	fmt.Fprintf(w, "index\t%d files, %d bytes, %d items, last record at offset %d\n", x.Files, x.Bytes, x.Items, x.End)
+	switch {
+	case s.State.LockedBy != nil:
+		fmt.Fprintf(w, "state\topen in process %d\n", *s.State.LockedBy)
+	case s.State.Abort:
+		fmt.Fprintf(w, "state\tnot shut down cleanly\n")
+	default:
+		fmt.Fprintf(w, "state\tclosed\n")
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	var queues [][]string
+	for _, q := range s.Queues {
+		queues = append(queues, []string{
+			fmt.Sprintf("%s/%d", q.Topic, q.QueueID), fmt.Sprint(q.Min), fmt.Sprint(q.Next), fmt.Sprint(q.Lag), fmt.Sprint(q.Bytes),
+			secondOf(q.FirstStoreMs), secondOf(q.LastStoreMs),
+		})
+	}
+	report.Tabulate(out, "Queues", []string{"queue", "first", "next", "lag", "bytes", "first stored", "last stored"}, queues)
+	return nil
+}
+
+// secondOf is like timeOf but omits the milliseconds.
+func secondOf(ms int64) string {
+	return strings.Replace(timeOf(ms-ms%1000), ".000Z", "Z", 1)
+}

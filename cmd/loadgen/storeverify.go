@@ -1,0 +1,71 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"text/tabwriter"
+
+	"commitlab/engine/audit"
+)
+
+// storeVerifyCommand checks a store directory for consistency.
+type storeVerifyCommand struct {
+	storeFiles
+	EvenLocked bool `help:"Verify the store even if a process has it open. Concurrent changes may be reported as corruption."`
+}
+
+// Run prints the audit report. The exit code is 1 if there is a fault that opening the store would
+// not repair, and 2 if the directory cannot be audited.
+func (c *storeVerifyCommand) Run(ctx context.Context, con console) error {
+	r, err := audit.Verify(ctx, c.Dir, audit.Options{
+		IndexSlots: c.IndexSlots, IndexItems: c.IndexItems, EvenLocked: c.EvenLocked,
+	})
+	if err != nil {
+		return asUsageError(err)
+	}
+	if c.Format == "json" {
+		err = encode(con.stdout, r)
+	} else {
+		err = con.text(func(w io.Writer) error { return printAudit(w, r) })
+	}
+	switch {
+	case err == nil && r.Severity == audit.Fatal:
+		return fmt.Errorf("%s: %d faults; the store cannot be opened or has lost a durable record", c.Dir, r.FaultCount)
+	case err == nil && r.Severity == audit.Rebuildable:
+		return fmt.Errorf("%s: %d faults; no record is lost; run loadgen store repair to rebuild the queues and the index", c.Dir, r.FaultCount)
+	}
+	return err
+}
+
+func printAudit(out io.Writer, r *audit.Report) error {
+	l, q, x := r.CommitLog, r.Queues, r.Index
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(w, "commit log\t%d files, %d records (%d corrupt), offsets %d to %d, last record stored %s\n",
+		l.Files, l.Records, l.Damaged, l.Min, l.End, timeOf(l.LastStoreMs))
+	fmt.Fprintf(w, "consume queues\t%d queues, %d files, %d entries: %d live, %d expired, %d pre-fill; up to log offset %d\n",
+		q.Queues, q.Files, q.Entries, q.Live, q.Expired, q.Prefill, q.PhysicalEnd)
+	fmt.Fprintf(w, "index\t%d files, %d items: %d live, %d for tags, %d expired; %d keys; last record at offset %d; %d slots and %d items per file\n",
+		x.Files, x.Items, x.Live, x.Tags, x.Expired, x.Keys, x.PhysicalEnd, x.FileSlots, x.FileItems)
+	if q.Untimed > 0 {
+		fmt.Fprintf(w, "note\t%d queue entries of delayed messages have no delivery time, which is expected after a recovery by RocketMQ 4.9\n", q.Untimed)
+	}
+	if c := r.State.Checkpoint; c != nil {
+		fmt.Fprintf(w, "checkpoint\tcommit log %s, consume queues %s, index %s\n", timeOf(c.CommitLogMs), timeOf(c.ConsumeQueueMs), timeOf(c.IndexMs))
+	}
+	for _, n := range r.Notes {
+		fmt.Fprintf(w, "note\t%s\n", n)
+	}
+	for _, f := range r.Faults {
+		fmt.Fprintf(w, "FAULT\t%s: %s\n", f.Severity, f)
+	}
+	if more := r.FaultCount - len(r.Faults); more > 0 {
+		fmt.Fprintf(w, "FAULT\t%d more\n", more)
+	}
+	if r.Clean() {
+		fmt.Fprintln(w, "clean")
+	} else if r.Severity == audit.Recoverable {
+		fmt.Fprintln(w, "clean once opened: recovery repairs these faults and loses no durable record")
+	}
+	return w.Flush()
+}
