@@ -9,14 +9,17 @@ import (
 	"time"
 )
 
-// killAfter is how long a process may take to end in order after its standard input was
-// closed: a set-up under way, the drain, the verification, the removal of its files.
+// killAfter is how long a child process may take to exit after its standard input is closed. It
+// allows for finishing setup, draining operations, verifying the store and deleting files.
 const killAfter = time.Minute
 
-// RunChild runs cmd to its end. When ctx ends it closes the process's standard input,
-// which also happens when this process dies, and kills it a minute later. The process
-// has a group of its own, so that a ^C reaches it through this process only. Ending in
-// order after that is no error; of another error stderr is the reason.
+// RunChild runs cmd and waits for it to exit. When ctx is done, RunChild closes the child's
+// standard input to ask it to stop, and kills it if it is still running a minute later. A clean
+// exit after that request is not an error. The child's standard input also closes if this process
+// dies.
+//
+// The child runs in its own process group, so Ctrl-C reaches it only through ctx. The returned
+// stderr holds the end of the child's standard error, which usually explains a failure.
 func RunChild(ctx context.Context, cmd *exec.Cmd) (stderr *Tail, err error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	stderr = &Tail{}
@@ -30,7 +33,7 @@ func RunChild(ctx context.Context, cmd *exec.Cmd) (stderr *Tail, err error) {
 	cmd.WaitDelay = killAfter
 	err = cmd.Run()
 	if cmd.ProcessState == nil && ctx.Err() != nil {
-		return stderr, ctx.Err() // cancelled before it began
+		return stderr, ctx.Err() // cancelled before the child started
 	}
 	var exit *exec.ExitError
 	if err != nil && ctx.Err() != nil && !errors.As(err, &exit) && cmd.ProcessState != nil && cmd.ProcessState.Success() {
@@ -39,10 +42,10 @@ func RunChild(ctx context.Context, cmd *exec.Cmd) (stderr *Tail, err error) {
 	return stderr, err
 }
 
-// Tail keeps the last 4 KiB of what is written to it, such as a process's standard error.
+// Tail is an io.Writer that keeps the last 4 KiB written to it, such as the end of a process's
+// standard error.
 type Tail struct{ text []byte }
 
-// maxTail bounds what is kept.
 const maxTail = 4 << 10
 
 // Write implements io.Writer.

@@ -13,10 +13,10 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Goal: the pretoucher of this version of Chronicle Queue does something; its interface lets it do
-// nothing. Method: the file is sparse and a run puts less than 1 MiB, so it has blocks far
-// beyond that only if pages were touched ahead.
-func TestChroniclePretouches(t *testing.T) {
+// Chronicle's interface allows the pretoucher to do nothing, so check that this version really
+// touches pages. The file is sparse and the run writes less than 1 MiB, so much more than that is
+// allocated only if pages were touched ahead of the writer.
+func TestChronicle_PretouchesPages(t *testing.T) {
 	const ahead = 32 << 20
 	for name, want := range map[string]bool{"chronicle": false, "chronicle-pretouch": true} {
 		store := runChronicle(t, name, "append", fmt.Sprintf("jvm=-DPretoucherState.headRoom=%d", ahead))
@@ -28,16 +28,16 @@ func TestChroniclePretouches(t *testing.T) {
 	}
 }
 
-// The program compares the index of each message that it gets, and a sample of the bodies.
-func TestChronicleGetsWhatItPut(t *testing.T) {
+// The peer itself verifies the index of every message that it reads, and a sample of the bodies.
+func TestChronicle_ReadsBackMessages(t *testing.T) {
 	runChronicle(t, "chronicle", "get", "jvm=-Xmx256m")
 }
 
-// runChronicle does 400 operations on bodies of mixed sizes and returns the store's directory.
+// runChronicle runs 400 operations with mixed body sizes and returns the store's directory.
 func runChronicle(t *testing.T, name, scenario, setting string) string {
 	t.Helper()
 	if !*java {
-		t.Skip("takes a Java virtual machine, and Maven once; run with -java")
+		t.Skip("needs a JVM, and Maven for the first build; run with -java")
 	}
 	check := func(err error) {
 		t.Helper()

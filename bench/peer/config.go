@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,34 +15,32 @@ import (
 // Config is a named configuration of a peer.
 type Config struct {
 	Name    string
-	Doc     string // one line
+	Doc     string // a one-line description
 	Options Options
 }
 
-// Options decide what a peer is and how its store is set. As a run's options
-// they are in manifests and reports, where the key "peer" distinguishes them from
-// those of this module's engine.
+// Options selects a peer and configures its store. Options are saved in manifests and reports,
+// where the JSON key "peer" distinguishes them from the options of this module's engine.
 type Options struct {
-	// Peer names the program.
+	// Peer is the name of the peer program.
 	Peer string `json:"peer"`
-	// Generation is the version line of RocketMQ, v4 or v5; other peers have none.
+	// Generation is the major version of RocketMQ, "v4" or "v5". It is empty for other peers.
 	Generation string `json:"generation,omitempty"`
-	// JVM is the flags of the virtual machine, separated by spaces; empty without one.
+	// JVM holds the JVM flags, separated by spaces. It is empty for peers that are not in Java.
 	JVM string `json:"jvm,omitempty"`
-	// Flush is async or sync, Dispatch is on or off; the scenario decides where
-	// they are empty. With dispatch off the store's own dispatch thread is stopped.
+	// Flush is "async" or "sync", and Dispatch is "on" or "off". If they are empty, the scenario
+	// chooses. With dispatch off, the store's dispatch thread is stopped.
 	Flush    string `json:"flush"`
 	Dispatch string `json:"dispatch"`
-	// Store is the peer's own settings by their own names, as text. What is not
-	// named is as the peer has it.
+	// Store holds settings of the peer's store, under that store's names. Settings that are not
+	// listed keep the store's defaults.
 	Store map[string]string `json:"store,omitempty"`
 }
 
-// Label names the peer and its generation, if it has one.
+// Label returns the peer's name, followed by its generation if it has one.
 func (o Options) Label() string { return strings.TrimSpace(o.Peer + " " + o.Generation) }
 
-// Has reports whether options, as they stand in a manifest or a study, are those
-// of a peer.
+// Has reports whether the JSON options from a manifest or a study belong to a peer.
 func Has(options json.RawMessage) bool {
 	var o struct {
 		Peer string `json:"peer"`
@@ -49,9 +48,9 @@ func Has(options json.RawMessage) bool {
 	return json.Unmarshal(options, &o) == nil && o.Peer != ""
 }
 
-// Values of options.
+// Values of the fields of Options.
 const (
-	RocketMQ = "rocketmq" // Options.Peer
+	RocketMQ = "rocketmq" // a value of Options.Peer
 
 	generation4 = "v4"
 	generation5 = "v5"
@@ -61,7 +60,7 @@ const (
 	off         = "off"
 )
 
-// FindConfig returns the configuration of that name.
+// FindConfig returns the configuration with the given name and reports whether it exists.
 func FindConfig(name string) (Config, bool) {
 	i := slices.IndexFunc(Configs, func(c Config) bool { return c.Name == name })
 	if i < 0 {
@@ -70,19 +69,17 @@ func FindConfig(name string) (Config, bool) {
 	return Configs[i], true
 }
 
-// storeKey is how the peer's own settings are named.
+// storeKey matches valid names of a store's settings.
 var storeKey = regexp.MustCompile(`^[a-z][A-Za-z0-9]{2,63}$`)
 
-// With returns the options with settings of the form key=value put over them.
-// The keys are those of Options; any other is a setting of the peer's own, whose
-// name only the peer can check. A key that ends in Size takes 1GiB for its bytes.
-// All problems are joined.
+// With returns the configuration's options, overridden by settings of the form key=value. A key is
+// either a field of Options or a setting of the peer's store, whose name only the peer can check.
+// Settings that start with mappedFileSize accept units, such as 1GiB. The error lists all invalid
+// settings.
 func (c Config) With(settings ...string) (Options, error) {
 	o := c.Options
 	o.Store = make(map[string]string, len(c.Options.Store)+len(settings))
-	for key, value := range c.Options.Store {
-		o.Store[key] = value
-	}
+	maps.Copy(o.Store, c.Options.Store)
 	var errs []error
 	for _, setting := range settings {
 		key, value, ok := strings.Cut(setting, "=")
@@ -104,7 +101,7 @@ func (o *Options) set(key, value string) error {
 		return nil
 	}
 	if key == "generation" && o.Generation == "" || key == "jvm" && o.JVM == "" {
-		return fmt.Errorf("option %s: peer %s has none", key, o.Peer)
+		return fmt.Errorf("option %s does not apply to peer %s", key, o.Peer)
 	}
 	switch key {
 	case "generation":
@@ -118,7 +115,7 @@ func (o *Options) set(key, value string) error {
 		return nil
 	}
 	if !storeKey.MatchString(key) {
-		return fmt.Errorf("option %q: want generation, jvm, flush, dispatch or a setting of the peer's own store", key)
+		return fmt.Errorf("invalid option %q: want generation, jvm, flush, dispatch or a setting of the peer's store", key)
 	}
 	if strings.HasPrefix(key, "mappedFileSize") {
 		n, err := workload.ParseBytes(value)

@@ -20,44 +20,46 @@ import (
 	"commitlab/bench/workload"
 )
 
-// Conformance finds out whether a program is a peer: it measures some puts with it and compares
-// what the package comment demands with what the program lists, operation by operation.
+// Conformance tests whether a program implements the peer protocol. It runs a short append
+// benchmark and checks every operation that the program reports against the rules in the package
+// comment.
 type Conformance struct {
-	Command []string // the program and its first arguments
-	Dir     string   // for the stores and results, which are left there
-	// Window is how long the program is measured. A longer one judges a busy machine better.
+	Command []string // the program and its leading arguments
+	Dir     string   // receives the stores and results, which are not deleted
+	// Window is the duration of the measurement. A longer window is more reliable on a busy
+	// machine.
 	Window time.Duration
 }
 
 const (
-	// A rate that a store with a slow disk keeps as well.
+	// conformanceRate is low enough for a store on a slow disk, in operations per second.
 	conformanceRate = 200
 	messageBytes    = 200
-	// Some operations, one in 20, have to start within startsWithin after their due times: a busy
-	// machine delays many, but not all.
+	// At least one operation in 20 must start within startsWithin of its due time. A busy machine
+	// delays many operations, but not all of them.
 	startsWithin = 10 * time.Millisecond
-	// dateError is how far the date of the clock's zero may be off, twice.
+	// dateError is twice the tolerated error in the start time that a peer reports.
 	dateError = 5 * time.Millisecond
 )
 
-// Checks yields each demand with how the program fails it, nil if it does not. It ends
-// early when there is nothing to judge the others by, such as on a machine that cannot run the
-// program; then the error wraps ErrUnavailable.
+// Checks runs the conformance checks and yields the name and result of each. The error is nil if
+// the check passed. The sequence ends early if a failure makes the remaining checks impossible. If
+// this machine cannot run the program, the error wraps ErrUnavailable.
 func (c Conformance) Checks(ctx context.Context) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		if err := c.answers(ctx); !yield("check and info answer", err) || errors.Is(err, ErrUnavailable) {
+		if err := c.answers(ctx); !yield("the commands check and info succeed", err) || errors.Is(err, ErrUnavailable) {
 			return
 		}
 		r, err := c.measure(ctx)
-		if !yield("a run leaves complete results and nothing else", err) || err != nil {
+		if !yield("a run leaves complete results and no stray files or processes", err) || err != nil {
 			return
 		}
-		_ = yield("each operation is done at its due time", r.paced()) &&
-			yield("a stall delays what falls due in it", r.stalled()) &&
-			yield("histograms hold the operations", r.recorded()) &&
-			yield("the store holds the messages", c.stored(ctx, r)) &&
-			yield("a run ends with standard input", c.cancelled(ctx)) &&
-			yield("a plan of another version is refused", c.refuses(ctx))
+		_ = yield("operations start on schedule", r.paced()) &&
+			yield("delays caused by a stall are recorded", r.stalled()) &&
+			yield("the histograms match the listed operations", r.recorded()) &&
+			yield("the store contains every acknowledged message", c.stored(ctx, r)) &&
+			yield("closing standard input ends the run", c.cancelled(ctx)) &&
+			yield("a plan with an unknown schema is rejected", c.rejectsUnknownSchema(ctx))
 	}
 }
 
@@ -85,12 +87,12 @@ func (c Conformance) answers(ctx context.Context) error {
 		return err
 	}
 	if err := json.Unmarshal(out, new(Facts)); err != nil {
-		return fmt.Errorf("info: want a JSON object of texts: %w", err)
+		return fmt.Errorf("the output of info must be a JSON object with string values: %w", err)
 	}
 	return nil
 }
 
-// plan has every operation listed.
+// plan returns a plan that makes the peer list every operation as an outlier.
 func (c Conformance) plan(window time.Duration) (plan, error) {
 	size, err := workload.ParseSizes(fmt.Sprint(messageBytes))
 	if err != nil {
@@ -109,8 +111,9 @@ func (c Conformance) plan(window time.Duration) (plan, error) {
 	}, nil
 }
 
-// bench runs a plan in a directory. When the window opens, atOpen is called with the process.
-func (c Conformance) bench(ctx context.Context, p plan, name string, atOpen func(*os.Process)) (*intake, error) {
+// bench runs a plan in the subdirectory name of c.Dir. It calls atOpen with the peer's process when
+// the measurement window opens.
+func (c Conformance) bench(ctx context.Context, p plan, name string, atOpen func(*os.Process)) (*results, error) {
 	dir := filepath.Join(c.Dir, name)
 	if err := p.write(dir); err != nil {
 		return nil, err
@@ -122,8 +125,8 @@ func (c Conformance) bench(ctx context.Context, p plan, name string, atOpen func
 	if err != nil {
 		return nil, explain(err, stderr)
 	}
-	if syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) == nil { // its group
-		return nil, errors.New("it left a process behind")
+	if syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) == nil { // the whole process group
+		return nil, errors.New("the program exited but left a child process running")
 	}
 	in, err := read(dir, p)
 	switch {
@@ -132,15 +135,15 @@ func (c Conformance) bench(ctx context.Context, p plan, name string, atOpen func
 	case in.tally.Failure != nil:
 		return nil, in.tally.Failure
 	case !opening.seen:
-		return nil, fmt.Errorf("it did not print %s when the window opened", openEvent)
+		return nil, fmt.Errorf("the program did not print %s when the measurement window opened", openEvent)
 	}
 	return in, onlyResults(dir)
 }
 
-// openEvent is the line that a peer prints when its window opens.
+// openEvent is the line that a peer prints when its measurement window opens.
 const openEvent = `{"event":"open"}`
 
-// event waits in the output of a process for that line.
+// event watches a peer's standard output and calls do when openEvent appears.
 type event struct {
 	Tail
 	seen bool
@@ -157,36 +160,37 @@ func (e *event) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// onlyResults reports what a run has left beside its results.
+// onlyResults returns an error if dir contains anything other than a run's result files.
 func onlyResults(dir string) error {
 	files, err := os.ReadDir(dir)
 	for _, f := range files {
 		if !slices.Contains([]string{planFile, latencyFile, ticksFile, outliersFile, outcomeFile, storeDir}, f.Name()) {
-			err = errors.Join(err, fmt.Errorf("it left %s behind", f.Name()))
+			err = errors.Join(err, fmt.Errorf("the program left the unexpected file %s in the run directory", f.Name()))
 		}
 	}
 	return err
 }
 
-// stalledRun is a run whose process was stopped for a while.
+// stalledRun holds the results of a run whose process was paused with SIGSTOP.
 type stalledRun struct {
-	*intake
+	*results
 	plan plan
-	ops  []result.Outlier // all of the window
-	// From the request to stop the process until it went on, in the window's time. On a busy
-	// machine it stands still some time after the request.
+	ops  []result.Outlier // every operation of the measurement window
+	// from and to are the times of the stop and continue signals, relative to the start of the
+	// measurement window. On a busy machine the process actually stops some time after from.
 	from, to time.Duration
 }
 
-// enoughStalled is how many operations have to fall due while the process stands still.
+// enoughStalled is the minimum number of operations that must become due while the process is
+// paused.
 const enoughStalled = 8
 
-// measure runs the program and stops it for a quarter of the window. On a machine so busy that
-// the stop comes when the window is nearly over, it tries again with longer ones.
+// measure runs the program and pauses it for a quarter of the measurement window. If the machine is
+// so busy that the pause comes too late, measure retries with a longer window.
 func (c Conformance) measure(ctx context.Context) (*stalledRun, error) {
 	for window := c.Window; ; window *= 2 {
 		r, err := c.measureFor(ctx, window)
-		if err != nil || r.fellDue() >= enoughStalled || window >= 8*c.Window {
+		if err != nil || r.dueWhilePaused() >= enoughStalled || window >= 8*c.Window {
 			return r, err
 		}
 		if err := os.RemoveAll(filepath.Join(c.Dir, "run")); err != nil {
@@ -202,7 +206,7 @@ func (c Conformance) measureFor(ctx context.Context, window time.Duration) (*sta
 	}
 	var from, to time.Time
 	in, err := c.bench(ctx, p, "run", func(process *os.Process) {
-		_ = syscall.Kill(-process.Pid, syscall.SIGSTOP) // one that has ended shows in the results
+		_ = syscall.Kill(-process.Pid, syscall.SIGSTOP) // an early exit is detected from the results
 		from = time.Now()
 		time.Sleep(window / 4)
 		to = time.Now()
@@ -213,17 +217,17 @@ func (c Conformance) measureFor(ctx context.Context, window time.Duration) (*sta
 	}
 	opened := in.tally.Date.Add(in.tally.Opened)
 	return &stalledRun{
-		intake: in, plan: p, ops: slices.Concat(in.outliers...),
+		results: in, plan: p, ops: slices.Concat(in.outliers...),
 		from: from.Sub(opened) + dateError, to: min(to.Sub(opened)-dateError, window),
 	}, nil
 }
 
-// due is the due time of an operation, in the window's time.
+// due returns the due time of operation n, relative to the start of the measurement window.
 func (r *stalledRun) due(n int) time.Duration {
 	return time.Duration(float64(n)/r.plan.RatePerSecond*1e9) - r.tally.Opened
 }
 
-// paced compares the operations with the schedule.
+// paced checks that the program ran every scheduled operation exactly once and on time.
 func (r *stalledRun) paced() error {
 	byNumber := make(map[uint64]result.Outlier)
 	var late []int64
@@ -232,7 +236,7 @@ func (r *stalledRun) paced() error {
 			return fmt.Errorf("operation %d is listed twice", o.Seq)
 		}
 		if o.StartNs < *o.DueNs || o.EndNs < o.StartNs {
-			return fmt.Errorf("operation %d is due at %d ns, starts at %d and ends at %d", o.Seq, *o.DueNs, o.StartNs, o.EndNs)
+			return fmt.Errorf("operation %d has inconsistent times: due at %d ns, started at %d ns, ended at %d ns", o.Seq, *o.DueNs, o.StartNs, o.EndNs)
 		}
 		byNumber[o.Seq] = o
 		late = append(late, r.lagNs(o))
@@ -240,29 +244,29 @@ func (r *stalledRun) paced() error {
 	for n := 0; r.due(n) < time.Duration(r.plan.DurationNs); n++ {
 		want := r.due(n)
 		if want < 0 {
-			continue // of the warm-up
+			continue // part of the warm-up
 		}
 		o, done := byNumber[uint64(n)]
 		if !done {
-			return fmt.Errorf("operation %d, due %v into the window, is not listed", n, want)
+			return fmt.Errorf("operation %d, due %v into the measurement window, is missing from the results", n, want)
 		}
 		if off := time.Duration(*o.DueNs) - want; off.Abs() > time.Microsecond {
-			return fmt.Errorf("operation %d is due %v into the window, and was due %v later for the program", n, want, off)
+			return fmt.Errorf("operation %d should be due %v into the measurement window, but the reported due time differs by %v", n, want, off)
 		}
 	}
 	slices.Sort(late)
 	if soonest := time.Duration(late[len(late)/20]); soonest > startsWithin {
-		return fmt.Errorf("19 of 20 operations started %v or more after their due times, want one within %v", soonest, startsWithin)
+		return fmt.Errorf("19 of 20 operations started at least %v late; at least one in 20 must start within %v of its due time", soonest, startsWithin)
 	}
 	return nil
 }
 
-// lagNs is how long an operation was due while its worker did nothing. The time behind other
-// operations is that of a slow store, and no fault of the pacing.
+// lagNs returns how long an operation was due while its worker was idle. Time spent waiting for
+// earlier operations is excluded, because it indicates a slow store rather than bad pacing.
 func (r *stalledRun) lagNs(o result.Outlier) int64 {
 	lag := o.StartNs - *o.DueNs
 	for _, other := range r.ops {
-		stopped := other.StartNs < int64(r.to) && int64(r.to) <= other.EndNs // by us, not by the store
+		stopped := other.StartNs < int64(r.to) && int64(r.to) <= other.EndNs // delayed by our SIGSTOP
 		if other.Worker == o.Worker && !stopped {
 			lag -= max(min(other.EndNs, o.StartNs)-max(other.StartNs, *o.DueNs), 0)
 		}
@@ -270,12 +274,12 @@ func (r *stalledRun) lagNs(o result.Outlier) int64 {
 	return lag
 }
 
-// fellDue is how many operations fell due while the process was stopped.
-func (r *stalledRun) fellDue() int {
+// dueWhilePaused returns the number of operations that became due while the process was paused.
+func (r *stalledRun) dueWhilePaused() int {
 	return int((r.to - r.from).Seconds() * r.plan.RatePerSecond)
 }
 
-// stalled looks for these operations: they ended when the process went on.
+// stalled checks that operations that became due during the pause are recorded as ending after it.
 func (r *stalledRun) stalled() error {
 	waited := 0
 	for _, o := range r.ops {
@@ -283,15 +287,15 @@ func (r *stalledRun) stalled() error {
 			waited++
 		}
 	}
-	if want := r.fellDue(); want < enoughStalled {
-		return errors.New("the process could not be stopped within its window: the machine is too busy to judge it")
+	if want := r.dueWhilePaused(); want < enoughStalled {
+		return errors.New("could not pause the process during its measurement window because the machine is too busy; try a longer window")
 	} else if waited < want/4 {
-		return fmt.Errorf("%d operations fell due while the process was stopped, and %d of them waited: what waits for a store that stalls has to be recorded", want, waited)
+		return fmt.Errorf("%d operations became due while the process was paused, but only %d are recorded as delayed; a peer must record the time that operations wait during a stall", want, waited)
 	}
 	return nil
 }
 
-// recorded compares histograms and counts with the operations.
+// recorded checks that the histograms and counts match the individually listed operations.
 func (r *stalledRun) recorded() error {
 	var want, got result.OpTimes
 	var done, late uint64
@@ -316,7 +320,7 @@ func (r *stalledRun) recorded() error {
 		got.Slip.Add(t.Ops[0].Slip)
 	}
 	if r.tally.Done != done || r.tally.Late != late {
-		return fmt.Errorf("done %d and late %d, but of the operations listed %d and %d are", r.tally.Done, r.tally.Late, done, late)
+		return fmt.Errorf("the outcome reports %d operations as done and %d as late, but the listed operations give %d and %d", r.tally.Done, r.tally.Late, done, late)
 	}
 	if int64(r.tally.Busy) < busy {
 		return fmt.Errorf("busyNs is %d, but the operations listed took %d", r.tally.Busy, busy)
@@ -331,12 +335,12 @@ func same(kind result.Kind, got, want *hist.Dist) error {
 	}
 	describe := func(d *hist.Dist) string {
 		mean, _ := d.Mean()
-		return fmt.Sprintf("%d times that add up to %v, the longest %v", d.Count(), time.Duration(mean*float64(d.Count())), time.Duration(d.Extremes.MaxNs))
+		return fmt.Sprintf("%d values with a sum of %v and a maximum of %v", d.Count(), time.Duration(mean*float64(d.Count())), time.Duration(d.Extremes.MaxNs))
 	}
-	return fmt.Errorf("%s: the histograms hold %s; the operations listed are %s", kind, describe(got), describe(want))
+	return fmt.Errorf("%s times differ: the histograms have %s, but the listed operations have %s", kind, describe(got), describe(want))
 }
 
-// stored compares what another process finds in the store with what was put.
+// stored dumps the store in a new process and checks that it contains the messages that were put.
 func (c Conformance) stored(ctx context.Context, r *stalledRun) error {
 	data, err := workload.New(r.plan.Workload)
 	if err != nil {
@@ -347,14 +351,14 @@ func (c Conformance) stored(ctx context.Context, r *stalledRun) error {
 		return err
 	}
 	found := uint64(0)
-	next := make(map[int]uint64) // sequence, by worker
+	next := make(map[int]uint64) // next expected sequence number, by worker
 	for body := range slices.Chunk(out, messageBytes) {
 		worker, sequence, ok := data.Identify(body)
 		if !ok {
-			return fmt.Errorf("message %d in the store begins with %x, which nobody put", found, body[:min(len(body), 24)])
+			return fmt.Errorf("message %d in the store starts with %x, which does not match any message that was put", found, body[:min(len(body), 24)])
 		}
 		if want, seen := next[worker]; seen && sequence != want {
-			return fmt.Errorf("message %d of worker %d is not in the store, where %d follows", want, worker, sequence)
+			return fmt.Errorf("message %d of worker %d is missing from the store; found message %d in its place", want, worker, sequence)
 		}
 		if err := data.Generator(worker).Check(sequence, []byte(data.Spec().TopicNames()[0]), 0, body); err != nil {
 			return err
@@ -363,12 +367,12 @@ func (c Conformance) stored(ctx context.Context, r *stalledRun) error {
 		found++
 	}
 	if least := max(r.acknowledged, uint64(len(r.ops))); found < least {
-		return fmt.Errorf("the store holds %d messages of %d that were acknowledged", found, least)
+		return fmt.Errorf("the store contains %d messages, but %d were acknowledged", found, least)
 	}
 	return nil
 }
 
-// cancelled closes the standard input of a run that has just begun.
+// cancelled checks that closing standard input ends a run that has just started.
 func (c Conformance) cancelled(ctx context.Context) error {
 	p, err := c.plan(4 * c.Window)
 	if err != nil {
@@ -381,24 +385,24 @@ func (c Conformance) cancelled(ctx context.Context) error {
 		return err
 	}
 	if planned := time.Duration(p.WarmupNs + p.DurationNs); !in.tally.Cancelled || in.tally.End >= planned {
-		return fmt.Errorf("standard input ended when the window opened, and the run went on to %v of %v, cancelled: %v", in.tally.End, planned, in.tally.Cancelled)
+		return fmt.Errorf("standard input was closed when the measurement window opened, but the run continued until %v of the planned %v (reported as cancelled: %v)", in.tally.End, planned, in.tally.Cancelled)
 	}
 	return nil
 }
 
-func (c Conformance) refuses(ctx context.Context) error {
+func (c Conformance) rejectsUnknownSchema(ctx context.Context) error {
 	p, err := c.plan(time.Millisecond)
 	if err != nil {
 		return err
 	}
 	p.Schema = "commitlab.peer/0"
-	dir := filepath.Join(c.Dir, "refused")
+	dir := filepath.Join(c.Dir, "rejected")
 	if err := p.write(dir); err != nil {
 		return err
 	}
 	var exit *exec.ExitError
 	if _, err := c.output(ctx, "bench", dir); !errors.As(err, &exit) {
-		return fmt.Errorf("it ran a plan with schema %s: %w", p.Schema, errors.Join(err, errors.New("want an exit code other than 0")))
+		return fmt.Errorf("the program did not reject a plan with schema %s: %w", p.Schema, errors.Join(err, errors.New("want a non-zero exit code")))
 	}
 	return nil
 }

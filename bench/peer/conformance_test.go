@@ -9,25 +9,25 @@ import (
 	"commitlab/bench/peer/peertest"
 )
 
-var alone = flag.Bool("alone", false, "nothing else runs: processes may be judged by when they do something")
+var alone = flag.Bool("alone", false, "run tests that depend on timing; use only on an idle machine")
 
-// Goal: a program that keeps to the protocol passes, and one that does a single thing wrong
-// fails the check that is about it. Method: the small peer, in earnest, with processes that are
-// stopped and cancelled. Some operations have to start in time, which tests beside it prevent.
-func TestConformanceFindsWhatAPeerDoesWrong(t *testing.T) {
+// A correct peer must pass every check, and a peer with one defect must fail exactly the check for
+// that defect. The test uses real processes and real time, so it fails if other tests delay its
+// operations.
+func TestConformance_DetectsDefects(t *testing.T) {
 	if !*alone {
-		t.Skip("needs a machine on which nothing else runs; run with -alone")
+		t.Skip("needs an idle machine; run with -alone")
 	}
 	for behaviour, fails := range map[peertest.Behaviour]string{
 		peertest.Small:         "",
-		peertest.StartsLate:    "each operation is done at its due time",
-		peertest.MovesDueTimes: "each operation is done at its due time",
-		peertest.HidesStalls:   "a stall delays what falls due in it",
-		peertest.DropsMessage:  "the store holds the messages",
-		peertest.ChangesByte:   "the store holds the messages",
-		peertest.LosesTail:     "histograms hold the operations",
-		peertest.IgnoresTheEnd: "a run ends with standard input",
-		peertest.LeavesProcess: "a run leaves complete results and nothing else",
+		peertest.StartsLate:    "operations start on schedule",
+		peertest.MovesDueTimes: "operations start on schedule",
+		peertest.HidesStalls:   "delays caused by a stall are recorded",
+		peertest.DropsMessage:  "the store contains every acknowledged message",
+		peertest.ChangesByte:   "the store contains every acknowledged message",
+		peertest.LosesTail:     "the histograms match the listed operations",
+		peertest.IgnoresEOF:    "closing standard input ends the run",
+		peertest.LeavesProcess: "a run leaves complete results and no stray files or processes",
 	} {
 		t.Run(string(behaviour), func(t *testing.T) {
 			command, err := peertest.Command(behaviour)
@@ -43,7 +43,7 @@ func TestConformanceFindsWhatAPeerDoesWrong(t *testing.T) {
 					t.Log(err)
 				}
 				if name == fails {
-					return // the others take time
+					return // skip the remaining checks to save time
 				}
 			}
 			if checks != 8 {

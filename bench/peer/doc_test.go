@@ -10,9 +10,8 @@ import (
 	"commitlab/bench/workload"
 )
 
-// The package comment is all that the author of a peer has: it names each field that is
-// exchanged.
-func TestPackageCommentNamesEveryField(t *testing.T) {
+// The package comment is the protocol's only specification, so it must cover every field.
+func TestProtocol_DocumentsEveryField(t *testing.T) {
 	text, err := os.ReadFile("doc.go")
 	if err != nil {
 		t.Fatal(err)
@@ -21,7 +20,7 @@ func TestPackageCommentNamesEveryField(t *testing.T) {
 		for _, field := range reflect.VisibleFields(reflect.TypeOf(exchanged)) {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			if name == "" || !regexp.MustCompile(`\b`+name+`\b`).Match(text) {
-				t.Errorf("%T: the package comment does not name %q", exchanged, name)
+				t.Errorf("%T: the package comment does not mention %q", exchanged, name)
 			}
 		}
 	}

@@ -2,8 +2,9 @@ package peer
 
 import "strings"
 
-// goLog is a store of bench/peer/golang. It does the scenarios that all of them do, and more.
-// fast and durable are what a power cut loses with flush async and with sync.
+// goLog returns the peer for one store in bench/peer/golang. more lists the scenarios that the
+// store supports in addition to the common ones. fast and durable describe its durability with
+// asynchronous and synchronous flush.
 func goLog(name, doc, more, fast, durable string) program {
 	return program{
 		name:       name,
@@ -15,10 +16,10 @@ func goLog(name, doc, more, fast, durable string) program {
 }
 
 var (
-	fileProgram = goLog("file", "a plain file behind a buffer of 64 KiB, with a CRC for each record", "",
-		"fsync every 500 ms; the last 64 KiB are lost with the process", "fsync of each batch")
+	fileProgram = goLog("file", "a plain file with a 64 KiB write buffer and a CRC for each record", "",
+		"fsync every 500 ms; a process crash loses the last 64 KiB", "fsync of each batch")
 	raftWALProgram = goLog("raft-wal", "hashicorp/raft-wal, a log store for Raft", "retention retention_sync get",
-		"it has no fast setting; fsync of each batch: durable when put returns", "fsync of each batch")
+		"no asynchronous mode; fsync of each batch: durable when put returns", "fsync of each batch")
 	etcdWALProgram = goLog("etcd-wal", "etcd's write-ahead log", "retention retention_sync",
 		"unsafe-no-fsync: never synced; etcd warns of data loss", "fdatasync of each batch")
 	tidwallWALProgram = goLog("tidwall-wal", "tidwall/wal, a small write-ahead log", "retention retention_sync get",

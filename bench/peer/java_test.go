@@ -20,15 +20,14 @@ import (
 	"commitlab/engine"
 )
 
-var java = flag.Bool("java", false, "measure the real store on a Java virtual machine, which is built with Maven first")
+var java = flag.Bool("java", false, "run the tests of the Java peers, which are first built with Maven")
 
-// Goal: what the real store was given is what bench/workload makes, byte for byte,
-// and what the peer recorded agrees with what is in the store. Method: a paced run
-// of mixed messages on a Java virtual machine; then open the store that it left,
-// as a crash would have, and compare every message.
-func TestJavaPutsTheWorkload(t *testing.T) {
+// The Java peer must write exactly the bytes that package workload generates, and its counts must
+// agree with the store's contents. The test runs a paced workload of mixed messages, opens the
+// resulting store with this engine and compares every message.
+func TestJava_PutsTheWorkload(t *testing.T) {
 	if !*java {
-		t.Skip("takes a Java virtual machine, and Maven once; run with -java")
+		t.Skip("needs a JVM, and Maven for the first build; run with -java")
 	}
 	for _, generation := range []string{"v4", "v5"} {
 		t.Run(generation, func(t *testing.T) { javaPutsTheWorkload(t, generation) })
@@ -69,7 +68,7 @@ func javaPutsTheWorkload(t *testing.T, generation string) {
 	}
 	sink := &collector{}
 	o, facts, err := peer.Run(t.Context(), job, sink)
-	if err != nil || o.Status != result.OK && o.Status != result.Invalid { // a busy machine is reported
+	if err != nil || o.Status != result.OK && o.Status != result.Invalid { // Invalid: the machine was busy
 		t.Fatalf("status %s: %s, error %v", o.Status, o.Reason, err)
 	}
 	op := &o.Ops[0]
@@ -85,15 +84,15 @@ func javaPutsTheWorkload(t *testing.T, generation string) {
 		t.Errorf("cost is %+v", c)
 	}
 	if found := checkStore(t, data, filepath.Join(job.Dir, "store")); found < o.Done+o.Late {
-		t.Errorf("%d messages in the store, %d were put in the window alone", found, o.Done+o.Late)
+		t.Errorf("the store has %d messages, but %d were put during the measurement window alone", found, o.Done+o.Late)
 	}
 }
 
-// Goal: the Java program derives own time and sojourn as bench/measure does. Method: the
-// operations by which that is tested.
-func TestJavaDoesTheArithmeticOfOwnTime(t *testing.T) {
+// The Java peer must compute own time and sojourn exactly as package measure does. Both are tested
+// against the same data file.
+func TestJava_ComputesOwnTimeLikeGo(t *testing.T) {
 	if !*java {
-		t.Skip("takes a Java virtual machine, and Maven once; run with -java")
+		t.Skip("needs a JVM, and Maven for the first build; run with -java")
 	}
 	if _, err := peer.Configs[0].Options.Ask(t.Context()); errors.Is(err, peer.ErrUnavailable) {
 		t.Skip(err)
@@ -117,8 +116,8 @@ func TestJavaDoesTheArithmeticOfOwnTime(t *testing.T) {
 	}
 }
 
-// checkStore compares every message of a store with the workload and returns how
-// many there are.
+// checkStore compares every message in a store with the workload and returns the number of
+// messages.
 func checkStore(t *testing.T, data *workload.Workload, dir string) (found uint64) {
 	t.Helper()
 	s, err := engine.Open(dir, engine.Options{LogSettings: engine.LogSettings{CommitLogFileBytes: 16 << 20}, Dispatch: engine.Off})
@@ -130,19 +129,19 @@ func checkStore(t *testing.T, data *workload.Workload, dir string) (found uint64
 			t.Error(err)
 		}
 	}()
-	next := map[int]uint64{} // sequence by worker
+	next := map[int]uint64{} // next expected sequence number, by worker
 	generators := map[int]*workload.Generator{}
 	for at, end := int64(0), s.Snapshot().CommitLog.AppendedOffset; at < end; {
 		view, err := s.At(at)
 		if err != nil {
-			at = (at/(16<<20) + 1) * (16 << 20) // behind the last record of a file is its blank
+			at = (at/(16<<20) + 1) * (16 << 20) // skip the padding at the end of a file
 			if at < end {
 				continue
 			}
 			break
 		}
 		worker, sequence, ok := data.Identify(view.Body)
-		if !ok { // too short a body to tell
+		if !ok { // the body is too short to identify the message
 			worker, sequence = shortBody(data, generators, next, view.Topic, view.QueueID, view.Body)
 		}
 		if generators[worker] == nil {
@@ -166,7 +165,8 @@ func checkStore(t *testing.T, data *workload.Workload, dir string) (found uint64
 	return found
 }
 
-// shortBody finds whose next message a body is that has no room for its sequence.
+// shortBody identifies a body that is too short to contain its sequence number, by comparing it
+// with each worker's next message.
 func shortBody(data *workload.Workload, generators map[int]*workload.Generator, next map[int]uint64, topic []byte, queue int32, body []byte) (worker int, sequence uint64) {
 	for worker := range 3 {
 		if generators[worker] == nil {
@@ -179,21 +179,20 @@ func shortBody(data *workload.Workload, generators map[int]*workload.Generator, 
 	return 0, next[0]
 }
 
-// Goal: the real store does every scenario, under the names by which this module's
-// engine does it, and what it was asked to store or find is there. Method: a moment
-// of each with little data; the peer verifies what it did.
-func TestJavaDoesEveryScenario(t *testing.T) {
+// RocketMQ must support each scenario under the same operation names as this engine. Each scenario
+// runs briefly with little data, and the peer verifies its own results.
+func TestJava_RunsEveryScenario(t *testing.T) {
 	if !*java {
-		t.Skip("takes a Java virtual machine, and Maven once; run with -java")
+		t.Skip("needs a JVM, and Maven for the first build; run with -java")
 	}
 	for _, generation := range []string{"v4", "v5"} {
 		for _, name := range []string{"append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "retention", "destroy"} {
-			t.Run(generation+"/"+name, func(t *testing.T) { javaDoes(t, generation, name) })
+			t.Run(generation+"/"+name, func(t *testing.T) { runJavaScenario(t, generation, name) })
 		}
 	}
 }
 
-func javaDoes(t *testing.T, generation, name string) {
+func runJavaScenario(t *testing.T, generation, name string) {
 	found, err := scenario.Find(name)
 	if err != nil {
 		t.Fatal(err)
@@ -220,7 +219,8 @@ func javaDoes(t *testing.T, generation, name string) {
 		t.Fatalf("status %s: %s, %d done, error %v", o.Status, o.Reason, o.Done+o.Late, err)
 	}
 	for _, op := range o.Ops {
-		// The peer does not see into a deletion, and looks at its rebuilding once a second.
+		// The peer cannot time the individual steps of a deletion, and polls the progress of a
+		// rebuild only once per second.
 		cannot := strings.HasPrefix(op.Name, "destroy.") || op.Name == "rebuild.mib" || name == "retention" && op.Name != "append"
 		if (op.Service.Count() == 0) != cannot {
 			t.Errorf("%s was timed %d times", op.Name, op.Service.Count())

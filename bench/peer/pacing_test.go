@@ -7,10 +7,11 @@ import (
 	"commitlab/bench/result"
 )
 
-// A store that synced each put on a busy disk fell behind, and its pacing was blamed.
-func TestSlowStoreIsNotLatePacing(t *testing.T) {
+// A store that syncs each put on a busy disk can fall behind the schedule. The conformance check
+// must not report that as a pacing error.
+func TestConformance_DistinguishesSlowStoreFromLatePacing(t *testing.T) {
 	paced := func(delay, service time.Duration) error {
-		r := &stalledRun{intake: new(intake), plan: plan{RatePerSecond: conformanceRate, DurationNs: int64(time.Second)}}
+		r := &stalledRun{results: new(results), plan: plan{RatePerSecond: conformanceRate, DurationNs: int64(time.Second)}}
 		var end int64
 		for n := range conformanceRate {
 			due := int64(r.due(n))
@@ -24,6 +25,6 @@ func TestSlowStoreIsNotLatePacing(t *testing.T) {
 		t.Errorf("a slow store: %v", err)
 	}
 	if paced(30*time.Millisecond, time.Millisecond) == nil {
-		t.Error("a generator that is 30 ms late passes")
+		t.Error("a load generator that is always 30 ms late passed the check")
 	}
 }

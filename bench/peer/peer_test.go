@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// collector is a measure.Sink that keeps everything, in order.
+// collector is a measure.Sink that records everything it receives, in order.
 type collector struct {
 	ticks    []result.Tick
 	outliers []result.Outlier
@@ -42,7 +42,7 @@ func (c *collector) Outlier(o result.Outlier) error {
 	return nil
 }
 
-// job is a run of half a second, appended to at the rate; "max" is a closed loop.
+// job returns a half-second append run at the given rate. The rate "max" is a closed loop.
 func job(t *testing.T, rate string) peer.Job {
 	t.Helper()
 	pacer, err := pace.Parse(rate)
@@ -66,7 +66,7 @@ func job(t *testing.T, rate string) peer.Job {
 	}
 }
 
-func TestRunIsWhatThePeerMeasured(t *testing.T) {
+func TestRun_ReturnsThePeersMeasurements(t *testing.T) {
 	peertest.Use(t, peertest.Measures)
 	sink := &collector{}
 	o, facts, err := peer.Run(t.Context(), job(t, "2000"), sink)
@@ -89,7 +89,7 @@ func TestRunIsWhatThePeerMeasured(t *testing.T) {
 		t.Errorf("facts are %v", facts)
 	}
 	if sink.order != strings.Repeat("ot", 5) {
-		t.Errorf("the sink saw %q, want each tick behind its outliers", sink.order)
+		t.Errorf("the sink received %q, want each interval after its outliers", sink.order)
 	}
 	first := sink.ticks[0]
 	if first.From != 0 || first.To != 100*time.Millisecond || first.End.Sub(first.Start) != first.To || first.Counters == nil {
@@ -100,8 +100,9 @@ func TestRunIsWhatThePeerMeasured(t *testing.T) {
 	}
 }
 
-// Own times, tail and cost of a peer stand where those of a run in this process do.
-func TestRunHasTheTailAndCostOfThePeer(t *testing.T) {
+// A peer's own times, tail analysis and cost appear in the same fields as those of an in-process
+// run.
+func TestRun_ReportsTailAndCost(t *testing.T) {
 	peertest.Use(t, peertest.Measures)
 	o, _, err := peer.Run(t.Context(), job(t, "2000"), &collector{})
 	if err != nil || !o.Accounting.Own || o.Tail == nil || o.Cost == nil {
@@ -116,7 +117,7 @@ func TestRunHasTheTailAndCostOfThePeer(t *testing.T) {
 	}
 }
 
-func TestClosedLoopHasNoDueTimes(t *testing.T) {
+func TestRun_ClosedLoopHasNoResponseTime(t *testing.T) {
 	peertest.Use(t, peertest.Measures)
 	o, _, err := peer.Run(t.Context(), job(t, "max"), &collector{})
 	if err != nil || !o.Closed || o.Ops[0].Response != nil || o.OfferedPerS != 0 || o.AchievedPerS != 10_000 {
@@ -124,19 +125,19 @@ func TestClosedLoopHasNoDueTimes(t *testing.T) {
 	}
 }
 
-// A peer is believed only as far as what it left agrees with itself and its plan.
-func TestRunFindsWhatIsWrong(t *testing.T) {
+// Run must reject results that contradict each other or the plan.
+func TestRun_RejectsInvalidResults(t *testing.T) {
 	for behaviour, want := range map[peertest.Behaviour]string{
-		peertest.Crashes:       "fake: a fatal error has been detected",
-		peertest.Fails:         "put: the disk is full",
-		peertest.Miscounts:     "holds 1000 operations of 1001 that were done",
-		peertest.WrongTag:      `no such operation, only ["append"]`,
-		peertest.WrongRange:    "histogram has range 1..1000000",
-		peertest.MissingLines:  `tag is "hiccup", want "append.sojourn"`,
-		peertest.WrongFacts:    "an outlier has facts 2 of 2 in its tick",
-		peertest.SpareLines:    `"hiccup" belongs to no tick`,
-		peertest.OtherSchema:   `schema is "commitlab.peer/0", want "commitlab.peer/1"`,
-		peertest.NothingIsLeft: "outcome.json",
+		peertest.Crashes:      "fake: a fatal error has been detected",
+		peertest.Fails:        "put: the disk is full",
+		peertest.Miscounts:    "contains 1000 operations, but the outcome reports 1001",
+		peertest.WrongTag:     `any of the plan's operations ["append"]`,
+		peertest.WrongRange:   "histogram has range 1..1000000",
+		peertest.MissingLines: `tag is "hiccup", want "append.sojourn"`,
+		peertest.WrongFacts:   "refers to facts entry 2",
+		peertest.ExtraLines:   `"hiccup" does not belong to any interval`,
+		peertest.OtherSchema:  `schema is "commitlab.peer/0", want "commitlab.peer/1"`,
+		peertest.NoResults:    "outcome.json",
 	} {
 		t.Run(string(behaviour), func(t *testing.T) {
 			peertest.Use(t, behaviour)
@@ -145,44 +146,44 @@ func TestRunFindsWhatIsWrong(t *testing.T) {
 				t.Errorf("status %s: %q, error %v; want failed: %q", o.Status, o.Reason, err, want)
 			}
 			if errors.Is(err, peer.ErrUnavailable) {
-				t.Errorf("%v: says that it could not run", err)
+				t.Errorf("%v: must not wrap ErrUnavailable", err)
 			}
 		})
 	}
 }
 
-func TestMissingRuntimeIsNoFailureOfTheStore(t *testing.T) {
+func TestRun_ReportsMissingRuntimeAsUnavailable(t *testing.T) {
 	peertest.Use(t, peertest.Missing)
 	j := job(t, "2000")
 	_, _, err := peer.Run(t.Context(), j, &collector{})
 	_, askErr := j.Options.Ask(t.Context())
 	_, checkErr := j.Options.Check(t.Context())
 	t.Setenv(peer.ProgramVariable, filepath.Join(t.TempDir(), "nothing"))
-	_, _, goneErr := peer.Run(t.Context(), j, &collector{})
+	_, _, noProgramErr := peer.Run(t.Context(), j, &collector{})
 	for what, err := range map[string]error{"run": err, "ask": askErr, "check": checkErr} {
 		if !errors.Is(err, peer.ErrUnavailable) || !strings.Contains(err.Error(), "no java on the PATH") {
-			t.Errorf("%s: %v; want that it is unavailable, and why", what, err)
+			t.Errorf("%s: got %v, want ErrUnavailable with the reason", what, err)
 		}
 	}
-	if !errors.Is(goneErr, peer.ErrUnavailable) || !strings.Contains(goneErr.Error(), peer.ProgramVariable) {
-		t.Errorf("without a program: %v", goneErr)
+	if !errors.Is(noProgramErr, peer.ErrUnavailable) || !strings.Contains(noProgramErr.Error(), peer.ProgramVariable) {
+		t.Errorf("without a program: %v", noProgramErr)
 	}
 }
 
-func TestInterruptedPeerKeepsWhatItMeasured(t *testing.T) {
+func TestRun_KeepsMeasurementsWhenInterrupted(t *testing.T) {
 	peertest.Use(t, peertest.Waits)
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(50*time.Millisecond, cancel)
 	o, _, err := peer.Run(ctx, job(t, "2000"), &collector{})
 	if o.Status == result.Failed && errors.Is(err, context.Canceled) {
-		t.Skip("the machine took longer than 50 ms to begin a process")
+		t.Skip("the machine took longer than 50 ms to start a process")
 	}
 	if err != nil || o.Status != result.Interrupted || o.Done != 500 {
 		t.Errorf("status %s, done %d, error %v: want interrupted with 500 done", o.Status, o.Done, err)
 	}
 }
 
-func TestResolveFillsInWhatAScenarioNeeds(t *testing.T) {
+func TestResolve_AppliesScenarioRequirements(t *testing.T) {
 	closed := pace.Closed{}
 	steady, err := pace.NewConstant(1000)
 	if err != nil {
@@ -206,7 +207,7 @@ func TestResolveFillsInWhatAScenarioNeeds(t *testing.T) {
 		{java.Options, "lookup", nil, "async", "on", nil},
 		{synced, "append", closed, "", "", []string{"option flush: got sync, want async"}},
 		{synced, "lookup", pace.Pacer(mustParse(t, "poisson:5k")), "", "", []string{"constant rate or a closed loop", "option dispatch: got off, want on"}},
-		{java.Options, "baseline_map", closed, "", "", []string{"peer rocketmq does only append, append_sync"}},
+		{java.Options, "baseline_map", closed, "", "", []string{"not supported by peer rocketmq, which supports append, append_sync"}},
 	} {
 		got, err := c.options.Resolve(c.scenario, c.pacer)
 		if len(c.problems) == 0 && (err != nil || got.Flush != c.flush || got.Dispatch != c.dispatch) {
@@ -229,7 +230,7 @@ func mustParse(t *testing.T, rate string) pace.Pacer {
 	return p
 }
 
-func TestSettingsAreTheProgramsOrTheStores(t *testing.T) {
+func TestWith_AppliesPeerAndStoreSettings(t *testing.T) {
 	o, err := peer.Configs[0].With("generation=v5", "jvm=-Xmx1g", "mappedFileSizeCommitLog=64MiB", "flushIntervalCommitLog=100")
 	if err != nil {
 		t.Fatal(err)
@@ -249,7 +250,7 @@ func TestSettingsAreTheProgramsOrTheStores(t *testing.T) {
 	}
 }
 
-func TestDurabilityFollowsTheSettings(t *testing.T) {
+func TestDurability_ReflectsSettings(t *testing.T) {
 	for i, want := range []string{"async flush every 500 ms of 4 pages", "async flush every 500 ms", "transient buffers, committed every 200 ms"} {
 		o, err := peer.Configs[i].Options.Resolve("append", nil)
 		if got := o.Durability("append"); err != nil || !strings.HasPrefix(got, want) {
@@ -257,7 +258,7 @@ func TestDurabilityFollowsTheSettings(t *testing.T) {
 		}
 	}
 	o, _ := peer.Configs[2].Options.Resolve("append_sync", nil)
-	if got := o.Durability("append_sync"); !strings.Contains(got, "leaves its transient pool out") {
+	if got := o.Durability("append_sync"); !strings.Contains(got, "transient pool is not used") {
 		t.Errorf("synchronous with a transient pool: %q", got)
 	}
 	if got := o.Durability("lookup"); got != "nothing is written while it is measured" {
@@ -265,7 +266,7 @@ func TestDurabilityFollowsTheSettings(t *testing.T) {
 	}
 }
 
-func TestConfigsAreNamedOnce(t *testing.T) {
+func TestConfigs_HaveUniqueNames(t *testing.T) {
 	var names []string
 	for _, c := range peer.Configs {
 		names = append(names, c.Name)
@@ -275,6 +276,6 @@ func TestConfigsAreNamedOnce(t *testing.T) {
 	}
 	slices.Sort(names)
 	if len(slices.Compact(names)) != len(peer.Configs) {
-		t.Errorf("names %q repeat", names)
+		t.Errorf("duplicate configuration names in %q", names)
 	}
 }

@@ -13,40 +13,40 @@ import (
 	"commitlab/bench/workload"
 )
 
-// Schema is the version of the files that are exchanged with a peer.
+// Schema is the version of the peer protocol's file formats.
 const Schema = "commitlab.peer/1"
 
-// Names of the files in the directory of a run.
+// The names of the files in a run's directory.
 const (
 	planFile     = "plan.json"
 	latencyFile  = "latency.hlog"
 	ticksFile    = "ticks.jsonl"
 	outliersFile = "outliers.jsonl"
 	outcomeFile  = "outcome.json"
-	storeDir     = "store" // of the peer's store
+	storeDir     = "store" // directory of the peer's store
 )
 
-// Job is one run of a peer.
+// Job describes one benchmark run of a peer.
 type Job struct {
-	Options  Options // resolved for the scenario
+	Options  Options // as returned by Options.Resolve
 	Scenario string
-	Workload workload.Spec // resolved
-	MaxBytes int64         // byte budget of the run
-	// Plan is as for bench/measure; its Wait, Window, Wall, WarmupOps and MaxErrors have
-	// no meaning here.
+	Workload workload.Spec // with defaults filled in
+	MaxBytes int64         // maximum size of the log
+	// Plan is the measurement plan. Its fields Wait, Window, Wall, WarmupOps and MaxErrors are
+	// ignored.
 	Plan measure.Plan
-	// Placement gives the peer's workers processors of their own; nil does not.
+	// Placement, if not nil, pins the peer's workers to dedicated CPUs.
 	Placement *host.Placement
-	// Dir is a directory for the run alone, or none yet. The store and the files
-	// of the exchange are left there.
+	// Dir is a directory used only by this run, and is created if necessary. The store and the
+	// protocol files remain there after the run.
 	Dir string
 }
 
-// plan is plan.json.
+// plan is the content of plan.json.
 type plan struct {
 	Schema   string   `json:"schema"`
 	Scenario string   `json:"scenario"`
-	Ops      []string `json:"ops"` // the primary one first
+	Ops      []string `json:"ops"` // the primary operation comes first
 	Workers  int      `json:"workers"`
 
 	RatePerSecond float64 `json:"ratePerSecond"` // 0 for a closed loop
@@ -54,11 +54,11 @@ type plan struct {
 	DurationNs    int64   `json:"durationNs"`
 	DrainNs       int64   `json:"drainNs"`
 	TickNs        int64   `json:"tickNs"`
-	OutlierOverNs int64   `json:"outlierOverNs"` // 0 for no outliers
-	OutlierLimit  int     `json:"outlierLimit"`  // per worker and tick
-	Seed          uint64  `json:"seed"`          // of the workers' random sources
+	OutlierOverNs int64   `json:"outlierOverNs"` // 0 disables outliers
+	OutlierLimit  int     `json:"outlierLimit"`  // per worker and interval
+	Seed          uint64  `json:"seed"`          // for the workers' random choices
 
-	// Processors as taskset takes them; "" where the system decides.
+	// WorkerCPUs and ServiceCPUs are CPU lists in taskset syntax. Empty means not pinned.
 	WorkerCPUs  string `json:"workerCpus,omitempty"`
 	ServiceCPUs string `json:"serviceCpus,omitempty"`
 
@@ -73,16 +73,16 @@ type plan struct {
 func (j Job) plan(p measure.Plan) (plan, error) {
 	rate, ok := ratePerSecond(p.Pacer)
 	if !ok {
-		return plan{}, fmt.Errorf("peer: rate %s is neither a constant rate nor a closed loop", p.Pacer)
+		return plan{}, fmt.Errorf("peer: unsupported rate %s: a peer needs a constant rate or a closed loop", p.Pacer)
 	}
 	if p.Background != nil || len(p.Bystanders) > 0 {
-		return plan{}, errors.New("peer: nothing can go on beside a load in another process, and bystanders cannot be sorted there")
+		return plan{}, errors.New("peer: background activity and bystander measurements are not supported, because a peer runs in a separate process")
 	}
 	var workers, services string
 	if j.Placement != nil {
 		workers, services = j.Placement.Workers.String(), j.Placement.Services.String()
 	}
-	store := make(map[string]string) // an object also without settings, never null
+	store := make(map[string]string) // encodes as {} instead of null when empty
 	maps.Copy(store, j.Options.Store)
 	return plan{
 		Schema: Schema, Scenario: j.Scenario, Ops: append([]string{p.Primary}, p.Ops...), Workers: p.Workers,
@@ -94,11 +94,11 @@ func (j Job) plan(p measure.Plan) (plan, error) {
 	}, nil
 }
 
-// write creates the directory of the run with the plan in it.
+// write creates the run's directory and writes plan.json to it.
 func (p plan) write(dir string) error {
 	b, err := json.MarshalIndent(p, "", "  ")
 	if err != nil {
-		return fmt.Errorf("peer: plan: %w", err)
+		return fmt.Errorf("peer: encode plan: %w", err)
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return fmt.Errorf("peer: %w", err)

@@ -13,22 +13,22 @@ import (
 	"strings"
 )
 
-// ErrUnavailable means that a peer cannot run on this machine; the error that wraps it
-// names what is missing.
+// ErrUnavailable reports that a peer cannot run on this machine. The error that wraps it says what
+// is missing.
 var ErrUnavailable = errors.New("peer unavailable")
 
-// ProgramVariable names the environment variable that holds the path of another
-// program to be used for RocketMQ in the place of bench/peer/rocketmq/run.sh. Its first argument
-// is v4 or v5, what follows are the commands of a peer.
+// ProgramVariable is the environment variable that overrides the path of the RocketMQ peer, which
+// is normally bench/peer/rocketmq/run.sh. The program is called with v4 or v5, followed by a
+// command of the peer protocol.
 const ProgramVariable = "COMMITLAB_ROCKETMQ"
 
-// exitMissing is the exit code of a program that lacks what it needs.
+// exitMissing is the exit code with which a peer reports a missing prerequisite.
 const exitMissing = 3
 
-// locate finds the program: by the variable, or in the repository that the
-// working directory or the executable is in.
+// locate returns the path of the peer's program. Unless ProgramVariable overrides it, the program
+// is searched for in the repository that contains the working directory or the executable.
 func (p program) locate() (string, error) {
-	script, remedy := p.command[0], "run inside the repository"
+	script, remedy := p.command[0], "run the command inside the repository"
 	if p.name == RocketMQ {
 		remedy += " or set " + ProgramVariable
 	}
@@ -39,7 +39,7 @@ func (p program) locate() (string, error) {
 		return path, nil
 	}
 	var tried []string
-	executable, _ := os.Executable() // if unknown, one place less to look
+	executable, _ := os.Executable() // on error, only the working directory is useful
 	working, _ := os.Getwd()
 	for _, at := range []string{working, filepath.Dir(executable)} {
 		tried = append(tried, at)
@@ -53,11 +53,11 @@ func (p program) locate() (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("%w: no %s in or above %s; %s",
+	return "", fmt.Errorf("%w: cannot find %s in %s or their parent directories; %s",
 		ErrUnavailable, script, strings.Join(tried, " or "), remedy)
 }
 
-// command is a call of the program with these options.
+// command returns the command that runs the peer with the given arguments.
 func (o Options) command(ctx context.Context, words ...string) (*exec.Cmd, error) {
 	p, err := o.program()
 	if err != nil {
@@ -72,7 +72,8 @@ func (o Options) command(ctx context.Context, words ...string) (*exec.Cmd, error
 	return cmd, nil
 }
 
-// explain adds the end of a program's standard error to the error of its call.
+// explain adds the end of the peer's standard error to err. If the exit code reports a missing
+// prerequisite, the result wraps ErrUnavailable.
 func explain(err error, stderr *Tail) error {
 	var exit *exec.ExitError
 	if errors.As(err, &exit) && exit.ExitCode() == exitMissing {
@@ -81,19 +82,19 @@ func explain(err error, stderr *Tail) error {
 	return fmt.Errorf("peer: %w: %s", err, stderr)
 }
 
-// Facts is what a peer reports about itself: the store and its version, the runtime,
-// its flags.
+// Facts is a peer's description of itself: its store and version, its runtime and the runtime's
+// flags.
 type Facts map[string]string
 
-// Check returns in a line what the program needs before it runs, without building it. An
-// error that wraps ErrUnavailable names what this machine lacks.
+// Check returns one line that says whether the peer is ready or still has to be built. It does not
+// build the peer. If a prerequisite is missing, the error wraps ErrUnavailable.
 func (o Options) Check(ctx context.Context) (string, error) {
 	out, err := o.call(ctx, "check")
 	return string(bytes.TrimSpace(out)), err
 }
 
-// Ask builds the program if need be, which may take minutes, and returns its facts. An
-// error that wraps ErrUnavailable names what this machine lacks.
+// Ask returns the peer's description of itself. It first builds the peer if necessary, which may
+// take minutes. If a prerequisite is missing, the error wraps ErrUnavailable.
 func (o Options) Ask(ctx context.Context) (Facts, error) {
 	out, err := o.call(ctx, "info")
 	if err != nil {
@@ -101,12 +102,12 @@ func (o Options) Ask(ctx context.Context) (Facts, error) {
 	}
 	var facts Facts
 	if err := json.Unmarshal(out, &facts); err != nil {
-		return nil, fmt.Errorf("peer %s: decode its facts: %w", o.Peer, err)
+		return nil, fmt.Errorf("peer %s: decode the output of info: %w", o.Peer, err)
 	}
 	return facts, nil
 }
 
-// call runs the program and returns what it printed.
+// call runs one command of the peer and returns its standard output.
 func (o Options) call(ctx context.Context, word string) ([]byte, error) {
 	cmd, err := o.command(ctx, word)
 	if err != nil {

@@ -5,20 +5,20 @@ import (
 	"slices"
 )
 
-// program is a peer of this repository.
+// program describes a peer that is part of this repository.
 type program struct {
-	name string // Options.Peer
-	// command starts it: a path from the root of the repository, and first arguments.
-	// Options.Generation, if there is one, is the next argument.
+	name string // the value of Options.Peer
+	// command is the program's path relative to the repository root, and its leading arguments.
+	// Options.Generation follows as the next argument if it is set.
 	command   []string
-	scenarios []string // those that it can do
-	// durability returns what a power cut would lose under resolved options.
+	scenarios []string // the supported scenarios
+	// durability describes what a power failure would lose with the given resolved options.
 	durability func(Options) string
-	configs    []Config // their Options.Peer is filled in
+	configs    []Config // allConfigs fills in their Options.Peer
 }
 
-// programs lists the peers in the order in which they are shown. A new one needs an entry here
-// and a row for each configuration in the first table of bench/peer/README.md.
+// programs lists the peers in display order. To add a peer, add it here and add its configurations
+// to the first table in bench/peer/README.md.
 var programs = []program{
 	rocketMQProgram,
 	fileProgram, raftWALProgram, etcdWALProgram, tidwallWALProgram, natsProgram, pebbleProgram, badgerProgram, boltProgram,
@@ -27,7 +27,8 @@ var programs = []program{
 	uringProgram,
 }
 
-// byFlush is the durability of a store with a fast setting, for flush async, and a durable one.
+// byFlush returns a durability function that gives the description fast for asynchronous flush and
+// durable for synchronous flush.
 func byFlush(fast, durable string) func(Options) string {
 	return func(o Options) string {
 		if o.Flush == sync {
@@ -37,7 +38,7 @@ func byFlush(fast, durable string) func(Options) string {
 	}
 }
 
-// Configs lists the named configurations in the order in which they are shown.
+// Configs lists the named configurations of all peers in display order.
 var Configs = allConfigs()
 
 func allConfigs() (all []Config) {
@@ -50,8 +51,8 @@ func allConfigs() (all []Config) {
 	return all
 }
 
-// program returns the program that the options name. A study that another build planned may
-// name an unknown one; the error wraps ErrUnavailable.
+// program returns the peer that o selects. A study planned by another build of loadgen may refer to
+// an unknown peer, in which case the error wraps ErrUnavailable.
 func (o Options) program() (program, error) {
 	i := slices.IndexFunc(programs, func(p program) bool { return p.name == o.Peer })
 	if i < 0 {

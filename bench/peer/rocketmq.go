@@ -1,8 +1,11 @@
 package peer
 
-import "fmt"
+import (
+	"fmt"
+	"maps"
+)
 
-// rocketMQProgram is Apache RocketMQ's own store.
+// rocketMQProgram is the peer for Apache RocketMQ's Java store.
 var rocketMQProgram = program{
 	name:       RocketMQ,
 	command:    []string{"bench/peer/rocketmq/run.sh"},
@@ -11,34 +14,32 @@ var rocketMQProgram = program{
 	configs:    rocketMQConfigs,
 }
 
-// jvm is a heap that never grows while it is measured and whose pages are there,
-// as RocketMQ's own start script has it, at a quarter of its size: nothing here
-// holds more than a few MiB of it. The rest is room for the transient pool.
+// jvm holds the default JVM flags. As in RocketMQ's start script, the heap has a fixed size and is
+// pre-touched. It is a quarter of the size used there, because these benchmarks keep only a few MiB
+// on the heap. The direct memory limit leaves room for the transient pool.
 const jvm = "-server -Xms2g -Xmx2g -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=8g"
 
 var rocketMQConfigs = []Config{
 	{
 		Name:    "rocketmq-java",
-		Doc:     "Apache RocketMQ's own store on a Java virtual machine, with its defaults and the reentrant lock",
+		Doc:     "Apache RocketMQ's Java store, with default settings and the reentrant lock",
 		Options: rocketMQ(nil),
 	},
 	{
 		Name:    "rocketmq-java-warm",
-		Doc:     "the same with warmMapedFileEnable: pages of a new file touched and locked",
+		Doc:     "rocketmq-java with warmMapedFileEnable, which touches and locks the pages of each new file",
 		Options: rocketMQ(map[string]string{"warmMapedFileEnable": "true"}),
 	},
 	{
 		Name:    "rocketmq-java-transient",
-		Doc:     "the same with transientStorePoolEnable: appends go to 5 buffers of 1 GiB outside of the heap",
+		Doc:     "rocketmq-java with transientStorePoolEnable, which appends to 5 off-heap buffers of 1 GiB",
 		Options: rocketMQ(map[string]string{"transientStorePoolEnable": "true"}),
 	},
 }
 
 func rocketMQ(store map[string]string) Options {
 	all := map[string]string{"useReentrantLockWhenPutMessage": "true"}
-	for key, value := range store {
-		all[key] = value
-	}
+	maps.Copy(all, store)
 	return Options{Generation: generation4, JVM: jvm, Store: all}
 }
 
@@ -46,7 +47,7 @@ func rocketMQDurability(o Options) string {
 	transient := o.Store["transientStorePoolEnable"] == "true"
 	switch {
 	case o.Flush == sync && transient:
-		return "sync flush (force): durable when put returns; the store leaves its transient pool out of it"
+		return "sync flush (force): durable when put returns; the transient pool is not used"
 	case o.Flush == sync:
 		return "sync flush (force): durable when put returns"
 	}

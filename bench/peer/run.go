@@ -10,10 +10,10 @@ import (
 	"commitlab/bench/result"
 )
 
-// Run measures a job and feeds sink, all of it after the peer's process has ended. It
-// returns the outcome and facts about the peer, under the same rules as measure.Run: a
-// cancelled run is Interrupted without an error, one that failed has an error. An error
-// wraps ErrUnavailable if this machine cannot run the peer.
+// Run runs a job in a peer process and, after that process has exited, sends the measurements to
+// sink. It returns the outcome and the peer's description of itself. As with measure.Run, a
+// cancelled run has the status Interrupted and no error, and a failed run returns an error. If this
+// machine cannot run the peer, the error wraps ErrUnavailable.
 func Run(ctx context.Context, job Job, sink measure.Sink) (measure.Outcome, Facts, error) {
 	outcome, facts, err := run(ctx, job, sink)
 	if err != nil {
@@ -40,12 +40,13 @@ func run(ctx context.Context, job Job, sink measure.Sink) (measure.Outcome, Fact
 	if err := job.launch(ctx); err != nil {
 		return measure.Outcome{}, nil, err
 	}
-	// Including set-up and warm-up: the peer does not read the machine.
+	// Peers do not read the machine's counters, so these values cover the whole process, including
+	// setup and warm-up.
 	after := measure.ReadMachine()
 	steal, throttled := after.Shares(before, time.Since(start))
 	in, err := read(job.Dir, p)
 	if err != nil {
-		return measure.Outcome{}, nil, fmt.Errorf("peer: read its results in %s: %w", job.Dir, err)
+		return measure.Outcome{}, nil, fmt.Errorf("peer: read results in %s: %w", job.Dir, err)
 	}
 	in.tally.Steal, in.tally.Throttled, in.tally.Limits = steal, throttled, after.Limits(before)
 	outcome, err := in.tally.Outcome(job.Plan, in.ticks)
@@ -55,7 +56,7 @@ func run(ctx context.Context, job Job, sink measure.Sink) (measure.Outcome, Fact
 	return outcome, in.facts, in.feed(sink)
 }
 
-// launch runs the peer's process to its end.
+// launch starts the peer's process and waits for it to exit.
 func (j Job) launch(ctx context.Context) error {
 	cmd, err := j.Options.command(ctx, "bench", j.Dir)
 	if err != nil {

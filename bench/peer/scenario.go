@@ -10,18 +10,17 @@ import (
 	"commitlab/bench/pace"
 )
 
-// needs is what a scenario of bench/scenario requires of a peer.
+// needs describes the settings that a scenario requires of a peer.
 type needs struct {
 	scenario string
-	flush    string // what it measures; "" for either
-	dispatch string // "" for either, off unless the configuration has on
-	reads    bool   // nothing is written while it is measured
-	// store holds settings of RocketMQ's that the scenario has unless others are
-	// given.
+	flush    string // the required flush mode; empty allows either
+	dispatch string // the required dispatch mode; empty allows either and defaults to off
+	reads    bool   // the scenario writes nothing during measurement
+	// store holds the scenario's defaults for RocketMQ settings.
 	store map[string]string
 }
 
-// scenarios lists what the protocol defines.
+// scenarios lists the scenarios that the peer protocol defines.
 var scenarios = []needs{
 	{scenario: "append", flush: async},
 	{scenario: "append_sync", flush: sync},
@@ -43,9 +42,8 @@ func needsOf(scenario string) (needs, bool) {
 	return scenarios[i], true
 }
 
-// Resolve fills in what a scenario needs. A scenario that the peer cannot do, a
-// setting that contradicts it and a schedule that the peer cannot keep are
-// errors, all joined.
+// Resolve returns the options with the scenario's required settings filled in. It fails if the peer
+// does not support the scenario or the schedule, or if a setting conflicts with the scenario.
 func (o Options) Resolve(scenario string, p pace.Pacer) (Options, error) {
 	peer, err := o.program()
 	if err != nil {
@@ -53,18 +51,18 @@ func (o Options) Resolve(scenario string, p pace.Pacer) (Options, error) {
 	}
 	n, ok := needsOf(scenario)
 	if !ok || !slices.Contains(peer.scenarios, scenario) {
-		return o, fmt.Errorf("scenario %s: peer %s does only %s", scenario, o.Peer, strings.Join(peer.scenarios, ", "))
+		return o, fmt.Errorf("scenario %s is not supported by peer %s, which supports %s", scenario, o.Peer, strings.Join(peer.scenarios, ", "))
 	}
 	var errs []error
 	if _, ok := ratePerSecond(p); !ok {
-		errs = append(errs, fmt.Errorf("rate %s: peer %s keeps a constant rate or a closed loop only", p, o.Peer))
+		errs = append(errs, fmt.Errorf("rate %s is not supported by peer %s; use a constant rate or a closed loop", p, o.Peer))
 	}
 	fill := func(option string, field *string, want, byDefault string) {
 		switch {
 		case want == "" && *field == "":
 			*field = byDefault
 		case want != "" && *field != "" && *field != want:
-			errs = append(errs, fmt.Errorf("option %s: got %s, want %s: that is what scenario %s measures", option, *field, want, scenario))
+			errs = append(errs, fmt.Errorf("option %s: got %s, want %s, which scenario %s requires", option, *field, want, scenario))
 		case want != "":
 			*field = want
 		}
@@ -78,8 +76,8 @@ func (o Options) Resolve(scenario string, p pace.Pacer) (Options, error) {
 	return o, errors.Join(errs...)
 }
 
-// ratePerSecond is 0 for a closed loop; ok is false for a schedule that a peer
-// does not know.
+// ratePerSecond returns the rate of a constant schedule, or 0 for a closed loop. For any other
+// schedule, which peers do not support, ok is false.
 func ratePerSecond(p pace.Pacer) (rate float64, ok bool) {
 	if pace.IsClosed(p) {
 		return 0, true
@@ -88,7 +86,7 @@ func ratePerSecond(p pace.Pacer) (rate float64, ok bool) {
 	return constant.Rate(), ok
 }
 
-// Durability returns what a crash would lose, in words for the manifest.
+// Durability describes what a crash would lose in the given scenario, for the run's manifest.
 func (o Options) Durability(scenario string) string {
 	if n, _ := needsOf(scenario); n.reads {
 		return "nothing is written while it is measured"

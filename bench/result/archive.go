@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// Archive copies a study to path, which must not exist, in a form small enough to be kept
-// under version control: a run is one interval, and its outliers are left out. Reports of
-// both are the same: percentiles need the whole run only, and how many independent values each
-// rests on, which only intervals show, is noted in End.Samples. A run without an end, or
-// whose files are not as they were written, cannot be archived.
+// Archive copies a study to path, which must not exist, in a form small enough for version control.
+// Each run is merged into a single interval and its outliers are omitted. The copy produces the
+// same report as the original, because percentiles depend only on the whole run and the effective
+// sample sizes are saved in End.Samples. Archive fails if a run is unfinished or its files do not
+// match their checksums.
 func (d *Dir) Archive(path string) error {
 	if d.Study == nil {
-		return fmt.Errorf("archive %s: it is a run of its own, want a study", d.Path)
+		return fmt.Errorf("archive %s: only a study can be archived, and this directory holds a single run", d.Path)
 	}
 	if err := os.Mkdir(path, 0o777); err != nil {
 		return fmt.Errorf("archive %s: %w", d.Path, err)
@@ -28,8 +28,8 @@ func (d *Dir) Archive(path string) error {
 	} else if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	runs, damaged := d.Runs()
-	err = errors.Join(err, damaged, writeJSON(filepath.Join(path, StudyFile), d.Study))
+	runs, readErr := d.Runs()
+	err = errors.Join(err, readErr, writeJSON(filepath.Join(path, StudyFile), d.Study))
 	to := &Dir{Path: path, Study: d.Study}
 	for _, r := range runs {
 		if err == nil {
@@ -46,7 +46,7 @@ func (r *Run) archive(to *Dir) error {
 	if r.Manifest.End == nil {
 		return fmt.Errorf("%s: %s", r.Dir, r.Manifest.Reason())
 	}
-	if err := r.Check(); err != nil { // the copy has sums of its own
+	if err := r.Check(); err != nil { // the copy gets new checksums, which would hide corruption
 		return err
 	}
 	m, err := r.Merge()
@@ -61,12 +61,12 @@ func (r *Run) archive(to *Dir) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(w.Tick(r.whole(m)), w.End(end))
+	return errors.Join(w.Tick(r.asOneInterval(m)), w.End(end))
 }
 
-// whole returns the run as one interval, as long as all of its intervals together, so that
-// rates stay what they are.
-func (r *Run) whole(m *Merged) Tick {
+// asOneInterval returns the run as a single interval. Its length is the sum of the original
+// intervals, so rates are unchanged.
+func (r *Run) asOneInterval(m *Merged) Tick {
 	t := Tick{Start: r.Manifest.Start}
 	ops := map[string]*OpTimes{}
 	for tag, d := range m.Tags {

@@ -8,13 +8,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Goal: an archived study gives the same figures as the study itself, with one interval
-// per run. Method: archive a run whose slow values are all in one of its intervals, which
-// the number of independent values shows.
-func TestArchiveKeepsFigures(t *testing.T) {
+// An archived study has one interval per run but must give the same summary as the original. All
+// slow values of this run are in one interval, so losing the effective sample size would be
+// noticed.
+func TestArchive_PreservesTheSummary(t *testing.T) {
 	dir, err := CreateStudy(t.TempDir(), Study{Name: "quick", Start: start, Blocks: 1, Cells: []Cell{{Name: "append.tuned"}}})
 	must(t, err)
-	must(t, dir.DropBlock(1, "the host took 40 % of the processor time"))
+	must(t, dir.DropBlock(1, "the host took 40 % of the CPU time"))
 	w, err := dir.CreateRun(Manifest{Cell: "append.tuned", Block: 1, Primary: "append", Start: start})
 	must(t, err)
 	for i := range 8 {
@@ -45,19 +45,19 @@ func TestArchiveKeepsFigures(t *testing.T) {
 		summaries = append(summaries, s)
 	}
 	if d := cmp.Diff(summaries[0], summaries[1]); d != "" {
-		t.Error("figures of the study and its archive (-study +archive):\n" + d)
+		t.Error("summaries differ (-study +archive):\n" + d)
 	}
 	if n := summaries[0].Ops["append"].Service.Samples["p99"].NEff; n == nil || *n > 1000 {
-		t.Errorf("effective samples are %v, want few: the test shows nothing otherwise", n)
+		t.Errorf("effective sample size is %v; the test needs a small one", n)
 	}
 	if dropped, err := archive.Dropped(); err != nil || len(dropped) != 1 {
 		t.Errorf("dropped blocks are %v (%v), want one", dropped, err)
 	}
 	if err := dir.Archive(path); err == nil {
-		t.Error("an archive was written over another")
+		t.Error("Archive overwrote an existing archive")
 	}
 	must(t, os.Truncate(filepath.Join(dir.RunPath("append.tuned", 1), LatencyFile), 2000))
-	if err := dir.Archive(filepath.Join(t.TempDir(), "damaged")); err == nil {
-		t.Error("a run that was cut was archived as if it were whole")
+	if err := dir.Archive(filepath.Join(t.TempDir(), "corrupt")); err == nil {
+		t.Error("Archive accepted a run with a truncated latency log")
 	}
 }

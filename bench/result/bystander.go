@@ -2,22 +2,21 @@ package result
 
 import "strings"
 
-// A bystander is an operation whose service times are also kept apart by whether
-// something else went on meanwhile: append beside the destruction of a file. The
-// two parts have tags of their own, "append.inside.service" and
-// "append.outside.service".
+// A bystander is an operation whose service times are also recorded in two groups, depending on
+// whether they overlapped a disturbance such as the deletion of a file. Each group has its own tag,
+// for example "append.inside.service" and "append.outside.service".
 const (
 	insideSuffix  = ".inside"
 	outsideSuffix = ".outside"
 )
 
-// InsideOp and OutsideOp are the operation names of the two parts.
+// InsideOp returns the name under which calls of op that overlapped a disturbance are recorded.
 func InsideOp(op string) string { return op + insideSuffix }
 
-// OutsideOp is the other part; see InsideOp.
+// OutsideOp returns the name under which calls of op that overlapped no disturbance are recorded.
 func OutsideOp(op string) string { return op + outsideSuffix }
 
-// BystanderOf returns whose part an operation name is.
+// BystanderOf parses a name returned by InsideOp or OutsideOp. For any other name, ok is false.
 func BystanderOf(part string) (op string, inside, ok bool) {
 	if op, ok = strings.CutSuffix(part, insideSuffix); ok {
 		return op, true, true
@@ -26,25 +25,26 @@ func BystanderOf(part string) (op string, inside, ok bool) {
 	return op, false, ok
 }
 
-// Phase is when an operation ran, compared with events of one name beside it: it overlapped
-// one, or else came at most Disturbed.MarginNs after or before one.
+// Phase says when an operation ran relative to a background event: during the event, or at most
+// Disturbed.MarginNs before or after it.
 type Phase string
 
-// The phases, in the order of time. An operation to which several apply is in the first of
-// During, After, Before.
+// The phases, in chronological order. If several apply to an operation, During takes precedence
+// over After, and After over Before.
 const (
 	Before Phase = "before"
 	During Phase = "during"
 	After  Phase = "after"
 )
 
-// Phases lists the phases.
+// Phases lists the phases in chronological order.
 var Phases = [...]Phase{Before, During, After}
 
-// AroundOp is the name of the operations in one phase of an event: "append.during/roll".
+// AroundOp returns the name under which calls of op in one phase of an event are recorded, for
+// example "append.during/roll".
 func AroundOp(op string, p Phase, event string) string { return op + "." + string(p) + "/" + event }
 
-// AroundOf takes the name of AroundOp apart.
+// AroundOf parses a name returned by AroundOp.
 func AroundOf(part string) (op string, p Phase, event string, ok bool) {
 	part, event, ok = strings.Cut(part, "/")
 	dot := strings.LastIndexByte(part, '.')
@@ -54,27 +54,28 @@ func AroundOf(part string) (op string, p Phase, event string, ok bool) {
 	return part[:dot], Phase(part[dot+1:]), event, true
 }
 
-// Disturbed is what bystanders were sorted by.
+// Disturbed describes the disturbances, such as file deletions, that occurred during a run.
 type Disturbed struct {
-	// MarginNs is for how long after a disturbance operations still count as
-	// inside.
+	// MarginNs is how long after a disturbance an operation still counts as overlapping it.
 	MarginNs int64 `json:"margin_ns"`
-	Count    int   `json:"count"`   // disturbances, overlapping ones counted as one
-	TimeNs   int64 `json:"time_ns"` // their length, margins included
-	// UnsortedNs is how much of them became known too late, so that operations
-	// meanwhile stand outside; Lost how many operations are in neither part.
+	Count    int   `json:"count"`   // overlapping disturbances count as one
+	TimeNs   int64 `json:"time_ns"` // total duration, including margins
+	// UnsortedNs is the duration of disturbances that were reported too late, so the operations
+	// that overlapped them were counted as undisturbed. Lost is the number of operations that are
+	// in neither group.
 	UnsortedNs int64  `json:"unsorted_ns,omitempty"`
 	Lost       uint64 `json:"lost,omitempty"`
 }
 
-// Bystander is the two parts of one operation's service times.
+// Bystander holds an operation's service times inside and outside of disturbances.
 type Bystander struct {
 	Inside  Figures `json:"inside_ns"`
 	Outside Figures `json:"outside_ns"`
 }
 
-// bystanders moves the parts out of a summary's operations to where they belong.
-func (s *Summary) bystanders() {
+// groupBystanders moves the per-disturbance and per-phase entries of s.Ops to s.Bystander and
+// s.Around.
+func (s *Summary) groupBystanders() {
 	for name, part := range s.Ops {
 		if _, phase, event, ok := AroundOf(name); ok {
 			if s.Around == nil {

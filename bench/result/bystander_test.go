@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Goal: the two parts of a bystander stand together in the summary and not among
-// the operations, and what they were sorted by stands beside them.
-func TestSummaryPutsTheTwoPartsOfABystanderTogether(t *testing.T) {
+// Service times inside and outside of disturbances appear under Bystander in the summary, not as
+// operations of their own.
+func TestSummary_GroupsBystanders(t *testing.T) {
 	w := create(t, Manifest{Scenario: "retention", Pressure: "cpu-hog=1"})
 	must(t, w.Tick(Tick{Start: start, End: start.Add(time.Second), Ops: []OpTimes{
 		{Name: "append", Service: times(100, 900)},
@@ -28,10 +28,10 @@ func TestSummaryPutsTheTwoPartsOfABystanderTogether(t *testing.T) {
 	about(t, "inside p99", *b.Inside.P99, 5000)
 	about(t, "outside p99", *b.Outside.P99, 700)
 	if len(s.Ops) != 1 || s.Ops["append"].Count != 100 {
-		t.Errorf("operations are %v, want append alone, with all 100", s.Ops)
+		t.Errorf("operations are %v, want only append, with a count of 100", s.Ops)
 	}
 	if s.Disturbed == nil || *s.Disturbed != *end.Disturbed || len(s.Pressure) != 1 || s.Pressure[0].Did != "1 process" {
-		t.Errorf("disturbed by %+v, pressure %+v; want what the run's end says", s.Disturbed, s.Pressure)
+		t.Errorf("disturbances are %+v and pressure is %+v; want the values passed to End", s.Disturbed, s.Pressure)
 	}
 	text, err := json.Marshal(s)
 	must(t, err)

@@ -15,24 +15,24 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Dir is the directory of a study, or of a single run that stands alone.
+// Dir is the result directory of a study or of a single run.
 type Dir struct {
-	// Path is the directory as it was given.
+	// Path is the directory's path as the caller passed it.
 	Path string
-	// Study is nil when the directory is that of a single run.
+	// Study is nil if the directory holds a single run.
 	Study *Study
 
-	zipped *zippedRuns // nil where the runs are on disk
+	zipped *zippedRuns // nil unless the runs are in a zip archive
 }
 
 const runsDir = "runs"
 
-// utcLayout names a study's directory. It has no colon, which some file
-// systems refuse.
+// utcLayout is the time format in the names of result directories. It avoids colons, which some
+// file systems reject.
 const utcLayout = "20060102T150405Z"
 
-// CreateStudy makes root/<utc>-<name> with study.json in it. It fills Schema,
-// and Start if that is zero; see MakeDir.
+// CreateStudy creates the directory root/<utc>-<name> (see MakeDir) and writes study.json to it. It
+// sets s.Schema, and also s.Start if that is zero.
 func CreateStudy(root string, s Study) (*Dir, error) {
 	s.Schema = StudySchema
 	if s.Start.IsZero() {
@@ -51,8 +51,8 @@ func CreateStudy(root string, s Study) (*Dir, error) {
 	return &Dir{Path: path, Study: &s}, nil
 }
 
-// MakeDir makes a directory of its own for a result, root/<utc>-<name>, with a number
-// behind it if there are several in one second.
+// MakeDir creates the result directory root/<utc>-<name> and returns its path. If that directory
+// already exists, a number is appended to the name.
 func MakeDir(root string, start time.Time, name string) (string, error) {
 	if err := os.MkdirAll(root, 0o777); err != nil {
 		return "", err
@@ -67,9 +67,9 @@ func MakeDir(root string, start time.Time, name string) (string, error) {
 	}
 }
 
-// View creates a directory inside d for another program that runs some cells of
-// the study: with a study.json of its own and the runs of d. The caller removes
-// it.
+// View creates a temporary study directory inside d, so that another loadgen binary can run some of
+// the study's cells. The view has its own study.json and shares the runs directory with d. The
+// caller must remove the view.
 func (d *Dir) View(s Study) (*Dir, error) {
 	s.Schema = StudySchema
 	path, err := os.MkdirTemp(d.Path, "view-")
@@ -88,8 +88,8 @@ func (d *Dir) View(s Study) (*Dir, error) {
 	return &Dir{Path: path, Study: &s}, nil
 }
 
-// Open opens the directory of a study or of a run. Any other directory is an
-// error. Runs that are in a ZipFile are read into memory.
+// Open opens the result directory of a study or of a single run, and fails for any other directory.
+// If the runs are in a ZipFile, the archive is loaded into memory.
 func Open(path string) (*Dir, error) {
 	var s Study
 	err := readJSON(nil, filepath.Join(path, StudyFile), &s)
@@ -98,7 +98,7 @@ func Open(path string) (*Dir, error) {
 		if s.Schema != StudySchema {
 			return nil, fmt.Errorf("open %s: schema of %s is %q, want %q: the result was written by another version of loadgen", path, StudyFile, s.Schema, StudySchema)
 		}
-		// Names become paths.
+		// Cell names are used as paths, so they must be validated before use.
 		if err := s.Validate(); err != nil {
 			return nil, fmt.Errorf("open %s: %w", filepath.Join(path, StudyFile), err)
 		}
@@ -111,7 +111,7 @@ func Open(path string) (*Dir, error) {
 		return nil, fmt.Errorf("open study: %w", err)
 	}
 	if _, err := os.Stat(filepath.Join(path, ManifestFile)); err != nil {
-		return nil, fmt.Errorf("open %s: neither %s nor %s in it: %w", path, StudyFile, ManifestFile, err)
+		return nil, fmt.Errorf("open %s: not a result directory, it contains neither %s nor %s: %w", path, StudyFile, ManifestFile, err)
 	}
 	return &Dir{Path: path}, nil
 }
@@ -121,59 +121,58 @@ func (d *Dir) RunPath(cell string, block int) string {
 	return filepath.Join(d.Path, runsDir, cell, fmt.Sprintf("%03d", block))
 }
 
-// CreateRun starts the run that the manifest names by Cell and Block. An
-// earlier attempt of the same run is moved aside, to <block>~<n>, and is no
-// longer among Runs: evidence is never written over.
+// CreateRun creates the run identified by m.Cell and m.Block. An earlier attempt at the same run is
+// never overwritten: it is renamed to <block>~<n>, and Runs no longer returns it.
 func (d *Dir) CreateRun(m Manifest) (*Writer, error) {
 	if d.Study == nil {
-		return nil, fmt.Errorf("create run in %s: not the directory of a study", d.Path)
+		return nil, fmt.Errorf("create run in %s: not a study directory", d.Path)
 	}
 	if err := checkName("cell", m.Cell); err != nil {
 		return nil, err
 	}
 	if m.Block < 1 {
-		return nil, fmt.Errorf("create run of cell %s: block is %d, want 1 or more", m.Cell, m.Block)
+		return nil, fmt.Errorf("create run of cell %s: block number must be at least 1, got %d", m.Cell, m.Block)
 	}
 	path := d.RunPath(m.Cell, m.Block)
-	if err := moveAside(path); err != nil {
+	if err := supersede(path); err != nil {
 		return nil, err
 	}
 	m.Study = d.Study.Name
 	return CreateRun(path, m)
 }
 
-func moveAside(path string) error {
+func supersede(path string) error {
 	for n := 1; ; n++ {
 		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		aside := path + "~" + strconv.Itoa(n)
-		if _, err := os.Lstat(aside); err == nil {
+		superseded := path + "~" + strconv.Itoa(n)
+		if _, err := os.Lstat(superseded); err == nil {
 			continue
 		}
-		if err := os.Rename(path, aside); err != nil {
-			return fmt.Errorf("move earlier attempt aside: %w", err)
+		if err := os.Rename(path, superseded); err != nil {
+			return fmt.Errorf("rename earlier attempt at the run: %w", err)
 		}
 		return nil
 	}
 }
 
-// DroppedFile holds a Dropped in each line.
+// DroppedFile is the file in a study directory that lists dropped blocks, one JSON object per line.
 const DroppedFile = "dropped.jsonl"
 
-// Dropped is a block of a study whose runs were moved aside, all of them.
+// Dropped records that all runs of one block were excluded from a study, and why.
 type Dropped struct {
 	Block int       `json:"block"`
 	Why   string    `json:"why"`
 	Time  time.Time `json:"time"`
 }
 
-// DropBlock moves the runs of all cells in a block aside, where Runs does not find
-// them, and notes why.
+// DropBlock excludes a block from the study. It renames the block's runs so that Runs no longer
+// returns them, and appends the reason to DroppedFile.
 func (d *Dir) DropBlock(block int, why string) error {
 	var errs []error
 	for _, c := range d.Study.Cells {
-		errs = append(errs, moveAside(d.RunPath(c.Name, block)))
+		errs = append(errs, supersede(d.RunPath(c.Name, block)))
 	}
 	f, err := os.OpenFile(filepath.Join(d.Path, DroppedFile), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o666)
 	if err != nil {
@@ -201,9 +200,8 @@ func (d *Dir) Dropped() ([]Dropped, error) {
 	return all, nil
 }
 
-// Runs opens all runs, ordered by cell (in the order of the study) and block.
-// A run whose manifest cannot be read is reported in the error, joined with
-// the others; the runs that could be read are returned all the same.
+// Runs opens all runs, sorted by cell (in the study's order) and then by block. If some manifests
+// cannot be read, it returns the remaining runs together with the joined errors.
 func (d *Dir) Runs() ([]*Run, error) {
 	if d.Study == nil {
 		r, err := OpenRun(d.Path)
@@ -232,8 +230,7 @@ func (d *Dir) Runs() ([]*Run, error) {
 	return runs, errors.Join(errs...)
 }
 
-// Superseded lists the directories of attempts that were moved aside, so that
-// a report can count how many there were.
+// Superseded returns the directories of runs that were repeated or dropped.
 func (d *Dir) Superseded() ([]string, error) {
 	if d.Study == nil {
 		return nil, nil
@@ -241,20 +238,20 @@ func (d *Dir) Superseded() ([]string, error) {
 	var paths []string
 	var errs []error
 	for _, c := range d.Study.Cells {
-		_, aside, err := d.blocks(c.Name)
+		_, superseded, err := d.blocks(c.Name)
 		errs = append(errs, err)
-		paths = append(paths, aside...)
+		paths = append(paths, superseded...)
 	}
 	return paths, errors.Join(errs...)
 }
 
-// blocks lists the blocks of a cell that were run, in ascending order, and the
-// directories of earlier attempts.
-func (d *Dir) blocks(cell string) (blocks []int, aside []string, err error) {
+// blocks returns the numbers of the blocks in which a cell was run, in ascending order, and the
+// directories of its superseded attempts.
+func (d *Dir) blocks(cell string) (blocks []int, superseded []string, err error) {
 	path := filepath.Join(d.Path, runsDir, cell)
 	entries, err := d.zipped.readDir(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, nil // not run yet
+		return nil, nil, nil // the cell has not been run yet
 	}
 	if err != nil {
 		return nil, nil, err
@@ -263,11 +260,11 @@ func (d *Dir) blocks(cell string) (blocks []int, aside []string, err error) {
 		if n, err := strconv.Atoi(e.Name()); err == nil && n > 0 {
 			blocks = append(blocks, n)
 		} else {
-			aside = append(aside, filepath.Join(path, e.Name()))
+			superseded = append(superseded, filepath.Join(path, e.Name()))
 		}
 	}
 	slices.Sort(blocks)
-	return blocks, aside, nil
+	return blocks, superseded, nil
 }
 
 func readJSON(from *zippedRuns, path string, v any) error {
@@ -275,7 +272,7 @@ func readJSON(from *zippedRuns, path string, v any) error {
 	if err != nil {
 		return err
 	}
-	defer f.Close() // it was only read
+	defer f.Close()
 	b, err := io.ReadAll(f)
 	if err != nil {
 		return err
@@ -286,7 +283,7 @@ func readJSON(from *zippedRuns, path string, v any) error {
 	return nil
 }
 
-// writeJSON replaces the file at path with v, atomically.
+// writeJSON atomically replaces the file at path with the JSON encoding of v.
 func writeJSON(path string, v any) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {

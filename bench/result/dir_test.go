@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Study names, labels and orders come back; so do attempts that were repeated.
-func TestStudyDirectory(t *testing.T) {
+// A study's name, cells and runs can be read back, including attempts that were superseded.
+func TestDir_ListsRunsAndSupersededAttempts(t *testing.T) {
 	root := t.TempDir()
 	dir, err := CreateStudy(root, Study{
 		Name: "quick", Start: start, Seed: 3, Blocks: 2,
@@ -49,12 +49,12 @@ func TestStudyDirectory(t *testing.T) {
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error("runs (-want +got):\n" + d)
 	}
-	aside, err := dir.Superseded()
+	superseded, err := dir.Superseded()
 	must(t, err)
-	if len(aside) != 2 || !strings.HasSuffix(aside[0], "002~1") || !strings.HasSuffix(aside[1], "002~2") {
-		t.Errorf("superseded attempts are %v, want 002~1 and 002~2", aside)
+	if len(superseded) != 2 || !strings.HasSuffix(superseded[0], "002~1") || !strings.HasSuffix(superseded[1], "002~2") {
+		t.Errorf("superseded attempts are %v, want 002~1 and 002~2", superseded)
 	}
-	for _, path := range aside {
+	for _, path := range superseded {
 		if _, err := OpenRun(path); err != nil {
 			t.Errorf("superseded attempt cannot be read: %v", err)
 		}
@@ -62,12 +62,12 @@ func TestStudyDirectory(t *testing.T) {
 	second, err := CreateStudy(root, *dir.Study)
 	must(t, err)
 	if second.Path != dir.Path+"-2" {
-		t.Errorf("a study of the same name and second is in %s, want %s-2", second.Path, dir.Path)
+		t.Errorf("a second study with the same name and start time is in %s, want %s-2", second.Path, dir.Path)
 	}
 }
 
-// A study.json is a file from elsewhere, and the names in it become paths.
-func TestStudyWithAPathForACellIsNotOpened(t *testing.T) {
+// A study.json may come from an untrusted source, and its cell names are used as paths.
+func TestOpen_RejectsPathsAsCellNames(t *testing.T) {
 	dir, err := CreateStudy(t.TempDir(), Study{Name: "s", Cells: []Cell{{Name: "victim"}}})
 	must(t, err)
 	path := filepath.Join(dir.Path, StudyFile)
@@ -75,11 +75,11 @@ func TestStudyWithAPathForACellIsNotOpened(t *testing.T) {
 	must(t, err)
 	must(t, os.WriteFile(path, []byte(strings.Replace(string(text), `"victim"`, `"../../victim"`, 1)), 0o666))
 	if _, err := Open(dir.Path); err == nil || !strings.Contains(err.Error(), `cell name "../../victim"`) {
-		t.Errorf("Open says %v, want an error that names the cell", err)
+		t.Errorf("Open returned %v, want an error that mentions the cell name", err)
 	}
 }
 
-func TestUnreadableRunDoesNotHideTheOthers(t *testing.T) {
+func TestRuns_ReturnsReadableRunsDespiteErrors(t *testing.T) {
 	dir, err := CreateStudy(t.TempDir(), Study{Name: "s", Cells: []Cell{{Name: "a"}, {Name: "b"}}})
 	must(t, err)
 	for _, cell := range []string{"a", "b"} {
@@ -93,11 +93,11 @@ func TestUnreadableRunDoesNotHideTheOthers(t *testing.T) {
 		t.Errorf("%d runs, want the one of cell b", len(runs))
 	}
 	if err == nil || !strings.Contains(err.Error(), "commitlab.result/9") {
-		t.Errorf("error %v does not name the schema", err)
+		t.Errorf("error %v does not mention the schema version", err)
 	}
 }
 
-func TestSingleRunOpensAlone(t *testing.T) {
+func TestOpen_AcceptsASingleRun(t *testing.T) {
 	w := create(t, Manifest{Cell: "x"})
 	must(t, w.End(End{Status: OK}))
 	dir, err := Open(w.Dir())
@@ -108,11 +108,11 @@ func TestSingleRunOpensAlone(t *testing.T) {
 		t.Errorf("study %v, %d runs; want none, 1", dir.Study, len(runs))
 	}
 	if _, err := Open(t.TempDir()); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("an empty directory opened: %v", err)
+		t.Errorf("Open of an empty directory returned %v, want fs.ErrNotExist", err)
 	}
 }
 
-func TestInconsistentStudiesAreRefused(t *testing.T) {
+func TestCreateStudy_RejectsInconsistentStudies(t *testing.T) {
 	cells := []Cell{{Name: "a"}}
 	for what, s := range map[string]Study{
 		"no name":            {Cells: cells},
@@ -135,10 +135,9 @@ func TestInconsistentStudiesAreRefused(t *testing.T) {
 	}
 }
 
-// B-147 (dfarrell07/wcbench#58): commas, quotes and line breaks in a label, and a
-// locale with decimal commas, broke rows. Labels come back as they went in, numbers
-// have points, and a tag that could break a row is refused by the writer.
-func TestB147_LabelsAndNumbersSurviveAnyLocale(t *testing.T) {
+// Labels with commas, quotes and line breaks must survive a round trip, and numbers must use a
+// decimal point in every locale (dfarrell07/wcbench#58).
+func TestWriter_PreservesLabelsAndNumbersInAnyLocale(t *testing.T) {
 	t.Setenv("LANG", "de_DE.UTF-8")
 	t.Setenv("LC_ALL", "de_DE.UTF-8")
 	label := "a,b \"c\"\nd"
@@ -164,6 +163,6 @@ func TestB147_LabelsAndNumbersSurviveAnyLocale(t *testing.T) {
 	log, err := os.ReadFile(filepath.Join(w.Dir(), LatencyFile))
 	must(t, err)
 	if !strings.Contains(string(log), "\nTag=append.service,1700000000.123000,1.000000,1.23") {
-		t.Errorf("log line is not as the format has it:\n%s", log)
+		t.Errorf("log line has the wrong format:\n%s", log)
 	}
 }

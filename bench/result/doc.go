@@ -1,47 +1,53 @@
-// Package result is the files of a measured run: their format, a writer that
-// streams them while the run goes on, and a reader.
+// Package result defines the files in which benchmark results are stored. It provides a writer
+// that streams them during a run, and readers.
+//
+// A run is one measurement of one configuration. A study repeats several cells (combinations of
+// scenario, configuration and load) in blocks, each of which runs every cell once.
 //
 //	results/
-//	  20260102T150405Z-quick/        one study
-//	    study.json                   Study: cells, the order drawn, comparisons
-//	    study.lock                   locked while the study runs
-//	    runs/                        or, in a curated reference, runs.zip
-//	      append.tuned/              one cell
-//	        001/                     one block: a run
-//	          manifest.json          Manifest: what was run, on what; and, once it is over, End
-//	          latency.hlog           one line per interval and tag: HdrHistogram interval log 1.3
-//	          counters.jsonl         one line per interval: CountersLine
-//	          outliers.jsonl         one line per slow operation: Outlier
-//	        001~1/                   an earlier attempt at it
-//	  20260102T150405Z-append-tuned/ a run on its own: the same files
-//	    profiled/                    the run once more, with profilers on: the same files, and
-//	      append-tuned.cpu.pprof     one file per kind of profile
+//	  20260102T150405Z-quick/         a study
+//	    study.json                    Study: the cells, the run order and the comparisons
+//	    study.lock                    locked while the study is running
+//	    runs/                         may be replaced by runs.zip
+//	      append.tuned/               a cell
+//	        001/                      the cell's run in block 1
+//	          manifest.json           Manifest: workload, machine and outcome
+//	          latency.hlog            HdrHistogram interval log 1.3, one line per interval and tag
+//	          counters.jsonl          one CountersLine per interval
+//	          outliers.jsonl          one Outlier per slow operation
+//	        001~1/                    a superseded attempt at the same run
+//	  20260102T150405Z-append-tuned/  a single run, with the same four files
+//	    profiled/                     a repetition of that run with profiling enabled
+//	      append-tuned.cpu.pprof      one file per kind of profile
 //
-// A tag is "<operation>.<kind>", such as "append.service", or "hiccup". The
-// operations "append.inside" and "append.outside" are those of append once more,
-// by whether they overlapped a disturbance (see Bystander). Raw
-// distributions are kept, percentiles are computed from them when they are
-// asked for, and only from merged histograms: percentiles of parts are never
-// averaged, and a rate is a count divided by measured time, never by the time
-// between the first line and the last.
+// # Latencies
 //
-// # What holds after a crash
+// Each latency distribution has a tag of the form "<operation>.<kind>", such as "append.service".
+// Service time runs from the start of an operation to its end. Own time is service time minus the
+// time in which the thread could have run but was not given a CPU. Sojourn is the response time,
+// including queueing, that the own times alone would produce. The tag "hiccup" holds the wake-up
+// delays of a thread that only sleeps.
 //
-// The line files grow by whole intervals; a process that is killed leaves at
-// most one torn line, which readers leave out and report. The manifest is
-// written without an End first and is replaced atomically after all other files
-// are on disk, with their sums, so the files of a manifest with an End are complete, and a run
-// without one is Interrupted and can be read as far as it got.
+// The files store histograms, and percentiles are always computed from merged histograms, never
+// averaged. A rate is a count divided by the measured time, which excludes gaps between intervals.
 //
-// # What a figure means
+// Histograms cover 1 ns to 100 s with three significant digits (see package hist). The exact
+// maximum and the number of out-of-range values are stored separately. Percentiles use the
+// nearest-rank method and never underestimate. Other HdrHistogram tools may report a value that is
+// 0.1 % higher or one rank lower.
 //
-// Distributions and percentiles are those of bench/hist: one geometry (1 ns to
-// 100 s, 3 digits), the exact maximum and the count of longer values beside the log,
-// percentiles by nearest rank and never below the truth. A tool that reads the log
-// may show a percentile 0.1 % higher (the end of a cell above the exact maximum) or
-// one rank lower. No values is null, never 0.
+// # Crash safety
 //
-// Programs read the figures of a run from its Summary (loadgen run --format json):
+// The line-oriented files grow by whole intervals. A killed process leaves at most one incomplete
+// line, which readers skip and report. The manifest is first written without End, and is replaced
+// atomically, with checksums, after the other files have been synced. A manifest with End therefore
+// guarantees complete files. A run without End is Interrupted and can be read up to the point where
+// it stopped.
+//
+// # JSON output
+//
+// Other programs should read a run's Summary (loadgen run --format json). A value that was not
+// measured is null, never 0. The main fields are:
 //
 //	ops.OPERATION   count; service_ns, own_ns, sojourn_ns, response_ns, slip_ns and
 //	                lag_ns, each with p50 to p99.99 and max
@@ -49,13 +55,14 @@
 //	load.limits     periods, throttled_periods, throttled_ns, memory_wait_ns   (see Limits)
 //	tail            threshold_ns, count, time_ns; classes with cause, count, share and
 //	                base_rate                                                  (see Tail)
-//	around          by event and phase, service times of the primary operation (see Phase)
+//	around          service times of the primary operation by event and phase  (see Phase)
 //	cost            cpu_ns by role, minor_faults, major_faults, device_bytes, stored_bytes,
 //	                device_bytes_per_stored_byte, disk_bytes_per_stored_byte   (see Cost)
 //
-// JSON Schemas of this summary, of study.json, of manifest.json, and of a line of the two other
-// files are in the directory schema.
+// The directory schema contains JSON Schemas for the summary and for each JSON file.
 //
-// Readers stream and hold no file open between calls. Writer may be shared by
-// goroutines; Run, Merged and Distribution may not while one of them changes.
+// # Concurrency
+//
+// Writer is safe for concurrent use. Run and Merged may be shared only while no goroutine modifies
+// them.
 package result

@@ -8,7 +8,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// The distribution of one operation is read from the files of a run.
+// This example reads the latency distribution of one operation from the files of a run.
 func ExampleRun_Merge() {
 	dir, err := result.Open("../../results/reference-quick")
 	if err != nil {

@@ -14,26 +14,26 @@ import (
 	"commitlab/bench/hist"
 )
 
-// CountersLine is one line of counters.jsonl: what was counted at the end of
-// one interval, and what its histograms do not hold.
+// CountersLine is one line of counters.jsonl. It holds the counters at the end of one interval and
+// the values that the interval's histograms cannot represent.
 type CountersLine struct {
 	Start    time.Time                `json:"start"`
 	End      time.Time                `json:"end"`
-	Extremes map[string]hist.Extremes `json:"extremes,omitempty"` // per tag; only tags with values
+	Extremes map[string]hist.Extremes `json:"extremes,omitempty"` // by tag; empty tags are omitted
 	Counters json.RawMessage          `json:"counters,omitempty"`
-	System   *System                  `json:"system,omitempty"` // nil in runs that were written before it existed
+	System   *System                  `json:"system,omitempty"` // nil in older results
 	Marks    map[string][]Mark        `json:"marks,omitempty"`
 }
 
-// ErrTorn marks the last line of a file whose writer was killed in the middle
-// of it. All lines before are whole.
-var ErrTorn = errors.New("last line is torn")
+// ErrTorn reports that the last line of a file is incomplete because its writer was killed. All
+// earlier lines are intact.
+var ErrTorn = errors.New("last line is incomplete")
 
-// maxLineBytes bounds the memory that a damaged file can cost. The longest
-// honest line, a histogram in which every counter differs, is far below.
+// maxLineBytes limits the memory used to read a corrupt file. The longest valid line, a histogram
+// in which all counters differ, is much shorter.
 const maxLineBytes = 64 << 20
 
-// jsonLines writes a file of one JSON value per line.
+// jsonLines writes a file with one JSON value per line.
 type jsonLines struct {
 	f   *os.File
 	buf *bufio.Writer
@@ -51,7 +51,7 @@ func createLines(path string) (*jsonLines, error) {
 	return &jsonLines{f: f, buf: buf, enc: enc}, nil
 }
 
-// write appends v; it is in the file after the next flush.
+// write appends v to the buffer. The next flush writes it to the file.
 func (l *jsonLines) write(v any) error { return l.enc.Encode(v) }
 
 func (l *jsonLines) flush() error { return l.buf.Flush() }
@@ -60,14 +60,14 @@ func (l *jsonLines) close() error {
 	return errors.Join(l.buf.Flush(), l.f.Sync(), l.f.Close())
 }
 
-// line is one line of a text file, without its end.
+// line is one line of a text file, without the line terminator.
 type line struct {
 	number int
-	text   []byte // valid until the next line
-	torn   bool   // the file ends without a line end
+	text   []byte // valid until the next line is read
+	torn   bool   // the file ended before the line terminator
 }
 
-// lines reads a file line by line, however long they are.
+// lines iterates over the lines of a file. A line may be up to maxLineBytes long.
 func lines(from *zippedRuns, path string) iter.Seq2[line, error] {
 	return func(yield func(line, error) bool) {
 		f, err := from.open(path)
@@ -77,7 +77,7 @@ func lines(from *zippedRuns, path string) iter.Seq2[line, error] {
 		}
 		defer f.Close()
 		r := bufio.NewReaderSize(f, 64<<10)
-		var long []byte // the parts of a line longer than r's buffer
+		var long []byte // accumulates a line that is longer than r's buffer
 		for n := 1; ; {
 			part, err := r.ReadSlice('\n')
 			if errors.Is(err, bufio.ErrBufferFull) {
@@ -109,9 +109,8 @@ func lines(from *zippedRuns, path string) iter.Seq2[line, error] {
 	}
 }
 
-// ReadLines decodes a file of one JSON value per line. A line that does not
-// parse ends the sequence with an error; if it is the torn last one the error
-// wraps ErrTorn.
+// ReadLines decodes a file with one JSON value per line. A line that cannot be parsed ends the
+// sequence with an error, which wraps ErrTorn if the line is an incomplete last line.
 func ReadLines[T any](path string) iter.Seq2[T, error] { return readLines[T](nil, path) }
 
 func readLines[T any](from *zippedRuns, path string) iter.Seq2[T, error] {

@@ -13,30 +13,28 @@ import (
 
 // Interval is one line of a histogram log.
 type Interval struct {
-	Tag        string // "" if the line has none
+	Tag        string // empty if the line has no tag
 	Start, End time.Time
-	Cells      hist.Cells // what was recorded in it; valid until the next interval
+	Cells      hist.Cells // the recorded values; valid until the next interval is read
 }
 
-// Length returns how long the interval was.
+// Length returns the duration of the interval.
 func (i Interval) Length() time.Duration { return i.End.Sub(i.Start) }
 
-// ReadLog reads the intervals of a histogram log, in file order, one at a time.
-// It also reads logs of other HdrHistogram tools, with a start or base time, if their
-// histograms have the lab's geometry. A line that is not an interval ends the sequence
-// with an error; if it is the torn last one, of a writer that was killed, the error wraps
-// ErrTorn.
+// ReadLog iterates over the intervals of a histogram log in file order. It also reads logs written
+// by other HdrHistogram tools, with a start time or a base time, if their histograms have the range
+// and precision of package hist. A line that cannot be parsed ends the sequence with an error,
+// which wraps ErrTorn if the line is an incomplete last line.
 //
-// Note: the library's own log reader is not used, because it skips lines that
-// it cannot parse and cuts the seconds it read to milliseconds instead of
-// rounding them (…001.123 comes back as …001.122).
+// The log reader of the HdrHistogram library is not used, because it silently skips lines that it
+// cannot parse and truncates timestamps instead of rounding them (1.123 s is read as 1.122 s).
 func ReadLog(path string) iter.Seq2[Interval, error] {
 	return readLog(nil, path, everyTag)
 }
 
 func everyTag(string) bool { return true }
 
-// readLog is ReadLog that decodes the cells only of the tags that are wanted.
+// readLog is like ReadLog, but decodes a histogram only if wanted returns true for its tag.
 func readLog(from *zippedRuns, path string, wanted func(tag string) bool) iter.Seq2[Interval, error] {
 	return func(yield func(Interval, error) bool) {
 		c := logReader{wanted: wanted}
@@ -46,7 +44,7 @@ func readLog(from *zippedRuns, path string, wanted func(tag string) bool) iter.S
 				return
 			}
 			switch {
-			case len(l.text) == 0, l.text[0] == '"': // the legend
+			case len(l.text) == 0, l.text[0] == '"': // the column headings
 				continue
 			case l.text[0] == '#':
 				c.comment(l.text)
@@ -64,7 +62,7 @@ func readLog(from *zippedRuns, path string, wanted func(tag string) bool) iter.S
 	}
 }
 
-// logReader decodes the lines of a log and turns its seconds into times.
+// logReader decodes the lines of a histogram log and converts its timestamps to absolute times.
 type logReader struct {
 	wanted      func(tag string) bool
 	decoder     hist.Decoder
@@ -94,8 +92,8 @@ func headerSeconds(text []byte, prefix string) (float64, bool) {
 	return v, err == nil
 }
 
-// interval parses "Tag=name,start,length,max,payload"; the tag is optional and
-// the max, which is for human readers, is not used.
+// interval parses a line of the form "Tag=name,start,length,max,payload". The tag is optional. The
+// max field is only for human readers and is ignored.
 func (c *logReader) interval(text []byte) (Interval, error) {
 	var i Interval
 	if rest, ok := bytes.CutPrefix(text, []byte("Tag=")); ok {
@@ -115,8 +113,8 @@ func (c *logReader) interval(text []byte) (Interval, error) {
 		return i, fmt.Errorf("interval length: %w", err)
 	}
 	if !c.hasBase {
-		// By convention times more than a year before the start time are
-		// relative to it.
+		// By HdrHistogram convention, a timestamp more than a year before the log's start time is
+		// relative to that start time.
 		if c.hasStart && start < c.start-year {
 			c.base = c.start
 		}
@@ -130,7 +128,7 @@ func (c *logReader) interval(text []byte) (Interval, error) {
 	}
 	startMs := math.Round(1000 * (start + c.base))
 	endMs := math.Round(1000 * (start + c.base + length))
-	const maxMs = 1 << 53 // beyond it a float64 holds no whole milliseconds
+	const maxMs = 1 << 53 // the limit of exact integers in a float64
 	if !(math.Abs(startMs) < maxMs && math.Abs(endMs) < maxMs) {
 		return i, fmt.Errorf("interval time %s+%s is out of range", f[0], f[1])
 	}

@@ -29,12 +29,13 @@ func intervals(t testing.TB, path string) []Interval {
 	return all
 }
 
-// B-121 (HdrHistogram/hdrhistogram-go#52): start and end were written in the wrong
-// unit; with a base time they are still doubled or cut to seconds.
-func TestB121_IntervalTimesKeepTheirMilliseconds(t *testing.T) {
+// The HdrHistogram library wrote interval times in the wrong unit, and still doubles or truncates
+// them if the log has a base time (HdrHistogram/hdrhistogram-go#52).
+func TestWriter_KeepsMillisecondsOfIntervalTimes(t *testing.T) {
 	w := create(t, Manifest{Start: time.UnixMilli(1700000000123)})
 	for i := range 250 {
-		// All over the second: floating-point cuts would show.
+		// Use many different millisecond values, so that floating-point truncation would be
+		// noticed.
 		from := time.UnixMilli(1700000001123 + int64(i)*1003)
 		must(t, w.Tick(Tick{Start: from, End: from.Add(1003 * time.Millisecond), Ops: []OpTimes{{Name: "append", Service: of(int64(i) + 1)}}}))
 	}
@@ -51,7 +52,7 @@ func TestB121_IntervalTimesKeepTheirMilliseconds(t *testing.T) {
 		}
 	}
 
-	// The library's reader may lose the last millisecond to rounding, no more.
+	// The library's reader may be off by one millisecond because of rounding, but not by more.
 	f, err := os.Open(path)
 	must(t, err)
 	defer f.Close()
@@ -61,7 +62,7 @@ func TestB121_IntervalTimesKeepTheirMilliseconds(t *testing.T) {
 		t.Errorf("the library reads start %d, want 1700000001123 or one less", h.StartTimeMs())
 	}
 
-	// The lines are those of the format: what the Java reader matches.
+	// The lines must match the patterns that HdrHistogram's Java reader expects.
 	text, err := os.ReadFile(path)
 	must(t, err)
 	for _, line := range []string{
@@ -75,13 +76,13 @@ func TestB121_IntervalTimesKeepTheirMilliseconds(t *testing.T) {
 		}
 	}
 	if bytes.Contains(text, []byte("BaseTime")) {
-		t.Error("the log has a base time, and absolute times")
+		t.Error("the log has a base time although its times are absolute")
 	}
 }
 
-// B-123 (HdrHistogram/HdrHistogram_c#44): the start was 1970, a monotonic clock taken
-// for a date.
-func TestB123_StartIsADateWithItsZone(t *testing.T) {
+// A log's start time was in 1970 because a monotonic clock had been used as the date
+// (HdrHistogram/HdrHistogram_c#44).
+func TestWriter_RecordsStartTimeWithZone(t *testing.T) {
 	for _, name := range []string{"UTC", "Asia/Shanghai"} {
 		zone, err := time.LoadLocation(name)
 		if err != nil {
@@ -111,9 +112,9 @@ func TestB123_StartIsADateWithItsZone(t *testing.T) {
 	}
 }
 
-// B-124 (HdrHistogram/HdrHistogram PR 136): intervals out of time order were dropped
-// silently.
-func TestB124_IntervalsOutOfOrderAreCountedAndReported(t *testing.T) {
+// Intervals that are out of chronological order must not be dropped silently
+// (HdrHistogram/HdrHistogram PR 136).
+func TestMerge_ReportsIntervalsOutOfOrder(t *testing.T) {
 	w := create(t, Manifest{})
 	for i := range 4 {
 		must(t, w.Tick(second(i, OpTimes{Name: "append", Service: times(int64(10+i), 1000)})))
@@ -129,13 +130,12 @@ func TestB124_IntervalsOutOfOrderAreCountedAndReported(t *testing.T) {
 		t.Errorf("%d values, %d out of order; want 46, 1", m.Tags["append.service"].Count(), m.OutOfOrder)
 	}
 	if s := summary(t, w); len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0], "out of time order") {
-		t.Errorf("warnings %q, want one on the order", s.Warnings)
+		t.Errorf("warnings are %q, want one about the order of intervals", s.Warnings)
 	}
 }
 
-// B-148 (tebeka/go2xunit PR 51): a reader stopped at a line over 64 KiB and reported
-// nothing.
-func TestB148_LongLinesAreReadWhole(t *testing.T) {
+// A reader silently stopped at a line longer than 64 KiB (tebeka/go2xunit PR 51).
+func TestReadLog_ReadsLongLines(t *testing.T) {
 	want := new(hist.Dist)
 	x := uint64(1)
 	for range 200_000 {
@@ -150,7 +150,7 @@ func TestB148_LongLinesAreReadWhole(t *testing.T) {
 		must(t, writer.OutputIntervalHistogram(h))
 	}
 	if line := log.Len() / 3; line < 80<<10 {
-		t.Fatalf("a line has %d bytes: too short for the reader's buffer to matter", line)
+		t.Fatalf("a line has only %d bytes; the test needs one that exceeds the reader's buffer", line)
 	}
 	path := filepath.Join(t.TempDir(), "long.hlog")
 	must(t, os.WriteFile(path, log.Bytes(), 0o666))
@@ -165,10 +165,9 @@ func TestB148_LongLinesAreReadWhole(t *testing.T) {
 	}
 }
 
-// B-111 (tsenart/vegeta#132): the report step held the whole result in memory. A day of
-// one-second intervals takes as much as a minute of them. Decoded, the 800 intervals
-// here would be 170 MiB.
-func TestB111_ReadingStreams(t *testing.T) {
+// Memory use must not grow with the length of the log (tsenart/vegeta#132). The 800 intervals in
+// this test would take 170 MiB if they were all decoded at once.
+func TestIntervals_UsesBoundedMemory(t *testing.T) {
 	w := create(t, Manifest{})
 	must(t, w.Tick(second(0, OpTimes{Name: "append", Service: times(10, 1000), Response: times(10, 2000)})))
 	path := filepath.Join(w.Dir(), LatencyFile)
@@ -207,9 +206,8 @@ func TestB111_ReadingStreams(t *testing.T) {
 	}
 }
 
-// B-149 (gombit-dev/gombit PR 210): a stepped wall clock made durations negative.
-// Interval lengths are monotonic; only the dates show the step.
-func TestB149_SteppedWallClockChangesNoFigure(t *testing.T) {
+// A step of the wall clock must not change durations or rates (gombit-dev/gombit PR 210).
+func TestMerge_IgnoresWallClockSteps(t *testing.T) {
 	for _, step := range []time.Duration{-7 * time.Hour, 0, 7 * time.Hour} {
 		w := create(t, Manifest{})
 		for i := range 10 {
@@ -230,8 +228,8 @@ func TestB149_SteppedWallClockChangesNoFigure(t *testing.T) {
 	}
 }
 
-// Logs of other tools have times relative to a base or to the start.
-func TestRelativeTimesOfOtherTools(t *testing.T) {
+// Other tools write timestamps relative to the log's base time or start time.
+func TestReadLog_AcceptsRelativeTimes(t *testing.T) {
 	payload, err := of(5).Histogram().Encode(hdrhistogram.V2CompressedEncodingCookieBase)
 	must(t, err)
 	for what, c := range map[string]struct {
@@ -253,7 +251,7 @@ func TestRelativeTimesOfOtherTools(t *testing.T) {
 	}
 }
 
-// Whatever the bytes: an error or intervals, no panic and no endless loop.
+// For any input, ReadLog must return intervals or an error, and never panic or hang.
 func FuzzReadLog(f *testing.F) {
 	payload, err := of(1, 1000, 1e9).Histogram().Encode(hdrhistogram.V2CompressedEncodingCookieBase)
 	must(f, err)

@@ -11,11 +11,11 @@ import (
 	"commitlab/bench/host"
 )
 
-// Schema is the version of a run's files. It changes when a reader of the old
-// version would misread the new.
+// Schema is the format version of a run's files. It changes whenever a reader of the old version
+// would misinterpret the new files.
 const Schema = "commitlab.result/1"
 
-// Names of the files of a run.
+// The names of the files in a run's directory.
 const (
 	ManifestFile = "manifest.json"
 	LatencyFile  = "latency.hlog"
@@ -23,131 +23,128 @@ const (
 	OutliersFile = "outliers.jsonl"
 )
 
-// Status is how a run ended.
+// Status says how a run ended.
 type Status string
 
 // The statuses of a run.
 const (
 	OK          Status = "ok"
-	Interrupted Status = "interrupted" // by a signal, or no end was ever written
-	Failed      Status = "failed"      // an operation, the set-up or the verification failed
-	Invalid     Status = "invalid"     // measured, but the figures do not show what they should (generator too slow, …)
-	Unavailable Status = "unavailable" // not measured: what the configuration needs is not on this machine
+	Interrupted Status = "interrupted" // stopped by a signal, or never finished
+	Failed      Status = "failed"      // setup, an operation or verification failed
+	Invalid     Status = "invalid"     // measured, but unusable (e.g. the generator was too slow)
+	Unavailable Status = "unavailable" // skipped because this machine cannot run the configuration
 )
 
-// Manifest describes one run: everything needed to understand the figures and
-// to repeat them. It is written when the run begins, without End, and replaced
-// atomically when it ends.
+// Manifest describes one run, with everything needed to interpret and repeat it. It is written
+// without End when the run starts, and replaced atomically when the run ends.
 type Manifest struct {
 	Schema string `json:"schema"`
 
-	// Where the run belongs. Block counts from 1; Position is the place in the
-	// order of its block, from 1, or 0 outside of a study.
+	// Study, Cell, Block and Position locate the run within its study. Block and Position (the
+	// run's place within its block) start at 1. Position is 0 for a run outside a study.
 	Study    string `json:"study"`
 	Cell     string `json:"cell"`
 	Block    int    `json:"block"`
 	Position int    `json:"position,omitempty"`
 
-	// What was run.
+	// The following fields describe the workload and the configuration.
 	Scenario string          `json:"scenario"`
 	Config   string          `json:"config"`
-	Primary  string          `json:"primary"`           // the operation that the run is about
-	Spec     json.RawMessage `json:"spec,omitempty"`    // scenario parameters as run
+	Primary  string          `json:"primary"`           // the main operation that the run measures
+	Spec     json.RawMessage `json:"spec,omitempty"`    // resolved scenario parameters
 	Options  json.RawMessage `json:"options,omitempty"` // resolved engine options
-	Pace     string          `json:"pace"`              // as given: "max", "200000", "ramp:1k-100k/10s"
-	Closed   bool            `json:"closed"`            // closed loop: no due times, no response time
+	Pace     string          `json:"pace"`              // e.g. "max", "200000", "ramp:1k-100k/10s"
+	Closed   bool            `json:"closed"`            // closed loop: no schedule and no response time
 	Workers  int             `json:"workers"`
 	Seed     uint64          `json:"seed"`
-	// Durability is what a crash would lose: "async flush, up to 500 ms".
+	// Durability describes what a crash would lose, for example "async flush, up to 500 ms".
 	Durability string `json:"durability,omitempty"`
-	// Placement is which processors the workers had, and which everything else; "" where
-	// the system decided.
+	// Placement lists the CPUs assigned to the workers and to all other threads. It is empty if
+	// threads were not pinned.
 	Placement string `json:"placement,omitempty"`
-	// Profiles names the profiles taken in this run. A profiled run is never
-	// compared with one that is not.
+	// Profiles lists the kinds of profile recorded in this run. A profiled run is never compared
+	// with an unprofiled one.
 	Profiles []string `json:"profiles,omitempty"`
-	// Pressure is what was asked for beside the load, as given:
+	// Pressure is the background load that the user requested, for example
 	// "held-readers=8,page-writer=200MB/s".
 	Pressure string `json:"pressure,omitempty"`
-	// Command repeats the run.
+	// Command is a command line that repeats the run.
 	Command []string `json:"command,omitempty"`
 
 	WarmupNs   int64 `json:"warmup_ns,omitempty"`
-	DurationNs int64 `json:"duration_ns,omitempty"` // asked for
+	DurationNs int64 `json:"duration_ns,omitempty"` // as requested
 	TickNs     int64 `json:"tick_ns,omitempty"`
 
 	Host  host.Facts `json:"host"`
 	Start time.Time  `json:"start"` // wall clock, RFC 3339 with zone
 
-	// End is nil until the run has ended. A run whose manifest has none was
-	// interrupted; its other files hold what was measured until then.
+	// End is nil until the run has ended. If it is missing from a stored manifest, the run was
+	// interrupted, and the other files hold the measurements up to that point.
 	End *End `json:"end,omitempty"`
-	// Sums are the SHA-256 of the run's other files at its end, by name; see Run.Check.
+	// Sums maps the names of the run's other files to their final SHA-256 checksums. See Run.Check.
 	Sums map[string]string `json:"sums,omitempty"`
 }
 
-// End is what is known only afterwards.
+// End holds the facts about a run that are known only after it has ended.
 type End struct {
 	Time   time.Time `json:"time"` // wall clock
 	Status Status    `json:"status"`
-	Reason string    `json:"reason,omitempty"` // why the status is not ok
+	Reason string    `json:"reason,omitempty"` // explains a status other than OK
 
-	WindowNs          int64    `json:"window_ns"`     // measured window, monotonic clock
-	OfferedPerSecond  *float64 `json:"offered_per_s"` // null in closed loop
+	WindowNs          int64    `json:"window_ns"`     // length of the measurement window
+	OfferedPerSecond  *float64 `json:"offered_per_s"` // nil in a closed loop
 	AchievedPerSecond *float64 `json:"achieved_per_s"`
 
-	// What was due in the window: Due = Done + NeverSent + Errors. Late counts
-	// those of Done that ended after the window, in the drain; NeverSent also
-	// those that had begun and not ended when the drain was over. In closed loop
-	// only Done and Errors are known.
+	// Due is the number of operations scheduled in the measurement window, and equals Done +
+	// NeverSent + Errors. Late counts the operations in Done that finished after the window, during
+	// the drain period. NeverSent includes operations that were still running when the drain period
+	// ended. In a closed loop only Done and Errors are known.
 	Due       uint64 `json:"due"`
 	Done      uint64 `json:"done"`
 	Late      uint64 `json:"late"`
 	NeverSent uint64 `json:"never_sent"`
 	Errors    uint64 `json:"errors"`
 
-	Steadiness string `json:"steadiness,omitempty"` // label, for example "steady" or "p99 rises 12 %"
-	// SettledNs is when the window became steady; 0 if it was from the start, or never.
+	Steadiness string `json:"steadiness,omitempty"` // e.g. "steady" or "p99 rises 12 %"
+	// SettledNs is the time into the measurement window at which the run reached a steady state. It
+	// is 0 if the run was steady from the start or never became steady.
 	SettledNs int64 `json:"settled_ns,omitempty"`
-	// Extremes holds exact maxima and over-range counts per tag. Writer fills it
-	// from the ticks.
+	// Extremes holds the exact maximum and the number of out-of-range values for each tag. Writer
+	// computes it from the intervals.
 	Extremes map[string]hist.Extremes `json:"extremes,omitempty"`
-	// Samples is, per tag and percentile, how many independent values there are, in an
-	// archived run; nil where the intervals of the log show it.
+	// Samples holds the effective sample sizes of an archived run, by tag and percentile. It is nil
+	// for other runs, where they are computed from the intervals.
 	Samples map[string]map[string]Samples `json:"samples,omitempty"`
-	// Stages are those of the schedule in the window; nil where it has none.
+	// Stages lists the stages of the schedule within the measurement window, if it has any.
 	Stages []Stage `json:"stages,omitempty"`
-	// Disturbed is what bystanders were sorted by; nil without any.
+	// Disturbed describes the disturbances during the run. It is nil if there were none.
 	Disturbed *Disturbed `json:"disturbed,omitempty"`
-	// Load is what the generator and the machine did; Accounting where own times come
-	// from; Tail is where the time of the slowest operations went; Cost what the run
-	// took beside time. Nil where it is not known, as of runs that were written before
-	// they existed.
+	// Load, Accounting, Tail and Cost are nil if they were not measured, as in older results.
 	Load       *Load       `json:"load,omitempty"`
 	Accounting *Accounting `json:"accounting,omitempty"`
 	Tail       *Tail       `json:"tail,omitempty"`
 	Cost       *Cost       `json:"cost,omitempty"`
-	// MemoryLimitHits is how often a control group of the run reached its memory limit
-	// from before its set-up on: the kernel then freed pages, of the store too.
+	// MemoryLimitHits counts how often one of the run's cgroups reached its memory limit, including
+	// during setup. Each time, the kernel reclaimed pages, possibly those of the store.
 	MemoryLimitHits uint64 `json:"memory_limit_hits,omitempty"`
-	// Pressure is what was really done of Manifest.Pressure.
+	// Pressure describes the background load that was actually applied. Manifest.Pressure holds the
+	// request.
 	Pressure []Pressure `json:"pressure,omitempty"`
-	// Target is what was measured where that is not this program: the peer's
-	// store and version, its runtime and the flags of that.
+	// Target describes the external store that a peer run measured: its name and version, its
+	// runtime and the runtime's flags.
 	Target map[string]string `json:"target,omitempty"`
-	// Counters is the instance's last snapshot.
+	// Counters is the last snapshot of the counters of the system under test.
 	Counters json.RawMessage `json:"counters,omitempty"`
 	Warnings []string        `json:"warnings,omitempty"`
 }
 
-// Drifted reports whether latency or rate moved through the window and never settled. e may
-// be nil.
+// Drifted reports whether latency or throughput kept rising or falling throughout the measurement
+// window. The receiver may be nil.
 func (e *End) Drifted() bool {
 	return e != nil && (strings.Contains(e.Steadiness, " rises ") || strings.Contains(e.Steadiness, " falls "))
 }
 
-// Status returns how the run ended; a manifest without an end is of an
-// interrupted run.
+// Status returns how the run ended. It returns Interrupted if the manifest has no End.
 func (m *Manifest) Status() Status {
 	if m.End == nil {
 		return Interrupted
@@ -155,16 +152,16 @@ func (m *Manifest) Status() Status {
 	return m.End.Status
 }
 
-// Reason is why the status is not ok; "" if it is.
+// Reason explains why the run's status is not OK. It is empty for a successful run.
 func (m *Manifest) Reason() string {
 	if m.End == nil {
-		return "the run has no end: its process was killed or is still at work"
+		return "the run is unfinished: its process was killed or is still running"
 	}
 	return m.End.Reason
 }
 
-// ReadManifest reads the manifest of the run in dir. A manifest of another
-// schema is an error.
+// ReadManifest reads the manifest of the run in dir. It fails if the manifest has a different
+// schema version.
 func ReadManifest(dir string) (Manifest, error) { return readManifest(nil, dir) }
 
 func readManifest(from *zippedRuns, dir string) (Manifest, error) {
@@ -179,8 +176,8 @@ func readManifest(from *zippedRuns, dir string) (Manifest, error) {
 	return m, nil
 }
 
-// LongerWarmup proposes a warm-up for a run whose window became steady only after settled: in
-// half seconds, and with some room.
+// LongerWarmup suggests a warm-up time for a run that became steady only after the duration
+// settled. The suggestion includes a margin and is rounded up to half a second.
 func LongerWarmup(warmup, settled time.Duration) time.Duration {
 	const step = 500 * time.Millisecond
 	return (warmup + settled*5/4 + step - 1).Truncate(step)

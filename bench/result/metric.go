@@ -5,25 +5,25 @@ import (
 	"strings"
 )
 
-// Metric names one figure of a run. In writing it is one of
+// Metric identifies one measured value of a run. Its text form is one of:
 //
-//	append.service.p99.9   a percentile, or max, of a time of an operation
-//	hiccup.p99             the same of the hiccup meter
-//	append.rate            operations per second, as achieved
-//	append.period          the time from one operation to the next: one second divided by that
-//	append.cpu             processor time of the whole process per operation
-//	append.written         bytes that the store's block device wrote per operation; see IO
-//	append.stored          bytes by which the log grew per operation
-//	append.memory          anonymous memory of the process at the end, in bytes
+//	append.service.p99.9   a percentile, or max, of one of an operation's latencies
+//	hiccup.p99             a percentile, or max, of the hiccup meter
+//	append.rate            achieved operations per second
+//	append.period          mean time between operations, the inverse of the rate
+//	append.cpu             CPU time of the whole process per operation
+//	append.written         bytes written by the store's block device per operation; see IO
+//	append.stored          bytes added to the log per operation
+//	append.memory          anonymous memory of the process at the end of the run, in bytes
 //
 // Times are in nanoseconds.
 type Metric struct {
-	Op        string // "" for the hiccup meter
-	Kind      Kind   // "" for the hiccup meter; one of Kinds, or of the constants below
-	Statistic string // "p50" to "p99.99" or "max"; "" for those constants
+	Op        string // empty for the hiccup meter
+	Kind      Kind   // one of Kinds or a constant below; empty for the hiccup meter
+	Statistic string // "p50" to "p99.99", or "max"; empty unless the metric is a latency
 }
 
-// What a metric can be of an operation beside its times.
+// The kinds of metric that are not latency distributions.
 const (
 	Rate    Kind = "rate"
 	Period  Kind = "period"
@@ -33,7 +33,7 @@ const (
 	Memory  Kind = "memory"
 )
 
-// ParseMetric reads a metric; the error describes one.
+// ParseMetric parses the text form of a metric. See Metric for the syntax.
 func ParseMetric(text string) (Metric, error) {
 	for _, kind := range []Kind{Rate, Period, CPU, Written, Stored, Memory} {
 		if op, ok := strings.CutSuffix(text, "."+string(kind)); ok && op != "" {
@@ -55,10 +55,10 @@ func ParseMetric(text string) (Metric, error) {
 			}
 		}
 	}
-	return Metric{}, fmt.Errorf("metric %q: want one such as append.service.p99.9, append.rate, append.period or hiccup.p99", text)
+	return Metric{}, fmt.Errorf("invalid metric %q: want a name such as append.service.p99.9, append.rate, append.period or hiccup.p99", text)
 }
 
-// String writes what ParseMetric reads.
+// String returns the text form of the metric, which ParseMetric accepts.
 func (m Metric) String() string {
 	switch {
 	case m.Op == "":
@@ -72,7 +72,7 @@ func (m Metric) String() string {
 // IsSize reports whether the metric is in bytes.
 func (m Metric) IsSize() bool { return m.Kind == Written || m.Kind == Stored || m.Kind == Memory }
 
-// quantity names what the metric measures, with its article.
+// quantity returns "a rate", "a size" or "a time", for use in error messages.
 func (m Metric) quantity() string {
 	switch {
 	case m.Kind == Rate:
@@ -83,10 +83,10 @@ func (m Metric) quantity() string {
 	return "a time"
 }
 
-// Figure returns a metric of the run. It is false where there is none, also for an
-// operation that never occurred. A run has one rate, that of what its workers do
-// again and again: a metric of that name must be of that operation, which the
-// summary does not know.
+// Figure returns the value of a metric in this run. If the run has no such value, for example
+// because the operation never occurred, ok is false. A run has only one rate, that of the operation
+// its workers repeat. The caller must make sure that a rate metric refers to that operation,
+// because the summary cannot check it.
 func (s *Summary) Figure(m Metric) (value float64, ok bool) {
 	switch m.Kind {
 	case Rate, Period:

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestMetricIsReadAsItIsWritten(t *testing.T) {
+func TestParseMetric_RoundTrips(t *testing.T) {
 	for text, want := range map[string]Metric{
 		"append.service.p99.9":    {"append", Service, "p99.9"},
 		"append.response.p99.99":  {"append", Response, "p99.99"},
@@ -26,12 +26,12 @@ func TestMetricIsReadAsItIsWritten(t *testing.T) {
 	}
 	for _, text := range []string{"", "append", "append.p99", "append.service", "append.service.p9", ".rate", ".service.p50", "rate", "hiccup", "p99"} {
 		if m, err := ParseMetric(text); err == nil || !strings.Contains(err.Error(), "append.service.p99.9") {
-			t.Errorf("%q is read as %+v, %v; want an error that shows a metric", text, m, err)
+			t.Errorf("ParseMetric(%q) = %+v, %v; want an error that shows a valid example", text, m, err)
 		}
 	}
 }
 
-func TestFigureOfARun(t *testing.T) {
+func TestSummary_LooksUpMetrics(t *testing.T) {
 	w := create(t, Manifest{Scenario: "append", Config: "tuned", Pace: "max", Closed: true})
 	must(t, w.Tick(Tick{Start: start, End: start.Add(time.Second), Ops: []OpTimes{{Name: "append", Service: times(100, 900)}}, Hiccup: times(10, 70)}))
 	rate := 2000.0

@@ -1,12 +1,13 @@
 package result
 
-// Pressure is what was done beside a load, on purpose, to see how it bears it.
+// Pressure describes background load that was applied on purpose, to see how the store copes.
 type Pressure struct {
-	Kind  string `json:"kind"`  // "page-writer"
-	Asked string `json:"asked"` // as given: "200MB/s"
-	Did   string `json:"did"`   // what was really done, in words
-	// Values are the figures behind Did, by name with its unit: "writtenBytes".
+	Kind  string `json:"kind"`  // e.g. "page-writer"
+	Asked string `json:"asked"` // the requested amount, e.g. "200MB/s"
+	Did   string `json:"did"`   // a description of the load actually applied
+	// Values holds the numbers that Did describes. Each key includes its unit, as in
+	// "writtenBytes".
 	Values map[string]float64 `json:"values,omitempty"`
-	// Notes are why less was done than asked, or another thing in its place.
+	// Notes explain why the applied load was smaller than requested, or of a different kind.
 	Notes []string `json:"notes,omitempty"`
 }

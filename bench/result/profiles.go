@@ -8,23 +8,23 @@ import (
 	"strings"
 )
 
-// ProfiledDir is where, inside of a run, its repetition with profilers on is. That
-// is a run of its own, whose latencies are compared with no other's.
+// ProfiledDir is the subdirectory of a run that holds its repetition with profiling enabled. The
+// repetition is a separate run, and its latencies are never compared with those of other runs.
 const ProfiledDir = "profiled"
 
-// Profile returns the path of the run's profile of a kind, such as "cpu". An error
-// that wraps fs.ErrNotExist means that the run has none.
+// Profile returns the path of the run's profile of the given kind, such as "cpu". If there is no
+// such profile, the error wraps fs.ErrNotExist.
 func (r *Run) Profile(kind string) (path string, err error) {
 	pattern := "*." + kind + ".pprof"
 	found, err := fs.Glob(os.DirFS(r.Dir), pattern)
 	if err != nil {
-		return "", fmt.Errorf("profile %s in %s: %w", pattern, r.Dir, err)
+		return "", fmt.Errorf("find profile %s in %s: %w", pattern, r.Dir, err)
 	}
 	switch len(found) {
 	case 0:
-		return "", fmt.Errorf("profile %s in %s: %w", pattern, r.Dir, fs.ErrNotExist)
+		return "", fmt.Errorf("find profile %s in %s: %w", pattern, r.Dir, fs.ErrNotExist)
 	case 1:
 		return filepath.Join(r.Dir, found[0]), nil
 	}
-	return "", fmt.Errorf("profile %s in %s: want one, got %s", pattern, r.Dir, strings.Join(found, ", "))
+	return "", fmt.Errorf("find profile %s in %s: expected one file, found several: %s", pattern, r.Dir, strings.Join(found, ", "))
 }

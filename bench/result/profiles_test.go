@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestProfileIsFoundByKind(t *testing.T) {
+func TestProfile_FindsFileByKind(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a[b]*")
 	if err := os.Mkdir(dir, 0o777); err != nil {
 		t.Fatal(err)
@@ -26,10 +26,10 @@ func TestProfileIsFoundByKind(t *testing.T) {
 		t.Errorf("cpu profile is %q, %v", got, err)
 	}
 	if _, err := r.Profile("heap"); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "heap") {
-		t.Errorf("error %v, want one that says that there is no heap profile", err)
+		t.Errorf("error is %v, want one that reports the missing heap profile", err)
 	}
 	write("append-other.cpu.pprof")
 	if _, err := r.Profile("cpu"); err == nil || !strings.Contains(err.Error(), "append-other.cpu.pprof") {
-		t.Errorf("error %v, want one that names both profiles", err)
+		t.Errorf("error is %v, want one that lists both profiles", err)
 	}
 }

@@ -6,35 +6,35 @@ import (
 	"time"
 )
 
-// Ratio is a figure that a study sets out to show: one metric divided by another of
-// the same block, of two cells or of one. Both are times, rates or sizes. Or it is a time
-// or a size divided by one that is wanted.
+// Ratio is a quotient that a study reports: one metric divided by another metric from the same
+// block, or by a fixed target value. The two metrics may belong to the same cell or to different
+// cells, and must both be times, rates or sizes.
 type Ratio struct {
-	Name string     `json:"name"` // as printed
+	Name string     `json:"name"` // shown in reports
 	Of   CellMetric `json:"of"`
-	To   CellMetric `json:"to"` // what Of is divided by; empty for Plus alone
-	// PlusNs, or for sizes PlusBytes, is added to the figure of To.
+	To   CellMetric `json:"to"` // the divisor; empty if only Plus is used
+	// PlusNs (for times) or PlusBytes (for sizes) is added to the divisor.
 	PlusNs    int64 `json:"plus_ns,omitempty"`
 	PlusBytes int64 `json:"plus_bytes,omitempty"`
-	// AtLeast and AtMost are what is wanted of it; 0 for no such bound.
+	// AtLeast and AtMost are the target bounds of the ratio. Zero means no bound.
 	AtLeast float64 `json:"at_least,omitempty"`
 	AtMost  float64 `json:"at_most,omitempty"`
-	// Note is what the ratio means, in a sentence or two.
+	// Note explains the ratio in a sentence or two.
 	Note string `json:"note,omitempty"`
 }
 
-// CellMetric is a metric of the runs of one cell.
+// CellMetric identifies a metric in the runs of one cell.
 type CellMetric struct {
 	Cell   string `json:"cell"`
-	Metric string `json:"metric"` // as ParseMetric reads it
+	Metric string `json:"metric"` // in the syntax of ParseMetric
 }
 
 func (c CellMetric) String() string { return c.Metric + " of " + c.Cell }
 
-// Plus returns what is added to the figure of To, in its unit.
+// Plus returns the constant that is added to the divisor, in nanoseconds or bytes.
 func (r Ratio) Plus() float64 { return float64(r.PlusNs + r.PlusBytes) }
 
-// Divisor describes what Of is divided by.
+// Divisor returns a description of the ratio's divisor for reports and messages.
 func (r Ratio) Divisor() string {
 	plus := time.Duration(r.PlusNs).String()
 	if r.PlusBytes != 0 {
@@ -49,11 +49,11 @@ func (r Ratio) Divisor() string {
 	return r.To.String() + " and " + plus
 }
 
-// validate reports unknown cells, texts that are no metric, metrics in two units, and bounds
-// that contradict each other.
+// validate checks that the ratio's cells exist, that its metrics are valid and have the same unit,
+// and that its bounds are consistent.
 func (r Ratio) validate(cells map[string]bool) error {
 	if r.Name == "" {
-		return fmt.Errorf("ratio of %s to %s: want a name", r.Of, r.To)
+		return fmt.Errorf("the ratio of %s to %s has no name", r.Of, r.To)
 	}
 	var quantities []string
 	for i, c := range []CellMetric{r.Of, r.To} {
@@ -77,10 +77,10 @@ func (r Ratio) validate(cells map[string]bool) error {
 	}
 	slices.Sort(quantities)
 	if q := slices.Compact(quantities); len(q) > 1 {
-		return fmt.Errorf("ratio %q: %s to %s divides %s and %s; want two of one unit", r.Name, r.Of, r.Divisor(), q[0], q[1])
+		return fmt.Errorf("ratio %q: cannot divide %s by %s: %s and %s have different units", r.Name, r.Of, r.Divisor(), q[0], q[1])
 	}
 	if r.AtLeast < 0 || r.AtMost < 0 || r.AtMost > 0 && r.AtLeast > r.AtMost {
-		return fmt.Errorf("ratio %q: wanted are at least %g and at most %g; no ratio is both", r.Name, r.AtLeast, r.AtMost)
+		return fmt.Errorf("ratio %q: the bounds (at least %g, at most %g) are negative or contradict each other", r.Name, r.AtLeast, r.AtMost)
 	}
 	return nil
 }

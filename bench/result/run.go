@@ -11,13 +11,13 @@ import (
 	"commitlab/bench/hist"
 )
 
-// Run reads the files of one run. All its sequences stream: memory does not
-// grow with the length of the run. It holds no open file.
+// Run reads the files of one benchmark run. Its iterators stream the files, so memory use does not
+// grow with the length of the run. A Run keeps no file open between calls.
 type Run struct {
 	Dir      string
 	Manifest Manifest
 
-	zipped *zippedRuns // nil where the files are on disk
+	zipped *zippedRuns // nil unless the run is in a zip archive
 }
 
 // OpenRun reads the manifest of the run in dir.
@@ -36,39 +36,38 @@ func (r *Run) Intervals() iter.Seq2[Interval, error] {
 	return readLog(r.zipped, filepath.Join(r.Dir, LatencyFile), everyTag)
 }
 
-// Counters reads the counters, one line per interval. A torn last line ends
-// the sequence with an error that wraps ErrTorn.
+// Counters iterates over the run's counters, one line per interval. If the last line is incomplete,
+// the sequence ends with an error that wraps ErrTorn.
 func (r *Run) Counters() iter.Seq2[CountersLine, error] {
 	return readLines[CountersLine](r.zipped, filepath.Join(r.Dir, CountersFile))
 }
 
-// Outliers reads the outliers. A torn last line ends the sequence with an
-// error that wraps ErrTorn.
+// Outliers iterates over the run's slow operations. If the last line is incomplete, the sequence
+// ends with an error that wraps ErrTorn.
 func (r *Run) Outliers() iter.Seq2[Outlier, error] {
 	return readLines[Outlier](r.zipped, filepath.Join(r.Dir, OutliersFile))
 }
 
-// Merged is the whole of one or more runs: per tag one distribution.
+// Merged holds the combined intervals of one or more runs, as one distribution per tag.
 type Merged struct {
 	Tags map[string]*hist.Dist
-	// Measured is the time that the intervals of a tag cover, and Intervals how
-	// many there are. Pauses between merged runs are in neither, so that
-	// Rate is right for any number of runs.
+	// Measured is the total duration of each tag's intervals, and Intervals is their number. Pauses
+	// between merged runs are excluded, so Rate is correct for any number of runs.
 	Measured  map[string]time.Duration
 	Intervals map[string]int
-	// OutOfOrder counts intervals that start before their predecessor of the
-	// same tag. They are merged like all others.
+	// OutOfOrder counts intervals that start earlier than the previous interval with the same tag.
+	// Such intervals are still merged.
 	OutOfOrder int
-	// Torn: the last line of a file was cut off and left out.
+	// Torn reports that the last line of a file was incomplete and was skipped.
 	Torn bool
 }
 
-// Merge reads all intervals of the run into one distribution per tag. With an error it
-// returns what came before the damage.
+// Merge combines all intervals of the run into one distribution per tag. If the log is corrupt,
+// Merge returns an error together with the intervals that precede the corruption.
 func (r *Run) Merge() (*Merged, error) { return r.MergeEach(func(Interval) {}) }
 
-// MergeEach is Merge for those who want to see each interval too.
-func (r *Run) MergeEach(see func(Interval)) (*Merged, error) {
+// MergeEach is like Merge, but also calls visit for each interval.
+func (r *Run) MergeEach(visit func(Interval)) (*Merged, error) {
 	m := &Merged{
 		Tags:      make(map[string]*hist.Dist),
 		Measured:  make(map[string]time.Duration),
@@ -87,7 +86,7 @@ func (r *Run) MergeEach(see func(Interval)) (*Merged, error) {
 			m.OutOfOrder++
 		}
 		last[i.Tag] = i.Start
-		see(i)
+		visit(i)
 		m.Measured[i.Tag] += i.Length()
 		m.Intervals[i.Tag]++
 		if m.Tags[i.Tag] == nil {
@@ -98,8 +97,8 @@ func (r *Run) MergeEach(see func(Interval)) (*Merged, error) {
 	return m, r.addExtremes(m)
 }
 
-// addExtremes takes the exact maxima from the manifest, or, if the run never
-// ended, from its intervals.
+// addExtremes sets the exact maxima of the distributions in m. They come from the manifest or, for
+// an unfinished run, from the per-interval counters.
 func (r *Run) addExtremes(m *Merged) error {
 	extremes, torn, err := r.Extremes()
 	m.Torn = m.Torn || torn
@@ -111,8 +110,8 @@ func (r *Run) addExtremes(m *Merged) error {
 	return err
 }
 
-// Extremes reads the exact maxima and over-range counts of each tag. torn reports
-// that the last line of the file was cut off.
+// Extremes returns the exact maximum and the number of out-of-range values for each tag. The result
+// torn reports that the last line of the counters file was incomplete.
 func (r *Run) Extremes() (all map[string]hist.Extremes, torn bool, err error) {
 	if r.Manifest.End != nil {
 		return r.Manifest.End.Extremes, false, nil
@@ -136,8 +135,8 @@ func (r *Run) Extremes() (all map[string]hist.Extremes, torn bool, err error) {
 	return all, false, nil
 }
 
-// Rate returns how many values of the tag there were per second of measured
-// time. It is false where no time was measured.
+// Rate returns the number of values recorded for tag per second of measured time. If no time was
+// measured, ok is false.
 func (m *Merged) Rate(tag string) (perSecond float64, ok bool) {
 	d, t := m.Tags[tag], m.Measured[tag]
 	if d == nil || t <= 0 {

@@ -12,29 +12,30 @@ import (
 	"commitlab/bench/stat"
 )
 
-// Samples is how many independent values a percentile rests on.
+// Samples says whether a percentile is based on enough independent values.
 type Samples struct {
-	// NEff is the number of values divided by their clustering; null when there
-	// are too few intervals to know.
+	// NEff is the effective sample size: the number of values, reduced to account for their
+	// clustering in time. It is nil if there are too few intervals to estimate it.
 	NEff *float64 `json:"n_eff"`
-	// Need is how many independent values the percentile takes.
+	// Need is the effective sample size that a reliable estimate of the percentile requires.
 	Need   float64 `json:"need"`
 	Enough bool    `json:"enough"`
 }
 
-// maxBatches bounds the batches that a run is cut into. Few long batches see
-// clustering that lasts longer than one interval; too few could not measure it.
+// maxBatches limits the number of batches into which a run is divided to estimate the effective
+// sample size. Longer batches reveal clustering that spans several intervals, but the estimate
+// needs a minimum number of batches.
 const maxBatches = 30
 
-// samples reads the log again and counts, batch by batch, the values above
-// each percentile of the whole. Values that are independent spread over the
-// batches like coin tosses; one stall of a second puts all slow values into
-// one batch, and then they say as much as one value.
+// samples estimates the effective sample size of each percentile. It rereads the log and counts,
+// per batch of intervals, the values that exceed the percentile of the whole run. Independent
+// values spread randomly over the batches. A single long stall puts all slow values into one batch,
+// where they carry no more information than one value.
 func (r *Run) samples(m *Merged) (map[string]map[string]Samples, error) {
 	if e := r.Manifest.End; e != nil && e.Samples != nil {
 		return e.Samples, nil
 	}
-	// Inflating is most of the work, so several readers share the tags.
+	// Decompression dominates the cost, so the tags are divided among several goroutines.
 	var parts [4]map[string]*tailCounts
 	for i := range parts {
 		parts[i] = make(map[string]*tailCounts)
@@ -62,7 +63,7 @@ func (r *Run) samples(m *Merged) (map[string]map[string]Samples, error) {
 	return all, nil
 }
 
-// countTails adds the intervals of the log to the counts of their tags.
+// countTails reads the latency log and adds each interval to the entry of counts for its tag.
 func (r *Run) countTails(counts map[string]*tailCounts) error {
 	for i, err := range readLog(r.zipped, filepath.Join(r.Dir, LatencyFile), func(tag string) bool { return counts[tag] != nil }) {
 		if errors.Is(err, ErrTorn) {
@@ -78,12 +79,12 @@ func (r *Run) countTails(counts map[string]*tailCounts) error {
 	return nil
 }
 
-// tailCounts counts the values of one tag above its percentiles, per batch of
-// consecutive intervals.
+// tailCounts counts how many values of one tag exceed each percentile, per batch of consecutive
+// intervals.
 type tailCounts struct {
-	perBatch int     // intervals in one batch
+	perBatch int     // intervals per batch
 	seen     int     // intervals counted so far
-	values   []int64 // per percentile: the value of the whole
+	values   []int64 // each percentile's value over the whole run
 	hits     [][]int64
 	sizes    []int64
 }

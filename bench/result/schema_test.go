@@ -14,10 +14,10 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 )
 
-var update = flag.Bool("update", false, "write the schemas anew")
+var update = flag.Bool("update", false, "regenerate the JSON schemas")
 
-// schemaOf derives a JSON Schema from a type: any JSON is allowed where a file has what
-// another package defines, such as options.
+// schemaOf derives a JSON Schema from the type T. Fields that other packages define, such as the
+// options, accept any JSON value.
 func schemaOf[T any](t *testing.T, version string) *jsonschema.Schema {
 	t.Helper()
 	s, err := jsonschema.For[T](&jsonschema.ForOptions{TypeSchemas: map[reflect.Type]*jsonschema.Schema{reflect.TypeFor[json.RawMessage](): {}}})
@@ -31,10 +31,10 @@ func schemaOf[T any](t *testing.T, version string) *jsonschema.Schema {
 	return s
 }
 
-// Goal: the schemas in the directory schema are those of the Go types, and a validator
-// accepts the files of the results in this tree; a test of loadgen has it check those of a new
-// run. After a change of a type: go test ./bench/result -run Schema -update.
-func TestSchemasDescribeTheFiles(t *testing.T) {
+// The committed JSON schemas must match the Go types, and the committed results must be valid
+// against them. A test in cmd/loadgen validates the files of a new run. After changing a type, run:
+// go test ./bench/result -run Schema -update
+func TestSchemas_MatchTypesAndResults(t *testing.T) {
 	results := os.DirFS("../../results")
 	runs, err := zip.OpenReader("../../results/reference-quick/" + ZipFile)
 	must(t, err)
@@ -43,7 +43,7 @@ func TestSchemasDescribeTheFiles(t *testing.T) {
 		name   string
 		schema *jsonschema.Schema
 		in     fs.FS
-		files  string // pattern of the committed files to validate; empty if there are none
+		files  string // committed files to validate; empty if there are none
 	}{
 		{"study", schemaOf[Study](t, StudySchema), results, "reference-*/" + StudyFile},
 		{"manifest", schemaOf[Manifest](t, Schema), runs, "runs/*/001/" + ManifestFile},
@@ -64,7 +64,7 @@ func TestSchemasDescribeTheFiles(t *testing.T) {
 			}
 			stored, err := os.ReadFile(path)
 			if err != nil || !bytes.Equal(bytes.TrimSpace(stored), text) {
-				t.Fatalf("%s is not the schema of the type, %v; run this test with -update", path, err)
+				t.Fatalf("%s does not match the Go type (read error: %v); run this test with -update", path, err)
 			}
 			resolved, err := c.schema.Resolve(nil)
 			if err != nil {

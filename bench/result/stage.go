@@ -2,25 +2,24 @@ package result
 
 import "strings"
 
-// Stage is the part of an open loop's window in which one stage of its schedule was due:
-// a step, a stretch of a ramp, some bursts. The times of its operations have tags of
-// their own, see StageOp.
+// Stage describes one stage of an open-loop schedule, such as a step, a section of a ramp or a
+// group of bursts. The latencies of its operations are recorded under separate tags; see StageOp.
 type Stage struct {
-	Name   string `json:"name"`    // as package bench/pace names it: "step2"
-	FromNs int64  `json:"from_ns"` // since the start of the window
+	Name   string `json:"name"`    // assigned by package pace, e.g. "step2"
+	FromNs int64  `json:"from_ns"` // relative to the start of the measurement window
 	ToNs   int64  `json:"to_ns"`
 	Due    uint64 `json:"due"`
-	// InTime is how many of them ended well before the stage did.
+	// InTime is the number of the stage's operations that finished well before the stage ended.
 	InTime uint64 `json:"in_time"`
-	// Tail is where the time of its slowest operations went; nil where it is not known.
+	// Tail breaks down the stage's slowest operations by cause. It is nil if that was not measured.
 	Tail *Tail `json:"tail,omitempty"`
 }
 
 const stageMark = "/"
 
-// StageOp is the name under which the operations of a stage are recorded once more:
+// StageOp returns the name under which calls of op in one stage are recorded, for example
 // "append/step2".
 func StageOp(op, stage string) string { return op + stageMark + stage }
 
-// StageOf returns whose operations a name made by StageOp is about, and the stage.
+// StageOf parses a name returned by StageOp.
 func StageOf(name string) (op, stage string, ok bool) { return strings.Cut(name, stageMark) }

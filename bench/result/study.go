@@ -10,13 +10,13 @@ import (
 	"commitlab/bench/host"
 )
 
-// StudySchema is the version of study.json.
+// StudySchema is the format version of study.json.
 const StudySchema = "commitlab.study/1"
 
-// StudyFile is the name of the file that makes a directory a study.
+// StudyFile is the name of the file that describes a study and marks its result directory.
 const StudyFile = "study.json"
 
-// Study is a study as run: every cell resolved, the order drawn.
+// Study is the plan of a study as it was run, with all cells resolved and the run order randomized.
 type Study struct {
 	Schema  string    `json:"schema"`
 	Name    string    `json:"name"`
@@ -24,36 +24,37 @@ type Study struct {
 	Seed    uint64    `json:"seed"`
 	Blocks  int       `json:"blocks"`
 	Cells   []Cell    `json:"cells"`
-	Order   []Slot    `json:"order"` // as it was drawn, not as it was finished
+	Order   []Slot    `json:"order"` // the planned order of runs
 	Command []string  `json:"command,omitempty"`
-	// Shard is which blocks of the study are in Order; nil if all are.
+	// Shard identifies the subset of blocks that Order contains. It is nil if Order has all blocks.
 	Shard *Shard `json:"shard,omitempty"`
-	// Program is the build of loadgen that planned the study; nil in older results.
+	// Program identifies the loadgen binary that planned the study. It is nil in older results.
 	Program *Binary `json:"program,omitempty"`
 
 	Comparisons []Comparison `json:"comparisons,omitempty"`
-	// Primary names the metrics that are claims, for example
-	// "append.service.p99.9" or "append.rate"; Holm's correction spans them. All
-	// others are explored, under Benjamini–Hochberg.
+	// Primary lists the metrics that the study was designed to test, such as "append.service.p99.9"
+	// or "append.rate". They are adjusted with Holm's correction. All other metrics are exploratory
+	// and use the Benjamini–Hochberg correction.
 	Primary []string `json:"primary,omitempty"`
-	// Ratios are shown beside the comparisons: they may be of different scenarios.
+	// Ratios are reported in addition to the comparisons. Unlike a comparison, a ratio may involve
+	// two different scenarios.
 	Ratios []Ratio `json:"ratios,omitempty"`
 
-	// Spec is the study file as resolved, for those who want to run it again.
+	// Spec is the resolved study file, kept so that the study can be repeated.
 	Spec json.RawMessage `json:"spec,omitempty"`
 	Host host.Facts      `json:"host"`
 }
 
-// Shard is one of several parts of a study that run on machines of their own, in whole blocks:
-// what differs between machines is then part of no comparison.
+// Shard identifies one part of a study that is split across machines. A shard consists of whole
+// blocks, so differences between machines never affect a comparison.
 type Shard struct {
-	Number int `json:"number"` // from 1
+	Number int `json:"number"` // starts at 1
 	Of     int `json:"of"`
 }
 
 func (s Shard) String() string { return fmt.Sprintf("%d/%d", s.Number, s.Of) }
 
-// Title is the name of the study, and which shard of it this is.
+// Title returns the name of the study, followed by its shard if it has one.
 func (s *Study) Title() string {
 	if s.Shard == nil {
 		return s.Name
@@ -61,13 +62,14 @@ func (s *Study) Title() string {
 	return s.Name + ", shard " + s.Shard.String()
 }
 
-// Take leaves in the order of the study only the blocks of a shard: every Of-th one.
+// Take restricts the study's run order to the blocks of one shard. Blocks are assigned to shards in
+// rotation.
 func (s *Study) Take(shard Shard) {
 	s.Shard = &shard
 	s.Order = slices.DeleteFunc(s.Order, func(slot Slot) bool { return (slot.Block-1)%shard.Of != shard.Number-1 })
 }
 
-// OwnBlocks is how many blocks are run where the result is: all, unless it is a shard's.
+// OwnBlocks returns the number of blocks in this shard, or all blocks if the study is not sharded.
 func (s *Study) OwnBlocks() int {
 	if s.Shard == nil {
 		return s.Blocks
@@ -75,8 +77,8 @@ func (s *Study) OwnBlocks() int {
 	return (s.Blocks + s.Shard.Of - s.Shard.Number) / s.Shard.Of
 }
 
-// SamePlan reports whether two results are of one study: the same cells, settings, seed and
-// build of loadgen. Each may be another shard of it.
+// SamePlan reports whether s and o are the same study, with the same cells, settings, seed and
+// loadgen binary. They may be different shards of that study.
 func (s Study) SamePlan(o Study) bool {
 	plan := func(s Study) string {
 		if s.Shard != nil {
@@ -86,41 +88,42 @@ func (s Study) SamePlan(o Study) bool {
 			s.Program = &Binary{SHA256: s.Program.SHA256}
 		}
 		s.Schema, s.Start, s.Order, s.Command, s.Host = "", time.Time{}, nil, nil, host.Facts{}
-		text, _ := json.Marshal(s) // plain data, but for raw JSON that was read or written before
+		text, _ := json.Marshal(s) // cannot fail: the raw JSON fields are known to be valid
 		return string(text)
 	}
 	return plan(s) == plan(o)
 }
 
-// Cell is one combination that is run once in each block.
+// Cell is one combination of scenario, configuration and load. It is run once in each block.
 type Cell struct {
-	// Name is the directory of the cell's runs: letters, digits and ._=+- only.
+	// Name is also the name of the cell's directory. It may contain letters, digits and ._=+- only.
 	Name     string `json:"name"`
-	Label    string `json:"label,omitempty"` // as printed; Name if empty
+	Label    string `json:"label,omitempty"` // shown in reports; defaults to Name
 	Scenario string `json:"scenario"`
 	Config   string `json:"config"`
 	Pace     string `json:"pace"`
-	Pressure string `json:"pressure,omitempty"` // beside the load; see Manifest
+	Pressure string `json:"pressure,omitempty"` // background load; see Manifest
 
 	WarmupNs   int64 `json:"warmup_ns,omitempty"`
-	DurationNs int64 `json:"duration_ns"` // of the measured window
+	DurationNs int64 `json:"duration_ns"` // length of the measurement window
 
 	Spec    json.RawMessage `json:"spec,omitempty"`
 	Options json.RawMessage `json:"options,omitempty"`
-	// Binary is the program that runs the cell; nil is the one that planned the
-	// study. Options are then only those that differ from that program's defaults.
+	// Binary identifies the loadgen binary that runs the cell, or is nil for the binary that
+	// planned the study. If it is set, Options holds only the values that differ from that binary's
+	// defaults.
 	Binary *Binary `json:"binary,omitempty"`
 }
 
-// Binary identifies a program: another build of loadgen.
+// Binary identifies a build of loadgen.
 type Binary struct {
-	Name     string `json:"name"` // of its file, without directories
+	Name     string `json:"name"` // the file's base name
 	SHA256   string `json:"sha256"`
-	Revision string `json:"revision,omitempty"` // git commit it was built from; "" if that was not stamped
-	Modified bool   `json:"modified,omitempty"` // built from a tree with changes
+	Revision string `json:"revision,omitempty"` // git commit; empty if not recorded
+	Modified bool   `json:"modified,omitempty"` // built with uncommitted changes
 }
 
-// Cell returns the cell of that name.
+// Cell returns the cell with the given name and reports whether it exists.
 func (s *Study) Cell(name string) (Cell, bool) {
 	i := slices.IndexFunc(s.Cells, func(c Cell) bool { return c.Name == name })
 	if i < 0 {
@@ -129,8 +132,8 @@ func (s *Study) Cell(name string) (Cell, bool) {
 	return s.Cells[i], true
 }
 
-// InjectedNs is the delay in each operation of the cell of that name: 0 if it is no
-// control.
+// InjectedNs returns the artificial delay added to each operation of the named cell. It is 0 unless
+// the cell is a positive control.
 func (s *Study) InjectedNs(cell string) int64 {
 	for _, c := range s.Comparisons {
 		if c.Kind == Control && c.B == cell {
@@ -140,44 +143,44 @@ func (s *Study) InjectedNs(cell string) int64 {
 	return 0
 }
 
-// Slot is one place in the order of a study.
+// Slot is one scheduled run in a study's run order.
 type Slot struct {
-	Block    int    `json:"block"`    // from 1
-	Position int    `json:"position"` // from 1
+	Block    int    `json:"block"`    // starts at 1
+	Position int    `json:"position"` // starts at 1
 	Cell     string `json:"cell"`
 }
 
-// ComparisonKind is what a comparison is for.
+// ComparisonKind is the purpose of a comparison.
 type ComparisonKind string
 
 // The kinds of comparison.
 const (
-	Claim   ComparisonKind = "claim"   // is B different from A?
-	AA      ComparisonKind = "aa"      // A and B are the same: the noise floor
-	Control ComparisonKind = "control" // B has an injected delay that must be found
+	Claim   ComparisonKind = "claim"   // tests whether B differs from A
+	AA      ComparisonKind = "aa"      // A and B are identical; measures the noise floor
+	Control ComparisonKind = "control" // B has an injected delay that must be detected
 )
 
-// Comparison names two cells to be compared, block by block.
+// Comparison identifies two cells whose runs are compared block by block.
 type Comparison struct {
 	Kind ComparisonKind `json:"kind"`
 	A    string         `json:"a"`
 	B    string         `json:"b"`
-	// InjectedNs is the delay that a control adds to each operation of B.
+	// InjectedNs is the artificial delay that a positive control adds to each operation of cell B.
 	InjectedNs int64 `json:"injected_ns,omitempty"`
 }
 
 var pathElement = regexp.MustCompile(`^[A-Za-z0-9_=+-][A-Za-z0-9._=+-]{0,119}$`)
 
-// checkName reports names that cannot be a directory everywhere.
+// checkName returns an error if name is not a portable directory name.
 func checkName(what, name string) error {
 	if !pathElement.MatchString(name) {
-		return fmt.Errorf("%s name %q: want 1 to 120 of letters, digits and ._=+-, not starting with a dot", what, name)
+		return fmt.Errorf("invalid %s name %q: use 1 to 120 letters, digits or the characters ._=+- and do not start with a dot", what, name)
 	}
 	return nil
 }
 
-// Validate reports the first thing that makes the study inconsistent: bad or
-// repeated names, slots, comparisons and ratios of unknown cells.
+// Validate returns an error for the first inconsistency in the study: an invalid or duplicate name,
+// an invalid ratio, or a reference to an unknown cell.
 func (s *Study) Validate() error {
 	if err := checkName("study", s.Name); err != nil {
 		return err
@@ -194,13 +197,13 @@ func (s *Study) Validate() error {
 	}
 	for _, o := range s.Order {
 		if !cells[o.Cell] {
-			return fmt.Errorf("study %s: block %d runs unknown cell %q", s.Name, o.Block, o.Cell)
+			return fmt.Errorf("study %s: block %d refers to unknown cell %q", s.Name, o.Block, o.Cell)
 		}
 	}
 	for _, c := range s.Comparisons {
 		for _, name := range []string{c.A, c.B} {
 			if !cells[name] {
-				return fmt.Errorf("study %s: comparison of unknown cell %q", s.Name, name)
+				return fmt.Errorf("study %s: a comparison refers to unknown cell %q", s.Name, name)
 			}
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"commitlab/bench/hist"
 )
 
-// Summary is the figures of one run, as loadgen and report print them in JSON.
-// A figure that does not exist (no values, no due times) is null, never 0.
+// Summary holds the metrics of one run, in the form that loadgen and report print as JSON. A metric
+// that was not measured is null, never 0.
 type Summary struct {
 	Schema   string `json:"schema"`
 	Status   Status `json:"status"`
@@ -31,13 +31,14 @@ type Summary struct {
 	Errors            uint64   `json:"errors"`
 
 	Ops map[string]OpSummary `json:"ops"`
-	// Stages are those of the schedule; the times of their operations are in Ops, see StageOp.
+	// Stages lists the stages of the schedule. Their latencies are in Ops; see StageOp.
 	Stages []Stage `json:"stages,omitempty"`
-	// Bystander compares operations that overlapped a disturbance with those that
-	// did not; Disturbed is what these disturbances were.
+	// Bystander compares operations that overlapped a disturbance with those that did not.
+	// Disturbed describes the disturbances.
 	Bystander map[string]Bystander `json:"bystander,omitempty"`
 	Disturbed *Disturbed           `json:"disturbed,omitempty"`
-	// Around is the service time of the primary operation around events, by their name.
+	// Around holds the service time of the primary operation before, during and after background
+	// events, keyed by event name.
 	Around     map[string]map[Phase]Figures `json:"around,omitempty"`
 	Load       *Load                        `json:"load,omitempty"`
 	Accounting *Accounting                  `json:"accounting,omitempty"`
@@ -49,7 +50,7 @@ type Summary struct {
 	Warnings   []string                     `json:"warnings,omitempty"`
 }
 
-// OpSummary is the figures of one operation.
+// OpSummary holds the latency statistics of one operation.
 type OpSummary struct {
 	Count    int64   `json:"count"`
 	Service  Figures `json:"service_ns"`
@@ -60,7 +61,7 @@ type OpSummary struct {
 	Lag      Figures `json:"lag_ns"`
 }
 
-// Of returns the figures of a kind.
+// Of returns the statistics of one kind of latency. It panics if k is not one of Kinds.
 func (o OpSummary) Of(k Kind) Figures {
 	switch k {
 	case Service:
@@ -76,36 +77,36 @@ func (o OpSummary) Of(k Kind) Figures {
 	case Lag:
 		return o.Lag
 	}
-	panic(fmt.Sprintf("result: no kind %q", k))
+	panic(fmt.Sprintf("result: unknown latency kind %q", k))
 }
 
-// Figures is the percentiles of one distribution in nanoseconds.
+// Figures holds the percentiles of one latency distribution, in nanoseconds.
 type Figures struct {
 	P50   *int64 `json:"p50"`
 	P90   *int64 `json:"p90"`
 	P99   *int64 `json:"p99"`
 	P999  *int64 `json:"p99.9"`
 	P9999 *int64 `json:"p99.99"`
-	// Max is the exact largest value, which no percentile exceeds. Tools that read
-	// the log show the upper end of its cell.
+	// Max is the exact largest value, and no percentile exceeds it. Other HdrHistogram tools show
+	// the upper bound of its histogram bucket instead.
 	Max       *int64 `json:"max"`
 	Count     int64  `json:"count"`
 	OverRange int64  `json:"over_range"`
-	// Samples is, per percentile ("p99.9"), whether there were enough
-	// independent values to believe it. The percentile is there regardless.
+	// Samples says for each percentile (keyed as in "p99.9") whether it is based on enough
+	// independent values. The percentile is reported either way.
 	Samples map[string]Samples `json:"samples,omitempty"`
 }
 
-// Percentile names one of the percentiles of Figures.
+// Percentile identifies one of the percentiles that a summary reports.
 type Percentile struct {
-	Name string  // "p99.9"
-	P    float64 // 99.9
+	Name string  // e.g. "p99.9"
+	P    float64 // e.g. 99.9
 }
 
-// Percentiles lists the percentiles of Figures in ascending order.
+// Percentiles lists the percentiles that a summary reports, in ascending order.
 var Percentiles = []Percentile{{"p50", 50}, {"p90", 90}, {"p99", 99}, {"p99.9", 99.9}, {"p99.99", 99.99}}
 
-// Value returns a figure by name: "p50" to "p99.99", "max". It is nil when there is no such value.
+// Value returns the named statistic ("p50" to "p99.99", or "max"), or nil if there is none.
 func (f Figures) Value(name string) *int64 {
 	switch name {
 	case "p50":
@@ -124,8 +125,8 @@ func (f Figures) Value(name string) *int64 {
 	return nil
 }
 
-// figures computes the figures of d, which may be nil.
-func figures(d *hist.Dist) Figures {
+// percentilesOf computes the percentiles of d, which may be nil.
+func percentilesOf(d *hist.Dist) Figures {
 	var f Figures
 	if d.Count() == 0 {
 		return f
@@ -139,8 +140,8 @@ func figures(d *hist.Dist) Figures {
 	return f
 }
 
-// Summary reads the whole run, twice, and computes its figures: first the
-// percentiles, then how many independent values each rests on.
+// Summary computes the metrics of the run. It reads the latency log twice: once for the percentiles
+// and once for their effective sample sizes.
 func (r *Run) Summary() (Summary, error) {
 	m, err := r.Merge()
 	if err != nil {
@@ -149,8 +150,8 @@ func (r *Run) Summary() (Summary, error) {
 	return r.Summarize(m)
 }
 
-// Summarize computes the figures of the run from its merged intervals, which Merge
-// returned; it reads the log again for Samples.
+// Summarize is like Summary for a caller that has already called Merge. It reads the latency log
+// once more to estimate the effective sample sizes.
 func (r *Run) Summarize(m *Merged) (Summary, error) {
 	samples, err := r.samples(m)
 	if err != nil {
@@ -159,7 +160,7 @@ func (r *Run) Summarize(m *Merged) (Summary, error) {
 	return summarize(&r.Manifest, m, samples), nil
 }
 
-// summarize computes the figures of a run from what was read of it.
+// summarize builds a Summary from a run's manifest, merged intervals and effective sample sizes.
 func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) Summary {
 	s := Summary{
 		Schema: Schema, Status: man.Status(), Reason: man.Reason(),
@@ -168,7 +169,7 @@ func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) 
 		Ops: make(map[string]OpSummary),
 	}
 	of := func(tag string) Figures {
-		f := figures(m.Tags[tag])
+		f := percentilesOf(m.Tags[tag])
 		f.Samples = samples[tag]
 		return f
 	}
@@ -184,7 +185,7 @@ func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) 
 		o.Count = o.Service.Count
 		s.Ops[op] = o
 	}
-	s.bystanders()
+	s.groupBystanders()
 	s.Hiccup = of(HiccupTag)
 	if e := man.End; e != nil {
 		s.OfferedPerSecond, s.AchievedPerSecond = e.OfferedPerSecond, e.AchievedPerSecond
@@ -204,7 +205,7 @@ func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) 
 		s.Warnings = append(s.Warnings, fmt.Sprintf("%d intervals are out of time order: the wall clock was set back during the run", m.OutOfOrder))
 	}
 	if m.Torn {
-		s.Warnings = append(s.Warnings, "the last line was cut off: the run's last interval is missing")
+		s.Warnings = append(s.Warnings, "the last line of a result file is incomplete, so the run's last interval is missing")
 	}
 	return s
 }

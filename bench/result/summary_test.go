@@ -19,8 +19,7 @@ func percentile(t testing.TB, d *hist.Dist, p float64) int64 {
 	return v
 }
 
-// about checks to the precision of a histogram, from above: a percentile is
-// never below the truth.
+// about checks that got is at least want and exceeds it by no more than the histogram's precision.
 func about(t testing.TB, what string, got, want int64) {
 	t.Helper()
 	if got < want || got > want+want/1000 {
@@ -28,8 +27,7 @@ func about(t testing.TB, what string, got, want int64) {
 	}
 }
 
-// Acceptance: the JSON has the names that were promised.
-func TestSummaryHasThePromisedShape(t *testing.T) {
+func TestSummary_EncodesValuesAsJSON(t *testing.T) {
 	w := create(t, Manifest{Scenario: "append", Config: "tuned", Pace: "2000"})
 	for i := range 5 {
 		must(t, w.Tick(Tick{Start: start.Add(time.Duration(i) * time.Second), End: start.Add(time.Duration(i+1) * time.Second),
@@ -63,9 +61,9 @@ func TestSummaryHasThePromisedShape(t *testing.T) {
 	}
 }
 
-// B-117 (HdrHistogram/hdrhistogram-go#60): an empty histogram has percentiles and even
-// a maximum. No values are null, in every figure, and the count is 0.
-func TestB117_NoValuesAreNull(t *testing.T) {
+// An empty HdrHistogram reports percentiles and a maximum (HdrHistogram/hdrhistogram-go#60). In a
+// summary they must be null, and the count must be 0.
+func TestSummary_EncodesMissingValuesAsNull(t *testing.T) {
 	w := create(t, Manifest{Closed: true, Pace: "max"})
 	must(t, w.Tick(second(0, OpTimes{Name: "append"})))
 	must(t, w.End(End{Status: OK}))
@@ -84,9 +82,9 @@ func TestB117_NoValuesAreNull(t *testing.T) {
 	}
 }
 
-// B-130 (redis/memtier_benchmark#271): seconds without samples wrote nan and broke the
-// JSON.
-func TestB130_EmptySecondsAreIntervalsWithCountZero(t *testing.T) {
+// Seconds without samples were written as NaN, which is not valid JSON
+// (redis/memtier_benchmark#271).
+func TestWriter_WritesEmptyIntervals(t *testing.T) {
 	w := create(t, Manifest{})
 	for i := range 10 {
 		op := OpTimes{Name: "append"}
@@ -110,7 +108,7 @@ func TestB130_EmptySecondsAreIntervalsWithCountZero(t *testing.T) {
 		t.Error("a kind that never had a value has intervals")
 	}
 	for c, err := range open(t, w).Counters() {
-		must(t, err) // every line is strict JSON
+		must(t, err) // every line must be valid JSON
 		if len(c.Extremes) != 0 && c.Extremes["append.service"].MaxNs < 1_000_000 {
 			t.Errorf("extremes of a second: %v", c.Extremes)
 		}
@@ -124,8 +122,8 @@ func TestB130_EmptySecondsAreIntervalsWithCountZero(t *testing.T) {
 	}
 }
 
-// B-114 (RediSearch/RediSearchBenchmark#18): a value above the range panicked.
-func TestB114_ValuesAboveTheRange(t *testing.T) {
+// A value above the histogram's range caused a panic (RediSearch/RediSearchBenchmark#18).
+func TestSummary_CountsOutOfRangeValues(t *testing.T) {
 	const long = 5 * hist.HighestNs
 	w := create(t, Manifest{})
 	h := times(998, 1000)
@@ -136,18 +134,18 @@ func TestB114_ValuesAboveTheRange(t *testing.T) {
 	if f.Count != 1000 || f.OverRange != 2 || *f.Max != long {
 		t.Errorf("count %d, over range %d, max %d; want 1000, 2, %d", f.Count, f.OverRange, *f.Max, int64(long))
 	}
-	// The truth at p99.9 is one of the two long values.
+	// The true p99.9 is one of the two out-of-range values.
 	if *f.P999 != long {
-		t.Errorf("p99.9 is %d, want %d: never below the truth", *f.P999, int64(long))
+		t.Errorf("p99.9 is %d, want %d", *f.P999, int64(long))
 	}
 	if *f.P99 != 1000 {
 		t.Errorf("p99 is %d, want 1000", *f.P99)
 	}
 }
 
-// B-112 (tsenart/vegeta PR 41): p95 below the mean looked like a bug and is none. What
-// must hold is min <= p50 <= ... <= max.
-func TestB112_PercentilesAscendAndMayLieBelowTheMean(t *testing.T) {
+// Percentiles must be in ascending order, but p95 may legitimately be below the mean
+// (tsenart/vegeta PR 41).
+func TestSummary_PercentilesAscend(t *testing.T) {
 	w := create(t, Manifest{})
 	h := times(14950, 2_000_000)
 	h.Record(3_000_000_000, 50)
@@ -165,9 +163,9 @@ func TestB112_PercentilesAscendAndMayLieBelowTheMean(t *testing.T) {
 	}
 }
 
-// B-126 (sourcegraph/sourcegraph-public-snapshot PR 9840): percentiles of parts were
-// averaged.
-func TestB126_PercentilesComeFromTheWhole(t *testing.T) {
+// Percentiles must be computed from merged histograms, not by averaging the percentiles of
+// intervals (sourcegraph/sourcegraph-public-snapshot PR 9840).
+func TestMerge_DoesNotAveragePercentiles(t *testing.T) {
 	w := create(t, Manifest{})
 	must(t, w.Tick(second(0, OpTimes{Name: "append", Service: times(1000, 10_000_000)})))
 	must(t, w.Tick(second(1, OpTimes{Name: "append", Service: times(10, 2_000_000_000)})))
@@ -177,9 +175,9 @@ func TestB126_PercentilesComeFromTheWhole(t *testing.T) {
 	about(t, "p99.5", percentile(t, d, 99.5), 2_000_000_000)
 }
 
-// B-110 (tsenart/vegeta#210): when two parts of a test were merged, their operations
-// were spread over the pause between them, and the rate was far too low.
-func TestB110_RateLeavesOutPauses(t *testing.T) {
+// Merging two parts of a test counted the pause between them, which made the rate far too low
+// (tsenart/vegeta#210).
+func TestRate_ExcludesPauses(t *testing.T) {
 	w := create(t, Manifest{})
 	for _, pause := range []time.Duration{0, 20 * time.Minute} {
 		for i := range 60 {
@@ -199,8 +197,8 @@ func TestB110_RateLeavesOutPauses(t *testing.T) {
 	}
 }
 
-// A percentile is believed only when enough independent values stand behind it.
-func TestSamplesBehindAPercentile(t *testing.T) {
+// A percentile is reliable only if it is based on enough independent values.
+func TestSummary_EstimatesEffectiveSampleSize(t *testing.T) {
 	run := func(slow func(i int) int64) Figures {
 		w := create(t, Manifest{})
 		for i := range 60 {
@@ -210,15 +208,15 @@ func TestSamplesBehindAPercentile(t *testing.T) {
 		}
 		return summary(t, w).Ops["append"].Service
 	}
-	// 60,000 values, 20 slow ones in each second: enough for p99.9.
+	// 60,000 values with 20 slow ones in each second are enough for p99.9.
 	spread := run(func(int) int64 { return 20 }).Samples
 	if s := spread["p99.9"]; !s.Enough || *s.NEff != 60_000 || s.Need != 4400 {
 		t.Errorf("spread out: p99.9 has %+v, want 60000 of 4400, enough", s)
 	}
-	// Nearly all slow values within one second: one event.
+	// Slow values that all fall within one second count as a single event.
 	clumped := run(func(i int) int64 {
 		if i == 30 {
-			return 500 // 0.8 % of all: above p99
+			return 500 // 0.8 % of all values, so they exceed p99
 		}
 		return 0
 	}).Samples
@@ -228,7 +226,7 @@ func TestSamplesBehindAPercentile(t *testing.T) {
 	if s := clumped["p50"]; !s.Enough {
 		t.Errorf("in one second: p50 has n_eff %g, want enough", *s.NEff)
 	}
-	// Three seconds cannot tell how values cluster.
+	// Three intervals are too few to estimate how values cluster.
 	w := create(t, Manifest{})
 	for i := range 3 {
 		must(t, w.Tick(second(i, OpTimes{Name: "append", Service: times(100_000, 1000)})))

@@ -1,28 +1,28 @@
 package result
 
-// System is what the machine and the measuring process did within one interval, and what
-// they held at its end: the counters that a report draws below the latencies. Zero is also
-// what is not known, and takes no room in the file.
+// System holds the counters of the machine and of the measuring process for one interval. Reports
+// plot them below the latencies. An unknown value is zero and is omitted from the file.
 type System struct {
-	MinorFaults int64 `json:"minor_faults,omitempty"` // of this process
+	MinorFaults int64 `json:"minor_faults,omitempty"` // page faults of this process
 	MajorFaults int64 `json:"major_faults,omitempty"`
-	MemoryBytes int64 `json:"memory_bytes,omitempty"` // resident and anonymous, at the end
-	StealNs     int64 `json:"steal_ns,omitempty"`     // taken by the host, of all processors together
-	// How long some task of the machine waited for a processor, for memory and for a disk
-	// (pressure stall information, "some").
+	MemoryBytes int64 `json:"memory_bytes,omitempty"` // resident anonymous memory at the end
+	StealNs     int64 `json:"steal_ns,omitempty"`     // CPU steal time, summed over all CPUs
+	// CPUWaitNs, MemoryWaitNs and IOWaitNs are the times during which at least one task on the
+	// machine waited for that resource (the "some" line of pressure stall information).
 	CPUWaitNs    int64 `json:"cpu_wait_ns,omitempty"`
 	MemoryWaitNs int64 `json:"memory_wait_ns,omitempty"`
 	IOWaitNs     int64 `json:"io_wait_ns,omitempty"`
-	// Of the whole machine, at the end: to be written to a disk, and being written.
+	// DirtyBytes and WritebackBytes are the machine's dirty pages and pages under writeback at the
+	// end of the interval.
 	DirtyBytes     int64 `json:"dirty_bytes,omitempty"`
 	WritebackBytes int64 `json:"writeback_bytes,omitempty"`
-	// Cache is what the page cache held at the end of the files of a store, by part: "log",
-	// "queues", "index". Only Linux counts it, from 6.5 on.
+	// Cache is the page cache state of the store's files at the end of the interval, keyed by
+	// "log", "queues" and "index". It requires Linux 6.5 or later.
 	Cache map[string]Cached `json:"cache,omitempty"`
 }
 
-// Cached is the bytes of some files by the state of their pages (cachestat(2)). Dirty and
-// Writeback are part of Cached; Evicted are those that are no longer there.
+// Cached is the page cache state of a set of files in bytes, as reported by cachestat(2). Dirty and
+// Writeback are included in Cached. Evicted counts pages that have left the cache.
 type Cached struct {
 	Cached    int64 `json:"cached"`
 	Dirty     int64 `json:"dirty,omitempty"`
@@ -30,6 +30,6 @@ type Cached struct {
 	Evicted   int64 `json:"evicted,omitempty"`
 }
 
-// Mark is when something went on beside the operations: its start, counted from the start of
-// the measured window, and its length, both in microseconds.
+// Mark is the start and the duration of a background event, both in microseconds. The start is
+// relative to the start of the measurement window.
 type Mark [2]int64

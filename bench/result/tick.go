@@ -8,56 +8,56 @@ import (
 	"commitlab/bench/hist"
 )
 
-// Kind is what a distribution of an operation measures.
+// Kind says which of an operation's latencies a distribution measures.
 type Kind string
 
-// The kinds; the package comment of bench/measure defines and draws them. Service
-// and Own exist of every run; Own only where the kernel has the sources for it (see
-// Accounting). The others exist in an open loop only: a closed loop has no due
-// times.
+// The kinds of latency, which the package comment of bench/measure explains with a diagram. Every
+// run records Service. Own requires support from the kernel (see Accounting). The other kinds exist
+// only in an open loop, because a closed loop has no schedule.
 const (
-	Service  Kind = "service"  // end - start, as it happened
-	Own      Kind = "own"      // service without the time in which the thread was runnable and did not run
-	Sojourn  Kind = "sojourn"  // completion - due of a server with these own times and a generator that is never late
-	Response Kind = "response" // end - due, as it happened
-	Slip     Kind = "slip"     // start - due
-	Lag      Kind = "lag"      // start - the later of due and worker free: the generator's own share of the slip
+	Service  Kind = "service"  // actual start to end
+	Own      Kind = "own"      // service time minus the time spent waiting for a CPU
+	Sojourn  Kind = "sojourn"  // response time that the own times alone would produce
+	Response Kind = "response" // scheduled start to end
+	Slip     Kind = "slip"     // scheduled start to actual start
+	Lag      Kind = "lag"      // the part of the slip during which a worker was free
 )
 
 // Kinds lists the kinds in the order in which they are printed.
 var Kinds = []Kind{Service, Own, Sojourn, Response, Slip, Lag}
 
-// HiccupTag is the tag of the hiccup meter's distribution, the only one that
-// belongs to no operation.
+// HiccupTag is the tag of the hiccup meter's distribution. It is the only tag that does not belong
+// to an operation.
 const HiccupTag = "hiccup"
 
-// Tag names the distribution of one operation and kind, for example
+// Tag returns the name of the distribution for one operation and kind of latency, for example
 // "append.service".
 func Tag(op string, kind Kind) string { return op + "." + string(kind) }
 
 var tagPattern = regexp.MustCompile(`^[A-Za-z0-9_./=+-]{1,120}$`)
 
-// checkTag refuses tags that would break a line of the log.
+// checkTag rejects tags that would make a line of the latency log unparsable.
 func checkTag(tag string) error {
 	if !tagPattern.MatchString(tag) {
-		return fmt.Errorf("tag %q: want 1 to 120 of letters, digits and _./=+-", tag)
+		return fmt.Errorf("invalid tag %q: use 1 to 120 letters, digits or the characters _./=+-", tag)
 	}
 	return nil
 }
 
-// OpTimes are the distributions of one operation, nil where nothing was recorded.
+// OpTimes holds the latency distributions of one operation. A distribution is nil if nothing was
+// recorded in it.
 type OpTimes struct {
 	Name                                       string
 	Service, Own, Sojourn, Response, Slip, Lag *hist.Dist
 }
 
-// Of returns the distribution of a kind. A kind that does not exist panics.
-func (t *OpTimes) Of(k Kind) *hist.Dist { return *t.place(k) }
+// Of returns the distribution of kind k. It panics if k is not one of Kinds.
+func (t *OpTimes) Of(k Kind) *hist.Dist { return *t.field(k) }
 
-// Set replaces the distribution of a kind. A kind that does not exist panics.
-func (t *OpTimes) Set(k Kind, d *hist.Dist) { *t.place(k) = d }
+// Set replaces the distribution of kind k. It panics if k is not one of Kinds.
+func (t *OpTimes) Set(k Kind, d *hist.Dist) { *t.field(k) = d }
 
-func (t *OpTimes) place(k Kind) **hist.Dist {
+func (t *OpTimes) field(k Kind) **hist.Dist {
 	switch k {
 	case Service:
 		return &t.Service
@@ -72,10 +72,10 @@ func (t *OpTimes) place(k Kind) **hist.Dist {
 	case Lag:
 		return &t.Lag
 	}
-	panic(fmt.Sprintf("result: no kind %q", k))
+	panic(fmt.Sprintf("result: unknown latency kind %q", k))
 }
 
-// Add adds the distributions of another part of the same operation.
+// Add merges the distributions of o, which must describe the same operation, into t.
 func (t *OpTimes) Add(o OpTimes) {
 	for _, k := range Kinds {
 		if d := o.Of(k); d.Count() > 0 {
@@ -87,55 +87,55 @@ func (t *OpTimes) Add(o OpTimes) {
 	}
 }
 
-// Tick is one interval of the measured window, written by bench/measure. An
-// operation belongs to the interval in which it ended; the last interval also holds
-// what ended during the drain.
+// Tick holds the measurements of one interval of a run, as produced by package measure. An
+// operation belongs to the interval in which it ended. The last interval also includes the
+// operations that ended during the drain period.
 //
-// The limits are those of the actual exchange of distributions on one monotonic
-// clock; the dates are the date of the run's start plus monotonic time, so that
-// they never run backwards, whatever the wall clock does.
+// Start and End are the moments at which the histograms were swapped. They are computed as the
+// run's start time plus elapsed monotonic time, so they never go backwards, even if the wall clock
+// does.
 type Tick struct {
 	Start, End time.Time
-	From, To   time.Duration // the same limits, from the start of the window
-	Ops        []OpTimes     // in the order of the plan's names, the primary one first
-	// Stages are the primary operations once more, by the stage of the schedule in which
-	// they were due; see StageOp.
+	From, To   time.Duration // Start and End relative to the start of the measurement window
+	Ops        []OpTimes     // in the plan's order, starting with the primary operation
+	// Stages holds the primary operations again, grouped by the stage of the schedule in which they
+	// were due. See StageOp.
 	Stages []OpTimes
-	// Bystanders are operations once more, sorted by whether they overlapped a
-	// disturbance: InsideOp and OutsideOp of each, and AroundOp of the primary one, with a
-	// service time only.
+	// Bystanders holds service times again, grouped by their timing relative to disturbances. The
+	// names come from InsideOp and OutsideOp and, for the primary operation, from AroundOp.
 	Bystanders []OpTimes
-	Failed     uint64 // primary operations that returned an error; they are in no distribution
+	Failed     uint64 // primary operations that failed; excluded from all distributions
 	Hiccup     *hist.Dist
-	// Counters is whatever the target counts, cumulative at End; it encodes to JSON
-	// and may be nil.
+	// Counters holds the cumulative counters of the system under test at End. It must be encodable
+	// as JSON and may be nil.
 	Counters any
-	System   *System // nil where another process measured
-	// Marks are single events by name: "roll", the steps of taking a file down, such as
-	// "destroy.unlink", and the causes SyncInProgress, Overtaken and GarbageCollection. Of many, the longest are kept.
+	System   *System // nil if the run was measured by another process
+	// Marks holds individual background events by name: "roll", file deletion steps such as
+	// "destroy.unlink", and the causes SyncInProgress, Overtaken and GarbageCollection. If there
+	// are many events, only the longest are kept.
 	Marks map[string][]Mark
 }
 
-// Outlier is one operation that took longer than the threshold of its run,
-// with what is known of the reasons. Times are nanoseconds since the start of
-// the measured window on the monotonic clock.
+// Outlier describes one operation that exceeded the run's latency threshold, with the available
+// evidence about the cause. Times are monotonic nanoseconds since the start of the measurement
+// window.
 type Outlier struct {
 	Op      string `json:"op"`
 	Worker  int    `json:"worker"`
-	Seq     uint64 `json:"seq"`              // number of the operation in its run
-	DueNs   *int64 `json:"due_ns,omitempty"` // nil in closed loop
+	Seq     uint64 `json:"seq"`              // sequence number of the operation in its run
+	DueNs   *int64 `json:"due_ns,omitempty"` // nil in a closed loop
 	StartNs int64  `json:"start_ns"`
 	EndNs   int64  `json:"end_ns"`
-	// OwnNs is its own time, and Cause the class of its service time, one of Causes;
-	// nil and empty where the accounting of its thread was not read.
+	// OwnNs is the operation's own time, and Cause is one of Causes. Both are unset if the thread's
+	// kernel statistics were not read.
 	OwnNs *int64 `json:"own_ns,omitempty"`
 	Cause string `json:"cause,omitempty"`
-	// What its thread's accounting showed: switches and page faults.
+	// These fields count the thread's context switches and page faults.
 	Voluntary   int64 `json:"voluntary,omitempty"`
 	Involuntary int64 `json:"involuntary,omitempty"`
 	MinorFaults int64 `json:"minor_faults,omitempty"`
 	MajorFaults int64 `json:"major_faults,omitempty"`
-	// Notes holds what else was measured about the operation, by name: its
-	// physical offset, the time of its stages ("lock_ns").
+	// Notes holds further named measurements of the operation, such as its commit log offset or the
+	// duration of a stage ("lock_ns").
 	Notes map[string]int64 `json:"notes,omitempty"`
 }

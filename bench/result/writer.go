@@ -17,27 +17,26 @@ import (
 	"commitlab/bench/hist"
 )
 
-// Writer writes one run as it happens. After every Tick the files hold
-// everything up to it, so that a killed process loses at most one interval; they
-// are synced to the disk at the end, so as not to disturb what is measured.
-// Its methods may be called from several goroutines.
+// Writer writes the files of a run while the run is in progress. Each Tick is written out
+// immediately, so a killed process loses at most one interval. The files are synced only at the
+// end, to avoid disturbing the measurement. A Writer is safe for concurrent use.
 type Writer struct {
 	dir string
 
-	mu       sync.Mutex // guards all below
+	mu       sync.Mutex // guards the fields below
 	manifest Manifest
 	latency  *os.File
 	encoder  hist.Encoder
-	buf      *bufio.Writer // of latency
+	buf      *bufio.Writer // buffers writes to latency
 	counters *jsonLines
 	outliers *jsonLines
-	seen     map[string]bool // tags that have an interval in the log
+	seen     map[string]bool // tags that already appear in the latency log
 	extremes map[string]hist.Extremes
 	ended    bool
 }
 
-// CreateRun makes dir, which must not hold a run yet, and writes a manifest
-// without an end. It fills Schema, and Start if that is zero.
+// CreateRun creates dir, which must not already hold a run, and writes a manifest without End. It
+// sets m.Schema, and also m.Start if that is zero.
 func CreateRun(dir string, m Manifest) (*Writer, error) {
 	m.Schema = Schema
 	m.End = nil
@@ -53,7 +52,7 @@ func CreateRun(dir string, m Manifest) (*Writer, error) {
 		seen:     make(map[string]bool),
 		extremes: make(map[string]hist.Extremes),
 	}
-	// O_EXCL on the first file is what keeps two writers out of one directory.
+	// Creating the first file with O_EXCL prevents two writers from using the same directory.
 	const flags = os.O_CREATE | os.O_EXCL | os.O_WRONLY
 	var err error
 	if w.latency, err = os.OpenFile(filepath.Join(dir, LatencyFile), flags, 0o666); err != nil {
@@ -72,13 +71,12 @@ func CreateRun(dir string, m Manifest) (*Writer, error) {
 	return w, nil
 }
 
-// header writes the comment lines of the log.
+// header writes the comment lines at the top of the latency log.
 //
-// Note: the library's OutputStartTime cuts to whole seconds, and a base time,
-// cut as well, would shift every interval by the lost milliseconds; written but
-// not set on the writer, it would double the times. So intervals carry absolute
-// times and there is no base line; the start line, which readers use as
-// information only, is written in full through OutputComment.
+// The HdrHistogram library truncates the start time and the base time to whole seconds, and a
+// truncated base time would shift every interval. The log therefore has no base time, and its
+// intervals carry absolute times. The start time is only informational and is written with full
+// precision through OutputComment.
 func (w *Writer) header() error {
 	start, log := w.manifest.Start, hdrhistogram.NewHistogramLogWriter(w.buf)
 	return errors.Join(
@@ -91,19 +89,19 @@ func (w *Writer) header() error {
 	)
 }
 
-// Dir returns the directory of the run, for what else belongs to it (profiles).
+// Dir returns the run's directory, in which callers may store additional files such as profiles.
 func (w *Writer) Dir() string { return w.dir }
 
-// Tick appends one interval: a log line per tag and a line of counters. It keeps
-// nothing of t. A distribution that is nil leaves no line, unless its tag had one before: a second
-// in which nothing ended is an interval with count 0, not a gap.
+// Tick appends one interval to the run: one line per tag to the latency log, and one line of
+// counters. It does not retain t. A nil distribution is skipped unless its tag has appeared before,
+// in which case it is written with a count of 0 so that the log has no gaps.
 //
-// Interval times are kept to the millisecond, the log format's unit.
+// Interval times have millisecond resolution, as the log format requires.
 func (w *Writer) Tick(t Tick) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ended {
-		return fmt.Errorf("tick in %s: the run has ended", w.dir)
+		return fmt.Errorf("write interval to %s: the run has already ended", w.dir)
 	}
 	line := CountersLine{Start: t.Start, End: t.End, Extremes: make(map[string]hist.Extremes), System: t.System, Marks: t.Marks}
 	var errs []error
@@ -131,12 +129,13 @@ func (w *Writer) Tick(t Tick) error {
 	}
 	errs = append(errs, w.counters.write(&line), w.counters.flush(), w.outliers.flush())
 	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("tick in %s: %w", w.dir, err)
+		return fmt.Errorf("write interval to %s: %w", w.dir, err)
 	}
 	return nil
 }
 
-// interval writes one log line: start and length in seconds, the highest value in milliseconds.
+// interval writes one line of the latency log. The start and length are in seconds, and the maximum
+// is in milliseconds.
 func (w *Writer) interval(tag string, t Tick, d *hist.Dist) error {
 	if err := checkTag(tag); err != nil {
 		return err
@@ -159,25 +158,23 @@ func (w *Writer) interval(tag string, t Tick, d *hist.Dist) error {
 	return nil
 }
 
-// Outlier appends one record to the outliers. It is in the file with the next
-// Tick.
+// Outlier records one slow operation. The record reaches the file with the next Tick.
 func (w *Writer) Outlier(o Outlier) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ended {
-		return fmt.Errorf("outlier in %s: the run has ended", w.dir)
+		return fmt.Errorf("write outlier to %s: the run has already ended", w.dir)
 	}
 	return w.outliers.write(&o)
 }
 
-// End completes the run: it closes the files and replaces the manifest by one
-// with e. Extremes are filled in from the ticks. Only the first call counts;
-// later ones are an error.
+// End finishes the run. It closes the files and rewrites the manifest with e, after filling in
+// e.Extremes from the intervals. Calling End again returns an error.
 func (w *Writer) End(e End) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ended {
-		return fmt.Errorf("end run in %s: the run has ended", w.dir)
+		return fmt.Errorf("end run in %s: the run has already ended", w.dir)
 	}
 	if e.Time.IsZero() {
 		e.Time = time.Now()
@@ -187,7 +184,7 @@ func (w *Writer) End(e End) error {
 	// The data must be on disk before the manifest has an End.
 	err := w.close()
 	if err == nil {
-		w.manifest.Sums, err = sums(w.dir)
+		w.manifest.Sums, err = checksums(w.dir)
 	}
 	if err == nil {
 		err = writeJSON(filepath.Join(w.dir, ManifestFile), &w.manifest)
@@ -198,8 +195,7 @@ func (w *Writer) End(e End) error {
 	return nil
 }
 
-// Close closes the files of a run that ends without End. After End
-// it does nothing.
+// Close closes the files without marking the run as finished. It does nothing after End.
 func (w *Writer) Close() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 
 var start = time.UnixMilli(1700000000123).UTC()
 
-// of returns a distribution of the values.
+// of returns a distribution that contains the given values.
 func of(values ...int64) *hist.Dist {
 	d := new(hist.Dist)
 	for _, v := range values {
@@ -27,7 +27,7 @@ func of(values ...int64) *hist.Dist {
 	return d
 }
 
-// times returns n times the value.
+// times returns a distribution that contains value n times.
 func times(n, value int64) *hist.Dist {
 	d := new(hist.Dist)
 	d.Record(value, n)
@@ -54,7 +54,7 @@ func create(t testing.TB, m Manifest) *Writer {
 	return w
 }
 
-// second returns tick number i of a run that began at start.
+// second returns the one-second interval number i of a run that began at start.
 func second(i int, ops ...OpTimes) Tick {
 	from := start.Add(time.Duration(i) * time.Second)
 	return Tick{Start: from, End: from.Add(time.Second), Ops: ops}
@@ -88,7 +88,7 @@ func summary(t testing.TB, w *Writer) Summary {
 	return s
 }
 
-func TestRunIsReadBackAsWritten(t *testing.T) {
+func TestWriter_RoundTrips(t *testing.T) {
 	w := create(t, Manifest{Study: "s", Cell: "c", Block: 2, Scenario: "append", Config: "tuned", Pace: "200000", Seed: 7})
 	due := int64(5)
 	outlier := Outlier{Op: "append", Worker: 1, Seq: 12, DueNs: &due, StartNs: 10, EndNs: 999, Notes: map[string]int64{"lock_ns": 3}}
@@ -133,14 +133,14 @@ func TestRunIsReadBackAsWritten(t *testing.T) {
 	}
 }
 
-// A killed process leaves no end. What it measured must be readable, up to the
-// last whole tick.
-func TestRunWithoutAnEndIsInterruptedAndReadable(t *testing.T) {
+// A killed process never calls End. Its measurements must be readable up to the last complete
+// interval.
+func TestSummary_ReadsUnfinishedRun(t *testing.T) {
 	w := create(t, Manifest{})
 	for i := range 3 {
 		must(t, w.Tick(second(i, OpTimes{Name: "append", Service: times(10, 1_000_001+int64(i))})))
 	}
-	// Not closed: this reads what a kill would leave.
+	// The writer is still open, so the files are as a killed process would leave them.
 	s := summary(t, w)
 	if s.Status != Interrupted || s.Reason == "" {
 		t.Errorf("status %q, reason %q; want interrupted, with a reason", s.Status, s.Reason)
@@ -153,7 +153,7 @@ func TestRunWithoutAnEndIsInterruptedAndReadable(t *testing.T) {
 	}
 }
 
-func TestTornLastLineIsLeftOutAndSaid(t *testing.T) {
+func TestSummary_SkipsAndReportsIncompleteLastLine(t *testing.T) {
 	for _, name := range []string{LatencyFile, CountersFile} {
 		w := create(t, Manifest{})
 		for i := range 3 {
@@ -171,8 +171,8 @@ func TestTornLastLineIsLeftOutAndSaid(t *testing.T) {
 	}
 }
 
-// Damage that is not a torn end must not be passed over.
-func TestDamagedLineIsAnError(t *testing.T) {
+// Only an incomplete last line may be skipped. Any other corruption is an error.
+func TestMerge_RejectsCorruptLines(t *testing.T) {
 	w := create(t, Manifest{})
 	for i := range 3 {
 		must(t, w.Tick(second(i, OpTimes{Name: "append", Service: times(10, 1000)})))
@@ -181,15 +181,15 @@ func TestDamagedLineIsAnError(t *testing.T) {
 	b, err := os.ReadFile(path)
 	must(t, err)
 	lines := strings.SplitAfter(string(b), "\n")
-	for what, damaged := range map[string]string{
-		"a cut line in the middle": strings.Join(lines[:4], "") + lines[4][:30] + "\n" + strings.Join(lines[5:], ""),
-		"a flipped payload byte":   strings.Replace(string(b), "HISTF", "HISTG", 1),
-		"no payload":               string(b) + "Tag=append.service,1700000004.123,1.000\n",
-		"no start":                 string(b) + "Tag=append.service,x,1.000,0.1,HISTFAAAA\n",
-		"no length":                string(b) + "Tag=append.service,1.0,,0.1,HISTFAAAA\n",
-		"a time out of range":      string(b) + strings.Replace(lines[4], ",1700000000.123", ",1e300", 1),
+	for what, corrupt := range map[string]string{
+		"a truncated middle line": strings.Join(lines[:4], "") + lines[4][:30] + "\n" + strings.Join(lines[5:], ""),
+		"a flipped payload byte":  strings.Replace(string(b), "HISTF", "HISTG", 1),
+		"no payload":              string(b) + "Tag=append.service,1700000004.123,1.000\n",
+		"no start":                string(b) + "Tag=append.service,x,1.000,0.1,HISTFAAAA\n",
+		"no length":               string(b) + "Tag=append.service,1.0,,0.1,HISTFAAAA\n",
+		"a time out of range":     string(b) + strings.Replace(lines[4], ",1700000000.123", ",1e300", 1),
 	} {
-		must(t, os.WriteFile(path, []byte(damaged), 0o666))
+		must(t, os.WriteFile(path, []byte(corrupt), 0o666))
 		if _, err := open(t, w).Merge(); err == nil {
 			t.Errorf("%s: no error", what)
 		} else if !strings.Contains(err.Error(), "line ") {
@@ -198,7 +198,7 @@ func TestDamagedLineIsAnError(t *testing.T) {
 	}
 }
 
-func TestWriterRefusesWhatWouldSpoilTheLog(t *testing.T) {
+func TestWriter_RejectsInvalidTags(t *testing.T) {
 	w := create(t, Manifest{})
 	for what, op := range map[string]OpTimes{
 		"a comma":      {Name: "append,2", Service: of(1)},
@@ -211,13 +211,13 @@ func TestWriterRefusesWhatWouldSpoilTheLog(t *testing.T) {
 	}
 }
 
-func TestEndedRunTakesNothingMore(t *testing.T) {
+func TestWriter_RejectsWritesAfterEnd(t *testing.T) {
 	w := create(t, Manifest{})
 	must(t, w.End(End{Status: OK}))
 	before, err := os.ReadFile(filepath.Join(w.Dir(), ManifestFile))
 	must(t, err)
 	if w.Tick(second(0)) == nil || w.Outlier(Outlier{}) == nil || w.End(End{Status: Failed}) == nil {
-		t.Error("an ended run took more")
+		t.Error("a write after End succeeded")
 	}
 	must(t, w.Close())
 	after, err := os.ReadFile(filepath.Join(w.Dir(), ManifestFile))
@@ -230,14 +230,14 @@ func TestEndedRunTakesNothingMore(t *testing.T) {
 	}
 }
 
-func TestRunIsNotWrittenOver(t *testing.T) {
+func TestCreateRun_DoesNotOverwrite(t *testing.T) {
 	w := create(t, Manifest{})
 	if _, err := CreateRun(w.Dir(), Manifest{}); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("second writer: %v, want fs.ErrExist", err)
 	}
 }
 
-func TestWriterMayBeShared(t *testing.T) {
+func TestWriter_IsSafeForConcurrentUse(t *testing.T) {
 	w := create(t, Manifest{})
 	var wg sync.WaitGroup
 	for worker := range 4 {
@@ -264,9 +264,9 @@ func TestWriterMayBeShared(t *testing.T) {
 	}
 }
 
-// Acceptance: the log opens with the library's own reader and gives the same
-// percentiles as the summary, up to the end of a cell above the exact maximum.
-func TestLogOpensWithTheLibraryAndGivesTheSamePercentiles(t *testing.T) {
+// The HdrHistogram library's reader must give the same percentiles as the summary, except that it
+// rounds the maximum up to the end of its bucket.
+func TestWriter_LogIsReadableByHdrHistogram(t *testing.T) {
 	w := create(t, Manifest{})
 	for i := range 10 {
 		service := new(hist.Dist)

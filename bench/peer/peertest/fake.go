@@ -1,11 +1,10 @@
-// Package peertest is a peer without a store, for tests of what stands around
-// one. The test binary itself is the program: its TestMain calls Main, and a test
-// calls Use with what the fake shall do.
+// Package peertest provides test doubles for peers. The test binary itself acts as the peer
+// program: its TestMain calls Main, and each test selects a behaviour with Use.
 //
 //	func TestMain(m *testing.M) { peertest.Main(); os.Exit(m.Run()) }
 //
-// The fake measures nothing: it answers at once with the operations that the plan
-// asks for, each of them a microsecond long and on time. The small peer does measure.
+// The fake peer measures nothing. It immediately reports every planned operation as on time and
+// about one microsecond long. The small peer (see Small) really writes to a file and measures it.
 package peertest
 
 import (
@@ -24,32 +23,33 @@ import (
 	"commitlab/bench/workload"
 )
 
-// Behaviour is what the fake does when it is asked to bench.
+// Behaviour selects what the test peer does when it receives the bench command.
 type Behaviour string
 
-// The behaviours. All but the first four are lies that a reader must find.
+// The behaviours of the fake peer. Those in the second group report a failure or write invalid
+// results, which the reader must detect.
 const (
 	Measures Behaviour = "measures"
-	Waits    Behaviour = "waits"   // until it is asked to end early
-	Missing  Behaviour = "missing" // reports, also to a check, that there is no Java
+	Waits    Behaviour = "waits"   // waits until it is asked to stop
+	Missing  Behaviour = "missing" // reports to every command that Java is missing
 	Crashes  Behaviour = "crashes"
 
-	Fails         Behaviour = "fails"           // an operation does, half way
-	Miscounts     Behaviour = "miscounts"       // one operation more than its histograms
-	WrongTag      Behaviour = "wrong tag"       // an operation that is not in the plan
-	WrongRange    Behaviour = "wrong range"     // histograms of another range
-	MissingLines  Behaviour = "missing lines"   // a log that ends early
-	SpareLines    Behaviour = "spare lines"     // a log with more than the ticks say
-	WrongFacts    Behaviour = "wrong facts"     // an outlier with facts that its tick does not have
-	OtherSchema   Behaviour = "other schema"    // files of another version
-	NothingIsLeft Behaviour = "nothing is left" // it ends well and writes nothing
+	Fails        Behaviour = "fails"         // an operation fails halfway through the run
+	Miscounts    Behaviour = "miscounts"     // counts more operations than it recorded
+	WrongTag     Behaviour = "wrong tag"     // reports an operation that is not in the plan
+	WrongRange   Behaviour = "wrong range"   // writes histograms with the wrong range
+	MissingLines Behaviour = "missing lines" // omits lines from the latency log
+	ExtraLines   Behaviour = "extra lines"   // adds a line to the latency log
+	WrongFacts   Behaviour = "wrong facts"   // an outlier refers to nonexistent facts
+	OtherSchema  Behaviour = "other schema"  // writes another protocol version
+	NoResults    Behaviour = "no results"    // exits successfully without writing results
 )
 
-// variable carries the behaviour to the fake's process.
+// variable is the environment variable that passes the behaviour to the test peer's process.
 const variable = "COMMITLAB_FAKE_PEER"
 
-// Use makes the test binary the peer's program for the rest of the test. It
-// cannot be used in parallel tests.
+// Use makes the test binary act as the RocketMQ peer, with behaviour b, for the rest of the test.
+// It cannot be used in parallel tests.
 func Use(t *testing.T, b Behaviour) {
 	t.Helper()
 	program, err := os.Executable()
@@ -60,8 +60,8 @@ func Use(t *testing.T, b Behaviour) {
 	t.Setenv(variable, string(b))
 }
 
-// Main is the fake's process if this is one, and does nothing otherwise. The
-// program is called as bench/peer/rocketmq/run.sh is.
+// Main runs the test peer and exits if the process was started as one. Otherwise it returns
+// immediately. The test peer takes the same arguments as bench/peer/rocketmq/run.sh.
 func Main() {
 	b := Behaviour(os.Getenv(variable))
 	if b == "" || len(os.Args) < 3 || os.Args[1] != "v4" && os.Args[1] != "v5" {
@@ -89,7 +89,7 @@ func Main() {
 	os.Exit(0)
 }
 
-// plan is what the fake needs of plan.json.
+// plan holds the fields of plan.json that the test peers use.
 type plan struct {
 	Schema        string
 	Ops           []string
@@ -102,7 +102,7 @@ type plan struct {
 	Workload      workload.Spec
 }
 
-// closedRate is how many operations per second the fake does in a closed loop.
+// closedRate is the number of operations per second that the fake peer reports in a closed loop.
 const closedRate = 10_000
 
 func (b Behaviour) bench(dir string) error {
@@ -115,13 +115,13 @@ func (b Behaviour) bench(dir string) error {
 		return err
 	}
 	switch b {
-	case Small, StartsLate, MovesDueTimes, HidesStalls, DropsMessage, ChangesByte, LosesTail, IgnoresTheEnd, LeavesProcess:
+	case Small, StartsLate, MovesDueTimes, HidesStalls, DropsMessage, ChangesByte, LosesTail, IgnoresEOF, LeavesProcess:
 		return b.measure(dir, p)
 	case Crashes:
 		return fmt.Errorf("a fatal error has been detected")
 	case Waits:
-		_, _ = io.Copy(io.Discard, os.Stdin) // whatever ended it, it has ended
-	case NothingIsLeft:
+		_, _ = io.Copy(io.Discard, os.Stdin) // an error also means that the input has ended
+	case NoResults:
 		return nil
 	}
 	r := recording{plan: p, behaviour: b, zero: time.Now()}
@@ -129,18 +129,17 @@ func (b Behaviour) bench(dir string) error {
 	return r.write(dir)
 }
 
-// recording is what the fake pretends to have measured.
+// recording holds the invented measurements of the fake peer.
 type recording struct {
 	plan
 	behaviour Behaviour
-	zero      time.Time // of its clock
+	zero      time.Time // start of the schedule
 
 	done                     int64
 	tickLines, log, outliers bytes.Buffer
 }
 
-// ticks makes all intervals of the window, each with its share of operations;
-// one that waits was asked to end half way.
+// ticks generates the intervals of the measurement window, each with its share of the operations.
 func (r *recording) ticks() {
 	w := hdrhistogram.NewHistogramLogWriter(&r.log)
 	end := r.WarmupNs + r.length()
@@ -153,7 +152,7 @@ func (r *recording) ticks() {
 		}
 		from = to
 	}
-	if r.behaviour == SpareLines {
+	if r.behaviour == ExtraLines {
 		r.line(w, "hiccup", r.WarmupNs, end, 1, 1)
 	}
 }
@@ -190,7 +189,7 @@ func (r *recording) tick(w *hdrhistogram.HistogramLogWriter, from, to int64) {
 			r.line(w, tag, from, to, 1000+int64(i), n)
 		}
 	}
-	line, _ := json.Marshal(map[string]any{ // of plain values
+	line, _ := json.Marshal(map[string]any{ // cannot fail for these types
 		"fromNs": from, "toNs": to, "tags": tags, "extremes": extremes, "counters": map[string]int64{"done": r.done},
 		"facts": [][8]int64{{from, from + r.OutlierOverNs, 1000, 0, 1, 0, 0, 0}, {from, from + 1000, 1000, 0, 0, 0, 0, 1}},
 	})
@@ -210,11 +209,11 @@ func (r *recording) line(w *hdrhistogram.HistogramLogWriter, tag string, from, t
 		highest = 1_000_000
 	}
 	h := hdrhistogram.New(1, highest, 3)
-	_ = h.RecordValues(value, n) // within the range
+	_ = h.RecordValues(value, n) // the value is always in range
 	output(w, h, tag, r.zero, from, to)
 }
 
-// output writes a histogram into memory.
+// output writes a histogram to an in-memory log, which cannot fail.
 func output(w *hdrhistogram.HistogramLogWriter, h *hdrhistogram.Histogram, tag string, zero time.Time, from, to int64) {
 	h.SetTag(tag)
 	h.SetStartTimeMs(zero.UnixMilli() + from/1e6)
@@ -247,11 +246,11 @@ func (r *recording) write(dir string) error {
 	case OtherSchema:
 		outcome["schema"] = "commitlab.peer/0"
 	}
-	return leave(dir, r.log.Bytes(), r.tickLines.Bytes(), r.outliers.Bytes(), outcome)
+	return writeResults(dir, r.log.Bytes(), r.tickLines.Bytes(), r.outliers.Bytes(), outcome)
 }
 
-// leave writes the results of a run.
-func leave(dir string, histograms, ticks, outliers []byte, outcome map[string]any) error {
+// writeResults writes the four result files of a run.
+func writeResults(dir string, histograms, ticks, outliers []byte, outcome map[string]any) error {
 	text, err := json.Marshal(outcome)
 	if err != nil {
 		return err

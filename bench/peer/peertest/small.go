@@ -18,41 +18,41 @@ import (
 	"commitlab/bench/workload"
 )
 
-// The behaviours of the small peer, which puts messages into a file, at their due times, and
-// measures that. All but the first do one thing wrong, which peer.Conformance must find.
+// The behaviours of the small peer, which appends messages to a file on schedule and measures the
+// appends. Every behaviour except Small has one defect that peer.Conformance must detect.
 const (
 	Small         Behaviour = "small"
-	StartsLate    Behaviour = "starts late"     // each operation, by 25 ms
-	MovesDueTimes Behaviour = "moves due times" // what starts late was due when it started
-	HidesStalls   Behaviour = "hides stalls"    // what starts late is recorded as if it had been on time
-	DropsMessage  Behaviour = "drops a message" // one of all
-	ChangesByte   Behaviour = "changes a byte"  // of one message
-	LosesTail     Behaviour = "loses the tail"  // of its responses, from 10 ms on
-	IgnoresTheEnd Behaviour = "ignores the end" // of its standard input
+	StartsLate    Behaviour = "starts late"     // starts each operation 25 ms late
+	MovesDueTimes Behaviour = "moves due times" // reports the start time as the due time
+	HidesStalls   Behaviour = "hides stalls"    // records late operations as on time
+	DropsMessage  Behaviour = "drops a message" // does not store one message
+	ChangesByte   Behaviour = "changes a byte"  // corrupts one message
+	LosesTail     Behaviour = "loses the tail"  // omits response times above 10 ms
+	IgnoresEOF    Behaviour = "ignores EOF"     // keeps running after its input is closed
 	LeavesProcess Behaviour = "leaves a process"
 )
 
-// Command is a peer of that behaviour, for peer.Conformance.
+// Command returns the command line of a test peer with behaviour b, for use with peer.Conformance.
 func Command(b Behaviour) ([]string, error) {
 	program, err := os.Executable()
 	return []string{"env", variable + "=" + string(b), program, "v4"}, err
 }
 
-// faulty is the operation that is done wrong.
+// faulty is the number of the operation whose message is dropped or corrupted.
 const faulty = 30
 
-// small is a run of the small peer.
+// small holds the state of one run of the small peer.
 type small struct {
 	plan
 	behaviour Behaviour
 	data      *workload.Workload
-	log       *os.File // of the store: messages, one after the other
+	log       *os.File // the store, a concatenation of message bodies
 	zero      time.Time
-	next      atomic.Int64 // operation
+	next      atomic.Int64 // number of the next operation
 	stopped   atomic.Bool
 
 	mu       sync.Mutex
-	ops      []operation // of the window; guarded by mu
+	ops      []operation // operations in the measurement window; guarded by mu
 	messages int         // guarded by mu
 	failure  error       // guarded by mu
 }
@@ -60,7 +60,7 @@ type small struct {
 type operation struct {
 	worker          int
 	n               int64
-	due, start, end int64 // nanoseconds after zero
+	due, start, end int64 // nanoseconds since the start of the schedule
 }
 
 func (o operation) times() map[string]int64 {
@@ -101,9 +101,9 @@ func (b Behaviour) measure(dir string, p plan) error {
 	}
 	s.zero = time.Now()
 	time.AfterFunc(time.Duration(p.WarmupNs), func() { fmt.Println(`{"event":"open"}`) })
-	if b != IgnoresTheEnd {
+	if b != IgnoresEOF {
 		go func() {
-			_, _ = io.Copy(io.Discard, os.Stdin) // whatever ended it, it has ended
+			_, _ = io.Copy(io.Discard, os.Stdin) // an error also means that the input has ended
 			s.stopped.Store(true)
 		}()
 	}
@@ -115,7 +115,7 @@ func (b Behaviour) measure(dir string, p plan) error {
 	return s.write(dir)
 }
 
-// now is the run's clock.
+// now returns the nanoseconds since the start of the schedule.
 func (s *small) now() int64 { return int64(time.Since(s.zero)) }
 
 func (s *small) work(worker int) {
@@ -167,7 +167,7 @@ func (s *small) put(n int64, body []byte) error {
 	return err
 }
 
-// write leaves the results, all in one interval.
+// write writes the result files, with all operations in a single interval.
 func (s *small) write(dir string) error {
 	end := s.WarmupNs + s.DurationNs
 	if s.stopped.Load() {
@@ -184,7 +184,7 @@ func (s *small) write(dir string) error {
 				continue
 			}
 			longest = max(longest, ns)
-			_ = h.RecordValue(ns) // within the range
+			_ = h.RecordValue(ns) // the value is always in range
 		}
 		tag := s.Ops[0] + "." + kind
 		tags, extremes[tag] = append(tags, tag), map[string]int64{"max_ns": longest}
@@ -200,15 +200,15 @@ func (s *small) write(dir string) error {
 		busy += min(o.end, end) - min(o.start, end)
 		fmt.Fprintf(&outliers, `{"tick":0,"worker":%d,"n":%d,"dueNs":%d,"startNs":%d,"endNs":%d}`+"\n", o.worker, o.n, o.due, o.start, o.end)
 	}
-	tick, _ := json.Marshal(map[string]any{"fromNs": s.WarmupNs, "toNs": end, "tags": tags, "extremes": extremes}) // of plain values
+	tick, _ := json.Marshal(map[string]any{"fromNs": s.WarmupNs, "toNs": end, "tags": tags, "extremes": extremes}) // cannot fail
 	outcome := map[string]any{
 		"schema": peer.Schema, "dateMs": s.zero.UnixMilli(), "openedNs": s.WarmupNs, "endNs": end, "drainedNs": s.now(),
 		"done": done, "late": late, "ended": done, "busyNs": busy, "acknowledged": s.messages,
 		"cancelled":  s.stopped.Load() && s.failure == nil,
-		"accounting": map[string]any{"own": false, "why": "the small peer does not read it"}, "target": map[string]string{"store": "a file"},
+		"accounting": map[string]any{"own": false, "why": "not measured by the small peer"}, "target": map[string]string{"store": "a file"},
 	}
 	if s.failure != nil {
 		outcome["failure"] = s.failure.Error()
 	}
-	return leave(dir, histograms.Bytes(), append(tick, '\n'), outliers.Bytes(), outcome)
+	return writeResults(dir, histograms.Bytes(), append(tick, '\n'), outliers.Bytes(), outcome)
 }

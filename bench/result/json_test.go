@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Programs read these names: see the package comment.
-func TestNamesInTheJSONOfARun(t *testing.T) {
+// Other programs depend on these JSON field names, which the package comment documents.
+func TestSummary_KeepsJSONFieldNames(t *testing.T) {
 	one, ns := 1.0, int64(1)
 	summary := Summary{
 		Ops:  map[string]OpSummary{"append": {Service: Figures{P9999: &ns}}},

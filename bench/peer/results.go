@@ -17,11 +17,11 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// outcomeJSON is outcome.json. Times are nanoseconds on the peer's clock, whose
-// zero is the pacer's; the counts are those of measure.Tally.
+// outcomeJSON is the content of outcome.json. Times are in nanoseconds since the start of the
+// peer's schedule. The counts have the same meaning as in measure.Tally.
 type outcomeJSON struct {
 	Schema    string `json:"schema"`
-	DateMs    int64  `json:"dateMs"` // of the clock's zero, since the epoch
+	DateMs    int64  `json:"dateMs"` // start of the schedule, in Unix milliseconds
 	OpenedNs  int64  `json:"openedNs"`
 	EndNs     int64  `json:"endNs"`
 	DrainedNs int64  `json:"drainedNs"`
@@ -33,31 +33,31 @@ type outcomeJSON struct {
 	Ended      uint64 `json:"ended"`
 	BusyNs     int64  `json:"busyNs"`
 
-	Acknowledged uint64 `json:"acknowledged"` // messages that the store acknowledged since it was created
+	Acknowledged uint64 `json:"acknowledged"` // messages acknowledged since the store was created
 
 	OutliersDropped uint64 `json:"outliersDropped"`
 	Cancelled       bool   `json:"cancelled"`
-	Failure         string `json:"failure"`    // what failed; "" if nothing did
-	EndedEarly      string `json:"endedEarly"` // why the run ended in order before its time
+	Failure         string `json:"failure"`    // empty if nothing failed
+	EndedEarly      string `json:"endedEarly"` // the reason for a successful early end
 
-	// What the generator did, as measure.Delays has it.
+	// These fields describe the load generator's delays; see measure.Delays.
 	Started   uint64 `json:"started"`
 	Held      uint64 `json:"held"`
 	DelayedNs int64  `json:"delayedNs"`
 
 	Accounting *result.Accounting `json:"accounting"`
-	FactsLost  uint64             `json:"factsLost"` // of operations that were too many at once
+	FactsLost  uint64             `json:"factsLost"` // slow operations that were not recorded
 	Pauses     [][2]int64         `json:"pauses"`    // start and end of garbage collections
-	Used       *measure.Usage     `json:"used"`      // null if nothing counts it
-	// Of a peer that derives them itself, in the place of facts and Used.
+	Used       *measure.Usage     `json:"used"`      // nil if not measured
+	// Tail and Cost replace the facts and Used if the peer computes them itself.
 	Tail *result.Tail `json:"tail"`
 	Cost *result.Cost `json:"cost"`
 
 	Target Facts `json:"target"`
 }
 
-// tickJSON is a line of ticks.jsonl. Tags are those of the lines that the tick
-// has in the latency log, in that order.
+// tickJSON is one line of ticks.jsonl and describes one interval. Tags lists the interval's lines
+// in the latency log, in order.
 type tickJSON struct {
 	FromNs   int64                    `json:"fromNs"`
 	ToNs     int64                    `json:"toNs"`
@@ -65,40 +65,41 @@ type tickJSON struct {
 	Extremes map[string]hist.Extremes `json:"extremes"`
 	Failed   uint64                   `json:"failed"`
 	Counters json.RawMessage          `json:"counters"`
-	// Facts are operations whose accounting was read: start, end, own time, voluntary
-	// and involuntary switches, minor and major faults, and whether it was a sample.
+	// Facts holds the thread statistics of inspected operations: start, end, own time, voluntary
+	// and involuntary context switches, minor and major page faults, and whether the operation was
+	// a routine sample.
 	Facts [][8]int64 `json:"facts"`
 }
 
-// outlierJSON is a line of outliers.jsonl.
+// outlierJSON is one line of outliers.jsonl and describes one slow operation.
 type outlierJSON struct {
-	Tick    int    `json:"tick"` // from 0
+	Tick    int    `json:"tick"` // interval number, starting at 0
 	Worker  int    `json:"worker"`
 	N       uint64 `json:"n"`
-	DueNs   int64  `json:"dueNs"` // the start in a closed loop
+	DueNs   int64  `json:"dueNs"` // equals StartNs in a closed loop
 	StartNs int64  `json:"startNs"`
 	EndNs   int64  `json:"endNs"`
-	Offset  *int64 `json:"offset"` // physical offset of the operation; absent if there is none
-	Facts   *int   `json:"facts"`  // its place among the facts of the tick; absent if there are none
-	// In the place of Facts.
+	Offset  *int64 `json:"offset"` // log offset of the message, if any
+	Facts   *int   `json:"facts"`  // index into the interval's Facts, if any
+	// OwnNs and Cause replace Facts if the peer computes them itself.
 	OwnNs *int64 `json:"ownNs"`
 	Cause string `json:"cause"`
 }
 
-// intake is the results of a peer, checked against its plan.
-type intake struct {
+// results holds the result files of a peer's run after they were checked against the plan.
+type results struct {
 	tally measure.Tally
 	facts Facts
-	// acknowledged counts messages, those put before the window included.
+	// acknowledged counts all acknowledged messages, including those put during warm-up.
 	acknowledged uint64
 
-	ticks    []result.Tick
-	outliers [][]result.Outlier      // by tick
-	looked   [][]measure.InspectedOp // by tick
-	pauses   []measure.Pause
+	ticks     []result.Tick
+	outliers  [][]result.Outlier      // by interval
+	inspected [][]measure.InspectedOp // by interval
+	pauses    []measure.Pause
 }
 
-func read(dir string, p plan) (*intake, error) {
+func read(dir string, p plan) (*results, error) {
 	var o outcomeJSON
 	b, err := os.ReadFile(filepath.Join(dir, outcomeFile))
 	if err != nil {
@@ -110,7 +111,7 @@ func read(dir string, p plan) (*intake, error) {
 	if o.Schema != Schema {
 		return nil, fmt.Errorf("%s: schema is %q, want %q", outcomeFile, o.Schema, Schema)
 	}
-	in := &intake{facts: o.Target, tally: o.tally(), acknowledged: o.Acknowledged}
+	in := &results{facts: o.Target, tally: o.tally(), acknowledged: o.Acknowledged}
 	for _, p := range o.Pauses {
 		in.pauses = append(in.pauses, measure.Pause{Start: time.Duration(p[0]), End: time.Duration(p[1])})
 	}
@@ -148,34 +149,36 @@ func (o outcomeJSON) tally() measure.Tally {
 	return t
 }
 
-// check compares the counts with the histograms.
-func (in *intake) check() error {
+// check verifies that the histograms contain as many operations as the outcome reports.
+func (in *results) check() error {
 	recorded := uint64(0)
 	for _, t := range in.ticks {
 		recorded += uint64(t.Ops[0].Service.Count())
 	}
 	if want := in.tally.Done + in.tally.Late; recorded != want {
-		return fmt.Errorf("%s holds %d operations of %d that were done", latencyFile, recorded, want)
+		return fmt.Errorf("%s contains %d operations, but the outcome reports %d", latencyFile, recorded, want)
 	}
 	return nil
 }
 
-// addTail finds what the slowest operations spent their time on, from the accounting that the
-// peer read. lost is how many slow operations have none. A peer that leaves no facts has no tail.
-func (in *intake) addTail(lost uint64) {
-	looked := slices.Concat(in.looked...)
-	if a := in.tally.Accounting; in.tally.Tail != nil || a == nil || !a.Own || a.LookedInto > 0 && len(looked) == 0 {
+// addTail attributes the slowest operations to causes, using the thread statistics that the peer
+// recorded. lost is the number of slow operations without statistics. If the peer recorded none,
+// there is no tail analysis.
+func (in *results) addTail(lost uint64) {
+	inspected := slices.Concat(in.inspected...)
+	if a := in.tally.Accounting; in.tally.Tail != nil || a == nil || !a.Own || a.LookedInto > 0 && len(inspected) == 0 {
 		return
 	}
 	var service hist.Dist
 	for _, t := range in.ticks {
 		service.Add(t.Ops[0].Service)
 	}
-	in.tally.Tail = measure.TailOf(looked, in.pauses, lost, &service)
+	in.tally.Tail = measure.TailOf(inspected, in.pauses, lost, &service)
 }
 
-// addCost adds what the files of the store take to what the peer used.
-func (in *intake) addCost(dir string, u *measure.Usage) error {
+// addCost computes the cost per operation from the peer's resource usage and the disk space that
+// its store occupies.
+func (in *results) addCost(dir string, u *measure.Usage) error {
 	n := in.tally.Done + in.tally.Late
 	if u == nil || n == 0 {
 		return nil
@@ -188,8 +191,8 @@ func (in *intake) addCost(dir string, u *measure.Usage) error {
 	return nil
 }
 
-// readTicks reads the intervals, and of each the histograms that its line lists.
-func (in *intake) readTicks(dir string, p plan) error {
+// readTicks reads the intervals from ticks.jsonl and their histograms from the latency log.
+func (in *results) readTicks(dir string, p plan) error {
 	next, stop := iter.Pull2(result.ReadLog(filepath.Join(dir, latencyFile)))
 	defer stop()
 	for line, err := range result.ReadLines[tickJSON](filepath.Join(dir, ticksFile)) {
@@ -211,34 +214,34 @@ func (in *intake) readTicks(dir string, p plan) error {
 			i, err, ok := next()
 			switch {
 			case !ok:
-				return fmt.Errorf("%s ends before %s of the tick", latencyFile, tag)
+				return fmt.Errorf("%s ends before the expected histogram %s", latencyFile, tag)
 			case err != nil:
 				return err
 			case i.Tag != tag:
 				return fmt.Errorf("%s: tag is %q, want %q", latencyFile, i.Tag, tag)
 			}
-			if err := place(&tick, p.Ops, tag, i.Cells, line.Extremes[tag]); err != nil {
+			if err := setHistogram(&tick, p.Ops, tag, i.Cells, line.Extremes[tag]); err != nil {
 				return fmt.Errorf("%s: %w", latencyFile, err)
 			}
 		}
 		in.ticks = append(in.ticks, tick)
-		looked := make([]measure.InspectedOp, len(line.Facts))
+		inspected := make([]measure.InspectedOp, len(line.Facts))
 		for i, f := range line.Facts {
-			looked[i] = measure.InspectedOp{
+			inspected[i] = measure.InspectedOp{
 				Start: time.Duration(f[0]), End: time.Duration(f[1]), Own: time.Duration(f[2]),
 				Voluntary: f[3], Involuntary: f[4], Minor: f[5], Major: f[6], Sampled: f[7] != 0,
 			}
 		}
-		in.looked = append(in.looked, looked)
+		in.inspected = append(in.inspected, inspected)
 	}
 	if i, _, ok := next(); ok {
-		return fmt.Errorf("%s: %q belongs to no tick", latencyFile, i.Tag)
+		return fmt.Errorf("%s: histogram %q does not belong to any interval", latencyFile, i.Tag)
 	}
 	return nil
 }
 
-// place puts a histogram where its tag belongs.
-func place(t *result.Tick, ops []string, tag string, c hist.Cells, e hist.Extremes) error {
+// setHistogram stores a histogram in the field of t that its tag identifies.
+func setHistogram(t *result.Tick, ops []string, tag string, c hist.Cells, e hist.Extremes) error {
 	d := new(hist.Dist)
 	d.AddCells(c)
 	d.SetExtremes(e)
@@ -250,23 +253,23 @@ func place(t *result.Tick, ops []string, tag string, c hist.Cells, e hist.Extrem
 	name, kind := tag[:dot], result.Kind(strings.TrimPrefix(tag[dot:], "."))
 	i := slices.Index(ops, name)
 	if i < 0 {
-		return fmt.Errorf("tag %q: the plan has no such operation, only %q", tag, ops)
+		return fmt.Errorf("tag %q does not match any of the plan's operations %q", tag, ops)
 	}
 	if !slices.Contains(result.Kinds, kind) {
-		return fmt.Errorf("tag %q: want one of the kinds %q", tag, result.Kinds)
+		return fmt.Errorf("tag %q must end in one of %q", tag, result.Kinds)
 	}
 	t.Ops[i].Set(kind, d)
 	return nil
 }
 
-func (in *intake) readOutliers(dir string, p plan) error {
+func (in *results) readOutliers(dir string, p plan) error {
 	in.outliers = make([][]result.Outlier, len(in.ticks))
 	for line, err := range result.ReadLines[outlierJSON](filepath.Join(dir, outliersFile)) {
 		if err != nil {
 			return err
 		}
 		if line.Tick < 0 || line.Tick >= len(in.ticks) {
-			return fmt.Errorf("%s: an outlier is in tick %d of %d", outliersFile, line.Tick, len(in.ticks))
+			return fmt.Errorf("%s: an outlier refers to interval %d, but there are only %d intervals", outliersFile, line.Tick, len(in.ticks))
 		}
 		o := result.Outlier{
 			Op: p.Ops[0], Worker: line.Worker, Seq: line.N, OwnNs: line.OwnNs, Cause: line.Cause,
@@ -280,10 +283,10 @@ func (in *intake) readOutliers(dir string, p plan) error {
 			o.Notes = map[string]int64{"offset": *line.Offset}
 		}
 		if f := line.Facts; f != nil {
-			if *f < 0 || *f >= len(in.looked[line.Tick]) {
-				return fmt.Errorf("%s: an outlier has facts %d of %d in its tick", outliersFile, *f, len(in.looked[line.Tick]))
+			if *f < 0 || *f >= len(in.inspected[line.Tick]) {
+				return fmt.Errorf("%s: an outlier refers to facts entry %d, but its interval has only %d", outliersFile, *f, len(in.inspected[line.Tick]))
 			}
-			l := in.looked[line.Tick][*f]
+			l := in.inspected[line.Tick][*f]
 			own := int64(l.Own)
 			o.OwnNs, o.Cause = &own, l.Cause(in.pauses)
 			o.Voluntary, o.Involuntary, o.MinorFaults, o.MajorFaults = l.Voluntary, l.Involuntary, l.Minor, l.Major
@@ -293,8 +296,8 @@ func (in *intake) readOutliers(dir string, p plan) error {
 	return nil
 }
 
-// feed passes everything to a sink in the order of bench/measure.
-func (in *intake) feed(sink measure.Sink) error {
+// feed sends the intervals and outliers to sink in the same order as package measure would.
+func (in *results) feed(sink measure.Sink) error {
 	for i, t := range in.ticks {
 		for _, o := range in.outliers[i] {
 			if err := sink.Outlier(o); err != nil {

@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 )
 
-// sums returns the SHA-256 of the files that a Writer wrote in dir, by name.
-func sums(dir string) (map[string]string, error) {
+// checksums returns the SHA-256 checksums of the run files in dir, keyed by file name.
+func checksums(dir string) (map[string]string, error) {
 	all := make(map[string]string)
 	for _, name := range []string{LatencyFile, CountersFile, OutliersFile} {
-		sum, err := sumOf(nil, filepath.Join(dir, name))
+		sum, err := checksum(nil, filepath.Join(dir, name))
 		if err != nil {
 			return nil, err
 		}
@@ -22,7 +22,7 @@ func sums(dir string) (map[string]string, error) {
 	return all, nil
 }
 
-func sumOf(from *zippedRuns, path string) (string, error) {
+func checksum(from *zippedRuns, path string) (string, error) {
 	f, err := from.open(path)
 	if err != nil {
 		return "", err
@@ -35,13 +35,13 @@ func sumOf(from *zippedRuns, path string) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// Check returns an error unless the run's files are those that it wrote: what was cut,
-// doubled or taken from another run can often be read. A run without an end, and one from
-// before there were sums, has none to check.
+// Check verifies the run's files against the checksums in its manifest. This detects files that
+// were truncated, duplicated or copied from another run, which often still parse. Unfinished runs
+// and older results have no checksums and always pass.
 func (r *Run) Check() error {
 	var errs []error
 	for name, want := range r.Manifest.Sums {
-		got, err := sumOf(r.zipped, filepath.Join(r.Dir, filepath.Base(name)))
+		got, err := checksum(r.zipped, filepath.Join(r.Dir, filepath.Base(name)))
 		if err == nil && got != want {
 			err = fmt.Errorf("%s has changed since the run ended", filepath.Join(r.Dir, name))
 		}
