@@ -206,7 +206,7 @@ func (c Conformance) measureFor(ctx context.Context, window time.Duration) (*sta
 	}
 	var from, to time.Time
 	in, err := c.bench(ctx, p, "run", func(process *os.Process) {
-		_ = syscall.Kill(-process.Pid, syscall.SIGSTOP) // an early exit is detected from the results
+		_ = syscall.Kill(-process.Pid, syscall.SIGSTOP) // an early exit shows in the results
 		from = time.Now()
 		time.Sleep(window / 4)
 		to = time.Now()
@@ -266,7 +266,7 @@ func (r *stalledRun) paced() error {
 func (r *stalledRun) lagNs(o result.Outlier) int64 {
 	lag := o.StartNs - *o.DueNs
 	for _, other := range r.ops {
-		stopped := other.StartNs < int64(r.to) && int64(r.to) <= other.EndNs // delayed by our SIGSTOP
+		stopped := other.StartNs < int64(r.to) && int64(r.to) <= other.EndNs // by our SIGSTOP
 		if other.Worker == o.Worker && !stopped {
 			lag -= max(min(other.EndNs, o.StartNs)-max(other.StartNs, *o.DueNs), 0)
 		}

@@ -68,7 +68,8 @@ func javaPutsTheWorkload(t *testing.T, generation string) {
 	}
 	sink := &collector{}
 	o, facts, err := peer.Run(t.Context(), job, sink)
-	if err != nil || o.Status != result.OK && o.Status != result.Invalid { // Invalid: the machine was busy
+	// A busy machine can make the run invalid, which does not matter here.
+	if err != nil || o.Status != result.OK && o.Status != result.Invalid {
 		t.Fatalf("status %s: %s, error %v", o.Status, o.Reason, err)
 	}
 	op := &o.Ops[0]

@@ -54,7 +54,7 @@ type Manifest struct {
 	Spec     json.RawMessage `json:"spec,omitempty"`    // resolved scenario parameters
 	Options  json.RawMessage `json:"options,omitempty"` // resolved engine options
 	Pace     string          `json:"pace"`              // e.g. "max", "200000", "ramp:1k-100k/10s"
-	Closed   bool            `json:"closed"`            // closed loop: no schedule and no response time
+	Closed   bool            `json:"closed"`            // closed loop, without a schedule
 	Workers  int             `json:"workers"`
 	Seed     uint64          `json:"seed"`
 	// Durability describes what a crash would lose, for example "async flush, up to 500 ms".

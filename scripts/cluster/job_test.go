@@ -1,4 +1,4 @@
-// This test has a module of its own, so that the lab does not depend on Kubernetes.
+// This test is in a separate module so that the main module does not depend on Kubernetes.
 package cluster
 
 import (
@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 )
 
-// Goal: Kubernetes knows each field of job.yaml, and the Job has one pod for each shard.
-func TestJobDecodesStrictly(t *testing.T) {
+// Kubernetes must recognize every field of job.yaml, and the Job must have one pod per shard.
+func TestJob_DecodesStrictly(t *testing.T) {
 	text, err := os.ReadFile("job.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func TestJobDecodesStrictly(t *testing.T) {
 		t.Fatal(err)
 	}
 	if mode := *job.Spec.CompletionMode; mode != batch.IndexedCompletion {
-		t.Errorf("completion mode %s: the pods get no index", mode)
+		t.Errorf("completion mode is %s, want Indexed so that each pod knows its shard", mode)
 	}
 	shard := fmt.Sprintf("auto/%d", *job.Spec.Completions)
 	if args := job.Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, shard) {
@@ -37,6 +37,6 @@ func TestJobDecodesStrictly(t *testing.T) {
 	}
 	misspelled := bytes.Replace(text, []byte("mountPath"), []byte("mountpath"), 1)
 	if err := runtime.DecodeInto(decoder, misspelled, new(batch.Job)); !runtime.IsStrictDecodingError(err) {
-		t.Errorf("a misspelled field: error %v, want one of strict decoding", err)
+		t.Errorf("misspelled field: got error %v, want a strict decoding error", err)
 	}
 }

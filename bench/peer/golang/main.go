@@ -1,14 +1,14 @@
-// Golang is the peer (see commitlab/bench/peer) that measures other logs written in Go. The load
-// and all times come from bench/measure, as for commitlab's own engine. It is a module of its own,
-// so that the main one does not depend on these libraries.
+// Golang is the peer (see package commitlab/bench/peer) that benchmarks other logs written in Go.
+// It generates load and measures latency with package measure, exactly as for commitlab's engine.
+// It is a separate module so that the main module does not depend on these libraries.
 //
-//	peer STORE check|info|bench DIR|dump DIR   the commands of the protocol
+//	peer STORE check|info|bench DIR|dump DIR   runs a command of the peer protocol
 //	peer STORE crash DIR                       fills the store of DIR/plan.json and kills itself
 //
 //	measure.Run ──► scenario ──► sequencer ──► store ──► library
 //	     └──► results ──► DIR
 //
-// bench/peer/README.md lists how each library is set, and why.
+// bench/peer/README.md explains how each library is configured.
 package main
 
 import (
@@ -41,7 +41,7 @@ func run(args []string) error {
 	name, command := args[0], args[1]
 	library, ok := libraries[name]
 	if !ok {
-		return fmt.Errorf("store %q: want one of %v", name, slices.Sorted(maps.Keys(libraries)))
+		return fmt.Errorf("unknown store %q: want one of %v", name, slices.Sorted(maps.Keys(libraries)))
 	}
 	switch command {
 	case "check":
@@ -61,7 +61,7 @@ func run(args []string) error {
 	return do(p)
 }
 
-// bench measures the plan until it is done or standard input ends.
+// bench runs the plan until it completes or standard input is closed.
 func bench(p *plan) error {
 	t := &target{plan: p}
 	instance, err := t.scenario()
@@ -75,14 +75,14 @@ func bench(p *plan) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
 		defer cancel()
-		_, _ = io.Copy(io.Discard, os.Stdin) // an error is an end too
+		_, _ = io.Copy(io.Discard, os.Stdin) // an error also ends the input
 	}()
 	r := &results{plan: p}
-	outcome, _ := measure.Run(ctx, instance, load, r) // the error is the outcome's reason
+	outcome, _ := measure.Run(ctx, instance, load, r) // the outcome includes the error
 	return r.write(outcome, t.last.Load())
 }
 
-// dump prints the bodies of a store that was appended to.
+// dump prints the message bodies of a store that an append run left in the plan's directory.
 func dump(p *plan) error {
 	s, err := p.open()
 	if err != nil {

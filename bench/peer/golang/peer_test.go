@@ -36,21 +36,21 @@ type discard struct{}
 func (discard) Tick(result.Tick) error       { return nil }
 func (discard) Outlier(result.Outlier) error { return nil }
 
-// Goal: each store does the scenarios that the registry lists for it. Method: small runs through
-// run.sh, each of which compares its messages. A run is repeated with a longer window until it
-// has done something, so that a busy machine only takes longer.
-func TestStoresDoTheirScenarios(t *testing.T) {
+// Each store must run every scenario that the registry lists for it. The test starts small runs
+// through run.sh, and each run verifies its own messages. A run that achieves nothing is repeated
+// with a longer window, so a busy machine makes the test slower but does not fail it.
+func TestStores_RunTheirScenarios(t *testing.T) {
 	for name := range libraries {
 		config, ok := peer.FindConfig(name)
 		if !ok {
-			t.Fatalf("the registry has no %s", name)
+			t.Fatalf("store %s is missing from the peer registry", name)
 		}
 		small, err := config.With("maxLogBytes=128KiB")
 		must(t, err)
 		for _, s := range scenario.All {
 			options, err := small.Resolve(s.Name, nil)
 			if err != nil {
-				continue // not listed
+				continue // the store does not support this scenario
 			}
 			t.Run(name+"/"+s.Name, func(t *testing.T) {
 				job := peer.Job{Options: options, Scenario: s.Name, Workload: messages(t), MaxBytes: 4 << 20}
@@ -68,14 +68,14 @@ func TestStoresDoTheirScenarios(t *testing.T) {
 						return
 					}
 				}
-				t.Error("no operation was done, or nothing was deleted")
+				t.Error("no operation completed, or nothing was deleted")
 			})
 		}
 	}
 }
 
-// Goal: the comparison after a run can fail. Method: a fault behind some sound records.
-func TestCompareFindsAFault(t *testing.T) {
+// The verification after a run must detect a fault that follows some correct records.
+func TestCompare_DetectsFaults(t *testing.T) {
 	for fault, c := range map[string]struct {
 		cause func(*target, []byte) []byte
 		want  string
@@ -96,8 +96,9 @@ func TestCompareFindsAFault(t *testing.T) {
 	}
 }
 
-// Goal: a put succeeds only after its record was committed, and a failure reaches every writer.
-func TestSequencerAcknowledgesWhatIsCommitted(t *testing.T) {
+// A put returns only after its record is committed, and a failed commit is reported to every
+// writer.
+func TestSequencer_AcknowledgesOnlyCommittedPuts(t *testing.T) {
 	const writers = 16
 	var committed [writers]atomic.Int64
 	var sizes []int

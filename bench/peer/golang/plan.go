@@ -17,7 +17,8 @@ import (
 	"commitlab/bench/workload"
 )
 
-// plan is plan.json, and what follows from it. It is immutable after readPlan.
+// plan holds the content of plan.json and the values derived from it. It is not modified after
+// readPlan returns.
 type plan struct {
 	Schema, Scenario, Flush, Dispatch, WorkerCPUs        string
 	Ops                                                  []string
@@ -32,7 +33,7 @@ type plan struct {
 	library, dir string
 	data         *workload.Workload
 	settings     settings
-	maxLogBytes  int64 // that retention keeps
+	maxLogBytes  int64 // size limit of the log in the retention scenarios
 }
 
 func readPlan(library, dir string) (*plan, error) {
@@ -57,18 +58,18 @@ func (p *plan) resolve() (err error) {
 	case p.Schema != peer.Schema:
 		return fmt.Errorf("schema is %q, want %q", p.Schema, peer.Schema)
 	case len(p.Ops) == 0 || p.Workers < 1 || p.MaxBytes < 1:
-		return fmt.Errorf("%d ops, %d workers and %d maxBytes, want 1 or more of each", len(p.Ops), p.Workers, p.MaxBytes)
+		return fmt.Errorf("the plan has %d ops, %d workers and maxBytes %d; each must be at least 1", len(p.Ops), p.Workers, p.MaxBytes)
 	case p.Dispatch == "on" && !reads:
-		return fmt.Errorf("dispatch is on, want off: %s builds no queues and no index beside its log", p.library)
+		return fmt.Errorf("dispatch must be off: %s has no queues or index in addition to its log", p.library)
 	case p.Scenario == "get" && p.Workload.Topics*p.Workload.Queues > 1:
-		return fmt.Errorf("get from %d queues, want 1: %s is a single log", p.Workload.Topics*p.Workload.Queues, p.library)
+		return fmt.Errorf("the get scenario needs exactly 1 queue, got %d: %s is a single log", p.Workload.Topics*p.Workload.Queues, p.library)
 	}
 	p.settings = settings{dir: filepath.Join(p.dir, "store"), durable: p.Flush == "sync"}
 	p.maxLogBytes = 256 << 20
 	for key, value := range p.Store {
 		field := map[string]*int64{"maxLogBytes": &p.maxLogBytes, "segmentBytes": &p.settings.segmentBytes}[key]
 		if field == nil || key == "segmentBytes" && !libraries[p.library].segments {
-			return fmt.Errorf("setting %s: want maxLogBytes or, of a WAL, segmentBytes", key)
+			return fmt.Errorf("unsupported setting %s: want maxLogBytes or, for a WAL library, segmentBytes", key)
 		}
 		if *field, err = workload.ParseBytes(value); err != nil || *field < 1 {
 			return fmt.Errorf("setting %s: got %q, want a size such as 64MiB", key, value)
@@ -85,7 +86,7 @@ func (p *plan) resolve() (err error) {
 	return err
 }
 
-// open opens the store, which it creates if there is none.
+// open opens the store, creating it if necessary.
 func (p *plan) open() (store, error) {
 	if err := os.MkdirAll(p.settings.dir, 0o777); err != nil {
 		return nil, err
@@ -97,7 +98,8 @@ func (p *plan) open() (store, error) {
 	return s, nil
 }
 
-// load returns the plan of bench/measure, and binds the process to the processors of the services.
+// load converts the plan to a measure.Plan. If the plan pins threads, load also binds the process
+// to the CPUs reserved for background work.
 func (p *plan) load() (load measure.Plan, err error) {
 	load = measure.Plan{
 		Primary: p.Ops[0], Ops: p.Ops[1:], Workers: p.Workers, Seed: p.Seed,
@@ -117,7 +119,7 @@ func (p *plan) load() (load measure.Plan, err error) {
 	if placement == nil {
 		return load, err
 	}
-	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0)) // or it would follow the binding
+	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0)) // keep the runtime from adapting it to the binding
 	load.Bind = placement.Bind
 	return load, placement.Services.BindProcess()
 }

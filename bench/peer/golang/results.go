@@ -18,19 +18,21 @@ import (
 	"commitlab/bench/result"
 )
 
-// results is the measure.Sink that writes the files of the protocol. Times of bench/measure count
-// from the opening of the window, those of the protocol from the start of the warm-up.
+// results is the measure.Sink that writes the result files of the peer protocol. It converts times:
+// package measure counts from the start of the measurement window, and the protocol counts from the
+// start of the warm-up.
 type results struct {
 	plan                     *plan
-	count                    int            // of ticks so far
-	pending                  []func() error // encodes what was recorded
+	count                    int            // intervals received so far
+	pending                  []func() error // each encodes one interval or outlier
 	latency, ticks, outliers bytes.Buffer
 }
 
 type object = map[string]any
 
-// pendingTicks is how many ticks are encoded at a time. Encoding takes a processor from the
-// store, so a short run leaves all of it until its end, as it does for commitlab's engine.
+// pendingTicks is the number of intervals that are buffered before they are encoded. Encoding takes
+// CPU time away from the store, so a short run defers all of it to the end, as it does for
+// commitlab's engine.
 const pendingTicks = 64
 
 // Outlier implements measure.Sink.
@@ -87,7 +89,7 @@ func (r *results) encodeTick(t result.Tick) (err error) {
 	}))
 }
 
-// write leaves the files, outcome.json last.
+// write writes the result files. It writes outcome.json last, because that marks them as complete.
 func (r *results) write(o measure.Outcome, acknowledged uint64) error {
 	outcome, err := json.Marshal(r.outcome(o, acknowledged))
 	err = errors.Join(err, r.encode())
@@ -103,7 +105,8 @@ func (r *results) write(o measure.Outcome, acknowledged uint64) error {
 	return err
 }
 
-// outcome turns the rates and shares of an Outcome back into the counts of the protocol.
+// outcome converts the rates and fractions of a measure.Outcome to the counts that the peer
+// protocol requires.
 func (r *results) outcome(o measure.Outcome, acknowledged uint64) object {
 	window, end := float64(o.Window), o.Warmup+o.Window
 	out := object{

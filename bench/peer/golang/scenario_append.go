@@ -6,11 +6,11 @@ import (
 	"commitlab/bench/measure"
 )
 
-// appender is the measure.Instance of append and append_sync.
+// appender implements the scenarios append and append_sync.
 type appender struct {
 	*target
 	sequencer *sequencer
-	next      [][]byte // by worker, who owns it; nil until Prepare
+	next      [][]byte // each worker's next body; nil until Prepare
 }
 
 // Setup puts one message, so that the first file exists.
@@ -26,7 +26,7 @@ func (a *appender) Prepare(w *measure.Worker) {
 	}
 }
 
-// Op puts it.
+// Op puts the message that Prepare generated.
 func (a *appender) Op(w *measure.Worker) error {
 	if a.stored.Load() >= a.plan.MaxBytes {
 		return measure.ErrEnd
@@ -36,7 +36,7 @@ func (a *appender) Op(w *measure.Worker) error {
 	return a.sequencer.put(body)
 }
 
-// Verify compares every message.
+// Verify compares every stored message with the workload.
 func (a *appender) Verify(context.Context) error {
 	if err := a.flush(); err != nil {
 		return err

@@ -7,13 +7,13 @@ import (
 	"commitlab/bench/measure"
 )
 
-// getter is the measure.Instance of get. As with commitlab's engine, the caller gets hold of the
-// bodies and does not read them.
+// getter implements the scenario get. As with commitlab's engine, an operation obtains the message
+// bodies but does not read their bytes.
 type getter struct{ *target }
 
 const getMessages = 32
 
-// Setup fills the store and reads it once, which fills its cache.
+// Setup fills the store and reads it once to warm its cache.
 func (g *getter) Setup(context.Context) error {
 	if err := g.create(g.plan.MaxBytes); err != nil {
 		return err
@@ -21,7 +21,7 @@ func (g *getter) Setup(context.Context) error {
 	return g.closeIf(g.compare())
 }
 
-// Op reads neighbouring messages from a random position on.
+// Op reads consecutive messages, starting at a random position.
 func (g *getter) Op(w *measure.Worker) error {
 	last := g.last.Load()
 	from := 1 + w.Rand.Uint64N(last)
@@ -31,10 +31,10 @@ func (g *getter) Op(w *measure.Worker) error {
 		return nil
 	})
 	if err == nil && got != to-from {
-		err = fmt.Errorf("get at position %d: %d messages, want %d", from, got, to-from)
+		err = fmt.Errorf("get at position %d: got %d messages, want %d", from, got, to-from)
 	}
 	return err
 }
 
-// Verify compares every message.
+// Verify compares every stored message with the workload.
 func (g *getter) Verify(context.Context) error { return g.compare() }

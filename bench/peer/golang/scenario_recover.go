@@ -12,15 +12,15 @@ import (
 	"commitlab/bench/measure"
 )
 
-// restarter is the measure.Instance of recover_killed. Opening repairs a store, so for each
-// operation another process fills a new one and is killed. It has one worker.
+// restarter implements the scenario recover_killed, with a single worker. Opening a store repairs
+// it, so every operation needs a new store that a child process filled before it was killed.
 type restarter struct {
 	*target
-	killed bool  // the directory is as that process left it
-	err    error // of Prepare
+	killed bool  // the store has not been opened since the child was killed
+	err    error // the error of the last Prepare
 }
 
-// crash is that process. It prints the last position.
+// crash runs in the child process. It fills the store, prints the last position and kills itself.
 func crash(p *plan) error {
 	t := &target{plan: p}
 	if err := t.create(p.MaxBytes); err != nil {
@@ -30,15 +30,15 @@ func crash(p *plan) error {
 	return syscall.Kill(os.Getpid(), syscall.SIGKILL)
 }
 
-// Setup leaves the first store.
+// Setup creates the crashed store for the first operation.
 func (r *restarter) Setup(context.Context) error {
 	if r.plan.Workers != 1 {
-		return fmt.Errorf("%d workers, want 1: a store is opened once at a time", r.plan.Workers)
+		return fmt.Errorf("recover_killed needs exactly 1 worker, got %d: a store cannot be opened concurrently", r.plan.Workers)
 	}
-	return r.leaveKilled()
+	return r.createCrashedStore()
 }
 
-func (r *restarter) leaveKilled() error {
+func (r *restarter) createCrashedStore() error {
 	self, err := os.Executable()
 	if err := errors.Join(err, os.RemoveAll(r.plan.settings.dir)); err != nil {
 		return err
@@ -46,39 +46,39 @@ func (r *restarter) leaveKilled() error {
 	out, ended := exec.Command(self, r.plan.library, "crash", r.plan.dir).CombinedOutput()
 	var last uint64
 	if _, err := fmt.Sscanln(string(out), &last); err != nil {
-		return fmt.Errorf("fill a store in another process: %w: %s", ended, out)
+		return fmt.Errorf("fill the store in a child process: %w: %s", ended, out)
 	}
-	syscall.Sync() // as with commitlab's engine, no opening waits for the writeback of the filling
+	syscall.Sync() // keep writeback out of the measurement, as for commitlab's engine
 	r.last.Store(last)
 	r.killed = true
 	return nil
 }
 
-// Prepare leaves the next store, unless the window is over.
+// Prepare creates the crashed store for the next operation, unless the measurement is over.
 func (r *restarter) Prepare(w *measure.Worker) {
 	if !r.killed && (r.plan.RatePerSecond > 0 || w.Now() < r.plan.WarmupNs+r.plan.DurationNs) {
-		r.err = r.leaveKilled()
+		r.err = r.createCrashedStore()
 	}
 }
 
-// Op opens the store, which is timed apart, compares every message and closes it.
+// Op opens the store, verifies every message and closes it. The opening is also timed separately.
 func (r *restarter) Op(w *measure.Worker) (err error) {
 	if !r.killed {
-		return errors.Join(errors.New("there is no killed store"), r.err)
+		return errors.Join(errors.New("no crashed store was prepared for this operation"), r.err)
 	}
 	r.killed = false
 	start := w.Now()
 	if r.store, err = r.plan.open(); err != nil {
 		return err
 	}
-	took := w.Now() - start
-	w.Observe("recover.open", took)
-	w.Observe("recover.mib", time.Duration(float64(took)*(1<<20)/float64(r.plan.MaxBytes)))
+	elapsed := w.Now() - start
+	w.Observe("recover.open", elapsed)
+	w.Observe("recover.mib", time.Duration(float64(elapsed)*(1<<20)/float64(r.plan.MaxBytes)))
 	return errors.Join(r.compare(), r.store.Close())
 }
 
-// Verify has only a failure of the last Prepare left to report.
+// Verify returns the error of the last Prepare. Op has already verified the messages.
 func (r *restarter) Verify(context.Context) error { return r.err }
 
-// Close has nothing to close.
+// Close does nothing, because Op closes the store.
 func (r *restarter) Close() error { return nil }

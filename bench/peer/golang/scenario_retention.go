@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// retainer is the measure.Instance of retention and retention_sync: an appender, and beside it a
-// goroutine that deletes the oldest part of the log whenever it is larger than maxLogBytes.
+// retainer implements the scenarios retention and retention_sync. It appends like appender, while a
+// background goroutine deletes the oldest part of the log whenever the log exceeds maxLogBytes.
 type retainer struct {
 	appender
-	stop func() error // ends that goroutine and returns its error; may be called again
+	stop func() error // stops the goroutine and returns its error; idempotent
 }
 
 const (
-	logParts  = 4 // as many as commitlab's engine has files in this scenario
+	logParts  = 4 // matches the number of log files that commitlab's engine keeps
 	trimEvery = 10 * time.Millisecond
 )
 
-// Setup starts the deletions.
+// Setup creates the store and starts the goroutine that deletes old records.
 func (r *retainer) Setup(ctx context.Context) error {
 	if err := r.appender.Setup(ctx); err != nil {
 		return err
@@ -58,7 +58,7 @@ func (r *retainer) retain(t trimmer, stop <-chan struct{}) error {
 	}
 }
 
-// Verify compares what is left.
+// Verify stops deleting and compares the remaining messages with the workload.
 func (r *retainer) Verify(ctx context.Context) error {
 	if err := r.stop(); err != nil {
 		return err
@@ -66,5 +66,5 @@ func (r *retainer) Verify(ctx context.Context) error {
 	return r.appender.Verify(ctx)
 }
 
-// Close ends the deletions and closes the store.
+// Close stops deleting and closes the store.
 func (r *retainer) Close() error { return errors.Join(r.stop(), r.appender.Close()) }

@@ -5,19 +5,19 @@ import (
 	"sync"
 )
 
-// sequencer is group commit for a store with a single appender: the records of all writers that
-// wait become one batch, which one of them appends. Raft and etcd batch in front of their logs
-// too; without it 64 writers would measure 64 syncs in a row.
+// sequencer provides group commit for a store that allows only one appender. The records of all
+// waiting writers form one batch, which one of those writers appends. Raft and etcd batch their log
+// writes in the same way. Without it, 64 writers would measure 64 consecutive syncs.
 type sequencer struct {
-	commit  func([]record) error // calls do not overlap
+	commit  func([]record) error // never called concurrently
 	writers int
 
 	mu             sync.Mutex
-	finished       sync.Cond // a batch has
-	waiting, spare []record  // guarded by mu, as is all below
-	taken, done    uint64    // batches; they differ while one is committed
+	finished       sync.Cond // signalled when a batch has been committed
+	waiting, spare []record  // guarded by mu, like the fields below
+	taken, done    uint64    // batches started and finished
 	leading        bool
-	err            error // the first failure; nothing is committed after it
+	err            error // the first failure, after which nothing is committed
 }
 
 func newSequencer(writers int, commit func([]record) error) *sequencer {
@@ -26,9 +26,9 @@ func newSequencer(writers int, commit func([]record) error) *sequencer {
 	return s
 }
 
-// put returns when the batch with this body is committed.
+// put adds body to the next batch and waits until that batch is committed.
 func (s *sequencer) put(body []byte) error {
-	if s.writers == 1 { // a single writer pays for no lock
+	if s.writers == 1 { // a single writer needs no lock
 		s.waiting = append(s.waiting[:0], record{body: body})
 		return s.commit(s.waiting)
 	}
@@ -45,8 +45,9 @@ func (s *sequencer) put(body []byte) error {
 	return s.err
 }
 
-// lead commits one batch. It first yields to the writers that the last batch has released, for as
-// long as more arrive: otherwise the writers would split into two groups with a sync each.
+// lead commits one batch. It first yields for as long as more writers arrive, so that those
+// released by the previous batch can join. Otherwise the writers would split into two groups that
+// each need a sync.
 func (s *sequencer) lead() {
 	s.leading = true
 	for seen := 0; seen < len(s.waiting) && len(s.waiting) < s.writers; {

@@ -6,35 +6,37 @@ import (
 	"runtime/debug"
 )
 
-// store is a library used as a log. Positions count records, from 1.
+// store adapts a library for use as a log. A position is the number of a record, starting at 1.
 type store interface {
-	// append adds records with the next positions, and keeps none of their bytes. In the durable
-	// setting they are on the disk when it returns. Calls do not overlap.
+	// append adds records at the next positions and does not retain their bytes. In durable mode
+	// the records are on disk when it returns. It is never called concurrently.
 	append(batch []record) error
-	// flush makes all records survive the death of the process.
+	// flush ensures that all records survive a crash of the process.
 	flush() error
-	// read visits the bodies at the positions [from, to), or up to the end of the log. A body is
-	// valid during its visit. Calls may overlap each other, but no append.
+	// read calls visit for each body at the positions [from, to), stopping early at the end of the
+	// log. A body is valid only during the call. Reads may run concurrently with each other, but
+	// not with append.
 	read(from, to uint64, visit visitor) error
 	Close() error
 }
 
 type visitor = func(body []byte) error
 
-// endOfLog is a position behind all records.
+// endOfLog is a position greater than that of any record.
 const endOfLog = 1 << 63
 
-// finder is a store that finds a record by its key. A missing key is an error.
+// finder is implemented by stores that can look up a record by key. A missing key is an error.
 type finder interface {
 	find(key []byte, visit visitor) error
 }
 
-// trimmer is a store that deletes its oldest records, [from, to), beside appends.
+// trimmer is implemented by stores that can delete their oldest records, [from, to), while appends
+// continue.
 type trimmer interface {
 	trim(from, to uint64) error
 }
 
-// compacter is a store that reads faster when it has merged its files.
+// compacter is implemented by stores whose reads are faster after they have merged their files.
 type compacter interface {
 	compact() error
 }
@@ -42,11 +44,11 @@ type compacter interface {
 // record is a message in a store.
 type record struct {
 	position uint64
-	unique   []byte // its key; nil if it is read by position
+	unique   []byte // the lookup key; nil if the record is read by position
 	body     []byte
 }
 
-// key is what a key-value store keeps the body under.
+// key returns the key under which a key-value store keeps the record.
 func (r record) key() []byte {
 	if r.unique != nil {
 		return r.unique
@@ -54,25 +56,25 @@ func (r record) key() []byte {
 	return positionKey(r.position)
 }
 
-// positionKey sorts as the position does.
+// positionKey encodes a position as a key that sorts in numeric order.
 func positionKey(position uint64) []byte { return binary.BigEndian.AppendUint64(nil, position) }
 
-// settings is how a store is opened. A size of 0 is the library's default.
+// settings holds the parameters for opening a store. A size of 0 selects the library's default.
 type settings struct {
-	dir          string // exists
+	dir          string // an existing directory
 	durable      bool
 	segmentBytes int64
 	cacheBytes   int64
 }
 
-// library is a kind of store.
+// library describes one of the benchmarked libraries.
 type library struct {
 	module   string
 	open     func(settings) (store, error)
-	segments bool // it takes settings.segmentBytes
+	segments bool // whether it supports settings.segmentBytes
 }
 
-// libraries has the names of the registry in bench/peer.
+// libraries maps the peer names registered in package peer to their libraries.
 var libraries = map[string]library{
 	"file":        {"os.File and bufio.Writer", openFile, false},
 	"raft-wal":    {"github.com/hashicorp/raft-wal", openRaftWAL, true},
@@ -84,7 +86,7 @@ var libraries = map[string]library{
 	"bbolt":       {"go.etcd.io/bbolt", openBolt, false},
 }
 
-// facts names the version that is linked in.
+// facts returns the library's name and linked version, and the Go version.
 func (l library) facts() map[string]string {
 	name := l.module
 	if build, ok := debug.ReadBuildInfo(); ok {

@@ -5,10 +5,11 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 )
 
-// badgerStore is Dgraph's LSM tree.
+// badgerStore adapts Badger, Dgraph's LSM tree.
 type badgerStore struct{ *badger.DB }
 
-// openBadger leaves the block cache out, as Badger's documentation advises without compression.
+// openBadger disables the block cache, as Badger's documentation recommends when compression is
+// off.
 func openBadger(s settings) (store, error) {
 	db, err := badger.Open(badger.DefaultOptions(s.dir).WithSyncWrites(s.durable).WithLoggingLevel(badger.ERROR).
 		WithCompression(options.None).WithBlockCacheSize(0).WithDetectConflicts(false).WithMetricsEnabled(false))
@@ -28,7 +29,8 @@ func (b *badgerStore) append(batch []record) error {
 
 func (b *badgerStore) flush() error { return nil } // append writes to shared mappings
 
-// compact reopens the store, which is the one way to wait until its memtables are written.
+// compact flattens the LSM tree. It first reopens the store, which is the only way to wait until
+// the memtables are written.
 func (b *badgerStore) compact() error {
 	if err := b.Close(); err != nil {
 		return err
@@ -63,7 +65,7 @@ func (b *badgerStore) find(key []byte, visit visitor) error {
 	})
 }
 
-// trim writes tombstones: DropPrefix would refuse the appends beside it.
+// trim deletes records with tombstones, because DropPrefix would reject concurrent appends.
 func (b *badgerStore) trim(from, to uint64) error {
 	batch := b.NewWriteBatch()
 	defer batch.Cancel()

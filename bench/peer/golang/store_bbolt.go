@@ -7,13 +7,13 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// boltStore is etcd's B+tree in one mapped file.
+// boltStore adapts bbolt, etcd's B+tree in a single memory-mapped file.
 type boltStore struct{ *bbolt.DB }
 
 var boltBucket = []byte("log")
 
-// openBolt sets free list and mapping as etcd's backend does: the list is a hash map that a start
-// rebuilds, and the mapping need not grow.
+// openBolt configures bbolt as etcd does. The free list is a hash map that is rebuilt at startup,
+// and the initial mapping is so large that it never has to grow.
 func openBolt(s settings) (store, error) {
 	db, err := bbolt.Open(filepath.Join(s.dir, "db"), 0o666, &bbolt.Options{
 		NoSync: !s.durable, NoGrowSync: !s.durable,
@@ -26,7 +26,7 @@ func (b boltStore) append(batch []record) error {
 	return b.Update(func(tx *bbolt.Tx) error {
 		bucket, err := tx.CreateBucketIfNotExists(boltBucket)
 		if err == nil && batch[0].unique == nil {
-			bucket.FillPercent = 1 // keys only ascend
+			bucket.FillPercent = 1 // keys are inserted in ascending order
 		}
 		for i := 0; err == nil && i < len(batch); i++ {
 			err = bucket.Put(batch[i].key(), batch[i].body)
@@ -35,7 +35,7 @@ func (b boltStore) append(batch []record) error {
 	})
 }
 
-func (b boltStore) flush() error { return nil } // a commit writes its pages
+func (b boltStore) flush() error { return nil } // each commit writes its pages
 
 func (b boltStore) read(from, to uint64, visit visitor) error {
 	return b.View(func(tx *bbolt.Tx) (err error) {
@@ -57,7 +57,8 @@ func (b boltStore) find(key []byte, visit visitor) error {
 	})
 }
 
-// trim deletes in several transactions, as etcd's compaction does: each one blocks the appends.
+// trim deletes records in several small transactions, as etcd's compaction does, because each
+// transaction blocks appends.
 func (b boltStore) trim(from, to uint64) (err error) {
 	const keysAtOnce = 1000
 	for err == nil && from < to {

@@ -11,16 +11,16 @@ import (
 	"go.uber.org/zap"
 )
 
-// etcdWAL is etcd's write-ahead log. It can only be read as a whole, from a snapshot on.
+// etcdWAL adapts etcd's write-ahead log, which can only be read in full, starting at a snapshot.
 type etcdWAL struct {
 	*wal.WAL
 	dir   string
-	state raftpb.HardState // stays empty
+	state raftpb.HardState // always empty
 
-	// Written by trim.
+	// The following fields are used by trim.
 	snapshot *walpb.Snapshot
-	stop     chan struct{}   // ends the purging
-	purged   <-chan struct{} // it has ended; nil if it never began
+	stop     chan struct{}   // closed to stop the purge goroutine
+	purged   <-chan struct{} // closed when purging has stopped; nil if it never started
 	failed   <-chan error
 }
 
@@ -30,7 +30,7 @@ func openEtcdWAL(s settings) (_ store, err error) {
 	if !wal.Exist(s.dir) {
 		w.WAL, err = wal.Create(zap.NewNop(), s.dir, nil)
 	} else if w.WAL, err = wal.Open(zap.NewNop(), s.dir, w.snapshot); err == nil {
-		_, _, _, err = w.ReadAll() // it takes no append before that
+		_, _, _, err = w.ReadAll() // required before the first append
 	}
 	if err == nil && !s.durable {
 		w.SetUnsafeNoFsync()
@@ -63,8 +63,8 @@ func (w *etcdWAL) read(from, to uint64, visit visitor) error {
 	return err
 }
 
-// trim does what etcd's server does: it records a snapshot and unlocks the files before it, which
-// another goroutine then purges.
+// trim deletes records as etcd's server does. It saves a snapshot and unlocks the older files,
+// which a background goroutine then purges.
 func (w *etcdWAL) trim(_, to uint64) error {
 	if w.purged == nil {
 		w.purged, w.failed = fileutil.PurgeFileWithDoneNotify(zap.NewNop(), w.dir, "wal", 1, 10*trimEvery, w.stop)

@@ -12,29 +12,29 @@ import (
 	"time"
 )
 
-// fileStore is what one would write first: one growing file behind a buffer, with records
+// fileStore is the simplest possible log: one growing file with a write buffer. Each record is
 //
-//	0..4 size of the body   4..8 its CRC-32C   8.. body
+//	0..4 size of the body   4..8 CRC-32C of the body   8.. body
 //
-// It has no index, so every read starts at the beginning.
+// There is no index, so every read starts at the beginning of the file.
 type fileStore struct {
 	file    *os.File
 	buffer  *bufio.Writer
 	head    [fileHeadBytes]byte
 	durable bool
 	stop    chan struct{}
-	stopped chan error // of syncRegularly
+	stopped chan error // receives the result of syncRegularly
 }
 
 const (
 	fileHeadBytes   = 8
 	fileBufferBytes = 64 << 10
-	fileSyncEvery   = 500 * time.Millisecond // as commitlab's engine
+	fileSyncEvery   = 500 * time.Millisecond // the same as in commitlab's engine
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// openFile verifies the records and cuts off what follows the last whole one.
+// openFile verifies the records and truncates the file after the last valid one.
 func openFile(s settings) (store, error) {
 	file, err := os.OpenFile(filepath.Join(s.dir, "log"), os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o666)
 	if err != nil {
@@ -88,18 +88,18 @@ func (f *fileStore) append(batch []record) error {
 
 func (f *fileStore) flush() error { return f.buffer.Flush() }
 
-// read takes a torn or damaged record for the end of the log.
+// read treats an incomplete or corrupt record as the end of the log.
 func (f *fileStore) read(from, to uint64, visit visitor) error {
-	left, err := f.file.Seek(0, io.SeekEnd)
-	in := bufio.NewReaderSize(io.NewSectionReader(f.file, 0, left), fileBufferBytes)
+	remaining, err := f.file.Seek(0, io.SeekEnd)
+	in := bufio.NewReaderSize(io.NewSectionReader(f.file, 0, remaining), fileBufferBytes)
 	var head [fileHeadBytes]byte
 	var body []byte
-	for position := uint64(1); err == nil && position < to && left >= fileHeadBytes; position++ {
+	for position := uint64(1); err == nil && position < to && remaining >= fileHeadBytes; position++ {
 		if _, err := io.ReadFull(in, head[:]); err != nil {
 			return err
 		}
 		size := int64(binary.BigEndian.Uint32(head[:]))
-		if left -= fileHeadBytes + size; left < 0 || size == 0 {
+		if remaining -= fileHeadBytes + size; remaining < 0 || size == 0 {
 			break
 		}
 		body = slices.Grow(body[:0], int(size))[:size]

@@ -9,12 +9,13 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// natsStore is the file store of JetStream, without the server around it. A key is a subject,
-// as in JetStream's key-value buckets.
+// natsStore adapts the file store of NATS JetStream, without the server. A key is stored as a
+// subject, as in JetStream's key-value buckets.
 //
-// Note: the package does not export the store, and a client would add the protocol and the
-// routing to every time. So its functions are linked by name. The compiler cannot check these
-// signatures: compare them with filestore.go when go.mod gets another version.
+// The NATS package does not export its store, and going through a client would add protocol and
+// routing overhead to every measurement. The store's functions are therefore accessed with
+// go:linkname. The compiler cannot check these signatures, so compare them with filestore.go
+// whenever NATS is upgraded.
 type natsStore struct{ fs unsafe.Pointer }
 
 //go:linkname natsOpen github.com/nats-io/nats-server/v2/server.newFileStore

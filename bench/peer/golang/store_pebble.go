@@ -8,19 +8,20 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 )
 
-// pebbleStore is CockroachDB's LSM tree.
+// pebbleStore adapts Pebble, CockroachDB's LSM tree.
 type pebbleStore struct {
 	*pebble.DB
 	write *pebble.WriteOptions
 }
 
-// pebbleLogger reports errors only.
+// pebbleLogger suppresses Pebble's informational log messages.
 type pebbleLogger struct{ pebble.Logger }
 
 func (pebbleLogger) Infof(string, ...any) {}
 
-// openPebble takes memtables and filters as Pebble's own benchmarks do (cmd/pebble/db.go): with
-// the default of 4 MiB, writes stall. Memtables count against the cache.
+// openPebble configures memtables and Bloom filters as Pebble's own benchmarks do
+// (cmd/pebble/db.go), because writes stall with the default 4 MiB memtables. Memtables are charged
+// to the cache, so its size includes them.
 func openPebble(s settings) (store, error) {
 	const memTableBytes, memTables = 64 << 20, 4
 	o := &pebble.Options{

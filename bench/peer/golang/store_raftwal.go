@@ -5,7 +5,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 )
 
-// raftWAL is HashiCorp's log for Raft. It syncs every batch and has no other setting.
+// raftWAL adapts HashiCorp's log store for Raft, which always syncs every batch.
 type raftWAL struct{ *wal.WAL }
 
 func openRaftWAL(s settings) (store, error) {
@@ -21,7 +21,7 @@ func (w raftWAL) append(batch []record) error {
 	return w.StoreLogs(logs)
 }
 
-func (w raftWAL) flush() error { return nil } // append has
+func (w raftWAL) flush() error { return nil } // append has already synced
 
 func (w raftWAL) read(from, to uint64, visit visitor) error {
 	var log raft.Log

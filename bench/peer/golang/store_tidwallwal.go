@@ -6,10 +6,10 @@ import (
 	"github.com/tidwall/wal"
 )
 
-// tidwallWAL is Josh Baker's write-ahead log. It reads from whole segments on the heap.
+// tidwallWAL adapts tidwall/wal, which serves reads from whole segments loaded onto the heap.
 type tidwallWAL struct {
 	*wal.Log
-	batch wal.Batch // WriteBatch empties it
+	batch wal.Batch // reused; WriteBatch clears it
 }
 
 func openTidwallWAL(s settings) (store, error) {

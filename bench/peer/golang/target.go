@@ -12,20 +12,20 @@ import (
 	"commitlab/engine/message"
 )
 
-// target is the store of a run and what was put into it: the part that all scenarios share.
+// target holds the state that all scenarios share: the store and a record of what was put into it.
 type target struct {
 	plan *plan
 	store
-	generators []*workload.Generator // by worker, who owns it
+	generators []*workload.Generator // one per worker
 
-	// Written by one appender at a time.
-	last, batches atomic.Uint64 // the last position; appends
-	stored        atomic.Int64  // bytes of bodies
-	// Written by the goroutine that trims.
-	deleted, deletions atomic.Uint64 // the last position that is gone; trims
+	// These fields are written by one appender at a time.
+	last, batches atomic.Uint64 // the last position, and the number of appends
+	stored        atomic.Int64  // total bytes of all bodies
+	// These fields are written by the goroutine that deletes old records.
+	deleted, deletions atomic.Uint64 // the last deleted position, and the number of trims
 }
 
-// scenario returns what the plan measures.
+// scenario returns the implementation of the plan's scenario.
 func (t *target) scenario() (measure.Instance, error) {
 	switch t.plan.Scenario {
 	case "append", "append_sync":
@@ -39,14 +39,14 @@ func (t *target) scenario() (measure.Instance, error) {
 	case "recover_killed":
 		return &restarter{target: t}, nil
 	}
-	return nil, fmt.Errorf("scenario %s: want append, append_sync, retention, retention_sync, get, lookup or recover_killed", t.plan.Scenario)
+	return nil, fmt.Errorf("unsupported scenario %s: want append, append_sync, retention, retention_sync, get, lookup or recover_killed", t.plan.Scenario)
 }
 
-// Where nothing is timed, a batch ends at so many records or bytes.
+// fillRecords and fillBytes limit the size of a batch while a store is filled during setup.
 const fillRecords, fillBytes = 1024, 1 << 20
 
-// create opens a new store and puts messages of worker 0 until their bodies have that many bytes.
-// After an error the store is closed.
+// create opens a new store and fills it with size bytes of worker 0's messages. On error it closes
+// the store.
 func (t *target) create(size int64) (err error) {
 	if t.store, err = t.plan.open(); err != nil {
 		return err
@@ -72,13 +72,13 @@ func (t *target) create(size int64) (err error) {
 	return t.closeIf(err)
 }
 
-// uniqueKey is nil in a workload without such keys.
+// uniqueKey returns the message's unique key, or nil if the workload has none.
 func uniqueKey(m *message.Message) []byte {
 	key, _ := m.Properties.Get(message.PropertyUniqueKey)
 	return key
 }
 
-// closeIf closes the store of a set-up that has failed.
+// closeIf closes the store if err is not nil, and returns err joined with any error from closing.
 func (t *target) closeIf(err error) error {
 	if err != nil {
 		err = errors.Join(err, t.Close())
@@ -86,7 +86,7 @@ func (t *target) closeIf(err error) error {
 	return err
 }
 
-// commit numbers the records and appends them. Calls must not overlap.
+// commit assigns positions to the records and appends them. It must not be called concurrently.
 func (t *target) commit(batch []record) error {
 	last, size := t.last.Load(), 0
 	for i := range batch {
@@ -111,7 +111,7 @@ func (t *target) compare() error {
 		position++
 		worker, sequence, ok := t.plan.data.Identify(body)
 		if !ok {
-			return fmt.Errorf("position %d: its %d bytes identify no message (bodies need 24 or more)", position, len(body))
+			return fmt.Errorf("position %d: cannot identify a message from its %d bytes (bodies need at least 24)", position, len(body))
 		}
 		if generators[worker] == nil {
 			generators[worker], next[worker] = t.plan.data.Generator(worker), sequence
@@ -128,10 +128,11 @@ func (t *target) compare() error {
 	return err
 }
 
-// held returns the bytes of the bodies that were not deleted, taking all for equally long.
+// held estimates the total size of the bodies that were not deleted, assuming that all bodies have
+// the same size.
 func (t *target) held() int64 {
-	gone := float64(t.deleted.Load()) / float64(max(t.last.Load(), 1))
-	return int64(float64(t.stored.Load()) * (1 - gone))
+	deletedShare := float64(t.deleted.Load()) / float64(max(t.last.Load(), 1))
+	return int64(float64(t.stored.Load()) * (1 - deletedShare))
 }
 
 // Storage implements measure.StorageSource.

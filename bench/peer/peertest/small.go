@@ -200,7 +200,7 @@ func (s *small) write(dir string) error {
 		busy += min(o.end, end) - min(o.start, end)
 		fmt.Fprintf(&outliers, `{"tick":0,"worker":%d,"n":%d,"dueNs":%d,"startNs":%d,"endNs":%d}`+"\n", o.worker, o.n, o.due, o.start, o.end)
 	}
-	tick, _ := json.Marshal(map[string]any{"fromNs": s.WarmupNs, "toNs": end, "tags": tags, "extremes": extremes}) // cannot fail
+	tick, _ := json.Marshal(map[string]any{"fromNs": s.WarmupNs, "toNs": end, "tags": tags, "extremes": extremes})
 	outcome := map[string]any{
 		"schema": peer.Schema, "dateMs": s.zero.UnixMilli(), "openedNs": s.WarmupNs, "endNs": end, "drainedNs": s.now(),
 		"done": done, "late": late, "ended": done, "busyNs": busy, "acknowledged": s.messages,
