@@ -111,7 +111,7 @@ func TestB141_InterruptedRunsAreShownAndMarked(t *testing.T) {
 	if d := r.Groups[0].Cells[1].Latency["append.service"]; d.Count() != 200 || compare.Percentile(d, 100) != 2e6 {
 		t.Errorf("%d values, max %v: want 200 and the exact 2 ms", d.Count(), compare.Percentile(d, 100))
 	}
-	wantText(t, text(t, r, false), "interrupted: the run has no end", "2.00 ms")
+	wantText(t, text(t, r, false), "interrupted: the run is unfinished", "2.00 ms")
 }
 
 func TestInvalidRunsAreMarkedAndLeftOut(t *testing.T) {

@@ -51,8 +51,8 @@ func TestPlan_ResolvesPeerOptions(t *testing.T) {
 
 func TestPlan_RejectsLoadsThatAPeerDoesNotSupport(t *testing.T) {
 	for text, want := range map[string]string{
-		"{scenario: append, rate: poisson:5k}": "peer rocketmq keeps a constant rate or a closed loop only",
-		"{scenario: lookup_cold}":              "peer rocketmq does only append",
+		"{scenario: append, rate: poisson:5k}": "not supported by peer rocketmq; use a constant rate or a closed loop",
+		"{scenario: lookup_cold}":              "not supported by peer rocketmq, which supports append",
 	} {
 		s, err := Parse([]byte(strings.Replace(withPeer, "{scenario: append, rate: 10000}", text, 1)))
 		if err != nil {

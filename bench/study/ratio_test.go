@@ -41,9 +41,9 @@ func TestPlan_RejectsRatiosOfUnmeasuredMetrics(t *testing.T) {
 		{"cell: log.tuned", "cell: append.tuned", `ratios[0]: cell "append.tuned" does not exist; want one of [log.tuned roll.tuned]`},
 		{"log.tuned, metric: append.period", "log.tuned, metric: roll.service.p50", "scenario append does not measure the operation roll"},
 		{"roll.tuned, metric: append.period", "roll.tuned, metric: roll.period", "period is measured in scenario roll only for the operation append"},
-		{"log.tuned, metric: append.period", "log.tuned, metric: append", `metric "append": want one such as`},
+		{"log.tuned, metric: append.period", "log.tuned, metric: append", `invalid metric "append"`},
 		{"to: {cell: log.tuned, metric: append.period}, ", "", `ratios[0]: cell "" does not exist`},
-		{"to: {cell: log.tuned, metric: append.period}", "plus: 1s, to: {cell: log.tuned, metric: append.rate}", "want two of one unit"},
+		{"to: {cell: log.tuned, metric: append.period}", "plus: 1s, to: {cell: log.tuned, metric: append.rate}", "have different units"},
 		{"procs: 3", "procs: -1", "procs is -1"},
 	} {
 		s, err := Parse([]byte(strings.Replace(withRatio, c.old, c.new, 1)))

@@ -13,7 +13,7 @@ func TestPeerCheck_ReportsProtocolViolations(t *testing.T) {
 		code int
 		text string
 	}{
-		"echo no JSON":       {exitFailed, "FAILED  check and info answer: info: want a JSON"},
+		"echo no JSON":       {exitFailed, "FAILED  the commands check and info succeed: the output of info must be a JSON"},
 		"echo no disk; exit": {exitFailed, "FAILED  a run leaves complete results"},
 		"exit 3":             {exitUnavailable, ""},
 	} {

@@ -194,7 +194,7 @@ func TestStudy_RejectsInvalidFiles(t *testing.T) {
 		{"aa: false", ratio("atLeast: .nan"), "ratios[0]: atLeast and atMost: got NaN"},
 		{"aa: false", ratio("atMost: .inf"), "ratios[0]: atLeast and atMost: got +Inf"},
 		{"aa: false", ratio("atMost: 1e999"), "1e999"},
-		{"aa: false", ratio("atLeast: 2, atMost: 1"), "no ratio is both"},
+		{"aa: false", ratio("atLeast: 2, atMost: 1"), "contradict each other"},
 		{"aa: false", ratio("plus: -1s"), "is not a duration"},
 		{"aa: false", ratio("plus: .nan"), "is not a duration"},
 		{"aa: false", ratio("plus: 2562047h"), "want at most 8760h"},
