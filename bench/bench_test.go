@@ -56,7 +56,6 @@ func BenchmarkDestroy(b *testing.B)        { benchmark(b, "destroy") }
 func BenchmarkAppendSync(b *testing.B)     { benchmark(b, "append_sync") }
 func BenchmarkRoll(b *testing.B)           { benchmark(b, "roll") }
 func BenchmarkLookupBatch(b *testing.B)    { benchmark(b, "lookup_batch") }
-func BenchmarkLookupHot(b *testing.B)      { benchmark(b, "lookup_hot") }
 func BenchmarkLookupMiss(b *testing.B)     { benchmark(b, "lookup_miss") }
 func BenchmarkLookupCold(b *testing.B)     { benchmark(b, "lookup_cold") }
 func BenchmarkGet(b *testing.B)            { benchmark(b, "get") }
@@ -117,7 +116,7 @@ func measureConfig(b *testing.B, d *driver, config string) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	spec := scenario.Spec{Options: c.Options, Writers: s.Writers, Workload: workload.Spec{Seed: 1}}
+	spec := scenario.Spec{Options: scenario.Options{Options: c.Options}, Writers: s.Writers, Workload: workload.Spec{Seed: 1}}
 	// What a store logs in order would stand in the middle of a line of results.
 	spec.Options.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	record, err := scenario.RecordBytes(spec.Workload)
@@ -291,12 +290,12 @@ func TestDriverDoesEveryOperation(t *testing.T) {
 			}
 			d := &driver{scenario: s, root: t.TempDir(), spec: scenario.Spec{
 				Writers: writers, MaxBytes: 256 << 10,
-				Options: engine.Options{
-					LogSettings:  engine.LogSettings{CommitLogFileBytes: 128 << 10},
-					MaxBodyBytes: 8 << 10, Logger: slog.New(slog.DiscardHandler),
-					QueueSettings: engine.QueueSettings{ConsumeQueueFileBytes: 20 << 10},
-					IndexSettings: engine.IndexSettings{IndexSlots: 1000, IndexItems: 4000},
-				},
+				Options: scenario.Options{Options: engine.Options{
+					CommitLogFileBytes: 128 << 10,
+					MaxBodyBytes:       8 << 10, Logger: slog.New(slog.DiscardHandler),
+					ConsumeQueueFileBytes: 20 << 10,
+					IndexSlots:            1000, IndexItems: 4000,
+				}},
 			}}
 			running, brackets := false, 0
 			total, err := d.run(t.Context(), n,

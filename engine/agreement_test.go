@@ -25,7 +25,7 @@ func verifyBefore(t testing.TB, dir string, o Options) *auditor.Report {
 func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) bool) auditor.Severity {
 	t.Helper()
 	r := verifyBefore(t, dir, o)
-	o.Damage, o.RecoverFrom = DamageRefuse, RecoverDurable
+	o.OnCorruption, o.RecoverFrom = CorruptionReject, RecoverDurable
 	unattended := r.Clean() || r.Severity == auditor.Recoverable
 	if !unattended {
 		o.RecoverFrom = RecoverFirst
@@ -86,7 +86,7 @@ func TestVerifyAgreesWithOpen_OnStoresOfABroker(t *testing.T) {
 // What a crash leaves needs no operator, and the same bytes below the durable offset do.
 func TestVerifyAgreesWithOpen_OnATornTail(t *testing.T) {
 	for durable, want := range map[bool]auditor.Severity{false: auditor.Recoverable, true: auditor.Fatal} {
-		o := small(Options{Dispatch: On})
+		o := small(Options{})
 		dir, records := written(t, o, true, keyedMessage("t", "", "a", body(0)), keyedMessage("t", "", "b", text("torn", 900)))
 		patch(t, dir, o.CommitLogFileBytes, records[1].offset+200, func(b []byte) { clear(b[:512]) })
 		if !durable {

@@ -40,7 +40,7 @@ func TestTroubleOfTheIndexCostsKeyQueriesAlone(t *testing.T) {
 		for _, reopened := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s reopened=%v", name, reopened), func(t *testing.T) {
 				var log warnings
-				o := small(Options{Dispatch: On, Logger: log.logger(), IndexSettings: IndexSettings{IndexSlots: 100, IndexItems: 200}})
+				o := small(Options{Logger: log.logger(), IndexSlots: 100, IndexItems: 200})
 				s := openStore(t, t.TempDir(), o)
 				next := 0
 				putSome := func() {
@@ -95,7 +95,7 @@ func TestTroubleOfOneQueueHoldsUpNoOther(t *testing.T) {
 }
 
 func troubleOfOneQueue(t *testing.T, sick string) {
-	s := openStore(t, t.TempDir(), small(Options{Dispatch: On}))
+	s := openStore(t, t.TempDir(), small(Options{}))
 	dir := filepath.Join(s.dir.ConsumeQueue(), sick)
 	const n = 250
 	puts := 0
@@ -165,7 +165,7 @@ func troubleOfOneQueue(t *testing.T, sick string) {
 
 // A queue whose directory was removed goes on with its next file.
 func TestAQueueGoesOnWithoutItsDirectory(t *testing.T) {
-	s := openUnaudited(t, t.TempDir(), small(Options{Dispatch: On}), "the first files of a queue are lost")
+	s := openUnaudited(t, t.TempDir(), small(Options{}), "the first files of a queue are lost")
 	fill := func(end int64) {
 		t.Helper()
 		for range 150 { // a file holds 100
@@ -184,15 +184,15 @@ func TestAQueueGoesOnWithoutItsDirectory(t *testing.T) {
 }
 
 // apache/rocketmq#8041, as its operators saw it: puts went on for hours while nothing was
-// dispatched. The lag is in the snapshot and a warning has it; beyond maxDispatchLagMs puts
+// dispatched. The lag is in the snapshot and a warning has it; beyond maxDispatchLag puts
 // are refused until the queues have followed.
 func TestPutsAreRefusedBeyondTheLagOfDispatch(t *testing.T) {
 	var log warnings
 	blocked := make(chan struct{})
 	unblock := sync.OnceFunc(func() { close(blocked) })
 	defer unblock()
-	o := small(Options{Dispatch: On, MaxDispatchLagMs: 60_000, Logger: log.logger()})
-	o.Readable = func(int64) { <-blocked }
+	o := small(Options{MaxDispatchLag: time.Minute, Logger: log.logger()})
+	o.OnDispatched = func(int64) { <-blocked }
 	s := openStore(t, t.TempDir(), o)
 	stopService(s, "lag-watch")
 	first := put(t, s, newMessage("t", 0, "dispatched, and the last one for long"))
@@ -238,7 +238,7 @@ func TestReadersPassAEntryThatIsLostWithItsRecord(t *testing.T) {
 		for _, finder := range []string{"open", "reader"} {
 			t.Run(topic+" "+finder, func(t *testing.T) {
 				t.Parallel()
-				o := small(Options{Dispatch: On, DelayLevels: "1h", RecoverySettings: RecoverySettings{Damage: DamageSkip, RecoverFrom: RecoverFirst}})
+				o := small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst})
 				var messages []*message.Message
 				for i := range 150 { // a file holds 100
 					messages = append(messages, create(body(i)))

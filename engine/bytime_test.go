@@ -21,7 +21,7 @@ func TestB63_ByTimeWithSeveralMessagesOfOneTime(t *testing.T) {
 	const t1, t2, t3 = 1_700_000_000_001, 1_700_000_000_002, 1_700_000_000_003
 	for _, perFile := range []int64{1, 2, 3, 4, 100} {
 		t.Run(fmt.Sprintf("units per file=%d", perFile), func(t *testing.T) {
-			s := openStore(t, scratch(t), small(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes}}))
+			s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes}))
 			times := make(map[int64]int64)
 			for i, ms := range []int64{t1, t1, t1, t3, t3} {
 				times[put(t, s, newMessage("t", 0, body(i))).PhysicalOffset] = ms
@@ -42,7 +42,7 @@ func TestB63_ByTimeWithSeveralMessagesOfOneTime(t *testing.T) {
 }
 
 func TestByTimeOfAQueueWithoutMessages(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 1, "body"))
 	dispatched(t, s)
 	if got, err := s.OffsetByTime("t", 0, 1, Upper); got != 0 || err != nil {
@@ -60,7 +60,7 @@ func TestByTimeOfAQueueWithoutMessages(t *testing.T) {
 // the topic t.
 func stamped(t testing.TB, queues int, storeMs []int64) *Store {
 	t.Helper()
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	times := make(map[int64]int64)
 	for i, ms := range storeMs {
 		times[put(t, s, newMessage("t", int32(i%queues), text(body(i), 300))).PhysicalOffset] = ms

@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
 )
 
@@ -57,24 +56,21 @@ func TestThresholdsOnARealDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	for _, way := range []segment.Destruction{segment.DestroyInline, segment.DestroyBackground, segment.DestroyBlocking, segment.DestroyRecycle} {
+	for _, way := range []DestroyMode{DestroyInline, DestroyBackground, DestroyBlocking, DestroyRecycle} {
 		t.Run(string(way), func(t *testing.T) {
 			dir := mountMemory(t, "64m")
 			log := &lines{}
 			const size = 1 << 20
 			o := small(Options{
-				LogSettings: LogSettings{CommitLogFileBytes: size},
-				Dispatch:    On,
-				RetentionSettings: RetentionSettings{
-					Destroy:                  way,
-					CleanIntervalMs:          5,
-					DeleteFileIntervalMs:     2,
-					FileReservedMs:           1 << 40,
-					DeleteWhen:               fmt.Sprint((time.Now().Hour() + 12) % 24),
-					DiskMaxUsedPercent:       75,
-					DiskCleanForciblyPercent: 85,
-					DiskWarningPercent:       90,
-				},
+				CommitLogFileBytes:       size,
+				Destroy:                  way,
+				CleanInterval:            5 * time.Millisecond,
+				DeleteFileInterval:       2 * time.Millisecond,
+				FileReserved:             never,
+				DeleteWhen:               fmt.Sprint((time.Now().Hour() + 12) % 24),
+				DiskMaxUsedPercent:       75,
+				DiskCleanForciblyPercent: 85,
+				DiskWarningPercent:       90,
 			})
 			o.Logger = log.logger()
 			s := openStore(t, filepath.Join(dir, "store"), o)
@@ -142,19 +138,17 @@ func TestReclaimingOnARealDisk(t *testing.T) {
 	}
 	dir := mountMemory(t, "64m")
 	const size = 1 << 20
-	s := openStore(t, filepath.Join(dir, "store"), small(Options{
-		LogSettings: LogSettings{CommitLogFileBytes: size},
-		RetentionSettings: RetentionSettings{
-			CleanIntervalMs:          5,
-			DeleteFileIntervalMs:     2,
-			FileReservedMs:           1,
-			DeleteWhen:               fmt.Sprint((time.Now().Hour() + 12) % 24),
-			DiskMaxUsedPercent:       75,
-			DiskCleanForciblyPercent: 85,
-			DiskWarningPercent:       90,
-			CleanFileForcibly:        Off,
-			Destroy:                  segment.DestroyInline,
-		},
+	s := openStore(t, filepath.Join(dir, "store"), logOnly(Options{
+		CommitLogFileBytes:       size,
+		CleanInterval:            5 * time.Millisecond,
+		DeleteFileInterval:       2 * time.Millisecond,
+		FileReserved:             time.Millisecond,
+		DeleteWhen:               fmt.Sprint((time.Now().Hour() + 12) % 24),
+		DiskMaxUsedPercent:       75,
+		DiskCleanForciblyPercent: 85,
+		DiskWarningPercent:       90,
+		DisableCleanFileForcibly: true,
+		Destroy:                  DestroyInline,
 	}))
 	for i := 0; s.log.End() < 20*size; i++ {
 		put(t, s, newMessage("t", 0, text(body(i), 10_000)))
@@ -182,7 +176,7 @@ func TestB94_FullDiskOfExpiredDataOpens(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		dir := mountMemory(t, "16m")
 		const size = 1 << 20
-		o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: size}, Dispatch: On, RetentionSettings: RetentionSettings{DeleteWhen: fmt.Sprint((time.Now().Hour() + 12) % 24)}})
+		o := small(Options{CommitLogFileBytes: size, DeleteWhen: fmt.Sprint((time.Now().Hour() + 12) % 24)})
 		s := openStore(t, filepath.Join(dir, "store"), o)
 		for i := 0; s.log.End() < 6*size; i++ {
 			put(t, s, newMessage("t", int32(i%4), text(body(i), 10_000)))
@@ -197,7 +191,7 @@ func TestB94_FullDiskOfExpiredDataOpens(t *testing.T) {
 			}
 		}
 		fill(t, dir, 0)
-		o.FileReservedMs, o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 1, 75, 85, 100
+		o.FileReserved, o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = time.Millisecond, 75, 85, 100
 		again := openStore(t, string(s.dir), o)
 		if again.log.Min() == 0 {
 			t.Errorf("killed %v: nothing went", killed)
@@ -213,12 +207,12 @@ func TestForcedSpaceIsFreeAtOnce(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	for _, way := range []segment.Destruction{segment.DestroyInline, segment.DestroyBackground} {
+	for _, way := range []DestroyMode{DestroyInline, DestroyBackground} {
 		dir := mountMemory(t, "64m")
 		const size = 8 << 20
-		s := openStore(t, filepath.Join(dir, "store"), small(Options{
-			LogSettings:       LogSettings{CommitLogFileBytes: size, Preallocate: Off},
-			RetentionSettings: RetentionSettings{MaxLogBytes: size, Destroy: way, DestroyForceMs: 30, CleanIntervalMs: 5, DeleteFileIntervalMs: 1},
+		s := openStore(t, filepath.Join(dir, "store"), logOnly(Options{
+			CommitLogFileBytes: size, DisablePreallocate: true,
+			MaxLogBytes: size, Destroy: way, DestroyForceAfter: 30 * time.Millisecond, CleanInterval: 5 * time.Millisecond, DeleteFileInterval: time.Millisecond,
 		}))
 		view, err := s.At(put(t, s, newMessage("t", 0, "held")).PhysicalOffset)
 		if err != nil {
@@ -243,7 +237,7 @@ func looked(t testing.TB, s *Store) {
 	t.Helper()
 	for range 10 {
 		for _, svc := range []service.Service{s.disk, s.cleaner} {
-			if _, err := svc.Step(time.Now().Add(time.Duration(s.opt.CleanIntervalMs) * time.Millisecond)); err != nil {
+			if _, err := svc.Step(time.Now().Add(s.opt.CleanInterval)); err != nil {
 				t.Fatal(err)
 			}
 		}

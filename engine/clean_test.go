@@ -19,15 +19,15 @@ import (
 // is written, whatever their age, and what points to them goes too.
 func TestLogIsKeptToASize(t *testing.T) {
 	const size = 16 << 10
-	for _, way := range []segment.Destruction{segment.DestroyInline, segment.DestroyBackground, segment.DestroyBlocking, segment.DestroyRecycle} {
-		for _, flush := range []string{FlushAsync, FlushSync} {
-			t.Run(string(way)+" "+flush, func(t *testing.T) {
-				s := openStore(t, scratch(t), small(Options{
-					LogSettings:       LogSettings{CommitLogFileBytes: size, Flush: flush},
-					RetentionSettings: RetentionSettings{MaxLogBytes: 4 * size, DeleteFileIntervalMs: 1, Destroy: way},
+	for _, way := range []DestroyMode{DestroyInline, DestroyBackground, DestroyBlocking, DestroyRecycle} {
+		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
+			t.Run(string(way)+" "+string(flush), func(t *testing.T) {
+				s := openStore(t, scratch(t), logOnly(Options{
+					CommitLogFileBytes: size, Flush: flush,
+					MaxLogBytes: 4 * size, DeleteFileInterval: time.Millisecond, Destroy: way,
 				}))
 				var all []PutResult
-				recycled := func() bool { return way != segment.DestroyRecycle || s.Snapshot().Retention.RecycledFiles > 0 }
+				recycled := func() bool { return way != DestroyRecycle || s.Snapshot().Retention.RecycledFiles > 0 }
 				for i := 0; i < 300 || i < 30_000 && !recycled(); i++ {
 					all = append(all, put(t, s, newMessage("t", int32(i%3), text(body(i), 500))))
 				}
@@ -49,7 +49,7 @@ func TestLogIsKeptToASize(t *testing.T) {
 // retiring returns a store with some files, whose cleaning only the test does.
 func retiring(t testing.TB, o Options, files int64) (s *Store, all []PutResult) {
 	t.Helper()
-	o.CleanIntervalMs, o.DeleteFileIntervalMs = 1<<30, 1
+	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 	s = openStore(t, scratch(t), small(o))
 	stopService(s, "clean") // its first pass may come late, when there is something to delete
 	for i := 0; s.log.End() < files*s.opt.CommitLogFileBytes; i++ {
@@ -57,7 +57,7 @@ func retiring(t testing.TB, o Options, files int64) (s *Store, all []PutResult) 
 		m.Properties = message.Properties(fmt.Sprintf("KEYS\x01k%d\x02", i))
 		all = append(all, put(t, s, m))
 	}
-	if o.Dispatch == On {
+	if !o.DisableDispatch {
 		dispatched(t, s)
 	} else if err := s.Flush(); err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func retiring(t testing.TB, o Options, files int64) (s *Store, all []PutResult) 
 	return s, all
 }
 
-// expire returns when all that was put before is older than FileReservedMs: 1.
+// expire returns when all that was put before is older than FileReserved: 1.
 func expire(t testing.TB) {
 	t.Helper()
 	put := time.Now()
@@ -100,7 +100,7 @@ func at(days, hour int) time.Time {
 // In the hour of deletion expired files go, ten in a pass, and what points to them
 // follows by whole files; the last of each stays, and all that is left can be read.
 func TestExpiredFilesGoInTheirHourByBatches(t *testing.T) {
-	s, all := retiring(t, Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 20 * 20}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 40}}, 16)
+	s, all := retiring(t, Options{ConsumeQueueFileBytes: 20 * 20, IndexSlots: 10, IndexItems: 40}, 16)
 	queue := s.queues.Get("t", 0).Dir()
 	queueFiles, indexFiles := len(names(t, queue)), len(names(t, s.dir.Index()))
 	if n := pass(t, s, at(2, 4)); n != 0 {
@@ -152,8 +152,9 @@ func TestExpiredFilesGoInTheirHourByBatches(t *testing.T) {
 func TestB92_TheFileThatIsWrittenStays(t *testing.T) {
 	disk := &fakeDisk{percent: 99}
 	s, _ := retiring(t, Options{
-		RetentionSettings: RetentionSettings{FileReservedMs: 1, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 99},
-		DiskUsage:         disk.usage,
+		DisableDispatch: true,
+		FileReserved:    time.Millisecond, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 99,
+		diskUsage: disk.usage,
 	}, 1)
 	if n := pass(t, s, at(4, 4)); n != 0 {
 		t.Errorf("%d files went", n)
@@ -179,8 +180,8 @@ func TestB92_TheFileThatIsWrittenStays(t *testing.T) {
 // pass clean all queues again.
 func TestFailedDeletionOfATopicSpoilsNoCleaning(t *testing.T) {
 	disk := newSeam()
-	o := Options{RetentionSettings: RetentionSettings{FileReservedMs: 1}, Dispatch: On}
-	o.Mapper, o.Disk = disk, disk
+	o := Options{FileReserved: time.Millisecond}
+	o.mapper, o.disk = disk, disk
 	s, _ := retiring(t, o, 8)
 	put(t, s, newMessage("gone", 0, "x"))
 	dispatched(t, s)
@@ -225,7 +226,7 @@ func TestFailedDeletionOfATopicSpoilsNoCleaning(t *testing.T) {
 // By hand expired files go at any hour, in up to twenty batches; what has not
 // expired stays.
 func TestDeletionByHand(t *testing.T) {
-	s, _ := retiring(t, Options{RetentionSettings: RetentionSettings{FileReservedMs: 1}, Dispatch: On}, 50)
+	s, _ := retiring(t, Options{FileReserved: time.Millisecond}, 50)
 	setBatch(s, 2)
 	expire(t)
 	d, err := s.DeleteExpired()
@@ -238,7 +239,7 @@ func TestDeletionByHand(t *testing.T) {
 	if first, _ := s.QueueBounds("t", 0); first == 0 {
 		t.Error("the queue still begins with what is gone")
 	}
-	young, _ := retiring(t, Options{}, 5)
+	young, _ := retiring(t, Options{DisableDispatch: true}, 5)
 	if d, err := young.DeleteExpired(); err != nil || d.Files != 0 {
 		t.Errorf("young files: %+v, %v", d, err)
 	}
@@ -254,8 +255,8 @@ func TestDeletionByHand(t *testing.T) {
 // back: it counts, is logged, and those behind it go too.
 func TestRetirementOutlivesAFailedUnmap(t *testing.T) {
 	disk, log := newSeam(), &lines{}
-	o := Options{RetentionSettings: RetentionSettings{FileReservedMs: 1, Destroy: segment.DestroyInline}}
-	o.Mapper, o.Disk, o.Logger = disk, disk, log.logger()
+	o := Options{DisableDispatch: true, FileReserved: time.Millisecond, Destroy: DestroyInline}
+	o.mapper, o.disk, o.Logger = disk, disk, log.logger()
 	s, _ := retiring(t, o, 5)
 	expire(t)
 	errUnmap := errors.New("no such mapping")
@@ -275,7 +276,7 @@ func TestRetirementOutlivesAFailedUnmap(t *testing.T) {
 func TestB53_ForcedDeletionIsBoundedAndLogged(t *testing.T) {
 	disk := &fakeDisk{percent: 88}
 	log := &lines{}
-	o := Options{DiskUsage: disk.usage, RetentionSettings: RetentionSettings{DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, Destroy: segment.DestroyInline}}
+	o := Options{DisableDispatch: true, diskUsage: disk.usage, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, Destroy: DestroyInline}
 	o.Logger = log.logger()
 	s, _ := retiring(t, o, 16)
 	now := time.Now()
@@ -311,7 +312,7 @@ func TestB53_ForcedDeletionIsBoundedAndLogged(t *testing.T) {
 			t.Errorf("pass %d at 99 %%: %d files went, want %d", i, n, want)
 		}
 	}
-	o.CleanFileForcibly = Off
+	o.DisableCleanFileForcibly = true
 	disk.set(89, nil)
 	s, _ = retiring(t, o, 12)
 	if n := pass(t, s, time.Now()); n != 0 {
@@ -324,22 +325,23 @@ func TestB53_ForcedDeletionIsBoundedAndLogged(t *testing.T) {
 // full, or by option, they go with a warning, and are counted.
 func TestDelayedMessagesThatWaitAreKeptOrMissed(t *testing.T) {
 	for name, c := range map[string]struct {
-		retention RetentionSettings
+		retention Options
 		percent   int
 		lost      int64
 	}{
-		"by age":              {RetentionSettings{FileReservedMs: 1}, 80, 0},
-		"by size":             {RetentionSettings{MaxLogBytes: 16 << 10}, 80, 0},
-		"by size, disk full":  {RetentionSettings{MaxLogBytes: 16 << 10}, 86, 2},
-		"by age, not kept":    {RetentionSettings{FileReservedMs: 1, KeepDelayed: Off}, 80, 2},
-		"by force, disk full": {RetentionSettings{}, 86, 2},
+		"by age":              {Options{FileReserved: time.Millisecond}, 80, 0},
+		"by size":             {Options{MaxLogBytes: 16 << 10}, 80, 0},
+		"by size, disk full":  {Options{MaxLogBytes: 16 << 10}, 86, 2},
+		"by age, not kept":    {Options{FileReserved: time.Millisecond, DisableKeepDelayed: true}, 80, 2},
+		"by force, disk full": {Options{}, 86, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var w warnings
 			disk := &fakeDisk{percent: 50}
-			o := Options{Dispatch: On, DelayLevels: "1h 2h", DiskUsage: disk.usage, Logger: w.logger(), RetentionSettings: c.retention}
-			o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent, o.Destroy = 75, 85, 90, segment.DestroyInline
-			o.CleanIntervalMs, o.DeleteFileIntervalMs = 1<<30, 1
+			o := c.retention
+			o.DelayLevels, o.diskUsage, o.Logger = "1h 2h", disk.usage, w.logger()
+			o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent, o.Destroy = 75, 85, 90, DestroyInline
+			o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 			s := openStore(t, scratch(t), small(o))
 			stopService(s, "clean")
 			stopService(s, "schedule")
@@ -381,7 +383,7 @@ func TestDelayedMessagesThatWaitAreKeptOrMissed(t *testing.T) {
 // once, and again after it was emptier.
 func TestFillingDiskWithNothingToDeleteIsReported(t *testing.T) {
 	disk, log := &fakeDisk{percent: 75}, &lines{}
-	o := Options{DiskUsage: disk.usage, RetentionSettings: RetentionSettings{DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}}
+	o := Options{DisableDispatch: true, diskUsage: disk.usage, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}
 	o.Logger = log.logger()
 	s, _ := retiring(t, o, 3)
 	for i, c := range []struct{ percent, reports int }{{75, 0}, {80, 1}, {84, 1}, {70, 1}, {76, 2}} {
@@ -397,7 +399,7 @@ func TestFillingDiskWithNothingToDeleteIsReported(t *testing.T) {
 
 // The files of thousands of queues do not go in one burst.
 func TestQueueFilesGoByBatchesWithPauses(t *testing.T) {
-	o := Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 20}, RetentionSettings: RetentionSettings{CleanIntervalMs: 1 << 30, DeleteFileIntervalMs: 100}}
+	o := Options{ConsumeQueueFileBytes: 20, CleanInterval: never, DeleteFileInterval: 100 * time.Millisecond}
 	s := openStore(t, scratch(t), small(o))
 	stopService(s, "clean")
 	const queues = 25
@@ -439,7 +441,7 @@ func TestQueueFilesGoByBatchesWithPauses(t *testing.T) {
 
 // The first pass may wait, as it does in RocketMQ.
 func TestFirstPassWaitsForItsTime(t *testing.T) {
-	s, _ := retiring(t, Options{RetentionSettings: RetentionSettings{FileReservedMs: 1, DeleteWhen: "0;1;2;3;4;5;6;7;8;9;10;11;12;13;14;15;16;17;18;19;20;21;22;23", CleanDelayMs: 60_000}}, 3)
+	s, _ := retiring(t, Options{DisableDispatch: true, FileReserved: time.Millisecond, DeleteWhen: "0;1;2;3;4;5;6;7;8;9;10;11;12;13;14;15;16;17;18;19;20;21;22;23", CleanDelay: time.Minute}, 3)
 	expire(t)
 	for _, c := range []struct {
 		after time.Duration
@@ -459,16 +461,15 @@ func TestB49_SlowDeletionDoesNotDelayTheDiskWatch(t *testing.T) {
 	seam := newSeam()
 	const size = 16 << 10
 	s := openStore(t, scratch(t), seam.options(Options{
-		DiskUsage: disk.usage,
-		RetentionSettings: RetentionSettings{
-			DiskMaxUsedPercent:       75,
-			DiskCleanForciblyPercent: 85,
-			DiskWarningPercent:       90,
-			FileReservedMs:           1,
-			CleanIntervalMs:          2,
-			DeleteFileIntervalMs:     1,
-		},
-		LogSettings: LogSettings{CommitLogFileBytes: size},
+		DisableDispatch:          true,
+		diskUsage:                disk.usage,
+		DiskMaxUsedPercent:       75,
+		DiskCleanForciblyPercent: 85,
+		DiskWarningPercent:       90,
+		FileReserved:             time.Millisecond,
+		CleanInterval:            2 * time.Millisecond,
+		DeleteFileInterval:       time.Millisecond,
+		CommitLogFileBytes:       size,
 	}))
 	removing, goOn := make(chan struct{}), make(chan struct{})
 	var once sync.Once
@@ -501,7 +502,7 @@ func TestB49_SlowDeletionDoesNotDelayTheDiskWatch(t *testing.T) {
 // and after a batch the next pass is waited for. (The lab
 // measures how long puts take meanwhile.)
 func TestB55_FilesGoOneAtATimeWithPauses(t *testing.T) {
-	s, _ := retiring(t, Options{}, 30)
+	s, _ := retiring(t, Options{DisableDispatch: true}, 30)
 	c := s.cleaner
 	c.mu.Lock()
 	c.interval, c.pause = 10*time.Second, 100*time.Millisecond
@@ -539,7 +540,7 @@ func TestB55_FilesGoOneAtATimeWithPauses(t *testing.T) {
 func TestB22_H15_LogBeginsWithTheFirstAvailableFile(t *testing.T) {
 	const size = 16 << 10
 	seam := newSeam()
-	o := seam.options(Options{LogSettings: LogSettings{CommitLogFileBytes: size}, RetentionSettings: RetentionSettings{CleanIntervalMs: 1 << 30, DeleteFileIntervalMs: 1}, Dispatch: On})
+	o := seam.options(Options{CommitLogFileBytes: size, CleanInterval: never, DeleteFileInterval: time.Millisecond})
 	s := openStore(t, scratch(t), o)
 	var all []PutResult
 	for i := range 150 {
@@ -599,7 +600,7 @@ func checkNames(t testing.TB, s *Store) {
 // deleted afterwards and kept those behind it from going. B-66 (apache/rocketmq#9371):
 // data went before the lower bound had moved past it.
 func TestB19_B66_HeldFileNeitherStaysNorBlocks(t *testing.T) {
-	s, all := retiring(t, Options{Dispatch: On, RetentionSettings: RetentionSettings{DestroyForceMs: 1000}}, 6)
+	s, all := retiring(t, Options{DestroyForceAfter: time.Second}, 6)
 	held, err := s.At(0)
 	if err != nil {
 		t.Fatal(err)
@@ -643,7 +644,7 @@ func TestB19_B66_HeldFileNeitherStaysNorBlocks(t *testing.T) {
 // stay until its reader leaves or has had its time, and nothing behind it goes.
 func TestBlockingDestructionWaitsForReaders(t *testing.T) {
 	for _, patient := range []bool{true, false} {
-		s, all := retiring(t, Options{Dispatch: On, RetentionSettings: RetentionSettings{DestroyForceMs: 120_000, Destroy: segment.DestroyBlocking}}, 6)
+		s, all := retiring(t, Options{DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}, 6)
 		held, err := s.At(0)
 		if err != nil {
 			t.Fatal(err)
@@ -683,7 +684,7 @@ func TestBlockingDestructionWaitsForReaders(t *testing.T) {
 // A store was closed while readers held up its first file, which the queues no longer point to.
 // The file stayed, and with it messages that no queue had.
 func TestCloseDeletesTheFileThatReadersHoldUp(t *testing.T) {
-	o := Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 20}, RetentionSettings: RetentionSettings{DestroyForceMs: 120_000, Destroy: segment.DestroyBlocking}}
+	o := Options{ConsumeQueueFileBytes: 20, DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}
 	s, _ := retiring(t, o, 6)
 	held, err := s.At(0)
 	if err != nil {
@@ -704,8 +705,8 @@ func TestCloseDeletesTheFileThatReadersHoldUp(t *testing.T) {
 // then on, and named then.
 func TestDelayedMessagesOfAHeldFileAreNamed(t *testing.T) {
 	var w warnings
-	o := Options{Dispatch: On, DelayLevels: "1h", Logger: w.logger(), RetentionSettings: RetentionSettings{FileReservedMs: 1, KeepDelayed: Off, Destroy: segment.DestroyBlocking}}
-	o.CleanIntervalMs, o.DeleteFileIntervalMs = 1<<30, 1
+	o := Options{DelayLevels: "1h", Logger: w.logger(), FileReserved: time.Millisecond, DisableKeepDelayed: true, Destroy: DestroyBlocking}
+	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 	s := openStore(t, scratch(t), small(o))
 	stopService(s, "clean")
 	waits := put(t, s, delayedMessage("t", 0, 1, "an hour"))
@@ -737,7 +738,7 @@ func TestDelayedMessagesOfAHeldFileAreNamed(t *testing.T) {
 // stayed where it was.
 func TestB13_ExpiredQueueIsEmpty(t *testing.T) {
 	const size = 100 << 10
-	s := openStore(t, scratch(t), small(Options{LogSettings: LogSettings{CommitLogFileBytes: size}, Dispatch: On, RetentionSettings: RetentionSettings{CleanIntervalMs: 1 << 30, DeleteFileIntervalMs: 1}}))
+	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: size, CleanInterval: never, DeleteFileInterval: time.Millisecond}))
 	for topic := range 3 {
 		for i := range 1000 {
 			put(t, s, newMessage(fmt.Sprint("topic", topic), int32(i%4), text(body(i), 100)))
@@ -772,9 +773,8 @@ func TestDeletionWaitsForDispatchAndDisk(t *testing.T) {
 	const size = 16 << 10
 	seam := newSeam()
 	s := openStore(t, scratch(t), seam.options(Options{
-		LogSettings:       LogSettings{CommitLogFileBytes: size, FlushIntervalMs: 1 << 30},
-		RetentionSettings: RetentionSettings{MaxLogBytes: size, DeleteFileIntervalMs: 1, CleanIntervalMs: 1},
-		Dispatch:          On,
+		CommitLogFileBytes: size, FlushInterval: never,
+		MaxLogBytes: size, DeleteFileInterval: time.Millisecond, CleanInterval: time.Millisecond,
 	}))
 	for i := range 150 {
 		put(t, s, newMessage("t", 0, text(body(i), 500)))

@@ -23,7 +23,7 @@ import (
 // files of queues whose last unit is below the log's minimum. The last file of each always
 // stays. It is a service.
 //
-//	pass, every CleanIntervalMs:   plan ─► retire one ─► pause ─► plan ─► …   a batch at most
+//	pass, every CleanInterval:   plan ─► retire one ─► pause ─► plan ─► …   a batch at most
 //	then, if the log's minimum moved:   index, queues: a batch ─► pause ─► a batch ─► …
 //
 // It plans again for every file, so that it stops as soon as a disk is empty

@@ -22,7 +22,7 @@ import (
 
 // thresholds sets limits below which the disk of a test is.
 func thresholds(o Options, disk *fakeDisk) Options {
-	o.DiskUsage = disk.usage
+	o.diskUsage = disk.usage
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 75, 85, 90
 	return o
 }
@@ -53,7 +53,7 @@ func fileTime(t testing.TB, s *Store) time.Time {
 // young; set to a minute ago they go all the same 100 h later, for their records are
 // old.
 func TestB45_TimesOfRealFilesDecideNothing(t *testing.T) {
-	s, _ := retiring(t, Options{Dispatch: On}, 6)
+	s, _ := retiring(t, Options{}, 6)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func storedAt(t testing.TB, dir string, fileBytes, base, ms int64) {
 // believed, else by the time of the file, and a warning calls it doubtful, once each.
 func TestB91_RealFilesFromTheFutureGoOnTime(t *testing.T) {
 	const size = 16 << 10
-	s, _ := retiring(t, Options{LogSettings: LogSettings{CommitLogFileBytes: size}, RetentionSettings: RetentionSettings{FileReservedMs: hour.Milliseconds()}}, 8)
+	s, _ := retiring(t, Options{DisableDispatch: true, CommitLogFileBytes: size, FileReserved: hour}, 8)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func keepsFirstFile(op mmaptest.Op, path string) error {
 // else needs the file gone. It is no part of the log, and goes when it can.
 func TestB94_AFileThatCannotBeDeletedKeepsNoStoreShut(t *testing.T) {
 	for _, killed := range []bool{false, true} {
-		s, _ := retiring(t, Options{Dispatch: On}, 6)
+		s, _ := retiring(t, Options{}, 6)
 		dir, size := string(s.dir), s.opt.CommitLogFileBytes
 		if killed {
 			dir = kill(t, s)
@@ -149,7 +149,7 @@ func TestB94_AFileThatCannotBeDeletedKeepsNoStoreShut(t *testing.T) {
 		}
 		disk, log := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &warnings{}
 		o := thresholds(s.opt, &fakeDisk{percent: 80})
-		o.FileReservedMs, o.Disk, o.Logger = 1, disk, log.logger()
+		o.FileReserved, o.disk, o.Logger = time.Millisecond, disk, log.logger()
 		expire(t)
 		disk.SetRule(keepsFirstFile)
 		again := openStore(t, dir, o)
@@ -187,8 +187,8 @@ func TestB81_FilesThatWaitToBeTakenDownAreBounded(t *testing.T) {
 	release := sync.OnceFunc(func() { close(goOn) })
 	defer release()
 	disk := &fakeDisk{percent: 50}
-	o := thresholds(Options{LogSettings: LogSettings{CommitLogFileBytes: 4 << 10}, RetentionSettings: RetentionSettings{FileReservedMs: 1}}, disk)
-	o.OnDestroy = func(step segment.DestroyStep) {
+	o := thresholds(Options{DisableDispatch: true, CommitLogFileBytes: 4 << 10, FileReserved: time.Millisecond}, disk)
+	o.OnDestroy = func(step DestroyStep) {
 		if step.Name == segment.StepUnmap { // by the reaper
 			<-goOn
 		}

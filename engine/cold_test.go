@@ -16,7 +16,7 @@ import (
 	"commitlab/engine/mmap"
 )
 
-var coldReads = []segment.ColdRead{segment.ColdPopulate, segment.ColdFault, segment.ColdPread}
+var coldReads = []ColdRead{ColdPopulate, ColdFault, ColdPread}
 
 // Goal: a record is the same however it is read: shorter and longer than what
 // is read before its size is known, at the start and the end of files, cached
@@ -24,7 +24,7 @@ var coldReads = []segment.ColdRead{segment.ColdPopulate, segment.ColdFault, segm
 func TestColdRecordsAreWhatWasPut(t *testing.T) {
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
-			s := openStore(t, t.TempDir(), small(Options{LogSettings: LogSettings{CommitLogFileBytes: 64 << 10, ColdRead: how, ColdAfterBytes: 1}}))
+			s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: 64 << 10, ColdRead: how, ColdAfterBytes: 1}))
 			var all []stored
 			for i := range 60 {
 				m := newMessage("t", 0, text(body(i), i*i*7)) // 0 to 24 KiB
@@ -59,7 +59,7 @@ func TestB76_ColdReadOfACutFileIsAnError(t *testing.T) {
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			const size = 64 << 10
-			s := openUnaudited(t, scratch(t), small(Options{LogSettings: LogSettings{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1}}), "parts of its files cannot be read")
+			s := openUnaudited(t, scratch(t), logOnly(Options{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1}), "parts of its files cannot be read")
 			var all []stored
 			for i := range 40 {
 				m := newMessage("t", 0, text(body(i), 6000)) // longer than a page
@@ -130,15 +130,15 @@ func (r *readingRegion) ReadAt(p []byte, off int64) (int, error) {
 // processor back, is made for cold records only: one, or two for a record that ends in
 // another page.
 func TestB77_OnlyRecordsFarBehindTheEndAreCold(t *testing.T) {
-	for how, calls := range map[segment.ColdRead]func(*reading) int64{
-		segment.ColdPopulate: func(r *reading) int64 { return r.populates.Load() },
-		segment.ColdFault:    func(r *reading) int64 { return r.populates.Load() + r.preads.Load() },
-		segment.ColdPread:    func(r *reading) int64 { return r.preads.Load() },
+	for how, calls := range map[ColdRead]func(*reading) int64{
+		ColdPopulate: func(r *reading) int64 { return r.populates.Load() },
+		ColdFault:    func(r *reading) int64 { return r.populates.Load() + r.preads.Load() },
+		ColdPread:    func(r *reading) int64 { return r.preads.Load() },
 	} {
 		t.Run(string(how), func(t *testing.T) {
 			var counted reading
-			o := small(Options{Mapper: &counted, LogSettings: LogSettings{ColdRead: how, ColdAfterBytes: 10_000}})
-			o.Populate = segment.PopulateNone // the window's calls would be counted too
+			o := logOnly(Options{mapper: &counted, ColdRead: how, ColdAfterBytes: 10_000})
+			o.Populate = PopulateNone // the window's calls would be counted too
 			s := openStore(t, scratch(t), o)
 			short := put(t, s, newMessage("t", 0, "short"))
 			long := put(t, s, newMessage("t", 0, text("long", 5000)))
@@ -152,7 +152,7 @@ func TestB77_OnlyRecordsFarBehindTheEndAreCold(t *testing.T) {
 				calls int64
 			}{{"recent", recent, 0}, {"short", short, 1}, {"long", long, 2}} {
 				want := c.calls
-				if how == segment.ColdFault {
+				if how == ColdFault {
 					want = 0
 				}
 				before := calls(&counted)
@@ -169,8 +169,8 @@ func TestB77_OnlyRecordsFarBehindTheEndAreCold(t *testing.T) {
 // same, with one warning, and the snapshot shows it.
 func TestColdReadsWorkWithoutPopulate(t *testing.T) {
 	var log warnings
-	o := small(Options{LogSettings: LogSettings{ColdAfterBytes: 1}})
-	o.Mapper, o.Logger = &reading{refuse: errors.ErrUnsupported}, log.logger()
+	o := logOnly(Options{ColdAfterBytes: 1})
+	o.mapper, o.Logger = &reading{refuse: errors.ErrUnsupported}, log.logger()
 	s := openStore(t, scratch(t), o)
 	for i := range 5 {
 		m := newMessage("t", 0, text(body(i), 3000*i))
@@ -189,7 +189,7 @@ func TestColdReadsWorkWithoutPopulate(t *testing.T) {
 // Goal: a copy is the caller's: it outlives the store, and giving it back twice
 // harms nobody.
 func TestCopiedRecordNeedsNoMapping(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{LogSettings: LogSettings{ColdRead: segment.ColdPread, ColdAfterBytes: 1}}))
+	s := openStore(t, scratch(t), logOnly(Options{ColdRead: ColdPread, ColdAfterBytes: 1}))
 	p := put(t, s, newMessage("t", 0, text("kept", 5000)))
 	v, err := s.At(p.PhysicalOffset)
 	if err != nil {
@@ -209,8 +209,8 @@ func TestCopiedRecordNeedsNoMapping(t *testing.T) {
 }
 
 func TestColdReadsInPlaceDoNotAllocate(t *testing.T) {
-	for _, how := range []segment.ColdRead{segment.ColdPopulate, segment.ColdFault} {
-		s := openStore(t, scratch(t), small(Options{LogSettings: LogSettings{ColdRead: how, ColdAfterBytes: 1}}))
+	for _, how := range []ColdRead{ColdPopulate, ColdFault} {
+		s := openStore(t, scratch(t), logOnly(Options{ColdRead: how, ColdAfterBytes: 1}))
 		p := put(t, s, newMessage("t", 0, text("long", 5000)))
 		if n := testing.AllocsPerRun(100, func() {
 			v, err := s.At(p.PhysicalOffset)
@@ -231,7 +231,7 @@ func TestColdReadsBesideWriters(t *testing.T) {
 	for _, how := range coldReads {
 		for _, path := range syncPaths {
 			t.Run(string(how)+" "+string(path), func(t *testing.T) {
-				s := openStore(t, scratch(t), newSeam().options(Options{LogSettings: LogSettings{ColdRead: how, ColdAfterBytes: 1, SyncPath: path}}))
+				s := openStore(t, scratch(t), newSeam().options(Options{DisableDispatch: true, ColdRead: how, ColdAfterBytes: 1, SyncPath: path}))
 				last := new(atomic.Int64) // offset of some record
 				var writing, reading sync.WaitGroup
 				stop := make(chan struct{})
@@ -277,7 +277,7 @@ func TestColdReadsBesideWriters(t *testing.T) {
 // Goal: after EvictLog the next reads come from the disk. Method: cachestat
 // before and after.
 func TestEvictLogEmptiesThePageCache(t *testing.T) {
-	s := openStore(t, t.TempDir(), small(Options{LogSettings: LogSettings{CommitLogFileBytes: 256 << 10}}))
+	s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: 256 << 10}))
 	for i := range 200 {
 		put(t, s, newMessage("t", 0, text(body(i), 3000)))
 	}

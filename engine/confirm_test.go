@@ -14,10 +14,10 @@ import (
 // rule of recovery; the messages beyond have their places in log and queue, and are found once
 // they are confirmed, or when the option is off again.
 func TestReadersSeeWhatIsConfirmed(t *testing.T) {
-	for _, rule := range []string{RecoverDurable, RecoverFirst, RecoverRocketMQ, RecoverRocketMQ5} {
+	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst, RecoverRocketMQ, RecoverRocketMQ5} {
 		for _, end := range []string{"closed", "killed", "queues lost"} {
-			t.Run(rule+" "+end, func(t *testing.T) {
-				o := small(Options{Dispatch: On, Replicated: true, RecoverySettings: RecoverySettings{RecoverFrom: rule}})
+			t.Run(string(rule)+" "+end, func(t *testing.T) {
+				o := small(Options{Replicated: true, RecoverFrom: rule})
 				open := func(dir string) *Store { return openUnaudited(t, dir, o, "messages wait to be confirmed") }
 				s := open(scratch(t))
 				var all []PutResult
@@ -80,7 +80,7 @@ func TestReadersSeeWhatIsConfirmed(t *testing.T) {
 
 // A copy may end within a message. That one waits, and is no error.
 func TestAMessageThatIsConfirmedInPartWaits(t *testing.T) {
-	o := small(Options{Dispatch: On, Replicated: true})
+	o := small(Options{Replicated: true})
 	s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
 	first, second := put(t, s, newMessage("t", 0, "first")), put(t, s, newMessage("t", 0, "second"))
 	for _, confirmed := range []int64{first.End() + 1, second.End() - 1} {
@@ -105,8 +105,8 @@ func TestAMessageThatIsConfirmedInPartWaits(t *testing.T) {
 // A start after an orderly end verifies the last files of the log only. Goal: what waits in
 // those before them gets its place in the queue all the same.
 func TestMessagesOfManyFilesAreFoundOnceConfirmed(t *testing.T) {
-	for _, rule := range []string{RecoverDurable, RecoverRocketMQ, RecoverRocketMQ5} {
-		o := small(Options{Dispatch: On, Replicated: true, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, RecoverySettings: RecoverySettings{RecoverFrom: rule}})
+	for _, rule := range []RecoveryStart{RecoverDurable, RecoverRocketMQ, RecoverRocketMQ5} {
+		o := small(Options{Replicated: true, CommitLogFileBytes: fileBytes, RecoverFrom: rule})
 		s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
 		var want []string
 		var last PutResult
@@ -130,7 +130,7 @@ func TestMessagesOfManyFilesAreFoundOnceConfirmed(t *testing.T) {
 // While messages from before the start wait to be confirmed, a queue that cannot be written
 // holds up no other, and one that lost units gets them back.
 func TestQueuesAreSetAsideWhileMessagesWait(t *testing.T) {
-	o := small(Options{Dispatch: On, Replicated: true})
+	o := small(Options{Replicated: true})
 	s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
 	var want []string
 	for i := range 150 { // a file holds 100

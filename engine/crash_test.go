@@ -14,7 +14,6 @@ import (
 	"sync"
 	"testing"
 
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -39,7 +38,7 @@ func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := Open(clone, small(Options{LogSettings: LogSettings{CommitLogFileBytes: s.opt.CommitLogFileBytes}}))
+	again, err := Open(clone, logOnly(Options{CommitLogFileBytes: s.opt.CommitLogFileBytes}))
 	if err != nil {
 		t.Fatalf("open after a power cut: %v", err)
 	}
@@ -69,15 +68,16 @@ func mustKeep(t testing.TB, got, put []stored, durable int) {
 // sectors, lengths and names that were not synced.
 func TestPowerCutKeepsAcknowledgedMessages(t *testing.T) {
 	for _, path := range syncPaths {
-		for _, crc := range []string{Off, On} {
-			t.Run(fmt.Sprintf("%s appendCRC=%s", path, crc), func(t *testing.T) {
+		for _, crc := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s appendCRC=%v", path, crc), func(t *testing.T) {
 				for seed := range uint64(cases(25)) {
 					rng := rand.New(rand.NewPCG(seed, 5))
 					m := newSeam()
 					m.LoseNames = true
 					s := openStore(t, scratch(t), m.options(Options{
-						LogSettings:  LogSettings{Flush: FlushSync, SyncPath: path, AppendCRC: crc, FlushIntervalMs: 1 << 30, Preallocate: Off, CommitLogFileBytes: 8192},
-						FileSettings: FileSettings{Populate: "none"},
+						DisableDispatch: true,
+						Flush:           FlushSync, SyncPath: path, AppendCRC: crc, FlushInterval: never, DisablePreallocate: true, CommitLogFileBytes: 8192,
+						Populate: "none",
 					}))
 					var all []stored
 					durable := 0
@@ -91,7 +91,7 @@ func TestPowerCutKeepsAcknowledgedMessages(t *testing.T) {
 							msg.Properties = append(msg.Properties, "KEYS\x01"+strings.Repeat("k", 1200)+"\x02"...)
 						}
 						r := asStored(msg, put(t, s, msg))
-						if crc == On {
+						if crc {
 							r.properties = ""
 						}
 						if all = append(all, r); wait {
@@ -100,7 +100,7 @@ func TestPowerCutKeepsAcknowledgedMessages(t *testing.T) {
 					}
 					again := afterPowerCut(t, m, s, rng)
 					got := scan(t, again)
-					if crc == On {
+					if crc {
 						for i := range got {
 							got[i].properties = ""
 						}
@@ -121,11 +121,11 @@ func TestPowerCutKeepsAcknowledgedMessages(t *testing.T) {
 // in the middle of it.
 func TestPowerCutUnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 	for _, path := range syncPaths {
-		for _, flush := range []string{FlushSync, FlushAsync} {
-			t.Run(flush+" "+string(path), func(t *testing.T) {
+		for _, flush := range []FlushMode{FlushSync, FlushAsync} {
+			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				m := newSeam()
 				m.LoseNames = true
-				s := openStore(t, scratch(t), m.options(Options{LogSettings: LogSettings{Flush: flush, SyncPath: path, FlushLeastPages: 1}}))
+				s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushLeastPages: 1}))
 				var mu sync.Mutex
 				acknowledged := make(map[int64]stored)
 				stop := make(chan struct{})
@@ -187,15 +187,14 @@ func TestPowerCutTakesOnlyTheUnsyncedWindow(t *testing.T) {
 				m := newSeam()
 				m.LoseNames = true
 				s := openStore(t, scratch(t), m.options(Options{
-					LogSettings: LogSettings{
-						SyncPath:           path,
-						FlushIntervalMs:    1 << 30,
-						CommitIntervalMs:   1 << 30,
-						Preallocate:        Off,
-						CommitLogFileBytes: 4096 + 1000*int64(rng.IntN(5)),
-						TransientBuffers:   64,
-					},
-					FileSettings: FileSettings{Populate: "none"},
+					DisableDispatch:    true,
+					SyncPath:           path,
+					FlushInterval:      never,
+					CommitInterval:     never,
+					DisablePreallocate: true,
+					CommitLogFileBytes: 4096 + 1000*int64(rng.IntN(5)),
+					TransientBuffers:   64,
+					Populate:           "none",
 				}))
 				var all []stored
 				durable := 0
@@ -242,21 +241,20 @@ func TestPowerCutAtEveryCall(t *testing.T) {
 
 // powerCutAt runs the script with the power off from one call on, and reports
 // whether the script came that far.
-func powerCutAt(t *testing.T, path segment.SyncPath, cut int) bool {
+func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 	t.Helper()
 	m := newSeam()
 	m.LoseNames = true
 	off := m.powerOffAt(cut)
 	o := m.options(Options{
-		LogSettings: LogSettings{
-			Flush:              FlushSync,
-			SyncPath:           path,
-			Preallocate:        Off,
-			CommitLogFileBytes: 4096,
-			FlushIntervalMs:    1 << 30,
-			TransientBuffers:   16,
-		},
-		FileSettings: FileSettings{Populate: "none"},
+		DisableDispatch:    true,
+		Flush:              FlushSync,
+		SyncPath:           path,
+		DisablePreallocate: true,
+		CommitLogFileBytes: 4096,
+		FlushInterval:      never,
+		TransientBuffers:   16,
+		Populate:           "none",
 	})
 	dir := scratch(t)
 	var all []stored
@@ -349,7 +347,7 @@ func TestKilledProcessLosesNothingAcknowledged(t *testing.T) {
 			if len(acknowledged) < 300 {
 				t.Fatalf("the child acknowledged only %d messages", len(acknowledged))
 			}
-			s := openStore(t, dir, small(Options{}))
+			s := openStore(t, dir, logOnly(Options{}))
 			for offset, body := range acknowledged {
 				if got := read(t, s, offset); got.body != body {
 					t.Errorf("at %d: got %q, acknowledged %q", offset, got.body, body)
@@ -360,8 +358,8 @@ func TestKilledProcessLosesNothingAcknowledged(t *testing.T) {
 }
 
 func putUntilKilled(dir, path string) {
-	o := small(Options{LogSettings: LogSettings{Flush: FlushSync}})
-	o.SyncPath = segment.SyncPath(path)
+	o := logOnly(Options{Flush: FlushSync})
+	o.SyncPath = SyncPath(path)
 	s, err := Open(dir, o)
 	if err != nil {
 		fmt.Println("open:", err)

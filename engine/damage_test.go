@@ -52,7 +52,7 @@ func TestGoldenStoresWithDamage(t *testing.T) {
 			g := unpackGolden(t, c.damaged)
 			cut := g.meta.MaxPhyOffset // where RocketMQ has cut the log
 			o := g.options()
-			o.Damage = DamageRefuse
+			o.OnCorruption = CorruptionReject
 			if c.whole == "" {
 				g.deliver(t, g.dir) // so that no delayed message comes into the log while it is checked
 				s := openStore(t, g.dir, o)
@@ -72,7 +72,7 @@ func TestGoldenStoresWithDamage(t *testing.T) {
 			}
 			whole := unpackGolden(t, c.whole)
 			whole.deliver(t, g.dir)
-			o.Damage = DamageSkip
+			o.OnCorruption = CorruptionSkip
 			s := openUnaudited(t, g.dir, o, "its log is damaged")
 			lost := commitlog.Range{From: damage.Offset, To: damage.Behind}
 			if r := s.Snapshot().Recovery; r.NewlySkipped != 1 || !slices.Equal(r.Skipped, commitlog.Ranges{lost}) {
@@ -138,7 +138,7 @@ func damaged(t *testing.T, o Options, killed bool, lost ...int) (dir string, all
 // the first of files, two in a row, and the last of all; with queues and index kept,
 // and built anew.
 func TestB86_SkippedDamageIsPassedByAllReaders(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, RecoverySettings: RecoverySettings{RecoverFrom: RecoverFirst}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}})
+	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst, IndexSlots: 10, IndexItems: 30})
 	for name, lost := range map[string][]int{
 		"within a file": {8}, "last of a file": {5}, "first of a file": {6}, "two in a row": {8, 9}, "the last of all": {39}, "the first of all": {0},
 	} {
@@ -154,7 +154,7 @@ func TestB86_SkippedDamageIsPassedByAllReaders(t *testing.T) {
 					}
 					w := &warnings{}
 					skip := o
-					skip.Damage, skip.Logger = DamageSkip, w.logger()
+					skip.OnCorruption, skip.Logger = CorruptionSkip, w.logger()
 					s := openStore(t, dir, skip)
 					if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, ranges) || r.NewlySkipped == 0 || r.NewlySkipped > len(lost) {
 						t.Errorf("recovery says %+v, want %v skipped", r, ranges)
@@ -238,11 +238,11 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 	}
 }
 
-// A log file that is missing between others was refused whatever the option damage. It is
+// A log file that is missing between others was refused whatever the option onCorruption. It is
 // damage like any other: refused with its name, passed by all readers with skip, and the
 // end of the log with truncate.
 func TestAMissingLogFileIsDamage(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}})
+	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 30})
 	for name, files := range map[string][]int64{"the second": {1}, "two in a row": {2, 3}, "the last but one": {5}} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s killed=%v", name, killed), func(t *testing.T) {
@@ -264,14 +264,14 @@ func TestAMissingLogFileIsDamage(t *testing.T) {
 					t.Fatal(err)
 				}
 				o := o
-				o.Damage = DamageTruncate
+				o.OnCorruption = CorruptionTruncate
 				s := openStore(t, cut, o)
 				if end := s.log.Appended(); end != gap.From || len(scan(t, s)) != lost[0] {
 					t.Errorf("truncate: the log ends at %d, want %d", end, gap.From)
 				}
 				checkDerived(t, s)
 
-				o.Damage = DamageSkip
+				o.OnCorruption = CorruptionSkip
 				s = openUnaudited(t, dir, o, "its log is damaged")
 				for range 2 {
 					if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, commitlog.Ranges{gap}) {
@@ -285,7 +285,7 @@ func TestAMissingLogFileIsDamage(t *testing.T) {
 						t.Fatal(err)
 					}
 					auditClosed(t, s)
-					o.Damage = DamageRefuse
+					o.OnCorruption = CorruptionReject
 					s = openUnaudited(t, dir, o, "its log is damaged")
 				}
 			})
@@ -296,7 +296,7 @@ func TestAMissingLogFileIsDamage(t *testing.T) {
 // Damage in files that a start trusts is met when it is read: the records behind
 // are there all the same.
 func TestDamageInATrustedFileIsMetByReaders(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all, _ := damaged(t, o, false, 2)
 	s := openUnaudited(t, dir, o, "its log is damaged")
 	if r := s.Snapshot().Recovery; r.FilesScanned != recovery.NormalFiles || r.StartOffset <= all[2].offset {
@@ -312,7 +312,7 @@ func TestDamageInATrustedFileIsMetByReaders(t *testing.T) {
 // A killed store noted with each sync how far it was durable: damage before that is
 // refused though no checkpoint was saved since, and what lies behind is cut.
 func TestDurableRecordsAreNeverCutSilently(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{Flush: FlushSync, CommitLogFileBytes: fileBytes, FlushIntervalMs: 1 << 30, FlushThoroughIntervalMs: 1 << 30}})
+	o := logOnly(Options{Flush: FlushSync, CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	s := openStore(t, scratch(t), o)
 	var all []stored
 	for i := range 6 {
@@ -343,7 +343,7 @@ func TestDurableRecordsAreNeverCutSilently(t *testing.T) {
 // that are long durable, though they are not, and a torn one among them was taken for
 // damage, so that the store did not open.
 func TestClockSetBackBeforeACrashIsNoDamage(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes, FlushIntervalMs: 1 << 30, FlushThoroughIntervalMs: 1 << 30}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	for _, known := range []bool{true, false} {
 		s := openStore(t, scratch(t), o)
 		var all []stored
@@ -393,7 +393,7 @@ func TestClockSetBackBeforeACrashIsNoDamage(t *testing.T) {
 // the log, at their own places; that is no damage. Nor is the filler of a file that
 // 4.3.2 closed, which is old bytes too.
 func TestOldRecordsBehindTheEndOfARocketMQStoreAreNoDamage(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all := written(t, o, false, fiveFiles()[:14]...)
 	// The tail as it was, with two records of 1000 bytes in the last file.
 	last := segment.FileName(all[12].offset / fileBytes * fileBytes)
@@ -451,7 +451,7 @@ func goesOnDispatching(t *testing.T, dir string, o Options, want []stored) {
 // A lost queue directory, a queue without its last units and an index without some of its
 // files are noticed whichever files of the log are trusted, and completed.
 func TestWhatIsMissingIsBuiltFromTrustedFiles(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 12}})
+	o := small(Options{CommitLogFileBytes: fileBytes, ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 12})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){
 		"nothing": func(*testing.T, storedir.Layout) {},
 		"a queue": func(t *testing.T, dir storedir.Layout) { remove(t, filepath.Join(dir.ConsumeQueue(), "t", "1")) },

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"time"
 
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/message"
@@ -92,6 +93,6 @@ func (s *Store) warnDelayed() {
 			continue
 		}
 		s.opt.Logger.Warn("delayed messages were put under another table of delays; they are delivered at the time stored with them",
-			"level", w.Level, "messages", w.Messages, "delay", ms(delay), "delayLevels", s.opt.DelayLevels)
+			"level", w.Level, "messages", w.Messages, "delay", time.Duration(delay)*time.Millisecond, "delayLevels", s.opt.DelayLevels)
 	}
 }

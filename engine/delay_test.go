@@ -31,7 +31,7 @@ func delayedMessage(topic string, queueID int32, level int, body string) *messag
 // openByHand opens a store whose delayed messages are delivered by deliverAt only.
 func openByHand(t testing.TB, dir string, o Options) *Store {
 	t.Helper()
-	o.Dispatch = On
+	o.DisableDispatch = false
 	s := openStore(t, dir, small(o))
 	stopService(s, "schedule")
 	return s
@@ -172,7 +172,7 @@ func TestDelayedMessagesArriveOnceAcrossRestartsAndKills(t *testing.T) {
 	const levels, hour = 3, int64(3_600_000)
 	for seed := range uint64(cases(12)) {
 		rng := rand.New(rand.NewPCG(seed, 6))
-		o := Options{DelayLevels: "1h 2h 3h", LogSettings: LogSettings{CommitLogFileBytes: 8 << 10}}
+		o := Options{DelayLevels: "1h 2h 3h", CommitLogFileBytes: 8 << 10}
 		if seed%3 == 0 {
 			o.Flush = FlushSync
 		}
@@ -246,11 +246,11 @@ func TestDelayedMessagesArriveOnceAcrossRestartsAndKills(t *testing.T) {
 // whatever it leaves of the files. Method: sync flush on simulated disks; the cut
 // comes between deliveries, and the saved progress is durable as always.
 func TestDelayedMessagesSurviveAPowerCut(t *testing.T) {
-	for _, flush := range []string{FlushSync, FlushAsync} {
+	for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 		for seed := range uint64(8) {
 			rng := rand.New(rand.NewPCG(seed, 7))
 			m := newSeam()
-			o := m.options(Options{Dispatch: On, DelayLevels: "1h", LogSettings: LogSettings{Flush: flush, FlushIntervalMs: 1 << 30, CommitLogFileBytes: 8 << 10, Preallocate: Off}, FileSettings: FileSettings{Populate: segment.PopulateNone}})
+			o := m.options(Options{DelayLevels: "1h", Flush: flush, FlushInterval: never, CommitLogFileBytes: 8 << 10, DisablePreallocate: true, Populate: PopulateNone})
 			s := openByHand(t, scratch(t), o)
 			var want []string
 			for i := range 10 {
@@ -279,7 +279,7 @@ func TestDelayedMessagesSurviveAPowerCut(t *testing.T) {
 			if err := m.CrashClone(string(s.dir), clone, rng); err != nil {
 				t.Fatal(err)
 			}
-			again := openByHand(t, clone, Options{DelayLevels: "1h", LogSettings: LogSettings{CommitLogFileBytes: 8 << 10}})
+			again := openByHand(t, clone, Options{DelayLevels: "1h", CommitLogFileBytes: 8 << 10})
 			deliverAt(t, again, due)
 			if got := bodies(t, again, "t", 0); !slices.Equal(got, want) {
 				t.Errorf("flush %s, seed %d: arrived %q, want %q", flush, seed, got, want)
@@ -313,7 +313,7 @@ func longestPause() (stop func() time.Duration) {
 // Goal: each message is delivered by the first step at or after the time it is due, and by
 // none before.
 func TestEachDelayedMessageIsDeliveredWhenItIsDue(t *testing.T) {
-	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 2s", LogSettings: LogSettings{Clock: ClockExact}})
+	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 2s", Clock: ClockExact})
 	dues := make(map[int64]int) // messages by when they are due
 	first, last := int64(1<<62), int64(0)
 	for i := range 60 {
@@ -338,7 +338,7 @@ func TestEachDelayedMessageIsDeliveredWhenItIsDue(t *testing.T) {
 // the quickest, less what the machine kept the whole process from running.
 func TestDelayedMessagesArriveInTime(t *testing.T) {
 	stop := longestPause()
-	o := small(Options{Dispatch: On, DelayLevels: "1s 2s", LogSettings: LogSettings{Clock: ClockExact}})
+	o := small(Options{DelayLevels: "1s 2s", Clock: ClockExact})
 	s := openStore(t, scratch(t), o)
 	due := make(map[string]int64)
 	var want [2][]string
@@ -428,13 +428,13 @@ func TestAcceptedDelayedMessagesAreDeliveredWhateverTheLimits(t *testing.T) {
 		"smaller bodies":       {2 << 20, "t", 512 << 10, 0, func(o *Options) { o.MaxBodyBytes = 256 << 10 }},
 		"longer topic":         {16 << 10, strings.Repeat("t", longest), 16<<10 - 400, 0, func(*Options) {}},
 		"longer retry topic":   {16 << 10, message.RetryTopicPrefix + strings.Repeat("t", 240), 16<<10 - 600, 0, func(*Options) {}},
-		"checksum, full file":  {16 << 10, "t", 16<<10 - 250, 0, func(o *Options) { o.AppendCRC = On }},
-		"checksum, properties": {64 << 10, "t", 10, 32700 - 70, func(o *Options) { o.AppendCRC = On }},
+		"checksum, full file":  {16 << 10, "t", 16<<10 - 250, 0, func(o *Options) { o.AppendCRC = true }},
+		"checksum, properties": {64 << 10, "t", 10, 32700 - 70, func(o *Options) { o.AppendCRC = true }},
 		"light, full file":     {16 << 10, "t", 16<<10 - 520, 0, func(*Options) {}},
 		"light, properties":    {64 << 10, "t", 10, 32700 - 330, func(*Options) {}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := Options{DelayLevels: "1h", LogSettings: LogSettings{CommitLogFileBytes: c.file, AppendCRC: Off}}
+			o := Options{DelayLevels: "1h", CommitLogFileBytes: c.file}
 			s := openByHand(t, scratch(t), o)
 			var want []string
 			for more := 1; c.file > 1<<20 && more < 4 || c.file < 1<<20; more++ { // up to the first that is refused
@@ -531,8 +531,8 @@ func TestExactTimeOfDeliveryIsRefused(t *testing.T) {
 func TestDelayedMessagesKeepTheirTimeWhenTheLevelsChange(t *testing.T) {
 	const minute, hour = int64(60_000), int64(3_600_000)
 	for i := range 4 {
-		killed, queues := i%2 == 1, QueueSettings{ConsumeQueueExt: []string{Off, On}[i/2]}
-		s := openByHand(t, scratch(t), Options{DelayLevels: "1h 1m 2h 3h", QueueSettings: queues})
+		killed, extension := i%2 == 1, i/2 == 1
+		s := openByHand(t, scratch(t), Options{DelayLevels: "1h 1m 2h 3h", ConsumeQueueExt: extension})
 		var at [4]int64
 		for level := range at {
 			at[level] = put(t, s, delayedMessage("t", int32(level), level+1, "old")).StoreTimestampMs
@@ -549,7 +549,7 @@ func TestDelayedMessagesKeepTheirTimeWhenTheLevelsChange(t *testing.T) {
 			s = openByHand(t, dir, o)
 		}
 		var w warnings
-		reopen(Options{QueueSettings: queues, DelayLevels: "5s 1h", Logger: w.logger()})
+		reopen(Options{ConsumeQueueExt: extension, DelayLevels: "5s 1h", Logger: w.logger()})
 		for level := range 4 {
 			if w.count("another table of delays", fmt.Sprintf("level=%d", level+1)) != 1 {
 				t.Errorf("killed %v: no warning for level %d:\n%s", killed, level+1, w.String())
@@ -582,7 +582,7 @@ func TestDelayedMessagesKeepTheirTimeWhenTheLevelsChange(t *testing.T) {
 					t.Errorf("killed %v, after %d ms, level %d: arrived %q, want %q", killed, c.ms-now, level+1, got, want)
 				}
 			}
-			reopen(Options{QueueSettings: queues, DelayLevels: "5s 1h"}) // nothing arrives twice
+			reopen(Options{ConsumeQueueExt: extension, DelayLevels: "5s 1h"}) // nothing arrives twice
 		}
 	}
 }
@@ -615,7 +615,7 @@ func TestMendedDelayQueueKeepsTimes(t *testing.T) {
 // delivery of delayed messages: no put or sync goes to that file any more.
 func TestReadersFindACutQueue(t *testing.T) {
 	for _, perFile := range []int64{100, 1000} { // less than a page, and some pages
-		s := openByHand(t, scratch(t), Options{DelayLevels: "1h", QueueSettings: QueueSettings{ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes}})
+		s := openByHand(t, scratch(t), Options{DelayLevels: "1h", ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes})
 		n := int(perFile) * 3 / 2
 		for i := range n {
 			put(t, s, delayedMessage("t", 0, 1, body(i)))
@@ -645,7 +645,7 @@ func TestReadersFindACutQueue(t *testing.T) {
 // and are readable, which here means durable, when the step ends.
 func TestDelayedMessagesDueTogetherShareSyncs(t *testing.T) {
 	const messages = 1000
-	s := openByHand(t, scratch(t), Options{DelayLevels: "1h 2h", LogSettings: LogSettings{Flush: FlushSync, FlushIntervalMs: 1 << 30, CommitLogFileBytes: 1 << 20}})
+	s := openByHand(t, scratch(t), Options{DelayLevels: "1h 2h", Flush: FlushSync, FlushInterval: never, CommitLogFileBytes: 1 << 20})
 	for i := range messages {
 		m := delayedMessage("t", 0, 1+i%2, body(i))
 		m.Properties, _ = m.Properties.Set(message.PropertyWait, "false")
@@ -669,7 +669,7 @@ func TestDelayedMessagesDueTogetherShareSyncs(t *testing.T) {
 // Goal: a place of the queue whose message is lost holds up none behind it. Method: a
 // damaged record is skipped, and the queue built anew.
 func TestDelayedMessagesBehindALostOneArrive(t *testing.T) {
-	s := openUnaudited(t, scratch(t), small(Options{Dispatch: On, DelayLevels: "1h"}), "its log is damaged")
+	s := openUnaudited(t, scratch(t), small(Options{DelayLevels: "1h"}), "its log is damaged")
 	var lost PutResult
 	for i := range 5 {
 		if p := put(t, s, delayedMessage("t", 0, 1, body(i))); i == 2 {
@@ -683,7 +683,7 @@ func TestDelayedMessagesBehindALostOneArrive(t *testing.T) {
 	if err := os.RemoveAll(s.dir.ConsumeQueue()); err != nil {
 		t.Fatal(err)
 	}
-	s = openUnaudited(t, string(s.dir), small(Options{Dispatch: On, DelayLevels: "1h", RecoverySettings: RecoverySettings{Damage: DamageSkip}}), "its log is damaged")
+	s = openUnaudited(t, string(s.dir), small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip}), "its log is damaged")
 	stopService(s, "schedule")
 	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 	if got, want := bodies(t, s, "t", 0), []string{body(0), body(1), body(3), body(4)}; !slices.Equal(got, want) {
@@ -695,7 +695,7 @@ func TestDelayedMessagesBehindALostOneArrive(t *testing.T) {
 // delivered again then: neither what the saved progress has, nor what only the log has.
 func TestDelayedMessagesArriveOnceThoughTheirQueueIsBuiltLate(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	s := openByHand(t, scratch(t), Options{DelayLevels: "1h", Disk: disk, Mapper: disk})
+	s := openByHand(t, scratch(t), Options{DelayLevels: "1h", disk: disk, mapper: disk})
 	var want []string
 	deliver := func(s *Store, n int) {
 		t.Helper()
@@ -827,7 +827,7 @@ func loseEntries(t *testing.T, dir, topic string, from, n int64) {
 // The same after a kill, when the saved progress is behind the deliveries and the queue behind
 // the log. Goal: nothing arrives twice, and the next message has a place of its own.
 func TestDelayedMessagesArriveOnceThoughTheirEntriesAreZeros(t *testing.T) {
-	s := openUnaudited(t, scratch(t), small(Options{Dispatch: On, DelayLevels: "1h"}), "its dispatcher is stopped")
+	s := openUnaudited(t, scratch(t), small(Options{DelayLevels: "1h"}), "its dispatcher is stopped")
 	stopService(s, "schedule")
 	due := time.Now().Add(2 * time.Hour).UnixMilli()
 	deliverAt(t, s, due) // the progress is saved again after 10 s

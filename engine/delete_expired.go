@@ -11,7 +11,7 @@ type Deleted struct {
 // pause after each file, and none while 32 files wait to be taken down: then the next
 // call goes on. When it returns the files are off the log; their disk space follows
 // by the option destroy. What has expired is as with the option
-// fileReservedMs.
+// fileReserved.
 func (s *Store) DeleteExpired() (Deleted, error) {
 	return s.cleaner.deleteExpired(s.closing)
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"sync"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -28,8 +29,8 @@ func TestALongLogLeavesDescriptorsForDispatch(t *testing.T) {
 	blocked := make(chan struct{})
 	unblock := sync.OnceFunc(func() { close(blocked) })
 	defer unblock()
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 4096, FlushIntervalMs: 1}})
-	o.Readable = func(int64) { <-blocked }
+	o := small(Options{CommitLogFileBytes: 4096, FlushInterval: time.Millisecond})
+	o.OnDispatched = func(int64) { <-blocked }
 	s := openUnaudited(t, t.TempDir(), o, "the limit is lifted when the test ends")
 	for i := range 400 {
 		m := keyedMessage(fmt.Sprint("t", i%20), "", fmt.Sprint("key-", i), text(body(i), 3000))

@@ -105,21 +105,21 @@ func TestB56_B67_B70_FullDiskIsAnErrorAndHeals(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	for _, allocate := range []segment.Allocation{segment.Fallocate, segment.ZeroFill, segment.Sparse} {
+	for _, allocate := range []Allocation{AllocateFallocate, AllocateZeroFill, AllocateSparse} {
 		for name, o := range map[string]Options{
 			"async":              {},
-			"sync":               {LogSettings: LogSettings{Flush: FlushSync, SyncPath: segment.SyncMsync}},
-			"async pwrite":       {LogSettings: LogSettings{SyncPath: segment.SyncPwrite}},
-			"sync pwrite":        {LogSettings: LogSettings{Flush: FlushSync}},
-			"preallocate=off":    {LogSettings: LogSettings{Preallocate: Off}},
-			"warmUp":             {FileSettings: FileSettings{WarmUp: segment.WarmUpTouch, Populate: segment.PopulateNone}},
-			"file":               {FileSettings: FileSettings{Populate: segment.PopulateFile, MemoryLock: segment.LockFile}},
-			"spin populate=none": {LogSettings: LogSettings{AppendLock: LockSpin}, FileSettings: FileSettings{Populate: segment.PopulateNone}},
+			"sync":               {Flush: FlushSync, SyncPath: SyncMsync},
+			"async pwrite":       {SyncPath: SyncPwrite},
+			"sync pwrite":        {Flush: FlushSync},
+			"preallocate=off":    {DisablePreallocate: true},
+			"warmUp":             {WarmUp: true, Populate: PopulateNone},
+			"file":               {Populate: PopulateFile, MemoryLock: true},
+			"spin populate=none": {AppendLock: LockSpin, Populate: PopulateNone},
 		} {
 			t.Run(string(allocate)+" "+name, func(t *testing.T) {
 				dir := mountMemory(t, "8m")
 				o.Allocate, o.CommitLogFileBytes, o.TransientBufferBytes = allocate, 512<<10, 512<<10
-				s := openStore(t, filepath.Join(dir, "store"), small(o))
+				s := openStore(t, filepath.Join(dir, "store"), logOnly(o))
 				first := newMessage("t", 0, "first")
 				p, err := s.Put(first)
 				if err != nil {
@@ -127,7 +127,7 @@ func TestB56_B67_B70_FullDiskIsAnErrorAndHeals(t *testing.T) {
 				}
 				all := []stored{asStored(first, p)}
 				// Filling takes all space for a moment: no file may be made then.
-				eventually(t, "the next file is prepared", func() bool { return o.Preallocate == Off || s.Snapshot().CommitLog.Prepared })
+				eventually(t, "the next file is prepared", func() bool { return o.DisablePreallocate || s.Snapshot().CommitLog.Prepared })
 				fillerPath := fill(t, dir, 5<<19)
 
 				for i := 0; err == nil; i++ {
@@ -196,7 +196,7 @@ func TestB94_AStoreOpensOnAFullDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}})
+	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 30})
 	for _, killed := range []bool{false, true} {
 		for _, bare := range []bool{false, true} {
 			for _, keep := range []int64{0, 4 << 10, 12 << 10, 32 << 10} {
@@ -252,7 +252,7 @@ func TestAPutThatTheCheckpointHasNoRoomForIsAcknowledged(t *testing.T) {
 		return
 	}
 	dir := filepath.Join(mountMemory(t, "16m"), "store")
-	o := small(Options{LogSettings: LogSettings{Flush: FlushSync}})
+	o := logOnly(Options{Flush: FlushSync})
 	s := openUnaudited(t, dir, o, "it is opened again")
 	put(t, s, newMessage("t", 0, "first"))
 	if err := s.Close(); err != nil {
@@ -265,18 +265,18 @@ func TestAPutThatTheCheckpointHasNoRoomForIsAcknowledged(t *testing.T) {
 	remove(t, fillerPath)
 }
 
-// With damage=skip a store opens on a full disk although its log is damaged, or lacks a file;
+// With onCorruption=skip a store opens on a full disk although its log is damaged, or lacks a file;
 // the range that it skips is remembered when there is space.
 func TestDamageIsSkippedOnAFullDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}})
+	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 30})
 	for _, missing := range []bool{false, true} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("file missing=%v killed=%v", missing, killed), func(t *testing.T) {
 				o := o
-				o.RecoverFrom, o.Damage = RecoverFirst, DamageSkip
+				o.RecoverFrom, o.OnCorruption = RecoverFirst, CorruptionSkip
 				lost := []int{8}
 				if missing {
 					lost = nil
@@ -303,7 +303,7 @@ func TestDamageIsSkippedOnAFullDisk(t *testing.T) {
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
-				o.Damage = DamageRefuse
+				o.OnCorruption = CorruptionReject
 				s = openUnaudited(t, dir, o, "its log is damaged")
 				if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, ranges) {
 					t.Errorf("the next start has %v skipped, want %v", r.Skipped, ranges)
@@ -320,7 +320,7 @@ func TestLightQueuesAreNumberedOnAFullDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, IndexSettings: IndexSettings{Index: Off}})
+	o := small(Options{CommitLogFileBytes: fileBytes, DisableIndex: true})
 	var old []*message.Message
 	for i := range 5 {
 		old = append(old, lightMessage("t", 0, body(i), lightA))
@@ -348,9 +348,9 @@ func TestB56_BlankRecordWithoutABlockIsAnErrorAndHeals(t *testing.T) {
 	}
 	dir := mountMemory(t, "2m")
 	const page = 4096
-	s := openStore(t, filepath.Join(dir, "store"), small(Options{
-		LogSettings:  LogSettings{CommitLogFileBytes: 16 * page, FlushIntervalMs: 1 << 30},
-		FileSettings: FileSettings{Allocate: segment.Sparse, Populate: segment.PopulateNone},
+	s := openStore(t, filepath.Join(dir, "store"), logOnly(Options{
+		CommitLogFileBytes: 16 * page, FlushInterval: never,
+		Allocate: AllocateSparse, Populate: PopulateNone,
 	}))
 	m := newMessage("t", 0, text("three pages", 3*page-overhead(t, "t")))
 	for range 5 { // the last page of the file stays a hole
@@ -388,8 +388,8 @@ func TestB70_ManyWritersOnAFullDiskAreAllAnswered(t *testing.T) {
 		}
 		return nil
 	})
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: 1 << 20}})
-	o.Disk = disk
+	o := logOnly(Options{CommitLogFileBytes: 1 << 20})
+	o.disk = disk
 	s := openStore(t, filepath.Join(dir, "store"), o)
 	fillerPath := fill(t, dir, 2<<20)
 	refusals := func(count int, pause time.Duration) (goroutines int64) {
@@ -439,11 +439,11 @@ func TestB70_ManyWritersOnAFullDiskAreAllAnswered(t *testing.T) {
 // else goes on.
 func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
 	for _, path := range syncPaths {
-		for _, flush := range []string{FlushAsync, FlushSync} {
-			t.Run(flush+" "+string(path), func(t *testing.T) {
+		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
+			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				const size = 64 << 10
-				s := openUnaudited(t, scratch(t), small(Options{
-					LogSettings: LogSettings{CommitLogFileBytes: size, SyncPath: path, Flush: flush, FlushIntervalMs: 1 << 30, CommitIntervalMs: 1 << 30},
+				s := openUnaudited(t, scratch(t), logOnly(Options{
+					CommitLogFileBytes: size, SyncPath: path, Flush: flush, FlushInterval: never, CommitInterval: never,
 				}), "its files are cut while it is open")
 				var all []stored
 				for i := range 70 { // 32 of them to a file
@@ -493,10 +493,10 @@ func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
 						}
 					}
 				}
-				if pooled := path == segment.SyncPwrite && flush == FlushAsync; !pooled && refused != 5 {
+				if pooled := path == SyncPwrite && flush == FlushAsync; !pooled && refused != 5 {
 					t.Errorf("%d of 5 puts into the cut tail were refused", refused)
 				}
-				if err := s.Flush(); err == nil && path == segment.SyncPwrite {
+				if err := s.Flush(); err == nil && path == SyncPwrite {
 					t.Error("flush of a cut tail: no error")
 				}
 				if got := read(t, s, all[0].offset); got != all[0] {
@@ -517,24 +517,22 @@ func TestB59_LockBeyondTheLimitIsOneWarning(t *testing.T) {
 	if err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: 64 << 10, Max: 64 << 10}); err != nil {
 		t.Fatal(err)
 	}
-	for _, lock := range []segment.MemoryLock{segment.LockFile, segment.LockOnFault} {
-		log := &warnings{}
-		o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: 256 << 10}, FileSettings: FileSettings{MemoryLock: lock}})
-		o.Logger = log.logger()
-		s := openStore(t, t.TempDir(), o)
-		for s.Snapshot().CommitLog.Rolls < 5 {
-			put(t, s, newMessage("t", 0, text("x", 10_000)))
-		}
-		if n := log.count("mlock", "cannot allocate memory", "RLIMIT_MEMLOCK 65536"); n != 1 {
-			t.Errorf("%s: %d warnings about the lock, want 1:\n%s", lock, n, log)
-		}
-		snap := s.Snapshot()
-		if got := snap.SystemCalls["mlock"]; !strings.HasPrefix(got, "failed: ") || !strings.Contains(got, "RLIMIT_MEMLOCK 65536") {
-			t.Errorf("%s: snapshot says %q", lock, got)
-		}
-		if got := snap.SystemCallFailures["mlock"]; got < 5 {
-			t.Errorf("%s: %d failures counted, want one a file", lock, got)
-		}
+	log := &warnings{}
+	o := logOnly(Options{CommitLogFileBytes: 256 << 10, MemoryLock: true})
+	o.Logger = log.logger()
+	s := openStore(t, t.TempDir(), o)
+	for s.Snapshot().CommitLog.Rolls < 5 {
+		put(t, s, newMessage("t", 0, text("x", 10_000)))
+	}
+	if n := log.count("mlock", "cannot allocate memory", "RLIMIT_MEMLOCK 65536"); n != 1 {
+		t.Errorf("%d warnings about the lock, want 1:\n%s", n, log)
+	}
+	snap := s.Snapshot()
+	if got := snap.SystemCalls["mlock"]; !strings.HasPrefix(got, "failed: ") || !strings.Contains(got, "RLIMIT_MEMLOCK 65536") {
+		t.Errorf("snapshot says %q", got)
+	}
+	if got := snap.SystemCallFailures["mlock"]; got < 5 {
+		t.Errorf("%d failures counted, want one a file", got)
 	}
 }
 
@@ -544,13 +542,13 @@ func TestB59_LockBeyondTheLimitIsOneWarning(t *testing.T) {
 func TestB58_OnlyTailAndNextFileStayLocked(t *testing.T) {
 	const size = 64 << 10
 	for _, o := range []Options{
-		{LogSettings: LogSettings{Preallocate: On, Flush: FlushAsync}}, {LogSettings: LogSettings{Preallocate: Off, Flush: FlushAsync}}, {LogSettings: LogSettings{Preallocate: On, Flush: FlushSync}}, {LogSettings: LogSettings{Preallocate: Off, Flush: FlushSync}},
+		{Flush: FlushAsync}, {DisablePreallocate: true, Flush: FlushAsync}, {Flush: FlushSync}, {DisablePreallocate: true, Flush: FlushSync},
 	} {
-		for _, path := range []segment.SyncPath{segment.SyncMsync, segment.SyncPwrite} {
-			t.Run("preallocate="+o.Preallocate+" flush="+o.Flush+" syncPath="+string(path), func(t *testing.T) {
+		for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
+			t.Run(fmt.Sprintf("preallocate=%v flush=%s syncPath=%s", !o.DisablePreallocate, o.Flush, path), func(t *testing.T) {
 				before := lockedBytes(t)
-				o.CommitLogFileBytes, o.MemoryLock, o.WarmUp, o.SyncPath = size, segment.LockFile, segment.WarmUpTouch, path
-				s := openStore(t, t.TempDir(), small(o))
+				o.CommitLogFileBytes, o.MemoryLock, o.WarmUp, o.SyncPath = size, true, true, path
+				s := openStore(t, t.TempDir(), logOnly(o))
 				for i := 0; s.Snapshot().CommitLog.Rolls < 20; i++ {
 					put(t, s, newMessage("t", 0, text(body(i), 10_000)))
 				}
@@ -558,7 +556,7 @@ func TestB58_OnlyTailAndNextFileStayLocked(t *testing.T) {
 					t.Skipf("cannot lock memory here: %s", outcome)
 				}
 				most := int64(2 * size)
-				if path == segment.SyncPwrite {
+				if path == SyncPwrite {
 					most += int64(s.opt.TransientBuffers) * s.opt.TransientBufferBytes
 				}
 				// Files that were rolled are unlocked in the background.

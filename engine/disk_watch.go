@@ -36,7 +36,7 @@ type diskWatch struct {
 
 func newDiskWatch(o Options, paths ...string) *diskWatch {
 	d := &diskWatch{
-		paths: paths, usage: o.DiskUsage, warning: o.DiskWarningPercent, forcibly: o.DiskCleanForciblyPercent,
+		paths: paths, usage: o.diskUsage, warning: o.DiskWarningPercent, forcibly: o.DiskCleanForciblyPercent,
 		full: make(map[string]retention.Disk),
 	}
 	if d.usage == nil {

@@ -44,7 +44,7 @@
 //
 //	a full disk refuses puts             watch.go judge decides, put.go checks
 //	files stay for delayed messages      clean.go noteKept, by option keepDelayed
-//	queues far behind refuse puts        watch.go lagWatch, by option maxDispatchLagMs
+//	queues far behind refuse puts        watch.go lagWatch, by option maxDispatchLag
 //	readers see only what is confirmed   dispatch.go Confirm and limit, by option Replicated
 //	a disk without blocks fails a put    commitlog/append.go unbacked, by segment/file.go Backed;
 //	                                     errors.go classify
@@ -137,7 +137,7 @@
 // directory, the whole log is read. The option recoverFrom has RocketMQ's own rules too.
 //
 // Bytes below the durable offset that are no records are damage; what was not durable is
-// the torn tail and is cut. Damage is refused with its place, or by the option damage
+// the torn tail and is cut. Damage is refused with its place, or by the option onCorruption
 // truncated as RocketMQ does, or skipped: then its bytes stay, every later Open finds the
 // range in config/skippedRanges.json, dispatch goes on behind it, At returns
 // ErrNotFound with the range, and Get passes over units that point there. Damage in
@@ -306,7 +306,7 @@
 //	log end          the offset where recovery finds the last valid record to end [here]
 //	torn tail        bytes behind the log end that a crash left incomplete [torn write, databases]
 //	damage           bytes that were durable and are no valid records [here]
-//	skipped range    damage that stays in place and is passed over, by the option damage [here]
+//	skipped range    damage that stays in place and is passed over, by the option onCorruption [here]
 //	tombstone        what remembers a deleted topic until its records are gone [Bigtable]
 //	retention        which files are kept, by age, size and disk usage [Kafka]
 //	destroy          take a file down: name, mapping, blocks [RocketMQ MappedFile.destroy]

@@ -10,13 +10,14 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/mmap/mmaptest"
 )
 
-var syncPaths = []segment.SyncPath{segment.SyncMsync, segment.SyncFdatasync, segment.SyncPwrite}
+var syncPaths = []SyncPath{SyncMsync, SyncFdatasync, SyncPwrite}
 
 func isSync(op mmaptest.Op) bool { return op == mmaptest.OpSync || op == mmaptest.OpSyncData }
 
@@ -25,11 +26,11 @@ func isSync(op mmaptest.Op) bool { return op == mmaptest.OpSync || op == mmaptes
 // first message in it is acknowledged; so has the directory of the log.
 func TestB82_NewFileIsDurableBeforeTheFirstAcknowledgement(t *testing.T) {
 	for _, path := range syncPaths {
-		for _, preallocate := range []string{On, Off} {
-			t.Run(fmt.Sprintf("%s preallocate=%s", path, preallocate), func(t *testing.T) {
+		for _, preallocate := range []bool{true, false} {
+			t.Run(fmt.Sprintf("%s preallocate=%v", path, preallocate), func(t *testing.T) {
 				m := newSeam()
 				dir := filepath.Join(scratch(t), "store")
-				s := openStore(t, dir, m.options(Options{LogSettings: LogSettings{Flush: FlushSync, SyncPath: path, Preallocate: preallocate}, FileSettings: FileSettings{Allocate: segment.Fallocate}}))
+				s := openStore(t, dir, m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, DisablePreallocate: !preallocate, Allocate: AllocateFallocate}))
 				const acknowledged = mmaptest.Op("acknowledged")
 				for i := range 40 {
 					p := put(t, s, newMessage("t", 0, text(body(i), 1000)))
@@ -77,7 +78,7 @@ func TestB09_CloseSyncsBeforeItVouches(t *testing.T) {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
 			dir := scratch(t)
-			s := openStore(t, dir, m.options(Options{LogSettings: LogSettings{SyncPath: path, FlushIntervalMs: 1 << 30, CommitIntervalMs: 1 << 30}}))
+			s := openStore(t, dir, m.options(Options{DisableDispatch: true, SyncPath: path, FlushInterval: never, CommitInterval: never}))
 			for i := range 10 {
 				put(t, s, newMessage("t", 0, body(i)))
 			}
@@ -113,7 +114,7 @@ func TestB09_CloseSyncsBeforeItVouches(t *testing.T) {
 			if err := m.CrashClone(dir, clone, nil); err != nil {
 				t.Fatal(err)
 			}
-			again := openStore(t, clone, small(Options{}))
+			again := openStore(t, clone, logOnly(Options{}))
 			if n := len(scan(t, again)); n != 10 {
 				t.Errorf("after a power cut behind Close: %d records, want 10", n)
 			}
@@ -128,7 +129,7 @@ func TestB60_FailedSyncFailsItsWholeGroup(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
-			s := openUnaudited(t, scratch(t), m.options(Options{LogSettings: LogSettings{Flush: FlushSync, SyncPath: path}}), "a sync failed, so it cannot close in order")
+			s := openUnaudited(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path}), "a sync failed, so it cannot close in order")
 			put(t, s, newMessage("t", 0, "good"))
 			flushed := s.log.Flushed()
 
@@ -174,12 +175,12 @@ func TestB60_FailedSyncFailsItsWholeGroup(t *testing.T) {
 // system had dropped the pages. After a failure nothing is accepted and nothing is
 // called durable.
 func TestB88_NoSyncAfterAFailedOneIsBelieved(t *testing.T) {
-	for _, flush := range []string{FlushAsync, FlushSync} {
+	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
-			t.Run(flush+" "+string(path), func(t *testing.T) {
+			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				m := newSeam()
 				dir := scratch(t)
-				s := openUnaudited(t, dir, m.options(Options{LogSettings: LogSettings{Flush: flush, SyncPath: path, FlushIntervalMs: 1 << 30}}), "a sync failed, so it cannot close in order")
+				s := openUnaudited(t, dir, m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushInterval: never}), "a sync failed, so it cannot close in order")
 				var acknowledged []stored
 				for i := range 5 {
 					msg := newMessage("t", 0, body(i))
@@ -218,7 +219,7 @@ func TestB88_NoSyncAfterAFailedOneIsBelieved(t *testing.T) {
 				if err := m.CrashClone(dir, clone, nil); err != nil {
 					t.Fatal(err)
 				}
-				again := openStore(t, clone, small(Options{}))
+				again := openStore(t, clone, logOnly(Options{}))
 				if got := scan(t, again); !slices.Equal(got, acknowledged) {
 					t.Errorf("after a power cut: %d records, want the %d acknowledged", len(got), len(acknowledged))
 				}
@@ -230,10 +231,10 @@ func TestB88_NoSyncAfterAFailedOneIsBelieved(t *testing.T) {
 // B-88 (wiredtiger/wiredtiger PR 4072) at the end of life: the failed sync is the one
 // of Close itself, and a second one there would succeed.
 func TestB88_FailedSyncInCloseIsNotRetried(t *testing.T) {
-	for _, flush := range []string{FlushAsync, FlushSync} {
-		t.Run(flush, func(t *testing.T) {
+	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
+		t.Run(string(flush), func(t *testing.T) {
 			m := newSeam()
-			s := openUnaudited(t, scratch(t), m.options(Options{LogSettings: LogSettings{Flush: flush, FlushIntervalMs: 1 << 30}}), "a sync failed, so it cannot close in order")
+			s := openUnaudited(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: flush, FlushInterval: never}), "a sync failed, so it cannot close in order")
 			put(t, s, unwaited("t", 0, "lost"))
 			m.Fail(syscall.EIO, 1, mmaptest.OpSync, mmaptest.OpSyncData)
 			if err := s.Close(); !errors.Is(err, ErrSyncFailed) {
@@ -250,7 +251,7 @@ func TestB88_FailedSyncInCloseIsNotRetried(t *testing.T) {
 // synced, though it was, since the sync looked at one file only.
 func TestB61_MessageThatRollsIsAcknowledged(t *testing.T) {
 	for _, path := range syncPaths {
-		s := openStore(t, scratch(t), newSeam().options(Options{LogSettings: LogSettings{Flush: FlushSync, SyncPath: path, CommitLogFileBytes: 4096, SyncFlushTimeoutMs: 60_000}}))
+		s := openStore(t, scratch(t), newSeam().options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, CommitLogFileBytes: 4096, SyncFlushTimeout: time.Minute}))
 		for i := range 150 {
 			put(t, s, newMessage("t", 0, text(body(i), 2500))) // one to a file
 			if s.log.Flushed() < s.log.Appended() {
@@ -268,7 +269,7 @@ func TestB61_MessageThatRollsIsAcknowledged(t *testing.T) {
 func TestB62_PutThatRacesWithCloseIsRefusedOrKept(t *testing.T) {
 	const writers = 8
 	for round := range cases(192) { // each 12 have all options
-		o := newSeam().options(Options{LogSettings: LogSettings{SyncPath: syncPaths[round%3], AppendLock: []string{LockMutex, LockSpin}[round/3%2]}})
+		o := newSeam().options(Options{DisableDispatch: true, SyncPath: syncPaths[round%3], AppendLock: []AppendLock{LockMutex, LockSpin}[round/3%2]})
 		if round%2 == 0 {
 			o.Flush = FlushSync
 		}
@@ -307,10 +308,10 @@ func TestB62_PutThatRacesWithCloseIsRefusedOrKept(t *testing.T) {
 		}
 		writing.Wait()
 		clone := filepath.Join(scratch(t), "clone")
-		if err := o.Disk.(*seam).CrashClone(dir, clone, nil); err != nil {
+		if err := o.disk.(*seam).CrashClone(dir, clone, nil); err != nil {
 			t.Fatal(err)
 		}
-		again := openStore(t, clone, newSeam().options(Options{}))
+		again := openStore(t, clone, newSeam().options(Options{DisableDispatch: true}))
 		got := scan(t, again)
 		if len(got) != len(acknowledged) {
 			t.Fatalf("round %d: %d records after Close, %d acknowledged", round, len(got), len(acknowledged))
@@ -330,7 +331,7 @@ func TestB62_PutThatRacesWithCloseIsRefusedOrKept(t *testing.T) {
 func TestB41_UnwaitedMessagesBecomeDurableUnderSyncFlush(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
-			s := openStore(t, scratch(t), small(Options{LogSettings: LogSettings{Flush: FlushSync, SyncPath: path, FlushThoroughIntervalMs: 20}}))
+			s := openStore(t, scratch(t), logOnly(Options{Flush: FlushSync, SyncPath: path, FlushThoroughInterval: 20 * time.Millisecond}))
 			const n = 200 // more than all transient buffers hold
 			for i := range n {
 				put(t, s, unwaited("t", 0, text(body(i), 1000)))
@@ -344,7 +345,7 @@ func TestB41_UnwaitedMessagesBecomeDurableUnderSyncFlush(t *testing.T) {
 // alone after a crash.
 func TestAbortMarkerIsThereWhileOpen(t *testing.T) {
 	dir := scratch(t)
-	s := openStore(t, dir, small(Options{}))
+	s := openStore(t, dir, logOnly(Options{}))
 	if here, err := storedir.Layout(dir).AbortMarker().Present(); err != nil || !here {
 		t.Errorf("open store without abort marker (%v)", err)
 	}
@@ -363,20 +364,20 @@ func TestAbortMarkerIsThereWhileOpen(t *testing.T) {
 // until the disk was full. Puts fail meanwhile, no file is left, and puts work once
 // mapping does.
 func TestB10_StoreThatCannotMapLeavesNoFilesAndHeals(t *testing.T) {
-	for _, preallocate := range []string{On, Off} {
+	for _, preallocate := range []bool{true, false} {
 		m := newSeam()
 		m.Fail(syscall.ENOMEM, 1<<30, mmaptest.OpMap)
-		s := openStore(t, scratch(t), m.options(Options{LogSettings: LogSettings{Preallocate: preallocate}}))
+		s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, DisablePreallocate: !preallocate}))
 		for i := range 20 {
 			if _, err := s.Put(newMessage("t", 0, body(i))); !errors.Is(err, syscall.ENOMEM) {
-				t.Fatalf("preallocate %s: put %d: got %v, want ENOMEM", preallocate, i, err)
+				t.Fatalf("preallocate %v: put %d: got %v, want ENOMEM", preallocate, i, err)
 			}
 			if left := names(t, s.dir.CommitLog()); len(left) > 1 {
-				t.Fatalf("preallocate %s: put %d left %v", preallocate, i, left)
+				t.Fatalf("preallocate %v: put %d left %v", preallocate, i, left)
 			}
 		}
 		m.SetRule(nil)
-		eventually(t, "a put succeeds with preallocate "+preallocate, func() bool {
+		eventually(t, fmt.Sprint("a put succeeds with preallocate ", preallocate), func() bool {
 			_, err := s.Put(newMessage("t", 0, "healed"))
 			return err == nil
 		})

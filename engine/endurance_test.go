@@ -21,7 +21,7 @@ type steps struct {
 	count map[string]int // guarded by mu
 }
 
-func (s *steps) observe(step segment.DestroyStep) {
+func (s *steps) observe(step DestroyStep) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.count[step.Name]++
@@ -61,7 +61,7 @@ func mapped(t testing.TB, dir string) (n int) {
 // waits; a topic deleted and made anew every 50 ms. On the heap the race detector sees
 // all of it.
 func TestB23_B24_B73_DeletionUnderReadersAndDispatch(t *testing.T) {
-	for _, way := range []segment.Destruction{segment.DestroyInline, segment.DestroyBackground, segment.DestroyBlocking, segment.DestroyRecycle} {
+	for _, way := range []DestroyMode{DestroyInline, DestroyBackground, DestroyBlocking, DestroyRecycle} {
 		for _, memory := range []string{"heap", "os"} {
 			t.Run(string(way)+" "+memory, func(t *testing.T) {
 				const size = 256 << 10
@@ -71,15 +71,15 @@ func TestB23_B24_B73_DeletionUnderReadersAndDispatch(t *testing.T) {
 					force = 500
 				}
 				o := small(Options{
-					LogSettings:       LogSettings{CommitLogFileBytes: size, FlushIntervalMs: 2, FlushLeastPages: 1},
-					RetentionSettings: RetentionSettings{MaxLogBytes: 4 * size, Destroy: way, DestroyForceMs: force, CleanIntervalMs: 20, DeleteFileIntervalMs: 2},
-					OnDestroy:         taken.observe, Dispatch: On,
-					QueueSettings: QueueSettings{ConsumeQueueFileBytes: 200 * 20},
-					IndexSettings: IndexSettings{IndexSlots: 50, IndexItems: 500},
+					CommitLogFileBytes: size, FlushInterval: 2 * time.Millisecond, FlushLeastPages: 1,
+					MaxLogBytes: 4 * size, Destroy: way, DestroyForceAfter: time.Duration(force) * time.Millisecond, CleanInterval: 20 * time.Millisecond, DeleteFileInterval: 2 * time.Millisecond,
+					OnDestroy:             taken.observe,
+					ConsumeQueueFileBytes: 200 * 20,
+					IndexSlots:            50, IndexItems: 500,
 				})
 				if memory == "heap" {
 					heap := mmaptest.NewHeap()
-					o.Mapper, o.Disk = heap, heap
+					o.mapper, o.disk = heap, heap
 				}
 				s := openUnaudited(t, scratch(t), o, "its cleaner deletes files that the audit reads")
 				w := &churn{t: t, s: s, stop: make(chan struct{})}

@@ -43,7 +43,7 @@ var (
 	ErrUnreadable = commitlog.ErrUnreadable
 	// ErrRevoked: the log file of a message was destroyed by force before the message was copied;
 	// see [Result.Revoked].
-	ErrRevoked = errors.New("log file was deleted and held for longer than destroyForceMs")
+	ErrRevoked = errors.New("log file was deleted and held for longer than destroyForceAfter")
 	// ErrNoDispatch: the store was opened with dispatch off (or, for a query,
 	// with index off), so messages can only be read by physical offset.
 	ErrNoDispatch = errors.New("store does not dispatch: option dispatch or index is off")
@@ -53,7 +53,7 @@ var (
 var ErrInvalidArgument = errors.New("invalid argument")
 
 // ErrDispatchBehind is returned by Close when queues could not follow the log to its
-// end; the next Open builds what is missing. Put returns it beyond maxDispatchLagMs, and
+// end; the next Open builds what is missing. Put returns it beyond maxDispatchLag, and
 // then nothing was stored.
 var ErrDispatchBehind = dispatch.ErrBehind
 

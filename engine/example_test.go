@@ -20,7 +20,7 @@ func Example() {
 	readable := make(chan int64, 1)
 	var o engine.Options // the zero value has all defaults
 	o.CommitLogFileBytes, o.MaxBodyBytes = 1<<20, 4<<10
-	o.Readable = func(offset int64) { readable <- offset }
+	o.OnDispatched = func(offset int64) { readable <- offset }
 	store, err := engine.Open(dir, o)
 	if err != nil {
 		log.Fatal(err)

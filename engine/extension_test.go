@@ -16,8 +16,8 @@ import (
 )
 
 // extended are options with an extension of few units to a file.
-func extended(on string) Options {
-	o := small(Options{Dispatch: On})
+func extended(on bool) Options {
+	o := small(Options{})
 	o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = on, 50*20+4
 	return o
 }
@@ -72,27 +72,27 @@ func TestExtensionOfAQueue(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		second  string // the option while the second part is put
+		second  bool // the option while the second part is put
 		between func(dir string) error
 		lacks   bool // extension units of the first part
 	}{
-		"on":             {On, lose(), false},
-		"off between":    {Off, lose(), false},
-		"queue lost":     {On, lose("consumequeue"), false},
-		"extension lost": {On, lose("consumequeue_ext"), true},
-		"both lost":      {On, lose("consumequeue", "consumequeue_ext"), false},
-		"killed":         {On, func(dir string) error { return os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644) }, false},
+		"on":             {true, lose(), false},
+		"off between":    {false, lose(), false},
+		"queue lost":     {true, lose("consumequeue"), false},
+		"extension lost": {true, lose("consumequeue_ext"), true},
+		"both lost":      {true, lose("consumequeue", "consumequeue_ext"), false},
+		"killed":         {true, func(dir string) error { return os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			var want []string
-			for part, on := range []string{On, c.second, On} {
+			for part, on := range []bool{true, c.second, true} {
 				s := openStore(t, dir, extended(on))
 				want = append(want, tagged(t, s, 130*part, 130)...)
 				if got := byTag(t, s, Tags("1")); !slices.Equal(got, want) {
 					t.Fatalf("part %d: %d messages with the tag, want %d", part, len(got), len(want))
 				}
-				if got := byTag(t, s, unitsOnly{Tags("1")}); on == On && !c.lacks && !slices.Equal(got, want) {
+				if got := byTag(t, s, unitsOnly{Tags("1")}); on && !c.lacks && !slices.Equal(got, want) {
 					t.Fatalf("part %d: %d messages by tags code alone, want %d", part, len(got), len(want))
 				}
 				if part == 2 {
@@ -117,7 +117,7 @@ func (bitFilter) MatchRecord(rec *message.Record) bool { return true }
 // may go by them.
 func TestFilterByBitMap(t *testing.T) {
 	dir := t.TempDir()
-	s := openStore(t, dir, extended(On))
+	s := openStore(t, dir, extended(true))
 	tagged(t, s, 0, 40)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -146,7 +146,7 @@ func TestFilterByBitMap(t *testing.T) {
 	if err := errors.Join(os.WriteFile(path, mapped, 0o644), os.WriteFile(units, queue, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	s = openStore(t, dir, extended(On))
+	s = openStore(t, dir, extended(true))
 	got := byTag(t, s, bitFilter{})
 	if len(got) != 20 || got[0] != body(1) {
 		t.Errorf("got %q, want every second message", got)
@@ -156,7 +156,7 @@ func TestFilterByBitMap(t *testing.T) {
 // The extension goes with the units that lead to it: its files with those of its queue, and
 // all of it with its topic.
 func TestExtensionIsDeletedWithItsQueue(t *testing.T) {
-	dir, o := t.TempDir(), extended(On)
+	dir, o := t.TempDir(), extended(true)
 	o.MaxLogBytes = 2 * o.CommitLogFileBytes
 	s := openStore(t, dir, o)
 	tagged(t, s, 0, 900)
@@ -182,7 +182,7 @@ func TestPowerCutHidesNoMessageOfAnExtension(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 15))
 		m := newSeam()
 		m.LoseNames = true
-		s := openUnaudited(t, scratch(t), m.options(extended(On)), "a copy of it is read")
+		s := openUnaudited(t, scratch(t), m.options(extended(true)), "a copy of it is read")
 		tagged(t, s, 0, rng.IntN(100))
 		if _, err := s.queues.Sync(0, nil); err != nil {
 			t.Fatal(err)
@@ -193,7 +193,7 @@ func TestPowerCutHidesNoMessageOfAnExtension(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 { // the second time after a clean end
-			again := openStore(t, clone, extended(On))
+			again := openStore(t, clone, extended(true))
 			tagged(t, again, 1000, 60)
 			var want []string
 			for _, r := range scan(t, again) {
@@ -213,7 +213,7 @@ func TestPowerCutHidesNoMessageOfAnExtension(t *testing.T) {
 
 // Readers open and read an extension while the dispatcher writes it.
 func TestExtensionIsReadWhileItIsWritten(t *testing.T) {
-	s := openStore(t, scratch(t), newSeam().options(extended(On)))
+	s := openStore(t, scratch(t), newSeam().options(extended(true)))
 	var reading sync.WaitGroup
 	for range 2 {
 		reading.Go(func() {
@@ -242,7 +242,7 @@ func TestExtensionIsReadWhileItIsWritten(t *testing.T) {
 // leads to the first unit of the extension. Goal: it does so no more when the store was opened
 // without the extension meanwhile, which cannot be compared then.
 func TestATornAddressIsNotKeptWhileTheExtensionIsOff(t *testing.T) {
-	dir, o := t.TempDir(), extended(On)
+	dir, o := t.TempDir(), extended(true)
 	o.RecoverFrom = RecoverFirst
 	s := openStore(t, dir, o)
 	want := tagged(t, s, 0, 10)
@@ -256,11 +256,11 @@ func TestATornAddressIsNotKeptWhileTheExtensionIsOff(t *testing.T) {
 	if err := errors.Join(err, f.Close(), os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	for _, on := range []string{Off, On} {
+	for _, on := range []bool{false, true} {
 		o.ConsumeQueueExt = on
 		s = openStore(t, dir, o)
 		if got := byTag(t, s, Tags("1")); !slices.Equal(got, want) {
-			t.Errorf("extension %s: %q have the tag, want %q", on, got, want)
+			t.Errorf("extension %v: %q have the tag, want %q", on, got, want)
 		}
 		if err := s.Close(); err != nil {
 			t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 
 func TestFollow_YieldsEveryMessageOnceAndInOrder(t *testing.T) {
 	const from, total = 7, 300
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	followed := make(chan []StoredMessage)
 	go func() { // starts before the queue exists
 		var all []StoredMessage
@@ -37,7 +37,7 @@ func TestFollow_YieldsEveryMessageOnceAndInOrder(t *testing.T) {
 }
 
 func TestFollow_SkipsDeletedMessages(t *testing.T) {
-	s, _ := retiring(t, Options{Dispatch: On}, 4)
+	s, _ := retiring(t, Options{}, 4)
 	put(t, s, newMessage("t", 0, "last")) // so that the queue is not empty
 	dispatched(t, s)
 	pass(t, s, at(4, 4))
@@ -53,7 +53,7 @@ func TestFollow_SkipsDeletedMessages(t *testing.T) {
 func TestFollow_EndsWithOneError(t *testing.T) {
 	const backlog = 100
 	for _, want := range []error{context.Canceled, ErrClosing} {
-		s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+		s := openStore(t, scratch(t), small(Options{}))
 		for i := range backlog {
 			put(t, s, newMessage("t", 0, body(i)))
 		}

@@ -17,7 +17,7 @@ import (
 //   - Open returns a store or an error, and a refusal changes nothing,
 //   - what a store answers are records that stand in the log, in their places, of
 //     the topic, queue and key asked for, each once,
-//   - a durable record that was not harmed is not lost, unless the option damage is truncate
+//   - a durable record that was not harmed is not lost, unless the option onCorruption is truncate
 //     and it lies behind something that was,
 //   - the store takes messages, closes, and opens again with all of this,
 //   - package audit predicts what Open does; see checkAgreement.
@@ -57,7 +57,7 @@ func newFuzzRun(t *testing.T, w *fuzzStore, way byte, harm []byte) *fuzzRun {
 		state = w.killed
 	}
 	u := &fuzzRun{fuzzStore: w, mutation: mutate(state, harm), opt: w.opt, dir: filepath.Join(scratch(t), "store")}
-	u.opt.Damage = []string{DamageRefuse, DamageSkip, DamageTruncate}[way>>1%3]
+	u.opt.OnCorruption = []CorruptionPolicy{CorruptionReject, CorruptionSkip, CorruptionTruncate}[way>>1%3]
 	u.opt.RecoverFrom = RecoverFirst // files that another rule trusts are not looked at
 	u.opt.RecoveryWorkers = 1 + int(way>>4%3)
 	u.files.write(t, u.dir)
@@ -152,8 +152,8 @@ func (u *fuzzRun) durable(i int) bool { return u.clean() || u.times[i] < u.durab
 func (u *fuzzRun) refused(t *testing.T, err error) {
 	var damage *CorruptionError
 	onlyBytes := !u.touched("config") && len(u.names) == 0
-	if onlyBytes && (u.opt.Damage != DamageRefuse || !u.bytes["commitlog"] || !errors.As(err, &damage)) {
-		t.Fatalf("open with damage %s: %v; but all files are there, whole", u.opt.Damage, err)
+	if onlyBytes && (u.opt.OnCorruption != CorruptionReject || !u.bytes["commitlog"] || !errors.As(err, &damage)) {
+		t.Fatalf("open with damage %s: %v; but all files are there, whole", u.opt.OnCorruption, err)
 	}
 	after := readFiles(t, u.dir)
 	for name, content := range after {
@@ -169,7 +169,7 @@ func (u *fuzzRun) refused(t *testing.T, err error) {
 // mustStay reports whether a record may not be lost: it was not harmed, and
 // nothing before it was, or it is known to have been durable.
 func (u *fuzzRun) mustStay(i int) bool {
-	return !u.harmed(i) && (i < u.whole || u.opt.Damage != DamageTruncate && u.durable(i))
+	return !u.harmed(i) && (i < u.whole || u.opt.OnCorruption != CorruptionTruncate && u.durable(i))
 }
 
 // mustHave demands a record as it was put.

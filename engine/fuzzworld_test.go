@@ -215,11 +215,11 @@ type fuzzStore struct {
 func newFuzzStore(t testing.TB) *fuzzStore {
 	t.Helper()
 	w := &fuzzStore{opt: small(Options{
-		Dispatch: On, DelayLevels: "1h",
-		LogSettings:   LogSettings{CommitLogFileBytes: fileBytes, AppendCRC: On, Preallocate: Off},
-		QueueSettings: QueueSettings{ConsumeQueueFileBytes: 5 * 20},
-		IndexSettings: IndexSettings{IndexSlots: 4, IndexItems: 20},
-		FileSettings:  FileSettings{Populate: segment.PopulateNone},
+		DelayLevels:        "1h",
+		CommitLogFileBytes: fileBytes, AppendCRC: true, DisablePreallocate: true,
+		ConsumeQueueFileBytes: 5 * 20,
+		IndexSlots:            4, IndexItems: 20,
+		Populate: PopulateNone,
 	})}
 	s := openStore(t, scratch(t), w.opt)
 	putAllKinds(t, s, 36, 30, 200, 700)

@@ -43,7 +43,7 @@ func span(from, to int64) (all []int64) {
 }
 
 func TestGetSaysWhatItFoundAndWhereToGoOn(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}}))
+	s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}))
 	for i := range 25 {
 		put(t, s, newMessage("t", 1, body(i)))
 	}
@@ -83,7 +83,7 @@ func TestGetSaysWhatItFoundAndWhereToGoOn(t *testing.T) {
 func TestGetLimits(t *testing.T) {
 	const records, bodyBytes = 30, 400
 	open := func(o Options) *Store {
-		o.Dispatch = On
+		o.DisableDispatch = false
 		s := openStore(t, scratch(t), small(o))
 		for i := range records {
 			put(t, s, newMessage("t", 0, text(body(i), bodyBytes)))
@@ -108,7 +108,7 @@ func TestGetLimits(t *testing.T) {
 		"half of it on disk":     {26 * recordBytes, func(l *readLimits) { l.cold.messages = 2 }, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := open(Options{LogSettings: LogSettings{ColdAfterBytes: c.cold}})
+			s := open(Options{ColdAfterBytes: c.cold})
 			c.change(&s.reads)
 			if _, at := get(t, s, "t", 0, 0, 1000, nil); !slices.Equal(at, span(0, int64(c.want))) {
 				t.Errorf("found %v, want the first %d", at, c.want)
@@ -120,7 +120,7 @@ func TestGetLimits(t *testing.T) {
 // Goal: a filter passes what has the tag and nothing that only shares its hash,
 // and a reader gets past what it does not pass.
 func TestGetWithTags(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	s.reads.filterEntries = 10
 	tags := []string{"Aa", "BB", "", "other"} // the first two have the same hash
 	for i := range 40 {
@@ -174,9 +174,9 @@ func TestGetWithTags(t *testing.T) {
 func TestB17_ReaderGetsPastAHole(t *testing.T) {
 	var w warnings
 	s := openUnaudited(t, scratch(t), small(Options{
-		Dispatch: On, Logger: w.logger(),
-		LogSettings:   LogSettings{CommitLogFileBytes: 64 << 10},
-		QueueSettings: QueueSettings{ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes},
+		Logger:                w.logger(),
+		CommitLogFileBytes:    64 << 10,
+		ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes,
 	}), "its log has a hole")
 	var records []PutResult
 	for i := range 1000 {
@@ -221,7 +221,7 @@ func TestB17_ReaderGetsPastAHole(t *testing.T) {
 // B-13 (apache/rocketmq#8753): the minimum of a queue stayed where it was when all of
 // its records were gone.
 func TestB13_QueueWithoutAnyRecordStartsAtItsEnd(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 100 << 10}}))
+	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 100 << 10}))
 	last := make(map[queue]int64) // queue offset of the first record in the last file
 	for topic := 1; topic <= 3; topic++ {
 		for i := range 1000 {
@@ -276,7 +276,7 @@ func TestB13_QueueWithoutAnyRecordStartsAtItsEnd(t *testing.T) {
 // Goal: reading costs no memory. Method: allocations of the calls that reuse what
 // the caller has.
 func TestReadsDoNotAllocate(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 1 << 20}}))
+	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}))
 	for i := range 90 {
 		m := keyedMessage("topic", fmt.Sprintf("U%d", i), "hot other", body(i))
 		m.Properties = append(m.Properties, "TAGS\x01tag\x02"...)
@@ -337,7 +337,7 @@ func TestReadsDoNotAllocate(t *testing.T) {
 // files with the log, and a reader of a queue whose file was exchanged got the
 // messages of the other queue.
 func TestGetNeverAnswersWithAnotherQueuesMessages(t *testing.T) {
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	for i := range 20 {
 		put(t, s, newMessage("t", int32(i%2), body(i)))

@@ -24,11 +24,10 @@ import (
 // options are those that the store was written with.
 func (g *golden) options() Options {
 	return small(Options{
-		Dispatch:         On,
-		LogSettings:      LogSettings{CommitLogFileBytes: g.meta.CommitLogFileSize},
-		QueueSettings:    QueueSettings{ConsumeQueueFileBytes: g.meta.ConsumeQueueFileSize},
-		IndexSettings:    IndexSettings{IndexSlots: g.meta.HashSlots, IndexItems: g.meta.IndexItems},
-		RecoverySettings: RecoverySettings{Damage: DamageTruncate},
+		CommitLogFileBytes:    g.meta.CommitLogFileSize,
+		ConsumeQueueFileBytes: g.meta.ConsumeQueueFileSize,
+		IndexSlots:            g.meta.HashSlots, IndexItems: g.meta.IndexItems,
+		OnCorruption: CorruptionTruncate,
 	})
 }
 
@@ -65,7 +64,7 @@ func (g *golden) in(topic string, id int32) (records []goldenRecord) {
 }
 
 // goldenNames are the archives. Some have a damaged tail, or damage in the middle,
-// where RocketMQ cuts the log; so do we, with damage=truncate.
+// where RocketMQ cuts the log; so do we, with onCorruption=truncate.
 var goldenNames = []string{
 	"clean", "clean-damaged-tail", "expired", "killed", "killed-damaged-middle",
 	"v4.9.4-clean", "v4.9.4-clean-damaged-tail", "v4.9.4-expired", "v4.9.4-killed", "v4.9.4-killed-damaged-middle",

@@ -21,11 +21,11 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, mode := range []string{"async", "sync", "sync WAIT=false"} {
 			t.Run(string(path)+" "+mode, func(t *testing.T) {
-				o := Options{Dispatch: On}
+				o := Options{}
 				o.SyncPath, o.Flush = path, FlushSync
-				o.FlushIntervalMs, o.CommitIntervalMs, o.Preallocate = 1<<30, 1<<30, Off
+				o.FlushInterval, o.CommitInterval, o.DisablePreallocate = never, never, true
 				m := keyedMessage("t", "", "key", text("body", 8000))
-				want := guarantees{readable: path != segment.SyncPwrite, survivesKill: path != segment.SyncPwrite}
+				want := guarantees{readable: path != SyncPwrite, survivesKill: path != SyncPwrite}
 				switch mode {
 				case "async":
 					o.Flush = FlushAsync
@@ -44,7 +44,7 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 					return err == nil
 				}
 				observe := func() guarantees {
-					got := guarantees{has(s), has(openStore(t, kill(t, s), small(Options{}))), true}
+					got := guarantees{has(s), has(openStore(t, kill(t, s), logOnly(Options{}))), true}
 					for seed := range uint64(3) {
 						got.survivesPowerCut = got.survivesPowerCut && has(afterPowerCut(t, heap, simulated, rand.New(rand.NewPCG(seed, 1))))
 					}
@@ -75,19 +75,19 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 
 func TestPut_SurvivesAKillOnceCommitted(t *testing.T) {
 	o := Options{}
-	o.SyncPath, o.FlushIntervalMs = segment.SyncPwrite, 1<<30
+	o.SyncPath, o.FlushInterval = SyncPwrite, never
 	s := openStore(t, scratch(t), small(o))
 	pos := put(t, s, newMessage("t", 0, "body"))
 	eventually(t, "the commit", func() bool { return s.log.Committed() >= pos.End() })
 	read(t, s, pos.PhysicalOffset)
-	read(t, openStore(t, kill(t, s), small(Options{})), pos.PhysicalOffset)
+	read(t, openStore(t, kill(t, s), logOnly(Options{})), pos.PhysicalOffset)
 }
 
 // A reader that sees a message in its queue must also find it by key. The test stops the
 // dispatcher while it creates the first index file, and looks at the queue.
 func TestWait_ReturnsOnlyWhenTheKeyIsIndexed(t *testing.T) {
 	heap := newSeam()
-	s := openStore(t, scratch(t), heap.options(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), heap.options(Options{}))
 	indexing, resume := make(chan struct{}, 1), make(chan struct{})
 	heap.SetRule(func(_ mmaptest.Op, path string) error {
 		if filepath.Dir(path) == s.dir.Index() {
@@ -108,7 +108,7 @@ func TestWait_ReturnsOnlyWhenTheKeyIsIndexed(t *testing.T) {
 }
 
 func TestConfirm_RejectsAnOffsetPastTheEndOfTheLog(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, Replicated: true}))
+	s := openStore(t, scratch(t), small(Options{Replicated: true}))
 	first := put(t, s, newMessage("t", 0, "first"))
 	if err := s.Confirm(first.End() + 1<<20); !errors.Is(err, ErrInvalidArgument) {
 		t.Errorf("got %v, want ErrInvalidArgument", err)
@@ -125,7 +125,7 @@ func TestConfirm_RejectsAnOffsetPastTheEndOfTheLog(t *testing.T) {
 }
 
 func TestClosedStore_FailsEveryCall(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	pos := put(t, s, keyedMessage("t", "", "key", "body"))
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -155,7 +155,7 @@ func TestClosedStore_FailsEveryCall(t *testing.T) {
 func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
 	disk := &fakeDisk{percent: 95}
 	for range 20 { // the first put used to race with the first check
-		o := small(Options{DiskUsage: disk.usage})
+		o := logOnly(Options{diskUsage: disk.usage})
 		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 0, 0, 0
 		s := openStore(t, scratch(t), o)
 		if _, err := s.Put(newMessage("t", 0, "body")); !errors.Is(err, ErrDiskFull) {
@@ -168,8 +168,8 @@ func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
 func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 	for _, free := range []int64{0, 1, 4, 7} {
 		t.Run(fmt.Sprint(free, " free bytes"), func(t *testing.T) {
-			dir, records := written(t, small(Options{}), false, newMessage("t", 0, text("first", 5000)))
-			o := Options{Dispatch: On}
+			dir, records := written(t, logOnly(Options{}), false, newMessage("t", 0, text("first", 5000)))
+			o := Options{}
 			o.CommitLogFileBytes = int64(records[0].size) + free
 			cutFile(t, filepath.Join(dir, "commitlog", segment.FileName(0)), o.CommitLogFileBytes)
 			s := openUnaudited(t, dir, small(o), "the harness expects a blank record; package audit checks it below")
@@ -192,7 +192,7 @@ func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 
 // The cleaner visits the queues only after a batch of files, and in batches of its own.
 func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
-	s, all := retiring(t, Options{Dispatch: On}, 4)
+	s, all := retiring(t, Options{}, 4)
 	s.cleaner.passAt = time.Time{}
 	if _, err := s.cleaner.Step(at(4, 4)); err != nil || s.log.Min() == 0 {
 		t.Fatalf("no file was deleted: %v", err)

@@ -33,12 +33,18 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
+// never is an interval that does not elapse during a test, even on a simulated clock.
+const never = 1 << 30 * time.Millisecond
+
+// logOnly is like small, with dispatch off. It suits tests of the commit log alone.
+func logOnly(o Options) Options {
+	o.DisableDispatch = true
+	return small(o)
+}
+
 // small fills in what keeps a test store small and quick: files that roll after
 // a few records, short background intervals, no log output.
 func small(o Options) Options {
-	if o.Dispatch == "" {
-		o.Dispatch = Off // most tests are about the log; those about reads say On
-	}
 	if o.ConsumeQueueFileBytes == 0 {
 		o.ConsumeQueueFileBytes = 100 * consumequeue.EntryBytes
 	}
@@ -54,11 +60,11 @@ func small(o Options) Options {
 	if o.TransientBufferBytes == 0 {
 		o.TransientBufferBytes = o.CommitLogFileBytes
 	}
-	if o.FlushIntervalMs == 0 {
-		o.FlushIntervalMs = 20
+	if o.FlushInterval == 0 {
+		o.FlushInterval = 20 * time.Millisecond
 	}
-	if o.CommitIntervalMs == 0 {
-		o.CommitIntervalMs = 5
+	if o.CommitInterval == 0 {
+		o.CommitInterval = 5 * time.Millisecond
 	}
 	if o.DiskMaxUsedPercent == 0 { // whatever the disk of the test machine holds
 		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
@@ -153,9 +159,9 @@ func audit(t testing.TB, s *Store) {
 	checkFiles(t, s, end)
 
 	o := s.opt
-	o.Dispatch, o.Mapper, o.Disk = On, nil, nil
-	o.DiskUsage = (&fakeDisk{percent: 10}).usage // the audit puts messages, also after a test of full disks
-	o.Readable, o.Logger = nil, slog.New(slog.NewTextHandler(io.Discard, nil))
+	o.DisableDispatch, o.mapper, o.disk = false, nil, nil
+	o.diskUsage = (&fakeDisk{percent: 10}).usage // the audit puts messages, also after a test of full disks
+	o.OnDispatched, o.Logger = nil, slog.New(slog.NewTextHandler(io.Discard, nil))
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100 // as in small
 	dir := filepath.Join(scratch(t), "copy")
 	if err := os.CopyFS(dir, os.DirFS(string(s.dir))); err != nil {

@@ -23,7 +23,7 @@ import (
 // H1: a second process loaded the directory before it tried the lock, and took the
 // file away that the first one had prepared.
 func TestH01_PreparedFileSurvivesASecondOpen(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes, Preallocate: On}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir := scratch(t)
 	s := openStore(t, dir, o)
 	put(t, s, newMessage("t", 0, body(0)))
@@ -47,7 +47,7 @@ func TestH01_PreparedFileSurvivesASecondOpen(t *testing.T) {
 func TestH05_NothingPointsIntoALogThatIsGone(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("killed=%v", killed), func(t *testing.T) {
-			o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 8}})
+			o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 8})
 			s := openStore(t, scratch(t), o)
 			for i := range 20 {
 				put(t, s, keyedMessage("t", "", fmt.Sprint("old", i), text(body(i), 500)))
@@ -67,7 +67,7 @@ func TestH05_NothingPointsIntoALogThatIsGone(t *testing.T) {
 				}
 			}
 			mustRefuse(t, dir, o, log, "all files are missing") // perhaps its disk is not mounted
-			o.Damage = DamageTruncate
+			o.OnCorruption = CorruptionTruncate
 			s = openStore(t, dir, o)
 			if first, next := s.QueueBounds("t", 0); first != next {
 				t.Errorf("queue is [%d, %d) without a log", first, next)
@@ -122,7 +122,7 @@ func TestH06_EveryQueueGetsWhatItLacks(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+			o := small(Options{CommitLogFileBytes: fileBytes})
 			s := openStore(t, scratch(t), o)
 			for _, m := range fiveFiles() {
 				m.QueueID = (m.QueueID + 1) % 2 // the last one goes to queue 1
@@ -148,7 +148,7 @@ func TestH06_EveryQueueGetsWhatItLacks(t *testing.T) {
 // back with the next start, possibly behind a gap. Until it is gone the store does
 // not open; nothing is lost meanwhile.
 func TestH11_FilesThatCannotBeRemovedAreNotForgotten(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes, Preallocate: Off}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes, DisablePreallocate: true})
 	dir, records := written(t, o, true, fiveFiles()...)
 	cut := records[4] // in the second file
 	patch(t, dir, fileBytes, cut.offset+300, func(b []byte) { b[0] ^= 1 })
@@ -192,7 +192,7 @@ func TestH11_FilesThatCannotBeRemovedAreNotForgotten(t *testing.T) {
 func TestB09_IndexAndQueuesAreDurableBeforeTheMarkerGoes(t *testing.T) {
 	m := newSeam()
 	dir := scratch(t)
-	s := openStore(t, dir, m.options(Options{Dispatch: On, QueueSettings: QueueSettings{FlushIntervalConsumeQueueMs: 1 << 30, FlushConsumeQueueThoroughIntervalMs: 1 << 30}}))
+	s := openStore(t, dir, m.options(Options{FlushIntervalConsumeQueue: never, FlushConsumeQueueThoroughInterval: never}))
 	for i := range 10 {
 		put(t, s, keyedMessage("t", "", fmt.Sprint("key", i), body(i)))
 	}
@@ -224,7 +224,7 @@ func TestB09_IndexAndQueuesAreDurableBeforeTheMarkerGoes(t *testing.T) {
 	if err := m.CrashClone(dir, clone, nil); err != nil {
 		t.Fatal(err)
 	}
-	again := openStore(t, clone, small(Options{Dispatch: On}))
+	again := openStore(t, clone, small(Options{}))
 	if n := again.Snapshot().Dispatched; n != 0 {
 		t.Errorf("%d records were dispatched again, though all was durable", n)
 	}
@@ -242,7 +242,7 @@ func TestB09_IndexAndQueuesAreDurableBeforeTheMarkerGoes(t *testing.T) {
 func TestH08_ABadRecordCostsOnlyItself(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("killed=%v", killed), func(t *testing.T) {
-			o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 20}})
+			o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 20})
 			var messages []*message.Message
 			for i := range 15 {
 				messages = append(messages, keyedMessage("t", "", fmt.Sprint("key", i), text(body(i), 900)))
@@ -257,8 +257,8 @@ func TestH08_ABadRecordCostsOnlyItself(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			for _, damage := range []string{DamageSkip, DamageRefuse} {
-				o.Damage = damage
+			for _, damage := range []CorruptionPolicy{CorruptionSkip, CorruptionReject} {
+				o.OnCorruption = damage
 				s := openUnaudited(t, dir, o, "its log is damaged")
 				if n := len(s.Snapshot().Recovery.Skipped); n != len(bad) {
 					t.Errorf("%s: %d ranges are skipped, want %d", damage, n, len(bad))

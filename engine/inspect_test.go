@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	audits "commitlab/engine/audit"
 	"commitlab/engine/fsutil/dirtest"
@@ -27,7 +28,7 @@ func brokerStore(t testing.TB, name string) string {
 
 // unsized are options that leave the file sizes to Open, and with which it deletes nothing.
 func unsized() Options {
-	o := Options{ByHand: true, Logger: slog.New(slog.DiscardHandler)}
+	o := Options{manual: true, Logger: slog.New(slog.DiscardHandler)}
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
 	return o
 }
@@ -133,7 +134,7 @@ func TestOpen_RejectsUnsupportedFeaturesOfABroker(t *testing.T) {
 }
 
 func TestOpen_RejectsWhatIsNotListedAsSupported(t *testing.T) {
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	for path, feature := range map[string]storedir.Feature{
 		"future/queue/0":                  storedir.Unknown,
 		"consumequeue_rocksdb/CURRENT":    storedir.RocksDBQueues,
@@ -152,7 +153,7 @@ func TestOpen_RejectsWhatIsNotListedAsSupported(t *testing.T) {
 }
 
 func TestOpen_LeavesEmptyAndHarmlessEntriesAlone(t *testing.T) {
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	dir, _ := written(t, o, false, newMessage("CURRENT", 0, "a topic named like a file of RocksDB"))
 	files := map[string]string{
 		"future/queue/0": "", "batchconsumequeue/T/0/" + firstFile: "", "epochFileCheckpoint": "",
@@ -201,7 +202,7 @@ func TestOpen_RecoversAPowerCutOfABroker(t *testing.T) {
 
 func TestOpen_TruncatesALostLogOnRequest(t *testing.T) {
 	o := unsized()
-	o.Damage, o.CommitLogFileBytes = DamageTruncate, 16384
+	o.OnCorruption, o.CommitLogFileBytes = CorruptionTruncate, 16384
 	s := openUnaudited(t, brokerStore(t, "log-elsewhere"), o, "it has the files of a broker")
 	if _, at := get(t, s, "T", 0, 0, 10, nil); len(at) > 0 {
 		t.Errorf("the queue has %v, want nothing", at)
@@ -211,7 +212,7 @@ func TestOpen_TruncatesALostLogOnRequest(t *testing.T) {
 // apache/rocketmq#1560: queue files of 300,000 bytes were grown to the default size.
 func TestOpen_DetectsFileSizes(t *testing.T) {
 	o := unsized()
-	o.ConsumeQueueExt = On
+	o.ConsumeQueueExt = true
 	o = mustContinue(t, brokerStore(t, "other-sizes"), o)
 	got := []int64{o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.ConsumeQueueExtFileBytes, int64(o.IndexSlots), int64(o.IndexItems)}
 	if want := []int64{16384, 300_000, 8192, 77, 400}; !slices.Equal(got, want) {
@@ -227,7 +228,7 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 		"larger log":                    func(o *Options) { o.CommitLogFileBytes = 32768 },
 		"larger queue":                  func(o *Options) { o.ConsumeQueueFileBytes = 6_000_000 },
 		"smaller queue":                 func(o *Options) { o.ConsumeQueueFileBytes = 2000 },
-		"larger queue without dispatch": func(o *Options) { o.ConsumeQueueFileBytes, o.Dispatch = 6_000_000, Off },
+		"larger queue without dispatch": func(o *Options) { o.ConsumeQueueFileBytes, o.DisableDispatch = 6_000_000, true },
 		"larger extension":              func(o *Options) { o.ConsumeQueueExtFileBytes = 16384 },
 		"larger index":                  func(o *Options) { o.IndexItems = 500 },
 		"index of the same size":        func(o *Options) { o.IndexSlots, o.IndexItems = 82, 399 },
@@ -235,7 +236,7 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := unsized()
 			o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 16384, 300_000, 77, 400
-			o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = On, 8192
+			o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = true, 8192
 			set(&o)
 			if err := mustRefuse(t, dir, o, dir+"/"); !errors.Is(err, ErrOption) {
 				t.Errorf("got %v, want a bad option", err)
@@ -267,22 +268,22 @@ func TestOpen_RejectionChangesNothing(t *testing.T) {
 		"deleted topics without dispatch": func(t *testing.T, dir string, o *Options) {
 			create(t, dir, "config/deletedTopics.json", "{")
 			create(t, dir, "abort", "")
-			o.Dispatch = Off
+			o.DisableDispatch = true
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes, AppendCRC: On}})
+			o := logOnly(Options{CommitLogFileBytes: fileBytes, AppendCRC: true})
 			dir, _ := written(t, o, false, fiveFiles()...)
 			remove(t, filepath.Join(dir, "lock"))
 			remove(t, filepath.Join(dir, "checkpoint"))
 			create(t, dir, "recycle/"+firstFile, "left by a killed process")
-			o.Dispatch, o.Destroy = On, segment.DestroyRecycle
+			o.DisableDispatch, o.Destroy = false, DestroyRecycle
 			harm(t, dir, &o)
 			mustRefuse(t, dir, o)
 		})
 	}
 	t.Run("missing log directory", func(t *testing.T) {
-		o := small(Options{})
+		o := logOnly(Options{})
 		dir, _ := written(t, o, false, fiveFiles()...)
 		if err := os.RemoveAll(filepath.Join(dir, "commitlog")); err != nil {
 			t.Fatal(err)
@@ -331,13 +332,13 @@ func TestOpen_FollowsSymbolicLinks(t *testing.T) {
 }
 
 func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
-	for _, destroy := range []segment.Destruction{segment.DestroyInline, segment.DestroyRecycle} {
+	for _, destroy := range []DestroyMode{DestroyInline, DestroyRecycle} {
 		t.Run(string(destroy), func(t *testing.T) {
 			dir := brokerStore(t, "default")
 			link := filepath.Join(dir, "commitlog", firstFile)
 			target := moveAndLink(t, link)
 			o := unsized()
-			o.CommitLogFileBytes, o.FileReservedMs, o.Destroy = 16384, 1, destroy
+			o.CommitLogFileBytes, o.FileReserved, o.Destroy = 16384, time.Millisecond, destroy
 			dirtest.Unchanged(t, target, func() {
 				s := openUnaudited(t, dir, o, "it has the files of a broker")
 				if _, err := s.DeleteExpired(); errors.Join(err, s.Close()) != nil {
@@ -353,7 +354,7 @@ func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
 
 // Loading a queue that begins with fillers used to open its files, which extends a short one.
 func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	o.ConsumeQueueFileBytes = 3 * consumequeue.EntryBytes
 	dir, _ := written(t, o, false, fiveFiles()...)
 	queue := filepath.Join(dir, "consumequeue", "t", "0")
@@ -372,13 +373,13 @@ func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
 
 // After a crash Open truncates queues and index even if the options do not use them.
 func TestOpen_RejectsUnusedFilesBeforeItChangesAnything(t *testing.T) {
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	for name, path := range map[string]string{"queue": "consumequeue/z/0/" + firstFile, "index": "index/20990101000000000"} {
 		t.Run(name, func(t *testing.T) {
 			dir, _ := written(t, o, true, newMessage("t", 0, "body"))
 			create(t, dir, path, string(make([]byte, 100_001))) // no valid size
 			o := o
-			o.Dispatch = Off
+			o.DisableDispatch = true
 			mustRefuse(t, dir, o, path)
 		})
 	}
@@ -393,7 +394,7 @@ func TestOpen_RejectsALogFileThatNeverHeldARecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	dirtest.Unchanged(t, dir, func() {
-		if s, err := Open(dir, small(Options{})); !errors.As(err, new(*CorruptionError)) {
+		if s, err := Open(dir, logOnly(Options{})); !errors.As(err, new(*CorruptionError)) {
 			t.Errorf("got %v, want a CorruptionError", err)
 			if err == nil {
 				s.Close()

@@ -10,7 +10,7 @@ import (
 )
 
 // A lagWatch measures the lag every second. It warns from lagWarning on, and refuses puts
-// beyond maxDispatchLagMs. It is a service apart from the dispatcher, which reports nothing
+// beyond maxDispatchLag. It is a service apart from the dispatcher, which reports nothing
 // while it stands still.
 type lagWatch struct {
 	dispatch *dispatch.Dispatcher
@@ -45,7 +45,7 @@ func (w *lagWatch) Step(now time.Time) (int, error) {
 		w.rejection.Store(nil)
 		return 0, nil
 	}
-	err := fmt.Errorf("%w: %d messages wait, the oldest for %d ms; puts are refused beyond maxDispatchLagMs %d", ErrDispatchBehind, lag.Messages, lag.Ms, most)
+	err := fmt.Errorf("%w: %d messages wait, the oldest for %d ms; puts are refused beyond maxDispatchLag %d", ErrDispatchBehind, lag.Messages, lag.Ms, most)
 	w.rejection.Store(&err)
 	return 0, nil
 }

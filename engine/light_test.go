@@ -42,9 +42,9 @@ const lightA, lightB = "%LMQ%a", "%LMQ%b"
 // A message is in its own queue and in each light queue that it names, also after these
 // queues were lost, and the next one follows there (apache/rocketmq#3666).
 func TestLightQueuesHoldMessagesOfOtherTopics(t *testing.T) {
-	for dispatch, crc := range map[string]string{On: Off, Off: On} { // dispatch, when the later half is put
-		t.Run("dispatch="+dispatch+" appendCRC="+crc, func(t *testing.T) {
-			dir, o := t.TempDir(), small(Options{Dispatch: On, LogSettings: LogSettings{AppendCRC: crc}})
+	for dispatch, crc := range map[bool]bool{true: false, false: true} { // dispatch, when the later half is put
+		t.Run(fmt.Sprintf("dispatch=%v appendCRC=%v", dispatch, crc), func(t *testing.T) {
+			dir, o := t.TempDir(), small(Options{AppendCRC: crc})
 			var want []string
 			fill := func(s *Store, from int) {
 				for i := from; i < from+150; i++ {
@@ -58,7 +58,7 @@ func TestLightQueuesHoldMessagesOfOtherTopics(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			o.Dispatch = dispatch
+			o.DisableDispatch = !dispatch
 			s = openStore(t, dir, o)
 			fill(s, 150)
 			if err := s.Close(); err != nil {
@@ -67,7 +67,7 @@ func TestLightQueuesHoldMessagesOfOtherTopics(t *testing.T) {
 			if err := os.RemoveAll(filepath.Join(dir, "consumequeue", lightA)); err != nil {
 				t.Fatal(err)
 			}
-			o.Dispatch = On
+			o.DisableDispatch = false
 			s = openStore(t, dir, o)
 			for _, topic := range []string{lightA, lightB} {
 				if got := lightBodies(t, s, topic); !slices.Equal(got, want) {
@@ -82,7 +82,7 @@ func TestLightQueuesHoldMessagesOfOtherTopics(t *testing.T) {
 // the schedule topic, with its properties. None of its light queues gets it again
 // (apache/rocketmq#6473), and no queue offset is spent on it (apache/rocketmq#8693).
 func TestRetriedMessageDoesNotReturnToLightQueues(t *testing.T) {
-	s := openStore(t, t.TempDir(), small(Options{Dispatch: On}))
+	s := openStore(t, t.TempDir(), small(Options{}))
 	put(t, s, lightMessage("topic", 0, "1", lightA, lightB))
 	view, err := s.At(0)
 	if err != nil {
@@ -108,7 +108,7 @@ func TestRetriedMessageDoesNotReturnToLightQueues(t *testing.T) {
 
 // A delayed message comes to its light queues when it is due, once (apache/rocketmq#6779).
 func TestDelayedMessageInLightQueues(t *testing.T) {
-	o := small(Options{Dispatch: On, DelayLevels: "0s"})
+	o := small(Options{DelayLevels: "0s"})
 	s := openStore(t, t.TempDir(), o)
 	m := lightMessage("topic", 0, "due", lightA)
 	m.Properties, _ = m.Properties.Set(message.PropertyDelay, "1")
@@ -127,7 +127,7 @@ func TestDelayedMessageInLightQueues(t *testing.T) {
 // A light queue is deleted like a topic, and keeps its messages when their own topic is
 // deleted, also after the queues were lost.
 func TestDeletedTopicsAndLightQueues(t *testing.T) {
-	dir, o := t.TempDir(), small(Options{Dispatch: On})
+	dir, o := t.TempDir(), small(Options{})
 	s := openStore(t, dir, o)
 	put(t, s, lightMessage("topic", 0, "1", lightA, lightB))
 	dispatched(t, s)
@@ -153,7 +153,7 @@ func TestDeletedTopicsAndLightQueues(t *testing.T) {
 // put the next units before their offsets (apache/rocketmq#8693). Such a queue is read as
 // it is, and what it lacks follows.
 func TestLightQueueWithEntriesBeforeTheirOffsets(t *testing.T) {
-	dir, o := t.TempDir(), small(Options{Dispatch: Off})
+	dir, o := t.TempDir(), small(Options{DisableDispatch: true})
 	s := openUnaudited(t, dir, o, "its queues are made by hand")
 	var units []consumequeue.Entry
 	for i := range int64(9) {
@@ -174,7 +174,7 @@ func TestLightQueueWithEntriesBeforeTheirOffsets(t *testing.T) {
 	if err := errors.Join(os.MkdirAll(queue, 0o755), os.WriteFile(filepath.Join(queue, "00000000000000000000"), content, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	o.Dispatch = On
+	o.DisableDispatch = false
 	s = openStore(t, dir, o)
 	put(t, s, lightMessage("topic", 0, body(9), lightA))
 	dispatched(t, s)
@@ -186,7 +186,7 @@ func TestLightQueueWithEntriesBeforeTheirOffsets(t *testing.T) {
 
 // A message is in each light queue once, however often it names it.
 func TestLightQueueNamedTwice(t *testing.T) {
-	s := openStore(t, t.TempDir(), small(Options{Dispatch: On}))
+	s := openStore(t, t.TempDir(), small(Options{}))
 	for i := range 2 {
 		put(t, s, lightMessage("topic", 0, body(i), lightA, lightB, lightA))
 	}
@@ -199,7 +199,7 @@ func TestLightQueueNamedTwice(t *testing.T) {
 // A name that cannot be that of a light queue is refused when it is put, and ignored where
 // the log has it: it keeps no other message from its queue.
 func TestBadNamesOfLightQueues(t *testing.T) {
-	s := openStore(t, t.TempDir(), small(Options{Dispatch: On}))
+	s := openStore(t, t.TempDir(), small(Options{}))
 	for _, name := range []string{"topic", "%LMQ%a/b", "", "%LMQ%" + strings.Repeat("x", 251)} {
 		if _, err := s.Put(lightMessage("topic", 0, "x", lightA, name)); !errors.Is(err, ErrIllegalMessage) {
 			t.Errorf("put with light queue %q: %v", name, err)
@@ -215,7 +215,7 @@ func TestBadNamesOfLightQueues(t *testing.T) {
 // next message has the place there that the log has given it, also if it is dispatched at once
 // with one that waited to be confirmed when the store was opened.
 func TestAPartialLightQueueGoesOnAtItsPlace(t *testing.T) {
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	s := openUnaudited(t, scratch(t), o, "it is opened again")
 	for i := range 5 {
 		put(t, s, lightMessage("t", 0, body(i), lightA))

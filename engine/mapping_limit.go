@@ -38,7 +38,7 @@ func (s *Store) mappingNeed() mappingNeed {
 		var queues int
 		n.Queues, queues = s.queues.Files()
 		n.Ahead += queues
-		if s.opt.Index == On {
+		if !s.opt.DisableIndex {
 			n.Index = countFiles(s.dir.Index())
 			n.Ahead++
 		}
@@ -64,7 +64,7 @@ const mappingWarningPercent = 80
 // the system allows. If the limit is unknown it does nothing. It is called once the
 // queues are loaded, which maps nothing, and before the first mapping is made.
 func (s *Store) warnMappings() {
-	ask := s.opt.MapCountLimit
+	ask := s.opt.mapCountLimit
 	if ask == nil {
 		ask = fsutil.MapCountLimit
 	}

@@ -10,7 +10,7 @@ import (
 // memory', and nothing had warned that the limit was near. A start warns once, with
 // need and limit, from where on four fifths of the limit are needed.
 func TestB95_NearTheMapCountLimitAStartWarns(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 4 << 10}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}})
+	o := small(Options{CommitLogFileBytes: 4 << 10, IndexSlots: 10, IndexItems: 30})
 	dir := scratch(t)
 	s := openStore(t, dir, o)
 	for i := range 60 {
@@ -50,7 +50,7 @@ func TestB95_NearTheMapCountLimitAStartWarns(t *testing.T) {
 			log := &warnings{}
 			o := o
 			o.Logger, o.MaxLogBytes = log.logger(), c.maxLog
-			o.MapCountLimit = func() (int, error) { return c.limit, c.err }
+			o.mapCountLimit = func() (int, error) { return c.limit, c.err }
 			again := openStore(t, dir, o)
 			want := need
 			if c.maxLog > 0 {

@@ -9,7 +9,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
 
@@ -39,7 +38,7 @@ func TestStoreIsAList(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		m := &model{dir: dir, opt: small(all[rapid.SampledFrom(names).Draw(rt, "options")]), next: make(map[queue]int64)}
+		m := &model{dir: dir, opt: logOnly(all[rapid.SampledFrom(names).Draw(rt, "options")]), next: make(map[queue]int64)}
 		m.open(rt)
 		defer func() { m.store.Close() }()
 		rt.Repeat(map[string]func(*rapid.T){
@@ -62,7 +61,7 @@ func (m *model) open(rt *rapid.T) {
 }
 
 // pooled reports that appends go to transient buffers first.
-func (m *model) pooled() bool { return m.store.opt.SyncPath == segment.SyncPwrite }
+func (m *model) pooled() bool { return m.store.opt.SyncPath == SyncPwrite }
 
 func (m *model) message(rt *rapid.T, topic string, id int32) *message.Message {
 	msg := newMessage(topic, id, text("b", rapid.IntRange(0, 3000).Draw(rt, "body")))
@@ -100,7 +99,7 @@ func (m *model) took(rt *rapid.T, msg *message.Message, p PutResult) {
 	}
 	m.next[r.queue]++
 	m.end = p.End()
-	if m.opt.AppendCRC == On {
+	if m.opt.AppendCRC {
 		r.properties = "" // the store adds to them
 	}
 	m.records = append(m.records, r)
@@ -165,7 +164,7 @@ func (m *model) scanOne(rt *rapid.T, offset int64) stored {
 		size: int32(v.Size), body: string(v.Body), properties: string(v.Properties),
 		queued: message.TransactionOf(v.SysFlag).Queued(),
 	}
-	if m.opt.AppendCRC == On {
+	if m.opt.AppendCRC {
 		r.properties = ""
 	}
 	return r

@@ -15,7 +15,6 @@ import (
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/retention"
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
@@ -64,7 +63,7 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 // file first, so a kill or an error on the way leaves a valid store that has lost only expired
 // files. The result counts the files that were deleted before an error.
 func (f Offline) DeleteExpired(ctx context.Context) (all Deleted, err error) {
-	f.Options.CleanFileForcibly, f.Options.DeleteFileIntervalMs = Off, 1
+	f.Options.DisableCleanFileForcibly, f.Options.DeleteFileInterval = true, time.Millisecond
 	err = f.run(func(j *offlineJob) error {
 		return j.use(ctx, func(o *opener) error {
 			if f.DryRun {
@@ -110,9 +109,9 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 		}
 	}
 	o := &j.Options
-	o.ByHand, o.Dispatch, o.Preallocate, o.Populate, o.Destroy = true, On, Off, segment.PopulateNone, segment.DestroyInline
+	o.manual, o.DisableDispatch, o.DisablePreallocate, o.Populate, o.Destroy = true, false, true, PopulateNone, DestroyInline
 	if topics, _ := os.ReadDir(j.dir.ConsumeQueueExt()); len(topics) > 0 { // if unreadable, opening the queues says so
-		o.ConsumeQueueExt = On
+		o.ConsumeQueueExt = true
 	}
 	if _, err := j.dir.ReadCheckpoint(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w; if it is corrupt, remove it and try again", err)

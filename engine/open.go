@@ -61,12 +61,12 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 	if err := s.load(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), s.release())
 	}
-	s.logRetention(o.Destroy)
+	s.logRetention()
 	memory, limit := mmap.Memory()
 	opt.Logger.Info("messages further than coldAfterBytes behind the end of the log are taken to be on the disk, not in memory", "store", dir, "memoryBytes", memory, "limitedBy", limit, "coldAfterBytes", opt.ColdAfterBytes)
 	if s.queues != nil {
 		s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
-			Interval: ms(opt.FlushConsumeQueueThoroughIntervalMs), LogFileBytes: opt.CommitLogFileBytes, Dispatched: s.dispatch.Progress,
+			Interval: opt.FlushConsumeQueueThoroughInterval, LogFileBytes: opt.CommitLogFileBytes, Dispatched: s.dispatch.Progress,
 			Synced: s.wakers.checkpoint.Wake,
 			Cut:    s.dispatch.QuarantineAfterSync,
 		})
@@ -83,15 +83,15 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 // the store that it uses. The log, the queues, the index and the dispatcher must be loaded.
 func (s *Store) connect() {
 	o := &s.opt
-	s.lagWatch = &lagWatch{dispatch: s.dispatch, maxLag: ms(o.MaxDispatchLagMs), logger: o.Logger}
+	s.lagWatch = &lagWatch{dispatch: s.dispatch, maxLag: o.MaxDispatchLag, logger: o.Logger}
 	s.reader = logReader{log: s.log, closing: s.closing}
 	s.writer = logWriter{
 		log: s.log, disk: s.disk, lag: s.lagWatch,
-		durable: o.Flush == FlushSync, timeout: ms(o.SyncFlushTimeoutMs),
+		durable: o.Flush == FlushSync, timeout: o.SyncFlushTimeout,
 		limits: message.Limits{
 			MaxBodyBytes:   int(o.MaxBodyBytes),
 			MaxRecordBytes: int(o.CommitLogFileBytes) - message.BlankBytes,
-			AppendCRC:      o.AppendCRC == On,
+			AppendCRC:      o.AppendCRC,
 		},
 	}
 	s.cleaner = &cleaner{

@@ -12,7 +12,7 @@ import (
 // of the temporary directory, with few queues and with many. It is warm. The store was
 // closed in order, or killed before anything was put to it.
 func BenchmarkOpen(b *testing.B) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 64 << 10}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes}})
+	o := small(Options{CommitLogFileBytes: 64 << 10, ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes})
 	for _, queues := range []int{10, 5000} {
 		closed, killed := manyQueues(b, b.TempDir(), queues, o)
 		for _, c := range []struct {

@@ -51,7 +51,7 @@ func mustRefuse(t testing.TB, dir string, o Options, words ...string) (err error
 // B-27 (apache/rocketmq#6904): a kill between creation and sizing left an empty last
 // file, and the store refused to start. In the middle an empty file is damage.
 func TestB27_EmptyLastFileIsRemovedEmptyMiddleRefused(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	empty := func(dir string, index int64) string {
 		path := filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(index*fileBytes))
 		if err := os.WriteFile(path, nil, 0o644); err != nil {
@@ -65,7 +65,7 @@ func TestB27_EmptyLastFileIsRemovedEmptyMiddleRefused(t *testing.T) {
 		log := &warnings{}
 		o := o
 		o.Logger = log.logger()
-		o.Preallocate = Off
+		o.DisablePreallocate = true
 		s := openStore(t, dir, o)
 		if got := scan(t, s); !slices.Equal(got, want) {
 			t.Errorf("%d records, want %d", len(got), len(want))
@@ -89,7 +89,7 @@ func TestB27_EmptyLastFileIsRemovedEmptyMiddleRefused(t *testing.T) {
 // B-28 (apache/rocketmq#3257): an unrelated file in the log directory blocked the start
 // with a cryptic message.
 func TestB28_ForeignFilesAreIgnoredWithOneWarningEach(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, want := written(t, o, false, fiveFiles()...)
 	log := storedir.Layout(dir).CommitLog()
 	foreign := []string{"notes.txt", ".DS_Store", segment.FileName(0) + ".bak", "+0000000000000000000", "-0000000000000000000"}
@@ -128,7 +128,7 @@ func TestB28_ForeignFilesAreIgnoredWithOneWarningEach(t *testing.T) {
 // B-28 (apache/rocketmq#3257): a file with a valid name and another size was reported
 // with a length alone. The error names the file, its size and the expected size.
 func TestB28_WrongSizedFileIsNamedWithBothSizes(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, index := range []int64{0, 2, 4} {
 		dir, _ := written(t, o, false, fiveFiles()...)
 		path := filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(index*fileBytes))
@@ -138,7 +138,7 @@ func TestB28_WrongSizedFileIsNamedWithBothSizes(t *testing.T) {
 		mustRefuse(t, dir, o, path, "1234", "4096")
 	}
 	dir, _ := written(t, o, false, fiveFiles()...)
-	mustRefuse(t, dir, small(Options{LogSettings: LogSettings{CommitLogFileBytes: 2 * fileBytes}}), segment.FileName(0), "4096", "8192")
+	mustRefuse(t, dir, logOnly(Options{CommitLogFileBytes: 2 * fileBytes}), segment.FileName(0), "4096", "8192")
 }
 
 // goesOn demands that exactly want is in the store, and that ten more messages
@@ -172,7 +172,7 @@ func goesOn(t *testing.T, dir string, o Options, want []stored) {
 // and a message put behind it was lost. A record that was not yet durable is cut; one
 // that was is damage, and the log is cut only where the option allows it.
 func TestB33_BadTailRecordIsCut(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{true, false} {
 		for _, durable := range []bool{true, false} {
 			t.Run(fmt.Sprintf("killed=%v durable=%v", killed, durable), func(t *testing.T) {
@@ -184,7 +184,7 @@ func TestB33_BadTailRecordIsCut(t *testing.T) {
 					forgetDurable(t, dir)
 				} else {
 					mustRefuse(t, dir, o, fmt.Sprintf("offset %d", last.offset), fmt.Sprintf("durable up to log offset %d", last.offset+int64(last.size)))
-					o.Damage = DamageTruncate
+					o.OnCorruption = CorruptionTruncate
 				}
 				goesOn(t, dir, o, records[:len(records)-1])
 			})
@@ -195,7 +195,7 @@ func TestB33_BadTailRecordIsCut(t *testing.T) {
 // B-37 (apache/rocketmq#10017): a whole, valid record that had come into the free tail
 // from elsewhere was replayed. A record knows its own place.
 func TestB37_RecordFromElsewhereIsNotRevived(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
 	var stale []byte
 	patch(t, dir, fileBytes, records[3].offset, func(b []byte) { stale = slices.Clone(b[:records[3].size]) })
@@ -208,7 +208,7 @@ func TestB37_RecordFromElsewhereIsNotRevived(t *testing.T) {
 // H7: the bytes behind a cut stayed, and a later crash could end just before an
 // old record and revive it.
 func TestH07_StaleTailIsErased(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
 	cut := records[12] // of the last file the first record; 13 follows it
 	patch(t, dir, fileBytes, cut.offset+300, func(b []byte) { b[0] ^= 1 })
@@ -227,7 +227,7 @@ func TestH07_StaleTailIsErased(t *testing.T) {
 // B-84 (etcd-io/etcd#5230): half of a last record was zeros, and the store did not
 // start. Whichever sector is missing, the log is cut at that record.
 func TestB84_TornLastRecordIsCut(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for name, last := range map[string]*message.Message{
 		"body":       newMessage("t", 0, text("torn", 600)),
 		"properties": {Topic: "t", Body: []byte("torn"), Properties: message.Properties("k\x01" + strings.Repeat("v", 600) + "\x02")},
@@ -283,7 +283,7 @@ func overhead(t *testing.T, topic string) int {
 // old file silently took all later files with it, or the start failed with a bare
 // "invalid argument". The start is refused, and the message names the place.
 func TestB86_B99_H08_DamageInTheMiddleIsRefusedAndNamed(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{false, true} {
 		for _, index := range []int{0, 4, 6, 12} {
 			t.Run(fmt.Sprintf("killed=%v record=%d", killed, index), func(t *testing.T) {
@@ -311,7 +311,7 @@ func TestB86_B99_H08_DamageInTheMiddleIsRefusedAndNamed(t *testing.T) {
 // length, or of a blank record, is refused with its place like any other, for nothing
 // behind it can be found by stepping.
 func TestB86_DamagedLengthOrBlankIsRefusedToo(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, false, fiveFiles()...)
 	for name, at := range map[string]int64{
 		"size":  records[4].offset,
@@ -340,7 +340,7 @@ func TestB97_H01_SecondOpenIsRefusedAndHarmless(t *testing.T) {
 		openInChild(t, dir)
 		return
 	}
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes, Preallocate: Off}}) // the first one must leave its directory alone
+	o := logOnly(Options{CommitLogFileBytes: fileBytes, DisablePreallocate: true}) // the first one must leave its directory alone
 	dir := scratch(t)
 	s := openStore(t, dir, o)
 	for _, m := range fiveFiles() {
@@ -367,7 +367,7 @@ func TestB97_H01_SecondOpenIsRefusedAndHarmless(t *testing.T) {
 
 // openInChild is the other process of TestB97_H01.
 func openInChild(t *testing.T, dir string) {
-	s, err := Open(dir, small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}}))
+	s, err := Open(dir, logOnly(Options{CommitLogFileBytes: fileBytes}))
 	if err == nil {
 		s.Close()
 		t.Fatal("opened a directory that another process has open")
@@ -382,7 +382,7 @@ func openInChild(t *testing.T, dir string) {
 // B-98 (Graylog2/graylog2-server#1449): a lock file left by a crash blocked the start.
 // The lock is the system's; the file only carries it.
 func TestB98_LeftOverLockFileDoesNotBlock(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()...)
 	if err := os.WriteFile(storedir.Layout(dir).Lock(), []byte("4711"), 0o644); err != nil {
 		t.Fatal(err)
@@ -394,7 +394,7 @@ func TestB98_LeftOverLockFileDoesNotBlock(t *testing.T) {
 // file: one wins, the other gets an error, and the winner's file is whole.
 func TestB29_FileIsCreatedOnce(t *testing.T) {
 	dir := scratch(t)
-	s := openStore(t, dir, small(Options{LogSettings: LogSettings{Preallocate: Off}}))
+	s := openStore(t, dir, logOnly(Options{DisablePreallocate: true}))
 	path := filepath.Join(s.dir.CommitLog(), segment.FileName(0))
 	o := s.opt.commitLog(s.optional, s.reaper).Files
 	results := make(chan error, 2)
@@ -425,7 +425,7 @@ func TestB29_FileIsCreatedOnce(t *testing.T) {
 // Without checksums a start takes a record by its lengths and its place, as RocketMQ does
 // with checkCRCOnRecover off.
 func TestStartWithoutChecksumsTakesADamagedBody(t *testing.T) {
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	last := put(t, s, newMessage("t", 0, "body"))
 	if err := s.Close(); err != nil {
@@ -448,7 +448,7 @@ func TestStartWithoutChecksumsTakesADamagedBody(t *testing.T) {
 	if _, err := Open(string(s.dir), o); !errors.As(err, &damage) || damage.Offset != last.PhysicalOffset {
 		t.Errorf("with checksums: %v, want the damage at %d", err, last.PhysicalOffset)
 	}
-	o.RecoverCRC = Off
+	o.DisableRecoverCRC = true
 	s, err := Open(string(s.dir), o)
 	if err != nil {
 		t.Fatal(err)

@@ -1,237 +1,395 @@
 package engine
 
 import (
-	"cmp"
-	"fmt"
 	"log/slog"
 	"time"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/index"
-	"commitlab/engine/internal/option"
-	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/service"
-	"commitlab/engine/internal/stats"
-	"commitlab/engine/internal/storedir"
-	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
 
-// Options are the settings of a store: plain data, nested by the package that they act
-// in, flat in JSON and on a command line. The zero value of a field means its default, and
-// all defaults together are the configuration that measures best ("tuned"). Sizes are
-// bytes, times milliseconds, pages 4096 bytes.
+// Options configure a store. The zero value of a field selects its default, and Options{} is the
+// configuration that benchmarks call "tuned". Sizes are in bytes. A duration must be at least one
+// millisecond. "RocketMQ:" gives the broker setting that an option models.
+//
+// Error messages, loadgen's --set flag and study files spell an option with a lower-case first
+// letter (flushInterval=500ms), and write DisableIndex as index=off.
 type Options struct {
-	LogSettings
-	FileSettings
-	QueueSettings
-	IndexSettings
-	RetentionSettings
-	RecoverySettings
+	// Commit log
 
-	// MaxBodyBytes limits the body of a message. Default 4 MiB.
-	MaxBodyBytes int64 `json:"maxBodyBytes"`
-	// MaxQueryMessages is how many messages a query by key returns at most, also if its own
-	// limit is higher. Default 0: only its own limit counts.
-	MaxQueryMessages int64 `json:"maxQueryMessages"`
-	// Dispatch "on" follows the log and builds consume queues and index, so that
-	// messages are found by queue, time and key. With "off" they are only found
-	// by physical offset; a later Open with "on" builds what is missing.
-	Dispatch string `json:"dispatch"`
-	// MaxDispatchLagMs refuses puts while a message has waited longer than this for its
-	// consume queue, because the disk is full or the store does not keep up. Default 0: puts
-	// are never refused for that.
-	MaxDispatchLagMs int64 `json:"maxDispatchLagMs"`
-	// DelayLevels are the delays of delayed messages, level 1 first.
-	DelayLevels string `json:"delayLevels"`
+	// CommitLogFileBytes is the size of each commit log file. It cannot change once the directory
+	// has files. Default: the size of the existing files, or 1 GiB.
+	// RocketMQ: mappedFileSizeCommitLog.
+	CommitLogFileBytes int64
+	// MaxBodyBytes is the size of the largest message body that a put accepts. Default: 4 MiB.
+	// RocketMQ: maxMessageSize.
+	MaxBodyBytes int64
+	// AppendCRC ends each record with a checksum of the whole record, not only of its body.
+	// DestroyRecycle always turns it on. RocketMQ: enabledAppendPropCRC.
+	AppendCRC bool
+	// AppendLock is the kind of lock that serializes appends. Default: LockMutex.
+	// RocketMQ: useReentrantLockWhenPutMessage.
+	AppendLock AppendLock
+	// Clock is the source of each message's store time. Default: ClockCoarse.
+	Clock Clock
+	// PageCacheBusyTimeout is how long one append may hold the append lock before other puts are
+	// rejected. Default: 1s. RocketMQ: osPageCacheBusyTimeOutMills.
+	PageCacheBusyTimeout time.Duration
 
-	// ByHand opens the store for an operator's tool: it deletes files only when asked to, and
-	// delivers no delayed messages. Ages are judged by the clock as it is now. A store that
-	// was last opened with Replicated keeps that option.
-	ByHand bool `json:"-"`
-	// Replicated is for a program that copies the messages elsewhere: they are found by queue,
-	// key and time only once the program has called Confirm for them, so that no reader sees
-	// what the copy lacks. Until then their files stay, whatever the retention. It is
-	// RocketMQ's duplicationEnable.
-	Replicated bool `json:"-"`
-	// Progress, if not nil, is called by Open with how far it is, several times a second
-	// at most and never concurrently. It must not call the store.
-	Progress func(RecoveryProgress) `json:"-"`
-	// Readable, if not nil, is called by the dispatcher with a log offset: the messages
-	// below can be read by queue and key. Calls are in order and never concurrent, one
-	// after each batch of at most 16 messages; there is none for what Open dispatches.
-	// Dispatch waits for the call: it must return at once and not call the store.
-	Readable func(offset int64) `json:"-"`
+	// Durability
 
-	// Logger gets warnings. Default slog.Default().
-	Logger *slog.Logger `json:"-"`
-	// Mapper and Disk replace the operating system in tests.
-	Mapper mmap.Mapper  `json:"-"`
-	Disk   segment.Disk `json:"-"`
-	// OnDestroy, if not nil, is called with each step of taking a file down, by the
-	// goroutine that took it. It must not block.
-	OnDestroy func(segment.DestroyStep) `json:"-"`
-	// OnStep, if not nil, is called with each step of the store's services, by the
-	// goroutine that took it. It must not block.
-	OnStep func(service.StepReport) `json:"-"`
-	// DiskUsage replaces the operating system in tests.
-	DiskUsage func(path string) (fsutil.DiskUsage, error) `json:"-"`
-	// MapCountLimit replaces the operating system in tests: how many mappings a
-	// process may have.
-	MapCountLimit func() (int, error) `json:"-"`
+	// Flush selects whether a put waits until its message is on disk. Default: FlushAsync.
+	// RocketMQ: flushDiskType.
+	Flush FlushMode
+	// SyncPath selects the system calls that write the commit log to disk. Default: SyncMsync, or
+	// SyncPwrite with FlushSync. RocketMQ: transientStorePoolEnable.
+	SyncPath SyncPath
+	// FlushInterval is the time between background flushes of the commit log. Default: 500ms.
+	// RocketMQ: flushIntervalCommitLog.
+	FlushInterval time.Duration
+	// FlushLeastPages is the minimum number of dirty 4 KiB pages for a background flush to run.
+	// Default: 4. RocketMQ: flushCommitLogLeastPages.
+	FlushLeastPages int
+	// FlushThoroughInterval is the time between background flushes that ignore FlushLeastPages.
+	// Default: 10s. RocketMQ: flushCommitLogThoroughInterval.
+	FlushThoroughInterval time.Duration
+	// SyncFlushTimeout is how long a put waits for the disk with FlushSync. Default: 5s.
+	// RocketMQ: syncFlushTimeout.
+	SyncFlushTimeout time.Duration
+
+	// Transient buffers, which hold appended records until SyncPwrite writes them to the file
+
+	// TransientBuffers is the number of buffers, at least 2. Default: 4.
+	// RocketMQ: transientStorePoolSize.
+	TransientBuffers int
+	// TransientBufferBytes is the size of each buffer, which must fit the largest record.
+	// Default: 8 MiB, or the size of the largest record if that is more.
+	TransientBufferBytes int64
+	// WarmTransientBuffers makes Open touch every page of the buffers and lock them in memory, as
+	// RocketMQ does. By default their pages are allocated on first use.
+	WarmTransientBuffers bool
+	// CommitInterval is the time between writes of the buffers to the file with FlushAsync.
+	// Default: 200ms. RocketMQ: commitIntervalCommitLog.
+	CommitInterval time.Duration
+
+	// Commit log files and the page cache
+
+	// DisablePreallocate creates each file only when it is needed. By default the next file is
+	// created in the background while the current one is written.
+	DisablePreallocate bool
+	// Allocate selects how a new file gets its disk blocks. Default: AllocateFallocate, or
+	// AllocateZeroFill with FlushSync and SyncPwrite.
+	Allocate Allocation
+	// Populate selects which pages are faulted in before the writer reaches them.
+	// Default: PopulateWindow, or PopulateNone with SyncPwrite.
+	Populate PopulateMode
+	// PopulateWindowBytes is how far ahead of the writer PopulateWindow faults pages in.
+	// Default: 1/16 of the file size or of the memory, whichever is less, within 16 to 64 MiB.
+	PopulateWindowBytes int64
+	// WarmUp writes one byte to every page of a new file. RocketMQ: warmMapedFileEnable, which
+	// also implies MemoryLock and AdviseWillNeed.
+	WarmUp bool
+	// MemoryLock locks the current and the next commit log file, and any transient buffers, in
+	// memory with mlock(2). Files that existed before Open are not locked. If RLIMIT_MEMLOCK is too
+	// low, the store logs a warning and continues without the lock.
+	MemoryLock bool
+	// Advise is the madvise(2) hint for commit log files. Default: AdviseHugePage, or AdviseNormal
+	// with FlushSync or SyncPwrite.
+	Advise Advice
+	// DisablePrefetch stops an append from prefetching the CPU cache lines that the next record
+	// will occupy. It has no effect with SyncPwrite.
+	DisablePrefetch bool
+	// ColdRead selects how cold records are read; see ColdAfterBytes. Default: ColdPopulate.
+	ColdRead ColdRead
+	// ColdAfterBytes is the distance from the end of the commit log beyond which a record is cold,
+	// that is, assumed not to be in the page cache. Default: 40% of the memory of the machine or
+	// the cgroup, whichever is less. RocketMQ: accessMessageInMemoryMaxRatio.
+	ColdAfterBytes int64
+
+	// Dispatch and consume queues
+
+	// DisableDispatch stops the store from building consume queues and the key index, so messages
+	// can be read only by physical offset. A later Open with dispatch builds the missing entries.
+	DisableDispatch bool
+	// MaxDispatchLag makes puts fail while any message has waited longer than this for its consume
+	// queue entry, for example because the disk is full. Default: no limit.
+	MaxDispatchLag time.Duration
+	// ConsumeQueueFileBytes is the size of each consume queue file, rounded up to a multiple of the
+	// 20-byte entry. Default: the size of the existing files, or 6,000,000.
+	// RocketMQ: mappedFileSizeConsumeQueue.
+	ConsumeQueueFileBytes int64
+	// ConsumeQueueExt stores each message's store time, tags code and filter bitmap in extension
+	// files alongside its consume queue. RocketMQ: enableConsumeQueueExt.
+	ConsumeQueueExt bool
+	// ConsumeQueueExtFileBytes is the size of each extension file. Default: the size of the
+	// existing files, or 48 MiB. RocketMQ: mappedFileSizeConsumeQueueExt.
+	ConsumeQueueExtFileBytes int64
+	// FlushIntervalConsumeQueue is the time between flushes of the consume queue files that have at
+	// least 2 dirty pages. Default: 1s. RocketMQ: flushIntervalConsumeQueue.
+	FlushIntervalConsumeQueue time.Duration
+	// FlushConsumeQueueThoroughInterval is the time between flushes of all consume queue files.
+	// Default: 1m. RocketMQ: flushConsumeQueueThoroughInterval.
+	FlushConsumeQueueThoroughInterval time.Duration
+	// DelayLevels lists the delays of delayed messages, starting with level 1, in the form
+	// "1s 5m 2h 3d". Default: message.DefaultDelayLevels. RocketMQ: messageDelayLevel.
+	DelayLevels string
+	// Replicated is for programs that copy the commit log to another machine. A message becomes
+	// visible by queue, key and time only after [Store.Confirm] covers it, and retention keeps its
+	// file until then. RocketMQ: duplicationEnable.
+	Replicated bool
+
+	// Key index
+
+	// DisableIndex stops the store from indexing messages by key. RocketMQ: messageIndexEnable.
+	DisableIndex bool
+	// IndexSlots is the number of hash slots in each index file. Default: the number in the
+	// existing files, or 5,000,000. RocketMQ: maxHashSlotNum.
+	IndexSlots int
+	// IndexItems is the number of entries in each index file. Default: the number in the existing
+	// files, or 20,000,000. RocketMQ: maxIndexNum.
+	IndexItems int
+	// IndexTags indexes each message by its tags as well as its keys, as RocketMQ does since 5.4.
+	// RocketMQ's consoles search these entries; this package does not read them.
+	IndexTags bool
+	// MaxQueryMessages caps the number of messages that a query by key returns, whatever the
+	// query's own limit. Default: no cap. RocketMQ: maxMsgsNumBatch.
+	MaxQueryMessages int64
+
+	// Retention. The commit log file that is being written is never deleted.
+
+	// FileReserved is the retention time: a commit log file expires when its newest record is older
+	// than this. Downtime and forward steps of the system clock add to a record's age only after an
+	// hour, so a clock that is briefly wrong does not expire every file. Default: 72h.
+	// RocketMQ: fileReservedTime.
+	FileReserved time.Duration
+	// DeleteWhen lists the hours of the day, in local time, during which expired files are deleted,
+	// in the form "02;14". Default: "04". RocketMQ: deleteWhen.
+	DeleteWhen string
+	// MaxLogBytes limits the size of the commit log. Above it, the oldest files are deleted even if
+	// they have not expired. It must be at least CommitLogFileBytes. Default: no limit.
+	MaxLogBytes int64
+	// DiskMaxUsedPercent is the disk usage, as df reports it, above which expired files are deleted
+	// at any hour. Default: 75. RocketMQ: diskMaxUsedSpaceRatio.
+	DiskMaxUsedPercent int
+	// DiskCleanForciblyPercent is the disk usage above which the oldest files are deleted even if
+	// they have not expired. Default: 85. RocketMQ: diskSpaceCleanForciblyRatio.
+	DiskCleanForciblyPercent int
+	// DiskWarningPercent is the disk usage above which puts are rejected, until usage falls to
+	// DiskCleanForciblyPercent. Default: 90. RocketMQ: diskSpaceWarningLevelRatio.
+	DiskWarningPercent int
+	// DisableCleanFileForcibly keeps unexpired files even above DiskCleanForciblyPercent.
+	// RocketMQ: cleanFileForciblyEnable.
+	DisableCleanFileForcibly bool
+	// DisableKeepDelayed lets retention delete files that hold undelivered delayed messages, which
+	// are then lost. By default such a file and all later ones are kept, regardless of FileReserved
+	// and MaxLogBytes, until disk usage exceeds DiskCleanForciblyPercent.
+	DisableKeepDelayed bool
+	// CleanInterval is the time between retention passes and between checks of disk usage. A pass
+	// deletes at most 10 commit log files. Default: 10s. RocketMQ: cleanResourceInterval.
+	CleanInterval time.Duration
+	// CleanDelay is the time from Open to the first retention pass. Default: none.
+	CleanDelay time.Duration
+	// DeleteFileInterval is the pause between two deletions within a retention pass.
+	// Default: 100ms. RocketMQ: deleteCommitLogFilesInterval.
+	DeleteFileInterval time.Duration
+	// Destroy selects how a deleted file is unmapped and its space released.
+	// Default: DestroyBackground.
+	Destroy DestroyMode
+	// DestroyForceAfter is how long readers may hold a deleted file. After that its disk space is
+	// released and the readers' bytes read as zeros. Default: 2m.
+	// RocketMQ: destroyMapedFileIntervalForcibly.
+	DestroyForceAfter time.Duration
+
+	// Recovery
+
+	// OnCorruption selects what Open does if a part of the commit log that had been flushed is
+	// corrupt or missing. Default: CorruptionReject.
+	OnCorruption CorruptionPolicy
+	// RecoverFrom selects the commit log file at which Open starts to verify the log and to check
+	// the consume queues and the index against it. Default: RecoverDurable.
+	RecoverFrom RecoveryStart
+	// DisableMessageIndexSafe makes RecoverRocketMQ and RecoverRocketMQ5 ignore how much of the
+	// index had been flushed, so keys can be lost in a crash. RocketMQ: messageIndexSafe.
+	DisableMessageIndexSafe bool
+	// DisableRecoverCRC makes Open verify the lengths and offsets of records but not their
+	// checksums. A record torn by a crash may then remain in the log.
+	// RocketMQ: checkCRCOnRecover.
+	DisableRecoverCRC bool
+	// RecoveryWorkers is the number of commit log files that Open verifies in parallel.
+	// Default: GOMAXPROCS.
+	RecoveryWorkers int
+
+	// Logging and callbacks. A callback may be nil. It must not block or call the store.
+
+	// Logger receives the store's log messages. Default: slog.Default().
+	Logger *slog.Logger
+	// OnProgress reports the progress of recovery during Open. It is called at most a few times per
+	// second and never concurrently.
+	OnProgress func(RecoveryProgress)
+	// OnDispatched reports that all messages below a commit log offset can be read by queue and
+	// key. The dispatcher calls it in order and never concurrently, after each batch of at most 16
+	// messages. It is not called for messages that Open dispatches.
+	OnDispatched func(offset int64)
+	// OnDestroy reports each step of deleting a file, from the goroutine that ran the step.
+	OnDestroy func(DestroyStep)
+	// OnStep reports each iteration of a background service, from the goroutine of that service.
+	OnStep func(StepReport)
+
+	// manual turns off automatic deletion and the delivery of delayed messages, for Offline. File
+	// ages then follow the system clock, and a store last opened with Replicated keeps that option.
+	manual bool
+
+	// Tests replace the operating system through these fields.
+	mapper        mmap.Mapper
+	disk          segment.Disk
+	diskUsage     func(path string) (fsutil.DiskUsage, error)
+	mapCountLimit func() (int, error)
 }
 
-// The settings of the packages below, by the names that they have in Options.
-type (
-	LogSettings      = commitlog.Settings
-	FileSettings     = segment.Settings
-	QueueSettings    = consumequeue.Settings
-	IndexSettings    = index.Settings
-	RecoverySettings = recovery.Settings
-)
+// FlushMode selects when a put returns.
+type FlushMode string
 
-// Values of options; those of types are in package segment.
 const (
-	LockMutex   = commitlog.LockMutex
-	LockSpin    = commitlog.LockSpin
-	ClockCoarse = commitlog.ClockCoarse
-	ClockExact  = commitlog.ClockExact
-	FlushAsync  = commitlog.FlushAsync
-	FlushSync   = commitlog.FlushSync
-	On          = option.On
-	Off         = option.Off
+	// FlushAsync returns without waiting for the disk. A power failure loses unflushed messages.
+	FlushAsync FlushMode = "async"
+	// FlushSync returns once the message is on disk. Concurrent puts share one sync.
+	FlushSync FlushMode = "sync"
 )
 
-// ErrOption is wrapped by the error for each bad option.
-var ErrOption = option.ErrBad
+// SyncPath selects how appended records are written and made durable.
+type SyncPath string
 
-// Resolve returns o with all defaults filled in. It reports every bad value,
-// joined in one error; the result is then not usable.
-func (o Options) Resolve() (Options, error) {
-	r := &option.Resolver{}
-	r.Size("maxBodyBytes", &o.MaxBodyBytes, message.DefaultMaxBodyBytes, 1, 1<<30)
-	r.Size("maxQueryMessages", &o.MaxQueryMessages, 0, 0, 1<<31)
-	option.Word(r, "dispatch", &o.Dispatch, On, Off)
-	r.Size("maxDispatchLagMs", &o.MaxDispatchLagMs, 0, 0, 1<<40)
-	if o.DelayLevels == "" {
-		o.DelayLevels = message.DefaultDelayLevels
-	}
-	if _, err := message.ParseDelayLevels(o.DelayLevels); err != nil {
-		r.Reject("delayLevels", o.DelayLevels, "delays such as 1s 5m 2h 3d, one space between them; "+err.Error())
-	}
-	o.RetentionSettings.Resolve(r)
-	o.LogSettings.Resolve(r, o.MaxBodyBytes, o.Destroy == segment.DestroyRecycle)
-	o.FileSettings.Resolve(r, o.CommitLogFileBytes, o.SyncPath, o.Flush == FlushSync)
-	o.QueueSettings.Resolve(r)
-	o.IndexSettings.Resolve(r)
-	o.RecoverySettings.Resolve(r)
-	if o.Destroy == segment.DestroyRecycle && o.AppendCRC == Off {
-		r.Reject("appendCRC", o.AppendCRC, "on, with destroy recycle: only a checksum over the whole record tells a torn record from older bytes of the file")
-	}
-	if o.MaxLogBytes != 0 && o.MaxLogBytes < o.CommitLogFileBytes { // the last file never goes
-		r.Reject("maxLogBytes", o.MaxLogBytes, fmt.Sprintf("0, or at least commitLogFileBytes (%d)", o.CommitLogFileBytes))
-	}
+const (
+	// SyncMsync writes records to the memory mapping and syncs them with msync(2).
+	SyncMsync SyncPath = "msync"
+	// SyncFdatasync writes records to the memory mapping and syncs them with fdatasync(2).
+	SyncFdatasync SyncPath = "fdatasync"
+	// SyncPwrite collects records in transient buffers, writes them with pwrite(2) and syncs them
+	// with fdatasync(2). With FlushAsync, a process crash loses the records still in the buffers.
+	SyncPwrite SyncPath = "pwrite"
+)
 
-	if o.Logger == nil {
-		o.Logger = slog.Default()
-	}
-	if o.Mapper == nil {
-		o.Mapper = mmap.OS
-	}
-	if o.Disk == nil {
-		o.Disk = segment.OSDisk{}
-	}
-	return o, r.Err()
-}
+// AppendLock is the kind of lock that serializes appends to the commit log.
+type AppendLock string
 
-// ResolveFor is Resolve for the store in dir, which it inspects and does not change. File sizes
-// that o leaves zero are taken from the files, and one that contradicts them is a bad option. If
-// the directory uses a feature that this store does not have, the error is an *UnsupportedError.
-func (o Options) ResolveFor(dir string) (Options, error) {
-	unsupported, err := storedir.Layout(dir).Unsupported()
-	if err != nil {
-		return o, err
-	}
-	for _, u := range unsupported {
-		if u.Feature != storedir.LogElsewhere {
-			return o, u
-		}
-		if o.Damage != DamageSkip && o.Damage != DamageTruncate {
-			return o, fmt.Errorf("%w (if the files are lost, option damage: skip or truncate)", u)
-		}
-	}
-	found, err := storedir.Layout(dir).Sizes(index.Layout{Slots: cmp.Or(o.IndexSlots, index.DefaultSlots), Items: cmp.Or(o.IndexItems, index.DefaultItems)})
-	if err != nil {
-		return o, err
-	}
-	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, found.CommitLog.Value)
-	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, found.ConsumeQueue.Value)
-	if o.ConsumeQueueExt != On { // its files are never opened
-		found.ConsumeQueueExt = storedir.Size{}
-	}
-	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt.Value)
-	o.IndexSlots = cmp.Or(o.IndexSlots, int(found.IndexSlots.Value))
-	o.IndexItems = cmp.Or(o.IndexItems, int(found.IndexItems.Value))
-	if o, err = o.Resolve(); err != nil {
-		return o, err
-	}
-	r := &option.Resolver{}
-	match := func(name string, set int64, found storedir.Size) {
-		if found.Value != 0 && found.Value != set {
-			r.Reject(name, set, fmt.Sprintf("%d, as in %s, or 0 to use the size of the existing files", found.Value, found.Path))
-		}
-	}
-	match("commitLogFileBytes", o.CommitLogFileBytes, found.CommitLog)
-	match("consumeQueueFileBytes", o.ConsumeQueueFileBytes, found.ConsumeQueue)
-	match("consumeQueueExtFileBytes", o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt)
-	match("indexSlots", int64(o.IndexSlots), found.IndexSlots)
-	match("indexItems", int64(o.IndexItems), found.IndexItems)
-	return o, r.Err()
-}
+const (
+	// LockMutex blocks waiting writers on a mutex.
+	LockMutex AppendLock = "mutex"
+	// LockSpin makes waiting writers spin and yield.
+	LockSpin AppendLock = "spin"
+)
 
-// ms is a duration in milliseconds.
-func ms(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
+// Clock is the source of the store time that is recorded in each message.
+type Clock string
 
-// commitLog returns what the commit log needs, of resolved options.
-func (o Options) commitLog(optional *stats.Optional, reaper *segment.Reaper) commitlog.Options {
-	files := segment.FilesOf(o.FileSettings)
-	files.FileBytes, files.Shelve = o.CommitLogFileBytes, o.ColdRead != segment.ColdPread
-	files.Mapper, files.Disk, files.Optional, files.Reaper = o.Mapper, o.Disk, optional, reaper
-	return commitlog.Options{Settings: o.LogSettings, Files: files, Logger: o.Logger, OnStep: o.OnStep}
-}
+const (
+	// ClockCoarse uses a cached time that is refreshed every millisecond.
+	ClockCoarse Clock = "coarse"
+	// ClockExact reads the system clock for every message.
+	ClockExact Clock = "exact"
+)
 
-// derivedFiles describes the files of queues and index. Their blocks are reserved, so that a
-// full disk is an error and no fault, but not many more than are used. Pages are loaded one
-// at a time when they are needed, so that the writer waits for no others.
-func (o Options) derivedFiles(optional *stats.Optional, reaper *segment.Reaper) segment.Options {
-	return segment.Options{
-		Settings: segment.Settings{
-			Allocate: segment.Stepwise, Populate: segment.PopulateNone, WarmUp: segment.WarmUpNone, MemoryLock: segment.LockNone, Advise: segment.AdviseNormal,
-		},
-		Writing: segment.AdviseRandom, SyncLater: true,
-		Mapper: o.Mapper, Disk: o.Disk, Optional: optional, Reaper: reaper,
-	}
-}
+// Allocation selects how a new commit log file gets its disk blocks.
+type Allocation string
 
-// consumeQueue returns the part of resolved options that consume queues need.
-func (o Options) consumeQueue(optional *stats.Optional, reaper *segment.Reaper, clean bool) consumequeue.Options {
-	files := o.derivedFiles(optional, reaper)
-	files.FileBytes, files.Unclean = o.ConsumeQueueFileBytes, !clean
-	return consumequeue.Options{Files: files, SyncPath: segment.SyncMsync, Clean: clean, Logger: o.Logger}
-}
+const (
+	// AllocateFallocate reserves blocks with fallocate(2), or writes zeros if the file system does
+	// not support that call.
+	AllocateFallocate Allocation = "fallocate"
+	// AllocateZeroFill writes and syncs zeros, so later syncs need not convert unwritten extents.
+	AllocateZeroFill Allocation = "zerofill"
+	// AllocateSparse only sets the file's length, as RocketMQ does. A full disk is then detected
+	// only when a record is written.
+	AllocateSparse Allocation = "sparse"
+)
 
-// index returns the part of resolved options that the index needs.
-func (o Options) index(optional *stats.Optional, reaper *segment.Reaper, clean bool, durableMs int64, wake func()) index.Options {
-	files := o.derivedFiles(optional, reaper)
-	files.Advise, files.Writing, files.Unclean = segment.AdviseNormal, "", !clean
-	if o.IndexHugePages == On {
-		files.Advise = segment.AdviseHugePage
-	}
-	return index.Options{
-		Slots: o.IndexSlots, Items: o.IndexItems, Files: files,
-		Unclean: !clean, DurableMs: durableMs, Wake: wake, Logger: o.Logger,
-	}
-}
+// PopulateMode selects which pages of a commit log file are faulted in ahead of the writer.
+type PopulateMode string
+
+const (
+	// PopulateWindow keeps Options.PopulateWindowBytes ahead of the writer faulted in.
+	PopulateWindow PopulateMode = "window"
+	// PopulateFile faults in the whole file when it is created.
+	PopulateFile PopulateMode = "file"
+	// PopulateNone leaves every page fault to the writer, as RocketMQ does.
+	PopulateNone PopulateMode = "none"
+)
+
+// Advice is an madvise(2) hint for the memory mappings of commit log files.
+type Advice string
+
+const (
+	// AdviseHugePage requests 2 MiB pages while a file is being written (MADV_HUGEPAGE). They are
+	// cheaper to fault in and to flush, but each sync writes whole 2 MiB pages. The file system must
+	// support them, as XFS does and ext4 since Linux 6.16.
+	AdviseHugePage Advice = "hugepage"
+	// AdviseNormal keeps the kernel's default read-ahead.
+	AdviseNormal Advice = "normal"
+	// AdviseRandom turns read-ahead off (MADV_RANDOM).
+	AdviseRandom Advice = "random"
+	// AdviseWillNeed asks the kernel to read the file in advance (MADV_WILLNEED).
+	AdviseWillNeed Advice = "willneed"
+)
+
+// ColdRead selects how to read records that are probably not in the page cache.
+type ColdRead string
+
+const (
+	// ColdPopulate loads the pages with MADV_POPULATE_READ first. The wait for the disk is then a
+	// system call, during which the Go scheduler can run other goroutines.
+	ColdPopulate ColdRead = "populate"
+	// ColdFault reads the mapping directly, as RocketMQ does. The Go scheduler cannot see the page
+	// fault, so one of the GOMAXPROCS threads stalls until the disk answers.
+	ColdFault ColdRead = "fault"
+	// ColdPread copies the record to the heap with pread(2) and does not touch the mapping.
+	ColdPread ColdRead = "pread"
+)
+
+// DestroyMode selects how a deleted file is unmapped and closed once no reader holds it.
+type DestroyMode string
+
+const (
+	// DestroyBackground unmaps and closes the file on a background goroutine.
+	DestroyBackground DestroyMode = "background"
+	// DestroyInline unmaps and closes the file on the goroutine that releases it last, which may be
+	// a reader.
+	DestroyInline DestroyMode = "inline"
+	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
+	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.
+	DestroyBlocking DestroyMode = "blocking"
+	// DestroyRecycle reuses a deleted commit log file as a new one, or acts like DestroyBackground
+	// if enough files are waiting for reuse. After a crash in this mode, open and close the
+	// directory with this package before RocketMQ uses it: RocketMQ 4.5 and later reject it, and
+	// earlier releases read the old contents of a reused file as records.
+	DestroyRecycle DestroyMode = "recycle"
+)
+
+// CorruptionPolicy selects what Open does if flushed parts of the commit log are corrupt or missing.
+type CorruptionPolicy string
+
+const (
+	// CorruptionReject makes Open fail with a [CorruptionError] and leaves the log unchanged.
+	CorruptionReject CorruptionPolicy = "reject"
+	// CorruptionSkip leaves the corrupt bytes in place and continues with the next valid record.
+	// The skipped range is saved for later calls of Open.
+	CorruptionSkip CorruptionPolicy = "skip"
+	// CorruptionTruncate ends the log at the corruption, as RocketMQ does. Later messages are lost.
+	CorruptionTruncate CorruptionPolicy = "truncate"
+)
+
+// RecoveryStart selects the commit log file at which recovery starts.
+type RecoveryStart string
+
+const (
+	// RecoverDurable starts at the first file that may hold data that was not flushed. After a
+	// clean shutdown it verifies the last three files.
+	RecoverDurable RecoveryStart = "durable"
+	// RecoverFirst verifies the whole commit log.
+	RecoverFirst RecoveryStart = "first"
+	// RecoverRocketMQ chooses the file from the checkpoint's timestamps, as RocketMQ 4 does.
+	// Messages in earlier files may remain missing from the consume queues and the index.
+	RecoverRocketMQ RecoveryStart = "rocketmq"
+	// RecoverRocketMQ5 is like RecoverRocketMQ, with the rules of RocketMQ 5.3.2 and later.
+	RecoverRocketMQ5 RecoveryStart = "rocketmq5"
+)

@@ -2,62 +2,68 @@ package engine
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"os"
 	"reflect"
+	"runtime"
 	"sort"
 	"strings"
 	"testing"
 	"time"
 
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/message"
+	"commitlab/engine/mmap"
 )
 
-func TestZeroOptionsResolveToTheDocumentedDefaults(t *testing.T) {
-	o, err := Options{}.Resolve()
+func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
+	got, err := Options{}.Resolve()
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := json.Marshal(o)
-	if err != nil {
-		t.Fatal(err)
+	want := Options{
+		CommitLogFileBytes: 1 << 30, MaxBodyBytes: 4 << 20, AppendLock: LockMutex, Clock: ClockCoarse, PageCacheBusyTimeout: time.Second,
+		Flush: FlushAsync, SyncPath: SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4,
+		FlushThoroughInterval: 10 * time.Second, SyncFlushTimeout: 5 * time.Second,
+		TransientBuffers: 4, TransientBufferBytes: 8 << 20, CommitInterval: 200 * time.Millisecond,
+		Allocate: AllocateFallocate, Populate: PopulateWindow, PopulateWindowBytes: 64 << 20, Advise: AdviseHugePage, ColdRead: ColdPopulate,
+		ConsumeQueueFileBytes: 6_000_000, ConsumeQueueExtFileBytes: 48 << 20, DelayLevels: message.DefaultDelayLevels,
+		FlushIntervalConsumeQueue: time.Second, FlushConsumeQueueThoroughInterval: time.Minute,
+		IndexSlots: 5_000_000, IndexItems: 20_000_000,
+		FileReserved: 72 * time.Hour, DeleteWhen: "04", DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90,
+		CleanInterval: 10 * time.Second, DeleteFileInterval: 100 * time.Millisecond, Destroy: DestroyBackground, DestroyForceAfter: 2 * time.Minute,
+		OnCorruption: CorruptionReject, RecoverFrom: RecoverDurable, RecoveryWorkers: runtime.GOMAXPROCS(0),
+		ColdAfterBytes: got.ColdAfterBytes, // depends on the machine's memory
+		Logger:         slog.Default(), mapper: mmap.OS, disk: segment.OSDisk{},
 	}
-	var got map[string]any
-	if err := json.Unmarshal(b, &got); err != nil {
-		t.Fatal(err)
-	}
-	for name, want := range map[string]any{
-		"commitLogFileBytes": 1 << 30, "maxBodyBytes": 4 << 20, "appendCRC": "off", "appendLock": "mutex", "clock": "coarse",
-		"pageCacheBusyMs": 1000, "allocate": "fallocate", "preallocate": "on", "populate": "window", "populateWindowBytes": 64 << 20,
-		"warmUp": "none", "memoryLock": "none", "advise": "hugepage", "flush": "async", "syncPath": "msync",
-		"flushIntervalMs": 500, "flushLeastPages": 4, "flushThoroughIntervalMs": 10_000, "syncFlushTimeoutMs": 5000,
-		"transientBuffers": 4, "transientBufferBytes": 8 << 20, "commitIntervalMs": 200,
-	} {
-		if n, ok := want.(int); ok {
-			want = float64(n)
-		}
-		if got[name] != want {
-			t.Errorf("%s: got %v, want %v", name, got[name], want)
-		}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 }
 
-// How records become durable decides the defaults of what a file is made of.
-func TestSyncFlushHasDefaultsOfItsOwn(t *testing.T) {
-	o, err := Options{LogSettings: LogSettings{Flush: FlushSync}}.Resolve()
-	if err != nil || o.SyncPath != segment.SyncPwrite || o.Allocate != segment.ZeroFill || o.Populate != segment.PopulateNone || o.Advise != segment.AdviseNormal {
+func TestResolve_SyncFlushChangesFileDefaults(t *testing.T) {
+	o, err := Options{Flush: FlushSync}.Resolve()
+	if err != nil || o.SyncPath != SyncPwrite || o.Allocate != AllocateZeroFill || o.Populate != PopulateNone || o.Advise != AdviseNormal {
 		t.Errorf("sync: %s, %s, %s, %s, %v", o.SyncPath, o.Allocate, o.Populate, o.Advise, err)
 	}
-	o, err = Options{LogSettings: LogSettings{Flush: FlushSync, SyncPath: segment.SyncMsync}}.Resolve()
-	if err != nil || o.Allocate != segment.Fallocate || o.Populate != segment.PopulateWindow {
+	o, err = Options{Flush: FlushSync, SyncPath: SyncMsync}.Resolve()
+	if err != nil || o.Allocate != AllocateFallocate || o.Populate != PopulateWindow {
 		t.Errorf("sync through the mapping: %s, %s, %v", o.Allocate, o.Populate, err)
 	}
 }
 
-func TestResolvedOptionsResolveToThemselves(t *testing.T) {
+func TestResolve_GivesSmallFilesANarrowWindow(t *testing.T) {
+	for fileBytes, want := range map[int64]int64{4096: 16 << 20, 256 << 20: 16 << 20, 400 << 20: 24 << 20} {
+		if o, err := (Options{CommitLogFileBytes: fileBytes}).Resolve(); err != nil || o.PopulateWindowBytes != want {
+			t.Errorf("files of %d bytes: a window of %d, want %d; error %v", fileBytes, o.PopulateWindowBytes, want, err)
+		}
+	}
+}
+
+func TestResolve_IsIdempotent(t *testing.T) {
 	for name, o := range variants() {
 		once, err := o.Resolve()
 		if err != nil {
@@ -70,115 +76,65 @@ func TestResolvedOptionsResolveToThemselves(t *testing.T) {
 	}
 }
 
-func TestEveryBadOptionIsNamed(t *testing.T) {
-	_, err := Options{
-		LogSettings: LogSettings{
-			CommitLogFileBytes:      100,
-			AppendCRC:               "yes",
-			AppendLock:              "none",
-			Clock:                   "slow",
-			PageCacheBusyMs:         -1,
-			Preallocate:             "maybe",
-			Flush:                   "never",
-			SyncPath:                "hope",
-			FlushIntervalMs:         -1,
-			FlushLeastPages:         -1,
-			FlushThoroughIntervalMs: -1,
-			SyncFlushTimeoutMs:      -1,
-			TransientBuffers:        1,
-			TransientBufferBytes:    -1,
-			CommitIntervalMs:        -1,
-		},
-		MaxBodyBytes: -1,
-		FileSettings: FileSettings{Allocate: "magic", Populate: "all", PopulateWindowBytes: 1, WarmUp: "hot", MemoryLock: "some", Advise: "good"},
-	}.Resolve()
+func TestResolve_ReportsEveryInvalidOption(t *testing.T) {
+	var o Options
+	fields := settings(&o)
+	for _, field := range fields {
+		if field.CanInt() {
+			field.SetInt(-1)
+		} else {
+			field.SetString("?")
+		}
+	}
+	o.CommitLogFileBytes = 100 // maxLogBytes is checked against it
+	_, err := o.Resolve()
 	if !errors.Is(err, ErrOption) {
 		t.Fatalf("got %v, want ErrOption", err)
 	}
-	for _, name := range []string{
-		"commitLogFileBytes: got 100", "maxBodyBytes", "appendCRC: got yes, expected off, on", "appendLock", "clock", "pageCacheBusyMs", "allocate",
-		"preallocate", "populate:", "populateWindowBytes", "warmUp", "memoryLock", "advise", "flush:", "syncPath", "flushIntervalMs",
-		"flushLeastPages", "flushThoroughIntervalMs", "syncFlushTimeoutMs", "transientBuffers", "transientBufferBytes", "commitIntervalMs",
-	} {
-		if !strings.Contains(err.Error(), name) {
-			t.Errorf("%q is missing in:\n%v", name, err)
+	want := []string{"commitLogFileBytes: got 100", "destroy: got ?, expected background, inline, blocking, recycle"}
+	for name := range fields {
+		want = append(want, " "+name+": got ")
+	}
+	for _, text := range want {
+		if !strings.Contains(err.Error(), text) {
+			t.Errorf("%q is missing in:\n%v", text, err)
 		}
 	}
-	if _, err := Open(t.TempDir(), Options{LogSettings: LogSettings{Flush: "never"}}); !errors.Is(err, ErrOption) {
-		t.Errorf("open: got %v, want ErrOption", err)
+	// 500 is 500 ns. Its author meant milliseconds.
+	for _, o := range []Options{{Flush: "never"}, {FlushInterval: 500}, {TransientBuffers: 1}, {DiskMaxUsedPercent: 101}} {
+		if _, err := Open(t.TempDir(), o); !errors.Is(err, ErrOption) {
+			t.Errorf("open: got %v, want ErrOption", err)
+		}
 	}
 }
 
-func TestRetentionOptions(t *testing.T) {
-	o, err := Options{}.Resolve()
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := []any{
-		o.FileReservedMs, o.DeleteWhen, o.MaxLogBytes, o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent, o.CleanFileForcibly, o.KeepDelayed,
-		o.CleanIntervalMs, o.DeleteFileIntervalMs, o.DestroyForceMs, o.Compatible,
-	}
-	want := []any{
-		int64(72 * 3600 * 1000), "04", int64(0), 75, 85, 90, On, On,
-		int64(10_000), int64(100), int64(120_000), Loose,
-	}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got  %v\nwant %v", got, want)
-	}
-	for _, way := range []segment.Destruction{segment.DestroyInline, segment.DestroyBackground, segment.DestroyRecycle} {
-		o, err := Options{RetentionSettings: RetentionSettings{Destroy: way}}.Resolve()
-		if crc := o.AppendCRC == On; err != nil || crc != (way == segment.DestroyRecycle) {
-			t.Errorf("%s: appendCRC %s, %v", way, o.AppendCRC, err)
+func TestResolve_RecyclingTurnsOnAppendCRC(t *testing.T) {
+	for _, mode := range []DestroyMode{DestroyInline, DestroyBackground, DestroyRecycle} {
+		o, err := Options{Destroy: mode}.Resolve()
+		if err != nil || o.AppendCRC != (mode == DestroyRecycle) {
+			t.Errorf("%s: appendCRC %v, %v", mode, o.AppendCRC, err)
 		}
 	}
+}
+
+func TestResolve_MaxLogBytesMustHoldOneFile(t *testing.T) {
 	for most, ok := range map[int64]bool{0: true, 1<<20 - 1: false, 1 << 20: true} {
-		_, err := Options{LogSettings: LogSettings{CommitLogFileBytes: 1 << 20}, RetentionSettings: RetentionSettings{MaxLogBytes: most}}.Resolve()
+		_, err := Options{CommitLogFileBytes: 1 << 20, MaxLogBytes: most}.Resolve()
 		if complained := errors.Is(err, ErrOption) && strings.Contains(err.Error(), " maxLogBytes"); complained == ok || ok && err != nil {
 			t.Errorf("maxLogBytes %d with files of 1 MiB: %v", most, err)
 		}
 	}
-	_, err = Options{
-		RetentionSettings: RetentionSettings{
-			FileReservedMs:           -1,
-			DeleteWhen:               "noon",
-			MaxLogBytes:              -1,
-			DiskMaxUsedPercent:       101,
-			DiskCleanForciblyPercent: -1,
-			DiskWarningPercent:       1000,
-			CleanFileForcibly:        "yes",
-			KeepDelayed:              "no",
-			CleanIntervalMs:          -1,
-			DeleteFileIntervalMs:     -1,
-			DestroyForceMs:           -1,
-			Destroy:                  "stepwise",
-			Compatible:               "somewhat",
-		},
-	}.Resolve()
-	for _, name := range []string{
-		"fileReservedMs", "deleteWhen", "maxLogBytes", "diskMaxUsedPercent", "diskCleanForciblyPercent", "diskWarningPercent", "cleanFileForcibly", "keepDelayed",
-		"cleanIntervalMs", "deleteFileIntervalMs", "destroyForceMs", "destroy: got stepwise, expected background, inline, blocking, recycle", "compatible",
-	} {
-		if err == nil || !strings.Contains(err.Error(), " "+name) {
-			t.Errorf("%s is missing in: %v", name, err)
-		}
-	}
 }
 
-// numbers returns the fields of options that are numbers, by their names in JSON.
-func numbers(o *Options) map[string]reflect.Value {
+// settings returns the number, duration and string fields of o, by their names in error messages.
+func settings(o *Options) map[string]reflect.Value {
 	found := make(map[string]reflect.Value)
-	var walk func(v reflect.Value)
-	walk = func(v reflect.Value) {
-		for i := range v.NumField() {
-			switch f := v.Type().Field(i); {
-			case f.Anonymous:
-				walk(v.Field(i))
-			case v.Field(i).CanInt():
-				found[f.Tag.Get("json")] = v.Field(i)
-			}
+	v := reflect.ValueOf(o).Elem()
+	for i := range v.NumField() {
+		if name, f := v.Type().Field(i).Name, v.Field(i); f.CanInt() || f.Kind() == reflect.String {
+			found[strings.ToLower(name[:1])+name[1:]] = f
 		}
 	}
-	walk(reflect.ValueOf(o).Elem())
 	return found
 }
 
@@ -187,16 +143,14 @@ type sparseDisk struct{ segment.OSDisk }
 
 func (sparseDisk) Fallocate(*os.File, int64) error { return nil }
 
-// With fileReservedMs near the largest number that was accepted, the age at which files go
-// overflowed, and all but the last went. Whatever Resolve accepts for an option that is a
-// number, the least and the most, a store keeps what was put, through a cleaning pass and
-// another Open.
-func TestTheExtremesOfEachNumberLoseNothing(t *testing.T) {
+// At the smallest and the largest accepted value of each numeric option, a store keeps its messages
+// through a retention pass and a restart. A huge FileReserved once overflowed and expired every file.
+func TestOptions_ExtremeValuesLoseNoMessages(t *testing.T) {
 	base := small(Options{
-		Dispatch: On, Disk: sparseDisk{}, DiskUsage: (&fakeDisk{}).usage,
-		LogSettings: LogSettings{CommitLogFileBytes: 4 << 10, SyncPath: segment.SyncPwrite, TransientBufferBytes: 8 << 20},
-		// Expired files go at any time.
-		RetentionSettings: RetentionSettings{DeleteWhen: "0;1;2;3;4;5;6;7;8;9;10;11;12;13;14;15;16;17;18;19;20;21;22;23"},
+		disk: sparseDisk{}, diskUsage: (&fakeDisk{}).usage,
+		CommitLogFileBytes: 4 << 10, SyncPath: SyncPwrite, TransientBufferBytes: 8 << 20,
+		// Expired files are deleted at any hour.
+		DeleteWhen: "0;1;2;3;4;5;6;7;8;9;10;11;12;13;14;15;16;17;18;19;20;21;22;23",
 	})
 	resolved, err := base.Resolve()
 	if err != nil {
@@ -204,33 +158,33 @@ func TestTheExtremesOfEachNumberLoseNothing(t *testing.T) {
 	}
 	with := func(name string, value int64) Options {
 		o := base
-		numbers(&o)[name].SetInt(value)
+		settings(&o)[name].SetInt(value)
 		return o
 	}
 	accepts := func(name string, value int64) bool {
 		_, err := with(name, value).Resolve()
 		return err == nil
 	}
-	for name, field := range numbers(&resolved) {
-		usual := cmp.Or(field.Int(), 1<<20) // maxLogBytes has no default
+	for name, field := range settings(&resolved) {
+		if !field.CanInt() {
+			continue
+		}
+		usual := cmp.Or(field.Int(), 1<<20) // some options default to 0
 		least := 1 + int64(sort.Search(int(usual-1), func(n int) bool { return accepts(name, 1+int64(n)) }))
 		most := usual + int64(sort.Search(int(math.MaxInt64-usual), func(n int) bool { return !accepts(name, usual+int64(n)+1) }))
 		if accepts(name, -1) || accepts(name, math.MinInt64) {
 			t.Errorf("%s may be negative", name)
 		}
-		if strings.HasSuffix(name, "Ms") && ms(most).Milliseconds() != most {
-			t.Errorf("%s may be %d, which overflows a time.Duration", name, most)
-		}
 		for _, value := range []int64{least, most} {
-			if value == most || name != "fileReservedMs" && name != "maxLogBytes" { // whose least are to delete
+			if value == most || name != "fileReserved" && name != "maxLogBytes" { // their minimums delete messages by design
 				t.Run(fmt.Sprintf("%s=%d", name, value), func(t *testing.T) { keepsAll(t, with(name, value)) })
 			}
 		}
 	}
 }
 
-// keepsAll demands that a store with these options, none of which makes it delete what is
-// younger than an hour, has what was put.
+// keepsAll checks that a store with options o keeps every message. The options must not expire
+// messages that are less than an hour old.
 func keepsAll(t *testing.T, o Options) {
 	t.Helper()
 	dir := scratch(t)

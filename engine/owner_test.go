@@ -7,7 +7,6 @@ import (
 	"syscall"
 	"testing"
 
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
 
@@ -27,8 +26,8 @@ func TestOpen_CreatesFilesWithOwnerAndModeOfTheirDirectory(t *testing.T) {
 	}
 	check(os.Chown(dir, uid, gid))
 	check(os.Chmod(dir, 0o770))
-	o := Options{Dispatch: On}
-	o.ConsumeQueueExt, o.Destroy = On, segment.DestroyRecycle
+	o := Options{}
+	o.ConsumeQueueExt, o.Destroy = true, DestroyRecycle
 	s := openUnaudited(t, dir, small(o), "a deleted topic has records without a queue")
 	for _, topic := range []string{"kept", "deleted"} {
 		m := newMessage(topic, 0, "body")

@@ -169,8 +169,8 @@ func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
 
 func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 	for name, o := range map[string]engine.Options{
-		"without dispatch": {Dispatch: engine.Off},
-		"rocketmq":         {RecoverySettings: engine.RecoverySettings{RecoverFrom: engine.RecoverRocketMQ}},
+		"without dispatch": {DisableDispatch: true},
+		"rocketmq":         {RecoverFrom: engine.RecoverRocketMQ},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachDeletedPack(t, shutDown[:1], func(t *testing.T, p *peerPack) {

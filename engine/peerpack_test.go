@@ -70,8 +70,8 @@ func (p *peerPack) open(t *testing.T) *engine.Store {
 		t.Fatal(err)
 	}
 	s, err := engine.Open(p.dir, p.script.Head.Options(engine.Options{
-		LogSettings: engine.LogSettings{TransientBufferBytes: 1 << 20},
-		Logger:      discard,
+		TransientBufferBytes: 1 << 20,
+		Logger:               discard,
 	}))
 	if err != nil {
 		t.Fatal(err)

@@ -5,10 +5,10 @@ import "testing"
 // Goal: a caller that waits for Open gets a report of each phase, from nothing to all of it, never
 // backwards, and the snapshot shows the same afterwards.
 func TestOpenTellsItsProgress(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, RecoverySettings: RecoverySettings{RecoverFrom: RecoverFirst}})
+	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst})
 	dir, all, _ := damaged(t, o, true)
 	var told []RecoveryProgress
-	o.Progress = func(p RecoveryProgress) { told = append(told, p) }
+	o.OnProgress = func(p RecoveryProgress) { told = append(told, p) }
 	s := openStore(t, dir, o)
 	r := s.Snapshot().Recovery
 	if r.Clean || r.FilesScanned != r.Files || r.RecordsScanned != int64(len(all)) || r.RecordsDispatched != int64(len(all)) ||

@@ -35,8 +35,8 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 //	async  pwrite            after commit  after commit       after the next flush
 //	sync   any               yes           yes                yes
 //
-// A commit writes the transient buffers of pwrite to the page cache, every CommitIntervalMs and
-// before each flush. A flush happens in the background (see FlushIntervalMs), in Flush and in
+// A commit writes the transient buffers of pwrite to the page cache, every CommitInterval and
+// before each flush. A flush happens in the background (see FlushInterval), in Flush and in
 // Close. A message with the property WAIT=false has the guarantees of async in either mode.
 //
 // In every mode, Get, Query and OffsetByTime find the message only after it has been dispatched,

@@ -26,9 +26,9 @@ func BenchmarkPut(b *testing.B) {
 		opt  Options
 	}{
 		{"config=tuned", Options{}},
-		{"config=populated", Options{FileSettings: FileSettings{Populate: "file"}}},
-		{"config=sparse", Options{FileSettings: FileSettings{Allocate: "sparse", Populate: "none"}, LogSettings: LogSettings{Clock: "exact"}}},
-		{"config=sync", Options{LogSettings: LogSettings{Flush: "sync"}}},
+		{"config=populated", Options{Populate: "file"}},
+		{"config=sparse", Options{Allocate: "sparse", Populate: "none", Clock: "exact"}},
+		{"config=sync", Options{Flush: "sync"}},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			s, err := Open(b.TempDir(), c.opt)

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"commitlab/engine/message"
 	"commitlab/engine/mmap/mmaptest"
@@ -13,7 +14,7 @@ import (
 // H9: a record larger than a file wasted two files, was reported as stored, and
 // lost.
 func TestH09_RecordLargerThanAFileIsRefused(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{}))
+	s := openStore(t, scratch(t), logOnly(Options{}))
 	put(t, s, newMessage("t", 0, "first"))
 	before := s.Snapshot().CommitLog
 	largest := int(s.opt.CommitLogFileBytes) - message.BlankBytes - overhead(t, "t")
@@ -43,7 +44,7 @@ func TestH09_RecordLargerThanAFileIsRefused(t *testing.T) {
 // A batch that fits a file but no transient buffer is refused as such: it could
 // never be appended.
 func TestBatchLargerThanATransientBufferIsRefused(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{LogSettings: LogSettings{SyncPath: "pwrite", CommitLogFileBytes: 1 << 20, TransientBufferBytes: 70_000}, MaxBodyBytes: 1000}))
+	s := openStore(t, scratch(t), logOnly(Options{SyncPath: "pwrite", CommitLogFileBytes: 1 << 20, TransientBufferBytes: 70_000, MaxBodyBytes: 1000}))
 	batch := make([]message.Message, 100)
 	for i := range batch {
 		batch[i] = *newMessage("t", 0, text(body(i), 1000))
@@ -60,7 +61,7 @@ func TestBatchLargerThanATransientBufferIsRefused(t *testing.T) {
 // acknowledged and ended the next recovery. Every topic that is accepted is
 // there after a restart, and what follows it too.
 func TestH22_EveryAcceptedTopicSurvivesARestart(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{}))
+	s := openStore(t, scratch(t), logOnly(Options{}))
 	accepted := 0
 	for _, topic := range []string{
 		"a", strings.Repeat("a", 127), strings.Repeat("a", 128), strings.Repeat("商", 42), strings.Repeat("商", 43), strings.Repeat("商", 60),
@@ -82,14 +83,14 @@ func TestH22_EveryAcceptedTopicSurvivesARestart(t *testing.T) {
 	if accepted != 6 {
 		t.Errorf("accepted %d topics, want 6", accepted)
 	}
-	again := openStore(t, kill(t, s), small(Options{}))
+	again := openStore(t, kill(t, s), logOnly(Options{}))
 	if n := len(scan(t, again)); n != accepted {
 		t.Errorf("after a kill: %d records, want %d", n, accepted)
 	}
 }
 
 func TestRefusedMessagesLeaveNoTrace(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{MaxBodyBytes: 1000}))
+	s := openStore(t, scratch(t), logOnly(Options{MaxBodyBytes: 1000}))
 	ok := newMessage("t", 0, "x")
 	other := newMessage("u", 0, "x")
 	prepared := newMessage("t", 0, "x")
@@ -127,7 +128,7 @@ func TestRefusedMessagesLeaveNoTrace(t *testing.T) {
 
 // Prepared and rolled back messages are in the log but in no queue.
 func TestTransactionsUseQueueOffsetsAsTheFormatSays(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{}))
+	s := openStore(t, scratch(t), logOnly(Options{}))
 	for _, c := range []struct {
 		flag message.Transaction
 		want int64
@@ -142,14 +143,14 @@ func TestTransactionsUseQueueOffsetsAsTheFormatSays(t *testing.T) {
 		}
 	}
 	dir := kill(t, s)
-	again := openStore(t, dir, small(Options{}))
+	again := openStore(t, dir, logOnly(Options{}))
 	if p := put(t, again, newMessage("t", 0, "x")); p.QueueOffset != 3 {
 		t.Errorf("after a kill: queue offset %d, want 3", p.QueueOffset)
 	}
 }
 
 func TestHostsOfBothFamiliesRoundTrip(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{}))
+	s := openStore(t, scratch(t), logOnly(Options{}))
 	for _, born := range []string{"1.2.3.4:5", "[2001:db8::1]:65535"} {
 		for _, store := range []string{"10.0.0.1:10911", "[::1]:1"} {
 			m := newMessage("t", 0, "x")
@@ -172,7 +173,7 @@ func TestHostsOfBothFamiliesRoundTrip(t *testing.T) {
 // is valid: the message is there.
 func TestFlushTimeoutLeavesTheMessageStored(t *testing.T) {
 	m := newSeam()
-	s := openStore(t, scratch(t), m.options(Options{LogSettings: LogSettings{Flush: FlushSync, SyncPath: "msync", SyncFlushTimeoutMs: 20}}))
+	s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: "msync", SyncFlushTimeout: 20 * time.Millisecond}))
 	release := make(chan struct{})
 	m.SetRule(func(op mmaptest.Op, _ string) error {
 		if isSync(op) {
@@ -197,7 +198,7 @@ func TestFlushTimeoutLeavesTheMessageStored(t *testing.T) {
 
 func TestClosedStoreRefusesEverythingInOrder(t *testing.T) {
 	for _, path := range syncPaths {
-		s := openStore(t, scratch(t), small(Options{LogSettings: LogSettings{SyncPath: path}}))
+		s := openStore(t, scratch(t), logOnly(Options{SyncPath: path}))
 		p := put(t, s, newMessage("t", 0, "x"))
 		if err := s.Flush(); err != nil {
 			t.Fatal(err)
@@ -234,7 +235,7 @@ func TestClosedStoreRefusesEverythingInOrder(t *testing.T) {
 }
 
 func TestPut_StoresANilBodyAsAnEmptyBody(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{}))
+	s := openStore(t, scratch(t), logOnly(Options{}))
 	empty := put(t, s, &message.Message{Topic: "t", Body: []byte{}})
 	results, err := s.PutBatch([]message.Message{{Topic: "t"}})
 	if err != nil {

@@ -52,7 +52,7 @@ func query(t testing.TB, s *Store, topic, key string, limit int, beginMs, endMs 
 // Goal: each query of a batch has the answer of a single one, in index files that are full or
 // not, among colliding and missing keys, and in more queries than go at once.
 func TestQuery_SeveralQueriesMatchSingleOnes(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 7, IndexItems: 20}}))
+	s := openStore(t, scratch(t), small(Options{IndexSlots: 7, IndexItems: 20}))
 	keys := colliding(3)
 	for i := range 2 * queriesAtOnce {
 		keys = append(keys, fmt.Sprint("k", i))
@@ -95,7 +95,7 @@ func queryAll(t testing.TB, s *Store, topic, key string) []int64 {
 
 // An answer has how far the index is, and no more messages than the store allows.
 func TestQueryIsBoundedAndDatesTheIndex(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, MaxQueryMessages: 3}))
+	s := openStore(t, scratch(t), small(Options{MaxQueryMessages: 3}))
 	if r, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 10}); err != nil || r.IndexLastUpdateMs != 0 || r.IndexLastUpdateOffset != -1 {
 		t.Errorf("without messages: %+v, %v", r, err)
 	}
@@ -119,7 +119,7 @@ func TestB01_EqualHashesAreNotEqualKeys(t *testing.T) {
 			t.Fatalf("hash of %v is %d, that of AaTopic#Aa %d", text, got, want)
 		}
 	}
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	a := put(t, s, keyedMessage("AaTopic", "", "Aa", "a"))
 	b := put(t, s, keyedMessage("BBTopic", "", "BB", "b"))
 	dispatched(t, s)
@@ -152,7 +152,7 @@ func colliding(n int) (keys []string) {
 // Goal: a limit counts answers, not candidates. Method: 40 keys of one hash, three
 // messages each, over several index files.
 func TestQueryAmongCollidingKeysFindsExactlyItsOwn(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 7, IndexItems: 50}}))
+	s := openStore(t, scratch(t), small(Options{IndexSlots: 7, IndexItems: 50}))
 	keys := colliding(40)
 	want := make(map[string][]int64) // newest first
 	for range 3 {
@@ -181,7 +181,7 @@ func TestQueryAmongCollidingKeysFindsExactlyItsOwn(t *testing.T) {
 // B-03 (mxsm/rocketmq-rust#10428), H28: a message whose keys repeat a word, or whose
 // unique key is one of its keys, came once for each repetition.
 func TestB03_EachMessageAtMostOnceInAnAnswer(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 3, IndexItems: 4}}))
+	s := openStore(t, scratch(t), small(Options{IndexSlots: 3, IndexItems: 4}))
 	a := put(t, s, keyedMessage("t", "", "k k k", "a"))
 	b := put(t, s, keyedMessage("t", "u", "v u", "b"))
 	c := put(t, s, keyedMessage("t", "", "k  other k", "c")) // an empty piece in between
@@ -202,7 +202,7 @@ func TestB04_SmallestHashAndKeysBeyondASCII(t *testing.T) {
 	if h := message.StringHash("TopicA#hiuckti"); h != math.MinInt32 {
 		t.Fatalf("hash is %d", h)
 	}
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	for _, key := range []string{"hiuckti", "标签", "é", "😀", "\U0001F600\U0001F601", "a-é😀"} {
 		p := put(t, s, keyedMessage("TopicA", "", "x "+key+" y", "body of "+key))
 		dispatched(t, s)
@@ -252,7 +252,7 @@ func forget(t testing.TB, s *Store) {
 // time in milliseconds hid a message that lies behind it.
 func TestB05_RangeIsExactToTheMillisecond(t *testing.T) {
 	const T = 1_700_000_000_000
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	a := put(t, s, keyedMessage("t", "", "k", "a")).PhysicalOffset
 	b := put(t, s, keyedMessage("t", "", "k", "b")).PhysicalOffset
 	dispatched(t, s)
@@ -285,7 +285,7 @@ func TestB05_RangeIsExactToTheMillisecond(t *testing.T) {
 // was written, even across files.
 func TestQueryRangeWhenTheClockWasSetBack(t *testing.T) {
 	const T = 1_700_000_000_000
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 2, IndexItems: 5}}))
+	s := openStore(t, scratch(t), small(Options{IndexSlots: 2, IndexItems: 5}))
 	steps := []int64{0, 5000, 9000, 2000, 2500, 12_000, 1, 3000, 100_000, 4000, -7000}
 	times := make(map[int64]int64)
 	for i := range steps {
@@ -313,7 +313,7 @@ func TestQueryRangeWhenTheClockWasSetBack(t *testing.T) {
 // lookup round for ever.
 func TestB08_DamagedLinksEndTheWalk(t *testing.T) {
 	var w warnings
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, Logger: w.logger(), IndexSettings: IndexSettings{IndexSlots: 1, IndexItems: 40}}))
+	s := openStore(t, scratch(t), small(Options{Logger: w.logger(), IndexSlots: 1, IndexItems: 40}))
 	for i := range 20 {
 		put(t, s, keyedMessage("t", "", fmt.Sprintf("key-%d", i), body(i)))
 	}
@@ -357,7 +357,7 @@ func TestB08_DamagedLinksEndTheWalk(t *testing.T) {
 // B-65 (apache/rocketmq#1141): an index file holds one entry less than its size suggests,
 // so that the last of as many keys was lost. It goes to the next file.
 func TestB65_AsManyKeysAsAFileHasItems(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 100, IndexItems: 400}}))
+	s := openStore(t, scratch(t), small(Options{IndexSlots: 100, IndexItems: 400}))
 	for i := range 400 {
 		put(t, s, keyedMessage("t", "", fmt.Sprintf("key-%d", i), body(i)))
 	}
@@ -376,7 +376,7 @@ func TestB65_AsManyKeysAsAFileHasItems(t *testing.T) {
 // Goal: what a transaction state means for queue and index. A prepared message is
 // found by key only, a rolled back one not at all.
 func TestTransactionsInQueueAndIndex(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	want := map[message.Transaction]struct{ queued, indexed bool }{
 		message.TransactionNone: {true, true}, message.TransactionPrepared: {false, true},
 		message.TransactionCommit: {true, true}, message.TransactionRollback: {false, false},
@@ -411,7 +411,7 @@ func TestReadsOfAStoreThatCannotAnswer(t *testing.T) {
 		_, byTime := s.OffsetByTime("t", 0, 0, Lower)
 		return map[string]error{"get": get, "query": query, "by time": byTime, "wait": s.Wait(t.Context(), "t", 0, 5)}
 	}
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, keyedMessage("t", "", "k", "body"))
 	dispatched(t, s)
 	if err := s.Close(); err != nil {
@@ -422,13 +422,13 @@ func TestReadsOfAStoreThatCannotAnswer(t *testing.T) {
 			t.Errorf("%s after Close: got %v, want ErrClosing", name, err)
 		}
 	}
-	s = openStore(t, scratch(t), small(Options{Dispatch: Off}))
+	s = openStore(t, scratch(t), small(Options{DisableDispatch: true}))
 	for name, err := range reads(s) {
 		if !errors.Is(err, ErrNoDispatch) {
 			t.Errorf("%s with dispatch off: got %v, want ErrNoDispatch", name, err)
 		}
 	}
-	s = openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{Index: Off}}))
+	s = openStore(t, scratch(t), small(Options{DisableIndex: true}))
 	if _, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 1}); !errors.Is(err, ErrNoDispatch) {
 		t.Errorf("query with index off: got %v, want ErrNoDispatch", err)
 	}
@@ -437,8 +437,8 @@ func TestReadsOfAStoreThatCannotAnswer(t *testing.T) {
 // With indexTags the index has what RocketMQ 5.4 searches tags by, and searches by
 // key, also for the word that makes such an entry, find what they found without.
 func TestIndexTags(t *testing.T) {
-	for _, setting := range []string{Off, On} {
-		s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexTags: setting}}))
+	for _, setting := range []bool{false, true} {
+		s := openStore(t, scratch(t), small(Options{IndexTags: setting}))
 		m := keyedMessage("t", "", "k", "body")
 		m.Properties = append(m.Properties, "TAGS\x01A||B\x02"...)
 		at := put(t, s, m).PhysicalOffset
@@ -447,14 +447,14 @@ func TestIndexTags(t *testing.T) {
 		for c := s.index.Search(message.TagsIndexHash("t", "A||B"), 0, math.MaxInt64); c.Next(); {
 			entries++
 		}
-		if want := map[string]int{Off: 0, On: 1}[setting]; entries != want {
-			t.Errorf("indexTags %s: %d entries for the tags, want %d", setting, entries, want)
+		if want := map[bool]int{false: 0, true: 1}[setting]; entries != want {
+			t.Errorf("indexTags %v: %d entries for the tags, want %d", setting, entries, want)
 		}
 		if got := queryAll(t, s, "t", "k"); !slices.Equal(got, []int64{at}) {
-			t.Errorf("indexTags %s: the key finds %v, want %d", setting, got, at)
+			t.Errorf("indexTags %v: the key finds %v, want %d", setting, got, at)
 		}
 		if got := queryAll(t, s, "t", "T#A||B"); len(got) > 0 {
-			t.Errorf("indexTags %s: a key that no message has finds %v", setting, got)
+			t.Errorf("indexTags %v: a key that no message has finds %v", setting, got)
 		}
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
@@ -466,7 +466,7 @@ func TestIndexTags(t *testing.T) {
 // Found by FuzzOpen: items copied over others made a message be found twice, and a
 // file in the place of another one hid what that had.
 func TestDamagedIndexAnswersWithEachMessageOnce(t *testing.T) {
-	o := small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 1, IndexItems: 12}})
+	o := small(Options{IndexSlots: 1, IndexItems: 12})
 	for name, harm := range map[string]struct {
 		do   func(files []string) error
 		lost bool // keys may not be found

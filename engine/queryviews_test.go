@@ -4,7 +4,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -12,7 +11,7 @@ import (
 // have the same hash, and the log file of a closed store is unmapped with its last reference.
 func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 	heap := mmaptest.NewHeap()
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, Mapper: heap, Disk: heap, LogSettings: LogSettings{CommitLogFileBytes: 1 << 20}}))
+	s := openStore(t, scratch(t), small(Options{mapper: heap, disk: heap, CommitLogFileBytes: 1 << 20}))
 	keys := colliding(40)
 	var want []int64
 	for _, key := range keys {
@@ -47,30 +46,6 @@ func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 	found.Release()
 	if n := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()); n != before+1 {
 		t.Errorf("%d log files unmapped after the last view, want one: a view of what was passed over is held", n-before)
-	}
-}
-
-// Goal: with indexHugePages every index file is asked to lie in large pages, new or found, and nothing
-// else is unless the options say so. It takes two calls, for the pages and against
-// reading ahead; other advice is one.
-func TestIndexLiesInLargePages(t *testing.T) {
-	dir := scratch(t)
-	for opened := range 2 {
-		heap := mmaptest.NewHeap()
-		s := openStore(t, dir, small(Options{Dispatch: On, Mapper: heap, Disk: heap, IndexSettings: IndexSettings{IndexSlots: 7, IndexItems: 11, IndexHugePages: On}, FileSettings: FileSettings{Advise: segment.AdviseNormal}}))
-		for i := range 25 * (1 - opened) {
-			put(t, s, keyedMessage("t", "", "k", body(i)))
-		}
-		dispatched(t, s)
-		if err := s.Close(); err != nil {
-			t.Fatal(err)
-		}
-		if maps, advised := calls(heap, mmaptest.OpMap, s.dir.Index()), calls(heap, mmaptest.OpAdvise, s.dir.Index()); maps != 3 || advised != 2*maps {
-			t.Errorf("store %d: %d index files mapped, %d calls of madvise, want 3 and 6", opened, maps, advised)
-		}
-		if n := calls(heap, mmaptest.OpAdvise, s.dir.CommitLog()); n > 0 {
-			t.Errorf("store %d: %d calls of madvise for the log", opened, n)
-		}
 	}
 }
 

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -16,10 +17,11 @@ import (
 func TestWritersReadersFlushAndCloseSideBySide(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, o := range []Options{
-			{LogSettings: LogSettings{SyncPath: path}}, {LogSettings: LogSettings{SyncPath: path, AppendLock: LockSpin, Clock: ClockExact}}, {LogSettings: LogSettings{SyncPath: path, Flush: FlushSync}},
-			{LogSettings: LogSettings{SyncPath: path, Flush: FlushSync, Preallocate: Off}, FileSettings: FileSettings{WarmUp: "touch"}},
+			{SyncPath: path}, {SyncPath: path, AppendLock: LockSpin, Clock: ClockExact}, {SyncPath: path, Flush: FlushSync},
+			{SyncPath: path, Flush: FlushSync, DisablePreallocate: true, WarmUp: true},
 		} {
-			t.Run(o.Flush+" "+string(path)+" "+o.AppendLock+o.Preallocate, func(t *testing.T) {
+			t.Run(fmt.Sprintf("%s %s %s warmUp=%v", o.Flush, path, o.AppendLock, o.WarmUp), func(t *testing.T) {
+				o.DisableDispatch = true
 				s := openStore(t, scratch(t), newSeam().options(o))
 				const writers, each = 4, 60
 				var last atomic.Int64 // offset of some record

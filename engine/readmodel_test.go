@@ -16,7 +16,6 @@ import (
 	"pgregory.net/rapid"
 
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
 
@@ -58,20 +57,20 @@ func readVariants() map[string]Options {
 	units := func(n int64) int64 { return n * consumequeue.EntryBytes }
 	all := map[string]Options{
 		"default":          {},
-		"a file for each":  {LogSettings: LogSettings{CommitLogFileBytes: 4096}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: units(1)}, IndexSettings: IndexSettings{IndexSlots: 1, IndexItems: 2}},
-		"few per file":     {LogSettings: LogSettings{CommitLogFileBytes: 4096, Flush: FlushSync}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: units(3)}, IndexSettings: IndexSettings{IndexSlots: 3, IndexItems: 5}},
-		"transient, sync":  {LogSettings: LogSettings{CommitLogFileBytes: 4096, Flush: FlushSync, SyncPath: segment.SyncPwrite}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: units(2)}, IndexSettings: IndexSettings{IndexSlots: 2, IndexItems: 4}},
-		"transient, async": {QueueSettings: QueueSettings{ConsumeQueueFileBytes: units(7)}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}, LogSettings: LogSettings{SyncPath: segment.SyncPwrite}},
-		"without index":    {IndexSettings: IndexSettings{Index: Off}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: units(4)}, LogSettings: LogSettings{SyncPath: segment.SyncFdatasync}},
-		"tight limits":     {QueueSettings: QueueSettings{ConsumeQueueFileBytes: units(5)}, IndexSettings: IndexSettings{IndexSlots: 1, IndexItems: 10}},
+		"a file for each":  {CommitLogFileBytes: 4096, ConsumeQueueFileBytes: units(1), IndexSlots: 1, IndexItems: 2},
+		"few per file":     {CommitLogFileBytes: 4096, Flush: FlushSync, ConsumeQueueFileBytes: units(3), IndexSlots: 3, IndexItems: 5},
+		"transient, sync":  {CommitLogFileBytes: 4096, Flush: FlushSync, SyncPath: SyncPwrite, ConsumeQueueFileBytes: units(2), IndexSlots: 2, IndexItems: 4},
+		"transient, async": {ConsumeQueueFileBytes: units(7), IndexSlots: 10, IndexItems: 30, SyncPath: SyncPwrite},
+		"without index":    {DisableIndex: true, ConsumeQueueFileBytes: units(4), SyncPath: SyncFdatasync},
+		"tight limits":     {ConsumeQueueFileBytes: units(5), IndexSlots: 1, IndexItems: 10},
 		"tight, cold, spinning": {
-			LogSettings:   LogSettings{ColdAfterBytes: 1000, AppendLock: LockSpin, Clock: ClockExact, AppendCRC: On},
-			QueueSettings: QueueSettings{ConsumeQueueFileBytes: units(6)},
-			IndexSettings: IndexSettings{IndexSlots: 4, IndexItems: 7},
+			ColdAfterBytes: 1000, AppendLock: LockSpin, Clock: ClockExact, AppendCRC: true,
+			ConsumeQueueFileBytes: units(6),
+			IndexSlots:            4, IndexItems: 7,
 		},
 	}
 	for name, o := range all {
-		o.Dispatch, o.DelayLevels = On, readModelLevels
+		o.DisableDispatch, o.DelayLevels = false, readModelLevels
 		all[name] = small(o)
 	}
 	return all
@@ -387,7 +386,7 @@ func (m *readModel) wait(rt *rapid.T) {
 	q := m.queue(rt)
 	next := int64(len(m.in(q)))
 	if next > 0 {
-		if !m.store.writer.durable && m.store.opt.SyncPath == segment.SyncPwrite {
+		if !m.store.writer.durable && m.store.opt.SyncPath == SyncPwrite {
 			m.settle(rt) // else only after the commit interval
 		}
 		if err := m.store.Wait(context.Background(), q.topic, q.id, next-1); err != nil {

@@ -14,10 +14,10 @@ import (
 // Close side by side, while log, queues and index roll. Method: the heap mapper,
 // whose memory the race detector watches; every reader checks what it reads.
 func TestReadersBesideWritersDispatchAndClose(t *testing.T) {
-	for _, o := range []Options{{}, {LogSettings: LogSettings{Flush: FlushSync}}, {LogSettings: LogSettings{SyncPath: "pwrite", AppendLock: LockSpin}}} {
-		o.Dispatch, o.DelayLevels = On, "0s 1h"
+	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite", AppendLock: LockSpin}} {
+		o.DisableDispatch, o.DelayLevels = false, "0s 1h"
 		o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 7*consumequeue.EntryBytes, 5, 30
-		o.FlushIntervalConsumeQueueMs = 3
+		o.FlushIntervalConsumeQueue = 3 * time.Millisecond
 		s := openStore(t, scratch(t), newSeam().options(o))
 		const writers, messages = 2, 250
 		var writing, reading sync.WaitGroup

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
@@ -80,15 +81,14 @@ func TestB87_RebuiltFilesEqualTheOriginals(t *testing.T) {
 		sizes []int
 	}{
 		"1 B":                  {Options{}, 200, []int{1}},
-		"64 KiB":               {Options{LogSettings: LogSettings{CommitLogFileBytes: 1 << 20}}, 60, []int{64 << 10}},
-		"1 MiB":                {Options{LogSettings: LogSettings{CommitLogFileBytes: 4 << 20}}, 12, []int{1 << 20}},
-		"maximum":              {Options{LogSettings: LogSettings{CommitLogFileBytes: 9 << 20}}, 8, []int{message.DefaultMaxBodyBytes}},
-		"mixed":                {Options{LogSettings: LogSettings{CommitLogFileBytes: 2 << 20}}, 20, []int{1, 64 << 10, 0, 1 << 20, 300}},
-		"a file for each unit": {Options{QueueSettings: QueueSettings{ConsumeQueueFileBytes: consumequeue.EntryBytes}, IndexSettings: IndexSettings{IndexSlots: 1, IndexItems: 2}}, 30, []int{100}},
+		"64 KiB":               {Options{CommitLogFileBytes: 1 << 20}, 60, []int{64 << 10}},
+		"1 MiB":                {Options{CommitLogFileBytes: 4 << 20}, 12, []int{1 << 20}},
+		"maximum":              {Options{CommitLogFileBytes: 9 << 20}, 8, []int{message.DefaultMaxBodyBytes}},
+		"mixed":                {Options{CommitLogFileBytes: 2 << 20}, 20, []int{1, 64 << 10, 0, 1 << 20, 300}},
+		"a file for each unit": {Options{ConsumeQueueFileBytes: consumequeue.EntryBytes, IndexSlots: 1, IndexItems: 2}, 30, []int{100}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := c.o
-			o.Dispatch = On
 			if o.IndexItems == 0 {
 				o.IndexSlots, o.IndexItems = 10, 20
 			}
@@ -144,7 +144,7 @@ func TestB87_RebuiltFilesEqualTheOriginals(t *testing.T) {
 // goroutine has read far ahead.
 func TestRebuildGoesOnWithoutAQueueThatFails(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	o := small(Options{Dispatch: On, Disk: disk, Mapper: disk, RecoverySettings: RecoverySettings{RecoverFrom: RecoverFirst}, IndexSettings: IndexSettings{IndexSlots: 100, IndexItems: 5000}})
+	o := small(Options{disk: disk, mapper: disk, RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000})
 	var messages []*message.Message
 	for i := range 2000 {
 		messages = append(messages, lightMessage(fmt.Sprint("topic", i/700), 0, body(i), lightA))
@@ -189,9 +189,9 @@ func TestRebuildGoesOnWithoutAQueueThatFails(t *testing.T) {
 // The keys of the first record of the log lie in two index files. When the first file was
 // lost, the second one seemed to begin where the log does.
 func TestKeysOfALostFirstIndexFileAreFoundAgain(t *testing.T) {
-	for _, path := range []segment.SyncPath{segment.SyncMsync, segment.SyncPwrite} {
+	for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
 		t.Run(string(path), func(t *testing.T) {
-			o := small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 5}}) // 4 keys fit
+			o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys fit
 			o.SyncPath = path
 			s := openStore(t, scratch(t), o)
 			put(t, s, keyedMessage("t", "1", "2 3 4 5 6", "body"))
@@ -218,7 +218,7 @@ func TestKeysOfALostIndexFileAreFoundAgain(t *testing.T) {
 		"overwritten": func(path string) error { return os.WriteFile(path, make([]byte, 40+10*4+5*20), 0o644) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 5}}) // 4 keys fit
+			o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys fit
 			s := openStore(t, scratch(t), o)
 			for _, key := range []string{"a", "b"} {
 				put(t, s, keyedMessage("t", key+"1", key+"2 "+key+"3", "body"))
@@ -244,7 +244,7 @@ func TestKeysOfALostIndexFileAreFoundAgain(t *testing.T) {
 // index was cut an item lay in two sectors, so it went as well: a key of the record before,
 // which was not dispatched again.
 func TestKeysInFrontOfALostRecordAreKept(t *testing.T) {
-	o := small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 100}})
+	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
 	put(t, s, keyedMessage("t", "1", strings.Repeat("key ", 20), "body")) // the last item begins at byte 500
 	if err := s.Close(); err != nil {
@@ -268,8 +268,8 @@ func TestKeysInFrontOfALostRecordAreKept(t *testing.T) {
 // An index file is lost behind damage of the log: the search for its keys ended there. In a
 // skipped record it found a key that no index file has, and every start built the index again.
 func TestKeysOfALostIndexFileBehindDamageAreFoundAgain(t *testing.T) {
-	o := small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 5}}) // 4 keys fit
-	o.Damage = DamageSkip
+	o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys fit
+	o.OnCorruption = CorruptionSkip
 	for name, harm := range map[string]func(b []byte){
 		"no record":  func(b []byte) { clear(b[:16]) },
 		"wrong body": func(b []byte) { b[200] ^= 0x40 },
@@ -302,7 +302,7 @@ func TestKeysOfALostIndexFileBehindDamageAreFoundAgain(t *testing.T) {
 // closed in order: afterwards other records had the places, and the store could not be opened
 // with an index any more.
 func TestQueuesAndIndexThatAreUnusedAfterAPowerCutAreCutToo(t *testing.T) {
-	o := small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 100}})
+	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
 	for i := range 15 {
 		put(t, s, keyedMessage("t", fmt.Sprint(i), "a b c d", "body")) // the last one has items 71 to 75
@@ -319,10 +319,10 @@ func TestQueuesAndIndexThatAreUnusedAfterAPowerCutAreCutToo(t *testing.T) {
 	put(t, s, keyedMessage("t", "lost too", "e f", "body"))
 	dispatched(t, s)
 	for _, c := range []struct {
-		dispatch, index string
+		dispatch, index bool
 		torn            bool
-	}{{Off, On, false}, {Off, On, true}, {On, Off, false}, {On, Off, true}} {
-		t.Run(fmt.Sprintf("dispatch=%s index=%s torn=%v", c.dispatch, c.index, c.torn), func(t *testing.T) {
+	}{{false, true, false}, {false, true, true}, {true, false, false}, {true, false, true}} {
+		t.Run(fmt.Sprintf("dispatch=%v index=%v torn=%v", c.dispatch, c.index, c.torn), func(t *testing.T) {
 			dir := kill(t, s)
 			patch(t, dir, o.CommitLogFileBytes, lost.PhysicalOffset, func(b []byte) { clear(b) })
 			path := filepath.Join(storedir.Layout(dir).Index(), names(t, s.dir.Index())[0])
@@ -337,7 +337,7 @@ func TestQueuesAndIndexThatAreUnusedAfterAPowerCutAreCutToo(t *testing.T) {
 				t.Fatal(err)
 			}
 			unused := o
-			unused.Dispatch, unused.Index = c.dispatch, c.index
+			unused.DisableDispatch, unused.DisableIndex = !c.dispatch, !c.index
 			again := openUnaudited(t, dir, unused, "it is audited with queues and index")
 			for i := range 3 {
 				put(t, again, keyedMessage("other", fmt.Sprint(i), "e f", "a longer body"))
@@ -353,7 +353,7 @@ func TestQueuesAndIndexThatAreUnusedAfterAPowerCutAreCutToo(t *testing.T) {
 // The index was lost while the store ran. Files built anew end at the same times as those
 // before, so a checkpoint that still had such a time made a start after a power cut trust them.
 func TestCheckpointForgetsTheTimeOfALostIndex(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 5}}))
+	s := openStore(t, scratch(t), small(Options{IndexSlots: 10, IndexItems: 5}))
 	for i := range 10 {
 		put(t, s, keyedMessage("t", fmt.Sprint(i), "a b", "body"))
 	}
@@ -370,32 +370,32 @@ func TestCheckpointForgetsTheTimeOfALostIndex(t *testing.T) {
 }
 
 func TestDispatchSwitchedOnLaterBuildsWhatIsMissing(t *testing.T) {
-	o := small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 20}})
+	o := small(Options{IndexSlots: 10, IndexItems: 20})
 	s := openStore(t, scratch(t), o)
-	part := func(dispatch, index string) {
+	part := func(dispatch, index bool) {
 		t.Helper()
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		o.Dispatch, o.Index = dispatch, index
+		o.DisableDispatch, o.DisableIndex = !dispatch, !index
 		s = openStore(t, string(s.dir), o)
 	}
 	putAllKinds(t, s, 30, 50)
-	part(Off, On)
+	part(false, true)
 	putAllKinds(t, s, 30, 50)
-	part(On, On)
+	part(true, true)
 	checkDerived(t, s)
 	putAllKinds(t, s, 30, 50)
-	part(On, Off)
+	part(true, false)
 	putAllKinds(t, s, 30, 50)
-	part(On, On)
+	part(true, true)
 	checkDerived(t, s)
 }
 
 // B-07 (apache/rocketmq#3868): after a kill the newest index file was thrown away
 // whole, but only the last part of the log was indexed again.
 func TestB07_H19_EveryKeyOnceAfterAKill(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, IndexSettings: IndexSettings{IndexSlots: 100, IndexItems: 400}, LogSettings: LogSettings{CommitLogFileBytes: 16 << 10}}))
+	s := openStore(t, scratch(t), small(Options{IndexSlots: 100, IndexItems: 400, CommitLogFileBytes: 16 << 10}))
 	for i := range 300 {
 		put(t, s, keyedMessage("t", "", fmt.Sprint("key", i), text(body(i), 120)))
 		if i == 150 {
@@ -418,7 +418,7 @@ func TestB07_H19_EveryKeyOnceAfterAKill(t *testing.T) {
 // B-15 (apache/rocketmq#10108): a last queue file that exists but holds no entry gave a
 // negative position.
 func TestB15_LastQueueFileWithoutAnEntry(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}}))
+	s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}))
 	var tail PutResult
 	for i := range 12 {
 		if p := put(t, s, newMessage("t", 0, body(i))); i == 10 {
@@ -452,10 +452,9 @@ func TestB15_LastQueueFileWithoutAnEntry(t *testing.T) {
 func TestB31_UndispatchedMessagesOfTwoFiles(t *testing.T) {
 	const size = 16 << 10
 	s := openStore(t, scratch(t), small(Options{
-		Dispatch:      On,
-		IndexSettings: IndexSettings{Index: Off},
-		LogSettings:   LogSettings{CommitLogFileBytes: size},
-		QueueSettings: QueueSettings{FlushIntervalConsumeQueueMs: 1 << 30},
+		DisableIndex:              true,
+		CommitLogFileBytes:        size,
+		FlushIntervalConsumeQueue: never,
 	}))
 	var at int64
 	fillUpTo := func(end int64) {
@@ -499,7 +498,7 @@ func TestB31_UndispatchedMessagesOfTwoFiles(t *testing.T) {
 // B-34 (apache/rocketmq#495): after two crashes queue entries led to records of other
 // places.
 func TestB34_QueuesAfterTwoTruncations(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 8 << 10}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes}, IndexSettings: IndexSettings{IndexSlots: 10, IndexItems: 30}})
+	o := small(Options{CommitLogFileBytes: 8 << 10, ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 30})
 	dir := scratch(t)
 	for round := range 2 {
 		s := openStore(t, dir, o)
@@ -539,7 +538,7 @@ func TestB34_QueuesAfterTwoTruncations(t *testing.T) {
 // lost.
 func TestB40_H17_QueuesThatWereNeverSynced(t *testing.T) {
 	m := newSeam()
-	s := openUnaudited(t, scratch(t), m.options(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes}}), "its queues are never synced")
+	s := openUnaudited(t, scratch(t), m.options(Options{ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes}), "its queues are never synced")
 	m.SetRule(func(op mmaptest.Op, path string) error {
 		if isSync(op) && strings.Contains(path, "consumequeue") {
 			return errors.New("blocked")
@@ -559,7 +558,7 @@ func TestB40_H17_QueuesThatWereNeverSynced(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := s.opt
-	o.Mapper, o.Disk = nil, nil
+	o.mapper, o.disk = nil, nil
 	again := openStore(t, clone, o)
 	if first, next := again.QueueBounds("t", 0); first != 0 || next != 1000 {
 		t.Errorf("queue is [%d, %d), want [0, 1000)", first, next)
@@ -576,11 +575,11 @@ func TestPowerCutLeavesQueuesAndIndexThatFollowTheLog(t *testing.T) {
 		m := newSeam()
 		m.LoseNames = true
 		s := openUnaudited(t, scratch(t), m.options(Options{
-			Dispatch: On, DelayLevels: "1h",
-			LogSettings:   LogSettings{CommitLogFileBytes: 8 << 10, FlushIntervalMs: 1 << 30, Preallocate: Off},
-			QueueSettings: QueueSettings{ConsumeQueueFileBytes: 9 * consumequeue.EntryBytes, FlushIntervalConsumeQueueMs: int64(1 + rng.IntN(30))},
-			IndexSettings: IndexSettings{IndexSlots: 5, IndexItems: 40},
-			FileSettings:  FileSettings{Populate: segment.PopulateNone},
+			DelayLevels:        "1h",
+			CommitLogFileBytes: 8 << 10, FlushInterval: never, DisablePreallocate: true,
+			ConsumeQueueFileBytes: 9 * consumequeue.EntryBytes, FlushIntervalConsumeQueue: time.Duration(1+rng.IntN(30)) * time.Millisecond,
+			IndexSlots: 5, IndexItems: 40,
+			Populate: PopulateNone,
 		}), "its disk fails before it closes")
 		last := rng.IntN(4)
 		for round := range last + 1 {
@@ -594,7 +593,7 @@ func TestPowerCutLeavesQueuesAndIndexThatFollowTheLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		o := s.opt
-		o.Mapper, o.Disk, o.FlushIntervalMs = nil, nil, 20
+		o.mapper, o.disk, o.FlushInterval = nil, nil, 20*time.Millisecond
 		again := openStore(t, clone, o)
 		checkDerived(t, again)
 		putAllKinds(t, again, 20, 100)
@@ -615,7 +614,7 @@ func TestH25_DispatchGoesOnWhenTheDiskDoes(t *testing.T) {
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {
 			m := newSeam()
-			s := openStore(t, scratch(t), m.options(Options{Dispatch: On, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 5 * consumequeue.EntryBytes}, IndexSettings: IndexSettings{IndexSlots: 5, IndexItems: 6}}))
+			s := openStore(t, scratch(t), m.options(Options{ConsumeQueueFileBytes: 5 * consumequeue.EntryBytes, IndexSlots: 5, IndexItems: 6}))
 			putAllKinds(t, s, 20, 50)
 			dispatched(t, s)
 			var refused atomic.Int64
@@ -651,7 +650,7 @@ func TestH25_DispatchGoesOnWhenTheDiskDoes(t *testing.T) {
 			if left, err := s.dir.AbortMarker().Present(); err != nil || !left {
 				t.Errorf("abort marker: %v, %v; want it left", left, err)
 			}
-			o.Mapper, o.Disk = nil, nil
+			o.mapper, o.disk = nil, nil
 			s = openStore(t, string(s.dir), o)
 			checkDerived(t, s)
 		})
@@ -662,10 +661,10 @@ func TestH25_DispatchGoesOnWhenTheDiskDoes(t *testing.T) {
 // failed; now the queues are completed when there is space, and the next message has the place
 // that the log has given it.
 func TestPartialQueuesAreCompletedAfterAFullDisk(t *testing.T) {
-	for _, rule := range []string{RecoverRocketMQ, RecoverRocketMQ5} {
+	for _, rule := range []RecoveryStart{RecoverRocketMQ, RecoverRocketMQ5} {
 		for _, killed := range []bool{false, true} {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			o := small(Options{Dispatch: On, Disk: disk, Mapper: disk, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, RecoverySettings: RecoverySettings{RecoverFrom: rule}})
+			o := small(Options{disk: disk, mapper: disk, CommitLogFileBytes: fileBytes, RecoverFrom: rule})
 			dir, all, _ := damaged(t, o, killed)
 			remove(t, storedir.Layout(dir).ConsumeQueue())
 			disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
@@ -693,7 +692,7 @@ func TestPartialQueuesAreCompletedAfterAFullDisk(t *testing.T) {
 func TestAPartialQueueIsMovedOnAfterAFullDisk(t *testing.T) {
 	for _, healed := range []bool{false, true} {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		o := small(Options{Dispatch: On, Disk: disk, Mapper: disk, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, RecoverySettings: RecoverySettings{RecoverFrom: RecoverRocketMQ}})
+		o := small(Options{disk: disk, mapper: disk, CommitLogFileBytes: fileBytes, RecoverFrom: RecoverRocketMQ})
 		dir, _, _ := damaged(t, o, false)
 		remove(t, filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0")) // the last message is in the other
 		disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
@@ -716,7 +715,7 @@ func TestAPartialQueueIsMovedOnAfterAFullDisk(t *testing.T) {
 // Goal: the same where a message that is not confirmed keeps the queues from being moved on
 // until the store is closed.
 func TestAPartialQueueIsNotTrustedBeforeItIsMovedOn(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all, _ := damaged(t, o, false)
 	o.Replicated, o.RecoverFrom = true, RecoverRocketMQ
 	for _, lost := range []bool{false, true} {

@@ -18,21 +18,6 @@ import (
 	"commitlab/engine/message"
 )
 
-// How recovery starts: values of Options.RecoverFrom.
-const (
-	RecoverDurable   = recovery.Durable
-	RecoverFirst     = recovery.First
-	RecoverRocketMQ  = recovery.RocketMQ
-	RecoverRocketMQ5 = recovery.RocketMQ5
-)
-
-// What Open does about damage: values of Options.Damage.
-const (
-	DamageRefuse   = recovery.Refuse
-	DamageSkip     = recovery.Skip
-	DamageTruncate = recovery.Truncate
-)
-
 type (
 	// A Recovery is what Open found and did.
 	Recovery = recovery.Summary
@@ -76,13 +61,13 @@ func (s *Store) load() error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if s.opt.ByHand && saved.Replicated {
+	if s.opt.manual && saved.Replicated {
 		s.opt.Replicated = true
 	}
 	s.checkpoint = &checkpointer{dir: s.dir, replicated: s.opt.Replicated, saved: saved}
 	o := &opener{
 		store: s, clean: !unclean, reused: reused, saved: saved,
-		deliveries: new(recovery.Deliveries), meter: recovery.NewMeter(s.opt.Progress, s.opt.Logger),
+		deliveries: new(recovery.Deliveries), meter: recovery.NewMeter(s.opt.OnProgress, s.opt.Logger),
 	}
 	s.recovery.Clean = o.clean
 	if o.skipped, err = loadSkipped(s.dir); err != nil {
@@ -119,7 +104,7 @@ func (s *Store) load() error {
 	if err := o.claim(); err != nil {
 		return err
 	}
-	if !s.opt.ByHand {
+	if !s.opt.manual {
 		s.cleaner.startClock(time.Now(), storeMs...)
 		s.cleaner.makeRoom(time.Now(), o.end.Offset)
 	}
@@ -136,7 +121,7 @@ func (s *Store) load() error {
 		return err
 	}
 	if s.recycler == nil && reused && !s.isStaged() { // settle has erased the bytes of earlier files
-		if err := segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.Disk); err != nil {
+		if err := segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.disk); err != nil {
 			return err
 		}
 	}
@@ -162,7 +147,7 @@ func (o *opener) claim() error {
 			return err
 		}
 	}
-	if err := s.dir.FinishStaging(s.opt.Disk.SyncDir); err != nil {
+	if err := s.dir.FinishStaging(s.opt.disk.SyncDir); err != nil {
 		s.opt.Logger.Warn("the files of an interrupted repair cannot be removed", "dir", s.dir.Staging(), "err", err)
 	}
 	for _, dir := range s.diskPaths() {
@@ -174,7 +159,7 @@ func (o *opener) claim() error {
 		_ = fsutil.MkdirAll(s.dir.Index()) // the store works without an index, which tries again
 	}
 	if s.recycler != nil {
-		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.Disk); err != nil { // a killed process left them
+		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.disk); err != nil { // a killed process left them
 			return err
 		}
 	}
@@ -187,8 +172,8 @@ func (o *opener) claim() error {
 func (o *opener) open() (d recovery.Directory, err error) {
 	s, p := o.store, o.saved.Positions
 	d = recovery.Directory{
-		Clean: o.clean, Saved: o.saved, Rule: s.opt.RecoverFrom, IndexSafe: s.opt.MessageIndexSafe == On,
-		Dispatch: s.opt.Dispatch == On, Index: s.opt.Dispatch == On && s.opt.Index == On, IndexEnd: -1,
+		Clean: o.clean, Saved: o.saved, Rule: string(s.opt.RecoverFrom), IndexSafe: !s.opt.DisableMessageIndexSafe,
+		Dispatch: !s.opt.DisableDispatch, Index: !s.opt.DisableDispatch && !s.opt.DisableIndex, IndexEnd: -1,
 	}
 	if d.Dispatch {
 		began := time.Now()
@@ -207,7 +192,7 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	if d.Heads, err = s.log.Heads(); err != nil || !d.Dispatch {
 		return d, err
 	}
-	complete := d.Rule == RecoverDurable || d.Rule == RecoverFirst
+	complete := s.opt.RecoverFrom == RecoverDurable || s.opt.RecoverFrom == RecoverFirst
 	if complete && s.queues.LostFirst(s.log.Min()) {
 		d.QueuesWhole = false
 	}
@@ -246,9 +231,9 @@ func (o *opener) open() (d recovery.Directory, err error) {
 func (s *Store) dispatchConfig() dispatch.Config {
 	c := dispatch.Config{
 		Dir: s.dir, Log: s.log, Queues: s.queues, Index: s.index, Waiters: s.waiters, Logger: s.opt.Logger,
-		IndexTags: s.opt.IndexTags == On, Extended: s.opt.ConsumeQueueExt == On,
+		IndexTags: s.opt.IndexTags, Extended: s.opt.ConsumeQueueExt,
 		EntriesPerFile: s.opt.ConsumeQueueFileBytes / consumequeue.EntryBytes,
-		DurableOnly:    s.opt.Flush == FlushSync, Delays: s.delays, Readable: s.opt.Readable,
+		DurableOnly:    s.opt.Flush == FlushSync, Delays: s.delays, Readable: s.opt.OnDispatched,
 	}
 	if s.offline != nil {
 		c.DeliveryTimes = s.offline.job.deliveryTimes
@@ -260,7 +245,7 @@ func (o *opener) loadQueues() (*consumequeue.Table, error) {
 	s := o.store
 	options := s.opt.consumeQueue(s.optional, s.reaper, o.clean)
 	options.Durable = o.saved.Positions.QueuesDurable
-	if s.opt.ConsumeQueueExt == On {
+	if s.opt.ConsumeQueueExt {
 		options.ExtRoot, options.ExtFileBytes = s.dir.ConsumeQueueExt(), s.opt.ConsumeQueueExtFileBytes
 	}
 	return consumequeue.LoadTable(s.dir.ConsumeQueue(), options)
@@ -271,7 +256,7 @@ func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 	s := o.store
 	options := s.opt.index(s.optional, s.reaper, o.clean, o.saved.IndexMs, s.wakers.index.Wake)
 	if complete {
-		log, tags := s.log, s.opt.IndexTags == On
+		log, tags := s.log, s.opt.IndexTags
 		options.Keyed = func(from, to int64, first int32) bool {
 			return dispatch.MissesKeys(log, set, tags, from, to, first)
 		}
@@ -301,7 +286,7 @@ func (o *opener) scan(files int) error {
 		}
 	}
 	scans, err := s.log.Scan(commitlog.ScanOptions{
-		From: o.start.File, Workers: s.opt.RecoveryWorkers, History: h, Unchecked: s.opt.RecoverCRC == Off, Visit: visit, Read: o.meter.Add,
+		From: o.start.File, Workers: s.opt.RecoveryWorkers, History: h, Unchecked: s.opt.DisableRecoverCRC, Visit: visit, Read: o.meter.Add,
 		Light: s.queues == nil || o.start.Partial || !o.saved.Positions.Known, // only then their spans are used
 	})
 	if err != nil {
@@ -322,14 +307,14 @@ func (o *opener) scan(files int) error {
 	if len(scans) > 0 {
 		r.StartOffset = scans[0].Base
 	}
-	if o.end, err = recovery.FindEnd(scans, h, s.opt.Damage); err != nil {
+	if o.end, err = recovery.FindEnd(scans, h, string(s.opt.OnCorruption)); err != nil {
 		return err
 	}
 	for _, d := range o.end.Corruptions {
 		s.opt.Logger.Warn("commit log is damaged", "file", d.File, "position", d.Position, "offset", d.Offset,
-			"reason", d.Reason, "nextRecord", d.Behind, "optionDamage", s.opt.Damage, "logEnd", o.end.Offset)
+			"reason", d.Reason, "nextRecord", d.Behind, "onCorruption", s.opt.OnCorruption, "logEnd", o.end.Offset)
 	}
-	if s.opt.Damage == DamageSkip {
+	if s.opt.OnCorruption == CorruptionSkip {
 		r.NewlySkipped = len(o.end.Corruptions)
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -17,9 +18,9 @@ import (
 
 // recycling is options of a store that uses its files again and again.
 func recycling(o Options) Options {
-	o.Destroy = segment.DestroyRecycle
+	o.Destroy = DestroyRecycle
 	o.MaxLogBytes = 3 * o.CommitLogFileBytes
-	o.DeleteFileIntervalMs = 1
+	o.DeleteFileInterval = time.Millisecond
 	return o
 }
 
@@ -82,9 +83,9 @@ func marked(dir string) bool {
 // Killed or closed, the log ends where it ended.
 func TestB37_OldRecordsOfARecycledFileStayDead(t *testing.T) {
 	for _, path := range syncPaths {
-		for _, flush := range []string{FlushAsync, FlushSync} {
-			t.Run(flush+" "+string(path), func(t *testing.T) {
-				o := small(recycling(Options{LogSettings: LogSettings{CommitLogFileBytes: 16 << 10, SyncPath: path, Flush: flush}, Dispatch: On}))
+		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
+			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
+				o := small(recycling(Options{CommitLogFileBytes: 16 << 10, SyncPath: path, Flush: flush}))
 				s := openStore(t, scratch(t), o)
 				all := recycled(t, s, func(i int) string { return fmt.Sprintf("%08d %s", i, strings.Repeat("x", 300)) })
 				for i := 0; ; i++ {
@@ -140,15 +141,16 @@ func TestB37_OldRecordsOfARecycledFileStayDead(t *testing.T) {
 // properties of all sizes over old ones of all sizes.
 func TestPowerCutInARecycledFile(t *testing.T) {
 	for _, path := range syncPaths {
-		for _, flush := range []string{FlushSync, FlushAsync} {
-			t.Run(flush+" "+string(path), func(t *testing.T) {
+		for _, flush := range []FlushMode{FlushSync, FlushAsync} {
+			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				for seed := range uint64(cases(12)) {
 					rng := rand.New(rand.NewPCG(seed, 7))
 					m := newSeam()
 					m.LoseNames = true
 					s := openStore(t, scratch(t), m.options(recycling(Options{
-						LogSettings:  LogSettings{Flush: flush, SyncPath: path, CommitLogFileBytes: 8192, FlushIntervalMs: 1, FlushLeastPages: 1, CommitIntervalMs: 1},
-						FileSettings: FileSettings{Populate: "none"},
+						DisableDispatch: true,
+						Flush:           flush, SyncPath: path, CommitLogFileBytes: 8192, FlushInterval: time.Millisecond, FlushLeastPages: 1, CommitInterval: time.Millisecond,
+						Populate: "none",
 					})))
 					all := recycled(t, s, func(i int) string { return text(body(i), rng.IntN(1500)) })
 					if err := s.Flush(); err != nil {
@@ -192,7 +194,7 @@ func TestFailedOpenLeavesNoDoubtAboutRecords(t *testing.T) {
 	for i := range 60 {
 		messages = append(messages, newMessage("t", 0, text(body(i), 700)))
 	}
-	killed, records := written(t, small(Options{}), true, messages...)
+	killed, records := written(t, logOnly(Options{}), true, messages...)
 	forgetDurable(t, killed)
 	for failed := 0; ; failed++ {
 		dir := filepath.Join(scratch(t), "store")
@@ -201,7 +203,7 @@ func TestFailedOpenLeavesNoDoubtAboutRecords(t *testing.T) {
 		}
 		disk := newSeam()
 		disk.powerOffAt(failed + 1)
-		s, err := Open(dir, recycling(disk.options(Options{})))
+		s, err := Open(dir, recycling(disk.options(Options{DisableDispatch: true})))
 		if err == nil {
 			s.Close() // the power may be off by now
 			if failed < 6 {
@@ -212,7 +214,7 @@ func TestFailedOpenLeavesNoDoubtAboutRecords(t *testing.T) {
 		if !errors.Is(err, errPowerOff) {
 			t.Fatal(err)
 		}
-		again := openStore(t, dir, small(Options{}))
+		again := openStore(t, dir, logOnly(Options{}))
 		if got := scan(t, again); !slices.Equal(got, records) {
 			t.Fatalf("after an Open that failed at call %d the log has %d records, put were %d", failed+1, len(got), len(records))
 		}
@@ -220,7 +222,7 @@ func TestFailedOpenLeavesNoDoubtAboutRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: fileBytes}, RecoverySettings: RecoverySettings{RecoverFrom: RecoverFirst}})
+	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst})
 	dir, _, _ := damaged(t, o, false, 8)
 	var damage *CorruptionError
 	if _, err := Open(dir, recycling(o)); !errors.As(err, &damage) {
@@ -236,9 +238,9 @@ func TestFailedOpenLeavesNoDoubtAboutRecords(t *testing.T) {
 func TestRecycledFileWaitsForItsReaders(t *testing.T) {
 	const size = 16 << 10
 	for _, force := range []bool{false, true} {
-		o := small(recycling(Options{LogSettings: LogSettings{CommitLogFileBytes: size}, RetentionSettings: RetentionSettings{CleanIntervalMs: 5}}))
-		if o.DestroyForceMs = 1 << 30; force {
-			o.DestroyForceMs = 1
+		o := small(recycling(Options{DisableDispatch: true, CommitLogFileBytes: size, CleanInterval: 5 * time.Millisecond}))
+		if o.DestroyForceAfter = never; force {
+			o.DestroyForceAfter = time.Millisecond
 		}
 		s := openStore(t, scratch(t), o)
 		first := newMessage("t", 0, text("held", 2000))
@@ -270,26 +272,9 @@ func TestRecycledFileWaitsForItsReaders(t *testing.T) {
 	}
 }
 
-// Compatible strict switches recycling off and logs why.
-func TestStrictDoesNotRecycle(t *testing.T) {
-	log := &warnings{}
-	o := small(Options{RetentionSettings: RetentionSettings{Destroy: segment.DestroyRecycle, Compatible: Strict}})
-	o.Logger = log.logger()
-	s := openStore(t, scratch(t), o)
-	if got := s.Options(); got.Destroy != segment.DestroyBackground || got.AppendCRC != Off || s.recycler != nil {
-		t.Errorf("destroy %s, appendCRC %s", got.Destroy, got.AppendCRC)
-	}
-	if log.count("not recycled", "compatible=strict", "RocketMQ") != 1 {
-		t.Errorf("log: %s", log)
-	}
-	if _, err := (Options{RetentionSettings: RetentionSettings{Destroy: segment.DestroyRecycle}, LogSettings: LogSettings{AppendCRC: Off}}).Resolve(); err == nil || !strings.Contains(err.Error(), "appendCRC") {
-		t.Errorf("recycling without a checksum over the record: %v", err)
-	}
-}
-
 // A copy of a crashed store may lack the recycle directory, which is often empty.
 func TestMarkerAloneEndsRecycling(t *testing.T) {
-	o := small(Options{LogSettings: LogSettings{CommitLogFileBytes: 16 << 10}})
+	o := logOnly(Options{CommitLogFileBytes: 16 << 10})
 	dir := kill(t, openStore(t, scratch(t), recycling(o)))
 	if err := os.RemoveAll(storedir.Layout(dir).Recycle()); err != nil || !marked(dir) {
 		t.Fatalf("no store with only a marker: %v", err)

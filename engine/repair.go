@@ -31,12 +31,12 @@ type Repaired struct {
 func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 	err = f.run(func(j *offlineJob) error {
 		logOnly := j.Options // the old queues and index may be corrupt, or have other sizes
-		logOnly.Dispatch, logOnly.IndexSlots, logOnly.IndexItems = Off, 0, 0
+		logOnly.DisableDispatch, logOnly.IndexSlots, logOnly.IndexItems = true, 0, 0
 		_, err := j.open(ctx, j.dir, logOnly, func(o *opener) error {
 			found, next := &o.store.opt, &j.Options // removing queues must not lose their file sizes
 			next.ConsumeQueueFileBytes, next.ConsumeQueueExtFileBytes = found.ConsumeQueueFileBytes, found.ConsumeQueueExtFileBytes
 			next.IndexSlots, next.IndexItems = cmp.Or(next.IndexSlots, found.IndexSlots), cmp.Or(next.IndexItems, found.IndexItems)
-			next.Index, next.Disk = On, found.Disk
+			next.DisableIndex, next.disk = false, found.disk
 			r.Records = o.store.recovery.RecordsScanned
 			return errExamined
 		})
@@ -90,7 +90,7 @@ func (j *offlineJob) repair(ctx context.Context) error {
 
 // replace builds the new state and swaps it in.
 func (j *offlineJob) replace(ctx context.Context) error {
-	finish := func() error { return j.dir.FinishStaging(j.Options.Disk.SyncDir) }
+	finish := func() error { return j.dir.FinishStaging(j.Options.disk.SyncDir) }
 	if err := finish(); err != nil { // removes what a killed repair left
 		return err
 	}

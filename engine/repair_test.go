@@ -31,7 +31,7 @@ func noErrors(t *testing.T, errs ...error) {
 // toRepair returns a closed store with 250 messages in each of the topics old and new, in this
 // order, and the end of its log.
 func toRepair(t *testing.T) (f Offline, end int64) {
-	f = Offline{Dir: scratch(t), Options: small(Options{Dispatch: On, ByHand: true})}
+	f = Offline{Dir: scratch(t), Options: small(Options{manual: true})}
 	s := openUnaudited(t, f.Dir, f.Options, "the test corrupts the store")
 	for i := range 500 {
 		m := newMessage([]string{"old", "new"}[i/250], 0, "body")
@@ -94,7 +94,7 @@ func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 				return nil
 			})
 			failing := f
-			failing.Options.Disk, failing.Options.Mapper = faults, faults
+			failing.Options.disk, failing.Options.mapper = faults, faults
 			_, err := failing.Repair(ctx)
 			if cancel(); err == nil {
 				if calls.Load() >= from && from < 20 {

@@ -76,7 +76,7 @@ func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
 }
 
 // Revoked reports whether a log file of the messages was destroyed by force, which happens when a
-// deleted file is held for longer than the option destroyForceMs. The bytes then read as zeros.
+// deleted file is held for longer than the option destroyForceAfter. The bytes then read as zeros.
 // Call it after reading them and before Release: if it is false, what was read is intact.
 func (r *Result) Revoked() bool { return r.lease.revoked() }
 

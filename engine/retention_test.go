@@ -34,16 +34,14 @@ func aged(t testing.TB, o Options) (dir string) {
 // disk is so full that Open might fail.
 func TestClockAtOpenHasToLast(t *testing.T) {
 	disk := &fakeDisk{percent: 80}
-	o := small(Options{
-		DiskUsage: disk.usage,
-		RetentionSettings: RetentionSettings{
-			DiskMaxUsedPercent:       75,
-			DiskCleanForciblyPercent: 85,
-			DiskWarningPercent:       90,
-			CleanFileForcibly:        Off,
-			CleanIntervalMs:          1 << 30,
-			DeleteFileIntervalMs:     1,
-		},
+	o := logOnly(Options{
+		diskUsage:                disk.usage,
+		DiskMaxUsedPercent:       75,
+		DiskCleanForciblyPercent: 85,
+		DiskWarningPercent:       90,
+		DisableCleanFileForcibly: true,
+		CleanInterval:            never,
+		DeleteFileInterval:       time.Millisecond,
 	})
 	s := openStore(t, aged(t, o), o)
 	if d, err := s.DeleteExpired(); err != nil || d.Files != 0 || s.log.Min() != 0 {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
 
@@ -16,37 +15,35 @@ import (
 func variants() map[string]Options {
 	all := map[string]Options{"default": {}}
 	for _, v := range []string{"fallocate", "zerofill", "sparse"} {
-		all["allocate="+v] = Options{FileSettings: FileSettings{Allocate: segment.Allocation(v)}}
+		all["allocate="+v] = Options{Allocate: Allocation(v)}
 	}
 	for _, v := range []string{"window", "file", "none"} {
-		all["populate="+v] = Options{FileSettings: FileSettings{Populate: segment.Populate(v)}}
+		all["populate="+v] = Options{Populate: PopulateMode(v)}
 	}
-	all["warmUp=touch"] = Options{FileSettings: FileSettings{WarmUp: "touch"}}
-	for _, v := range []string{"file", "onfault"} {
-		all["memoryLock="+v] = Options{FileSettings: FileSettings{MemoryLock: segment.MemoryLock(v)}}
+	all["warmUp=on"] = Options{WarmUp: true}
+	all["memoryLock=on"] = Options{MemoryLock: true}
+	for _, v := range []string{"random", "willneed", "hugepage"} {
+		all["advise="+v] = Options{Advise: Advice(v)}
 	}
-	for _, v := range []string{"sequential", "random", "willneed", "hugepage"} {
-		all["advise="+v] = Options{FileSettings: FileSettings{Advise: segment.Advice(v)}}
-	}
-	for _, flush := range []string{FlushAsync, FlushSync} {
+	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range []string{"msync", "fdatasync", "pwrite"} {
-			for _, lock := range []string{LockMutex, LockSpin} {
-				all["flush="+flush+" syncPath="+path+" appendLock="+lock] = Options{LogSettings: LogSettings{Flush: flush, AppendLock: lock, SyncPath: segment.SyncPath(path)}}
+			for _, lock := range []AppendLock{LockMutex, LockSpin} {
+				all["flush="+string(flush)+" syncPath="+path+" appendLock="+string(lock)] = Options{Flush: flush, AppendLock: lock, SyncPath: SyncPath(path)}
 			}
 		}
 	}
 	for _, how := range coldReads {
-		all["coldRead="+string(how)] = Options{LogSettings: LogSettings{ColdRead: how, ColdAfterBytes: 1}}
+		all["coldRead="+string(how)] = Options{ColdRead: how, ColdAfterBytes: 1}
 	}
-	all["clock=exact"] = Options{LogSettings: LogSettings{Clock: ClockExact}}
-	all["preallocate=off"] = Options{LogSettings: LogSettings{Preallocate: Off}}
-	all["preallocate=off memoryLock=file flush=sync"] = Options{LogSettings: LogSettings{Preallocate: Off, Flush: FlushSync}, FileSettings: FileSettings{MemoryLock: "file"}}
-	all["appendCRC=on"] = Options{LogSettings: LogSettings{AppendCRC: On}}
-	all["rocketmq"] = Options{FileSettings: FileSettings{Allocate: "sparse", Populate: "none"}, LogSettings: LogSettings{Clock: ClockExact}}
-	all["rocketmq-warm"] = Options{FileSettings: FileSettings{Allocate: "sparse", Populate: "none", WarmUp: "touch", MemoryLock: "file", Advise: "willneed"}}
-	all["commitLogFileBytes=4096"] = Options{LogSettings: LogSettings{CommitLogFileBytes: 4096}}
-	all["commitLogFileBytes=10001"] = Options{LogSettings: LogSettings{CommitLogFileBytes: 10_001}} // no whole number of pages
-	all["commitLogFileBytes=10001 syncPath=pwrite"] = Options{LogSettings: LogSettings{CommitLogFileBytes: 10_001, SyncPath: "pwrite"}}
+	all["clock=exact"] = Options{Clock: ClockExact}
+	all["preallocate=off"] = Options{DisablePreallocate: true}
+	all["preallocate=off memoryLock=on flush=sync"] = Options{DisablePreallocate: true, Flush: FlushSync, MemoryLock: true}
+	all["appendCRC=on"] = Options{AppendCRC: true}
+	all["rocketmq"] = Options{Allocate: "sparse", Populate: "none", Clock: ClockExact}
+	all["rocketmq-warm"] = Options{Allocate: "sparse", Populate: "none", WarmUp: true, MemoryLock: true, Advise: "willneed"}
+	all["commitLogFileBytes=4096"] = Options{CommitLogFileBytes: 4096}
+	all["commitLogFileBytes=10001"] = Options{CommitLogFileBytes: 10_001} // no whole number of pages
+	all["commitLogFileBytes=10001 syncPath=pwrite"] = Options{CommitLogFileBytes: 10_001, SyncPath: "pwrite"}
 	return all
 }
 
@@ -55,7 +52,7 @@ func variants() map[string]Options {
 func TestRoundTripUnderEveryOption(t *testing.T) {
 	for name, o := range variants() {
 		t.Run(name, func(t *testing.T) {
-			s := openStore(t, scratch(t), small(o))
+			s := openStore(t, scratch(t), logOnly(o))
 			var want []stored
 			for i := range 60 {
 				m := newMessage(fmt.Sprintf("topic-%d", i%3), int32(i%2), text(body(i), 10+i*37%1500))
@@ -102,7 +99,7 @@ func TestOpenedWithOtherOptionsTheLogGoesOn(t *testing.T) {
 	dir := scratch(t)
 	const each = 10
 	for i, name := range []string{"default", "rocketmq", "flush=sync syncPath=pwrite appendLock=spin", "appendCRC=on", "allocate=zerofill", "default"} {
-		s := openStore(t, dir, small(variants()[name]))
+		s := openStore(t, dir, logOnly(variants()[name]))
 		for j := range each {
 			p := put(t, s, newMessage("t", 0, text(body(j), 700)))
 			if want := int64(i*each + j); p.QueueOffset != want {

@@ -32,7 +32,7 @@ func (s *seam) powerOffAt(n int) (off *atomic.Bool) {
 
 // options are o on this seam.
 func (s *seam) options(o Options) Options {
-	o.Mapper, o.Disk = s, s
+	o.mapper, o.disk = s, s
 	return small(o)
 }
 

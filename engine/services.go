@@ -41,7 +41,7 @@ type services []job
 func newServices(s *Store) services {
 	onError := service.WarnOnce(s.opt.Logger)
 	loop := func(svc service.Service, o service.Options) *service.Loop {
-		o.OnError, o.OnStep = onError, s.opt.OnStep
+		o.OnError, o.OnStep = onError, s.opt.stepObserver()
 		return service.New(svc, o)
 	}
 	every := func(interval time.Duration) service.Options { return service.Options{Interval: interval} }
@@ -50,12 +50,12 @@ func newServices(s *Store) services {
 		{on: true, loop: loop(s.reaper, service.Options{Interval: time.Second, Nice: reaperNice, Waker: s.wakers.reaper})},
 		{on: true, loop: loop(s.checkpoint, service.Options{Interval: checkpointInterval, Waker: s.wakers.checkpoint}), finish: s.checkpoint.finish},
 		{on: s.index != nil, loop: loop(s.index, service.Options{Interval: time.Second, Waker: s.wakers.index}), finish: s.finishIndex},
-		{on: dispatching, loop: loop(s.queueFlush, every(ms(s.opt.FlushIntervalConsumeQueueMs))), finish: s.queueFlush.SyncAll},
+		{on: dispatching, loop: loop(s.queueFlush, every(s.opt.FlushIntervalConsumeQueue)), finish: s.queueFlush.SyncAll},
 		{on: dispatching, loop: loop(s.dispatch, service.Options{Interval: dispatch.Interval, Nap: dispatch.Nap}), finish: s.dispatch.Finish},
 		{on: dispatching, loop: loop(s.lagWatch, every(lagInterval))},
 		{on: true, start: s.log.Start, finish: s.log.Stop},
-		{on: dispatching && !s.opt.ByHand, loop: loop(s.delivery, every(deliveryInterval)), finish: s.delivery.Finish},
-		{on: true, loop: loop(s.disk, every(ms(s.opt.CleanIntervalMs)))},
+		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, every(deliveryInterval)), finish: s.delivery.Finish},
+		{on: true, loop: loop(s.disk, every(s.opt.CleanInterval))},
 		{on: true, loop: loop(s.cleaner, every(s.cleaner.tick())), finish: s.cleaner.end},
 	}
 }

@@ -32,7 +32,7 @@ func usedBytes(t testing.TB, dir string) (bytes int64) {
 // apache/rocketmq#5092: each queue took 6 MB of the disk, 300 of them with one message
 // 1.7 GB. A queue takes what it holds, open and closed, and so does the index.
 func TestQueuesAndIndexTakeWhatTheyHold(t *testing.T) {
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 0, 0, 0 // the defaults
 	s := openUnaudited(t, t.TempDir(), o, "its index files are as large as by default")
 	const queues, limit = 300, 32 << 20
@@ -78,7 +78,7 @@ func TestQueuesAndIndexGoOnAfterAFullDisk(t *testing.T) {
 		return
 	}
 	dir := mountMemory(t, "16m")
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 4 << 20}, IndexSettings: IndexSettings{IndexSlots: 1000, IndexItems: 10_000}})
+	o := small(Options{CommitLogFileBytes: 4 << 20, IndexSlots: 1000, IndexItems: 10_000})
 	o.ConsumeQueueFileBytes = 0 // the default
 	s := openStore(t, filepath.Join(dir, "store"), o)
 	put(t, s, keyedMessage("t", "", "first", "body"))

@@ -19,13 +19,12 @@ import (
 // never moved, so that each start read the log from its first file. Whatever the mode,
 // a start after a kill reads only what was not known to be durable.
 func TestB41_StartAfterAKillReadsFromTheCheckpointOn(t *testing.T) {
-	for _, flush := range []string{FlushAsync, FlushSync} {
+	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
-			t.Run(flush+" "+string(path), func(t *testing.T) {
+			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				o := small(Options{
-					Dispatch:      On,
-					LogSettings:   LogSettings{Flush: flush, SyncPath: path, CommitLogFileBytes: fileBytes, FlushThoroughIntervalMs: 20},
-					QueueSettings: QueueSettings{FlushIntervalConsumeQueueMs: 5},
+					Flush: flush, SyncPath: path, CommitLogFileBytes: fileBytes, FlushThoroughInterval: 20 * time.Millisecond,
+					FlushIntervalConsumeQueue: 5 * time.Millisecond,
 				})
 				s := openStore(t, scratch(t), o)
 				for s.log.Appended() < 30*fileBytes {
@@ -85,7 +84,7 @@ func processorTime(t testing.TB) time.Duration {
 // (BenchmarkOpen measures how much in real time), and a closed store reads the last files
 // of its log, however many there are. Compared is processor time.
 func TestB44_StartCostsLittlePerQueue(t *testing.T) {
-	o := small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 64 << 10}, QueueSettings: QueueSettings{ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes}})
+	o := small(Options{CommitLogFileBytes: 64 << 10, ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes})
 	const few, many, most = 10, 2000, 100
 	took := make(map[int][2]time.Duration) // the shortest of three, closed and killed
 	for _, queues := range []int{few, many} {

@@ -81,7 +81,7 @@ func (s *Store) release() error {
 
 // diskPaths are the directories whose disks can become full.
 func (s *Store) diskPaths() []string {
-	if s.opt.Dispatch == Off {
+	if s.opt.DisableDispatch {
 		return []string{s.dir.CommitLog()}
 	}
 	return []string{s.dir.CommitLog(), s.dir.ConsumeQueue()}
@@ -114,7 +114,7 @@ func (s *Store) close() error {
 	err := s.services.stop()
 	err = errors.Join(err, s.release())
 	if err == nil && s.recycler != nil {
-		err = segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.Disk)
+		err = segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.disk)
 	}
 	if err == nil && !s.indexIncomplete {
 		err = s.dir.AbortMarker().Clear()

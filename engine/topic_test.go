@@ -62,10 +62,10 @@ func queueBodies(t testing.TB, s *Store, topic string, id int32) (first int64, b
 // again, though the log still has its records; what is put to it later is all that
 // it has, and its queue offsets go on.
 func TestDeletedTopicStaysDeleted(t *testing.T) {
-	for _, flush := range []string{FlushAsync, FlushSync} {
+	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, again := range []string{"open", "closed", "killed"} {
-			t.Run(flush+" "+again, func(t *testing.T) {
-				o := small(Options{Dispatch: On, LogSettings: LogSettings{Flush: flush}})
+			t.Run(string(flush)+" "+again, func(t *testing.T) {
+				o := small(Options{Flush: flush})
 				s := openStore(t, scratch(t), o)
 				for i := range 120 {
 					put(t, s, newMessage("gone", int32(i%2), text(body(i), 300)))
@@ -118,11 +118,11 @@ func TestDeletedTopicStaysDeleted(t *testing.T) {
 }
 
 func TestDeleteTopicWithoutOneOrWithoutDispatch(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{}))
+	s := openStore(t, scratch(t), logOnly(Options{}))
 	if err := s.DeleteTopic("t"); !errors.Is(err, ErrNoDispatch) {
 		t.Errorf("without dispatch: %v", err)
 	}
-	s = openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s = openStore(t, scratch(t), small(Options{}))
 	if err := s.DeleteTopic("unknown"); err != nil {
 		t.Errorf("unknown topic: %v", err)
 	}
@@ -140,7 +140,7 @@ func TestDeleteTopicWithoutOneOrWithoutDispatch(t *testing.T) {
 // A crash in the middle of a deletion leaves queue files behind; Open finishes it.
 func TestInterruptedDeletionIsFinishedByOpen(t *testing.T) {
 	seam := newSeam()
-	s := openUnaudited(t, scratch(t), seam.options(Options{Dispatch: On}), "its disk refuses to remove files")
+	s := openUnaudited(t, scratch(t), seam.options(Options{}), "its disk refuses to remove files")
 	for i := range 50 {
 		put(t, s, newMessage("gone", int32(i%4), body(i)))
 	}
@@ -157,7 +157,7 @@ func TestInterruptedDeletionIsFinishedByOpen(t *testing.T) {
 	if err := s.DeleteTopic("gone"); !errors.Is(err, os.ErrPermission) {
 		t.Fatalf("delete: %v", err)
 	}
-	s = openStore(t, kill(t, s), small(Options{Dispatch: On}))
+	s = openStore(t, kill(t, s), small(Options{}))
 	for id := range int32(4) {
 		if _, next := s.QueueBounds("gone", id); next != 0 {
 			t.Errorf("queue %d has messages up to %d", id, next)
@@ -168,7 +168,7 @@ func TestInterruptedDeletionIsFinishedByOpen(t *testing.T) {
 // What is remembered of a deleted topic goes with its last record.
 func TestDeletedTopicIsForgottenWithItsRecords(t *testing.T) {
 	const size = 16 << 10
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: size}, RetentionSettings: RetentionSettings{MaxLogBytes: 2 * size, DeleteFileIntervalMs: 1, CleanIntervalMs: 10}}))
+	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: size, MaxLogBytes: 2 * size, DeleteFileInterval: time.Millisecond, CleanInterval: 10 * time.Millisecond}))
 	put(t, s, newMessage("gone", 0, "x"))
 	if err := s.DeleteTopic("gone"); err != nil {
 		t.Fatal(err)
@@ -189,7 +189,7 @@ func TestDeletedTopicIsForgottenWithItsRecords(t *testing.T) {
 // the log offsets below it are then given again. Method: the list of deleted topics,
 // which is durable, joins a log from before the last messages, which are not.
 func TestDeletionEndsWithTheLogThatAPowerCutLeft(t *testing.T) {
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	put(t, s, newMessage("gone", 0, body(0)))
 	dispatched(t, s)
@@ -225,7 +225,7 @@ func TestDeletionEndsWithTheLogThatAPowerCutLeft(t *testing.T) {
 func TestOpenAfterADeletionReadsNoMore(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprint("killed=", killed), func(t *testing.T) {
-			o := small(Options{Dispatch: On, QueueSettings: QueueSettings{FlushIntervalConsumeQueueMs: 10, FlushConsumeQueueThoroughIntervalMs: 1 << 30}})
+			o := small(Options{FlushIntervalConsumeQueue: 10 * time.Millisecond, FlushConsumeQueueThoroughInterval: never})
 			s := openStore(t, scratch(t), o)
 			for i := range 60 {
 				put(t, s, newMessage("gone", int32(i%2), body(i)))
@@ -282,7 +282,7 @@ func TestOpenAfterADeletionReadsNoMore(t *testing.T) {
 // The queue offsets that are remembered with a deletion are those of its place in the
 // log, whatever is put meanwhile: a crash may leave any part of what follows.
 func TestDeletionRemembersTheOffsetsOfItsPlace(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On, LogSettings: LogSettings{CommitLogFileBytes: 1 << 20}}))
+	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}))
 	const puts = 40 // of each writer, beside each deletion
 	var remembered []storedir.DeletedTopic
 	for range 200 {
@@ -333,7 +333,7 @@ func TestH30_OffsetsGoOnBehindThoseGivenTwice(t *testing.T) {
 	for i := range 5 {
 		messages = append(messages, newMessage("t", 0, body(i)))
 	}
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	dir, records := written(t, o, false, messages...)
 	const queueOffsetAt = 20 // in a record
 	for i, r := range records[3:] {
@@ -356,7 +356,7 @@ func TestH30_OffsetsGoOnBehindThoseGivenTwice(t *testing.T) {
 // RocketMQ does not read the list of deletions. Its recovery may put the records of a deleted
 // topic back into the queue, which then also gets new messages.
 func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
-	o := small(Options{Dispatch: On})
+	o := small(Options{})
 	dir, records := written(t, o, false, newMessage("t", 0, body(0)), newMessage("t", 0, body(1)), newMessage("t", 0, "new"))
 	deleted := storedir.DeletedTopics{"t": {Before: records[2].offset, Next: map[int32]int64{0: 2}}}
 	if err := storedir.Layout(dir).SaveDeletedTopics(deleted); err != nil {
@@ -371,10 +371,10 @@ func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 // Recovery by the rules of RocketMQ moves queues on over messages that it does not look
 // for, and made those of deleted topics anew to do so.
 func TestGivingUpEntriesMakesNoQueueOfADeletedTopic(t *testing.T) {
-	for _, rule := range []string{RecoverRocketMQ, RecoverRocketMQ5} {
+	for _, rule := range []RecoveryStart{RecoverRocketMQ, RecoverRocketMQ5} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s killed=%v", rule, killed), func(t *testing.T) {
-				o := small(Options{Dispatch: On, RecoverySettings: RecoverySettings{RecoverFrom: rule}})
+				o := small(Options{RecoverFrom: rule})
 				s := openStore(t, scratch(t), o)
 				for i := range 6 {
 					put(t, s, newMessage("gone", int32(i%2), body(i)))

@@ -22,7 +22,7 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 	const size = 64 << 10
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
-			s := openUnaudited(t, scratch(t), small(Options{LogSettings: LogSettings{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1}, Dispatch: On}), "parts of its files cannot be read")
+			s := openUnaudited(t, scratch(t), small(Options{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1}), "parts of its files cannot be read")
 			const n = 40
 			for i := range n {
 				m := newMessage("t", 0, text(body(i), 6000)) // longer than a page
@@ -75,7 +75,7 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 // delivered later, and those behind it wait.
 func TestH35_FailedReadLosesNoDelayedMessage(t *testing.T) {
 	const size = 64 << 10
-	s := openUnaudited(t, scratch(t), small(Options{LogSettings: LogSettings{CommitLogFileBytes: size}, Dispatch: On}), "parts of its files cannot be read")
+	s := openUnaudited(t, scratch(t), small(Options{CommitLogFileBytes: size}), "parts of its files cannot be read")
 	d := newDelivery(s.newDelayQueues(), storedir.DelayOffsets{}, nil)
 	level := len(s.delays) // the longest delay: the store's own service finds nothing due
 	for i := range 40 {

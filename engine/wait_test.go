@@ -34,9 +34,9 @@ func within(t testing.TB, done <-chan error) (err error) {
 }
 
 func TestWaitReturnsWhenTheMessageCanBeRead(t *testing.T) {
-	for _, flush := range []string{FlushAsync, FlushSync} {
-		t.Run(flush, func(t *testing.T) {
-			s := openStore(t, scratch(t), small(Options{Dispatch: On, LogSettings: LogSettings{Flush: flush}}))
+	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
+		t.Run(string(flush), func(t *testing.T) {
+			s := openStore(t, scratch(t), small(Options{Flush: flush}))
 			second := waitFor(t, s, t.Context(), "t", 1, 1) // the queue does not exist yet
 			first := waitFor(t, s, t.Context(), "t", 1, 0)
 			put(t, s, newMessage("t", 0, "of another queue"))
@@ -65,7 +65,7 @@ func TestWaitReturnsWhenTheMessageCanBeRead(t *testing.T) {
 }
 
 func TestWaitEndsWithContextOrStore(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{Dispatch: On}))
+	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 0, "body"))
 	reason := errors.New("no more patience")
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -95,8 +95,8 @@ func TestWaitEndsWithContextOrStore(t *testing.T) {
 // writers put; every reader must see every message once, in order.
 func TestTailReadersSeeEveryMessageOnce(t *testing.T) {
 	const queues, readersEach, messages = 2, 3, 300
-	for _, o := range []Options{{}, {LogSettings: LogSettings{Flush: FlushSync}}, {LogSettings: LogSettings{SyncPath: "pwrite"}}} {
-		o.Dispatch = On
+	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
+		o.DisableDispatch = false
 		m := newSeam() // memory that the race detector watches
 		s := openStore(t, scratch(t), m.options(o))
 		var group sync.WaitGroup
@@ -144,8 +144,8 @@ func TestTailReadersSeeEveryMessageOnce(t *testing.T) {
 func TestReadableTellsHowFarDispatchIs(t *testing.T) {
 	var told []int64
 	var s *Store
-	o := small(Options{Dispatch: On})
-	o.Readable = func(offset int64) {
+	o := small(Options{})
+	o.OnDispatched = func(offset int64) {
 		if s == nil {
 			t.Errorf("told of %d while the store was opened", offset)
 		} else if at := s.Dispatched(); offset > at || len(told) > 0 && offset <= told[len(told)-1] {

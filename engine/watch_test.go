@@ -50,7 +50,7 @@ var errNoDisk = errors.New("no such disk")
 // The refusal sets in above one limit and ends at the other.
 func TestDiskWatchRefusesAndHeals(t *testing.T) {
 	disk := &fakeDisk{}
-	d := newDiskWatch(Options{DiskUsage: disk.usage, RetentionSettings: RetentionSettings{DiskWarningPercent: 90, DiskCleanForciblyPercent: 85}}, "/log")
+	d := newDiskWatch(Options{diskUsage: disk.usage, DiskWarningPercent: 90, DiskCleanForciblyPercent: 85}, "/log")
 	for i, c := range []struct {
 		percent int
 		err     error
@@ -81,8 +81,8 @@ func TestDiskWatchRefusesAndHeals(t *testing.T) {
 func TestRefusalNamesTheDiskThatIsFull(t *testing.T) {
 	percents := make(map[string]int) // by path; -1 cannot be measured
 	d := newDiskWatch(Options{
-		RetentionSettings: RetentionSettings{DiskWarningPercent: 90, DiskCleanForciblyPercent: 85},
-		DiskUsage: func(path string) (fsutil.DiskUsage, error) {
+		DiskWarningPercent: 90, DiskCleanForciblyPercent: 85,
+		diskUsage: func(path string) (fsutil.DiskUsage, error) {
 			if percents[path] < 0 {
 				return fsutil.DiskUsage{}, errNoDisk
 			}
@@ -113,10 +113,10 @@ func TestRefusalNamesTheDiskThatIsFull(t *testing.T) {
 func TestB52_EffectiveLimitsAreLogged(t *testing.T) {
 	disk := &fakeDisk{percent: 92}
 	log := &lines{}
-	o := small(Options{RetentionSettings: RetentionSettings{DiskMaxUsedPercent: 99, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}, DiskUsage: disk.usage})
+	o := logOnly(Options{DiskMaxUsedPercent: 99, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, diskUsage: disk.usage})
 	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)
-	if log.count("retention", "diskMaxUsedPercent=99", "diskCleanForciblyPercent=85", "diskWarningPercent=90", "deleteWhen=04", "fileReservedMs=259200000") != 1 {
+	if log.count("retention", "diskMaxUsedPercent=99", "diskCleanForciblyPercent=85", "diskWarningPercent=90", "deleteWhen=04", "fileReserved=72h0m0s") != 1 {
 		t.Errorf("at the start: %s", log)
 	}
 	var err error
@@ -139,15 +139,13 @@ func TestB50_B51_RefusalHealsAndUnknownIsNoMeasurement(t *testing.T) {
 	log := &warnings{}
 	const size = 16 << 10
 	o := small(Options{
-		LogSettings: LogSettings{CommitLogFileBytes: size},
-		RetentionSettings: RetentionSettings{
-			CleanIntervalMs:          2,
-			DeleteFileIntervalMs:     1,
-			DiskMaxUsedPercent:       75,
-			DiskCleanForciblyPercent: 85,
-			DiskWarningPercent:       90,
-		},
-		Dispatch: On, DiskUsage: disk.usage,
+		CommitLogFileBytes:       size,
+		CleanInterval:            2 * time.Millisecond,
+		DeleteFileInterval:       time.Millisecond,
+		DiskMaxUsedPercent:       75,
+		DiskCleanForciblyPercent: 85,
+		DiskWarningPercent:       90,
+		diskUsage:                disk.usage,
 	})
 	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)

@@ -180,7 +180,7 @@ func (c *findings) limits() {
 	}
 	c.when(!c.Root && c.MemlockBytes < 2*fileBytes, Warning, "RLIMIT_MEMLOCK is "+Size(c.MemlockBytes),
 		"configurations that lock a commit log file in memory cannot, and are measured without the lock",
-		"ulimit -l unlimited, or LimitMEMLOCK=infinity in the unit, or --set memoryLock=none").fixedBy("ulimit -l unlimited")
+		"ulimit -l unlimited, or LimitMEMLOCK=infinity in the unit, or --set memoryLock=off").fixedBy("ulimit -l unlimited")
 	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*fileBytes, Warning, "RLIMIT_AS is "+Size(c.AddressBytes),
 		"each commit log file is a mapping, and the next one is prepared beside it: where there is no room, the run fails",
 		"ulimit -v unlimited, or smaller files: --set commitLogFileBytes=…").fixedBy("ulimit -v unlimited")

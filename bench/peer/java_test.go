@@ -121,7 +121,7 @@ func TestJava_ComputesOwnTimeLikeGo(t *testing.T) {
 // messages.
 func checkStore(t *testing.T, data *workload.Workload, dir string) (found uint64) {
 	t.Helper()
-	s, err := engine.Open(dir, engine.Options{LogSettings: engine.LogSettings{CommitLogFileBytes: 16 << 20}, Dispatch: engine.Off})
+	s, err := engine.Open(dir, engine.Options{CommitLogFileBytes: 16 << 20, DisableDispatch: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 
 // known are the configurations that most studies have, in the order of their styles.
 var fixedStyles = []string{
-	"rocketmq", "rocketmq-warm", "tuned", "populated",
+	"rocketmq", "rocketmq-warm", "tuned",
 	"rocketmq-transient", "rocketmq-java", "rocketmq-java-warm", "rocketmq-java-transient",
 }
 

@@ -59,7 +59,7 @@ func (a *appender) Setup(ctx context.Context) error {
 	for id := range a.spec.Writers {
 		a.writers = append(a.writers, &appendWriter{generator: data.Generator(id), written: newSample[appended]()})
 	}
-	if a.store, err = engine.Open(a.spec.Dir, a.spec.Options); err != nil {
+	if a.store, err = engine.Open(a.spec.Dir, a.spec.Options.Options); err != nil {
 		return err
 	}
 	_, err = settingUp.put(ctx, func() (engine.PutResult, error) { return a.put(a.writers[0]) })

@@ -23,7 +23,7 @@ type background struct {
 
 // observe makes a store with these options report to a background, which has events of
 // these operations.
-func observe(o *engine.Options, storeDir string, ops ...string) *background {
+func observe(o *Options, storeDir string, ops ...string) *background {
 	b := &background{
 		events: measure.NewEvents(ops...), logDir: filepath.Join(storeDir, "commitlog"),
 		timed: slices.Contains(ops, stepOps[engine.StepTotal]),

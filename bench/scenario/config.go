@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"commitlab/engine"
 )
@@ -20,37 +21,26 @@ type Config struct {
 // block the cleaner while they are read. File size and flush mode are left open: a scenario
 // may need its own. RocketMQDifferences lists what these options do not reach.
 var rocketMQ = engine.Options{
-	LogSettings: engine.LogSettings{
-		AppendLock:              engine.LockMutex,
-		Clock:                   engine.ClockExact,
-		Preallocate:             engine.On,
-		SyncPath:                engine.SyncMsync,
-		FlushIntervalMs:         500,
-		FlushLeastPages:         4,
-		FlushThoroughIntervalMs: 10_000,
-		SyncFlushTimeoutMs:      5_000,
-		CommitIntervalMs:        200,
-		ColdRead:                engine.ColdFault,
-	},
-	FileSettings: engine.FileSettings{
-		Allocate:   engine.Sparse,
-		Populate:   engine.PopulateNone,
-		WarmUp:     engine.WarmUpNone,
-		MemoryLock: engine.LockNone,
-		Advise:     engine.AdviseNormal,
-		Prefetch:   engine.Off,
-	},
-	MaxQueryMessages: 64,
-	RetentionSettings: engine.RetentionSettings{
-		CleanDelayMs: 60_000,
-		Destroy:      engine.DestroyBlocking,
-	},
-	RecoverySettings: engine.RecoverySettings{
-		Damage:           engine.DamageTruncate,
-		RecoverFrom:      engine.RecoverRocketMQ,
-		MessageIndexSafe: engine.Off,
-		RecoveryWorkers:  1,
-	},
+	AppendLock:              engine.LockMutex,
+	Clock:                   engine.ClockExact,
+	SyncPath:                engine.SyncMsync,
+	FlushInterval:           500 * time.Millisecond,
+	FlushLeastPages:         4,
+	FlushThoroughInterval:   10 * time.Second,
+	SyncFlushTimeout:        5 * time.Second,
+	CommitInterval:          200 * time.Millisecond,
+	ColdRead:                engine.ColdFault,
+	Allocate:                engine.AllocateSparse,
+	Populate:                engine.PopulateNone,
+	Advise:                  engine.AdviseNormal,
+	DisablePrefetch:         true,
+	MaxQueryMessages:        64,
+	CleanDelay:              time.Minute,
+	Destroy:                 engine.DestroyBlocking,
+	OnCorruption:            engine.CorruptionTruncate,
+	RecoverFrom:             engine.RecoverRocketMQ,
+	DisableMessageIndexSafe: true,
+	RecoveryWorkers:         1,
 }
 
 // RocketMQDifferences are what the store does otherwise than RocketMQ under the
@@ -87,17 +77,12 @@ var Configs = []Config{
 		Name: "tuned",
 		Doc:  "this engine's defaults: blocks reserved, large pages, a populated window ahead of the writer",
 	},
-	{
-		Name:    "populated",
-		Doc:     "tuned with every page of a file created when the file is prepared",
-		Options: engine.Options{FileSettings: engine.FileSettings{Populate: engine.PopulateFile}},
-	},
 }
 
 func rocketMQWarm() engine.Options {
 	o := rocketMQ
-	o.WarmUp = engine.WarmUpTouch
-	o.MemoryLock = engine.LockFile
+	o.WarmUp = true
+	o.MemoryLock = true
 	o.Advise = engine.AdviseWillNeed
 	return o
 }
@@ -107,7 +92,7 @@ func rocketMQTransient() engine.Options {
 	o.SyncPath = engine.SyncPwrite
 	o.TransientBuffers = 5
 	o.TransientBufferBytes = 1 << 30
-	o.TransientReady = engine.On
+	o.WarmTransientBuffers = true
 	return o
 }
 
@@ -118,8 +103,8 @@ func FindConfig(name string) (Config, error) {
 
 // With returns the options with settings of the form key=value put over them;
 // all problems are joined.
-func (c Config) With(settings ...string) (engine.Options, error) {
-	o := c.Options
+func (c Config) With(settings ...string) (Options, error) {
+	o := Options{Options: c.Options}
 	var errs []error
 	for _, setting := range settings {
 		key, value, ok := strings.Cut(setting, "=")
@@ -127,7 +112,7 @@ func (c Config) With(settings ...string) (engine.Options, error) {
 			errs = append(errs, fmt.Errorf("setting %q: want key=value", setting))
 			continue
 		}
-		errs = append(errs, Set(&o, strings.TrimSpace(key), strings.TrimSpace(value)))
+		errs = append(errs, o.Set(strings.TrimSpace(key), strings.TrimSpace(value)))
 	}
 	return o, errors.Join(errs...)
 }

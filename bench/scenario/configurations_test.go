@@ -33,8 +33,8 @@ func TestEveryConfigurationRunsInEveryScenario(t *testing.T) {
 			p.Options.TransientBufferBytes = 256 << 10
 		}
 		if s.Rolling {
-			p.Options.CommitLogFileBytes, p.Options.FlushIntervalMs, p.Options.DeleteFileIntervalMs = 64<<10, 1, 1
-			p.Options.CommitIntervalMs = 1
+			p.Options.CommitLogFileBytes, p.Options.FlushInterval, p.Options.DeleteFileInterval = 64<<10, time.Millisecond, time.Millisecond
+			p.Options.CommitInterval = time.Millisecond
 		}
 	}
 	for _, c := range Configs {
@@ -45,7 +45,7 @@ func TestEveryConfigurationRunsInEveryScenario(t *testing.T) {
 			t.Run(c.Name+"/"+s.Name, func(t *testing.T) {
 				runSmall(t, s, func(p *Spec) {
 					keep := p.Options
-					p.Options = c.Options
+					p.Options = Options{Options: c.Options}
 					p.Options.CommitLogFileBytes, p.Options.MaxBodyBytes = keep.CommitLogFileBytes, keep.MaxBodyBytes
 					p.Options.ConsumeQueueFileBytes = keep.ConsumeQueueFileBytes
 					p.Options.IndexSlots, p.Options.IndexItems, p.Options.Logger = keep.IndexSlots, keep.IndexItems, keep.Logger
@@ -62,7 +62,7 @@ func TestEveryConfigurationRunsInEveryScenario(t *testing.T) {
 		for _, word := range words {
 			t.Run(key+"="+word, func(t *testing.T) {
 				runSmall(t, s, func(p *Spec) {
-					if err := Set(&p.Options, key, word); err != nil {
+					if err := p.Options.Set(key, word); err != nil {
 						t.Fatal(err)
 					}
 				})

@@ -71,7 +71,7 @@ func (d *destroyer) Storage() measure.Storage {
 // a held file is in the way; it is tried again as often as the cleaner would.
 func (d *destroyer) expire(within time.Duration) (files int64, err error) {
 	o := d.store.Options()
-	pause := time.Duration(o.CleanIntervalMs) * time.Millisecond
+	pause := o.CleanInterval
 	for tries := within / pause; ; tries-- {
 		deleted, err := d.store.DeleteExpired()
 		files += int64(deleted.Files)

@@ -11,7 +11,6 @@
 //	recover_killed    the same after a kill: everything from the checkpoint on is verified again
 //	recover_bare      the same after a kill with only the log left: queues and index are built again
 //	lookup            find one message by its unique key, any of those stored, and copy it
-//	lookup_hot        the same with a few keys most of the time
 //	lookup_miss       the same with keys that were never stored
 //	lookup_batch      lookup with 16 keys in one call
 //	lookup_cold       lookup from a log that is kept out of the page cache; a 1 ms ticker beside it

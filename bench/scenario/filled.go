@@ -38,7 +38,7 @@ func (f *filled) fill(ctx context.Context) (err error) {
 	if f.data, err = workload.New(f.spec.Workload); err != nil {
 		return err
 	}
-	if f.store, err = engine.Open(f.spec.Dir, f.spec.Options); err != nil {
+	if f.store, err = engine.Open(f.spec.Dir, f.spec.Options.Options); err != nil {
 		return err
 	}
 	if err := f.putAll(ctx); err != nil {
@@ -137,7 +137,7 @@ func (a *atRest) Setup(ctx context.Context) (err error) {
 
 // Verify opens the store once more and compares a sample.
 func (a *atRest) Verify(ctx context.Context) (err error) {
-	if a.store, err = engine.Open(a.spec.Dir, a.spec.Options); err != nil {
+	if a.store, err = engine.Open(a.spec.Dir, a.spec.Options.Options); err != nil {
 		return err
 	}
 	return errors.Join(a.filled.Verify(ctx), a.store.Close())

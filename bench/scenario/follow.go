@@ -8,7 +8,7 @@ import (
 
 // follower is an appender that also times how long each message takes from the start
 // of its put until it can be found by queue and key. The dispatcher reports that time
-// (Options.Readable); the worker only reads the reports after each put, so that its
+// (Options.OnDispatched); the worker only reads the reports after each put, so that its
 // own delays do not count.
 type follower struct {
 	*appender
@@ -57,7 +57,7 @@ func (a *awaiting) next(passed *milestones) (took time.Duration, ok bool) {
 
 func newFollower(spec Spec) measure.Instance {
 	f := &follower{began: time.Now(), passed: new(milestones), awaiting: make([]awaiting, spec.Writers)}
-	spec.Options.Readable = func(offset int64) { f.passed.add(offset, time.Since(f.began)) }
+	spec.Options.OnDispatched = func(offset int64) { f.passed.add(offset, time.Since(f.began)) }
 	f.appender = newAppender(spec)
 	return f
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 
 	"commitlab/bench/measure"
 	"commitlab/bench/workload"
@@ -32,8 +31,7 @@ type keyReader struct {
 	asked question
 	sum   byte // see take
 	found engine.QueryResult
-	copy  []byte     // the last record found; nothing is copied if it has no room
-	zipf  *rand.Zipf // ranks of hot keys
+	copy  []byte // the last record found; nothing is copied if it has no room
 }
 
 func newKeyReader(body workload.Sizes) *keyReader {
@@ -131,17 +129,6 @@ func (k *keyLookup) Op(w *measure.Worker) error {
 // chooseUniform chooses a stored message, each with equal chance.
 func chooseUniform(l *lookup, _ *keyReader, w *measure.Worker) question {
 	return l.question(w.Rand.IntN(len(l.put)))
-}
-
-// hotSkew is the exponent of the Zipf distribution of hot keys.
-const hotSkew = 1.2
-
-// chooseHot chooses stored messages, a few of them most of the time.
-func chooseHot(l *lookup, r *keyReader, w *measure.Worker) question {
-	if r.zipf == nil {
-		r.zipf = rand.NewZipf(w.Rand, hotSkew, 1, uint64(len(l.put)-1))
-	}
-	return l.question(int(r.zipf.Uint64()))
 }
 
 // chooseMiss chooses a key that was never stored, as long as the others.

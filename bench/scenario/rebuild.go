@@ -32,7 +32,7 @@ func (r *rebuilder) Op(w *measure.Worker) error {
 		}
 	}
 	start := w.Now()
-	s, err := engine.Open(r.spec.Dir, r.spec.Options)
+	s, err := engine.Open(r.spec.Dir, r.spec.Options.Options)
 	if err != nil {
 		return err
 	}

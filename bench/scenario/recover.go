@@ -100,7 +100,7 @@ func (r *recoverer) Op(w *measure.Worker) error {
 		return err
 	}
 	used, start = processorNs(), w.Now()
-	s, err := engine.Open(r.spec.Dir, r.spec.Options)
+	s, err := engine.Open(r.spec.Dir, r.spec.Options.Options)
 	if err != nil {
 		return err
 	}

@@ -82,7 +82,7 @@ var appends = []Scenario{
 		Ops:     []string{opAppend},
 		Primary: opAppend, Writers: 1, MaxBytes: 4 << 30, Engine: true,
 		New:   func(s Spec) measure.Instance { return newAppender(s) },
-		needs: func(o *engine.Options) error { return needLog(o, engine.FlushAsync) },
+		needs: func(o *Options) error { return needLog(o, engine.FlushAsync) },
 	},
 	{
 		Name:    "append_sync",
@@ -90,7 +90,7 @@ var appends = []Scenario{
 		Ops:     []string{opAppend},
 		Primary: opAppend, Writers: 64, MaxBytes: 2 << 30, Engine: true,
 		New:   func(s Spec) measure.Instance { return newAppender(s) },
-		needs: func(o *engine.Options) error { return needLog(o, engine.FlushSync) },
+		needs: func(o *Options) error { return needLog(o, engine.FlushSync) },
 	},
 	{
 		Name:    "roll",
@@ -133,7 +133,6 @@ func recovery(name, doc string, leave func(*recoverer) error) Scenario {
 
 var reads = []Scenario{
 	byKey("lookup", "find one message by its unique key, any of those stored, and copy it", chooseUniform),
-	byKey("lookup_hot", "the same with a few keys most of the time", chooseHot),
 	byKey("lookup_miss", "the same with keys that were never stored", chooseMiss),
 	{
 		Name:    "lookup_batch",
@@ -189,13 +188,13 @@ var mixtures = []Scenario{
 		engine.FlushSync, 64, 4<<30),
 }
 
-func retention(name, doc, flush string, writers int, maxBytes int64) Scenario {
+func retention(name, doc string, flush engine.FlushMode, writers int, maxBytes int64) Scenario {
 	return Scenario{
 		Name: name, Doc: doc, Ops: append([]string{opAppend, opRoll, opDispatch, opLookup}, destroyOps...),
 		Bystanders: []string{opAppend, opDispatch, opLookup},
 		Primary:    opAppend, Writers: writers, MaxBytes: maxBytes, Engine: true, Rolling: true,
 		New:   newRetainer,
-		needs: func(o *engine.Options) error { return needRolling(o, flush) },
+		needs: func(o *Options) error { return needRolling(o, flush) },
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 
 	"commitlab/bench/measure"
 	"commitlab/bench/workload"
-	"commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -54,7 +53,7 @@ const (
 var errFellBehind = fmt.Errorf("%w: deletion does not keep up with the writers", measure.ErrEnd)
 
 func newRetainer(spec Spec) measure.Instance {
-	if spec.Options.Dispatch != engine.Off {
+	if !spec.Options.DisableDispatch {
 		spec.Workload.UniqueKeys = true // for the lookups
 	}
 	r := &retainer{
@@ -74,7 +73,7 @@ func (r *retainer) Setup(ctx context.Context) (err error) {
 		return err
 	}
 	ctx, r.stop = context.WithCancel(context.Background())
-	if r.spec.Options.Dispatch == engine.Off {
+	if r.spec.Options.DisableDispatch {
 		return nil
 	}
 	r.follows = true

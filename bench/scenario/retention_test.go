@@ -16,7 +16,7 @@ import (
 
 // rolling makes a small spec in which files come and go several times a second.
 func rolling(p *Spec) {
-	p.Options.CommitLogFileBytes, p.Options.FlushIntervalMs, p.Options.DeleteFileIntervalMs = 64<<10, 1, 1
+	p.Options.CommitLogFileBytes, p.Options.FlushInterval, p.Options.DeleteFileInterval = 64<<10, time.Millisecond, time.Millisecond
 	p.MaxBytes = 2 << 20
 }
 
@@ -56,7 +56,7 @@ func TestRetentionDestroysWhileItAppends(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, way := range []engine.Destruction{engine.DestroyInline, engine.DestroyBackground, engine.DestroyBlocking, engine.DestroyRecycle} {
+	for _, way := range []engine.DestroyMode{engine.DestroyInline, engine.DestroyBackground, engine.DestroyBlocking, engine.DestroyRecycle} {
 		t.Run(string(way), func(t *testing.T) {
 			spec := small(t, s, func(p *Spec) { rolling(p); p.MaxBytes = 256 << 20; p.Options.Destroy = way })
 			instance := s.New(spec)
@@ -111,7 +111,7 @@ func TestRetentionWithoutDispatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, err := run(t, s, small(t, s, func(p *Spec) { rolling(p); p.Options.Dispatch = engine.Off }))
+	o, err := run(t, s, small(t, s, func(p *Spec) { rolling(p); p.Options.DisableDispatch = true }))
 	if err != nil || o.Done == 0 || serviceOf(t, o.Ops, "lookup").Count() > 0 {
 		t.Errorf("run ended %q, %v, with %d appends and %d lookups", o.Status, err, o.Done, serviceOf(t, o.Ops, "lookup").Count())
 	}
@@ -146,7 +146,7 @@ func TestDestroyWaitsForAReader(t *testing.T) {
 	}
 	instance := s.New(small(t, s, func(p *Spec) {
 		p.Options.CommitLogFileBytes, p.MaxBytes, p.Writers = 64<<10, 64<<10, 1
-		p.Options.DestroyForceMs, p.Options.CleanIntervalMs = 1, 1
+		p.Options.DestroyForceAfter, p.Options.CleanInterval = time.Millisecond, time.Millisecond
 	}))
 	if err := instance.Setup(t.Context()); err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ var errVolumeFull = fmt.Errorf("%w: byte budget used", measure.ErrEnd)
 type Spec struct {
 	// Options are those of the configuration under test and what the scenario
 	// needs. Baselines use only the file size.
-	Options engine.Options `json:"-"`
+	Options Options `json:"-"`
 	// Dir is an empty or missing directory for this run alone. The scenario leaves
 	// its files there.
 	Dir      string        `json:"-"`
@@ -67,8 +67,8 @@ type Scenario struct {
 	// New returns an instance for a resolved spec.
 	New func(Spec) measure.Instance
 
-	needs      func(*engine.Options) error // fills in what the scenario needs; nil for nothing
-	durability string                      // what a crash would lose; "" if the options decide it
+	needs      func(*Options) error // fills in what the scenario needs; nil for nothing
+	durability string               // what a crash would lose; "" if the options decide it
 }
 
 // Find returns the scenario of that name; the error names those that exist.
@@ -112,17 +112,17 @@ func (s Scenario) Resolve(spec Spec) (Spec, error) {
 const maxWriters = 4096
 
 // Durability returns what a crash would lose, in words for the manifest.
-func (s Scenario) Durability(o engine.Options) string {
+func (s Scenario) Durability(o Options) string {
 	if s.durability != "" {
 		return s.durability
 	}
 	if o.Flush == engine.FlushSync {
 		return fmt.Sprintf("sync flush (%s): durable when put returns", o.SyncPath)
 	}
-	text := fmt.Sprintf("async flush every %d ms of %d pages or more, of all every %d ms",
-		o.FlushIntervalMs, o.FlushLeastPages, o.FlushThoroughIntervalMs)
+	text := fmt.Sprintf("async flush every %v of %d pages or more, of all every %v",
+		o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval)
 	if o.SyncPath == engine.SyncPwrite {
-		text = fmt.Sprintf("transient buffers, committed every %d ms (lost with the process); ", o.CommitIntervalMs) + text
+		text = fmt.Sprintf("transient buffers, committed every %v (lost with the process); ", o.CommitInterval) + text
 	}
 	return text
 }

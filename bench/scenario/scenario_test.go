@@ -30,12 +30,12 @@ func small(t testing.TB, s Scenario, change func(*Spec)) Spec {
 		Writers:  2,
 		MaxBytes: 1 << 20,
 		Workload: workload.Spec{Seed: 3, Queues: 2},
-		Options: engine.Options{
-			LogSettings:  engine.LogSettings{CommitLogFileBytes: 256 << 10},
-			MaxBodyBytes: 8 << 10, Logger: slog.New(slog.DiscardHandler),
-			QueueSettings: engine.QueueSettings{ConsumeQueueFileBytes: 2000},
-			IndexSettings: engine.IndexSettings{IndexSlots: 1000, IndexItems: 4000},
-		},
+		Options: Options{Options: engine.Options{
+			CommitLogFileBytes: 256 << 10,
+			MaxBodyBytes:       8 << 10, Logger: slog.New(slog.DiscardHandler),
+			ConsumeQueueFileBytes: 2000,
+			IndexSlots:            1000, IndexItems: 4000,
+		}},
 	}
 	if change != nil {
 		change(&spec)
@@ -89,7 +89,7 @@ func TestEveryScenarioRunsUntilItsBudgetIsUsed(t *testing.T) {
 		t.Run(s.Name, func(t *testing.T) {
 			spec := small(t, s, func(p *Spec) {
 				if s.Rolling {
-					p.Options.CommitLogFileBytes, p.Options.FlushIntervalMs, p.Options.DeleteFileIntervalMs = 64<<10, 1, 1
+					p.Options.CommitLogFileBytes, p.Options.FlushInterval, p.Options.DeleteFileInterval = 64<<10, time.Millisecond, time.Millisecond
 				} else if paced(s) > 0 {
 					p.MaxBytes, p.Options.CommitLogFileBytes = 256<<10, 64<<10
 				}
@@ -187,7 +187,7 @@ func TestVerifyOfABoundedLogComparesWhatIsLeft(t *testing.T) {
 			}
 			spec := small(t, s, nil)
 			o := &spec.Options
-			o.MaxLogBytes, o.DeleteFileIntervalMs, o.MaxBodyBytes, o.CommitLogFileBytes = 128<<10, 1, 16<<10, 32<<10
+			o.MaxLogBytes, o.DeleteFileInterval, o.MaxBodyBytes, o.CommitLogFileBytes = 128<<10, time.Millisecond, 16<<10, 32<<10
 			spec.MaxBytes = 64 << 20
 			instance := s.New(spec)
 			if err := instance.Setup(t.Context()); err != nil {
@@ -269,7 +269,7 @@ func flipBodies(t *testing.T, dir string) {
 }
 
 func TestOperationsAllocateNothing(t *testing.T) {
-	for _, name := range []string{"append", "baseline_memcpy", "baseline_mmap", "baseline_pwrite", "dispatch", "lookup", "lookup_hot", "lookup_batch", "get"} {
+	for _, name := range []string{"append", "baseline_memcpy", "baseline_mmap", "baseline_pwrite", "dispatch", "lookup", "lookup_batch", "get"} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Find(name)
 			if err != nil {
@@ -352,7 +352,7 @@ func TestEveryConfigurationResolvesInEveryScenario(t *testing.T) {
 	for _, s := range All {
 		seen := map[string]string{}
 		for _, c := range Configs {
-			spec, err := s.Resolve(Spec{Options: c.Options})
+			spec, err := s.Resolve(Spec{Options: Options{Options: c.Options}})
 			if err != nil {
 				t.Errorf("%s with %s: %v", s.Name, c.Name, err)
 				continue

@@ -19,9 +19,9 @@ func TestTailReadersGetEveryMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, err := engine.Open(filepath.Join(t.TempDir(), "store"), engine.Options{
-		LogSettings:   engine.LogSettings{CommitLogFileBytes: 1 << 20},
-		QueueSettings: engine.QueueSettings{ConsumeQueueFileBytes: 2000},
-		IndexSettings: engine.IndexSettings{IndexSlots: 1000, IndexItems: 4000},
+		CommitLogFileBytes:    1 << 20,
+		ConsumeQueueFileBytes: 2000,
+		IndexSlots:            1000, IndexItems: 4000,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -54,9 +54,9 @@ func TestTailReadersGetEveryMessage(t *testing.T) {
 // Goal: a reader that ends before it is asked to is an error of the run.
 func TestTailReaderThatFailsIsReported(t *testing.T) {
 	s, err := engine.Open(filepath.Join(t.TempDir(), "store"), engine.Options{
-		LogSettings:   engine.LogSettings{CommitLogFileBytes: 1 << 20},
-		QueueSettings: engine.QueueSettings{ConsumeQueueFileBytes: 2000},
-		IndexSettings: engine.IndexSettings{IndexSlots: 1000, IndexItems: 4000},
+		CommitLogFileBytes:    1 << 20,
+		ConsumeQueueFileBytes: 2000,
+		IndexSlots:            1000, IndexItems: 4000,
 	})
 	if err != nil {
 		t.Fatal(err)

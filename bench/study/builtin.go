@@ -16,10 +16,10 @@ var builtinFiles embed.FS
 // builtinNames lists the built-in studies in display order.
 var builtinNames = []string{
 	"quick", "dispatch", "cold-paths", "recovery", "limit", "recycling", "destroy-strategies", "defaults", "working-set",
-	"landscape", "landscape-small",
+	"landscape",
 	"folklore-warm-up-io", "folklore-touch-and-mlock", "folklore-mlock-starves", "folklore-pre-touch",
 	"folklore-dirty-ratio", "folklore-transient-pool", "folklore-spin-lock", "folklore-deletion",
-	"folklore-index-pages", "folklore-allocation", "folklore-sync-path",
+	"folklore-allocation", "folklore-sync-path",
 }
 
 // BuiltinNames returns the names of the built-in studies. It does not parse the study files, which

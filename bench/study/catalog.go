@@ -1,8 +1,6 @@
 package study
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"maps"
 
@@ -89,22 +87,12 @@ func Known() (Catalog, error) {
 
 // optionValues fills in the defaults of o and returns all values as text, keyed by option name.
 func optionValues(o engine.Options) (map[string]string, error) {
-	o, err := o.Resolve()
+	resolved, err := scenario.Options{Options: o}.Resolve()
 	if err != nil {
 		return nil, err
 	}
-	b, err := json.Marshal(o)
-	if err != nil {
-		return nil, err
-	}
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.UseNumber() // avoid rounding large sizes to float64
-	var raw map[string]any
-	if err := d.Decode(&raw); err != nil {
-		return nil, err
-	}
-	values := make(map[string]string, len(raw))
-	for key, v := range raw {
+	values := map[string]string{}
+	for key, v := range resolved.Values() {
 		values[key] = fmt.Sprint(v)
 	}
 	return values, nil

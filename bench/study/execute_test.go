@@ -28,7 +28,7 @@ func smallRun(t *testing.T, rate string, duration time.Duration) Run {
 	}
 	spec, err := s.Resolve(scenario.Spec{
 		MaxBytes: 8 << 20,
-		Options:  engine.Options{LogSettings: engine.LogSettings{CommitLogFileBytes: 1 << 20}, MaxBodyBytes: 8 << 10},
+		Options:  scenario.Options{Options: engine.Options{CommitLogFileBytes: 1 << 20, MaxBodyBytes: 8 << 10}},
 	})
 	if err != nil {
 		t.Fatal(err)

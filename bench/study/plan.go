@@ -18,7 +18,6 @@ import (
 	"commitlab/bench/result"
 	"commitlab/bench/scenario"
 	"commitlab/bench/workload"
-	"commitlab/engine"
 )
 
 // Resources is the disk space and memory available to one benchmark run, in bytes.
@@ -111,9 +110,9 @@ func (s Spec) Plan(resources Resources) (result.Study, error) {
 // resolvedConfig is a configuration from the study file with its options looked up.
 type resolvedConfig struct {
 	name    string
-	options engine.Options // engine options before the scenario adjusts them
-	peer    *peer.Options  // if not nil, used instead of options
-	binary  *binary        // if not nil, another build that resolves spec itself
+	options scenario.Options // engine options before the scenario adjusts them
+	peer    *peer.Options    // if not nil, used instead of options
+	binary  *binary          // if not nil, another build that resolves spec itself
 	spec    ConfigSpec
 	twin    bool // the A/A copy of the first configuration
 }
@@ -165,14 +164,14 @@ func (c ConfigSpec) base() string { return cmp.Or(c.Base, c.Name) }
 // FindOptions returns the options of a named configuration after applying settings of the form
 // key=value. If the configuration is an external store, the second result is not nil and the first
 // is unused. The error for an unknown name lists the known configurations.
-func FindOptions(config string, settings ...string) (engine.Options, *peer.Options, error) {
+func FindOptions(config string, settings ...string) (scenario.Options, *peer.Options, error) {
 	if c, ok := peer.FindConfig(config); ok {
 		o, err := c.With(settings...)
-		return engine.Options{}, &o, err
+		return scenario.Options{}, &o, err
 	}
 	c, err := scenario.FindConfig(config)
 	if err != nil {
-		return engine.Options{}, nil, err
+		return scenario.Options{}, nil, err
 	}
 	o, err := c.With(settings...)
 	return o, nil, err
@@ -376,7 +375,7 @@ func (sc ScenarioSpec) only(configs []resolvedConfig, twin bool) ([]resolvedConf
 
 // applyOptions returns the engine options of a configuration, overridden by those of the scenario
 // entry.
-func (sc ScenarioSpec) applyOptions(c resolvedConfig) (engine.Options, error) {
+func (sc ScenarioSpec) applyOptions(c resolvedConfig) (scenario.Options, error) {
 	if c.peer != nil && len(sc.Set) > 0 {
 		return c.options, errors.New("set: a scenario can set only engine options, but this configuration is an external store")
 	}
@@ -386,7 +385,7 @@ func (sc ScenarioSpec) applyOptions(c resolvedConfig) (engine.Options, error) {
 	}
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(sc.Set)) {
-		errs = append(errs, scenario.Set(&options, key, sc.Set[key]))
+		errs = append(errs, options.Set(key, sc.Set[key]))
 	}
 	return options, errors.Join(errs...)
 }

@@ -148,7 +148,7 @@ func TestBuiltin_StudiesCanBePlanned(t *testing.T) {
 func TestPlan_ReportsAllErrorsWithTheirLocations(t *testing.T) {
 	s, err := Parse([]byte(`
 blocks: -1
-configs: [{name: tuned, set: {populate: sometimes}}, {name: unknown}, {name: fast, base: tuned, set: {flushIntervalMs: soon}}]
+configs: [{name: tuned, set: {populate: sometimes}}, {name: unknown}, {name: fast, base: tuned, set: {flushInterval: soon}}]
 scenarios: [{scenario: append, rate: fast}, {scenario: apend}]
 `))
 	if err != nil {
@@ -156,7 +156,7 @@ scenarios: [{scenario: append, rate: fast}, {scenario: apend}]
 	}
 	_, err = s.Plan(plenty)
 	for _, want := range []string{
-		"blocks is -1", `configs[1]: configuration "unknown" does not exist`, `configs[2]: option flushIntervalMs: got "soon"`,
+		"blocks is -1", `configs[1]: configuration "unknown" does not exist`, `configs[2]: option flushInterval: got "soon"`,
 		"scenarios[0]: rate:", `scenarios[1]: scenario "apend" does not exist; did you mean "append"?`,
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {

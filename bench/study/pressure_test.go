@@ -73,7 +73,7 @@ func TestPressureWarnings_ListsEachWarningOnce(t *testing.T) {
 name: lacking
 blocks: 6
 duration: 1s
-configs: [{name: tuned}, {name: populated}]
+configs: [{name: tuned}, {name: populated, base: tuned, set: {populate: file}}]
 scenarios:
   - {scenario: baseline_mmap, pressure: held-readers=1}
   - {scenario: append, pressure: held-readers=1}

@@ -14,7 +14,6 @@ import (
 	"commitlab/bench/pressure"
 	"commitlab/bench/result"
 	"commitlab/bench/scenario"
-	"commitlab/engine"
 )
 
 // RunSlot executes one slot of a study in this process, with its store under root. The outcome of
@@ -94,7 +93,7 @@ func cellRun(spec Spec, c result.Cell) (Run, error) {
 
 // cellOptions decodes the options of a cell. It stores engine options in o and returns nil, or
 // returns the options of an external store.
-func cellOptions(c result.Cell, o *engine.Options) (*peer.Options, error) {
+func cellOptions(c result.Cell, o *scenario.Options) (*peer.Options, error) {
 	if !peer.Has(c.Options) {
 		return nil, decodeStrict(c.Options, o)
 	}

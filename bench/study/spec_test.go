@@ -35,7 +35,7 @@ configs:
     set:
       appendLock: spin
       commitLogFileBytes: 64MiB
-      flushIntervalMs: 250
+      flushLeastPages: 250
 scenarios:
   - scenario: append
     rate: ramp:1k-10k/1s
@@ -62,7 +62,7 @@ func TestParse_ReadsEveryField(t *testing.T) {
 		t.Errorf("%d processors, ratios %+v; want 3 and %+v", s.Procs, s.Ratios, want)
 	}
 	spin := s.Configs[1]
-	if spin.Base != "tuned" || spin.Set["appendLock"] != "spin" || spin.Set["commitLogFileBytes"] != "64MiB" || spin.Set["flushIntervalMs"] != "250" {
+	if spin.Base != "tuned" || spin.Set["appendLock"] != "spin" || spin.Set["commitLogFileBytes"] != "64MiB" || spin.Set["flushLeastPages"] != "250" {
 		t.Errorf("second configuration is %+v", spin)
 	}
 	first, second := s.Scenarios[0], s.Scenarios[1]

@@ -46,10 +46,9 @@ func printCatalog(out io.Writer, c study.Catalog) error {
 	entries("\nConfigurations (--config)", configs)
 	entries("\nPressure (--pressure KIND=…,KIND=…)", c.Pressure)
 	entries("\nBuilt-in studies (loadgen study NAME)", c.Studies)
-	fmt.Fprintln(w, "\nOptions (--set NAME=VALUE) with their defaults")
+	fmt.Fprintln(w, "\nOptions (--set NAME=VALUE) with their defaults; results/DECISIONS.md explains the choice of defaults")
 	for _, o := range c.Options {
-		fmt.Fprintf(w, "  %s  %s\n    %s\n    takes %s; acts in package %s; in RocketMQ: %s\n", o.Name, o.Default, o.Doc, o.Takes, o.Package, cmp.Or(o.RocketMQ, "–"))
-		fmt.Fprintf(w, "    study of the default: %s\n", cmp.Or(o.Study, "none: tuned and rocketmq have the same"))
+		fmt.Fprintf(w, "  %s  %s\n    %s\n    takes %s; in RocketMQ: %s\n", o.Name, o.Default, o.Doc, o.Takes, cmp.Or(o.RocketMQ, "–"))
 	}
 	fmt.Fprintln(w, "\nOptions set by each configuration (external stores also accept their own settings by name)")
 	for _, named := range c.Configurations {

@@ -16,6 +16,7 @@ import (
 
 	"commitlab/engine"
 	"commitlab/engine/audit"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/message"
 )
 
@@ -24,7 +25,7 @@ import (
 func sampleStore(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	s := openStore(t, dir, engine.Options{ByHand: true})
+	s := openStore(t, dir, enginetest.Manual(engine.Options{}))
 	for i := range 300 {
 		put(t, s, message.Message{Topic: []string{"orders", "audits"}[i%2], QueueID: int32(i % 4), Body: fmt.Appendf(nil, "body %d", i)}, message.PropertyKeys, fmt.Sprint("key", i))
 	}
@@ -152,7 +153,7 @@ func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 // yet.
 func TestStoreStat_ReportsDispatchLag(t *testing.T) {
 	dir := sampleStore(t)
-	s := openStore(t, dir, engine.Options{Dispatch: engine.Off, ByHand: true})
+	s := openStore(t, dir, enginetest.Manual(engine.Options{DisableDispatch: true}))
 	put(t, s, message.Message{Topic: "orders", Body: []byte("a")}, message.PropertyKeys, "new")
 	put(t, s, message.Message{Topic: "new", Body: []byte("a")}, message.PropertyKeys, "new")
 	if runStore(t, exitOK, "stat", dir); statOf(t, dir).State.LockedBy == nil {
@@ -247,7 +248,7 @@ func TestStoreRepair_RebuildsQueuesAndIndexAndKeepsTheLog(t *testing.T) {
 
 func TestStoreCommands_RejectAnOpenStore(t *testing.T) {
 	dir := sampleStore(t)
-	s := openStore(t, dir, engine.Options{ByHand: true})
+	s := openStore(t, dir, enginetest.Manual(engine.Options{}))
 	defer s.Close()
 	for _, args := range [][]string{{"repair", dir}, {"delete-expired", dir}, {"delete-topic", dir, "orders"}, {"verify", dir}} {
 		runStore(t, exitUsage, args...)
@@ -288,7 +289,7 @@ func TestStoreCommands_DoNotExposeUnconfirmedMessages(t *testing.T) {
 			}
 			check(engine.Options{Replicated: true}, confirmed)
 			check(engine.Options{}, 5) // no longer replicated
-			check(engine.Options{ByHand: true}, 5)
+			check(enginetest.Manual(engine.Options{}), 5)
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -299,8 +300,8 @@ func TestStoreCommands_DoNotExposeUnconfirmedMessages(t *testing.T) {
 // Regression test: repair mistook the old records in a recycled file for corruption.
 func TestStoreRepair_ErasesOldRecordsInARecycledFile(t *testing.T) {
 	dir, crashed := sampleStore(t), t.TempDir()
-	o := engine.Options{ByHand: true}
-	o.Destroy, o.Preallocate = "recycle", engine.Off
+	o := enginetest.Manual(engine.Options{})
+	o.Destroy, o.DisablePreallocate = "recycle", true
 	s := openStore(t, dir, o)
 	end := s.Snapshot().CommitLog.AppendedOffset
 	if err := errors.Join(os.CopyFS(crashed, os.DirFS(dir)), s.Close()); err != nil {

@@ -77,7 +77,7 @@ func (c *storeDeleteExpiredCommand) Run(ctx context.Context, con console) error 
 		return usage(fmt.Errorf("--older-than %v: want at least 1ms", c.OlderThan))
 	}
 	store := c.store(con)
-	store.Options.FileReservedMs = c.OlderThan.Milliseconds()
+	store.Options.FileReserved = c.OlderThan
 	d, err := store.DeleteExpired(ctx)
 	if err != nil && d.Files == 0 {
 		return asUsageError(err)
@@ -112,7 +112,7 @@ type storeRepairCommand struct {
 func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 	store := c.store(con)
 	if c.IndexTags {
-		store.Options.IndexTags = engine.On
+		store.Options.IndexTags = true
 	}
 	r, err := store.Repair(ctx)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"commitlab/engine"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/message"
 )
@@ -62,7 +63,7 @@ func TestStoreCommands_FailWithoutAChange(t *testing.T) {
 		"checkpoint newer than the log": {remove: "checkpoint", fault: func(t *testing.T, dir string) {
 			log, older := filepath.Join(dir, "commitlog"), filepath.Join(t.TempDir(), "commitlog")
 			must(t, os.CopyFS(older, os.DirFS(log)))
-			s := openStore(t, dir, engine.Options{ByHand: true})
+			s := openStore(t, dir, enginetest.Manual(engine.Options{}))
 			for range 5 {
 				put(t, s, message.Message{Topic: "orders", Body: []byte("late")}, message.PropertyKeys, "late")
 			}
@@ -197,7 +198,7 @@ func TestStoreCommands_KeepOwnerAndMode(t *testing.T) {
 
 // delayedStore returns a store in which three messages wait for an hour, and a function that
 // returns their queue entries.
-func delayedStore(t *testing.T, extension string) (dir string, entries func() string) {
+func delayedStore(t *testing.T, extension bool) (dir string, entries func() string) {
 	dir = t.TempDir()
 	o := engine.Options{DelayLevels: "1h 2h"}
 	o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = extension, 4096
@@ -211,12 +212,12 @@ func delayedStore(t *testing.T, extension string) (dir string, entries func() st
 }
 
 func TestStoreRepair_KeepsDeliveryTimes(t *testing.T) {
-	for _, extension := range []string{engine.Off, engine.On} {
+	for _, extension := range []bool{false, true} {
 		dir, entries := delayedStore(t, extension)
 		want := entries()
 		for _, levels := range []string{"--delay-levels=", testLevels} {
 			if runStore(t, exitOK, "repair", dir, levels); entries() != want {
-				t.Errorf("extension %s, %s: got\n%swant\n%s", extension, levels, entries(), want)
+				t.Errorf("extension %v, %s: got\n%swant\n%s", extension, levels, entries(), want)
 			}
 		}
 	}
@@ -225,7 +226,7 @@ func TestStoreRepair_KeepsDeliveryTimes(t *testing.T) {
 // The entries after the lost one keep their delivery times, whatever delay levels are given.
 func TestStoreCommands_NeedDelayLevelsForALostDeliveryTime(t *testing.T) {
 	for i := range changingCommands("") {
-		dir, entries := delayedStore(t, engine.Off)
+		dir, entries := delayedStore(t, false)
 		want := entries()
 		overwrite(t, filepath.Join(dir, "consumequeue", message.ScheduleTopic, "0", firstFile), 0, make([]byte, 20))
 		args := changingCommands(dir)[i]

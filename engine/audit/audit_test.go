@@ -70,10 +70,10 @@ func write(t *testing.T, messages int, layout index.Layout) string {
 	t.Helper()
 	dir := t.TempDir()
 	s, err := engine.Open(dir, engine.Options{
-		Dispatch: engine.On, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
-		LogSettings:   engine.LogSettings{CommitLogFileBytes: 16 << 10, AppendCRC: engine.On},
-		QueueSettings: engine.QueueSettings{ConsumeQueueFileBytes: 2000},
-		IndexSettings: engine.IndexSettings{IndexSlots: layout.Slots, IndexItems: layout.Items},
+		Logger:             slog.New(slog.NewTextHandler(io.Discard, nil)),
+		CommitLogFileBytes: 16 << 10, AppendCRC: true,
+		ConsumeQueueFileBytes: 2000,
+		IndexSlots:            layout.Slots, IndexItems: layout.Items,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -26,7 +26,7 @@
 //
 // # Agreement with Open
 //
-// For an Open with the file sizes of the store and damage=refuse:
+// For an Open with the file sizes of the store and onCorruption=reject:
 //
 //  1. The report is not [Fatal] if and only if Open with recoverFrom=first succeeds and keeps every
 //     durable record. With the default recoverFrom, Open does not read old files and so does not

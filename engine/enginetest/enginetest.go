@@ -1,16 +1,22 @@
-// Package enginetest gives crash tests and format checks outside the engine access to its seams.
-// It is not part of the stable API.
+// Package enginetest gives crash tests outside the engine control over a store's system calls and
+// background work. It is not part of the stable API.
 package enginetest
 
 import (
+	"commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
+	"commitlab/engine/internal/testhook"
+	"commitlab/engine/mmap"
 )
 
 type (
-	Disk   = segment.Disk
+	// Disk is the set of file system calls that a store makes, apart from memory mapping.
+	Disk = segment.Disk
+	// OSDisk is the Disk that calls the operating system.
 	OSDisk = segment.OSDisk
+	// Layout gives the paths inside a store directory.
 	Layout = storedir.Layout
 	Entry  = consumequeue.Entry
 )
@@ -21,3 +27,18 @@ var (
 	DecodeEntry = consumequeue.DecodeEntry
 	FileName    = segment.FileName
 )
+
+// WithSystem returns options that make a store map its files through mapper and call disk instead
+// of the operating system.
+func WithSystem(o engine.Options, mapper mmap.Mapper, disk Disk) engine.Options {
+	fields := testhook.Hidden(&o)
+	*fields.Mapper, *fields.Disk = mapper, disk
+	return o
+}
+
+// Manual returns options for a store that deletes files only on request and never delivers delayed
+// messages, so that its contents change only when the test changes them.
+func Manual(o engine.Options) engine.Options {
+	*testhook.Hidden(&o).Manual = true
+	return o
+}

@@ -30,7 +30,7 @@ func written(t *testing.T, script *Script) (dir string, results []byte) {
 // open opens a store with the file sizes of a script.
 func open(t *testing.T, dir string, script *Script) *engine.Store {
 	t.Helper()
-	s, err := engine.Open(dir, script.Head.Options(engine.Options{Logger: slog.New(slog.DiscardHandler), LogSettings: engine.LogSettings{TransientBufferBytes: 1 << 20}}))
+	s, err := engine.Open(dir, script.Head.Options(engine.Options{Logger: slog.New(slog.DiscardHandler), TransientBufferBytes: 1 << 20}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func (h Head) Options(o engine.Options) engine.Options {
 	o.CommitLogFileBytes, o.ConsumeQueueFileBytes = h.CommitLogFileBytes, h.ConsumeQueueFileBytes
 	o.IndexSlots, o.IndexItems, o.DelayLevels = h.IndexSlots, h.IndexItems, h.DelayLevels
 	if h.ConsumeQueueExtFileBytes > 0 {
-		o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = engine.On, h.ConsumeQueueExtFileBytes
+		o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = true, h.ConsumeQueueExtFileBytes
 	}
 	return o
 }

@@ -109,7 +109,7 @@ func (c *child) attach() error {
 		c.faults = mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	}
 	c.setRule(func(mmaptest.Op, string) error { return nil })
-	c.options.Mapper, c.options.Disk = c.faults, c.faults
+	c.options = enginetest.WithSystem(c.options, c.faults, c.faults)
 	return nil
 }
 
@@ -206,7 +206,7 @@ func (c *child) arm() {
 
 // fillDisk leaves no room for the next refused files.
 func (c *child) fillDisk(refused int) {
-	sparse := c.options.Allocate == engine.Sparse && c.options.SyncPath == engine.SyncPwrite
+	sparse := c.options.Allocate == engine.AllocateSparse && c.options.SyncPath == engine.SyncPwrite
 	c.setRule(diskFull(refused, sparse, &c.noRoom))
 }
 

@@ -60,7 +60,7 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 		defer time.AfterFunc(c.After, kill).Stop()
 	}
 	store := engine.Offline{Dir: c.Store, Options: operatorOptions()}
-	store.Options.Disk, store.Options.Mapper = faults, faults
+	store.Options = enginetest.WithSystem(store.Options, faults, faults)
 	var err error
 	switch c.Name {
 	case repair:

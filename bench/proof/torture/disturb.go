@@ -57,12 +57,7 @@ func drawLimits(rng *rand.Rand, slow, puts bool) Limits {
 // apply sets the limits in the options of a set.
 func (l Limits) apply(o *engine.Options) {
 	o.MaxBodyBytes, o.DelayLevels = l.MaxBodyBytes, l.DelayLevels
-	switch {
-	case l.OtherCRC && o.AppendCRC == engine.On:
-		o.AppendCRC = engine.Off
-	case l.OtherCRC:
-		o.AppendCRC = engine.On
-	}
+	o.AppendCRC = o.AppendCRC != l.OtherCRC
 }
 
 // delayMs is the delay of a level, from 1.

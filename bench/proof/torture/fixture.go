@@ -44,8 +44,8 @@ type fixtureMessage struct {
 
 // operatorOptions are all that a command knows of a fixture: neither its sizes nor its delays.
 func operatorOptions() engine.Options {
-	o := engine.Options{ByHand: true, Logger: slog.New(slog.DiscardHandler)}
-	o.FileReservedMs, o.Preallocate = fixtureRetention.Milliseconds(), engine.Off
+	o := enginetest.Manual(engine.Options{Logger: slog.New(slog.DiscardHandler)})
+	o.FileReserved, o.DisablePreallocate = fixtureRetention, true
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
 	return o
 }
@@ -55,8 +55,8 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	f := &fixture{dir: dir, command: command}
 	o := operatorOptions()
 	o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.ConsumeQueueExtFileBytes, o.IndexSlots, o.IndexItems = fixtureFileBytes, 400, 1000, 50, 150
-	o.DelayLevels, o.AppendCRC, o.Dispatch = "1h 2h", engine.Off, engine.Off
-	o.ConsumeQueueExt = []string{engine.Off, engine.On}[rng.IntN(2)]
+	o.DelayLevels, o.AppendCRC, o.DisableDispatch = "1h 2h", false, true
+	o.ConsumeQueueExt = rng.IntN(2) == 1
 	if err := errors.Join(os.RemoveAll(dir), f.put(o, rng, "old", "kept", doomedTopic)); err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 			return nil, err
 		}
 	}
-	o.Dispatch = engine.On
+	o.DisableDispatch = false
 	err := f.put(o, rng, "kept", doomedTopic, message.ScheduleTopic)
 	if err == nil {
 		f.delivery, err = audit.DeliveryTimes(dir)
@@ -123,7 +123,7 @@ func overwrite(path string, at int64, b []byte) error {
 func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (done bool, err error) {
 	o := operatorOptions()
 	if exists(enginetest.Layout(f.dir).ConsumeQueueExt()) {
-		o.ConsumeQueueExt = engine.On
+		o.ConsumeQueueExt = true
 	}
 	s, err := engine.Open(f.dir, o)
 	if err != nil {

@@ -111,7 +111,7 @@ func TestOptionSetsCoverTheFlushModes(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", s.name, err)
 		}
-		modes[[2]string{o.Flush, string(o.SyncPath)}] = true
+		modes[[2]string{string(o.Flush), string(o.SyncPath)}] = true
 	}
 	if len(sets) < 6 || len(modes) != 6 {
 		t.Errorf("%d option sets with %d flush modes, want 6 at least, and all 6", len(sets), len(modes))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"time"
 
 	"commitlab/engine"
 )
@@ -11,7 +12,7 @@ import (
 // A set is a named set of engine options.
 type set struct {
 	name    string
-	destroy engine.Destruction // used where old files are deleted
+	destroy engine.DestroyMode // used where old files are deleted
 	options engine.Options
 }
 
@@ -19,34 +20,32 @@ type set struct {
 // every way in which files are created and filled. Queues have extensions in some.
 var sets = []set{
 	{"async-msync", engine.DestroyBackground, engine.Options{
-		LogSettings:   engine.LogSettings{Flush: engine.FlushAsync, SyncPath: engine.SyncMsync},
-		QueueSettings: engine.QueueSettings{ConsumeQueueExt: engine.On},
+		Flush: engine.FlushAsync, SyncPath: engine.SyncMsync,
+		ConsumeQueueExt: true,
 	}},
-	{"sync-pwrite", engine.DestroyRecycle, engine.Options{LogSettings: engine.LogSettings{Flush: engine.FlushSync, SyncPath: engine.SyncPwrite}}},
-	{"async-transient", engine.DestroyRecycle, engine.Options{LogSettings: engine.LogSettings{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite}}},
-	{"sync-msync-crc", engine.DestroyBackground, engine.Options{LogSettings: engine.LogSettings{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, AppendCRC: engine.On}}},
+	{"sync-pwrite", engine.DestroyRecycle, engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncPwrite}},
+	{"async-transient", engine.DestroyRecycle, engine.Options{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite}},
+	{"sync-msync-crc", engine.DestroyBackground, engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, AppendCRC: true}},
 	{"async-fdatasync-crc", engine.DestroyInline, engine.Options{
-		LogSettings: engine.LogSettings{
-			Flush:      engine.FlushAsync,
-			SyncPath:   engine.SyncFdatasync,
-			AppendCRC:  engine.On,
-			AppendLock: engine.LockSpin,
-			Clock:      engine.ClockExact,
-		},
-		FileSettings: engine.FileSettings{Populate: engine.PopulateFile},
+		Flush:      engine.FlushAsync,
+		SyncPath:   engine.SyncFdatasync,
+		AppendCRC:  true,
+		AppendLock: engine.LockSpin,
+		Clock:      engine.ClockExact,
+		Populate:   engine.PopulateFile,
 	}},
 	{"sync-fdatasync", engine.DestroyBlocking, engine.Options{
-		LogSettings:   engine.LogSettings{Flush: engine.FlushSync, SyncPath: engine.SyncFdatasync, Preallocate: engine.Off},
-		FileSettings:  engine.FileSettings{Populate: engine.PopulateNone},
-		QueueSettings: engine.QueueSettings{ConsumeQueueExt: engine.On},
+		Flush: engine.FlushSync, SyncPath: engine.SyncFdatasync, DisablePreallocate: true,
+		Populate:        engine.PopulateNone,
+		ConsumeQueueExt: true,
 	}},
 	{"async-transient-sparse", engine.DestroyBackground, engine.Options{
-		LogSettings:  engine.LogSettings{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, AppendCRC: engine.On},
-		FileSettings: engine.FileSettings{Allocate: engine.Sparse},
+		Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, AppendCRC: true,
+		Allocate: engine.AllocateSparse,
 	}},
 	{"sync-msync-warm", engine.DestroyRecycle, engine.Options{
-		LogSettings:  engine.LogSettings{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, ColdRead: engine.ColdPread, ColdAfterBytes: 1 << 16},
-		FileSettings: engine.FileSettings{Allocate: engine.ZeroFill, WarmUp: engine.WarmUpTouch, Populate: engine.PopulateNone},
+		Flush: engine.FlushSync, SyncPath: engine.SyncMsync, ColdRead: engine.ColdPread, ColdAfterBytes: 1 << 16,
+		Allocate: engine.AllocateZeroFill, WarmUp: true, Populate: engine.PopulateNone,
 	}},
 }
 
@@ -64,16 +63,16 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Limits) (engine.Op
 		o.ConsumeQueueFileBytes = 20 * int64(100+seed%50) // bytes of a unit
 		o.ConsumeQueueExtFileBytes = 3000 + int64(seed%50)
 		o.IndexSlots, o.IndexItems = 500, 2000+int(seed%1000)
-		o.FlushIntervalMs, o.FlushLeastPages, o.FlushThoroughIntervalMs = 5, 2, 50
-		o.CommitIntervalMs = 5
-		o.FlushIntervalConsumeQueueMs, o.FlushConsumeQueueThoroughIntervalMs = 20, 100
+		o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval = 5*time.Millisecond, 2, 50*time.Millisecond
+		o.CommitInterval = 5 * time.Millisecond
+		o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = 20*time.Millisecond, 100*time.Millisecond
 		o.TransientBuffers, o.TransientBufferBytes = 6, o.CommitLogFileBytes
 		// A process that stands still for a while on a busy machine is no fault.
-		o.PageCacheBusyMs, o.SyncFlushTimeoutMs = 60_000, 60_000
+		o.PageCacheBusyTimeout, o.SyncFlushTimeout = time.Minute, time.Minute
 		o.MaxLogBytes, o.Destroy = maxLogBytes, s.destroy
-		o.CleanIntervalMs, o.DeleteFileIntervalMs = 20, 1
+		o.CleanInterval, o.DeleteFileInterval = 20*time.Millisecond, time.Millisecond
 		// Nothing is deleted because the disk is full.
-		o.CleanFileForcibly = engine.Off
+		o.DisableCleanFileForcibly = true
 		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
 		// What the store warns of is expected here; what it does is checked.
 		o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))

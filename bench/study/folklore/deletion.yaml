@@ -18,7 +18,7 @@ duration: 1200ms
 primary: [append.sojourn.p99]
 configs:
   - {name: kept, base: rocketmq, set: {maxLogBytes: 1TiB}}
-  - {name: deleted, base: rocketmq, set: {maxLogBytes: 64MiB, cleanDelayMs: "1", cleanIntervalMs: "100"}}
+  - {name: deleted, base: rocketmq, set: {maxLogBytes: 64MiB, cleanDelay: 1ms, cleanInterval: 100ms}}
 scenarios:
-  - {scenario: retention, name: async, rate: 100k, set: {commitLogFileBytes: 32MiB, dispatch: "off", flushIntervalMs: "100"}}
+  - {scenario: retention, name: async, rate: 100k, set: {commitLogFileBytes: 32MiB, dispatch: "off", flushInterval: 100ms}}
   - {scenario: retention_sync, name: sync, writers: 8, size: 32KiB, rate: 1500, warmup: 1200ms, set: {commitLogFileBytes: 32MiB, dispatch: "off", syncPath: pwrite}}

@@ -20,7 +20,7 @@ duration: 500ms
 primary: [lookup.own.p99]
 configs:
   - {name: unlocked, base: rocketmq}
-  - {name: locked, base: rocketmq, set: {memoryLock: file}}
+  - {name: locked, base: rocketmq, set: {memoryLock: "on"}}
 factors:
   pressure: [memory-limit=192MiB, memory-limit=384MiB]
 scenarios:

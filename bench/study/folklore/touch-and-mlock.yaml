@@ -19,8 +19,8 @@ duration: 800ms
 primary: [append.own.p99]
 configs:
   - {name: both, base: rocketmq-warm}
-  - {name: mlock, base: rocketmq-warm, set: {warmUp: none}}
-  - {name: touch, base: rocketmq-warm, set: {memoryLock: none}}
-  - {name: neither, base: rocketmq-warm, set: {warmUp: none, memoryLock: none}}
+  - {name: mlock, base: rocketmq-warm, set: {warmUp: "off"}}
+  - {name: touch, base: rocketmq-warm, set: {memoryLock: "off"}}
+  - {name: neither, base: rocketmq-warm, set: {warmUp: "off", memoryLock: "off"}}
 scenarios:
   - {scenario: append, rate: 100k, set: {commitLogFileBytes: 128MiB}}

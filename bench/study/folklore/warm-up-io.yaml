@@ -27,7 +27,7 @@ ratios:
     to: {cell: small.cold, metric: append.written}
     atLeast: 1.8
 configs:
-  - {name: cold, base: rocketmq-warm, set: {syncPath: fdatasync, warmUp: none}}
+  - {name: cold, base: rocketmq-warm, set: {syncPath: fdatasync, warmUp: "off"}}
   - {name: warm, base: rocketmq-warm, set: {syncPath: fdatasync}}
 scenarios:
   - {scenario: append_sync, name: large, writers: 8, size: 1MiB, set: {commitLogFileBytes: 16MiB}, maxBytes: 512MiB}

@@ -11,7 +11,7 @@ warmup: 100ms
 duration: 600ms
 cooldown: 20ms
 limit: 12m
-primary: [append.own.p99.99, lookup.own.p50, recover.open.service.p50]
+primary: [append.own.p99.99, recover.open.service.p50]
 ratios:
   - {name: "own p50, exact clock", of: {cell: max.exact, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
   - {name: "own p50, spin lock", of: {cell: max.spin, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
@@ -27,18 +27,16 @@ configs:
   - {name: wide, base: tuned, set: {populateWindowBytes: 64MiB}}
   - {name: small-pages, base: tuned, set: {advise: normal}}
   - {name: sparse, base: tuned, set: {allocate: sparse}}
-  - {name: often, base: tuned, set: {flushIntervalMs: "100"}}
+  - {name: often, base: tuned, set: {flushInterval: 100ms}}
   - {name: exact, base: tuned, set: {clock: exact}}
   - {name: spin, base: tuned, set: {appendLock: spin}}
   - {name: no-prefetch, base: tuned, set: {prefetch: "off"}}
   - {name: msync, base: tuned, set: {syncPath: msync}}
   - {name: fdatasync, base: tuned, set: {syncPath: fdatasync}}
   - {name: fallocate, base: tuned, set: {allocate: fallocate}}
-  - {name: large-index-pages, base: tuned, set: {indexHugePages: "on"}}
   - {name: one-worker, base: tuned, set: {recoveryWorkers: "1"}}
 scenarios:
   - {scenario: append, name: paced, rate: 200k, set: {commitLogFileBytes: 400MiB}, only: [tuned, no-window, wide, small-pages, sparse, often]}
   - {scenario: append, name: max, duration: 300ms, maxBytes: 1GiB, only: [tuned, exact, spin, no-prefetch]}
   - {scenario: append_sync, name: sync, writers: 64, duration: 400ms, set: {commitLogFileBytes: 128MiB}, only: [tuned, msync, fdatasync, fallocate]}
-  - {scenario: lookup, maxBytes: 64MiB, duration: 200ms, only: [tuned, large-index-pages]}
   - {scenario: recover_bare, name: start, maxBytes: 128MiB, warmup: 0s, duration: 400ms, only: [tuned, one-worker]}

@@ -34,7 +34,7 @@ configs:
   - {name: rocketmq}
   - {name: tuned}
   - {name: no-window, base: tuned, set: {populate: none}}
-  - {name: pwrite, base: tuned, set: {syncPath: pwrite, commitIntervalMs: "50"}}
+  - {name: pwrite, base: tuned, set: {syncPath: pwrite, commitInterval: 50ms}}
   - {name: rocketmq-transient, set: {transientBufferBytes: 16MiB}}
   - {name: cold-populate, base: tuned, set: {coldRead: populate, coldAfterBytes: "1"}}
   - {name: cold-pread, base: tuned, set: {coldRead: pread, coldAfterBytes: "1"}}

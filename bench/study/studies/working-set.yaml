@@ -48,7 +48,7 @@ configs:
   - {name: random, base: tuned, set: {advise: random, coldRead: fault}}
   - {name: populate, base: tuned, set: {advise: normal, coldRead: populate}}
   - {name: pread, base: tuned, set: {advise: normal, coldRead: pread}}
-  - {name: mlock, base: tuned, set: {advise: normal, coldRead: fault, memoryLock: file}}
+  - {name: mlock, base: tuned, set: {advise: normal, coldRead: fault, memoryLock: "on"}}
 scenarios:
   - scenario: append
     name: append-half
@@ -58,7 +58,7 @@ scenarios:
     set: &small
       commitLogFileBytes: 8MiB
       populateWindowBytes: 2MiB
-      flushIntervalMs: "20" # version 1 of control groups does not limit dirty pages
+      flushInterval: 20ms # version 1 of control groups does not limit dirty pages
       coldAfterBytes: "1"
       indexSlots: "50000"
       indexItems: "150000"

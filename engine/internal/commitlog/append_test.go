@@ -17,9 +17,9 @@ import (
 // In apache/rocketmq#285, a failed append left the lock timestamp set, and all later writes were
 // rejected as busy.
 func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
-	for _, lock := range []string{LockMutex, LockSpin} {
-		l, heap := newLog(t, func(o *Options) { o.AppendLock = lock })
-		p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
+	for _, spin := range []bool{false, true} {
+		l, heap := newLog(t, func(o *Options) { o.SpinLock = spin })
+		p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
 		for name, fail := range map[string]func() error{
 			"too large": func() error {
 				_, err := tryAppend(t, l, testFileBytes)
@@ -115,7 +115,7 @@ func TestRoll_KeepsTheCurrentFileOnFailure(t *testing.T) {
 func TestRoll_DeletesTheNextFileIfSealingFails(t *testing.T) {
 	const record = testFileBytes / 4
 	l, heap := newLog(t, func(o *Options) {
-		o.SyncPath, o.TransientBuffers, o.TransientBufferBytes, o.CommitIntervalMs = segment.SyncPwrite, 3, record, time.Hour.Milliseconds()
+		o.SyncPath, o.TransientBuffers, o.TransientBufferBytes, o.CommitInterval = segment.SyncPwrite, 3, record, time.Hour
 	})
 	empty, err := message.Prepare(newMessage(0), message.Limits{})
 	if err != nil {
@@ -142,10 +142,10 @@ func TestRoll_DeletesTheNextFileIfSealingFails(t *testing.T) {
 // Only the monotonic clock decides whether an append is slow, and the busy state ends with the
 // append.
 func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
-	for _, lock := range []string{LockMutex, LockSpin} {
-		l, _ := newLog(t, func(o *Options) { o.AppendLock = lock })
+	for _, spin := range []bool{false, true} {
+		l, _ := newLog(t, func(o *Options) { o.SpinLock = spin })
 		mustAppend(t, l, 10)
-		p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
+		p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
 		l.lock.lock() // simulate a slow append
 		for _, beat := range []struct {
 			after time.Duration
@@ -171,7 +171,7 @@ func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
 // Many consecutive appends are not mistaken for one slow append.
 func TestBusy_IgnoresManyFastAppends(t *testing.T) {
 	l, _ := newLog(t, nil)
-	p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
+	p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
 	for i := range 20 {
 		mustAppend(t, l, 10)
 		l.lock.lock()
@@ -185,14 +185,14 @@ func TestBusy_IgnoresManyFastAppends(t *testing.T) {
 
 func TestClock_FollowsThePulseInBothDirections(t *testing.T) {
 	l, _ := newLog(t, nil)
-	p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
+	p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
 	for _, now := range []time.Time{start.Add(time.Hour), start.Add(-time.Hour)} {
 		p.Step(now)
 		if got := mustAppend(t, l, 1).StoreTimestampMs; got != now.UnixMilli() {
 			t.Errorf("store time %d, want %d", got, now.UnixMilli())
 		}
 	}
-	exact, _ := newLog(t, func(o *Options) { o.Clock = ClockExact })
+	exact, _ := newLog(t, func(o *Options) { o.ExactClock = true })
 	before := time.Now().UnixMilli()
 	if got := mustAppend(t, exact, 1).StoreTimestampMs; got < before || got > time.Now().UnixMilli() {
 		t.Errorf("exact clock: store time %d is not now", got)

@@ -11,7 +11,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"commitlab/engine/internal/option"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/stats"
 	"commitlab/engine/message"
@@ -30,15 +29,13 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 	o := Options{
 		Files: segment.Options{
 			FileBytes: testFileBytes,
-			Settings:  segment.Settings{Allocate: segment.Fallocate, Populate: segment.PopulateNone, WarmUp: segment.WarmUpNone, MemoryLock: segment.LockNone, Advise: segment.AdviseNormal},
-			Mapper:    heap, Disk: heap, Optional: stats.NewOptional(nil),
+			Allocate:  segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
+			Mapper: heap, Disk: heap, Optional: stats.NewOptional(nil),
 		},
-		Settings: Settings{CommitLogFileBytes: testFileBytes, TransientBuffers: 2, TransientBufferBytes: testFileBytes, Preallocate: option.Off},
-		Logger:   slog.New(slog.NewTextHandler(io.Discard, nil)),
-	}
-	r := &option.Resolver{}
-	if o.Resolve(r, message.DefaultMaxBodyBytes, false); r.Err() != nil {
-		t.Fatal(r.Err())
+		TransientBuffers: 2, TransientBufferBytes: testFileBytes, CommitInterval: 200 * time.Millisecond,
+		SyncPath: segment.SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4, FlushThoroughInterval: 10 * time.Second,
+		PageCacheBusyTimeout: time.Second, ColdRead: segment.ColdPopulate, ColdAfterBytes: 1 << 30,
+		Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 	}
 	if change != nil {
 		change(&o)

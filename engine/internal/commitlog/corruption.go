@@ -20,7 +20,7 @@ func (e *CorruptionError) Error() string {
 	} else if e.Behind < 0 {
 		detail = fmt.Sprintf("no valid record follows, but the log was durable up to log offset %d", e.Durable)
 	}
-	return fmt.Sprintf("commit log is corrupt in %s at byte %d (log offset %d): %v; %s, so the log was not truncated and nothing was changed (to open it anyway, set the option damage to skip or truncate)",
+	return fmt.Sprintf("commit log is corrupt in %s at byte %d (log offset %d): %v; %s, so the log was not truncated and nothing was changed (to open it anyway, set the option onCorruption to skip or truncate)",
 		e.File, e.Position, e.Offset, e.Reason, detail)
 }
 

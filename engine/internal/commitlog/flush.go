@@ -96,23 +96,23 @@ func (f *flusher) Name() string { return "flush" }
 func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
 	starved := l.pool != nil && l.pool.Starved()
-	if l.opt.groupSync() {
+	if l.opt.SyncFlush {
 		if members, err := l.group.sync(l.Flush); members > 0 {
 			l.syncs.groups.Add(1)
 			l.syncs.grouped.Add(int64(members))
 			f.grouped = now
 			return members, err
 		}
-		if now.Sub(f.grouped) < ms(l.opt.FlushIntervalMs) && !starved {
+		if now.Sub(f.grouped) < l.opt.FlushInterval && !starved {
 			return 0, nil
 		}
 	}
 	if l.Failed() && !starved {
 		return 0, nil // the failure has already been reported
 	}
-	if now.Sub(f.thorough) >= ms(l.opt.FlushThoroughIntervalMs) || starved {
+	if now.Sub(f.thorough) >= l.opt.FlushThoroughInterval || starved {
 		f.thorough = now
-	} else if !l.opt.groupSync() && l.Appended()/pageBytes-l.flushed.Load()/pageBytes < int64(l.opt.FlushLeastPages) {
+	} else if !l.opt.SyncFlush && l.Appended()/pageBytes-l.flushed.Load()/pageBytes < int64(l.opt.FlushLeastPages) {
 		return 0, nil // not with group sync, where readers see only flushed records
 	}
 	before := l.flushed.Load()

@@ -67,7 +67,7 @@ func TestCommit_WaitsForPagesOrTime(t *testing.T) {
 
 // One sync completes all waiting appends.
 func TestGroupSync_ServesAllWaitersWithOneSync(t *testing.T) {
-	l, heap := newLog(t, func(o *Options) { o.Flush = FlushSync })
+	l, heap := newLog(t, func(o *Options) { o.SyncFlush = true })
 	f := &flusher{log: l, thorough: start}
 	var rounds []*round
 	for range 10 {
@@ -97,13 +97,13 @@ func TestGroupSync_ServesAllWaitersWithOneSync(t *testing.T) {
 
 // Records that no append waits for are flushed periodically, as in asynchronous mode.
 func TestGroupSync_FlushesPeriodicallyWithoutWaiters(t *testing.T) {
-	l, _ := newLog(t, func(o *Options) { o.Flush, o.FlushLeastPages = FlushSync, 2 })
+	l, _ := newLog(t, func(o *Options) { o.SyncFlush, o.FlushLeastPages = true, 2 })
 	f := &flusher{log: l, thorough: start, grouped: start}
 	p := mustAppend(t, l, 5*testFileBytes/8)
-	if n, err := f.Step(start.Add(ms(l.opt.FlushIntervalMs) - 1)); n != 0 || err != nil {
+	if n, err := f.Step(start.Add(l.opt.FlushInterval - 1)); n != 0 || err != nil {
 		t.Errorf("too early after the last group: %d, %v", n, err)
 	}
-	if n, err := f.Step(start.Add(ms(l.opt.FlushIntervalMs))); int64(n) != p.End() || err != nil {
+	if n, err := f.Step(start.Add(l.opt.FlushInterval)); int64(n) != p.End() || err != nil {
 		t.Errorf("an interval after the last group: %d, %v, want %d", n, err, p.End())
 	}
 }
@@ -157,7 +157,7 @@ func TestGroup_CloseCompletesAllWaits(t *testing.T) {
 // result (see apache/rocketmq#574).
 func TestWaitDurable_ReturnsAfterStop(t *testing.T) {
 	for _, failure := range []error{nil, syscall.EIO} {
-		l, heap := newLog(t, func(o *Options) { o.Flush, o.FlushIntervalMs = FlushSync, time.Hour.Milliseconds() })
+		l, heap := newLog(t, func(o *Options) { o.SyncFlush, o.FlushInterval = true, time.Hour })
 		l.Start()
 		p := mustAppend(t, l, 10)
 		if failure != nil {

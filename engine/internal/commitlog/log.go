@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/engine/internal/option"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
 	"commitlab/engine/message"
@@ -77,25 +76,25 @@ type Log struct {
 // Open loads the commit log files in dir without modifying them. The caller must then set the end
 // of the log with ApplyRecovery, which also creates dir if necessary, and call Start.
 func Open(dir string, o Options) (*Log, error) {
-	l := &Log{opt: o, skipped: o.Skipped, clock: newClock(o.Clock == ClockExact)}
+	l := &Log{opt: o, skipped: o.Skipped, clock: newClock(o.ExactClock)}
 	onError := service.WarnOnce(o.Logger)
 	loop := func(svc service.Service, so service.Options) *service.Loop {
 		so.OnError, so.OnStep = onError, o.OnStep
 		return service.New(svc, so)
 	}
-	l.flushLoop = loop(&flusher{log: l}, service.Options{Interval: ms(o.FlushIntervalMs), Timed: !o.groupSync(), Before: l.group.gather})
+	l.flushLoop = loop(&flusher{log: l}, service.Options{Interval: o.FlushInterval, Timed: !o.SyncFlush, Before: l.group.gather})
 	l.retired.firstMs = make(map[int64]int64)
-	l.lock.spin = o.AppendLock == LockSpin
+	l.lock.spin = o.SpinLock
 	l.storedMs.Store(l.clock.nowMs())
 	l.largest = o.Files.FileBytes - message.BlankBytes
 	if o.SyncPath == segment.SyncPwrite {
 		l.largest = min(l.largest, o.TransientBufferBytes)
 		starved := l.flushLoop.Wake
-		if !o.groupSync() {
-			l.commitLoop = loop(&committer{log: l}, service.Options{Interval: ms(o.CommitIntervalMs)})
+		if !o.SyncFlush {
+			l.commitLoop = loop(&committer{log: l}, service.Options{Interval: o.CommitInterval})
 			starved = l.commitLoop.Wake
 		}
-		pool, err := segment.NewPool(o.TransientBuffers, o.TransientBufferBytes, &l.opt.Files, o.TransientReady == option.On, starved)
+		pool, err := segment.NewPool(o.TransientBuffers, o.TransientBufferBytes, &l.opt.Files, o.WarmTransientBuffers, starved)
 		if err != nil {
 			return nil, err
 		}
@@ -107,9 +106,9 @@ func Open(dir string, o Options) (*Log, error) {
 	}
 	l.queue = queue
 	wanted := service.NewWaker()
-	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, o.Preallocate == option.Off, wanted.Wake)
+	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, !o.Preallocate, wanted.Wake)
 	l.loops = append(l.loops, loop(l.prealloc, service.Options{Interval: time.Second, Waker: wanted}))
-	beat := &pulse{log: l, limit: ms(o.PageCacheBusyMs)}
+	beat := &pulse{log: l, limit: o.PageCacheBusyTimeout}
 	if o.Files.Populate == segment.PopulateWindow {
 		l.window = segment.NewWindow(queue)
 		beat.window = loop(l.window, service.Options{Interval: time.Second})

@@ -2,9 +2,11 @@ package commitlog
 
 import (
 	"log/slog"
+	"time"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
+	"commitlab/engine/message"
 )
 
 // A Checkpoint remembers for recovery up to which offset the log is durable. The note
@@ -15,15 +17,40 @@ type Checkpoint interface {
 	NoteLogDurable(offset int64) error
 }
 
-// Options are what Open needs. All fields must be set but Checkpoint, Skipped and OnStep.
+// Options configure a Log. They have no defaults; only Checkpoint, Skipped and OnStep may be nil.
 type Options struct {
-	Settings // resolved
-	// Files describes the files; FileBytes is CommitLogFileBytes.
-	Files segment.Options
+	Files       segment.Options
+	Preallocate bool // create the next file in the background
+	AppendCRC   bool // records end with a checksum of the whole record
+	SpinLock    bool // appends spin instead of blocking on a mutex
+	ExactClock  bool // read the system clock for every append
+	SyncFlush   bool // WaitDurable is served by group syncs
+
+	// These fields are documented in engine.Options.
+	PageCacheBusyTimeout  time.Duration
+	SyncPath              segment.SyncPath
+	FlushInterval         time.Duration
+	FlushLeastPages       int
+	FlushThoroughInterval time.Duration
+	TransientBuffers      int
+	TransientBufferBytes  int64
+	WarmTransientBuffers  bool
+	CommitInterval        time.Duration
+	ColdRead              segment.ColdRead
+	ColdAfterBytes        int64
+
 	// Checkpoint, if not nil, notes up to where the log is durable.
 	Checkpoint Checkpoint
 	// Skipped are the damaged ranges that an earlier recovery has skipped. Settle replaces them.
 	Skipped Ranges
 	Logger  *slog.Logger
 	OnStep  func(service.StepReport) // see service.Options
+}
+
+// checksum returns the checksum that recovery and readers verify for each record.
+func (o *Options) checksum() message.Checksum {
+	if o.AppendCRC {
+		return message.ChecksumStrongest
+	}
+	return message.ChecksumBody
 }

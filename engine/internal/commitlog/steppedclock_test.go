@@ -31,7 +31,7 @@ func stepped(t testing.TB, now time.Time, by time.Duration) time.Time {
 func TestBusy_IgnoresWallClockSteps(t *testing.T) {
 	for _, by := range []time.Duration{5 * time.Second, -5 * time.Second} {
 		l, _ := newLog(t, nil)
-		p := &pulse{log: l, limit: ms(l.opt.PageCacheBusyMs)}
+		p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
 		mustAppend(t, l, 10)
 		began := time.Now() // has a monotonic reading, unlike start
 		l.lock.lock()

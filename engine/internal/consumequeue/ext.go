@@ -196,3 +196,6 @@ func getExt(b []byte, left int64, buf []byte) (u ExtEntry, ok bool, err error) {
 	u, ok = DecodeExt(b, left, buf)
 	return u, ok, nil
 }
+
+// MinExtFileBytes is the size of the smallest extension file that can hold an entry.
+const MinExtFileBytes = extHeadBytes + extSpareBytes

@@ -34,8 +34,8 @@ func onDisk(perFile int64) Options {
 	return Options{
 		Files: segment.Options{
 			FileBytes: perFile * EntryBytes,
-			Settings:  segment.Settings{Allocate: segment.Fallocate, Populate: segment.PopulateNone, WarmUp: segment.WarmUpNone, MemoryLock: segment.LockNone, Advise: segment.AdviseNormal},
-			Mapper:    mmap.OS, Disk: segment.OSDisk{}, Optional: stats.NewOptional(nil),
+			Allocate:  segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
+			Mapper: mmap.OS, Disk: segment.OSDisk{}, Optional: stats.NewOptional(nil),
 		},
 		SyncPath: segment.SyncMsync, Clean: true,
 		Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),

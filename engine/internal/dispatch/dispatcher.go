@@ -86,7 +86,7 @@ type Dispatcher struct {
 	waiters     *Waiters
 	dir         storedir.Layout
 	logger      *slog.Logger
-	readable    func(offset int64) // Options.Readable; may be nil
+	readable    func(offset int64) // Options.OnDispatched; may be nil
 	durableOnly bool               // follow Flushed instead of Committed: readers see only what is on disk
 	// repair is set while Open builds what is missing: a unit that differs from
 	// the log is replaced then, and reported otherwise. What Open has to leave, since the

@@ -49,8 +49,8 @@ func (b *bed) options(l Layout) Options {
 	o := Options{
 		Slots: l.Slots, Items: l.Items, Now: func() time.Time { return b.now }, Logger: slog.New(slog.NewTextHandler(b.log, nil)),
 		Files: segment.Options{
-			Settings: segment.Settings{Allocate: segment.Fallocate, Populate: segment.PopulateNone, WarmUp: segment.WarmUpNone, MemoryLock: segment.LockNone, Advise: segment.AdviseNormal},
-			Mapper:   mmap.OS, Disk: segment.OSDisk{}, Optional: stats.NewOptional(nil),
+			Allocate: segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
+			Mapper: mmap.OS, Disk: segment.OSDisk{}, Optional: stats.NewOptional(nil),
 		},
 	}
 	if b.heap != nil {

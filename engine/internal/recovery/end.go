@@ -11,7 +11,7 @@ import (
 
 // Policies for damage.
 const (
-	Refuse   = "refuse"   // FindEnd fails
+	Refuse   = "reject"   // FindEnd fails
 	Skip     = "skip"     // the range is skipped, and the log goes on behind it
 	Truncate = "truncate" // the log ends before it
 )

@@ -89,7 +89,7 @@ func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
 	trusted := s.Now.Add(-s.Ahead)
 	newest, r.AgeWarning = newestRecord(s.Files, i, trusted)
 	if age := trusted.Sub(newest); age >= p.FileReserved {
-		r.Reason = fmt.Sprintf("expired: newest record is %v old, fileReservedMs is %v", age.Truncate(time.Millisecond), p.FileReserved)
+		r.Reason = fmt.Sprintf("expired: newest record is %v old, fileReserved is %v", age.Truncate(time.Millisecond), p.FileReserved)
 		if s.Manual || p.Hours.Contains(s.Now) {
 			return true
 		}

@@ -148,12 +148,12 @@ func (f *File) warm(o *Options) error {
 	case PopulateWindow:
 		f.populate(0, min(o.PopulateWindowBytes, f.size), o)
 	}
-	if o.WarmUp == WarmUpTouch {
+	if o.WarmUp {
 		if err := f.touchPages(); err != nil {
 			return fmt.Errorf("warm up %s: %w", f.path, errors.Join(err, f.Backed(f.size)))
 		}
 	}
-	if o.MemoryLock != LockNone {
+	if o.MemoryLock {
 		o.Optional.Record("mlock", f.lock(o), "pages stay unlocked")
 	}
 	return nil
@@ -165,7 +165,7 @@ func (f *File) lock(o *Options) error {
 	if memory, limit := mmap.Memory(); memory > 0 && 2*f.size > memory/10*9 {
 		return fmt.Errorf("two files of %d bytes do not fit into the memory limit of %d bytes (%s); use smaller files", f.size, memory, limit)
 	}
-	return f.region.Lock(0, f.size, o.MemoryLock == LockOnFault)
+	return f.region.Lock(0, f.size, false)
 }
 
 // populate maps the pages of [off, off+n) for writing and reports whether it succeeded.
@@ -197,7 +197,7 @@ func (f *File) touchPages() (err error) {
 
 // unlock releases the memory lock on a file that has become full.
 func (f *File) unlock(o *Options) {
-	if o.MemoryLock != LockNone && f.life.hold() { // unmapping a closed file releases its locks anyway
+	if o.MemoryLock && f.life.hold() { // unmapping a closed file releases its locks anyway
 		defer f.life.release()
 		o.Optional.Record("munlock", f.region.Unlock(0, f.size), "pages stay locked until the file is unmapped")
 	}

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/option"
 	"commitlab/engine/mmap"
 )
 
@@ -72,7 +71,7 @@ func newFile(path string, base int64, o *Options) *File {
 	}
 	f.teardown.reaper = o.Reaper
 	f.life.init(f.lastRelease)
-	f.prefetch = o.Prefetch == option.On && o.Transient == nil
+	f.prefetch = o.Prefetch && o.Transient == nil
 	if o.Transient != nil {
 		f.stage = newStage(o.Transient)
 	}

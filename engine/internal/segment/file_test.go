@@ -21,7 +21,7 @@ func TestCreate_SyncsBeforeMapping(t *testing.T) {
 	steps := []mmaptest.Op{mmaptest.OpAllocate, mmaptest.OpZeroFill, mmaptest.OpSyncFile, mmaptest.OpSyncDir, mmaptest.OpMap, mmaptest.OpPopulate, mmaptest.OpLock}
 	for allocate, first := range map[Allocation]mmaptest.Op{Fallocate: mmaptest.OpAllocate, ZeroFill: mmaptest.OpZeroFill, Sparse: mmaptest.OpSyncFile} {
 		o, heap := newOptions()
-		o.Allocate, o.Populate, o.MemoryLock = allocate, PopulateFile, LockFile
+		o.Allocate, o.Populate, o.MemoryLock = allocate, PopulateFile, true
 		f := newFileAt(t, o, 0)
 		want := steps[slices.Index(steps, first):]
 		want = slices.DeleteFunc(slices.Clone(want), func(op mmaptest.Op) bool { return op == mmaptest.OpZeroFill && first != op })
@@ -89,7 +89,7 @@ func TestCreate_WritesZerosWithoutFallocate(t *testing.T) {
 // Failures of mlock, populate and madvise are recorded but are not fatal.
 func TestCreate_ToleratesFailedOptionalCalls(t *testing.T) {
 	o, heap := newOptions()
-	o.Populate, o.MemoryLock, o.Advise = PopulateFile, LockFile, AdviseHugePage
+	o.Populate, o.MemoryLock, o.Advise = PopulateFile, true, AdviseHugePage
 	heap.Fail(errInjected, 1<<30, mmaptest.OpPopulate, mmaptest.OpLock, mmaptest.OpAdvise)
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 100, 1)

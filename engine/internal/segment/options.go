@@ -38,37 +38,13 @@ const (
 	PopulateWindow Populate = "window"
 )
 
-// WarmUp is whether the pages of a new file are touched by storing to them.
-type WarmUp string
-
-const (
-	// WarmUpNone stores nothing.
-	WarmUpNone WarmUp = "none"
-	// WarmUpTouch stores one zero byte to each 4096-byte page.
-	WarmUpTouch WarmUp = "touch"
-)
-
-// MemoryLock is which pages are kept from being paged out.
-type MemoryLock string
-
-const (
-	// LockNone locks nothing.
-	LockNone MemoryLock = "none"
-	// LockFile locks new files: the one that is written and the one prepared after
-	// it. A file that was there when the log was opened is not locked.
-	LockFile MemoryLock = "file"
-	// LockOnFault locks pages of those files as they are touched.
-	LockOnFault MemoryLock = "onfault"
-)
-
 // Advice describes the use of a mapping to the kernel.
 type Advice = mmap.Advice
 
 const (
-	AdviseNormal     = mmap.Normal
-	AdviseSequential = mmap.Sequential
-	AdviseRandom     = mmap.Random
-	AdviseWillNeed   = mmap.WillNeed
+	AdviseNormal   = mmap.Normal
+	AdviseRandom   = mmap.Random
+	AdviseWillNeed = mmap.WillNeed
 	// AdviseHugePage asks for pages of 2 MiB, each loaded by itself. Loading pages is then
 	// several times cheaper, and so is finding the dirty ones: a sync takes write access
 	// from every page of the mapping, and for each all processors of the process are
@@ -174,8 +150,18 @@ func (OSDisk) Remove(path string) error     { return os.Remove(path) }
 
 // Options describe the files of one Queue. They are immutable after OpenQueue.
 type Options struct {
-	Settings        // resolved
-	FileBytes int64 // size of every file
+	FileBytes           int64 // size of every file
+	Allocate            Allocation
+	Populate            Populate
+	PopulateWindowBytes int64 // how far ahead of the writer PopulateWindow works
+	Advise              Advice
+	// WarmUp writes one zero byte to each 4096-byte page of a new file.
+	WarmUp bool
+	// MemoryLock locks the file being written and the next one in memory. Files that existed when
+	// the queue was opened are not locked.
+	MemoryLock bool
+	// Prefetch makes each append prefetch the CPU cache lines of the next record.
+	Prefetch bool
 	// Writing is given in place of Advise while a file is written to; when it is full
 	// and durable, the kernel's default takes its place. Empty: Advise all the time.
 	Writing Advice

@@ -145,7 +145,7 @@ func (p *Prealloc) Take(base int64) (file *File, waited time.Duration, err error
 
 // Rolled schedules the pages of a full file to be unlocked from memory.
 func (p *Prealloc) Rolled(f *File) {
-	if p.opt.MemoryLock == LockNone {
+	if !p.opt.MemoryLock {
 		return
 	}
 	if p.inline {

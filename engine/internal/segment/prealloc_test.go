@@ -135,7 +135,7 @@ func TestPrealloc_DeletesAFileCreatedDuringStop(t *testing.T) {
 func TestPrealloc_UnlocksFullFiles(t *testing.T) {
 	for _, inline := range []bool{false, true} {
 		o, heap := newOptions()
-		o.MemoryLock = LockFile
+		o.MemoryLock = true
 		p := NewPrealloc(t.TempDir(), o, inline, func() {})
 		f := newFileAt(t, o, 0)
 		p.Rolled(f)

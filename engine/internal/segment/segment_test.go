@@ -25,8 +25,8 @@ func newOptions() (*Options, *mmaptest.Heap) {
 	heap := mmaptest.NewHeap()
 	return &Options{
 		FileBytes: testFileBytes,
-		Settings:  Settings{Allocate: Fallocate, Populate: PopulateNone, WarmUp: WarmUpNone, MemoryLock: LockNone, Advise: AdviseNormal},
-		Mapper:    heap, Disk: heap, Optional: stats.NewOptional(nil),
+		Allocate:  Fallocate, Populate: PopulateNone, Advise: AdviseNormal,
+		Mapper: heap, Disk: heap, Optional: stats.NewOptional(nil),
 	}, heap
 }
 

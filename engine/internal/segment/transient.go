@@ -52,8 +52,8 @@ func NewPool(count int, size int64, o *Options, ready bool, onEmpty func()) (*Po
 		if ready {
 			clear(region.Bytes()) // touch the pages, because mlock may fail
 		}
-		if ready || o.MemoryLock != LockNone {
-			o.Optional.Record("mlock transient buffers", region.Lock(0, size, !ready && o.MemoryLock == LockOnFault), "buffers stay unlocked")
+		if ready || o.MemoryLock {
+			o.Optional.Record("mlock transient buffers", region.Lock(0, size, false), "buffers stay unlocked")
 		}
 		p.free <- region.Bytes()
 	}

@@ -187,7 +187,7 @@ func TestPool_LocksPrefaultedBuffersWithinTheMemoryLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer pool.Close()
-	if o.MemoryLock != LockNone || o.Optional.Outcomes()["mlock transient buffers"] == "" {
+	if o.MemoryLock || o.Optional.Outcomes()["mlock transient buffers"] == "" {
 		t.Errorf("no lock was tried: %v", o.Optional.Outcomes())
 	}
 	if _, err := NewPool(1000, 1<<50, o, true, func() {}); err == nil || !strings.Contains(err.Error(), "do not fit into the memory") {

@@ -108,14 +108,6 @@ func TestWindow_GivesUpIfPopulateFails(t *testing.T) {
 	}
 }
 
-func TestWindow_IsSmallerForSmallFiles(t *testing.T) {
-	for fileBytes, want := range map[int64]int64{4096: 16 << 20, 256 << 20: 16 << 20, 400 << 20: 24 << 20} {
-		if got := defaultWindowBytes(fileBytes); got != want {
-			t.Errorf("files of %d bytes: a window of %d, want %d", fileBytes, got, want)
-		}
-	}
-}
-
 func TestWindow_IsIdleOnAnEmptyQueue(t *testing.T) {
 	o, _ := newOptions()
 	w := NewWindow(newQueue(t, o, 0, 0))

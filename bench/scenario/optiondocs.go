@@ -1,0 +1,70 @@
+package scenario
+
+// optionDocs has the help text of each option that can be set by name, and the RocketMQ setting
+// that the option models. Where RocketMQ's releases differ, the setting is that of 4.9.
+var optionDocs = map[string]struct{ rocketMQ, doc string }{
+	"commitLogFileBytes":   {"mappedFileSizeCommitLog", "Size of each commit log file."},
+	"maxBodyBytes":         {"maxMessageSize", "Size of the largest message body that a put accepts."},
+	"appendCRC":            {"enabledAppendPropCRC", "Ends each record with a checksum of the whole record, not only of its body."},
+	"appendLock":           {"useReentrantLockWhenPutMessage", "Kind of lock that serializes appends to the commit log."},
+	"clock":                {"", "Source of store times: a time cached for 1 ms (coarse) or the system clock (exact)."},
+	"pageCacheBusyTimeout": {"osPageCacheBusyTimeOutMills", "How long one append may hold the append lock before other puts are rejected."},
+
+	"flush":                 {"flushDiskType", "Whether a put waits until its message is on disk (sync) or not (async)."},
+	"syncPath":              {"transientStorePoolEnable", "How records reach the disk: through the mapping (msync, fdatasync) or through transient buffers (pwrite)."},
+	"flushInterval":         {"flushIntervalCommitLog", "Time between background flushes of the commit log."},
+	"flushLeastPages":       {"flushCommitLogLeastPages", "Minimum number of dirty 4 KiB pages for a background flush to run."},
+	"flushThoroughInterval": {"flushCommitLogThoroughInterval", "Time between background flushes that ignore flushLeastPages."},
+	"syncFlushTimeout":      {"syncFlushTimeout", "How long a put waits for the disk with flush=sync."},
+
+	"transientBuffers":     {"transientStorePoolSize", "Number of buffers that collect records with syncPath=pwrite."},
+	"transientBufferBytes": {"", "Size of each buffer that collects records with syncPath=pwrite."},
+	"warmTransientBuffers": {"", "Touches every page of the transient buffers at startup and locks them in memory."},
+	"commitInterval":       {"commitIntervalCommitLog", "Time between writes of the transient buffers to the file with flush=async."},
+
+	"preallocate":         {"", "Creates the next commit log file in the background while the current one is written."},
+	"allocate":            {"", "How a new commit log file gets its disk blocks."},
+	"populate":            {"", "Which commit log pages are faulted in before the writer reaches them."},
+	"populateWindowBytes": {"", "How far ahead of the writer populate=window faults pages in."},
+	"warmUp":              {"warmMapedFileEnable", "Writes one byte to every page of a new commit log file."},
+	"memoryLock":          {"warmMapedFileEnable", "Locks the current and the next commit log file in memory with mlock."},
+	"advise":              {"", "The madvise hint for commit log files."},
+	"prefetch":            {"", "Prefetches the CPU cache lines that the next record will occupy."},
+	"coldRead":            {"", "How records outside the page cache are read: with madvise (populate), by page fault, or with pread."},
+	"coldAfterBytes":      {"accessMessageInMemoryMaxRatio", "Distance from the end of the commit log beyond which records are assumed not to be in the page cache."},
+
+	"dispatch":                          {"", "Builds the consume queues and the key index from the commit log."},
+	"maxDispatchLag":                    {"", "Rejects puts while a message has waited longer than this for its queue entry. 0 means no limit."},
+	"consumeQueueFileBytes":             {"mappedFileSizeConsumeQueue", "Size of each consume queue file, rounded up to a multiple of the 20-byte entry."},
+	"consumeQueueExt":                   {"enableConsumeQueueExt", "Stores each message's store time, tags code and filter bitmap in extension files alongside its queue."},
+	"consumeQueueExtFileBytes":          {"mappedFileSizeConsumeQueueExt", "Size of each consume queue extension file."},
+	"flushIntervalConsumeQueue":         {"flushIntervalConsumeQueue", "Time between flushes of the consume queue files that have at least 2 dirty pages."},
+	"flushConsumeQueueThoroughInterval": {"flushConsumeQueueThoroughInterval", "Time between flushes of all consume queue files."},
+	"delayLevels":                       {"messageDelayLevel", "Delays of delayed messages, starting with level 1."},
+
+	"index":            {"messageIndexEnable", "Indexes messages by key."},
+	"indexSlots":       {"maxHashSlotNum", "Number of hash slots in each index file."},
+	"indexItems":       {"maxIndexNum", "Number of entries in each index file."},
+	"indexTags":        {"", "Indexes messages by their tags as well as their keys, as RocketMQ does since 5.4."},
+	"maxQueryMessages": {"maxMsgsNumBatch", "Maximum number of messages that a query by key returns. 0 means no limit."},
+
+	"fileReserved":             {"fileReservedTime", "Retention time: a commit log file expires when its newest record is older than this."},
+	"deleteWhen":               {"deleteWhen", "Hours of the day, in local time, during which expired files are deleted."},
+	"maxLogBytes":              {"", "Size of the commit log above which its oldest files are deleted. 0 means no limit."},
+	"diskMaxUsedPercent":       {"diskMaxUsedSpaceRatio", "Disk usage above which expired files are deleted at any hour."},
+	"diskCleanForciblyPercent": {"diskSpaceCleanForciblyRatio", "Disk usage above which the oldest files are deleted even if they have not expired."},
+	"diskWarningPercent":       {"diskSpaceWarningLevelRatio", "Disk usage above which puts are rejected."},
+	"cleanFileForcibly":        {"cleanFileForciblyEnable", "Allows unexpired files to be deleted above diskCleanForciblyPercent."},
+	"keepDelayed":              {"", "Keeps files with undelivered delayed messages until disk usage exceeds diskCleanForciblyPercent."},
+	"cleanInterval":            {"cleanResourceInterval", "Time between retention passes and between checks of disk usage."},
+	"cleanDelay":               {"", "Time from opening the store to the first retention pass."},
+	"deleteFileInterval":       {"deleteCommitLogFilesInterval", "Pause between two file deletions within a retention pass."},
+	"destroy":                  {"", "How a deleted file is unmapped and its space released. RocketMQ behaves like blocking."},
+	"destroyForceAfter":        {"destroyMapedFileIntervalForcibly", "How long readers may hold a deleted file before its contents are replaced with zeros."},
+
+	"onCorruption":     {"", "What recovery does if a flushed part of the commit log is corrupt or missing."},
+	"recoverFrom":      {"", "Rule that selects the commit log file at which recovery starts."},
+	"messageIndexSafe": {"messageIndexSafe", "Makes recoverFrom=rocketmq and rocketmq5 start early enough to restore unflushed index entries."},
+	"recoverCRC":       {"checkCRCOnRecover", "Verifies record checksums during recovery."},
+	"recoveryWorkers":  {"", "Number of commit log files that recovery verifies in parallel."},
+}

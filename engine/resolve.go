@@ -1,0 +1,288 @@
+package engine
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/stats"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/internal/testhook"
+	"commitlab/engine/message"
+	"commitlab/engine/mmap"
+)
+
+// ErrOption is wrapped by every error about an invalid option.
+var ErrOption = errors.New("bad option")
+
+// Resolve returns o with all defaults filled in. If any values are invalid, the error lists all of
+// them and the returned options must not be used. Open resolves its options itself.
+func (o Options) Resolve() (Options, error) {
+	r := &resolver{}
+	o.resolveLog(r)
+	o.resolveFiles(r)
+	o.resolveQueuesAndIndex(r)
+	o.resolveRetention(r)
+	oneOf(r, "onCorruption", &o.OnCorruption, CorruptionReject, CorruptionSkip, CorruptionTruncate)
+	oneOf(r, "recoverFrom", &o.RecoverFrom, RecoverDurable, RecoverFirst, RecoverRocketMQ, RecoverRocketMQ5)
+	inRange(r, "recoveryWorkers", &o.RecoveryWorkers, runtime.GOMAXPROCS(0), 1, 1<<16)
+	o.Logger = cmp.Or(o.Logger, slog.Default())
+	if o.mapper == nil {
+		o.mapper = mmap.OS
+	}
+	if o.disk == nil {
+		o.disk = segment.OSDisk{}
+	}
+	return o, errors.Join(r.errs...)
+}
+
+// recordOverheadBytes is the most by which a record can exceed the size of its body.
+const recordOverheadBytes = 64 << 10
+
+func (o *Options) resolveLog(r *resolver) {
+	inRange(r, "commitLogFileBytes", &o.CommitLogFileBytes, 1<<30, 4096, math.MaxInt32)
+	inRange(r, "maxBodyBytes", &o.MaxBodyBytes, message.DefaultMaxBodyBytes, 1, 1<<30)
+	oneOf(r, "appendLock", &o.AppendLock, LockMutex, LockSpin)
+	oneOf(r, "clock", &o.Clock, ClockCoarse, ClockExact)
+	r.duration("pageCacheBusyTimeout", &o.PageCacheBusyTimeout, time.Second)
+
+	oneOf(r, "flush", &o.Flush, FlushAsync, FlushSync)
+	if o.Flush == FlushSync {
+		o.SyncPath = cmp.Or(o.SyncPath, SyncPwrite)
+	}
+	oneOf(r, "syncPath", &o.SyncPath, SyncMsync, SyncFdatasync, SyncPwrite)
+	r.duration("flushInterval", &o.FlushInterval, 500*time.Millisecond)
+	inRange(r, "flushLeastPages", &o.FlushLeastPages, 4, 1, 1<<20)
+	r.duration("flushThoroughInterval", &o.FlushThoroughInterval, 10*time.Second)
+	r.duration("syncFlushTimeout", &o.SyncFlushTimeout, 5*time.Second)
+
+	record := min(o.MaxBodyBytes+recordOverheadBytes, o.CommitLogFileBytes)
+	inRange(r, "transientBuffers", &o.TransientBuffers, 4, 2, 1<<10)
+	inRange(r, "transientBufferBytes", &o.TransientBufferBytes, max(8<<20, record), record, 1<<31)
+	r.duration("commitInterval", &o.CommitInterval, 200*time.Millisecond)
+}
+
+// resolveFiles must run after resolveLog, because its defaults depend on Flush and SyncPath.
+func (o *Options) resolveFiles(r *resolver) {
+	sync, pwrite := o.Flush == FlushSync, o.SyncPath == SyncPwrite
+	if sync && pwrite {
+		o.Allocate = cmp.Or(o.Allocate, AllocateZeroFill)
+	}
+	if sync || pwrite {
+		o.Advise = cmp.Or(o.Advise, AdviseNormal)
+	}
+	if pwrite {
+		o.Populate = cmp.Or(o.Populate, PopulateNone)
+	}
+	oneOf(r, "allocate", &o.Allocate, AllocateFallocate, AllocateZeroFill, AllocateSparse)
+	oneOf(r, "populate", &o.Populate, PopulateWindow, PopulateFile, PopulateNone)
+	oneOf(r, "advise", &o.Advise, AdviseHugePage, AdviseNormal, AdviseRandom, AdviseWillNeed)
+	oneOf(r, "coldRead", &o.ColdRead, ColdPopulate, ColdFault, ColdPread)
+
+	// A writer that was preempted catches up in a burst and can overtake a 16 MiB window, so the
+	// window is wider where possible (see results/DECISIONS.md). Small files get a narrow window,
+	// because a file cannot be used until its first window is populated.
+	memory, _ := mmap.Memory()
+	window := min(o.CommitLogFileBytes, cmp.Or(memory, o.CommitLogFileBytes)) / 16
+	window = min(max(window&^(segment.WindowStepBytes-1), 16<<20), 64<<20)
+	inRange(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.WindowStepBytes, 1<<31)
+	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cmp.Or(memory/100*40, 1<<30), 1, 1<<50)
+}
+
+func (o *Options) resolveQueuesAndIndex(r *resolver) {
+	const entry = consumequeue.EntryBytes
+	r.duration("maxDispatchLag", &o.MaxDispatchLag, 0)
+	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, 300_000*entry, entry, 1<<31-entry)
+	o.ConsumeQueueFileBytes = (o.ConsumeQueueFileBytes + entry - 1) / entry * entry
+	inRange(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, 48<<20, consumequeue.MinExtFileBytes, math.MaxInt32)
+	r.duration("flushIntervalConsumeQueue", &o.FlushIntervalConsumeQueue, time.Second)
+	r.duration("flushConsumeQueueThoroughInterval", &o.FlushConsumeQueueThoroughInterval, time.Minute)
+	o.DelayLevels = cmp.Or(o.DelayLevels, message.DefaultDelayLevels)
+	if _, err := message.ParseDelayLevels(o.DelayLevels); err != nil {
+		r.reject("delayLevels", o.DelayLevels, "delays separated by single spaces, such as 1s 5m 2h 3d; "+err.Error())
+	}
+
+	const room = math.MaxInt32 - index.HeaderBytes // an index file must be smaller than 2 GiB
+	inRange(r, "indexSlots", &o.IndexSlots, index.DefaultSlots, 1, (room-2*index.ItemBytes)/index.SlotBytes)
+	inRange(r, "indexItems", &o.IndexItems, index.DefaultItems, 2, (room-index.SlotBytes*o.IndexSlots)/index.ItemBytes)
+	inRange(r, "maxQueryMessages", &o.MaxQueryMessages, 0, 0, 1<<31)
+}
+
+func (o *Options) resolveRetention(r *resolver) {
+	r.duration("fileReserved", &o.FileReserved, 72*time.Hour)
+	o.DeleteWhen = cmp.Or(o.DeleteWhen, "04")
+	if _, err := retention.ParseHours(o.DeleteWhen); err != nil {
+		r.reject("deleteWhen", o.DeleteWhen, err.Error())
+	}
+	if o.MaxLogBytes != 0 && o.MaxLogBytes < o.CommitLogFileBytes { // the last file is never deleted
+		r.reject("maxLogBytes", o.MaxLogBytes, fmt.Sprintf("0, or at least commitLogFileBytes (%d)", o.CommitLogFileBytes))
+	}
+	inRange(r, "diskMaxUsedPercent", &o.DiskMaxUsedPercent, 75, 1, 100)
+	inRange(r, "diskCleanForciblyPercent", &o.DiskCleanForciblyPercent, 85, 1, 100)
+	inRange(r, "diskWarningPercent", &o.DiskWarningPercent, 90, 1, 100)
+	r.duration("cleanInterval", &o.CleanInterval, 10*time.Second)
+	r.duration("cleanDelay", &o.CleanDelay, 0)
+	r.duration("deleteFileInterval", &o.DeleteFileInterval, 100*time.Millisecond)
+	r.duration("destroyForceAfter", &o.DestroyForceAfter, 2*time.Minute)
+	oneOf(r, "destroy", &o.Destroy, DestroyBackground, DestroyInline, DestroyBlocking, DestroyRecycle)
+	// Only a checksum of the whole record distinguishes a torn record from the old contents of a
+	// recycled file.
+	o.AppendCRC = o.AppendCRC || o.Destroy == DestroyRecycle
+}
+
+// ResolveFor is like Resolve for the store in dir, which it reads but does not change. File sizes
+// that are zero in o are taken from the existing files, and a size that contradicts them is an
+// error. If the directory uses an unsupported RocketMQ feature, the error is an *UnsupportedError.
+func (o Options) ResolveFor(dir string) (Options, error) {
+	unsupported, err := storedir.Layout(dir).Unsupported()
+	if err != nil {
+		return o, err
+	}
+	for _, u := range unsupported {
+		if u.Feature != storedir.LogElsewhere {
+			return o, u
+		}
+		if o.OnCorruption != CorruptionSkip && o.OnCorruption != CorruptionTruncate {
+			return o, fmt.Errorf("%w (if the files are lost, set option onCorruption to skip or truncate)", u)
+		}
+	}
+	found, err := storedir.Layout(dir).Sizes(index.Layout{Slots: cmp.Or(o.IndexSlots, index.DefaultSlots), Items: cmp.Or(o.IndexItems, index.DefaultItems)})
+	if err != nil {
+		return o, err
+	}
+	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, found.CommitLog.Value)
+	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, found.ConsumeQueue.Value)
+	if !o.ConsumeQueueExt { // extension files will not be opened, so their size does not matter
+		found.ConsumeQueueExt = storedir.Size{}
+	}
+	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt.Value)
+	o.IndexSlots = cmp.Or(o.IndexSlots, int(found.IndexSlots.Value))
+	o.IndexItems = cmp.Or(o.IndexItems, int(found.IndexItems.Value))
+	if o, err = o.Resolve(); err != nil {
+		return o, err
+	}
+	r := &resolver{}
+	match := func(name string, set int64, found storedir.Size) {
+		if found.Value != 0 && found.Value != set {
+			r.reject(name, set, fmt.Sprintf("%d, as in %s, or 0 to use the size of the existing files", found.Value, found.Path))
+		}
+	}
+	match("commitLogFileBytes", o.CommitLogFileBytes, found.CommitLog)
+	match("consumeQueueFileBytes", o.ConsumeQueueFileBytes, found.ConsumeQueue)
+	match("consumeQueueExtFileBytes", o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt)
+	match("indexSlots", int64(o.IndexSlots), found.IndexSlots)
+	match("indexItems", int64(o.IndexItems), found.IndexItems)
+	return o, errors.Join(r.errs...)
+}
+
+// A resolver collects the errors for invalid options, so that all are reported at once.
+type resolver struct{ errs []error }
+
+func (r *resolver) reject(name string, got any, expected string) {
+	r.errs = append(r.errs, fmt.Errorf("%w %s: got %v, expected %s", ErrOption, name, got, expected))
+}
+
+// maxDurationHours limits duration options to about 34 years, so that sums of them cannot overflow.
+const maxDurationHours = 300_000
+
+// duration replaces a zero duration with its default and checks the range of any other.
+func (r *resolver) duration(name string, v *time.Duration, byDefault time.Duration) {
+	if *v == 0 {
+		*v = byDefault
+	} else if *v < time.Millisecond || *v > maxDurationHours*time.Hour {
+		r.reject(name, *v, fmt.Sprintf("1ms to %dh", maxDurationHours))
+	}
+}
+
+// inRange replaces a zero number with its default and checks that the result is in [least, most].
+func inRange[T int | int64](r *resolver, name string, v *T, byDefault, least, most T) {
+	if *v = cmp.Or(*v, byDefault); *v < least || *v > most {
+		r.reject(name, *v, fmt.Sprintf("%d to %d", least, most))
+	}
+}
+
+// oneOf replaces an empty value with the first allowed value and checks that any other is allowed.
+func oneOf[T ~string](r *resolver, name string, v *T, allowed ...T) {
+	if *v = cmp.Or(*v, allowed[0]); !slices.Contains(allowed, *v) {
+		names := make([]string, len(allowed))
+		for i, a := range allowed {
+			names[i] = string(a)
+		}
+		r.reject(name, *v, strings.Join(names, ", "))
+	}
+}
+
+// commitLog translates resolved options for the commit log.
+func (o Options) commitLog(optional *stats.Optional, reaper *segment.Reaper) commitlog.Options {
+	files := segment.Options{
+		FileBytes: o.CommitLogFileBytes, Allocate: segment.Allocation(o.Allocate),
+		Populate: segment.Populate(o.Populate), PopulateWindowBytes: o.PopulateWindowBytes,
+		WarmUp: o.WarmUp, MemoryLock: o.MemoryLock, Advise: segment.Advice(o.Advise),
+		Prefetch: !o.DisablePrefetch, Shelve: o.ColdRead != ColdPread,
+		Mapper: o.mapper, Disk: o.disk, Optional: optional, Reaper: reaper,
+	}
+	if o.Advise == AdviseHugePage { // only while writing: a cold read should not load 2 MiB
+		files.Advise, files.Writing = segment.AdviseNormal, segment.AdviseHugePage
+	}
+	return commitlog.Options{
+		Files: files, Preallocate: !o.DisablePreallocate, AppendCRC: o.AppendCRC,
+		SpinLock: o.AppendLock == LockSpin, ExactClock: o.Clock == ClockExact,
+		PageCacheBusyTimeout: o.PageCacheBusyTimeout,
+
+		SyncFlush: o.Flush == FlushSync, SyncPath: segment.SyncPath(o.SyncPath),
+		FlushInterval: o.FlushInterval, FlushLeastPages: o.FlushLeastPages,
+		FlushThoroughInterval: o.FlushThoroughInterval,
+
+		TransientBuffers: o.TransientBuffers, TransientBufferBytes: o.TransientBufferBytes,
+		WarmTransientBuffers: o.WarmTransientBuffers, CommitInterval: o.CommitInterval,
+
+		ColdRead: segment.ColdRead(o.ColdRead), ColdAfterBytes: o.ColdAfterBytes,
+		Logger: o.Logger, OnStep: o.stepObserver(),
+	}
+}
+
+// derivedFiles returns the file options shared by the consume queues and the index. Disk blocks are
+// reserved in small steps, so that a full disk causes an error rather than a fault and little space
+// is wasted. Pages are loaded one at a time, so that the writer never waits for read-ahead.
+func (o Options) derivedFiles(optional *stats.Optional, reaper *segment.Reaper) segment.Options {
+	return segment.Options{
+		Allocate: segment.Stepwise, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
+		Writing: segment.AdviseRandom, SyncLater: true,
+		Mapper: o.mapper, Disk: o.disk, Optional: optional, Reaper: reaper,
+	}
+}
+
+// consumeQueue translates resolved options for the consume queues.
+func (o Options) consumeQueue(optional *stats.Optional, reaper *segment.Reaper, clean bool) consumequeue.Options {
+	files := o.derivedFiles(optional, reaper)
+	files.FileBytes, files.Unclean = o.ConsumeQueueFileBytes, !clean
+	return consumequeue.Options{Files: files, SyncPath: segment.SyncMsync, Clean: clean, Logger: o.Logger}
+}
+
+// index translates resolved options for the key index.
+func (o Options) index(optional *stats.Optional, reaper *segment.Reaper, clean bool, durableMs int64, wake func()) index.Options {
+	files := o.derivedFiles(optional, reaper)
+	files.Writing, files.Unclean = "", !clean
+	return index.Options{
+		Slots: o.IndexSlots, Items: o.IndexItems, Files: files,
+		Unclean: !clean, DurableMs: durableMs, Wake: wake, Logger: o.Logger,
+	}
+}
+
+func init() {
+	testhook.Hidden = func(options any) testhook.Fields {
+		o := options.(*Options)
+		return testhook.Fields{Mapper: &o.mapper, Disk: &o.disk, Manual: &o.manual}
+	}
+}
