@@ -1,13 +1,13 @@
 name: folklore-deletion
-doc: "claim: deletion at 4 a.m. hurts latency"
+doc: "claim: deleting expired files (at 4 a.m.) increases put latency"
 # Claim:      Puts stall while expired files are deleted, although they only write to the page
 #             cache.
 # Source:     https://github.com/alibaba/rocketmq/issues/383
-# Test:       Sojourn p99 of puts into a log that keeps all files and into one that deletes a
-#             flushed file of 32 MiB whenever it begins one. The report also compares puts
-#             inside and outside of the deletions. The source had files of 1 GiB on ext3;
-#             smaller files, or a file system without a journal, stall for less.
-# Prediction: It depends on the flush: asynchronous puts show no difference; synchronous ones,
+# Test:       Compare the p99 sojourn time of puts into a log that keeps all files and into a log
+#             that deletes a flushed 32 MiB file whenever it starts a new one. The report also
+#             compares puts during and between deletions. The source used 1 GiB files on ext3;
+#             stalls are shorter with smaller files or without a file system journal.
+# Prediction: It depends on the flush mode. Asynchronous puts show no difference. Synchronous puts,
 #             which share the device with the deletion, take at least twice as long.
 # Verdict:    results/FOLKLORE.md
 seed: 1

@@ -1,16 +1,17 @@
 name: folklore-dirty-ratio
-doc: "claim: dirty_ratio decides the tail"
-# Claim:      A high vm.dirty_ratio keeps puts from blocking; the other side of the thread
-#             expects a low one to smooth the spikes.
+doc: "claim: vm.dirty_ratio determines tail latency"
+# Claim:      A high vm.dirty_ratio prevents puts from blocking. Others in the same discussion
+#             expect a low value to reduce latency spikes.
 # Source:     https://github.com/alibaba/rocketmq/issues/453
-# Test:       Sojourn p99 of puts that dirty 55 MiB between two flushes, with the machine's
-#             limit, with 512 MiB and with 8 MiB. A pause hits few puts and delays many, hence
-#             sojourn. The limit is that of a loop device (root, Linux 6.2, --dir on it). The
-#             same kernel code pauses writers as for vm.dirty_ratio, which is left alone. It
-#             does not show the writeback of a backlog of many GiB, other processes' dirty
-#             pages, or the queue of a real disk.
-# Prediction: It depends: a limit below what accumulates between two flushes makes the tail at
-#             least twice as long, and one above it changes nothing.
+# Test:       Compare the p99 sojourn time of puts that dirty 55 MiB between flushes, under the
+#             machine's dirty limit and under limits of 512 MiB and 8 MiB. Sojourn time is used
+#             because a pause blocks few puts but delays many. The limit is set on a loop device
+#             (this needs root, Linux 6.2, and --dir on that device). vm.dirty_ratio is not changed,
+#             but the same kernel code throttles writers for both. The test does not cover a
+#             writeback backlog of many GiB, dirty pages of other processes, or the queue of a real
+#             disk.
+# Prediction: It depends on the limit. A limit below the amount dirtied between flushes at least
+#             doubles the tail latency, and a higher limit has no effect.
 # Verdict:    results/FOLKLORE.md
 seed: 1
 cooldown: 20ms

@@ -1,16 +1,15 @@
 name: folklore-mlock-starves
-doc: "claim: mlock can starve a node"
-# Claim:      Locked log files take the memory that everything else needs, until the kernel
-#             kills the broker.
+doc: "claim: mlock can starve a node of memory"
+# Claim:      Locked commit log files use memory that everything else needs, until the kernel kills
+#             the broker.
 # Source:     https://github.com/apache/rocketmq/issues/6209
-# Test:       Own p99 of lookups in a log of 100 MiB, in a memory control group that stands
-#             for the node. The current and the next file, 48 MiB each and nearly empty, are
-#             locked or not. The kill in the source came from files that were never unlocked;
-#             this store unlocks a full file, so the study shows the starvation before a kill
-#             and no kill.
-# Prediction: It depends on the memory: where the log fits only without the locked files,
-#             lookups are at least ten times slower. With room for both there is no
-#             difference.
+# Test:       Compare the p99 own time of lookups in a 100 MiB log, with and without locking the
+#             current and the next file (48 MiB each, nearly empty). A memory cgroup simulates the
+#             node. In the source, the broker was killed because files were never unlocked. This
+#             store unlocks each file when it is full, so the study shows the memory shortage but no
+#             kill.
+# Prediction: It depends on the available memory. If the log fits only without the locked files,
+#             lookups are at least 10 times slower. If both fit, there is no difference.
 # Verdict:    results/FOLKLORE.md
 seed: 1
 cooldown: 20ms

@@ -1,13 +1,14 @@
 name: folklore-pre-touch
-doc: "claim: pre-touching takes p99 below 100 µs"
-# Claim:      RocketMQ's warm-up removes the jitter of writes to a mapping and brings their
-#             p99 below 100 µs.
+doc: "claim: pre-touching pages brings p99 below 100 µs"
+# Claim:      RocketMQ's file warm-up removes the jitter of writes to a mapping and brings their p99
+#             below 100 µs.
 # Source:     https://github.com/openmessaging/dledger/issues/151
-# Test:       Own p99 of a put with and without warm-up, each also divided by 100 µs. The
-#             claim holds where only the warm store is below that. The source names no message
-#             size, so there are two. The file is warmed before the clock runs.
-# Prediction: It depends on the size: puts of 1 KiB are below 100 µs without warm-up too; puts
-#             of 32 KiB only with it.
+# Test:       Measure the p99 own time of a put with and without file warm-up, and divide each by
+#             100 µs. The claim holds if only the warmed store is below 100 µs. The source gives no
+#             message size, so two sizes are tested. The file is warmed up before the measurement
+#             starts.
+# Prediction: It depends on the message size. Puts of 1 KiB are below 100 µs even without warm-up,
+#             and puts of 32 KiB only with it.
 # Verdict:    results/FOLKLORE.md
 seed: 1
 cooldown: 20ms

@@ -1,15 +1,16 @@
 name: folklore-sync-path
-doc: "claim: a mapping is the cheaper way to write small records"
-# Claim:      Many small writes are cheaper through a mapping than through write calls. The
-#             source does not name a flush mode; this study asks it of durable puts.
+doc: "claim: small records are cheaper to write through a mapping"
+# Claim:      Many small writes are cheaper through a mapping than through write calls. The source
+#             does not specify a flush mode; this study tests synchronous puts.
 # Source:     https://github.com/apache/rocketmq/issues/575
-# Test:       Bytes that the block device wrote per durable put of 1 KiB, and puts per second,
-#             of 1 and of 64 writers: a mapping with msync, a mapping with fdatasync, and
-#             pwrite with fdatasync. Files are sparse, so no zeros are written. One writer
-#             stays within the first few MiB of a file, where read-ahead has not yet made the
-#             folios large; 64 get beyond them.
-# Prediction: It does not hold: a store dirties a whole folio, so the device writes some tens
-#             of KiB per put after either sync, and less than a quarter of that after pwrite.
+# Test:       Measure the bytes written to the block device per synchronous 1 KiB put, and the puts
+#             per second, with 1 and with 64 writers. The methods are a mapping with msync, a
+#             mapping with fdatasync, and pwrite with fdatasync. Files are sparse, so no zeros are
+#             written. One writer stays within the first few MiB of a file, where read-ahead has not
+#             yet created large folios; 64 writers get further.
+# Prediction: The claim does not hold. A write through a mapping dirties a whole folio, so the
+#             device writes tens of KiB per put with either sync call, and less than a quarter of
+#             that with pwrite.
 # Verdict:    results/FOLKLORE.md
 seed: 1
 cooldown: 20ms

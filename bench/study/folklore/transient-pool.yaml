@@ -1,14 +1,14 @@
 name: folklore-transient-pool
-doc: "claim: the transient pool cuts put latency at the price of loss"
-# Claim:      transientStorePoolEnable makes puts faster, and makes it more likely that
-#             messages are lost.
+doc: "claim: the transient pool lowers put latency but risks losing messages"
+# Claim:      transientStorePoolEnable makes puts faster, and makes it more likely that messages are
+#             lost.
 # Source:     https://github.com/apache/rocketmq/issues/5088
-# Test:       Own p99.9 of a put, and the median time until a message is readable. A message
-#             of the pool becomes readable when it reaches the page cache and dies with the
-#             process until then, so the added time, multiplied by the rate, is what a kill
-#             loses on average. No process is killed here.
-# Prediction: It holds: p99.9 falls to less than half, and a message is exposed for about 100
-#             ms, half of the commit interval.
+# Test:       Measure the p99.9 own time of a put and the median time until a message is readable. A
+#             message in the pool becomes readable when it reaches the page cache, and until then it
+#             is lost if the process dies. The added delay times the rate is therefore the average
+#             loss in a crash. This study does not kill any process.
+# Prediction: The claim holds. p99.9 falls by more than half, and each message is at risk for about
+#             100 ms, which is half of the commit interval.
 # Verdict:    results/FOLKLORE.md
 seed: 1
 cooldown: 20ms

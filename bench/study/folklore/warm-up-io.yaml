@@ -1,15 +1,15 @@
 name: folklore-warm-up-io
-doc: "claim: warm-up doubles the I/O"
-# Claim:      With synchronous flush, a file that is warmed up is written twice: once as zeros
-#             and once as messages.
+doc: "claim: file warm-up doubles the I/O"
+# Claim:      With synchronous flush, a warmed-up file is written twice: once with zeros and once
+#             with messages.
 # Source:     https://github.com/apache/rocketmq/issues/522
-# Test:       Bytes that the block device wrote per put, over many small files, with and
-#             without the touching of pages; mlock and MADV_WILLNEED stay, since they change
-#             the size of folios. The claim holds if the ratio is at least 1.8. RocketMQ syncs
-#             while it warms up; here the next sync of the whole file (fdatasync) writes the
-#             touched pages. Large messages keep the rewriting of half-filled pages small.
-# Prediction: Warm-up adds one byte for each byte stored. That doubles the I/O of large
-#             messages, and is lost in the write amplification of small ones.
+# Test:       Measure the bytes written to the block device per put, over many small files, with and
+#             without touching the pages. Both configurations use mlock and MADV_WILLNEED, because
+#             these affect the folio size. The claim holds if the ratio is at least 1.8. RocketMQ
+#             syncs during the warm-up; here, the next fdatasync of the file writes the touched
+#             pages. With large messages, little I/O comes from rewriting partly filled pages.
+# Prediction: Warm-up writes one extra byte for each byte stored. That doubles the I/O for large
+#             messages, and is negligible compared with the write amplification of small ones.
 # Verdict:    results/FOLKLORE.md
 seed: 1
 cooldown: 20ms

@@ -1,19 +1,18 @@
 name: cold-paths
-doc: three ways to read what is not in memory, by what 64 readers do to a 1 ms ticker on two processors; about 2 min 30 s
-# What 64 readers that wait for the disk do to others: a goroutine that is due every
-# millisecond and reads nothing.
+doc: how 64 readers of uncached data delay a 1 ms ticker on two CPUs, for three read methods; about 2 min 30 s
+# Measures how 64 readers that wait for the disk delay an unrelated goroutine, the ticker, which
+# wakes up every millisecond and reads nothing. The read methods are:
 #
-#   fault      the readers touch the pages; the runtime does not know that they wait
-#   populate   the system makes the pages first, in a call that the runtime knows
-#   pread      the records are copied to the heap
+#   fault      Readers touch the mapped pages. The Go runtime cannot tell that they are blocked.
+#   populate   Readers first load the pages with a system call, so the runtime knows that they are
+#              blocked.
+#   pread      Readers copy the records to the heap.
 #
-# Two processors of the runtime make the difference visible, and are what a small
-# machine has. The log is dropped from the page cache again and again, in the place of a
-# limit of memory, which would also slow down what is not read; the report shows how
-# much of it was cached.
+# GOMAXPROCS is 2, which makes the difference visible and is typical of a small machine. The log is
+# evicted from the page cache repeatedly. A memory limit is not used, because it would also slow
+# down work other than reads. The report shows how much of the log was cached.
 #
-# Seven blocks are the fewest from which two ways can be told from the first under
-# Holm's correction.
+# With Holm's correction, two comparisons against one baseline need at least seven blocks.
 seed: 1
 blocks: 7
 duration: 2s
@@ -32,11 +31,11 @@ ratios:
   - name: ticker to hiccup, p99, populate
     of: {cell: cold.populate, metric: ticker.service.p99}
     to: {cell: cold.populate, metric: hiccup.p99}
-    note: "near 1 the ticker is no later than a thread that needs no processor of the runtime and only sleeps: it waits for the machine, which the readers keep busy, and not for a goroutine that reads."
+    note: "A ratio near 1 means that the ticker is no later than a sleeping thread outside the Go scheduler. It is then delayed by the load on the machine, not by blocked reader goroutines."
   - name: hiccup of populate to ticker of fault, p99
     of: {cell: cold.populate, metric: hiccup.p99}
     to: {cell: cold.fault, metric: ticker.service.p99}
-    note: "what populate to fault comes to where the ticker is as late as a thread that only sleeps."
+    note: "This is the populate-to-fault ratio that would result if the ticker were only as late as a sleeping thread."
 configs:
   - {name: fault, base: tuned, set: {coldRead: fault}}
   - {name: populate, base: tuned, set: {coldRead: populate}}

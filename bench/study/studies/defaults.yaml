@@ -1,10 +1,12 @@
 name: defaults
-doc: the defaults of tuned, each against an alternative; about 8 min
-# Each configuration changes one option. paced shows the tail of a put, max what it costs a
-# writer that never waits, sync the rate of 64 writers that wait for the disk. Ratios show
-# the figures beside the primary metrics that a choice was made for.
+doc: each default of the tuned configuration compared with an alternative; about 8 min
+# Each configuration changes one option. The paced scenario measures the tail latency of a put, max
+# measures the cost of a put for a writer that never pauses, and sync measures the throughput of 64
+# writers with synchronous flush. The ratios cover defaults that were chosen for a metric other than
+# the primary ones.
 #
-# Eight blocks would do for Holm's correction, but left seven defaults inconclusive.
+# Eight blocks are enough for Holm's correction, but with eight the results for seven defaults were
+# inconclusive.
 seed: 1
 blocks: 16
 warmup: 100ms

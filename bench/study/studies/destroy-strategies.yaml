@@ -1,18 +1,18 @@
 name: destroy-strategies
-doc: how old files are best destroyed while a log is written, three ways beside a log that keeps all; about 5 min
-# Ways to destroy old files while a log is written, compared with a log of which nothing
-# is destroyed:
+doc: three ways to delete old files while writing, compared with keeping all files; about 5 min
+# Compares three ways to delete old commit log files while the log is being written. The baseline
+# deletes nothing.
 #
-#   kept         nothing is deleted
-#   inline       the goroutine that releases the last reference unmaps and closes the file
-#   background   another goroutine does
-#   recycle      the file becomes the next one to be written
+#   kept         No file is deleted.
+#   inline       The goroutine that releases the last reference unmaps and closes the file.
+#   background   A background goroutine unmaps and closes the file.
+#   recycle      The file is reused as the next commit log file.
 #
-# Files are so small that a run sees several of them come and go. What recycling does for
-# the rate that can be sustained is the study recycling.
+# The files are small enough that several are created and deleted in each run. The study named
+# recycling measures the effect of recycling on sustained throughput.
 #
-# Seven blocks are the fewest from which three ways can be told from the first under
-# Holm's correction: 3 * 2/2^7 < 0.05.
+# With Holm's correction, three comparisons against one baseline need at least seven blocks (3 *
+# 2/2^7 < 0.05).
 seed: 1
 blocks: 7
 warmup: 500ms

@@ -1,11 +1,11 @@
 name: dispatch
-doc: queues and index built from a log beside append, and how long a message of 200,000 per second takes until it can be found; about 2 min
-# How soon a message can be found, and what building its queue entry and its index
-# items costs:
+doc: the cost of building queues and index compared with append, and dispatch latency at 200,000 messages per second; about 2 min
+# Measures how soon a new message can be read, and the cost of creating its consume queue entry and
+# its index items. The scenarios are:
 #
-#   rebuild   a closed store whose queues and index are gone: they are built from the log
-#   append    the same messages appended with dispatch off
-#   paced     200,000 messages per second, each timed until it can be found
+#   rebuild   Rebuilds the deleted consume queues and index of a closed store from its commit log.
+#   append    Appends the same messages with dispatch turned off.
+#   paced     Writes 200,000 messages per second and times each one until it is readable.
 seed: 1
 blocks: 7
 warmup: 1s
@@ -14,7 +14,7 @@ cooldown: 100ms
 limit: 235s
 primary: [readable.service.p99]
 ratios:
-  - name: dispatch of a log to append
+  - name: rebuild rate to append rate
     of: {cell: append.tuned, metric: append.period}
     to: {cell: rebuild.tuned, metric: dispatch_message.service.p50}
     atLeast: 0.5
@@ -24,7 +24,7 @@ ratios:
 configs:
   - {name: rocketmq}
   - {name: tuned}
-# Each of the 100,000 keys is that of a few messages; the unique ones are beside them.
+# Each of the 100,000 keys is shared by a few messages. Every message also has a unique key.
 scenarios:
   - {scenario: append, keys: 100000, uniqueKeys: true, maxBytes: 1GiB, only: [tuned]}
   - {scenario: dispatch_rebuild, name: rebuild, keys: 100000, uniqueKeys: true, maxBytes: 256MiB, only: [tuned]}

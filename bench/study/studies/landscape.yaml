@@ -1,13 +1,15 @@
 name: landscape
-doc: tuned beside RocketMQ, eight Go logs, Chronicle Queue and io_uring; about 18 min
-# bench/peer/README.md describes what each store does in each scenario, and what it loses
-# at a power cut. A store is left out of a scenario that it cannot do, and raft-wal and bbolt of
-# those at a rate that one writer does not reach with them. To save time RocketMQ has no sync-1,
-# and its put at a constant rate is that of dispatch.
+doc: the tuned engine compared with RocketMQ, eight Go stores, Chronicle Queue and io_uring; about 18 min
+# bench/peer/README.md describes what each store does in each scenario and what it loses in a power
+# failure. A store is omitted from scenarios that it does not support. raft-wal and bbolt are also
+# omitted from the fixed-rate scenarios, because one writer cannot reach those rates with them. To
+# save time, RocketMQ does not run sync-1, and its fixed-rate put latency comes from the dispatch
+# scenario.
 #
-# The best Go peer is not chosen beforehand: there is a ratio to each, and a target is met if
-# all of its rows show it. That needs no correction for their number. The one primary claim is
-# against the one peer that does the same job, a log with queues and an index.
+# The best Go store is not chosen in advance. There is one ratio for each store, and a target is met
+# only if all of its ratios meet it, so no correction for multiple comparisons is needed. The only
+# primary comparison is with RocketMQ, the only other store that maintains a log, queues and an
+# index.
 seed: 1
 blocks: 6
 duration: 600ms
@@ -16,7 +18,7 @@ aa: false
 primary: [follow.own.p99]
 ratios:
   - {name: "append rate, to file", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.file, metric: append.rate}, atLeast: 3,
-     note: "In all append ratios tuned writes its log alone; tuned-dispatch also builds its queue. The file's buffer dies with the process, tuned's mapping does not. raft-wal syncs every put."}
+     note: "In all append ratios, tuned writes only its commit log; tuned-dispatch also builds its consume queue. If the process crashes, file loses its buffered data, whereas tuned keeps its mapped data. raft-wal syncs every put."}
   - {name: "append rate, to raft-wal", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.raft-wal, metric: append.rate}, atLeast: 3}
   - {name: "append rate, to etcd-wal", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.etcd-wal, metric: append.rate}, atLeast: 3}
   - {name: "append rate, to tidwall-wal", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.tidwall-wal, metric: append.rate}, atLeast: 3}
@@ -25,7 +27,7 @@ ratios:
   - {name: "append rate, to badger", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.badger, metric: append.rate}, atLeast: 3}
   - {name: "append rate, to bbolt", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.bbolt, metric: append.rate}, atLeast: 3}
   - {name: "sync-64 rate, to file", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.file, metric: append.rate}, atLeast: 1.5,
-     note: "All Go peers get the puts of waiting writers as one batch; nats syncs each message all the same. tuned's files are zero-filled before the window; the peers allocate within it."}
+     note: "Each Go store receives the puts of all waiting writers as one batch, but nats still syncs each message. tuned zero-fills its files before the measurement, whereas the other stores allocate space during it."}
   - {name: "sync-64 rate, to raft-wal", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.raft-wal, metric: append.rate}, atLeast: 1.5}
   - {name: "sync-64 rate, to etcd-wal", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.etcd-wal, metric: append.rate}, atLeast: 1.5}
   - {name: "sync-64 rate, to tidwall-wal", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.tidwall-wal, metric: append.rate}, atLeast: 1.5}
@@ -39,13 +41,13 @@ ratios:
   - {name: "lookup time, to badger", of: {cell: lookup.tuned, metric: lookup.own.p50}, to: {cell: lookup.badger, metric: lookup.own.p50}, atMost: 0.333}
   - {name: "lookup time, to bbolt", of: {cell: lookup.tuned, metric: lookup.own.p50}, to: {cell: lookup.bbolt, metric: lookup.own.p50}, atMost: 0.333}
   - {name: "get time, to raft-wal", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.raft-wal, metric: get.own.p50}, atMost: 0.2,
-     note: "In all get ratios nobody reads the bodies. tuned returns views of its mapping and parses their headers; raft-wal and nats copy."}
+     note: "In all get ratios, the message bodies are not read. tuned parses the headers and returns views of its mapping; raft-wal and nats return copies."}
   - {name: "get time, to tidwall-wal", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.tidwall-wal, metric: get.own.p50}, atMost: 0.2}
   - {name: "get time, to nats", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.nats, metric: get.own.p50}, atMost: 0.2}
   - {name: "get time, to pebble", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.pebble, metric: get.own.p50}, atMost: 0.2}
   - {name: "get time, to badger", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.badger, metric: get.own.p50}, atMost: 0.2}
   - {name: "get time, to bbolt", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.bbolt, metric: get.own.p50}, atMost: 0.2}
-  - {name: "longest put while old data goes, to 1 ms", of: {cell: retention.tuned-64MiB, metric: append.own.max}, plus: 1ms, atMost: 1}
+  - {name: "longest put while old data is deleted, to 1 ms", of: {cell: retention.tuned-64MiB, metric: append.own.max}, plus: 1ms, atMost: 1}
   - {name: "noise: append rate, to tuned again", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.tuned-again, metric: append.rate}}
   - {name: "noise: sync-64 rate, to tuned again", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.tuned-256MiB-again, metric: append.rate}}
 configs:
@@ -54,7 +56,7 @@ configs:
   - {name: tuned-dispatch, base: tuned, set: {dispatch: "on"}}
   - {name: tuned-64MiB, base: tuned, set: {dispatch: "off", commitLogFileBytes: 16MiB}}
   - {name: tuned-8MiB, base: tuned, set: {dispatch: "off", commitLogFileBytes: 2MiB, maxBodyBytes: 64KiB}}
-  # With flush=sync two files are zero-filled before a run: smaller ones shorten the study.
+  # With flush=sync, two files are zero-filled before each run, so smaller files save time.
   - {name: tuned-256MiB, base: tuned, set: {commitLogFileBytes: 256MiB}}
   - {name: tuned-256MiB-again, base: tuned, set: {commitLogFileBytes: 256MiB}}
   - {name: rocketmq-java}
@@ -85,7 +87,7 @@ scenarios:
   - {scenario: lookup, maxBytes: 64MiB, duration: 300ms, only: [tuned, rocketmq-java, nats, pebble, badger, bbolt]}
   - {scenario: recover_killed, name: killed, maxBytes: 64MiB, duration: 100ms,
      only: [tuned, file, raft-wal, etcd-wal, tidwall-wal, nats, pebble, badger, bbolt]}
-  # The log is nearly full when the warm-up ends; three deletions fall into the window.
+  # The log is nearly full after the warm-up, so three deletions happen during the measurement.
   - {scenario: retention, rate: 10k, size: 5KiB, warmup: 1200ms, duration: 1s,
      only: [tuned-64MiB, etcd-wal, tidwall-wal, nats, pebble, badger]}
   - {scenario: retention_sync, warmup: 300ms, only: [tuned-8MiB, raft-wal, bbolt]}

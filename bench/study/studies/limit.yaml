@@ -1,18 +1,18 @@
 name: limit
-doc: how near tuned is to what the machine can do, each figure with its target; about 13 min, needs Java and Maven
-# Every figure is divided by what the machine does with nothing around it, by the same
-# figure of another store, or by a time that is wanted. The table of ratios shows each with
-# its interval and whether its target is met.
+doc: how close the tuned engine comes to the hardware limits, with a target for each metric; about 13 min, needs Java and Maven
+# Each metric is divided by a hardware baseline, by the same metric of another store, or by a target
+# value. The Ratios table of the report shows each ratio with its confidence interval and whether it
+# meets its target. The baselines are:
 #
-#   baseline_memcpy   the same bytes copied into pages that exist
-#   baseline_mmap     the same into pages that the copy makes: what they cost belongs to it
-#   baseline_fsync    a group of writes and a sync
-#   baseline_device   direct writes of the same bytes
-#   baseline_map      a map in place of the index
-#   kept              a log of which nothing is deleted, beside one of four files
+#   baseline_memcpy   Copies the same bytes into pages that are already in memory.
+#   baseline_mmap     Copies the same bytes into new pages, including the cost of the page faults.
+#   baseline_fsync    Performs a group of writes followed by one sync.
+#   baseline_device   Writes the same bytes with direct I/O.
+#   baseline_map      Uses a Go map instead of the index.
+#   kept              Never deletes a file; compared with a log that is limited to four files.
 #
-# Configurations are not compared with each other otherwise. Six blocks are the fewest
-# that have an interval.
+# Apart from these ratios, the configurations are not compared with each other. Six blocks are the
+# minimum for a confidence interval.
 seed: 1
 blocks: 6
 duration: 1s
@@ -68,7 +68,7 @@ ratios:
   - name: "200k/s hiccup p99, to baseline_memcpy"
     of: {cell: append-200k.tuned, metric: hiccup.p99}
     to: {cell: memcpy-200k.tuned, metric: hiccup.p99}
-    note: "wanted is no difference: an interval that holds 1."
+    note: "The target is no difference, that is, a confidence interval that contains 1."
   - name: "append_sync rate, to baseline_fsync"
     of: {cell: sync.tuned, metric: append.rate}
     to: {cell: fsync.tuned, metric: write.rate}
@@ -89,7 +89,7 @@ ratios:
     of: {cell: log-alone.tuned, metric: append.rate}
     to: {cell: device.tuned, metric: write.rate}
     atLeast: 0.8
-    note: "the target holds against the slower of baseline_device and baseline_memcpy."
+    note: "The target applies to the slower of baseline_device and baseline_memcpy."
   - name: "recycled log alone, to baseline_device"
     of: {cell: log-alone.recycle, metric: append.rate}
     to: {cell: device.tuned, metric: write.rate}
@@ -106,7 +106,7 @@ ratios:
     of: {cell: retention.tuned, metric: append.own.p99.99}
     to: {cell: retention.kept, metric: append.own.p99.99}
     atMost: 1.1
-  - name: "dispatch of a log, rocketmq-java to tuned"
+  - name: "rebuild time, rocketmq-java to tuned"
     of: {cell: rebuild.rocketmq-java, metric: dispatch_message.service.p50}
     to: {cell: rebuild.tuned, metric: dispatch_message.service.p50}
     atLeast: 4
@@ -141,7 +141,7 @@ ratios:
     of: {cell: queues.tuned, metric: append.memory}
     plusBytes: 64MiB
     atMost: 1
-    note: "the histograms of the lab are in the same process and count too."
+    note: "This includes the benchmark's own histograms, which are in the same process."
 configs:
   - {name: rocketmq-java}
   - {name: rocketmq}

@@ -1,30 +1,38 @@
 name: quick
-doc: "a first look in about 60 s: append, dispatch, lookup by key and destruction of files, three configurations each"
-# The four quantities that this lab exists for, each with three configurations between
-# which it really differs. The others are compared with the first:
+doc: a first look at append, dispatch, lookup by key and file deletion (the dispatch and deletion comparisons measure timers); about 60 s
+# Four scenarios, each with three configurations. The first configuration of a scenario is the
+# baseline for the other two.
 #
-#   append     200,000 messages of 1 KiB per second: this engine, RocketMQ's defaults,
-#              and this engine without the window that it populates ahead of the writer
-#   dispatch   how long 50,000 per second take until they can be found: this engine, the
-#              same with buffers that it commits every 50 ms, and RocketMQ's pool
-#   lookup     by unique key: this engine, and the two ways in which it reads a log that
-#              it takes to be cold, each with a system call; all of this log is in memory
-#   destroy    how long a deleted file takes to be gone, with readers that hold it:
-#              RocketMQ's defaults, this engine, and a file that is used again
+#   append     Writes 200,000 messages of 1 KiB per second. Compares this engine's defaults (tuned),
+#              RocketMQ's defaults, and tuned without prefaulting pages ahead of the writer.
+#   dispatch   Measures the time until a message is readable, at 50,000 messages per second.
+#              Compares tuned, tuned with write buffers that are committed every 50 ms, and
+#              RocketMQ's transient pool, which is committed every 200 ms.
+#   lookup     Finds messages by unique key. Compares tuned with the two read methods for cold data,
+#              each of which makes a system call. The whole log is in memory.
+#   destroy    Measures the time to delete a file while readers hold it. Compares RocketMQ's
+#              defaults, tuned, and recycling the file.
 #
-# Dispatch and lookup leave out the configuration rocketmq, which runs the same code there
-# as tuned; the study dispatch compares the two.
+# Two of these comparisons do not measure the speed of the store:
 #
-# A first configuration runs twice, so that each quantity has a noise floor of its own.
-# It is therefore the steadiest one: on a virtual machine the tail of the appends of
-# rocketmq varies sevenfold with what ran before (see prefault in the README).
-# The first one of lookup runs once more with 800 ns in each operation, nearly as
-# much again, which the study must find.
+#   dispatch   The comparison measures the commit timers. A buffered message becomes readable only
+#              at the next commit, so its median delay is about half of the commit interval.
+#   destroy    The comparison measures the harness's retry interval. With RocketMQ's defaults a held
+#              file cannot be deleted, and the harness waits 100 ms before it tries again.
 #
-# Seven blocks are the fewest from which two configurations can be told from the first
-# under Holm's correction: 2 * 2/2^7 < 0.05; so each scenario has one primary metric. The
-# eighth is a reserve for a block that is dropped or does not fit. A block takes 7 s on two
-# processors, and 10 s beside a compiler. The log of append stays within its first file.
+# The dispatch and lookup scenarios omit the rocketmq configuration, which runs the same code as
+# tuned in them. The built-in study named dispatch compares those two.
+#
+# Each baseline runs twice, which gives its scenario a noise floor, so the baseline should be the
+# most stable configuration. On a virtual machine, the append tail latency of rocketmq varies by a
+# factor of 7 depending on what ran before (see prefault in bench/README.md). As a positive control,
+# the lookup baseline also runs with 800 ns added to each operation, which nearly doubles its time.
+# The study must detect that difference.
+#
+# With Holm's correction, two comparisons against one baseline need at least seven blocks, because
+# 2 * 2/2^7 < 0.05. Each scenario therefore has only one primary metric. The eighth block is a spare
+# in case one is dropped or does not fit the time limit. A block takes 7 s on two CPUs, or 10 s
+# while a compiler is running. The append scenario stays within the first commit log file.
 seed: 1
 blocks: 8
 cooldown: 10ms

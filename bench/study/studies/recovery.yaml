@@ -1,17 +1,17 @@
 name: recovery
-doc: starts after a close, after a kill and with nothing but the log, beside a scan of the same log; about 3 min
-# How near a start comes to reading the log once:
+doc: startup time after a clean shutdown and from the commit log alone, compared with a scan of the log; about 3 min
+# Compares the time to open a store with the time to read its commit log once. The scenarios are:
 #
-#   baseline_scan   the log read in sequence and its CRC computed, on one processor
-#   recover         the start of a store that was closed in order
-#   recover_bare    after a kill with nothing left but the log: all of it is verified,
-#                   queues and index are built again
-#   rebuild         a closed store whose queues and index are gone: they are built again
+#   baseline_scan   Reads the log sequentially and computes its CRC, on one CPU.
+#   recover         Opens a store after a clean shutdown.
+#   recover_bare    Opens a killed store of which only the commit log remains. The whole log is
+#                   verified, and the consume queues and the index are rebuilt.
+#   rebuild         Rebuilds the deleted consume queues and index of a closed store.
 #
-# Each is compared by the time for a MiB of log that it went through, all of it in the
-# page cache. The reciprocal is the rate, so that 0.5 is half the speed of the scan,
-# whose time includes the beginning and the end of files. The configuration no-crc shows
-# what the checksums of the records cost a start.
+# The metric is the time per MiB of log processed, with the whole log in the page cache. The ratios
+# compare rates, so 0.5 means half the speed of the scan. The scan's time includes opening and
+# closing the files. The no-crc configuration shows how much of the startup time is spent verifying
+# record checksums.
 seed: 1
 blocks: 6
 duration: 2s

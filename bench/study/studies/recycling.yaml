@@ -1,12 +1,12 @@
 name: recycling
-doc: the rate at which a log can be written for as long as one likes, with and without recycling of deleted files; about 4 min
-# Only the newest part of the log is kept, so that files are created and deleted all the
-# time; the warm-up is long enough for the first of them to have come back. Nothing is
-# dispatched, which would be the slowest part otherwise.
+doc: sustained write throughput with and without recycling of deleted files; about 4 min
+# Only the newest part of the commit log is kept, so files are created and deleted continuously. The
+# warm-up is long enough for the first files to be recycled. Dispatch is off, because it would
+# otherwise be the bottleneck.
 #
-# In the end a disk can be written to no faster than it is, with either. Where that is
-# slower than memory, a store in memory (--dir below /dev/shm) shows what recycling
-# itself is worth. The larger a message, the more of its time goes into pages.
+# In both configurations, sustained throughput cannot exceed that of the disk. If the disk is the
+# bottleneck, put the store in memory (--dir under /dev/shm) to see the effect of recycling itself.
+# The larger a message is, the more of its put time is spent on allocating pages.
 seed: 1
 blocks: 6
 warmup: 1500ms

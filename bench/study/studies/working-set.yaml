@@ -1,20 +1,22 @@
 name: working-set
-doc: append, get and lookup with a log of half, once and twice the memory, and four ways to soften the cliff; about 5 min
-# Every log reaches about 128 MiB. A memory control group (root, or a delegated group) gives the
-# process 256, 128 or 64 MiB, of which heap, queues and index take their part. Reads are uniform.
+doc: append, get and lookup with a log of 0.5, 1 and 2 times the available memory, and four ways to reduce the slowdown; about 5 min
+# Every commit log grows to about 128 MiB. A memory cgroup (which needs root or a delegated cgroup)
+# limits the process to 256, 128 or 64 MiB, including its heap, queues and index. Reads are
+# uniformly distributed. The configurations are:
 #
-#   fault      readers touch the pages, and the kernel reads around each one that is missing
-#   random     the same with MADV_RANDOM: it reads only that page
-#   populate   readers load the pages with MADV_POPULATE_READ first
-#   pread      readers copy the records with pread
-#   mlock      as fault, with the current and the next file locked
+#   fault      Readers touch the mapped pages, and the kernel reads ahead around each missing page.
+#   random     Like fault, but with MADV_RANDOM, so the kernel reads only the missing page.
+#   populate   Readers first load the pages with MADV_POPULATE_READ.
+#   pread      Readers copy the records with pread.
+#   mlock      Like fault, but the current and the next file are locked in memory.
 #
-# The table Cost has the major faults; Device and page cache has the bytes read and evicted.
-# What a miss costs depends on the read-ahead of the device. All of the log counts as cold, so
-# that a get returns the same smaller batch in every run. An append reads no old page: it can
-# only wait for the kernel to reclaim one.
+# The report shows the major page faults and the bytes read and evicted. The cost of a cache miss
+# depends on the read-ahead setting of the device. The whole log is treated as cold, so that a get
+# returns the same reduced batch size in every run. Appends never read old pages, so they are
+# delayed only by page reclaim.
 #
-# Eight blocks are the fewest for four comparisons under Holm's correction: 4 * 2/2^8 < 0.05.
+# With Holm's correction, four comparisons against one baseline need at least eight blocks (4 *
+# 2/2^8 < 0.05).
 seed: 1
 blocks: 8
 warmup: 100ms
