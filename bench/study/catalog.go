@@ -45,8 +45,8 @@ type OptionEntry struct {
 	Default string `json:"default"`
 }
 
-// Known returns the catalog of this program.
-func Known() (Catalog, error) {
+// NewCatalog returns the catalog of this build of loadgen.
+func NewCatalog() (Catalog, error) {
 	var c Catalog
 	for _, s := range scenario.All {
 		c.Scenarios = append(c.Scenarios, Entry{Name: s.Name, Doc: s.Doc})

@@ -15,7 +15,7 @@ import (
 
 // withPeer is a study that compares an external store with the engine.
 const withPeer = `
-name: beside
+name: with-peer
 blocks: 2
 exploratory: true
 warmup: 10ms

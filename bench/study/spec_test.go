@@ -27,7 +27,7 @@ ratios:
     to: {cell: append.spin, metric: append.service.p50}
     atLeast: 0.5
     atMost: 2
-    note: what it tells
+    note: an explanation
 configs:
   - name: tuned
   - name: spin
@@ -57,9 +57,9 @@ func TestParse_ReadsEveryField(t *testing.T) {
 		time.Duration(*s.Warmup) != 200*time.Millisecond || time.Duration(s.Duration) != 2*time.Second || *s.Cooldown != 0 {
 		t.Errorf("head of the study is %+v", s)
 	}
-	want := RatioSpec{Name: "large to small", Of: CellMetricSpec{"large.spin", "append.period"}, To: CellMetricSpec{"append.spin", "append.service.p50"}, AtLeast: 0.5, AtMost: 2, Note: "what it tells"}
+	want := RatioSpec{Name: "large to small", Of: CellMetricSpec{"large.spin", "append.period"}, To: CellMetricSpec{"append.spin", "append.service.p50"}, AtLeast: 0.5, AtMost: 2, Note: "an explanation"}
 	if s.Procs != 3 || len(s.Ratios) != 1 || s.Ratios[0] != want {
-		t.Errorf("%d processors, ratios %+v; want 3 and %+v", s.Procs, s.Ratios, want)
+		t.Errorf("procs %d, ratios %+v; want 3 and %+v", s.Procs, s.Ratios, want)
 	}
 	spin := s.Configs[1]
 	if spin.Base != "tuned" || spin.Set["appendLock"] != "spin" || spin.Set["commitLogFileBytes"] != "64MiB" || spin.Set["flushLeastPages"] != "250" {

@@ -19,14 +19,14 @@ type listCommand struct {
 
 // Run prints the catalog of this build as text or JSON.
 func (c *listCommand) Run(con console) error {
-	known, err := study.Known()
+	catalog, err := study.NewCatalog()
 	if err != nil {
 		return err
 	}
 	if c.Format == "json" {
-		return encode(con.stdout, known)
+		return encode(con.stdout, catalog)
 	}
-	return con.text(func(w io.Writer) error { return printCatalog(w, known) })
+	return con.text(func(w io.Writer) error { return printCatalog(w, catalog) })
 }
 
 func printCatalog(out io.Writer, c study.Catalog) error {
@@ -48,7 +48,11 @@ func printCatalog(out io.Writer, c study.Catalog) error {
 	entries("\nBuilt-in studies (loadgen study NAME)", c.Studies)
 	fmt.Fprintln(w, "\nOptions (--set NAME=VALUE) with their defaults; results/DECISIONS.md explains the choice of defaults")
 	for _, o := range c.Options {
-		fmt.Fprintf(w, "  %s  %s\n    %s\n    takes %s; in RocketMQ: %s\n", o.Name, o.Default, o.Doc, o.Takes, cmp.Or(o.RocketMQ, "–"))
+		fmt.Fprintf(w, "  %s  %s\n    %s\n    Values: %s.", o.Name, o.Default, o.Doc, o.Takes)
+		if o.RocketMQ != "" {
+			fmt.Fprintf(w, " RocketMQ setting: %s", o.RocketMQ)
+		}
+		fmt.Fprintln(w)
 	}
 	fmt.Fprintln(w, "\nOptions set by each configuration (external stores also accept their own settings by name)")
 	for _, named := range c.Configurations {

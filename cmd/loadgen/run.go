@@ -163,7 +163,7 @@ func (c *runCommand) plan() (study.Run, error) {
 	if c.Duration <= 0 || c.Drain < 0 || c.Warmup != nil && *c.Warmup < 0 {
 		durationErr = fmt.Errorf("--duration must be positive, and --warmup and --drain must not be negative")
 	} else if max(c.Duration, c.Drain) > study.MaxDuration || c.Warmup != nil && *c.Warmup > study.MaxDuration {
-		durationErr = fmt.Errorf("--duration, --warmup and --drain: want at most %v", study.MaxDuration)
+		durationErr = fmt.Errorf("--duration, --warmup and --drain must each be at most %v", study.MaxDuration)
 	}
 	var topicsErr error
 	if c.Topics < 1 || c.Queues < 1 {

@@ -133,7 +133,7 @@ func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 		{[]string{"--time", "2199-01-31T12:00:00Z"}, 0, ""},
 	} {
 		out := runStore(t, exitOK, append([]string{"query", dir, "--topic", "orders"}, c.args...)...)
-		out = strings.ReplaceAll(out, "\n  ", " ") // the rest of a long line
+		out = strings.ReplaceAll(out, "\n  ", " ") // join wrapped lines
 		if strings.Count(out, "\n") != c.lines || !strings.Contains(strings.SplitN(out, "\n", 2)[0], c.first) {
 			t.Errorf("query %v: want %d lines, first with %q:\n%s", c.args, c.lines, c.first, out)
 		}
@@ -323,7 +323,8 @@ func TestStoreRepair_ErasesOldRecordsInARecycledFile(t *testing.T) {
 	runStore(t, exitOK, "verify", crashed, "--delay-levels", "0s 1s")
 }
 
-// The same bytes are a torn tail after the end of the log, and a lost record before it.
+// Garbage after the end of the commit log is a torn write that Open repairs. The same garbage
+// before the end is a lost record.
 func TestStoreVerify_FailsOnlyForWhatOpenDoesNotRepair(t *testing.T) {
 	for before, want := range map[int64]int{0: exitOK, 30: exitFailed} {
 		dir := sampleStore(t)

@@ -65,7 +65,7 @@ func printAudit(out io.Writer, r *audit.Report) error {
 	if r.Clean() {
 		fmt.Fprintln(w, "clean")
 	} else if r.Severity == audit.Recoverable {
-		fmt.Fprintln(w, "clean once opened: recovery repairs these faults and loses no durable record")
+		fmt.Fprintln(w, "opening the store will repair these faults without losing any durable record")
 	}
 	return w.Flush()
 }

@@ -60,7 +60,7 @@ scenarios:
     set: &small
       commitLogFileBytes: 8MiB
       populateWindowBytes: 2MiB
-      flushInterval: 20ms # version 1 of control groups does not limit dirty pages
+      flushInterval: 20ms # cgroup v1 does not limit dirty pages
       coldAfterBytes: "1"
       indexSlots: "50000"
       indexItems: "150000"
