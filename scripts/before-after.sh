@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Compares two commits in one study of about ten minutes: is the tree as it is now
-# slower anywhere than the build OLD_BINARY of an earlier commit?
+# Checks in about ten minutes whether the working tree is slower than OLD_BINARY, a loadgen binary
+# built from an earlier commit:
 #
 #   git worktree add /tmp/old COMMIT && (cd /tmp/old && go build -o loadgen ./cmd/loadgen)
-#   scripts/before-after.sh /tmp/old/loadgen [further flags of loadgen study]
+#   scripts/before-after.sh /tmp/old/loadgen [flags for loadgen study]
 #
-# Blocks of old and new runs are interleaved, and the old one runs twice in each: the
-# difference between the two is the noise floor. Both have as many Ps as there are
-# processors; warm-ups are those by default, none where an operation takes long.
+# Old and new runs are interleaved. The old binary runs twice in each block, and the difference
+# between those two runs gives the noise floor. Both binaries use the default warm-up times and a
+# GOMAXPROCS equal to the number of CPUs.
 set -euo pipefail
 [ $# -ge 1 ] && [ -x "$1" ] || { echo "usage: $0 OLD_BINARY [flags of loadgen study]: OLD_BINARY is a build of cmd/loadgen" >&2; exit 2; }
 old=$(realpath "$1")

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Runs the studies of bench/study/folklore, or those named, and keeps each as
-# results/reference-folklore-NAME. A study that fails does not stop the others.
-# It takes root (mlock, control groups, a loop device) and a machine at rest: the bytes
-# that the device wrote include those of other processes.
+# Runs the named studies in bench/study/folklore (by default all) and saves each as
+# results/reference-folklore-NAME. A failing study does not stop the others. The script needs root
+# for mlock, cgroups and a loop device. It also needs an idle machine, because the device's write
+# counters include other processes.
 # Usage: scripts/folklore.sh [NAME…]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 [ "$(id -u)" = 0 ] || { echo "folklore.sh: run it as root" >&2; exit 2; }
 [ $# -gt 0 ] || set -- $(basename -s .yaml bench/study/folklore/*.yaml)
 
-# on_loop_device runs a study on a file system of its own, whose writes bypass the page cache
-# of the disk below it.
+# on_loop_device runs a study on a new file system on a loop device. The device uses direct I/O, so
+# its writes bypass the page cache of the underlying disk.
 on_loop_device() (
   work=$(mktemp -d) device=
   trap 'umount -q "$work/disk"; [ -z "$device" ] || losetup -d "$device"; rm -rf "$work"' EXIT

@@ -1,21 +1,21 @@
 #!/usr/bin/env bash
-# Proof against the real RocketMQ: either store opens the directory of the other.
+# Tests that this engine (Go) and the real RocketMQ (Java) can open each other's directories.
 #
-#   scripts/interop.sh [v4|v5 …]      both generations without arguments
+#   scripts/interop.sh [v4|v5 …]      tests both RocketMQ versions by default
 #
-# For each generation: one script with messages of every kind is put into a store by Go
-# and by Java, and both must be the same byte by byte but for what a script cannot fix.
-# Then a store that one side began and closed, or was killed over right after its last
-# put, is opened, checked and continued by the other side, and by the first one again, with
-# another table of delays.
-# After every step both read everything on copies of the directory: their answers must
-# be the same and contain every message that was acknowledged. Java must refuse a store
-# that was killed with destroy=recycle. Topics are deleted and created again by either side, and
-# `loadgen store repair` must then rebuild the queues that Java has.
+# For each version it checks that:
+#   - both stores write the same bytes for a script with every kind of message, except for
+#     fields that a script cannot control;
+#   - each store can continue a directory that the other closed cleanly or left after a kill, also
+#     with different delay levels;
+#   - after every step both stores read the same data, including every acknowledged message;
+#   - Java rejects a directory that Go left after a kill with destroy=recycle;
+#   - after topics were deleted and recreated, `loadgen store repair` rebuilds the same queues as
+#     Java has.
 #
-# Prints a line for each step; ends at the first difference and shows both sides. Exit
-# codes: 0 the same; 1 a difference; 3 Java 17, Maven or its registry is missing. Needs
-# about 100 MB in TMPDIR; KEEP=1 leaves it there.
+# The script prints one line per step, and both sides of the first difference. The exit code is 0 on
+# success, 1 for a difference, and 3 if Java 17, Maven or Maven Central is unavailable. It needs
+# about 100 MB in TMPDIR. Set KEEP=1 to keep those files.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -23,7 +23,7 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/interop.XXXXXX")
 cleanup() { [ -n "${KEEP:-}" ] && echo "kept: $work" || rm -rf "$work"; }
 trap cleanup EXIT
 
-# A virtual machine that lives for seconds: no second compiler, no parallel collector.
+# Each JVM runs for only a few seconds, so disable the optimizing compiler and parallel GC.
 export JAVA_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m ${JAVA_OPTIONS:-}"
 loadgen=$work/loadgen interop=$work/interop
 peer=$PWD/bench/peer/rocketmq/run.sh
@@ -36,35 +36,36 @@ for g in "${generations[@]}"; do
   "$peer" "$g" info | sed "s/^/$g  /"
 done
 
-# Everything below runs in a folder of its own and prints through log_step; a step that
-# fails prints its output and ends its scenario.
+# Each scenario runs in its own directory and reports through log_step. A failing step prints its
+# output and ends the scenario.
 log_step() { printf '%s  %-16s %s (%ss)\n' "$g" "$scenario" "$*" "$SECONDS"; }
 fail() { log_step "FAILED: $1"; shift; cat "$@" 2> /dev/null | tail -n 25 | cut -c 1-2000; exit 1; }
 
-# put SIDE SCRIPT END [FLAG OF GO…]: one side puts a script into ./store, then closes it or is killed.
+# put SIDE SCRIPT END [GO_FLAG…] lets one side run a script against ./store. END is close or kill.
 put() {
   local side=$1 script=$2 end=$3 code=0 want=0 verb=write
   [ "$end" = close ] || want=137
   [ ! -e store ] || verb=append
-  { # bash itself reports a process that was killed
+  { # suppress bash's message about the killed process
     case $side in
       go) "$interop" apply --release "$g" --end "$end" "${@:4}" "$script" store > "$script.results" 2> log || code=$? ;;
       java) timeout 180 "$peer" "$g" $verb --dir "$PWD/store" --script "$script" --end "$end" > "$script.results" 2> log || code=$? ;;
     esac
   } 2> /dev/null
-  [ "$code" = "$want" ] || fail "$side, $verb, ends with $code, want $want" log
+  [ "$code" = "$want" ] || fail "$side $verb exited with code $code, want $want" log
   puts+=("$script")
-  # The results of a put are compared with what both read afterwards.
+  # The function same checks these results against what both sides read later.
   log_step "$side puts $(wc -l < "$script.results") operations, $end"
 }
 
-# same WHAT: both sides read a copy of ./store; their answers agree and contain all puts.
+# same STATE checks that both sides read the same data from a copy of ./store, including all
+# acknowledged puts. STATE is closed or killed.
 same() {
   rm -rf copy.go copy.java
   cp -a store copy.go
   cp -a store copy.java
-  "$interop" answers --release "$g" "${puts[0]}" copy.go > answers.go 2> log || fail "go cannot read" log
-  timeout 180 "$peer" "$g" read --dir "$PWD/copy.java" --script "${puts[0]}" > answers.java 2> log || fail "java cannot read" log
+  "$interop" answers --release "$g" "${puts[0]}" copy.go > answers.go 2> log || fail "go cannot read the store" log
+  timeout 180 "$peer" "$g" read --dir "$PWD/copy.java" --script "${puts[0]}" > answers.java 2> log || fail "java cannot read the store" log
   "$interop" compare --release "$g" answers.java answers.go > log 2>&1 || fail "answers differ" log
   local lines untimed held=0 n script
   lines=$(sed -n '1s/ .*//p' log)
@@ -74,13 +75,13 @@ same() {
     n=$(sed 's/ .*//' log)
     held=$((held + n))
   done
-  # The copy was closed in order, so an audit finds it clean whatever came before.
-  "$loadgen" store verify copy.go > log 2>&1 || fail "go's audit, after go closed it, finds faults" log
-  [ "$1" != closed ] || "$loadgen" store verify store > log 2>&1 || fail "go's audit finds faults" log
-  log_step "go and java read the same: $lines lines, $held messages as put${untimed:+; $untimed}"
+  # Go has just closed its copy cleanly, so the copy must pass verification even after a kill.
+  "$loadgen" store verify copy.go > log 2>&1 || fail "verification failed after go closed the store" log
+  [ "$1" != closed ] || "$loadgen" store verify store > log 2>&1 || fail "verification of the store failed" log
+  log_step "go and java agree on $lines lines; $held messages are intact${untimed:+; $untimed}"
 }
 
-# turns FIRST SECOND END: FIRST creates a store, SECOND continues it, then FIRST again.
+# turns FIRST SECOND END lets FIRST create a store, SECOND continue it, and FIRST finish it.
 turns() {
   puts=()
   local state=closed
@@ -93,25 +94,26 @@ turns() {
   same closed
 }
 
-# recycled: Java refuses a store that was killed with destroy=recycle, until Go has recovered it.
+# recycled checks that Java rejects a store that was killed with destroy=recycle, until Go has
+# recovered it.
 recycled() {
   puts=()
   put go a.script kill --recycle
   timeout 180 "$peer" "$g" read --dir "$PWD/store" --script a.script > /dev/null 2> log || true
-  grep -q 'the store does not load' log || fail "java does not refuse files that may hold older records" log
-  log_step "java refuses the store"
+  grep -q 'the store failed to load' log || fail "java did not reject recycled files, which may contain stale records" log
+  log_step "java rejects the store"
   put go b.script close
   same closed
 }
 
-# deleted FILLER DELETER [expire]: FILLER fills topics. DELETER deletes them and creates some again,
-# one with fewer queues and one twice. Then FILLER puts to all of them. With expire the first log
-# file is deleted before the topics are.
+# deleted FILLER DELETER [expire] lets FILLER fill several topics. DELETER deletes them and
+# recreates some, one with fewer queues and one twice. FILLER then puts to all of them. With expire,
+# the first commit log file is deleted before the topics are.
 deleted() {
   puts=()
   "$interop" steps recreated/1/170 deleted/2/10 fewer/3/9 twice/2/8 kept/1/2 > fill.script
-  # The topic kept comes last: RocketMQ dispatches the log after the end of its queues again,
-  # deleted or not.
+  # End with a put to the topic "kept". At startup RocketMQ redispatches all records after the
+  # newest queue entry, even those of deleted topics.
   "$interop" steps delete/{recreated,deleted,fewer,twice} twice/2/6 recreated/1/3 fewer/1/2 delete/twice twice/1/1 kept/1/2 > delete.script
   "$interop" steps {recreated,deleted,fewer,twice,kept}/3/6 > more.script
   put "$1" fill.script close
@@ -127,7 +129,7 @@ deleted() {
   repaired
 }
 
-# recreated_killed: Java is killed after it has deleted a topic and created it again.
+# recreated_killed kills Java after it has deleted and recreated a topic.
 recreated_killed() {
   puts=()
   "$interop" steps recreated/2/170 delete/recreated recreated/2/3 > delete.script
@@ -139,17 +141,17 @@ recreated_killed() {
   repaired
 }
 
-# repaired: after a repair of a copy of ./store Go answers what Java answered in the last step.
+# repaired checks that after repairing a copy of ./store, Go reads what Java read in the last step.
 repaired() {
   rm -rf copy.go
   cp -a store copy.go
-  "$loadgen" store repair copy.go > log 2>&1 || fail "repair fails" log
-  "$interop" answers --release "$g" "${puts[0]}" copy.go > answers.go 2> log || fail "go cannot read after a repair" log
+  "$loadgen" store repair copy.go > log 2>&1 || fail "repair failed" log
+  "$interop" answers --release "$g" "${puts[0]}" copy.go > answers.go 2> log || fail "go cannot read the store after a repair" log
   "$interop" compare --release "$g" answers.java answers.go > log 2>&1 || fail "answers differ after a repair" log
-  log_step "go reads the same after a repair"
+  log_step "go and java agree after a repair"
 }
 
-# bytes: both sides create a store from the same script.
+# bytes lets both sides create a store from the same script and compares the files.
 bytes() {
   for script in a.script even.script; do
     for side in go java; do
@@ -162,15 +164,16 @@ bytes() {
   done
 }
 
-# run NAME COMMAND…: a scenario in a folder of its own.
+# run NAME COMMAND… runs a scenario in its own directory.
 run() (
   scenario=$1
   shift
   local extension=()
-  # Where processes are killed queues have extensions, which are harder to continue then.
+  # The kill scenarios enable consume queue extensions, which make recovery harder.
   [[ $scenario != *-killed ]] || extension=(--extension)
-  # What waits keeps its time when the table of delays changes. The levels in use get longer:
-  # RocketMQ delivers at once what is due later than the new delay from now.
+  # Pending messages keep their delivery time when the delay levels change. The new levels must be
+  # longer, because RocketMQ immediately delivers a message that is due later than the current time
+  # plus the new delay.
   local longer=(--delay-levels "1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m 10m 20m 30m 2h 3h")
   mkdir -p "$work/$g/$scenario"
   cd "$work/$g/$scenario"
@@ -190,13 +193,14 @@ all() {
   run go-recycled recycled
   run java-deletes deleted go java
   run java-expired deleted java java expire
-  # Go continues the queue offsets of a deleted topic. Until a log file has expired RocketMQ reports
-  # the pre-fill entries as the queue's minimum, a known difference (H29 in engine/doc.go).
+  # Go continues the queue offsets of a deleted topic. Until a log file has expired, RocketMQ
+  # reports the filler entries as the queue's minimum offset. That is a known difference, so this
+  # scenario expires a file first.
   run go-deletes deleted java go expire
   run recreated-killed recreated_killed
 }
 
-# The generations run side by side: most of a step is a store that sleeps before it ends.
+# Test the versions concurrently, because most of the time is spent waiting for stores to shut down.
 pids=()
 for g in "${generations[@]}"; do
   all &
@@ -204,5 +208,5 @@ for g in "${generations[@]}"; do
 done
 code=0
 for pid in "${pids[@]}"; do wait "$pid" || code=1; done
-[ $code = 0 ] && echo "the same in all (${SECONDS}s)"
+[ $code = 0 ] && echo "all scenarios passed (${SECONDS}s)"
 exit $code

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
-# Takes the profiles that profiles/README.md explains, on a quiet machine in about four
-# minutes: processor time and wall clock of the configuration tuned, scaled to the cost of
-# 1,000,000 operations.
-# Usage: scripts/profiles.sh [further flags of loadgen run]
+# Records the CPU and wall-clock profiles that profiles/README.md describes, scaled to 1,000,000
+# operations. It takes about four minutes and needs an idle machine.
+# Usage: scripts/profiles.sh [flags for loadgen run]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 work=$(mktemp -d)

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# Checks the method of the lab on this machine, with real studies whose true answer is known.
+# Validates the measurement method on this machine by running studies whose true result is known.
 #
-#   scripts/self-check.sh equal N          N studies of two equal configurations, about 5 s each.
-#                                          At most 1 in 20 should claim "better" or "worse".
-#   scripts/self-check.sh control N DELAY  N studies of lookups, about 15 s each, with a delay such
-#                                          as 80ns in one configuration. Each should find it, or
-#                                          state that only a larger change would show.
+#   scripts/self-check.sh equal N
+#       Runs N studies of two identical configurations, about 5 s each. At most 1 in 20 should
+#       conclude "better" or "worse".
+#   scripts/self-check.sh control N DELAY
+#       Runs N lookup studies, about 15 s each, with a delay such as 80ns added to one
+#       configuration. Each should detect the delay or report a larger minimum detectable effect.
 #
-# It prints the conclusion of each study. Run it at rest and beside other work.
+# The script prints each study's conclusion. Run it on both an idle and a busy machine.
 set -euo pipefail
 usage() { echo "usage: $0 equal N | control N DELAY" >&2; exit 2; }
 [ $# -ge 2 ] || usage

@@ -1,6 +1,6 @@
-# A workflow for GitHub Actions: copy it to .github/workflows/lab.yml. A pull request is held
-# against its base in one study of about ten minutes; every night the study quick runs, and
-# its history is searched for changes. Runners with a machine of their own conclude more.
+# A GitHub Actions workflow; copy it to .github/workflows/lab.yml. It compares each pull request
+# with its base commit in a study of about ten minutes. It also runs the quick study every night and
+# looks for changes in the history of results. Dedicated runners give more conclusive results.
 name: lab
 on:
   pull_request:
@@ -27,7 +27,7 @@ jobs:
           code=0
           ../report gate ../gate/*-before-after --format markdown --budget 'append.service.p50<=+10%' --budget 'lookup.service.p50<=+10%' --budget 'recover.mib.service.p50<=+10%' > gate.md || code=$?
           cat gate.md >> "$GITHUB_STEP_SUMMARY"
-          [ "$code" = 0 ] || [ "$code" = 3 ] # inconclusive is no regression
+          [ "$code" = 0 ] || [ "$code" = 3 ] # exit code 3 means inconclusive
   trend:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-latest

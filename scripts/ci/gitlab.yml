@@ -1,5 +1,5 @@
-# Jobs for GitLab CI: include this file in .gitlab-ci.yml, and add a nightly schedule. They do
-# the same as github.yml.
+# GitLab CI jobs equivalent to github.yml. Include this file in .gitlab-ci.yml and add a nightly
+# schedule.
 gate:
   image: golang:1.26
   rules: [{if: $CI_PIPELINE_SOURCE == "merge_request_event"}]
@@ -10,7 +10,7 @@ gate:
     - go build -o ../report ./cmd/report
     - scripts/before-after.sh ../base/loadgen --quiet --out ../gate
     - ../report gate ../gate/*-before-after --budget 'append.service.p50<=+10%' --budget 'lookup.service.p50<=+10%' --budget 'recover.mib.service.p50<=+10%'
-  allow_failure: {exit_codes: [3]} # inconclusive is no regression
+  allow_failure: {exit_codes: [3]} # exit code 3 means inconclusive
 trend:
   image: golang:1.26
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule"}]

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 #SBATCH --job-name=study --array=1-3 --exclusive --requeue
-# One study on three nodes of a Slurm cluster, a third of its blocks on each:
+# Runs one study on three nodes of a Slurm cluster, with a third of the blocks on each:
 #
-#   sbatch scripts/cluster/array.sh STUDY DIRECTORY_OF_RESULTS
+#   sbatch scripts/cluster/array.sh STUDY RESULT_DIRECTORY
 #
-# loadgen is on the PATH; stores lie in TMPDIR. Afterwards `report DIRECTORY_OF_RESULTS/*` is the
-# report of the whole study.
+# loadgen must be on the PATH. Stores are created in TMPDIR. Afterwards, run `report
+# RESULT_DIRECTORY/*` to combine the shards into one report.
 set -euo pipefail
 exec loadgen study "$1" --quiet --shard "auto/$SLURM_ARRAY_TASK_COUNT" --resume --dir "${TMPDIR:-/tmp}" --out "$2"

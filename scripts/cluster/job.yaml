@@ -1,13 +1,13 @@
-# One study on three nodes of a Kubernetes cluster, a third of its blocks on each. The image is
-# that of Containerfile; the claim "results" must be writable by all nodes. Afterwards
-# `report /results/*` is the report of the whole study.
+# Runs one study on three nodes of a Kubernetes cluster, with a third of the blocks on each. Build
+# the image from Containerfile. The volume claim "results" must be writable by all nodes.
+# Afterwards, run `report /results/*` to combine the shards into one report.
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: study
 spec:
   completionMode: Indexed
-  completions: 3 # as in --shard
+  completions: 3 # must match --shard
   parallelism: 3
   backoffLimitPerIndex: 2
   template:
@@ -15,7 +15,7 @@ spec:
       labels: {app: study}
     spec:
       restartPolicy: Never
-      affinity: # a node for each
+      affinity: # one pod per node
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname

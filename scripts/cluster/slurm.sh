@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Proves array.sh in a real Slurm of one node, which it starts and ends: three tasks measure a
-# third of a study each, and report joins them. Takes half a minute and root.
+# Tests array.sh on a temporary single-node Slurm cluster. Three tasks each run a third of a study,
+# and report combines the results. The test needs root and takes half a minute.
 #
 #   apt-get install --no-install-recommends slurmctld slurmd slurm-client munge
 #   scripts/cluster/slurm.sh
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
-chmod 755 "$work" # munged wants to know who can change its files
+chmod 755 "$work" # munged checks the permissions of its directories
 finish() {
   for daemon in slurmd slurmctld munged; do
     [ ! -f "$work/$daemon.pid" ] || kill "$(cat "$work/$daemon.pid")" || true

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Chronicle Queue as a peer; run.sh builds and starts it. -->
+<!-- The Chronicle Queue peer. run.sh builds and starts it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <parent>
@@ -14,10 +14,10 @@
     <dependency>
       <groupId>net.openhft</groupId>
       <artifactId>chronicle-queue</artifactId>
-      <!-- Its sources announce that the pretoucher moves to the commercial edition in 5.24. -->
+      <!-- According to its sources, the pretoucher moves to the commercial edition in 5.24. -->
       <version>5.23.37</version>
       <exclusions>
-        <!-- It would send usage statistics over the network. -->
+        <!-- This module would send usage statistics over the network. -->
         <exclusion>
           <groupId>net.openhft</groupId>
           <artifactId>chronicle-analytics</artifactId>
@@ -31,7 +31,7 @@
     <dependency>
       <groupId>net.openhft</groupId>
       <artifactId>affinity</artifactId>
-      <!-- The queue names 3.23ea1, which needs a snapshot that Maven Central does not have. -->
+      <!-- chronicle-queue asks for 3.23ea1, which needs a snapshot missing from Maven Central. -->
       <version>3.23.3</version>
     </dependency>
     <dependency>

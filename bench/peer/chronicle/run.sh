@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Chronicle Queue as a peer (bench/peer/doc.go), built with Maven when it is first run:
+# Runs the Chronicle Queue peer (see bench/peer/doc.go), building it with Maven on first use:
 #
 #   run.sh plain|pretouch check|info|bench DIR|dump DIR
 #
-# With pretouch a thread runs Chronicle's pretoucher. JAVA_OPTIONS goes to the virtual machine.
-# Exit code 3: Java 17 or Maven is missing, or Maven could not build (no registry?).
+# The variant pretouch runs Chronicle's pretoucher in a thread. JAVA_OPTIONS is passed to the JVM.
+# The exit code is 3 if Java 17 or Maven is missing or the build fails.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 [[ $# -ge 2 && $1 =~ ^(plain|pretouch)$ ]] || { echo "usage: run.sh plain|pretouch check|info|bench DIR|dump DIR" >&2; exit 2; }
@@ -16,7 +16,7 @@ profile=
 # shellcheck source=../java/build.sh
 . "$here/../java/build.sh"
 
-# Chronicle reaches into these packages, which Java hides since 9.
+# Chronicle needs reflective access to these packages, which Java 9 and later hide.
 opens=()
 for package in java.io java.lang java.lang.reflect java.util sun.nio.ch jdk.internal.misc jdk.internal.ref; do
   opens+=("--add-opens=java.base/$package=ALL-UNNAMED")

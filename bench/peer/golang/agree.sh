@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Sets two libraries' own benchmarks beside the lab's figures for the same work: the mean time of
-# a synced append by one writer. The two alternate, and each pair gives a ratio. It takes about
-# 30 s once everything is built. The stores are below TMPDIR.
+# Cross-checks loadgen against the Go benchmarks of etcd's WAL and raft-wal. Both measure the mean
+# time of a synced append by one writer. They run alternately, and each pair gives one ratio. The
+# script takes about 30 s after building, and creates its stores in TMPDIR.
 set -euo pipefail
 cd "$(dirname "$0")"
 work=$(mktemp -d)
@@ -16,7 +16,7 @@ go -C "$(go list -m -f '{{.Dir}}' github.com/hashicorp/raft-wal)" test -vet=off 
 compare() {
   local store=$1 benchmark=$2 round theirs rate
   shift 2
-  printf '%s %s\n  its own, µs    lab, µs   ratio\n' "$store" "$benchmark"
+  printf '%s %s\n  library, µs loadgen, µs  ratio\n' "$store" "$benchmark"
   for round in 1 2 3 4 5; do
     sync
     theirs=$(TMPDIR=$work "$work/$store" -test.run '^$' -test.bench "$benchmark" -test.benchtime 700ms | grep -oE '[0-9.]+ ns/op')
@@ -27,5 +27,5 @@ compare() {
   done | sort -k3n | sed '3s/$/  median/'
 }
 compare etcd-wal Write1000EntryWithoutBatch --size 1000
-# Its benchmark has segments of 512 bytes: each append creates a file.
+# raft-wal's benchmark uses 512-byte segments, so each append creates a file.
 compare raft-wal 'Append/entrySize=1k/batchSize=1$/v=WAL' --size 1024 --set segmentBytes=512

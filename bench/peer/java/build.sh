@@ -1,12 +1,13 @@
 # shellcheck shell=bash
-# Sourced by the run.sh of a peer on a Java virtual machine, which sets here (the folder of its
-# pom.xml), target (where Maven builds) and perhaps profile. It answers the commands check and
-# build, and for any other leaves an up-to-date $target/peer.jar. Exit code 3: see missing.
+# Builds a Java peer. The peer's run.sh sources this file after setting the variables "here" (the
+# directory of its pom.xml), "target" (Maven's output directory) and optionally "profile". This file
+# handles the commands check and build. For any other command it makes sure that peer.jar in the
+# target directory is up to date. It exits with code 3 if a tool is missing or the build fails.
 shared=$(dirname "${BASH_SOURCE[0]}")
 missing() { echo "${here##*/}/run.sh: $*" >&2; exit 3; }
 
-command -v java > /dev/null || missing "no java on the PATH; install a JDK from 17 on (Debian: openjdk-17-jdk-headless)"
-# In little memory java crashes, and would leave a log of it where it was called.
+command -v java > /dev/null || missing "no java on the PATH; install JDK 17 or later (Debian: openjdk-17-jdk-headless)"
+# With too little memory java crashes. ErrorFile keeps it from leaving a crash log here.
 release=$(java -XX:ErrorFile=/dev/null -version 2>&1 | sed -n 's/.* version "\([0-9]*\).*/\1/p' | head -1) || true
 [ "${release:-0}" -ge 17 ] || missing "java is version ${release:-unknown}, want 17 or newer"
 
@@ -18,12 +19,12 @@ tools() {
 build() {
   tools
   mkdir -p "$target"
-  # Two processes may find it stale at once; the second one then has nothing to do.
+  # Take a lock and check again, because another process may be building at the same time.
   exec 9> "$target/lock"
   flock 9
   if stale; then
     mvn -B -q -f "$here/pom.xml" ${profile:+-P "$profile"} package > "$target/maven.log" 2>&1 ||
-      { tail -n 25 "$target/maven.log" >&2; missing "mvn failed, see $target/maven.log; it needs Maven Central once"; }
+      { tail -n 25 "$target/maven.log" >&2; missing "mvn failed, see $target/maven.log; the first build needs access to Maven Central"; }
     touch "$stamp"
   fi
   exec 9>&-
@@ -32,7 +33,7 @@ stale() {
   [ ! -e "$stamp" ] || [ -n "$(find "$here/pom.xml" "$here/src" "$shared" -newer "$stamp" -print -quit)" ]
 }
 if [ "$1" = check ]; then
-  if ! stale; then echo "built"; else tools; echo "to be built with Maven when it is first run"; fi
+  if ! stale; then echo "built"; else tools; echo "will be built with Maven on first use"; fi
   exit 0
 fi
 if stale; then build; fi

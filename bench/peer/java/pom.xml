@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The parent of the peers on a Java virtual machine. It compiles the measuring classes
-     of this folder into their peer.jar, and copies their libraries to lib. -->
+<!-- The parent POM of the Java peers. It compiles the measurement classes in this directory into
+     each peer.jar and copies the dependencies to lib. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>commitlab</groupId>

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Makes the test data of engine/testdata/rocketmq-peer again: a small store of each
-# generation of RocketMQ, closed in order and killed, as it was left, with the script, what
-# was acknowledged and everything that RocketMQ answered when it opened a copy. Needed
-# only when a version in pom.xml or the form of answers changes.
+# Regenerates the test data in engine/testdata/rocketmq-peer: small stores that each RocketMQ
+# version left after a clean shutdown or a kill. Each archive also holds the script, the
+# acknowledged puts, and the results that RocketMQ returned when it reopened a copy. Run this only
+# when a version in pom.xml or the format of those results changes.
 #
-#   pack.sh [REGEXP]      only the packs whose names match
+#   pack.sh [REGEXP]      regenerates only the archives whose names match
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 work=$(mktemp -d)
@@ -13,8 +13,8 @@ export JAVA_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m"
 go build -o "$work/" ./bench/proof/interop/cmd/interop
 mkdir -p engine/testdata/rocketmq-peer
 
-# pack NAME END [expire] < SCRIPT: $peer writes a store and ends with close or kill. With expire the
-# first log file is then deleted.
+# pack NAME END [expire] < SCRIPT creates one archive. END is close or kill. With expire, the first
+# commit log file is deleted afterwards.
 pack() {
   local name=v$version-$1 end=$2
   [[ $name =~ $only ]] || { cat > /dev/null; return; }
@@ -23,7 +23,7 @@ pack() {
   "$peer" "$generation" write --dir "$work/$name/store" --script "$work/$name/script" --end "$end" \
     > "$work/$name/results" || [ "$end" = kill ]
   [ -z "${3:-}" ] || rm "$work/$name/store/commitlog/00000000000000000000"
-  # What only RocketMQ's own database of 5.x needs is not about the store.
+  # Remove the auxiliary directories of RocketMQ 5.x, which the tests do not need.
   rm -rf "$work/$name/store/rocksdbstore" "$work/$name/store/compaction"
   cp -a "$work/$name/store" "$work/copy"
   "$peer" "$generation" read --dir "$work/copy" --script "$work/$name/script" > "$work/$name/answers"

@@ -1,7 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- One program of our own over the published store of Apache RocketMQ. Profile v4
-     or v5 chooses the version and the folder with what differs between their APIs.
-     run.sh builds and starts it. -->
+<!-- The RocketMQ peer, built against the published rocketmq-store. The profile v4 or v5 selects
+     the RocketMQ version and the matching source directory. run.sh builds and starts it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <parent>

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Runs the program of this folder over the store of one RocketMQ generation:
+# Runs the RocketMQ peer against version 4.x or 5.x of RocketMQ's store:
 #
-#   run.sh v4|v5 build           builds it if its sources are newer; prints where it is
-#   run.sh v4|v5 check           prints whether it could run, without building it
-#   run.sh v4|v5 command args…   runs a command of commitlab.Main (see there)
+#   run.sh v4|v5 build           builds the peer if its sources changed, and prints its directory
+#   run.sh v4|v5 check           prints whether the peer can run, without building it
+#   run.sh v4|v5 command args…   runs a command; see Main.java
 #
-# JAVA_OPTIONS goes to the virtual machine. Exit code 3: Java 17 or Maven is missing, or
-# Maven could not build (no registry?); otherwise the program's own.
+# JAVA_OPTIONS is passed to the JVM. The exit code is 3 if Java 17 or Maven is missing or the build
+# fails, and otherwise that of the program.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
@@ -20,8 +20,8 @@ profile=$generation
 # shellcheck source=../java/build.sh
 . "$here/../java/build.sh"
 
-# Both generations unmap files through the buffer's cleaner, which Java hides since 9,
-# and log below the user's home.
+# Both RocketMQ versions unmap files through the buffer's cleaner, which Java 9 and later hide. Both
+# also write logs to the user's home directory, so it is redirected.
 # shellcheck disable=SC2086 # JAVA_OPTIONS is several words
 exec java ${JAVA_OPTIONS:-} -Duser.home="$target/home" \
   --add-opens java.base/java.nio=ALL-UNNAMED \

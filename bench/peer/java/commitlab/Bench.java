@@ -12,24 +12,22 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The command bench: measures by the plan in a directory and leaves the result there.
- * The exchange is described by package bench/peer of the Go module, the rules of measuring
- * by bench/measure.
+ * Implements the bench command: runs the plan in a directory and writes the results there. The Go
+ * package bench/peer specifies the protocol, and bench/measure the rules of measurement.
  *
  * <pre>
- * plan ─► throw-away store: the operation, until it is compiled
- *      ─► the store: set up ─► BenchLoad (warm-up, window, drain) ─► verify ─► close
- *      ─► latency.hlog, ticks.jsonl, outliers.jsonl, and last outcome.json
+ * plan ─► temporary store: repeat the operation until the JIT has compiled it
+ *      ─► real store: set up ─► BenchLoad (warm-up, window, drain) ─► verify ─► close
+ *      ─► latency.hlog, ticks.jsonl, outliers.jsonl and finally outcome.json
  * </pre>
  *
- * A run ends early, in order, when standard input ends. A run that failed leaves an outcome
- * like any other.
+ * Closing standard input ends a run early. A failed run also writes outcome.json.
  */
 final class Bench {
     /**
-     * How long the operation is done before anything counts: by scenarios that write, on a store
-     * that is thrown away; by those that read, on their own. The others do the same again and again
-     * for seconds, and compile it in their set-up.
+     * How long the operation is repeated to warm up the JIT compiler. Scenarios that write use a
+     * temporary store for this, and scenarios that read use the real one. The remaining scenarios
+     * repeat their work for seconds and are compiled during setup.
      */
     private static final long COMPILE_NS = 1_500_000_000L;
     private static final List<String> WRITE = List.of("append", "append_sync", "dispatch");
@@ -69,9 +67,9 @@ final class Bench {
     private void endWithStandardInput() {
         Thread watch = new Thread(() -> {
             try {
-                while (System.in.read() >= 0) { } // nothing is sent there
+                while (System.in.read() >= 0) { } // wait for the end of the input
             } catch (IOException e) {
-                // whatever ended it, it has ended
+                // An error also means that the input has ended.
             }
             cancelled = true;
             BenchLoad load = current;
@@ -83,15 +81,15 @@ final class Bench {
         watch.start();
     }
 
-    /** Null if the run was cancelled before it began. */
+    /** Runs the plan. Returns null if the run was cancelled before it started. */
     private BenchLoad measure() throws Exception {
         if (WRITE.contains(plan.scenario)) {
-            Path away = dir.resolve("warm-up");
-            BenchScenario first = peer.scenario(plan.warmUp(COMPILE_NS), away, true);
+            Path warmUpDir = dir.resolve("warm-up");
+            BenchScenario first = peer.scenario(plan.warmUp(COMPILE_NS), warmUpDir, true);
             first.setUp();
             compile(first);
             first.close();
-            remove(away);
+            remove(warmUpDir);
         }
         BenchScenario scenario = peer.scenario(plan, dir.resolve("store"), false);
         scenario.setUp();
@@ -106,14 +104,14 @@ final class Bench {
         }
         load.run();
         if (load.hung) {
-            load.fail(new IllegalStateException("operations did not return within the drain"));
+            load.fail(new IllegalStateException("some operations had not returned by the end of the drain period"));
         } else if (load.failure() == null) {
             scenario.verify();
         }
-        return load; // the store ends with the process, and its files with the run
+        return load; // exiting closes the store; loadgen deletes its files
     }
 
-    /** Does the operation until it is compiled. A run that fails here would fail when it is measured. */
+    /** Repeats the operation to warm up the JIT compiler. A failure here fails the whole run. */
     private void compile(BenchScenario scenario) throws Exception {
         BenchLoad load = new BenchLoad(plan.warmUp(COMPILE_NS), scenario, null);
         if (!begin(load)) {
@@ -122,11 +120,11 @@ final class Bench {
         load.run();
         current = null;
         if (load.failure() != null) {
-            throw new IllegalStateException("before the run: " + load.failure());
+            throw new IllegalStateException("JIT warm-up failed: " + load.failure());
         }
     }
 
-    /** False if the run was ended. */
+    /** Makes load the current load. Returns false if the run was already cancelled. */
     private boolean begin(BenchLoad load) {
         current = load;
         if (cancelled) {
@@ -135,7 +133,7 @@ final class Bench {
         return !cancelled;
     }
 
-    /** What was measured and on what. */
+    /** Describes the store, the JVM and the JVM's flags. */
     static JsonObject target(BenchPeer peer) {
         JsonObject target = new JsonObject();
         target.addProperty("store", peer.store());
@@ -145,7 +143,7 @@ final class Bench {
         return target;
     }
 
-    /** Removes a directory with all that is in it, if it is there. */
+    /** Deletes a directory recursively, if it exists. */
     static void remove(Path dir) throws IOException {
         if (!Files.exists(dir)) {
             return;

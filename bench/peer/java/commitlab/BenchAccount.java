@@ -8,8 +8,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * The accounting of one worker's thread by the kernel, and the own times that follow from it,
- * by the rules of bench/measure (account.go). An object belongs to its worker's thread.
+ * Reads the kernel's statistics for one worker thread and computes own times from them, by the
+ * rules of the Go package bench/measure. Own time is service time minus the time in which the
+ * thread was not given a CPU. An instance must be used only by its worker's thread.
  */
 final class BenchAccount {
     static final long SLOW_AFTER_NS = 20_000;
@@ -19,7 +20,9 @@ final class BenchAccount {
     private static final long SPARE_AGE_NS = SNAPSHOT_AGE_NS / 2;
     private static final long SPARE_TIME_NS = 5_000;
 
-    /** What the kernel counted since the thread began, or between two times. */
+    /**
+     * The kernel's counters for a thread, either cumulative or as the difference of two readings.
+     */
     static final class Reading {
         long at;
         long cpu;
@@ -27,7 +30,7 @@ final class BenchAccount {
         long involuntary;
         long minor;
         long major;
-        long delay = -1; // runnable without running; -1 where the kernel does not keep it
+        long delay = -1; // time runnable but not running; -1 if the kernel does not report it
 
         void difference(Reading after, Reading before) {
             at = after.at - before.at;
@@ -42,24 +45,24 @@ final class BenchAccount {
 
     private final BenchLoad load;
     private final BenchSystem system = BenchSystem.missing() == null ? new BenchSystem() : null;
-    private RandomAccessFile schedstat; // null where the kernel does not fill it
+    private RandomAccessFile schedstat; // null if the kernel does not provide it
     private final byte[] text = new byte[64];
     private Reading last = new Reading();
     private Reading spare = new Reading();
-    private long seen = Long.MIN_VALUE / 2; // the worker's latest sight of the clock
-    private long free; // end of the last operation in the course of sojourn
+    private long seen = Long.MIN_VALUE / 2; // when the worker last read the clock
+    private long free; // when the last operation would have ended, counting own times only
 
-    /** Of the operation that ended last: what its accounting showed, and whether it was slow and looked into. */
-    final Reading shown = new Reading();
-    boolean looked;
-    long readings; // for operations, since they were last counted
-    long costNs; // of one reading
+    /** The change in the thread's counters during the most recently inspected operation. */
+    final Reading delta = new Reading();
+    boolean inspected;
+    long readings; // readings made for operations since the last reset
+    long costNs; // duration of one reading
 
     BenchAccount(BenchLoad load) {
         this.load = load;
     }
 
-    /** Begins, on the worker's thread. */
+    /** Starts the accounting. Must be called on the worker's thread. */
     void open() {
         if (system == null) {
             return;
@@ -86,7 +89,7 @@ final class BenchAccount {
                 schedstat.close();
             }
         } catch (IOException e) {
-            // it was read only
+            // Nothing is lost, because the file was only read.
         }
     }
 
@@ -94,7 +97,7 @@ final class BenchAccount {
         return last.delay >= 0;
     }
 
-    /** CPU time of the thread at the last reading. */
+    /** Returns the thread's CPU time at the last reading. */
     long cpu() {
         return last.cpu;
     }
@@ -102,7 +105,7 @@ final class BenchAccount {
     void read() {
         Reading before = last;
         Reading r = spare;
-        for (int tries = 0; tries < 3; tries++) { // again if the thread lost its processor between the two clocks
+        for (int tries = 0; tries < 3; tries++) { // retry if descheduled between the two clocks
             r.at = load.now();
             r.cpu = system.cpu();
             if (load.now() - r.at < ERROR_NS) {
@@ -121,7 +124,10 @@ final class BenchAccount {
         readings++;
     }
 
-    /** A thread that reads this has run: a kernel without a time of that does not count. */
+    /**
+     * Returns the thread's run delay, or -1 if it is unavailable. A running thread cannot have a
+     * run time of 0, so that value means that the kernel does not keep these statistics.
+     */
     private long runDelay() {
         if (schedstat == null) {
             return -1;
@@ -134,18 +140,21 @@ final class BenchAccount {
             }
             schedstat.close();
         } catch (IOException | NumberFormatException e) {
-            // not kept
+            // The statistics are unavailable.
         }
         schedstat = null;
         return -1;
     }
 
-    /** Renews a reading that is too old for an operation that starts now, and returns its start. */
-    long ready(long start, boolean anew) {
-        if (system == null || !anew && start - seen <= SLOW_AFTER_NS && start - last.at <= SNAPSHOT_AGE_NS) {
+    /**
+     * Refreshes the last reading if it is too old for an operation that starts now, or if force is
+     * set. Returns the operation's start time.
+     */
+    long ready(long start, boolean force) {
+        if (system == null || !force && start - seen <= SLOW_AFTER_NS && start - last.at <= SNAPSHOT_AGE_NS) {
             return start;
         }
-        for (int tries = 0; tries < 3; tries++) { // again if the thread was preempted right there
+        for (int tries = 0; tries < 3; tries++) { // retry if preempted right after the reading
             read();
             start = load.now();
             if (start - last.at <= SLOW_AFTER_NS) {
@@ -155,28 +164,31 @@ final class BenchAccount {
         return start;
     }
 
-    /** Called while the worker spins, left before the due time. */
+    /** Refreshes the reading while the worker spins, left nanoseconds before the next due time. */
     void waiting(long now, long left) {
         if (system != null && left > SPARE_TIME_NS && (now - seen > SLOW_AFTER_NS || now - last.at > SPARE_AGE_NS)) {
             read();
-            readings--; // costs no operation anything
+            readings--; // idle time is not charged to an operation
         }
         seen = now;
     }
 
-    /** Own time of an operation that ended just now. It is looked into if it was slow, or anyway. */
+    /**
+     * Returns the own time of the operation that just ended. The thread's counters are read if the
+     * operation was slow or if anyway is set.
+     */
     long own(long start, long end, boolean anyway) {
         seen = end;
         long service = end - start;
-        looked = system != null && service > SLOW_AFTER_NS;
-        if (system == null || !looked && !anyway) {
+        inspected = system != null && service > SLOW_AFTER_NS;
+        if (system == null || !inspected && !anyway) {
             return service;
         }
         Reading before = last;
         read();
         seen = last.at;
-        shown.difference(last, before);
-        return looked ? ownTime(service, shown) : service;
+        delta.difference(last, before);
+        return inspected ? ownTime(service, delta) : service;
     }
 
     static long ownTime(long service, Reading d) {
@@ -189,16 +201,20 @@ final class BenchAccount {
         return lost < ERROR_NS ? service : Math.max(service - lost, 0);
     }
 
-    /** Sojourn of the worker's next operation. */
+    /**
+     * Returns the sojourn of the worker's next operation: the response time, including queueing,
+     * that the own times alone would produce.
+     */
     long sojourn(long due, long own) {
         free = Math.max(due, free) + own;
         return free - due;
     }
 
     /**
-     * The command own FILE: own time and sojourn of each operation in the file, by lines of
-     * due, service, wall, cpu, voluntary switches and run delay (-1 for none). Lines that begin
-     * with # are remarks, and what follows the run delay is not read.
+     * Implements the command "own FILE", which prints the own time and sojourn of each operation in
+     * a test file. Each line holds the due time, service time, wall time, CPU time, voluntary
+     * context switches and run delay (-1 for none). Further fields and lines that start with # are
+     * ignored.
      */
     static void print(Path file) throws IOException {
         BenchAccount account = new BenchAccount(null);

@@ -2,7 +2,7 @@ package commitlab;
 
 import org.HdrHistogram.IntCountsHistogram;
 
-/** What one worker records within one interval. Plain memory: see {@link BenchRecorder}. */
+/** Holds one worker's measurements for one interval. {@link BenchRecorder} synchronizes access. */
 final class BenchBuffer {
     static final int SERVICE = 0;
     static final int OWN = 1;
@@ -16,11 +16,11 @@ final class BenchBuffer {
     static final long HIGHEST_NS = 100_000_000_000L;
     static final int DIGITS = 3;
 
-    /** One operation and kind. */
+    /** The histogram for one operation and one kind of latency. */
     static final class Series {
         final IntCountsHistogram histogram = new IntCountsHistogram(LOWEST_NS, HIGHEST_NS, DIGITS);
         long max;
-        long over; // longer than the histogram's range; they stand in its last cell
+        long over; // values above the histogram's range, recorded as its maximum
 
         void record(long ns) {
             long value = Math.max(ns, 0);
@@ -40,32 +40,33 @@ final class BenchBuffer {
         }
     }
 
-    final Series[][] series; // by operation and kind; the primary one of an open loop has all kinds, that of a closed one own too
+    // Indexed by operation and kind; only the primary operation records more than service time.
+    final Series[][] series;
 
-    // Of primary operations that belong to the window:
-    long done; // ended well, inside the window
-    long late; // ended well, after it
+    // Counts of primary operations that were due in the measurement window:
+    long done; // succeeded within the window
+    long late; // succeeded after the window
     long failed;
 
-    // Of whatever the worker did in the window, also for operations due before it:
+    // Work done in the measurement window, including operations that were due before it:
     long ended;
     long busyNs;
 
-    // Of the operations of the window that the thread's accounting was read for:
-    long looked; // because they were slow
-    long takenOutNs; // service without own
-    long accountedNs; // spent on readings
+    // Operations for which the thread's kernel statistics were read:
+    long inspected; // number of slow operations
+    long takenOutNs; // sum of service time minus own time
+    long accountedNs; // time spent reading the statistics
     static final int FACTS = 8;
     final long[] facts; // start, end, own, voluntary, involuntary, minor, major, sampled
     int factCount;
     long factsLost;
 
-    // What the generator did, as measure.Delays has it:
+    // The load generator's delays, as in measure.Delays:
     long started;
     long held;
     long lateNs;
 
-    final long[][] outliers; // n, due, start, end, offset or -1, and index of its facts or -1
+    final long[][] outliers; // n, due, start, end, offset or -1, facts index or -1
     int outlierCount;
     long outliersDropped;
 
@@ -81,8 +82,10 @@ final class BenchBuffer {
         facts = new long[factLimit * FACTS];
     }
 
-    /** Keeps what the accounting of an operation showed, and returns its index; -1 if there is no room. */
-    int facts(long start, long end, long own, BenchAccount.Reading shown, boolean sampled) {
+    /**
+     * Saves an operation's thread statistics and returns their index, or -1 if the buffer is full.
+     */
+    int facts(long start, long end, long own, BenchAccount.Reading delta, boolean sampled) {
         if (factCount * FACTS == facts.length) {
             factsLost++;
             return -1;
@@ -91,10 +94,10 @@ final class BenchBuffer {
         facts[at] = start;
         facts[at + 1] = end;
         facts[at + 2] = own;
-        facts[at + 3] = shown.voluntary;
-        facts[at + 4] = shown.involuntary;
-        facts[at + 5] = shown.minor;
-        facts[at + 6] = shown.major;
+        facts[at + 3] = delta.voluntary;
+        facts[at + 4] = delta.involuntary;
+        facts[at + 5] = delta.minor;
+        facts[at + 6] = delta.major;
         facts[at + 7] = sampled ? 1 : 0;
         return factCount++;
     }
@@ -120,7 +123,7 @@ final class BenchBuffer {
             }
         }
         done = late = failed = ended = busyNs = outliersDropped = 0;
-        looked = takenOutNs = accountedNs = factsLost = started = held = lateNs = 0;
+        inspected = takenOutNs = accountedNs = factsLost = started = held = lateNs = 0;
         outlierCount = factCount = 0;
     }
 }

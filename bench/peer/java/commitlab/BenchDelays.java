@@ -2,18 +2,25 @@ package commitlab;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** How late the generator was, by the rules of bench/measure (validity.go, delays). Shared by the workers. */
+/**
+ * Measures how late the load generator starts operations, by the rules of the Go package
+ * bench/measure. All workers share one instance.
+ */
 final class BenchDelays {
     private static final long LATE_AFTER_NS = 20_000;
 
-    private final double spacingNs; // that the schedule leaves to each worker for one operation
-    private final AtomicLong lateUntil = new AtomicLong(); // delays of several workers at one time count once
+    private final double spacingNs; // scheduled time between two operations of one worker
+    // Overlapping delays of several workers count once.
+    private final AtomicLong lateUntil = new AtomicLong();
 
     BenchDelays(BenchPlan plan) {
         spacingNs = plan.isClosed() ? 0 : plan.workers * 1e9 / plan.ratePerSecond;
     }
 
-    /** Adds the delay of an operation that could have started at from; end is that of the window. */
+    /**
+     * Records the delay of an operation that could have started at from and did start at start. The
+     * argument end is the end of the measurement window.
+     */
     void note(BenchBuffer b, long from, long start, long end) {
         b.started++;
         if (start - from >= spacingNs) {

@@ -3,9 +3,9 @@ package commitlab;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A thread that only sleeps, from one point of a 1 ms grid to the next, and records how late
- * it woke: the noise of machine and virtual machine. Points that passed during one long sleep
- * each count with their own lateness.
+ * A thread that sleeps until each successive millisecond and records how late it wakes up. This
+ * measures pauses of the machine and the JVM. If one sleep spans several milliseconds, each of them
+ * is recorded with its own delay.
  */
 final class BenchHiccup extends Thread {
     private static final long PERIOD_NS = 1_000_000;
@@ -29,7 +29,7 @@ final class BenchHiccup extends Thread {
                 now = load.now();
             }
             if (now < due) {
-                continue; // woken early, for no reason
+                continue; // spurious wake-up
             }
             long entered = recorder.enter();
             for (; due <= now; due += PERIOD_NS) {

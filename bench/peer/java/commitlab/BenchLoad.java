@@ -6,17 +6,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One run: warm-up, window and drain of a scenario under a plan, by the rules of
- * bench/measure. Workers and the hiccup meter have threads of their own; the thread that
- * calls {@link #run} collects what they record, tick by tick.
+ * Runs the warm-up, measurement window and drain of one scenario, by the rules of the Go package
+ * bench/measure. Each worker and the hiccup meter has its own thread. The thread that calls {@link
+ * #run} collects their measurements once per interval.
  *
  * <pre>
- * clock   0          cut                          end         limit
- *         |  warm-up  |  measured window           |   drain   |
+ * 0       windowStart                    end      end + drainNs
+ * |  warm-up  |     measurement window     |   drain   |
  * </pre>
  */
 final class BenchLoad {
-    /** Takes the ticks of a run; called by the run's thread. */
+    /** Receives the intervals of a run, on the thread that called {@link #run}. */
     interface Sink {
         void tick(BenchTick tick) throws Exception;
     }
@@ -24,22 +24,23 @@ final class BenchLoad {
     private final BenchPlan plan;
     private final BenchScenario scenario;
     private final Sink sink;
-    private final BenchTickets tickets; // of an open loop
+    private final BenchTickets tickets; // null in a closed loop
     private final BenchHiccup hiccup = new BenchHiccup(this);
     private final List<BenchWorker> workers = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
-    // The clock's zero, set before any other thread of the run begins.
+    // The start of the run's clock. It is set before the run's other threads start.
     private long base;
     long dateMs;
 
-    // Limits of the run's clock; written by the run's thread, read for each operation.
-    private volatile long cut;
+    // The boundaries of the run's phases. The run's thread writes them, and workers read them for
+    // each operation.
+    private volatile long windowStart;
     private volatile long end;
     private volatile long sendUntil;
-    private volatile boolean stopped; // waits end
-    private volatile boolean abandoned; // what ends now is no longer recorded
+    private volatile boolean stopped; // tells waiting threads to stop
+    private volatile boolean abandoned; // operations that end from now on are not recorded
 
-    // Of the run's thread, and of those that read them after it:
+    // Totals, written by the run's thread. Other threads may read them after the run.
     long openedNs = -1;
     long drainedNs;
     long done;
@@ -50,20 +51,20 @@ final class BenchLoad {
     long outliersDropped;
     long unfinished;
     boolean hung; // an operation never returned
-    long looked;
+    long inspected;
     long takenOutNs;
     long accountedNs;
     long factsLost;
     long started;
     long held;
     long lateNs;
-    JsonObject used; // between the opening of the window and the end of the drain; null where nothing counts that
+    JsonObject used; // resource usage during the window and the drain; null if unavailable
 
     final BenchDelays delays;
     private BenchUsage usedBefore;
     private long storedBefore;
 
-    // Guarded by this; changes are notified.
+    // Guarded by this. Every change calls notifyAll.
     private boolean cancelled;
     private String failure;
     private String endedEarly;
@@ -77,7 +78,7 @@ final class BenchLoad {
         this.sink = sink;
         delays = new BenchDelays(plan);
         tickets = plan.isClosed() ? null : new BenchTickets(plan, this);
-        cut = plan.warmupNs;
+        windowStart = plan.warmupNs;
         end = plan.warmupNs + plan.durationNs;
         sendUntil = plan.isClosed() ? end : end + plan.drainNs;
         for (int id = 0; id < plan.workers; id++) {
@@ -85,14 +86,14 @@ final class BenchLoad {
         }
     }
 
-    // What workers ask.
+    // Methods called by workers.
 
     long now() {
         return System.nanoTime() - base;
     }
 
-    long cut() {
-        return cut;
+    long windowStart() {
+        return windowStart;
     }
 
     long end() {
@@ -111,7 +112,7 @@ final class BenchLoad {
         return plan.outlierOverNs > 0 && ns >= plan.outlierOverNs;
     }
 
-    /** Puts the worker's next operation into it; false if there is none. */
+    /** Assigns the next operation to w. Returns false if there are no more operations. */
     boolean begin(BenchWorker w, long taken, boolean sampled) throws InterruptedException {
         if (tickets != null) {
             if (!tickets.draw(w)) {
@@ -139,7 +140,7 @@ final class BenchLoad {
         notifyAll();
     }
 
-    /** Ends the load early; from any thread. */
+    /** Ends the run early. May be called from any thread. */
     synchronized void cancel() {
         cancelled = true;
         notifyAll();
@@ -153,9 +154,11 @@ final class BenchLoad {
         return endedEarly;
     }
 
-    // The run.
+    // Methods called by the run's thread.
 
-    /** Runs the load to its end. What it did is in the fields and went to the sink. */
+    /**
+     * Runs the load to completion. Intervals are sent to the sink, and totals are left in fields.
+     */
     void run() throws Exception {
         running = plan.workers;
         for (BenchWorker w : workers) {
@@ -166,7 +169,7 @@ final class BenchLoad {
                 } catch (Exception e) {
                     fail(e);
                 }
-                gone();
+                workerExited();
             }, "worker-" + w.id);
             t.setDaemon(true);
             threads.add(t);
@@ -176,19 +179,21 @@ final class BenchLoad {
         base = System.nanoTime();
         hiccup.start();
         threads.forEach(Thread::start);
-        if (until(cut, true)) {
-            openedNs = cut;
+        if (until(windowStart, true)) {
+            openedNs = windowStart;
             window();
         }
         drain();
     }
 
-    private synchronized void gone() {
+    private synchronized void workerExited() {
         running--;
         notifyAll();
     }
 
-    /** Waits for a time; false if the run was broken off before, or everybody has gone. */
+    /**
+     * Waits until time t. Returns false if the run was aborted or all workers exited before then.
+     */
     private synchronized boolean until(long t, boolean breakable) throws InterruptedException {
         while (true) {
             if (breakable && (cancelled || failure != null || endedEarly != null)) {
@@ -206,7 +211,7 @@ final class BenchLoad {
     }
 
     private void window() throws Exception {
-        hiccup.recorder.exchange().reset(); // what was before the window
+        hiccup.recorder.exchange().reset(); // discard the warm-up
         usedBefore = BenchUsage.read();
         storedBefore = scenario.stored();
         lastTick = openedNs;
@@ -229,7 +234,7 @@ final class BenchLoad {
         }
     }
 
-    /** Ends sending now: what is due and not yet started stays undone. */
+    /** Stops starting operations, including those that are already due. */
     private void halt() {
         long now = now();
         sendUntil = Math.min(sendUntil, now);
@@ -237,7 +242,7 @@ final class BenchLoad {
         stopped = true;
     }
 
-    /** First the backlog of the window, then the operations under way, each no longer than its limit. */
+    /** Waits for the backlog of due operations, then for those in progress, each with a timeout. */
     private void drain() throws Exception {
         until(end + plan.drainNs, true);
         halt();
@@ -251,7 +256,7 @@ final class BenchLoad {
         for (BenchWorker w : workers) {
             long inside = w.inside.get();
             hung |= inside > 0;
-            if (inside > cut) {
+            if (inside > windowStart) {
                 unfinished++;
             }
         }
@@ -268,12 +273,12 @@ final class BenchLoad {
         }
     }
 
-    /** Messages that the store has acknowledged. */
+    /** Returns the number of messages that the store has acknowledged. */
     long acknowledged() {
         return scenario.acknowledged();
     }
 
-    /** Where own times come from, as result.Accounting has it. */
+    /** Describes how own times were measured, in the format of result.Accounting. */
     JsonObject accounting() {
         JsonObject a = new JsonObject();
         a.addProperty("own", BenchSystem.missing() == null);
@@ -289,19 +294,22 @@ final class BenchLoad {
         }
         a.add("sources", sources);
         a.addProperty("slow_after_ns", BenchAccount.SLOW_AFTER_NS);
-        a.addProperty("looked_into", looked);
+        a.addProperty("looked_into", inspected);
         a.addProperty("taken_out_ns", takenOutNs);
         a.addProperty("cost_ns", done + late == 0 ? 0 : (double) accountedNs / (done + late));
         a.addProperty("error_ns", BenchAccount.ERROR_NS);
         return a;
     }
 
-    /** The clock's zero on System.nanoTime. */
+    /** Returns the value of System.nanoTime at which the run's clock started. */
     long base() {
         return base;
     }
 
-    /** Makes a tick of what was recorded so far. After the drain, one without operations is left out. */
+    /**
+     * Collects the measurements since the previous call into one interval. The last interval, which
+     * covers the drain, is omitted if it has no operations.
+     */
     private void collect(long now, boolean last) throws Exception {
         BenchTick tick = new BenchTick(lastTick, now);
         for (BenchWorker w : workers) {
@@ -316,7 +324,7 @@ final class BenchLoad {
         ended += tick.ended;
         busyNs += tick.busyNs;
         outliersDropped += tick.outliersDropped;
-        looked += tick.looked;
+        inspected += tick.inspected;
         takenOutNs += tick.takenOutNs;
         accountedNs += tick.accountedNs;
         factsLost += tick.factsLost;

@@ -14,9 +14,9 @@ import java.util.Map;
 import org.HdrHistogram.HistogramLogWriter;
 
 /**
- * The files of a run, as package bench/peer reads them. Encoding an interval takes
- * milliseconds of a processor that the measured threads need, so ticks are kept and written
- * behind the run; a long one is written now and then, so that memory stays bounded.
+ * Writes the result files of a run in the format that the Go package bench/peer reads. Encoding an
+ * interval takes milliseconds of CPU time away from the measured threads, so intervals are buffered
+ * and written after the run. A long run flushes the buffer periodically to limit memory use.
  */
 final class BenchOutput implements BenchLoad.Sink {
     private static final int KEPT_TICKS = 64;
@@ -28,7 +28,7 @@ final class BenchOutput implements BenchLoad.Sink {
     private final BufferedWriter outliers;
     private final List<BenchTick> kept = new ArrayList<>();
     private int written;
-    private BenchLoad load; // whose ticks come
+    private BenchLoad load; // the source of the intervals
 
     BenchOutput(Path dir) throws IOException {
         this.dir = dir;
@@ -40,7 +40,10 @@ final class BenchOutput implements BenchLoad.Sink {
         log.outputLegend();
     }
 
-    /** Says whose ticks come: the dates of the log are those of its clock. Called once, before the first. */
+    /**
+     * Sets the load whose clock dates the intervals. Must be called once, before the first
+     * interval.
+     */
     void of(BenchLoad load) {
         this.load = load;
     }
@@ -123,7 +126,9 @@ final class BenchOutput implements BenchLoad.Sink {
         outliers.append(line.toString()).append('\n');
     }
 
-    /** Writes what is kept, and last of all how the run ended. Load is null if there was none. */
+    /**
+     * Writes the buffered intervals and then outcome.json. The load is null if it never started.
+     */
     void end(BenchLoad load, BenchPauses pauses, boolean cancelled, String failure, JsonObject target) throws IOException {
         flush();
         latency.close();

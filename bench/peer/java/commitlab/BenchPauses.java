@@ -12,23 +12,26 @@ import javax.management.NotificationEmitter;
 import javax.management.openmbean.CompositeData;
 
 /**
- * When the garbage collector stopped the program. The virtual machine reports that in
- * milliseconds of a clock of its own, whose zero is found by a collection that is forced: a
- * pause is off by 1 ms at either end, which is added to it.
+ * Records garbage collection pauses. The JVM reports them in milliseconds on its own clock, which
+ * is aligned with System.nanoTime by forcing a collection. Each pause is widened by 1 ms at both
+ * ends to cover the resulting uncertainty.
  */
 final class BenchPauses {
     private static final long OFF_NS = 1_000_000;
 
-    private final List<long[]> pauses = new ArrayList<>(); // start, end in its milliseconds; guarded by this
-    private long zeroNs = -1; // of that clock, on System.nanoTime; -1 if unknown
+    // Start and end on the JVM's clock; guarded by this.
+    private final List<long[]> pauses = new ArrayList<>();
+    private long zeroNs = -1; // System.nanoTime at the start of the JVM's clock; -1 if unknown
 
-    /** Collectors whose collections are pauses: the concurrent ones of newer versions are not. */
+    /** Returns the collectors that pause the program, which excludes concurrent collectors. */
     static List<GarbageCollectorMXBean> collectors() {
         return ManagementFactory.getGarbageCollectorMXBeans().stream()
             .filter(gc -> !gc.getName().contains("Concurrent") && !gc.getName().contains("Cycles")).collect(Collectors.toList());
     }
 
-    /** Collects garbage, so that what comes before is no part of the run, and listens from then on. */
+    /**
+     * Collects the garbage from setup, so that it does not affect the run, and starts recording.
+     */
     void begin() {
         System.gc();
         long now = System.nanoTime();
@@ -49,7 +52,9 @@ final class BenchPauses {
         pauses.add(new long[] {start, end});
     }
 
-    /** Start and end of each on the clock of a run whose zero is given. */
+    /**
+     * Returns the start and end of each pause, in nanoseconds since the System.nanoTime value base.
+     */
     synchronized JsonArray on(long base) {
         JsonArray all = new JsonArray();
         for (long[] pause : zeroNs < 0 ? List.<long[]>of() : pauses) {

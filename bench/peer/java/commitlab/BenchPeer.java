@@ -3,16 +3,18 @@ package commitlab;
 import java.nio.file.Path;
 
 /**
- * A store that {@link Bench} can measure. The classes of this folder know no store; each peer on a
- * Java virtual machine compiles them with its own, and brings Gson, HdrHistogram and JNA.
+ * A store that {@link Bench} can measure. The classes in this directory do not depend on any store.
+ * Each Java peer compiles them together with its own classes and supplies Gson, HdrHistogram and
+ * JNA.
  */
 interface BenchPeer {
-    /** Name and version of the store. */
+    /** Returns the name and version of the store. */
     String store();
 
     /**
-     * The plan's scenario on a store in dir, not yet set up. A throw-away store only serves to get
-     * the operation compiled. Throws IllegalArgumentException for a plan that the store cannot do.
+     * Returns the plan's scenario for a store in dir, without setting it up. If throwAway is set,
+     * the store is used only to warm up the JIT compiler. Throws IllegalArgumentException if the
+     * store does not support the plan.
      */
     BenchScenario scenario(BenchPlan plan, Path dir, boolean throwAway);
 }

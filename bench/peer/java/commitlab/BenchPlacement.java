@@ -4,16 +4,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Leaves threads on some processors, through taskset: Java has no call for it. */
+/** Pins threads to CPUs by running taskset, because Java has no API for that. */
 final class BenchPlacement {
     private BenchPlacement() { }
 
-    /** All threads of this process, and those that they start; null leaves them as they are. */
+    /** Pins all current and future threads of this process. Does nothing if cpus is null. */
     static void bindProcess(String cpus) throws IOException, InterruptedException {
         taskset("-acp", cpus, String.valueOf(ProcessHandle.current().pid()));
     }
 
-    /** The calling thread. */
+    /** Pins the calling thread. Does nothing if cpus is null. */
     static void bindThread(String cpus) throws IOException, InterruptedException {
         Path self = Files.readSymbolicLink(Path.of("/proc/thread-self")); // PID/task/TID
         taskset("-cp", cpus, self.getFileName().toString());
@@ -24,9 +24,9 @@ final class BenchPlacement {
             return;
         }
         Process p = new ProcessBuilder("taskset", options, cpus, id).redirectErrorStream(true).start();
-        String said = new String(p.getInputStream().readAllBytes()).trim();
+        String output = new String(p.getInputStream().readAllBytes()).trim();
         if (p.waitFor() != 0) {
-            throw new IOException("place threads on processors " + cpus + ": " + said);
+            throw new IOException("pin threads to CPUs " + cpus + ": " + output);
         }
     }
 }

@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What to measure: plan.json as the load generator writes it. Names and units are those of
- * package bench/peer, which describes the exchange.
+ * The content of plan.json, which tells a peer what to measure. The Go package bench/peer documents
+ * the fields and their units.
  */
 final class BenchPlan {
     static final String SCHEMA = "commitlab.peer/1";
 
     String schema;
     String scenario;
-    List<String> ops; // the primary one first
+    List<String> ops; // the primary operation comes first
     int workers;
     double ratePerSecond; // 0 for a closed loop
     long warmupNs;
@@ -27,7 +27,7 @@ final class BenchPlan {
     long outlierOverNs;
     int outlierLimit;
     BigInteger seed;
-    String workerCpus; // as taskset takes them; null where the system decides
+    String workerCpus; // a CPU list in taskset syntax; null if not pinned
     String serviceCpus;
     Workload workload;
     long maxBytes;
@@ -35,11 +35,11 @@ final class BenchPlan {
     String dispatch;
     Map<String, String> store;
 
-    /** The part that {@link BenchWorkload} reads. */
+    /** The description of the messages, which {@link BenchWorkload} generates. */
     static final class Workload {
         BigInteger seed = BigInteger.ZERO;
         String body;
-        String compressible; // such as 2:1; null for not at all
+        String compressible; // a ratio such as 2:1; null for incompressible bodies
         int topics = 1;
         int queues = 1;
         int tags;
@@ -56,7 +56,7 @@ final class BenchPlan {
         return plan;
     }
 
-    /** The same operations as fast as they go, for so long, and nothing of it kept. */
+    /** Returns a plan that runs the same operations in a closed loop for lengthNs, as a warm-up. */
     BenchPlan warmUp(long lengthNs) {
         BenchPlan plan = new BenchPlan();
         plan.scenario = scenario;
@@ -84,7 +84,10 @@ final class BenchPlan {
         return "on".equals(dispatch);
     }
 
-    /** When operation n is due, from the start of the run. Divided anew each time, so that nothing adds up. */
+    /**
+     * Returns the due time of operation n, in nanoseconds since the start of the run. It is
+     * computed from n each time, so that rounding errors do not accumulate.
+     */
     long due(long n) {
         double ns = n / ratePerSecond * 1e9;
         return ns >= Long.MAX_VALUE ? Long.MAX_VALUE : (long) ns;

@@ -3,15 +3,15 @@ package commitlab;
 import org.HdrHistogram.WriterReaderPhaser;
 
 /**
- * Hands a worker's buffers over while the worker goes on: it writes to the active one within
- * {@link #enter} and {@link #exit}, and the run's thread takes that one away with
- * {@link #exchange}. The worker never waits; the run waits at most while one operation is
- * being written down, never for an operation.
+ * Double-buffers a worker's measurements. The worker writes to the active buffer between {@link
+ * #enter} and {@link #exit}, and the run's thread swaps the buffers with {@link #exchange}. The
+ * worker never waits. The run's thread waits only while a result is being recorded, never for an
+ * operation itself.
  */
 final class BenchRecorder {
     private final WriterReaderPhaser phaser = new WriterReaderPhaser();
     private volatile BenchBuffer active;
-    private BenchBuffer spare; // the run's; empty between exchanges
+    private BenchBuffer spare; // owned by the run's thread; empty between exchanges
 
     BenchRecorder(int ops, boolean open, int outlierLimit, int factLimit) {
         active = new BenchBuffer(ops, open, outlierLimit, factLimit);
@@ -30,7 +30,9 @@ final class BenchRecorder {
         phaser.writerCriticalSectionExit(entered);
     }
 
-    /** Takes what was written so far. The caller reads and resets it before the next exchange. */
+    /**
+     * Swaps the buffers and returns the full one, which the caller must reset before the next call.
+     */
     BenchBuffer exchange() {
         phaser.readerLock();
         try {

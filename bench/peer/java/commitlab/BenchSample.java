@@ -1,13 +1,13 @@
 package commitlab;
 
 /**
- * What one worker keeps of what it put, to be checked afterwards: every k-th message, k
- * doubling whenever there are too many.
+ * A sample of the messages that one worker put, for verification after the run. It keeps every k-th
+ * message and doubles k whenever the sample is full.
  */
 final class BenchSample {
-    private static final int MOST = 256;
+    private static final int CAPACITY = 256;
 
-    private final long[][] kept = new long[MOST][]; // sequence, physical offset, queue offset
+    private final long[][] kept = new long[CAPACITY][]; // sequence, physical offset, queue offset
     private int count;
     private long every = 1;
     private long offered;
@@ -16,11 +16,11 @@ final class BenchSample {
         if (offered++ % every != 0) {
             return;
         }
-        if (count == MOST) {
-            for (int i = 0; i < MOST / 2; i++) {
+        if (count == CAPACITY) {
+            for (int i = 0; i < CAPACITY / 2; i++) {
                 kept[i] = kept[2 * i];
             }
-            count = MOST / 2;
+            count = CAPACITY / 2;
             every *= 2;
             if ((offered - 1) % every != 0) {
                 return;

@@ -2,54 +2,58 @@ package commitlab;
 
 import com.google.gson.JsonObject;
 
-/** Something that can be measured; the operations of bench/scenario by the same names. */
+/**
+ * A workload that can be measured. Operations have the same names as in the Go package
+ * bench/scenario.
+ */
 interface BenchScenario {
-    /** Makes it ready; not timed. */
+    /** Prepares the scenario before the measurement starts. */
     void setUp() throws Exception;
 
     /**
-     * What the load generator has to do for the next operation before there is anything to
-     * ask the store, such as choosing a key. Called before each op on the thread of w, outside
-     * of every time that is measured; w.n is not yet that of the operation, which may never come.
+     * Does the untimed preparation for the next operation, such as choosing a key. It is called on
+     * the thread of w before each op. At that point w.n is not yet updated, and the operation may
+     * never run.
      */
     default void prepare(BenchWorker w) {
     }
 
-    /** Does one operation of the primary kind, on the thread of w. An exception ends the run. */
+    /** Runs one primary operation on the thread of w. An exception ends the run. */
     void op(BenchWorker w) throws Exception;
 
     /**
-     * Observes what has come since the last op of w, and returns whether that is all. Called
-     * after the last op, during the drain, until it is. Must not block.
+     * Records results that have arrived since the last op of w, and returns true if no more are
+     * outstanding. It is called repeatedly during the drain until it returns true, and must not
+     * block.
      */
     default boolean finish(BenchWorker w) throws Exception {
         return true;
     }
 
-    /** Checks, untimed, that what was measured was done. */
+    /** Verifies after the measurement that the operations had the expected effect. */
     void verify() throws Exception;
 
-    /** Numbers sampled at each tick while operations go on; null for none. */
+    /** Returns the counters to record with each interval, or null. Runs concurrently with op. */
     JsonObject counters();
 
-    /** Messages that the store acknowledged since it was created. */
+    /** Returns the number of messages that the store has acknowledged since it was created. */
     default long acknowledged() {
         return 0;
     }
 
-    /** Bytes that were stored so far; 0 if nothing is. */
+    /** Returns the number of bytes stored so far, or 0 if the scenario stores nothing. */
     default long stored() {
         return 0;
     }
 
-    /** Of those, how many the store still holds. */
+    /** Returns the number of stored bytes that have not been deleted. */
     default long held() {
         return 0;
     }
 
     void close() throws Exception;
 
-    /** Ends a run in order: there is nothing left to do. */
+    /** Thrown by op to end a run successfully because no work is left. */
     final class End extends Exception {
         End(String why) {
             super(why, null, false, false);

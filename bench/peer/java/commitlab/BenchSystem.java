@@ -7,22 +7,23 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * System calls of 64-bit Linux that Java has no call for: the clocks and getrusage, by JNA,
- * which the store brings along. An object has the memory that the kernel writes to and belongs
- * to one thread.
+ * Calls clock_gettime and getrusage on 64-bit Linux through JNA, because Java has no API for them.
+ * Each instance owns the buffer that the kernel writes to and must be used by only one thread.
  */
 final class BenchSystem {
     static final int SELF = 0; // getrusage(RUSAGE_SELF)
     static final int THREAD = 1;
     private static final int THREAD_CPU = 3; // CLOCK_THREAD_CPUTIME_ID
-    private static final String MISSING = load(); // why there are none; null if there are
+    // Why the calls are unavailable; null if they work.
+    private static final String MISSING = load();
 
     private final ByteBuffer memory;
     private final long address;
 
     BenchSystem() {
         Memory block = new Memory(144);
-        memory = block.getByteBuffer(0, 144).order(ByteOrder.nativeOrder()); // keeps the block
+        // Keeps the block alive.
+        memory = block.getByteBuffer(0, 144).order(ByteOrder.nativeOrder());
         address = Pointer.nativeValue(block);
     }
 
@@ -33,13 +34,13 @@ final class BenchSystem {
     private static String load() {
         try {
             if (!System.getProperty("os.name").equals("Linux") || Native.POINTER_SIZE != 8) {
-                return "no accounting of threads on this system";
+                return "per-thread statistics require 64-bit Linux";
             }
             Native.register("c");
             BenchSystem s = new BenchSystem();
-            return s.use(THREAD) && s.cpu() > 0 ? null : "the kernel keeps no CPU time of a thread";
+            return s.use(THREAD) && s.cpu() > 0 ? null : "the kernel does not report per-thread CPU time";
         } catch (LinkageError | RuntimeException e) {
-            return "JNA does not reach getrusage: " + e;
+            return "cannot call getrusage through JNA: " + e;
         }
     }
 
@@ -47,12 +48,12 @@ final class BenchSystem {
         return MISSING;
     }
 
-    /** CPU time of the calling thread in nanoseconds. */
+    /** Returns the CPU time of the calling thread in nanoseconds. */
     long cpu() {
         return clock(THREAD_CPU);
     }
 
-    /** CPU time of a thread of this process; -1 if it is gone. */
+    /** Returns the CPU time of another thread of this process, or -1 if that thread has exited. */
     long cpu(int thread) {
         return clock(~thread << 3 | 6);
     }
@@ -61,7 +62,7 @@ final class BenchSystem {
         return clock_gettime(id, address) == 0 ? memory.getLong(0) * 1_000_000_000L + memory.getLong(8) : -1;
     }
 
-    /** Fetches getrusage, for the calls below. */
+    /** Calls getrusage and reports whether it succeeded. The methods below return its results. */
     boolean use(int who) {
         return getrusage(who, address) == 0;
     }

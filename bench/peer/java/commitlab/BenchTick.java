@@ -9,14 +9,14 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * What all workers recorded within one interval of the window; the last one also holds what
- * ended in the drain. Times are nanoseconds on the run's clock. Built and read by the run's
- * thread.
+ * The combined measurements of all workers for one interval. The last interval also includes the
+ * operations that ended during the drain. Times are nanoseconds since the start of the run. Only
+ * the run's thread uses this class.
  */
 final class BenchTick {
     static final String HICCUP = "hiccup";
 
-    /** The sum of one operation and kind. */
+    /** The merged histogram for one operation and one kind of latency. */
     static final class Sum {
         final Histogram histogram = new Histogram(BenchBuffer.LOWEST_NS, BenchBuffer.HIGHEST_NS, BenchBuffer.DIGITS);
         long max;
@@ -25,11 +25,11 @@ final class BenchTick {
 
     final long fromNs;
     final long toNs;
-    final Map<String, Sum> sums = new LinkedHashMap<>(); // by tag; only what is not empty
-    /** Worker, n, due, start, end, offset or -1, and index of its facts or -1. */
+    final Map<String, Sum> sums = new LinkedHashMap<>(); // by tag; non-empty only
+    /** Each entry holds worker, n, due, start, end, offset or -1, and facts index or -1. */
     final List<long[]> outliers = new ArrayList<>();
     final List<long[]> facts = new ArrayList<>(); // as in BenchBuffer
-    long looked;
+    long inspected;
     long takenOutNs;
     long accountedNs;
     long factsLost;
@@ -49,7 +49,7 @@ final class BenchTick {
         this.toNs = toNs;
     }
 
-    /** Adds a worker's buffer and empties it. */
+    /** Adds the measurements in a worker's buffer and resets the buffer. */
     void take(int worker, List<String> ops, BenchBuffer b) {
         for (int op = 0; op < b.series.length; op++) {
             for (int kind = 0; kind < b.series[op].length; kind++) {
@@ -63,7 +63,7 @@ final class BenchTick {
         for (int i = 0; i < b.factCount; i++) {
             facts.add(Arrays.copyOfRange(b.facts, i * BenchBuffer.FACTS, (i + 1) * BenchBuffer.FACTS));
         }
-        looked += b.looked;
+        inspected += b.inspected;
         takenOutNs += b.takenOutNs;
         accountedNs += b.accountedNs;
         factsLost += b.factsLost;

@@ -7,20 +7,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Hands the operations of a schedule to the workers, in order and each once, as
- * bench/measure does: a number is drawn only when its due time has come, and no more workers
- * watch the clock than there are processors; the others park.
+ * Assigns scheduled operations to workers, in order and exactly once, as the Go package
+ * bench/measure does. An operation is claimed only when it is due. At most one worker per CPU
+ * watches the clock, and the others park.
  */
 final class BenchTickets {
-    /** How long before the due time a sleep ends on paper: what the kernel may be late by. */
+    /** How long before the due time a sleep should end, to allow for a late wake-up. */
     private static final long SLEEP_MARGIN_NS = 120_000;
     private static final long SHORTEST_SLEEP_NS = 50_000;
-    private static final long LONGEST_SLEEP_NS = 2_000_000; // so that a stop is seen
+    private static final long LONGEST_SLEEP_NS = 2_000_000; // so that a stop request is noticed
 
     private final BenchPlan plan;
     private final BenchLoad load;
     private final int watchers = Runtime.getRuntime().availableProcessors();
-    private final boolean yields; // spinning workers could take every processor
+    private final boolean yields; // set if spinning workers could occupy every CPU
     private final AtomicLong next = new AtomicLong();
     private final AtomicInteger watching = new AtomicInteger();
     private final AtomicInteger parked = new AtomicInteger();
@@ -32,13 +32,15 @@ final class BenchTickets {
         yields = plan.workers >= watchers;
     }
 
-    /** Waits for the next operation that nobody has drawn and puts it into w; false if there is none. */
+    /**
+     * Waits until the next operation is due and assigns it to w. Returns false if there is none.
+     */
     boolean draw(BenchWorker w) throws InterruptedException {
         while (true) {
             long n = next.get();
             long due = plan.due(n);
             if (due >= load.end() || load.isStopped()) {
-                wakeOne(); // who finds the end as well, and wakes the next one
+                wakeOne(); // each woken worker exits and wakes the next
                 return false;
             }
             long now = load.now();
@@ -61,7 +63,10 @@ final class BenchTickets {
         }
     }
 
-    /** Passes time until due as a watcher, or parks until one is wanted. A time before due means: draw again. */
+    /**
+     * Waits for the due time, or parks if enough other workers are watching the clock. Returns the
+     * current time, or a time before due if the caller has to try again.
+     */
     private long await(BenchWorker w, long due) throws InterruptedException {
         if (watching.incrementAndGet() <= watchers) {
             long now = until(w, due);
@@ -69,7 +74,7 @@ final class BenchTickets {
             return now;
         }
         parked.incrementAndGet();
-        // Either the last watcher sees us parked, or we see that it has gone.
+        // Either the last watcher sees that we are parked, or we see that no watcher is left.
         if (watching.decrementAndGet() > 0) {
             wake.tryAcquire(50, TimeUnit.MILLISECONDS);
         }

@@ -10,9 +10,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the process has used so far, as measure.Used has it. */
+/** A snapshot of the resources that this process has used, as in the Go type measure.Usage. */
 final class BenchUsage {
-    /** Roles by the first letters of a thread's name, of which the kernel keeps 15. */
+    /** Maps prefixes of thread names to roles. The kernel truncates names to 15 characters. */
     private static final String[][] ROLES = {
         {"FlushRealTime", "flush"}, {"GroupCommit", "flush"}, {"CommitRealTime", "flush"}, {"FlushConsumeQue", "flush"},
         {"AllocateMapped", "populate"}, {"ReputMessage", "dispatch"}, {"StoreScheduled", "destroy"},
@@ -22,13 +22,13 @@ final class BenchUsage {
     private long cpuNs;
     private long minor;
     private long major;
-    private long written = -1; // bytes caused to be written to a device; -1 if unknown
+    private long written = -1; // bytes written to block devices; -1 if unknown
     private long collections;
     private long collectionMs;
     private final Map<Integer, Long> threads = new HashMap<>();
     private final Map<Integer, String> roles = new HashMap<>();
 
-    /** Null where the system does not count. */
+    /** Takes a snapshot. Returns null if the system does not provide the counters. */
     static BenchUsage read() throws IOException {
         if (BenchSystem.missing() != null) {
             return null;
@@ -63,7 +63,7 @@ final class BenchUsage {
                 }
             }
         } catch (IOException e) {
-            // it has ended
+            // The thread has exited.
         }
     }
 
@@ -80,11 +80,14 @@ final class BenchUsage {
             }
             written = sum;
         } catch (IOException e) {
-            // a kernel without it
+            // This kernel has no I/O accounting.
         }
     }
 
-    /** What was used since an earlier time, workersNs of it by the workers, which have ended. */
+    /**
+     * Returns the usage since an earlier snapshot. The workers have exited by then, so the caller
+     * passes their CPU time as workersNs.
+     */
     JsonObject since(BenchUsage before, long workersNs) {
         Map<String, Long> byRole = new TreeMap<>();
         byRole.put("workers", workersNs);

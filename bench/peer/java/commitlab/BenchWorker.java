@@ -4,11 +4,11 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One caller of {@link BenchScenario#op}, on a thread of its own. Fields without a remark
- * belong to that thread. The rules of what counts are those of bench/measure.
+ * A worker that calls {@link BenchScenario#op} on its own thread and records the latencies by the
+ * rules of the Go package bench/measure. Unless noted otherwise, only that thread uses the fields.
  */
 final class BenchWorker implements Runnable {
-    private static final int FACTS_KEPT = 1 << 14; // of all workers, in a tick
+    private static final int FACTS_KEPT = 1 << 14; // per interval, across all workers
 
     final int id;
     final SplittableRandom random;
@@ -20,23 +20,24 @@ final class BenchWorker implements Runnable {
     long n;
     long due;
     long start;
-    long offset; // physical offset, noted by the scenario; -1 for none
-    private boolean measuring; // it belongs to the window
+    long offset; // log offset, set by the scenario; -1 for none
+    private boolean measuring; // whether the operation was due in the measurement window
 
     /**
-     * Due time + 1 of an operation under way; 0 outside. Read by the run when it no longer waits;
-     * cleared within the recorder's section, so that no operation is both recorded and given up.
+     * The due time plus 1 of the operation in progress, or 0 between operations. The run's thread
+     * reads it after it has stopped waiting for workers. It is cleared inside the recorder's
+     * critical section, so an operation is never both recorded and counted as unfinished.
      */
     final AtomicLong inside = new AtomicLong();
 
-    // The course of things if the generator had never been late.
+    // When the last operation would have ended if no operation had started late.
     private long ideallyFree;
-    private long free; // end of the last operation, as it happened
+    private long free; // when the last operation actually ended
     private long operations;
-    private boolean sampled; // the current operation is looked into however short it is
+    private boolean sampled; // inspect the current operation even if it is fast
     final BenchAccount account;
-    private long cpuOpenedNs = -1; // the thread's CPU time at its first operation of the window
-    volatile long cpuNs; // spent since; set when the worker ends
+    private long cpuOpenedNs = -1; // the thread's CPU time at its first measured operation
+    volatile long cpuNs; // CPU time used since then; set when the worker exits
     volatile boolean hasDelay;
 
     BenchWorker(int id, BenchPlan plan, BenchLoad load, BenchScenario scenario) {
@@ -55,7 +56,7 @@ final class BenchWorker implements Runnable {
             account.open();
             long taken = 0;
             while (begin(taken++)) {
-                measuring = due >= load.cut();
+                measuring = due >= load.windowStart();
                 if (measuring && cpuOpenedNs < 0) {
                     cpuOpenedNs = account.cpu();
                 }
@@ -115,10 +116,10 @@ final class BenchWorker implements Runnable {
     }
 
     private void record(BenchBuffer b, long end, long ideal, long from, long own, long sojourn) {
-        long cut = load.cut();
+        long windowStart = load.windowStart();
         long limit = load.end();
-        if (end >= cut) {
-            b.busyNs += Math.min(end, limit) - Math.min(Math.max(start, cut), limit);
+        if (end >= windowStart) {
+            b.busyNs += Math.min(end, limit) - Math.min(Math.max(start, windowStart), limit);
             if (end <= limit) {
                 b.ended++;
             }
@@ -138,12 +139,12 @@ final class BenchWorker implements Runnable {
         boolean accounts = BenchSystem.missing() == null;
         if (accounts) {
             series[BenchBuffer.OWN].record(own);
-            if (account.looked) {
-                b.looked++;
+            if (account.inspected) {
+                b.inspected++;
                 b.takenOutNs += end - start - own;
             }
-            if (account.looked || sampled) {
-                facts = b.facts(start, end, own, account.shown, sampled);
+            if (account.inspected || sampled) {
+                facts = b.facts(start, end, own, account.delta, sampled);
             }
             b.accountedNs += account.readings * account.costNs;
             account.readings = 0;
@@ -164,12 +165,14 @@ final class BenchWorker implements Runnable {
         }
     }
 
-    /** The run's clock. */
+    /** Returns the nanoseconds since the start of the run. */
     long now() {
         return load.now();
     }
 
-    /** Records the duration of an operation inside the current one, by its place among the plan's operations. */
+    /**
+     * Records the duration of a step of the current operation. op is an index into the plan's ops.
+     */
     void observe(int op, long ns) {
         if (!measuring) {
             return;

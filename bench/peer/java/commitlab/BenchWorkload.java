@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * What is put: the bodies of bench/workload, byte for byte, each a function of seed,
- * worker and sequence. The picture of a body is there. Immutable; {@link Bodies}
- * belong to one worker.
+ * Generates the same message bodies as the Go package bench/workload, which documents their layout.
+ * Each body is a function of the seed, the worker and a sequence number. This class is immutable,
+ * and each worker has its own {@link Bodies}.
  */
 final class BenchWorkload {
     private static final int HEAD_BYTES = 24;
@@ -17,8 +17,8 @@ final class BenchWorkload {
     private final long weights;
     private static final int TABLE_BYTES = 1 << 16;
     private static final int SPAN_BYTES = 256;
-    private final byte[] noise; // two tables, one behind the other
-    private final int random; // bytes at the start of each span
+    private final byte[] noise; // two tables, concatenated
+    private final int random; // number of random bytes at the start of each span
 
     BenchWorkload(BenchPlan.Workload spec) {
         seed = spec.seed.longValue();
@@ -36,7 +36,7 @@ final class BenchWorkload {
         }
     }
 
-    /** Reads the notation of workload.Sizes as it is written, with plain numbers: 128x6,1024-4096x3,65536. */
+    /** Parses a size distribution without units, such as 128x6,1024-4096x3,65536. */
     private static long[][] parseSizes(String text) {
         String[] parts = text.split(",");
         long[][] sizes = new long[parts.length][];
@@ -77,7 +77,7 @@ final class BenchWorkload {
         return (int) (range[0] + (range[0] == range[1] ? 0 : below(bits & 0xffffffffL, range[1] - range[0] + 1)));
     }
 
-    /** Fills a body behind its head, as noise.fill of bench/workload does. */
+    /** Fills a body after its header with noise, exactly as the Go package bench/workload does. */
     private void fill(byte[] body, long hash) {
         long places = mix(hash ^ 0xfe);
         int a = (int) (places & TABLE_BYTES - 1);
@@ -107,7 +107,7 @@ final class BenchWorkload {
         return new Bodies(worker);
     }
 
-    /** Makes the bodies of one worker. */
+    /** Generates the bodies of one worker. */
     final class Bodies {
         private final int worker;
         private final long stream;
@@ -118,12 +118,12 @@ final class BenchWorkload {
             stream = mix(seed ^ worker * 0x9e3779b97f4a7c15L);
         }
 
-        /** The number from which all of a message follows. */
+        /** Returns the hash from which all contents of a message are derived. */
         long hash(long number) {
             return mix(stream + number);
         }
 
-        /** The body of a message, valid until the next call. */
+        /** Returns the body of a message. The array is valid until the next call. */
         byte[] at(long number) {
             long hash = hash(number);
             int size = size(hash);

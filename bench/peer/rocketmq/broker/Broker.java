@@ -16,9 +16,10 @@ import org.apache.rocketmq.store.PutMessageResult;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
 
 /**
- * Starts a broker, puts messages into queue 0 of topic T, and shuts the broker down. Arguments are
- * key=value: the settings of broker.conf, and puts (the number of records), attribute (+key=value
- * of the topic), batch (messages per inner batch) and timerMs (the delay of each message).
+ * Starts a RocketMQ broker, puts messages into queue 0 of topic T, and shuts the broker down.
+ * Arguments have the form key=value. A key is either a setting of broker.conf or one of: puts (the
+ * number of records), attribute (a topic attribute, as +key=value), batch (messages per inner
+ * batch) and timerMs (the delay of each message).
  */
 public class Broker {
     public static void main(String[] args) {
@@ -44,7 +45,7 @@ public class Broker {
         auth.setAuthConfigPath(store.getStorePathRootDir() + "/config");
         BrokerController broker = new BrokerController(config, server, new NettyClientConfig(), store, auth);
         if (!broker.initialize()) {
-            throw new IllegalStateException("the broker does not load");
+            throw new IllegalStateException("the broker failed to initialize");
         }
         broker.start();
         TopicConfig topic = new TopicConfig("T");
@@ -53,14 +54,14 @@ public class Broker {
             topic.getAttributes().put(attribute[0], attribute[1]);
         }
         broker.getTopicConfigManager().updateTopicConfig(topic);
-        Thread.sleep(store.isEnableDLegerCommitLog() ? 8000 : 0); // the election
+        Thread.sleep(store.isEnableDLegerCommitLog() ? 8000 : 0); // wait for leader election
         for (int i = 0; i < Integer.parseInt(p.getProperty("puts")); i++) {
             PutMessageResult result = broker.getMessageStore().putMessage(message(i, p));
             if (!result.isOk()) {
                 throw new IllegalStateException("put " + i + ": " + result);
             }
         }
-        Thread.sleep(5000); // dispatch, timers and checkpoints
+        Thread.sleep(5000); // wait for dispatch, timers and checkpoints
         broker.shutdown();
     }
 

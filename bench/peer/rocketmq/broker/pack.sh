@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Regenerates engine/testdata/rocketmq-broker: for each configuration below, the directory that a
-# RocketMQ 5.5.1 broker leaves. With arguments, only the packs of those names. Needs ports 20909-20913.
+# Regenerates engine/testdata/rocketmq-broker: one archive of a RocketMQ 5.5.1 broker's directory
+# for each configuration below. Arguments select archives by name. Needs ports 20909-20913.
 set -euo pipefail
 cd "$(dirname "$0")"
 work=$(mktemp -d)
@@ -8,7 +8,7 @@ trap 'rm -rf "$work"' EXIT
 mvn -B -q dependency:copy-dependencies -DoutputDirectory="$work/lib"
 only=" $* "
 
-# pack name settings…; @ in a setting stands for the directory of the pack.
+# pack NAME SETTING… creates one archive. In a setting, @ stands for the archive's directory.
 pack() {
   local name=$1 dir=$work/$1
   shift

@@ -5,7 +5,7 @@
   <groupId>commitlab</groupId>
   <artifactId>rocketmq-broker-classpath</artifactId>
   <version>1</version>
-  <!-- 5.5.1 of these four could not be downloaded. None of them is part of the store. -->
+  <!-- Version 5.5.1 of these modules could not be downloaded. They are not part of the store. -->
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-auth</artifactId><version>5.5.0</version></dependency>

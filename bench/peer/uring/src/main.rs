@@ -1,6 +1,7 @@
-//! A peer (bench/peer/doc.go) whose store is one file of bodies, without framing or checksum. A put reserves a
-//! range, submits a buffered write to its worker's ring (RWF_DSYNC with flush sync) and waits for the completion.
-//! Operations stay in memory, 96 bytes each, until the run is over. Times are nanoseconds on the run's clock.
+//! A peer (see bench/peer/doc.go) whose store is a single file of message bodies, without framing
+//! or checksums. A put reserves a byte range, submits a buffered write to its worker's io_uring
+//! (with RWF_DSYNC for synchronous flush) and waits for the completion. Each operation is kept in
+//! memory (96 bytes) until the run ends. Times are nanoseconds since the start of the run.
 use anyhow::{bail, ensure, Context, Result};
 use hdrhistogram::serialization::{interval_log::*, V2DeflateSerializer};
 use io_uring::{opcode, types::Fd, IoUring};
@@ -12,13 +13,15 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{array, env, fs, fs::File, io, io::Write, process, thread};
 
 const SCHEMA: &str = "commitlab.peer/1";
-const KINDS: [&str; 6] = ["service", "own", "response", "slip", "lag", "sojourn"]; // a closed loop has the first two
+// A closed loop records only the first two kinds.
+const KINDS: [&str; 6] = ["service", "own", "response", "slip", "lag", "sojourn"];
 const LONGEST: i64 = 100_000_000_000;
 static NEXT: AtomicI64 = AtomicI64::new(0); // number of the next operation
 static TAIL: AtomicI64 = AtomicI64::new(0); // offset of the next body
 static STOPPED: AtomicI64 = AtomicI64::new(i64::MAX); // when the run was ended early
 
-/// An operation: its worker, number, due time, start and end; its times by KINDS, and that of its accounting.
+/// One operation. The first array holds its worker, number, due time, start and end. The second
+/// holds its latencies in the order of KINDS, followed by the overhead of measuring them.
 type Op = ([i64; 5], [i64; 7]);
 
 fn mix(x: u64) -> u64 {
@@ -27,11 +30,11 @@ fn mix(x: u64) -> u64 {
     x ^ x >> 31
 }
 
-/// Returns the function that makes a worker's body number s.
+/// Returns a function that generates a worker's message body for a given sequence number.
 fn bodies(workload: &Value, worker: u64) -> Result<impl Fn(u64) -> Vec<u8>> {
     let size = workload["body"].as_str().and_then(|text| text.parse::<usize>().ok());
     let size = size.filter(|size| *size >= 32 && workload["compressible"].is_null());
-    let size = size.context(format!("workload: got {workload}, want incompressible bodies of one size from 32 on"))?;
+    let size = size.context(format!("workload: got {workload}, want incompressible bodies of a single size of at least 32 bytes"))?;
     let seed = workload["seed"].as_u64().unwrap_or(0);
     let words = std::iter::successors(Some(seed), |x| Some(mix(x.wrapping_add(1))));
     let tables: Vec<u8> = words.skip(1).flat_map(u64::to_le_bytes).take(2 << 16).collect();
@@ -58,7 +61,7 @@ fn put(ring: &mut IoUring, file: &File, body: &[u8], flags: i32) -> Result<u64> 
     Ok(offset)
 }
 
-/// Returns the time, and the calling thread's CPU time, run delay and voluntary switches so far.
+/// Returns `now` and the calling thread's total CPU time, run delay and voluntary context switches.
 fn account(now: i64, schedstat: &File) -> Result<[i64; 4]> {
     let (cpu, mut text) = (Duration::from(ClockId::CLOCK_THREAD_CPUTIME_ID.now()?).as_nanos() as i64, [0; 64]);
     schedstat.read_at(&mut text, 0)?;
@@ -66,21 +69,22 @@ fn account(now: i64, schedstat: &File) -> Result<[i64; 4]> {
     Ok([now, cpu, delay, getrusage(UsageWho::RUSAGE_THREAD)?.voluntary_context_switches()])
 }
 
-/// Does one worker's operations, reads a sample of its messages back, and returns the operations.
+/// Runs one worker's operations, verifies a sample of its messages, and returns the operations.
 fn work(plan: &Value, worker: i64, file: &File, now: impl Fn() -> i64) -> Result<Vec<Op>> {
     bind(&plan["workerCpus"])?;
     let [warmup, window, drain, budget] = numbers(plan, ["warmupNs", "durationNs", "drainNs", "maxBytes"]);
     let (rate, body) = (plan["ratePerSecond"].as_f64().unwrap_or(0.), bodies(&plan["workload"], worker as u64)?);
     let flags = if plan["flush"] == "sync" { nix::libc::RWF_DSYNC } else { 0 };
     let (mut ring, schedstat) = (IoUring::new(1)?, File::open("/proc/thread-self/schedstat")?);
-    let (mut ops, mut offsets, mut free, mut own_free) = (vec![], vec![], 0, 0); // free: had none started late
+    // `free` is when the last operation would have ended if none had started late.
+    let (mut ops, mut offsets, mut free, mut own_free) = (vec![], vec![], 0, 0);
     while TAIL.load(Relaxed) < budget {
         let (message, n) = (body(ops.len() as u64), NEXT.fetch_add(1, Relaxed));
         let scheduled = (rate > 0.).then(|| (n as f64 / rate * 1e9) as i64);
         while let left @ 1.. = scheduled.unwrap_or(0).min(warmup + window).min(STOPPED.load(Relaxed)) - now() {
             thread::sleep(Duration::from_nanos((left - 120_000).clamp(0, 20_000_000) as u64));
 
-            thread::yield_now(); // the last 120 µs are spun away
+            thread::yield_now(); // spin for the last 120 µs
         }
         let (before, start) = (account(now(), &schedstat)?, now());
         let due = scheduled.unwrap_or(start);
@@ -106,7 +110,8 @@ fn work(plan: &Value, worker: i64, file: &File, now: impl Fn() -> i64) -> Result
     Ok(ops)
 }
 
-/// Writes the intervals of the operations, which are sorted by end. Returns how many outliers it dropped.
+/// Writes the intervals and outliers of the operations, which must be sorted by end time. Returns
+/// the number of outliers that were dropped.
 fn write_ticks(plan: &Value, mut rest: &[Op], end: i64, drained: i64) -> Result<usize> {
     let [opened, length, over, limit] = numbers(plan, ["warmupNs", "tickNs", "outlierOverNs", "outlierLimit"]);
     let (mut ticks, mut outliers) = (File::create("ticks.jsonl")?, File::create("outliers.jsonl")?);
@@ -146,7 +151,7 @@ fn bench(target: Value) -> Result<()> {
     ensure!(plan["schema"] == SCHEMA, "schema: got {}, want {SCHEMA}", plan["schema"]);
     let appends = matches!(plan["scenario"].as_str(), Some("append" | "append_sync")) && plan["dispatch"] == "off";
     let plain = plan["store"].as_object().is_none_or(Map::is_empty);
-    ensure!(appends && plain, "want append or append_sync, without dispatch or settings");
+    ensure!(appends && plain, "only append and append_sync are supported, without dispatch or store settings");
     bind(&plan["serviceCpus"])?;
     let [opened, window, workers, budget] = numbers(plan, ["warmupNs", "durationNs", "workers", "maxBytes"]);
     let file = &fs::create_dir("store").and_then(|_| File::create_new("store/log")).context("create store/log")?;
@@ -176,7 +181,7 @@ fn bench(target: Value) -> Result<()> {
         "schema": SCHEMA, "target": target, "dateMs": date, "openedNs": if end < opened { -1 } else { opened },
         "endNs": end, "drainedNs": drained, "done": done, "late": ops.len() - done, "ended": ended, "busyNs": busy,
         "acknowledged": puts, "outliersDropped": write_ticks(plan, &ops, end, drained)?,
-        "cancelled": STOPPED.load(Relaxed) < drained, "endedEarly": (held >= budget).then_some("byte budget used"),
+        "cancelled": STOPPED.load(Relaxed) < drained, "endedEarly": (held >= budget).then_some("the log has reached maxBytes"),
         "accounting": {"own": true, "slow_after_ns": 20_000, "looked_into": slow, "taken_out_ns": taken_out,
                        "sources": ["thread CPU clock", "rusage", "run delay"], "cost_ns": cost / ops.len().max(1)},
         "used": {"cpuNs": {"process": cpu}, "minorFaults": minor, "majorFaults": major, "written": written,
@@ -185,17 +190,18 @@ fn bench(target: Value) -> Result<()> {
     Ok(fs::write("outcome.json", outcome.to_string())?)
 }
 
-/// Returns the CPU time, faults, bytes for the device and bytes stored of the process, io_uring's threads included.
+/// Returns the process's CPU time, minor and major page faults, bytes written to devices and bytes
+/// stored. The totals include io_uring's worker threads.
 fn used() -> Result<[i64; 5]> {
     let (cpu, u) = (Duration::from(ClockId::CLOCK_PROCESS_CPUTIME_ID.now()?), getrusage(UsageWho::RUSAGE_SELF)?);
     Ok([cpu.as_nanos() as _, u.minor_page_faults(), u.major_page_faults(), u.block_writes() * 512, TAIL.load(Relaxed)])
 }
 
-/// Binds the calling thread to the processors, if the plan names any.
+/// Pins the calling thread to the given CPUs, if the plan lists any.
 fn bind(cpus: &Value) -> Result<()> {
     let Some(cpus) = cpus.as_str() else { return Ok(()) };
     let done = process::Command::new("taskset").args(["-cp", cpus, &nix::unistd::gettid().to_string()]).status();
-    done.context("taskset")?.success().then_some(()).context(format!("bind a thread to processors {cpus}"))
+    done.context("taskset")?.success().then_some(()).context(format!("pin a thread to CPUs {cpus}"))
 }
 
 fn numbers<const N: usize>(plan: &Value, names: [&str; N]) -> [i64; N] {
@@ -204,7 +210,7 @@ fn numbers<const N: usize>(plan: &Value, names: [&str; N]) -> [i64; N] {
 
 fn main() -> Result<()> {
     if let Err(e) = IoUring::new(1) {
-        eprintln!("no io_uring: {e}; sysctl kernel.io_uring_disabled or a container's seccomp filter may forbid it");
+        eprintln!("io_uring is unavailable: {e}; sysctl kernel.io_uring_disabled or a container's seccomp filter may forbid it");
         process::exit(3);
     }
     let target = json!({"store": "a file through io_uring", "runtime": "Rust"});

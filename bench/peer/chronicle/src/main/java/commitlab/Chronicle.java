@@ -4,8 +4,8 @@ import java.nio.file.Path;
 import net.openhft.chronicle.core.pom.PomProperties;
 
 /**
- * Chronicle Queue as a peer; run.sh lists the arguments. All bodies go into one queue: Chronicle has
- * no topics, tags or keys, so those of the workload are not stored. Nothing is synced.
+ * The peer for Chronicle Queue; see run.sh for its arguments. All bodies are appended to one queue.
+ * Chronicle has no topics, tags or keys, so these are not stored. Nothing is synced to disk.
  */
 public record Chronicle(boolean pretouches) implements BenchPeer {
     public static void main(String[] args) {
@@ -19,7 +19,7 @@ public record Chronicle(boolean pretouches) implements BenchPeer {
             code = 1;
         }
         System.out.flush();
-        Runtime.getRuntime().halt(code); // a worker may hang in the store
+        Runtime.getRuntime().halt(code); // a worker may be stuck in the store
     }
 
     private void run(String command, Path dir) throws Exception {
@@ -42,7 +42,7 @@ public record Chronicle(boolean pretouches) implements BenchPeer {
             throw new IllegalArgumentException("flush: got " + plan.flush + ", want async");
         }
         if (plan.scenario.equals("append") && plan.dispatches()) {
-            throw new IllegalArgumentException("dispatch: got on, want off: Chronicle Queue has no index of keys");
+            throw new IllegalArgumentException("dispatch: got on, want off: Chronicle Queue has no key index");
         }
         return switch (plan.scenario) {
             case "append" -> new ChronicleAppend(plan, new ChronicleLog(plan, dir), pretouches);

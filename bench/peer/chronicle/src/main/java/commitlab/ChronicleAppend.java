@@ -7,11 +7,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Puts messages, each worker through an appender of its own. */
+/** The append scenario. Each worker puts messages through its own appender. */
 final class ChronicleAppend implements BenchScenario {
     /**
-     * The shorter of the two intervals that ExcerptAppender.pretouch recommends. The pretoucher keeps
-     * four intervals ahead, and needs some to learn the rate: warm up for half a second or more.
+     * The shorter of the two intervals that ExcerptAppender.pretouch recommends. The pretoucher
+     * stays four intervals ahead and needs a few to learn the rate, so warm up for at least half a
+     * second.
      */
     private static final long PRETOUCH_EVERY_MS = 100;
 
@@ -20,7 +21,7 @@ final class ChronicleAppend implements BenchScenario {
     private final ChronicleLog.Writer[] writers;
     private final boolean pretouches;
     private final ScheduledExecutorService pretoucher = Executors.newSingleThreadScheduledExecutor(r -> new Thread(r, "pretoucher"));
-    private Future<?> pretouching; // done before it is stopped only if it has failed
+    private Future<?> pretouching; // completes early only if it fails
 
     ChronicleAppend(BenchPlan plan, ChronicleLog log, boolean pretouches) {
         this.log = log;
@@ -49,7 +50,7 @@ final class ChronicleAppend implements BenchScenario {
     @Override
     public void op(BenchWorker w) throws End {
         if (log.stored() >= maxBytes) {
-            throw new End("byte budget used");
+            throw new End("the log has reached maxBytes");
         }
         writers[w.id].put();
     }
@@ -57,7 +58,7 @@ final class ChronicleAppend implements BenchScenario {
     @Override
     public void verify() throws Exception {
         if (pretouches && pretouching.isDone()) {
-            pretouching.get(); // throws what ended it
+            pretouching.get(); // rethrows the failure
         }
         stopPretoucher();
         Arrays.stream(writers).forEach(ChronicleLog.Writer::verify);

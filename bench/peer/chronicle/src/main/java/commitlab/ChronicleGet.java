@@ -6,8 +6,8 @@ import net.openhft.chronicle.queue.ExcerptTailer;
 import net.openhft.chronicle.wire.DocumentContext;
 
 /**
- * Reads up to 32 neighbouring messages from a random index on. Like the get of the other mapped
- * stores it finds each message in the mapping and copies none.
+ * The get scenario, which reads up to 32 consecutive messages starting at a random index. As with
+ * the other memory-mapped stores, it locates each message in the mapping without copying it.
  */
 final class ChronicleGet implements BenchScenario {
     private static final int MESSAGES = 32;
@@ -16,7 +16,7 @@ final class ChronicleGet implements BenchScenario {
     private final ChronicleLog log;
     private final ChronicleLog.Writer writer;
     private final ExcerptTailer[] tailers; // by worker
-    private long[] indexes; // of all messages; they jump where the queue rolls, at midnight
+    private long[] indexes; // of all messages; not contiguous if the queue rolled at midnight
 
     ChronicleGet(BenchPlan plan, ChronicleLog log) {
         this.log = log;
@@ -25,7 +25,7 @@ final class ChronicleGet implements BenchScenario {
         tailers = new ExcerptTailer[plan.workers];
     }
 
-    /** Puts the messages of worker 0 until the byte budget is used. */
+    /** Fills the store with maxBytes of worker 0's messages. */
     @Override
     public void setUp() {
         LongStream.Builder put = LongStream.builder();
@@ -36,7 +36,8 @@ final class ChronicleGet implements BenchScenario {
         indexes = put.build().toArray();
         for (int id = 0; id < tailers.length; id++) {
             tailers[id] = log.queue.createTailer();
-            tailers[id].singleThreadedCheckDisabled(true); // one thread warms it up, another is measured
+            // Warm-up and measurement use different threads.
+            tailers[id].singleThreadedCheckDisabled(true);
         }
     }
 

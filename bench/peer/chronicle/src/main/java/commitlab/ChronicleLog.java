@@ -13,9 +13,11 @@ import net.openhft.chronicle.queue.ExcerptTailer;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
 import net.openhft.chronicle.wire.DocumentContext;
 
-/** An open queue with Chronicle's defaults, but for blockSize and indexSpacing where the plan sets them. */
+/**
+ * An open Chronicle queue. It has default settings unless the plan sets blockSize or indexSpacing.
+ */
 final class ChronicleLog {
-    private static final int HEADER_BYTES = 4; // of each message
+    private static final int HEADER_BYTES = 4; // per message
 
     final ChronicleQueue queue;
     private final BenchWorkload workload;
@@ -42,7 +44,9 @@ final class ChronicleLog {
         }
     }
 
-    /** Bytes of the messages put since it was opened, without padding and index; from any thread. */
+    /**
+     * Returns the bytes put since opening, excluding padding and the index. Safe for any thread.
+     */
     long stored() {
         return stored.get();
     }
@@ -53,7 +57,7 @@ final class ChronicleLog {
         return counters;
     }
 
-    /** Writes all bodies, in the order of the queue. */
+    /** Writes all bodies to out, in queue order. */
     void dump(OutputStream out) throws IOException {
         try (ExcerptTailer tailer = queue.createTailer()) {
             for (byte[] body = next(tailer); body != null; body = next(tailer)) {
@@ -62,21 +66,21 @@ final class ChronicleLog {
         }
     }
 
-    /** A copy of the next body; null at the end of the queue. */
+    /** Returns a copy of the next body, or null at the end of the queue. */
     private static byte[] next(ExcerptTailer tailer) {
         try (DocumentContext message = tailer.readingDocument()) {
             return message.isPresent() ? message.wire().bytes().toByteArray() : null;
         }
     }
 
-    /** Puts the messages of one worker, on one thread at a time. */
+    /** Puts the messages of one worker. Only one thread may use it at a time. */
     final class Writer {
         private final int worker;
         private final BenchWorkload.Bodies bodies;
         private final BenchSample sample = new BenchSample();
         private ExcerptAppender appender;
         private byte[] body;
-        private BytesStore<?, ?> wrapped; // body
+        private BytesStore<?, ?> wrapped; // wraps body
         long acknowledged;
 
         Writer(int worker) {
@@ -84,9 +88,12 @@ final class ChronicleLog {
             bodies = workload.bodies(worker);
         }
 
-        /** Makes the next message, on the thread that will put it. Bodies of one size allocate nothing. */
+        /**
+         * Generates the next message. Must be called on the thread that will put it. Does not
+         * allocate if all bodies have the same size.
+         */
         void prepare() {
-            appender = queue.acquireAppender(); // the thread's own
+            appender = queue.acquireAppender(); // thread-local
             byte[] next = bodies.at(acknowledged);
             if (next != body) {
                 body = next;
@@ -102,7 +109,7 @@ final class ChronicleLog {
             return index;
         }
 
-        /** Reads a sample of what was put, and throws IllegalStateException where it differs. */
+        /** Reads back a sample of the messages and throws IllegalStateException if one differs. */
         void verify() {
             try (ExcerptTailer tailer = queue.createTailer()) {
                 for (long[] put : sample.kept()) {

@@ -3,7 +3,7 @@ package commitlab;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Options of a command line, each written as {@code --name value}. */
+/** Parses command-line options of the form {@code --name value}. */
 public final class Arguments {
     private final Map<String, String> values = new LinkedHashMap<>();
 
@@ -19,7 +19,9 @@ public final class Arguments {
         }
     }
 
-    /** Takes an option out; what nobody took is reported by {@link #end}. */
+    /**
+     * Removes an option and returns its value, or fallback. {@link #end} rejects any that remain.
+     */
     public String take(String name, String fallback) {
         String value = values.remove(name);
         return value == null ? fallback : value;

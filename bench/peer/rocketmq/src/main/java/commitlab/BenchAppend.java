@@ -6,7 +6,7 @@ import java.util.Arrays;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.store.AppendMessageResult;
 
-/** Puts messages: append and append_sync, and with dispatch timed the scenario dispatch. */
+/** The scenarios append and append_sync, and the base class of the other scenarios that write. */
 class BenchAppend implements BenchScenario {
     private static final long READABLE_WITHIN_MS = 5_000;
 
@@ -16,14 +16,14 @@ class BenchAppend implements BenchScenario {
     private final Writer[] writers;
     BenchStore store;
 
-    /** What belongs to one worker. */
+    /** The state of one worker. */
     private static final class Writer {
         final BenchMessages.Generator generator;
         final BenchSample sample = new BenchSample();
-        MessageExt next; // of the generator; null until prepare
-        MessageExt last; // what was put last
+        MessageExt next; // the next message to put; null until prepare
+        MessageExt last; // the message that was put last
         long acknowledged;
-        boolean full; // the last put reached the end of the byte budget
+        boolean full; // the log has reached maxBytes
 
         Writer(BenchMessages.Generator generator) {
             this.generator = generator;
@@ -41,7 +41,7 @@ class BenchAppend implements BenchScenario {
         }
     }
 
-    /** Puts one message, which makes the first file, and waits until the file after it is prepared. */
+    /** Puts one message to create the first file, and waits until the next file is allocated. */
     @Override
     public void setUp() throws Exception {
         store = open(plan, dir, fileBytes);
@@ -49,7 +49,7 @@ class BenchAppend implements BenchScenario {
         store.awaitPrepared();
     }
 
-    /** Makes the worker's next message, which a caller of a store has already. */
+    /** Generates the worker's next message, so that generating it is not measured. */
     @Override
     public void prepare(BenchWorker w) {
         Writer writer = writers[w.id];
@@ -71,14 +71,14 @@ class BenchAppend implements BenchScenario {
         return put(writers[worker]);
     }
 
-    /** The message that a worker put last. */
+    /** Returns the message that a worker put last. */
     final MessageExt last(int worker) {
         return writers[worker].last;
     }
 
     private AppendMessageResult put(Writer w) throws End {
         if (w.full && endsWhenFull()) {
-            throw new End("byte budget used");
+            throw new End("the log has reached maxBytes");
         }
         w.last = w.next == null ? w.generator.next() : w.next;
         w.next = null;
@@ -90,7 +90,7 @@ class BenchAppend implements BenchScenario {
         return r;
     }
 
-    /** Whether a run ends when the byte budget is used. */
+    /** Returns whether the run ends when the log reaches maxBytes. */
     boolean endsWhenFull() {
         return true;
     }
@@ -100,7 +100,7 @@ class BenchAppend implements BenchScenario {
         for (Writer w : writers) {
             for (long[] p : w.sample.kept()) {
                 if (p[1] < store.store.getMinPhyOffset()) {
-                    continue; // deleted since
+                    continue; // already deleted
                 }
                 MessageExt got = read(p[1]);
                 String difference = w.generator.difference(p[0], got);
@@ -114,7 +114,9 @@ class BenchAppend implements BenchScenario {
         }
     }
 
-    /** With a transient pool a message cannot be read until it was committed. */
+    /**
+     * Reads a message, retrying because with the transient pool it is readable only after a commit.
+     */
     private MessageExt read(long offset) throws InterruptedException {
         for (long waited = 0;; waited++) {
             MessageExt got = store.store.lookMessageByOffset(offset);

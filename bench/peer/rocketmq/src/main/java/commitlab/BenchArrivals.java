@@ -6,18 +6,21 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.apache.rocketmq.store.MessageArrivingListener;
 
 /**
- * When the last messages of each queue could be found: the store reports it from its dispatch
- * thread, after queue and index have them. Any thread may ask.
+ * Records when recent messages became readable. The store calls this listener from its dispatch
+ * thread after it has updated the consume queue and the index. Any thread may call {@link #when}.
  */
 final class BenchArrivals implements MessageArrivingListener {
-    private static final int MOST_KNOWN = 1 << 14; // by queue; a power of two
+    private static final int MAX_KNOWN = 1 << 14; // per queue; a power of two
 
-    private final Map<String, Queue[]> queues = new HashMap<>(); // by topic; complete when it is created
+    // By topic; fixed after construction.
+    private final Map<String, Queue[]> queues = new HashMap<>();
 
-    /** The time of queue offset n stands at n modulo the length; behind it, n + 1. */
+    /**
+     * A ring buffer. Slot n modulo its length holds the arrival time of queue offset n, and n + 1.
+     */
     private static final class Queue {
-        final AtomicLongArray at = new AtomicLongArray(MOST_KNOWN);
-        final AtomicLongArray next = new AtomicLongArray(MOST_KNOWN);
+        final AtomicLongArray at = new AtomicLongArray(MAX_KNOWN);
+        final AtomicLongArray next = new AtomicLongArray(MAX_KNOWN);
     }
 
     BenchArrivals(BenchPlan.Workload workload) {
@@ -33,18 +36,18 @@ final class BenchArrivals implements MessageArrivingListener {
     @Override
     public void arriving(String topic, int queueId, long next, long tagsCode, long storeTime, byte[] filter, Map<String, String> properties) {
         Queue q = queues.get(topic)[queueId];
-        int i = (int) ((next - 1) % MOST_KNOWN);
+        int i = (int) ((next - 1) % MAX_KNOWN);
         q.at.lazySet(i, System.nanoTime());
         q.next.lazySet(i, next);
     }
 
     /**
-     * Returns when a message could be found, in the time of System.nanoTime, or 0 if it cannot
-     * be found yet. For one that is no longer known it is a later time.
+     * Returns the System.nanoTime at which a message became readable, or 0 if it is not readable
+     * yet. If the message's slot has been reused, the result is a later time.
      */
     long when(String topic, int queueId, long offset) {
         Queue q = queues.get(topic)[queueId];
-        int i = (int) (offset % MOST_KNOWN);
+        int i = (int) (offset % MAX_KNOWN);
         return q.next.get(i) > offset ? q.at.get(i) : 0;
     }
 }

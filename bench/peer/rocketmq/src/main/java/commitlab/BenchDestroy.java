@@ -3,27 +3,28 @@ package commitlab;
 import java.nio.file.Path;
 
 /**
- * Fills some files and takes them down: all but the last one go, whatever their age.
- * Operations: round, all of it, and expire, from the call of the store's own deletion to its
- * return, when the files are gone. The steps within are not timed: the store has no
- * place to look at them. The store deletes nothing while one of its own threads, say the
- * one that flushes, holds the first file. Its cleaning would try again 10 s later; here
- * the next try comes after a millisecond, and the wait counts.
+ * The destroy scenario, which fills several files and deletes all but the last, regardless of their
+ * age. The operation "round" times the whole cycle, and "expire" times the store's deletion call.
+ * The steps of a deletion cannot be timed separately, because the store has no hooks for them.
+ *
+ * The store deletes nothing while one of its threads, such as the flusher, holds the first file.
+ * Its cleanup service would retry after 10 s. This scenario retries every millisecond and includes
+ * the wait in the measured time.
  */
 final class BenchDestroy extends BenchAppend {
     private static final int EXPIRE = 1;
     private static final int BETWEEN_FILES_MS = 1;
     private static final long FORCE_AFTER_MS = 500;
-    private static final long GONE_WITHIN_NS = 60_000_000_000L;
+    private static final long DELETE_TIMEOUT_NS = 60_000_000_000L;
 
-    private final long fill; // bytes put in a round
+    private final long fill; // bytes to put in each round
 
     BenchDestroy(BenchPlan plan, Path dir) {
         super(plan, dir, 0);
         fill = Math.max(plan.maxBytes, Long.parseLong(plan.store.get("mappedFileSizeCommitLog")));
     }
 
-    /** The log may grow to any offset: what was filled goes. */
+    /** The run has no size limit, because each round deletes the files that it filled. */
     @Override
     boolean endsWhenFull() {
         return false;
@@ -37,7 +38,7 @@ final class BenchDestroy extends BenchAppend {
         store.store.getCommitLog().flush();
         long start = w.now();
         while (store.store.getCommitLog().deleteExpiredFile(0, BETWEEN_FILES_MS, FORCE_AFTER_MS, true) < 1) {
-            if (w.now() - start > GONE_WITHIN_NS) {
+            if (w.now() - start > DELETE_TIMEOUT_NS) {
                 throw new IllegalStateException("no file was deleted within a minute");
             }
             Thread.sleep(1);

@@ -7,15 +7,15 @@ import java.util.List;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.store.AppendMessageResult;
 
-/** A store with messages in it, all dispatched: what scenarios that read start from. */
+/** The base class of scenarios that read. It fills a store and waits until dispatch is complete. */
 abstract class BenchFilled implements BenchScenario {
     final BenchPlan plan;
     final Path dir;
-    final List<Stored> put = new ArrayList<>(); // by sequence
+    final List<Stored> put = new ArrayList<>(); // indexed by sequence number
     BenchStore store;
     private final BenchMessages.Generator generator;
 
-    /** Where a message is and what it is found by. */
+    /** The location and lookup key of a stored message. */
     record Stored(long offset, long queueOffset, String topic, int queue, String key) { }
 
     BenchFilled(BenchPlan plan, Path dir) {
@@ -24,7 +24,7 @@ abstract class BenchFilled implements BenchScenario {
         generator = new BenchMessages(plan.workload, true).generator(0);
     }
 
-    /** Puts the messages of worker 0 until the byte budget is used. */
+    /** Fills the store with maxBytes of worker 0's messages. */
     @Override
     public void setUp() throws Exception {
         store = BenchStore.open(plan, dir, 0);

@@ -5,25 +5,26 @@ import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.store.AppendMessageResult;
 
 /**
- * Puts messages and times from the start of each put until the message is found by queue
- * and key. The store's dispatch thread reports when; the worker only reads the reports after each
- * put, so that its own delays do not count. Operations: follow, append,
- * readable.
+ * The dispatch scenario, which measures the time from the start of a put until the message is
+ * readable by queue and by key. The store's dispatch thread records when that happens, so delays of
+ * the worker do not affect the result. The operations are "follow", "append" and "readable".
  */
 final class BenchFollow extends BenchAppend {
     private static final int APPEND = 1;
     private static final int READABLE = 2;
-    private static final int MOST_PENDING = 1 << 14; // what a worker follows at a time; a power of two
+    private static final int MAX_PENDING = 1 << 14; // per worker; a power of two
 
     private final BenchArrivals arrivals;
     private final Pending[] pending;
 
-    /** Messages not known to be dispatched, oldest first. When full, further ones are not followed. */
+    /**
+     * A ring buffer of messages awaiting dispatch. While it is full, new messages are not tracked.
+     */
     private static final class Pending {
-        final String[] topic = new String[MOST_PENDING];
-        final int[] queue = new int[MOST_PENDING];
-        final long[] offset = new long[MOST_PENDING]; // in the queue
-        final long[] at = new long[MOST_PENDING]; // when its put began
+        final String[] topic = new String[MAX_PENDING];
+        final int[] queue = new int[MAX_PENDING];
+        final long[] offset = new long[MAX_PENDING]; // queue offset
+        final long[] at = new long[MAX_PENDING]; // start time of the put
         long head;
         long tail;
     }
@@ -49,9 +50,9 @@ final class BenchFollow extends BenchAppend {
         AppendMessageResult r = put(w.id);
         w.observe(APPEND, w.now() - start);
         Pending p = pending[w.id];
-        if (p.tail - p.head < MOST_PENDING) {
+        if (p.tail - p.head < MAX_PENDING) {
             MessageExt message = last(w.id);
-            int i = (int) (p.tail++ % MOST_PENDING);
+            int i = (int) (p.tail++ % MAX_PENDING);
             p.topic[i] = message.getTopic();
             p.queue[i] = message.getQueueId();
             p.offset[i] = r.getLogicsOffset();
@@ -60,12 +61,12 @@ final class BenchFollow extends BenchAppend {
         finish(w);
     }
 
-    /** Observes which messages have become readable. */
+    /** Records the dispatch latency of the messages that have become readable. */
     @Override
     public boolean finish(BenchWorker w) {
         Pending p = pending[w.id];
         for (; p.head < p.tail; p.head++) {
-            int i = (int) (p.head % MOST_PENDING);
+            int i = (int) (p.head % MAX_PENDING);
             long at = arrivals.when(p.topic[i], p.queue[i], p.offset[i]);
             if (at == 0) {
                 return false;

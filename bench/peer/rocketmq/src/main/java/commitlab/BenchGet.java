@@ -8,7 +8,7 @@ import java.util.Map;
 import org.apache.rocketmq.store.GetMessageResult;
 import org.apache.rocketmq.store.GetMessageStatus;
 
-/** Reads up to 32 neighbouring messages of a queue from a random offset on. */
+/** The get scenario, which reads up to 32 consecutive messages of a queue from a random offset. */
 final class BenchGet extends BenchFilled {
     private static final int MESSAGES = 32;
 

@@ -4,25 +4,25 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.apache.rocketmq.store.QueryMessageResult;
 
-/** Finds one message by its unique key, any of those stored, and copies it. */
+/** The lookup scenario, which finds a random message by its unique key and copies it. */
 final class BenchLookup extends BenchFilled {
     private static final int ROOM_BYTES = 8 << 20;
-    private static final int PHYSICAL_OFFSET_AT = 28; // in a record
+    private static final int PHYSICAL_OFFSET_AT = 28; // byte position within a record
 
     private final byte[][] copies;
     private final Stored[] asked; // by worker
-    private final int[] hand; // by worker; keeps the reading of keys from being left out
+    private final int[] checksums; // by worker; keeps the JIT from removing the key reads
 
     BenchLookup(BenchPlan plan, Path dir) {
         super(plan, dir);
         copies = new byte[plan.workers][ROOM_BYTES];
         asked = new Stored[plan.workers];
-        hand = new int[plan.workers];
+        checksums = new int[plan.workers];
     }
 
     /**
-     * Chooses a message at random and reads its key: the caller of a store has just got the key
-     * from somewhere, and the store does not wait for the memory of the generator.
+     * Chooses a random message and reads its key into the CPU cache. A real caller would have the
+     * key in cache too, so the measurement should not include that cache miss.
      */
     @Override
     public void prepare(BenchWorker w) {
@@ -34,17 +34,17 @@ final class BenchLookup extends BenchFilled {
         for (int i = 0; i < wanted.topic().length(); i++) {
             sum ^= wanted.topic().charAt(i);
         }
-        hand[w.id] ^= sum;
+        checksums[w.id] ^= sum;
         asked[w.id] = wanted;
     }
 
     @Override
     public void op(BenchWorker w) {
         Stored wanted = asked[w.id];
-        // The store's index compares hashes only: where two keys share one, the first
-        // answer can be another message, and who asks has to ask for more.
+        // RocketMQ's index compares only hashes. After a collision the first result may be another
+        // message, and the caller has to ask for more results.
         if (!finds(wanted, 1, copies[w.id]) && !finds(wanted, 64, copies[w.id])) {
-            throw new IllegalStateException("key " + wanted.key() + " did not lead to offset " + wanted.offset());
+            throw new IllegalStateException("key " + wanted.key() + " did not return the message at offset " + wanted.offset());
         }
     }
 

@@ -11,8 +11,9 @@ import org.apache.rocketmq.common.message.MessageDecoder;
 import org.apache.rocketmq.common.message.MessageExt;
 
 /**
- * The messages of bench/workload as RocketMQ takes them: the bodies of {@link BenchWorkload} with
- * topic, queue and properties. Immutable; a {@link Generator} belongs to one worker.
+ * Builds RocketMQ messages from the bodies of {@link BenchWorkload}, adding the topic, queue and
+ * properties that the Go package bench/workload defines. This class is immutable, and each worker
+ * has its own {@link Generator}.
  */
 final class BenchMessages {
     private static final char NAME_END = 1;
@@ -26,7 +27,7 @@ final class BenchMessages {
     private final boolean uniqueKeys;
     private final String[] topics;
 
-    /** Messages have a unique key if the workload has them or the scenario needs one. */
+    /** Messages get a unique key if the workload asks for one or needsUniqueKeys is set. */
     BenchMessages(BenchPlan.Workload spec, boolean needsUniqueKeys) {
         this.spec = spec;
         workload = new BenchWorkload(spec);
@@ -39,7 +40,7 @@ final class BenchMessages {
         return "topic-" + number;
     }
 
-    /** Scales 64 random bits to [0, n), n below 2^63. */
+    /** Scales 64 random bits to [0, n). n must be less than 2^63. */
     private static long scaled(long bits, long n) {
         return Math.multiplyHigh(bits, n) + (bits >> 63 & n);
     }
@@ -59,7 +60,7 @@ final class BenchMessages {
         return new Generator(worker);
     }
 
-    /** Makes the messages of one worker. */
+    /** Generates the messages of one worker. */
     final class Generator {
         private final int worker;
         private final BenchWorkload.Bodies bodies;
@@ -72,17 +73,20 @@ final class BenchMessages {
             bodies = workload.bodies(worker);
         }
 
-        /** Number of the message that {@link #next} will make. */
+        /** Returns the sequence number of the message that {@link #next} will return. */
         long sequence() {
             return sequence;
         }
 
-        /** The next message. Its body is used again for the message after it: the store copies it. */
+        /**
+         * Returns the next message. Its body array is reused, which is safe because the store
+         * copies it.
+         */
         MessageExt next() {
             return at(sequence++);
         }
 
-        /** The unique key of the last message; null without. */
+        /** Returns the unique key of the last generated message, or null if it has none. */
         String uniqueKey() {
             return uniqueKey;
         }
@@ -99,7 +103,7 @@ final class BenchMessages {
             }
             String encoded = properties(hash);
             MessageExt message = Generation.message(encoded);
-            // The store is given both forms, as a broker gives them.
+            // Like a broker, pass the properties both as a map and in encoded form.
             MessageAccessor.setProperties(message, encoded == null ? new HashMap<>() : MessageDecoder.string2messageProperties(encoded));
             message.setTopic(topics[topic]);
             message.setQueueId(queue);
@@ -133,15 +137,18 @@ final class BenchMessages {
             return properties.append(name).append(NAME_END);
         }
 
-        /** Says how a message that was read differs from message number of this worker; null if it does not. */
+        /**
+         * Describes how got differs from this worker's message with that number. Returns null if
+         * equal.
+         */
         String difference(long number, MessageExt got) {
             MessageExt want = at(number);
             if (got == null) {
-                return "message " + number + " of worker " + worker + " is not there";
+                return "message " + number + " of worker " + worker + " is missing";
             }
             if (!want.getTopic().equals(got.getTopic()) || want.getQueueId() != got.getQueueId()
                 || !Arrays.equals(want.getBody(), got.getBody())) {
-                return "message " + number + " of worker " + worker + " is not what was put";
+                return "message " + number + " of worker " + worker + " differs from the message that was put";
             }
             return null;
         }

@@ -4,8 +4,9 @@ import com.google.gson.JsonObject;
 import java.nio.file.Path;
 
 /**
- * Restarts a store without queues and index: they are built from the log. Operations:
- * rebuild, all of it, and dispatch_message, the share of one message in the dispatch alone.
+ * The dispatch_rebuild scenario, which restarts a store without consume queues and index so that
+ * they are rebuilt from the commit log. The operation "rebuild" times the whole restart, and
+ * "dispatch_message" is the dispatch time per message.
  */
 final class BenchRebuild extends BenchFilled {
     private static final int DISPATCH_MESSAGE = 1;
@@ -27,13 +28,15 @@ final class BenchRebuild extends BenchFilled {
         store = BenchStore.load(plan, dir, 0);
         Watch watch = new Watch(w);
         watch.start();
-        store.store.start(); // looks once a second whether the dispatch is done
+        store.store.start(); // polls for the end of dispatch only once per second
         watch.join();
         w.observe(DISPATCH_MESSAGE, watch.took / put.size());
         store.close();
     }
 
-    /** Sees the dispatch begin, when its start offset is set and first moves, and end. */
+    /**
+     * Polls the dispatch backlog to time the dispatch, from its first progress until it is done.
+     */
     private final class Watch extends Thread {
         private static final long POLL_NS = 50_000;
 
@@ -48,8 +51,8 @@ final class BenchRebuild extends BenchFilled {
         @Override
         public void run() {
             long begun = worker.now();
-            for (long behind = whole; behind > 0; behind = store.store.dispatchBehindBytes()) {
-                if (behind == whole) {
+            for (long backlog = whole; backlog > 0; backlog = store.store.dispatchBehindBytes()) {
+                if (backlog == whole) {
                     begun = worker.now();
                 }
                 java.util.concurrent.locks.LockSupport.parkNanos(POLL_NS);
@@ -58,20 +61,20 @@ final class BenchRebuild extends BenchFilled {
         }
     }
 
-    /** Opens the store once more for the comparison. */
+    /** Reopens the store and verifies its messages. */
     @Override
     public void verify() throws Exception {
         store = BenchStore.open(plan, dir, 0);
         super.verify();
     }
 
-    /** The store is open only within an operation. */
+    /** Returns null, because the store is open only during an operation. */
     @Override
     public JsonObject counters() {
         return null;
     }
 
-    /** Every operation closes what it opened. */
+    /** Does nothing, because each operation closes the store. */
     @Override
     public void close() { }
 }

@@ -8,17 +8,18 @@ import java.util.concurrent.TimeUnit;
 import org.apache.rocketmq.store.MappedFileQueue;
 
 /**
- * Puts into a log of four files. The store has no limit by size, so a thread in the place of
- * its cleaning service has it destroy the oldest file once that is durable and dispatched.
+ * The retention scenario, which appends to a log that is limited to four files. RocketMQ has no
+ * size limit, so a thread replaces its cleanup service and deletes the oldest file once that file
+ * is flushed and dispatched.
  */
 final class BenchRetention extends BenchAppend {
     private static final int FILES = 4;
-    private static final int FILE_BYTES = 64 << 20; // unless the plan has another size
+    private static final int FILE_BYTES = 64 << 20; // unless the plan sets another size
     private static final long EVERY_MS = 10;
     private static final long FORCE_AFTER_MS = 120_000;
 
     private final boolean dispatches;
-    // BenchUsage counts the processor time of a thread with this name as that of destruction.
+    // BenchUsage attributes the CPU time of a thread with this name to file deletion.
     private final ScheduledExecutorService cleaner = Executors.newSingleThreadScheduledExecutor(r -> new Thread(r, "StoreScheduled"));
     private Future<?> cleaning;
 
@@ -46,7 +47,7 @@ final class BenchRetention extends BenchAppend {
     @Override
     public void verify() throws Exception {
         if (cleaning.isDone()) {
-            cleaning.get(); // it ends only by an exception
+            cleaning.get(); // rethrows the exception that ended the task
         }
         stopCleaning();
         super.verify();

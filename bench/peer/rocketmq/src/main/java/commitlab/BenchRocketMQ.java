@@ -6,7 +6,7 @@ import org.apache.rocketmq.common.MQVersion;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.store.MessageStore;
 
-/** RocketMQ's store as the measuring classes of bench/peer/java see it. */
+/** Adapts RocketMQ's store to the measurement classes in bench/peer/java. */
 final class BenchRocketMQ implements BenchPeer {
     private static final int THROW_AWAY_FILE_BYTES = 64 << 20;
 
@@ -35,11 +35,11 @@ final class BenchRocketMQ implements BenchPeer {
             case "destroy":
                 return new BenchDestroy(plan, dir);
             default:
-                throw new IllegalArgumentException("scenario " + plan.scenario + " is not known");
+                throw new IllegalArgumentException("scenario " + plan.scenario + " is not supported by the RocketMQ peer");
         }
     }
 
-    /** Writes the bodies of all messages in the store that a run left, in the order of the log. */
+    /** Writes the bodies of all messages in a run's store to out, in commit log order. */
     static void dump(Path dir, OutputStream out) throws Exception {
         MessageStore store = BenchStore.load(BenchPlan.read(dir.resolve("plan.json")), dir.resolve("store"), 0).store;
         for (long at = store.getMinPhyOffset(); at < store.getMaxPhyOffset();) {

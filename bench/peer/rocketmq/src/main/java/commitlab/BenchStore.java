@@ -18,12 +18,13 @@ import org.apache.rocketmq.store.PutMessageResult;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
 
 /**
- * A store as a plan wants it, and what its API has no call for. That is reached by
- * reflection: stopping the dispatch thread, the files of the log, and whether the next file is prepared.
+ * A RocketMQ store configured from a plan. It uses reflection for three things that the store's API
+ * does not offer: stopping the dispatch thread, listing the commit log files, and checking whether
+ * the next file is allocated.
  */
 final class BenchStore {
     private static final int FIRST_PUTS = 12;
-    private static final MessageArrivingListener UNHEARD = (topic, queue, offset, tags, time, map, properties) -> { };
+    private static final MessageArrivingListener NO_LISTENER = (topic, queue, offset, tags, time, map, properties) -> { };
 
     final DefaultMessageStore store;
     private final boolean dispatches;
@@ -35,12 +36,14 @@ final class BenchStore {
         dispatcher = field(DefaultMessageStore.class, "reputMessageService").get(store);
     }
 
-    /** Opens and starts the store in dir; fileBytes over 0 is the size of its commit log files. */
+    /**
+     * Opens and starts the store in dir. A positive fileBytes overrides the commit log file size.
+     */
     static BenchStore open(BenchPlan plan, Path dir, int fileBytes) throws Exception {
-        return open(plan, dir, fileBytes, UNHEARD);
+        return open(plan, dir, fileBytes, NO_LISTENER);
     }
 
-    /** The same; arrivals hears of each message that was dispatched. */
+    /** Opens and starts the store in dir, and notifies arrivals of each dispatched message. */
     static BenchStore open(BenchPlan plan, Path dir, int fileBytes, MessageArrivingListener arrivals) throws Exception {
         BenchStore s = load(plan, dir, fileBytes, arrivals);
         s.store.start();
@@ -50,16 +53,16 @@ final class BenchStore {
         return s;
     }
 
-    /** Opens it, and leaves the start to the caller. */
+    /** Opens the store in dir without starting it. */
     static BenchStore load(BenchPlan plan, Path dir, int fileBytes) throws Exception {
-        return load(plan, dir, fileBytes, UNHEARD);
+        return load(plan, dir, fileBytes, NO_LISTENER);
     }
 
     private static BenchStore load(BenchPlan plan, Path dir, int fileBytes, MessageArrivingListener arrivals) throws Exception {
         MessageStoreConfig config = new MessageStoreConfig();
         config.setStorePathRootDir(dir.toString());
         config.setStorePathCommitLog(dir.resolve("commitlog").toString());
-        config.setHaListenPort(0); // any port
+        config.setHaListenPort(0); // any free port
         set(config, "flushDiskType", plan.flush.equals("sync") ? "SYNC_FLUSH" : "ASYNC_FLUSH");
         for (Map.Entry<String, String> setting : plan.store.entrySet()) {
             set(config, setting.getKey(), setting.getValue());
@@ -69,7 +72,7 @@ final class BenchStore {
         }
         DefaultMessageStore store = Generation.open(config, arrivals);
         if (!store.load()) {
-            throw new IllegalStateException("the store in " + dir + " did not load");
+            throw new IllegalStateException("the store in " + dir + " failed to load");
         }
         return new BenchStore(store, plan.dispatches());
     }
@@ -90,10 +93,10 @@ final class BenchStore {
                 return;
             }
         }
-        throw new IllegalArgumentException("setting " + key + ": this version of the store has none of that name");
+        throw new IllegalArgumentException("setting " + key + ": this version of RocketMQ has no such setting");
     }
 
-    /** Null for a type that has no text. */
+    /** Converts a setting's value to the given type. Returns null if the type is not supported. */
     private static Object parse(Class<?> type, String key, String value) {
         try {
             if (type == int.class) {
@@ -122,12 +125,12 @@ final class BenchStore {
         return f;
     }
 
-    /** The files of the commit log. */
+    /** Returns the files of the commit log. */
     MappedFileQueue log() throws ReflectiveOperationException {
         return (MappedFileQueue) field(CommitLog.class, "mappedFileQueue").get(store.getCommitLog());
     }
 
-    /** Puts a message; anything but the store's OK is an exception. */
+    /** Puts a message. Throws IllegalStateException unless the store reports success. */
     PutMessageResult put(MessageExt message) {
         PutMessageResult r = Generation.put(store, message);
         if (!r.isOk()) {
@@ -136,14 +139,14 @@ final class BenchStore {
         return r;
     }
 
-    /** A put that may come too early. */
+    /** A put that may fail because the store's first file is not ready yet. */
     interface FirstPut {
         void put() throws BenchScenario.End;
     }
 
     /**
-     * Puts until the store has created its first file: it gives each put five seconds for that,
-     * which a warmed file of 1 GiB can take longer than.
+     * Retries a put until the store has created its first file. The store waits only five seconds
+     * for a new file, and warming up a 1 GiB file can take longer.
      */
     void awaitWritable(FirstPut first) throws BenchScenario.End {
         for (int tries = 1;; tries++) {
@@ -158,7 +161,7 @@ final class BenchStore {
         }
     }
 
-    /** Waits until the file after the current one is there, warmed where that is set. */
+    /** Waits until the next commit log file is allocated, and warmed up if that is enabled. */
     void awaitPrepared() throws Exception {
         Object allocator = store.getAllocateMappedFileService();
         Map<?, ?> requests = (Map<?, ?>) field(allocator.getClass(), "requestTable").get(allocator);
@@ -170,7 +173,7 @@ final class BenchStore {
         }
     }
 
-    /** Waits until everything that was put is dispatched. */
+    /** Waits until all messages have been dispatched. */
     void awaitDispatched() throws InterruptedException {
         while (store.dispatchBehindBytes() > 0) {
             Thread.sleep(1);
@@ -202,7 +205,8 @@ final class BenchStore {
 
     void close() throws Exception {
         if (!dispatches) {
-            // Or the store waits five seconds for a dispatch that nobody does.
+            // Skip the backlog, or shutdown would wait five seconds for the stopped dispatch
+            // thread.
             Method skip = dispatcher.getClass().getDeclaredMethod("setReputFromOffset", long.class);
             skip.setAccessible(true);
             skip.invoke(dispatcher, store.getMaxPhyOffset());

@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import java.io.PrintStream;
 import org.apache.rocketmq.common.MQVersion;
 
-/** What this peer is. */
+/** Implements the info command, which prints the versions of RocketMQ and Java. */
 final class Info {
     private Info() {}
 

@@ -4,20 +4,21 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * A peer for the Go store: the published RocketMQ store, driven through its own API.
+ * The RocketMQ peer. It drives the published RocketMQ store through its Java API, for benchmarks
+ * and for compatibility tests against the Go engine.
  *
  * <pre>
- * info                                      version and Java, as one JSON object
- * write  --dir D --script FILE [--end kill]   makes a store from a script
- * append --dir D --script FILE [--end kill]   opens it again and goes on
- * read   --dir D --script FILE                prints everything the store answers
- * own FILE                                  own time and sojourn of operations; see {@link BenchAccount}
- * bench DIR                                 measures by DIR/plan.json; see {@link Bench}
- * dump DIR                                  prints the body of every message that bench left in its store
+ * info                                       prints the RocketMQ and Java versions as JSON
+ * write  --dir D --script FILE [--end kill]  creates a store and runs a script against it
+ * append --dir D --script FILE [--end kill]  runs a script against an existing store
+ * read   --dir D --script FILE               prints the store's contents and query results
+ * own FILE                                   computes own times; see {@link BenchAccount}
+ * bench DIR                                  runs DIR/plan.json; see {@link Bench}
+ * dump DIR                                   prints all message bodies that bench stored
  * </pre>
  *
- * Settings are described at {@link Settings}. Results are JSON lines on stdout, everything
- * else goes to stderr. Exit codes: 0 done, 1 failed, 2 wrong arguments.
+ * {@link Settings} lists further options. Results are JSON lines on stdout, and all other output
+ * goes to stderr. The exit code is 0 on success, 1 on failure and 2 for invalid arguments.
  */
 public final class Main {
     private Main() {}
@@ -34,7 +35,7 @@ public final class Main {
             code = 1;
         }
         System.out.flush();
-        // The store leaves threads behind that are not daemons.
+        // Halt, because the store's non-daemon threads would keep the JVM alive.
         Runtime.getRuntime().halt(code);
     }
 

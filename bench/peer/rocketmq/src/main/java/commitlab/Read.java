@@ -24,15 +24,15 @@ import org.apache.rocketmq.store.QueryMessageResult;
 import org.apache.rocketmq.store.SelectMappedBufferResult;
 
 /**
- * Command read: opens a directory and prints everything the store answers, in a fixed order
- * and form, so that the answers of another store can be compared line by line. The Go package
- * bench/proof/interop describes the lines. Opening recovers, so the directory changes; it is left
- * as after a kill.
+ * Implements the read command. It opens a store and prints its contents and query results in a
+ * fixed order and format, so that two stores can be compared line by line. The Go package
+ * bench/proof/interop documents the format. Opening runs recovery and modifies the directory, and
+ * the store is not shut down cleanly afterwards.
  */
 final class Read {
     private final DefaultMessageStore store;
     private final PrintStream out;
-    /** Keys to ask for, by topic. */
+    /** The keys to look up, by topic. */
     private final Map<String, TreeSet<String>> keys = new TreeMap<>();
 
     private Read(DefaultMessageStore store, PrintStream out) {
@@ -75,7 +75,7 @@ final class Read {
         }
     }
 
-    /** Every record of the log, by its physical offset. */
+    /** Prints every record of the commit log, in offset order. */
     private void records() throws Exception {
         long end = store.getMaxPhyOffset();
         int fileBytes = store.getMessageStoreConfig().getMappedFileSizeCommitLog();
@@ -92,7 +92,7 @@ final class Read {
                 }
                 Record record = new Record(result);
                 if (record.offset != at) {
-                    throw new IllegalStateException("the record at offset " + at + " has the offset " + record.offset);
+                    throw new IllegalStateException("the record at offset " + at + " claims to be at offset " + record.offset);
                 }
                 JsonObject line = line("record");
                 record.describe(line);
@@ -107,12 +107,14 @@ final class Read {
 
     private static final int BLANK_MAGIC = 0xCBD43194;
 
-    /** A queue: its bounds, then its units with the records they lead to, then the edges. */
+    /**
+     * Prints a queue's offset range, its entries with their records, and reads at its boundaries.
+     */
     private void queue(String topic, int id) throws Exception {
         long min = store.getMinOffsetInQueue(topic, id);
         long max = store.getMaxOffsetInQueue(topic, id);
         if (max == 0) {
-            return; // listed or not is chance: asking for a queue creates it
+            return; // merely querying a queue creates it, so ignore empty ones
         }
         JsonObject line = line("queue");
         line.addProperty("topic", topic);
@@ -129,7 +131,7 @@ final class Read {
                 }
                 for (SelectMappedBufferResult message : got.getMessageMapedList()) {
                     Record record = new Record(message);
-                    unit(topic, id, at++, record);
+                    entry(topic, id, at++, record);
                     times.add(record.decoded.getStoreTimestamp());
                 }
                 if (got.getNextBeginOffset() != at) {
@@ -149,20 +151,20 @@ final class Read {
         }
     }
 
-    private void unit(String topic, int id, long at, Record record) throws Exception {
-        long[] unit = Generation.unit(store, topic, id, at);
+    private void entry(String topic, int id, long at, Record record) throws Exception {
+        long[] entry = Generation.entry(store, topic, id, at);
         JsonObject line = line("message");
         line.addProperty("topic", topic);
         line.addProperty("queueId", id);
         line.addProperty("at", at);
-        line.addProperty("offset", unit[0]);
-        line.addProperty("size", unit[1]);
-        line.addProperty("tagsCode", unit[2]);
+        line.addProperty("offset", entry[0]);
+        line.addProperty("size", entry[1]);
+        line.addProperty("tagsCode", entry[2]);
         line.addProperty("sha256", record.sha256());
         out.println(line);
     }
 
-    /** What a consumer gets at the ends of a queue. */
+    /** Prints the status that a consumer gets for an offset at or beyond the end of a queue. */
     private void edge(String topic, int id, long at) throws Exception {
         GetMessageResult got = store.getMessage("reader", topic, id, at, 1, null);
         JsonObject line = line("get");
@@ -175,7 +177,9 @@ final class Read {
         got.release();
     }
 
-    /** Where store times lead to: around the first, a middle and the last one. */
+    /**
+     * Prints the results of searches by time around the first, middle and last store timestamps.
+     */
     private void times(String topic, int id, TreeSet<Long> times) throws Exception {
         List<Long> list = new ArrayList<>(times);
         TreeSet<Long> ask = new TreeSet<>();
@@ -196,8 +200,9 @@ final class Read {
     }
 
     /**
-     * Where a key leads to, ascending. The store compares hashes only; as its clients do,
-     * what has another key is left out, and what is indexed twice counts once.
+     * Prints the commit log offsets of the messages with a key, in ascending order. RocketMQ's
+     * index compares only hashes, so, like its clients, this method removes false matches and
+     * duplicates.
      */
     private void key(String topic, String key) throws Exception {
         QueryMessageResult result = store.queryMessage(topic, key, 1_000_000, 0, Long.MAX_VALUE);
@@ -224,12 +229,12 @@ final class Read {
         return line;
     }
 
-    /** The order of the bytes, which is also that of Go's strings. */
+    /** Compares strings by their UTF-8 bytes, as Go does. */
     static int compareUtf8(String a, String b) {
         return java.util.Arrays.compareUnsigned(a.getBytes(StandardCharsets.UTF_8), b.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A record with its bytes. */
+    /** A decoded commit log record together with its raw bytes. */
     private static final class Record {
         final byte[] bytes;
         final MessageExt decoded;

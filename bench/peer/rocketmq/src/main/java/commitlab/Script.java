@@ -16,8 +16,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /**
- * A script as {@code interop generate} writes it: JSON lines, a head with the sizes of the
- * files, then one operation in each line. The Go package bench/proof/interop describes the fields.
+ * A test script written by {@code interop generate}. It consists of JSON lines: a header with the
+ * store's file sizes, followed by one operation per line. The Go package bench/proof/interop
+ * documents the fields.
  */
 final class Script {
     final JsonObject head;
@@ -32,7 +33,7 @@ final class Script {
         List<Content> messages = new ArrayList<>();
     }
 
-    /** What a producer puts. */
+    /** The fields of a message that the producer supplies. */
     static final class Content {
         String topic;
         int queue;
@@ -47,7 +48,7 @@ final class Script {
         byte[] body;
     }
 
-    /** Reads a script, without what this generation cannot store. */
+    /** Reads a script, skipping operations that this RocketMQ version does not support. */
     Script(String path) throws IOException {
         List<String> lines = Files.readAllLines(Path.of(path), StandardCharsets.UTF_8);
         if (lines.isEmpty()) {
@@ -89,7 +90,9 @@ final class Script {
         return c;
     }
 
-    /** Encodes [[name, value], …]; an open end lacks the last separator. */
+    /**
+     * Encodes a list of [name, value] pairs. If openEnded is set, the last separator is omitted.
+     */
     private static String properties(JsonObject o) {
         StringBuilder encoded = new StringBuilder();
         JsonArray pairs = o.getAsJsonArray("properties");
@@ -103,7 +106,9 @@ final class Script {
         return encoded.toString();
     }
 
-    /** Letters from a splitmix64 stream: one step for each eight of them. */
+    /**
+     * Generates a body of lower-case letters, using one SplitMix64 step for every eight letters.
+     */
     static byte[] body(int length, long seed) {
         byte[] body = new byte[length];
         long state = seed;
@@ -121,7 +126,7 @@ final class Script {
         return body;
     }
 
-    /** The body of a client's batch: what a broker hands to the store. */
+    /** Encodes messages as the body of a client batch, as a broker passes it to the store. */
     static byte[] batchBody(List<Content> messages) {
         int length = 0;
         List<byte[]> properties = new ArrayList<>();
@@ -140,7 +145,7 @@ final class Script {
         return out.array();
     }
 
-    /** Reads "hex:port", the address in 8 or 32 hexadecimal digits. */
+    /** Parses "hex:port", where the address has 8 or 32 hexadecimal digits. */
     private static InetSocketAddress host(String text) throws IOException {
         int colon = text.indexOf(':');
         byte[] address = HexFormat.of().parseHex(text.substring(0, colon));

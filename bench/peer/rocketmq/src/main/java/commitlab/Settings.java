@@ -5,31 +5,32 @@ import org.apache.rocketmq.store.config.FlushDiskType;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
 
 /**
- * How a store is configured, from the command line. Sizes are bytes, times milliseconds.
+ * The store's configuration from the command line. Sizes are in bytes. The default of each option
+ * is listed first.
  *
  * <pre>
- * --dir                  root directory of the store
- * --commitLogFileBytes   1073741824
- * --consumeQueueFileBytes 6000000
- * --consumeQueueExtFileBytes 0, queues have no extensions
- * --indexSlots           5000000
- * --indexItems           20000000
- * --flush                async | sync
- * --transientPool        off | on
- * --warm                 off | on, pages of a new file touched and locked
- * --reentrantLock        on | off
+ * --dir                       root directory of the store (required)
+ * --commitLogFileBytes        1073741824
+ * --consumeQueueFileBytes     6000000
+ * --consumeQueueExtFileBytes  0, which disables consume queue extensions
+ * --indexSlots                5000000
+ * --indexItems                20000000
+ * --flush                     async | sync
+ * --transientPool             off | on
+ * --warm                      off | on; touches and locks the pages of each new file
+ * --reentrantLock             on | off
  * </pre>
  */
 public final class Settings {
     public final String dir;
     public final MessageStoreConfig config = new MessageStoreConfig();
 
-    /** Takes the settings out of a command line. */
+    /** Removes the store's settings from args and applies them. */
     public Settings(Arguments args) {
         this(args, null);
     }
 
-    /** With the head of a script, the sizes of the files are those it has. */
+    /** If script is not null, it is a script's header and supplies the default file sizes. */
     Settings(Arguments args, JsonObject script) {
         dir = args.need("dir");
         config.setStorePathRootDir(dir);

@@ -2,20 +2,23 @@ package commitlab;
 
 import org.apache.rocketmq.store.DefaultMessageStore;
 
-/** The life of a store. */
+/** Helpers to start and stop a RocketMQ store. */
 final class Stores {
     private Stores() {}
 
-    /** Loads, recovers and starts a store; returns once everything in the log is dispatched. */
+    /** Loads, recovers and starts a store, and waits until the whole commit log is dispatched. */
     static DefaultMessageStore start(Settings settings) throws Exception {
         return start(settings, true);
     }
 
-    /** Likewise; without deliver no delayed message is delivered, which 4.9 does too early after a kill. */
+    /**
+     * Like {@link #start(Settings)}. If deliver is false, delayed messages are not delivered, which
+     * matters because RocketMQ 4.9 delivers them too early after a kill.
+     */
     static DefaultMessageStore start(Settings settings, boolean deliver) throws Exception {
         DefaultMessageStore store = Generation.open(settings.config, (topic, queueId, offset, tags, time, filter, properties) -> { });
         if (!store.load()) {
-            throw new IllegalStateException(settings.dir + ": the store does not load");
+            throw new IllegalStateException(settings.dir + ": the store failed to load");
         }
         store.start();
         if (!deliver) {
@@ -33,7 +36,7 @@ final class Stores {
         }
     }
 
-    /** Closes a store in order. */
+    /** Waits for dispatch to finish and shuts the store down cleanly. */
     static void shutdown(DefaultMessageStore store) throws InterruptedException {
         awaitDispatch(store);
         store.shutdown();

@@ -14,14 +14,14 @@ import org.apache.rocketmq.store.DefaultMessageStore;
 import org.apache.rocketmq.store.PutMessageResult;
 
 /**
- * Commands write and append: puts the operations of a script and prints one line for each:
+ * Implements the write and append commands, which run a script and print one line per put:
  *
  * <pre>
  * {"kind":"put","n":7,"status":"PUT_OK","offset":1040,"bytes":130,"queueOffset":3,"messages":1}
  * </pre>
  *
- * With {@code --end kill} the process sends SIGKILL to itself after the last put, while the
- * store's own threads still flush and dispatch; otherwise it shuts the store down.
+ * With {@code --end kill}, the process sends itself SIGKILL after the last put, while the store is
+ * still flushing and dispatching. Otherwise it shuts the store down cleanly.
  */
 final class Write {
     private Write() {}
@@ -32,7 +32,7 @@ final class Write {
         boolean kill = args.take("end", "close").equals("kill");
         args.end();
         if (fresh && new java.io.File(settings.dir, "commitlog").exists()) {
-            throw new IllegalArgumentException(settings.dir + " holds a store already; append goes on with it");
+            throw new IllegalArgumentException(settings.dir + " already contains a store; use the append command to add to it");
         }
         DefaultMessageStore store = Stores.start(settings);
         boolean all = true;
@@ -53,7 +53,7 @@ final class Write {
         return all ? 0 : 1;
     }
 
-    /** Deletes a topic as a broker of 4.9 does; in 5.x the same call leads to deleteTopics. */
+    /** Deletes a topic as a 4.9 broker does. In 5.x the same method calls deleteTopics. */
     private static void delete(DefaultMessageStore store, String topic) throws InterruptedException {
         Stores.awaitDispatch(store);
         Set<String> retained = new HashSet<>(store.getConsumeQueueTable().keySet());

@@ -14,18 +14,18 @@ import org.apache.rocketmq.store.config.BrokerRole;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
 import org.apache.rocketmq.store.stats.BrokerStatsManager;
 
-/** What the API of 4.x calls otherwise than that of 5.x. */
+/** The RocketMQ 4.x implementation of the calls that differ between 4.x and 5.x. */
 final class Generation {
     static final String NAME = "v4";
 
     private Generation() {}
 
-    /** Makes a store; load and start are the caller's. */
+    /** Creates a store. The caller must load and start it. */
     static DefaultMessageStore open(MessageStoreConfig config, MessageArrivingListener listener) throws Exception {
         return new DefaultMessageStore(config, new BrokerStatsManager("peer", false), listener, new BrokerConfig());
     }
 
-    /** A message as the store takes it; properties is their encoded form. */
+    /** Creates an empty message with the given encoded properties. */
     static MessageExt message(String properties) {
         MessageExtBrokerInner message = new MessageExtBrokerInner();
         message.setPropertiesString(properties);
@@ -37,20 +37,25 @@ final class Generation {
         return store.putMessage((MessageExtBrokerInner) message);
     }
 
-    /** Delayed messages are the store's business. */
+    /** Does nothing, because the 4.x store schedules delayed messages itself. */
     static void delay(MessageExt message) {}
 
-    /** Keeps a started store from delivering delayed messages, the first of which would be due a second later. */
+    /**
+     * Stops the delivery of delayed messages, which would begin one second after the store starts.
+     */
     static void stopDelivery(DefaultMessageStore store) {
         store.handleScheduleMessageService(BrokerRole.SLAVE);
     }
 
-    /** Offset, size and tags code of a unit; the code from the extension if it is there. */
-    static long[] unit(DefaultMessageStore store, String topic, int queueId, long at) {
+    /**
+     * Returns the commit log offset, size and tags code of a consume queue entry. The tags code
+     * comes from the queue's extension if the entry has one.
+     */
+    static long[] entry(DefaultMessageStore store, String topic, int queueId, long at) {
         ConsumeQueue queue = store.findConsumeQueue(topic, queueId);
-        SelectMappedBufferResult unit = queue.getIndexBuffer(at);
+        SelectMappedBufferResult entry = queue.getIndexBuffer(at);
         try {
-            ByteBuffer buffer = unit.getByteBuffer();
+            ByteBuffer buffer = entry.getByteBuffer();
             long[] fields = {buffer.getLong(), buffer.getInt(), buffer.getLong()};
             ConsumeQueueExt.CqExtUnit extension = queue.getExt(fields[2]);
             if (extension != null) {
@@ -58,14 +63,14 @@ final class Generation {
             }
             return fields;
         } finally {
-            unit.release();
+            entry.release();
         }
     }
 
-    /** Whether a search by time takes an argument for which of the two neighbours it returns. */
+    /** Whether a search by time can choose between the lower and the upper boundary. */
     static final boolean BOUNDED_TIMES = false;
 
     static long byTime(DefaultMessageStore store, String topic, int queueId, long ms, boolean upper) {
-        throw new UnsupportedOperationException("4.x has no bounds");
+        throw new UnsupportedOperationException("RocketMQ 4.x cannot choose the boundary of a search by time");
     }
 }

@@ -18,21 +18,22 @@ import org.apache.rocketmq.store.config.MessageStoreConfig;
 import org.apache.rocketmq.store.queue.CqUnit;
 import org.apache.rocketmq.store.stats.BrokerStatsManager;
 
-/** What the API of 5.x calls otherwise than that of 4.x. */
+/** The RocketMQ 5.x implementation of the calls that differ between 4.x and 5.x. */
 final class Generation {
     static final String NAME = "v5";
 
     private Generation() {}
 
-    /** Makes a store; load and start are the caller's. */
+    /** Creates a store. The caller must load and start it. */
     static DefaultMessageStore open(MessageStoreConfig config, MessageArrivingListener listener) throws Exception {
         BrokerConfig broker = new BrokerConfig();
-        broker.setAutoDeleteUnusedStats(false); // deleting a topic would touch statistics that only a broker has
+        // Otherwise deleting a topic uses statistics that only a broker has.
+        broker.setAutoDeleteUnusedStats(false);
         return new DefaultMessageStore(config, new BrokerStatsManager("peer", false), listener, broker,
             new java.util.concurrent.ConcurrentHashMap<>());
     }
 
-    /** A message as the store takes it; properties is their encoded form. */
+    /** Creates an empty message with the given encoded properties. */
     static MessageExt message(String properties) {
         MessageExtBrokerInner message = new MessageExtBrokerInner();
         message.setPropertiesString(properties);
@@ -44,7 +45,7 @@ final class Generation {
         return store.putMessage((MessageExtBrokerInner) message);
     }
 
-    /** Sends a delayed message to the queue of its level, as the broker does before it calls the store. */
+    /** Redirects a delayed message to the queue of its delay level, as a 5.x broker does. */
     static void delay(MessageExt message) {
         int transaction = MessageSysFlag.getTransactionValue(message.getSysFlag());
         boolean ends = transaction == MessageSysFlag.TRANSACTION_NOT_TYPE || transaction == MessageSysFlag.TRANSACTION_COMMIT_TYPE;
@@ -59,18 +60,21 @@ final class Generation {
         message.setQueueId(message.getDelayTimeLevel() - 1);
     }
 
-    /** Delivery of delayed messages is the broker's business. */
+    /** Does nothing, because in 5.x the broker delivers delayed messages, not the store. */
     static void stopDelivery(DefaultMessageStore store) {}
 
-    /** Offset, size and tags code of a unit; the code from the extension if it is there. */
-    static long[] unit(DefaultMessageStore store, String topic, int queueId, long at) {
+    /**
+     * Returns the commit log offset, size and tags code of a consume queue entry. The tags code
+     * comes from the queue's extension if the entry has one.
+     */
+    static long[] entry(DefaultMessageStore store, String topic, int queueId, long at) {
         ConsumeQueue queue = (ConsumeQueue) store.findConsumeQueue(topic, queueId);
-        CqUnit unit = queue.get(at);
-        ConsumeQueueExt.CqExtUnit extension = queue.getExt(unit.getTagsCode());
-        return new long[] {unit.getPos(), unit.getSize(), extension == null ? unit.getTagsCode() : extension.getTagsCode()};
+        CqUnit entry = queue.get(at);
+        ConsumeQueueExt.CqExtUnit extension = queue.getExt(entry.getTagsCode());
+        return new long[] {entry.getPos(), entry.getSize(), extension == null ? entry.getTagsCode() : extension.getTagsCode()};
     }
 
-    /** Whether a search by time takes an argument for which of the two neighbours it returns. */
+    /** Whether a search by time can choose between the lower and the upper boundary. */
     static final boolean BOUNDED_TIMES = true;
 
     static long byTime(DefaultMessageStore store, String topic, int queueId, long ms, boolean upper) {
