@@ -9,10 +9,10 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Checkpoint remembers for recovery up to which offset the log is durable. The note
-// is written after each sync, before the appends that wait for the sync return, and
-// must be quick. If it fails the flush does, though the log is durable: after a crash
-// recovery could take damage of these bytes for a torn end.
+// A Checkpoint records the offset up to which the commit log is durable, for use by recovery.
+// NoteLogDurable is called after each sync and before the waiting appends return, so it must be
+// fast. If it fails, the flush fails even though the data is durable, because recovery could
+// otherwise mistake corruption of that data for a torn write.
 type Checkpoint interface {
 	NoteLogDurable(offset int64) error
 }
@@ -39,9 +39,9 @@ type Options struct {
 	ColdRead              segment.ColdRead
 	ColdAfterBytes        int64
 
-	// Checkpoint, if not nil, notes up to where the log is durable.
+	// Checkpoint, if not nil, is updated with the durable offset after each sync.
 	Checkpoint Checkpoint
-	// Skipped are the damaged ranges that an earlier recovery has skipped. Settle replaces them.
+	// Skipped lists the corrupt ranges that an earlier recovery skipped. ApplyRecovery replaces it.
 	Skipped Ranges
 	Logger  *slog.Logger
 	OnStep  func(service.StepReport) // see service.Options
