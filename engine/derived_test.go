@@ -43,7 +43,7 @@ func checkDerived(t testing.TB, s *Store) {
 			unit := consumequeue.Entry{PhysicalOffset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: v.TagsCode(s.delays)}
 			q := queue{topic, v.QueueID}
 			units[q] = append(units[q], placed{v.QueueOffset, unit})
-			for place := range v.LightPlaces() {
+			for place := range v.LightPositions() {
 				q := queue{string(place.Topic), place.QueueID}
 				units[q] = append(units[q], placed{place.QueueOffset, unit})
 			}

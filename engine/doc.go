@@ -64,7 +64,7 @@
 //	                                     commitlog/flush.go Flush notes the log's offset after each sync
 //	missing units of a queue are rebuilt recovery/start.go FindStart decides from where, rebuild.go
 //	                                     dispatches, dispatch.go mend replaces and skips units
-//	a queue that lost a file is rebuilt  consumequeue/load.go LostFirst, recover.go open;
+//	a queue that lost a file is rebuilt  consumequeue/load.go DiscardIncomplete, recover.go open;
 //	                                     segment/missing.go
 //	an index that lost a file is built   index/repair.go sound, with recover.go keyed
 //	again from there

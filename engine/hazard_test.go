@@ -66,7 +66,7 @@ func TestH05_NothingPointsIntoALogThatIsGone(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			mustRefuse(t, dir, o, log, "all files are missing") // perhaps its disk is not mounted
+			mustRefuse(t, dir, o, log, "all commit log files are missing") // perhaps its disk is not mounted
 			o.OnCorruption = CorruptionTruncate
 			s = openStore(t, dir, o)
 			if first, next := s.QueueBounds("t", 0); first != next {

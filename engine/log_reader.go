@@ -67,7 +67,7 @@ func (r *logReader) queued(m *StoredMessage, physical int64, topic string, queue
 
 // isLight reports whether a record names a queue as one that it is in beside its own.
 func isLight(rec message.Record, topic string, queueID int32) bool {
-	for place := range rec.LightPlaces() {
+	for place := range rec.LightPositions() {
 		if place.QueueID == queueID && string(place.Topic) == topic {
 			return true
 		}

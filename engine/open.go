@@ -67,8 +67,8 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 	if s.queues != nil {
 		s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
 			Interval: opt.FlushConsumeQueueThoroughInterval, LogFileBytes: opt.CommitLogFileBytes, Dispatched: s.dispatch.Progress,
-			Synced: s.wakers.checkpoint.Wake,
-			Cut:    s.dispatch.QuarantineAfterSync,
+			Synced:    s.wakers.checkpoint.Wake,
+			Truncated: s.dispatch.QuarantineAfterSync,
 		})
 		s.checkpoint.queueFlush = s.queueFlush
 	}

@@ -349,7 +349,7 @@ func TestB08_DamagedLinksEndTheWalk(t *testing.T) {
 	if got := queryAll(t, s, "t", "key-19"); len(got) != 1 {
 		t.Errorf("newest key: got %v, want one", got)
 	}
-	if n := w.count("damaged link"); n != 1 {
+	if n := w.count("corrupt link"); n != 1 {
 		t.Errorf("%d warnings about the link, want 1:\n%s", n, w.String())
 	}
 }

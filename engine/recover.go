@@ -180,7 +180,7 @@ func (o *opener) open() (d recovery.Directory, err error) {
 		if s.queues, err = o.loadQueues(); err != nil {
 			return d, err
 		}
-		d.QueuesWhole, d.QueuesEnd = s.queues.Sum(p.QueuesDurable) == p.QueuesSum, s.queues.MaxPhysical()
+		d.QueuesComplete, d.QueuesEnd = s.queues.Sum(p.QueuesDurable) == p.QueuesSum, s.queues.MaxPhysical()
 		s.recovery.Queues, s.recovery.QueuesNs = len(s.queues.All()), time.Since(began).Nanoseconds()
 	}
 	s.warnMappings()
@@ -193,15 +193,15 @@ func (o *opener) open() (d recovery.Directory, err error) {
 		return d, err
 	}
 	complete := s.opt.RecoverFrom == RecoverDurable || s.opt.RecoverFrom == RecoverFirst
-	if complete && s.queues.LostFirst(s.log.Min()) {
-		d.QueuesWhole = false
+	if complete && s.queues.DiscardIncomplete(s.log.Min()) {
+		d.QueuesComplete = false
 	}
 	if d.Index {
 		began := time.Now()
 		if s.index, err = o.loadIndex(complete); err != nil {
 			return d, err
 		}
-		if d.IndexEnd, d.IndexWhole, err = s.index.SoundEnd(); err != nil {
+		if d.IndexEnd, d.IndexComplete, err = s.index.RecoverableEnd(); err != nil {
 			return d, err
 		}
 		d.Index = s.index.Unavailable() == nil
@@ -212,7 +212,7 @@ func (o *opener) open() (d recovery.Directory, err error) {
 		return d, err
 	}
 	if clockStepsLost {
-		d.QueuesWhole = false
+		d.QueuesComplete = false
 	}
 	if s.index != nil && !d.Index {
 		s.dispatch.QuarantineIndex(s.log.Min(), s.index.Unavailable())
@@ -224,7 +224,7 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	for _, offset := range o.delays {
 		sum += offset
 	}
-	d.DelaysWhole = sum >= p.DelaysSum
+	d.DelaysComplete = sum >= p.DelaysSum
 	return d, nil
 }
 
@@ -257,7 +257,7 @@ func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 	options := s.opt.index(s.optional, s.reaper, o.clean, o.saved.IndexMs, s.wakers.index.Wake)
 	if complete {
 		log, tags := s.log, s.opt.IndexTags
-		options.Keyed = func(from, to int64, first int32) bool {
+		options.HasKeysBetween = func(from, to int64, first int32) bool {
 			return dispatch.MissesKeys(log, set, tags, from, to, first)
 		}
 	}

@@ -42,7 +42,7 @@ func printAudit(out io.Writer, r *audit.Report) error {
 	l, q, x := r.CommitLog, r.Queues, r.Index
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "commit log\t%d files, %d records (%d corrupt), offsets %d to %d, last record stored %s\n",
-		l.Files, l.Records, l.Damaged, l.Min, l.End, timeOf(l.LastStoreMs))
+		l.Files, l.Records, l.Corrupt, l.Min, l.End, timeOf(l.LastStoreMs))
 	fmt.Fprintf(w, "consume queues\t%d queues, %d files, %d entries: %d live, %d expired, %d pre-fill; up to log offset %d\n",
 		q.Queues, q.Files, q.Entries, q.Live, q.Expired, q.Prefill, q.PhysicalEnd)
 	fmt.Fprintf(w, "index\t%d files, %d items: %d live, %d for tags, %d expired; %d keys; last record at offset %d; %d slots and %d items per file\n",

@@ -17,9 +17,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// The audit is tested with stores that are known to be right, which must be clean,
-// and with single faults planted in them, each of which must be named at its place.
-// Neither may change a byte or a name of the directory.
+// These tests check that valid stores are reported clean and that each injected fault is reported
+// at the right position. The audit must never modify the directory.
 
 // golden unpacks a store that RocketMQ wrote.
 func golden(t *testing.T, name string) string {
@@ -62,8 +61,8 @@ func golden(t *testing.T, name string) string {
 	}
 }
 
-// written is a closed store of this engine: 300 messages in 3 queues, with keys,
-// over several files of the log.
+// written creates and closes a store with 300 keyed messages in 3 queues, spread over several log
+// files.
 func written(t *testing.T) string { return write(t, 300, index.Layout{Slots: 101, Items: 250}) }
 
 func write(t *testing.T, messages int, layout index.Layout) string {
@@ -107,7 +106,7 @@ func verify(t *testing.T, dir string) *audit.Report {
 	return r
 }
 
-// content is names and bytes of all files of a directory.
+// content returns the names and contents of all files in a directory.
 func content(t *testing.T, dir string) string {
 	t.Helper()
 	var all strings.Builder
@@ -125,7 +124,7 @@ func content(t *testing.T, dir string) string {
 	return all.String()
 }
 
-func TestRightStoresAreClean(t *testing.T) {
+func TestVerify_ReportsValidStoresClean(t *testing.T) {
 	stores := map[string]string{"written by this engine": written(t)}
 	for _, name := range []string{"clean", "expired", "v4.9.4-clean", "v4.9.4-expired"} {
 		stores[name] = golden(t, name)
@@ -138,13 +137,13 @@ func TestRightStoresAreClean(t *testing.T) {
 			}
 			t.Logf("%+v %+v %+v %q", r.CommitLog, r.Queues, r.Index, r.Notes)
 			if r.CommitLog.Records == 0 || r.Queues.Live == 0 || r.Index.Live == 0 || r.Index.Live != r.Index.Keys {
-				t.Errorf("log %+v, queues %+v, index %+v: something was not looked at", r.CommitLog, r.Queues, r.Index)
+				t.Errorf("log %+v, queues %+v, index %+v: some part was not checked", r.CommitLog, r.Queues, r.Index)
 			}
 		})
 	}
 }
 
-func TestDamagedGoldenStoresNameFileAndOffset(t *testing.T) {
+func TestVerify_LocatesCorruptionInGoldenStores(t *testing.T) {
 	for name, want := range map[string]string{
 		"clean-damaged-tail":           "body crc",
 		"v4.9.4-killed-damaged-middle": "body crc",
@@ -161,9 +160,9 @@ func TestDamagedGoldenStoresNameFileAndOffset(t *testing.T) {
 	}
 }
 
-// All three layouts make files of one size, and a file with few items has zeros in
-// most places, which agree with much.
-func TestIndexLayoutIsFoundOut(t *testing.T) {
+// All three layouts have the same file size, and a file with few items is mostly zeros, so a wrong
+// layout can easily look valid.
+func TestVerify_InfersIndexLayout(t *testing.T) {
 	for _, layout := range []index.Layout{{Slots: 100, Items: 400}, {Slots: 105, Items: 399}, {Slots: 5, Items: 419}} {
 		for _, messages := range []int{1, 2, 50} {
 			r := verify(t, write(t, messages, layout))

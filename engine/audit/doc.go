@@ -1,60 +1,61 @@
-// Package audit verifies a store directory that is not open, and changes nothing: no lock
-// is taken, files are opened for reading only, nothing is mapped.
+// Package audit inspects a store directory without modifying it. It takes no lock, opens files
+// read-only and maps nothing into memory.
 //
-//	commit log ──► every record: lengths, place, checksums
-//	   │ record                                     │ what can be decoded
-//	   ├─► consume queue: the unit at its queue offset must be that of the record
-//	   └─► index: the next items must be its keys
-//	consume queues ─► every unit of no record: expired, pre-fill, or a fault
-//	index files    ─► header, slots, links; items of no record
-//	root           ─► lock, abort marker, checkpoint, progress of delayed messages
+// [Verify] checks a closed store for corruption. [ReadStat] summarizes a store, [Dump] lists its
+// contents, and [Query] finds messages by key, offset or time.
 //
-// Sizes come from the files, so that a store of any configuration can be read.
-// That of an index file leaves its slots and items open: see [Options].
+// # What Verify checks
 //
-// # Memory
+//   - Every commit log record has consistent lengths, the right offset and valid checksums.
+//   - Every record has a matching consume queue entry, and an index item for each of its keys.
+//   - Every other queue entry or index item refers to an expired record or is a pre-fill entry,
+//     which is a placeholder for an offset that has no message.
+//   - The header, slots and hash chains of each index file are consistent.
+//   - The checkpoint and the delivery progress of delayed messages are plausible.
 //
-// Everything is read in one direction, in pieces. What stays in memory is one bit
-// for each unit, one file of the index, and the record at hand. This works because
-// items are in the index in the order of the log; items that are not are faults.
+// File sizes are taken from the files themselves, so a store with any configuration can be read.
+// For the layout of index files, see [Options]. Symbolic links are followed. The filter bitmaps in
+// consume queue extension files are not checked.
 //
-// # What counts as a fault
+// Verify reads files sequentially and in chunks. It keeps in memory only one bit per queue entry,
+// one index file and the current record. This relies on index items being in log order, so an item
+// that is out of order is a fault.
 //
-// A [Fault] is something that a cleanly closed store never has, with its file and position. What
-// is unusual but valid is a note; so are the topics that RocketMQ has deleted, which are inferred as
-// Open infers them. Each fault has a [Severity], and the report has the highest one.
+// # Faults and notes
 //
-// # Agreement with Open
+// A [Fault] is an inconsistency that never occurs in a store that was shut down cleanly. Each fault
+// has a file, a position and a [Severity], and the report's severity is the highest of them.
+// Conditions that are unusual but valid are reported as notes. These include topics that RocketMQ
+// has deleted, which Verify infers in the same way as engine.Open.
 //
-// For an Open with the file sizes of the store and onCorruption=reject:
+// Corruption is reported once, where it occurs. A record with a corrupt body but intact lengths is
+// still matched with its queue entry and index items. A RocketMQ feature that makes engine.Open
+// reject the directory is also a fault, and the feature's files are skipped; see [State].
 //
-//  1. The report is not [Fatal] if and only if Open with recoverFrom=first succeeds and keeps every
-//     durable record. With the default recoverFrom, Open does not read old files and so does not
-//     notice corruption in them.
-//  2. If the report is clean or [Recoverable], Open also succeeds with the default recoverFrom, and
-//     after Close the report is clean.
+// # Agreement with engine.Open
 //
-// That leaves [Rebuildable]: the log is intact, but a queue or the index is wrong in a part that
-// Open may trust. A record that fails only its record CRC counts as lost, although Open checks that
-// CRC only with appendCRC=on. Neither can detect a change that no checksum covers, or distinguish
-// lost first files of the log from expired ones. After a crash of RocketMQ only the time in the
-// checkpoint shows what was durable, so a torn record is rated fatal if the clock was set back.
+// If engine.Open is given the store's file sizes and is configured to reject a corrupt log:
 //
-// The rules for the end of the log and for deleted topics are those of package recovery. Records,
-// queues and index are read and compared by separate code.
+//  1. The report is [Fatal] if and only if an Open that recovers from the first log file fails or
+//     loses a durable record. By default Open does not read old files, so it does not notice
+//     corruption in them.
+//  2. If the report is clean or [Recoverable], a default Open also succeeds, and the report is
+//     clean after Close.
 //
-// A feature for which Open rejects the directory is a fault too, and its files are skipped; see
-// [State]. Symbolic links are followed.
+// The remaining severity, [Rebuildable], means that the log is intact but a queue or the index is
+// wrong in a part that Open may trust without checking.
 //
-// Damage is reported once, where it is. A record whose body is damaged but whose
-// lengths are not still counts for its unit and its items.
+// There are some limits. Verify treats a record whose only defect is its record CRC as lost,
+// whereas Open checks that CRC only if it is configured to write it. Neither can detect a change
+// that no checksum covers, or distinguish lost log files at the start of the log from expired ones.
+// After a RocketMQ crash, only the checkpoint's timestamp shows which records were durable, so a
+// partly written record is rated fatal if the clock was set back.
 //
-// # Limits
-//
-// Filter bit maps in the extension of a queue are not verified.
+// Verify shares with Open the rules that determine the end of the log and the deleted topics. It
+// reads and compares records, queues and the index with independent code.
 //
 // # Concurrency
 //
-// Functions share nothing. On a store that is open and being written the ends of
-// the parts move while they are read, so faults are reported where there are none.
+// All functions are safe for concurrent use. If Verify runs while a process is writing to the
+// store, it may report faults that do not exist.
 package audit

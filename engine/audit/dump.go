@@ -14,28 +14,30 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Dump lists what a store holds, line by line.
+// A Dump lists the contents of a store directory. Each method calls a function once for each line
+// of output. If that function returns an error, the method stops and returns the error.
 type Dump struct {
-	// From is a physical offset: records that start before it are left out, and units
-	// and index files that point before it.
+	// From is a commit log offset. Records that start before it are omitted, as are queue entries
+	// and index files that refer only to such records.
 	From int64
-	// Limit is the number of lines; 0 or less: all.
+	// Limit is the maximum number of lines. Zero or less means no limit.
 	Limit int
 }
 
-// errEnough ends a walk whose limit is reached.
-var errEnough = errors.New("enough")
+// errLimit stops a listing when its line limit is reached.
+var errLimit = errors.New("enough")
 
-// A RecordLine is one record of the log, without its body.
+// A RecordLine describes one commit log record, without its body. Times are Unix times in
+// milliseconds.
 type RecordLine struct {
-	Kind           string            `json:"kind"` // record
+	Kind           string            `json:"kind"` // always "record"
 	Offset         int64             `json:"offset"`
 	Size           int               `json:"size"`
 	Version        int               `json:"version"`
 	Topic          string            `json:"topic"`
 	QueueID        int32             `json:"queueId"`
 	QueueOffset    int64             `json:"queueOffset"`
-	Queued         bool              `json:"queued"` // not of a transaction that is open or rolled back
+	Queued         bool              `json:"queued"` // false for prepared and rolled-back records
 	Flag           int32             `json:"flag"`
 	SysFlag        int32             `json:"sysFlag"`
 	BornMs         int64             `json:"bornMs"`
@@ -56,9 +58,9 @@ func (l RecordLine) String() string {
 
 func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// A EntryLine is one unit of a queue.
+// An EntryLine describes one consume queue entry.
 type EntryLine struct {
-	Kind        string `json:"kind"` // unit
+	Kind        string `json:"kind"` // always "entry"
 	Topic       string `json:"topic"`
 	QueueID     int32  `json:"queueId"`
 	QueueOffset int64  `json:"queueOffset"`
@@ -67,12 +69,12 @@ type EntryLine struct {
 }
 
 func (l EntryLine) String() string {
-	return fmt.Sprintf("unit %s %d at %d record %d size %d tags code %d", l.Topic, l.QueueID, l.QueueOffset, l.PhysicalOffset, l.Size, l.TagsCode)
+	return fmt.Sprintf("entry %s %d at %d record %d size %d tags code %d", l.Topic, l.QueueID, l.QueueOffset, l.PhysicalOffset, l.Size, l.TagsCode)
 }
 
-// An IndexLine is the header of one index file.
+// An IndexLine describes the header of one index file.
 type IndexLine struct {
-	Kind  string `json:"kind"` // index
+	Kind  string `json:"kind"` // always "index"
 	File  string `json:"file"`
 	Bytes int64  `json:"bytes"`
 	index.Header
@@ -83,9 +85,9 @@ func (l IndexLine) String() string {
 		l.BeginPhysical, l.EndPhysical, timeText(l.BeginMs), timeText(l.EndMs))
 }
 
-// A CheckpointLine is the checkpoint; times are epoch ms.
+// A CheckpointLine describes the checkpoint file. Times are Unix times in milliseconds.
 type CheckpointLine struct {
-	Kind string `json:"kind"` // checkpoint
+	Kind string `json:"kind"` // always "checkpoint"
 	storedir.Checkpoint
 }
 
@@ -93,15 +95,15 @@ func (l CheckpointLine) String() string {
 	return fmt.Sprintf("checkpoint commit log %s consume queues %s index %s", timeText(l.CommitLogMs), timeText(l.ConsumeQueueMs), timeText(l.IndexMs))
 }
 
-// A FaultLine is damage of the log that Records met.
+// A FaultLine describes corruption that [Dump.Records] found in the commit log.
 type FaultLine struct {
-	Kind string `json:"kind"` // fault
+	Kind string `json:"kind"` // always "fault"
 	Fault
 }
 
 func (l FaultLine) String() string { return "fault " + l.Fault.String() }
 
-// upTo returns line, but with errEnough after Limit lines.
+// upTo wraps line so that it returns errLimit once Limit lines have been written.
 func (d Dump) upTo(line func(fmt.Stringer) error) func(fmt.Stringer) error {
 	shown := 0
 	return func(s fmt.Stringer) error {
@@ -109,23 +111,22 @@ func (d Dump) upTo(line func(fmt.Stringer) error) func(fmt.Stringer) error {
 			return err
 		}
 		if shown++; shown == d.Limit {
-			return errEnough
+			return errLimit
 		}
 		return nil
 	}
 }
 
-// enough drops errEnough.
-func enough(err error) error {
-	if errors.Is(err, errEnough) {
+// ignoreLimit returns err, or nil if err is errLimit.
+func ignoreLimit(err error) error {
+	if errors.Is(err, errLimit) {
 		return nil
 	}
 	return err
 }
 
-// Records calls line with a RecordLine for each record and a FaultLine for damage that
-// the store does not skip (at most 20), in the order of the log. It ends with the first
-// error of line and returns it, as the other methods do.
+// Records calls line with a [RecordLine] for each record, in log order. It also reports up to 20
+// corrupt regions as a [FaultLine] each, except for regions that the store is known to skip.
 func (d Dump) Records(ctx context.Context, dir string, line func(fmt.Stringer) error) error {
 	r := newReport(dir)
 	l, err := newLogWalk(r, dir)
@@ -135,14 +136,14 @@ func (d Dump) Records(ctx context.Context, dir string, line func(fmt.Stringer) e
 	if err != nil {
 		return err
 	}
-	// The file that has From is read from its start: only there a record surely starts.
+	// Read the file that contains From from its start, the only position known to begin a record.
 	for len(l.files) > 0 && l.files[0].end() <= d.From {
 		l.files = l.files[1:]
 	}
 	show, faults := d.upTo(line), 0
 	showFaults := func() error {
 		for ; faults < len(r.Faults); faults++ {
-			r.Faults[faults].Severity = "" // it depends on the rest of the store
+			r.Faults[faults].Severity = "" // only a full Verify can determine the severity
 			if err := line(FaultLine{"fault", r.Faults[faults]}); err != nil {
 				return err
 			}
@@ -155,7 +156,7 @@ func (d Dump) Records(ctx context.Context, dir string, line func(fmt.Stringer) e
 		}
 		return show(recordLine(rec))
 	}
-	if err := enough(l.run(ctx)); err != nil {
+	if err := ignoreLimit(l.run(ctx)); err != nil {
 		return err
 	}
 	return showFaults()
@@ -175,7 +176,8 @@ func recordLine(rec *message.Record) RecordLine {
 	}
 }
 
-// Entries calls line with a EntryLine for each unit that is not empty, queue by queue.
+// Entries calls line with an [EntryLine] for each non-empty consume queue entry, one queue after
+// another.
 func (d Dump) Entries(ctx context.Context, dir string, line func(fmt.Stringer) error) error {
 	t, err := loadQueues(newReport(dir), dir)
 	if err != nil {
@@ -187,22 +189,22 @@ func (d Dump) Entries(ctx context.Context, dir string, line func(fmt.Stringer) e
 			return err
 		}
 		for offset := q.first; offset < q.limit; offset++ {
-			u, _, _, ok, err := q.read(offset)
+			e, _, _, ok, err := q.read(offset)
 			if err != nil {
 				return err
 			}
-			if !ok || u == (consumequeue.Entry{}) || u.PhysicalOffset < d.From {
+			if !ok || e == (consumequeue.Entry{}) || e.PhysicalOffset < d.From {
 				continue
 			}
-			if err := show(EntryLine{"unit", q.topic, q.id, offset, u, u.IsPrefill()}); err != nil {
-				return enough(err)
+			if err := show(EntryLine{"entry", q.topic, q.id, offset, e, e.IsPrefill()}); err != nil {
+				return ignoreLimit(err)
 			}
 		}
 	}
 	return nil
 }
 
-// Index calls line with an IndexLine for each index file, in the order of the log.
+// Index calls line with an [IndexLine] for each index file, in log order.
 func (d Dump) Index(dir string, line func(fmt.Stringer) error) error {
 	files, err := listIndex(newReport(dir), dir)
 	show := d.upTo(line)
@@ -211,10 +213,10 @@ func (d Dump) Index(dir string, line func(fmt.Stringer) error) error {
 			err = show(IndexLine{"index", f.name, f.Bytes, f.Header})
 		}
 	}
-	return enough(err)
+	return ignoreLimit(err)
 }
 
-// Checkpoint calls line with the CheckpointLine, if there is a checkpoint.
+// Checkpoint calls line with a [CheckpointLine] if the store has a checkpoint file.
 func (Dump) Checkpoint(dir string, line func(fmt.Stringer) error) error {
 	c, err := storedir.Layout(dir).ReadCheckpoint()
 	if errors.Is(err, os.ErrNotExist) {

@@ -16,7 +16,7 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// planted is a store in which a test damages something.
+// planted is a store into which a test injects a fault.
 type planted struct {
 	t       *testing.T
 	dir     string
@@ -35,7 +35,7 @@ func plantIn(t *testing.T) *planted {
 	return p
 }
 
-// change hands the content of a file to f and writes what that returns.
+// change replaces the contents of a file with the result of calling f on them.
 func (p *planted) change(name string, f func(b []byte) []byte) {
 	p.t.Helper()
 	path := filepath.Join(p.dir, name)
@@ -70,7 +70,7 @@ func (p *planted) remove(name string) {
 	}
 }
 
-// indexFile is the name of the first index file.
+// indexFile returns the name of the first index file.
 func (p *planted) indexFile() string {
 	names, err := filepath.Glob(filepath.Join(p.dir, "index", "*"))
 	if err != nil || len(names) == 0 {
@@ -90,12 +90,12 @@ func itemAt(n int) int64 {
 	return index.HeaderBytes + index.SlotBytes*int64(layout.Slots) + index.ItemBytes*int64(n)
 }
 
-func TestPlantedFaultsAreNamedWithTheirPlace(t *testing.T) {
+func TestVerify_LocatesInjectedFaults(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		plant func(p *planted) (file string, position int64)
 		what  string
-		only  bool // nothing else is a fault
+		only  bool // no other fault may be reported
 	}{
 		{"flipped byte of a body", func(p *planted) (string, int64) {
 			p.flip(logFile, p.records[5].Offset+90)
@@ -108,7 +108,7 @@ func TestPlantedFaultsAreNamedWithTheirPlace(t *testing.T) {
 		{"record that belongs elsewhere", func(p *planted) (string, int64) {
 			p.flip(logFile, p.records[5].Offset+35)
 			return logFile, p.records[5].Offset
-		}, "reading goes on 136 bytes behind", false},
+		}, "the scan resumes 136 bytes later", false},
 		{"size of a record", func(p *planted) (string, int64) {
 			p.put32(logFile, p.records[5].Offset, 1<<30)
 			return logFile, p.records[5].Offset
@@ -116,11 +116,11 @@ func TestPlantedFaultsAreNamedWithTheirPlace(t *testing.T) {
 		{"negative size of a record", func(p *planted) (string, int64) {
 			p.put32(logFile, p.records[5].Offset, 0x8000_0000)
 			return logFile, p.records[5].Offset
-		}, "total size: got -2147483648, want 88", false},
+		}, "total size: got -2147483648, expected 88", false},
 		{"magic of a record", func(p *planted) (string, int64) {
 			p.flip(logFile, p.records[5].Offset+4)
 			return logFile, p.records[5].Offset
-		}, "magic 0x9aa320a7; reading goes on 136 bytes behind", false},
+		}, "magic number 0x9aa320a7; the scan resumes 136 bytes later", false},
 		{"size of a blank", func(p *planted) (string, int64) {
 			blank := int64(0)
 			for _, r := range p.records {
@@ -134,30 +134,30 @@ func TestPlantedFaultsAreNamedWithTheirPlace(t *testing.T) {
 		{"record overwritten with zeros", func(p *planted) (string, int64) {
 			p.zero(logFile, p.records[5].Offset, int64(p.records[5].Size))
 			return logFile, p.records[5].Offset
-		}, "nothing was written at offset", false},
-		{"bytes behind the end of the log", func(p *planted) (string, int64) {
+		}, "the log has unwritten space at offset", false},
+		{"data after the end of the log", func(p *planted) (string, int64) {
 			const last = "commitlog/00000000000000032768"
 			p.flip(last, 16000)
 			end := p.records[299].Offset + int64(p.records[299].Size)
 			return last, end - 32768
-		}, "at byte 16000 of commitlog/00000000000000032768 something is", true},
+		}, "data follows at byte 16000 of commitlog/00000000000000032768", true},
 		{"missing log file", func(p *planted) (string, int64) {
 			p.remove("commitlog/00000000000000016384")
 			return "commitlog/00000000000000032768", 0
-		}, "starts at 32768, but commitlog/00000000000000000000 ends at 16384", false},
-		{"unit that points elsewhere", func(p *planted) (string, int64) {
+		}, "starts at offset 32768, but the previous file, commitlog/00000000000000000000, ends at offset 16384", false},
+		{"entry that points elsewhere", func(p *planted) (string, int64) {
 			p.put64(queueFile, 20*7, uint64(p.records[3].Offset))
 			return queueFile, 20 * 7
 		}, "queue offset 7 is (offset", true},
-		{"tags code of a unit", func(p *planted) (string, int64) {
+		{"tags code of an entry", func(p *planted) (string, int64) {
 			p.flip(queueFile, 20*7+19)
 			return queueFile, 20 * 7
-		}, "tags code 64), but the record there is", true},
-		{"empty unit", func(p *planted) (string, int64) {
+		}, "tags code 64), but its record requires", true},
+		{"empty entry", func(p *planted) (string, int64) {
 			p.zero(queueFile, 20*7, 20)
 			return queueFile, 20 * 7
 		}, "queue offset 7 is empty", false},
-		{"unit beyond the end of the log", func(p *planted) (string, int64) {
+		{"entry beyond the end of the log", func(p *planted) (string, int64) {
 			queue := "consumequeue/topic/1/00000000000000002000"
 			b := make([]byte, 2000)
 			binary.BigEndian.PutUint64(b, 1<<20)
@@ -166,8 +166,8 @@ func TestPlantedFaultsAreNamedWithTheirPlace(t *testing.T) {
 				p.t.Fatal(err)
 			}
 			return queue, 0
-		}, "points behind the end of the log", true},
-		{"unit that repeats another message", func(p *planted) (string, int64) {
+		}, "points past the end of the log", true},
+		{"entry that repeats another message", func(p *planted) (string, int64) {
 			queue := "consumequeue/topic/1/00000000000000002000"
 			b := make([]byte, 2000)
 			binary.BigEndian.PutUint64(b, uint64(p.records[3].Offset))
@@ -184,32 +184,32 @@ func TestPlantedFaultsAreNamedWithTheirPlace(t *testing.T) {
 		{"chain loop in the index", func(p *planted) (string, int64) {
 			p.put32(p.indexFile(), itemAt(40)+16, 40)
 			return p.indexFile(), 0
-		}, "item 40: previous is 40", true},
+		}, "item 40 links to previous item 40", true},
 		{"slot that leads elsewhere", func(p *planted) (string, int64) {
 			p.put32(p.indexFile(), index.HeaderBytes, 77)
 			return p.indexFile(), 0
-		}, "slot 0: leads to item 77", true},
+		}, "slot 0 points at item 77", true},
 		{"hash of an item", func(p *planted) (string, int64) {
 			p.flip(p.indexFile(), itemAt(40)+3)
 			return p.indexFile(), itemAt(40)
-		}, "is that of no key of the record", false},
+		}, "does not match any key of the record", false},
 		{"physical offset of an item, too high", func(p *planted) (string, int64) {
 			p.put64(p.indexFile(), itemAt(40)+4, 1<<40)
 			return p.indexFile(), itemAt(40)
-		}, "item 40: physical offset 1099511627776 is out of order", false},
+		}, "item 40: log offset 1099511627776 is out of order", false},
 		{"physical offset of an item, within a record", func(p *planted) (string, int64) {
 			p.put64(p.indexFile(), itemAt(42)+4, uint64(p.records[20].Offset)+1)
 			return p.indexFile(), itemAt(42)
-		}, "that of no record with keys: no record", false},
+		}, "but found bytes that are not a record", false},
 		{"missing index file", func(p *planted) (string, int64) {
 			p.remove(p.indexFile())
 			return "index", 0
-		}, "2 of 2 keys of the record at offset 0 are missing", false},
-		{"cut index file", func(p *planted) (string, int64) {
+		}, "missing 2 of the 2 keys of the record at offset 0", false},
+		{"truncated index file", func(p *planted) (string, int64) {
 			name := p.indexFile()
 			p.change(name, func(b []byte) []byte { return b[:1001] })
 			return name, 0
-		}, "1001 bytes: its header and items agree with no number of slots", false},
+		}, "cannot determine the number of slots and items in this index file of 1001 bytes", false},
 		{"short checkpoint", func(p *planted) (string, int64) {
 			p.change("checkpoint", func(b []byte) []byte { return b[:7] })
 			return "checkpoint", 0
@@ -219,7 +219,7 @@ func TestPlantedFaultsAreNamedWithTheirPlace(t *testing.T) {
 				p.t.Fatal(err)
 			}
 			return "config/delayOffset.json", 0
-		}, "level 3 was delivered up to 9, but its queue ends at 0", true},
+		}, "level 3 is recorded as delivered up to queue offset 9, but its queue ends at 0", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := plantIn(t)
@@ -242,9 +242,9 @@ func TestPlantedFaultsAreNamedWithTheirPlace(t *testing.T) {
 	}
 }
 
-// Whatever bytes are damaged, the audit ends, without an error of its own, and what
-// it reports is about files of the store.
-func TestAnyDamageEndsInAReport(t *testing.T) {
+// Whichever bytes are corrupt, Verify must finish without an error and report faults only in files
+// of the store.
+func TestVerify_SurvivesRandomCorruption(t *testing.T) {
 	const seed = 7
 	random := rand.New(rand.NewPCG(seed, 0))
 	source := golden(t, "v4.9.4-clean")
@@ -259,7 +259,7 @@ func TestAnyDamageEndsInAReport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	damaged := 0
+	corrupt := 0
 	for range 40 {
 		p := &planted{t: t, dir: t.TempDir()}
 		if err := os.CopyFS(p.dir, os.DirFS(source)); err != nil {
@@ -274,20 +274,20 @@ func TestAnyDamageEndsInAReport(t *testing.T) {
 		})
 		r := verify(t, p.dir)
 		if !r.Clean() {
-			damaged++
+			corrupt++
 		}
 		for _, f := range r.Faults {
 			if _, err := os.Stat(filepath.Join(p.dir, f.File)); err != nil || f.Position < 0 {
-				t.Errorf("seed %d: fault of what is not there: %v", seed, f)
+				t.Errorf("seed %d: fault in a file that does not exist: %v", seed, f)
 			}
 		}
 	}
-	if damaged < 20 {
-		t.Errorf("seed %d: damage was seen in %d of 40 stores", seed, damaged)
+	if corrupt < 20 {
+		t.Errorf("seed %d: corruption was seen in %d of 40 stores", seed, corrupt)
 	}
 }
 
-func TestAllFaultsAreCountedAndTheFirstListed(t *testing.T) {
+func TestVerify_CountsAllFaultsAndListsTheFirst(t *testing.T) {
 	p := plantIn(t)
 	p.remove("consumequeue/topic/1")
 	if r := verify(t, p.dir); r.FaultCount != 100 || len(r.Faults) != 20 || r.Clean() {
@@ -295,17 +295,17 @@ func TestAllFaultsAreCountedAndTheFirstListed(t *testing.T) {
 	}
 }
 
-func TestStoreWithoutIndexIsCleanWithANote(t *testing.T) {
+func TestVerify_NotesAMissingIndex(t *testing.T) {
 	p := plantIn(t)
 	p.remove("index")
-	if r := verify(t, p.dir); !r.Clean() || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "there is no index") {
+	if r := verify(t, p.dir); !r.Clean() || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "has no index") {
 		t.Fatalf("got %v, notes %q", r.Faults, r.Notes)
 	}
 }
 
-// Found by FuzzOpen in package engine: a sign was taken for a digit, and the file of
-// another for one of the log.
-func TestForeignFilesAreNotesAndNoFaults(t *testing.T) {
+// Regression test from FuzzOpen in package engine: a file name with a leading sign was parsed as
+// the name of a log file.
+func TestVerify_NotesUnrelatedFiles(t *testing.T) {
 	p := plantIn(t)
 	for _, name := range []string{"-0000000000000000001", "+0000000000000016384", "notes.txt", "00000000000000000000.bak"} {
 		if err := os.WriteFile(filepath.Join(p.dir, "commitlog", name), make([]byte, 16384), 0o644); err != nil {
@@ -317,7 +317,7 @@ func TestForeignFilesAreNotesAndNoFaults(t *testing.T) {
 	}
 }
 
-func TestLockedStoreIsRefusedUnlessAskedFor(t *testing.T) {
+func TestVerify_RejectsLockedStoreByDefault(t *testing.T) {
 	dir := written(t)
 	lock, err := fsutil.AcquireLock(storedir.Layout(dir).Lock())
 	if err != nil {
@@ -334,7 +334,7 @@ func TestLockedStoreIsRefusedUnlessAskedFor(t *testing.T) {
 	}
 }
 
-func TestNoStoreAndImpossibleOptionsAreErrors(t *testing.T) {
+func TestVerify_RejectsInvalidArguments(t *testing.T) {
 	if _, err := audit.Verify(t.Context(), t.TempDir(), audit.Options{}); !errors.Is(err, audit.ErrNoStore) {
 		t.Errorf("empty directory: got %v", err)
 	}
@@ -345,7 +345,7 @@ func TestNoStoreAndImpossibleOptionsAreErrors(t *testing.T) {
 	}
 }
 
-func TestDumpShowsAllFromAnOffsetUpToALimit(t *testing.T) {
+func TestDump_HonorsFromAndLimit(t *testing.T) {
 	p := plantIn(t)
 	from := p.records[150].Offset
 	count := func(dump func(line func(fmt.Stringer) error) error) (lines []string) {
@@ -356,8 +356,8 @@ func TestDumpShowsAllFromAnOffsetUpToALimit(t *testing.T) {
 		return lines
 	}
 	for _, c := range []struct {
-		dump                 audit.Dump
-		records, units, file int
+		dump                   audit.Dump
+		records, entries, file int
 	}{
 		{audit.Dump{}, 300, 300, 3},
 		{audit.Dump{From: from}, 150, 150, 2},
@@ -365,10 +365,10 @@ func TestDumpShowsAllFromAnOffsetUpToALimit(t *testing.T) {
 		{audit.Dump{From: 1 << 40}, 0, 0, 0},
 	} {
 		records := count(func(line func(fmt.Stringer) error) error { return c.dump.Records(t.Context(), p.dir, line) })
-		units := count(func(line func(fmt.Stringer) error) error { return c.dump.Entries(t.Context(), p.dir, line) })
+		entries := count(func(line func(fmt.Stringer) error) error { return c.dump.Entries(t.Context(), p.dir, line) })
 		files := count(func(line func(fmt.Stringer) error) error { return c.dump.Index(p.dir, line) })
-		if len(records) != c.records || len(units) != c.units || len(files) != c.file {
-			t.Errorf("%+v: %d records, %d units, %d index files; want %d, %d, %d", c.dump, len(records), len(units), len(files), c.records, c.units, c.file)
+		if len(records) != c.records || len(entries) != c.entries || len(files) != c.file {
+			t.Errorf("%+v: %d records, %d entries, %d index files; want %d, %d, %d", c.dump, len(records), len(entries), len(files), c.records, c.entries, c.file)
 		}
 		if len(records) > 0 && c.dump.From > 0 && !strings.Contains(records[0], fmt.Sprintf("record %d size", from)) {
 			t.Errorf("%+v: starts with %s", c.dump, records[0])
@@ -382,6 +382,6 @@ func TestDumpShowsAllFromAnOffsetUpToALimit(t *testing.T) {
 		return audit.Dump{Limit: 8}.Records(t.Context(), p.dir, line)
 	})
 	if len(lines) != 9 || !strings.HasPrefix(lines[5], "record") || !strings.HasPrefix(lines[6], "fault "+logFile) {
-		t.Errorf("damage is not shown behind its record: %q", lines)
+		t.Errorf("the fault is not listed after its record: %q", lines)
 	}
 }

@@ -13,23 +13,24 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// nameDigits is the length of the names of log and queue files.
+// nameDigits is the length of a commit log or consume queue file name.
 const nameDigits = 20
 
-// recycleMarker is beside the files of a log that is open with destroy=recycle, or was at a crash.
+// recycleMarker is the name of a file in the commit log directory. It exists while a store that
+// reuses expired log files is open, and remains after a crash.
 const recycleMarker = "recycled-open-with-commitlab-first"
 
-// Recycled reports whether the log of the store in dir may hold records of earlier files behind
-// its end. They count as faults until an Open has erased them.
-func Recycled(dir string) bool {
+// recycled reports whether the store in dir reuses log files, in which case stale records may
+// follow the end of the log. They are reported as faults until engine.Open has erased them.
+func recycled(dir string) bool {
 	_, markerErr := os.Stat(filepath.Join(dir, "commitlog", recycleMarker))
 	_, filesErr := os.Stat(filepath.Join(dir, "recycle"))
-	return markerErr == nil || filesErr == nil // as for Open, either sign counts
+	return markerErr == nil || filesErr == nil // as in engine.Open, either one is sufficient
 }
 
-// A numbered is a file named by the offset of its first byte.
+// A numbered is a commit log or consume queue file. Its name is the offset of its first byte.
 type numbered struct {
-	name string // relative to the store, for reports
+	name string // path relative to the store directory, for reports
 	path string
 	base int64
 	size int64
@@ -37,17 +38,16 @@ type numbered struct {
 
 func (f numbered) end() int64 { return f.base + f.size }
 
-// chain is a row of numbered files, by base.
+// A chain is a list of numbered files, sorted by base offset.
 type chain []numbered
 
-// at returns the index of the file that has the byte at an offset; -1 if none has.
+// at returns the index of the file that contains the given offset, or -1 if there is none.
 func (c chain) at(offset int64) int {
 	return slices.IndexFunc(c, func(f numbered) bool { return offset >= f.base && offset < f.end() })
 }
 
-// listChain returns the numbered files of a directory below root. Other entries
-// become notes, files that do not adjoin become faults. A missing directory has no
-// files.
+// listChain returns the numbered files in the directory dir under root, or none if dir does not
+// exist. It reports other directory entries as notes, and gaps or overlaps between files as faults.
 func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	entries, err := fsutil.ReadDir(filepath.Join(root, dir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -60,12 +60,12 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	for _, e := range entries {
 		name := filepath.Join(dir, e.Name())
 		if e.Name() == recycleMarker {
-			r.note("%s: files may hold records of earlier ones; RocketMQ refuses the directory until this store has opened and closed it, as loadgen store repair does", name)
+			r.note("%s: reused log files may contain stale records; RocketMQ rejects the directory until commitlab has opened and closed it, for example with `loadgen store repair`", name)
 			continue
 		}
-		base, err := strconv.ParseUint(e.Name(), 10, 63) // no sign
+		base, err := strconv.ParseUint(e.Name(), 10, 63) // rejects a leading sign
 		if err != nil || len(e.Name()) != nameDigits || !e.Type().IsRegular() {
-			r.note("%s is none of the store's files", name)
+			r.note("ignoring %s, which is not a store file", name)
 			continue
 		}
 		info, err := e.Info()
@@ -74,32 +74,33 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 		}
 		files = append(files, numbered{name: name, path: filepath.Join(root, name), base: int64(base), size: info.Size()})
 	}
-	// 20 digits with leading zeros: the order of names is that of the bases.
+	// File names are zero-padded to 20 digits, so sorting by name also sorts by base offset.
 	for i := 1; i < len(files); i++ {
 		if before, f := files[i-1], files[i]; before.end() != f.base {
-			gap := Fault{Part: part, File: f.name, Severity: derived(part == CommitLog), offset: before.end()} // see findEnd
-			r.add(gap, "starts at %d, but %s ends at %d", f.base, before.name, before.end())
+			gap := Fault{Part: part, File: f.name, Severity: derivedSeverity(part == CommitLog), offset: before.end()} // findEnd may raise the severity
+			r.add(gap, "the file starts at offset %d, but the previous file, %s, ends at offset %d", f.base, before.name, before.end())
 		}
 	}
 	return files, nil
 }
 
-// auditSizes reports what Open rejects in a chain of files that should have a size: a larger file,
-// a smaller one unless short is allowed, and names that are not spaced by that size. An empty last
-// file is what a crash during its creation leaves.
+// auditSizes reports the files that engine.Open would reject: files larger than size, smaller files
+// unless short is true, and files whose base offsets are not a multiple of size apart. An empty
+// last file is allowed, because a crash during file creation leaves one.
 func (c chain) auditSizes(r *Report, part Part, size int64, short bool) {
 	for i, f := range c {
 		switch {
 		case f.size == 0 && i == len(c)-1:
 		case f.size > size || f.size < size && !short:
-			r.fault(Fatal, part, f.name, 0, "%d bytes, expected %d", f.size, size)
+			r.fault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, size)
 		case i > 0 && size > 0 && ((f.base-c[0].base)%size != 0 || (f.base-c[i-1].base)/size > segment.MostMissing+1):
-			r.fault(Fatal, part, f.name, 0, "does not follow %s by whole files of %d bytes", c[i-1].name, size)
+			r.fault(Fatal, part, f.name, 0, "the file's offset is too far from that of %s, or the distance is not a multiple of the file size, %d bytes", c[i-1].name, size)
 		}
 	}
 }
 
-// usualSize returns the most frequent size of the files that are not empty; of several, the largest.
+// usualSize returns the most common size among the non-empty files. In a tie it returns the
+// largest.
 func (c chain) usualSize() (size int64) {
 	count := make(map[int64]int)
 	for _, f := range c {
@@ -113,16 +114,16 @@ func (c chain) usualSize() (size int64) {
 	return size
 }
 
-// A window reads files piece by piece, each piece with its own open and close:
-// however many windows there are, no descriptor stays open.
+// A window is a read buffer over a set of files. It opens and closes the file for each read, so
+// that thousands of windows hold no file descriptors.
 type window struct {
-	chunk int64 // least number of bytes read at once
+	chunk int64 // minimum read size in bytes
 	path  string
 	from  int64
 	buf   []byte
 }
 
-// view returns the n bytes at a position, or fewer where the file ends. They are
+// view returns n bytes of f starting at position at, or fewer at the end of the file. The bytes are
 // valid until the next call.
 func (w *window) view(f numbered, at, n int64) ([]byte, error) {
 	n = min(n, f.size-at)
@@ -135,7 +136,7 @@ func (w *window) view(f numbered, at, n int64) ([]byte, error) {
 }
 
 func (w *window) fill(f numbered, at, n int64) error {
-	w.path = "" // in case of an error
+	w.path = "" // invalidate the buffer in case the read fails
 	file, err := os.Open(f.path)
 	if err != nil {
 		return fmt.Errorf("audit: %w", err)
@@ -143,14 +144,14 @@ func (w *window) fill(f numbered, at, n int64) error {
 	defer file.Close()
 	w.buf = slices.Grow(w.buf[:0], int(n))[:n]
 	if _, err := file.ReadAt(w.buf, at); err != nil {
-		return fmt.Errorf("audit: read %d bytes at %d of %s: %w", n, at, f.name, err)
+		return fmt.Errorf("audit: read %d bytes at position %d of %s: %w", n, at, f.name, err)
 	}
 	w.path, w.from = f.path, at
 	return nil
 }
 
-// written returns the position of the first byte from a position on that is not
-// zero; the size of the file if all are.
+// written returns the position of the first non-zero byte of f at or after position at, or the file
+// size if there is none.
 func (w *window) written(f numbered, at int64) (int64, error) {
 	for at < f.size {
 		b, err := w.view(f, at, w.chunk)

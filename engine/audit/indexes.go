@@ -13,51 +13,50 @@ import (
 	"commitlab/engine/message"
 )
 
-// An indexFile is an index file as it lies on disk.
+// An indexFile describes an index file on disk.
 type indexFile struct {
 	index.Listed
-	name string // relative to the store
+	name string // path relative to the store directory
 }
 
 func (f *indexFile) items() int { return max(int(f.Header.Count)-1, 0) }
 
-// listIndex returns the index files in the order of the log.
+// listIndex returns the store's index files in log order.
 func listIndex(r *Report, root string) (files []indexFile, err error) {
 	entries, others, err := index.List(filepath.Join(root, "index"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
 	for _, path := range others {
-		r.note("%s is none of the store's files", filepath.Join("index", filepath.Base(path)))
+		r.note("ignoring %s, which is not a store file", filepath.Join("index", filepath.Base(path)))
 	}
 	for _, e := range entries {
 		f := indexFile{e, filepath.Join("index", filepath.Base(e.Path))}
 		if f.Bytes < index.HeaderBytes {
-			r.fault(Recoverable, Index, f.name, 0, "%d bytes, a header has %d", f.Bytes, index.HeaderBytes)
+			r.fault(Recoverable, Index, f.name, 0, "the index file has %d bytes, too few for its %d-byte header", f.Bytes, index.HeaderBytes)
 			continue
 		}
 		files = append(files, f)
 	}
-	// Names are local times, which may go back.
+	// Index files are named by local time, which can go backward, so sort by log offset instead.
 	slices.SortStableFunc(files, func(a, b indexFile) int { return cmp.Compare(a.Header.BeginPhysical, b.Header.BeginPhysical) })
 	return files, nil
 }
 
-// An indexWalk goes through the items of all index files beside a walk through
-// the log.
+// An indexWalk reads the items of all index files in step with a scan of the commit log.
 type indexWalk struct {
 	files  []indexFile
-	layout index.Layout // given or of the last file; zero if unknown
+	layout index.Layout // from Options or the latest file; zero if unknown
 	given  bool
-	exists bool // there were files with items
+	exists bool // at least one index file has items
 	r      *Report
 	l      *logWalk
 
-	content []byte // of files[0], once it is loaded
-	next    int    // number of its next item
-	last    int64  // physical offset of the last item
+	content []byte // contents of files[0]; nil until loaded
+	next    int    // number of the next item in files[0]
+	last    int64  // log offset in the last item read
 	want    []int32
-	tags    int32 // hash of the tags, which may have an item; -1 for none
+	tags    int32 // hash of the current record's tags; -1 if it has none
 }
 
 func loadIndex(r *Report, root string, layout index.Layout, l *logWalk) (*indexWalk, error) {
@@ -77,14 +76,15 @@ func loadIndex(r *Report, root string, layout index.Layout, l *logWalk) (*indexW
 	sizes.auditSizes(r, Index, size, true)
 	files = slices.DeleteFunc(files, func(f indexFile) bool {
 		if f.Empty() {
-			r.note("%s has no items", f.name)
+			r.note("index file %s is empty", f.name)
 		}
 		return f.Empty()
 	})
 	return &indexWalk{files: files, layout: layout, given: layout != index.Layout{}, exists: len(files) > 0, r: r, l: l}, nil
 }
 
-// unsynced reports whether Open checks files[0] item by item: it was not durable at a crash.
+// unsynced reports whether files[0] was not yet durable when the store crashed. engine.Open checks
+// and repairs every item of such a file.
 func (w *indexWalk) unsynced() bool {
 	s := &w.r.State
 	if !s.Abort || len(w.files) == 0 {
@@ -94,8 +94,8 @@ func (w *indexWalk) unsynced() bool {
 	return s.Checkpoint == nil || f.Header.EndMs > s.Checkpoint.IndexMs || len(w.files) == 1 && f.items() < w.layout.Items-1
 }
 
-// load reads and audits files[0]. A file that cannot be understood is a fault and
-// left out.
+// load reads files[0] and checks its structure. A file whose layout cannot be determined is
+// reported as a fault and skipped.
 func (w *indexWalk) load() error {
 	f := &w.files[0]
 	b, err := os.ReadFile(f.Path)
@@ -110,24 +110,24 @@ func (w *indexWalk) load() error {
 		}
 	}
 	if w.layout.FileBytes() != int64(len(b)) {
-		w.r.fault(derived(w.unsynced()), Index, f.name, 0, "%d bytes: its header and items agree with no number of slots and items", len(b))
+		w.r.fault(derivedSeverity(w.unsynced()), Index, f.name, 0, "cannot determine the number of slots and items in this index file of %d bytes; it is corrupt or truncated", len(b))
 		w.files = w.files[1:]
 		return nil
 	}
 	w.r.Index.FileSlots, w.r.Index.FileItems = w.layout.Slots, w.layout.Items
 	w.content, w.next = b, 1
-	w.layout.Audit(b, func(what string) { w.r.fault(derived(w.unsynced()), Index, f.name, 0, "%s", what) })
-	if f.Header.EndMs < 0 { // Open would copy it into the checkpoint
-		w.r.fault(Rebuildable, Index, f.name, 0, "the header has the negative end time %d", f.Header.EndMs)
+	w.layout.Audit(b, func(what string) { w.r.fault(derivedSeverity(w.unsynced()), Index, f.name, 0, "%s", what) })
+	if f.Header.EndMs < 0 { // engine.Open would copy this time to the checkpoint
+		w.r.fault(Rebuildable, Index, f.name, 0, "the index header has a negative end time, %d", f.Header.EndMs)
 	}
 	if f.items() >= w.layout.Items {
-		f.Header.Count = 0 // a fault by itself
+		f.Header.Count = 0 // Audit has already reported the invalid count
 	}
 	return nil
 }
 
-// peek returns the next item that follows the order of the log, and its number;
-// false behind the last file.
+// peek returns the next index item and its number, reporting and skipping items that are not in log
+// order. It returns false after the last item of the last file.
 func (w *indexWalk) peek() (it index.Item, number int, ok bool, err error) {
 	for len(w.files) > 0 {
 		if w.content == nil {
@@ -144,7 +144,7 @@ func (w *indexWalk) peek() (it index.Item, number int, ok bool, err error) {
 		it = w.layout.Item(w.content, w.next)
 		end := f.Header.EndPhysical
 		if w.next < f.items() {
-			// The item behind shows whether this one is out of order.
+			// Compare with the following item to decide whether this one is out of order.
 			if after := w.layout.Item(w.content, w.next+1).Physical; after >= w.last {
 				end = after
 			} else {
@@ -154,25 +154,27 @@ func (w *indexWalk) peek() (it index.Item, number int, ok bool, err error) {
 		if it.Physical >= w.last && it.Physical <= end {
 			return it, w.next, true, nil
 		}
-		w.fault(it.Physical == 0, "physical offset %d is out of order", it.Physical)
+		w.fault(it.Physical == 0, "log offset %d is out of order", it.Physical)
 		w.skip()
 	}
 	return it, 0, false, nil
 }
 
-// skip steps over the item at hand.
+// skip advances to the next index item.
 func (w *indexWalk) skip() {
 	w.next++
 	w.r.Index.Items++
 }
 
-// fault reports a fault of the next item. crash reports whether a crash can leave such an item.
+// fault reports a fault in the current index item. The crash argument says whether a crash alone
+// can cause that fault.
 func (w *indexWalk) fault(crash bool, format string, args ...any) {
 	position := w.layout.FileBytes() - int64(w.layout.Items-w.next)*index.ItemBytes
-	w.r.fault(derived(crash && w.unsynced()), Index, w.files[0].name, position, "item %d: %s", w.next, fmt.Sprintf(format, args...))
+	w.r.fault(derivedSeverity(crash && w.unsynced()), Index, w.files[0].name, position, "item %d: %s", w.next, fmt.Sprintf(format, args...))
 }
 
-// record compares the items of a record and audits those before it.
+// record checks the index items that precede a record's items, and then compares the record's items
+// with its keys.
 func (w *indexWalk) record(rec *message.Record) error {
 	if !message.TransactionOf(rec.SysFlag).Indexed() {
 		return nil
@@ -198,9 +200,8 @@ func (w *indexWalk) record(rec *message.Record) error {
 	return w.match(rec)
 }
 
-// match compares the items of a record with its keys. RocketMQ 5.4 and later
-// enters the tags as well; who else wrote into the same directory does not, so
-// none of these is missed.
+// match compares a record's index items with its keys. An item for the record's tags is accepted
+// but not required, because only some writers, such as RocketMQ 5.4 and later, index tags.
 func (w *indexWalk) match(rec *message.Record) error {
 	wanted := w.want
 	all := slices.Clone(wanted)
@@ -216,30 +217,30 @@ func (w *indexWalk) match(rec *message.Record) error {
 			wanted = slices.Delete(wanted, i, i+1)
 			w.r.Index.Live++
 		} else if slices.Contains(all, it.Hash) {
-			w.r.note("%s, item %d: the key is entered once more than the record at offset %d has it", w.files[0].name, number, it.Physical)
+			w.r.note("%s, item %d: duplicate index item for a key of the record at offset %d", w.files[0].name, number, it.Physical)
 		} else if it.Hash == w.tags {
 			w.r.Index.Tags++
 		} else {
-			w.fault(false, "hash %d is that of no key of the record at offset %d", it.Hash, it.Physical)
+			w.fault(false, "hash %d does not match any key of the record at offset %d", it.Hash, it.Physical)
 		}
 		w.pass(it)
 	}
 	if len(wanted) > 0 && w.exists {
-		// Open continues an index that ends early.
-		w.r.undispatched(rec, derived(len(w.files) == 0 && (w.r.State.Abort || rec.PhysicalOffset > w.last) || w.unsynced()), Index, "index", 0, "%d of %d keys of the record at offset %d are missing", len(wanted), len(all), rec.PhysicalOffset)
+		// If the index merely ends before the log does, engine.Open adds the missing items.
+		w.r.undispatched(rec, derivedSeverity(len(w.files) == 0 && (w.r.State.Abort || rec.PhysicalOffset > w.last) || w.unsynced()), Index, "index", 0, "the index is missing %d of the %d keys of the record at offset %d", len(wanted), len(all), rec.PhysicalOffset)
 	}
 	return nil
 }
 
-// pass steps over an item without a fault, and notes its place in the log.
+// pass remembers the log offset of the current index item and advances to the next item.
 func (w *indexWalk) pass(it index.Item) {
 	w.last = it.Physical
 	w.r.Index.PhysicalEnd = it.Physical
 	w.skip()
 }
 
-// before audits the items that point before an offset, or behind the last record
-// of the log.
+// before checks the remaining index items that point before the given log offset. None of these
+// items matches a record. With noLimit it checks all remaining items.
 func (w *indexWalk) before(offset int64) error {
 	for {
 		it, _, ok, err := w.peek()
@@ -250,7 +251,7 @@ func (w *indexWalk) before(offset int64) error {
 		case it.Physical < w.r.CommitLog.Min:
 			w.r.Index.Expired++
 		case offset == noLimit && it.Physical >= w.r.CommitLog.End:
-			w.fault(true, "physical offset %d is behind the end of the log, %d", it.Physical, w.r.CommitLog.End)
+			w.fault(true, "log offset %d is past the end of the log at %d", it.Physical, w.r.CommitLog.End)
 		default:
 			if _, ok := w.r.skipped(it.Physical); ok {
 				w.pass(it)
@@ -260,20 +261,21 @@ func (w *indexWalk) before(offset int64) error {
 			if err != nil {
 				return err
 			}
-			// Past a fault the log is truncated, and the index with it, or else that fault is fatal.
-			w.fault(it.Physical >= w.l.firstFault, "physical offset %d is that of no record with keys: %s", it.Physical, what)
+			// Recovery either truncates the log and the index at the log's first fault, or that
+			// fault is fatal anyway.
+			w.fault(it.Physical >= w.l.firstFault, "expected a record with keys at log offset %d, but found %s", it.Physical, what)
 		}
 		w.pass(it)
 	}
 }
 
-// unclaimed audits the items behind the last record.
-func (w *indexWalk) unclaimed() error {
+// checkRemaining checks the index items that remain after the last record has been matched.
+func (w *indexWalk) checkRemaining() error {
 	if err := w.before(noLimit); err != nil {
 		return err
 	}
 	if !w.exists && w.r.Index.Keys > 0 {
-		w.r.note("there is no index; the records of the log have %d keys", w.r.Index.Keys)
+		w.r.note("the store has no index, although the records in the log have %d keys", w.r.Index.Keys)
 	}
 	return nil
 }

@@ -9,42 +9,42 @@ import (
 	"commitlab/engine/message"
 )
 
-// How much of the log is read at once.
+// Read sizes in bytes for scanning the commit log and for reading single records.
 const (
 	logChunk   = 1 << 20
 	probeChunk = 4 << 10
 )
 
-// Where a record states its own physical offset, and how much of it is needed to
-// see that. See the drawing in package message.
+// The position and the end of the physical offset field in a record. See the record format in
+// package message.
 const (
-	statedOffsetAt = 28
-	statedBytes    = statedOffsetAt + 8
+	physicalOffsetAt  = 28
+	physicalOffsetEnd = physicalOffsetAt + 8
 )
 
-// headBytes is at least as long as what precedes the body of any record.
+// headBytes is an upper bound on the number of bytes before the body of a record.
 const headBytes = 128
 
-// A logWalk goes through a commit log from its first file to its end.
+// A logWalk scans a commit log from its first file to its end.
 type logWalk struct {
 	files chain
 	src   window
-	probe window // for looking ahead, and at what units point at
+	probe window // for reads away from the scan position
 	r     *Report
-	start int64 // position in the first file where run begins; a record starts there
-	limit int64 // log offset at which run stops
-	// visit gets each record that can be decoded and states its own place. A view: valid
-	// until visit returns.
+	start int64 // position in the first file at which the scan begins; must start a record
+	limit int64 // log offset at which the scan stops
+	// visit is called for each record that can be decoded and has the correct physical offset. The
+	// record is valid only until visit returns.
 	visit func(rec *message.Record) error
 
-	// What findEnd needs.
+	// The remaining fields are the input of findEnd.
 	history        commitlog.History
-	runs           map[int64][]commitlog.Run // by the base of their file
+	runs           map[int64][]commitlog.Run // keyed by the base offset of the file
 	firstFault     int64                     // log offset; noLimit if there is none
 	durableCorrupt map[int64]bool            // log offsets of corrupt records that were durable
 }
 
-// fault reports a fault at a position of a file. findEnd may raise its severity.
+// fault reports a commit log fault at a position in f. findEnd may raise its severity later.
 func (l *logWalk) fault(f numbered, at int64, format string, args ...any) {
 	l.firstFault = min(l.firstFault, f.base+at)
 	l.r.add(Fault{Part: CommitLog, File: f.name, Position: at, Severity: Recoverable, offset: f.base + at}, format, args...)
@@ -70,8 +70,8 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 	return l, nil
 }
 
-// run visits all records. Faults go to the report; the error is that of reading,
-// of ctx or of visit.
+// run scans the log and calls visit for each record. Corruption is added to the report. run returns
+// an error only if a read fails, ctx is canceled, or visit fails.
 func (l *logWalk) run(ctx context.Context) error {
 	for i, at := 0, l.start; i < len(l.files); {
 		f := l.files[i]
@@ -98,10 +98,11 @@ func (l *logWalk) run(ctx context.Context) error {
 		if fault.Step == message.StepUnwritten {
 			j, p, err := l.nextWritten(i, at)
 			if err != nil || j == len(l.files) {
-				return err // the end
+				return err // only zeros remain, so the log ends here
 			}
-			l.fault(f, at, "nothing was written at offset %d, but at byte %d of %s something is", f.base+at, p, l.files[j].name)
-			// Up to three bytes of a size may be zero.
+			l.fault(f, at, "the log has unwritten space at offset %d, but data follows at byte %d of %s", f.base+at, p, l.files[j].name)
+			// The record may start up to three bytes earlier, because its size field has leading
+			// zeros.
 			i = j
 			if at, err = l.resume(l.files[i], max(p-3, 0)); err != nil {
 				return err
@@ -115,18 +116,18 @@ func (l *logWalk) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		behind := fmt.Sprintf("reading goes on %d bytes behind", resume-at)
+		outcome := fmt.Sprintf("the scan resumes %d bytes later", resume-at)
 		if resume == f.size {
-			behind = "nothing in the rest of the file can be read"
+			outcome = "the rest of the file has no readable record"
 		}
-		l.fault(f, at, "offset %d: %v; %s", f.base+at, fault, behind)
+		l.fault(f, at, "offset %d: %v; %s", f.base+at, fault, outcome)
 		at = resume
 	}
 	return nil
 }
 
-// step reads what is at a position of a file and returns the position behind
-// it. With a fault that is where the next record may be looked for.
+// step reads the record or blank record at a position in f and returns the position after it. If
+// the record is invalid, next is where the search for the next record should start.
 func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckError, err error) {
 	left := f.size - at
 	head, err := l.src.view(f, at, message.BlankBytes)
@@ -138,7 +139,7 @@ func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckEr
 		l.seal(f, at)
 		return f.size, nil, nil
 	}
-	size, magic := message.Stated(head)
+	size, magic := message.PeekHeader(head)
 	if magic == message.MagicBlank {
 		if size != left {
 			return at + 1, &message.CheckError{Step: message.StepBlank, Got: size, Want: left}, nil
@@ -162,7 +163,7 @@ func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckEr
 	return l.record(f, at, b)
 }
 
-// record is step for the bytes of a would-be record.
+// record does the work of step for bytes b that begin with a record's magic number.
 func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
 	o := message.CheckOptions{Position: true, PhysicalOffset: f.base + at}
 	_, _, bad := message.Check(b, o)
@@ -178,7 +179,7 @@ func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *mes
 	}
 	if fault == nil && undecodable == nil {
 		l.addToRun(f, at, &rec, b)
-	} else if len(b) >= statedBytes && int64(binary.BigEndian.Uint64(b[statedOffsetAt:])) == f.base+at {
+	} else if len(b) >= physicalOffsetEnd && int64(binary.BigEndian.Uint64(b[physicalOffsetAt:])) == f.base+at {
 		l.durableCorrupt[f.base+at] = l.history.Clean || undecodable == nil && rec.StoreTimestamp < l.history.DurableMs
 	}
 	if undecodable != nil || rec.PhysicalOffset != f.base+at {
@@ -187,11 +188,11 @@ func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *mes
 	next = at + int64(rec.Size)
 	sum := &l.r.CommitLog
 	if fault != nil {
-		// The size may be what is damaged: it counts only if something sensible follows.
-		if sensible, err := l.boundary(f, next); err != nil || !sensible {
+		// The size field itself may be corrupt. Trust it only if it leads to a record boundary.
+		if isBoundary, err := l.boundary(f, next); err != nil || !isBoundary {
 			return at + 1, fault, err
 		}
-		sum.Damaged++
+		sum.Corrupt++
 	}
 	if sum.Records == 0 {
 		sum.FirstStoreMs = rec.StoreTimestamp
@@ -202,35 +203,35 @@ func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *mes
 	return next, fault, l.visit(&rec)
 }
 
-// at returns the record at a log offset, a view until the next call, or what is missing
-// there.
+// at returns the record at a log offset, which is valid until the next call. If there is no record,
+// missing describes what was found instead.
 func (l *logWalk) at(offset int64) (rec message.Record, missing string, err error) {
 	i := l.files.at(offset)
 	if i < 0 {
-		return rec, "no file of the log", nil
+		return rec, "a range that no log file covers", nil
 	}
 	f := l.files[i]
 	position := offset - f.base
 	if found, err := l.plausible(f, position); err != nil || !found {
-		return rec, "no record", err
+		return rec, "bytes that are not a record", err
 	}
 	b, err := l.probe.view(f, position, message.BlankBytes)
 	if err != nil {
 		return rec, "", err
 	}
-	size, _ := message.Stated(b)
+	size, _ := message.PeekHeader(b)
 	if b, err = l.probe.view(f, position, size); err != nil {
 		return rec, "", err
 	}
 	rec, bad := message.Decode(b)
 	if bad != nil {
-		return rec, "a blank or a damaged record", nil
+		return rec, "a blank or corrupt record", nil
 	}
 	return rec, "", nil
 }
 
-// nextWritten finds the first byte that is not zero, from a position of file i on;
-// a file behind the last if there is none.
+// nextWritten finds the first non-zero byte at or after position at in file i, continuing into
+// later files. If there is none, the returned file index is len(l.files).
 func (l *logWalk) nextWritten(i int, at int64) (file int, position int64, err error) {
 	for ; i < len(l.files); i, at = i+1, 0 {
 		p, err := l.src.written(l.files[i], at)
@@ -241,10 +242,10 @@ func (l *logWalk) nextWritten(i int, at int64) (file int, position int64, err er
 	return i, 0, nil
 }
 
-// resume finds the next place from a position on where a record or blank seems to
-// start; the end of the file if there is none.
+// resume returns the first position in f, at or after at, where a record or blank record appears to
+// start. It returns the file size if there is none.
 func (l *logWalk) resume(f numbered, at int64) (int64, error) {
-	if sensible, err := l.boundary(f, at); err != nil || sensible {
+	if isBoundary, err := l.boundary(f, at); err != nil || isBoundary {
 		return at, err
 	}
 	for from := at; from < f.size; {
@@ -253,7 +254,7 @@ func (l *logWalk) resume(f numbered, at int64) (int64, error) {
 			return 0, err
 		}
 		for i := 0; i+message.BlankBytes <= len(b); i++ {
-			if _, magic := message.Stated(b[i:]); magic != message.MagicV1 && magic != message.MagicV2 && magic != message.MagicBlank {
+			if _, magic := message.PeekHeader(b[i:]); magic != message.MagicV1 && magic != message.MagicV2 && magic != message.MagicBlank {
 				continue
 			}
 			p := from + int64(i)
@@ -269,26 +270,26 @@ func (l *logWalk) resume(f numbered, at int64) (int64, error) {
 	return f.size, nil
 }
 
-// plausible reports whether a record or a blank seems to start at a position: one
-// that states this place and fits in.
+// plausible reports whether a record or blank record appears to start at a position in f, judging
+// by its magic number, size and physical offset.
 func (l *logWalk) plausible(f numbered, at int64) (bool, error) {
-	b, err := l.probe.view(f, at, statedBytes)
+	b, err := l.probe.view(f, at, physicalOffsetEnd)
 	if err != nil || len(b) < message.BlankBytes {
 		return false, err
 	}
-	size, magic := message.Stated(b)
+	size, magic := message.PeekHeader(b)
 	switch magic {
 	case message.MagicBlank:
 		return size == f.size-at, nil
 	case message.MagicV1, message.MagicV2:
-		return len(b) == statedBytes && size > statedBytes && size <= f.size-at &&
-			int64(binary.BigEndian.Uint64(b[statedOffsetAt:])) == f.base+at, nil
+		return len(b) == physicalOffsetEnd && size > physicalOffsetEnd && size <= f.size-at &&
+			int64(binary.BigEndian.Uint64(b[physicalOffsetAt:])) == f.base+at, nil
 	}
 	return false, nil
 }
 
-// boundary reports whether a position can be the end of a record: something
-// plausible starts there, or nothing was written there yet.
+// boundary reports whether a record can end at a position in f. That is so at the end of the file,
+// before unwritten space, and before another plausible record.
 func (l *logWalk) boundary(f numbered, at int64) (bool, error) {
 	if at >= f.size {
 		return at == f.size, nil
@@ -297,7 +298,7 @@ func (l *logWalk) boundary(f numbered, at int64) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if size, magic := message.Stated(append(b, make([]byte, message.BlankBytes)...)); size == 0 && magic == 0 {
+	if size, magic := message.PeekHeader(append(b, make([]byte, message.BlankBytes)...)); size == 0 && magic == 0 {
 		return true, nil
 	}
 	return l.plausible(f, at)

@@ -13,15 +13,15 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Query finds messages of one topic by consume queues and index, as readers of the
-// store do. It may read a store that is open.
+// A Query finds the messages of one topic through the consume queues or the key index. It may be
+// used on a store that another process has open. Each method calls a function once for each
+// message. If that function returns an error, the method stops and returns the error.
 type Query struct {
 	Topic string
-	Limit int // messages; 0 or less: all
+	Limit int // maximum number of messages; zero or less means no limit
 }
 
-// ByKey calls line with a RecordLine for each message with a key, the newest first. It
-// ends with the first error of line and returns it, as the other methods do.
+// ByKey calls line with a [RecordLine] for each message that has the given key, newest first.
 func (q Query) ByKey(ctx context.Context, dir, key string, line func(fmt.Stringer) error) error {
 	r := newReport(dir)
 	l, err := newLogWalk(r, dir)
@@ -50,12 +50,12 @@ func (q Query) ByKey(ctx context.Context, dir, key string, line func(fmt.Stringe
 			return fmt.Errorf("audit: %w", err)
 		}
 		if !ok {
-			return fmt.Errorf("audit: %s: it is damaged, and how many slots and items it has is unknown; `loadgen store repair` builds the index anew", f.name)
+			return fmt.Errorf("audit: index file %s is corrupt and its layout cannot be determined; run `loadgen store repair` to rebuild the index", f.name)
 		}
 		before := f.Header.Count
 		for n := layout.Slot(b, layout.SlotOf(hash)); n > 0 && n < before; {
 			item := layout.Item(b, int(n))
-			before, n = n, item.Previous // a chain leads back; one that does not is damaged
+			before, n = n, item.Previous // item numbers must decrease along a chain
 			if item.Hash != hash || shown[item.Physical] {
 				continue
 			}
@@ -68,22 +68,22 @@ func (q Query) ByKey(ctx context.Context, dir, key string, line func(fmt.Stringe
 			}
 			shown[item.Physical] = true
 			if err := show(recordLine(&rec)); err != nil {
-				return enough(err)
+				return ignoreLimit(err)
 			}
 		}
 	}
 	return nil
 }
 
-// ByOffset calls line with a RecordLine for each message of a queue, from a queue offset
-// on.
+// ByOffset calls line with a [RecordLine] for each message in the queue with the given id, starting
+// at a queue offset.
 func (q Query) ByOffset(ctx context.Context, dir string, id int32, offset int64, line func(fmt.Stringer) error) error {
 	return q.from(ctx, dir, id, nil, line, func(at int64, _ *message.Record) bool { return at >= offset })
 }
 
-// ByTime is ByOffset from the first message that was stored at a time, epoch ms, or later. If the
-// clock was set back while RocketMQ wrote the log, and the engine has not opened the directory
-// since, it may start at a later message.
+// ByTime is like [Query.ByOffset] but starts at the first message stored at or after ms, a Unix
+// time in milliseconds. It may start at a later message if the clock was set back while RocketMQ
+// wrote the log and engine.Open has not opened the directory since.
 func (q Query) ByTime(ctx context.Context, dir string, id int32, ms int64, line func(fmt.Stringer) error) error {
 	steps, err := storedir.Layout(dir).LoadClockSteps()
 	if err != nil {
@@ -94,8 +94,9 @@ func (q Query) ByTime(ctx context.Context, dir string, id int32, ms int64, line 
 	})
 }
 
-// from shows the messages of a queue, starting with the first for which reached is true. The log
-// offsets in steps split the log into runs; within a run, reached must stay true once it is true.
+// from lists the messages of a queue, starting with the first for which reached returns true. The
+// log offsets in steps divide the log into runs. Within a run, reached must be true for every
+// message after the first for which it is true.
 func (q Query) from(ctx context.Context, dir string, id int32, steps []int64, line func(fmt.Stringer) error, reached func(offset int64, rec *message.Record) bool) error {
 	r := newReport(dir)
 	l, err := newLogWalk(r, dir)
@@ -115,18 +116,18 @@ func (q Query) from(ctx context.Context, dir string, id int32, steps []int64, li
 		return err
 	}
 	read := func(offset int64) (rec message.Record, missing string) {
-		var u consumequeue.Entry
+		var e consumequeue.Entry
 		if err != nil {
 			return rec, ""
 		}
-		if u, _, _, _, err = queue.read(offset); err == nil {
-			rec, missing, err = l.at(u.PhysicalOffset)
+		if e, _, _, _, err = queue.read(offset); err == nil {
+			rec, missing, err = l.at(e.PhysicalOffset)
 		}
 		return rec, missing
 	}
 	begin := first
 	for _, step := range append(steps, noLimit) {
-		var end int64 // of the run, as a queue offset
+		var end int64 // queue offset at which the run ends
 		if err == nil {
 			end, _, err = queue.bounds(step)
 		}
@@ -149,5 +150,5 @@ func (q Query) from(ctx context.Context, dir string, id int32, steps []int64, li
 			err = ctx.Err()
 		}
 	}
-	return enough(err)
+	return ignoreLimit(err)
 }

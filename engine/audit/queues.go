@@ -17,27 +17,28 @@ import (
 	"commitlab/engine/message"
 )
 
-// queueChunk is how much of a queue is read at once. Many queues are read in turn.
+// queueChunk is the read size for consume queue files, in bytes. It is small because every queue
+// has its own buffer.
 const queueChunk = 4 << 10
 
-// A queue is one consume queue as it lies on disk.
+// A queue describes one consume queue on disk.
 type queue struct {
 	topic        string
 	id           int32
-	dir          string // relative to the store
-	listed       chain  // all of its files
-	files        chain  // the same, or none if they cannot hold entries
-	first, limit int64  // queue offsets that the files have place for
+	dir          string // path relative to the store directory
+	listed       chain  // all files in the directory
+	files        chain  // same as listed, or nil if a file is misaligned
+	first, limit int64  // range of queue offsets that the files cover
 	src          window
-	seen         []uint64        // bit for each unit from the first on: a record has it; nil if none has
-	end          int64           // queue offset behind the last unit, once restOf has run
-	covers       commitlog.Range // the records from its first entry to its last, once restOf has run
-	trusted      int64           // queue offset after the last entry that Open does not compare with the log
+	seen         []uint64        // bitmap of the entries matched with a record; nil if none
+	end          int64           // queue offset after the last entry; set by checkUnmatched
+	covers       commitlog.Range // log range that the entries refer to; set by checkUnmatched
+	trusted      int64           // engine.Open does not verify entries below this offset
 
-	ext       chain // of its extension; listed when the first unit leads there
-	extSrc    window
-	extListed bool
-	extLacks  bool // a unit, which was noted
+	ext        chain // extension files; listed on first use
+	extSrc     window
+	extListed  bool
+	extMissing bool // a missing extension entry has been reported
 }
 
 func (q *queue) mark(offset int64) {
@@ -53,32 +54,33 @@ func (q *queue) marked(offset int64) bool {
 	return q.seen != nil && q.seen[n/64]&(1<<(n%64)) != 0
 }
 
-// read returns the unit at a queue offset, and where it is; false if no file has that
-// place.
-func (q *queue) read(offset int64) (u consumequeue.Entry, f numbered, position int64, ok bool, err error) {
+// read returns the entry at a queue offset, with its file and its position in that file. It returns
+// false if no file covers the offset.
+func (q *queue) read(offset int64) (e consumequeue.Entry, f numbered, position int64, ok bool, err error) {
 	if offset < q.first || offset >= q.limit {
-		return u, f, 0, false, nil
+		return e, f, 0, false, nil
 	}
 	i := q.files.at(offset * consumequeue.EntryBytes)
 	if i < 0 {
-		return u, f, 0, false, nil
+		return e, f, 0, false, nil
 	}
 	f = q.files[i]
 	position = offset*consumequeue.EntryBytes - f.base
 	b, err := q.src.view(f, position, consumequeue.EntryBytes)
 	if err != nil || len(b) < consumequeue.EntryBytes {
-		return u, f, position, false, err
+		return e, f, position, false, err
 	}
 	return consumequeue.DecodeEntry(b), f, position, true, nil
 }
 
-// queueTable is all consume queues of a store.
+// A queueTable holds all consume queues of a store.
 type queueTable struct {
-	byName map[string]map[int32]*queue // topic, queue id
-	all    []*queue                    // by topic, then id
+	byName map[string]map[int32]*queue // keyed by topic and queue id
+	all    []*queue                    // sorted by topic and queue id
 	r      *Report
 	root   string
-	// pointsAt has, for each queue, the log offset in its first entry that points past the log end.
+	// pointsAt holds, for each queue, the log offset in the first entry that points past the end of
+	// the log.
 	pointsAt map[int64]bool
 }
 
@@ -117,7 +119,7 @@ func loadQueues(r *Report, root string) (*queueTable, error) {
 func (t *queueTable) load(root, topic, dir string) error {
 	id, err := strconv.ParseInt(filepath.Base(dir), 10, 32)
 	if err != nil || id < 0 {
-		t.r.note("%s is no queue", dir)
+		t.r.note("ignoring directory %s, whose name is not a queue id", dir)
 		return nil
 	}
 	files, err := listChain(t.r, ConsumeQueue, root, dir)
@@ -132,7 +134,7 @@ func (t *queueTable) load(root, topic, dir string) error {
 			if f.base%consumequeue.EntryBytes != 0 {
 				severity = Fatal
 			}
-			t.r.fault(severity, ConsumeQueue, f.name, 0, "base %d and size %d are to be multiples of %d; the queue is left out", f.base, f.size, consumequeue.EntryBytes)
+			t.r.fault(severity, ConsumeQueue, f.name, 0, "the file's base offset %d and size %d must be multiples of %d; this queue was not checked", f.base, f.size, consumequeue.EntryBytes)
 			files = nil
 			break
 		}
@@ -146,8 +148,8 @@ func (t *queueTable) load(root, topic, dir string) error {
 	return nil
 }
 
-// subdirectories lists the directories in a directory below root; none if it is
-// missing. Anything else in it becomes a note.
+// subdirectories lists the subdirectories of dir under root, or none if dir does not exist. It
+// reports other directory entries as notes.
 func subdirectories(r *Report, root, dir string) (names []string, err error) {
 	entries, err := fsutil.ReadDir(filepath.Join(root, dir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -160,51 +162,52 @@ func subdirectories(r *Report, root, dir string) (names []string, err error) {
 		if e.IsDir() {
 			names = append(names, e.Name())
 		} else {
-			r.note("%s is none of the store's directories", filepath.Join(dir, e.Name()))
+			r.note("ignoring %s, which is not a store directory", filepath.Join(dir, e.Name()))
 		}
 	}
 	return names, nil
 }
 
-// record compares the units of a record with it: that in its own queue, and those in light
+// record compares a record with its entry in its own consume queue and with its entries in light
 // queues.
 func (t *queueTable) record(rec *message.Record) error {
 	if !message.TransactionOf(rec.SysFlag).Queued() {
 		return nil
 	}
-	if err := t.place(rec, message.Place{Topic: rec.Topic, QueueID: rec.QueueID, QueueOffset: rec.QueueOffset}); err != nil {
+	if err := t.compare(rec, message.QueuePosition{Topic: rec.Topic, QueueID: rec.QueueID, QueueOffset: rec.QueueOffset}); err != nil {
 		return err
 	}
-	for place := range rec.LightPlaces() {
-		// RocketMQ has put units before their offsets; see the engine's enqueueLight.
-		at, found, err := t.byName[string(place.Topic)][place.QueueID].find(rec.PhysicalOffset, place.QueueOffset)
+	for pos := range rec.LightPositions() {
+		// RocketMQ may store a light queue entry at a lower offset than the record lists, so search
+		// for the entry.
+		at, found, err := t.byName[string(pos.Topic)][pos.QueueID].find(rec.PhysicalOffset, pos.QueueOffset)
 		if err != nil {
 			return err
 		}
 		if found {
-			place.QueueOffset = at
-		} else if !message.TakesLightPlaces(rec.Topic) {
+			pos.QueueOffset = at
+		} else if !message.UsesLightQueues(rec.Topic) {
 			continue
 		}
-		if err := t.place(rec, place); err != nil {
+		if err := t.compare(rec, pos); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// find returns the queue offset of the unit that points at a log offset: guess, or what a
-// search finds. A nil queue has none.
+// find returns the queue offset of the entry that points at the log offset physical. It tries guess
+// first and then does a binary search. A nil queue has no entries.
 func (q *queue) find(physical, guess int64) (offset int64, found bool, err error) {
 	if q == nil {
 		return 0, false, nil
 	}
 	points := func(offset int64) int64 {
-		u, _, _, ok, failed := q.read(offset)
-		if err = errors.Join(err, failed); !ok || u == (consumequeue.Entry{}) {
+		e, _, _, ok, failed := q.read(offset)
+		if err = errors.Join(err, failed); !ok || e == (consumequeue.Entry{}) {
 			return math.MaxInt64
 		}
-		return u.PhysicalOffset
+		return e.PhysicalOffset
 	}
 	if points(guess) == physical {
 		return guess, true, err
@@ -213,47 +216,47 @@ func (q *queue) find(physical, guess int64) (offset int64, found bool, err error
 	return offset, points(offset) == physical, err
 }
 
-// place compares the unit at one place of a record with it.
-func (t *queueTable) place(rec *message.Record, place message.Place) error {
-	topic := string(place.Topic)
-	if rec.PhysicalOffset < t.r.State.DeletedTopics[topic].BeforeIn(place.QueueID) {
+// compare compares a record with the queue entry at one of its queue positions.
+func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) error {
+	topic := string(pos.Topic)
+	if rec.PhysicalOffset < t.r.State.DeletedTopics[topic].BeforeIn(pos.QueueID) {
 		return nil
 	}
-	// Open compares the queues with the log from their durable offset on.
-	severity := derived(rec.PhysicalOffset >= t.r.State.positions().QueuesDurable)
-	q := t.byName[topic][place.QueueID]
+	// engine.Open repairs only the entries that the checkpoint does not record as durable.
+	severity := derivedSeverity(rec.PhysicalOffset >= t.r.State.positions().QueuesDurable)
+	q := t.byName[topic][pos.QueueID]
 	if q == nil {
-		dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(place.QueueID)))
-		t.r.undispatched(rec, severity, ConsumeQueue, dir, 0, "queue is missing, but the record at offset %d belongs in it, at queue offset %d", rec.PhysicalOffset, place.QueueOffset)
+		dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(pos.QueueID)))
+		t.r.undispatched(rec, severity, ConsumeQueue, dir, 0, "the consume queue is missing; it should list the record at log offset %d at queue offset %d", rec.PhysicalOffset, pos.QueueOffset)
 		return nil
 	}
-	got, f, position, ok, err := q.read(place.QueueOffset)
+	got, f, position, ok, err := q.read(pos.QueueOffset)
 	if err != nil {
 		return err
 	}
 	if !ok {
-		if place.QueueOffset < q.first { // Open may take the missing files for expired ones
+		if pos.QueueOffset < q.first { // engine.Open may assume that the missing files expired
 			severity = Rebuildable
 		}
-		t.r.undispatched(rec, severity, ConsumeQueue, q.dir, 0, "no file has queue offset %d, where the record at offset %d belongs", place.QueueOffset, rec.PhysicalOffset)
+		t.r.undispatched(rec, severity, ConsumeQueue, q.dir, 0, "no queue file covers queue offset %d, which should point at the record at log offset %d", pos.QueueOffset, rec.PhysicalOffset)
 		return nil
 	}
 	fault := func(format string, args ...any) {
-		t.r.fault(severity, ConsumeQueue, f.name, position, "queue offset %d "+format, append([]any{place.QueueOffset}, args...)...)
+		t.r.fault(severity, ConsumeQueue, f.name, position, "the entry at queue offset %d "+format, append([]any{pos.QueueOffset}, args...)...)
 	}
-	if q.marked(place.QueueOffset) {
-		if got.PhysicalOffset != rec.PhysicalOffset { // else the record names a light queue twice
+	if q.marked(pos.QueueOffset) {
+		if got.PhysicalOffset != rec.PhysicalOffset { // otherwise the record lists a light queue twice
 			severity = Rebuildable
-			fault("is that of two records, the second at offset %d", rec.PhysicalOffset)
+			fault("is claimed by two records; the second is at log offset %d", rec.PhysicalOffset)
 		}
 		return nil
 	}
-	q.mark(place.QueueOffset)
+	q.mark(pos.QueueOffset)
 	if severity == Rebuildable {
-		q.trusted = max(q.trusted, place.QueueOffset+1)
+		q.trusted = max(q.trusted, pos.QueueOffset+1)
 	}
-	// RocketMQ 4.9 recovers before it knows its table of delays: units that it creates
-	// then have no time of delivery.
+	// RocketMQ 4.9 runs recovery before it loads its delay table, so the entries that it creates
+	// during recovery have no delivery time. Accept those too.
 	want := consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCode(nil)}
 	extended, known := consumequeue.IsExtAddress(got.TagsCode), rec.IsTagsCode(got.TagsCode)
 	if extended || known {
@@ -262,10 +265,10 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 	sum := &t.r.Queues
 	switch {
 	case got == consumequeue.Entry{}:
-		t.r.undispatched(rec, severity, ConsumeQueue, f.name, position, "queue offset %d is empty, the record at offset %d is missing", place.QueueOffset, rec.PhysicalOffset)
+		t.r.undispatched(rec, severity, ConsumeQueue, f.name, position, "the entry at queue offset %d is empty, but should point at the record at log offset %d", pos.QueueOffset, rec.PhysicalOffset)
 		return nil
 	case got != want:
-		fault("is %s, but the record there is %s", unitText(got), unitText(want))
+		fault("is %s, but its record requires %s", entryText(got), entryText(want))
 		return nil
 	case extended:
 		sum.Extended++
@@ -274,7 +277,7 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 			return err
 		}
 		if ok && (!rec.IsTagsCode(x.TagsCode) && x.TagsCode != rec.TagsCode(nil) || x.StoreTimestampMs != rec.StoreTimestamp) {
-			fault("has an extension unit with tags code %d and time %d, but the record has %d and %d", x.TagsCode, x.StoreTimestampMs, rec.TagsCode(nil), rec.StoreTimestamp)
+			fault("has an extension entry with tags code %d and store time %d, but its record has %d and %d", x.TagsCode, x.StoreTimestampMs, rec.TagsCode(nil), rec.StoreTimestamp)
 		}
 	case !known:
 		sum.Untimed++
@@ -284,8 +287,8 @@ func (t *queueTable) place(rec *message.Record, place message.Place) error {
 	return nil
 }
 
-// extension returns the extension unit at an address of a queue. The first that is missing
-// is noted: a reader does without.
+// extension returns the entry at an address in a queue's extension files. A missing entry is not a
+// fault, because readers fall back to the record. The first one in each queue is noted.
 func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtEntry, ok bool, err error) {
 	if !q.extListed {
 		dir := filepath.Join("consumequeue_ext", q.topic, strconv.Itoa(int(q.id)))
@@ -303,105 +306,108 @@ func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtEntry
 		}
 		x, ok = consumequeue.DecodeExt(b, f.end()-offset, nil)
 	}
-	if !ok && !q.extLacks {
-		q.extLacks = true
-		t.r.note("the extension of %s lacks units, the first at byte %d", q.dir, offset)
+	if !ok && !q.extMissing {
+		q.extMissing = true
+		t.r.note("the extension files of %s are missing entries, starting at byte %d", q.dir, offset)
 	}
 	return x, ok, nil
 }
 
-func unitText(u consumequeue.Entry) string {
-	return fmt.Sprintf("(offset %d, size %d, tags code %d)", u.PhysicalOffset, u.Size, u.TagsCode)
+func entryText(e consumequeue.Entry) string {
+	return fmt.Sprintf("(offset %d, size %d, tags code %d)", e.PhysicalOffset, e.Size, e.TagsCode)
 }
 
-// unclaimed audits the units that no record of the log has claimed. It runs after the
-// whole log was walked.
-func (t *queueTable) unclaimed(l *logWalk) error {
+// checkRemaining checks the queue entries that were not matched with a record. The whole log must have
+// been scanned already.
+func (t *queueTable) checkRemaining(l *logWalk) error {
 	for _, q := range t.all {
 		if len(q.files) == 0 {
-			t.r.note("%s is a queue without files", q.dir)
+			t.r.note("consume queue %s has no files", q.dir)
 			continue
 		}
-		if err := t.restOf(q, l); err != nil {
+		if err := t.checkUnmatched(q, l); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t *queueTable) restOf(q *queue, l *logWalk) error {
-	empty := int64(-1)  // queue offset of the first empty unit
-	var used, live bool // one stood before: of a message, of a record in the log
+func (t *queueTable) checkUnmatched(q *queue, l *logWalk) error {
+	empty := int64(-1)  // queue offset of the first empty entry in the current gap
+	var used, live bool // whether any earlier entry is a message, and one still in the log
 	var pastEnd bool    // an earlier entry points past the end of the log
 	for offset := q.first; offset < q.limit; offset++ {
-		u, f, position, ok, err := q.read(offset)
+		e, f, position, ok, err := q.read(offset)
 		if err != nil {
 			return err
 		}
 		if !ok {
-			continue // between two files, which is a fault by itself
+			continue // a gap between files, which listChain has reported
 		}
-		if u == (consumequeue.Entry{}) {
+		if e == (consumequeue.Entry{}) {
 			if empty < 0 {
 				empty = offset
 			}
 			continue
 		}
-		// After a crash Open ends the queue at the first entry that is neither durable nor valid.
+		// After a crash, engine.Open truncates the queue at the first entry that is neither durable
+		// nor valid.
 		torn := t.r.State.Abort && offset >= q.trusted
 		if empty >= 0 {
-			t.r.fault(derived(torn && empty >= q.trusted), ConsumeQueue, f.name, position, "queue offset %d is in use, but %d is empty", offset, empty)
+			t.r.fault(derivedSeverity(torn && empty >= q.trusted), ConsumeQueue, f.name, position, "the entry at queue offset %d is in use, but the earlier entry at %d is empty", offset, empty)
 			empty = -1
 		}
 		t.r.Queues.Entries++
 		q.end = offset + 1
 		first := q.covers.To == 0
-		if u.Valid() && !u.IsPrefill() {
-			if q.covers.To = max(q.covers.To, u.End()); first {
-				q.covers.From = u.PhysicalOffset
+		if e.Valid() && !e.IsPrefill() {
+			if q.covers.To = max(q.covers.To, e.End()); first {
+				q.covers.From = e.PhysicalOffset
 			}
 		}
 		fault := func(repaired bool, what string) {
-			t.r.fault(derived(repaired), ConsumeQueue, f.name, position, "queue offset %d is %s: %s", offset, unitText(u), what)
+			t.r.fault(derivedSeverity(repaired), ConsumeQueue, f.name, position, "the entry at queue offset %d, %s, %s", offset, entryText(e), what)
 		}
 		switch {
 		case q.marked(offset):
 			live, used = true, true
 			continue
-		case u.IsPrefill():
+		case e.IsPrefill():
 			if t.r.Queues.Prefill++; used && len(t.r.State.Skipped) == 0 {
-				fault(false, "a pre-fill unit behind one of a message")
+				fault(false, "is a pre-fill entry but follows the entry of a message")
 			}
 			continue
-		case !u.Valid():
-			fault(torn, "no unit can be like that")
-		case u.PhysicalOffset < t.r.CommitLog.Min:
+		case !e.Valid():
+			fault(torn, "has an invalid offset or size")
+		case e.PhysicalOffset < t.r.CommitLog.Min:
 			if t.r.Queues.Expired++; live {
-				fault(torn, fmt.Sprintf("points before the log, which begins at %d, behind a unit that does not", t.r.CommitLog.Min))
+				fault(torn, fmt.Sprintf("points before the start of the log at %d, although an earlier entry points into the log", t.r.CommitLog.Min))
 			}
-		case u.End() > t.r.CommitLog.End:
+		case e.End() > t.r.CommitLog.End:
 			if !pastEnd {
-				t.pointsAt[u.PhysicalOffset], pastEnd = true, true
+				t.pointsAt[e.PhysicalOffset], pastEnd = true, true
 			}
-			fault(torn || offset >= q.trusted && u.PhysicalOffset >= t.r.CommitLog.End, fmt.Sprintf("points behind the end of the log, %d", t.r.CommitLog.End))
+			fault(torn || offset >= q.trusted && e.PhysicalOffset >= t.r.CommitLog.End, fmt.Sprintf("points past the end of the log at %d", t.r.CommitLog.End))
 		default:
-			if _, ok := t.r.skipped(u.PhysicalOffset); ok {
+			if _, ok := t.r.skipped(e.PhysicalOffset); ok {
 				break
 			}
-			what, err := l.describe(u.PhysicalOffset)
+			what, err := l.describe(e.PhysicalOffset)
 			if err != nil {
 				return err
 			}
-			// Open rebuilds a queue that starts with deleted records, and truncates it with the log.
+			// engine.Open rebuilds a queue that starts with deleted records, and truncates a queue
+			// when it truncates the log.
 			stale := q.covers.From < t.r.State.DeletedTopics[q.topic].BeforeIn(q.id)
-			fault(stale || torn && u.PhysicalOffset >= l.firstFault, "points at "+what)
+			fault(stale || torn && e.PhysicalOffset >= l.firstFault, "points at "+what)
 		}
 		used = true
 	}
 	return nil
 }
 
-// describe returns what is at a log offset that a unit or an item of no record points at.
+// describe says what the log contains at an offset, for reporting a queue entry or index item that
+// matches no record.
 func (l *logWalk) describe(offset int64) (string, error) {
 	rec, missing, err := l.at(offset)
 	if missing != "" || err != nil {

@@ -8,71 +8,72 @@ import (
 	"strings"
 )
 
-// listLimit is how many faults of one part, and how many notes, a report lists.
-// All are counted.
+// listLimit is the maximum number of notes, and of faults in each Part, that a report lists.
+// FaultCount includes the faults that are not listed.
 const listLimit = 20
 
-// A Part is what a fault belongs to.
+// A Part identifies the component of the store in which a fault was found.
 type Part string
 
-// The parts.
+// The components of a store.
 const (
 	CommitLog    Part = "commitlog"
 	ConsumeQueue Part = "consumequeue"
 	Index        Part = "index"
-	Root         Part = "root" // checkpoint, progress of delayed messages
+	Root         Part = "root" // the checkpoint and other metadata files
 )
 
-// A Severity is what a fault means for the store; see the package comment.
+// A Severity classifies a fault by its consequences.
 type Severity string
 
 // The severities, in ascending order.
 const (
-	// Recoverable: the next Open repairs the fault, and no durable record is lost.
+	// Recoverable means that the next engine.Open repairs the fault and no durable record is lost.
 	Recoverable Severity = "recoverable"
-	// Rebuildable: no record is lost, but readers may miss messages until the queues and the index
-	// are rebuilt from the log.
+	// Rebuildable means that no record is lost, but readers may miss messages until the consume
+	// queues and the index are rebuilt from the commit log.
 	Rebuildable Severity = "rebuildable"
-	// Fatal: Open fails, or a durable record is lost.
+	// Fatal means that engine.Open fails or that a durable record is lost.
 	Fatal Severity = "fatal"
 )
 
 var severities = []Severity{Recoverable, Rebuildable, Fatal}
 
-// derived is the severity of a fault in a queue or the index that Open does or does not repair.
-func derived(repaired bool) Severity {
+// derivedSeverity returns the severity of a fault in a consume queue or the index, depending on whether
+// engine.Open repairs the fault.
+func derivedSeverity(repaired bool) Severity {
 	if repaired {
 		return Recoverable
 	}
 	return Rebuildable
 }
 
-// A Fault is one thing that is wrong.
+// A Fault describes one inconsistency in a store.
 type Fault struct {
 	Part     Part     `json:"part"`
-	File     string   `json:"file"`     // relative to the store
-	Position int64    `json:"position"` // byte in the file
+	File     string   `json:"file"`     // path relative to the store directory
+	Position int64    `json:"position"` // byte position in the file
 	What     string   `json:"what"`
-	Severity Severity `json:"severity,omitempty"` // empty in a dump
+	Severity Severity `json:"severity,omitempty"` // empty in a FaultLine
 
-	offset int64 // log offset, for a fault of the commit log
+	offset int64 // log offset, for faults in the commit log
 }
 
 func (f Fault) String() string { return fmt.Sprintf("%s at byte %d: %s", f.File, f.Position, f.What) }
 
-// A Report is the result of Verify.
+// A Report is the result of [Verify].
 type Report struct {
 	Dir        string       `json:"dir"`
-	Severity   Severity     `json:"severity,omitempty"` // the highest of all faults; empty if there is none
+	Severity   Severity     `json:"severity,omitempty"` // highest severity; empty without faults
 	FaultCount int          `json:"faultCount"`
-	Faults     []Fault      `json:"faults"` // at most 20 for each part
-	Notes      []string     `json:"notes"`  // lawful, but worth knowing; at most 20
+	Faults     []Fault      `json:"faults"` // at most 20 for each Part
+	Notes      []string     `json:"notes"`  // unusual but valid conditions; at most 20
 	CommitLog  LogReport    `json:"commitLog"`
 	Queues     QueuesReport `json:"consumeQueues"`
 	Index      IndexReport  `json:"index"`
 	State      State        `json:"state"`
 
-	byPart       map[Part]int // faults, all of them
+	byPart       map[Part]int // number of faults, including unlisted ones
 	faultyQueues map[string]bool
 }
 
@@ -87,48 +88,50 @@ func (r *Report) clone() *Report {
 	return &c
 }
 
-// Clean reports whether there is no fault of any severity, as after a clean Close.
+// Clean reports whether the store has no faults, as expected after a clean shutdown.
 func (r *Report) Clean() bool { return r.FaultCount == 0 }
 
-// FaultyQueues returns every consume queue with a fault, listed or not, as <topic>/<queue id>.
+// FaultyQueues returns the names of all consume queues that have a fault, including faults omitted
+// from Faults. The names have the form "topic/queue id" and are sorted.
 func (r *Report) FaultyQueues() []string { return slices.Sorted(maps.Keys(r.faultyQueues)) }
 
-// LogReport sums up the commit log. Offsets are physical, times epoch ms.
+// A LogReport summarizes the commit log. Offsets are log offsets, and times are Unix times in
+// milliseconds.
 type LogReport struct {
 	Files        int   `json:"files"`
-	Bytes        int64 `json:"bytes"` // of the files
+	Bytes        int64 `json:"bytes"` // total file size
 	Min          int64 `json:"min"`
-	End          int64 `json:"end"` // behind the last record
+	End          int64 `json:"end"` // offset after the last record
 	Records      int64 `json:"records"`
-	Damaged      int64 `json:"damagedRecords"` // among the records
+	Corrupt      int64 `json:"corruptRecords"` // included in Records
 	Blanks       int64 `json:"blanks"`
 	FirstStoreMs int64 `json:"firstStoreMs"`
-	LastStoreMs  int64 `json:"lastStoreMs"` // the greatest
+	LastStoreMs  int64 `json:"lastStoreMs"` // latest store time of any record
 }
 
-// QueuesReport sums up the consume queues.
+// A QueuesReport summarizes the consume queues.
 type QueuesReport struct {
 	Queues      int   `json:"queues"`
 	Files       int   `json:"files"`
-	Entries     int64 `json:"units"`   // all below
-	Live        int64 `json:"live"`    // of a record in the log
-	Expired     int64 `json:"expired"` // of a record before it
+	Entries     int64 `json:"entries"` // all non-empty entries
+	Live        int64 `json:"live"`    // those whose record is in the log
+	Expired     int64 `json:"expired"` // those whose record has expired
 	Prefill     int64 `json:"prefill"`
-	Extended    int64 `json:"extended"`    // live, with the tags code in the extension
-	Untimed     int64 `json:"untimed"`     // live, of delayed messages, without the time of delivery
-	PhysicalEnd int64 `json:"physicalEnd"` // behind the last record that a live unit points at
+	Extended    int64 `json:"extended"`    // live entries that use an extension file
+	Untimed     int64 `json:"untimed"`     // live delayed messages without a delivery time
+	PhysicalEnd int64 `json:"physicalEnd"` // log offset after the last live entry's record
 }
 
-// IndexReport sums up the index.
+// An IndexReport summarizes the key index. The index has one item for each key of each record.
 type IndexReport struct {
 	Files       int   `json:"files"`
-	FileSlots   int   `json:"fileSlots"` // of the last file; 0 if no file has items
-	FileItems   int   `json:"fileItems"` // with item 0, which is never used
+	FileSlots   int   `json:"fileSlots"` // hash slots in the last file; 0 if the index is empty
+	FileItems   int   `json:"fileItems"` // item capacity of a file, including the unused item 0
 	Items       int64 `json:"items"`
-	Live        int64 `json:"live"`    // of a record in the log
-	Expired     int64 `json:"expired"` // of a record before it
-	Tags        int64 `json:"tags"`    // of a record in the log, for its tags
-	Keys        int64 `json:"keys"`    // that the records of the log have
+	Live        int64 `json:"live"`    // those whose record is in the log
+	Expired     int64 `json:"expired"` // those whose record has expired
+	Tags        int64 `json:"tags"`    // items for the tags of records in the log
+	Keys        int64 `json:"keys"`    // keys of all records in the log
 	PhysicalEnd int64 `json:"physicalEnd"`
 }
 
@@ -156,5 +159,5 @@ func (r *Report) note(format string, args ...any) {
 	}
 }
 
-// noLimit is an offset behind every other.
+// noLimit is greater than every real log offset.
 const noLimit = math.MaxInt64

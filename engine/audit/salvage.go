@@ -5,11 +5,13 @@ import (
 	"commitlab/engine/message"
 )
 
-// The functions of this file read what the consume queues know and the log does not. Unlike the
-// engine, they continue after a corrupt entry.
+// The functions in this file recover information that exists only in the consume queues and cannot
+// be rebuilt from the commit log. Unlike the engine, they read past corrupt entries.
 
-// DeliveryTimes returns the tags codes in the queues of delayed messages, by the log offset of the
-// record. A code is a delivery time, in epoch ms, if [message.Record.IsTagsCode] accepts it.
+// DeliveryTimes returns the tags codes stored in the queues of delayed messages, keyed by the log
+// offset of the record. A code is a delivery time, as a Unix time in milliseconds, if
+// [message.Record.IsTagsCode] accepts it. Read the codes before rebuilding the queues to preserve
+// the delivery times.
 func DeliveryTimes(dir string) (map[int64]int64, error) {
 	t, err := loadQueues(newReport(dir), dir)
 	if err != nil {
@@ -17,16 +19,16 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 	}
 	times := make(map[int64]int64)
 	for _, q := range t.byName[message.ScheduleTopic] {
-		err := q.eachMessage(func(_ int64, u consumequeue.Entry) error {
-			if consumequeue.IsExtAddress(u.TagsCode) {
-				x, ok, err := t.extension(q, u.TagsCode)
+		err := q.eachMessage(func(_ int64, e consumequeue.Entry) error {
+			if consumequeue.IsExtAddress(e.TagsCode) {
+				x, ok, err := t.extension(q, e.TagsCode)
 				if !ok {
 					return err
 				}
-				u.TagsCode = x.TagsCode
+				e.TagsCode = x.TagsCode
 			}
-			if _, known := times[u.PhysicalOffset]; !known { // a partly zeroed entry points at offset 0
-				times[u.PhysicalOffset] = u.TagsCode
+			if _, known := times[e.PhysicalOffset]; !known { // a partly zeroed entry points at offset 0
+				times[e.PhysicalOffset] = e.TagsCode
 			}
 			return nil
 		})
@@ -37,8 +39,8 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 	return times, nil
 }
 
-// LastExpired returns, for each queue that has one, the last entry whose record ends at or before
-// the log offset logMin.
+// LastExpired returns the last expired entry of each consume queue that has one. An entry is
+// expired if its record ends at or before logMin, the start of the commit log.
 func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
 	t, err := loadQueues(newReport(dir), dir)
 	if err != nil || logMin == 0 {
@@ -46,9 +48,9 @@ func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
 	}
 	for _, q := range t.all {
 		last := EntryLine{Topic: q.topic, QueueID: q.id}
-		err := q.eachMessage(func(offset int64, u consumequeue.Entry) error {
-			if u.PhysicalOffset >= last.End() && u.End() <= logMin {
-				last.QueueOffset, last.Entry = offset, u
+		err := q.eachMessage(func(offset int64, e consumequeue.Entry) error {
+			if e.PhysicalOffset >= last.End() && e.End() <= logMin {
+				last.QueueOffset, last.Entry = offset, e
 			}
 			return nil
 		})
@@ -62,12 +64,12 @@ func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
 	return entries, nil
 }
 
-// eachMessage visits the valid entries of a queue, except for pre-fill entries.
-func (q *queue) eachMessage(visit func(offset int64, u consumequeue.Entry) error) error {
+// eachMessage calls visit for each valid entry of the queue, except pre-fill entries.
+func (q *queue) eachMessage(visit func(offset int64, e consumequeue.Entry) error) error {
 	for offset := q.first; offset < q.limit; offset++ {
-		u, _, _, ok, err := q.read(offset)
-		if ok && u.Valid() && !u.IsPrefill() {
-			err = visit(offset, u)
+		e, _, _, ok, err := q.read(offset)
+		if ok && e.Valid() && !e.IsPrefill() {
+			err = visit(offset, e)
 		}
 		if err != nil {
 			return err

@@ -11,49 +11,51 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Stat is what a store holds. Offsets of the log are physical, times epoch ms, 0 for
-// none.
+// A Stat summarizes the contents of a store. Times are Unix times in milliseconds, or 0 if there is
+// no record.
 type Stat struct {
 	CommitLog LogStat     `json:"commitLog"`
-	Queues    []QueueStat `json:"queues"` // by topic, then id
+	Queues    []QueueStat `json:"queues"` // sorted by topic and queue id
 	Index     IndexStat   `json:"index"`
 	State     State       `json:"state"`
 }
 
-// A LogStat sums up the commit log.
+// A LogStat summarizes the commit log.
 type LogStat struct {
 	Files        int   `json:"files"`
-	Bytes        int64 `json:"bytes"` // of the files
+	Bytes        int64 `json:"bytes"` // total file size
 	Min          int64 `json:"min"`
-	End          int64 `json:"end"` // behind the last record
+	End          int64 `json:"end"` // log offset after the last record
 	FirstStoreMs int64 `json:"firstStoreMs"`
 	LastStoreMs  int64 `json:"lastStoreMs"`
 }
 
-// A QueueStat sums up one consume queue.
+// A QueueStat summarizes one consume queue.
 type QueueStat struct {
 	Topic        string `json:"topic"`
 	QueueID      int32  `json:"queueId"`
-	Bytes        int64  `json:"bytes"` // of the files
-	Min          int64  `json:"min"`   // queue offset of the first message that the log has
-	Next         int64  `json:"next"`  // queue offset behind the last message
+	Bytes        int64  `json:"bytes"` // total file size
+	Min          int64  `json:"min"`   // queue offset of the first unexpired message
+	Next         int64  `json:"next"`  // queue offset after the last message
 	FirstStoreMs int64  `json:"firstStoreMs"`
 	LastStoreMs  int64  `json:"lastStoreMs"`
-	Lag          int64  `json:"lag"` // messages at the end of the log that the queue lacks
+	Lag          int64  `json:"lag"` // messages in the log that are not yet in the queue
 }
 
-// IndexStat sums up the index.
+// An IndexStat summarizes the key index.
 type IndexStat struct {
 	Files int   `json:"files"`
 	Bytes int64 `json:"bytes"`
 	Items int64 `json:"items"`
-	End   int64 `json:"end"` // offset of the last record with an item
+	End   int64 `json:"end"` // log offset of the last indexed record
 }
 
-// ReadStat reads a Stat from the ends of log, queues and index: it takes no longer for a
-// large log than for a small one, unless the queues are far behind. It verifies
-// nothing, and it may read a store that is open: the parts are then of slightly
-// different moments. The error is ErrNoStore, that of ctx, or of reading.
+// ReadStat summarizes the store in dir without verifying it. It reads only the ends of the log, the
+// queues and the index, plus any records that are not yet in a queue, so it is fast even for a
+// large store.
+//
+// The store may be open in another process. The values may then be from slightly different moments.
+// ReadStat fails with [ErrNoStore], a read error, or the error of ctx.
 func ReadStat(ctx context.Context, dir string) (*Stat, error) {
 	r := newReport(dir)
 	state, err := readState(r, dir, true)
@@ -93,10 +95,10 @@ func ReadStat(ctx context.Context, dir string) (*Stat, error) {
 		return nil, err
 	}
 	s.CommitLog.FirstStoreMs = first.StoreTimestamp
-	return s, s.behind(ctx, l, end)
+	return s, s.scanTail(ctx, l, end)
 }
 
-// statOf sums up one queue; end is the log offset behind its last record.
+// statOf summarizes one queue and returns the log offset after the queue's last record.
 func (l *logWalk) statOf(q *queue) (s QueueStat, end int64, err error) {
 	s = QueueStat{Topic: q.topic, QueueID: q.id}
 	for _, f := range q.files {
@@ -106,38 +108,38 @@ func (l *logWalk) statOf(q *queue) (s QueueStat, end int64, err error) {
 		return s, 0, err
 	}
 	record := func(offset int64) (storeMs int64) {
-		u, _, _, _, unread := q.read(offset)
-		rec, _, unseen := l.at(u.PhysicalOffset)
-		err, end = errors.Join(err, unread, unseen), u.End()
+		e, _, _, _, unread := q.read(offset)
+		rec, _, unseen := l.at(e.PhysicalOffset)
+		err, end = errors.Join(err, unread, unseen), e.End()
 		return rec.StoreTimestamp
 	}
 	s.FirstStoreMs, s.LastStoreMs = record(s.Min), record(s.Next-1)
 	return s, end, err
 }
 
-// bounds returns the queue offsets of the first message that a log from a physical offset
-// on has, and behind the last one.
+// bounds returns the queue offset of the first message whose record is at or after the log offset
+// logMin, and the queue offset after the last message.
 func (q *queue) bounds(logMin int64) (first, next int64, err error) {
-	search := func(holds func(u consumequeue.Entry) bool) int64 {
+	search := func(holds func(e consumequeue.Entry) bool) int64 {
 		return q.first + int64(sort.Search(int(q.limit-q.first), func(i int) bool {
-			u, _, _, _, unread := q.read(q.first + int64(i))
+			e, _, _, _, unread := q.read(q.first + int64(i))
 			err = errors.Join(err, unread)
-			return u == (consumequeue.Entry{}) || holds(u)
+			return e == (consumequeue.Entry{}) || holds(e)
 		}))
 	}
-	first = search(func(u consumequeue.Entry) bool { return !u.IsPrefill() && u.PhysicalOffset >= logMin })
+	first = search(func(e consumequeue.Entry) bool { return !e.IsPrefill() && e.PhysicalOffset >= logMin })
 	next = search(func(consumequeue.Entry) bool { return false })
 	return first, next, err
 }
 
-// behind finds the end of the log, and what the queues lack of it: they have
-// records up to a log offset.
-func (s *Stat) behind(ctx context.Context, l *logWalk, from int64) error {
+// scanTail scans the log from the offset from, up to which records have been dispatched, to find the
+// end of the log and the lag of each queue.
+func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 	l.r.CommitLog.End = from
 	i := l.files.at(from)
 	if i < 0 {
 		s.CommitLog.End = from
-		return nil // the last record ends with its file
+		return nil // the last record ends exactly at the end of its file
 	}
 	l.files, l.start = l.files[i:], from-l.files[i].base
 	l.visit = func(rec *message.Record) error {

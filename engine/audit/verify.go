@@ -17,62 +17,66 @@ import (
 	"commitlab/engine/message"
 )
 
-// Options are what the files of a store do not have. The zero value suits a store
-// of the usual configuration.
+// Options configures [Verify]. The zero value suits most stores.
 type Options struct {
-	// IndexSlots and IndexItems are the layout of index files. With zeros it is
-	// found from the header and the first and last item of each file.
+	// IndexSlots and IndexItems are the number of hash slots and items in each index file. If both
+	// are zero, Verify infers them from the header and the first and last item of each file.
 	IndexSlots, IndexItems int
-	// EvenLocked: go on when the store is open.
+	// EvenLocked allows Verify to run while another process has the store open.
 	EvenLocked bool
-	// LogEnd, if not nil, is the log offset at which recovery is going to truncate the log. The
-	// bytes from there on are ignored.
+	// LogEnd, if not nil, is the log offset at which recovery will truncate the log. Verify ignores
+	// the log from that offset on.
 	LogEnd *int64
 }
 
-// Errors of the caller.
+// Errors that indicate an invalid argument.
 var (
-	// ErrNoStore: the directory has no commit log.
+	// ErrNoStore means that the directory has neither a commit log nor a checkpoint.
 	ErrNoStore = errors.New("not a store directory")
-	// ErrOptions: no store can have such options.
-	ErrOptions = errors.New("bad audit option")
+	// ErrOptions means that the index layout in Options is invalid.
+	ErrOptions = errors.New("invalid audit option")
 )
 
-// Unsupported returns the features of a store directory for which Open rejects it. The functions of
-// this package skip their files.
+// Unsupported returns the RocketMQ features in use in dir that make engine.Open reject the
+// directory. The other functions in this package skip the files of those features.
 func Unsupported(dir string) ([]*storedir.UnsupportedError, error) {
 	return storedir.Layout(dir).Unsupported()
 }
 
-// CheckStore fails with ErrNoStore if a directory has neither a commit log nor a checkpoint. A
-// store whose log is elsewhere has only the latter.
+// CheckStore returns an error wrapping [ErrNoStore] if dir has neither a commit log nor a
+// checkpoint. A checkpoint alone is enough, because RocketMQ can be configured to keep its log in
+// another directory.
 func CheckStore(dir string) error {
 	log, logErr := os.Stat(storedir.Layout(dir).CommitLog())
 	checkpoint, checkpointErr := os.Stat(storedir.Layout(dir).Checkpoint())
 	if logErr == nil && log.IsDir() || checkpointErr == nil && !checkpoint.IsDir() {
 		return nil
 	}
-	return fmt.Errorf("audit: %s: %w: no directory commitlog", dir, ErrNoStore)
+	return fmt.Errorf("audit: %s: %w: it has no commitlog subdirectory", dir, ErrNoStore)
 }
 
-// State is what the files in the root of a store hold.
+// State holds the contents of a store's lock, checkpoint and other metadata files.
 type State struct {
-	LockedBy    *int                  `json:"lockedBy"` // process id, 0 if unknown; nil: not locked
-	Abort       bool                  `json:"abort"`    // the store is open, or was not closed in order
+	LockedBy    *int                  `json:"lockedBy"` // process id, 0 if unknown; nil if not locked
+	Abort       bool                  `json:"abort"`    // the store is open or was not shut down cleanly
 	Checkpoint  *storedir.Checkpoint  `json:"checkpoint"`
 	DelayOffset storedir.DelayOffsets `json:"delayOffset,omitempty"`
-	// Skipped are damaged ranges of the log that reading skips: nothing in them is
-	// audited.
+	// Skipped lists the corrupt ranges of the commit log that the store skips when reading. Verify
+	// does not check them.
 	Skipped []storedir.SkippedRange `json:"skipped,omitempty"`
-	// DeletedTopics have records before a log offset that belong to no queue.
+	// DeletedTopics gives, for each deleted topic, the log offset below which its records belong to
+	// no queue.
 	DeletedTopics storedir.DeletedTopics `json:"deletedTopics,omitempty"`
-	// Unsupported are the features for which Open rejects the directory. Their files are skipped.
+	// Unsupported lists the RocketMQ features that make engine.Open reject the directory. Verify
+	// skips their files.
 	Unsupported []*storedir.UnsupportedError `json:"unsupported,omitempty"`
 }
 
-// Verify audits the store in a directory. It fails with ErrNoStore, ErrOptions, with a
-// *fsutil.LockedError unless EvenLocked, with what kept it from reading a file, and
-// with the error of ctx. What is wrong with the store is no error but in the report.
+// Verify checks the store in dir and returns a report. Corruption is described in the report and is
+// not an error.
+//
+// Verify fails with [ErrNoStore], [ErrOptions], a read error, or the error of ctx. If the store is
+// open and EvenLocked is false, it fails with a *fsutil.LockedError.
 func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 	layout := index.Layout{Slots: o.IndexSlots, Items: o.IndexItems}
 	if layout != (index.Layout{}) {
@@ -93,7 +97,8 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 	if len(found) == 0 {
 		return r, nil
 	}
-	// Only the whole log shows which records were deleted, so it is read a second time.
+	// Deletions can be inferred only after the whole log has been read, so check the store again
+	// with the deletions known.
 	again.State.DeletedTopics = all
 	if _, _, err := again.audit(ctx, layout, o.LogEnd); err != nil {
 		return nil, err
@@ -104,8 +109,9 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 	return again, nil
 }
 
-// audit reads log, queues and index into a report that has its State. It returns the deletions
-// that are not in the State, and all deletions.
+// audit checks the log, the queues and the index and adds the results to r, whose State must be
+// set. It returns the newly inferred topic deletions, and all deletions including those already in
+// State.
 func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) (found []recovery.Deletion, all storedir.DeletedTopics, err error) {
 	dir := r.Dir
 	l, err := newLogWalk(r, dir)
@@ -141,7 +147,7 @@ func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) 
 	if err := l.run(ctx); err != nil {
 		return nil, nil, err
 	}
-	if err := errors.Join(queues.unclaimed(l), items.unclaimed()); err != nil {
+	if err := errors.Join(queues.checkRemaining(l), items.checkRemaining()); err != nil {
 		return nil, nil, err
 	}
 	r.auditState(queues)
@@ -149,7 +155,7 @@ func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) 
 	return found, all, nil
 }
 
-// readState reads what lies in the root.
+// readState reads the store's lock, checkpoint and other metadata files.
 func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	layout := storedir.Layout(dir)
 	if err := CheckStore(dir); err != nil {
@@ -160,7 +166,7 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	switch {
 	case errors.As(err, &locked) && evenLocked:
 		s.LockedBy = &locked.HolderPID
-		r.note("%v: what changes meanwhile looks like damage", err)
+		r.note("%v; concurrent writes may be reported as corruption", err)
 	case err != nil:
 		return s, fmt.Errorf("audit: %w", err)
 	}
@@ -168,7 +174,7 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 		return s, fmt.Errorf("audit: %w", err)
 	}
 	if s.Abort && locked == nil {
-		r.note("the abort marker is there: the store was not closed in order; opening it cuts a torn end off and builds what is missing behind")
+		r.note("the abort marker exists, so the store was not shut down cleanly; opening it truncates any partly written records and adds missing queue entries and index items")
 	}
 	if s.Unsupported, err = layout.Unsupported(); err != nil {
 		return s, fmt.Errorf("audit: %w", err)
@@ -180,10 +186,10 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	switch {
 	case err == nil:
 		if s.Checkpoint = &c; c.Replicated {
-			r.note("the log is replicated: queues and index may lack the records behind the confirm offset, %d", c.ConfirmOffset)
+			r.note("the log is replicated, so records after the confirm offset, %d, may be missing from the consume queues and the index", c.ConfirmOffset)
 		}
 	case errors.Is(err, fs.ErrNotExist):
-		r.note("there is no checkpoint")
+		r.note("the store has no checkpoint file")
 	default:
 		r.fault(Fatal, Root, "checkpoint", 0, "%v", err)
 	}
@@ -194,7 +200,7 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 		r.fault(Fatal, Root, "config/skippedRanges.json", 0, "%v", err)
 	}
 	for _, gap := range s.Skipped {
-		r.note("the log is damaged from offset %d to %d, and the store skips that range", gap.From, gap.To)
+		r.note("the log is corrupt from offset %d to %d, and the store skips that range", gap.From, gap.To)
 	}
 	if s.DeletedTopics, err = layout.LoadDeletedTopics(); err != nil {
 		r.fault(Fatal, Root, "config/deletedTopics.json", 0, "%v", err)
@@ -202,14 +208,15 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	return s, nil
 }
 
-// unsupported adds the fault that Open rejects the directory for a feature.
+// unsupported adds a fault for a RocketMQ feature that makes engine.Open reject the directory.
 func (r *Report) unsupported(u *storedir.UnsupportedError) {
-	name, _ := filepath.Rel(r.Dir, u.Path) // Path begins with Dir
-	r.fault(Fatal, Root, name, 0, "skipped, and the store cannot be opened; not supported: %s", u.Feature)
+	name, _ := filepath.Rel(r.Dir, u.Path) // cannot fail, because Path begins with Dir
+	r.fault(Fatal, Root, name, 0, "the store cannot be opened, and these files were skipped, because this RocketMQ feature is not supported: %s", u.Feature)
 }
 
-// undispatched adds the fault that a queue or the index lacks a record, unless the record waits
-// to be confirmed, or its entry may be in files that were skipped.
+// undispatched adds a fault for a record that is missing from a consume queue or the index. It adds
+// none if the record is still waiting for replication to confirm it, or if its entry may be in the
+// skipped files of an unsupported feature.
 func (r *Report) undispatched(rec *message.Record, s Severity, part Part, file string, position int64, format string, args ...any) {
 	for _, u := range r.State.Unsupported {
 		if part == ConsumeQueue && (u.Feature == storedir.BatchQueues || u.Feature == storedir.RocksDBQueues) {
@@ -221,7 +228,7 @@ func (r *Report) undispatched(rec *message.Record, s Severity, part Part, file s
 	}
 }
 
-// positions returns the durable positions of the checkpoint; zero if it has none.
+// positions returns the durable offsets saved in the checkpoint, or zeros if there are none.
 func (s *State) positions() storedir.Positions {
 	if s.Checkpoint == nil {
 		return storedir.Positions{}
@@ -229,7 +236,7 @@ func (s *State) positions() storedir.Positions {
 	return s.Checkpoint.Positions
 }
 
-// skipped returns the skipped range around a log offset.
+// skipped returns the skipped range that contains a log offset, if any.
 func (r *Report) skipped(offset int64) (gap storedir.SkippedRange, ok bool) {
 	for _, gap := range r.State.Skipped {
 		if offset >= gap.From && offset < gap.To {
@@ -239,11 +246,11 @@ func (r *Report) skipped(offset int64) (gap storedir.SkippedRange, ok bool) {
 	return gap, false
 }
 
-// auditState checks what lies in the root of the store: the times of the checkpoint, and
-// that the progress of delayed messages lies within their queues.
+// auditState checks that the checkpoint's timestamps are not negative and that the delivery
+// progress of each delay level lies within its queue.
 func (r *Report) auditState(queues *queueTable) {
 	if c := r.State.Checkpoint; c != nil && min(c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs) < 0 {
-		r.fault(Rebuildable, Root, "checkpoint", 0, "times %d, %d, %d: negative", c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs)
+		r.fault(Rebuildable, Root, "checkpoint", 0, "the checkpoint has a negative timestamp: commit log %d, consume queues %d, index %d", c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs)
 	}
 	for _, level := range slices.Sorted(maps.Keys(r.State.DelayOffset)) {
 		end := int64(0)
@@ -251,7 +258,7 @@ func (r *Report) auditState(queues *queueTable) {
 			end = q.end
 		}
 		if offset := r.State.DelayOffset[level]; offset < 0 || offset > end {
-			r.fault(Recoverable, Root, "config/delayOffset.json", 0, "level %d was delivered up to %d, but its queue ends at %d", level, offset, end)
+			r.fault(Recoverable, Root, "config/delayOffset.json", 0, "delay level %d is recorded as delivered up to queue offset %d, but its queue ends at %d", level, offset, end)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func eachCRC(b *testing.B, run func(b *testing.B, l Limits)) {
 	}
 }
 
-// Prepare is paid by each producer on its own, Encode under the append lock.
+// Producers run Prepare concurrently, whereas Encode runs under the append lock.
 func BenchmarkPrepare(b *testing.B) {
 	eachCRC(b, func(b *testing.B, l Limits) {
 		m := benchMessage()
@@ -35,7 +35,7 @@ func BenchmarkPrepare(b *testing.B) {
 	})
 }
 
-// The destination moves on, as in a log.
+// Advance the destination after each record, as a log does.
 func BenchmarkEncode(b *testing.B) {
 	eachCRC(b, func(b *testing.B, l Limits) {
 		m := benchMessage()
@@ -56,7 +56,7 @@ func BenchmarkEncode(b *testing.B) {
 	})
 }
 
-// The floor of Encode: one copy of as many bytes.
+// BenchmarkBaselineCopy gives the lower bound for Encode: one copy of the same number of bytes.
 func BenchmarkBaselineCopy(b *testing.B) {
 	m := benchMessage()
 	p, err := Prepare(m, Limits{})
@@ -101,7 +101,7 @@ func BenchmarkDecode(b *testing.B) {
 	}
 }
 
-func TestPrepareAndEncodeAllocateNothing(t *testing.T) {
+func TestPrepareAndEncode_DoNotAllocate(t *testing.T) {
 	for name, properties := range map[string]string{
 		"plain":                 "KEYS\x01k\x02",
 		"carrying a record CRC": "KEYS\x01k\x02__CRC32#\x010000000000\x02",

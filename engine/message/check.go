@@ -2,70 +2,70 @@ package message
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 )
 
-// Kind is what a place in the log holds.
+// Kind says what [Check] found at a position in the commit log.
 type Kind int
 
-// The kinds. KindInvalid comes with an error that has the reason.
+// The results of [Check].
 const (
 	KindInvalid Kind = iota
 	KindRecord
-	KindBlank // the end of the file: go on with the next one
+	KindBlank // a blank record, which ends the file
 )
 
-// Checksum selects which checksum Check verifies.
+// Checksum selects which checksum [Check] verifies.
 type Checksum int
 
-// The choices.
+// The checksum modes.
 const (
-	// ChecksumBody: the body CRC. Topic and properties stay unprotected.
+	// ChecksumBody verifies the body CRC, which does not cover the topic or the properties.
 	ChecksumBody Checksum = iota
-	// ChecksumRecord: the record CRC, which must be there and covers the body too.
+	// ChecksumRecord verifies the record CRC, which covers the whole record. A record without a
+	// record CRC is invalid.
 	ChecksumRecord
-	// ChecksumStrongest: the record CRC if the record ends in one, else the body
-	// CRC. For a log whose writers have had Limits.AppendCRC on and off.
+	// ChecksumStrongest verifies the record CRC if the record has one, and otherwise the body CRC.
+	// It suits a log that was written partly with and partly without Limits.AppendCRC.
+	//
+	// It is not the default because RocketMQ, with its own CRC option disabled, stores any record
+	// CRC that a message already carries, for example after a retry. That CRC does not match the
+	// new record, and this mode would reject the record.
 	ChecksumStrongest
-	// ChecksumNone: lengths and position alone. A torn record may pass.
+	// ChecksumNone verifies no checksum, so a partly written record may be accepted.
 	ChecksumNone
 )
 
-// Note: the Java store without its CRC option keeps a record CRC that came with a
-// message, for instance through a retry. ChecksumStrongest would refuse such a
-// record, so it is not the default.
-
-// CheckOptions tune Check. The zero value is what recovery of the Java store
-// does by default.
+// CheckOptions configures [Check]. The zero value performs the same checks as RocketMQ's default
+// recovery.
 type CheckOptions struct {
 	Checksum Checksum
 
-	// Position: the record must state PhysicalOffset as its own. This is
-	// what refuses stale and foreign bytes that are otherwise in order.
+	// If Position is true, the physical offset stored in the record must equal PhysicalOffset. This
+	// check rejects well-formed records left over from a reused file or copied from elsewhere.
 	Position       bool
 	PhysicalOffset int64
 
-	// BlankSize, if positive, is the size that a blank must state: the number of
-	// bytes from here to the end of the file. The Java store does not look.
+	// BlankSize, if positive, is the number of bytes from the checked position to the end of the
+	// file. A blank record must have exactly this size. RocketMQ does not check this.
 	BlankSize int64
 }
 
-// Step names the test that bytes failed; in the order of the tests.
+// Step identifies the check that a record failed.
 type Step int
 
-// The steps.
+// The checks, in the order in which [Check] performs them.
 const (
-	StepHeader    Step = iota + 1 // not even size and magic
-	StepBounds                    // size reaches beyond the bytes at hand
-	StepBlank                     // blank with another size than the rest of the file
-	StepUnwritten                 // size and magic are zero: nothing was ever written here
-	StepMagic                     // no known magic
-	StepField                     // a length inside is negative or reaches too far
-	StepPosition                  // belongs to another place in the log
+	StepHeader    Step = iota + 1 // too few bytes for the size and magic fields
+	StepBounds                    // the size field exceeds the available bytes
+	StepBlank                     // a blank record does not end at the end of the file
+	StepUnwritten                 // size and magic are zero, as in unwritten space
+	StepMagic                     // unknown magic number
+	StepField                     // a length field is negative or too large
+	StepPosition                  // the stored physical offset is wrong
 	StepBodyCRC
-	StepRecordCRC // missing or different
-	StepLength    // the parts do not add up to the size
+	StepRecordCRC // the record CRC is missing or does not match
+	StepLength    // the field lengths do not add up to the record size
 )
 
 var stepNames = [...]string{
@@ -81,16 +81,14 @@ func (s Step) String() string {
 	return fmt.Sprintf("step %d", int(s))
 }
 
-// ErrBadRecord is what every CheckError is, for errors.Is.
-var ErrBadRecord = errors.New("bad record")
-
-// CheckError names the test that a would-be record failed. Got and Want are in the
-// unit of the step: bytes, a magic, a checksum (-1 if there is none), an offset.
-// Want is a limit for StepHeader, StepBounds and StepField, and 0 where nothing
-// in particular was wanted.
+// A CheckError reports why bytes are not a valid record.
+//
+// The meaning of Got and Want depends on Step: a length in bytes, a magic number, an offset, or a
+// checksum (-1 if the checksum is missing). For StepHeader, StepBounds and StepField, Want is a
+// limit. Want is 0 if no particular value was expected.
 type CheckError struct {
 	Step      Step
-	Field     string // of StepField
+	Field     string // name of the invalid field, for StepField
 	Got, Want int64
 }
 
@@ -101,47 +99,42 @@ func (e *CheckError) Error() string {
 	}
 	switch e.Step {
 	case StepMagic:
-		return fmt.Sprintf("bad record: %s %#08x", where, uint32(e.Got))
+		return fmt.Sprintf("invalid record: unknown %s number %#08x", where, uint32(e.Got))
 	case StepUnwritten:
-		return "bad record: unwritten (size and magic are zero)"
+		return "invalid record: unwritten space (size and magic number are zero)"
 	}
-	return fmt.Sprintf("bad record: %s: got %d, want %d", where, e.Got, e.Want)
+	return fmt.Sprintf("invalid record: wrong %s: got %d, expected %d", where, e.Got, e.Want)
 }
-
-// Unwrap makes a CheckError an ErrBadRecord.
-func (e *CheckError) Unwrap() error { return ErrBadRecord }
 
 func bad(step Step, got, want int64) *CheckError {
 	return &CheckError{Step: step, Got: got, Want: want}
 }
 
-// Check judges the bytes at a place where a record should start. b begins there
-// and ends where readable bytes end: the end of the file in recovery, the
-// published position otherwise.
+// Check validates the bytes at a position where a record should start. The slice b begins at that
+// position and ends at the last readable byte, which is the end of the file during recovery. The
+// results depend on kind:
 //
-//	KindRecord   size is that of the record
-//	KindBlank    size is 0: the rest of the file is filler
-//	KindInvalid  err is a *CheckError. size is 0, except for StepLength, where it
-//	             is what the record states (more than 0, at most len(b)), so that a
-//	             reader may step over it
+//	KindRecord   size is the size of the record.
+//	KindBlank    size is 0. The rest of the file is padding.
+//	KindInvalid  err is a *CheckError, and size is 0. The exception is StepLength, for which size
+//	             is the record's size field (1 to len(b)), so that a reader can skip the record.
 //
-// The tests are those of the Java store, in an order that gives the same answer,
-// but with bounds in 64 bits and two additions: CheckOptions.Position and
-// CheckOptions.BlankSize.
+// Check accepts the same records as RocketMQ, except that its bounds checks cannot overflow and
+// that CheckOptions.Position and CheckOptions.BlankSize enable two additional checks.
 func Check(b []byte, o CheckOptions) (size int, kind Kind, err error) {
 	var rec Record
 	return rec.check(b, o)
 }
 
-// CheckRecord is Check and Decode in one, for callers that read many records. It fills
-// in rec for a KindRecord, and leaves it alone for a KindBlank.
+// CheckRecord combines [Check] and [DecodeInto] in one pass. It fills in rec if kind is KindRecord
+// and leaves rec unchanged if kind is KindBlank.
 func CheckRecord(rec *Record, b []byte, o CheckOptions) (kind Kind, err error) {
 	_, kind, err = rec.check(b, o)
 	return kind, err
 }
 
 func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error) {
-	if o.BlankSize > 0 && o.BlankSize < BlankBytes { // the rest of the file has no room for a blank record
+	if o.BlankSize > 0 && o.BlankSize < BlankBytes { // too few bytes remain for a blank record
 		return 0, KindBlank, nil
 	}
 	size, magic, err := RecordSize(b)
@@ -167,32 +160,31 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 	return size, KindRecord, nil
 }
 
-// RecordSize peeks at the header of whatever starts at b: the stated size and
-// the magic. The size of a blank may be any number up to len(b); that of a record
-// has passed no test but this one.
-//
-// Errors are StepHeader and StepBounds.
+// RecordSize returns the size and magic fields of the record or blank record at the start of b. It
+// checks only that b holds both fields and that the size does not exceed len(b). The error is a
+// *CheckError with StepHeader or StepBounds.
 func RecordSize(b []byte) (size int, magic uint32, err error) {
 	if len(b) < BlankBytes {
 		return 0, 0, bad(StepHeader, int64(len(b)), BlankBytes)
 	}
-	stated, magic := Stated(b)
+	stated, magic := PeekHeader(b)
 	if stated > int64(len(b)) {
 		return 0, 0, bad(StepBounds, stated, int64(len(b)))
 	}
 	return int(stated), magic, nil
 }
 
-// Stated returns size and magic in the header of what starts at b, untested; zeros if b
-// is too short to have one. The size may be larger than b.
-func Stated(b []byte) (size int64, magic uint32) {
+// PeekHeader returns the size and magic fields at the start of b without validating them, so the size
+// may be negative or exceed len(b). It returns zeros if b is shorter than 8 bytes.
+func PeekHeader(b []byte) (size int64, magic uint32) {
 	if len(b) < BlankBytes {
 		return 0, 0
 	}
 	return int64(int32(binary.BigEndian.Uint32(b[offSize:]))), binary.BigEndian.Uint32(b[offMagic:])
 }
 
-// verify tests position and checksum of a parsed record, whose parts end at end.
+// verify checks the physical offset and the checksum of a parsed record whose last field ends at
+// b[end].
 func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	if o.Position && r.PhysicalOffset != o.PhysicalOffset {
 		return bad(StepPosition, r.PhysicalOffset, o.PhysicalOffset)

@@ -3,13 +3,12 @@ package message
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"math"
 	"strings"
 	"testing"
 )
 
-// Positions in the record of the vectors: 115 bytes, IPv4 hosts, 5 bytes of body.
+// Field offsets in the test vector, a 115-byte record with IPv4 hosts and a 5-byte body.
 const (
 	vectorBodyLen  = 84
 	vectorBody     = 88
@@ -18,20 +17,20 @@ const (
 	vectorProps    = 97
 )
 
-func TestCheckNamesTheStepThatFails(t *testing.T) {
+func TestCheck_ReportsTheFailedStep(t *testing.T) {
 	be := binary.BigEndian
 	for _, c := range []struct {
 		name    string
 		change  func(b []byte) []byte
 		options CheckOptions
-		step    Step // 0: passes
+		step    Step // 0 if the record is valid
 		size    int
 	}{
 		{"intact", func(b []byte) []byte { return b }, CheckOptions{}, 0, 115},
 		{"nothing", func(b []byte) []byte { return nil }, CheckOptions{}, StepHeader, 0},
 		{"4 bytes", func(b []byte) []byte { return b[:4] }, CheckOptions{}, StepHeader, 0},
 		{"size without magic", func(b []byte) []byte { return b[:7] }, CheckOptions{}, StepHeader, 0},
-		{"cut by one byte", func(b []byte) []byte { return b[:114] }, CheckOptions{}, StepBounds, 0},
+		{"truncated by one byte", func(b []byte) []byte { return b[:114] }, CheckOptions{}, StepBounds, 0},
 		{"huge size", func(b []byte) []byte { be.PutUint32(b, math.MaxInt32); return b }, CheckOptions{}, StepBounds, 0},
 		{"negative size", func(b []byte) []byte { be.PutUint32(b, 0x80000000); return b }, CheckOptions{}, StepField, 0},
 		{"size 0 with magic", func(b []byte) []byte { be.PutUint32(b, 0); return b }, CheckOptions{}, StepField, 0},
@@ -39,7 +38,7 @@ func TestCheckNamesTheStepThatFails(t *testing.T) {
 		{"zeros", func(b []byte) []byte { clear(b); return b }, CheckOptions{}, StepUnwritten, 0},
 		{"magic", func(b []byte) []byte { b[7]++; return b }, CheckOptions{}, StepMagic, 0},
 		{"header only", func(b []byte) []byte { be.PutUint32(b, 40); return b[:40] }, CheckOptions{}, StepField, 0},
-		{"head cut by host flags", func(b []byte) []byte { be.PutUint32(b, 90); b[39] = 0x30; return b[:90] }, CheckOptions{}, StepField, 0},
+		{"header too short for its IPv6 flags", func(b []byte) []byte { be.PutUint32(b, 90); b[39] = 0x30; return b[:90] }, CheckOptions{}, StepField, 0},
 		{"body CRC field", func(b []byte) []byte { b[8] ^= 1; return b }, CheckOptions{}, StepBodyCRC, 0},
 		{"body byte", func(b []byte) []byte { b[vectorBody] ^= 1; return b }, CheckOptions{}, StepBodyCRC, 0},
 		{"negative body length", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 0xFFFFFFFF); return b }, CheckOptions{}, StepField, 0},
@@ -53,7 +52,7 @@ func TestCheckNamesTheStepThatFails(t *testing.T) {
 		{"properties length short", func(b []byte) []byte { b[vectorPropsLen+1]--; return b }, CheckOptions{}, StepLength, 115},
 		{"size larger than the parts", func(b []byte) []byte { be.PutUint32(b, 118); return append(b, 1, 2, 3) }, CheckOptions{}, StepLength, 118},
 		{"size smaller than the parts", func(b []byte) []byte { be.PutUint32(b, 100); return b }, CheckOptions{}, StepLength, 100},
-		{"bytes behind", func(b []byte) []byte { return append(b, 1, 2, 3) }, CheckOptions{}, 0, 115},
+		{"trailing bytes", func(b []byte) []byte { return append(b, 1, 2, 3) }, CheckOptions{}, 0, 115},
 		{"position", func(b []byte) []byte { return b }, CheckOptions{Position: true, PhysicalOffset: 0}, 0, 115},
 		{"another position", func(b []byte) []byte { return b }, CheckOptions{Position: true, PhysicalOffset: 1 << 40}, StepPosition, 0},
 		{"no record CRC", func(b []byte) []byte { return b }, CheckOptions{Checksum: ChecksumRecord}, StepRecordCRC, 0},
@@ -63,17 +62,17 @@ func TestCheckNamesTheStepThatFails(t *testing.T) {
 		if size != c.size || stepOf(err) != c.step || (kind == KindRecord) != (c.step == 0) {
 			t.Errorf("%s: Check = %d, %d, %v; want %d, step %v", c.name, size, kind, err, c.size, c.step)
 		}
-		if (c.step == 0) != (err == nil) || (err != nil && !errors.Is(err, ErrBadRecord)) {
+		if (c.step == 0) != (err == nil) {
 			t.Errorf("%s: error %v", c.name, err)
 		}
-		if err != nil && !strings.HasPrefix(err.Error(), "bad record: ") {
+		if err != nil && !strings.HasPrefix(err.Error(), "invalid record: ") {
 			t.Errorf("%s: message %q", c.name, err)
 		}
 	}
 }
 
-func TestBlankEndsAFile(t *testing.T) {
-	rest := bytes.Repeat([]byte{0x5A}, 1000) // the filler may be anything
+func TestCheck_RecognizesBlankRecords(t *testing.T) {
+	rest := bytes.Repeat([]byte{0x5A}, 1000) // the padding may hold any bytes
 	PutBlank(rest, len(rest))
 	for _, o := range []CheckOptions{{}, {BlankSize: 1000}, {Position: true, PhysicalOffset: 5, Checksum: ChecksumRecord}} {
 		if size, kind, err := Check(rest, o); size != 0 || kind != KindBlank || err != nil {
@@ -101,11 +100,11 @@ func TestBlankEndsAFile(t *testing.T) {
 	}
 }
 
-// A log may hold records of both kinds when the option was switched.
-func TestStrongestChecksumTakesWhatIsThere(t *testing.T) {
+// A log holds records with and without a record CRC if the option was changed.
+func TestCheck_StrongestPrefersTheRecordCRC(t *testing.T) {
 	for _, c := range []struct {
 		appendCRC bool
-		damaged   int // byte of the record; -1: none
+		corrupt   int // index of the byte to corrupt; -1 for none
 		step      Step
 	}{
 		{false, -1, 0},
@@ -116,18 +115,18 @@ func TestStrongestChecksumTakesWhatIsThere(t *testing.T) {
 		{true, vectorProps, StepRecordCRC},
 	} {
 		b := mustEncode(t, vectorMessage(), Limits{AppendCRC: c.appendCRC}, 7, 0, vectorStoreMs)
-		if c.damaged >= 0 {
-			b[c.damaged] ^= 1
+		if c.corrupt >= 0 {
+			b[c.corrupt] ^= 1
 		}
 		if _, _, err := Check(b, CheckOptions{Checksum: ChecksumStrongest}); stepOf(err) != c.step {
-			t.Errorf("record CRC %v, byte %d damaged: %v, want step %v", c.appendCRC, c.damaged, err, c.step)
+			t.Errorf("record CRC %v, byte %d corrupt: %v, want step %v", c.appendCRC, c.corrupt, err, c.step)
 		}
 	}
 }
 
-// B-33 (apache/rocketmq#467): recovery passed over a bad record at the tail instead of
-// cutting it, and a message was lost.
-func TestB33_FlippedBodyBitOffersNoSizeToStepOver(t *testing.T) {
+// apache/rocketmq#467: recovery skipped a corrupt record at the end of the log instead of
+// truncating there, and a message was lost.
+func TestCheck_ReturnsNoSizeForACorruptBody(t *testing.T) {
 	intact := fromHex(t, vectorV1)
 	for i := vectorBody; i < vectorBody+5; i++ {
 		for bit := range 8 {
@@ -141,8 +140,9 @@ func TestB33_FlippedBodyBitOffersNoSizeToStepOver(t *testing.T) {
 	}
 }
 
-// B-37 (apache/rocketmq#10017): old bytes passed magic and checksum, and were replayed.
-func TestB37_RecordFromAnotherPlaceIsRefused(t *testing.T) {
+// apache/rocketmq#10017: stale records passed the magic number and checksum checks and were
+// replayed.
+func TestCheck_RejectsWrongPhysicalOffset(t *testing.T) {
 	const home = 3*65536 + 96
 	b := mustEncode(t, vectorMessage(), Limits{AppendCRC: true}, 7, home, vectorStoreMs)
 	for _, checksum := range []Checksum{ChecksumBody, ChecksumRecord, ChecksumStrongest} {
@@ -151,7 +151,7 @@ func TestB37_RecordFromAnotherPlaceIsRefused(t *testing.T) {
 			return err
 		}
 		if err := at(home); err != nil {
-			t.Errorf("checksum %d, at home: %v", checksum, err)
+			t.Errorf("checksum %d, at its own offset: %v", checksum, err)
 		}
 		for _, offset := range []int64{0, home - 1, home + 65536, home + 1<<32, -home} {
 			if err := at(offset); stepOf(err) != StepPosition {
@@ -161,11 +161,11 @@ func TestB37_RecordFromAnotherPlaceIsRefused(t *testing.T) {
 	}
 }
 
-// B-84 (etcd-io/etcd#5230): a half-written last record in a zero-filled file stopped
-// start-up. Any subset of its sectors may be on disk, the rest is zero.
-func TestB84_TornRecordIsRefusedWithoutPanic(t *testing.T) {
+// etcd-io/etcd#5230: a partly written last record in a zero-filled file prevented startup. Any
+// subset of the record's sectors may be on disk, with zeros in place of the others.
+func TestCheck_RejectsTornRecords(t *testing.T) {
 	const sector = 512
-	for start := 0; start < sector; start += 7 { // where in a sector the record begins
+	for start := 0; start < sector; start += 7 { // position of the record within a sector
 		m := vectorMessage()
 		m.Body = bytes.Repeat([]byte("payload "), 65)
 		m.Properties = Properties("KEYS\x01" + strings.Repeat("key ", 20) + "\x02TAGS\x01TAG1\x02")
@@ -176,7 +176,7 @@ func TestB84_TornRecordIsRefusedWithoutPanic(t *testing.T) {
 		}
 		n := p.Encode(file[start:], m, 7, int64(start), vectorStoreMs)
 		sectors := (start + n + sector - 1) / sector
-		for kept := range 1<<sectors - 1 { // all but "everything"
+		for kept := range 1<<sectors - 1 { // every subset except the complete one
 			torn := make([]byte, len(file))
 			for s := range sectors {
 				if kept&(1<<s) != 0 {
@@ -184,13 +184,13 @@ func TestB84_TornRecordIsRefusedWithoutPanic(t *testing.T) {
 				}
 			}
 			if bytes.Equal(torn, file) {
-				continue // what was lost was zero anyway
+				continue // the lost sectors were zero anyway
 			}
 			_, kind, err := Check(torn[start:], CheckOptions{Checksum: ChecksumRecord, Position: true, PhysicalOffset: int64(start)})
 			if kind != KindInvalid || err == nil {
 				t.Errorf("record at %d, sectors %b of %d: accepted", start, kept, sectors)
 			}
-			// The body CRC alone covers what matters as long as the body is torn.
+			// The body CRC alone is enough if the body is torn.
 			_, _, err = Check(torn[start:], CheckOptions{})
 			r, intact := Decode(torn[start:])
 			if err == nil && (intact != nil || !bytes.Equal(r.Body, m.Body)) {
@@ -200,7 +200,7 @@ func TestB84_TornRecordIsRefusedWithoutPanic(t *testing.T) {
 	}
 }
 
-func TestCheckAndDecodeAllocateNothing(t *testing.T) {
+func TestCheckAndDecode_DoNotAllocate(t *testing.T) {
 	b := mustEncode(t, vectorMessage(), Limits{AppendCRC: true}, 7, 0, vectorStoreMs)
 	n := testing.AllocsPerRun(100, func() {
 		if _, _, err := Check(b, CheckOptions{Checksum: ChecksumRecord}); err != nil {

@@ -2,19 +2,20 @@ package message
 
 import "hash/crc32"
 
-// crcMask clears the top bit: the format stores checksums as non-negative i32.
+// crcMask clears the top bit, because the record format stores checksums as non-negative 32-bit
+// integers.
 const crcMask = 0x7FFFFFFF
 
-// Checksum32 is the checksum of the format: CRC-32 (IEEE) with the top bit
-// cleared; 0 for no bytes.
+// Checksum32 returns the checksum that the record format uses: CRC-32 (IEEE) with the top bit
+// cleared. The checksum of an empty slice is 0.
 func Checksum32(b []byte) uint32 { return crc32.ChecksumIEEE(b) & crcMask }
 
-// The record CRC is a property of fixed width at the very end of a record:
+// The record CRC is a 20-byte property at the end of a record:
 //
 //	"__CRC32#" 0x01 dddddddddd 0x02
 //
-// The ten digits are the checksum in decimal, least significant digit first. It
-// covers all bytes of the record in front of these 20.
+// The ten digits are the checksum in decimal, least significant digit first. The checksum covers
+// all bytes of the record before this property.
 const (
 	crcDigits     = 10
 	crcNameBytes  = len(PropertyRecordCRC) + 1
@@ -22,7 +23,7 @@ const (
 	crcTailPrefix = PropertyRecordCRC + "\x01"
 )
 
-// putRecordCRC writes the tail property to dst[0:crcTailBytes].
+// putRecordCRC writes the record CRC property to dst[0:crcTailBytes].
 func putRecordCRC(dst []byte, crc uint32) {
 	dst = dst[:crcTailBytes]
 	copy(dst, crcTailPrefix)
@@ -33,7 +34,7 @@ func putRecordCRC(dst []byte, crc uint32) {
 	dst[crcTailBytes-1] = propertySeparator
 }
 
-// recordCRC reads the tail property that b ends with.
+// recordCRC parses the record CRC property at the end of b. It returns false if there is none.
 func recordCRC(b []byte) (crc int64, ok bool) {
 	if len(b) < crcTailBytes {
 		return 0, false
@@ -51,10 +52,9 @@ func recordCRC(b []byte) (crc int64, ok bool) {
 	return crc, true
 }
 
-// crcOfBegin returns the checksum of the first 8 bytes of a record, size and magic,
-// which are stored after all others. It is what hash/crc32 computes, but there the bytes
-// would escape to the heap.
-func crcOfBegin(size, magic uint32) uint32 {
+// headerCRC returns the CRC-32 of a record's size and magic fields, which Encode writes last. It
+// does not call hash/crc32, because that would make the 8 bytes escape to the heap.
+func headerCRC(size, magic uint32) uint32 {
 	crc := ^uint32(0)
 	for begin, i := uint64(size)<<32|uint64(magic), 56; i >= 0; i -= 8 {
 		crc = crc32.IEEETable[byte(crc)^byte(begin>>i)] ^ crc>>8

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestChecksumClearsTheTopBit(t *testing.T) {
+func TestChecksum32_ClearsTheTopBit(t *testing.T) {
 	for s, want := range map[string]uint32{"123456789": 0x4BF43926, "": 0, "hello": 0x3610A686} {
 		if got := Checksum32([]byte(s)); got != want {
 			t.Errorf("Checksum32(%q) = %#x, want %#x", s, got, want)
@@ -14,7 +14,7 @@ func TestChecksumClearsTheTopBit(t *testing.T) {
 	}
 }
 
-func TestRecordCRCDigitsAreLeastSignificantFirst(t *testing.T) {
+func TestRecordCRC_StoresLeastSignificantDigitFirst(t *testing.T) {
 	for crc, want := range map[uint32]string{
 		1015130025: "__CRC32#\x015200315101\x02",
 		7:          "__CRC32#\x017000000000\x02",
@@ -38,10 +38,10 @@ func TestRecordCRCDigitsAreLeastSignificantFirst(t *testing.T) {
 	}
 }
 
-func TestChecksumOfTheBeginIsThatOfItsBytes(t *testing.T) {
+func TestHeaderCRC_MatchesCRC32(t *testing.T) {
 	for _, words := range [][2]uint32{{0, 0}, {1 << 20, V1.magic()}, {1<<31 - 1, V2.magic()}} {
 		b := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, words[0]), words[1])
-		if got, want := crcOfBegin(words[0], words[1]), crc32.ChecksumIEEE(b); got != want {
+		if got, want := headerCRC(words[0], words[1]), crc32.ChecksumIEEE(b); got != want {
 			t.Errorf("size %d, magic %#x: %#x, want %#x", words[0], words[1], got, want)
 		}
 	}

@@ -5,20 +5,24 @@ import (
 	"net/netip"
 )
 
-// Record is a parsed record. Topic, Body and Properties are views into the bytes
-// it was decoded from and live as long as those; their capacity ends with them.
+// A Record is a message as stored in the commit log, including the fields that the store assigns.
+// See [Message] for the fields that the two types share.
+//
+// Topic, Body and Properties point into the bytes from which the record was decoded. They are valid
+// only as long as those bytes are, so copy them to keep them longer. Appending to them is safe,
+// because they have no spare capacity.
 type Record struct {
-	Size           int
+	Size           int // size of the whole record in bytes
 	Version        Version
-	BodyCRC        uint32 // as stored, not verified
+	BodyCRC        uint32 // body checksum as stored; Decode does not verify it
 	QueueID        int32
 	Flag           int32
-	QueueOffset    int64
-	PhysicalOffset int64
+	QueueOffset    int64 // position in the consume queue
+	PhysicalOffset int64 // position in the commit log
 	SysFlag        int32
-	BornTimestamp  int64 // epoch ms
+	BornTimestamp  int64 // Unix time in milliseconds
 	BornHost       netip.AddrPort
-	StoreTimestamp int64 // epoch ms
+	StoreTimestamp int64 // Unix time in milliseconds
 	StoreHost      netip.AddrPort
 	ReconsumeTimes int32
 	PreparedOffset int64
@@ -27,18 +31,17 @@ type Record struct {
 	Properties     Properties
 }
 
-// Decode parses the record that b starts with; b may be longer. It verifies no
-// checksum and no position: that is Check. It allocates nothing unless it fails.
+// Decode parses the record at the start of b and ignores any bytes after it. Unlike [Check], it
+// verifies neither the checksums nor the physical offset. It allocates only if it fails.
 //
-// The error is a *CheckError. A blank is not a record (StepMagic).
+// The error is a *CheckError. A blank record fails with StepMagic.
 func Decode(b []byte) (r Record, err error) {
 	err = DecodeInto(&r, b)
 	return r, err
 }
 
-// DecodeInto is Decode into a record of the caller's, which is undefined after an error.
-// A Record is a few cache lines long: in a hot loop it need not be copied from function
-// to function.
+// DecodeInto is like [Decode] but fills in r, which avoids copying a large struct in a hot loop.
+// After an error the contents of r are undefined.
 func DecodeInto(r *Record, b []byte) error {
 	if _, _, err := RecordSize(b); err != nil {
 		return err
@@ -53,8 +56,8 @@ func DecodeInto(r *Record, b []byte) error {
 	return nil
 }
 
-// Message returns the message that the record was made from. Body and Properties
-// stay views; the topic is copied.
+// Message returns the message from which the record was created. The topic is copied, but Body and
+// Properties share their bytes with the record.
 func (r *Record) Message() Message {
 	return Message{
 		Topic:          string(r.Topic),
@@ -71,8 +74,8 @@ func (r *Record) Message() Message {
 	}
 }
 
-// readHost reads a host at b[n:] and returns the offset behind it. A port is 4
-// bytes wide on disk; only the low 16 bits of it mean anything.
+// readHost decodes the address and port at b[n:] and returns the offset of the next field. The port
+// occupies 4 bytes on disk, of which only the low 16 bits are used.
 func readHost(b []byte, n int, v6 bool) (netip.AddrPort, int) {
 	var addr netip.Addr
 	if v6 {
@@ -85,11 +88,11 @@ func readHost(b []byte, n int, v6 bool) (netip.AddrPort, int) {
 	return netip.AddrPortFrom(addr, uint16(binary.BigEndian.Uint32(b[n:]))), n + 4
 }
 
-// parse follows the length fields of a record whose header RecordSize has accepted, and
-// fills in r. It returns where the parts end in b, which need not be at r.Size.
+// parse decodes a record whose header RecordSize has accepted into r. It returns the offset in b at
+// which the last field ends, which differs from r.Size if the record is corrupt.
 func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	be := binary.BigEndian
-	stated, magic := Stated(b)
+	stated, magic := PeekHeader(b)
 	size := int(stated)
 	r.Size = size
 	var known bool
@@ -99,8 +102,7 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 		}
 		return 0, bad(StepMagic, int64(magic), int64(MagicV1))
 	}
-	// From here on every part must lie in b, as the Java store demands, and each
-	// length must not exceed the size.
+	// As in RocketMQ, every field must lie within b, and no length may exceed the record size.
 	if len(b) < offBornHost {
 		return 0, badField("head", len(b), offBornHost)
 	}
@@ -137,8 +139,8 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	return end, fault
 }
 
-// part returns what follows the length field at b[n:], which is 1 or 2 bytes wide, and
-// where it ends.
+// part returns the variable-length field at b[n:], which has a length prefix of 1 or 2 bytes, and
+// the offset at which the field ends.
 func part(b []byte, n, width int, field string) (p []byte, end int, fault *CheckError) {
 	if len(b)-n < width {
 		return nil, 0, badField(field, len(b)-n, width)

@@ -1,79 +1,95 @@
-// Package message is the record format of the commit log and its codec: plain
-// bytes in, plain bytes out, no files, no clocks, no locks.
+// Package message defines the messages that a store accepts and the records in which the commit log
+// stores them. The record format is that of Apache RocketMQ 4.9 and 5.x.
 //
-// # One record
+// # Building a message
 //
-// All integers are big-endian and signed, there is no padding. The offset
-// column holds for a record whose two hosts are IPv4 addresses; each IPv6 host
-// is 12 bytes wider and moves everything behind it.
+// A [Message] needs a topic and a body. Its tag and keys are [Properties]:
+//
+//	m := &message.Message{Topic: "orders", QueueID: 0, Body: []byte("hello")}
+//	var err error
+//	if m.Properties, err = m.Properties.Set(message.PropertyTags, "paid"); err != nil {
+//		return err
+//	}
+//	// Separate several keys with spaces.
+//	if m.Properties, err = m.Properties.Set(message.PropertyKeys, "order-17 user-4"); err != nil {
+//		return err
+//	}
+//
+// Pass the message to the Put method of an engine.Store. Reads return a [Record], which adds the
+// offsets and the store time. Use [Properties.Get] and [Properties.Keys] to read its tag and keys.
+//
+// Programs that use a store need only these three types. The rest of the package is the record
+// codec, for tools that read or write commit log files directly. It works on byte slices and does
+// no I/O.
+//
+// # Record format
+//
+// All integers are big-endian and signed, and there is no padding. The offsets below apply if both
+// hosts are IPv4 addresses. An IPv6 host is 12 bytes longer and shifts the fields after it.
 //
 //	offset  width  field
-//	     0      4  total size        the whole record, these 4 bytes included
+//	     0      4  total size        size of the whole record, including this field
 //	     4      4  magic             0xDAA320A7 (V1) or 0xDAA320AB (V2)
-//	     8      4  body CRC          CRC-32 IEEE of the body as stored, top bit cleared
+//	     8      4  body CRC          CRC-32 (IEEE) of the body, top bit cleared
 //	    12      4  queue id
-//	    16      4  flag              opaque, the user's
-//	    20      8  queue offset      position in its queue; 0 if it is in none
-//	    28      8  physical offset   where in the log this record starts
-//	    36      4  sys flag          see sysflag.go
-//	    40      8  born timestamp    epoch ms
-//	    48      8  born host         4 or 16 address bytes, then the port as 4 bytes
-//	    56      8  store timestamp   epoch ms
+//	    16      4  flag              application-defined
+//	    20      8  queue offset      position in the consume queue; 0 if the record is not queued
+//	    28      8  physical offset   position of the record in the commit log
+//	    36      4  sys flag          see FlagCompressed and Transaction
+//	    40      8  born timestamp    Unix time in milliseconds
+//	    48      8  born host         4 or 16 address bytes, then a 4-byte port
+//	    56      8  store timestamp   Unix time in milliseconds
 //	    64      8  store host
 //	    72      4  reconsume times
 //	    76      8  prepared offset
 //	    84      4  body length
 //	    88      …  body
-//	     …    1|2  topic length      V1 1 byte, V2 2 bytes, signed in both
+//	     …    1|2  topic length      1 byte in V1, 2 bytes in V2
 //	     …      …  topic
 //	     …      2  properties length
 //	     …      …  properties        see Properties
-//	     …     20  record CRC        optional, the tail of the properties field
+//	     …     20  record CRC        optional; counted as part of the properties
 //
-// # The end of a file
-//
-// A record never ends at the end of a file: a file is closed by a blank record
-// of at least [BlankBytes] bytes that covers the rest of it.
+// Records never span files. A full file ends with a blank record of at least [BlankBytes] bytes
+// that covers the unused space:
 //
 //	offset  width  field
 //	     0      4  size              bytes from here to the end of the file
 //	     4      4  magic             0xCBD43194
-//	     8      …  filler            never looked at
+//	     8      …  padding           ignored
 //
-// # Writing
+// # Encoding
 //
-//	                Plan.Prepare   every check, every length, every checksum that can be known
-//	(append lock)   Plan.Encode    offsets and store time are known: bytes go straight to their place
+// Encoding has two steps, so that little work is done under the commit log's append lock.
+// [Plan.Prepare] validates a message and computes its lengths and body CRC. [Plan.Encode] writes
+// the record to its final location once the offsets and the store time are known.
 //
-// Encode allocates nothing and writes every byte of the record exactly once.
-// It stores size and magic last, so that a process which dies inside Encode
-// leaves bytes that Check refuses, provided the space was zero before. A power
-// cut may persist the sectors of a record in any order; against that helps only
-// a checksum. The body CRC leaves topic and properties unprotected; the record
-// CRC ([Limits.AppendCRC]) covers everything.
+// Encode does not allocate and writes each byte exactly once. It writes the size and magic fields
+// last, so if the process dies during Encode, [Check] rejects the partial record, provided that the
+// destination was zeroed. After a power failure, any subset of a record's sectors may be on disk,
+// and only a checksum can detect that. The body CRC does not cover the topic or the properties. The
+// record CRC ([Limits.AppendCRC]) covers the whole record.
 //
-// # Reading
+// # Decoding
 //
-// [Check] judges bytes that may be anything: torn, stale, foreign. [Decode]
-// parses a record that is known to be one. Both take any bytes without panicking,
-// and no sum in a bounds check can overflow. What Check accepts, Decode
-// decodes.
+// [Check] validates bytes that may be partly written, stale or corrupt. [Decode] parses a record
+// without verifying its checksums. Neither panics on any input, and Decode succeeds on every record
+// that Check accepts.
 //
-// # Where this differs from the Java store on purpose
+// # Deliberate differences from RocketMQ
 //
-//   - The version is chosen by the bytes of the topic, not by its characters,
-//     and a topic that does not fit is refused. The Java store can write a record
-//     that it cannot parse again, and loses what follows it.
-//   - Topic and properties must be valid UTF-8, and a topic must be usable as a
-//     directory name.
-//   - Check can compare the stored physical offset with the place where the
-//     record was found, and the size in a blank with the rest of the file.
-//   - Properties without a last separator get one before the record CRC, also where
-//     they come from the member of a batch: the Java batch encoder forgets it.
-//   - A record CRC that came with a message is never stored a second time.
+//   - The record version depends on the topic's length in bytes, not in characters, and a topic
+//     that is too long is rejected. RocketMQ can write a record that it cannot parse again, and
+//     then loses the records after it.
+//   - The topic and the properties must be valid UTF-8, and the topic must be a valid directory
+//     name.
+//   - Check can verify a record's physical offset and a blank record's size.
+//   - If the properties lack their final separator, one is added before the record CRC.
+//     RocketMQ's batch encoder omits it.
+//   - A record CRC that a message already carries is removed, not stored again.
 //
 // # Concurrency
 //
-// Everything here is a function of its arguments, or a method that only reads
-// its receiver, and may be called from any number of goroutines.
+// The package has no mutable global state. Values may be read concurrently, but must not be
+// modified while another goroutine uses them.
 package message

@@ -11,27 +11,27 @@ import (
 	"unicode/utf8"
 )
 
-// Plan is what one record will look like: the result of Prepare and the input of
-// Encode. It is a plain value that points to nothing.
+// A Plan describes the record that will be written for a message. [Plan.Prepare] computes it and
+// [Plan.Encode] uses it. A Plan holds no pointers and may be copied.
 type Plan struct {
-	Size    int     // bytes of the record
-	Version Version // chosen by the length of the topic
-	BodyCRC uint32  // masked
-	SysFlag int32   // of the message, with the two host bits as they must be
+	Size    int     // record size in bytes
+	Version Version // depends on the length of the topic
+	BodyCRC uint32  // Checksum32 of the body
+	SysFlag int32   // the message's SysFlag with the two IPv6 bits corrected
 	Delayed bool    // the message has a DELAY property
-	Timed   bool    // the message has an exact time of delivery
-	NoWait  bool    // the message has WAIT=false: the producer does not wait for the disk
-	Light   bool    // the message gets places in light queues; see Message.WithLightOffsets
+	Timed   bool    // the message requests an exact delivery time
+	NoWait  bool    // the message has WAIT=false, so Put does not wait for a flush
+	Light   bool    // the message is also added to light queues; see LightTopicPrefix
 
 	propertiesBytes int32 // value of the properties length field
-	dropCRC         bool  // the message carries a record CRC that must go
+	dropCRC         bool  // the message carries an old record CRC, which Encode omits
 
 	appendCRC bool
-	separator bool   // put one between properties and record CRC
-	crcBegin  uint32 // over size and magic
+	separator bool   // Encode inserts a separator before the record CRC
+	headerCRC uint32 // CRC-32 of the size and magic fields
 }
 
-// Prepare returns the plan of a message; see Plan.Prepare.
+// Prepare validates a message and returns its plan. See [Plan.Prepare].
 func Prepare(m *Message, l Limits) (Plan, error) {
 	var p Plan
 	if err := p.Prepare(m, &l); err != nil {
@@ -40,13 +40,12 @@ func Prepare(m *Message, l Limits) (Plan, error) {
 	return p, nil
 }
 
-// Prepare checks a message and lays out its record in p. It does all work that
-// needs neither offsets nor the store timestamp, so that no lock has to be held.
-// It fills p in place, because to copy a plan that was just written costs a
-// tenth of an append.
+// Prepare validates a message and stores the layout of its record in p. It does all the work that
+// needs neither offsets nor the store time, so the caller need not hold the append lock. It fills
+// in p rather than returning a Plan because the copy would add about 10% to an append.
 //
-// Errors wrap ErrIllegal, ErrPropertiesTooLong or ErrRecordTooLarge; p is then of
-// no use.
+// The error wraps [ErrIllegal], [ErrPropertiesTooLong] or [ErrRecordTooLarge]. After an error the
+// contents of p are undefined.
 func (p *Plan) Prepare(m *Message, l *Limits) error {
 	*p = Plan{}
 	if err := checkMessage(m, l); err != nil {
@@ -66,10 +65,10 @@ func (p *Plan) Prepare(m *Message, l *Limits) error {
 
 	found := m.Properties.special()
 	if found.innerNum {
-		return fmt.Errorf("%w: inner batch", ErrIllegal)
+		return fmt.Errorf("%w: RocketMQ inner batches are not supported", ErrIllegal)
 	}
 	p.Delayed, p.Timed, p.NoWait, p.dropCRC = found.delay, found.timed, found.noWait, found.recordCRC
-	if found.light && TransactionOf(m.SysFlag).Queued() && TakesLightPlaces(m.Topic) {
+	if found.light && TransactionOf(m.SysFlag).Queued() && UsesLightQueues(m.Topic) {
 		if _, p.Light = m.Properties.Get(PropertyLightQueues); p.Light { // an empty property counts as absent
 			if err := checkLight(m); err != nil {
 				return err
@@ -77,21 +76,22 @@ func (p *Plan) Prepare(m *Message, l *Limits) error {
 		}
 	}
 	p.Size = headBytes(p.SysFlag) + len(m.Body) + p.Version.topicLenBytes() + len(m.Topic) + propertiesLenBytes
-	if err := p.layProperties(m.Properties); err != nil {
+	if err := p.planProperties(m.Properties); err != nil {
 		return err
 	}
 	if limit := min(l.maxBodyBytes()+recordHeadroomBytes, math.MaxInt32); p.Size > limit {
-		return fmt.Errorf("%w: record of %d bytes, at most %d", ErrIllegal, p.Size, limit)
+		return fmt.Errorf("%w: the record would have %d bytes, but the limit is %d", ErrIllegal, p.Size, limit)
 	}
 	if l.MaxRecordBytes > 0 && p.Size > l.MaxRecordBytes {
-		return fmt.Errorf("%w: %d bytes, at most %d", ErrRecordTooLarge, p.Size, l.MaxRecordBytes)
+		return fmt.Errorf("%w: %d bytes, but the limit is %d", ErrRecordTooLarge, p.Size, l.MaxRecordBytes)
 	}
 	p.BodyCRC = Checksum32(m.Body)
 	return nil
 }
 
-// layProperties lays out the end of the record, in place of what was there before.
-func (p *Plan) layProperties(properties Properties) error {
+// planProperties updates the plan for the given properties, replacing any that it accounted for
+// before.
+func (p *Plan) planProperties(properties Properties) error {
 	if p.dropCRC {
 		properties = properties.Delete(PropertyRecordCRC)
 	}
@@ -103,25 +103,25 @@ func (p *Plan) layProperties(properties Properties) error {
 		propertiesBytes += crcTailBytes
 	}
 	if propertiesBytes > maxPropertiesBytes {
-		return fmt.Errorf("%w: %d bytes, at most %d", ErrPropertiesTooLong, propertiesBytes, maxPropertiesBytes)
+		return fmt.Errorf("%w: %d bytes, but the limit is %d", ErrPropertiesTooLong, propertiesBytes, maxPropertiesBytes)
 	}
 	p.Size += propertiesBytes - int(p.propertiesBytes)
 	p.propertiesBytes = int32(propertiesBytes)
 	if p.appendCRC {
-		p.crcBegin = crcOfBegin(uint32(p.Size), p.Version.magic())
+		p.headerCRC = headerCRC(uint32(p.Size), p.Version.magic())
 	}
 	return nil
 }
 
-// Encode writes the record to dst[0:p.Size] and returns p.Size. The message must
-// be as it was at Prepare; dst must have room, and should be zero if a process
-// that dies within is to leave no trace of the record.
+// Encode writes the record to dst[0:p.Size] and returns p.Size. The message must not have changed
+// since Prepare, and dst must have room for the record. If dst is zeroed, a process that dies
+// during Encode leaves bytes that [Check] rejects.
 //
-// Records that are not queued (see Transaction.Queued) are stored with queue
-// offset 0; that is up to the caller.
+// The caller must pass a queueOffset of 0 for a record that is not queued; see
+// [Transaction.Queued].
 //
-// This is what the append lock covers: a copy of the bytes, two dozen stores and, with
-// Limits.AppendCRC, the checksum over all of it.
+// The store calls Encode under its append lock. Encode only copies bytes and, with
+// Limits.AppendCRC, computes the record CRC.
 func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, storeTimestampMs int64) int {
 	dst = dst[:p.Size:p.Size]
 	be := binary.BigEndian
@@ -137,11 +137,11 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	be.PutUint64(dst[n:], uint64(storeTimestampMs))
 	n += 8
 	n += putHost(dst[n:], m.StoreHost)
-	behind := dst[n : n+behindHostsBytes]
-	be.PutUint32(behind, uint32(m.ReconsumeTimes))
-	be.PutUint64(behind[4:], uint64(m.PreparedOffset))
-	be.PutUint32(behind[12:], uint32(len(m.Body)))
-	n += behindHostsBytes
+	afterHosts := dst[n : n+afterHostsBytes]
+	be.PutUint32(afterHosts, uint32(m.ReconsumeTimes))
+	be.PutUint64(afterHosts[4:], uint64(m.PreparedOffset))
+	be.PutUint32(afterHosts[12:], uint32(len(m.Body)))
+	n += afterHostsBytes
 
 	n += copy(dst[n:], m.Body)
 	n += putTopic(dst[n:], p.Version, m.Topic)
@@ -157,19 +157,19 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 			dst[n] = propertySeparator
 			n++
 		}
-		putRecordCRC(dst[n:], crc32.Update(p.crcBegin, crc32.IEEETable, dst[offBodyCRC:n])&crcMask)
+		putRecordCRC(dst[n:], crc32.Update(p.headerCRC, crc32.IEEETable, dst[offBodyCRC:n])&crcMask)
 		n += crcTailBytes
 	}
 	if n != p.Size {
-		panic("message: Encode of a message that was changed after Prepare")
+		panic("message: the message was modified between Prepare and Encode")
 	}
 	be.PutUint32(dst[offMagic:], p.Version.magic())
 	be.PutUint32(dst[offSize:], uint32(p.Size))
 	return n
 }
 
-// PutBlank closes a file: it writes the header of a blank record, BlankBytes
-// long, to dst. size is the number of bytes from there to the end of the file.
+// PutBlank writes the header of the blank record that ends a commit log file to dst[0:BlankBytes].
+// size is the number of bytes from the start of dst to the end of the file.
 func PutBlank(dst []byte, size int) {
 	dst = dst[:BlankBytes]
 	binary.BigEndian.PutUint32(dst[offMagic:], MagicBlank)
@@ -185,11 +185,12 @@ func putTopic(dst []byte, v Version, topic string) int {
 	return 1 + copy(dst[1:], topic)
 }
 
-// isV6 reports whether a host takes 20 bytes. An IPv4 address in IPv6 form and
-// the zero host take 8.
+// isV6 reports whether a host is stored in the 20-byte IPv6 form. IPv4-mapped addresses and the
+// zero value are stored in the 8-byte IPv4 form.
 func isV6(a netip.AddrPort) bool { return a.Addr().Is6() && !a.Addr().Is4In6() }
 
-// putHost stores an address and its port; the zero host as 0.0.0.0.
+// putHost encodes an address and port and returns the number of bytes written. The zero value is
+// encoded as 0.0.0.0:0.
 func putHost(dst []byte, a netip.AddrPort) int {
 	be := binary.BigEndian
 	if isV6(a) {
@@ -209,14 +210,14 @@ func putHost(dst []byte, a netip.AddrPort) int {
 	return hostBytes4
 }
 
-// checkMessage holds the put rules of release 5.x and those that keep every
+// checkMessage enforces RocketMQ 5's rules for new messages, and additional rules that keep every
 // stored record readable.
 func checkMessage(m *Message, l *Limits) error {
 	if limit := l.maxBodyBytes(); len(m.Body) > limit {
-		return fmt.Errorf("%w: body of %d bytes, at most %d", ErrIllegal, len(m.Body), limit)
+		return fmt.Errorf("%w: the body has %d bytes, but the limit is %d", ErrIllegal, len(m.Body), limit)
 	}
 	if m.QueueID < 0 {
-		return fmt.Errorf("%w: queue id %d", ErrIllegal, m.QueueID)
+		return fmt.Errorf("%w: queue id %d is negative", ErrIllegal, m.QueueID)
 	}
 	if err := checkTopic(m.Topic); err != nil {
 		return err
@@ -224,10 +225,10 @@ func checkMessage(m *Message, l *Limits) error {
 	if !utf8.Valid(m.Properties) {
 		return fmt.Errorf("%w: properties are not valid UTF-8", ErrIllegal)
 	}
-	// The Java store would fail on the rest when it dispatches or recovers the record, and
-	// inner batches need a kind of queue that this store does not have.
+	// Inner batches need batch consume queues, which this store does not implement. A malformed
+	// delay level would make RocketMQ fail when it dispatches or recovers the record.
 	if m.SysFlag&FlagInnerBatch != 0 {
-		return fmt.Errorf("%w: inner batch", ErrIllegal)
+		return fmt.Errorf("%w: RocketMQ inner batches are not supported", ErrIllegal)
 	}
 	if m.Topic == ScheduleTopic {
 		v, ok := m.Properties.Get(PropertyDelay)
@@ -246,20 +247,20 @@ func checkTopic(topic string) error {
 	return checkName(topic, longest)
 }
 
-// checkName demands that a topic can name a directory, and has a length of at most longest bytes.
+// checkName checks that a topic is a valid directory name of at most longest bytes.
 func checkName(topic string, longest int) error {
 	if len(topic) > longest {
-		return fmt.Errorf("%w: topic of %d bytes, at most %d", ErrIllegal, len(topic), longest)
+		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), longest)
 	}
 	usable := topic != "" && topic != "." && topic != ".."
 	var all byte
-	for i := range len(topic) { // one pass: this runs for every put
+	for i := range len(topic) { // a single pass, because this runs for every message
 		c := topic[i]
 		all |= c
 		usable = usable && c != '/' && c != 0
 	}
 	if !usable {
-		return fmt.Errorf("%w: topic %q cannot name a directory", ErrIllegal, topic)
+		return fmt.Errorf("%w: topic %q is not a valid directory name", ErrIllegal, topic)
 	}
 	if all >= utf8.RuneSelf && !utf8.ValidString(topic) {
 		return fmt.Errorf("%w: topic %q is not valid UTF-8", ErrIllegal, topic)

@@ -19,7 +19,7 @@ const (
 	vectorStoreMs = 1700000000123
 )
 
-// vectorMessage is the message behind the byte-level vectors.
+// vectorMessage returns the message that the byte-level test vectors encode.
 func vectorMessage() *Message {
 	return &Message{
 		Topic:         "T",
@@ -42,8 +42,7 @@ const (
 		"5f5f43524333322301" + "35323030333135313031" + "02"
 )
 
-// mustEncode prepares and encodes m into exactly the bytes it needs, surrounded
-// by bytes that must stay as they are.
+// mustEncode prepares and encodes m, and checks that Encode does not write outside the record.
 func mustEncode(t rapid.TB, m *Message, l Limits, queueOffset, physicalOffset, storeMs int64) []byte {
 	t.Helper()
 	p, err := Prepare(m, l)
@@ -69,7 +68,7 @@ func fromHex(t testing.TB, s string) []byte {
 	return b
 }
 
-func TestEncodeWritesTheVectorsOfTheFormat(t *testing.T) {
+func TestEncode_MatchesTestVectors(t *testing.T) {
 	m := vectorMessage()
 	if got, want := mustEncode(t, m, Limits{}, 7, 0, vectorStoreMs), fromHex(t, vectorV1); !bytes.Equal(got, want) {
 		t.Errorf("v1\n got %x\nwant %x", got, want)
@@ -83,7 +82,7 @@ func TestEncodeWritesTheVectorsOfTheFormat(t *testing.T) {
 	}
 }
 
-func TestDecodeReadsTheVectorsOfTheFormat(t *testing.T) {
+func TestDecode_MatchesTestVectors(t *testing.T) {
 	for version, s := range map[Version]string{V1: vectorV1, V2: vectorV2} {
 		b := fromHex(t, s)
 		m := vectorMessage()
@@ -103,12 +102,12 @@ func TestDecodeReadsTheVectorsOfTheFormat(t *testing.T) {
 	}
 }
 
-func TestVersionIsChosenByTheBytesOfTheTopic(t *testing.T) {
+func TestPrepare_ChoosesVersionByTopicBytes(t *testing.T) {
 	retry := func(n int) string { return RetryTopicPrefix + strings.Repeat("g", n-len(RetryTopicPrefix)) }
 	for _, c := range []struct {
 		topic  string
 		limits Limits
-		want   Version // 0: refused
+		want   Version // 0 if the topic is rejected
 	}{
 		{strings.Repeat("t", 127), Limits{}, V1},
 		{strings.Repeat("t", 128), Limits{}, 0},
@@ -117,8 +116,8 @@ func TestVersionIsChosenByTheBytesOfTheTopic(t *testing.T) {
 		{retry(255), Limits{}, V2},
 		{retry(256), Limits{}, 0},
 		{strings.Repeat("\u4e2d", 42), Limits{}, V1},
-		// 60 characters, 180 bytes: the Java store of 4.x accepts it as V1, can
-		// never parse it again and loses every record behind it.
+		// This topic has 60 characters but 180 bytes. RocketMQ 4 stores it as V1, cannot parse the
+		// record again, and loses every record after it.
 		{strings.Repeat("\u4e2d", 60), Limits{}, 0},
 		{RetryTopicPrefix + strings.Repeat("\u4e2d", 60), Limits{}, V2},
 		{"", Limits{}, 0},
@@ -148,7 +147,7 @@ func TestVersionIsChosenByTheBytesOfTheTopic(t *testing.T) {
 	}
 }
 
-func TestPrepareRefusesWhatMustNotBeStored(t *testing.T) {
+func TestPrepare_RejectsInvalidMessages(t *testing.T) {
 	with := func(change func(*Message)) *Message {
 		m := vectorMessage()
 		change(m)
@@ -196,12 +195,12 @@ func TestPrepareRefusesWhatMustNotBeStored(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
 		}
 		if err != nil && p != (Plan{}) {
-			t.Errorf("%s: a refused message has a plan", c.name)
+			t.Errorf("%s: a rejected message has a plan", c.name)
 		}
 	}
 }
 
-func TestHostFlagsFollowTheHosts(t *testing.T) {
+func TestPrepare_DerivesIPv6FlagsFromHosts(t *testing.T) {
 	v4 := netip.MustParseAddrPort("10.0.0.9:10911")
 	v6 := netip.MustParseAddrPort("[2001:db8::5]:65535")
 	for _, c := range []struct {
@@ -217,7 +216,7 @@ func TestHostFlagsFollowTheHosts(t *testing.T) {
 	} {
 		m := vectorMessage()
 		m.BornHost, m.StoreHost = c.born, c.store
-		m.SysFlag = FlagCompressed | FlagBornHostV6 | FlagStoreHostV6 // the last two are not the client's to say
+		m.SysFlag = FlagCompressed | FlagBornHostV6 | FlagStoreHostV6 // Prepare must ignore the last two
 		m.ReconsumeTimes, m.PreparedOffset = 16, 1<<40
 		b := mustEncode(t, m, Limits{}, 1, 2, 3)
 		r, err := Decode(b)
@@ -238,12 +237,12 @@ func TestHostFlagsFollowTheHosts(t *testing.T) {
 			t.Errorf("store host %v, want %v", got, want)
 		}
 		if r.ReconsumeTimes != 16 || r.PreparedOffset != 1<<40 || r.StoreTimestamp != 3 {
-			t.Errorf("%v %v: fields behind the hosts: %+v", c.born, c.store, r)
+			t.Errorf("%v %v: fields after the hosts: %+v", c.born, c.store, r)
 		}
 	}
 }
 
-// plainHost is a host as it comes back from a record.
+// plainHost returns a host in the form in which it is decoded from a record.
 func plainHost(a netip.AddrPort) netip.AddrPort {
 	addr := a.Addr().Unmap().WithZone("")
 	if !addr.IsValid() {
@@ -252,8 +251,8 @@ func plainHost(a netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(addr, a.Port())
 }
 
-// The record CRC is joined from parts; here it is taken over the finished bytes.
-func TestRecordCRCCoversTheWholeRecord(t *testing.T) {
+// Encode computes the record CRC in parts. Compare it with a CRC of the finished bytes.
+func TestRecordCRC_CoversTheWholeRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawMessage(t)
 		b := mustEncode(t, &m, Limits{AppendCRC: true}, rapid.Int64().Draw(t, "queueOffset"), 4096, vectorStoreMs)
@@ -266,16 +265,16 @@ func TestRecordCRCCoversTheWholeRecord(t *testing.T) {
 		if size, kind, err := Check(b, options); err != nil || kind != KindRecord || size != len(b) {
 			t.Fatalf("Check = %d, %v, %v", size, kind, err)
 		}
-		i := rapid.IntRange(0, len(b)-1).Draw(t, "damaged")
+		i := rapid.IntRange(0, len(b)-1).Draw(t, "corrupt")
 		b[i] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
 		if _, kind, err := Check(b, options); err == nil {
-			t.Fatalf("byte %d of %d damaged: %v", i, len(b), kind)
+			t.Fatalf("byte %d of %d corrupt: %v", i, len(b), kind)
 		}
 	})
 }
 
 // A message restored from a record may still carry the CRC of that record.
-func TestRecordCRCOfAnotherRecordIsNotStored(t *testing.T) {
+func TestEncode_DropsAnOldRecordCRC(t *testing.T) {
 	for _, properties := range []string{
 		"__CRC32#\x011234567890\x02",
 		"a\x01b\x02__CRC32#\x011234567890",
@@ -308,9 +307,9 @@ func TestRecordCRCOfAnotherRecordIsNotStored(t *testing.T) {
 	}
 }
 
-// What a process leaves that dies inside Encode must not look like a record: size
-// and magic are stored last.
-func TestEncodeOfAMessageChangedAfterPreparePanics(t *testing.T) {
+// A process that dies during Encode must not leave a valid record, so the size and magic fields are
+// written last.
+func TestEncode_PanicsIfMessageChangedAfterPrepare(t *testing.T) {
 	m := vectorMessage()
 	p, err := Prepare(m, Limits{})
 	if err != nil {
@@ -329,7 +328,7 @@ func TestEncodeOfAMessageChangedAfterPreparePanics(t *testing.T) {
 	p.Encode(dst, m, 0, 0, 0)
 }
 
-func TestRoundTrip(t *testing.T) {
+func TestEncode_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawMessage(t)
 		limits := Limits{AppendCRC: rapid.Bool().Draw(t, "crc")}
@@ -361,7 +360,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-// drawMessage draws a message that Prepare accepts.
+// drawMessage generates a random message that Prepare accepts.
 func drawMessage(t *rapid.T) Message {
 	port := rapid.Uint16()
 	host := rapid.Custom(func(t *rapid.T) netip.AddrPort {
@@ -403,10 +402,9 @@ func drawMessage(t *rapid.T) Message {
 	}
 }
 
-// H14: the Java batch encoder puts the record CRC behind properties without a last
-// separator and so makes one property of two; recovery then drops the log from
-// there on.
-func TestH14_PropertiesWithoutLastSeparatorKeepTheirRecordCRC(t *testing.T) {
+// RocketMQ's batch encoder appends the record CRC to properties that lack a final separator, which
+// merges two properties. Its recovery then truncates the log at that record.
+func TestEncode_AddsSeparatorBeforeRecordCRC(t *testing.T) {
 	m := vectorMessage()
 	m.Properties = Properties("TAGS\x01A")
 	b := mustEncode(t, m, Limits{AppendCRC: true}, 0, 0, vectorStoreMs)

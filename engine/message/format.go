@@ -2,28 +2,30 @@ package message
 
 import "math"
 
-// Version selects the width of the topic length.
+// Version is the version of the record format. The versions differ only in the width of the topic
+// length field.
 type Version int
 
-// The two record versions. Release 4.x knows only V1; V2 came with 5.1.
+// The record format versions. RocketMQ 4.x supports only V1. V2 was added in RocketMQ 5.1.
 const (
-	V1 Version = 1 // topic length is 1 signed byte: at most 127 bytes of topic
-	V2 Version = 2 // topic length is 2 signed bytes
+	V1 Version = 1 // 1-byte topic length, for topics of up to 127 bytes
+	V2 Version = 2 // 2-byte topic length
 )
 
-// Magic words: the second word of a record is its kind.
+// The magic numbers, stored in bytes 4 to 7 of a record, identify its version or mark it as a blank
+// record.
 const (
 	MagicV1    uint32 = 0xDAA320A7
 	MagicV2    uint32 = 0xDAA320AB
 	MagicBlank uint32 = 0xCBD43194
 )
 
-// BlankBytes is what PutBlank writes, and the room that must stay free behind
-// the last record of a file, in bytes.
+// BlankBytes is the size in bytes of a blank record's header. At least this much space must remain
+// free after the last record in a commit log file.
 const BlankBytes = 8
 
-// Offsets of the fields in front of the hosts; they are the same in every
-// record. See the drawing in the package comment.
+// Offsets of the fields up to the born host, which are the same in every record. See the table in
+// the package comment.
 const (
 	offSize           = 0
 	offMagic          = offSize + 4
@@ -37,26 +39,26 @@ const (
 	offBornHost       = offBornTimestamp + 8
 )
 
-// Widths of the fields behind, and what they add up to.
+// Widths in bytes of the fields from the born host on.
 const (
 	hostBytes4 = 4 + 4  // IPv4 address, port
 	hostBytes6 = 16 + 4 // IPv6 address, port
 
-	// from the end of the store host to the body: reconsume times, prepared
-	// offset, body length
-	behindHostsBytes = 4 + 8 + 4
+	// afterHostsBytes is the combined width of the fields between the store host and the body:
+	// reconsume times, prepared offset and body length.
+	afterHostsBytes = 4 + 8 + 4
 
 	propertiesLenBytes = 2
 )
 
-// Limits of single fields, in bytes.
+// Maximum lengths of the topic and the properties, in bytes.
 const (
 	maxTopicBytesV1    = math.MaxInt8
 	maxTopicBytes      = 255
 	maxPropertiesBytes = math.MaxInt16
 )
 
-// topicLenBytes is the width of the topic length field.
+// topicLenBytes returns the width of the topic length field in bytes.
 func (v Version) topicLenBytes() int {
 	if v == V2 {
 		return 2
@@ -71,7 +73,7 @@ func (v Version) magic() uint32 {
 	return MagicV1
 }
 
-// versionOf returns the version of a magic word.
+// versionOf returns the record version that a magic number identifies, or false if there is none.
 func versionOf(magic uint32) (Version, bool) {
 	switch magic {
 	case MagicV1:
@@ -82,7 +84,7 @@ func versionOf(magic uint32) (Version, bool) {
 	return 0, false
 }
 
-// hostBytes is the width of a host field, given its sys flag bit.
+// hostBytes returns the width of a host field, which is IPv6 if bit is set in sysFlag.
 func hostBytes(sysFlag, bit int32) int {
 	if sysFlag&bit != 0 {
 		return hostBytes6
@@ -90,7 +92,7 @@ func hostBytes(sysFlag, bit int32) int {
 	return hostBytes4
 }
 
-// headBytes is the length of everything in front of the body.
+// headBytes returns the number of bytes that precede the body in a record with the given sys flag.
 func headBytes(sysFlag int32) int {
-	return offBornHost + hostBytes(sysFlag, FlagBornHostV6) + 8 + hostBytes(sysFlag, FlagStoreHostV6) + behindHostsBytes
+	return offBornHost + hostBytes(sysFlag, FlagBornHostV6) + 8 + hostBytes(sysFlag, FlagStoreHostV6) + afterHostsBytes
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// The package comment draws the record; code uses constants. They must agree.
-func TestDrawingAgreesWithTheConstants(t *testing.T) {
+// The record format in the package comment must match the constants.
+func TestFormat_DocumentationMatchesConstants(t *testing.T) {
 	text, err := os.ReadFile("doc.go")
 	if err != nil {
 		t.Fatal(err)
@@ -19,7 +19,7 @@ func TestDrawingAgreesWithTheConstants(t *testing.T) {
 	for _, m := range line.FindAllStringSubmatch(string(text), -1) {
 		offset, _ := strconv.Atoi(m[1])
 		width, _ := strconv.Atoi(m[2])
-		if _, twice := drawn[m[3]]; !twice { // the blank has a magic too, at the same place
+		if _, twice := drawn[m[3]]; !twice { // a blank record has its magic number at the same offset
 			drawn[m[3]] = field{offset, width}
 		}
 	}
@@ -36,9 +36,9 @@ func TestDrawingAgreesWithTheConstants(t *testing.T) {
 		"born timestamp":  {offBornTimestamp, 8},
 		"born host":       {offBornHost, hostBytes4},
 		"store timestamp": {offBornHost + hostBytes4, 8},
-		"store host":      {head - behindHostsBytes - hostBytes4, hostBytes4},
-		"reconsume times": {head - behindHostsBytes, 4},
-		"prepared offset": {head - behindHostsBytes + 4, 8},
+		"store host":      {head - afterHostsBytes - hostBytes4, hostBytes4},
+		"reconsume times": {head - afterHostsBytes, 4},
+		"prepared offset": {head - afterHostsBytes + 4, 8},
 		"body length":     {head - 4, 4},
 	} {
 		if got, ok := drawn[name]; !ok || got != want {

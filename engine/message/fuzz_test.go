@@ -8,10 +8,9 @@ import (
 	"testing"
 )
 
-// The seeds are in testdata/fuzz: the vectors of the format, whole and broken.
+// The seeds in testdata/fuzz are the format's test vectors, both intact and corrupted.
 
-// Any bytes may stand in a log. Check must not panic, and what it accepts must be
-// a record in every respect.
+// Check must not panic on any input, and every record that it accepts must be fully valid.
 func FuzzCheck(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte, checksum uint8, position int64, blankSize int64) {
 		o := CheckOptions{
@@ -50,13 +49,13 @@ func FuzzCheck(f *testing.F) {
 			}
 		default:
 			if step := stepOf(err); step == 0 || (size != 0) != (step == StepLength) || size < 0 || size > len(b) {
-				t.Fatalf("refused: size %d, %v", size, err)
+				t.Fatalf("rejected: size %d, %v", size, err)
 			}
 		}
 	})
 }
 
-// What decodes and may be put encodes to the same bytes, checksum aside.
+// A record that decodes to a valid message must encode to the same bytes, apart from the checksum.
 func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := Decode(b)
@@ -68,7 +67,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		m := r.Message()
 		if len(m.Properties.Delete(PropertyRecordCRC)) < len(m.Properties) {
-			return // would be left out
+			return // Encode would omit this property
 		}
 		p, err := Prepare(&m, Limits{})
 		if err != nil || p.Version != r.Version || p.SysFlag != r.SysFlag || p.BodyCRC != r.BodyCRC {
@@ -80,10 +79,10 @@ func FuzzDecode(f *testing.F) {
 		if err != nil || got.BornHost != r.BornHost || got.StoreHost != r.StoreHost {
 			t.Fatalf("hosts %v %v, want %v %v (%v)", got.BornHost, got.StoreHost, r.BornHost, r.StoreHost, err)
 		}
-		// The upper half of a port is not kept: put it back before comparing.
+		// Decoding drops the upper 16 bits of a port, so restore them before comparing.
 		want := bytes.Clone(b[:r.Size])
 		clear(want[offBornHost+hostBytes(r.SysFlag, FlagBornHostV6)-4:][:2])
-		clear(want[headBytes(r.SysFlag)-behindHostsBytes-4:][:2])
+		clear(want[headBytes(r.SysFlag)-afterHostsBytes-4:][:2])
 		if !bytes.Equal(again, want) {
 			t.Fatalf("\n got %x\nwant %x", again, want)
 		}
@@ -121,8 +120,7 @@ func FuzzProperties(f *testing.F) {
 	})
 }
 
-// Whatever a table of delay levels is written as, it is an error, or delays of which none
-// is negative.
+// ParseDelayLevels must either fail or return non-negative delays.
 func FuzzDelayLevels(f *testing.F) {
 	for _, s := range []string{DefaultDelayLevels, "1s", "9223372036854775807d", "-1s", "1 s", " ", "s", "１s", "1s  2s"} {
 		f.Add(s)

@@ -21,11 +21,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The golden stores were written by RocketMQ itself, which also recorded what is in
-// them. Goal: every record of every log file passes Check, decodes to what the
-// Java store answered, and is what our own encoder writes for the same message.
+// The golden stores were written by RocketMQ, which also recorded their contents. Every record must
+// pass Check, decode to the values that RocketMQ reported, and encode to the same bytes again.
 
-// golden is one archive: the commit log files in order, and what to expect.
+// golden holds one archive's commit log files, in order, and the expected results.
 type golden struct {
 	files  []goldenFile
 	expect []goldenLine
@@ -59,8 +58,8 @@ type goldenLine struct {
 	RecordSha256   string            `json:"recordSha256"`
 	Properties     map[string]string `json:"properties"`
 
-	MaxPhyOffset int64 `json:"maxPhyOffset"` // of meta
-	Records      int   `json:"records"`      // of count
+	MaxPhyOffset int64 `json:"maxPhyOffset"` // in "meta" lines
+	Records      int   `json:"records"`      // in "count" lines
 }
 
 func loadGolden(t *testing.T, name string) golden {
@@ -117,8 +116,8 @@ func (g *golden) line(t *testing.T, kind string) goldenLine {
 	return g.expect[i]
 }
 
-// walk checks the log from its beginning and hands out its records and blanks.
-// It returns where it had to stop and why.
+// walk checks the log from its start and reports each record and blank record. It returns the
+// offset at which it stopped and the reason.
 func (g *golden) walk(visit func(offset int64, kind Kind, b []byte)) (end int64, err error) {
 	for _, f := range g.files {
 		for at := 0; ; {
@@ -139,7 +138,7 @@ func (g *golden) walk(visit func(offset int64, kind Kind, b []byte)) (end int64,
 	return -1, errors.New("log without an end")
 }
 
-func TestGoldenStoresDecodeAsTheJavaStoreDoes(t *testing.T) {
+func TestGolden_RecordsMatchRocketMQ(t *testing.T) {
 	levels, err := ParseDelayLevels(DefaultDelayLevels)
 	if err != nil {
 		t.Fatal(err)
@@ -247,7 +246,7 @@ func compareGolden(t *testing.T, b []byte, want goldenLine, levels DelayLevels) 
 	}
 }
 
-// javaHost prints a host as Java does: IPv6 in eight groups without compression.
+// javaHost formats a host as Java does, with IPv6 addresses in eight uncompressed groups.
 func javaHost(ip [16]byte, v6 bool, port uint16) string {
 	if !v6 {
 		return fmt.Sprintf("%d.%d.%d.%d|%d", ip[12], ip[13], ip[14], ip[15], port)
@@ -259,8 +258,8 @@ func javaHost(ip [16]byte, v6 bool, port uint16) string {
 	return strings.Join(groups, ":") + "|" + fmt.Sprint(port)
 }
 
-// A damaged body ends the log for the Java store, at that record.
-func TestDamagedGoldenStoresEndWhereTheJavaStoreEndsThem(t *testing.T) {
+// RocketMQ ends the log at a record with a corrupt body.
+func TestGolden_CorruptLogsEndAsInRocketMQ(t *testing.T) {
 	for _, name := range []string{"clean-damaged-tail", "v4.9.4-killed-damaged-middle"} {
 		t.Run(name, func(t *testing.T) {
 			g := loadGolden(t, name)
@@ -283,7 +282,7 @@ func TestDamagedGoldenStoresEndWhereTheJavaStoreEndsThem(t *testing.T) {
 	}
 }
 
-// stepOf returns the step that a CheckError names, 0 for any other error.
+// stepOf returns the Step of a CheckError, or 0 for any other error.
 func stepOf(err error) Step {
 	var c *CheckError
 	if errors.As(err, &c) {

@@ -2,32 +2,31 @@ package message
 
 import "unicode/utf8"
 
-// text is UTF-8 text in either of its Go forms.
+// text is UTF-8 text held in a string or a byte slice.
 type text interface{ ~string | ~[]byte }
 
-// StringHash is the string hash of Java: h = 31·h + unit over the UTF-16 code
-// units of s, in 32 bits. A character outside the basic plane is two units.
+// StringHash returns the value of Java's String.hashCode for s: h = 31*h + c over the UTF-16 code
+// units of s, in 32-bit arithmetic.
 //
-// A byte that is not valid UTF-8 counts as U+FFFD. Java groups such bytes
-// differently, so Prepare refuses to store them.
-func StringHash[T text](s T) int32 { return int32(hashEntries(0, s)) }
+// Each byte of invalid UTF-8 is hashed as U+FFFD. Java decodes such bytes differently, which is why
+// [Prepare] rejects them.
+func StringHash[T text](s T) int32 { return int32(extendHash(0, s)) }
 
-// KeyHash is the hash of a key in the index: that of "topic#key", never
-// negative. The smallest int32 has no absolute value; it becomes 0.
+// KeyHash returns the hash under which the key index stores a message key. It is the absolute value
+// of the [StringHash] of "topic#key", or 0 if that hash is math.MinInt32.
 func KeyHash[T, K text](topic T, key K) int32 {
-	return max(absolute(int32(hashEntries(hashEntries(0, topic)*31+'#', key))), 0)
+	return max(absolute(int32(extendHash(extendHash(0, topic)*31+'#', key))), 0)
 }
 
-// TagsIndexHash is the hash under which RocketMQ from 5.4 on enters the tags of a
-// record into the index beside its keys: that of "topic#T#tags", all tags as one
-// word.
+// TagsIndexHash returns the hash under which RocketMQ 5.4 and later store a record's tags in the
+// key index. It is computed like [KeyHash], from "topic#T#tags". The tags value is not split.
 func TagsIndexHash[T, K text](topic T, tags K) int32 {
-	h := hashEntries(0, topic)
-	h = hashEntries(h, "#T#")
-	return max(absolute(int32(hashEntries(h, tags))), 0)
+	h := extendHash(0, topic)
+	h = extendHash(h, "#T#")
+	return max(absolute(int32(extendHash(h, tags))), 0)
 }
 
-// absolute leaves the smallest int32 as it is.
+// absolute returns the absolute value of h, except that math.MinInt32 stays negative.
 func absolute(h int32) int32 {
 	if h < 0 {
 		return -h
@@ -35,11 +34,11 @@ func absolute(h int32) int32 {
 	return h
 }
 
-// hashEntries continues a hash over the units of s.
-func hashEntries[T text](h uint32, s T) uint32 {
+// extendHash extends the Java string hash h with the UTF-16 code units of s.
+func extendHash[T text](h uint32, s T) uint32 {
 	const p8 = 31 * 31 * 31 * 31 * 31 * 31 * 31 * 31 % (1 << 32)
 	for i := 0; i < len(s); {
-		if i+8 <= len(s) { // eight at a time: what is one load
+		if i+8 <= len(s) { // fast path: eight ASCII characters in a single load
 			word := uint64(s[i]) | uint64(s[i+1])<<8 | uint64(s[i+2])<<16 | uint64(s[i+3])<<24 |
 				uint64(s[i+4])<<32 | uint64(s[i+5])<<40 | uint64(s[i+6])<<48 | uint64(s[i+7])<<56
 			if word&0x8080808080808080 == 0 {
@@ -68,13 +67,13 @@ func hashEntries[T text](h uint32, s T) uint32 {
 	return h
 }
 
-// hashASCII is the hash of eight characters below 0x80, the first one in the lowest
-// byte. Halves are joined in all lanes of the word at once; none overflows into the
-// next one.
+// hashASCII returns the Java string hash of eight ASCII characters packed into word, with the first
+// character in the lowest byte. It combines adjacent lanes in parallel. No lane can overflow into
+// the next:
 //
-//	a b c d e f g h          of 8 bits
-//	31·a+b 31·c+d …          of 16: below 2¹²
-//	31²·(31·a+b)+31·c+d …    of 32: below 2²²
+//	a b c d e f g h          8-bit lanes
+//	31·a+b 31·c+d …          16-bit lanes, each below 2¹²
+//	31²·(31·a+b)+31·c+d …    32-bit lanes, each below 2²²
 func hashASCII(word uint64) uint32 {
 	const bytes, pairs, p2, p4 = 0x00FF00FF00FF00FF, 0x0000FFFF0000FFFF, 31 * 31, 31 * 31 * 31 * 31
 	word = word&bytes*31 + word>>8&bytes

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestStringHashIsThatOfJava(t *testing.T) {
+func TestStringHash_MatchesJava(t *testing.T) {
 	for _, c := range []struct {
 		s    string
 		want int32
@@ -36,9 +36,9 @@ func TestStringHashIsThatOfJava(t *testing.T) {
 	}
 }
 
-// B-04 (apache/rocketmq#10831): abs of the smallest int is negative, and became a
-// negative slot.
-func TestB04_KeyHashIsNeverNegative(t *testing.T) {
+// apache/rocketmq#10831: the absolute value of the smallest int32 is negative, which produced a
+// negative slot number.
+func TestKeyHash_IsNeverNegative(t *testing.T) {
 	for _, c := range []struct {
 		topic, key string
 		want       int32
@@ -58,9 +58,9 @@ func TestB04_KeyHashIsNeverNegative(t *testing.T) {
 	}
 }
 
-// B-04 (apache/rocketmq#10831): keys outside ASCII must hash over UTF-16 units to be
-// found in Java's files.
-func TestB04_HashRunsOverUTF16Entries(t *testing.T) {
+// apache/rocketmq#10831: non-ASCII keys must be hashed as UTF-16 code units to be found in
+// RocketMQ's index files.
+func TestStringHash_UsesUTF16CodeUnits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		topic := rapid.String().Draw(t, "topic")
 		key := rapid.String().Draw(t, "key")
@@ -81,9 +81,9 @@ func TestB04_HashRunsOverUTF16Entries(t *testing.T) {
 	})
 }
 
-// Goal: characters that are hashed eight at a time hash as one after the other. Method:
-// every length, the largest characters, and one beyond ASCII at every place.
-func TestHashOfManyCharactersAtATime(t *testing.T) {
+// Hashing eight characters at a time must give the same result as hashing them one by one. The test
+// covers every length, the largest ASCII characters, and a non-ASCII character at every position.
+func TestStringHash_FastPathMatchesSlowPath(t *testing.T) {
 	plain := func(s string) (h int32) {
 		for _, unit := range utf16.Encode([]rune(s)) {
 			h = 31*h + int32(unit)
@@ -108,9 +108,9 @@ func TestHashOfManyCharactersAtATime(t *testing.T) {
 	}
 }
 
-// The entry for tags is that of the key "T#tags": the vector is from an index
-// file of RocketMQ 5.5.1.
-func TestTagsIndexHashIsThatOfRocketMQ(t *testing.T) {
+// Tags are indexed like the key "T#tags". The expected value is from an index file written by
+// RocketMQ 5.5.1.
+func TestTagsIndexHash_MatchesRocketMQ(t *testing.T) {
 	if got := TagsIndexHash("BBTopic", "🏷"); got != 1600609026 {
 		t.Errorf("got %d, want 1600609026", got)
 	}

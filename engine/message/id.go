@@ -6,9 +6,9 @@ import (
 	"net/netip"
 )
 
-// OffsetID is the id under which the store knows a record, derived from where it
-// lies: address (4 or 16 bytes), port (4) and physical offset (8) in upper-case
-// hex. It has 32 or 56 characters.
+// OffsetID returns RocketMQ's offset message ID for a record. The ID is the store host's address (4
+// or 16 bytes), its port (4 bytes) and the physical offset (8 bytes) in upper-case hexadecimal, so
+// it has 32 or 56 characters.
 func OffsetID(storeHost netip.AddrPort, physicalOffset int64) string {
 	var raw [hostBytes6 + 8]byte
 	n := putHost(raw[:], storeHost)

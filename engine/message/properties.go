@@ -9,59 +9,63 @@ import (
 	"strings"
 )
 
-// Names of the properties that the store itself reads or writes, and those that
-// it must carry through a delay unharmed.
+// Names of the properties that the store reads or writes.
 const (
-	PropertyKeys      = "KEYS"     // index keys, separated by one space
-	PropertyTags      = "TAGS"     // its hash is the tags code
-	PropertyUniqueKey = "UNIQ_KEY" // unique id created by the client, indexed
-	PropertyWait      = "WAIT"     // "false": do not wait for flush
-	PropertyDelay     = "DELAY"    // delay level, decimal
-	PropertyRealTopic = "REAL_TOPIC"
-	PropertyRealQueue = "REAL_QID"
-	PropertyInnerNum  = "INNER_NUM"
-	PropertyInnerBase = "INNER_BASE"
-	PropertyRecordCRC = "__CRC32#"
+	PropertyKeys      = "KEYS"       // keys for lookup by key, separated by spaces
+	PropertyTags      = "TAGS"       // the tag by which consumers filter
+	PropertyUniqueKey = "UNIQ_KEY"   // unique ID set by the producer; indexed like a key
+	PropertyWait      = "WAIT"       // "false" makes Put return without waiting for a flush
+	PropertyDelay     = "DELAY"      // delay level in decimal, from 1; see DelayLevels
+	PropertyRealTopic = "REAL_TOPIC" // destination topic of a delayed message
+	PropertyRealQueue = "REAL_QID"   // destination queue id of a delayed message
+	PropertyRecordCRC = "__CRC32#"   // CRC of the whole record; see Limits.AppendCRC
 
-	PropertyLightQueues  = "INNER_MULTI_DISPATCH"     // topics, see LightTopicPrefix
-	PropertyLightOffsets = "INNER_MULTI_QUEUE_OFFSET" // queue offsets, written by the store
+	PropertyLightQueues  = "INNER_MULTI_DISPATCH"     // light queue topics; see LightTopicPrefix
+	PropertyLightOffsets = "INNER_MULTI_QUEUE_OFFSET" // light queue offsets; set by the store
 )
 
-// Properties with an exact time of delivery, which needs the timer of RocketMQ 5.
+// propertyInnerNum marks a message as a RocketMQ inner batch.
+const propertyInnerNum = "INNER_NUM"
+
+// Names of the properties that request an exact delivery time. Such messages need the timer service
+// of RocketMQ 5, which this store does not implement.
 const (
 	timerPrefix       = "TIMER_"
 	PropertyDeliverMs = timerPrefix + "DELIVER_MS" // epoch ms
 	PropertyDelaySec  = timerPrefix + "DELAY_SEC"
 	PropertyDelayMs   = timerPrefix + "DELAY_MS"
-	propertyTimerOut  = timerPrefix + "OUT_MS" // the timer has it already
+	propertyTimerOut  = timerPrefix + "OUT_MS" // the timer has already processed the message
 )
 
 const (
 	nameSeparator     = 0x01 // between name and value
-	propertySeparator = 0x02 // behind a value
+	propertySeparator = 0x02 // after a value
 )
 
-// ErrProperty: a name or value cannot be part of a property string.
-var ErrProperty = errors.New("bad property")
+// ErrProperty means that a property name or value is empty or contains a separator byte.
+var ErrProperty = errors.New("invalid message property")
 
-// Properties is the property string of a record in its encoded form:
+// Properties holds the name-value pairs of a message, such as its tag and keys. The zero value is
+// empty and ready to use. Add pairs with [Properties.Set] and read them with [Properties.Get].
+//
+// As with the built-in append, use the result of each method that returns Properties. These methods
+// never modify the receiver's bytes, but may write to its spare capacity.
+//
+// The bytes are in RocketMQ's encoding:
 //
 //	name 0x01 value 0x02 name 0x01 value 0x02 …
 //
-// Releases 4.9.1 to 5.1.4 leave out the last 0x02; both forms are read. Pieces
-// without a name, without 0x01 or with an empty value do not exist for a reader.
-// If a name occurs twice, the later value counts.
-//
-// Methods that return Properties work like append: they never change bytes that
-// the receiver can see, but may use the capacity behind them.
+// RocketMQ 4.9.1 to 5.1.4 omit the final 0x02, and both forms are accepted. Pairs with an empty
+// name, an empty value or no 0x01 are ignored. If a name occurs twice, the last value applies.
 type Properties []byte
 
-// Get returns the value of a name: a view into p, never empty if ok.
+// Get returns the value of the named property and reports whether the property exists. The value
+// points into p and is never empty if ok is true.
 func (p Properties) Get(name string) (value []byte, ok bool) {
-	if name == "" || strings.IndexByte(name, nameSeparator) >= 0 { // with the other separator it matches no piece
+	if name == "" || strings.IndexByte(name, nameSeparator) >= 0 { // a name containing 0x02 cannot match anyway
 		return nil, false
 	}
-	for rest := []byte(p); len(rest) > len(name)+1; { // name, separator, a byte of value
+	for rest := []byte(p); len(rest) > len(name)+1; { // room for the name, a separator and a value
 		var piece []byte
 		piece, rest = cutPiece(rest)
 		if named(piece, name) && len(piece) > len(name)+1 {
@@ -71,8 +75,8 @@ func (p Properties) Get(name string) (value []byte, ok bool) {
 	return value, ok
 }
 
-// All iterates over names and values in stored order. A name that occurs twice
-// is yielded twice. The slices are views into p.
+// All iterates over the names and values in stored order, including duplicate names. The slices
+// point into p.
 func (p Properties) All() iter.Seq2[[]byte, []byte] {
 	return func(yield func(name, value []byte) bool) {
 		for rest := []byte(p); len(rest) > 0; {
@@ -86,15 +90,16 @@ func (p Properties) All() iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// Words are the properties that dispatch reads of every record: views, nil where there is
-// none.
-type Words struct {
+// DispatchValues holds the property values that the store needs to add a record to its consume queues and to
+// the key index. The slices point into the properties and are nil for missing properties.
+type DispatchValues struct {
 	UniqueKey, Keys, Tags []byte
-	Light                 []byte // queue offsets in light queues
+	Light                 []byte // value of PropertyLightOffsets
 }
 
-// Words returns them in one pass, with the values that Get returns.
-func (p Properties) Words() (w Words) {
+// DispatchValues extracts the values in a single pass, which is faster than calling [Properties.Get] for
+// each.
+func (p Properties) DispatchValues() (w DispatchValues) {
 	for rest := []byte(p); len(rest) > 0; {
 		first := rest[0]
 		var piece []byte
@@ -120,8 +125,8 @@ func (p Properties) Words() (w Words) {
 	return w
 }
 
-// Keys iterates over the index keys of the message, without empty ones. The same
-// word may come twice.
+// Keys iterates over the space-separated keys in [PropertyKeys]. It skips empty keys but not
+// duplicates. The slices point into p.
 func (p Properties) Keys() iter.Seq[[]byte] {
 	return func(yield func(key []byte) bool) {
 		keys, _ := p.Get(PropertyKeys)
@@ -133,8 +138,7 @@ func (p Properties) Keys() iter.Seq[[]byte] {
 	}
 }
 
-// HasKey reports whether the message is found under key: its unique key, or one of its
-// keys.
+// HasKey reports whether key is the message's unique key or one of its [Properties.Keys].
 func (p Properties) HasKey(key string) bool {
 	if unique, ok := p.Get(PropertyUniqueKey); ok && string(unique) == key {
 		return true
@@ -147,11 +151,8 @@ func (p Properties) HasKey(key string) bool {
 	return false
 }
 
-// Append adds a property at the end, without looking for an earlier one of that
-// name.
-//
-// It fails with ErrProperty if name or value is empty or contains 0x01 or 0x02:
-// no reader would see what was meant.
+// Append adds a property without checking whether the name already exists. It fails with
+// [ErrProperty] if the name or the value is empty or contains the separator byte 0x01 or 0x02.
 func (p Properties) Append(name, value string) (Properties, error) {
 	if err := checkProperty(name, value); err != nil {
 		return p, err
@@ -165,7 +166,8 @@ func (p Properties) Append(name, value string) (Properties, error) {
 	return append(p, propertySeparator), nil
 }
 
-// Set gives name this value and no other. Errors are those of Append.
+// Set adds a property, replacing any existing property with that name. It fails with [ErrProperty]
+// if the name or the value is empty or contains the separator byte 0x01 or 0x02.
 func (p Properties) Set(name, value string) (Properties, error) {
 	if err := checkProperty(name, value); err != nil {
 		return p, err
@@ -173,10 +175,10 @@ func (p Properties) Set(name, value string) (Properties, error) {
 	return p.Delete(name).Append(name, value)
 }
 
-// Delete removes every property of that name. It returns p itself if there is
-// none, else a copy.
+// Delete returns a copy of p without any property of the given name, or p itself if there is no
+// such property.
 func (p Properties) Delete(name string) Properties {
-	if strings.ContainsAny(name, separators) { // no property has such a name
+	if strings.ContainsAny(name, separators) { // no property can have such a name
 		return p
 	}
 	kept := make(Properties, len(p))
@@ -186,7 +188,7 @@ func (p Properties) Delete(name string) Properties {
 	return p
 }
 
-// copyWithout copies p to dst, leaving out every property of that name.
+// copyWithout copies p to dst, omitting the named property, and returns the number of bytes copied.
 func (p Properties) copyWithout(dst []byte, name string) (n int) {
 	for rest := []byte(p); len(rest) > 0; {
 		piece, next := cutPiece(rest)
@@ -198,19 +200,19 @@ func (p Properties) copyWithout(dst []byte, name string) (n int) {
 	return n
 }
 
-// special reports which properties with a meaning for the put are there. It is one
-// pass that looks at the first byte of each piece, since every put needs it.
+// special reports which of the properties that affect how a message is stored are present. Because
+// it runs for every message, it makes a single pass and switches on the first byte of each name.
 func (p Properties) special() (found struct{ innerNum, light, recordCRC, delay, timed, noWait bool }) {
 	for rest := []byte(p); len(rest) > 0; {
 		switch rest[0] {
-		case PropertyInnerNum[0]:
-			found.innerNum = found.innerNum || named(rest, PropertyInnerNum)
+		case propertyInnerNum[0]:
+			found.innerNum = found.innerNum || named(rest, propertyInnerNum)
 			found.light = found.light || named(rest, PropertyLightQueues)
 		case PropertyRecordCRC[0]:
 			found.recordCRC = found.recordCRC || named(rest, PropertyRecordCRC)
 		case PropertyDelay[0]:
 			found.delay = found.delay || named(rest, PropertyDelay)
-		case timerPrefix[0]: // and that of TAGS
+		case timerPrefix[0]: // TAGS has the same first byte
 			if bytes.HasPrefix(rest, []byte(timerPrefix)) {
 				found.timed = p.timed()
 			}
@@ -229,17 +231,17 @@ func (p Properties) special() (found struct{ innerNum, light, recordCRC, delay, 
 	return found
 }
 
-// timed reports whether the message is to be delivered at an exact time and did not go
-// through a timer yet.
+// timed reports whether the message requests an exact delivery time and has not yet been processed
+// by RocketMQ's timer.
 func (p Properties) timed() bool {
 	has := func(name string) bool { _, ok := p.Get(name); return ok }
 	return (has(PropertyDeliverMs) || has(PropertyDelaySec) || has(PropertyDelayMs)) && !has(propertyTimerOut)
 }
 
-// openEnded reports whether the last separator is missing.
+// openEnded reports whether the separator after the last property is missing.
 func (p Properties) openEnded() bool { return len(p) > 0 && p[len(p)-1] != propertySeparator }
 
-// cutPiece splits off the piece before the first separator.
+// cutPiece splits b into its first name-value pair and the remaining bytes.
 func cutPiece(b []byte) (piece, rest []byte) {
 	if i := bytes.IndexByte(b, propertySeparator); i >= 0 {
 		return b[:i:i], b[i+1:]
@@ -251,15 +253,15 @@ func named(piece []byte, name string) bool {
 	return len(piece) > len(name) && piece[len(name)] == nameSeparator && string(piece[:len(name)]) == name
 }
 
-// separators are the bytes that neither a name nor a value can hold.
+// separators are the bytes that must not appear in a property name or value.
 const separators = string(rune(nameSeparator)) + string(rune(propertySeparator))
 
 func checkProperty(name, value string) error {
 	if name == "" || strings.ContainsAny(name, separators) {
-		return fmt.Errorf("%w: name %q is empty or holds a separator", ErrProperty, name)
+		return fmt.Errorf("%w: name %q is empty or contains the separator byte 0x01 or 0x02", ErrProperty, name)
 	}
 	if value == "" || strings.ContainsAny(value, separators) {
-		return fmt.Errorf("%w: value %q of %s is empty or holds a separator", ErrProperty, value, name)
+		return fmt.Errorf("%w: value %q of property %s is empty or contains the separator byte 0x01 or 0x02", ErrProperty, value, name)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// readAll reads properties as a map, as Java does: later values win.
+// readAll converts properties to a map as RocketMQ does, so later values win.
 func readAll(p Properties) map[string]string {
 	m := map[string]string{}
 	for name, value := range p.All() {
@@ -19,14 +19,14 @@ func readAll(p Properties) map[string]string {
 	return m
 }
 
-func TestPropertiesAreReadAsTheJavaStoreReadsThem(t *testing.T) {
+func TestProperties_ParseAsInRocketMQ(t *testing.T) {
 	for _, c := range []struct {
 		encoded string
 		want    map[string]string
 	}{
 		{"", map[string]string{}},
 		{"a\x01b\x02", map[string]string{"a": "b"}},
-		{"a\x01b", map[string]string{"a": "b"}}, // 4.9.1 to 5.1.4
+		{"a\x01b", map[string]string{"a": "b"}}, // as written by RocketMQ 4.9.1 to 5.1.4
 		{"a\x01b\x02c\x01d", map[string]string{"a": "b", "c": "d"}},
 		{"a\x01b\x02a\x01c\x02", map[string]string{"a": "c"}},
 		{"a\x01b\x02a\x01\x02", map[string]string{"a": "b"}},
@@ -46,7 +46,7 @@ func TestPropertiesAreReadAsTheJavaStoreReadsThem(t *testing.T) {
 	}
 }
 
-func TestKeysAreSplitAtSingleSpaces(t *testing.T) {
+func TestKeys_SplitsAtSpaces(t *testing.T) {
 	for keys, want := range map[string][]string{
 		"k":        {"k"},
 		"k1 k2":    {"k1", "k2"},
@@ -73,7 +73,7 @@ func TestKeysAreSplitAtSingleSpaces(t *testing.T) {
 	}
 }
 
-func TestDeleteTakesWholeNamesAndAllOccurrences(t *testing.T) {
+func TestDelete_RemovesAllExactMatches(t *testing.T) {
 	for _, c := range []struct{ encoded, name, want string }{
 		{"a\x01b\x02aa\x01c\x02a\x01d\x02", "a", "aa\x01c\x02"},
 		{"a\x01b\x02ba\x01c", "ba", "a\x01b\x02"},
@@ -94,7 +94,7 @@ func TestDeleteTakesWholeNamesAndAllOccurrences(t *testing.T) {
 	}
 }
 
-func TestPropertiesThatNoReaderWouldSeeAreRefused(t *testing.T) {
+func TestProperties_RejectEmptyTextAndSeparators(t *testing.T) {
 	for _, c := range []struct{ name, value string }{
 		{"", "v"}, {"n", ""}, {"n\x01", "v"}, {"n\x02", "v"}, {"n", "v\x01"}, {"n", "\x02v"},
 	} {
@@ -107,9 +107,8 @@ func TestPropertiesThatNoReaderWouldSeeAreRefused(t *testing.T) {
 	}
 }
 
-// Properties of a record are views into mapped memory: writing there would
-// corrupt the log.
-func TestSetAndDeleteLeaveTheBytesTheyCameFromAlone(t *testing.T) {
+// A record's properties point into mapped memory, so writing to them would corrupt the log.
+func TestProperties_DoNotModifyTheReceiver(t *testing.T) {
 	b := mustEncode(t, vectorMessage(), Limits{}, 0, 0, 0)
 	file := append(b, "the next record"...)
 	before := string(file)
@@ -129,7 +128,7 @@ func TestSetAndDeleteLeaveTheBytesTheyCameFromAlone(t *testing.T) {
 	}
 }
 
-func TestPropertiesBehaveLikeAMap(t *testing.T) {
+func TestProperties_BehaveLikeAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var p Properties
 		model := map[string]string{}
@@ -149,7 +148,7 @@ func TestPropertiesBehaveLikeAMap(t *testing.T) {
 			case 2:
 				p = p.Delete(n)
 				delete(model, n)
-			case 3: // what a 4.9 store makes of it
+			case 3: // the form that RocketMQ 4.9 stores
 				p = Properties(strings.TrimSuffix(string(p), "\x02"))
 			}
 			if string(old) != before {

@@ -6,28 +6,29 @@ import (
 	"strings"
 )
 
-// Topics with a meaning to the store.
+// Topics that have a special meaning in RocketMQ.
 const (
 	RetryTopicPrefix = "%RETRY%"
-	ScheduleTopic    = "SCHEDULE_TOPIC_XXXX"      // delayed messages wait here, queue id = level - 1
-	HalfTopic        = "RMQ_SYS_TRANS_HALF_TOPIC" // prepared messages wait here
-	TimerTopic       = "rmq_sys_wheel_timer"      // messages with an exact time of delivery wait here, for RocketMQ 5
+	ScheduleTopic    = "SCHEDULE_TOPIC_XXXX"      // holds delayed messages; queue id = level - 1
+	HalfTopic        = "RMQ_SYS_TRANS_HALF_TOPIC" // holds prepared transactional messages
+	TimerTopic       = "rmq_sys_wheel_timer"      // holds messages for RocketMQ 5's timer
 )
 
-// DefaultDelayLevels is the delay table of an unconfigured store.
+// DefaultDelayLevels is RocketMQ's default table of delays, in the syntax of [ParseDelayLevels].
 const DefaultDelayLevels = "1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m 10m 20m 30m 1h 2h"
 
-// unknownDelayMs is the delay of a level without an entry.
+// unknownDelayMs is the delay for a level that is not in the table.
 const unknownDelayMs = 1000
 
-// DelayLevels is the delay of each level in ms; that of level 1 comes first.
+// DelayLevels holds the delay of each delay level in milliseconds, starting with level 1. A message
+// selects a level with [PropertyDelay].
 type DelayLevels []int64
 
-// mostDelayDays bounds a delay, so that the time of delivery does not overflow.
-const mostDelayDays = 10_000
+// maxDelayDays limits a delay so that the delivery time cannot overflow.
+const maxDelayDays = 10_000
 
-// ParseDelayLevels reads a table like DefaultDelayLevels: numbers with one of the
-// units s, m, h, d, separated by one space, each of at most 10,000 days.
+// ParseDelayLevels parses a list of delays separated by single spaces, such as "1s 5m 2h". Each
+// delay is an integer followed by s, m, h or d, and may be at most 10,000 days.
 func ParseDelayLevels(s string) (DelayLevels, error) {
 	units := map[byte]int64{'s': 1000, 'm': 60_000, 'h': 3_600_000, 'd': 86_400_000}
 	var levels DelayLevels
@@ -38,19 +39,20 @@ func ParseDelayLevels(s string) (DelayLevels, error) {
 		last := len(word) - 1
 		unit, known := units[word[last]]
 		n, err := strconv.ParseInt(word[:last], 10, 64)
-		if !known || err != nil || n < 0 || n > mostDelayDays*units['d']/unit {
-			return nil, fmt.Errorf("delay level %d: got %q, want a number and one of s, m, h, d, at most %dd", i+1, word, mostDelayDays)
+		if !known || err != nil || n < 0 || n > maxDelayDays*units['d']/unit {
+			return nil, fmt.Errorf("delay level %d is %q; expected an integer followed by s, m, h or d, at most %dd", i+1, word, maxDelayDays)
 		}
 		levels = append(levels, n*unit)
 	}
 	return levels, nil
 }
 
-// Cap limits a level to the highest one of the table.
+// Cap returns level, or the highest level in the table if level exceeds it.
 func (d DelayLevels) Cap(level int) int { return min(level, len(d)) }
 
-// DeliverAtMs is when a message of that level, stored at storeTimestampMs, is
-// due, in epoch ms. A level that is not in the table means one second.
+// DeliverAtMs returns the delivery time of a message with the given delay level and store time.
+// Both times are Unix times in milliseconds. A level that is not in the table has a delay of one
+// second.
 func (d DelayLevels) DeliverAtMs(level int, storeTimestampMs int64) int64 {
 	if level < 1 || level > len(d) {
 		return storeTimestampMs + unknownDelayMs
@@ -58,18 +60,17 @@ func (d DelayLevels) DeliverAtMs(level int, storeTimestampMs int64) int64 {
 	return storeTimestampMs + d[level-1]
 }
 
-// TagsCode is the third field of the record's consume queue entry: the hash of
-// its whole TAGS value, 0 without one. A record that waits in the schedule topic
-// has the time of its delivery there instead.
+// TagsCode returns the tags code for the record's consume queue entry. This is the [StringHash] of
+// its tags, or 0 if it has none. For a delayed message in [ScheduleTopic], it is the delivery time
+// instead.
 //
-// A delay level that is no number is ignored here; the Java store takes the whole
-// record for damaged.
+// A delay level that is not a number is ignored, whereas RocketMQ treats the record as corrupt.
 func (r *Record) TagsCode(d DelayLevels) int64 {
 	tags, _ := r.Properties.Get(PropertyTags)
 	return r.TagsCodeOf(tags, d)
 }
 
-// TagsCodeOf is TagsCode with the value of TAGS at hand.
+// TagsCodeOf is like [Record.TagsCode] for a caller that has already extracted the tags.
 func (r *Record) TagsCodeOf(tags []byte, d DelayLevels) int64 {
 	if string(r.Topic) == ScheduleTopic {
 		if v, ok := r.Properties.Get(PropertyDelay); ok {
@@ -82,9 +83,9 @@ func (r *Record) TagsCodeOf(tags []byte, d DelayLevels) int64 {
 	return int64(StringHash(tags))
 }
 
-// IsTagsCode reports whether code is the record's tags code under some table of delays:
-// for one that waits, whole seconds after it was stored. The record does not have the
-// table under which it was put.
+// IsTagsCode reports whether code is a possible tags code for the record. A record does not say
+// which delay table was in use when it was stored, so for a delayed message any time that is a
+// whole number of seconds after the store time is accepted.
 func (r *Record) IsTagsCode(code int64) bool {
 	soonest := r.TagsCode(DelayLevels{0})
 	if soonest == r.TagsCode(nil) {

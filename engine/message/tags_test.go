@@ -68,7 +68,7 @@ func TestDelayLevels(t *testing.T) {
 	}
 }
 
-func TestTransactionStateDecidesWhatIsDispatched(t *testing.T) {
+func TestTransaction_DecidesQueuingAndIndexing(t *testing.T) {
 	for sysFlag, want := range map[int32]struct {
 		state           Transaction
 		queued, indexed bool

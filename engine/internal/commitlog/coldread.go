@@ -71,7 +71,7 @@ func (l *Log) prefetch(f *segment.File, pos, n int64) bool {
 // It does not validate the record, and fails only on a memory fault.
 func statedSize(view *segment.View, limit int64) (size int64, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	if n, _ := message.Stated(view.Bytes()); n <= limit {
+	if n, _ := message.PeekHeader(view.Bytes()); n <= limit {
 		size = n
 	}
 	return size, nil

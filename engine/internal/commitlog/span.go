@@ -46,9 +46,9 @@ func (r *Run) Add(rec *message.Record, light bool) {
 	if !light {
 		return
 	}
-	for place := range rec.LightPlaces() {
+	for place := range rec.LightPositions() {
 		one := Span{Next: place.QueueOffset + 1}
-		if message.TakesLightPlaces(rec.Topic) { // otherwise the offset may be that of an earlier put
+		if message.UsesLightQueues(rec.Topic) { // otherwise the offset may be that of an earlier put
 			one.From, one.To, one.FromZero = rec.PhysicalOffset, r.To, place.QueueOffset == 0
 		}
 		span := r.Queues.OfBytes(place.Topic, place.QueueID)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// benchEntries is the units to a file of an unconfigured store.
+// benchEntries is the number of entries per file with the default options.
 const benchEntries = 300_000
 
 func BenchmarkPut(b *testing.B) {
@@ -17,7 +17,7 @@ func BenchmarkPut(b *testing.B) {
 	b.ReportAllocs()
 	n := int64(0)
 	for b.Loop() {
-		if err := q.Put(n, unit(n)); err != nil {
+		if err := q.Put(n, entryAt(n)); err != nil {
 			b.Fatal(err)
 		}
 		n++
@@ -26,14 +26,14 @@ func BenchmarkPut(b *testing.B) {
 	q.Close()
 }
 
-// BenchmarkPutAgain is what recovery does with all that stands there already.
+// BenchmarkPutAgain measures putting entries that already exist, as recovery does.
 func BenchmarkPutAgain(b *testing.B) {
 	q := openQueue(b, b.TempDir(), onDisk(benchEntries))
 	put(b, q, 0, 1000)
 	b.ReportAllocs()
 	n := int64(0)
 	for b.Loop() {
-		if err := q.Put(n, unit(n)); err != nil {
+		if err := q.Put(n, entryAt(n)); err != nil {
 			b.Fatal(err)
 		}
 		n = (n + 1) % 1000
@@ -42,8 +42,8 @@ func BenchmarkPutAgain(b *testing.B) {
 
 func BenchmarkRead(b *testing.B) {
 	q := openQueue(b, b.TempDir(), onDisk(benchEntries))
-	const units = 1 << 18
-	put(b, q, 0, units)
+	const entries = 1 << 18
+	put(b, q, 0, entries)
 	for _, order := range []string{"sequential", "random"} {
 		b.Run("order="+order, func(b *testing.B) {
 			rng := rand.New(rand.NewPCG(1, 2))
@@ -51,9 +51,9 @@ func BenchmarkRead(b *testing.B) {
 			var at, sum int64
 			for b.Loop() {
 				if order == "random" {
-					at = rng.Int64N(units)
+					at = rng.Int64N(entries)
 				} else {
-					at = (at + 1) % units
+					at = (at + 1) % entries
 				}
 				u, ok := q.Read(at)
 				if !ok {
@@ -71,21 +71,21 @@ func BenchmarkRead(b *testing.B) {
 
 func BenchmarkEntries(b *testing.B) {
 	q := openQueue(b, b.TempDir(), onDisk(benchEntries))
-	const units = 1 << 16
-	put(b, q, 0, units)
+	const entries = 1 << 16
+	put(b, q, 0, entries)
 	for _, limit := range []int{1, 32, 800} {
 		b.Run(fmt.Sprintf("limit=%d", limit), func(b *testing.B) {
 			b.ReportAllocs()
 			var at, sum int64
 			for b.Loop() {
-				units, err := q.Entries(at, limit)
+				entries, err := q.Entries(at, limit)
 				if err != nil {
 					b.Fatal(err)
 				}
-				for i := range units.Len() {
-					sum += int64(units.At(i).Size)
+				for i := range entries.Len() {
+					sum += int64(entries.At(i).Size)
 				}
-				units.Release()
+				entries.Release()
 				at = (at + int64(limit)) % (1 << 15)
 			}
 			if sum == 0 {
@@ -98,8 +98,8 @@ func BenchmarkEntries(b *testing.B) {
 
 func BenchmarkSearchByTime(b *testing.B) {
 	q := openQueue(b, b.TempDir(), onDisk(benchEntries))
-	const units = 1 << 18
-	put(b, q, 0, units)
+	const entries = 1 << 18
+	put(b, q, 0, entries)
 	storeTime := func(u Entry) (int64, error) { return u.PhysicalOffset, nil }
 	b.ReportAllocs()
 	at := int64(0)
@@ -107,21 +107,20 @@ func BenchmarkSearchByTime(b *testing.B) {
 		if got, err := q.SearchByTime(TimeSearch{Ms: at * recordBytes, StoreTime: storeTime}); got != at || err != nil {
 			b.Fatal(got)
 		}
-		at = (at + 7919) % units
+		at = (at + 7919) % entries
 	}
 	b.StopTimer()
 	q.Close()
 }
 
-// BenchmarkOpenTable opens many queues, in one file each, a third of which is
-// used.
+// BenchmarkOpenTable opens many queues, each with one file that is a third full.
 func BenchmarkOpenTable(b *testing.B) {
 	for _, queues := range []int{100, 1000} {
 		root := b.TempDir()
 		const perFile = 3000
 		content := make([]byte, perFile*EntryBytes)
 		for n := range int64(perFile / 3) {
-			EncodeEntry(content[n*EntryBytes:], unit(n))
+			EncodeEntry(content[n*EntryBytes:], entryAt(n))
 		}
 		for n := range queues {
 			dir := filepath.Join(root, fmt.Sprint("topic", n/8), fmt.Sprint(n%8))

@@ -13,12 +13,12 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// DeleteBefore moves Min as CorrectMin does and then deletes the files that lie
-// wholly below it, oldest first, but for the one just before it: the first file begins with
-// a message that is gone, or else files before it were lost; see LostFirst. It returns the
-// number of files deleted. A file that readers hold counts: it has lost its name
-// and is off the queue, and its space is free with the last Release, or by force
-// in a Reap.
+// DeleteBefore advances Min as CorrectMin does, deletes the files that hold only expired entries,
+// oldest first, and returns the number of files deleted. It keeps the file with the last expired
+// entry, so that [Table.DiscardIncomplete] can distinguish expired files from lost ones.
+//
+// A file that readers still hold is unlinked and counted. Its space is freed by the last Release,
+// or forcibly by Reap.
 func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err error) {
 	first, err := q.CorrectMin(minPhysical)
 	if err != nil {
@@ -39,8 +39,8 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 	return deleted, nil
 }
 
-// trim gives back the blocks that the last file has for units to come, if there is no live
-// unit. Those of units that are gone stay: by them RocketMQ, and load, find Max.
+// trim frees the disk blocks preallocated in the last file of a queue that has no live entries. It
+// keeps the expired entries, because both RocketMQ and load derive Max from them.
 func (q *Queue) trim() error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -51,9 +51,9 @@ func (q *Queue) trim() error {
 	return last.Trim()
 }
 
-// Reap looks after deleted files that readers held, and returns how many are
-// still held. At least force after the deletion it takes the pages from under the
-// readers, whose Entries are then revoked, and frees the space.
+// Reap frees deleted files that readers have released and returns the number still held. A file
+// that is still held once force has elapsed since its deletion is freed anyway, which revokes the
+// readers' Entries.
 func (q *Queue) Reap(now time.Time, force time.Duration) (held int, err error) {
 	held, err = q.held.reap(now, force)
 	if x := q.ext.open.Load(); x != nil {
@@ -63,8 +63,8 @@ func (q *Queue) Reap(now time.Time, force time.Duration) (held int, err error) {
 	return held, err
 }
 
-// heldFiles are files that were deleted and may still be held by readers. The
-// zero value is empty. Safe for concurrent use.
+// heldFiles tracks deleted files that readers may still hold. The zero value is empty. It is safe
+// for concurrent use.
 type heldFiles struct {
 	mu    sync.Mutex
 	files []*segment.File // guarded by mu
@@ -76,17 +76,16 @@ func (h *heldFiles) count() int {
 	return len(h.files)
 }
 
-// drop destroys f, the first file of list, takes it off and reports that; if it is
-// off already there is nothing to do. If its name cannot be removed the file stays
-// first, unavailable, and drop may be called again: a younger file must not go before
-// it. Any other error leaves nothing to try again.
+// drop deletes f, the first file of list, and reports whether f is no longer in the list. If the
+// file cannot be unlinked, it stays first in the list, unreadable, so that no newer file is deleted
+// before it, and drop may be retried. After any other error there is nothing to retry.
 func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (off bool, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if files := list.Files(); len(files) == 0 || files[0] != f {
 		return true, nil
 	}
-	const never = math.MaxInt64 // do not take the pages from under readers here
+	const never = math.MaxInt64 // never revoke a reader's mapping here
 	gone, err := f.Destroy(now, never)
 	if err != nil && !gone {
 		return false, err
@@ -98,8 +97,8 @@ func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (o
 	return true, err
 }
 
-// dropBelow destroys the files of list that end at or below a byte position, the oldest
-// first, and returns how many. The last file stays.
+// dropBelow deletes the files of list that end at or before a byte position, oldest first, and
+// returns their number. It never deletes the last file.
 func (h *heldFiles) dropBelow(list *segment.Queue, end int64, now time.Time) (deleted int, err error) {
 	files := list.Files()
 	for _, f := range files[:max(len(files)-1, 0)] {
@@ -117,7 +116,7 @@ func (h *heldFiles) dropBelow(list *segment.Queue, end int64, now time.Time) (de
 	return deleted, nil
 }
 
-// dropAll destroys all files of list, the oldest first, up to one whose name cannot be removed.
+// dropAll deletes all files of list, oldest first. It stops at a file that cannot be unlinked.
 func (h *heldFiles) dropAll(list *segment.Queue, now time.Time) error {
 	var errs []error
 	for _, f := range list.Files() {
@@ -142,7 +141,7 @@ func (h *heldFiles) reap(now time.Time, force time.Duration) (held int, err erro
 	return len(h.files), errors.Join(errs...)
 }
 
-// removeEmpty unlinks a directory, unless it has entries.
+// removeEmpty durably removes a directory if it is empty.
 func removeEmpty(dir string, disk segment.Disk) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {

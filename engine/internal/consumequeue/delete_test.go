@@ -25,7 +25,7 @@ func names(t testing.TB, dir string) []string {
 	return names
 }
 
-func TestDeleteTakesFilesBelowTheLogButNeverTheLast(t *testing.T) {
+func TestDeleteBefore_DeletesExpiredFilesExceptTheLast(t *testing.T) {
 	for _, c := range []struct {
 		minPhysical    int64
 		deleted, files int
@@ -41,16 +41,15 @@ func TestDeleteTakesFilesBelowTheLogButNeverTheLast(t *testing.T) {
 			t.Errorf("log starts at %d: %d deleted, %d left (%v); expected %d, %d", c.minPhysical, deleted, q.Files(), err, c.deleted, c.files)
 		}
 		wantRange(t, q, c.min, 17)
-		put(t, q, 0, 20) // those below are gone for good
+		put(t, q, 0, 20) // earlier entries were in deleted files
 		q = reopen(t, q, o)
 		corrected(t, q, c.minPhysical)
 		wantRange(t, q, max(c.min, min(20, (c.minPhysical+99)/100)), 20)
 	}
 }
 
-// The end of a file that starts late or was skipped over implies nothing about the
-// units before it.
-func TestDeleteIsNotMisledByFillers(t *testing.T) {
+// Pre-fill entries at the end of a file must not make the file look expired.
+func TestDeleteBefore_IgnoresPrefillEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
@@ -67,24 +66,24 @@ func TestDeleteIsNotMisledByFillers(t *testing.T) {
 	wantRange(t, q, 6, 12)
 }
 
-// B-90 (apache/kafka PR 8936): Kafka once took the zeros behind the last entry of a
-// pre-sized index for the newest one, at time 0, and deleted fresh data.
-func TestB90_ZerosBehindTheLastEntryAreNoEntries(t *testing.T) {
+// apache/kafka#8936: Kafka read the zeros after the last entry of a preallocated index as an entry
+// with time 0, and deleted recent data.
+func TestDeleteBefore_IgnoresTrailingZeros(t *testing.T) {
 	o, _ := onHeap(1000)
 	q := openQueue(t, t.TempDir(), o)
-	put(t, q, 50, 60) // pre-fill units in front, zeros behind
+	put(t, q, 50, 60) // pre-fill entries before, zeros after
 	if n, err := q.DeleteBefore(55*recordBytes, noon); n != 0 || err != nil {
 		t.Errorf("%d deleted (%v)", n, err)
 	}
 	wantRange(t, q, 55, 60)
-	if offset, u, ok := q.LastEntry(); !ok || offset != 59 || u != unit(59) {
-		t.Errorf("last unit %d %+v %v", offset, u, ok)
+	if offset, u, ok := q.LastEntry(); !ok || offset != 59 || u != entryAt(59) {
+		t.Errorf("last entry %d %+v %v", offset, u, ok)
 	}
 }
 
-// B-19 (alibaba/rocketmq PR 300): a queue file that a reader held at cleaning time was
-// never deleted afterwards, and kept the cleaner from those behind it.
-func TestB19_HeldFileNeitherStaysNorBlocks(t *testing.T) {
+// alibaba/rocketmq#300: a queue file that a reader held during cleaning was never deleted, and
+// blocked the deletion of later files.
+func TestDeleteBefore_IsNotBlockedByReaders(t *testing.T) {
 	o, heap := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 22)
@@ -102,8 +101,8 @@ func TestB19_HeldFileNeitherStaysNorBlocks(t *testing.T) {
 		t.Errorf("%d held (%v)", n, err)
 	}
 	for i := range 3 {
-		if held.At(i) != unit(1+int64(i)) {
-			t.Errorf("held unit %d became %+v", i, held.At(i))
+		if held.At(i) != entryAt(1+int64(i)) {
+			t.Errorf("held entry %d became %+v", i, held.At(i))
 		}
 	}
 	held.Release()
@@ -123,7 +122,7 @@ func TestB19_HeldFileNeitherStaysNorBlocks(t *testing.T) {
 	wantRange(t, q, 16, 22)
 }
 
-func TestForceFreesTheSpaceUnderAReader(t *testing.T) {
+func TestReap_ForciblyFreesHeldFiles(t *testing.T) {
 	o := onDisk(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 8)
@@ -135,7 +134,7 @@ func TestForceFreesTheSpaceUnderAReader(t *testing.T) {
 	if _, err := q.DeleteBefore(600, noon); err != nil {
 		t.Fatal(err)
 	}
-	if held.Revoked() || held.At(0) != unit(1) {
+	if held.Revoked() || held.At(0) != entryAt(1) {
 		t.Errorf("before: revoked %v, %+v", held.Revoked(), held.At(0))
 	}
 	if n, err := q.Reap(noon.Add(time.Minute), time.Minute); n != 1 || err != nil {
@@ -146,9 +145,9 @@ func TestForceFreesTheSpaceUnderAReader(t *testing.T) {
 	}
 }
 
-// B-66 (apache/rocketmq#9371): data was removed before the bound, and readers met
-// nothing. The bound goes up first: a reader sees the offset as gone, and never a hole.
-func TestB66_MinIsRaisedBeforeFilesGo(t *testing.T) {
+// apache/rocketmq#9371: files were deleted before the minimum offset was raised, so readers found a
+// hole. Min must be raised first.
+func TestDeleteBefore_RaisesMinFirst(t *testing.T) {
 	o, heap := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 12)
@@ -159,9 +158,9 @@ func TestB66_MinIsRaisedBeforeFilesGo(t *testing.T) {
 	wantRange(t, q, 10, 12)
 }
 
-// A name that cannot be removed keeps younger files from going: with a gap between
-// files no store opens.
-func TestDeleteKeepsTheOrderOfFiles(t *testing.T) {
+// A file that cannot be unlinked must block the deletion of newer files, so that the queue has no
+// gap.
+func TestDeleteBefore_StopsAtAFailedUnlink(t *testing.T) {
 	for _, op := range []mmaptest.Op{mmaptest.OpRemove, mmaptest.OpSyncDir} {
 		o, heap := onHeap(5)
 		q := openQueue(t, t.TempDir(), o)
@@ -185,9 +184,9 @@ func TestDeleteKeepsTheOrderOfFiles(t *testing.T) {
 	}
 }
 
-// A deleted file that cannot be unmapped is deleted all the same: it counts, is not
-// tried again, and keeps no other from going.
-func TestDeleteOutlivesAFailedUnmap(t *testing.T) {
+// A file that cannot be unmapped still counts as deleted, is not retried, and does not block other
+// deletions.
+func TestDeleteBefore_ContinuesAfterAFailedUnmap(t *testing.T) {
 	o, heap := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 22)
@@ -207,7 +206,7 @@ func TestDeleteOutlivesAFailedUnmap(t *testing.T) {
 	}
 }
 
-func TestDestroyRemovesTheDirectory(t *testing.T) {
+func TestDestroy_RemovesTheDirectory(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 12)
@@ -223,14 +222,14 @@ func TestDestroyRemovesTheDirectory(t *testing.T) {
 	if _, err := os.Stat(q.Dir()); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("directory: %v", err)
 	}
-	if held.At(0) != unit(0) {
-		t.Errorf("held unit became %+v", held.At(0))
+	if held.At(0) != entryAt(0) {
+		t.Errorf("held entry became %+v", held.At(0))
 	}
 	held.Release()
 	if n, err := q.Reap(noon, 0); n != 0 || err != nil {
 		t.Errorf("%d held (%v)", n, err)
 	}
-	if err := q.Put(12, unit(12)); !errors.Is(err, ErrClosed) {
+	if err := q.Put(12, entryAt(12)); !errors.Is(err, ErrClosed) {
 		t.Errorf("put: %v", err)
 	}
 	if q.Min() != q.Max() {

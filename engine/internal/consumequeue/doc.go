@@ -1,103 +1,97 @@
-// Package consumequeue owns the queues that consumers read: for each topic and
-// queue id, a dense array of fixed-size units that point into the commit log. A
-// queue is derived data. Everything in it can be built again from the log, as
-// far as the log still reaches back.
+// Package consumequeue implements consume queues. A consume queue is an array of fixed-size
+// entries, one for each message of a topic and queue id, that point into the commit log. Queues are
+// derived data: every entry whose record is still in the log can be rebuilt from it.
 //
-// # One unit
+// # Entry format
 //
-// All integers are big-endian and signed. The unit of queue offset n is at
-// byte n*20 of the queue.
+// All integers are big-endian and signed. The entry for queue offset n is at byte n*20 of the
+// queue.
 //
 //	offset  width  field
 //	     0      8  physical offset   where the record starts in the commit log
-//	     8      4  size              of the whole record, in bytes
-//	    12      8  tags code         hash of the tags, due time of a delayed message,
-//	                                 or address in the extension file
+//	     8      4  size              size of the record in bytes
+//	    12      8  tags code         hash of the tags, delivery time of a delayed message,
+//	                                 or address of an extension entry
 //
-// A queue whose first message has an offset other than 0 starts with pre-fill
-// units (physical offset 0, size 0x7FFFFFFF, tags code 0) up to that offset, as
-// far as they lie in the same file. They keep positions and offsets in step and
-// belong to no message.
+// If the first message of a queue is not at the start of its file, the file begins with pre-fill
+// entries (physical offset 0, size 0x7FFFFFFF, tags code 0). They are placeholders that keep each
+// real entry at the position of its queue offset.
 //
-// # One queue
+// # Files
 //
-//	consumequeue/<topic>/<queue id>/<20 digits: byte of the queue at which the file starts>
+//	consumequeue/<topic>/<queue id>/<20 digits: byte offset of the file in the queue>
 //
 //	      first file                        last file
 //	  ├───────────────────────┤ … ├──────────────────────────────┤
-//	  │ pre-fill or expired │ live units      │      zeros       │
+//	  │ pre-fill or expired │ live entries    │      zeros       │
 //	                        ▲                 ▲
-//	                       Min               Max, where Put goes
+//	                       Min               Max, where Put appends
 //
-// Min ≤ Max always; both are queue offsets. MaxPhysical is the end of the record
-// that the last unit points at: what is below it has been dispatched to this
-// queue.
+// Min and Max are queue offsets, and Min ≤ Max. MaxPhysical is the log offset after the record of
+// the last entry. All of the queue's records below that offset have been dispatched.
 //
-// # The extension
+// # Extension files
 //
-// With [Options].ExtRoot a queue has files of another kind beside it, drawn in extunit.go.
-// The tags code of a unit is then an address there:
+// If [Options].ExtRoot is set, each queue also has extension files, and the tags code field of an
+// entry holds an address in them:
 //
-//	unit: offset, size, address ─► extension unit: tags code, store time, filter bit map
+//	entry: offset, size, address ─► extension entry: tags code, store time, filter bitmap
 //
-// It only saves readers a look at the record. So it may be lost in part or as a whole, and
-// what fails in it stops nothing. It is opened at its first use, and ends behind the unit that
-// the last address leads to. It goes with the queue: at its end when the queue is cut, at
-// its begin when files are deleted, and as a whole.
+// The extension only saves readers from reading the record, so losing any part of it is harmless
+// and its errors do not fail a Put. It is opened on first use. It is truncated, trimmed and deleted
+// together with its queue.
 //
 // # Writing
 //
-// Put is driven by the position: a unit goes to the place of its queue offset and
-// nowhere else. One that is there already is confirmed by comparison; a
-// different one is a [ConflictError], a place behind Max a [GapError], and in
-// neither case anything is written. Bytes are stored first, then MaxPhysical and
-// Max are raised, so that a failed Put can be repeated.
+// Put writes an entry only at the position of its queue offset. If that position is already in use,
+// Put compares the two entries and returns a [ConflictError] if they differ. An offset beyond Max
+// is a [GapError]. Put stores the bytes before it advances MaxPhysical and Max, so a failed Put can
+// be retried.
 //
 // # Opening
 //
-// A store may have thousands of queues, most of them at rest. So Open makes few
-// system calls for each: its directory is listed, with the sizes of the files, and of
-// those in doubt the units are read, with pread. The units at both ends are kept, and
-// suffice for a start, a clean end and a deletion. Files are opened and
-// mapped, one by one, when they are first used:
+// A store may have thousands of queues, most of them idle, so [LoadTable] makes few system calls
+// for each. It lists the queue's files and reads, with pread, only those that may not be durable.
+// It caches the first and last entry, which are enough for startup, shutdown and expiry. Files are
+// opened and mapped on first use:
 //
-//	LoadTable ─► Sum, CorrectMin, Settle ─► … ─► Sync, Sum, Close    no file is opened
-//	                                        ├──► Read, Entries, Put    the file they need
-//	                                        └──► search, cut         all files of the queue
+//	LoadTable ─► Sum, CorrectMin, Settle ─► … ─► Sync, Sum, Close    opens no file
+//	                                        ├──► Read, Entries, Put  opens the file it needs
+//	                                        └──► search, truncation  opens all files of the queue
 //
-// What is wrong with names, sizes or units is found by Open. What becomes wrong
-// afterwards, and a lack of descriptors or mappings, is an error of the first use, which
-// changes nothing and may be tried again.
+// LoadTable detects invalid names, sizes and entries. A later change to a file, or running out of
+// descriptors or mappings, makes the first use fail. That failure changes nothing, and the call may
+// be retried.
 //
-// # After a crash
+// # Crash recovery
 //
-// Open finds the end of a queue by its units alone: the first that is zero, torn
-// or out of order in the log ends it. What lies behind is overwritten with zeros before
-// the first unit is stored there, at the latest by a Sync of all units. Two things it
-// cannot see: units that point behind the end of the log, which is what TruncateTo is for,
-// and a tags code of which only a part reached the disk. The recovery of a store must
-// therefore dispatch the log again, at least from the last sync of the queues on: Put
-// confirms what is right, and reports what is not, for CutAt.
+// LoadTable finds the end of a queue from its entries alone: the queue ends at the first entry that
+// is zero, partly written or not in log order. The rest of the file is zeroed before the next Put
+// or full Sync.
+//
+// Two kinds of corruption cannot be detected this way. Entries that point past the end of the log
+// are removed by TruncateTo. A partly written tags code is found only by dispatching the log again,
+// so the store's recovery must do that, starting no later than the last sync of the queues. Put
+// accepts the entries that are right and reports the others, which the caller removes with TruncateAt.
 //
 // # Concurrency
 //
-// Read, Entries, LastEntry, SearchByTime and the watermarks may be used by any
-// goroutine at any time, beside one writer at a time (Ready, Put, Skip, Reset), one
-// sync, the service [Names] and one cleaner (CorrectMin, DeleteBefore, Reap). TruncateTo
-// and CutAt are part of recovery: they must not run beside readers.
+// Read, Entries, SearchByTime, Min, Max and MaxPhysical may be called from any goroutine.
+// Concurrently with them, a queue allows one writer (Put, Skip, Reset), one caller of Sync, and one
+// cleaner (CorrectMin, DeleteBefore, Reap). TruncateTo and TruncateAt are for recovery and must not run
+// concurrently with readers.
 //
-// Bytes of a [Entries] stay mapped until its Release. Deleting a file unlinks it at
-// once, takes it off the queue so that it blocks no younger one, and remembers
-// it until the last reader is gone.
+// The bytes of an [Entries] value stay mapped until it is released. A deleted file is unlinked and
+// removed from the queue at once, and is unmapped when its last reader releases it.
 //
-// # Where this differs from the Java store on purpose
+// # Deliberate differences from RocketMQ
 //
-//   - "Already built" is decided by position and comparison, not by one maximum
-//     of physical offsets, which a queue of pre-fill units poisons.
-//   - A unit is never appended at another position than its own.
-//   - What a truncation cuts off is erased durably, and all-zero units are never
-//     taken for entries.
-//   - A queue of which all records expired has Min equal to Max.
-//   - A file that a reader holds neither stays in the queue nor blocks others.
-//   - Looking at an unknown topic or queue creates nothing.
+//   - Whether an entry already exists is decided by comparing it with the entry at its position.
+//     RocketMQ compares with the largest physical offset instead, which pre-fill entries can make
+//     wrong.
+//   - An entry is never appended at a position other than that of its queue offset.
+//   - Truncated entries are erased durably, and all-zero entries are never treated as valid.
+//   - Min equals Max in a queue whose records have all expired.
+//   - A deleted file that a reader still holds does not block the deletion of newer files.
+//   - Looking up an unknown topic or queue does not create it.
 package consumequeue

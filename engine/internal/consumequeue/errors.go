@@ -6,39 +6,40 @@ import (
 )
 
 var (
-	// ErrNotFound: the queue has no unit of a message at this offset.
-	ErrNotFound = errors.New("no unit at this queue offset")
-	// ErrClosed: the queue was closed or destroyed.
+	// ErrNotFound means that the queue has no message at the requested offset.
+	ErrNotFound = errors.New("no entry at this queue offset")
+	// ErrClosed means that the queue has been closed or destroyed.
 	ErrClosed = errors.New("consume queue is closed")
-	// ErrSyncFailed: a sync of the queue failed, this one or an earlier one. What was not
-	// durable then may be lost, and a later sync of this process may succeed without it.
-	ErrSyncFailed = errors.New("a sync of the consume queue failed: it counts as not durable until the store is opened again")
-	// ErrEntry: a queue cannot hold this unit, or has no place at this queue offset.
-	ErrEntry = errors.New("not a unit of a consume queue")
+	// errSyncFailed means that this or an earlier sync of the queue failed. The error is permanent,
+	// because the kernel may have dropped the dirty pages, and a later sync could succeed without
+	// writing them.
+	errSyncFailed = errors.New("a sync of the consume queue failed; the queue is treated as not durable until the store is reopened")
+	// errInvalid means that an entry, a queue offset or a queue name is invalid.
+	errInvalid = errors.New("invalid consume queue entry")
 )
 
-// A ConflictError is returned where the queue holds another unit than the one to be put.
-// The log is right, so the queue is damaged there.
+// A ConflictError reports that a queue already holds a different entry at the offset passed to Put.
+// The commit log is authoritative, so the existing entry is corrupt.
 type ConflictError struct {
-	Dir         string // of the queue
+	Dir         string // the queue's directory
 	QueueOffset int64
-	Have        Entry // in the queue
-	Want        Entry // that was to be put
+	Have        Entry // the existing entry
+	Want        Entry // the entry passed to Put
 }
 
 func (e *ConflictError) Error() string {
-	return fmt.Sprintf("put to consume queue %s at offset %d: it holds %+v, expected %+v", e.Dir, e.QueueOffset, e.Have, e.Want)
+	return fmt.Sprintf("put to consume queue %s at offset %d: the existing entry is %+v, expected %+v", e.Dir, e.QueueOffset, e.Have, e.Want)
 }
 
-// A GapError is returned for a unit to be put behind the end of its queue.
+// A GapError reports that the offset passed to Put is beyond the end of the queue.
 type GapError struct {
-	Dir         string // of the queue
-	QueueOffset int64  // of the unit
-	Max         int64  // where the next unit has to go
+	Dir         string // the queue's directory
+	QueueOffset int64  // the offset passed to Put
+	Max         int64  // the offset that the queue expects next
 }
 
 func (e *GapError) Error() string {
-	return fmt.Sprintf("put to consume queue %s: it ends at offset %d, got a unit for offset %d", e.Dir, e.Max, e.QueueOffset)
+	return fmt.Sprintf("put to consume queue %s: the next offset is %d, but the entry is for offset %d", e.Dir, e.Max, e.QueueOffset)
 }
 
 // ErrLost means that an entry between Min and Max reads as zeros, and must be rebuilt from the log.

@@ -11,33 +11,32 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// An Ext is the extension of one queue: units of variable size that the tags
-// codes of the queue point at. One goroutine writes; Get may be called by any,
-// except beside TruncateAfter, which belongs to recovery.
-type Ext struct {
+// An extFiles holds the extension files of one queue. They contain variable-size entries, which the
+// queue's entries refer to by address. Only one goroutine may write. Get may be called from any
+// goroutine, but not concurrently with TruncateAfter.
+type extFiles struct {
 	opt   *Options       // immutable
 	files *segment.Queue // safe for concurrent use
 
-	mu  sync.Mutex   // orders Put, TruncateAfter and Close
-	end atomic.Int64 // byte behind the last unit; written under mu
+	mu  sync.Mutex   // serializes Put, TruncateAfter and Close
+	end atomic.Int64 // byte offset after the last entry; written under mu
 
 	held heldFiles
 }
 
-// OpenExt loads the extension in dir, which is created if absent. Options are those
-// of a queue, but for the size of a file, which need not be a multiple of
-// anything and leaves room for the largest unit to be put.
+// openExtFiles opens the extension in dir, creating the directory if necessary. The options are those of
+// a queue, except that the file size may be any size that fits the largest entry.
 //
-// The end is found unit by unit. A torn unit ends its file; units in later files
-// still count.
-func OpenExt(dir string, o Options) (*Ext, error) {
+// openExtFiles scans the entries to find the end. A partly written entry ends its file, but entries in
+// later files are kept.
+func openExtFiles(dir string, o Options) (*extFiles, error) {
 	if o.Files.FileBytes < extHeadBytes+extSpareBytes {
 		return nil, fmt.Errorf("consume queue extension files of %d bytes: expected at least %d", o.Files.FileBytes, extHeadBytes+extSpareBytes)
 	}
 	if o.Files.Transient != nil || o.SyncPath == segment.SyncPwrite {
-		return nil, fmt.Errorf("consume queue extension with sync path %q and transient buffers: expected neither", o.SyncPath)
+		return nil, fmt.Errorf("consume queue extensions support neither pwrite nor transient buffers; the sync path is %q", o.SyncPath)
 	}
-	x := &Ext{opt: &o}
+	x := &extFiles{opt: &o}
 	files, err := segment.OpenQueue(dir, &x.opt.Files, o.Logger)
 	if err != nil {
 		return nil, fmt.Errorf("open consume queue extension: %w", err)
@@ -50,11 +49,12 @@ func OpenExt(dir string, o Options) (*Ext, error) {
 	return x, nil
 }
 
-// recover places the end behind the last unit. Runs alone.
-func (x *Ext) recover() error {
+// recover finds the end of the last extension entry and truncates the files there. It must not run
+// concurrently with other methods.
+func (x *extFiles) recover() error {
 	files := x.files.Files()
 	if len(files) == 0 {
-		return x.cut(0, false)
+		return x.truncate(0, false)
 	}
 	end := files[0].Base()
 	for i := len(files) - 1; i >= 0; i-- {
@@ -67,7 +67,7 @@ func (x *Ext) recover() error {
 			break
 		}
 	}
-	if err := x.cut(end, !x.opt.Clean); err != nil || x.opt.Clean {
+	if err := x.truncate(end, !x.opt.Clean); err != nil || x.opt.Clean {
 		return err
 	}
 	for _, f := range x.files.Files() {
@@ -78,7 +78,7 @@ func (x *Ext) recover() error {
 	return nil
 }
 
-// scanExt walks the units of a file and returns the position behind the last one.
+// scanExt returns the position after the last valid extension entry in f.
 func scanExt(f *segment.File) (end int64, err error) {
 	view, err := f.View(0, f.Size())
 	if err != nil {
@@ -95,8 +95,9 @@ func scanExt(f *segment.File) (end int64, err error) {
 	}
 }
 
-// cut makes end the end of the extension.
-func (x *Ext) cut(end int64, erase bool) error {
+// truncate truncates the extension to end bytes and, if erase is true, durably zeroes the rest of the
+// last file.
+func (x *extFiles) truncate(end int64, erase bool) error {
 	if err := x.files.Truncate(end); err != nil {
 		return err
 	}
@@ -107,13 +108,13 @@ func (x *Ext) cut(end int64, erase bool) error {
 	return nil
 }
 
-// Put stores u and returns its address. The filter is copied. On an error nothing
-// has changed, and the queue stores the real tags code instead.
-func (x *Ext) Put(u ExtEntry) (address int64, err error) {
-	size := u.size()
+// Put appends a copy of the extension entry and returns its address. After an error the extension
+// is unchanged, and the caller stores the real tags code in the queue instead.
+func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
+	size := e.size()
 	if size > MaxExtEntryBytes || size > x.opt.Files.FileBytes-extSpareBytes {
-		return 0, fmt.Errorf("%w: filter of %d bytes, expected at most %d in files of %d",
-			ErrEntry, len(u.Filter), min(MaxFilterBytes, x.opt.Files.FileBytes-extSpareBytes-extHeadBytes), x.opt.Files.FileBytes)
+		return 0, fmt.Errorf("%w: the filter has %d bytes, but at most %d fit in extension files of %d bytes",
+			errInvalid, len(e.Filter), min(maxFilterBytes, x.opt.Files.FileBytes-extSpareBytes-extHeadBytes), x.opt.Files.FileBytes)
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -123,18 +124,18 @@ func (x *Ext) Put(u ExtEntry) (address int64, err error) {
 	}
 	offset := f.Base() + f.Wrote()
 	if offset > maxExtOffset {
-		return 0, fmt.Errorf("%w: extension %s is full", ErrEntry, x.files.Dir())
+		return 0, fmt.Errorf("%w: extension %s is full", errInvalid, x.files.Dir())
 	}
-	if err := x.store(f, size, func(b []byte) { u.encode(b) }); err != nil {
+	if err := x.store(f, size, func(b []byte) { e.encode(b) }); err != nil {
 		return 0, err
 	}
 	x.end.Store(offset + size)
 	return extAddress(offset), nil
 }
 
-// room returns a file with place for size bytes and those to spare. The next file
-// comes first: without it the last one stays as it is.
-func (x *Ext) room(size int64) (*segment.File, error) {
+// room returns a file with room for an entry of size bytes plus extSpareBytes. It creates the next
+// file before sealing the current one, so that a failure leaves the current file unchanged.
+func (x *extFiles) room(size int64) (*segment.File, error) {
 	last := x.files.Last()
 	if last == nil {
 		return x.files.Create(x.end.Load())
@@ -156,8 +157,8 @@ func (x *Ext) room(size int64) (*segment.File, error) {
 	return next, nil
 }
 
-// store publishes n bytes that encode fills.
-func (x *Ext) store(f *segment.File, n int64, encode func([]byte)) error {
+// store reserves n bytes in f, calls encode to fill them, and makes them visible to readers.
+func (x *extFiles) store(f *segment.File, n int64, encode func([]byte)) error {
 	b, err := f.Reserve(n)
 	if err != nil {
 		return err
@@ -169,9 +170,9 @@ func (x *Ext) store(f *segment.File, n int64, encode func([]byte)) error {
 	return nil
 }
 
-// Get returns the unit at an address with its filter appended to buf, which may
-// be nil. ok is false if there is no such address, or the unit is gone.
-func (x *Ext) Get(address int64, buf []byte) (u ExtEntry, ok bool) {
+// Get returns the extension entry at an address, with its filter appended to buf, which may be nil.
+// It returns false if the address is invalid or the entry has been deleted or lost.
+func (x *extFiles) Get(address int64, buf []byte) (e ExtEntry, ok bool) {
 	offset := ExtOffset(address)
 	if !IsExtAddress(address) || offset >= x.end.Load() {
 		return ExtEntry{}, false
@@ -186,15 +187,15 @@ func (x *Ext) Get(address int64, buf []byte) (u ExtEntry, ok bool) {
 		return ExtEntry{}, false
 	}
 	defer view.Release()
-	u, ok, err = getExt(view.Bytes(), f.Size()-pos, buf)
-	return u, ok && err == nil
+	e, ok, err = getExt(view.Bytes(), f.Size()-pos, buf)
+	return e, ok && err == nil
 }
 
-// getExt is DecodeExt for mapped bytes.
-func getExt(b []byte, left int64, buf []byte) (u ExtEntry, ok bool, err error) {
+// getExt calls DecodeExt on mapped memory and converts a memory fault into an error.
+func getExt(b []byte, left int64, buf []byte) (e ExtEntry, ok bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	u, ok = DecodeExt(b, left, buf)
-	return u, ok, nil
+	e, ok = DecodeExt(b, left, buf)
+	return e, ok, nil
 }
 
 // MinExtFileBytes is the size of the smallest extension file that can hold an entry.

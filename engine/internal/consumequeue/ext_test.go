@@ -16,9 +16,9 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-func openExt(t testing.TB, dir string, o Options) *Ext {
+func openExt(t testing.TB, dir string, o Options) *extFiles {
 	t.Helper()
-	x, err := OpenExt(dir, o)
+	x, err := openExtFiles(dir, o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,20 +26,20 @@ func openExt(t testing.TB, dir string, o Options) *Ext {
 	return x
 }
 
-// extOptions are for extension files of fileBytes bytes.
+// extOptions returns options for extension files of fileBytes bytes.
 func extOptions(fileBytes int64) Options {
 	o, _ := onHeap(1)
 	o.Files.FileBytes = fileBytes
 	return o
 }
 
-// extEntry is unit n, with a filter of some length.
+// extEntry returns test entry n, whose filter length depends on n.
 func extEntry(n int) ExtEntry {
 	return ExtEntry{TagsCode: int64(n) * 31, StoreTimestampMs: 1_700_000_000_000 + int64(n), Filter: bytes.Repeat([]byte{byte(n)}, n%5*3)}
 }
 
-// fillExt puts units [0, n) and returns their addresses.
-func fillExt(t testing.TB, x *Ext, n int) []int64 {
+// fillExt puts entries [0, n) and returns their addresses.
+func fillExt(t testing.TB, x *extFiles, n int) []int64 {
 	t.Helper()
 	var addresses []int64
 	for i := range n {
@@ -48,35 +48,35 @@ func fillExt(t testing.TB, x *Ext, n int) []int64 {
 			t.Fatal(err)
 		}
 		if !IsExtAddress(address) {
-			t.Fatalf("unit %d: %d is no address", i, address)
+			t.Fatalf("entry %d: %d is no address", i, address)
 		}
 		addresses = append(addresses, address)
 	}
 	return addresses
 }
 
-// wantExt asserts that the units of [from, to) are there and the others are not.
-func wantExt(t testing.TB, x *Ext, addresses []int64, from, to int) {
+// wantExt checks that exactly the entries in [from, to) exist.
+func wantExt(t testing.TB, x *extFiles, addresses []int64, from, to int) {
 	t.Helper()
 	for i, address := range addresses {
 		u, ok := x.Get(address, nil)
 		want := extEntry(i)
 		if ok != (i >= from && i < to) {
-			t.Fatalf("unit %d of [%d, %d): found %v", i, from, to, ok)
+			t.Fatalf("entry %d of [%d, %d): found %v", i, from, to, ok)
 		}
 		if ok && (u.TagsCode != want.TagsCode || u.StoreTimestampMs != want.StoreTimestampMs || !bytes.Equal(u.Filter, want.Filter)) {
-			t.Fatalf("unit %d: %+v, expected %+v", i, u, want)
+			t.Fatalf("entry %d: %+v, expected %+v", i, u, want)
 		}
 	}
 }
 
-func TestExtFileBytes(t *testing.T) {
+func TestExt_FileFormat(t *testing.T) {
 	dir := t.TempDir()
 	x := openExt(t, dir, extOptions(60))
 	for i, u := range []ExtEntry{{TagsCode: -2, StoreTimestampMs: 3, Filter: []byte{0xAA, 0xBB}}, {TagsCode: 5}, {TagsCode: 6}} {
 		address, err := x.Put(u)
 		if want := []int64{0, 22, 60}[i]; err != nil || ExtOffset(address) != want {
-			t.Fatalf("unit %d at %d, %v; expected %d", i, ExtOffset(address), err, want)
+			t.Fatalf("entry %d at %d, %v; expected %d", i, ExtOffset(address), err, want)
 		}
 	}
 	if err := x.Sync(); err != nil {
@@ -96,7 +96,7 @@ func TestExtFileBytes(t *testing.T) {
 	}
 }
 
-func TestExtKeepsEntriesAcrossFilesAndRestarts(t *testing.T) {
+func TestExt_KeepsEntriesAcrossFilesAndRestarts(t *testing.T) {
 	for _, fileBytes := range []int64{36, 60, 100, 1000} {
 		bothWays(t, func(t *testing.T, clean bool) {
 			dir := t.TempDir()
@@ -106,8 +106,8 @@ func TestExtKeepsEntriesAcrossFilesAndRestarts(t *testing.T) {
 			for i := range 40 {
 				address, err := x.Put(extEntry(i))
 				if size := int64(20 + i%5*3); size+4 > fileBytes {
-					if !errors.Is(err, ErrEntry) {
-						t.Fatalf("unit of %d bytes in files of %d: %v", size, fileBytes, err)
+					if !errors.Is(err, errInvalid) {
+						t.Fatalf("entry of %d bytes in files of %d: %v", size, fileBytes, err)
 					}
 					addresses = append(addresses, 0)
 					continue
@@ -121,7 +121,7 @@ func TestExtKeepsEntriesAcrossFilesAndRestarts(t *testing.T) {
 				for i, address := range addresses {
 					u, ok := x.Get(address, nil)
 					if ok != IsExtAddress(address) || ok && u.TagsCode != extEntry(i).TagsCode {
-						t.Fatalf("unit %d: %+v, %v", i, u, ok)
+						t.Fatalf("entry %d: %+v, %v", i, u, ok)
 					}
 				}
 				x.Close()
@@ -136,30 +136,30 @@ func TestExtKeepsEntriesAcrossFilesAndRestarts(t *testing.T) {
 	}
 }
 
-func TestExtRefusesWhatDoesNotFit(t *testing.T) {
+func TestExt_RejectsOversizedEntries(t *testing.T) {
 	x := openExt(t, t.TempDir(), extOptions(1<<20))
-	if _, err := x.Put(ExtEntry{Filter: make([]byte, MaxFilterBytes+1)}); !errors.Is(err, ErrEntry) {
+	if _, err := x.Put(ExtEntry{Filter: make([]byte, maxFilterBytes+1)}); !errors.Is(err, errInvalid) {
 		t.Errorf("filter above the limit: %v", err)
 	}
-	address, err := x.Put(ExtEntry{Filter: make([]byte, MaxFilterBytes)})
+	address, err := x.Put(ExtEntry{Filter: make([]byte, maxFilterBytes)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if u, ok := x.Get(address, nil); !ok || len(u.Filter) != MaxFilterBytes {
+	if u, ok := x.Get(address, nil); !ok || len(u.Filter) != maxFilterBytes {
 		t.Errorf("largest filter: %d bytes, %v", len(u.Filter), ok)
 	}
 	o := extOptions(23)
-	if _, err := OpenExt(t.TempDir(), o); err == nil {
-		t.Error("files that hold no unit")
+	if _, err := openExtFiles(t.TempDir(), o); err == nil {
+		t.Error("files that hold no entry")
 	}
 	o = extOptions(100)
 	o.SyncPath = segment.SyncPwrite
-	if _, err := OpenExt(t.TempDir(), o); err == nil {
+	if _, err := openExtFiles(t.TempDir(), o); err == nil {
 		t.Error("sync path pwrite")
 	}
 }
 
-func TestExtGetBelievesNoAddress(t *testing.T) {
+func TestExt_GetRejectsInvalidAddresses(t *testing.T) {
 	x := openExt(t, t.TempDir(), extOptions(100))
 	addresses := fillExt(t, x, 10)
 	end := x.end.Load()
@@ -170,7 +170,7 @@ func TestExtGetBelievesNoAddress(t *testing.T) {
 		}
 	}
 	if found < len(addresses) || found > len(addresses)+5 {
-		t.Errorf("%d of %d offsets are units, %d were put", found, end, len(addresses))
+		t.Errorf("%d of %d offsets are entries, %d were put", found, end, len(addresses))
 	}
 	for _, none := range []int64{0, 1, -5, extAddress(maxExtOffset)} {
 		if _, ok := x.Get(none, nil); ok {
@@ -184,9 +184,9 @@ func TestExtGetBelievesNoAddress(t *testing.T) {
 	}
 }
 
-// The Java store (H26) cuts the end only when its queue lost all files, so units
-// of messages that are gone stay for ever.
-func TestH26_ExtIsCutBehindTheLastEntryOfItsQueue(t *testing.T) {
+// RocketMQ truncates the extension only if its queue has lost all files, so it keeps the entries of
+// truncated messages forever.
+func TestExt_TruncateAfterRemovesLaterEntries(t *testing.T) {
 	for keep := range 13 {
 		t.Run(fmt.Sprintf("keep=%d", keep), func(t *testing.T) {
 			o := extOptions(100)
@@ -206,28 +206,28 @@ func TestH26_ExtIsCutBehindTheLastEntryOfItsQueue(t *testing.T) {
 			wantExt(t, x, addresses, 0, keep)
 			if keep < 12 {
 				if again, err := x.Put(extEntry(keep)); err != nil || again > addresses[keep] {
-					t.Errorf("next unit goes to %d (%v), expected at most %d", ExtOffset(again), err, ExtOffset(addresses[keep]))
+					t.Errorf("next entry goes to %d (%v), expected at most %d", ExtOffset(again), err, ExtOffset(addresses[keep]))
 				}
 			}
 		})
 	}
 }
 
-func TestExtIsNotCutAtAnAddressItDoesNotHave(t *testing.T) {
+func TestExt_TruncateAfterRejectsUnknownAddress(t *testing.T) {
 	x := openExt(t, t.TempDir(), extOptions(100))
 	if err := x.TruncateAfter(0); err != nil {
 		t.Errorf("empty extension: %v", err)
 	}
 	addresses := fillExt(t, x, 12)
 	if err := x.TruncateAfter(addresses[3] + 1); !errors.Is(err, ErrNotFound) {
-		t.Errorf("cut within a unit: %v", err)
+		t.Errorf("cut within an entry: %v", err)
 	}
 	wantExt(t, x, addresses, 0, 12)
 }
 
-func TestExtFilesBelowTheFirstEntryOfTheQueueGo(t *testing.T) {
+func TestExt_DeleteBeforeRemovesExpiredFiles(t *testing.T) {
 	x := openExt(t, t.TempDir(), extOptions(100))
-	addresses := fillExt(t, x, 12) // 26 bytes each on average, 3 to a file
+	addresses := fillExt(t, x, 12) // 26 bytes each on average, 3 per file
 	if n, err := x.DeleteBefore(0, noon); n != 0 || err != nil {
 		t.Errorf("no address: %d deleted (%v)", n, err)
 	}
@@ -238,11 +238,11 @@ func TestExtFilesBelowTheFirstEntryOfTheQueueGo(t *testing.T) {
 	}
 	base := x.files.Files()[0].Base()
 	if base > ExtOffset(addresses[first]) || base+100 <= ExtOffset(addresses[first]) {
-		t.Errorf("first file starts at %d, first live unit at %d", base, ExtOffset(addresses[first]))
+		t.Errorf("first file starts at %d, first live entry at %d", base, ExtOffset(addresses[first]))
 	}
 	for i, address := range addresses {
 		if _, ok := x.Get(address, nil); ok != (ExtOffset(address) >= base) {
-			t.Errorf("unit %d: %v", i, ok)
+			t.Errorf("entry %d: %v", i, ok)
 		}
 	}
 	if n, err := x.Reap(noon, 0); n != 0 || err != nil {
@@ -259,9 +259,9 @@ func TestExtFilesBelowTheFirstEntryOfTheQueueGo(t *testing.T) {
 	}
 }
 
-// A torn unit ends its file, not those behind it; and nothing is ever appended
-// among torn bytes.
-func TestH26_TornExtEntryEndsItsFileOnly(t *testing.T) {
+// A torn entry ends its own file but not later files, and no entry is appended among the torn
+// bytes.
+func TestExt_TornEntryEndsOnlyItsFile(t *testing.T) {
 	o := extOptions(100)
 	dir := t.TempDir()
 	x := openExt(t, dir, o)
@@ -282,16 +282,16 @@ func TestH26_TornExtEntryEndsItsFileOnly(t *testing.T) {
 	for i, address := range addresses {
 		offset := ExtOffset(address)
 		if _, ok := x.Get(address, nil); ok != (offset != 100) {
-			t.Errorf("unit %d at %d: %v", i, offset, ok)
+			t.Errorf("entry %d at %d: %v", i, offset, ok)
 		}
 	}
 	address, err := x.Put(extEntry(1))
 	if err != nil || address <= addresses[11] {
-		t.Errorf("next unit at %d (%v), expected behind %d", ExtOffset(address), err, ExtOffset(addresses[11]))
+		t.Errorf("next entry at %d (%v), expected after %d", ExtOffset(address), err, ExtOffset(addresses[11]))
 	}
 }
 
-func TestExtFailuresLeaveItWhole(t *testing.T) {
+func TestExt_StaysConsistentAfterFailures(t *testing.T) {
 	o, heap := onHeap(5)
 	dir := t.TempDir()
 	x := openExt(t, dir, o)
@@ -311,19 +311,19 @@ func TestExtFailuresLeaveItWhole(t *testing.T) {
 		t.Errorf("%+v, %v", u, ok)
 	}
 	heap.Fail(broken, 1, mmaptest.OpSync, mmaptest.OpSyncData)
-	if err := x.Sync(); !errors.Is(err, broken) || !errors.Is(err, ErrSyncFailed) {
+	if err := x.Sync(); !errors.Is(err, broken) || !errors.Is(err, errSyncFailed) {
 		t.Errorf("sync: %v", err)
 	}
 }
 
-// A reader that comes after Close leaves the extension alone.
-func TestExtensionOfAClosedQueueStays(t *testing.T) {
+// A read after Close must not truncate the extension.
+func TestExt_IsNotTruncatedAfterClose(t *testing.T) {
 	o := onDisk(100)
 	o.ExtRoot, o.ExtFileBytes = t.TempDir(), 1000
 	dir := filepath.Join(t.TempDir(), "topic", "0")
 	q := openQueue(t, dir, o)
 	for n := range int64(3) {
-		if err := q.PutExtended(n, unit(n), 1000+n); err != nil {
+		if err := q.PutExtended(n, entryAt(n), 1000+n); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -333,7 +333,7 @@ func TestExtensionOfAClosedQueueStays(t *testing.T) {
 		t.Errorf("closed queue returns %+v", x)
 	}
 	q = openQueue(t, dir, o)
-	if x, ok := q.Extended(u.TagsCode); !ok || x.TagsCode != unit(2).TagsCode || x.StoreTimestampMs != 1002 {
-		t.Errorf("extension unit %+v, %v", x, ok)
+	if x, ok := q.Extended(u.TagsCode); !ok || x.TagsCode != entryAt(2).TagsCode || x.StoreTimestampMs != 1002 {
+		t.Errorf("extension entry %+v, %v", x, ok)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// unsynced returns files whose syncs do nothing, so that a fuzz run costs none.
+// unsynced returns file options whose syncs do nothing, to keep fuzzing fast.
 func unsynced() *mmaptest.Faults {
 	d := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	d.SetRule(func(op mmaptest.Op, _ string) error {
@@ -25,26 +25,26 @@ func unsynced() *mmaptest.Faults {
 	return d
 }
 
-// Goal: whatever bytes stand in the files of a queue, Open finds a queue that is
-// sound, finds the same one again, and takes the next unit; or it refuses.
+// For any file contents, Open must either fail or return a consistent queue that reopens
+// identically and accepts the next entry.
 func FuzzRecover(f *testing.F) {
-	image := func(units ...Entry) []byte {
+	image := func(entries ...Entry) []byte {
 		var b []byte
-		for _, u := range units {
+		for _, u := range entries {
 			b = append(b, make([]byte, EntryBytes)...)
 			EncodeEntry(b[len(b)-EntryBytes:], u)
 		}
 		return b
 	}
-	f.Add(byte(3), byte(0), true, image(unitsOf(0, 8)...))
-	f.Add(byte(3), byte(2), false, image(unitsOf(6, 10)...))
-	f.Add(byte(4), byte(1), false, image(prefill, prefill, unit(6), unit(7)))
-	f.Add(byte(1), byte(0), true, image(append(unitsOf(0, 2), Entry{}, unit(3))...))
-	f.Add(byte(5), byte(0), false, image(unit(5), unit(4), unit(6)))
+	f.Add(byte(3), byte(0), true, image(entriesOf(0, 8)...))
+	f.Add(byte(3), byte(2), false, image(entriesOf(6, 10)...))
+	f.Add(byte(4), byte(1), false, image(prefill, prefill, entryAt(6), entryAt(7)))
+	f.Add(byte(1), byte(0), true, image(append(entriesOf(0, 2), Entry{}, entryAt(3))...))
+	f.Add(byte(5), byte(0), false, image(entryAt(5), entryAt(4), entryAt(6)))
 	f.Add(byte(2), byte(0), true, image(prefill, prefill, prefill))
 	f.Add(byte(7), byte(9), false, bytes.Repeat([]byte{0xFF}, 333))
 	f.Add(byte(3), byte(0), true, make([]byte, 100))
-	f.Add(byte(1), byte(0), false, image(unit(0))[:15])
+	f.Add(byte(1), byte(0), false, image(entryAt(0))[:15])
 	f.Fuzz(func(t *testing.T, perFile, firstFile byte, clean bool, content []byte) {
 		if perFile == 0 || len(content) > 4000 {
 			t.Skip()
@@ -65,9 +65,9 @@ func FuzzRecover(f *testing.F) {
 		}
 		q, err := Open(dir, o)
 		if err != nil {
-			t.Fatalf("open: %v", err) // such directories are never refused
+			t.Fatalf("open: %v", err) // such directories must always open
 		}
-		if clean { // damage within was not looked for, but is no danger
+		if clean { // undetected corruption in trusted files is harmless
 			for at := q.Min() - 1; at <= q.Max(); at++ {
 				if u, ok := q.Read(at); ok && (!u.Valid() || at < q.Min() || at >= q.Max()) {
 					t.Fatalf("read %+v at %d of [%d, %d)", u, at, q.Min(), q.Max())
@@ -81,7 +81,7 @@ func FuzzRecover(f *testing.F) {
 		}
 		check(t, q)
 		lo, hi, physical := q.Min(), q.Max(), q.MaxPhysical()
-		for _, o.Clean = range []bool{false, true} { // killed again, and then an end in order
+		for _, o.Clean = range []bool{false, true} { // a second crash, then a clean shutdown
 			if o.Clean {
 				if _, err := q.Sync(0); err != nil {
 					t.Fatal(err)
@@ -111,8 +111,8 @@ func FuzzRecover(f *testing.F) {
 				if err := q.Put(at, u); err != nil {
 					t.Fatal(err)
 				}
-			} else if err := q.Put(at, unit(at)); !errors.As(err, &conflict) {
-				t.Fatalf("put over a filler: %v", err)
+			} else if err := q.Put(at, entryAt(at)); !errors.As(err, &conflict) {
+				t.Fatalf("put over a pre-fill entry: %v", err)
 			}
 		}
 		if err := q.TruncateTo(physical / 2); err != nil {
@@ -125,8 +125,8 @@ func FuzzRecover(f *testing.F) {
 	})
 }
 
-// Goal: whatever bytes stand in an extension file, Open finds an end, finds the
-// same one again, every unit before it can be read, and one can be put.
+// For any file contents, openExtFiles must find the same end each time, every entry before that end must
+// be readable, and Put must succeed.
 func FuzzExtRecover(f *testing.F) {
 	encode := func(lengths ...int) (b []byte) {
 		for i, n := range lengths {
@@ -156,13 +156,13 @@ func FuzzExtRecover(f *testing.F) {
 				t.Fatal(err)
 			}
 		}
-		x, err := OpenExt(dir, o)
+		x, err := openExtFiles(dir, o)
 		if err != nil {
 			t.Fatal(err)
 		}
 		end := x.end.Load()
 		x.Close()
-		if x, err = OpenExt(dir, o); err != nil {
+		if x, err = openExtFiles(dir, o); err != nil {
 			t.Fatal(err)
 		}
 		defer x.Close()
@@ -183,11 +183,10 @@ func FuzzExtRecover(f *testing.F) {
 	})
 }
 
-// Any bytes decode as a unit, and encode to the same bytes. What counts as a unit
-// of a message has an end, is not taken for a filler, and its tags code for an
-// address only if that leads somewhere.
+// Any bytes must decode to an entry that encodes to the same bytes. A valid entry's end must not
+// overflow, and an extension address must map to a valid offset.
 func FuzzEntry(f *testing.F) {
-	for _, u := range []Entry{{}, prefill, unit(3), {PhysicalOffset: -1, Size: 1}, {PhysicalOffset: 1<<63 - 1, Size: 1}, {TagsCode: extAddress(0), Size: 1}, {TagsCode: -1 << 63, Size: 1}} {
+	for _, u := range []Entry{{}, prefill, entryAt(3), {PhysicalOffset: -1, Size: 1}, {PhysicalOffset: 1<<63 - 1, Size: 1}, {TagsCode: extAddress(0), Size: 1}, {TagsCode: -1 << 63, Size: 1}} {
 		b := make([]byte, EntryBytes)
 		EncodeEntry(b, u)
 		f.Add(b)

@@ -15,9 +15,8 @@ import (
 	"testing"
 )
 
-// The golden stores were written by RocketMQ itself, which also recorded what is in
-// them. Goal: the queue directories open to the same bounds and the same units,
-// byte for byte, and are written again the same.
+// The golden stores were written by RocketMQ, which also recorded their contents. Their queues must
+// open with the same bounds and entries, and must be rewritten byte for byte.
 
 // goldenLine is a line of expect.jsonl.
 type goldenLine struct {
@@ -39,11 +38,11 @@ type goldenLine struct {
 	AbortMark   bool            `json:"abortPresent"`
 }
 
-// goldenEntries is the units to a file in the golden stores.
+// goldenEntries is the number of entries per file in the golden stores.
 const goldenEntries = 100
 
-// unpackGolden unpacks the queues of an archive and returns their root and what
-// the Java store answered.
+// unpackGolden unpacks the queues of an archive and returns their root directory and RocketMQ's
+// recorded results.
 func unpackGolden(t *testing.T, name string) (root string, expect []goldenLine) {
 	t.Helper()
 	f, err := os.Open(filepath.Join("..", "..", "testdata", "rocketmq-4.x", name+".tar.gz"))
@@ -94,7 +93,7 @@ var goldenStores = []string{
 	"clean", "clean-damaged-tail", "expired", "v4.9.4-clean", "v4.9.4-expired", "v4.9.4-killed-damaged-middle",
 }
 
-func TestGoldenQueuesReadAsTheJavaStoreReadsThem(t *testing.T) {
+func TestGolden_EntriesMatchRocketMQ(t *testing.T) {
 	for _, name := range goldenStores {
 		t.Run(name, func(t *testing.T) {
 			root, expect := unpackGolden(t, name)
@@ -111,19 +110,18 @@ func TestGoldenQueuesReadAsTheJavaStoreReadsThem(t *testing.T) {
 			for _, e := range table.All() {
 				corrected(t, e.Queue, meta.MinPhysical)
 			}
-			units := compareGolden(t, table, expect, meta)
-			if units < 300 {
-				t.Errorf("only %d units", units)
+			entries := compareGolden(t, table, expect, meta)
+			if entries < 300 {
+				t.Errorf("only %d entries", entries)
 			}
 		})
 	}
 }
 
-// compareGolden compares a recovered table with what the Java store answered after
-// recovery, and returns how many units that were. A killed store dispatched the
-// rest of its log when it was opened, and the table did not: there the units of
-// the table are a prefix.
-func compareGolden(t *testing.T, table *Table, expect []goldenLine, meta goldenLine) (units int) {
+// compareGolden compares a recovered table with RocketMQ's results after recovery and returns the
+// number of entries compared. For a killed store the table holds only a prefix of the entries,
+// because RocketMQ also dispatched the rest of the log.
+func compareGolden(t *testing.T, table *Table, expect []goldenLine, meta goldenLine) (entries int) {
 	for _, want := range expect {
 		q := table.Get(want.Topic, want.QueueID)
 		name := fmt.Sprintf("%s/%d", want.Topic, want.QueueID)
@@ -139,7 +137,7 @@ func compareGolden(t *testing.T, table *Table, expect []goldenLine, meta goldenL
 			if q.Max() != want.Max && !(meta.AbortMark && q.Max() < want.Max) {
 				t.Errorf("queue %s: max %d, expected %d", name, q.Max(), want.Max)
 			}
-			// Java 4.x leaves the minimum where it is if all records are gone.
+			// RocketMQ 4 does not advance the minimum if all records have expired.
 			if found && u.PhysicalOffset < meta.MinPhysical {
 				if q.Min() != q.Max() {
 					t.Errorf("queue %s expired, but min is %d, max %d", name, q.Min(), q.Max())
@@ -155,15 +153,15 @@ func compareGolden(t *testing.T, table *Table, expect []goldenLine, meta goldenL
 			if err != nil || got != (Entry{PhysicalOffset: want.PhysOffset, Size: want.Size, TagsCode: want.TagsCode}) {
 				t.Errorf("queue %s at %d: %+v (%v), expected %+v", name, want.At, got, err, want)
 			}
-			units++
+			entries++
 		}
 	}
-	return units
+	return entries
 }
 
-// Java's own last offset runs on into stale units after a cut, and throws if the
-// last file is full; in stores that were not cut it is the end of the last unit.
-func TestGoldenQueuesEndWhereTheJavaStoreSays(t *testing.T) {
+// RocketMQ's last offset includes stale entries after a truncation, and throws if the last file is
+// full. Otherwise it is the end of the last entry's record.
+func TestGolden_MaxPhysicalMatchesRocketMQ(t *testing.T) {
 	for _, name := range []string{"clean", "v4.9.4-clean", "expired", "v4.9.4-expired"} {
 		t.Run(name, func(t *testing.T) {
 			root, expect := unpackGolden(t, name)
@@ -187,8 +185,8 @@ func TestGoldenQueuesEndWhereTheJavaStoreSays(t *testing.T) {
 	}
 }
 
-// Entries put again make the same files.
-func TestGoldenQueuesAreWrittenTheSame(t *testing.T) {
+// Putting the same entries again must produce identical files.
+func TestGolden_QueuesAreRewrittenIdentically(t *testing.T) {
 	for _, name := range []string{"clean", "v4.9.4-clean"} {
 		t.Run(name, func(t *testing.T) {
 			root, expect := unpackGolden(t, name)
@@ -222,7 +220,7 @@ func TestGoldenQueuesAreWrittenTheSame(t *testing.T) {
 				}
 				ours, err := os.ReadFile(filepath.Join(again, rel))
 				if errors.Is(err, fs.ErrNotExist) && len(bytes.Trim(theirs, "\x00")) == 0 {
-					return nil // made ahead, with nothing in it
+					return nil // preallocated and still empty
 				}
 				if err == nil && !bytes.Equal(ours, theirs) {
 					t.Errorf("%s differs", rel)
@@ -237,9 +235,9 @@ func TestGoldenQueuesAreWrittenTheSame(t *testing.T) {
 	}
 }
 
-// Java 4.x answers with any of several equal times, and with the nearer neighbour
-// if no time is equal. Where one is, its answer lies between our two.
-func TestGoldenSearchByTimeAgreesWhereTheJavaStoreIsExact(t *testing.T) {
+// RocketMQ 4 returns any of several messages with the requested time, or the nearest one if none
+// has it. If one has it, RocketMQ's result lies between our Lower and Upper results.
+func TestGolden_SearchByTimeMatchesRocketMQ(t *testing.T) {
 	for _, name := range []string{"clean", "v4.9.4-clean", "expired", "v4.9.4-expired"} {
 		t.Run(name, func(t *testing.T) {
 			root, expect := unpackGolden(t, name)
@@ -268,7 +266,7 @@ func TestGoldenSearchByTimeAgreesWhereTheJavaStoreIsExact(t *testing.T) {
 					continue
 				}
 				if want.Offset > upper && want.Offset%goldenEntries == 0 {
-					continue // Java went by the file's time of modification, and took a later file
+					continue // RocketMQ chose a later file by its modification time
 				}
 				exact++
 				if want.Offset < lower || want.Offset > upper {

@@ -16,12 +16,12 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// A Heap leaves its descriptors to the garbage collector.
+	// A Heap relies on the garbage collector to close its descriptors.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("runtime.runFinalizers"))
 }
 
-// onHeap returns options for queues in memory that the race detector watches,
-// with perFile units in each file.
+// onHeap returns options for queues with perFile entries per file, held in heap memory that the
+// race detector can observe.
 func onHeap(perFile int64) (Options, *mmaptest.Heap) {
 	heap := mmaptest.NewHeap()
 	o := onDisk(perFile)
@@ -42,7 +42,7 @@ func onDisk(perFile int64) Options {
 	}
 }
 
-// A logBook is a logger's output that goroutines may write to.
+// A logBook collects log output and is safe for concurrent use.
 type logBook struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -62,7 +62,7 @@ func (l *logBook) count(s string) int {
 
 func (o *Options) logTo(l *logBook) { o.Logger = slog.New(slog.NewTextHandler(l, nil)) }
 
-// openQueue opens a queue that checks itself when the test ends.
+// openQueue opens a queue and checks its invariants when the test ends.
 func openQueue(t testing.TB, dir string, o Options) *Queue {
 	t.Helper()
 	q, err := Open(dir, o)
@@ -86,9 +86,8 @@ func reopen(t testing.TB, q *Queue, o Options) *Queue {
 	return openQueue(t, q.Dir(), o)
 }
 
-// check asserts what holds for every queue between two calls: Min ≤ Max, units of
-// messages ascend in the log, MaxPhysical is the end of the last, and what Read,
-// Entries and LastEntry say agrees.
+// check verifies a queue's invariants: Min ≤ Max, entries are in log order, MaxPhysical is the end
+// of the last record, and Read, Entries and LastEntry agree.
 func check(t testing.TB, q *Queue) {
 	t.Helper()
 	lo, hi := q.Min(), q.Max()
@@ -98,14 +97,14 @@ func check(t testing.TB, q *Queue) {
 	var last Entry
 	lastAt := int64(-1)
 	for at := lo; at < hi; {
-		units, err := q.Entries(at, 7)
+		entries, err := q.Entries(at, 7)
 		if err != nil {
-			t.Fatalf("units at %d of [%d, %d): %v", at, lo, hi, err)
+			t.Fatalf("entries at %d of [%d, %d): %v", at, lo, hi, err)
 		}
-		if units.First() != at || units.Len() < 1 || units.Len() > 7 {
-			t.Fatalf("units at %d: first %d, %d units", at, units.First(), units.Len())
+		if entries.First() != at || entries.Len() < 1 || entries.Len() > 7 {
+			t.Fatalf("entries at %d: first %d, %d entries", at, entries.First(), entries.Len())
 		}
-		for offset, u := range units.All() {
+		for offset, u := range entries.All() {
 			read, ok := q.Read(offset)
 			if ok == u.IsPrefill() || ok && read != u {
 				t.Fatalf("offset %d: Entries %+v, Read %+v, %v", offset, u, read, ok)
@@ -114,12 +113,12 @@ func check(t testing.TB, q *Queue) {
 				continue
 			}
 			if !u.Valid() || u.PhysicalOffset < last.End() {
-				t.Fatalf("offset %d: %+v behind %+v", offset, u, last)
+				t.Fatalf("offset %d: %+v after %+v", offset, u, last)
 			}
 			last, lastAt = u, offset
 		}
-		at += int64(units.Len())
-		units.Release()
+		at += int64(entries.Len())
+		entries.Release()
 	}
 	if lastAt >= 0 {
 		if offset, u, ok := q.LastEntry(); !ok || offset != lastAt || u != last {
@@ -129,7 +128,7 @@ func check(t testing.TB, q *Queue) {
 			t.Fatalf("MaxPhysical %d, expected %d", q.MaxPhysical(), last.End())
 		}
 		if first, ok := q.Read(lo); !ok {
-			t.Fatalf("at Min %d stands no message: %+v", lo, first)
+			t.Fatalf("no message at Min %d: %+v", lo, first)
 		}
 	}
 	for _, outside := range []int64{lo - 1, hi, hi + 1, -1, 1 << 62} {
@@ -142,25 +141,25 @@ func check(t testing.TB, q *Queue) {
 	}
 }
 
-// recordBytes is the size of each record that unit stands for.
+// recordBytes is the size of each record that entryAt refers to.
 const recordBytes = 100
 
-// unit is the unit of queue offset n in a log that holds nothing but the queue.
-func unit(n int64) Entry {
+// entryAt returns the entry for queue offset n in a log that holds only this queue's records.
+func entryAt(n int64) Entry {
 	return Entry{PhysicalOffset: n * recordBytes, Size: recordBytes, TagsCode: n*7919 - 3}
 }
 
-// put puts the units of [from, to).
+// put puts the entries of [from, to).
 func put(t testing.TB, q *Queue, from, to int64) {
 	t.Helper()
 	for n := from; n < to; n++ {
-		if err := q.Put(n, unit(n)); err != nil {
+		if err := q.Put(n, entryAt(n)); err != nil {
 			t.Fatalf("put %d: %v", n, err)
 		}
 	}
 }
 
-// corrected is CorrectMin of a queue whose files can be opened.
+// corrected calls CorrectMin and expects it to succeed.
 func corrected(t testing.TB, q *Queue, minPhysical int64) int64 {
 	t.Helper()
 	first, err := q.CorrectMin(minPhysical)
@@ -170,7 +169,7 @@ func corrected(t testing.TB, q *Queue, minPhysical int64) int64 {
 	return first
 }
 
-// searched is SearchByTime of a queue whose files can be opened.
+// searched calls SearchByTime and expects it to succeed.
 func searched(t testing.TB, q *Queue, timeMs int64, bound Bound, storeTime func(Entry) (int64, bool)) int64 {
 	t.Helper()
 	offset, err := q.SearchByTime(TimeSearch{Ms: timeMs, Bound: bound, StoreTime: func(u Entry) (int64, error) {
@@ -185,21 +184,20 @@ func searched(t testing.TB, q *Queue, timeMs int64, bound Bound, storeTime func(
 	return offset
 }
 
-// wantRange asserts the watermarks, and that the messages between are those of
-// unit.
+// wantRange checks Min and Max, and that the entries between them are those of entryAt.
 func wantRange(t testing.TB, q *Queue, lo, hi int64) {
 	t.Helper()
 	if q.Min() != lo || q.Max() != hi {
 		t.Fatalf("queue is [%d, %d), expected [%d, %d)", q.Min(), q.Max(), lo, hi)
 	}
 	for n := lo; n < hi; n++ {
-		if u, ok := q.Read(n); !ok || u != unit(n) {
-			t.Fatalf("offset %d: %+v, %v; expected %+v", n, u, ok, unit(n))
+		if u, ok := q.Read(n); !ok || u != entryAt(n) {
+			t.Fatalf("offset %d: %+v, %v; expected %+v", n, u, ok, entryAt(n))
 		}
 	}
 }
 
-// OpenTable loads all queues below root and settles them.
+// OpenTable calls LoadTable and Settle.
 func OpenTable(root string, o Options) (*Table, error) {
 	t, err := LoadTable(root, o)
 	if err != nil {
@@ -212,10 +210,7 @@ func OpenTable(root string, o Options) (*Table, error) {
 	return t, nil
 }
 
-// Open loads the queue in dir, which is made if absent, and finds its end. Files
-// that are too large are an error and nothing is changed; units that make no sense, and a
-// file that is missing between others, end the queue there. Files are opened and
-// mapped when they are first used.
+// Open loads and settles the queue in dir, creating the directory if necessary.
 func Open(dir string, o Options) (*Queue, error) {
 	o.Files.Late = true
 	if err := o.check(); err != nil {
@@ -232,11 +227,11 @@ func Open(dir string, o Options) (*Queue, error) {
 	return q, nil
 }
 
-// LastEntry returns the unit of the last message and its queue offset, expired or
-// not. It is false without one, and if the file cannot be read.
+// LastEntry returns the entry and queue offset of the last message, even if it has expired. It
+// returns false if there is none or the file cannot be read.
 func (q *Queue) LastEntry() (offset int64, u Entry, ok bool) {
 	return q.lastMessage(q.max.Load())
 }
 
-// First is the queue offset of the first unit.
+// First returns the queue offset of the first entry.
 func (u *Entries) First() int64 { return u.first }

@@ -16,14 +16,12 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// LoadTable loads all queues below root, <root>/<topic>/<queue id>/, several at a
-// time, and finds their ends. A missing root has no queues. Entries that are no
-// queues are left alone with one warning each. If a queue cannot be loaded none
-// is, and the error names each. Nothing is changed; until Settle the queues may only
-// be read.
+// LoadTable loads the queues in root/<topic>/<queue id>/ in parallel and finds the end of each. A
+// missing root is an empty table. Other directory entries are ignored with a warning. If any queue
+// cannot be loaded, LoadTable fails with an error that lists all such queues.
 //
-// For each queue its directory is listed and the end of its last used file is read;
-// files are opened and mapped when they are first used.
+// LoadTable changes nothing on disk, and the queues are read-only until Settle is called. Their
+// files are opened and mapped on first use.
 func LoadTable(root string, o Options) (*Table, error) {
 	if err := o.check(); err != nil {
 		return nil, err
@@ -56,28 +54,28 @@ func LoadTable(root string, o Options) (*Table, error) {
 	return t, nil
 }
 
-// LostFirst reports whether a queue has lost its first files: the first that is left begins
-// with a message that is still in the log, whose first record is at minPhysical. Settle
-// empties such a queue, so that it is built anew.
+// DiscardIncomplete reports whether any queue has lost its oldest files, and marks such queues so that
+// Settle empties them for rebuilding. A queue has lost files if its first file starts after offset
+// 0 and begins with a message that is still in the log, which starts at minPhysical. DeleteBefore
+// never leaves a queue in that state.
 //
-// Note: DeleteBefore never leaves a queue like that, but one that was created with a message
-// whose place is the first of a file, and not the queue's first, looks the same: one place
-// in 300,000. Each start then reads the whole log and builds the same queue, until that
-// message has left the log. Only the log could tell the two apart.
-func (t *Table) LostFirst(minPhysical int64) (lost bool) {
+// There is a rare false positive, for one offset in 300,000: a queue that was created with its
+// first message exactly at the start of a later file. Only the log could distinguish that case.
+// Every startup then reads the whole log and rebuilds the same queue until that message expires.
+func (t *Table) DiscardIncomplete(minPhysical int64) (lost bool) {
 	for _, e := range t.All() {
 		files := e.files.Files()
-		if len(files) == 0 || files[0].Base() == 0 || !e.first.ok() || e.first.offset*EntryBytes != files[0].Base() || e.first.unit.PhysicalOffset < minPhysical {
+		if len(files) == 0 || files[0].Base() == 0 || !e.first.ok() || e.first.offset*EntryBytes != files[0].Base() || e.first.entry.PhysicalOffset < minPhysical {
 			continue
 		}
-		t.opt.Logger.Warn("consume queue has lost its first files; it is built again from the log", "queue", e.dir, "firstFile", files[0].Path())
+		t.opt.Logger.Warn("the oldest files of a consume queue are missing; rebuilding the queue from the commit log", "queue", e.dir, "firstFile", files[0].Path())
 		e.discard, lost = true, true
 	}
 	return lost
 }
 
-// Settle cuts off what lies behind the ends of the queues of LoadTable, durably. It creates
-// the root if it is missing.
+// Settle makes the loaded queues writable by durably truncating each one at its end. It creates the
+// root directory if it is missing.
 func (t *Table) Settle() error {
 	if err := fsutil.MkdirAll(t.root); err != nil {
 		return fmt.Errorf("open consume queues: %w", err)
@@ -85,7 +83,8 @@ func (t *Table) Settle() error {
 	return eachParallel(t.All(), func(e *NamedQueue) error { return e.settle() })
 }
 
-// list returns the queues below root, not yet loaded, by topic and queue id.
+// list returns the names of the queues under root, sorted by topic and queue id, without loading
+// them.
 func list(root string, logger *slog.Logger) (found []NamedQueue, err error) {
 	entries, err := fsutil.ReadDir(root)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -103,18 +102,18 @@ func list(root string, logger *slog.Logger) (found []NamedQueue, err error) {
 	return found, err
 }
 
-// listTopic returns the queues of a topic.
+// listTopic returns the names of the queues in one topic directory.
 func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (found []NamedQueue, err error) {
 	dir := filepath.Join(root, topic.Name())
 	if !topic.IsDir() {
-		logger.Warn("ignoring an entry that is not a topic of consume queues", "path", dir)
+		logger.Warn("ignoring a file in the consume queue directory that is not a topic directory", "path", dir)
 		return nil, nil
 	}
 	entries, err := fsutil.ReadDir(dir)
 	for _, e := range entries {
 		id, err := strconv.ParseInt(e.Name(), 10, 32)
 		if err != nil || !e.IsDir() || id < 0 || strconv.FormatInt(id, 10) != e.Name() {
-			logger.Warn("ignoring an entry that is not a consume queue", "path", filepath.Join(dir, e.Name()))
+			logger.Warn("ignoring a file or directory whose name is not a consume queue id", "path", filepath.Join(dir, e.Name()))
 			continue
 		}
 		found = append(found, NamedQueue{Topic: topic.Name(), ID: int32(id)})
@@ -122,17 +121,17 @@ func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (found []Nam
 	return found, err
 }
 
-// progressInterval is the time between two log lines of a long load.
+// progressInterval is the time between progress messages while queues are loaded.
 const progressInterval = 5 * time.Second
 
-// progress counts the queues that are loaded.
+// progress counts loaded queues and logs the count periodically.
 type progress struct {
 	logger *slog.Logger
 	total  int
 
 	mu    sync.Mutex
 	count int       // guarded by mu
-	last  time.Time // guarded by mu; of the last line
+	last  time.Time // time of the last log message; guarded by mu
 }
 
 func (p *progress) done(now time.Time) {
@@ -145,9 +144,9 @@ func (p *progress) done(now time.Time) {
 	}
 }
 
-// eachParallel calls f for all items, several at a time, and joins the errors.
+// eachParallel calls f concurrently for all items and returns the joined errors.
 func eachParallel[T any](items []T, f func(*T) error) error {
-	// More than processors: on a cold start most of the time is waiting for pages.
+	// Use more workers than CPUs, because on a cold start they mostly wait for the disk.
 	workers := min(max(8, 4*runtime.GOMAXPROCS(0)), len(items))
 	errs := make([]error, len(items))
 	var next atomic.Int64

@@ -8,19 +8,18 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A model of a queue: a map of what stands where, and the bounds.
+// A model is a reference implementation of a queue: a map of entries and the queue's bounds.
 type model struct {
 	perFile  int64
-	units    map[int64]Entry // messages, also expired ones while their file is there
+	entries  map[int64]Entry // includes expired messages until their file is deleted
 	first    int64           // offset at which the first file starts
 	min, max int64
-	physical int64 // end of the last unit put, in the file or not
-	logEnd   int64 // where the next record goes
+	physical int64 // end of the last record put, even if its file is deleted
+	logEnd   int64 // log offset of the next record
 	serial   int64
 }
 
-// nextEntry is the unit of a new record at the end of the log, which other queues
-// write to as well.
+// nextEntry returns the entry for a new record at the end of a log that other queues also write to.
 func (m *model) nextEntry(t *rapid.T) Entry {
 	m.logEnd += rapid.Int64Range(0, 3).Draw(t, "others") * recordBytes
 	m.serial++
@@ -29,25 +28,25 @@ func (m *model) nextEntry(t *rapid.T) Entry {
 	return u
 }
 
-// put appends a unit.
+// put appends an entry.
 func (m *model) put(u Entry) {
-	m.units[m.max] = u
+	m.entries[m.max] = u
 	m.max++
 	m.physical = u.End()
 }
 
-// look finds the physical end in what is left.
-func (m *model) look() {
+// recompute recomputes the model's MaxPhysical from the remaining entries.
+func (m *model) recompute() {
 	m.physical = 0
 	if n := m.last(m.max); n >= 0 {
-		m.physical = m.units[n].End()
+		m.physical = m.entries[n].End()
 	}
 }
 
-// last is the offset of the last message below an offset, or -1.
+// last returns the offset of the last message below an offset, or -1.
 func (m *model) last(below int64) int64 {
 	last := int64(-1)
-	for n := range m.units {
+	for n := range m.entries {
 		if n < below {
 			last = max(last, n)
 		}
@@ -55,10 +54,10 @@ func (m *model) last(below int64) int64 {
 	return last
 }
 
-// raise moves min to the first message from an offset on.
+// raise advances min to the first message at or after an offset.
 func (m *model) raise(to int64) {
 	for to < m.max {
-		if _, ok := m.units[to]; ok {
+		if _, ok := m.entries[to]; ok {
 			break
 		}
 		to++
@@ -66,22 +65,22 @@ func (m *model) raise(to int64) {
 	m.min = max(m.min, min(to, m.max))
 }
 
-// cut makes n the end.
-func (m *model) cut(n int64) {
-	for at := range m.units {
+// truncate truncates the model at offset n.
+func (m *model) truncate(n int64) {
+	for at := range m.entries {
 		if at >= n {
-			delete(m.units, at)
+			delete(m.entries, at)
 		}
 	}
 	m.max = n
 	m.raise(m.min)
 	m.min = min(m.min, n)
-	m.look()
+	m.recompute()
 }
 
-// reset starts over at n.
+// reset empties the model and restarts it at offset n.
 func (m *model) reset(n int64) {
-	clear(m.units)
+	clear(m.entries)
 	m.first, m.min, m.max, m.physical = n-n%m.perFile, n, n, 0
 }
 
@@ -91,7 +90,7 @@ func (m *model) compare(t *rapid.T, q *Queue) {
 		t.Fatalf("queue is [%d, %d), model [%d, %d)", q.Min(), q.Max(), m.min, m.max)
 	}
 	for n := m.min - 2; n < m.max+2; n++ {
-		want, ok := m.units[n]
+		want, ok := m.entries[n]
 		ok = ok && n >= m.min && n < m.max
 		if got, found := q.Read(n); found != ok || found && got != want {
 			t.Fatalf("offset %d: %+v %v, model %+v %v", n, got, found, want, ok)
@@ -102,10 +101,10 @@ func (m *model) compare(t *rapid.T, q *Queue) {
 	}
 }
 
-// Goal: whatever the order of calls, restarts among them, queue and model agree.
-func TestQueueAgreesWithAModel(t *testing.T) {
+// The queue must agree with the model after any sequence of calls and restarts.
+func TestQueue_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		m := &model{perFile: rapid.Int64Range(1, 6).Draw(rt, "perFile"), units: map[int64]Entry{}}
+		m := &model{perFile: rapid.Int64Range(1, 6).Draw(rt, "perFile"), entries: map[int64]Entry{}}
 		o, _ := onHeap(m.perFile)
 		q, err := Open(t.TempDir(), o)
 		if err != nil {
@@ -129,8 +128,8 @@ func TestQueueAgreesWithAModel(t *testing.T) {
 				}
 			},
 			"put again": func(rt *rapid.T) {
-				for _, n := range sortedKeys(m.units) {
-					must(q.Put(n, m.units[n]))
+				for _, n := range sortedKeys(m.entries) {
+					must(q.Put(n, m.entries[n]))
 				}
 			},
 			"put elsewhere": func(rt *rapid.T) {
@@ -147,7 +146,7 @@ func TestQueueAgreesWithAModel(t *testing.T) {
 					must(err)
 				case n < m.max:
 					if !errors.As(err, &conflict) || conflict.Want != u {
-						rt.Fatalf("put over another unit at %d: %v", n, err)
+						rt.Fatalf("put over another entry at %d: %v", n, err)
 					}
 				case m.physical == 0:
 					must(err)
@@ -163,7 +162,7 @@ func TestQueueAgreesWithAModel(t *testing.T) {
 				n := m.max + ahead()
 				err := q.Skip(n)
 				if n-m.max > m.perFile {
-					if !errors.Is(err, ErrEntry) {
+					if !errors.Is(err, errInvalid) {
 						rt.Fatalf("skip %d: %v", n-m.max, err)
 					}
 					return
@@ -186,13 +185,13 @@ func TestQueueAgreesWithAModel(t *testing.T) {
 					return
 				}
 				keep, n := m.max, m.last(m.max)
-				for ; n >= 0 && m.units[n].End() > physical; n = m.last(keep) {
+				for ; n >= 0 && m.entries[n].End() > physical; n = m.last(keep) {
 					keep = n
 				}
 				if n >= 0 {
 					keep = n + 1
 				}
-				m.cut(keep)
+				m.truncate(keep)
 				m.logEnd = physical
 			},
 			"expire": func(rt *rapid.T) {
@@ -201,7 +200,7 @@ func TestQueueAgreesWithAModel(t *testing.T) {
 				must(err)
 				to := m.min
 				for to < m.max {
-					if u, ok := m.units[to]; ok && u.PhysicalOffset >= physical {
+					if u, ok := m.entries[to]; ok && u.PhysicalOffset >= physical {
 						break
 					}
 					to++
@@ -211,9 +210,9 @@ func TestQueueAgreesWithAModel(t *testing.T) {
 				if m.first > m.min || m.first+m.perFile < m.min && m.first+m.perFile < m.max {
 					rt.Fatalf("%d files deleted: the first starts at %d, min is %d of %d", deleted, m.first, m.min, m.max)
 				}
-				for n := range m.units {
+				for n := range m.entries {
 					if n < m.first {
-						delete(m.units, n)
+						delete(m.entries, n)
 					}
 				}
 			},
@@ -226,19 +225,19 @@ func TestQueueAgreesWithAModel(t *testing.T) {
 				q.Close()
 				q, err = Open(q.Dir(), o)
 				must(err)
-				// Where it starts is not kept: expired units count again.
+				// Min is not saved, so expired entries reappear after a restart.
 				m.min = m.first
 				m.raise(m.first)
-				m.look()
+				m.recompute()
 			},
 			"": func(rt *rapid.T) { m.compare(rt, q) },
 		})
 	})
 }
 
-func sortedKeys(units map[int64]Entry) []int64 {
+func sortedKeys(entries map[int64]Entry) []int64 {
 	var keys []int64
-	for n := range units {
+	for n := range entries {
 		keys = append(keys, n)
 	}
 	slices.Sort(keys)

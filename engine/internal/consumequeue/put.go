@@ -9,19 +9,18 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Put stores the unit of a queue offset. If it is there already, or its file
-// was deleted, there is nothing to do. A queue without any message starts at the
-// offset of the first one. On an error nothing has changed, and the same Put may
-// be tried again; see [ConflictError] and [GapError].
+// Put stores the entry for a queue offset. It does nothing if the entry already exists or its file
+// has been deleted. A queue that has no messages starts at the offset of its first Put. After an
+// error the queue is unchanged and the call may be retried; see [ConflictError] and [GapError].
 //
-// A unit that is there already counts as u if it points at the same record and has an
-// extension address for its tags code: the caller does not know the address.
-func (q *Queue) Put(offset int64, u Entry) error { return q.put(offset, u, nil) }
+// An existing entry with an extension address in place of the tags code is considered equal if it
+// points at the same record, because the caller does not know the address.
+func (q *Queue) Put(offset int64, e Entry) error { return q.put(offset, e, nil) }
 
-// put is Put, and with ext PutExtended.
-func (q *Queue) put(offset int64, u Entry, ext *ExtEntry) error {
-	if !u.Valid() || u.IsPrefill() || offset < 0 || offset > maxQueueOffset {
-		return fmt.Errorf("%w: %+v at queue offset %d of %s", ErrEntry, u, offset, q.dir)
+// put implements Put and, if ext is not nil, PutExtended.
+func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
+	if !e.Valid() || e.IsPrefill() || offset < 0 || offset > maxQueueOffset {
+		return fmt.Errorf("%w: %+v at queue offset %d of %s", errInvalid, e, offset, q.dir)
 	}
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -31,7 +30,7 @@ func (q *Queue) put(offset int64, u Entry, ext *ExtEntry) error {
 	if next := q.max.Load(); offset != next {
 		switch {
 		case offset < next:
-			return q.compare(offset, u, ext)
+			return q.compare(offset, e, ext)
 		case q.maxPhysical.Load() > 0:
 			return &GapError{Dir: q.dir, QueueOffset: offset, Max: next}
 		}
@@ -44,31 +43,31 @@ func (q *Queue) put(offset int64, u Entry, ext *ExtEntry) error {
 		return err
 	}
 	if ext != nil {
-		u.TagsCode = q.extend(ext)
+		e.TagsCode = q.extend(ext)
 	}
-	if err := q.store(f, u, 1); err != nil {
+	if err := q.store(f, e, 1); err != nil {
 		return err
 	}
-	q.maxPhysical.Store(u.End())
+	q.maxPhysical.Store(e.End())
 	q.max.Store(offset + 1)
 	return nil
 }
 
-// maxQueueOffset keeps positions in bytes within an int64.
+// maxQueueOffset keeps byte positions in a queue from overflowing an int64.
 const maxQueueOffset = 1<<63/EntryBytes - 1<<32
 
-// compare returns a [ConflictError] unless u is the unit at its place, and ext, if not nil, its
-// extension unit.
-func (q *Queue) compare(offset int64, u Entry, ext *ExtEntry) error {
+// compare returns a [ConflictError] unless the existing entry at offset matches the given entry
+// and, if ext is not nil, its extension entry matches ext.
+func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
 	have, err := q.at(offset)
 	switch {
 	case errors.Is(err, ErrNotFound):
-		return nil // in a file that was deleted
+		return nil // the entry's file has been deleted
 	case err != nil:
-		return fmt.Errorf("consume queue %s: compare offset %d: %w", q.dir, offset, err)
-	case have == u:
+		return fmt.Errorf("consume queue %s: read the existing entry at offset %d: %w", q.dir, offset, err)
+	case have == e:
 		return nil
-	case have.PhysicalOffset != u.PhysicalOffset || have.Size != u.Size || !IsExtAddress(have.TagsCode):
+	case have.PhysicalOffset != e.PhysicalOffset || have.Size != e.Size || !IsExtAddress(have.TagsCode):
 	case ext == nil:
 		if !q.isTorn(offset, have.TagsCode) {
 			return nil
@@ -78,25 +77,26 @@ func (q *Queue) compare(offset int64, u Entry, ext *ExtEntry) error {
 			return nil
 		}
 	}
-	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: u}
+	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: e}
 }
 
-// isTorn reports whether an extension address may have lost its lower half in a power cut. It
-// is then the address of the first extension unit, which an earlier unit has already.
+// isTorn reports whether an extension address appears to have lost its low 32 bits in a power
+// failure. Such an address refers to the first extension entry, although an earlier queue entry
+// already has an extension address.
 func (q *Queue) isTorn(offset, address int64) bool {
 	if uint32(address) != 0 {
 		return false
 	}
 	for at := q.min.Load(); at < offset; at++ {
-		if u, err := q.at(at); err == nil && IsExtAddress(u.TagsCode) {
+		if e, err := q.at(at); err == nil && IsExtAddress(e.TagsCode) {
 			return true
 		}
 	}
 	return false
 }
 
-// Skip passes over the offsets from Max to offset: they are filled with pre-fill
-// units, and the next Put goes to offset. At most as many as a file holds.
+// Skip writes pre-fill entries from Max up to offset, so that the next Put goes to offset. It can
+// skip at most as many entries as one file holds.
 func (q *Queue) Skip(offset int64) error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -105,7 +105,7 @@ func (q *Queue) Skip(offset int64) error {
 	}
 	next := q.max.Load()
 	if perFile := q.opt.Files.FileBytes / EntryBytes; offset < next || offset-next > perFile || offset > maxQueueOffset {
-		return fmt.Errorf("%w: skip to queue offset %d of %s, which ends at %d: expected at most %d ahead", ErrEntry, offset, q.dir, next, perFile)
+		return fmt.Errorf("%w: cannot skip to offset %d in %s: the queue ends at %d and can skip forward by at most %d", errInvalid, offset, q.dir, next, perFile)
 	}
 	for next < offset {
 		f, err := q.tail()
@@ -126,9 +126,8 @@ func (q *Queue) Skip(offset int64) error {
 	return nil
 }
 
-// Reset drops all units and lets the queue start at offset, with Min and Max
-// there, durably. Readers that hold units keep them. An offset below Max is for
-// recovery, since readers would see Max go back.
+// Reset durably removes all entries and sets Min and Max to offset. Entries that readers hold stay
+// valid. Only recovery may pass an offset below Max, because readers must not see Max decrease.
 func (q *Queue) Reset(offset int64) error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -136,7 +135,7 @@ func (q *Queue) Reset(offset int64) error {
 		return ErrClosed
 	}
 	if offset < 0 || offset > maxQueueOffset {
-		return fmt.Errorf("%w: reset %s to queue offset %d", ErrEntry, q.dir, offset)
+		return fmt.Errorf("%w: cannot reset %s to queue offset %d, which is out of range", errInvalid, q.dir, offset)
 	}
 	if err := q.reset(offset); err != nil {
 		return err
@@ -151,7 +150,7 @@ func (q *Queue) Reset(offset int64) error {
 	return nil
 }
 
-// reset takes the queue to offset, without any file.
+// reset deletes all files of the queue and sets Min and Max to offset.
 func (q *Queue) reset(offset int64) error {
 	q.raiseMin(q.max.Load())
 	if err := q.held.dropAll(q.files, time.Now()); err != nil {
@@ -168,8 +167,8 @@ func (q *Queue) reset(offset int64) error {
 	return nil
 }
 
-// tail returns the file that holds the place of Max, created if need be and filled
-// up to there, with zeros behind.
+// tail returns the file in which the entry at Max belongs. If necessary, it creates the file and
+// writes pre-fill entries up to Max. The rest of the file is zero.
 func (q *Queue) tail() (*segment.File, error) {
 	if err := q.erase(); err != nil {
 		return nil, err
@@ -190,25 +189,25 @@ func (q *Queue) tail() (*segment.File, error) {
 	return f, nil
 }
 
-// store writes u n times behind what f holds. A page that the disk cannot back is
-// an error, and the end of f stays where it was.
-func (q *Queue) store(f *segment.File, u Entry, n int64) error {
+// store appends n copies of an entry to f. If the disk cannot allocate a page, store returns an
+// error and does not advance the file's write position.
+func (q *Queue) store(f *segment.File, e Entry, n int64) error {
 	b, err := f.Reserve(n * EntryBytes)
 	if err != nil {
 		return err
 	}
-	if err := encodeTimes(b, u); err != nil {
+	if err := encodeTimes(b, e); err != nil {
 		return fmt.Errorf("put to consume queue %s: %w", q.dir, errors.Join(err, f.Backed(n*EntryBytes)))
 	}
 	f.Publish(n * EntryBytes)
 	return nil
 }
 
-// encodeTimes fills b with copies of u.
-func encodeTimes(b []byte, u Entry) (err error) {
+// encodeTimes fills b with copies of e.
+func encodeTimes(b []byte, e Entry) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for ; len(b) >= EntryBytes; b = b[EntryBytes:] {
-		EncodeEntry(b, u)
+		EncodeEntry(b, e)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-func TestPutGoesOnAcrossFiles(t *testing.T) {
+func TestPut_ContinuesAcrossFiles(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 12)
@@ -27,8 +27,8 @@ func TestPutGoesOnAcrossFiles(t *testing.T) {
 	wantRange(t, reopen(t, q, o), 0, 12)
 }
 
-// What was dispatched before a restart is dispatched again after it.
-func TestPutOfWhatStandsThereChangesNothing(t *testing.T) {
+// Recovery dispatches records again that were already dispatched before the restart.
+func TestPut_IsIdempotent(t *testing.T) {
 	o, heap := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 12)
@@ -40,21 +40,21 @@ func TestPutOfWhatStandsThereChangesNothing(t *testing.T) {
 	}
 }
 
-// In the Java store (its fault H12) a unit ahead of its place is appended all the
-// same, and from then on positions and offsets of the queue disagree.
-func TestPutRefusesAnotherPlaceThanItsOwn(t *testing.T) {
+// RocketMQ appends an entry even if its offset is beyond the end of the queue, after which
+// positions and offsets in the queue disagree.
+func TestPut_RejectsGapsAndConflicts(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 7)
 	var gap *GapError
-	if err := q.Put(9, unit(9)); !errors.As(err, &gap) || gap.QueueOffset != 9 || gap.Max != 7 {
+	if err := q.Put(9, entryAt(9)); !errors.As(err, &gap) || gap.QueueOffset != 9 || gap.Max != 7 {
 		t.Errorf("put 2 ahead: %v", err)
 	}
 	var conflict *ConflictError
-	if err := q.Put(3, unit(9)); !errors.As(err, &conflict) || conflict.Have != unit(3) || conflict.Want != unit(9) {
-		t.Errorf("put over another unit: %v", err)
+	if err := q.Put(3, entryAt(9)); !errors.As(err, &conflict) || conflict.Have != entryAt(3) || conflict.Want != entryAt(9) {
+		t.Errorf("put over another entry: %v", err)
 	}
-	wrongTags := unit(3)
+	wrongTags := entryAt(3)
 	wrongTags.TagsCode++
 	if err := q.Put(3, wrongTags); !errors.As(err, &conflict) {
 		t.Errorf("put over other tags: %v", err)
@@ -68,41 +68,40 @@ func TestPutRefusesAnotherPlaceThanItsOwn(t *testing.T) {
 	put(t, q, 7, 8)
 }
 
-func TestPutRefusesWhatIsNoEntry(t *testing.T) {
+func TestPut_RejectsInvalidEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	for offset, u := range map[int64]Entry{
 		0: {}, 1: prefill, 2: {PhysicalOffset: -1, Size: 1}, 3: {PhysicalOffset: math.MaxInt64, Size: 1},
-		-1: unit(0), math.MaxInt64: unit(0), math.MaxInt64 / EntryBytes: unit(0),
+		-1: entryAt(0), math.MaxInt64: entryAt(0), math.MaxInt64 / EntryBytes: entryAt(0),
 	} {
-		if err := q.Put(offset, u); !errors.Is(err, ErrEntry) {
+		if err := q.Put(offset, u); !errors.Is(err, errInvalid) {
 			t.Errorf("put %+v at %d: %v", u, offset, err)
 		}
 	}
 	wantRange(t, q, 0, 0)
 }
 
-func TestAnAddressInTheQueueStandsForTheTagsCode(t *testing.T) {
+func TestPut_AcceptsExistingExtensionAddress(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
-	stored := unit(0)
+	stored := entryAt(0)
 	stored.TagsCode = extAddress(40)
 	if err := q.Put(0, stored); err != nil {
 		t.Fatal(err)
 	}
-	if err := q.Put(0, unit(0)); err != nil {
+	if err := q.Put(0, entryAt(0)); err != nil {
 		t.Error(err)
 	}
-	other := unit(0)
+	other := entryAt(0)
 	other.Size++
 	if err := q.Put(0, other); err == nil {
-		t.Error("another record was taken for the one that stands there")
+		t.Error("an entry for another record was accepted as the existing one")
 	}
 }
 
-// A queue is made late when its older messages are gone from the log, or after
-// its directory was lost.
-func TestQueueThatStartsLateIsFilledInFront(t *testing.T) {
+// A queue starts at a non-zero offset if it is rebuilt after its older messages have expired.
+func TestPut_PrefillsBeforeANonZeroFirstOffset(t *testing.T) {
 	for _, first := range []int64{1, 4, 5, 13, 15} {
 		o, _ := onHeap(5)
 		q := openQueue(t, t.TempDir(), o)
@@ -110,22 +109,21 @@ func TestQueueThatStartsLateIsFilledInFront(t *testing.T) {
 		wantRange(t, q, first, first+8)
 		base := first / 5 * 5
 		if name := filepath.Base(q.files.Files()[0].Path()); name != segment.FileName(base*EntryBytes) {
-			t.Errorf("first unit %d: first file %s", first, name)
+			t.Errorf("first entry %d: first file %s", first, name)
 		}
 		for n := base; n < first; n++ {
 			if u, err := q.at(n); err != nil || !u.IsPrefill() {
-				t.Errorf("first unit %d: at %d stands %+v (%v)", first, n, u, err)
+				t.Errorf("first entry %d: offset %d holds %+v (%v)", first, n, u, err)
 			}
 		}
-		// The Java store (H29) starts at 0 again after a restart.
+		// RocketMQ would restart such a queue at offset 0.
 		wantRange(t, reopen(t, q, o), first, first+8)
 	}
 }
 
-// A queue of pre-fill units only, as a crash before the first unit leaves it,
-// poisons the Java store (H3): their size makes it believe that everything below
-// 2 GiB is built, and it skips what comes.
-func TestH03_PrefillEntriesNeverCountAsBuilt(t *testing.T) {
+// A crash before the first real entry leaves a queue with only pre-fill entries. Their size makes
+// RocketMQ believe that the first 2 GiB of the log are dispatched, so it skips those records.
+func TestPut_IsNotSkippedAfterPrefillEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	if err := q.Reset(8); err != nil {
@@ -142,8 +140,8 @@ func TestH03_PrefillEntriesNeverCountAsBuilt(t *testing.T) {
 	wantRange(t, q, 8, 20)
 }
 
-// An empty queue takes any first offset, whatever an earlier start left there.
-func TestQueueWithoutMessagesStartsWhereItsFirstMessageIs(t *testing.T) {
+// An empty queue accepts any first offset, regardless of existing pre-fill entries.
+func TestPut_StartsAnEmptyQueueAtAnyOffset(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	if err := q.Reset(3); err != nil {
@@ -154,7 +152,7 @@ func TestQueueWithoutMessagesStartsWhereItsFirstMessageIs(t *testing.T) {
 	wantRange(t, reopen(t, q, o), 9, 12)
 }
 
-func TestSkipFillsAGap(t *testing.T) {
+func TestSkip_FillsAGap(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
@@ -167,20 +165,20 @@ func TestSkipFillsAGap(t *testing.T) {
 			t.Fatalf("[%d, %d), MaxPhysical %d", q.Min(), q.Max(), q.MaxPhysical())
 		}
 		for n := int64(0); n < 9; n++ {
-			if u, ok := q.Read(n); ok != (n < 3 || n >= 7) || ok && u != unit(n) {
+			if u, ok := q.Read(n); ok != (n < 3 || n >= 7) || ok && u != entryAt(n) {
 				t.Errorf("offset %d: %+v, %v", n, u, ok)
 			}
 		}
 		q = reopen(t, q, o)
 	}
 	for _, bad := range []int64{8, 15, math.MaxInt64} {
-		if err := q.Skip(bad); !errors.Is(err, ErrEntry) {
+		if err := q.Skip(bad); !errors.Is(err, errInvalid) {
 			t.Errorf("skip to %d: %v", bad, err)
 		}
 	}
 }
 
-func TestSkipOfAQueueWithoutLiveEntriesMovesMin(t *testing.T) {
+func TestSkip_AdvancesMinOfAnEmptyQueue(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
@@ -191,7 +189,7 @@ func TestSkipOfAQueueWithoutLiveEntriesMovesMin(t *testing.T) {
 	wantRange(t, q, 6, 6)
 }
 
-func TestResetStartsOver(t *testing.T) {
+func TestReset_RestartsTheQueue(t *testing.T) {
 	for _, to := range []int64{2, 3, 20, 101} {
 		o, _ := onHeap(5)
 		q := openQueue(t, t.TempDir(), o)
@@ -204,8 +202,8 @@ func TestResetStartsOver(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantRange(t, q, to, to)
-		if held.At(4) != unit(4) {
-			t.Errorf("held unit became %+v", held.At(4))
+		if held.At(4) != entryAt(4) {
+			t.Errorf("held entry became %+v", held.At(4))
 		}
 		put(t, q, to, to+6)
 		wantRange(t, q, to, to+6)
@@ -214,11 +212,10 @@ func TestResetStartsOver(t *testing.T) {
 	}
 }
 
-// A failed append raises nothing. In the Java store (H37) the maximum is raised first,
-// so that the second attempt takes the unit for built, and it is lost. B-50
-// (alibaba/rocketmq#331): there the store also stays unwritable when space is free
-// again.
-func TestB50_H37_PutIsWholeAfterAnyFailure(t *testing.T) {
+// A failed Put must not advance the queue. RocketMQ advances its maximum first, so a retry is
+// ignored and the entry is lost. In alibaba/rocketmq#331 the store also stayed unwritable after
+// space had been freed.
+func TestPut_CanBeRetriedAfterAnyFailure(t *testing.T) {
 	full := errors.New("no space left")
 	for _, op := range []mmaptest.Op{mmaptest.OpAllocate, mmaptest.OpSyncFile, mmaptest.OpSyncDir, mmaptest.OpMap} {
 		t.Run(string(op), func(t *testing.T) {
@@ -227,7 +224,7 @@ func TestB50_H37_PutIsWholeAfterAnyFailure(t *testing.T) {
 			put(t, q, 0, 4)
 			heap.Fail(full, 2, op)
 			for range 2 {
-				if err := q.Put(4, unit(4)); !errors.Is(err, full) {
+				if err := q.Put(4, entryAt(4)); !errors.Is(err, full) {
 					t.Fatalf("put: %v", err)
 				}
 				wantRange(t, q, 0, 4)
@@ -245,7 +242,7 @@ func TestB50_H37_PutIsWholeAfterAnyFailure(t *testing.T) {
 	}
 }
 
-func TestResetThatFailsHalfWayIsFinishedByPut(t *testing.T) {
+func TestPut_CompletesAFailedReset(t *testing.T) {
 	o, heap := onHeap(4)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 6)
@@ -259,9 +256,9 @@ func TestResetThatFailsHalfWayIsFinishedByPut(t *testing.T) {
 	wantRange(t, reopen(t, q, o), 10, 13)
 }
 
-// A page that the disk cannot back is an error of the Put, with its cause, and not
-// the end of the process.
-func TestPutToAnUnbackedPageIsAnError(t *testing.T) {
+// If the disk cannot allocate a page, Put must return an error with the cause instead of crashing
+// the process.
+func TestPut_ReturnsPageFaultsAsErrors(t *testing.T) {
 	o := onDisk(4096) // 20 pages
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 10)
@@ -270,10 +267,10 @@ func TestPutToAnUnbackedPageIsAnError(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := int64(10)
-	for ; n < 4096/EntryBytes; n++ { // the page that is left
+	for ; n < 4096/EntryBytes; n++ { // the only remaining page
 		put(t, q, n, n+1)
 	}
-	if err := q.Put(n, unit(n)); err == nil {
+	if err := q.Put(n, entryAt(n)); err == nil {
 		t.Fatal("put into a page that does not exist")
 	}
 	wantRange(t, q, 0, n)
@@ -284,12 +281,12 @@ func TestPutToAnUnbackedPageIsAnError(t *testing.T) {
 	wantRange(t, q, 0, n+10)
 }
 
-func TestClosedQueueTakesNothing(t *testing.T) {
+func TestQueue_RejectsWritesAfterClose(t *testing.T) {
 	o, _ := onHeap(4)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
 	q.Close()
-	for name, err := range map[string]error{"put": q.Put(3, unit(3)), "skip": q.Skip(4), "reset": q.Reset(9), "cut": q.CutAt(1)} {
+	for name, err := range map[string]error{"put": q.Put(3, entryAt(3)), "skip": q.Skip(4), "reset": q.Reset(9), "cut": q.TruncateAt(1)} {
 		if !errors.Is(err, ErrClosed) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -299,7 +296,7 @@ func TestClosedQueueTakesNothing(t *testing.T) {
 	}
 }
 
-func TestOptionsThatCannotWorkAreRefused(t *testing.T) {
+func TestOpen_RejectsInvalidOptions(t *testing.T) {
 	for name, change := range map[string]func(*Options){
 		"file size":         func(o *Options) { o.Files.FileBytes = 2001 },
 		"no file size":      func(o *Options) { o.Files.FileBytes = 0 },

@@ -10,23 +10,22 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// Options describe queues. All fields must be set.
+// Options configures the queues of a Table.
 type Options struct {
-	// Files describes the files of each queue. FileBytes is a multiple of
-	// EntryBytes; Transient is nil.
+	// Files configures the files of each queue. FileBytes must be a multiple of EntryBytes, and
+	// Transient must be nil.
 	Files segment.Options
-	// SyncPath is how units become durable: msync or fdatasync.
+	// SyncPath selects the system call that makes entries durable: msync or fdatasync.
 	SyncPath segment.SyncPath
-	// Clean: the store was closed in order, so everything in the files is durable.
+	// Clean reports that the store was shut down cleanly, so all entries in the files are durable.
 	Clean bool
-	// Durable is the log offset such that the units of all records below were
-	// durable, if the store was not closed in order. Open trusts them, reads those
-	// behind, and cuts off what lies behind these.
+	// Durable is the log offset below which all queue entries are known to be durable after an
+	// unclean shutdown. Loading trusts those entries and validates the later ones.
 	Durable int64
 	Logger  *slog.Logger
 
-	// ExtRoot is the directory of the queues' extensions, whose files have ExtFileBytes. If
-	// it is empty the queues have none.
+	// ExtRoot is the root directory of the extension files, or empty to disable them. ExtFileBytes
+	// is the size of each extension file.
 	ExtRoot      string
 	ExtFileBytes int64
 }
@@ -34,46 +33,48 @@ type Options struct {
 func (o *Options) check() error {
 	switch {
 	case o.Files.FileBytes <= 0 || o.Files.FileBytes%EntryBytes != 0:
-		return fmt.Errorf("consume queue files of %d bytes: expected a multiple of %d", o.Files.FileBytes, EntryBytes)
+		return fmt.Errorf("consume queue file size is %d bytes; it must be a positive multiple of %d", o.Files.FileBytes, EntryBytes)
 	case o.Files.Transient != nil || o.SyncPath == segment.SyncPwrite:
-		return fmt.Errorf("consume queue with sync path %q: expected %s or %s, without transient buffers", o.SyncPath, segment.SyncMsync, segment.SyncFdatasync)
+		return fmt.Errorf("consume queue sync path is %q; it must be %s or %s, without transient buffers", o.SyncPath, segment.SyncMsync, segment.SyncFdatasync)
 	}
 	return nil
 }
 
-// A Queue is one queue of one topic.
+// A Queue is the consume queue for one topic and queue id.
 type Queue struct {
 	dir   string         // immutable
 	opt   *Options       // immutable
 	files *segment.Queue // safe for concurrent use
 
-	// What load has read, so that questions about the ends need no open file; immutable.
+	// The first and last messages found by load, cached so that they can be read without opening a
+	// file. They do not change after load.
 	first, last   message
 	firstPhysical int64
-	discard       bool // set by Discard, before settle
+	discard       bool // set by Discard; makes settle empty the queue
 
-	putMu    sync.Mutex // orders Put, Skip, Reset and what closes, cuts or erases
+	putMu    sync.Mutex // serializes writing, truncating and closing
 	closed   bool       // guarded by putMu
-	unerased bool       // guarded by putMu; see erase
-	eraseErr error      // guarded by putMu; the first failure of an erase
+	unerased bool       // stale bytes may follow Max; guarded by putMu
+	eraseErr error      // first error from erase; guarded by putMu
 
-	// Watermarks; written under putMu, but min is also raised by CorrectMin.
+	// The bounds of the queue. They are written under putMu, except that CorrectMin also raises
+	// min.
 	min         atomic.Int64 // queue offset
 	max         atomic.Int64 // queue offset
 	maxPhysical atomic.Int64 // log offset
 
-	correctedFor atomic.Int64 // the start of the log at the last CorrectMin
+	correctedFor atomic.Int64 // minPhysical of the last successful CorrectMin
 
-	syncMu  sync.Mutex // taken before putMu, if both are
-	syncErr error      // guarded by syncMu; the first failure
+	syncMu  sync.Mutex // acquired before putMu
+	syncErr error      // first sync failure; guarded by syncMu
 
 	ext extension
 
-	held heldFiles // deleted, but not yet released by their readers
+	held heldFiles // deleted files that readers still hold
 }
 
-// load opens a queue and finds its end, but changes nothing. Before anything else
-// than reads it needs settle.
+// load opens a queue and finds its end without changing any file. The queue is read-only until
+// settle is called.
 func load(dir string, o *Options) (*Queue, error) {
 	files, err := segment.OpenQueue(dir, &o.Files, o.Logger)
 	if err != nil {
@@ -87,28 +88,28 @@ func load(dir string, o *Options) (*Queue, error) {
 	return q, nil
 }
 
-// Dir is the directory of the queue.
+// Dir returns the queue's directory.
 func (q *Queue) Dir() string { return q.dir }
 
-// Min is the queue offset of the first live unit; Max if there is none.
+// Min returns the queue offset of the first live entry, or Max if there is none.
 func (q *Queue) Min() int64 { return q.min.Load() }
 
-// Max is the queue offset of the next unit.
+// Max returns the queue offset that the next entry will have.
 func (q *Queue) Max() int64 { return q.max.Load() }
 
-// MaxPhysical is the log offset behind the record of the last unit, 0 if there is
-// none. It is raised before Max, and deleting the unit's file does not lower it.
+// MaxPhysical returns the log offset after the record of the last entry, or 0 if the queue has no
+// entries. Put advances it before Max. Deleting expired files does not lower it.
 func (q *Queue) MaxPhysical() int64 { return q.maxPhysical.Load() }
 
-// FirstPhysical is the log offset of the record of the first entry that the files had when the
-// queue was loaded, 0 if there was none. For recovery.
+// FirstPhysical returns the log offset in the first entry that the queue had when it was loaded, or
+// 0 if it had none. Recovery uses it to detect deleted topics.
 func (q *Queue) FirstPhysical() int64 { return q.firstPhysical }
 
 // Discard makes [Table.Settle] empty the queue, so that it is rebuilt from the log.
 func (q *Queue) Discard() { q.discard = true }
 
-// Files is the number of files, each of which costs a mapping and a descriptor once
-// it was used.
+// Files returns the number of files in the queue and its open extension, including deleted files
+// that readers hold. Each file that has been used costs a mapping and a descriptor.
 func (q *Queue) Files() int {
 	n := len(q.files.Files()) + q.held.count()
 	if x := q.ext.open.Load(); x != nil {
@@ -117,7 +118,7 @@ func (q *Queue) Files() int {
 	return n
 }
 
-// raiseMin moves Min forward.
+// raiseMin sets Min to offset unless Min is already greater.
 func (q *Queue) raiseMin(offset int64) {
 	for {
 		old := q.min.Load()
@@ -127,8 +128,8 @@ func (q *Queue) raiseMin(offset int64) {
 	}
 }
 
-// Close closes the files without syncing them. A Entries that is still held
-// stays valid until its Release.
+// Close closes the files without syncing them. Entries that readers hold stay valid until they are
+// released.
 func (q *Queue) Close() {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -137,10 +138,8 @@ func (q *Queue) Close() {
 	q.files.Close()
 }
 
-// Destroy removes the queue from the disk, for good: nothing can be read or put
-// any more. Files that readers hold lose their names at once and the rest with
-// their last Release, or in Reap. The directory goes too, unless it holds
-// something else.
+// Destroy closes the queue and deletes its files, and its directory if that is then empty. Files
+// that readers hold are unlinked at once and freed by the last Release or by Reap.
 func (q *Queue) Destroy(now time.Time) error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()

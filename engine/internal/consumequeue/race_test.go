@@ -8,11 +8,10 @@ import (
 	"time"
 )
 
-// These tests run everything that may run at once, on memory that the race
-// detector watches.
+// These tests run all operations that may be concurrent, on heap memory that the race detector can
+// observe.
 
-// together runs each function in a goroutine of its own, again and again, until
-// the first returns.
+// together calls each function repeatedly in its own goroutine until the first function returns.
 func together(t *testing.T, writer func(), others ...func()) {
 	t.Helper()
 	var done atomic.Bool
@@ -29,32 +28,32 @@ func together(t *testing.T, writer func(), others ...func()) {
 	group.Wait()
 }
 
-func TestReadersSeeWholeEntriesBesideEverythingElse(t *testing.T) {
+func TestQueue_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 	const n = 3000
 	o, _ := onHeap(64)
 	q := openQueue(t, t.TempDir(), o)
 	read := func() {
 		lo, hi := q.Min(), q.Max()
 		if lo > hi {
-			hi = q.Max() // Min may have followed meanwhile
+			hi = q.Max() // Min may have advanced in the meantime
 		}
 		if lo > hi {
 			t.Errorf("Min %d, Max %d", lo, hi)
 		}
 		for _, at := range []int64{lo, (lo + hi) / 2, hi - 1} {
-			if u, ok := q.Read(at); ok && u != unit(at) {
+			if u, ok := q.Read(at); ok && u != entryAt(at) {
 				t.Errorf("offset %d: %+v", at, u)
 			} else if !ok && at >= q.Min() && at < hi {
 				t.Errorf("offset %d of [%d, %d) is missing", at, lo, hi)
 			}
 		}
-		if units, err := q.Entries(lo, 50); err == nil {
-			for offset, u := range units.All() {
-				if u != unit(offset) {
+		if entries, err := q.Entries(lo, 50); err == nil {
+			for offset, u := range entries.All() {
+				if u != entryAt(offset) {
 					t.Errorf("offset %d: %+v", offset, u)
 				}
 			}
-			units.Release()
+			entries.Release()
 		}
 	}
 	together(t,
@@ -65,8 +64,8 @@ func TestReadersSeeWholeEntriesBesideEverythingElse(t *testing.T) {
 			if physical := q.MaxPhysical(); physical < hi*recordBytes {
 				t.Errorf("Max %d, but MaxPhysical %d", hi, physical)
 			}
-			if offset, u, ok := q.LastEntry(); ok && u != unit(offset) {
-				t.Errorf("last unit %d: %+v", offset, u)
+			if offset, u, ok := q.LastEntry(); ok && u != entryAt(offset) {
+				t.Errorf("last entry %d: %+v", offset, u)
 			}
 			at, err := q.SearchByTime(TimeSearch{Ms: (q.Min() + hi) / 2 * recordBytes, StoreTime: func(u Entry) (int64, error) { return u.PhysicalOffset, nil }})
 			if at > q.Max() || err != nil {
@@ -90,34 +89,34 @@ func TestReadersSeeWholeEntriesBesideEverythingElse(t *testing.T) {
 	wantRange(t, q, q.Min(), n)
 }
 
-// B-24 (apache/rocketmq#8405): frequent deletion and creation of a topic kills the Java
-// store: dispatch writes into a mapping that was just removed.
-func TestB24_DeleteAndCreateBesideDispatchAndReaders(t *testing.T) {
+// apache/rocketmq#8405: repeatedly deleting and creating a topic crashed RocketMQ, because dispatch
+// wrote to a file that had just been unmapped.
+func TestTable_ConcurrentDeleteCreateAndPut(t *testing.T) {
 	o, _ := onHeap(16)
 	table := openTable(t, t.TempDir(), o)
 	read := func() {
 		if q := table.Get("T", 0); q != nil {
 			lo := q.Min()
-			if u, ok := q.Read(lo); ok && u != unit(lo) {
+			if u, ok := q.Read(lo); ok && u != entryAt(lo) {
 				t.Errorf("offset %d: %+v", lo, u)
 			}
-			if units, err := q.Entries(lo, 16); err == nil {
-				for offset, u := range units.All() {
-					if u != unit(offset) && !u.IsPrefill() {
+			if entries, err := q.Entries(lo, 16); err == nil {
+				for offset, u := range entries.All() {
+					if u != entryAt(offset) && !u.IsPrefill() {
 						t.Errorf("offset %d: %+v", offset, u)
 					}
 				}
-				units.Release()
+				entries.Release()
 			}
 		}
 	}
 	together(t,
 		func() {
 			for n := int64(0); n < 3000; n++ {
-				for { // a queue is deleted between being found and being written
+				for { // the queue was deleted between lookup and Put
 					q, err := table.GetOrCreate("T", 0)
 					if err == nil {
-						err = q.Put(n, unit(n))
+						err = q.Put(n, entryAt(n))
 					}
 					if err == nil {
 						break
@@ -155,7 +154,7 @@ func TestB24_DeleteAndCreateBesideDispatchAndReaders(t *testing.T) {
 	}
 }
 
-func TestExtReadersSeeWholeEntries(t *testing.T) {
+func TestExt_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 	x := openExt(t, t.TempDir(), extOptions(512))
 	var last atomic.Int64
 	together(t,
@@ -185,8 +184,8 @@ func TestExtReadersSeeWholeEntries(t *testing.T) {
 	)
 }
 
-// A queue is mended beside the syncs of all: neither waits for the other for good.
-func TestEntriesAreReplacedBesideSyncs(t *testing.T) {
+// Repairing a queue while the table is synced must not deadlock.
+func TestReplace_DoesNotDeadlockWithSync(t *testing.T) {
 	const n = 64
 	o, _ := onHeap(n)
 	q := openQueue(t, t.TempDir(), o)
@@ -194,7 +193,7 @@ func TestEntriesAreReplacedBesideSyncs(t *testing.T) {
 	together(t,
 		func() {
 			for i := range int64(5_000) {
-				if err := q.Replace(i%n, unit(i%n)); err != nil {
+				if err := q.Replace(i%n, entryAt(i%n)); err != nil {
 					t.Error(err)
 				}
 			}

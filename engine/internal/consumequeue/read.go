@@ -9,27 +9,27 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Read returns the unit of the message at a queue offset. It is false below Min,
-// from Max on, where there is only a pre-fill unit, and if the file was deleted
-// meanwhile or cannot be read. It allocates nothing, but for the first use of a file.
+// Read returns the entry of the message at a queue offset. It returns false if the offset is
+// outside [Min, Max), the entry is a pre-fill entry, or the file has been deleted or cannot be
+// read. It allocates only when it opens a file.
 func (q *Queue) Read(offset int64) (Entry, bool) {
 	if offset < q.min.Load() || offset >= q.max.Load() {
 		return Entry{}, false
 	}
-	u, err := q.at(offset)
-	return u, err == nil && u.Valid() && !u.IsPrefill()
+	e, err := q.at(offset)
+	return e, err == nil && e.Valid() && !e.IsPrefill()
 }
 
-// at reads the unit at an offset below Max, whether it is live or not.
+// at reads the entry at an offset below Max, even if the entry has expired.
 func (q *Queue) at(offset int64) (Entry, error) {
 	f := q.files.Find(offset * EntryBytes)
 	if f == nil || !f.Available() {
 		return Entry{}, ErrNotFound
 	}
-	if !f.Opened() { // as long as it is not, nothing in it has changed since load
+	if !f.Opened() { // an unopened file has not changed since load
 		for _, known := range [...]message{q.first, q.last} {
 			if known.offset == offset && known.ok() {
-				return known.unit, nil
+				return known.entry, nil
 			}
 		}
 	}
@@ -37,13 +37,13 @@ func (q *Queue) at(offset int64) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
-	u, err := decode(view.Bytes())
+	e, err := decode(view.Bytes())
 	view.Release()
-	return u, err
+	return e, err
 }
 
-// viewOf returns a range of f, which is opened if need be. It is ErrNotFound if the
-// file is just being deleted.
+// viewOf returns a view of n bytes of f, opening the file if necessary. It returns ErrNotFound if
+// the file is being deleted.
 func viewOf(f *segment.File, pos, n int64) (segment.View, error) {
 	if err := f.Use(); err != nil && !errors.Is(err, segment.ErrClosed) {
 		return segment.View{}, fmt.Errorf("consume queue: %w", err)
@@ -55,25 +55,25 @@ func viewOf(f *segment.File, pos, n int64) (segment.View, error) {
 	return v, nil
 }
 
-// decode reads one unit from mapped bytes.
-func decode(b []byte) (u Entry, err error) {
+// decode decodes one entry from mapped memory and converts a memory fault into an error.
+func decode(b []byte) (e Entry, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	return DecodeEntry(b), nil
 }
 
-// Entries are neighbouring units of one file, held in the mapping: they may be read
-// until Release and never after. The zero Entries is empty.
+// Entries is a view of consecutive entries in one mapped queue file. It must not be used after
+// Release. The zero value is empty.
 type Entries struct {
 	view  segment.View
 	first int64
 }
 
-// Entries returns the units from a queue offset on: at most limit, as far as they
-// lie in one file and below Max, at least one. Pre-fill units may be among them.
-// Outside of [Min, Max), and if the file is just being deleted, it is
-// ErrNotFound. The pages were touched: bytes that the disk cannot give are an
-// error here, and so is a file that cannot be opened at its first use. It allocates
-// nothing unless it fails or is that use.
+// Entries returns a view of between one and limit entries starting at a queue offset. The view
+// stops at the end of the file or at Max, and may include pre-fill entries.
+//
+// It returns ErrNotFound if from is outside [Min, Max) or the file is being deleted. It touches
+// every page of the view, so that a disk read error is returned here and does not fault later. It
+// allocates only when it fails or opens a file.
 func (q *Queue) Entries(from int64, limit int) (Entries, error) {
 	end := q.max.Load()
 	if from < q.min.Load() || from >= end || limit <= 0 {
@@ -82,8 +82,8 @@ func (q *Queue) Entries(from int64, limit int) (Entries, error) {
 	return q.span(from, from+min(end-from, int64(limit)))
 }
 
-// span holds the units of [from, to), a range below Max, that lie in the file of
-// from.
+// span returns a view of the entries in [from, to) that are in the same file as from. The range
+// must be below Max.
 func (q *Queue) span(from, to int64) (Entries, error) {
 	f := q.files.Find(from * EntryBytes)
 	if f == nil || !f.Available() {
@@ -101,9 +101,9 @@ func (q *Queue) span(from, to int64) (Entries, error) {
 	return Entries{view: view, first: from}, nil
 }
 
-// Uncut returns [segment.ErrCut] if another process has cut the file of a queue offset. For
-// units that cannot be read.
-func (q *Queue) Uncut(offset int64) error {
+// CheckLength returns an error if another process has truncated the file that holds a queue offset.
+// Callers use it to diagnose an entry that cannot be read.
+func (q *Queue) CheckLength(offset int64) error {
 	f := q.files.Find(offset * EntryBytes)
 	if f == nil || !f.Opened() {
 		return nil
@@ -111,35 +111,35 @@ func (q *Queue) Uncut(offset int64) error {
 	return f.Uncut()
 }
 
-// Len is the number of units.
-func (u *Entries) Len() int { return len(u.view.Bytes()) / EntryBytes }
+// Len returns the number of entries in the view.
+func (e *Entries) Len() int { return len(e.view.Bytes()) / EntryBytes }
 
-// At returns unit i, 0 being the first.
-func (u *Entries) At(i int) Entry { return DecodeEntry(u.view.Bytes()[i*EntryBytes:]) }
+// At returns the entry with index i in the view, counting from 0.
+func (e *Entries) At(i int) Entry { return DecodeEntry(e.view.Bytes()[i*EntryBytes:]) }
 
-// All yields the units with their queue offsets.
-func (u *Entries) All() iter.Seq2[int64, Entry] {
+// All iterates over the entries and their queue offsets.
+func (e *Entries) All() iter.Seq2[int64, Entry] {
 	return func(yield func(int64, Entry) bool) {
-		for i := range u.Len() {
-			if !yield(u.first+int64(i), u.At(i)) {
+		for i := range e.Len() {
+			if !yield(e.first+int64(i), e.At(i)) {
 				return
 			}
 		}
 	}
 }
 
-// Revoked reports that the file was destroyed by force while it was held: units
-// may read as zeros, which are not Valid.
-func (u *Entries) Revoked() bool { return u.view.Revoked() }
+// Revoked reports whether the file was forcibly deleted while the view was held. The entries may
+// then read as zeros, which are not Valid.
+func (e *Entries) Revoked() bool { return e.view.Revoked() }
 
 // Release releases the entries. A second call on the same value does nothing, but a copy must not
 // be released as well; see [segment.View].
-func (u *Entries) Release() { u.view.Release() }
+func (e *Entries) Release() { e.view.Release() }
 
-// lastMessage returns the last unit below an offset that is no pre-fill unit.
-func (q *Queue) lastMessage(below int64) (offset int64, u Entry, ok bool) {
-	if u, err := q.at(below - 1); below > 0 && err == nil && u.Valid() && !u.IsPrefill() {
-		return below - 1, u, true // without touching the pages of all others
+// lastMessage returns the last valid entry below an offset that is not a pre-fill entry.
+func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
+	if e, err := q.at(below - 1); below > 0 && err == nil && e.Valid() && !e.IsPrefill() {
+		return below - 1, e, true // fast path that touches only one page
 	}
 	for below > 0 {
 		f := q.files.Find((below - 1) * EntryBytes)
@@ -147,41 +147,41 @@ func (q *Queue) lastMessage(below int64) (offset int64, u Entry, ok bool) {
 			break
 		}
 		from := f.Base() / EntryBytes
-		units, err := q.span(from, below)
+		entries, err := q.span(from, below)
 		if err != nil {
 			break
 		}
-		for i := units.Len() - 1; i >= 0; i-- {
-			if u := units.At(i); u.Valid() && !u.IsPrefill() {
-				units.Release()
-				return from + int64(i), u, true
+		for i := entries.Len() - 1; i >= 0; i-- {
+			if e := entries.At(i); e.Valid() && !e.IsPrefill() {
+				entries.Release()
+				return from + int64(i), e, true
 			}
 		}
-		units.Release()
+		entries.Release()
 		below = from
 	}
 	return 0, Entry{}, false
 }
 
-// firstMessage returns the offset of the first unit of [from, to) that is no
-// pre-fill unit, or to.
+// firstMessage returns the offset of the first entry in [from, to) that is not a pre-fill entry, or
+// to if there is none.
 func (q *Queue) firstMessage(from, to int64) int64 {
-	if u, err := q.at(from); from < to && err == nil && u.Valid() && !u.IsPrefill() {
+	if e, err := q.at(from); from < to && err == nil && e.Valid() && !e.IsPrefill() {
 		return from
 	}
 	for from < to {
-		units, err := q.span(from, to)
+		entries, err := q.span(from, to)
 		if err != nil {
 			return to
 		}
-		for offset, u := range units.All() {
-			if !u.IsPrefill() {
-				units.Release()
+		for offset, e := range entries.All() {
+			if !e.IsPrefill() {
+				entries.Release()
 				return offset
 			}
 		}
-		from += int64(units.Len())
-		units.Release()
+		from += int64(entries.Len())
+		entries.Release()
 	}
 	return to
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestEntriesEndWithTheFileAndTheQueue(t *testing.T) {
+func TestEntries_StopsAtEndOfFileOrQueue(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 13)
@@ -17,24 +17,24 @@ func TestEntriesEndWithTheFileAndTheQueue(t *testing.T) {
 	}{
 		{0, 1, 1}, {0, 5, 5}, {0, 99, 5}, {3, 2, 2}, {3, 3, 2}, {4, 9, 1}, {5, 99, 5}, {10, 99, 3}, {12, math.MaxInt, 1},
 	} {
-		units, err := q.Entries(c.from, c.limit)
+		entries, err := q.Entries(c.from, c.limit)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if units.First() != c.from || units.Len() != c.want {
-			t.Errorf("from %d, at most %d: first %d, %d units; expected %d", c.from, c.limit, units.First(), units.Len(), c.want)
+		if entries.First() != c.from || entries.Len() != c.want {
+			t.Errorf("from %d, at most %d: first %d, %d entries; expected %d", c.from, c.limit, entries.First(), entries.Len(), c.want)
 		}
-		for offset, u := range units.All() {
-			if u != unit(offset) {
+		for offset, u := range entries.All() {
+			if u != entryAt(offset) {
 				t.Errorf("offset %d: %+v", offset, u)
 			}
 		}
-		for range units.All() {
+		for range entries.All() {
 			break
 		}
-		units.Release()
-		if units.Len() != 0 {
-			t.Error("units are left after Release")
+		entries.Release()
+		if entries.Len() != 0 {
+			t.Error("entries are left after Release")
 		}
 	}
 	for _, limit := range []int{0, -1} {
@@ -49,9 +49,8 @@ func TestEntriesEndWithTheFileAndTheQueue(t *testing.T) {
 	}
 }
 
-// B-76 (e2b-dev/infra PR 3385): bytes that the disk cannot give are an error or
-// nothing, and the process lives.
-func TestB76_UnreadablePageIsAnError(t *testing.T) {
+// e2b-dev/infra#3385: a page that cannot be read from disk must cause a failed read, not a crash.
+func TestRead_ReturnsPageFaultsAsErrors(t *testing.T) {
 	o := onDisk(1024)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 1024)
@@ -63,18 +62,18 @@ func TestB76_UnreadablePageIsAnError(t *testing.T) {
 		t.Errorf("read %+v", u)
 	}
 	if _, err := q.Entries(1000, 5); err == nil {
-		t.Error("units of a page that does not exist")
+		t.Error("entries of a page that does not exist")
 	}
-	if u, ok := q.Read(10); !ok || u != unit(10) {
-		t.Errorf("read beside the damage: %+v, %v", u, ok)
+	if u, ok := q.Read(10); !ok || u != entryAt(10) {
+		t.Errorf("read next to the corruption: %+v, %v", u, ok)
 	}
-	if err := q.Put(1000, unit(1000)); err == nil {
+	if err := q.Put(1000, entryAt(1000)); err == nil {
 		t.Error("compared with a page that does not exist")
 	}
-	q.Close() // what is left cannot check itself
+	q.Close() // the truncated queue would fail its invariant check
 }
 
-func TestReadingAllocatesNothing(t *testing.T) {
+func TestRead_DoesNotAllocate(t *testing.T) {
 	o := onDisk(100)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 250)
@@ -83,14 +82,14 @@ func TestReadingAllocatesNothing(t *testing.T) {
 		"Read":        func() { u, _ := q.Read(130); sum += u.PhysicalOffset },
 		"Read beyond": func() { u, _ := q.Read(999); sum += u.PhysicalOffset },
 		"Entries": func() {
-			units, _ := q.Entries(130, 32)
-			for i := range units.Len() {
-				sum += units.At(i).PhysicalOffset
+			entries, _ := q.Entries(130, 32)
+			for i := range entries.Len() {
+				sum += entries.At(i).PhysicalOffset
 			}
-			units.Release()
+			entries.Release()
 		},
 		"LastEntry": func() { at, _, _ := q.LastEntry(); sum += at },
-		"again":     func() { sum += int64(len(q.Dir())); _ = q.Put(130, unit(130)) },
+		"again":     func() { sum += int64(len(q.Dir())); _ = q.Put(130, entryAt(130)) },
 	} {
 		if n := testing.AllocsPerRun(100, read); n != 0 {
 			t.Errorf("%s allocates %v times", name, n)

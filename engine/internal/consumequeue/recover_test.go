@@ -15,13 +15,13 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// writeFiles makes a queue directory by hand: units one behind the other from the
-// given base, then zeros up to the end of the last file.
-func writeFiles(t testing.TB, perFile, base int64, files int, units []Entry) string {
+// writeFiles writes queue files directly: consecutive entries from the given base, followed by
+// zeros to the end of the last file.
+func writeFiles(t testing.TB, perFile, base int64, files int, entries []Entry) string {
 	t.Helper()
 	dir := t.TempDir()
 	all := make([]byte, int64(files)*perFile*EntryBytes)
-	for i, u := range units {
+	for i, u := range entries {
 		EncodeEntry(all[i*EntryBytes:], u)
 	}
 	for i := range int64(files) {
@@ -34,30 +34,29 @@ func writeFiles(t testing.TB, perFile, base int64, files int, units []Entry) str
 	return dir
 }
 
-func unitsOf(from, to int64) []Entry {
-	var units []Entry
+func entriesOf(from, to int64) []Entry {
+	var entries []Entry
 	for n := from; n < to; n++ {
-		units = append(units, unit(n))
+		entries = append(entries, entryAt(n))
 	}
-	return units
+	return entries
 }
 
-// bothWays runs a test on a store that was closed in order and on one that was not.
+// bothWays runs a test after a clean and after an unclean shutdown.
 func bothWays(t *testing.T, test func(t *testing.T, clean bool)) {
 	for _, clean := range []bool{true, false} {
 		t.Run(fmt.Sprintf("clean=%v", clean), func(t *testing.T) { test(t, clean) })
 	}
 }
 
-// B-15 (apache/rocketmq#10108): the Java store dies at start on a negative position if
-// the last queue file holds nothing, and (H4) gains a unit of zeros if the file before
-// it is full.
-func TestB15_H04_LastFileWithoutEntries(t *testing.T) {
+// apache/rocketmq#10108: RocketMQ fails to start with a negative position if the last queue file is
+// empty. If the previous file is full, it also counts an all-zero entry.
+func TestOpen_AcceptsAnEmptyLastFile(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		for empty := 1; empty <= 3; empty++ {
 			o, _ := onHeap(4)
 			o.Clean = clean
-			q := openQueue(t, writeFiles(t, 4, 0, 1+empty, unitsOf(0, 4)), o)
+			q := openQueue(t, writeFiles(t, 4, 0, 1+empty, entriesOf(0, 4)), o)
 			wantRange(t, q, 0, 4)
 			if err := q.TruncateTo(300); err != nil {
 				t.Fatal(err)
@@ -69,16 +68,16 @@ func TestB15_H04_LastFileWithoutEntries(t *testing.T) {
 	})
 }
 
-func TestOpenFindsTheEndInEveryPlace(t *testing.T) {
+func TestOpen_FindsTheEndAtAnyOffset(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		const perFile, base = 4, 8
 		for n := int64(0); n <= 3*perFile; n++ {
 			o, _ := onHeap(perFile)
 			o.Clean = clean
-			q := openQueue(t, writeFiles(t, perFile, base, 3, unitsOf(base, base+n)), o)
+			q := openQueue(t, writeFiles(t, perFile, base, 3, entriesOf(base, base+n)), o)
 			wantRange(t, q, base, base+n)
 			if want := max(n+base, 0) * recordBytes; n > 0 && q.MaxPhysical() != want {
-				t.Errorf("%d units: MaxPhysical %d, expected %d", n, q.MaxPhysical(), want)
+				t.Errorf("%d entries: MaxPhysical %d, expected %d", n, q.MaxPhysical(), want)
 			}
 			if n > 0 {
 				put(t, q, base+n, base+n+5)
@@ -88,7 +87,7 @@ func TestOpenFindsTheEndInEveryPlace(t *testing.T) {
 	})
 }
 
-func TestAEntryThatMakesNoSenseEndsTheQueue(t *testing.T) {
+func TestOpen_EndsQueueAtAnInvalidEntry(t *testing.T) {
 	for name, bad := range map[string]Entry{
 		"zero":                {},
 		"negative offset":     {PhysicalOffset: -5, Size: 10},
@@ -101,9 +100,9 @@ func TestAEntryThatMakesNoSenseEndsTheQueue(t *testing.T) {
 			o, _ := onHeap(4)
 			o.Clean = false
 			o.logTo(&log)
-			units := unitsOf(0, 16)
-			units[7] = bad
-			q := openQueue(t, writeFiles(t, 4, 0, 4, units), o)
+			entries := entriesOf(0, 16)
+			entries[7] = bad
+			q := openQueue(t, writeFiles(t, 4, 0, 4, entries), o)
 			wantRange(t, q, 0, 7)
 			if q.Files() != 2 {
 				t.Errorf("%d files are left", q.Files())
@@ -117,17 +116,17 @@ func TestAEntryThatMakesNoSenseEndsTheQueue(t *testing.T) {
 	}
 }
 
-// After an unclean end stale units may stand behind a hole. When the hole is
-// filled exactly up to them, they must not come to life.
-func TestWhatStandsBehindTheEndIsErased(t *testing.T) {
+// After an unclean shutdown, stale entries may follow a hole. They must not reappear when the hole
+// is filled.
+func TestOpen_StaleEntriesDoNotReappear(t *testing.T) {
 	o, _ := onHeap(8)
 	o.Clean = false
-	units := unitsOf(0, 8)
-	units[4] = Entry{}
-	q := openQueue(t, writeFiles(t, 8, 0, 1, units), o)
+	entries := entriesOf(0, 8)
+	entries[4] = Entry{}
+	q := openQueue(t, writeFiles(t, 8, 0, 1, entries), o)
 	wantRange(t, q, 0, 4)
 	put(t, q, 4, 5)
-	if err := q.Put(5, unit(20)); err != nil { // the log went another way
+	if err := q.Put(5, entryAt(20)); err != nil { // the log now has different records
 		t.Fatal(err)
 	}
 	q = reopen(t, q, o)
@@ -136,7 +135,7 @@ func TestWhatStandsBehindTheEndIsErased(t *testing.T) {
 	}
 }
 
-func TestOpenRefusesFilesItCannotPlace(t *testing.T) {
+func TestOpen_RejectsMisalignedFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		break_ func(dir string) error
 		want   []string
@@ -151,7 +150,7 @@ func TestOpenRefusesFilesItCannotPlace(t *testing.T) {
 			func(dir string) error { return os.Truncate(filepath.Join(dir, segment.FileName(80)), 100) },
 			[]string{segment.FileName(80), "100", "80"},
 		},
-		"start within a unit": {
+		"start within an entry": {
 			func(dir string) error {
 				for i := range int64(3) {
 					if err := os.Rename(filepath.Join(dir, segment.FileName(80*i)), filepath.Join(dir, segment.FileName(80*i+10))); err != nil {
@@ -164,7 +163,7 @@ func TestOpenRefusesFilesItCannotPlace(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := writeFiles(t, 4, 0, 3, unitsOf(0, 12))
+			dir := writeFiles(t, 4, 0, 3, entriesOf(0, 12))
 			if err := c.break_(dir); err != nil {
 				t.Fatal(err)
 			}
@@ -182,9 +181,9 @@ func TestOpenRefusesFilesItCannotPlace(t *testing.T) {
 	}
 }
 
-// B-34 (apache/rocketmq#495): after two crashes of the Java store slots point at
-// records of other slots, since units behind a cut stayed and were counted on.
-func TestB34_EntriesBehindTheEndOfTheLogAreCut(t *testing.T) {
+// apache/rocketmq#495: after two crashes, RocketMQ's queue entries pointed at the wrong records,
+// because entries past a truncation were kept.
+func TestTruncateTo_RemovesEntriesPastTheLog(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, _ := onHeap(6)
 		dir := t.TempDir()
@@ -194,14 +193,14 @@ func TestB34_EntriesBehindTheEndOfTheLogAreCut(t *testing.T) {
 		for round := range int64(2) {
 			o.Clean = clean
 			q = reopen(t, q, o)
-			// The log lost its last 20 records; the one before is cut in two.
+			// The log has lost its last 20 records and half of the one before them.
 			end -= 20
 			if err := q.TruncateTo(end*recordBytes + recordBytes/2); err != nil {
 				t.Fatal(err)
 			}
 			wantRange(t, q, 0, end)
 			for n := end; n < end+13; n++ {
-				u := unit(n)
+				u := entryAt(n)
 				u.TagsCode = round
 				if err := q.Put(n, u); err != nil {
 					t.Fatal(err)
@@ -213,7 +212,7 @@ func TestB34_EntriesBehindTheEndOfTheLogAreCut(t *testing.T) {
 					t.Fatalf("round %d, offset %d: %+v", round, n, u)
 				}
 			}
-			if err := q.CutAt(end); err != nil {
+			if err := q.TruncateAt(end); err != nil {
 				t.Fatal(err)
 			}
 			put(t, q, end, end+13)
@@ -223,9 +222,9 @@ func TestB34_EntriesBehindTheEndOfTheLogAreCut(t *testing.T) {
 	})
 }
 
-// H32: with one unit to a file the Java store loops for ever or deletes the wrong
-// file. H4: an all-zero last file is accepted.
-func TestTruncateToAnyPlace(t *testing.T) {
+// With one entry per file, RocketMQ loops forever or deletes the wrong file. An all-zero last file
+// must also be accepted.
+func TestTruncateTo_WorksAtAnyOffset(t *testing.T) {
 	for _, perFile := range []int64{1, 2, 5, 20} {
 		for n := int64(0); n <= 13; n++ {
 			o, _ := onHeap(perFile)
@@ -247,8 +246,8 @@ func TestTruncateToAnyPlace(t *testing.T) {
 	}
 }
 
-// The numbering of a queue goes on where it was, though all its messages were cut.
-func TestTruncateKeepsWhereALateQueueStarts(t *testing.T) {
+// A queue keeps its offsets even if all its messages are truncated.
+func TestTruncateTo_KeepsTheFirstOffset(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 8, 20)
@@ -259,7 +258,7 @@ func TestTruncateKeepsWhereALateQueueStarts(t *testing.T) {
 	wantRange(t, reopen(t, q, o), 8, 8)
 }
 
-func TestTruncateTakesTheFillersOfAGapWithTheEntriesBehind(t *testing.T) {
+func TestTruncateTo_RemovesTrailingPrefillEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
@@ -275,33 +274,33 @@ func TestTruncateTakesTheFillersOfAGapWithTheEntriesBehind(t *testing.T) {
 	wantRange(t, q, 0, 9)
 }
 
-func TestCutAtMakesRoomForWhatTheLogSays(t *testing.T) {
+func TestTruncateAt_AllowsPuttingEntriesAgain(t *testing.T) {
 	o, _ := onHeap(4)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 10)
-	if err := q.CutAt(5); err != nil {
+	if err := q.TruncateAt(5); err != nil {
 		t.Fatal(err)
 	}
 	wantRange(t, q, 0, 5)
-	if err := q.CutAt(7); err != nil {
+	if err := q.TruncateAt(7); err != nil {
 		t.Fatal(err)
 	}
 	put(t, q, 5, 7)
 	wantRange(t, reopen(t, q, o), 0, 7)
 }
 
-func TestCutBelowTheFirstFileIsRefused(t *testing.T) {
+func TestTruncateAt_RejectsOffsetBeforeFirstFile(t *testing.T) {
 	o, _ := onHeap(4)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 10, 15)
-	if err := q.CutAt(7); !errors.Is(err, ErrEntry) {
+	if err := q.TruncateAt(7); !errors.Is(err, errInvalid) {
 		t.Errorf("cut at 7 of a queue whose first file starts at 8: %v", err)
 	}
 	wantRange(t, q, 10, 15)
 }
 
-// What a cut dropped is not there after a power cut either.
-func TestCutIsDurable(t *testing.T) {
+// Truncated entries must not reappear after a power failure.
+func TestTruncation_IsDurable(t *testing.T) {
 	o, heap := onHeap(4)
 	dir := t.TempDir()
 	q := openQueue(t, dir, o)
@@ -320,12 +319,12 @@ func TestCutIsDurable(t *testing.T) {
 	wantRange(t, openQueue(t, after, o), 0, 3)
 }
 
-// A page that the disk cannot give is an error for its first reader, with the file.
-func TestUnreadablePagesAreAnErrorOfTheirFirstUse(t *testing.T) {
+// The first read of an unreadable page returns an error that includes the file name.
+func TestFirstUse_ReportsUnreadablePages(t *testing.T) {
 	perFile := int64(1024)
-	dir := writeFiles(t, perFile, 0, 1, unitsOf(0, perFile))
+	dir := writeFiles(t, perFile, 0, 1, entriesOf(0, perFile))
 	o := onDisk(perFile)
-	o.Files.Mapper = cutAfterMap{dir}
+	o.Files.Mapper = truncateAfterMap{dir}
 	q, err := Open(dir, o)
 	if err != nil {
 		t.Fatal(err)
@@ -333,17 +332,17 @@ func TestUnreadablePagesAreAnErrorOfTheirFirstUse(t *testing.T) {
 	defer q.Close()
 	var fault *mmap.FaultError
 	if _, err := q.Entries(perFile-2, 1); !errors.As(err, &fault) || !strings.HasPrefix(fault.File, dir) {
-		t.Errorf("units: %v", err)
+		t.Errorf("entries: %v", err)
 	}
 	if _, ok := q.Read(perFile - 2); ok {
-		t.Error("read a unit that is gone")
+		t.Error("read an entry that is gone")
 	}
 }
 
-// cutAfterMap shortens a file once it is mapped, as an accident would.
-type cutAfterMap struct{ dir string }
+// truncateAfterMap truncates a file right after it is mapped, as another process might.
+type truncateAfterMap struct{ dir string }
 
-func (cutAfterMap) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
+func (truncateAfterMap) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
 	region, err := mmap.OS.Map(f, length, p)
 	if err == nil {
 		err = os.Truncate(f.Name(), 4096)
@@ -351,10 +350,10 @@ func (cutAfterMap) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, erro
 	return region, err
 }
 
-// Power cuts at random moments, each leaving any of the sectors that were not
-// synced. Whatever was synced is there; what is there besides agrees with the log
-// once the log was dispatched again.
-func TestPowerCut(t *testing.T) {
+// Simulate power failures at random moments, each losing a random subset of the unsynced sectors.
+// Synced entries must survive, and all others must match the log after it has been dispatched
+// again.
+func TestQueue_SurvivesPowerFailures(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))
@@ -369,11 +368,11 @@ func TestPowerCut(t *testing.T) {
 			next = first
 			for round := range 4 {
 				q := openQueue(t, dir, o)
-				if err := heap.SyncDir(dir); err != nil { // a clone's names are durable
+				if err := heap.SyncDir(dir); err != nil { // a clone's directory entries are already durable
 					t.Fatal(err)
 				}
 				if q.Max() < synced {
-					t.Fatalf("round %d: %d units were synced, %d are left", round, synced, q.Max())
+					t.Fatalf("round %d: %d entries were synced, %d are left", round, synced, q.Max())
 				}
 				redispatch(t, q, first, next)
 				check(t, q)
@@ -401,16 +400,15 @@ func TestPowerCut(t *testing.T) {
 	}
 }
 
-// redispatch puts the log again, as recovery does: where the queue disagrees, the
-// log is right.
+// redispatch puts the log's entries again and replaces conflicting ones, as recovery does.
 func redispatch(t testing.TB, q *Queue, from, to int64) {
 	t.Helper()
 	for n := from; n < to; n++ {
-		err := q.Put(n, unit(n))
+		err := q.Put(n, entryAt(n))
 		var conflict *ConflictError
 		if errors.As(err, &conflict) {
-			if err = q.CutAt(n); err == nil {
-				err = q.Put(n, unit(n))
+			if err = q.TruncateAt(n); err == nil {
+				err = q.Put(n, entryAt(n))
 			}
 		}
 		if err != nil {
@@ -419,9 +417,9 @@ func redispatch(t testing.TB, q *Queue, from, to int64) {
 	}
 }
 
-// What a killed process left in the page cache counts as not synced: the next Sync
-// covers it, and what was durable before is left alone.
-func TestUncleanOpenLeavesToSyncWhatMayNotBeDurable(t *testing.T) {
+// Entries that a killed process left in the page cache count as unsynced. The next Sync must cover
+// them, but not the entries that were already durable.
+func TestUncleanOpen_MarksRecentEntriesUnsynced(t *testing.T) {
 	o, heap := onHeap(4)
 	dir := t.TempDir()
 	q := openQueue(t, dir, o)
@@ -430,11 +428,11 @@ func TestUncleanOpenLeavesToSyncWhatMayNotBeDurable(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, q, 6, 10)
-	q.Close() // into the page cache, no further
-	o.Clean, o.Durable = false, unit(5).End()
+	q.Close() // written to the page cache only
+	o.Clean, o.Durable = false, entryAt(5).End()
 	q = openQueue(t, dir, o)
 	if n, err := q.Sync(0); n != 4*EntryBytes || err != nil {
-		t.Errorf("%d bytes were left to sync (%v), want those of 4 units", n, err)
+		t.Errorf("%d bytes were left to sync (%v), want those of 4 entries", n, err)
 	}
 	after := filepath.Join(t.TempDir(), "after")
 	if err := heap.CrashClone(dir, after, nil); err != nil {
@@ -443,16 +441,15 @@ func TestUncleanOpenLeavesToSyncWhatMayNotBeDurable(t *testing.T) {
 	wantRange(t, openQueue(t, after, o), 0, 10)
 }
 
-// Goal: a queue is read only from where it may not be durable, and what it has
-// below a log offset is returned whatever lies behind. Method: a unit in a file that is
-// trusted is damaged, which goes unnoticed; one behind is not.
-func TestUncleanOpenTrustsWhatWasDurable(t *testing.T) {
+// Loading scans only the files that may not be durable. Corruption in a trusted file therefore goes
+// unnoticed, whereas corruption in a later file ends the queue.
+func TestUncleanOpen_TrustsDurableFiles(t *testing.T) {
 	o := onDisk(4)
-	o.Clean, o.Durable = false, unit(6).End()
-	units := unitsOf(0, 11)
-	units[2] = Entry{}
-	dir := writeFiles(t, 4, 0, 3, units)
-	q, err := Open(dir, o) // not for the checks of openQueue
+	o.Clean, o.Durable = false, entryAt(6).End()
+	entries := entriesOf(0, 11)
+	entries[2] = Entry{}
+	dir := writeFiles(t, 4, 0, 3, entries)
+	q, err := Open(dir, o) // bypass openQueue's invariant check
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -460,37 +457,37 @@ func TestUncleanOpenTrustsWhatWasDurable(t *testing.T) {
 	if q.Max() != 11 {
 		t.Errorf("max %d, want 11", q.Max())
 	}
-	units = unitsOf(0, 11)
-	units[9] = Entry{}
-	dir = writeFiles(t, 4, 0, 3, units)
+	entries = entriesOf(0, 11)
+	entries[9] = Entry{}
+	dir = writeFiles(t, 4, 0, 3, entries)
 	if q := openQueue(t, dir, o); q.Max() != 9 {
-		t.Errorf("max %d, want 9: what was behind offset 6 may be lost", q.Max())
+		t.Errorf("max %d, want 9: entries after offset 6 may be lost", q.Max())
 	}
 }
 
-func TestBelowTellsTheEntriesBelowALogOffset(t *testing.T) {
-	q := openQueue(t, writeFiles(t, 4, 4, 3, unitsOf(4, 14)), onDisk(4))
+func TestEndBelow_CountsEntriesBelowALogOffset(t *testing.T) {
+	q := openQueue(t, writeFiles(t, 4, 4, 3, entriesOf(4, 14)), onDisk(4))
 	for _, c := range []struct{ physical, want int64 }{
-		{0, 4}, {unit(4).End() - 1, 4}, {unit(4).End(), 5}, {unit(7).End(), 8}, {unit(8).End() + 1, 9},
-		{unit(12).End(), 13}, {unit(13).End(), 14}, {math.MaxInt64, 14},
+		{0, 4}, {entryAt(4).End() - 1, 4}, {entryAt(4).End(), 5}, {entryAt(7).End(), 8}, {entryAt(8).End() + 1, 9},
+		{entryAt(12).End(), 13}, {entryAt(13).End(), 14}, {math.MaxInt64, 14},
 	} {
-		if got := q.Below(c.physical); got != c.want {
+		if got := q.EndBelow(c.physical); got != c.want {
 			t.Errorf("below %d: got %d, want %d", c.physical, got, c.want)
 		}
 	}
-	gap := []Entry{unit(0), unit(1), prefill, prefill, prefill, prefill, unit(6), unit(7)}
+	gap := []Entry{entryAt(0), entryAt(1), prefill, prefill, prefill, prefill, entryAt(6), entryAt(7)}
 	q = openQueue(t, writeFiles(t, 4, 0, 2, gap), onDisk(4))
-	for _, c := range []struct{ physical, want int64 }{{unit(0).End(), 1}, {unit(1).End(), 2}, {unit(5).End(), 2}, {unit(6).End(), 7}, {unit(7).End(), 8}} {
-		if got := q.Below(c.physical); got != c.want {
+	for _, c := range []struct{ physical, want int64 }{{entryAt(0).End(), 1}, {entryAt(1).End(), 2}, {entryAt(5).End(), 2}, {entryAt(6).End(), 7}, {entryAt(7).End(), 8}} {
+		if got := q.EndBelow(c.physical); got != c.want {
 			t.Errorf("with a gap, below %d: got %d, want %d", c.physical, got, c.want)
 		}
 	}
-	if q := openQueue(t, t.TempDir(), onDisk(4)); q.Below(math.MaxInt64) != 0 {
-		t.Errorf("an empty queue has %d", q.Below(math.MaxInt64))
+	if q := openQueue(t, t.TempDir(), onDisk(4)); q.EndBelow(math.MaxInt64) != 0 {
+		t.Errorf("an empty queue has %d", q.EndBelow(math.MaxInt64))
 	}
 }
 
-func TestSumTellsALackingQueueFromAWholeTable(t *testing.T) {
+func TestSum_DetectsMissingQueuesAndEntries(t *testing.T) {
 	root := t.TempDir()
 	table, err := OpenTable(root, onDisk(4))
 	if err != nil {
@@ -505,7 +502,7 @@ func TestSumTellsALackingQueueFromAWholeTable(t *testing.T) {
 		}
 		put(t, q, from, to)
 	}
-	limit := unit(5).End()
+	limit := entryAt(5).End()
 	empty := table.Sum(limit)
 	fill("a", 0, 0, 6)
 	fill("a", 1, 0, 3)
@@ -515,15 +512,15 @@ func TestSumTellsALackingQueueFromAWholeTable(t *testing.T) {
 		t.Errorf("sum of nothing %d, of three queues %d", empty, sum)
 	}
 	fill("a", 0, 6, 20)
-	behind, err := table.GetOrCreate("c", 0)
+	later, err := table.GetOrCreate("c", 0)
 	if err == nil {
-		err = behind.Put(0, unit(30))
+		err = later.Put(0, entryAt(30))
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := table.Sum(limit); got != sum {
-		t.Errorf("sum changed from %d to %d by what was put behind", sum, got)
+		t.Errorf("later entries changed the sum from %d to %d", sum, got)
 	}
 	if err := table.Delete("b", time.Now()); err != nil {
 		t.Fatal(err)
@@ -535,28 +532,28 @@ func TestSumTellsALackingQueueFromAWholeTable(t *testing.T) {
 	if got := table.Sum(limit); got != sum {
 		t.Errorf("sum is %d with the queue built again, was %d", got, sum)
 	}
-	if err := errors.Join(table.Get("a", 1).CutAt(2), table.Get("a", 0).CutAt(5)); err != nil {
+	if err := errors.Join(table.Get("a", 1).TruncateAt(2), table.Get("a", 0).TruncateAt(5)); err != nil {
 		t.Fatal(err)
 	}
 	if got := table.Sum(limit); got == sum {
-		t.Error("sum is the same without a unit of each of two queues")
+		t.Error("sum is the same without an entry of each of two queues")
 	}
 }
 
-// A topic that comes back after its deletion goes on with its offsets. Its first unit,
-// behind a log offset, changed the sum below that.
-func TestSumIsNotChangedByAQueueThatStartsLateBehind(t *testing.T) {
+// A topic that is created again after its deletion continues its offsets. Its first entry used to
+// change the sum for earlier log offsets.
+func TestSum_IgnoresQueuesCreatedLater(t *testing.T) {
 	table := openTable(t, t.TempDir(), onDisk(100))
 	put(t, create(t, table, "a", 0), 0, 6)
-	limit := unit(5).End()
+	limit := entryAt(5).End()
 	sum := table.Sum(limit)
 	late := create(t, table, "late", 0)
 	put(t, late, 50, 53)
 	if got := table.Sum(limit); got != sum {
-		t.Errorf("sum changed from %d to %d by what was put behind", sum, got)
+		t.Errorf("later entries changed the sum from %d to %d", sum, got)
 	}
-	for _, c := range []struct{ physical, want int64 }{{0, 0}, {unit(50).End() - 1, 0}, {unit(50).End(), 51}, {unit(52).End(), 53}} {
-		if got := late.Below(c.physical); got != c.want {
+	for _, c := range []struct{ physical, want int64 }{{0, 0}, {entryAt(50).End() - 1, 0}, {entryAt(50).End(), 51}, {entryAt(52).End(), 53}} {
+		if got := late.EndBelow(c.physical); got != c.want {
 			t.Errorf("below %d: got %d, want %d", c.physical, got, c.want)
 		}
 	}

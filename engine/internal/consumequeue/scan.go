@@ -10,42 +10,42 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// A scanned is what recovery has read of the files of a queue, without opening them.
+// A scanned holds the result of scanning a queue's files during recovery, without mapping them.
 type scanned struct {
-	end    int64 // byte of the queue behind the last unit that makes sense
-	logEnd int64 // log offset behind the last record
-	// The first and the last message met.
+	end    int64 // byte offset in the queue after the last valid entry
+	logEnd int64 // log offset after the last entry's record
+	// first and last are the first and last messages that the scan found.
 	first, last message
-	// zeros: nothing else follows the end in its file. False if that was not read.
+	// zeros reports that the rest of the file after end was read and is all zero.
 	zeros bool
 }
 
-// A message is a unit with its queue offset. The zero message stands for no message.
+// A message is a queue entry together with its queue offset. The zero value means no message.
 type message struct {
 	offset int64
-	unit   Entry
+	entry  Entry
 }
 
-// ok reports whether there is a message, and not only what fills its place.
-func (m message) ok() bool { return m.unit.Valid() && !m.unit.IsPrefill() }
+// ok reports whether m is a real message, as opposed to an invalid or pre-fill entry.
+func (m message) ok() bool { return m.entry.Valid() && !m.entry.IsPrefill() }
 
-// lastTrusted is the index of the last file that starts with the unit of a record
-// below a log offset, or 0: the units of all files before it are of such records.
+// lastTrusted returns the index of the last file whose first entry is for a record below the log
+// offset durable, or 0 if there is none. All earlier files are completely durable.
 func lastTrusted(files []*segment.File, durable int64) (int, error) {
 	for i := len(files) - 1; i > 0; i-- {
-		u, err := peekEntry(files[i])
+		e, err := peekEntry(files[i])
 		if err != nil {
 			return 0, err
 		}
-		// A pre-fill unit shows only that the file is used.
-		if u.Valid() && (durable == math.MaxInt64 || !u.IsPrefill() && u.End() <= durable) {
+		// A pre-fill entry shows that the file is in use, but not that earlier files are durable.
+		if e.Valid() && (durable == math.MaxInt64 || !e.IsPrefill() && e.End() <= durable) {
 			return i, nil
 		}
 	}
 	return 0, nil
 }
 
-// scan walks the units of files[from:] as far as they make sense.
+// scan reads the entries of files[from:] up to the first invalid one.
 func scan(files []*segment.File, from int, logger *slog.Logger) (s scanned, err error) {
 	for i, f := range files[from:] {
 		if err := s.walk(f); err != nil {
@@ -54,9 +54,9 @@ func scan(files []*segment.File, from int, logger *slog.Logger) (s scanned, err 
 		if s.end == f.End() {
 			continue
 		}
-		for _, behind := range files[from+i+1:] {
-			if u, err := peekEntry(behind); err == nil && u.Valid() {
-				logger.Warn("consume queue is damaged; the units behind have to be built again from the log",
+		for _, later := range files[from+i+1:] {
+			if e, err := peekEntry(later); err == nil && e.Valid() {
+				logger.Warn("a consume queue is corrupt; the entries after this position will be rebuilt from the commit log",
 					"file", f.Path(), "position", s.end-f.Base(), "lastFile", files[len(files)-1].Path())
 				break
 			}
@@ -66,7 +66,7 @@ func scan(files []*segment.File, from int, logger *slog.Logger) (s scanned, err 
 	return s, nil
 }
 
-// How much of a file is read at once: little at first, since most queues are short.
+// Read sizes for scanning a queue file. The first read is small, because most queues are short.
 const (
 	firstPieceBytes = 4096 / EntryBytes * EntryBytes
 	pieceGrowth     = 4
@@ -75,8 +75,8 @@ const (
 
 var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 
-// walk goes on with the units of f, which follows what was walked: up to the first
-// that is not valid or lies before its neighbour in the log.
+// walk continues the scan in f, the next file of the queue. It stops at the first entry that is
+// invalid or not in log order.
 func (s *scanned) walk(f *segment.File) error {
 	room := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(room)
@@ -95,17 +95,16 @@ func (s *scanned) walk(f *segment.File) error {
 	return nil
 }
 
-// accept takes the units of a piece and returns what follows the last that makes
-// sense.
+// accept consumes the valid entries at the start of piece and returns the remaining bytes.
 func (s *scanned) accept(piece []byte) (rest []byte) {
 	for ; len(piece) >= EntryBytes; piece = piece[EntryBytes:] {
-		u := DecodeEntry(piece)
-		if !u.IsPrefill() {
-			if !u.Valid() || u.PhysicalOffset < s.logEnd {
+		e := DecodeEntry(piece)
+		if !e.IsPrefill() {
+			if !e.Valid() || e.PhysicalOffset < s.logEnd {
 				break
 			}
-			s.logEnd = u.End()
-			s.last = message{offset: s.end / EntryBytes, unit: u}
+			s.logEnd = e.End()
+			s.last = message{offset: s.end / EntryBytes, entry: e}
 			if !s.first.ok() {
 				s.first = s.last
 			}
@@ -115,7 +114,7 @@ func (s *scanned) accept(piece []byte) (rest []byte) {
 	return piece
 }
 
-// peekEntry reads the unit at the start of f.
+// peekEntry reads the first entry of f without mapping the file.
 func peekEntry(f *segment.File) (Entry, error) {
 	var b [EntryBytes]byte
 	if err := peek(f, b[:], 0); err != nil {
@@ -124,11 +123,12 @@ func peekEntry(f *segment.File) (Entry, error) {
 	return DecodeEntry(b[:]), nil
 }
 
-// peek reads units. One that a file does not have as a whole is zeros.
+// peek reads entries from f into p without mapping the file. Entries that extend past the end of
+// the file are returned as zeros.
 func peek(f *segment.File, p []byte, pos int64) error {
 	n, err := f.Peek(p, pos)
 	if err != nil {
-		return fmt.Errorf("read [%d, +%d) of %s: got %d bytes: %w", pos, len(p), f.Path(), n, err)
+		return fmt.Errorf("read at position %d, length %d, of %s: got %d bytes: %w", pos, len(p), f.Path(), n, err)
 	}
 	clear(p[n/EntryBytes*EntryBytes:])
 	return nil

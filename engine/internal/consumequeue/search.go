@@ -6,19 +6,19 @@ import (
 	"math"
 )
 
-// A Bound selects the unit that a search by time returns.
+// A Bound selects which message a search by time returns.
 type Bound int
 
 const (
-	// Lower: the first unit stored at the time or later.
+	// Lower selects the first message stored at or after the given time.
 	Lower Bound = iota
-	// Upper: the last unit stored at the time or earlier.
+	// Upper selects the last message stored at or before the given time.
 	Upper
 )
 
-// A TimeSearch looks for the place of a store time in a queue.
+// A TimeSearch holds the arguments of [Queue.SearchByTime].
 type TimeSearch struct {
-	Ms    int64 // epoch milliseconds
+	Ms    int64 // store time to search for, in Unix milliseconds
 	Bound Bound
 	// Runs are the log offsets, ascending, that split the log into runs in which store times
 	// never decrease. Without any, the whole log is one run.
@@ -63,14 +63,14 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 
 // searchRun searches among the entries in [lo, hi) whose records lie in [from, to) of the log.
 func (q *Queue) searchRun(lo, hi, from, to int64, s *TimeSearch) (offset int64, found bool, err error) {
-	var lastInRun, firstInRun bool // of the two results of search
-	last, first, err := q.search(lo, hi, func(u Entry) (bool, error) {
-		if !u.Valid() {
+	var lastInRun, firstInRun bool // whether each result of search lies in this run
+	last, first, err := q.search(lo, hi, func(e Entry) (bool, error) {
+		if !e.Valid() {
 			return false, ErrLost
 		}
-		before, inRun := u.PhysicalOffset < from, u.PhysicalOffset >= from && u.PhysicalOffset < to
+		before, inRun := e.PhysicalOffset < from, e.PhysicalOffset >= from && e.PhysicalOffset < to
 		if inRun {
-			ms, err := s.StoreTime(u)
+			ms, err := s.StoreTime(e)
 			if err != nil {
 				return false, err
 			}
@@ -89,8 +89,9 @@ func (q *Queue) searchRun(lo, hi, from, to int64, s *TimeSearch) (offset int64, 
 	return first, firstInRun, err
 }
 
-// MinIn returns Min for a log that starts at minPhysical. The first call after the log has lost
-// a file runs CorrectMin; if that fails, it returns the old Min and the next call tries again.
+// MinIn returns Min for a log that starts at minPhysical. The first call after the start of the log
+// has advanced runs CorrectMin. If that fails, MinIn returns the old Min and the next call tries
+// again.
 func (q *Queue) MinIn(minPhysical int64) int64 {
 	if q.correctedFor.Load() >= minPhysical {
 		return q.min.Load()
@@ -104,17 +105,17 @@ func (q *Queue) MinIn(minPhysical int64) int64 {
 func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
 	first := hi
-	if u, ok := q.Read(lo); ok && u.PhysicalOffset >= minPhysical { // the usual case; opens no file
+	if e, ok := q.Read(lo); ok && e.PhysicalOffset >= minPhysical { // the usual case; opens no file
 		first = lo
 	} else if lo < hi && q.maxPhysical.Load() > minPhysical {
-		last, live, err := q.search(lo, hi, func(u Entry) (bool, error) {
-			if !u.Valid() {
+		last, live, err := q.search(lo, hi, func(e Entry) (bool, error) {
+			if !e.Valid() {
 				return false, ErrNotFound
 			}
-			return u.PhysicalOffset < minPhysical, nil
+			return e.PhysicalOffset < minPhysical, nil
 		})
 		if err != nil {
-			return lo, fmt.Errorf("correct the minimum of consume queue %s: %w", q.dir, err)
+			return lo, fmt.Errorf("find the first unexpired entry of consume queue %s: %w", q.dir, err)
 		}
 		first = q.firstMessage(max(last+1, lo), live) // the log may still have the records of lost entries
 	}
@@ -123,9 +124,10 @@ func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 	return q.min.Load(), nil
 }
 
-// search bisects [lo, hi), in which the entries for which before is true come first. It returns
-// the last of those, or -1, and the first of the others, or hi. It skips pre-fill entries, deleted
-// files, and entries for which before returns ErrNotFound.
+// search does a binary search of [lo, hi), in which the entries for which before returns true must
+// come first. It returns the offset of the last such entry, or -1, and the offset of the first
+// other entry, or hi. It skips pre-fill entries, deleted files, and entries for which before
+// returns ErrNotFound.
 func (q *Queue) search(lo, hi int64, before func(Entry) (bool, error)) (last, first int64, err error) {
 	last, first = -1, hi
 	for lo < hi {
@@ -149,12 +151,12 @@ func (q *Queue) search(lo, hi int64, before func(Entry) (bool, error)) (last, fi
 // offset, or to if there is none.
 func (q *Queue) probe(from, to int64, before func(Entry) (bool, error)) (at int64, isBefore bool, err error) {
 	for at = from; at < to; at++ {
-		u, err := q.at(at)
-		if at < q.min.Load() || err == nil && u.IsPrefill() {
+		e, err := q.at(at)
+		if at < q.min.Load() || err == nil && e.IsPrefill() {
 			continue
 		}
 		if err == nil {
-			isBefore, err = before(u)
+			isBefore, err = before(e)
 		}
 		if !errors.Is(err, ErrNotFound) {
 			return at, isBefore, err
@@ -163,19 +165,19 @@ func (q *Queue) probe(from, to int64, before func(Entry) (bool, error)) (at int6
 	return to, false, nil
 }
 
-// AddressBounds returns the lowest and the highest extension address in the live units, for
-// cutting the extension at both ends. It fails if a file cannot be opened at its first use.
+// addressBounds returns the lowest and highest extension address in the live entries, so that the
+// extension can be trimmed at both ends. It fails if a file cannot be opened.
 //
-// Addresses ascend, but a power cut may have taken the lower half of that in the last unit:
-// so the highest is one of the last two.
-func (q *Queue) AddressBounds() (lowest, highest int64, ok bool, err error) {
+// Addresses increase along the queue, but a power failure may have zeroed the low 32 bits of the
+// last one. The highest address is therefore the greater of the last two.
+func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 	from, end := q.min.Load(), q.max.Load()
 	address := func(at int64) (code int64, ok bool) {
-		u, failed := q.at(at)
+		e, failed := q.at(at)
 		if failed != nil && !errors.Is(failed, ErrNotFound) {
 			err = fmt.Errorf("read extension addresses in consume queue %s: %w", q.dir, failed)
 		}
-		return u.TagsCode, IsExtAddress(u.TagsCode)
+		return e.TagsCode, IsExtAddress(e.TagsCode)
 	}
 	for ; from < end && !ok && err == nil; from++ {
 		lowest, ok = address(from)

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A log for searches: the store time of each record, by physical offset.
+// A fake log for searches, which maps each record's log offset to its store time.
 type storeTimes map[int64]int64
 
 func (s storeTimes) of(u Entry) (int64, bool) {
@@ -14,8 +14,8 @@ func (s storeTimes) of(u Entry) (int64, bool) {
 	return ms, ok
 }
 
-// withTimes makes a queue of one message for each time; -1 is a record that
-// cannot be read.
+// withTimes creates a queue with one message for each store time. A time of -1 marks an unreadable
+// record.
 func withTimes(t testing.TB, perFile int64, times []int64) (*Queue, storeTimes) {
 	o, _ := onHeap(perFile)
 	q := openQueue(t, t.TempDir(), o)
@@ -29,24 +29,24 @@ func withTimes(t testing.TB, perFile int64, times []int64) (*Queue, storeTimes) 
 	return q, log
 }
 
-// B-63 (apache/rocketmq#4890): the Java store misses with several messages to a
-// millisecond, and where they are in different queue files.
-func TestB63_SearchByTimeWithEqualTimesAcrossFiles(t *testing.T) {
+// apache/rocketmq#4890: RocketMQ's search is wrong if several messages have the same millisecond,
+// or lie in different queue files.
+func TestSearchByTime_HandlesEqualTimesAcrossFiles(t *testing.T) {
 	const t0, t1, t2, t3, t4 = 999, 1000, 2000, 3000, 3001
-	for _, perFile := range []int64{1, 2, 3, 100} { // 2: the boundary is behind the second message
+	for _, perFile := range []int64{1, 2, 3, 100} { // with 2, a file ends after the second message
 		q, log := withTimes(t, perFile, []int64{t1, t1, t1, t3, t3})
 		for _, c := range []struct{ time, lower, upper int64 }{
 			{t0, 0, 0}, {t1, 0, 2}, {t2, 3, 2}, {t3, 3, 4}, {t4, 5, 4},
 		} {
 			lower, upper := searched(t, q, c.time, Lower, log.of), searched(t, q, c.time, Upper, log.of)
 			if lower != c.lower || upper != c.upper {
-				t.Errorf("%d units to a file, time %d: lower %d, upper %d; expected %d, %d", perFile, c.time, lower, upper, c.lower, c.upper)
+				t.Errorf("%d entries to a file, time %d: lower %d, upper %d; expected %d, %d", perFile, c.time, lower, upper, c.lower, c.upper)
 			}
 		}
 	}
 }
 
-func TestSearchByTimeStaysWithinTheQueue(t *testing.T) {
+func TestSearchByTime_StaysWithinTheQueue(t *testing.T) {
 	q, log := withTimes(t, 3, nil)
 	for _, bound := range []Bound{Lower, Upper} {
 		if got := searched(t, q, 5, bound, log.of); got != 0 {
@@ -63,9 +63,8 @@ func TestSearchByTimeStaysWithinTheQueue(t *testing.T) {
 	}
 }
 
-// Goal: for any times and any unreadable records, the answer is the one of a walk
-// over all of them.
-func TestSearchByTimeAgreesWithAWalk(t *testing.T) {
+// For any store times and unreadable records, the result must equal that of a linear scan.
+func TestSearchByTime_MatchesLinearScan(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		times := rapid.SliceOfN(rapid.Int64Range(0, 12), 0, 30).Draw(rt, "times")
 		for i := 1; i < len(times); i++ {
@@ -99,9 +98,9 @@ func TestSearchByTimeAgreesWithAWalk(t *testing.T) {
 	})
 }
 
-// B-13 (apache/rocketmq#8753): when all records of a queue are gone the Java store
-// (4.x) leaves its minimum where it was.
-func TestB13_AllExpired(t *testing.T) {
+// apache/rocketmq#8753: RocketMQ 4 does not advance a queue's minimum when all its records have
+// expired.
+func TestCorrectMin_ReachesMaxWhenAllExpired(t *testing.T) {
 	o, _ := onHeap(100)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 250)
@@ -113,24 +112,24 @@ func TestB13_AllExpired(t *testing.T) {
 	wantRange(t, q, 250, 260)
 }
 
-// B-17 (alibaba/rocketmq#164): a reader whose offset lies below a hole must find the
-// way past it at once; the Java store goes on file by file, if at all.
-func TestB17_ReaderFindsTheWayPastExpiredEntries(t *testing.T) {
+// alibaba/rocketmq#164: a reader at an expired offset must find the first live entry in one step.
+// RocketMQ advances one file at a time, if at all.
+func TestCorrectMin_LetsReadersSkipExpiredEntries(t *testing.T) {
 	o, _ := onHeap(300)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 1000)
 	corrected(t, q, 600*recordBytes)
 	if _, err := q.Entries(0, 32); err != ErrNotFound {
-		t.Errorf("units at 0: %v", err)
+		t.Errorf("entries at 0: %v", err)
 	}
 	calls := 0
 	for next := q.Min(); next < q.Max(); calls++ {
-		units, err := q.Entries(next, 32)
+		entries, err := q.Entries(next, 32)
 		if err != nil {
 			t.Fatal(err)
 		}
-		next += int64(units.Len())
-		units.Release()
+		next += int64(entries.Len())
+		entries.Release()
 	}
 	if calls != 10+4 { // the last 300 of file 2, the 100 of file 3
 		t.Errorf("%d calls", calls)
@@ -138,8 +137,8 @@ func TestB17_ReaderFindsTheWayPastExpiredEntries(t *testing.T) {
 	wantRange(t, q, 600, 1000)
 }
 
-func TestMinIsTheFirstEntryTheLogStillHas(t *testing.T) {
-	for _, first := range []int64{0, 3, 7} { // a late queue has pre-fill units
+func TestCorrectMin_FindsFirstLiveEntry(t *testing.T) {
+	for _, first := range []int64{0, 3, 7} { // a queue that starts after offset 0 has pre-fill entries
 		for minPhysical := int64(0); minPhysical <= 21*recordBytes; minPhysical += recordBytes / 2 {
 			o, _ := onHeap(6)
 			q := openQueue(t, t.TempDir(), o)
@@ -157,15 +156,15 @@ func TestMinIsTheFirstEntryTheLogStillHas(t *testing.T) {
 	}
 }
 
-func TestAddressBoundsAreThoseOfLiveEntries(t *testing.T) {
+func TestAddressBounds_CoversOnlyLiveEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
-	if _, _, ok, err := q.AddressBounds(); ok || err != nil {
-		t.Error("addresses in a queue without")
+	if _, _, ok, err := q.addressBounds(); ok || err != nil {
+		t.Error("found extension addresses in a queue that has none")
 	}
 	for n := int64(3); n < 12; n++ {
-		u := unit(n)
+		u := entryAt(n)
 		if n%2 == 0 {
 			u.TagsCode = extAddress(n * 10)
 		}
@@ -174,7 +173,7 @@ func TestAddressBoundsAreThoseOfLiveEntries(t *testing.T) {
 		}
 	}
 	corrected(t, q, 5*recordBytes)
-	lowest, highest, ok, err := q.AddressBounds()
+	lowest, highest, ok, err := q.addressBounds()
 	if !ok || lowest != extAddress(60) || highest != extAddress(100) || err != nil {
 		t.Errorf("%d, %d, %v (%v)", lowest, highest, ok, err)
 	}

@@ -9,15 +9,16 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// pageBytes is the page of leastPages, whatever the platform's.
+// pageBytes is the page size in which Sync counts leastPages, regardless of the system's page size.
 const pageBytes = 4096
 
-// Sync makes units durable and returns how many bytes that were: those of each
-// file that is full or has at least leastPages dirty pages of 4096 bytes; with 0
-// all units put before the call, and zeros behind them. After a failed sync it fails
-// for good, with [ErrSyncFailed], so that no checkpoint can come to trust the queue; the next
-// start builds the units again. It may be called again if only the directory was not there, or
-// another process had cut a file.
+// Sync syncs each file that is full or has at least leastPages dirty pages of 4096 bytes, and
+// returns the number of bytes made durable. If leastPages is 0, it makes all earlier entries
+// durable and erases any stale entries after them.
+//
+// After a sync fails, every later call returns errSyncFailed, so that no checkpoint records the
+// queue as durable and the next startup rebuilds the entries. A missing directory or a file
+// truncated by another process is not permanent, and Sync may be retried.
 func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 	q.syncMu.Lock()
 	defer q.syncMu.Unlock()
@@ -35,7 +36,7 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 		}
 		if x := q.ext.open.Load(); x != nil {
 			if err := x.Sync(); err != nil {
-				if !isAway(err) {
+				if !isMissingDir(err) {
 					q.syncErr = err
 				}
 				return synced, err
@@ -44,26 +45,27 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 		n, err := f.Sync(q.opt.SyncPath)
 		synced += n
 		if errors.Is(err, segment.ErrClosed) {
-			continue // deleted meanwhile
+			continue // the file was deleted concurrently
 		}
-		if errors.Is(err, segment.ErrCut) || isAway(err) { // the system has lost nothing; see Repair
+		if errors.Is(err, segment.ErrCut) || isMissingDir(err) { // the kernel dropped no dirty pages; see Repair
 			return synced, fmt.Errorf("consume queue: %w", err)
 		}
 		if err != nil {
-			q.syncErr = fmt.Errorf("%w: %w", ErrSyncFailed, err)
+			q.syncErr = fmt.Errorf("%w: %w", errSyncFailed, err)
 			return synced, q.syncErr
 		}
 	}
 	return synced, nil
 }
 
-// isAway reports whether a sync failed only because the directory is not there. Nothing is lost.
-func isAway(err error) bool {
+// isMissingDir reports whether a sync failed only because the directory is missing. Such a failure loses
+// no data.
+func isMissingDir(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }
 
-// finishErase does what Open has left to the first Put. One that failed, here or
-// there, counts as a failed sync: it syncs the file. syncMu is held.
+// finishErase runs the erase that loading deferred, unless a Put has already done so. Because erase
+// syncs the file, any failure of it is treated as a failed sync. The caller must hold syncMu.
 func (q *Queue) finishErase() error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -72,14 +74,13 @@ func (q *Queue) finishErase() error {
 	}
 	err := q.erase()
 	if q.eraseErr != nil {
-		q.syncErr = fmt.Errorf("%w: %w", ErrSyncFailed, q.eraseErr)
+		q.syncErr = fmt.Errorf("%w: %w", errSyncFailed, q.eraseErr)
 		return q.syncErr
 	}
 	return err
 }
 
-// unsyncedFiles is the end of the list of files behind the last one that is durable as
-// a whole.
+// unsyncedFiles returns the files that follow the last completely synced file of list.
 func unsyncedFiles(list *segment.Queue) []*segment.File {
 	files := list.Files()
 	i := len(files)
@@ -89,8 +90,7 @@ func unsyncedFiles(list *segment.Queue) []*segment.File {
 	return files[i:]
 }
 
-// due reports whether a file that is durable up to flushed and readable up to end is worth
-// a sync.
+// due reports whether to sync a file that is written up to end and durable up to flushed.
 func due(flushed, end, size, leastPages int64) bool {
 	return end > flushed && (end == size || leastPages <= 0 || end/pageBytes-flushed/pageBytes >= leastPages)
 }

@@ -13,14 +13,14 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// Put, then power cut: only what Sync covered is sure to be there.
-func TestSyncMakesEntriesDurable(t *testing.T) {
+// After a power failure, only the entries that Sync covered are guaranteed to exist.
+func TestSync_MakesEntriesDurable(t *testing.T) {
 	for _, path := range []segment.SyncPath{segment.SyncMsync, segment.SyncFdatasync} {
 		o, heap := onHeap(4)
 		o.SyncPath = path
 		dir := t.TempDir()
 		q := openQueue(t, dir, o)
-		for _, n := range []int64{3, 4, 9, 16} { // within a file, at its end, over several
+		for _, n := range []int64{3, 4, 9, 16} { // within a file, at its end, and across several files
 			put(t, q, q.Max(), n)
 			if _, err := q.Sync(0); err != nil {
 				t.Fatal(err)
@@ -34,7 +34,7 @@ func TestSyncMakesEntriesDurable(t *testing.T) {
 			wantRange(t, openQueue(t, after, o), 0, n)
 		}
 		if n, err := q.Sync(0); err != nil || n != EntryBytes {
-			t.Errorf("sync of one unit: %d bytes, %v", n, err)
+			t.Errorf("sync of one entry: %d bytes, %v", n, err)
 		}
 		if n, err := q.Sync(0); err != nil || n != 0 {
 			t.Errorf("sync of nothing: %d bytes, %v", n, err)
@@ -42,7 +42,7 @@ func TestSyncMakesEntriesDurable(t *testing.T) {
 	}
 }
 
-func TestSyncWaitsForPages(t *testing.T) {
+func TestSync_WaitsForEnoughDirtyPages(t *testing.T) {
 	o, heap := onHeap(1000) // 4.9 pages
 	q := openQueue(t, t.TempDir(), o)
 	syncs := func() (n int) {
@@ -54,67 +54,65 @@ func TestSyncWaitsForPages(t *testing.T) {
 		return n
 	}
 	for _, c := range []struct {
-		units int64
-		pages int
-		bytes int64
+		entries int64
+		pages   int
+		bytes   int64
 	}{
 		{400, 2, 0}, {410, 2, 8200}, {410, 1, 0}, {600, 2, 0}, {600, 0, 3800},
-		{999, 4, 0}, {1000, 4, 8000}, // a full file goes at once
+		{999, 4, 0}, {1000, 4, 8000}, // a full file is always synced
 	} {
-		put(t, q, q.Max(), c.units)
+		put(t, q, q.Max(), c.entries)
 		before := syncs()
 		n, err := q.Sync(c.pages)
 		if err != nil || n != c.bytes || (syncs() > before) != (n > 0) {
-			t.Errorf("%d units, at least %d pages: %d bytes, %v; expected %d", c.units, c.pages, n, err, c.bytes)
+			t.Errorf("%d entries, at least %d pages: %d bytes, %v; expected %d", c.entries, c.pages, n, err, c.bytes)
 		}
 	}
 }
 
-// B-40 (apache/rocketmq#678): in the Java store the checkpoint takes the newest unit in
-// memory for the newest on disk. Here the word that the queue is durable is Sync's, and
-// after a failure it is never given again: the pages may be lost though a later call
-// succeeds.
-func TestB40_AfterAFailedSyncNothingCountsAsDurable(t *testing.T) {
+// apache/rocketmq#678: RocketMQ's checkpoint treats the newest entry in memory as durable. Here
+// only Sync reports entries as durable, and never again after a failure, because the pages may be
+// lost even if a later sync succeeds.
+func TestSync_FailureIsPermanent(t *testing.T) {
 	o, heap := onHeap(4)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 10)
 	broken := errors.New("input/output error")
 	heap.Fail(broken, 1, mmaptest.OpSync, mmaptest.OpSyncData)
-	if _, err := q.Sync(0); !errors.Is(err, broken) || !errors.Is(err, ErrSyncFailed) {
+	if _, err := q.Sync(0); !errors.Is(err, broken) || !errors.Is(err, errSyncFailed) {
 		t.Errorf("sync: %v", err)
 	}
 	for range 2 {
-		if n, err := q.Sync(0); n != 0 || !errors.Is(err, ErrSyncFailed) {
+		if n, err := q.Sync(0); n != 0 || !errors.Is(err, errSyncFailed) {
 			t.Errorf("sync after a failed one: %d bytes, %v", n, err)
 		}
 	}
-	put(t, q, 10, 12) // dispatch goes on, reads too
+	put(t, q, 10, 12) // Put and Read still work
 	wantRange(t, q, 0, 12)
 }
 
-// The kernel reports once that it lost what was written to a file, and the sync that the
-// name of a full file needs may be the one that gets the report. Then nothing of the
-// queue counts as durable any more.
-func TestAFailedSyncOfANameIsAFailedSync(t *testing.T) {
+// The kernel reports a writeback error only once, possibly to the sync that makes a full file's
+// name durable. That failure must also count as a failed sync of the queue.
+func TestSync_FailsAfterAFailedNameSync(t *testing.T) {
 	o, heap := onHeap(4)
 	o.Files.SyncLater = true
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 8)
 	broken := errors.New("input/output error")
 	heap.Fail(broken, 1, mmaptest.OpSyncFile)
-	if err := q.Put(8, unit(8)); !errors.Is(err, broken) {
+	if err := q.Put(8, entryAt(8)); !errors.Is(err, broken) {
 		t.Errorf("put that needs another file: %v", err)
 	}
-	put(t, q, 8, 12) // dispatch goes on
-	if _, err := q.Sync(0); !errors.Is(err, broken) || !errors.Is(err, ErrSyncFailed) {
+	put(t, q, 8, 12) // Put still works
+	if _, err := q.Sync(0); !errors.Is(err, broken) || !errors.Is(err, errSyncFailed) {
 		t.Errorf("sync: %v; want the failure", err)
 	}
-	if _, err := q.Sync(0); !errors.Is(err, ErrSyncFailed) {
+	if _, err := q.Sync(0); !errors.Is(err, errSyncFailed) {
 		t.Errorf("another sync: %v", err)
 	}
 }
 
-// heldDisk holds one sync of a file, which then fails, or of a directory, once armed.
+// heldDisk, once armed, blocks one file sync and then fails it, or blocks one directory sync.
 type heldDisk struct {
 	segment.Disk
 	armFile, armDir atomic.Pointer[error]
@@ -149,8 +147,9 @@ func (d *heldDisk) SyncDir(dir string) error {
 	return d.Disk.SyncDir(dir)
 }
 
-// A sync of the units beside a failing sync of the name must not report them as durable.
-func TestSyncBesideAFailingSyncOfTheName(t *testing.T) {
+// A Sync that runs concurrently with a failing sync of a file name must not report the entries as
+// durable.
+func TestSync_FailsDuringAFailingNameSync(t *testing.T) {
 	o, heap := onHeap(4)
 	d := newHeldDisk(heap)
 	o.Files.SyncLater, o.Files.Disk = true, d
@@ -159,7 +158,7 @@ func TestSyncBesideAFailingSyncOfTheName(t *testing.T) {
 	broken := errors.New("input/output error")
 	d.armFile.Store(&broken)
 	named, synced := make(chan error, 1), make(chan error, 1)
-	go func() { named <- q.Put(8, unit(8)) }() // needs the name of the full file
+	go func() { named <- q.Put(8, entryAt(8)) }() // syncs the name of the full file
 	<-d.held
 	go func() {
 		_, err := q.Sync(2)
@@ -169,14 +168,14 @@ func TestSyncBesideAFailingSyncOfTheName(t *testing.T) {
 	if err := <-named; !errors.Is(err, broken) {
 		t.Errorf("the name: %v", err)
 	}
-	if err := <-synced; !errors.Is(err, ErrSyncFailed) {
-		t.Errorf("the units: %v, want ErrSyncFailed", err)
+	if err := <-synced; !errors.Is(err, errSyncFailed) {
+		t.Errorf("the entries: %v, want ErrSyncFailed", err)
 	}
 }
 
-// A directory that is away for a while loses nothing, either; that of the extension is synced
-// first.
-func TestASyncWithoutADirectoryIsTriedAgain(t *testing.T) {
+// A temporarily missing directory loses no data, so Sync may be retried. This also applies to the
+// extension's directory, which is synced first.
+func TestSync_CanBeRetriedAfterAMissingDirectory(t *testing.T) {
 	for _, extended := range []bool{false, true} {
 		o, heap := onHeap(4)
 		o.Files.SyncLater = true
@@ -184,38 +183,38 @@ func TestASyncWithoutADirectoryIsTriedAgain(t *testing.T) {
 			o.ExtRoot, o.ExtFileBytes = t.TempDir(), 1000
 		}
 		q := openQueue(t, t.TempDir(), o)
-		if err := q.PutExtended(0, unit(0), 1000); err != nil {
+		if err := q.PutExtended(0, entryAt(0), 1000); err != nil {
 			t.Fatal(err)
 		}
-		for _, away := range []error{syscall.ENOTDIR, syscall.ENOENT, nil} {
-			if away != nil {
-				heap.Fail(away, 1, mmaptest.OpSyncDir)
+		for _, moved := range []error{syscall.ENOTDIR, syscall.ENOENT, nil} {
+			if moved != nil {
+				heap.Fail(moved, 1, mmaptest.OpSyncDir)
 			}
-			if _, err := q.Sync(0); !errors.Is(err, away) || errors.Is(err, ErrSyncFailed) {
-				t.Errorf("extended %v: sync: %v, want %v", extended, err, away)
+			if _, err := q.Sync(0); !errors.Is(err, moved) || errors.Is(err, errSyncFailed) {
+				t.Errorf("extended %v: sync: %v, want %v", extended, err, moved)
 			}
 		}
 	}
 }
 
-// Want of descriptors loses nothing: the next sync makes the name durable.
-func TestANameWithoutADescriptorIsTriedAgain(t *testing.T) {
+// Running out of file descriptors loses no data, and the next Sync makes the file name durable.
+func TestSync_CanBeRetriedAfterRunningOutOfDescriptors(t *testing.T) {
 	o, heap := onHeap(4)
 	o.Files.SyncLater = true
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 8)
 	heap.Fail(syscall.EMFILE, 1, mmaptest.OpSyncDir)
-	if err := q.Put(8, unit(8)); !errors.Is(err, syscall.EMFILE) {
+	if err := q.Put(8, entryAt(8)); !errors.Is(err, syscall.EMFILE) {
 		t.Errorf("the name: %v", err)
 	}
 	put(t, q, 8, 20)
 	if _, err := q.Sync(0); err != nil {
-		t.Errorf("the units: %v", err)
+		t.Errorf("the entries: %v", err)
 	}
 }
 
-// Seen: the deletion of a topic, with its directories, was taken for a failed sync.
-func TestANameThatIsDeletedMeanwhileIsNoFailure(t *testing.T) {
+// Regression test: deleting a topic's directories during a sync was reported as a failed sync.
+func TestSync_IgnoresConcurrentDeletion(t *testing.T) {
 	o := onDisk(4)
 	d := newHeldDisk(o.Files.Disk)
 	o.Files.SyncLater, o.Files.Disk = true, d
@@ -234,7 +233,7 @@ func TestANameThatIsDeletedMeanwhileIsNoFailure(t *testing.T) {
 	}
 	close(d.release)
 	if err := <-synced; err != nil {
-		t.Errorf("sync beside the deletion: %v", err)
+		t.Errorf("sync during the deletion: %v", err)
 	}
 	if _, err := q.Sync(0); err != nil {
 		t.Errorf("sync after it: %v", err)

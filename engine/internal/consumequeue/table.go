@@ -21,25 +21,25 @@ type Table struct {
 	root string   // immutable
 	opt  *Options // immutable
 
-	changeMu sync.Mutex // orders the creation and deletion of queues
+	changeMu sync.Mutex // serializes the creation and deletion of queues
 	closed   bool       // guarded by changeMu
-	deleted  []*Queue   // guarded by changeMu; files of these may be held
+	deleted  []*Queue   // deleted queues that readers still use; guarded by changeMu
 	// failed holds the topics whose deletion failed; guarded by changeMu.
 	failed map[string]map[int32]*Queue
 
 	mu     sync.RWMutex
-	queues map[string]map[int32]*Queue // topic, queue id; changed under changeMu and mu
-	sorted []NamedQueue                // guarded by mu; what All returns, nil after a change
+	queues map[string]map[int32]*Queue // by topic and queue id; written under changeMu and mu
+	sorted []NamedQueue                // cached result of All, or nil; guarded by mu
 }
 
-// An NamedQueue is a queue of a Table with its name.
+// A NamedQueue is a queue together with its topic and queue id.
 type NamedQueue struct {
 	Topic string
 	ID    int32
 	*Queue
 }
 
-// CorrectMin does [Queue.CorrectMin] on all queues.
+// CorrectMin calls [Queue.CorrectMin] on all queues.
 func (t *Table) CorrectMin(minPhysical int64) error {
 	return eachParallel(t.All(), func(e *NamedQueue) error {
 		_, err := e.CorrectMin(minPhysical)
@@ -61,16 +61,16 @@ func (t *Table) insert(e NamedQueue) {
 	t.sorted = nil
 }
 
-// Get returns a queue, nil if there is none. It creates nothing.
+// Get returns the queue for a topic and queue id, or nil if it does not exist.
 func (t *Table) Get(topic string, id int32) *Queue {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.queues[topic][id]
 }
 
-// GetOrCreate returns a queue and creates it if there is none, with durable
-// directories. For the dispatcher only. The topic must be usable as the name of a
-// directory. ErrClosed if the table is closed, or a Delete of the topic failed.
+// GetOrCreate returns a queue, durably creating its directories if it does not exist. Only the
+// dispatcher may call it. The topic must be a valid directory name. It returns ErrClosed if the
+// table is closed or a failed Delete of the topic has not been completed.
 func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	if q := t.Get(topic, id); q != nil {
 		return q, nil
@@ -84,11 +84,11 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 		return nil, ErrClosed
 	}
 	if !filepath.IsLocal(topic) || filepath.Base(topic) != topic || topic == "." || id < 0 {
-		return nil, fmt.Errorf("%w: topic %q, queue id %d", ErrEntry, topic, id)
+		return nil, fmt.Errorf("%w: cannot create a queue for topic %q and queue id %d", errInvalid, topic, id)
 	}
 	err := fsutil.Mkdir(filepath.Join(t.root, topic))
 	if err == nil {
-		err = t.opt.Files.Disk.SyncDir(t.root) // load makes the other name durable
+		err = t.opt.Files.Disk.SyncDir(t.root) // load syncs the topic directory
 	}
 	if err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, fmt.Errorf("create consume queue: %w", err)
@@ -105,8 +105,8 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	return q, nil
 }
 
-// All returns the queues there are now, by topic and queue id. The list must not
-// be changed.
+// All returns the current queues, sorted by topic and queue id. The caller must not modify the
+// slice.
 func (t *Table) All() []NamedQueue {
 	t.mu.RLock()
 	all := t.sorted
@@ -122,7 +122,7 @@ func (t *Table) All() []NamedQueue {
 	return t.sorted
 }
 
-// sort makes the list of All; mu is held.
+// sort builds the sorted list that All returns. The caller must hold mu.
 func (t *Table) sort() (all []NamedQueue) {
 	for topic, queues := range t.queues {
 		for id, q := range queues {
@@ -138,7 +138,7 @@ func byName(a, b NamedQueue) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 }
 
-// Files is the number of files of all queues, and of the queues; see [Queue.Files].
+// Files returns the total of [Queue.Files] over all queues, and the number of queues.
 func (t *Table) Files() (files, queues int) {
 	all := t.All()
 	for _, e := range all {
@@ -147,7 +147,7 @@ func (t *Table) Files() (files, queues int) {
 	return files, len(all)
 }
 
-// MaxPhysical is the largest MaxPhysical of all queues, 0 without any.
+// MaxPhysical returns the largest [Queue.MaxPhysical] of all queues, or 0 if there are none.
 func (t *Table) MaxPhysical() int64 {
 	var most int64
 	for _, e := range t.All() {
@@ -156,34 +156,33 @@ func (t *Table) MaxPhysical() int64 {
 	return most
 }
 
-// TruncateTo does [Queue.TruncateTo] on all queues. For recovery.
+// TruncateTo calls [Queue.TruncateTo] on all queues. It is for recovery only.
 func (t *Table) TruncateTo(physical int64) error {
 	return eachParallel(t.All(), func(e *NamedQueue) error { return e.TruncateTo(physical) })
 }
 
-// Sync does [Queue.Sync] on all queues, several at a time, whether or not one fails: syncs
-// that wait together share the writes of the file system. It calls cut for each queue that
-// another process has cut a file of, never concurrently; [Queue.Repair] restores such a file.
-func (t *Table) Sync(leastPages int, cut func(e NamedQueue, err error)) (synced int64, err error) {
+// Sync calls [Queue.Sync] on all queues, even if some fail. It syncs them in parallel so that the
+// file system can combine their writes. It calls truncated, never concurrently, for each queue in which
+// another process has truncated a file; see [Queue.Repair].
+func (t *Table) Sync(leastPages int, truncated func(e NamedQueue, err error)) (synced int64, err error) {
 	var sum atomic.Int64
-	var mu sync.Mutex // orders the calls of cut
+	var mu sync.Mutex // serializes the calls of truncated
 	err = eachParallel(t.All(), func(e *NamedQueue) error {
 		n, err := e.Sync(leastPages)
 		sum.Add(n)
 		if errors.Is(err, segment.ErrCut) {
 			mu.Lock()
 			defer mu.Unlock()
-			cut(*e, err)
+			truncated(*e, err)
 		}
 		return err
 	})
 	return sum.Load(), err
 }
 
-// Delete removes a topic with all its queues; without the topic nothing happens.
-// A queue that is created under its name later is a new one. If something cannot be
-// removed, Delete may be called again, and until it succeeds the topic cannot be
-// created.
+// Delete deletes all queues of a topic. It does nothing if the topic does not exist. If a file
+// cannot be removed, Delete may be retried, and the topic cannot be created again until a retry
+// succeeds.
 func (t *Table) Delete(topic string, now time.Time) error {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
@@ -201,8 +200,8 @@ func (t *Table) Delete(topic string, now time.Time) error {
 	return t.destroy(topic, queues, now)
 }
 
-// destroy removes the queues of a topic, which are off the table. What fails is left
-// in failed. The caller holds changeMu.
+// destroy deletes a topic's queues, which must already have been removed from the table. On failure
+// it records them in t.failed. The caller must hold changeMu.
 func (t *Table) destroy(topic string, queues map[int32]*Queue, now time.Time) error {
 	var errs []error
 	for _, q := range queues {
@@ -221,8 +220,8 @@ func (t *Table) destroy(topic string, queues map[int32]*Queue, now time.Time) er
 	return removeEmpty(filepath.Join(t.root, topic), t.opt.Files.Disk)
 }
 
-// FinishDeletions tries again what Delete could not finish. It may run beside a
-// Delete and a GetOrCreate of the same topic: it touches no queue created since.
+// FinishDeletions retries the topic deletions that failed. It may run concurrently with Delete and
+// GetOrCreate, and never affects a queue created after the deletion.
 func (t *Table) FinishDeletions(now time.Time) error {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
@@ -233,7 +232,7 @@ func (t *Table) FinishDeletions(now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// Reap does [Queue.Reap] on all queues, those of deleted topics too.
+// Reap calls [Queue.Reap] on all queues, including those of deleted topics.
 func (t *Table) Reap(now time.Time, force time.Duration) (held int, err error) {
 	var errs []error
 	for _, e := range t.All() {
@@ -252,8 +251,7 @@ func (t *Table) Reap(now time.Time, force time.Duration) (held int, err error) {
 	return held, errors.Join(errs...)
 }
 
-// Close closes all queues, those that a Delete could not remove too, without syncing
-// them.
+// Close closes all queues without syncing them, including those that Delete failed to remove.
 func (t *Table) Close() {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// openTable opens a table whose queues check themselves when the test ends.
+// openTable opens a table and checks the invariants of its queues when the test ends.
 func openTable(t testing.TB, root string, o Options) *Table {
 	t.Helper()
 	table, err := OpenTable(root, o)
@@ -45,7 +45,7 @@ func create(t testing.TB, table *Table, topic string, id int32) *Queue {
 	return q
 }
 
-func TestTableKeepsQueuesByTopicAndId(t *testing.T) {
+func TestTable_KeepsQueuesByTopicAndID(t *testing.T) {
 	o, _ := onHeap(5)
 	root := filepath.Join(t.TempDir(), "consumequeue")
 	table := openTable(t, root, o)
@@ -79,8 +79,8 @@ func TestTableKeepsQueuesByTopicAndId(t *testing.T) {
 	}
 }
 
-// The Java store (H27) creates a queue whenever one is looked up.
-func TestLookingAtUnknownQueuesCreatesNothing(t *testing.T) {
+// RocketMQ creates a queue whenever one is looked up.
+func TestTable_GetCreatesNothing(t *testing.T) {
 	o, _ := onHeap(5)
 	root := t.TempDir()
 	table := openTable(t, root, o)
@@ -95,8 +95,8 @@ func TestLookingAtUnknownQueuesCreatesNothing(t *testing.T) {
 	}
 }
 
-// A topic comes from a record and must not lead out of the directory.
-func TestTopicsThatAreNoNamesAreRefused(t *testing.T) {
+// Topics come from records and must not be able to escape the queue directory.
+func TestTable_RejectsInvalidTopicNames(t *testing.T) {
 	o, _ := onHeap(5)
 	root := filepath.Join(t.TempDir(), "root")
 	table := openTable(t, root, o)
@@ -105,20 +105,20 @@ func TestTopicsThatAreNoNamesAreRefused(t *testing.T) {
 			t.Errorf("topic %q was accepted", topic)
 		}
 	}
-	if _, err := table.GetOrCreate("A", -1); !errors.Is(err, ErrEntry) {
+	if _, err := table.GetOrCreate("A", -1); !errors.Is(err, errInvalid) {
 		t.Errorf("queue id -1: %v", err)
 	}
 	if got := names(t, root); len(got) != 0 {
 		t.Errorf("left: %v", got)
 	}
 	if got := names(t, filepath.Dir(root)); len(got) != 1 {
-		t.Errorf("beside the root: %v", got)
+		t.Errorf("files outside the root: %v", got)
 	}
 }
 
-// B-28 (apache/rocketmq#3257): foreign entries block the start of the Java store (H34),
-// with a cryptic message.
-func TestB28_ForeignEntriesAreLeftAlone(t *testing.T) {
+// apache/rocketmq#3257: unrelated files in the queue directory prevent RocketMQ from starting, with
+// an unclear message.
+func TestLoadTable_IgnoresUnrelatedFiles(t *testing.T) {
 	var log logBook
 	o, _ := onHeap(5)
 	root := t.TempDir()
@@ -154,9 +154,8 @@ func TestB28_ForeignEntriesAreLeftAlone(t *testing.T) {
 	}
 }
 
-// B-44 (apache/rocketmq#472): with many queues the start of the Java store takes
-// minutes, and logs nothing.
-func TestB44_ManyQueuesOpenTogetherAndSayHowFarTheyAre(t *testing.T) {
+// apache/rocketmq#472: with many queues, RocketMQ takes minutes to start and logs no progress.
+func TestLoadTable_LoadsManyQueuesAndLogsProgress(t *testing.T) {
 	const topics, ids = 30, 10
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, _ := onHeap(5)
@@ -167,7 +166,7 @@ func TestB44_ManyQueuesOpenTogetherAndSayHowFarTheyAre(t *testing.T) {
 			if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 				t.Fatal(err)
 			}
-			if err := os.Rename(writeFiles(t, 5, 0, 1, unitsOf(0, int64(n%6))), dir); err != nil {
+			if err := os.Rename(writeFiles(t, 5, 0, 1, entriesOf(0, int64(n%6))), dir); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -195,10 +194,9 @@ func TestB44_ManyQueuesOpenTogetherAndSayHowFarTheyAre(t *testing.T) {
 	}
 }
 
-// B-44 (apache/rocketmq#472): a start with many queues took minutes. It maps nothing,
-// and does nothing that waits for the disk; nor does what a store asks of all queues
-// when it starts and ends.
-func TestB44_OpeningAQueueMapsAndSyncsNothing(t *testing.T) {
+// apache/rocketmq#472: starting with many queues took minutes. Loading the queues, and the calls
+// that a store makes at startup and shutdown, must not map or sync any file.
+func TestLoadTable_MapsAndSyncsNothing(t *testing.T) {
 	const queues = 50
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, heap := onHeap(5)
@@ -208,22 +206,22 @@ func TestB44_OpeningAQueueMapsAndSyncsNothing(t *testing.T) {
 		for id := range int32(queues) {
 			put(t, create(t, table, "A", id), 0, 8)
 		}
-		sum := table.Sum(unit(7).End())
+		sum := table.Sum(entryAt(7).End())
 		table.Close()
 		before := len(heap.Trace())
-		o.Durable = unit(7).End()
-		table, err := OpenTable(root, o) // not for the checks of openTable
+		o.Durable = entryAt(7).End()
+		table, err := OpenTable(root, o) // bypass openTable's invariant check
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer table.Close()
-		if err := errors.Join(table.TruncateTo(unit(7).End()), table.CorrectMin(0)); err != nil {
+		if err := errors.Join(table.TruncateTo(entryAt(7).End()), table.CorrectMin(0)); err != nil {
 			t.Error(err)
 		}
 		if n, err := table.Sync(0, nil); n != 0 || err != nil {
 			t.Errorf("%d bytes synced (%v)", n, err)
 		}
-		if got := table.Sum(unit(7).End()); got != sum {
+		if got := table.Sum(entryAt(7).End()); got != sum {
 			t.Errorf("sum %d, want %d", got, sum)
 		}
 		if files, n := table.Files(); files != 2*queues || n != queues {
@@ -232,13 +230,13 @@ func TestB44_OpeningAQueueMapsAndSyncsNothing(t *testing.T) {
 		for _, e := range heap.Trace()[before:] {
 			t.Errorf("%s of %s", e.Op, e.Path)
 		}
-		if u, ok := table.Get("A", 7).Read(6); !ok || u != unit(6) || len(heap.Trace()) != before+1 {
+		if u, ok := table.Get("A", 7).Read(6); !ok || u != entryAt(6) || len(heap.Trace()) != before+1 {
 			t.Errorf("first use: %+v, %d calls", u, len(heap.Trace())-before)
 		}
 	})
 }
 
-func TestTableOpensAllQueuesOrNone(t *testing.T) {
+func TestLoadTable_LoadsAllQueuesOrNone(t *testing.T) {
 	o, _ := onHeap(5)
 	root := t.TempDir()
 	table := openTable(t, root, o)
@@ -262,9 +260,8 @@ func TestTableOpensAllQueuesOrNone(t *testing.T) {
 	}
 }
 
-// B-82 (etcd-io/etcd#6368): the directories of a new queue are on the disk before its
-// first unit counts.
-func TestB82_DirectoriesOfANewQueueAreDurable(t *testing.T) {
+// etcd-io/etcd#6368: a new queue's directories must be durable before its first entry is.
+func TestTable_SyncsNewDirectories(t *testing.T) {
 	o, heap := onHeap(5)
 	root := t.TempDir()
 	table := openTable(t, root, o)
@@ -286,7 +283,7 @@ func TestB82_DirectoriesOfANewQueueAreDurable(t *testing.T) {
 	}
 }
 
-func TestTableDoesForAllWhatAQueueDoes(t *testing.T) {
+func TestTable_AppliesOperationsToAllQueues(t *testing.T) {
 	o, heap := onHeap(5)
 	table := openTable(t, t.TempDir(), o)
 	for id := range int32(10) {
@@ -313,7 +310,7 @@ func TestTableDoesForAllWhatAQueueDoes(t *testing.T) {
 	}
 }
 
-func TestDeletedTopicStartsAnew(t *testing.T) {
+func TestTable_RecreatedTopicStartsEmpty(t *testing.T) {
 	o, _ := onHeap(5)
 	root := t.TempDir()
 	table := openTable(t, root, o)
@@ -333,15 +330,15 @@ func TestDeletedTopicStartsAnew(t *testing.T) {
 	if table.Get("T", 0) != nil || len(names(t, root)) != 1 {
 		t.Errorf("left: %v", names(t, root))
 	}
-	if err := old.Put(12, unit(12)); !errors.Is(err, ErrClosed) {
+	if err := old.Put(12, entryAt(12)); !errors.Is(err, ErrClosed) {
 		t.Errorf("put to the old queue: %v", err)
 	}
 	put(t, create(t, table, "T", 0), 7, 9)
 	if n, err := table.Reap(noon.Add(time.Minute), time.Hour); n != 1 || err != nil {
 		t.Errorf("%d held (%v)", n, err)
 	}
-	if held.At(0) != unit(5) {
-		t.Errorf("held unit became %+v", held.At(0))
+	if held.At(0) != entryAt(5) {
+		t.Errorf("held entry became %+v", held.At(0))
 	}
 	held.Release()
 	if n, err := table.Reap(noon.Add(time.Minute), time.Hour); n != 0 || err != nil || len(table.deleted) != 0 {
@@ -351,9 +348,8 @@ func TestDeletedTopicStartsAnew(t *testing.T) {
 	wantRange(t, table.Get("U", 0), 0, 3)
 }
 
-// A deletion that fails leaves no half: it can be repeated, and until then the
-// names are not used for something new.
-func TestDeleteThatFailsCanBeRepeated(t *testing.T) {
+// A failed deletion can be retried, and the topic cannot be created again until the retry succeeds.
+func TestTable_FailedDeleteCanBeRetried(t *testing.T) {
 	o, heap := onHeap(5)
 	root := t.TempDir()
 	table := openTable(t, root, o)
@@ -383,7 +379,7 @@ func TestDeleteThatFailsCanBeRepeated(t *testing.T) {
 	put(t, create(t, table, "T", 0), 0, 2)
 }
 
-// slowDisk takes its time to remove files.
+// slowDisk delays the removal of files.
 type slowDisk struct {
 	*mmaptest.Heap
 	removed atomic.Int64
@@ -395,14 +391,14 @@ func (d *slowDisk) Remove(path string) error {
 	return d.Heap.Remove(path)
 }
 
-// Deleting again what a Delete could not finish took the queues of a topic that had
-// been finished and made anew meanwhile.
-func TestFinishDeletionsLeavesATopicMadeAnewAlone(t *testing.T) {
+// Regression test: retrying a failed deletion removed the queues of a topic that had been created
+// again in the meantime.
+func TestFinishDeletions_KeepsARecreatedTopic(t *testing.T) {
 	o, heap := onHeap(5)
 	disk := &slowDisk{Heap: heap}
 	o.Files.Disk = disk
 	table := openTable(t, t.TempDir(), o)
-	for range 6 { // each time in another order
+	for range 6 { // try different interleavings
 		for _, topic := range []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "T"} {
 			put(t, create(t, table, topic, 0), 0, 1)
 			heap.Fail(os.ErrPermission, 1, mmaptest.OpRemove)
@@ -435,8 +431,8 @@ func TestFinishDeletionsLeavesATopicMadeAnewAlone(t *testing.T) {
 	}
 }
 
-// The files of a queue that could not be removed stayed mapped for good.
-func TestCloseGivesBackWhatADeletionLeft(t *testing.T) {
+// Regression test: the files of a queue that could not be deleted were never unmapped.
+func TestTable_CloseUnmapsFailedDeletions(t *testing.T) {
 	o, heap := onHeap(5)
 	table := openTable(t, t.TempDir(), o)
 	put(t, create(t, table, "T", 0), 0, 12)

@@ -93,7 +93,7 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 		b.next = fileEnd
 		return nil
 	}
-	if size, _ := message.Stated(view.Bytes()); limit < r.log.Committed() && b.from+max(size, message.BlankBytes) > limit {
+	if size, _ := message.PeekHeader(view.Bytes()); limit < r.log.Committed() && b.from+max(size, message.BlankBytes) > limit {
 		return nil // a copy may be confirmed up to within a record
 	}
 	if isBlank(view.Bytes()) {
@@ -155,10 +155,10 @@ func prefetchRecord(data []byte, at, size int) {
 
 // prepare finds the queue of a record and makes its unit and its index entry.
 func (r *batchReader) prepare(job *job) {
-	rec, words := &job.record, job.record.Properties.Words()
+	rec, words := &job.record, job.record.Properties.DispatchValues()
 	job.extended = r.extended
 	job.queued = message.TransactionOf(rec.SysFlag).Queued() && rec.PhysicalOffset >= r.queuesFrom
-	job.light = job.queued && words.Light != nil && message.TakesLightPlaces(rec.Topic)
+	job.light = job.queued && words.Light != nil && message.UsesLightQueues(rec.Topic)
 	if job.queued {
 		known := r.known.OfBytes(rec.Topic, rec.QueueID)
 		if *known == nil {

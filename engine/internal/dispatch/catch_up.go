@@ -92,7 +92,7 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 		if !job.light {
 			continue
 		}
-		for place := range job.record.LightPlaces() {
+		for place := range job.record.LightPositions() {
 			try(commitlog.QueueKey{Topic: string(place.Topic), ID: place.QueueID}, job, func() error { return d.enqueueLight(job, place) })
 		}
 	}

@@ -44,7 +44,7 @@ func (d *Dispatcher) dispatch(job *job) error {
 
 // dispatchLight puts the unit of a record into the light queues that the record names.
 func (d *Dispatcher) dispatchLight(job *job) error {
-	for place := range job.record.LightPlaces() {
+	for place := range job.record.LightPositions() {
 		if d.quarantine.has(place.Topic, place.QueueID) {
 			continue
 		}
@@ -64,7 +64,7 @@ func (d *Dispatcher) dispatchLight(job *job) error {
 // offsets to messages that got no unit, and then put the next unit at the end of the queue,
 // before its offset. So the unit of a record may stand elsewhere already, and a new one always
 // goes to the end, unless it is the first, or mending finds the place of its own empty.
-func (d *Dispatcher) enqueueLight(job *job, place message.Place) (err error) {
+func (d *Dispatcher) enqueueLight(job *job, place message.QueuePosition) (err error) {
 	light := *job
 	light.extended = false
 	light.record.Topic, light.record.QueueID, light.record.QueueOffset = place.Topic, place.QueueID, place.QueueOffset
@@ -133,7 +133,7 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 		if have := conflict.Have; d.replaying || have.PhysicalOffset == job.entry.PhysicalOffset && have.Size == job.entry.Size {
 			return queue.Replace(rec.QueueOffset, job.entry)
 		}
-		return queue.CutAt(rec.QueueOffset)
+		return queue.TruncateAt(rec.QueueOffset)
 	case errors.As(rejection, &gap) && (d.recovering || d.replaying):
 		// Records between are not in the log any more, or were cut out of it. If
 		// none of the queue's own is there either, it starts anew.

@@ -8,7 +8,7 @@ import (
 	"commitlab/engine/internal/index"
 )
 
-// keyed implements index.Options.Keyed. It looks at some thousand records at most: where so
+// keyed implements index.Options.HasKeysBetween. It looks at some thousand records at most: where so
 // many have no keys, none is likely to be missing. Behind damage that no earlier Open has
 // skipped there may be keys.
 func MissesKeys(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, first int32) bool {

@@ -153,7 +153,7 @@ func (d *Dispatcher) QuarantineQueue(topic string, id int32, reason error) {
 // suspectCut has a queue mended if another process has cut the file of a unit that could not
 // be read.
 func (d *Dispatcher) QuarantineIfTruncated(q *consumequeue.Queue, topic string, id int32, offset int64) {
-	if err := q.Uncut(offset); errors.Is(err, segment.ErrCut) {
+	if err := q.CheckLength(offset); errors.Is(err, segment.ErrCut) {
 		d.QuarantineQueue(topic, id, err)
 	}
 }

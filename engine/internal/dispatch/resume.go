@@ -56,7 +56,7 @@ func (d *Dispatcher) raiseLightOffsets() (err error) {
 				d.backlog++
 			}
 			if job.light {
-				for place := range job.record.LightPlaces() {
+				for place := range job.record.LightPositions() {
 					d.log.RaiseQueueOffset(string(place.Topic), place.QueueID, place.QueueOffset+1)
 				}
 			}

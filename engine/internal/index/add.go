@@ -8,24 +8,24 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Record is what the index needs to know of a record in the commit log. The
-// bytes stay the caller's.
+// A Record holds the fields of a commit log record that the index needs. The index does not retain
+// the byte slices.
 type Record struct {
 	Topic     []byte
 	UniqueKey []byte // may be empty
-	Keys      []byte // separated by single spaces; empty ones do not count
-	Tags      []byte // one word, entered as RocketMQ 5.4 does; may be empty
+	Keys      []byte // separated by spaces; empty keys are ignored
+	Tags      []byte // indexed as a single value, as in RocketMQ 5.4; may be empty
 	SysFlag   int32
 	Physical  int64 // offset of the record in the commit log
-	StoreMs   int64 // store time, epoch milliseconds
+	StoreMs   int64 // store time in Unix milliseconds
 
-	hashes   []int32 // of the unique key, the keys and the tags; set by Prepare
+	hashes   []int32 // hashes of the unique key, keys and tags; set by Prepare
 	prepared bool
 }
 
-// Prepare hashes the keys of a record, which any goroutine may do ahead of the
-// writer. A Record that is used again for another record of the log must be
-// prepared again, or unprepared: Add prepares what was not. Rolled back transactions have no keys.
+// Prepare hashes the keys of a record. Any goroutine may call it to take that work off the writer;
+// otherwise Add does it. Before reusing a Record for another log record, call Prepare again or
+// Unprepare. Rolled-back records have no keys.
 func (s *Set) Prepare(r *Record) {
 	r.hashes, r.prepared = r.hashes[:0], true
 	if !message.TransactionOf(r.SysFlag).Indexed() {
@@ -45,18 +45,19 @@ func (s *Set) Prepare(r *Record) {
 	}
 }
 
-// Unprepare makes a Record ready to be used for another record of the log.
+// Unprepare discards the hashes, so that r can be reused for another log record.
 func (r *Record) Unprepare() { r.hashes, r.prepared = r.hashes[:0], false }
 
-// HasKeys reports whether a prepared record has items in the index.
+// HasKeys reports whether a prepared record has anything to index.
 func (r *Record) HasKeys() bool { return len(r.hashes) > 0 }
 
-// BeginsWith reports whether the first key of a prepared record has a hash, if it has keys.
+// BeginsWith reports whether the first key of a prepared record has the given hash. It also returns
+// true if the record has no keys.
 func (r *Record) BeginsWith(hash int32) bool { return len(r.hashes) == 0 || r.hashes[0] == hash }
 
-// Prefetch prefetches the slots that Add will need for a prepared record. A writer with
-// several records at hand prefetches all of them before it adds the first: the slots of
-// a key are anywhere in a table that fits no cache, and so their misses overlap.
+// Prefetch loads the hash slots of a prepared record into the CPU cache. The slot table is too
+// large to stay cached, so a writer should prefetch a whole batch of records before adding them,
+// which overlaps the cache misses.
 func (s *Set) Prefetch(r *Record) {
 	if files := s.Files(); len(files) > 0 {
 		for _, hash := range r.hashes {
@@ -65,11 +66,12 @@ func (s *Set) Prefetch(r *Record) {
 	}
 }
 
-// Add enters the keys of a record: the unique key first, then the others in
-// order, then the tags. Records come in the order of the log. One that lies before EndPhysical
-// is in the index already; of one at EndPhysical only those keys are entered
-// that are missing, so a record may be added again after an error or a crash.
-// After an error the record is to be added again, or its keys cannot be found.
+// Add indexes a record's unique key, its other keys and its tags, in that order. Records must be
+// added in log order.
+//
+// Add ignores records before EndPhysical, and adds only the missing keys of the record at
+// EndPhysical, so it is safe to repeat after an error or a crash. After an error the caller must
+// add the record again, or some of its keys will not be found.
 func (s *Set) Add(r *Record) error {
 	if r.Physical < s.end {
 		return nil
@@ -88,8 +90,8 @@ func (s *Set) Add(r *Record) error {
 	return nil
 }
 
-// addAgain is Add for the record of the last item. A key that the record has
-// twice has two items, so each item answers for one key.
+// addAgain adds the missing keys of the most recently indexed record. A key that occurs twice in
+// the record needs two items, so each existing item is matched only once.
 func (s *Set) addAgain(r *Record) error {
 	present, err := s.hashesAt(r.Physical)
 	if err != nil {
@@ -107,8 +109,8 @@ func (s *Set) addAgain(r *Record) error {
 	return nil
 }
 
-// hashesAt returns the hashes of the last items, as far as they are of the
-// record at physical.
+// hashesAt returns the hashes of the trailing index items that belong to the record at the log
+// offset physical.
 func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 	for _, f := range slices.Backward(s.Files()) {
 		more, err := f.hashesAt(physical)
@@ -123,19 +125,19 @@ func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 	return hashes, nil
 }
 
-// Put enters one key by its hash (message.KeyHash). Physical offsets must not
-// fall from one Put to the next. It fails if the tail is full and no new file
-// can be created (ErrUnavailable), and if the disk cannot back a page.
+// Put adds one item for a key hash; see message.KeyHash. Log offsets must not decrease from one
+// call to the next. Put fails with errUnavailable if the last file is full and a new one cannot be
+// created. It also fails if the disk cannot allocate a page.
 func (s *Set) Put(hash int32, physical, storeMs int64) error {
 	if hash < 0 || physical < 0 || physical < s.end {
-		return fmt.Errorf("index: put hash %d of the record at %d: neither may be negative, and the record before was at %d", hash, physical, s.end)
+		return fmt.Errorf("index: cannot add hash %d for the record at offset %d: both must be non-negative, and the offset must be at least %d", hash, physical, s.end)
 	}
 	f, err := s.tail()
 	if err != nil {
 		return err
 	}
 	if err := f.put(hash, physical, storeMs); err != nil {
-		return fmt.Errorf("index: put into %s: %w", f.Path(), err)
+		return fmt.Errorf("index: add an item to %s: %w", f.Path(), err)
 	}
 	s.end = physical
 	if f.full.Load() && s.opt.Wake != nil {

@@ -2,18 +2,18 @@ package index
 
 import "fmt"
 
-// Audit checks a whole file b against the invariants of the format and calls fault for
-// each violation. It reads every slot and item and takes four bytes of memory per slot.
-// The used slots may be as in any release.
+// Audit checks the contents b of an index file against the invariants of the format and calls fault
+// for each violation. It reads every slot and item and allocates four bytes per slot. It accepts
+// the used-slots count of any RocketMQ release.
 func (l Layout) Audit(b []byte, fault func(what string)) {
 	faultf := func(format string, args ...any) { fault(fmt.Sprintf(format, args...)) }
 	h := DecodeHeader(b)
 	switch {
 	case int64(len(b)) != l.FileBytes():
-		faultf("file has %d bytes, expected %d", len(b), l.FileBytes())
+		faultf("the index file has %d bytes, expected %d", len(b), l.FileBytes())
 		return
 	case h.Count < 0 || int(h.Count) > l.Items:
-		faultf("count %d is not in [0, %d]", h.Count, l.Items)
+		faultf("the item count in the index header is %d, expected 0 to %d", h.Count, l.Items)
 		return
 	}
 	newest := make([]int32, l.Slots)
@@ -21,16 +21,16 @@ func (l Layout) Audit(b []byte, fault func(what string)) {
 	for n := 1; n < int(h.Count); n++ {
 		it := l.Item(b, n)
 		if it.Hash < 0 || it.Seconds < 0 {
-			faultf("item %d: hash %d, seconds %d: negative", n, it.Hash, it.Seconds)
+			faultf("index item %d has a negative field: hash %d, seconds %d", n, it.Hash, it.Seconds)
 			continue
 		}
 		if it.Physical < before {
-			faultf("item %d: physical offset %d after %d", n, it.Physical, before)
+			faultf("index item %d has log offset %d, which is less than the previous offset, %d", n, it.Physical, before)
 		}
 		before = it.Physical
 		slot := l.SlotOf(it.Hash)
 		if it.Previous != newest[slot] {
-			faultf("item %d: previous is %d, expected %d", n, it.Previous, newest[slot])
+			faultf("index item %d links to previous item %d, expected %d", n, it.Previous, newest[slot])
 		}
 		if newest[slot] == 0 {
 			used++
@@ -39,19 +39,19 @@ func (l Layout) Audit(b []byte, fault func(what string)) {
 	}
 	for slot, want := range newest {
 		if got := l.Slot(b, slot); got != want {
-			faultf("slot %d: leads to item %d, expected %d", slot, got, want)
+			faultf("hash slot %d points at item %d, expected %d", slot, got, want)
 		}
 	}
 	if h.Count <= 1 {
 		return
 	}
 	if first := l.Item(b, 1).Physical; first != h.BeginPhysical {
-		faultf("begin physical offset is %d, first item has %d", h.BeginPhysical, first)
+		faultf("the index header gives the first log offset as %d, but the first item has %d", h.BeginPhysical, first)
 	}
 	if before != h.EndPhysical {
-		faultf("end physical offset is %d, last item has %d", h.EndPhysical, before)
+		faultf("the index header gives the last log offset as %d, but the last item has %d", h.EndPhysical, before)
 	}
 	if h.UsedSlots != used && h.UsedSlots != h.Count-1 {
-		faultf("used slots is %d, counted %d", h.UsedSlots, used)
+		faultf("the index header gives %d used slots, but %d are in use", h.UsedSlots, used)
 	}
 }

@@ -9,13 +9,13 @@ import (
 	"commitlab/engine/message"
 )
 
-// benchKeys are the number of keys in the index and in the map beside it.
+// benchKeys is the number of keys in the index and in the map that it is compared with.
 const benchKeys = 1_000_000
 
 func benchKey(i int) string { return fmt.Sprintf("%016X%016X", uint64(i)*0x9E3779B97F4A7C15, i) }
 
-// BenchmarkKeys compares the index of the original's size with a Go map from
-// topic#key to the physical offset: put, a hit and a miss in random order.
+// BenchmarkKeys compares an index of RocketMQ's default size with a Go map from "topic#key" to log
+// offset. It measures insertions, hits and misses in random order.
 func BenchmarkKeys(b *testing.B) {
 	const topic = "BenchTopic"
 	keys, misses := make([]string, benchKeys), make([]string, benchKeys)
@@ -68,7 +68,7 @@ func BenchmarkKeys(b *testing.B) {
 					found++
 				}
 				cursor.Release()
-				if found < c.hits || found > c.hits+3 { // other keys may have the hash
+				if found < c.hits || found > c.hits+3 { // other keys may have the same hash
 					b.Fatalf("%d candidates, want %d", found, c.hits)
 				}
 			}
@@ -89,7 +89,7 @@ func BenchmarkKeys(b *testing.B) {
 }
 
 // Neither adding nor searching allocates.
-func TestHotPathsDoNotAllocate(t *testing.T) {
+func TestAddAndSearch_DoNotAllocate(t *testing.T) {
 	s := newRealBed(t).open(Layout{Slots: 1000, Items: 100_000})
 	r := record(0, 1_700_000_000_000, "a", "b")
 	r.UniqueKey = []byte("id")

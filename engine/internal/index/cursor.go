@@ -8,7 +8,7 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A Cursor walks over the candidates of one search, newest first:
+// A Cursor iterates over the candidate records of one search, newest first:
 //
 //	c := set.Search(message.KeyHash(topic, key), begin, end)
 //	defer c.Release()
@@ -17,31 +17,32 @@ import (
 //	}
 //	if err := c.Err(); err != nil { … }
 //
-// It allocates nothing and belongs to one goroutine. What is added after Search
-// may or may not be seen. It must not be copied once it was used.
+// A Cursor does not allocate and is not safe for concurrent use. It may or may not see items added
+// after Search. It must not be copied after first use.
 type Cursor struct {
 	set            *Set
 	hash           int32
 	beginMs, endMs int64
-	files          []*File // still to be searched; the last one is next
+	files          []*File // files not yet searched; the last is searched next
 
 	file     *File
-	view     segment.View // of file, held
-	next     int32        // item to look at, 0: go on with files
-	physical int64        // the candidate; -1 before the first
-	reach    int64        // see Reach
-	peeked   bool         // Next stays at the candidate
-	damaged  bool
+	view     segment.View // holds the mapping of file
+	next     int32        // next item to examine; 0 to move to the next file
+	physical int64        // log offset of the candidate; -1 before the first
+	reach    int64        // result of Reach
+	peeked   bool         // the next call of Next returns the same candidate
+	corrupt  bool
 	err      error
 }
 
-// Search returns a Cursor over the records that were added with a key of this
-// hash (message.KeyHash) and whose store time may lie in [beginMs, endMs].
+// Search returns a Cursor over the records that have a key with the given hash (see
+// message.KeyHash) and whose store time may lie in [beginMs, endMs].
 func (s *Set) Search(hash int32, beginMs, endMs int64) Cursor {
 	return Cursor{set: s, hash: hash, beginMs: beginMs, endMs: endMs, files: *s.files.Load(), physical: -1}
 }
 
-// PrefetchSlot prefetches the slot in the newest file. It waits for nothing.
+// PrefetchSlot starts loading the key's hash slot in the newest file into the CPU cache. It does
+// not block.
 func (c *Cursor) PrefetchSlot() {
 	if n := len(c.files); n > 0 {
 		f := c.files[n-1]
@@ -49,23 +50,24 @@ func (c *Cursor) PrefetchSlot() {
 	}
 }
 
-// PrefetchItem reads the slot and prefetches the item that Next looks at first.
+// PrefetchItem reads the key's hash slot and starts loading the first item of its chain into the
+// CPU cache.
 func (c *Cursor) PrefetchItem() {
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
 	if c.next != 0 || c.older() {
-		c.file.seg.FetchLines(int64(c.file.layout.itemAt(int(c.next))), 2*ItemBytes) // the second one for Reach
+		c.file.seg.FetchLines(int64(c.file.layout.itemAt(int(c.next))), 2*ItemBytes) // Reach reads the second item
 	}
 }
 
-// Peek is Next, but the Next that follows stays at the same candidate.
+// Peek is like Next, but the following call of Next returns the same candidate again.
 func (c *Cursor) Peek() bool {
 	c.peeked = c.Next()
 	return c.peeked
 }
 
-// Next goes to the next candidate. It returns false behind the last one, where
-// it releases the file, and on a fault: see Err. A record that has the same key
-// more than once comes once.
+// Next advances to the next candidate. It returns false if there are no more candidates, in which
+// case it releases the current file, or if an error occurs; see Err. A record that has the same key
+// several times is returned once.
 func (c *Cursor) Next() (ok bool) {
 	if c.peeked {
 		c.peeked = false
@@ -84,7 +86,7 @@ func (c *Cursor) Next() (ok bool) {
 		item = item[:ItemBytes:ItemBytes]
 		c.next = int32(binary.BigEndian.Uint32(item[previousAt:]))
 		if c.next < 0 || c.next >= n {
-			c.damage("item", n, c.next)
+			c.abandonChain("item", n, c.next)
 		}
 		if int32(binary.BigEndian.Uint32(item[hashAt:])) != c.hash {
 			continue
@@ -105,13 +107,13 @@ func (c *Cursor) Next() (ok bool) {
 	}
 }
 
-// reachItems is how many items behind a candidate's are looked at for the next
-// record: as many as a message has keys, as a rule. They lie in the cache line that
-// was just waited for, or in the next one.
+// reachItems is the number of items after a candidate that reachOf examines to find the next
+// record. It covers the usual number of keys per message. Those items are in the cache line that
+// was just loaded, or in the next one.
 const reachItems = 3
 
-// reachOf is the reach of the record at physical, which item n is of. Items behind
-// count are not looked at: the writer may be at it.
+// reachOf computes Reach for item n, whose record is at the log offset physical. It does not read
+// past the item count, where the writer may be writing.
 func (c *Cursor) reachOf(n int32, physical int64) int64 {
 	items := c.view.Bytes()[c.file.layout.itemAt(int(n)):]
 	for ahead := min(reachItems, c.file.count.Load()-1-n); ahead > 0 && len(items) >= 2*ItemBytes; ahead-- {
@@ -123,7 +125,8 @@ func (c *Cursor) reachOf(n int32, physical int64) int64 {
 	return 0
 }
 
-// older goes to the newest item of the next file that has one in the slot.
+// older moves the cursor to the head of the key's chain in the next older file that has such a
+// chain. It returns false if no file remains.
 func (c *Cursor) older() bool {
 	for len(c.files) > 0 {
 		f := c.files[len(c.files)-1]
@@ -134,13 +137,13 @@ func (c *Cursor) older() bool {
 		c.view.Release()
 		view, err := f.seg.View(0, f.seg.Size())
 		if err != nil {
-			continue // taken down meanwhile
+			continue // the file was deleted concurrently
 		}
 		c.view, c.file = view, f
 		slot := f.layout.SlotOf(c.hash)
 		c.next = int32(mmap.LoadUint32BE(view.Bytes(), f.layout.slotAt(slot)))
 		if c.next < 0 || c.next >= f.count.Load() {
-			c.damage("slot", int32(slot), c.next)
+			c.abandonChain("slot", int32(slot), c.next)
 		}
 		if c.next != 0 {
 			return true
@@ -150,25 +153,25 @@ func (c *Cursor) older() bool {
 	return false
 }
 
-// damage ends the walk in this file. Older items of the chain are not found.
-func (c *Cursor) damage(what string, number, link int32) {
-	c.next, c.damaged = 0, true
-	if c.file.damaged.CompareAndSwap(false, true) {
-		c.set.warnDamage(c.file, what, number, link)
+// abandonChain abandons the current file's chain at a corrupt link and logs one warning per file. Older
+// items in that chain will not be found.
+func (c *Cursor) abandonChain(what string, number, link int32) {
+	c.next, c.corrupt = 0, true
+	if c.file.corrupt.CompareAndSwap(false, true) {
+		c.set.warnCorruptLink(c.file, what, number, link)
 	}
 }
 
-// Physical is the physical offset of the candidate's record.
+// Physical returns the log offset of the candidate record.
 func (c *Cursor) Physical() int64 { return c.physical }
 
-// Reach is the distance from the candidate's record to the next one in the index, in
-// bytes; 0 if it is not known. The items are in the order of the log, so this is the size
-// of the record if the next message has a key, too, and more if not. It is a hint for
-// fetching the record before its size is known; in a damaged file it can be anything.
+// Reach returns the distance in bytes from the candidate record to the next indexed record, or 0 if
+// it is unknown. This is the candidate's size if the next record in the log also has a key, and
+// larger otherwise. Use it only as a prefetch hint, because a corrupt file can give any value.
 func (c *Cursor) Reach() int64 { return c.reach }
 
-// Err is the fault that ended the walk: a page of the file that the disk cannot
-// back.
+// Err returns the error that stopped the cursor, if any. The only possible cause is a page of the
+// index file that could not be read from disk.
 func (c *Cursor) Err() error {
 	if c.err != nil {
 		return fmt.Errorf("index: search: %w", c.err)
@@ -176,7 +179,7 @@ func (c *Cursor) Err() error {
 	return nil
 }
 
-// Release releases the file under the cursor. Calling it again does nothing.
+// Release releases the file that the cursor holds. It may be called more than once.
 func (c *Cursor) Release() {
 	c.view.Release()
 	c.files, c.next, c.peeked = nil, 0, false

@@ -7,14 +7,13 @@ import (
 	"commitlab/engine/message"
 )
 
-// Goal: the reach of a candidate is how far the next record with a key begins behind
-// it. Method: records 100, 250 and 1000 bytes apart, with one to five keys, in two
-// files of eleven items.
-func TestReachIsTheDistanceToTheNextRecord(t *testing.T) {
-	s := newBed(t).open(Layout{Slots: 3, Items: 12})
+// Reach is the distance to the next record that has a key. The records are 100, 250 and 1000 bytes
+// apart, have one to five keys, and fill two files of eleven items.
+func TestReach_IsDistanceToNextRecord(t *testing.T) {
+	s := newFixture(t).open(Layout{Slots: 3, Items: 12})
 	add(t, s, 0, 1000, "k", "a")
 	add(t, s, 100, 1000, "k")
-	add(t, s, 350, 1000, "k", "b", "c", "d", "e")  // as many behind k as are looked at
+	add(t, s, 350, 1000, "k", "b", "c", "d", "e")  // as many keys after k as Reach examines
 	add(t, s, 1350, 1000, "b", "c", "d", "e", "k") // the first file ends with d
 	add(t, s, 2350, 1000, "k")
 	for key, want := range map[string][][2]int64{

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// DeleteBefore takes down the files that have only records below the physical
-// offset min, oldest first, and returns how many left the list. The newest file
-// always stays. A file that a cursor holds goes when that is released, or is
-// emptied under it when DeleteBefore is called again at least force later; it
-// does not keep younger files from going.
+// DeleteBefore deletes the files whose records all lie below the log offset min, oldest first, and
+// returns their number. It never deletes the newest file.
+//
+// A file that a cursor holds is freed when the cursor is released, or forcibly by a later call once
+// force has elapsed. It does not block the deletion of newer files.
 func (s *Set) DeleteBefore(min int64, now time.Time, force time.Duration) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -22,23 +22,22 @@ func (s *Set) DeleteBefore(min int64, now time.Time, force time.Duration) (int, 
 	if n > 0 {
 		s.setFiles(files[n:])
 		for _, f := range files[:n] {
-			f.disown()
+			f.releaseView()
 		}
-		s.gone = append(s.gone, files[:n]...)
+		s.deleted = append(s.deleted, files[:n]...)
 		s.settleDurable()
 	}
 	return n, s.reap(now, force)
 }
 
-// reap goes on with the destruction of the files that left the list. The caller
-// holds mu.
+// reap continues deleting the files that have been removed from the set. The caller must hold mu.
 func (s *Set) reap(now time.Time, force time.Duration) error {
 	var errs []error
-	s.gone = slices.DeleteFunc(s.gone, func(f *File) bool {
-		// Called again when done it has the errors of the end, if any.
-		gone, err := f.seg.Destroy(now, force)
+	s.deleted = slices.DeleteFunc(s.deleted, func(f *File) bool {
+		// If the last cursor has already freed the file, Destroy returns any error from doing so.
+		deleted, err := f.seg.Destroy(now, force)
 		errs = append(errs, err)
-		return gone
+		return deleted
 	})
 	return errors.Join(errs...)
 }

@@ -1,7 +1,7 @@
-// Package index finds records by key: a rolling set of hash files that lead from
-// the hash of "topic#key" to physical offsets in the commit log, newest first.
+// Package index implements the key index, a sequence of hash table files that map the hash of
+// "topic#key" to commit log offsets. The file format is that of Apache RocketMQ 4 and 5.
 //
-// # One file
+// # File format
 //
 //	0        8       16            24           32     36     40
 //	├────────┼────────┼─────────────┼────────────┼──────┼──────┼─ Slots × 4 ─┬─ Items × 20 ────┐
@@ -14,59 +14,51 @@
 //	       │ hash  │ physical offset │ seconds │ previous │
 //	       └───────┴─────────────────┴─────────┴──────────┘
 //
-// All integers are big-endian and signed. Times are store times of records in
-// epoch milliseconds: begin that of item 1, end that of the last item. An item
-// has the whole seconds since begin instead. The items of one slot (hash modulo
-// Slots) form a chain, newest first; item number 0 ends it. count is the number
-// of the next item, so an empty file has 1 (or 0, as created) and a full one
-// Items: it holds Items−1 items. Files are named by the local time of their
-// creation, yyyyMMddHHmmssSSS, and are what Apache RocketMQ 4 and 5 read and
-// write.
+// All integers are big-endian and signed. An item represents one key of one record. The header's
+// begin and end times are the store times of the first and last item, in Unix milliseconds. Each
+// item stores its time as whole seconds since the begin time.
 //
-// # From Add to an answer
+// The items of one slot (the hash modulo Slots) form a linked chain, newest first, that ends at
+// item number 0. The count field is the number of the next item, so it is 0 or 1 in an empty file
+// and Items in a full one. A file is named after the local time of its creation, as
+// yyyyMMddHHmmssSSS.
 //
-//	Add ─► Put ─► tail full? ── yes ─► new file (allocated, name durable)
-//	               │ no                     └► the full one: Step syncs it in the background,
-//	               ▼                           DurableMs moves
-//	       item ─► count ─► slot ─► end
+// # Adding and searching
 //
-//	Search ─► newest file: slot ─► item ─► previous … ─► older file … ─► Cursor
+// Put appends an item to the newest file and creates a new file when that one is full. Step syncs
+// full files in the background and advances DurableMs. Search follows the key's chain in each file,
+// from the newest file to the oldest.
 //
-// The index answers with candidates: records whose key has the same hash. Two
-// keys may share one, so the caller compares topic and keys with the record
-// before it believes a hit. Items do not have the exact time either; a time range
-// may let candidates through that lie outside, and never hides one that lies
-// inside, even if the clock was set back while the file was written.
+// Search returns candidates, not exact matches. Different keys can have the same hash, so the
+// caller must compare the topic and key with the record. Item times are approximate, so a search
+// may return records outside the requested time range. It never omits a record inside the range,
+// even if the clock was set back while the file was written.
 //
 // # Invariants
 //
-//   - An item is complete before count includes it, and counted before a slot
-//     leads to it. A process killed in between leaves an item that no slot leads
-//     to, never a chain that leads to another slot's items.
-//   - Previous is less than the item's own number. A link that is not is damage:
-//     the walk ends there, with one warning per file. So no walk is endless.
-//   - Physical offsets do not fall from one item to the next, over all files.
-//   - File names only grow, whatever the clock does.
+//   - An item is written before count includes it, and count is updated before a slot points at the
+//     item. A crash in between leaves an unreachable item, never a chain that leads into another
+//     slot's items.
+//   - An item's previous link is less than its own number, so every chain ends. A search stops at a
+//     link that breaks this rule and logs one warning per file.
+//   - Log offsets never decrease from one item to the next, even across files.
+//   - File names always increase, even if the clock goes backward.
 //
-// # After a crash
+// # Crash recovery
 //
-// Slots and links follow from the items alone. Open therefore keeps the
-// unfinished file: it takes its items up to the first one that a power cut could
-// have damaged, builds the links again, and erases the rest. The caller then adds
-// the records of the log again from EndPhysical on, that record included; Add
-// knows which keys of it are there already. Full files up to the index timestamp
-// of the checkpoint (DurableMs) are durable and are not read.
+// Slots and links can be recomputed from the items, so Recover does not discard the unfinished
+// file. It keeps the items before the first one that a power failure may have corrupted, rebuilds
+// the links, and erases the rest. The caller then adds the log's records again, starting with the
+// one at EndPhysical. Full files up to the checkpoint's index timestamp (DurableMs) are durable and
+// are not scanned.
 //
-// Between BeginBuild and EndBuild, while records are added again and there is no
-// search, a new file has its slots and its last items in memory only, and its header
-// comes last: see bulk.go.
+// Between BeginBuild and EndBuild, new files are buffered in memory and must not be searched.
 //
 // # Concurrency
 //
-// One goroutine at a time calls Add and Put; Prepare is safe from any, as long as no other
-// goroutine has the Record. Search, cursors, Snapshot and the accessors
-// of the ends and of DurableMs are safe from any goroutine; searching takes no
-// lock. A Cursor itself belongs to one goroutine. DeleteBefore and Step may run
-// beside all of these, one goroutine each. Truncate, Sync and Close need the
-// writer and Step to be stopped.
+// Only one goroutine at a time, the writer, may call Add and Put. Any goroutine may call Prepare on
+// a Record that it owns. Search, Snapshot, BeginPhysical, EndPhysical, EndMs and DurableMs are safe
+// for concurrent use, and searching takes no lock. One goroutine may call DeleteBefore and one may
+// call Step, concurrently with all of these. Truncate, Sync and Close require that the writer and
+// Step have stopped.
 package index

@@ -15,9 +15,9 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// B-07 (apache/rocketmq#3868): after a kill the newest file was thrown away whole, so
-// the old keys in it were gone for good. A kill leaves the bytes as they were stored.
-func TestB07_H19_TheUnfinishedFileIsKeptAndToppedUp(t *testing.T) {
+// apache/rocketmq#3868: after a kill, RocketMQ discarded the whole newest index file, and its older
+// keys were lost permanently. A kill does not lose written bytes.
+func TestRecover_KeepsTheUnfinishedFile(t *testing.T) {
 	b := newRealBed(t)
 	l := Layout{Slots: 100, Items: 400}
 	s := b.open(l)
@@ -41,10 +41,10 @@ func TestB07_H19_TheUnfinishedFileIsKeptAndToppedUp(t *testing.T) {
 	}
 }
 
-// A process that was killed between two stores of a Put leaves an item that is
-// counted and that no slot leads to, and an end that is older.
-func TestKillInTheMiddleOfAPut(t *testing.T) {
-	b := newBed(t)
+// A process killed in the middle of a Put leaves an item that is counted but not reachable from a
+// slot, and an outdated end offset.
+func TestRecover_RepairsAnInterruptedPut(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(small)
 	add(t, s, 0, 1_000_000, "a", "b")
 	name := s.Files()[0].Name()
@@ -66,10 +66,10 @@ func TestKillInTheMiddleOfAPut(t *testing.T) {
 	}
 }
 
-// B-09 (apache/rocketmq#4463): the half full file was not synced by an orderly stop, so
-// a power cut right after it lost keys while by the checkpoint all was well.
-func TestB09_CloseMakesTheUnfinishedFileDurable(t *testing.T) {
-	b := newBed(t)
+// apache/rocketmq#4463: a clean shutdown did not sync the unfinished file, so a subsequent power
+// failure lost keys that the checkpoint recorded as durable.
+func TestClose_SyncsTheUnfinishedFile(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(small)
 	for i := range int64(10) {
 		add(t, s, i, 1000, fmt.Sprint("k", i))
@@ -95,8 +95,8 @@ func TestB09_CloseMakesTheUnfinishedFileDurable(t *testing.T) {
 	}
 }
 
-// powerCut makes the bed what the disk has now; what was open is abandoned.
-func (b *bed) powerCut(rng *rand.Rand) {
+// powerCut resets the fixture to the data that is on disk and abandons open files.
+func (b *fixture) powerCut(rng *rand.Rand) {
 	b.t.Helper()
 	after := b.t.TempDir() + "/after"
 	if err := b.heap.CrashClone(b.dir, after, rng); err != nil {
@@ -108,10 +108,10 @@ func (b *bed) powerCut(rng *rand.Rand) {
 	b.dir = after
 }
 
-// The kernel reports once that it lost what was written to a file, and the sync of a name
-// may be the one that gets the report. Then no file counts as durable any more.
-func TestAFailedSyncOfANameIsAFailedSync(t *testing.T) {
-	b := newBed(t)
+// The kernel reports a writeback error only once, possibly to the sync that makes a file's name
+// durable. After that failure no further file may count as durable.
+func TestSync_FailsAfterAFailedNameSync(t *testing.T) {
+	b := newFixture(t)
 	o := b.options(Layout{Slots: 3, Items: 4})
 	o.Files.SyncLater = true
 	s := b.openWith(o)
@@ -129,10 +129,9 @@ func TestAFailedSyncOfANameIsAFailedSync(t *testing.T) {
 	abandon(s)
 }
 
-// A full file becomes durable in the background, the oldest first, and only then
-// does the timestamp for the checkpoint move.
-func TestStepSyncsFullFilesInOrder(t *testing.T) {
-	b := newBed(t)
+// Step syncs full files oldest first, and DurableMs advances only after each sync.
+func TestStep_SyncsFullFilesInOrder(t *testing.T) {
+	b := newFixture(t)
 	woken := 0
 	o := b.options(Layout{Slots: 3, Items: 4})
 	o.Wake = func() { woken++ }
@@ -164,9 +163,9 @@ func TestStepSyncsFullFilesInOrder(t *testing.T) {
 	}
 }
 
-// The system reports lost pages once: a sync that succeeds later proves nothing.
-func TestAfterAFailedSyncNothingIsCalledDurable(t *testing.T) {
-	b := newBed(t)
+// The kernel reports a writeback error only once, so a later successful sync proves nothing.
+func TestSync_FailureIsPermanent(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(Layout{Slots: 3, Items: 4})
 	for i := range int64(8) {
 		add(t, s, i, 1000+i, "k")
@@ -182,19 +181,19 @@ func TestAfterAFailedSyncNothingIsCalledDurable(t *testing.T) {
 		t.Errorf("durable to %d, want 0", got)
 	}
 	if s.Snapshot().SyncFailed == "" {
-		t.Error("the snapshot does not tell")
+		t.Error("the snapshot does not report the failure")
 	}
 	if err := s.Close(); !errors.Is(err, broken) {
 		t.Errorf("close: %v, want the failure", err)
 	}
 }
 
-// B-19 (alibaba/rocketmq PR 300): a file that a reader held at cleaning time was never
-// deleted, and stopped the cleaning of younger ones.
-func TestB19_AHeldFileDoesNotKeepYoungerOnesFromGoing(t *testing.T) {
+// alibaba/rocketmq#300: a file that a reader held during cleaning was never deleted, and blocked
+// the deletion of newer files.
+func TestDeleteBefore_IsNotBlockedByCursors(t *testing.T) {
 	for _, forced := range []bool{false, true} {
 		t.Run(fmt.Sprint("forced=", forced), func(t *testing.T) {
-			b := newBed(t)
+			b := newFixture(t)
 			s := b.open(Layout{Slots: 3, Items: 3})
 			for i := range int64(10) {
 				add(t, s, i*10, 1000, "k")
@@ -221,7 +220,7 @@ func TestB19_AHeldFileDoesNotKeepYoungerOnesFromGoing(t *testing.T) {
 					t.Error(err)
 				}
 			} else if !c.Next() || c.Physical() != 0 {
-				t.Errorf("the cursor does not go on in the file that it holds: %d", c.Physical())
+				t.Errorf("the cursor does not continue in the file that it holds: %d", c.Physical())
 			}
 			c.Next()
 			c.Release()
@@ -235,10 +234,10 @@ func TestB19_AHeldFileDoesNotKeepYoungerOnesFromGoing(t *testing.T) {
 	}
 }
 
-// B-90 (apache/kafka PR 8936): zero padding behind the last entry was taken for an
-// entry of time 0, so that fresh data was deleted.
-func TestB90_OnlyTheLastRealItemCounts(t *testing.T) {
-	b := newBed(t)
+// apache/kafka#8936: Kafka read the zeros after the last entry as an entry with time 0, and deleted
+// recent data.
+func TestDeleteBefore_IgnoresTrailingZeros(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(small)
 	add(t, s, 1000, 5_000_000, "k")
 	closeSet(t, s)
@@ -254,9 +253,9 @@ func TestB90_OnlyTheLastRealItemCounts(t *testing.T) {
 	}
 }
 
-// A file whose last record is exactly the first one of the log stays.
-func TestDeleteKeepsAFileWithTheFirstRecordOfTheLog(t *testing.T) {
-	b := newBed(t)
+// A file is kept if its last record is the first record of the log.
+func TestDeleteBefore_KeepsFileWithFirstLiveRecord(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(Layout{Slots: 3, Items: 3})
 	for i := range int64(6) {
 		add(t, s, i*10, 1000, "k")
@@ -271,13 +270,13 @@ func TestDeleteKeepsAFileWithTheFirstRecordOfTheLog(t *testing.T) {
 	}
 }
 
-// The log ends earlier than the index: after a power cut, or when its directory
-// was emptied. What points beyond goes, in all files, and new records that take
-// the same offsets are entered.
-func TestTruncateTakesOutWhatPointsBeyondTheLog(t *testing.T) {
+// The log can end before the index does, after a power failure or if its directory was emptied.
+// Items past the end must be removed from all files, and new records at the same offsets must be
+// indexed.
+func TestTruncate_RemovesItemsPastTheLog(t *testing.T) {
 	l := Layout{Slots: 3, Items: 6}
 	for limit := int64(0); limit <= 230; limit += 5 {
-		b := newBed(t)
+		b := newFixture(t)
 		s := b.open(l)
 		for i := range int64(22) {
 			add(t, s, i*10, 1_000_000+i*1000, "k", fmt.Sprint("k", i))
@@ -312,9 +311,9 @@ func TestTruncateTakesOutWhatPointsBeyondTheLog(t *testing.T) {
 	}
 }
 
-// Emptying the index is nothing to worry about: it is made again from the log.
-func TestTruncateToNothing(t *testing.T) {
-	b := newBed(t)
+// Truncating the whole index is allowed, because it is rebuilt from the log.
+func TestTruncate_CanEmptyTheIndex(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(small)
 	add(t, s, 50, 1000, "k")
 	if err := s.Truncate(0); err != nil {
@@ -329,9 +328,8 @@ func TestTruncateToNothing(t *testing.T) {
 	}
 }
 
-// A file that somebody cuts short under the mapping makes errors, not the end of
-// the process.
-func TestAFaultIsAnError(t *testing.T) {
+// Truncating a mapped file from outside must cause errors, not a crash.
+func TestSet_ReturnsPageFaultsAsErrors(t *testing.T) {
 	b := newRealBed(t)
 	s := b.open(Layout{Slots: 5000, Items: 5000})
 	add(t, s, 0, 1000, "k")
@@ -356,9 +354,9 @@ func TestAFaultIsAnError(t *testing.T) {
 	abandon(s)
 }
 
-// A full-size file takes disk space for what is in it only where files are
-// sparse, and memory only for the pages that are used.
-func TestAFileOfTheOriginalsSizeIsCheapToMake(t *testing.T) {
+// A new file of the default size uses disk space and memory only for the pages that have been
+// written.
+func TestSet_CreatesDefaultSizeFilesSparsely(t *testing.T) {
 	b := newRealBed(t)
 	o := b.options(Layout{Slots: DefaultSlots, Items: DefaultItems})
 	o.Files.Allocate = segment.Sparse
@@ -384,7 +382,7 @@ func TestAFileOfTheOriginalsSizeIsCheapToMake(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Read-ahead takes more than the three pages that were touched.
+	// Readahead loads more than the three pages that were touched.
 	if limit := s.Layout().FileBytes() / int64(os.Getpagesize()) / 10; cached.CachedPages > limit {
 		t.Errorf("%d pages in memory, want less than a tenth of the file, %d", cached.CachedPages, limit)
 	}

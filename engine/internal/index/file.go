@@ -10,34 +10,34 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A File is one index file of a Set. What readers need of the header is kept in
-// memory, so that they touch no page of a file that cannot have an answer.
+// A File is one index file of a Set. Its header fields are cached in memory, so a search can rule
+// out the file without touching its pages.
 type File struct {
 	layout Layout        // immutable
 	seg    *segment.File // immutable
-	own    segment.View  // the whole file; held until the file leaves the set
-	b      []byte        // own.Bytes(), for the writer and recovery only
-	bulk   *bulk         // of the writer; nil unless the index is being built
+	own    segment.View  // view of the whole file; held while the file is in the set
+	b      []byte        // own.Bytes(); used only by the writer and recovery
+	buffer *buildBuffer  // the writer's buffer; nil except while the index is built
 
-	// Written by the writer and recovery only.
-	count         atomic.Int32 // number of the next item, at least 1; stored before a slot leads to the item
+	// Only the writer and recovery modify the following fields.
+	count         atomic.Int32 // number of the next item, at least 1; updated before the slot
 	beginMs       atomic.Int64 // 0 if unknown
 	endMs         atomic.Int64
 	beginPhysical atomic.Int64
 	endPhysical   atomic.Int64
-	// ordered: all store times are known not to fall, so that begin and end bound
-	// them. Only what this process wrote is known.
+	// ordered reports that the items' store times never decrease, so that beginMs and endMs bound
+	// them. This is known only for files written entirely by this process.
 	ordered atomic.Bool
-	// full: no more stores come; set after the last one.
+	// full reports that the file will not be modified again. It is set after the last write.
 	full atomic.Bool
 
-	used int32 // slots with items; of the writer and recovery
+	used int32 // number of non-empty slots; used only by the writer and recovery
 
-	durable atomic.Bool // synced since it became full, or found durable by Open
-	damaged atomic.Bool // a bad link was met and reported
+	durable atomic.Bool // the file is full and synced, or recovery found it durable
+	corrupt atomic.Bool // a corrupt link has been reported
 }
 
-// newFile takes over a mapped segment whose header is h.
+// newFile returns a File for a mapped segment with header h. The File takes ownership of seg.
 func newFile(layout Layout, seg *segment.File, h Header) (*File, error) {
 	own, err := seg.View(0, layout.FileBytes())
 	if err != nil {
@@ -48,7 +48,7 @@ func newFile(layout Layout, seg *segment.File, h Header) (*File, error) {
 	return f, nil
 }
 
-// adopt takes the header's values over into memory.
+// adopt copies the header's fields into the in-memory cache.
 func (f *File) adopt(h Header) {
 	count := max(h.Count, 1)
 	f.beginMs.Store(h.BeginMs)
@@ -61,7 +61,7 @@ func (f *File) adopt(h Header) {
 	f.count.Store(count)
 }
 
-// Header is the header now. It is for the writer and recovery only.
+// Header returns the current header. Only the writer and recovery may call it.
 func (f *File) Header() Header {
 	return Header{
 		BeginMs: f.beginMs.Load(), EndMs: f.endMs.Load(),
@@ -70,24 +70,24 @@ func (f *File) Header() Header {
 	}
 }
 
-// Path is the name the file was opened under.
+// Path returns the file's path.
 func (f *File) Path() string { return f.seg.Path() }
 
-// Len is the number of items.
+// Len returns the number of items in the file.
 func (f *File) Len() int { return int(f.count.Load()) - 1 }
 
-// put adds an item; the file is not full. If a store faults, the item does not
-// count, or no slot leads to it: putting it again is right in either case.
+// put adds an item to a file that is not full. If a memory fault interrupts it, the item is either
+// not counted or not reachable from a slot, so retrying is safe.
 func (f *File) put(hash int32, physical, storeMs int64) (err error) {
 	at, it := f.layout.itemAt(int(f.count.Load())), Item{Hash: hash, Physical: physical}
-	if f.bulk != nil { // memory of the process: no store faults, so none is guarded
+	if f.buffer != nil { // anonymous memory cannot fault on disk errors, so no guard is needed
 		item, err := f.room()
 		if err != nil {
 			return err
 		}
-		f.enter(f.bulk.head, item, it, storeMs)
+		f.enter(f.buffer.head, item, it, storeMs)
 		if f.full.Load() {
-			return f.finish() // after an error EndBuild tries again
+			return f.finish() // if this fails, EndBuild retries it
 		}
 		return nil
 	}
@@ -99,12 +99,12 @@ func (f *File) put(hash int32, physical, storeMs int64) (err error) {
 	return nil
 }
 
-// enter stores the next item to its place and makes it the newest of its slot. head has the
-// bytes of the header. Both lie in the file, or in memory while the index is built.
+// enter writes the next item to place, links it into its slot's chain, and updates the header bytes
+// in head. Both slices are in the mapped file, or in the buffer while the index is built.
 func (f *File) enter(head, place []byte, it Item, storeMs int64) {
 	n, slot := f.count.Load(), f.layout.SlotOf(it.Hash)
-	if f.bulk != nil { // nothing searches it yet
-		it.Previous = f.bulk.slots.exchange(slot, n)
+	if f.buffer != nil { // no search can be running, so the slot may be updated first
+		it.Previous = f.buffer.slots.exchange(slot, n)
 	} else if it.Previous = int32(mmap.LoadUint32BE(f.b, f.layout.slotAt(slot))); it.Previous < 0 || it.Previous >= n {
 		it.Previous = 0
 	}
@@ -114,8 +114,8 @@ func (f *File) enter(head, place []byte, it Item, storeMs int64) {
 		binary.BigEndian.PutUint64(head[beginTimeAt:], uint64(storeMs))
 		binary.BigEndian.PutUint64(head[beginPhysicalAt:], uint64(it.Physical))
 	} else {
-		// Note: the original takes the first item's seconds from the end of the
-		// previous file, which makes its time too late (see File.times).
+		// The first item always has 0 seconds here. RocketMQ instead counts them from the end of
+		// the previous file, which makes that item's time too late; see File.times.
 		it.Seconds = secondsBetween(f.beginMs.Load(), storeMs)
 		if storeMs < f.endMs.Load() && f.ordered.Load() {
 			f.ordered.Store(false)
@@ -123,8 +123,8 @@ func (f *File) enter(head, place []byte, it Item, storeMs int64) {
 	}
 	encodeItem(place, it)
 	binary.BigEndian.PutUint32(head[countAt:], uint32(n+1))
-	f.count.Store(n + 1) // in order: a process that is killed has stored what is above, if the slot leads to it
-	if f.bulk == nil {
+	f.count.Store(n + 1) // must precede the slot update, in case the process is killed
+	if f.buffer == nil {
 		mmap.StoreUint32BE(f.b, f.layout.slotAt(slot), uint32(n))
 	}
 
@@ -145,27 +145,28 @@ func (f *File) enter(head, place []byte, it Item, storeMs int64) {
 	}
 }
 
-// prefetch prefetches the cache line of a hash's slot.
+// prefetch loads the slot for a hash into the CPU cache.
 func (f *File) prefetch(hash int32) {
 	slot := f.layout.SlotOf(hash)
-	if f.bulk != nil {
-		f.bulk.slots.prefetch(slot)
+	if f.buffer != nil {
+		f.buffer.slots.prefetch(slot)
 		return
 	}
 	at := f.layout.slotAt(slot)
 	mmap.PrefetchWrite(f.b[at : at+SlotBytes])
 }
 
-// misses reports that no item of the file can lie in [beginMs, endMs].
+// misses reports whether the file is known to have no item with a store time in [beginMs, endMs].
 func (f *File) misses(beginMs, endMs int64) bool {
 	return f.ordered.Load() && (endMs < f.beginMs.Load() || beginMs > f.endMs.Load())
 }
 
-// times is the range in which the store time of item n lies, as far as it is known. A
-// clock that was set back before begin leaves 0 seconds; a file that ends before it
-// begins, by such a clock or by damage, has no known times. The original
-// stores a first item with the seconds since the end of the previous file,
-// although it lies at begin.
+// times returns bounds on the store time of item n, given its seconds field.
+//
+// If the clock was set back to before the file's begin time, the item has 0 seconds and no lower
+// bound. If the file's end time precedes its begin time, because of the clock or corruption,
+// nothing is known. The first item was stored at the begin time, although RocketMQ gives it the
+// seconds since the end of the previous file.
 func (f *File) times(n, seconds int32) (earliest, latest int64) {
 	begin := f.beginMs.Load()
 	if begin <= 0 || seconds < 0 || f.endMs.Load() < begin {
@@ -184,28 +185,28 @@ func (f *File) times(n, seconds int32) (earliest, latest int64) {
 	return earliest, latest
 }
 
-// disown releases the view of the writer, when the file leaves the set.
-func (f *File) disown() {
+// releaseView releases the writer's view of a file that is being removed from the set.
+func (f *File) releaseView() {
 	f.own.Release()
 	f.b = nil
 }
 
-// close closes the file and keeps it on disk. Cursors in it stay valid.
+// close closes the file without deleting it. Cursors that hold the file stay valid.
 func (f *File) close() {
-	_ = f.dropBulk() // of a set that could not be built: nothing reads the file
-	f.disown()
+	_ = f.dropBuffer() // a buffer remains only if the build failed, so its data is not needed
+	f.releaseView()
 	f.seg.Shutdown()
 }
 
-// hashesAt returns the hashes of the last items, as far as they are of the
-// record at physical, newest first.
+// hashesAt returns the hashes of the file's trailing items that belong to the record at the log
+// offset physical, newest first.
 func (f *File) hashesAt(physical int64) (hashes []int32, err error) {
 	if err := f.writeItems(); err != nil {
 		return nil, err
 	}
 	held, err := f.seg.View(0, f.layout.FileBytes())
 	if err != nil {
-		return nil, nil // taken down meanwhile: it has only older records
+		return nil, nil // the file was deleted concurrently, so it had only older records
 	}
 	defer held.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())

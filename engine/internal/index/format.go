@@ -6,7 +6,8 @@ import (
 	"math"
 )
 
-// Sizes of the parts of a file in bytes, and the original's sizes of a file.
+// The sizes in bytes of the parts of an index file, and RocketMQ's default numbers of slots and
+// items.
 const (
 	HeaderBytes = 40
 	SlotBytes   = 4
@@ -16,7 +17,7 @@ const (
 	DefaultItems = 20_000_000
 )
 
-// Places in the header.
+// Offsets of the fields in the file header.
 const (
 	beginTimeAt     = 0
 	endTimeAt       = 8
@@ -26,7 +27,7 @@ const (
 	countAt         = 36
 )
 
-// Places in an item.
+// Offsets of the fields in an index item.
 const (
 	hashAt     = 0
 	physicalAt = 4
@@ -34,54 +35,56 @@ const (
 	previousAt = 16
 )
 
-// A Layout is the geometry of a file, which does not have it in its header.
+// A Layout gives the number of hash slots and items in an index file. The file header does not
+// record them.
 type Layout struct {
 	Slots int
-	Items int // with item 0, which is never used
+	Items int // includes item 0, which is never used
 }
 
-// Check reports why files of this layout cannot exist. The limit is the
-// original's: positions in a file are 32-bit.
+// Check returns an error if the layout is invalid. As in RocketMQ, every position in the file must
+// fit in a signed 32-bit integer.
 func (l Layout) Check() error {
 	if l.Slots < 1 || l.Items < 2 {
-		return fmt.Errorf("index: %d slots and %d items: need at least 1 and 2", l.Slots, l.Items)
+		return fmt.Errorf("index: invalid layout of %d slots and %d items; at least 1 slot and 2 items are required", l.Slots, l.Items)
 	}
 	if l.Slots > math.MaxInt32 || l.Items > math.MaxInt32 || l.FileBytes() > math.MaxInt32 {
-		return fmt.Errorf("index: %d slots and %d items make a file of more than %d bytes", l.Slots, l.Items, math.MaxInt32)
+		return fmt.Errorf("index: a file with %d slots and %d items would exceed the limit of %d bytes", l.Slots, l.Items, math.MaxInt32)
 	}
 	return nil
 }
 
-// FileBytes is the size of a file.
+// FileBytes returns the size of an index file with this layout.
 func (l Layout) FileBytes() int64 {
 	return HeaderBytes + SlotBytes*int64(l.Slots) + ItemBytes*int64(l.Items)
 }
 
-// SlotOf is the slot of a key hash.
+// SlotOf returns the number of the slot for a key hash.
 func (l Layout) SlotOf(hash int32) int { return int(uint32(hash) % uint32(l.Slots)) }
 
 func (l Layout) slotAt(slot int) int { return HeaderBytes + SlotBytes*slot }
 func (l Layout) itemAt(n int) int    { return HeaderBytes + SlotBytes*l.Slots + ItemBytes*n }
 
-// Slot is the number of the newest item in a slot of the file b, as stored.
+// Slot returns the number of the newest item in a slot, given the file contents b. The value is not
+// validated.
 func (l Layout) Slot(b []byte, slot int) int32 {
 	return int32(binary.BigEndian.Uint32(b[l.slotAt(slot):]))
 }
 
-// Item is item n of the file b, as stored.
+// Item returns item n, given the file contents b. The item is not validated.
 func (l Layout) Item(b []byte, n int) Item { return decodeItem(b[l.itemAt(n):]) }
 
-// A Header is the first part of a file: its fields, in their order on disk.
+// A Header holds the fields at the start of an index file, in their order on disk.
 type Header struct {
-	BeginMs       int64 `json:"beginMs"`       // store time of the first item, epoch milliseconds
+	BeginMs       int64 `json:"beginMs"`       // store time of the first item, Unix ms
 	EndMs         int64 `json:"endMs"`         // store time of the last item
-	BeginPhysical int64 `json:"beginPhysical"` // physical offset of the first item
-	EndPhysical   int64 `json:"endPhysical"`   // physical offset of the last item
-	UsedSlots     int32 `json:"usedSlots"`     // releases before 4.8 count every item here
-	Count         int32 `json:"count"`         // number of the next item; 0 and 1: no items
+	BeginPhysical int64 `json:"beginPhysical"` // log offset in the first item
+	EndPhysical   int64 `json:"endPhysical"`   // log offset in the last item
+	UsedSlots     int32 `json:"usedSlots"`     // RocketMQ before 4.8 counts items instead
+	Count         int32 `json:"count"`         // number of the next item; 0 or 1 if empty
 }
 
-// DecodeHeader reads the header of the file b.
+// DecodeHeader decodes the header at the start of b. It panics if b is shorter than HeaderBytes.
 func DecodeHeader(b []byte) (h Header) {
 	if _, err := binary.Decode(b, binary.BigEndian, &h); err != nil {
 		panic(err) // b is too short
@@ -95,12 +98,12 @@ func encodeHeader(b []byte, h Header) {
 	}
 }
 
-// An Item is one key of one record.
+// An Item is the index entry for one key of one record.
 type Item struct {
-	Hash     int32 // message.KeyHash, not negative
+	Hash     int32 // message.KeyHash of the key; never negative
 	Physical int64 // offset of the record in the commit log
-	Seconds  int32 // whole seconds from the header's begin to the store time, at least 0
-	Previous int32 // next older item of the slot, 0 at the end
+	Seconds  int32 // whole seconds from Header.BeginMs to the store time; at least 0
+	Previous int32 // number of the next older item in the slot; 0 ends the chain
 }
 
 func decodeItem(b []byte) Item {
@@ -121,8 +124,8 @@ func encodeItem(b []byte, it Item) {
 	binary.BigEndian.PutUint32(b[previousAt:], uint32(it.Previous))
 }
 
-// secondsBetween is the time of an item as it is stored: whole seconds since
-// begin, held within [0, 2³¹).
+// secondsBetween returns the value of an item's Seconds field: the whole seconds from beginMs to
+// storeMs, clamped to [0, math.MaxInt32].
 func secondsBetween(beginMs, storeMs int64) int32 {
 	if beginMs <= 0 || storeMs <= beginMs {
 		return 0

@@ -13,9 +13,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// The drawing in the package comment, the constants and the codec agree: the
-// numbers along the two pictures are the places of the fields.
-func TestDrawingAgreesWithTheConstants(t *testing.T) {
+// The field offsets in the package comment's diagrams must match the constants and the codec.
+func TestFormat_DocumentationMatchesConstants(t *testing.T) {
 	doc, err := os.ReadFile("doc.go")
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +45,7 @@ func TestDrawingAgreesWithTheConstants(t *testing.T) {
 	}
 }
 
-func TestHeaderAndItemAreBigEndianInTheirPlaces(t *testing.T) {
+func TestFormat_MatchesTestVectors(t *testing.T) {
 	h := Header{BeginMs: 0x0102030405060708, EndMs: 0x1112131415161718, BeginPhysical: 0x2122232425262728, EndPhysical: 0x3132333435363738, UsedSlots: 0x41424344, Count: 0x51525354}
 	b := make([]byte, HeaderBytes)
 	encodeHeader(b, h)
@@ -67,8 +66,8 @@ func TestHeaderAndItemAreBigEndianInTheirPlaces(t *testing.T) {
 	}
 }
 
-// Slots of known keys in a file of the original's size.
-func TestDefaultLayoutIsTheOriginals(t *testing.T) {
+// Check the slots of known keys in a file of RocketMQ's default size.
+func TestLayout_DefaultMatchesRocketMQ(t *testing.T) {
 	l := Layout{Slots: DefaultSlots, Items: DefaultItems}
 	if err := l.Check(); err != nil {
 		t.Fatal(err)
@@ -91,7 +90,7 @@ func TestDefaultLayoutIsTheOriginals(t *testing.T) {
 	}
 }
 
-func TestLayoutRefusesWhatCannotBe(t *testing.T) {
+func TestLayout_CheckRejectsInvalidLayouts(t *testing.T) {
 	for _, l := range []Layout{{0, 10}, {-1, 10}, {10, 1}, {10, -5}, {math.MaxInt32, 2}, {1, 107_374_182}, {math.MaxInt, math.MaxInt}} {
 		if l.Check() == nil {
 			t.Errorf("%+v is accepted", l)
@@ -102,15 +101,15 @@ func TestLayoutRefusesWhatCannotBe(t *testing.T) {
 	}
 }
 
-func TestAuditFindsEachKindOfFault(t *testing.T) {
+func TestAudit_FindsEachKindOfFault(t *testing.T) {
 	l := Layout{Slots: 3, Items: 10}
-	b := newBed(t)
+	b := newFixture(t)
 	s := b.open(l)
 	for i := range 8 {
 		add(t, s, int64(i*100), 1000, "k"+strconv.Itoa(i))
 	}
-	sound := bytes.Clone(s.Files()[0].b)
-	if faults := faultsOf(l, sound); len(faults) > 0 {
+	recoverable := bytes.Clone(s.Files()[0].b)
+	if faults := faultsOf(l, recoverable); len(faults) > 0 {
 		t.Fatal(faults)
 	}
 	for _, c := range []struct {
@@ -120,32 +119,31 @@ func TestAuditFindsEachKindOfFault(t *testing.T) {
 	}{
 		{"count", countAt, "count"},
 		{"used", usedSlotsAt + 2, "used slots"},
-		{"begin", beginPhysicalAt + 7, "begin physical"},
-		{"end", endPhysicalAt + 7, "end physical"},
+		{"begin", beginPhysicalAt + 7, "first log offset"},
+		{"end", endPhysicalAt + 7, "last log offset"},
 		{"slot", l.slotAt(1) + 3, "slot 1"},
 		{"previous", l.itemAt(5) + previousAt + 3, "previous"},
 		{"hash", l.itemAt(5) + hashAt, "negative"},
 		{"seconds", l.itemAt(5) + secondsAt, "negative"},
-		{"physical", l.itemAt(5) + physicalAt + 5, "after"},
+		{"physical", l.itemAt(5) + physicalAt + 5, "less than the previous offset"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			bad := bytes.Clone(sound)
+			bad := bytes.Clone(recoverable)
 			bad[c.at] ^= 0x8F
 			if faults := faultsOf(l, bad); !strings.Contains(strings.Join(faults, "\n"), c.want) {
 				t.Errorf("faults %q, want one with %q", faults, c.want)
 			}
 		})
 	}
-	if len(faultsOf(l, sound[1:])) == 0 {
+	if len(faultsOf(l, recoverable[1:])) == 0 {
 		t.Error("a short file passes")
 	}
 }
 
-// H36: after a clock that was set back a new index file came before older ones, and
-// files were searched and deleted out of order. Names grow although the clock does
-// not: two rolls in one millisecond, a clock that was set back, the hour that daylight
-// saving time repeats.
-func TestNamesOnlyGrow(t *testing.T) {
+// In RocketMQ, a file created after the clock was set back sorts before older files, which are then
+// searched and deleted out of order. Names must increase even for two files in one millisecond, a
+// clock that is set back, or the end of daylight saving time.
+func TestNextName_AlwaysIncreases(t *testing.T) {
 	zone := time.FixedZone("", 2*3600)
 	at := func(s string) time.Time {
 		v, err := time.ParseInLocation("2006-01-02 15:04:05.000", s, zone)

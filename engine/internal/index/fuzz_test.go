@@ -10,31 +10,31 @@ import (
 	"commitlab/engine/message"
 )
 
-// Whatever the bytes of a file are: opening, searching and putting neither panic
-// nor run away, no walk has more steps than there are items, and what is put is
-// found. After an unclean end the file also passes the audit.
+// For any file contents, Load, Search and Put must not panic, a search must take no more steps than
+// there are items, and added keys must be found. After an unclean shutdown the recovered file must
+// also pass Audit.
 func FuzzFile(f *testing.F) {
 	l := Layout{Slots: 5, Items: 40}
-	b := newBed(f)
+	b := newFixture(f)
 	s := b.open(l)
 	for i := range int64(30) {
 		add(f, s, i*100, 1_000_000+i*800, fmt.Sprint("k", i%7))
 	}
-	sound := bytes.Clone(s.Files()[0].b)
+	recoverable := bytes.Clone(s.Files()[0].b)
 	for _, unclean := range []bool{false, true} {
-		f.Add(sound, unclean)
+		f.Add(recoverable, unclean)
 		f.Add([]byte{}, unclean)
-		f.Add(sound[:300], unclean)
+		f.Add(recoverable[:300], unclean)
 		for _, at := range []int{countAt, l.slotAt(2), l.itemAt(5) + previousAt, l.itemAt(9) + hashAt, endPhysicalAt, beginTimeAt, l.itemAt(1) + secondsAt} {
 			for _, v := range []int32{0, -1, 9, 1 << 30} {
-				bad := bytes.Clone(sound)
+				bad := bytes.Clone(recoverable)
 				copy(bad[at:], word(v))
 				f.Add(bad, unclean)
 			}
 		}
 	}
 	f.Fuzz(func(t *testing.T, content []byte, unclean bool) {
-		b := newBed(t)
+		b := newFixture(t)
 		file := make([]byte, l.FileBytes())
 		copy(file, content)
 		if err := os.WriteFile(filepath.Join(b.dir, "20261129225216638"), file, 0o644); err != nil {
@@ -64,7 +64,7 @@ func FuzzFile(f *testing.F) {
 		}
 		from := s.EndPhysical()
 		if from > 1<<62 {
-			return // no place for more
+			return // the file is full
 		}
 		for i := range int64(50) {
 			if err := s.Put(int32(i), max(from, 0)+1+i, 2_000_000); err != nil {
@@ -83,11 +83,11 @@ func FuzzFile(f *testing.F) {
 	})
 }
 
-// Any bytes have a header, slots and items, which encode to the same bytes, and
-// pass the audit or do not; what passes has its items in order.
+// Any bytes must decode to a header, slots and items that encode to the same bytes. A file that
+// passes Audit must have its items in log order.
 func FuzzLayout(f *testing.F) {
 	l := Layout{Slots: 3, Items: 5}
-	b := newBed(f)
+	b := newFixture(f)
 	s := b.open(l)
 	for i := range int64(4) {
 		add(f, s, i*100, 1_000_000+i*800, fmt.Sprint("k", i%2))
@@ -120,7 +120,7 @@ func FuzzLayout(f *testing.F) {
 		for n := 1; n < int(DecodeHeader(b).Count); n++ {
 			item := l.Item(b, n)
 			if item.Physical < before || item.Hash < 0 || item.Previous >= int32(n) {
-				t.Fatalf("item %d passes: %+v behind one at %d", n, item, before)
+				t.Fatalf("item %d passes: %+v after one at %d", n, item, before)
 			}
 			before = item.Physical
 		}

@@ -19,11 +19,11 @@ import (
 	"commitlab/engine/message"
 )
 
-// The golden stores were written by RocketMQ itself, which also recorded what its
-// index answers. Goal: we read its files, answer at least what it answered, and
-// make the same files from the same records.
+// The golden stores were written by RocketMQ, which also recorded the results of index queries. We
+// must read its files, return at least the same results, and produce the same files from the same
+// records.
 
-// goldenLayout is that of all golden stores.
+// goldenLayout is the index layout of all golden stores.
 var goldenLayout = Layout{Slots: 100, Items: 400}
 
 type golden struct {
@@ -40,11 +40,11 @@ type goldenFile struct {
 type goldenLine struct {
 	Type string `json:"type"`
 
-	Checkpoint   [3]int64 `json:"checkpoint"` // of meta, as the next two
+	Checkpoint   [3]int64 `json:"checkpoint"` // this and the next two fields are in "meta" lines
 	MaxPhyOffset int64    `json:"maxPhyOffset"`
 	AbortPresent bool     `json:"abortPresent"`
 
-	Name           string `json:"name"` // of index, as the next six
+	Name           string `json:"name"` // this and the next six fields are in "index" lines
 	BeginTimestamp int64  `json:"beginTimestamp"`
 	EndTimestamp   int64  `json:"endTimestamp"`
 	BeginPhyOffset int64  `json:"beginPhyOffset"`
@@ -52,7 +52,7 @@ type goldenLine struct {
 	HashSlotCount  int32  `json:"hashSlotCount"`
 	IndexCount     int32  `json:"indexCount"`
 
-	Topic        string  `json:"topic"` // of query, as the next five
+	Topic        string  `json:"topic"` // this and the next five fields are in "query" lines
 	Key          string  `json:"key"`
 	Max          int     `json:"max"`
 	Begin        int64   `json:"begin"`
@@ -89,7 +89,7 @@ func loadGolden(t testing.TB, name string) golden {
 			for d := json.NewDecoder(bytes.NewReader(content)); d.More(); {
 				var line goldenLine
 				if err := d.Decode(&line); err != nil {
-					var other *json.UnmarshalTypeError // a line of another type, with a field of the same name
+					var other *json.UnmarshalTypeError // another type of line has a field with the same name
 					if !errors.As(err, &other) {
 						t.Fatal(err)
 					}
@@ -119,8 +119,8 @@ func (g *golden) lines(kind string) (all []goldenLine) {
 	return all
 }
 
-// unpack writes the index files into the bed.
-func (g *golden) unpack(b *bed) {
+// unpack writes the golden index files into the fixture's directory.
+func (g *golden) unpack(b *fixture) {
 	b.t.Helper()
 	for name, content := range g.index {
 		if err := os.WriteFile(filepath.Join(b.dir, name), content, 0o644); err != nil {
@@ -163,8 +163,8 @@ func addDecoded(t testing.TB, s *Set, b []byte) {
 	}
 }
 
-// compareQueries asks all golden queries: our candidates contain its offsets,
-// and are the same where the original leaves nothing out.
+// compareQueries runs all recorded queries. Our candidates must include RocketMQ's results, and
+// must equal them if RocketMQ omitted nothing.
 func (g *golden) compareQueries(t *testing.T, s *Set) {
 	t.Helper()
 	queries := g.lines("query")
@@ -180,12 +180,12 @@ func (g *golden) compareQueries(t *testing.T, s *Set) {
 		}
 		whole := q.Begin == 0 && q.End == forever && len(q.IndexOffsets) < min(q.Max, 64)
 		if want := slices.Compact(slices.Clone(q.IndexOffsets)); whole && !slices.Equal(got, want) {
-			t.Errorf("%s#%s: candidates %v, the original's %v", q.Topic, q.Key, got, want)
+			t.Errorf("%s#%s: candidates %v, RocketMQ's %v", q.Topic, q.Key, got, want)
 		}
 	}
 }
 
-func TestGoldenFilesAreReadAsTheOriginalReadsThem(t *testing.T) {
+func TestGolden_SearchesMatchRocketMQ(t *testing.T) {
 	for _, name := range []string{"clean", "clean-damaged-tail", "v4.9.4-clean"} {
 		t.Run(name, func(t *testing.T) {
 			g := loadGolden(t, name)
@@ -216,9 +216,9 @@ func TestGoldenFilesAreReadAsTheOriginalReadsThem(t *testing.T) {
 	}
 }
 
-// The original drops the unfinished file after a kill; we keep what is sound of
-// it. The log of this store ends early, at a damaged record.
-func TestGoldenStoreIsRepairedAfterAKill(t *testing.T) {
+// After a kill, RocketMQ discards the unfinished file, whereas we keep its intact items. This
+// store's log ends early at a corrupt record.
+func TestGolden_KilledStoreIsRepaired(t *testing.T) {
 	g := loadGolden(t, "v4.9.4-killed-damaged-middle")
 	meta := g.lines("meta")[0]
 	if !meta.AbortPresent {
@@ -240,10 +240,10 @@ func TestGoldenStoreIsRepairedAfterAKill(t *testing.T) {
 	g.compareQueries(t, s)
 }
 
-// From the records of the log come the same bytes, but for the names and these:
-// 4.3.2 counts every item as a used slot, and the first item after a roll has
-// its seconds from the end of the file before in the original.
-func TestGoldenFilesAreRebuiltByteForByte(t *testing.T) {
+// Indexing the log's records must produce the same bytes, with two exceptions. RocketMQ 4.3.2
+// counts every item as a used slot, and RocketMQ counts the seconds of a file's first item from the
+// end of the previous file.
+func TestGolden_FilesAreRebuiltIdentically(t *testing.T) {
 	for _, name := range []string{"clean", "v4.9.4-clean"} {
 		t.Run(name, func(t *testing.T) {
 			g := loadGolden(t, name)

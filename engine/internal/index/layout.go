@@ -11,11 +11,13 @@ import (
 // usualRatio is the number of items per slot in nearly every configuration.
 const usualRatio = DefaultItems / DefaultSlots
 
-// Layout finds the number of slots and items of the file, which its header does not record. The
-// size alone allows many answers; the header, the first item and the last item decide. The guess
-// and the usual ratio are tried first, at the cost of a few reads; any other layout takes a read
-// of the whole file. ok is false if the file is too corrupt to tell, or has no items and a size
-// that fits neither.
+// Layout infers the number of slots and items in the file, which its header does not record. Many
+// layouts have the same file size, so each candidate is checked against the header and the first
+// and last item.
+//
+// Trying guess and the usual ratio of items to slots takes a few small reads. Finding any other
+// layout requires reading the whole file. ok is false if the file is too corrupt, or if it is empty
+// and its size fits neither of those two layouts.
 func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
 	f, err := os.Open(e.Path)
 	if err != nil {
@@ -46,10 +48,10 @@ func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
 	for slots := 1; HeaderBytes+slots*SlotBytes < len(b); slots++ {
 		other := Layout{Slots: slots, Items: (len(b) - HeaderBytes - slots*SlotBytes) / ItemBytes}
 		if other.FileBytes() == int64(len(b)) && e.holds(other) &&
-			other.Item(b, int(e.Header.Count)-1).Physical == e.Header.EndPhysical && // rules out most, cheaply
+			other.Item(b, int(e.Header.Count)-1).Physical == e.Header.EndPhysical && // cheaply rules out most layouts
 			e.agreement(other, content) == agreeAll {
 			consistent := true
-			if guess.FileBytes() == e.Bytes { // corruption must not pass for another layout
+			if guess.FileBytes() == e.Bytes { // do not mistake corruption for another layout
 				other.Audit(b, func(string) { consistent = false })
 			}
 			if consistent {
@@ -60,15 +62,16 @@ func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
 	return l, ok, nil
 }
 
-// holds reports whether a file of layout l can have the items that the header counts.
+// holds reports whether the header counts at least one item and no more than layout l allows.
 func (e Listed) holds(l Layout) bool { return e.Header.Count >= 2 && int(e.Header.Count) <= l.Items }
 
 // agreeAll is the highest value that agreement returns.
 const agreeAll = 4
 
-// agreement counts how many of four conditions the file meets if it has layout l: the first item
-// has the header's begin offset and ends its chain; the last item has the header's end offset and
-// its slot points to it. It is 0 if the file cannot be read.
+// agreement counts how many of four conditions the file meets if it is read with layout l. The
+// first item must have the header's begin offset and must end its chain. The last item must have
+// the header's end offset, and its slot must point at it. The result is 0 if the file cannot be
+// read.
 func (e Listed) agreement(l Layout, file io.ReaderAt) (n int) {
 	if !e.holds(l) {
 		return 0

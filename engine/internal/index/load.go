@@ -12,24 +12,24 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// load opens the files of the directory that have items, oldest first. The
-// order is that of the log: names of local time may be out of order.
+// load opens the index files that have items and returns them in log order. That can differ from
+// the order of their names, which are local times.
 func (s *Set) load() (files []*File, err error) {
 	all, others, err := List(s.dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 	for _, path := range others {
-		s.logger.Warn("ignoring an entry that is not an index file", "path", path)
+		s.logger.Warn("ignoring a file in the index directory that is not an index file", "path", path)
 	}
 	for _, e := range all {
 		if e.Bytes > s.layout.FileBytes() {
-			return nil, fmt.Errorf("%w: %s has %d bytes, expected %d for %d slots and %d items; nothing was changed (the index can be rebuilt from the log when its directory is removed)",
-				ErrSize, e.Path, e.Bytes, s.layout.FileBytes(), s.layout.Slots, s.layout.Items)
+			return nil, fmt.Errorf("%w: %s has %d bytes, expected %d for %d slots and %d items; nothing was changed (remove the index directory to rebuild the index from the log)",
+				errSize, e.Path, e.Bytes, s.layout.FileBytes(), s.layout.Slots, s.layout.Items)
 		}
 		s.newest = filepath.Base(e.Path)
 	}
-	for _, e := range s.setLostAside(all) {
+	for _, e := range s.dropLost(all) {
 		seg, err := segment.Open(e.Path, 0, &s.opt.Files)
 		if err != nil {
 			return files, fmt.Errorf("index: %w", err)
@@ -46,18 +46,18 @@ func (s *Set) load() (files []*File, err error) {
 	return files, nil
 }
 
-// An Listed is an index file in a directory, which need not be open.
+// A Listed describes an index file found in a directory, without opening it.
 type Listed struct {
 	Path   string
 	Bytes  int64
-	Header Header // zero if the file is too short to have one
+	Header Header // zero if the file is shorter than a header
 }
 
 // Empty reports whether the file has no items.
 func (e Listed) Empty() bool { return e.Header.Count == 0 || e.Header.Count == 1 }
 
-// List returns the index files of a directory in the order of their names, and the paths
-// of other entries.
+// List returns the index files in dir, sorted by name, and the paths of all other directory
+// entries.
 func List(dir string) (files []Listed, others []string, err error) {
 	entries, err := fsutil.ReadDir(dir)
 	if err != nil {
@@ -97,37 +97,37 @@ func readEntry(path string) (e Listed, err error) {
 	return e, err
 }
 
-// setLostAside takes the files without items, which a crash during a roll leaves, and
-// those that are too short off the list; Recover removes them. Files created after one
-// that was too short lie behind a gap and go too; so do, after an unclean end, those
-// behind an empty one, which may have lost its header.
-func (s *Set) setLostAside(all []Listed) (keep []Listed) {
+// dropLost returns the files to keep and records the others for Recover to delete. It drops
+// empty files, which a crash during file creation leaves, and truncated files. It also drops every
+// file after a truncated one, because the index must have no gap. After an unclean shutdown it does
+// the same after an empty file, which may have lost its header.
+func (s *Set) dropLost(all []Listed) (keep []Listed) {
 	short := func(e Listed) bool { return e.Bytes != 0 && e.Bytes < s.layout.FileBytes() }
 	lost := func(e Listed) bool { return short(e) || s.opt.Unclean && e.Empty() }
 	keep = slices.Clone(all)
 	for i, f := range slices.Backward(all) {
 		if short(f) {
-			s.logger.Warn("an index file is shorter than its slots and items: it was cut, or created with other sizes; from there on the index is built again from the log",
+			s.logger.Warn("an index file is too short, because it was truncated or created with another layout; rebuilding the index from this file on",
 				"file", f.Path, "bytes", f.Bytes, "expected", s.layout.FileBytes())
 		}
 		if !f.Empty() && !short(f) && !slices.ContainsFunc(all[:i], lost) {
 			continue
 		}
-		s.empties = append(s.empties, f.Path)
+		s.lost = append(s.lost, f.Path)
 		keep = slices.Delete(keep, i, i+1)
 	}
 	return keep
 }
 
-// removeEmpties removes the files that Load set aside, the newest first, so that a
-// crash in between hides no gap.
-func (s *Set) removeEmpties() error {
-	for _, path := range s.empties {
-		s.logger.Info("removing an index file that is empty or lies behind a lost one", "file", path)
+// removeLost deletes the files that Load dropped. It deletes the newest first, so that a crash
+// in between cannot hide a gap.
+func (s *Set) removeLost() error {
+	for _, path := range s.lost {
+		s.logger.Info("removing an index file that is empty or follows a lost index file", "file", path)
 		if err := errors.Join(s.opt.Files.Disk.Remove(path), s.opt.Files.Disk.SyncDir(s.dir)); err != nil {
 			return fmt.Errorf("index: remove file: %w", err)
 		}
 	}
-	s.empties = nil
+	s.lost = nil
 	return nil
 }

@@ -15,35 +15,34 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A model is a log of records and what the disk is known to have, beside a set
-// that went through the same. Goal: whatever happens, after adding the records
-// again from the end that the set returns, its candidates of any hash are exactly
-// the records with such a key, newest first.
+// A model tracks a log of records and its durable part alongside a real Set. After any sequence of
+// events, and once the records from EndPhysical on have been added again, a search must return
+// exactly the records with a matching key, newest first.
 type model struct {
 	t       *rapid.T
-	bed     *bed
+	fixture *fixture
 	layout  Layout
 	set     *Set
 	records []*Record // the log, from its first record on
 	next    int64     // physical offset of the next record
 	clock   int64
 	minimum int64 // first physical offset of the log
-	durable int64 // the time of the index in the checkpoint
+	durable int64 // the checkpoint's index timestamp
 }
 
-// keys are few, so that chains are long; two pairs share a hash.
+// There are few keys, so that chains are long. Two pairs of them have the same hash.
 var modelKeys = []string{"a", "b", "c", "Aa", "BB", "AaBB", "BBAa", "d", "e"}
 
-func TestModel(t *testing.T) {
-	// Every check makes many files; -rapid.checks asks for more.
+func TestSet_MatchesModel(t *testing.T) {
+	// Each check creates many files, so run few by default. Use -rapid.checks for more.
 	if f := flag.Lookup("rapid.checks"); f.Value.String() == f.DefValue {
 		if err := flag.Set(f.Name, "20"); err != nil {
 			t.Fatal(err)
 		}
 	}
 	rapid.Check(t, func(rt *rapid.T) {
-		b := newBed(t)
-		m := &model{t: rt, bed: b, clock: 1_700_000_000_000, layout: Layout{
+		b := newFixture(t)
+		m := &model{t: rt, fixture: b, clock: 1_700_000_000_000, layout: Layout{
 			Slots: rapid.IntRange(1, 9).Draw(rt, "slots"),
 			Items: rapid.SampledFrom([]int{3, 7, 40, 90}).Draw(rt, "items"),
 		}}
@@ -60,9 +59,9 @@ func TestModel(t *testing.T) {
 }
 
 func (m *model) open(unclean bool) {
-	o := m.bed.options(m.layout)
+	o := m.fixture.options(m.layout)
 	o.Unclean, o.DurableMs = unclean, m.durable
-	s, err := Open(m.bed.dir, o)
+	s, err := Open(m.fixture.dir, o)
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -81,9 +80,9 @@ func (m *model) add(t *rapid.T) {
 	}
 }
 
-// sync is one round of the background service and of the checkpoint.
+// sync runs one round of the background sync and saves the checkpoint.
 func (m *model) sync(t *rapid.T) {
-	if _, err := m.set.Step(m.bed.now); err != nil {
+	if _, err := m.set.Step(m.fixture.now); err != nil {
 		t.Fatal(err)
 	}
 	m.durable = m.set.DurableMs()
@@ -97,19 +96,19 @@ func (m *model) reopen(t *rapid.T) {
 	m.open(false)
 }
 
-// powerCut loses what was not synced, of the set and of the end of the log.
+// powerCut discards the unsynced data of the set and of the log.
 func (m *model) powerCut(t *rapid.T) {
 	seed := rapid.Uint64().Draw(t, "seed")
-	after := fmt.Sprint(m.bed.dir, "-")
-	if err := m.bed.heap.CrashClone(m.bed.dir, after, rand.New(rand.NewPCG(seed, seed))); err != nil {
+	after := fmt.Sprint(m.fixture.dir, "-")
+	if err := m.fixture.heap.CrashClone(m.fixture.dir, after, rand.New(rand.NewPCG(seed, seed))); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.MkdirAll(after, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	m.bed.dir = after
+	m.fixture.dir = after
 	m.open(true)
-	if err := m.bed.heap.SyncDir(after); err != nil { // the heap does not know the names that survived
+	if err := m.fixture.heap.SyncDir(after); err != nil { // the heap does not track which file names survived
 		t.Fatal(err)
 	}
 	m.shorten(t)
@@ -123,8 +122,8 @@ func (m *model) truncate(t *rapid.T) {
 	m.shorten(t)
 }
 
-// shorten takes some records off the end of the log, as recovery of the log
-// does, and adds the rest again.
+// shorten truncates the log by a few records, as recovery does, and adds the remaining records
+// again.
 func (m *model) shorten(t *rapid.T) {
 	if lost := rapid.IntRange(0, min(len(m.records), 10)).Draw(t, "lost records"); lost > 0 {
 		m.records = m.records[:len(m.records)-lost]
@@ -157,7 +156,7 @@ func (m *model) delete(t *rapid.T) {
 	if len(m.records) > 0 {
 		m.minimum = m.records[0].Physical
 	}
-	if _, err := m.set.DeleteBefore(m.minimum, m.bed.now, time.Minute); err != nil {
+	if _, err := m.set.DeleteBefore(m.minimum, m.fixture.now, time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	m.durable = m.set.DurableMs()
@@ -182,7 +181,7 @@ func (m *model) check(t *rapid.T) {
 		for c := m.set.Search(hash, 0, forever); c.Next(); {
 			if c.Physical() < m.minimum {
 				c.Release()
-				break // of a file that also has later records
+				break // its file also holds later records
 			}
 			got = append(got, c.Physical())
 		}

@@ -6,40 +6,39 @@ import (
 	"time"
 )
 
-// nameLayout is the creation time in a file name; the dot is not in the name.
+// nameLayout is the time format of an index file name, except that the name omits the dot.
 const nameLayout = "20060102150405.000"
 
 const nameDigits = 17
 
-// fileName is the name of a file created at t, in t's own zone.
+// fileName returns the name of an index file created at t, in t's time zone.
 func fileName(t time.Time) string {
 	return strings.Replace(t.Format(nameLayout), ".", "", 1)
 }
 
-// isFileName reports whether a directory entry can be an index file.
+// isFileName reports whether name has the form of an index file name.
 func isFileName(name string) bool {
 	return len(name) == nameDigits && strings.Trim(name, "0123456789") == ""
 }
 
-// nextName is the name of a file that is created now and comes after newest,
-// the greatest name so far ("" for none). Two files of one millisecond, a clock
-// that was set back and the end of daylight saving time, when local time repeats
-// an hour, would all give a name that exists or sorts before an older file; then
-// the name is one millisecond after newest.
+// nextName returns the name for a new index file, which must sort after newest, the greatest
+// existing name ("" if there is none). It uses the current time if possible, and otherwise one
+// millisecond after newest. The latter happens if two files are created in the same millisecond,
+// the clock was set back, or daylight saving time has ended.
 func nextName(newest string, now time.Time) (string, error) {
 	name := fileName(now)
 	if len(name) == nameDigits && name > newest {
 		return name, nil
 	}
 	if len(newest) != nameDigits {
-		return "", fmt.Errorf("index: no file name for the time %v", now)
+		return "", fmt.Errorf("index: the time %v cannot be formatted as a 17-digit file name", now)
 	}
 	t, err := time.Parse(nameLayout, newest[:nameDigits-3]+"."+newest[nameDigits-3:])
 	if err != nil {
-		return "", fmt.Errorf("index: no file name after %s: %w", newest, err)
+		return "", fmt.Errorf("index: cannot choose a file name that sorts after %s: %w", newest, err)
 	}
 	if name = fileName(t.Add(time.Millisecond)); len(name) != nameDigits || name <= newest {
-		return "", fmt.Errorf("index: no file name after %s", newest)
+		return "", fmt.Errorf("index: cannot choose a file name that sorts after %s", newest)
 	}
 	return name, nil
 }

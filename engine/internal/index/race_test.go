@@ -11,12 +11,12 @@ import (
 	"commitlab/engine/message"
 )
 
-// One writer rolls over many files, while readers search, the service syncs and
-// the cleaner deletes. Run with -race; the heap's memory is watched by it. What
-// a reader must find was added before it asked, and is not deleted yet.
-func TestReadersBesideTheWriter(t *testing.T) {
+// One writer fills many files while readers search, Step syncs and the cleaner deletes. The files
+// are in heap memory that the race detector can observe. A reader must find every record that was
+// added before its search and has not been deleted.
+func TestSet_ConcurrentSearchAndPut(t *testing.T) {
 	const records, keep = 3000, 400
-	b := newBed(t)
+	b := newFixture(t)
 	s := b.open(Layout{Slots: 5, Items: 40})
 	key := func(i int64) string { return fmt.Sprint("k", i%97) }
 
@@ -57,8 +57,8 @@ func TestReadersBesideTheWriter(t *testing.T) {
 			if !found && want >= deleted.Load() {
 				return fmt.Errorf("record %d is not found", want)
 			}
-			if c.Damaged() || c.Err() != nil {
-				return fmt.Errorf("damaged %v, %v", c.Damaged(), c.Err())
+			if c.Corrupt() || c.Err() != nil {
+				return fmt.Errorf("corrupt %v, %v", c.Corrupt(), c.Err())
 			}
 			s.Snapshot()
 			return nil

@@ -14,82 +14,86 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// ErrUnavailable: no new file could be created, so keys cannot be added now. Reads
-// go on.
-var ErrUnavailable = errors.New("index: unavailable")
+// errUnavailable means that keys cannot be added because a new index file could not be created.
+// Searches still work.
+var errUnavailable = errors.New("index: cannot create a new index file")
 
-// ErrSize: a file is larger than its slots and items take, so it was created with others.
-var ErrSize = errors.New("index: file of another size")
+// errSize means that an index file is larger than the configured layout allows, so it was created
+// with a different layout.
+var errSize = errors.New("index: wrong file size")
 
-// After a failed creation the next try waits; each further failure doubles it.
+// After a file creation fails, the delay before the next attempt starts at retryMin and doubles
+// with each failure, up to retryMax.
 const (
 	retryMin = time.Second
 	retryMax = time.Minute
 )
 
-// Options describe a Set. They are immutable after Open.
+// Options configures a Set.
 type Options struct {
-	// Slots and Items give the layout of all files.
+	// Slots and Items are the layout of every index file.
 	Slots int
 	Items int
-	// Files describes how files are created, mapped and removed. FileBytes follows
-	// from the layout. A file is used sparsely, so populating or locking it would cost
-	// its full size in memory; Transient must be nil.
+	// Files configures how files are created, mapped and deleted. Load sets FileBytes from the
+	// layout, and Transient must be nil. Index files are sparse, so populating or locking one costs
+	// its full size in memory.
 	Files segment.Options
 
-	// Unclean: the last run did not close the set in order, so what is not known
-	// to be durable is checked and repaired.
+	// Unclean reports that the store was not shut down cleanly, so Recover must check and repair
+	// all files that are not known to be durable.
 	Unclean bool
-	// DurableMs is the index timestamp of the checkpoint: the end time of the
-	// newest file that is durable, in epoch milliseconds.
+	// DurableMs is the checkpoint's index timestamp, which is the end time of the newest durable
+	// file in Unix milliseconds.
 	DurableMs int64
-	// Keyed, if not nil, reports whether the log has keys behind those of the record at the
-	// physical offset from, -1 for all, and in front of the one with the hash first of the
-	// record at to: between two files there are none, unless a file is missing.
-	Keyed func(from, to int64, first int32) bool
+	// HasKeysBetween, if not nil, reports whether the log has any key between the end of one index file and
+	// the start of the next, which means that a file is missing. The gap starts after the record at
+	// the log offset from, or at the start of the log if from is -1. It ends at the key with hash
+	// first in the record at the offset to.
+	HasKeysBetween func(from, to int64, first int32) bool
 
-	// Now is the clock for names and retries; nil is time.Now.
+	// Now returns the time for file names and retries. If it is nil, time.Now is used.
 	Now func() time.Time
-	// Wake, if not nil, is called by the writer when there is work for Step.
+	// Wake, if not nil, is called by the writer when a file becomes full and Step should sync it.
 	Wake   func()
 	Logger *slog.Logger
 }
 
-// A Set is the rolling list of index files in one directory. See the package
-// comment for which calls may run at the same time.
+// A Set is the sequence of index files in one directory. See the package comment for its
+// concurrency rules.
 type Set struct {
 	dir    string
 	layout Layout
 	opt    Options
 	logger *slog.Logger
 
-	files atomic.Pointer[[]*File] // oldest first; replaced as a whole under mu
-	mu    sync.Mutex
-	gone  []*File // guarded by mu; left the list, still held by cursors
+	files   atomic.Pointer[[]*File] // oldest first; replaced as a whole under mu
+	mu      sync.Mutex
+	deleted []*File // deleted files that cursors still hold; guarded by mu
 
-	durableMs atomic.Int64
-	rolls     atomic.Int64
-	damages   atomic.Int64
-	dropped   atomic.Int64 // items that recovery took out
-	syncErr   atomic.Pointer[error]
-	openErr   atomic.Pointer[error] // why no new file could be created, nil when well
+	durableMs    atomic.Int64
+	rolls        atomic.Int64
+	corruptFiles atomic.Int64
+	dropped      atomic.Int64 // number of items removed by recovery
+	syncErr      atomic.Pointer[error]
+	openErr      atomic.Pointer[error] // why files cannot be read or created; nil if they can
 
-	empties []string     // of Load for Recover: files to be removed, newest first
-	kept    []soundItems // of SoundEnd for Recover; see sound
+	lost []string           // files that Recover will delete, newest first
+	kept []recoverableItems // cached result of recoverable
 
-	// Of the writer.
+	// Only the writer uses the following fields.
 	newest   string // greatest file name so far
-	end      int64  // physical offset of the last item, -1 for none
-	building bool   // new files get a bulk
+	end      int64  // log offset in the last item; -1 if there is none
+	building bool   // between BeginBuild and EndBuild
 	retryAt  time.Time
 	retryIn  time.Duration
 }
 
-// Load opens the files of dir, which may be missing, and changes nothing: only
-// SoundEnd may be called until Recover. Entries that are no index files are left alone
-// with one warning each. A file that is larger than the layout's is ErrSize; from one that
-// is shorter on, the files count as lost. What else cannot be read leaves the set empty,
-// with a warning: see Unavailable.
+// Load opens the index files in dir, which need not exist, without changing them. Only RecoverableEnd may
+// be called before Recover.
+//
+// A file that is larger than the layout requires makes Load fail with errSize. A shorter file and
+// all files after it are treated as lost. Other directory entries are ignored with a warning. After
+// any other read error Load returns an empty set, and Unavailable reports the error.
 func Load(dir string, o Options) (*Set, error) {
 	layout := Layout{Slots: o.Slots, Items: o.Items}
 	if err := layout.Check(); err != nil {
@@ -105,17 +109,18 @@ func Load(dir string, o Options) (*Set, error) {
 		for _, f := range files {
 			f.close()
 		}
-		if errors.Is(err, ErrSize) {
+		if errors.Is(err, errSize) {
 			return nil, err
 		}
-		files, s.empties = nil, nil
+		files, s.lost = nil, nil
 		s.openErr.Store(&err)
 	}
 	s.setFiles(files)
 	return s, nil
 }
 
-// Unavailable returns why no file could be read or created, nil when well.
+// Unavailable returns the error that prevents index files from being read or created, or nil if
+// there is none.
 func (s *Set) Unavailable() error {
 	if err := s.openErr.Load(); err != nil {
 		return *err
@@ -123,7 +128,7 @@ func (s *Set) Unavailable() error {
 	return nil
 }
 
-// tail returns the file that takes the next item, a new one if need be.
+// tail returns the file for the next item, creating one if the last file is full.
 func (s *Set) tail() (*File, error) {
 	if files := s.Files(); len(files) > 0 {
 		if f := files[len(files)-1]; !f.full.Load() {
@@ -133,19 +138,19 @@ func (s *Set) tail() (*File, error) {
 	return s.roll()
 }
 
-// roll creates the next file. segment.Create leaves nothing behind when it fails,
-// and until the retry time nothing is tried at all.
+// roll creates the next index file. A failure leaves no file behind, and roll then fails
+// immediately until the retry delay has passed.
 func (s *Set) roll() (*File, error) {
 	now := s.opt.Now()
 	if now.Before(s.retryAt) {
-		return nil, fmt.Errorf("%w until %s: %w", ErrUnavailable, s.retryAt.Format(time.DateTime), *s.openErr.Load())
+		return nil, fmt.Errorf("%w (next attempt at %s): %w", errUnavailable, s.retryAt.Format(time.DateTime), *s.openErr.Load())
 	}
 	f, err := s.create(now)
 	if err != nil {
 		s.retryIn = min(max(2*s.retryIn, retryMin), retryMax)
 		s.retryAt = now.Add(s.retryIn)
 		s.openErr.Store(&err)
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
 	}
 	s.retryIn, s.retryAt = 0, time.Time{}
 	s.openErr.Store(nil)
@@ -170,33 +175,32 @@ func (s *Set) create(now time.Time) (*File, error) {
 		return nil, err
 	}
 	s.newest = name
-	h := s.following()
+	h := s.nextHeader()
 	head := make([]byte, HeaderBytes)
 	encodeHeader(head, h)
-	var kept *bulk
+	var kept *buildBuffer
 	if s.building {
-		if kept, err = newBulk(s.layout, head); err != nil {
+		if kept, err = newBuildBuffer(s.layout, head); err != nil {
 			return nil, err
 		}
 	}
 	seg, err := segment.CreateWith(filepath.Join(s.dir, name), 0, head, &s.opt.Files)
 	var f *File
 	if err == nil {
-		seg.Seal() // all of it may be read
+		seg.Seal() // make the whole file readable
 		f, err = newFile(s.layout, seg, h)
 	}
 	if err != nil {
 		return nil, errors.Join(err, kept.release())
 	}
-	f.bulk = kept
+	f.buffer = kept
 	return f, nil
 }
 
-// following is the header of a new file: without items, but with the end of the
-// newest file, as RocketMQ presets it. After a kill it goes on with whatever file is
-// the last one, behind the end that the header names: from a header of zeros it
-// would enter the whole log once more.
-func (s *Set) following() Header {
+// nextHeader returns the header for a new, empty file. As in RocketMQ, its times and offsets are
+// preset to the end of the previous file. After a crash, RocketMQ resumes indexing from the end
+// offset in the last file's header, so a zero header would make it index the whole log again.
+func (s *Set) nextHeader() Header {
 	h := Header{Count: 1}
 	if files := s.Files(); len(files) > 0 {
 		end := files[len(files)-1].Header()
@@ -206,16 +210,16 @@ func (s *Set) following() Header {
 	return h
 }
 
-// setFiles replaces the list, which must not change afterwards. The caller holds
-// mu or is alone.
+// setFiles publishes a new list of files, which must not be modified afterward. The caller must
+// hold mu or have exclusive access.
 func (s *Set) setFiles(files []*File) { s.files.Store(&files) }
 
-// Files is the current list, oldest first. It must not be changed.
+// Files returns the current index files, oldest first. The caller must not modify the slice.
 func (s *Set) Files() []*File { return *s.files.Load() }
 
-// EndPhysical is the physical offset of the record that was added last, -1 for
-// an empty set. Records before it are in the index; after Open it is the one to
-// begin with when records are added again.
+// EndPhysical returns the log offset of the last indexed record, or -1 if the index is empty. All
+// earlier records have been indexed. After Recover, the caller resumes adding records with this
+// one.
 func (s *Set) EndPhysical() int64 {
 	if f := s.lastUsed(); f != nil {
 		return f.endPhysical.Load()
@@ -223,8 +227,8 @@ func (s *Set) EndPhysical() int64 {
 	return -1
 }
 
-// EndMs is the store time of the record that was added last, 0 for an empty set.
-// After recovery took items out it is the latest that it can be.
+// EndMs returns the store time of the last indexed record, or 0 if the index is empty. If recovery
+// removed items, the result is an upper bound.
 func (s *Set) EndMs() int64 {
 	if f := s.lastUsed(); f != nil {
 		return f.endMs.Load()
@@ -232,7 +236,7 @@ func (s *Set) EndMs() int64 {
 	return 0
 }
 
-// lastUsed returns the newest file with items, nil if there is none.
+// lastUsed returns the newest file that has items, or nil if there is none.
 func (s *Set) lastUsed() *File {
 	for _, f := range slices.Backward(s.Files()) {
 		if f.Len() > 0 {
@@ -242,8 +246,7 @@ func (s *Set) lastUsed() *File {
 	return nil
 }
 
-// BeginPhysical is the physical offset of the first record in the index, -1 for
-// an empty set.
+// BeginPhysical returns the log offset of the first indexed record, or -1 if the index is empty.
 func (s *Set) BeginPhysical() int64 {
 	for _, f := range s.Files() {
 		if f.Len() > 0 {
@@ -253,16 +256,15 @@ func (s *Set) BeginPhysical() int64 {
 	return -1
 }
 
-func (s *Set) warnDamage(f *File, what string, number, link int32) {
-	s.damages.Add(1)
-	s.logger.Warn("damaged link in an index file; older records of its chain are not found by key until the index is rebuilt",
+func (s *Set) warnCorruptLink(f *File, what string, number, link int32) {
+	s.corruptFiles.Add(1)
+	s.logger.Warn("an index file has a corrupt link; lookups by key may miss older messages until the index is rebuilt",
 		"file", f.Path(), "at", what, "number", number, "link", link)
 }
 
-// Close makes everything durable and closes the files. Cursors that are still
-// held stay valid. The set must not be used afterwards. After an error the index
-// may have lost items that were not yet on disk: the caller treats the next
-// opening as unclean.
+// Close syncs and closes all files. The set must not be used afterward, but open cursors stay
+// valid. If Close fails, unsynced items may be lost, and the caller must treat the shutdown as
+// unclean.
 func (s *Set) Close() error {
 	err := s.Sync()
 	s.mu.Lock()
@@ -270,7 +272,7 @@ func (s *Set) Close() error {
 	for _, f := range s.Files() {
 		f.close()
 	}
-	for _, f := range s.gone { // whose names could not be removed
+	for _, f := range s.deleted { // deleted files that could not be unlinked
 		f.seg.Shutdown()
 	}
 	s.setFiles(nil)

@@ -16,8 +16,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestCandidatesComeNewestFirstOverAllFiles(t *testing.T) {
-	s := newBed(t).open(Layout{Slots: 3, Items: 5})
+func TestSearch_ReturnsNewestFirstAcrossFiles(t *testing.T) {
+	s := newFixture(t).open(Layout{Slots: 3, Items: 5})
 	for i := range int64(30) {
 		add(t, s, i*10, 1000+i, []string{"a", "b", "c"}[i%3])
 	}
@@ -33,8 +33,8 @@ func TestCandidatesComeNewestFirstOverAllFiles(t *testing.T) {
 	}
 }
 
-func TestUniqueKeyIsEnteredFirstAndEmptyKeysAreNot(t *testing.T) {
-	s := newBed(t).open(small)
+func TestAdd_IndexesUniqueKeyFirstAndSkipsEmptyKeys(t *testing.T) {
+	s := newFixture(t).open(small)
 	if err := s.Add(&Record{Topic: []byte("T"), UniqueKey: []byte("id"), Keys: []byte(" a  b "), Physical: 7, StoreMs: 1000}); err != nil {
 		t.Fatal(err)
 	}
@@ -52,8 +52,8 @@ func TestUniqueKeyIsEnteredFirstAndEmptyKeysAreNot(t *testing.T) {
 	}
 }
 
-func TestRolledBackTransactionsHaveNoKeys(t *testing.T) {
-	s := newBed(t).open(small)
+func TestAdd_SkipsRolledBackRecords(t *testing.T) {
+	s := newFixture(t).open(small)
 	for i, state := range []message.Transaction{message.TransactionNone, message.TransactionPrepared, message.TransactionCommit, message.TransactionRollback} {
 		r := record(int64(i), 1000, "k")
 		r.SysFlag = int32(state)
@@ -66,8 +66,8 @@ func TestRolledBackTransactionsHaveNoKeys(t *testing.T) {
 	}
 }
 
-func TestH19_RecordsAddedAgainChangeNothing(t *testing.T) {
-	s := newBed(t).open(Layout{Slots: 3, Items: 5})
+func TestAdd_IsIdempotent(t *testing.T) {
+	s := newFixture(t).open(Layout{Slots: 3, Items: 5})
 	adds := func() {
 		add(t, s, 10, 1000, "a", "b")
 		add(t, s, 20, 1000, "a", "a", "b", "c", "a", "d", "e", "f", "g", "h") // over three files
@@ -83,10 +83,10 @@ func TestH19_RecordsAddedAgainChangeNothing(t *testing.T) {
 	}
 }
 
-// B-65 (apache/rocketmq#1141): an index file held one entry fewer than configured, so
-// the last key was lost.
-func TestB65_EveryKeyIsFoundWhenAFileIsFull(t *testing.T) {
-	b := newBed(t)
+// apache/rocketmq#1141: an index file held one item fewer than configured, so the last key was
+// lost.
+func TestAdd_LosesNoKeyWhenAFileFills(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(Layout{Slots: 100, Items: 400})
 	for i := range 400 {
 		add(t, s, int64(i), 1000, fmt.Sprint("key", i))
@@ -100,15 +100,14 @@ func TestB65_EveryKeyIsFoundWhenAFileIsFull(t *testing.T) {
 		}
 	}
 	if h := DecodeHeader(s.Files()[0].b); h.Count != 400 {
-		t.Errorf("a full file counts %d, the original 400", h.Count)
+		t.Errorf("a full file has count %d, want 400 as in RocketMQ", h.Count)
 	}
 }
 
-// B-01 (apache/rocketmq#3613): a key was answered with a message of another topic,
-// because the hashes are equal. The index returns candidates, all of the hash, so that
-// the caller can compare with the records; it must not hide one behind another.
-func TestB01_KeysOfOneHashAreAllCandidates(t *testing.T) {
-	s := newBed(t).open(small)
+// apache/rocketmq#3613: a lookup returned a message of another topic with the same key hash. The
+// index must return all records with the hash, so that the caller can compare their keys.
+func TestSearch_ReturnsAllHashCollisions(t *testing.T) {
+	s := newFixture(t).open(small)
 	for i, r := range []Record{{Topic: []byte("AaTopic"), Keys: []byte("Aa")}, {Topic: []byte("BBTopic"), Keys: []byte("BB")}} {
 		r.Physical, r.StoreMs = int64(i+1)*100, 1000
 		if err := s.Add(&r); err != nil {
@@ -122,10 +121,9 @@ func TestB01_KeysOfOneHashAreAllCandidates(t *testing.T) {
 	}
 }
 
-// B-03 (mxsm/rocketmq-rust#10428): a message was returned once for each repeat of a
-// word in its keys.
-func TestB03_ARecordIsACandidateOnce(t *testing.T) {
-	s := newBed(t).open(Layout{Slots: 3, Items: 5})
+// mxsm/rocketmq-rust#10428: a message with a repeated key was returned once for each repetition.
+func TestSearch_ReturnsEachRecordOnce(t *testing.T) {
+	s := newFixture(t).open(Layout{Slots: 3, Items: 5})
 	add(t, s, 100, 1000, "k", "x", "k", "y", "k", "k")
 	r := record(200, 1000, "id", "k")
 	r.UniqueKey = []byte("id")
@@ -140,10 +138,9 @@ func TestB03_ARecordIsACandidateOnce(t *testing.T) {
 	}
 }
 
-// B-04 (apache/rocketmq#10831): a key whose hash is the smallest integer got a negative
-// place.
-func TestB04_EveryHashHasASlot(t *testing.T) {
-	s := newBed(t).open(small)
+// apache/rocketmq#10831: a key whose hash is the smallest int32 got a negative slot number.
+func TestAdd_HandlesTheSmallestHash(t *testing.T) {
+	s := newFixture(t).open(small)
 	if h := message.KeyHash("TopicA", "hiuckti"); h != 0 {
 		t.Fatalf("hash %d, want 0", h)
 	}
@@ -160,11 +157,11 @@ func TestB04_EveryHashHasASlot(t *testing.T) {
 	}
 }
 
-// B-05 (apache/rocketmq#5174): a query by time missed a message, because items have
-// whole seconds, rounded down.
-func TestB05_H18_WholeSecondsOnlyWidenTheRange(t *testing.T) {
+// apache/rocketmq#5174: a query by time missed a message, because item times are rounded down to
+// whole seconds.
+func TestSearch_RoundingOnlyWidensTheRange(t *testing.T) {
 	const T = 1_700_000_000_000
-	b := newBed(t)
+	b := newFixture(t)
 	s := b.open(small)
 	add(t, s, 0, T, "first")
 	add(t, s, 100, T+1999, "k")
@@ -186,11 +183,11 @@ func TestB05_H18_WholeSecondsOnlyWidenTheRange(t *testing.T) {
 	}
 }
 
-// In files of the original, the first item after a roll has a time that is too
-// late by the pause before it. Its true time is in the header.
-func TestH18_FirstItemOfARolledFileLiesAtItsBegin(t *testing.T) {
+// In RocketMQ's files, the first item's time is too late by the gap since the previous file. The
+// header has the correct time.
+func TestSearch_UsesHeaderTimeForFirstItem(t *testing.T) {
 	const T = 1_700_000_000_000
-	b := newBed(t)
+	b := newFixture(t)
 	s := b.open(small)
 	add(t, s, 0, T+9000, "k")
 	name := s.Files()[0].Name()
@@ -202,13 +199,13 @@ func TestH18_FirstItemOfARolledFileLiesAtItsBegin(t *testing.T) {
 	}
 }
 
-// Items that were stored while the clock was wrong are found by the times that
-// they have, in every part of a file, before and after it is opened again.
-func TestH18_ClockSteppingBackHidesNothing(t *testing.T) {
+// Items stored while the clock was wrong must be found by their stored times, anywhere in a file,
+// both before and after reopening.
+func TestSearch_FindsItemsAfterClockStepsBack(t *testing.T) {
 	const T, day = 1_700_000_000_000, 86_400_000
 	times := []int64{T, T + day, T + 1000, T - day, T + 2000, T + 2*day, T - 1, T + 3000}
 	for _, items := range []int{3, 5, 60} {
-		b := newBed(t)
+		b := newFixture(t)
 		l := Layout{Slots: 2, Items: items}
 		s := b.open(l)
 		for i, at := range times {
@@ -226,11 +223,11 @@ func TestH18_ClockSteppingBackHidesNothing(t *testing.T) {
 	}
 }
 
-// While the clock is in order, files and the rest of chains that are too old are
-// not walked: the answer shows that what lies outside is left out.
-func TestRangeLeavesOutWhatIsSurelyOutside(t *testing.T) {
+// If store times never decrease, a search skips the files and chain tails that lie outside the time
+// range.
+func TestSearch_SkipsItemsOutsideTheRange(t *testing.T) {
 	const T = 1_700_000_000_000
-	s := newBed(t).open(Layout{Slots: 1, Items: 11})
+	s := newFixture(t).open(Layout{Slots: 1, Items: 11})
 	for i := range int64(100) {
 		add(t, s, i, T+i*1000, "k")
 	}
@@ -246,8 +243,8 @@ func TestRangeLeavesOutWhatIsSurelyOutside(t *testing.T) {
 	}
 }
 
-func TestPutRefusesWhatWouldBreakTheOrder(t *testing.T) {
-	s := newBed(t).open(small)
+func TestPut_RejectsDecreasingOffsets(t *testing.T) {
+	s := newFixture(t).open(small)
 	if err := s.Put(5, 100, 1000); err != nil {
 		t.Fatal(err)
 	}
@@ -261,9 +258,9 @@ func TestPutRefusesWhatWouldBreakTheOrder(t *testing.T) {
 	}
 }
 
-// Times at the ends of what an item can hold.
-func TestStoreTimesFarFromBegin(t *testing.T) {
-	s := newBed(t).open(small)
+// Test the extreme times that an item can represent.
+func TestSearch_HandlesExtremeStoreTimes(t *testing.T) {
+	s := newFixture(t).open(small)
 	const far = int64(math.MaxInt32)*1000 + 5_000_000
 	add(t, s, 0, 1, "a")
 	add(t, s, 1, far, "k")
@@ -276,10 +273,10 @@ func TestStoreTimesFarFromBegin(t *testing.T) {
 	}
 }
 
-// Reported: two rolls in one millisecond map the same file, and names of local
-// time sort before older ones when the clock goes back.
-func TestH20_RollsNeverReuseAName(t *testing.T) {
-	b := newBed(t)
+// In RocketMQ, two files created in the same millisecond get the same name, and a new file sorts
+// before older ones if the clock goes back.
+func TestRoll_NeverReusesAName(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(Layout{Slots: 3, Items: 3})
 	for i := range int64(10) {
 		b.now = b.now.Add(-time.Duration(i) * time.Hour)
@@ -296,10 +293,10 @@ func TestH20_RollsNeverReuseAName(t *testing.T) {
 	}
 }
 
-// B-10 (apache/rocketmq#7539): when mapping failed after the file was made, every retry
-// left another big file, until the disk was full.
-func TestB10_H20_AFailedRollLeavesNothingAndIsNotRepeatedAtOnce(t *testing.T) {
-	b := newBed(t)
+// apache/rocketmq#7539: if mapping a new file failed, every retry left another large file after
+// until the disk was full.
+func TestRoll_CleansUpAndBacksOffAfterFailure(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(Layout{Slots: 3, Items: 3})
 	add(t, s, 0, 1000, "a", "b")
 	broken := errors.New("no memory for a mapping")
@@ -319,8 +316,8 @@ func TestB10_H20_AFailedRollLeavesNothingAndIsNotRepeatedAtOnce(t *testing.T) {
 		if err == nil {
 			break
 		}
-		if !errors.Is(err, ErrUnavailable) || !errors.Is(err, broken) {
-			t.Fatalf("error %v, want that there is no new file and why", err)
+		if !errors.Is(err, errUnavailable) || !errors.Is(err, broken) {
+			t.Fatalf("error %v, want ErrUnavailable with its cause", err)
 		}
 		if n := len(b.names()); n != 1 {
 			t.Fatalf("%d files are left, want the one that was there", n)
@@ -329,7 +326,7 @@ func TestB10_H20_AFailedRollLeavesNothingAndIsNotRepeatedAtOnce(t *testing.T) {
 			t.Fatal("the snapshot does not say that the index is unavailable")
 		}
 		if got := find(t, s, "b", 0, forever); len(got) != 1 {
-			t.Fatalf("reads do not go on: %v", got)
+			t.Fatalf("search failed: %v", got)
 		}
 	}
 	if waited := b.now.Sub(start); waited < 7*time.Second || waited > 8*time.Second {
@@ -348,8 +345,8 @@ func TestB10_H20_AFailedRollLeavesNothingAndIsNotRepeatedAtOnce(t *testing.T) {
 	}
 }
 
-func TestForeignEntriesAreLeftAlone(t *testing.T) {
-	b := newBed(t)
+func TestLoad_IgnoresUnrelatedFiles(t *testing.T) {
+	b := newFixture(t)
 	for _, name := range []string{"notes.txt", "2026112922521663", "2026112922521663x"} {
 		if err := os.WriteFile(filepath.Join(b.dir, name), []byte("x"), 0o644); err != nil {
 			t.Fatal(err)
@@ -368,18 +365,18 @@ func TestForeignEntriesAreLeftAlone(t *testing.T) {
 	}
 }
 
-// A file of other sizes cannot be read: where a slot begins is not in the file. One that
-// is larger was created with other options. One that is shorter may have been cut: it is
-// lost, and so are those behind it.
-func TestAFileOfAnotherSizeIsRefusedOrLost(t *testing.T) {
-	b := newBed(t)
+// A file with another layout cannot be read, because the header does not record the layout. A
+// larger file was created with other options and is an error. A shorter file may have been
+// truncated, so it and all later files are treated as lost.
+func TestLoad_RejectsLargerAndDropsShorterFiles(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(Layout{Slots: 3, Items: 3})
 	for i := range int64(6) {
 		add(t, s, i, 1000, "k")
 	}
 	middle := s.Files()[1].Path()
 	closeSet(t, s)
-	if _, err := Open(b.dir, b.options(Layout{Slots: 2, Items: 3})); !errors.Is(err, ErrSize) {
+	if _, err := Open(b.dir, b.options(Layout{Slots: 2, Items: 3})); !errors.Is(err, errSize) {
 		t.Fatalf("error %v, want ErrSize", err)
 	}
 	if err := os.Truncate(middle, 80); err != nil {
@@ -394,10 +391,10 @@ func TestAFileOfAnotherSizeIsRefusedOrLost(t *testing.T) {
 	}
 }
 
-// Seen with RocketMQ 5.5.1: of a store whose last index file was made a moment before
-// the process was killed it entered the whole log into that file once more.
-func TestANewFileBeginsWithTheEndOfTheOneBeforeIt(t *testing.T) {
-	b := newBed(t)
+// Observed with RocketMQ 5.5.1: if the last index file had a zero header because the process was
+// killed just after creating it, RocketMQ indexed the whole log again.
+func TestRoll_PresetsHeaderFromPreviousFile(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(Layout{Slots: 3, Items: 3})
 	add(t, s, 5, 1000, "a")
 	add(t, s, 7, 2000, "b")
@@ -415,9 +412,9 @@ func TestANewFileBeginsWithTheEndOfTheOneBeforeIt(t *testing.T) {
 	}
 }
 
-// A crash while a file is made leaves it with zero bytes or without items.
-func TestFilesWithoutItemsAreRemoved(t *testing.T) {
-	b := newBed(t)
+// A crash during file creation leaves a zero-length file or a file without items.
+func TestRecover_RemovesEmptyFiles(t *testing.T) {
+	b := newFixture(t)
 	s := b.open(small)
 	add(t, s, 5, 1000, "k")
 	kept := s.Files()[0].Name()

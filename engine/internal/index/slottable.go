@@ -8,43 +8,44 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// tablePageBytes is how a slot table is divided.
+// tablePageBytes is the granularity at which a slotTable tracks which parts are in use.
 const tablePageBytes = 4096
 
-// A slotTable is what the slots of a file are to be, computed in memory from the
-// items. A table of the default layout has 20 MB, of which the keys of a short log
-// use little: what neither the items use nor the file ever stored is not touched.
-// It lies outside of the heap, in large pages where the system has them: its slots are
-// used in no order.
+// A slotTable is an in-memory copy of an index file's hash slots, computed from the items.
+//
+// With the default layout it has 20 MB, of which a short log uses little, so only the pages that
+// are used in the table or allocated in the file are touched. The table is allocated outside the Go
+// heap, in huge pages if available, because it is accessed randomly.
 type slotTable struct {
 	memory mmap.Region
-	b      []byte // as in the file, from slot 0 on; all zeros at first
-	used   []bool // by page of b: a slot in it has an item
+	b      []byte // the slots in their on-disk encoding; initially zero
+	used   []bool // for each page of b, whether any of its slots has an item
 }
 
-// newSlotTable returns an empty table, which is to be released.
+// newSlotTable returns an empty table. The caller must call release.
 func newSlotTable(l Layout) (*slotTable, error) {
 	n := SlotBytes * l.Slots
 	memory, err := mmap.Anonymous(int64(n))
 	if err != nil {
-		return nil, fmt.Errorf("index: table of slots: %w", err)
+		return nil, fmt.Errorf("index: allocate the slot table: %w", err)
 	}
-	_ = memory.Advise(0, int64(n), mmap.HugePage) // without it only slower
+	_ = memory.Advise(0, int64(n), mmap.HugePage) // only an optimization, so ignore errors
 	return &slotTable{memory: memory, b: memory.Bytes(), used: make([]bool, (n+tablePageBytes-1)/tablePageBytes)}, nil
 }
 
-// release unmaps the memory. The table must not be used any more.
+// release unmaps the table, which must not be used afterward.
 func (t *slotTable) release() error { return t.memory.Unmap() }
 
-// use notes that the slot at a byte has an item.
+// use marks the page that contains the byte offset at as used.
 func (t *slotTable) use(at int) { t.used[at/tablePageBytes] = true }
 
-// prefetch prefetches the cache line of a slot that is to be written.
+// prefetch loads a slot into the CPU cache for writing.
 func (t *slotTable) prefetch(slot int) {
 	mmap.PrefetchWrite(t.b[SlotBytes*slot : SlotBytes*(slot+1)])
 }
 
-// exchange makes n the newest item of a slot and returns the one before, 0 for none.
+// exchange stores the item number n in a slot and returns the slot's previous value, which is 0 if
+// the slot was empty.
 func (t *slotTable) exchange(slot int, n int32) (before int32) {
 	b := t.b[SlotBytes*slot:]
 	before = int32(binary.BigEndian.Uint32(b))
@@ -53,8 +54,7 @@ func (t *slotTable) exchange(slot int, n int32) (before int32) {
 	return before
 }
 
-// storeTo makes the slots of f those of the table and reports whether any was
-// another.
+// storeTo updates the slots of f to match the table and reports whether any slot changed.
 func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 	stored, err := f.seg.Stored(HeaderBytes, HeaderBytes+int64(len(t.b)))
 	if err != nil {
@@ -83,8 +83,8 @@ func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 	return changed, nil
 }
 
-// writeTo writes the slots to a new file, without those pages that no item uses. Pages
-// side by side go with one call: a full table has 4,883 of them.
+// writeTo writes the used pages of the table to a new file. It writes adjacent pages with one
+// system call, because a full default table has 4,883 pages.
 func (t *slotTable) writeTo(f *File) error {
 	for page := 0; page < len(t.used); page++ {
 		first := page

@@ -8,9 +8,8 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// A slot that leads to an item it has none of is cleared, wherever it lies and
-// whether or not the file has other slots near it.
-func TestRepairClearsSlotsWithoutItems(t *testing.T) {
+// Repair clears every slot that has no items, whether or not nearby slots are in use.
+func TestRepair_ClearsSlotsWithoutItems(t *testing.T) {
 	const slots = 10_000 // ten pages
 	l := Layout{Slots: slots, Items: 100}
 	for _, used := range [][]int32{{5}, {5, 2000, 9999}, {1023, 1024}} {
@@ -39,13 +38,13 @@ func TestRepairClearsSlotsWithoutItems(t *testing.T) {
 	}
 }
 
-// B-44 (apache/rocketmq#472): after a kill all slots of the newest file were read,
-// though a short log uses few, and reading them made pages for each.
-func TestB44_RepairLeavesSlotsAloneThatWereNeverUsed(t *testing.T) {
+// apache/rocketmq#472: after a kill, repair read all slots of the newest file and so allocated a
+// page for each, although a short log uses few.
+func TestRepair_DoesNotTouchUnusedSlots(t *testing.T) {
 	b := newRealBed(t)
 	l := Layout{Slots: DefaultSlots, Items: 1000}
 	o := b.options(l)
-	o.Files.Advise = segment.AdviseRandom // else the system makes pages around each that is used
+	o.Files.Advise = segment.AdviseRandom // otherwise readahead loads neighboring pages
 	s := b.openWith(o)
 	for i := range 100 {
 		add(t, s, int64(i), 1000, fmt.Sprint("key", i))

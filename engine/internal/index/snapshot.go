@@ -1,28 +1,28 @@
 package index
 
-// A Snapshot is what a Set reports about itself. Offsets are physical offsets of
-// the log, times epoch milliseconds.
+// A Snapshot holds statistics about the key index. Offsets are commit log offsets, and times are
+// Unix times in milliseconds.
 type Snapshot struct {
 	Files         int    `json:"files"`
 	Items         int64  `json:"items"`
-	UnsyncedFiles int    `json:"unsyncedFiles"` // full and not durable yet
-	HeldFiles     int    `json:"heldFiles"`     // deleted, still held by cursors
-	BeginPhysical int64  `json:"beginPhysical"` // -1: empty
-	EndPhysical   int64  `json:"endPhysical"`   // -1: empty
+	UnsyncedFiles int    `json:"unsyncedFiles"` // full files that are not yet durable
+	HeldFiles     int    `json:"heldFiles"`     // deleted files that cursors still hold
+	BeginPhysical int64  `json:"beginPhysical"` // -1 if the index is empty
+	EndPhysical   int64  `json:"endPhysical"`   // -1 if the index is empty
 	EndMs         int64  `json:"endMs"`
 	DurableMs     int64  `json:"durableMs"`
-	Rolls         int64  `json:"rolls"`                 // files created since Open
-	DroppedItems  int64  `json:"droppedItems"`          // by recovery, to be added again
-	CorruptFiles  int64  `json:"damagedFiles"`          // in which a bad link was met
-	Unavailable   string `json:"unavailable,omitempty"` // why no new file can be created
+	Rolls         int64  `json:"rolls"`                 // files created since the store was opened
+	DroppedItems  int64  `json:"droppedItems"`          // items removed by recovery
+	CorruptFiles  int64  `json:"corruptFiles"`          // files in which a search found a corrupt link
+	Unavailable   string `json:"unavailable,omitempty"` // why no new file can be created, if so
 	SyncFailed    string `json:"syncFailed,omitempty"`
 }
 
-// Snapshot returns the state now.
+// Snapshot returns the index's current statistics.
 func (s *Set) Snapshot() Snapshot {
 	snap := Snapshot{
 		BeginPhysical: s.BeginPhysical(), EndPhysical: s.EndPhysical(), EndMs: s.EndMs(), DurableMs: s.DurableMs(),
-		Rolls: s.rolls.Load(), DroppedItems: s.dropped.Load(), CorruptFiles: s.damages.Load(),
+		Rolls: s.rolls.Load(), DroppedItems: s.dropped.Load(), CorruptFiles: s.corruptFiles.Load(),
 	}
 	for _, f := range s.Files() {
 		snap.Files++
@@ -32,7 +32,7 @@ func (s *Set) Snapshot() Snapshot {
 		}
 	}
 	s.mu.Lock()
-	snap.HeldFiles = len(s.gone)
+	snap.HeldFiles = len(s.deleted)
 	s.mu.Unlock()
 	if err := s.openErr.Load(); err != nil {
 		snap.Unavailable = (*err).Error()

@@ -9,21 +9,22 @@ import (
 // Name implements service.Service.
 func (s *Set) Name() string { return "index-sync" }
 
-// Step syncs the oldest full file that is not durable yet and returns 1, or 0 if
-// there is none. The unfinished file is left to Sync: what a crash takes from it
-// is added again. After a failure no file is synced any more, because a later
-// sync would not make it durable; Open repairs what was lost.
+// Step syncs the oldest full file that is not yet durable. It returns 1, or 0 if there is no such
+// file. It never syncs the unfinished file, whose lost items are added again after a crash.
+//
+// After a sync fails, Step always fails, because a later sync would not restore the lost pages. The
+// next recovery repairs the file.
 func (s *Set) Step(time.Time) (int, error) { return s.syncFiles(1, true) }
 
-// Sync makes all files durable, the unfinished one too. The writer must be
-// stopped, and Step.
+// Sync makes all files durable, including the unfinished one. The writer and Step must have
+// stopped.
 func (s *Set) Sync() error {
 	_, err := s.syncFiles(math.MaxInt, false)
 	return err
 }
 
-// syncFiles syncs up to most files that are not durable, the oldest first, and returns
-// how many that were.
+// syncFiles syncs at most the given number of non-durable files, oldest first, and returns the
+// number synced.
 func (s *Set) syncFiles(most int, onlyFull bool) (n int, err error) {
 	if err := s.syncErr.Load(); err != nil {
 		return 0, fmt.Errorf("index: an earlier sync failed: %w", *err)
@@ -43,7 +44,7 @@ func (s *Set) syncFiles(most int, onlyFull bool) (n int, err error) {
 	return n, nil
 }
 
-// sync makes one file durable. A file taken down meanwhile needs no sync.
+// sync makes one file durable. It does nothing if the file has been deleted.
 func (s *Set) sync(f *File) error {
 	full := f.full.Load()
 	held, err := f.seg.View(0, 0)
@@ -65,8 +66,8 @@ func (s *Set) sync(f *File) error {
 	return nil
 }
 
-// settleDurable derives the timestamp for the checkpoint from the files. The
-// caller holds mu or is alone.
+// settleDurable recomputes DurableMs from the files. The caller must hold mu or have exclusive
+// access.
 func (s *Set) settleDurable() {
 	durableMs := int64(0)
 	for _, f := range s.Files() {
@@ -78,9 +79,10 @@ func (s *Set) settleDurable() {
 	s.durableMs.Store(durableMs)
 }
 
-// DurableMs is the index timestamp for the checkpoint: the end time of
-// the newest full file such that it and all older ones are durable, in epoch
-// milliseconds; 0 if there is none. Recovery and DeleteBefore can lower it. What
-// recovery lowered has to be in the checkpoint before records are added: files
-// filled anew could have the old end time and would be believed after a crash.
+// DurableMs returns the index timestamp for the checkpoint, in Unix milliseconds. It is the end
+// time of the newest full file that is durable along with all older files, or 0 if there is none.
+//
+// Recovery and DeleteBefore can lower it. A value lowered by recovery must be saved in the
+// checkpoint before records are added. Otherwise a refilled file could end at the old timestamp and
+// be wrongly trusted after a crash.
 func (s *Set) DurableMs() int64 { return s.durableMs.Load() }

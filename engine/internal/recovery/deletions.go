@@ -12,45 +12,45 @@ import (
 	"commitlab/engine/message"
 )
 
-// Evidence is what a store directory shows of the topics that RocketMQ has deleted. RocketMQ
-// records no deletion. It removes the queue directories of the topic, leaves its records in the
-// log, and assigns queue offsets from 0 again if the topic is created again.
+// Evidence holds the facts from which [FindDeletions] infers the topics that RocketMQ has deleted.
+// RocketMQ does not record deletions. It removes the topic's queue directories, leaves the records
+// in the log, and restarts the queue offsets at 0 if the topic is created again.
 type Evidence struct {
-	Clean bool // there is no abort marker
+	Clean bool // the store was shut down cleanly
 	Saved storedir.Checkpoint
-	// Log has the records of each queue; see End.Queues.
+	// Log summarizes each queue's records in the commit log; see End.Queues.
 	Log map[commitlog.QueueKey]commitlog.Span
-	// Queues has, for each queue directory, the part of the log from the record of its first entry
-	// to the end of the record of its last entry. The range is zero if there is no entry.
+	// Queues holds, for each queue directory, the log range that its entries refer to. The range is
+	// zero if the queue has no entries.
 	Queues map[commitlog.QueueKey]commitlog.Range
-	// Listed is the broker's table of topics, nil if there is none.
+	// Listed is the broker's topic table, or nil if there is none.
 	Listed map[string]bool
-	// Known are the deletions that are recorded already.
+	// Known holds the deletions that have already been recorded.
 	Known storedir.DeletedTopics
 }
 
-// A Deletion states that the records of a queue before a log offset were deleted with their topic.
+// A Deletion states that a queue's records below a log offset were deleted with their topic.
 type Deletion struct {
 	commitlog.QueueKey
 	Before int64
-	Reason string // the evidence, for the operator
+	Reason string // the evidence, as text for the operator
 }
 
-// FindDeletions returns the deletions that are not recorded yet, sorted by queue, and a copy of
-// e.Known that includes them. Records of a queue count as deleted
+// FindDeletions returns the deletions that have not been recorded yet, sorted by queue, and a copy
+// of e.Known that includes them. A queue's records are considered deleted in these cases:
 //
-//  1. if they precede a restart of its queue offsets at 0, unless the queue has entries on both
-//     sides of the restart;
-//  2. if the queue has no entries and was last written before another queue of the topic
-//     restarted: the topic was created again with fewer queues;
-//  3. if the queue has no entries for them and the broker's table does not list the topic;
-//  4. if RocketMQ was shut down cleanly, so that it had dispatched everything, the queue has no
-//     directory, queues of other topics exist, and no table lists the topic.
+//  1. They precede a restart of the queue's offsets at 0, and the queue does not have entries on
+//     both sides of the restart.
+//  2. The queue has no entries and was last written before another queue of the topic restarted,
+//     which means that the topic was created again with fewer queues.
+//  3. The queue has no entries for them, and the broker's topic table does not list the topic.
+//  4. The queue has no directory although RocketMQ was shut down cleanly, other topics have queues,
+//     and no topic table lists the topic.
 //
-// Rules 2 to 4 apply only if this engine was not the last writer, because it records its own
-// deletions. A run of RocketMQ without any put leaves the checkpoint as it was and goes unnoticed.
-// Rules 2 and 4 do not apply if another queue shows that the topic outlived the records. In every
-// other case a missing queue counts as lost and is rebuilt.
+// Rules 2 to 4 apply only if RocketMQ was the last writer, because this engine records its own
+// deletions. A run of RocketMQ that stores no message does not change the checkpoint and goes
+// unnoticed. Rules 2 and 4 do not apply if another queue shows that the topic existed continuously.
+// In all other cases a missing queue is considered lost and is rebuilt.
 func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 	topics := make(map[string][]commitlog.QueueKey)
 	for key, span := range e.Log {
@@ -75,8 +75,9 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 	return found, all
 }
 
-// deletable reports whether deletions of a topic are inferred. A broker never deletes its system
-// topics, and the scan of a log that this engine wrote last leaves out light queues.
+// deletable reports whether deletions are inferred for a topic. System topics are excluded because
+// a broker never deletes them. Light queues are excluded if this engine was the last writer,
+// because the log scan then omits them.
 func (e *Evidence) deletable(topic string) bool {
 	if strings.HasPrefix(topic, message.LightTopicPrefix) {
 		return !e.Saved.Positions.Known
@@ -84,18 +85,19 @@ func (e *Evidence) deletable(topic string) bool {
 	return topic != message.ScheduleTopic && !strings.HasPrefix(strings.ToLower(topic), "rmq_sys_")
 }
 
-// restarted reports whether rule 1 finds a deletion that is not recorded yet.
+// restarted reports whether a queue's offsets restart at 0 because of a deletion that has not been
+// recorded yet. This is rule 1 of FindDeletions.
 func (e *Evidence) restarted(key commitlog.QueueKey) bool {
 	span, queue := e.Log[key], e.Queues[key]
 	return span.Earlier > e.Known[key.Topic].BeforeIn(key.ID) && !(queue.From < span.From && span.From < queue.To)
 }
 
-// topicEvidence is what the queues of a topic show together.
+// topicEvidence combines the evidence from all queues of one topic.
 type topicEvidence struct {
-	// deletion is the part of the log in which the topic was last deleted, judging by restarts;
-	// zero if it was not.
+	// deletion is the log range in which the topic was last deleted, as inferred from restarted
+	// queue offsets. It is zero if there was no deletion.
 	deletion commitlog.Range
-	// existed is the log offset from which on the topic has existed, judging by queue entries.
+	// existed is the log offset since which the topic has existed, as shown by its queue entries.
 	existed int64
 }
 
@@ -115,7 +117,8 @@ func (e *Evidence) topic(keys []commitlog.QueueKey) topicEvidence {
 			d.To = min(d.To, span.From)
 		}
 	}
-	// A queue that continues across the restart shows that only the restarted queue was lost.
+	// If another queue continues across the restart, the topic was not deleted and only the
+	// restarted queue was lost.
 	continues := func(key commitlog.QueueKey) bool { return e.Log[key].From < d.From && e.Log[key].To > d.To }
 	if d.From > 0 && !slices.ContainsFunc(keys, continues) {
 		t.deletion = d
@@ -123,17 +126,18 @@ func (e *Evidence) topic(keys []commitlog.QueueKey) topicEvidence {
 	return t
 }
 
-// deleted applies the rules to one queue and returns the log offset before which its records are
-// deleted, or 0.
+// deleted applies the rules of FindDeletions to one queue. It returns the log offset below which
+// the queue's records are deleted, or 0.
 func (e *Evidence) deleted(key commitlog.QueueKey, t topicEvidence, anyQueue bool) (before int64, reason string) {
 	span := e.Log[key]
 	queue, exists := e.Queues[key]
 	if c := e.Saved; !c.Positions.Known {
-		// A clean shutdown of RocketMQ leaves times in the checkpoint; an early kill may not.
+		// A clean RocketMQ shutdown always leaves times in the checkpoint. A broker killed soon
+		// after starting may leave none.
 		shutDown := e.Clean && max(c.CommitLogMs, c.ConsumeQueueMs) > 0
 		removed := shutDown && !exists
 		unlisted := (shutDown || !e.Clean) && e.Listed != nil && !e.Listed[key.Topic] &&
-			!strings.HasPrefix(key.Topic, message.LightTopicPrefix) // the table has no light queues
+			!strings.HasPrefix(key.Topic, message.LightTopicPrefix) // the topic table never lists light queues
 		outlived := t.existed < span.To
 		switch {
 		case !outlived && span.To <= t.deletion.To && (span.From < t.deletion.From || !span.FromZero || removed):
@@ -141,7 +145,7 @@ func (e *Evidence) deleted(key commitlog.QueueKey, t topicEvidence, anyQueue boo
 		case unlisted && !exists:
 			return span.To, "the queue has no directory, and config/topics.json does not list the topic"
 		case unlisted && span.From < queue.From && queue.From < span.To:
-			return queue.From, "the queue has no entries for them, and config/topics.json does not list the topic"
+			return queue.From, "the queue has no entries for these records, and config/topics.json does not list the topic"
 		case !outlived && removed && anyQueue && !e.Listed[key.Topic]:
 			return span.To, "the queue has no directory after a clean shutdown of RocketMQ"
 		}

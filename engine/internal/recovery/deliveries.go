@@ -8,21 +8,21 @@ import (
 	"commitlab/engine/message"
 )
 
-// Deliveries are the delayed messages that were delivered, by the records of the log.
-// The zero value has visited none. It is safe for concurrent use.
+// Deliveries determines from the commit log which delayed messages have already been delivered. The
+// zero value is ready to use. It is safe for concurrent use.
 type Deliveries struct {
 	mu   sync.Mutex
-	done []delivered // guarded by mu; in no order
+	done []delivered // unordered; guarded by mu
 }
 
-// delivered: the record at log offset copy delivered the one at source, which lies in
-// the schedule topic.
+// A delivered records that the delayed message at the log offset source, in the schedule topic, was
+// delivered as the record at the log offset copy.
 type delivered struct {
 	level        int
 	copy, source int64
 }
 
-// Visit takes one record of the log into account. The record is not kept.
+// Visit notes rec if it is the delivered copy of a delayed message. It does not retain rec.
 func (d *Deliveries) Visit(rec *message.Record) {
 	level, ok := deliveredFrom(rec)
 	if !ok {
@@ -33,8 +33,8 @@ func (d *Deliveries) Visit(rec *message.Record) {
 	d.done = append(d.done, delivered{level: level, copy: rec.PhysicalOffset, source: rec.PreparedOffset})
 }
 
-// Sources returns, for each delay level, the log offsets of the records in the schedule
-// topic that were delivered, ascending, by the records that a log with this end keeps.
+// Sources returns, for each delay level, the ascending log offsets of the delayed messages that
+// have been delivered. It ignores deliveries whose records are beyond end or in a skipped range.
 func (d *Deliveries) Sources(end End) map[int][]int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -51,9 +51,9 @@ func (d *Deliveries) Sources(end End) map[int][]int64 {
 	return sources
 }
 
-// deliveredFrom returns the delay level of a record that was delivered after a delay: it
-// keeps the properties with which it waited, but for its destination where that had no
-// room.
+// deliveredFrom returns the delay level if rec is the delivered copy of a delayed message. Such a
+// copy keeps the properties of the original, except that the real topic may be omitted if it did
+// not fit.
 func deliveredFrom(rec *message.Record) (level int, ok bool) {
 	delay, ok := rec.Properties.Get(message.PropertyDelay)
 	if !ok || string(rec.Topic) == message.ScheduleTopic || !message.TransactionOf(rec.SysFlag).Queued() {

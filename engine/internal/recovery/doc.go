@@ -1,17 +1,13 @@
-// Package recovery decides what Open does with a store directory, by plain values:
+// Package recovery makes the decisions that are needed when a store is opened:
 //
-//	Directory ─► FindStart      the log file from which records are verified, and the log
-//	                            offset from which they are dispatched again
-//	scans     ─► FindEnd        the log end: a torn tail is cut, damage is refused, skipped
-//	                            or truncated
-//	Evidence  ─► FindDeletions  the records of topics that RocketMQ has deleted
-//	records   ─► Deliveries     the delayed messages that were delivered already
+//   - [FindStart] decides where to start verifying and dispatching the commit log.
+//   - [FindEnd] decides where the log ends and how to handle corruption.
+//   - [FindDeletions] infers the topics that RocketMQ has deleted.
+//   - [Deliveries] finds the delayed messages that have already been delivered.
 //
-// It reads and writes no file. Package engine gathers the values and applies the
-// decisions (engine/recover.go).
+// The package does no file I/O. Package engine gathers the inputs and applies the decisions.
 //
-// Terms. The durable offset is the log offset below which the store knows the log to be
-// synced. A torn tail is what lies behind the last valid record and was never durable:
-// a crash leaves it, and no put has returned for it. Damage is bytes below the durable offset
-// that are no valid records.
+// The durable offset is the log offset below which the commit log is known to be synced. A torn
+// tail is invalid data after the last valid record that was never durable. It is a normal result of
+// a crash, and recovery truncates it. Corruption is invalid data below the durable offset.
 package recovery

@@ -16,40 +16,40 @@ const (
 	Truncate = "truncate" // the log ends before it
 )
 
-// An End is where the log ends and what in it is no record.
+// An End describes where the commit log ends and which parts of it are corrupt.
 type End struct {
-	// Offset is the log end: everything behind it is erased.
+	// Offset is the end of the log. Recovery erases everything after it.
 	Offset int64
-	// Skipped are the ranges below Offset that are no records, those that an earlier
-	// Open has skipped among them.
+	// Skipped holds the corrupt ranges below Offset, including those found when the store was
+	// opened earlier.
 	Skipped commitlog.Ranges
-	// Corruptions were found by this scan: they are skipped, or the log is truncated there.
+	// Corruptions lists the corruption found by this scan. Each one is either skipped or is where
+	// the log is truncated.
 	Corruptions []*commitlog.CorruptionError
-	// Queues has the records below Offset of each queue.
+	// Queues summarizes each queue's records below Offset.
 	Queues map[commitlog.QueueKey]commitlog.Span
-	// LatestMs is the latest store time of a record below Offset, epoch ms.
+	// LatestMs is the latest store time of any record below Offset, in Unix milliseconds.
 	LatestMs int64
 }
 
-// errNoFiles is the reason of damage where a log has lost all files, or its disk is not mounted.
-var errNoFiles = errors.New("all files are missing, as if its disk were not mounted")
+// errNoFiles is the reason reported if the checkpoint shows durable records but the log has no
+// files.
+var errNoFiles = errors.New("all commit log files are missing; check that their disk is mounted")
 
-// errMissingFiles is the reason of damage where the log should go on and no file does.
-var errMissingFiles = errors.New("the files that follow are missing")
+// errMissingFiles is the reason reported if the durable offset lies beyond the last log file.
+var errMissingFiles = errors.New("the following commit log files are missing")
 
-// FindEnd decides where a log ends, which ranges of it are skipped and what is damage,
-// by the scans of its last files.
+// FindEnd decides from the scans of the last commit log files where the log ends and which ranges
+// are corrupt. Invalid bytes below the durable offset are corruption. Invalid bytes after it are a
+// torn tail, which is truncated.
 //
-// Bytes that are no record are damage if they lie below the durable offset, else the
-// torn tail of a log that was not closed, which is cut. For a log last written by
-// RocketMQ the durable offset is unknown (the times of its checkpoint lag by seconds):
-// a valid record behind the bytes means damage, since it may have been durable and a cut
-// would lose it. A record that is older than those before the bytes is no evidence:
-// RocketMQ leaves in the file what it cuts off, so once a part of that is overwritten
-// the rest follows the end of the log. A checkpoint without any time means that nothing
-// was ever synced.
+// If RocketMQ wrote the log last, the durable offset is unknown, because the checkpoint's times lag
+// by seconds. Invalid bytes are then corruption if a valid record follows them, since that record
+// may have been durable. A following record that is older than the preceding ones is ignored,
+// because RocketMQ leaves truncated records in the file. A checkpoint without any time means that
+// nothing was ever synced.
 //
-// By the policy Refuse damage is returned as a [*commitlog.CorruptionError].
+// If the policy is to reject a corrupt log, FindEnd returns a [*commitlog.CorruptionError].
 func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (End, error) {
 	e := End{Queues: make(map[commitlog.QueueKey]commitlog.Span)}
 	if len(scans) == 0 && h.Durable <= 0 {
@@ -65,7 +65,7 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 	}
 	e.Offset = scans[0].Base
 	for runs := flatten(scans); len(runs) > 0; {
-		if r := runs[0]; r.From == e.Offset { // the log goes on
+		if r := runs[0]; r.From == e.Offset { // the run continues the log
 			runs = runs[1:]
 			e.append(r)
 			continue
@@ -75,15 +75,15 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 			runs = from(runs, e.Offset)
 			continue
 		}
-		damage := e.damage(scans, runs, h)
-		if damage == nil { // a torn tail
+		corruption := e.corruption(scans, runs, h)
+		if corruption == nil { // a torn tail
 			return e, nil
 		}
-		switch e.Corruptions = append(e.Corruptions, damage); policy {
+		switch e.Corruptions = append(e.Corruptions, corruption); policy {
 		case Skip:
-			to := damage.Behind
+			to := corruption.Behind
 			if to < 0 {
-				to = damage.Durable
+				to = corruption.Durable
 			}
 			if to < 0 { // no record follows
 				return e, nil
@@ -93,34 +93,34 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 		case Truncate:
 			return e, nil
 		default:
-			return e, damage
+			return e, corruption
 		}
 	}
 	return e.finish(scans, h, policy)
 }
 
-// finish decides about the bytes behind the last run.
+// finish handles the bytes after the last run of valid records.
 func (e End) finish(scans []commitlog.FileScan, h commitlog.History, policy string) (End, error) {
 	last := scans[len(scans)-1].End
 	if known, ok := h.Skipped.At(e.Offset); ok && known.Contains(e.Offset) {
 		e.skip(min(known.To, last))
 	}
-	damage := e.damage(scans, nil, h)
-	if damage == nil {
+	corruption := e.corruption(scans, nil, h)
+	if corruption == nil {
 		return e, nil
 	}
 	if policy == Refuse {
-		return e, damage
+		return e, corruption
 	}
-	e.Corruptions = append(e.Corruptions, damage)
-	if policy == Skip && e.Offset < min(damage.Durable, last) {
-		e.skip(min(damage.Durable, last))
+	e.Corruptions = append(e.Corruptions, corruption)
+	if policy == Skip && e.Offset < min(corruption.Durable, last) {
+		e.skip(min(corruption.Durable, last))
 	}
 	return e, nil
 }
 
-// append lets the log go on with a run.
-func (e *End) append(r placedRun) {
+// append extends the log by a run of valid records.
+func (e *End) append(r positionedRun) {
 	if r.Records > 0 {
 		e.LatestMs = max(e.LatestMs, r.LatestMs)
 		for key, span := range r.Queues.All() {
@@ -130,25 +130,25 @@ func (e *End) append(r placedRun) {
 	e.Offset = r.after
 }
 
-// skip skips the bytes up to a log offset.
+// skip marks the bytes from the current end up to a log offset as skipped.
 func (e *End) skip(to int64) {
 	e.Skipped = e.Skipped.Add(commitlog.Range{From: e.Offset, To: to})
 	e.Offset = to
 }
 
-// stale reports whether a run is left over from before the log was cut: its first
-// record is older than one before it, or its queue offset was given again. Offset 0 is no
-// evidence: the topic may have been deleted and created again.
+// stale reports whether a run of records is left over from before the log was truncated. That is so
+// if its first record is older than a preceding record or reuses a queue offset. Reuse of offset 0
+// does not count, because the topic may have been deleted and created again.
 func (e *End) stale(r commitlog.Run) bool {
 	if r.Records == 0 {
-		return true // a blank alone
+		return true // the run is only a blank record
 	}
 	return r.First.StoreMs < e.LatestMs || r.First.Queued && r.First.QueueOffset > 0 && r.First.QueueOffset < e.Queues[r.First.Queue].Next
 }
 
-// damage returns the damage at the end so far, or nil if the log may end there. runs
-// are those that follow.
-func (e *End) damage(scans []commitlog.FileScan, runs []placedRun, h commitlog.History) *commitlog.CorruptionError {
+// corruption returns the corruption at the current end of the log, or nil if the log may validly end
+// there. runs holds the runs of valid records after that offset.
+func (e *End) corruption(scans []commitlog.FileScan, runs []positionedRun, h commitlog.History) *commitlog.CorruptionError {
 	d := &commitlog.CorruptionError{Offset: e.Offset, Behind: -1, Durable: h.Durable, Reason: errMissingFiles}
 	known := h.Durable >= 0
 	if known && e.Offset >= h.Durable {
@@ -168,59 +168,61 @@ func (e *End) damage(scans []commitlog.FileScan, runs []placedRun, h commitlog.H
 		if e.Offset < s.Base || e.Offset >= s.End {
 			continue
 		}
-		d.File, d.Position, d.Reason = s.Path, e.Offset-s.Base, fmt.Errorf("no record follows")
+		d.File, d.Position, d.Reason = s.Path, e.Offset-s.Base, fmt.Errorf("no valid record follows")
 		for _, r := range s.Runs {
 			if r.To == e.Offset && r.Reason != nil {
 				d.Reason = r.Reason
 			}
 		}
 	}
-	if d.File == "" { // behind the last file
+	if d.File == "" { // the offset is after the last file
 		d.File = scans[len(scans)-1].Path
 		d.Position = e.Offset - scans[len(scans)-1].Base
 	}
 	return d
 }
 
-// isForeign reports whether a file starts with bytes that were never a record. Without a crash they
-// are not a torn write, and truncating the log would erase a file that may belong to someone else.
+// isForeign reports whether a file starts with bytes that were never a record. After a clean
+// shutdown they cannot be a torn write, and truncating the log would erase a file that may belong
+// to another program.
 func isForeign(s commitlog.FileScan) bool {
 	var bad *message.CheckError
 	return len(s.Runs) > 0 && errors.As(s.Runs[0].Reason, &bad) && (bad.Step == message.StepMagic || bad.Step == message.StepBounds)
 }
 
-// placedRun is a run with the offset at which the log goes on behind it.
-type placedRun struct {
+// A positionedRun is a run of valid records together with the offset at which the log continues after
+// it.
+type positionedRun struct {
 	commitlog.Run
 	after int64
 }
 
-// flatten lists the runs of all files. A run without records whose file was not sealed
-// only carries the reason, and is left out.
-func flatten(scans []commitlog.FileScan) (runs []placedRun) {
+// flatten returns the runs of all files in order. It omits unsealed runs without records, which
+// exist only to carry an error.
+func flatten(scans []commitlog.FileScan) (runs []positionedRun) {
 	for _, s := range scans {
 		for _, r := range s.Runs {
 			switch {
 			case r.Sealed:
-				runs = append(runs, placedRun{r, s.End})
+				runs = append(runs, positionedRun{r, s.End})
 			case r.Records > 0:
-				runs = append(runs, placedRun{r, r.To})
+				runs = append(runs, positionedRun{r, r.To})
 			}
 		}
 	}
 	return runs
 }
 
-// from drops the runs that begin before an offset.
-func from(runs []placedRun, offset int64) []placedRun {
+// from returns the runs that begin at or after a log offset.
+func from(runs []positionedRun, offset int64) []positionedRun {
 	for len(runs) > 0 && runs[0].From < offset {
 		runs = runs[1:]
 	}
 	return runs
 }
 
-// Positions returns what of the saved positions stays true once the log ends at e and
-// queues are compared with it from a log offset on.
+// Positions lowers the checkpoint's saved positions so that they remain true after recovery.
+// Recovery truncates the log at e.Offset and rebuilds the queues from the log offset queues.
 func (e End) Positions(p storedir.Positions, queues int64) storedir.Positions {
 	p.LogDurable = min(p.LogDurable, e.Offset)
 	p.DelaysSaved = min(p.DelaysSaved, e.Offset)

@@ -6,42 +6,42 @@ import (
 	"time"
 )
 
-// A Progress is how far a phase of Open is.
+// A Progress reports how far one phase of opening a store has advanced.
 type Progress struct {
 	Phase      string // "scan" or "dispatch"
-	Files      int    // done in this phase, of FilesTotal
+	Files      int    // files completed in this phase
 	FilesTotal int
-	Bytes      int64 // done in this phase, of BytesTotal
+	Bytes      int64 // bytes completed in this phase
 	BytesTotal int64
-	Elapsed    time.Duration // of this phase
-	Remaining  time.Duration // of this phase, if it goes on like this; 0 while unknown
+	Elapsed    time.Duration // time since the phase began
+	Remaining  time.Duration // estimated time left in this phase; 0 if unknown
 }
 
-// How often progress is reported, and logged.
+// The minimum intervals between progress callbacks and between progress log messages.
 const (
 	reportInterval = 200 * time.Millisecond
 	logInterval    = 5 * time.Second
 )
 
-// A Meter counts what a phase of Open has done, reports it and logs it. It is safe for
-// concurrent use.
+// A Meter tracks the progress of opening a store, reports it to a callback and logs it. It is safe
+// for concurrent use.
 type Meter struct {
 	report func(Progress) // may be nil; called with mu held
 	logger *slog.Logger
 
-	// All guarded by mu.
+	// mu guards the following fields.
 	mu               sync.Mutex
 	now              Progress
 	began            time.Time
 	reported, logged time.Time
 }
 
-// NewMeter returns a meter that reports to a function, which may be nil.
+// NewMeter returns a Meter that passes progress to report, which may be nil.
 func NewMeter(report func(Progress), logger *slog.Logger) *Meter {
 	return &Meter{report: report, logger: logger}
 }
 
-// Begin starts a phase; files and bytes are how much it has to do.
+// Begin starts a phase that will process the given numbers of files and bytes.
 func (m *Meter) Begin(phase string, files int, bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -51,7 +51,7 @@ func (m *Meter) Begin(phase string, files int, bytes int64) {
 	m.notify(at)
 }
 
-// Add counts bytes as done, and a file if file is true.
+// Add counts bytes as completed. If file is true, it also counts one file.
 func (m *Meter) Add(bytes int64, file bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -71,7 +71,7 @@ func (m *Meter) Add(bytes int64, file bool) {
 	}
 }
 
-// End ends a phase and returns what it did and how long it took.
+// End ends the current phase and returns its final progress and its duration.
 func (m *Meter) End() (Progress, time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -80,7 +80,7 @@ func (m *Meter) End() (Progress, time.Duration) {
 	return m.now, at.Sub(m.began)
 }
 
-// estimate sets the times of the progress; mu is held.
+// estimate updates the elapsed and remaining time. The caller must hold mu.
 func (m *Meter) estimate(at time.Time) {
 	m.now.Elapsed, m.now.Remaining = at.Sub(m.began), 0
 	if m.now.Bytes > 0 {
@@ -89,7 +89,7 @@ func (m *Meter) estimate(at time.Time) {
 	}
 }
 
-// notify reports the progress; mu is held.
+// notify passes the current progress to the callback. The caller must hold mu.
 func (m *Meter) notify(at time.Time) {
 	m.reported = at
 	if m.report == nil {

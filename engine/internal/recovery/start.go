@@ -16,60 +16,61 @@ const (
 	RocketMQ5 = "rocketmq5" // as RocketMQ 5
 )
 
-// A Directory is what is known of a store before its log is verified.
+// A Directory holds the facts about a store that are known before its commit log is scanned.
 type Directory struct {
-	Clean bool             // the store was closed in order
-	Heads []commitlog.Head // of all log files
+	Clean bool             // the store was shut down cleanly
+	Heads []commitlog.Head // one for each log file
 	Saved storedir.Checkpoint
 
-	Dispatch bool // the store keeps consume queues, which know their offsets
-	// QueuesWhole: the queues have all units below Saved.Positions.QueuesDurable.
-	QueuesWhole bool
-	QueuesEnd   int64 // log offset of the end of the last record that any queue has
-	Index       bool  // the store keeps an index
-	IndexEnd    int64 // log offset of the last record that the index will keep, -1 if none
-	IndexWhole  bool  // if Clean, the index has all keys of that record
-	// DelaysWhole: the progress of delayed messages is not older than
-	// Saved.Positions.DelaysSaved.
-	DelaysWhole bool
+	Dispatch bool // the store maintains consume queues
+	// QueuesComplete reports that the queues have all entries below Saved.Positions.QueuesDurable.
+	QueuesComplete bool
+	QueuesEnd      int64 // log offset after the last record in any queue
+	Index          bool  // the store maintains a key index
+	IndexEnd       int64 // log offset of the last record that the index keeps; -1 if none
+	IndexComplete  bool  // after a clean shutdown, the index has all keys of that record
+	// DelaysComplete reports that the saved delivery progress of delayed messages is at least as
+	// recent as Saved.Positions.DelaysSaved.
+	DelaysComplete bool
 
 	Rule      string
-	IndexSafe bool // RocketMQ's messageIndexSafe: its rules regard the index
+	IndexSafe bool // RocketMQ's messageIndexSafe: its rules also consider the index
 }
 
-// A Start is where recovery starts.
+// A Start says where recovery begins to verify and dispatch the commit log.
 type Start struct {
-	File     int   // index of the first log file that is verified
-	Dispatch int64 // log offset from which records are dispatched
-	Queues   int64 // log offset from which records are put into queues
-	// Partial: afterwards queues may lack units of records that the log has.
+	File     int   // index of the first log file to verify
+	Dispatch int64 // log offset from which records are dispatched again
+	Queues   int64 // log offset from which records are added to the queues again
+	// Partial reports that the queues may still be missing entries after recovery, as they may
+	// under RocketMQ's rules.
 	Partial bool
-	Reason  string // for the log
+	Reason  string // why recovery starts here, as text for the operator
 }
 
-// NormalFiles is how many files at the end of the log are verified after a clean exit.
+// NormalFiles is the number of files at the end of the log that are verified after a clean
+// shutdown.
 const NormalFiles = 3
 
-// FindStart decides where recovery starts: by the rule, but not behind a file that is
-// missing, whose loss is damage.
+// FindStart decides where recovery starts according to d.Rule. It never starts after a missing log
+// file, so that the loss is detected as corruption.
 func FindStart(d Directory) Start {
 	start := d.start()
 	for i, h := range d.Heads[:start.File] {
 		if h.Missing {
-			start.File, start.Reason = i, "a file of the log is missing"
+			start.File, start.Reason = i, "a commit log file is missing"
 			break
 		}
 	}
 	return start
 }
 
-// start decides by the rule.
+// start applies d.Rule.
 //
-// By the rule Durable a store that is opened later has every unit and every key
-// that the log has: whatever was not known to be done and durable is done again. The
-// checkpoint of a directory that this store has neither closed nor saved itself is no
-// evidence (RocketMQ raises the time of the queues with each unit, synced or not), so
-// such a log is read from its first file.
+// The default rule guarantees that the queues and the index are complete after recovery, by redoing
+// all work that is not known to be durable. It does not trust a checkpoint written by RocketMQ,
+// which advances the queue timestamp for every entry whether or not it was synced. Such a log is
+// read from its first file.
 func (d *Directory) start() Start {
 	if len(d.Heads) == 0 {
 		return Start{Reason: "the log is empty"}
@@ -86,13 +87,13 @@ func (d *Directory) start() Start {
 		start.Reason = "the checkpoint has no durable offsets"
 		return start
 	case !d.Dispatch:
-		start.Reason = "without dispatch only the log has the queue offsets"
+		start.Reason = "dispatch is disabled, so the queue offsets must be read from the whole log"
 		return start
 	}
 	p := d.Saved.Positions
-	need, reason := p.LogDurable, "durable offset of the log"
+	need, reason := p.LogDurable, "the log is known to be durable up to here"
 	if d.Clean {
-		need, reason = d.Heads[max(len(d.Heads)-NormalFiles, 0)].Base, fmt.Sprintf("closed in order: the last %d files are verified", NormalFiles)
+		need, reason = d.Heads[max(len(d.Heads)-NormalFiles, 0)].Base, fmt.Sprintf("after a clean shutdown, the last %d log files are verified", NormalFiles)
 	}
 	require := func(offset int64, why string) {
 		if offset < need {
@@ -100,22 +101,22 @@ func (d *Directory) start() Start {
 		}
 	}
 	start.Queues = Clamp(first, p.QueuesDurable, end)
-	if !d.QueuesWhole {
+	if !d.QueuesComplete {
 		start.Queues = first
-		require(first, "a consume queue has lost units")
+		require(first, "a consume queue has lost entries")
 	}
-	require(start.Queues, "durable offset of the consume queues")
+	require(start.Queues, "the consume queues are known to be durable up to here")
 	start.Dispatch = start.Queues
 	if d.Index {
 		indexed := Clamp(first, d.indexed(), end)
 		start.Dispatch = min(start.Dispatch, indexed)
-		require(indexed, "end of the index")
+		require(indexed, "the index ends here")
 	}
 	delays := Clamp(first, p.DelaysSaved, end)
-	if !d.DelaysWhole {
+	if !d.DelaysComplete {
 		delays = first
 	}
-	require(delays, "saved progress of delayed messages")
+	require(delays, "the delivery progress of delayed messages was saved up to here")
 	for start.File < len(d.Heads)-1 && d.Heads[start.File].End <= need {
 		start.File++
 	}
@@ -123,14 +124,14 @@ func (d *Directory) start() Start {
 	return start
 }
 
-// indexed is the log offset below which the index has all keys. It may lack some of
-// the last record that it keeps, unless it was closed in order and has lost no file.
+// indexed returns the log offset below which the index has all keys. The last indexed record may be
+// incomplete unless the shutdown was clean and no index file was lost.
 func (d *Directory) indexed() int64 {
 	p := d.Saved.Positions
 	if !p.Known || d.IndexEnd != p.IndexEnd {
-		return d.IndexEnd // -1: from the first record on
+		return d.IndexEnd // -1 means that the whole log must be indexed
 	}
-	if d.Clean && d.IndexWhole || d.IndexEnd < 0 {
+	if d.Clean && d.IndexComplete || d.IndexEnd < 0 {
 		return p.Indexed
 	}
 	return d.IndexEnd
@@ -139,16 +140,17 @@ func (d *Directory) indexed() int64 {
 // Clamp returns offset, or the nearest offset in [first, end].
 func Clamp(first, offset, end int64) int64 { return min(max(offset, first), end) }
 
-// checkpointMarginMs is how far RocketMQ goes back behind the times of its checkpoint.
+// checkpointMarginMs is the safety margin that RocketMQ subtracts from its checkpoint times.
 const checkpointMarginMs = 3000
 
-// startAsRocketMQ decides as RocketMQ does. A file matches by its first record.
+// startAsRocketMQ applies RocketMQ's rules, which select a log file by its first record.
 //
-// After a clean exit version 4 verifies the last three files, or more if the queue that is
-// furthest ends before them, and dispatches the records behind that end; version 5 starts
-// with the last file that begins before it. After any other exit both start with the last
-// file that was begun before queues and log were last synced (and the index, if
-// messageIndexSafe), and dispatch all of it.
+// After a clean shutdown, RocketMQ 4 verifies the last three files, or more if all queues end
+// before them, and dispatches the records after the end of the queues. RocketMQ 5 starts with the
+// last file that begins before the end of the queues.
+//
+// After a crash, both start with the last file that was begun before the log and the queues were
+// last synced, and dispatch all of it. With messageIndexSafe, the index must have been synced too.
 func (d *Directory) startAsRocketMQ() Start {
 	last := len(d.Heads) - 1
 	c := &d.Saved
@@ -162,13 +164,13 @@ func (d *Directory) startAsRocketMQ() Start {
 	}
 	file := last
 	matches := func(h commitlog.Head) bool { return h.StoreMs != 0 && h.StoreMs <= limitMs && h.StoreMs <= indexMs }
-	reason := "the last file begun before the times of the checkpoint"
+	reason := "this is the last log file begun before the checkpoint's times"
 	switch {
 	case d.Clean && d.Rule == RocketMQ:
-		file, reason = max(last-NormalFiles+1, 0), "the third file from the end"
+		file, reason = max(last-NormalFiles+1, 0), "RocketMQ 4 verifies at least the last three log files"
 		matches = func(h commitlog.Head) bool { return h.Base <= d.QueuesEnd }
 	case d.Clean:
-		reason = "the last file begun before the end of the queues"
+		reason = "this is the last log file begun before the end of the consume queues"
 		matches = func(h commitlog.Head) bool { return h.StoreMs != 0 && h.StoreMs <= indexMs && h.Base <= d.QueuesEnd }
 	}
 	for file > 0 && !matches(d.Heads[file]) {

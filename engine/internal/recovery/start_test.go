@@ -7,8 +7,8 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// headsOf are files of 100 bytes from 1000 on, with the store times of their first
-// records.
+// headsOf returns 100-byte files starting at offset 1000, with the given store times for their
+// first records.
 func headsOf(storeMs ...int64) (heads []commitlog.Head) {
 	for i, ms := range storeMs {
 		base := 1000 + int64(i)*100
@@ -17,14 +17,13 @@ func headsOf(storeMs ...int64) (heads []commitlog.Head) {
 	return heads
 }
 
-// Goal: recovery starts where nothing that may be missing lies before, and not
-// earlier. Method: one table of directories, without a disk.
-func TestFindStartReachesWhatMayBeMissing(t *testing.T) {
+// Recovery must start early enough to cover everything that may be missing, and no earlier.
+func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 	six := headsOf(10_000, 20_000, 30_000, 40_000, 50_000, 60_000)
-	// sound is a killed store whose log was durable up to the middle of file 4 and
-	// whose queues, index and delays were not behind.
+	// sound is a killed store whose log, queues, index and delay progress are all durable up to the
+	// middle of file 4.
 	sound := Directory{
-		Heads: six, Rule: Durable, Dispatch: true, QueuesWhole: true, Index: true, IndexEnd: 1470, DelaysWhole: true, IndexSafe: true,
+		Heads: six, Rule: Durable, Dispatch: true, QueuesComplete: true, Index: true, IndexEnd: 1470, DelaysComplete: true, IndexSafe: true,
 		Saved: storedir.Checkpoint{
 			CommitLogMs: 53_000, ConsumeQueueMs: 48_000, IndexMs: 20_000,
 			Positions: storedir.Positions{Known: true, LogDurable: 1450, QueuesDurable: 1480, Indexed: 1490, IndexEnd: 1420, DelaysSaved: 1500},
@@ -41,22 +40,22 @@ func TestFindStartReachesWhatMayBeMissing(t *testing.T) {
 		{"the log was durable up to a place", func(*Directory) {}, 4, 1470, 1480},
 		{"nothing is known", func(d *Directory) { d.Saved.Positions = storedir.Positions{} }, 0, 1000, 1000},
 		{"nothing is known of a clean store", func(d *Directory) { d.Clean, d.Saved.Positions = true, storedir.Positions{} }, 0, 1000, 1000},
-		{"queues are behind", func(d *Directory) { d.Saved.Positions.QueuesDurable = 1250 }, 2, 1250, 1250},
+		{"the queues lag", func(d *Directory) { d.Saved.Positions.QueuesDurable = 1250 }, 2, 1250, 1250},
 		{"queues were never durable", func(d *Directory) { d.Saved.Positions.QueuesDurable = 0 }, 0, 1000, 1000},
-		{"a queue lacks units", func(d *Directory) { d.QueuesWhole = false }, 0, 1000, 1000},
+		{"a queue is missing entries", func(d *Directory) { d.QueuesComplete = false }, 0, 1000, 1000},
 		{"the index lost its end", func(d *Directory) { d.IndexEnd = 1310 }, 3, 1310, 1480},
 		{"the index is gone", func(d *Directory) { d.IndexEnd = -1 }, 0, 1000, 1480},
 		{"the last record of the index may lack keys", func(d *Directory) { d.IndexEnd = 1420 }, 4, 1420, 1480},
 		{"no record had a key", func(d *Directory) { d.IndexEnd, d.Saved.Positions.IndexEnd = -1, -1 }, 4, 1480, 1480},
 		{"there is no index", func(d *Directory) { d.Index, d.IndexEnd = false, -1 }, 4, 1480, 1480},
 		{"delays were saved long ago", func(d *Directory) { d.Saved.Positions.DelaysSaved = 1150 }, 1, 1470, 1480},
-		{"delays went back", func(d *Directory) { d.DelaysWhole = false }, 0, 1470, 1480},
+		{"delays went back", func(d *Directory) { d.DelaysComplete = false }, 0, 1470, 1480},
 		{"without dispatch", func(d *Directory) { d.Dispatch, d.Index = false, false }, 0, 1000, 1000},
 		{"everything durable up to the end", func(d *Directory) {
 			d.Saved.Positions = storedir.Positions{Known: true, LogDurable: 1600, QueuesDurable: 1600, Indexed: 1600, IndexEnd: 1590, DelaysSaved: 1600}
-			d.Clean, d.IndexEnd, d.IndexWhole = true, 1590, true
+			d.Clean, d.IndexEnd, d.IndexComplete = true, 1590, true
 		}, 3, 1600, 1600},
-		{"closed in order, and the index may have lost a file", func(d *Directory) {
+		{"clean shutdown, and the index may have lost a file", func(d *Directory) {
 			d.Saved.Positions = storedir.Positions{Known: true, LogDurable: 1600, QueuesDurable: 1600, Indexed: 1600, IndexEnd: 1590, DelaysSaved: 1600}
 			d.Clean, d.IndexEnd = true, 1590
 		}, 3, 1590, 1600},
@@ -68,23 +67,23 @@ func TestFindStartReachesWhatMayBeMissing(t *testing.T) {
 
 		{"RocketMQ 4 after a kill, safe index", func(d *Directory) { d.Rule = RocketMQ }, 1, 1100, 1100},
 		{"RocketMQ 4 after a kill, index not safe", func(d *Directory) { d.Rule, d.IndexSafe = RocketMQ, false }, 3, 1300, 1300},
-		{"RocketMQ 4 after a kill, log behind queues", func(d *Directory) {
+		{"RocketMQ 4 after a kill, the log lags the queues", func(d *Directory) {
 			d.Rule, d.IndexSafe, d.Saved.CommitLogMs = RocketMQ, false, 33_000
 		}, 2, 1200, 1200},
 		{"RocketMQ 4 within the margin", func(d *Directory) {
 			d.Rule, d.IndexSafe, d.Saved.ConsumeQueueMs = RocketMQ, false, 42_999
 		}, 2, 1200, 1200},
-		{"RocketMQ 4, closed in order", func(d *Directory) { d.Rule, d.Clean = RocketMQ, true }, 3, 1480, 1480},
-		{"RocketMQ 4, closed in order, queues behind", func(d *Directory) { d.Rule, d.Clean, d.QueuesEnd = RocketMQ, true, 1230 }, 2, 1230, 1230},
+		{"RocketMQ 4, clean shutdown", func(d *Directory) { d.Rule, d.Clean = RocketMQ, true }, 3, 1480, 1480},
+		{"RocketMQ 4, clean shutdown, the queues lag", func(d *Directory) { d.Rule, d.Clean, d.QueuesEnd = RocketMQ, true, 1230 }, 2, 1230, 1230},
 		{"RocketMQ 4, a blank file is no start", func(d *Directory) {
 			d.Rule, d.IndexSafe, d.Heads = RocketMQ, false, headsOf(10_000, 20_000, 0, 0, 50_000, 60_000)
 		}, 1, 1100, 1100},
 		{"RocketMQ 5 after a kill, safe index", func(d *Directory) { d.Rule = RocketMQ5 }, 1, 1100, 1100},
-		{"RocketMQ 5, closed in order", func(d *Directory) { d.Rule, d.Clean, d.IndexSafe = RocketMQ5, true, false }, 4, 1480, 1480},
-		{"RocketMQ 5, closed in order, queues behind", func(d *Directory) {
+		{"RocketMQ 5, clean shutdown", func(d *Directory) { d.Rule, d.Clean, d.IndexSafe = RocketMQ5, true, false }, 4, 1480, 1480},
+		{"RocketMQ 5, clean shutdown, the queues lag", func(d *Directory) {
 			d.Rule, d.Clean, d.IndexSafe, d.QueuesEnd = RocketMQ5, true, false, 1230
 		}, 2, 1230, 1230},
-		{"RocketMQ 5, closed in order, safe index", func(d *Directory) { d.Rule, d.Clean = RocketMQ5, true }, 1, 1480, 1480},
+		{"RocketMQ 5, clean shutdown, safe index", func(d *Directory) { d.Rule, d.Clean = RocketMQ5, true }, 1, 1480, 1480},
 		{"RocketMQ 4 with times of 0", func(d *Directory) { d.Rule, d.Saved = RocketMQ, storedir.Checkpoint{} }, 0, 1000, 1000},
 	} {
 		d := sound

@@ -11,11 +11,11 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// An AbortMarker is a file that exists while the store is open, and after an unclean
-// end. Only its existence counts; the process id in it is for people.
+// An AbortMarker is the file named "abort", which exists while the store is open and remains after
+// an unclean shutdown. Only its existence matters. The process id in it is informational.
 type AbortMarker struct{ path string }
 
-// AbortMarker returns the marker of the store.
+// AbortMarker returns the store's abort marker.
 func (l Layout) AbortMarker() AbortMarker { return AbortMarker{l.Abort()} }
 
 // Present reports whether the marker exists.
@@ -25,12 +25,12 @@ func (a AbortMarker) Present() (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("look for abort marker: %w", err)
+		return false, fmt.Errorf("check for the abort marker: %w", err)
 	}
 	return true, nil
 }
 
-// Set creates the marker durably. On a full disk it stays empty.
+// Set durably creates the marker. If the disk is full, it creates an empty marker.
 func (a AbortMarker) Set() error {
 	f, err := fsutil.OpenFile(a.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
 	if err != nil {
@@ -46,7 +46,7 @@ func (a AbortMarker) Set() error {
 	return nil
 }
 
-// Clear removes the marker durably. Everything else must be durable before.
+// Clear durably removes the marker. All other store files must already be durable.
 func (a AbortMarker) Clear() error {
 	if err := fsutil.Remove(a.path); err != nil {
 		return fmt.Errorf("clear abort marker: %w", err)

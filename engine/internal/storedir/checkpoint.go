@@ -12,28 +12,27 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// A page is the checkpoint file up to its last field, big-endian. The rest of its
-// checkpointBytes is zero.
+// A page holds the fields of the checkpoint file, which are big-endian. The rest of the file is
+// zero.
 //
-//	  0   8  the commit log is durable for records stored before, epoch ms
-//	  8   8  the consume queues, in the same way
-//	 16   8  the index, in the same way
-//	 24   8  master flushed offset    (RocketMQ 5: replication, not used here)
-//	 32   8  confirm offset           (RocketMQ 5: replication; here with the option Replicated)
-//	 40   8  units are durable of the records before this offset (RocketMQ 5.5, whose
-//	         recovery starts there; only written here, see Positions.QueuesDurable)
-//	256   8  magic
-//	264  24  the three times, again
-//	288   8  queues: log offset        296  8  queues: sum
-//	304   8  index: log offset         312  8  index: last record
-//	320   8  delays: log offset        328  8  delays: sum
+//	  0   8  commit log time: records stored earlier are durable (Unix ms)
+//	  8   8  consume queue time, likewise
+//	 16   8  index time, likewise
+//	 24   8  master flushed offset (RocketMQ 5 replication; preserved but not used)
+//	 32   8  confirm offset (RocketMQ 5 replication; used if the store is replicated)
+//	 40   8  Positions.QueuesDurable (RocketMQ 5.5 starts recovery there; never read here)
+//	256   8  magic number
+//	264  24  copy of the three times
+//	288   8  QueuesDurable             296  8  QueuesSum
+//	304   8  Indexed                   312  8  IndexEnd
+//	320   8  DelaysSaved               328  8  DelaysSum
 //	336   8  CRC-32 of [256, 336)
-//	344   8  log: offset               352  8  the same, inverted
-//	360   1  1 if the confirm offset is in force
+//	344   8  LogDurable                352  8  LogDurable with all bits inverted
+//	360   1  1 if the confirm offset applies
 //
-// All of it lies in one sector. RocketMQ neither reads nor overwrites the bytes from 256
-// on, which have the [Positions]. The times are there again so that positions are not
-// believed after RocketMQ has used the directory: it moves the first copy only.
+// All fields lie in one disk sector. RocketMQ neither reads nor writes the bytes from 256 on, which
+// hold the [Positions]. It updates only the first copy of the times, so a mismatch with the second
+// copy shows that RocketMQ has used the directory and the positions are stale.
 type page struct {
 	Times                         [3]int64
 	MasterFlushed, Confirm        int64
@@ -54,7 +53,7 @@ const (
 	checkpointBytes = 4096
 	pageBytes       = 361
 
-	leastBytes   = 40 // what RocketMQ 4 writes
+	leastBytes   = 40 // size of the fields that RocketMQ 4 writes
 	positionsAt  = 256
 	sumAt        = 336
 	logDurableAt = 344
@@ -63,7 +62,7 @@ const (
 	positionsMagic = 0x636c_6162_706f_7301
 )
 
-// encodePage returns the content of the file.
+// encodePage returns the contents of the checkpoint file for c.
 func encodePage(c Checkpoint) []byte {
 	v := page{
 		Times:         [3]int64{c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs},
@@ -85,18 +84,18 @@ func encodePage(c Checkpoint) []byte {
 	return b
 }
 
-// encode writes a value of fixed size to b.
+// encode writes a fixed-size value to b in big-endian order.
 func encode(b []byte, v any) {
 	if _, err := binary.Encode(b, binary.BigEndian, v); err != nil {
 		panic(err) // b is too short
 	}
 }
 
-// decodePage reads a file. Its positions are zero unless they are whole and belong to
-// its times.
+// decodePage parses the contents of a checkpoint file. It returns zero Positions unless they are
+// intact and were saved together with the file's times.
 func decodePage(path string, b []byte) (Checkpoint, error) {
 	if len(b) < leastBytes {
-		return Checkpoint{}, fmt.Errorf("checkpoint %s: %d bytes, expected %d", path, len(b), checkpointBytes)
+		return Checkpoint{}, fmt.Errorf("checkpoint file %s has only %d bytes, expected %d", path, len(b), checkpointBytes)
 	}
 	full := make([]byte, pageBytes)
 	copy(full, b)
@@ -120,36 +119,36 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 	return c, nil
 }
 
-// A Checkpoint is the store time up to which each part of the store is durable, in
-// epoch milliseconds; 0 means nothing is known.
+// A Checkpoint records how much of the commit log, the consume queues and the index is durable.
+// Each time is a store time in Unix milliseconds, or 0 if nothing is known to be durable.
 type Checkpoint struct {
 	CommitLogMs    int64 `json:"commitLogMs"`
 	ConsumeQueueMs int64 `json:"consumeQueueMs"`
 	IndexMs        int64 `json:"indexMs"`
-	// MasterFlushedOffset is kept as found, for a broker that replicates.
+	// MasterFlushedOffset is used only by RocketMQ's replication and is preserved unchanged.
 	MasterFlushedOffset int64 `json:"masterFlushedOffset"`
-	// ConfirmOffset is the log offset up to which readers may see messages, with the option
-	// Replicated; else it is kept as found.
+	// ConfirmOffset is the log offset up to which readers of a replicated store may see messages.
+	// If the store is not replicated, the value is preserved unchanged.
 	ConfirmOffset int64 `json:"confirmOffset"`
-	// Replicated reports that the store was last dispatched with that option. It is false unless
-	// the positions are known: RocketMQ does not record its duplicationEnable.
+	// Replicated reports that the store last ran with the Replicated option. It is false if
+	// Positions.Known is false, because RocketMQ does not record its equivalent setting,
+	// duplicationEnable.
 	Replicated bool `json:"replicated,omitempty"`
-	// Positions mean the same as the times, more exactly, if they are known.
+	// Positions holds exact log offsets that supersede the times, if Positions.Known is true.
 	Positions Positions `json:"positions"`
 }
 
-// A CheckpointFile is the open checkpoint of a store. It is safe for concurrent
-// use.
+// A CheckpointFile is a store's open checkpoint file. It is safe for concurrent use.
 type CheckpointFile struct {
 	f *os.File
 
 	mu         sync.Mutex
-	logDurable int64 // guarded by mu; as last noted
+	logDurable int64 // last offset passed to NoteLogDurable; guarded by mu
 }
 
-// OpenCheckpoint opens the checkpoint and reads it; a missing or empty one is
-// created, durably, with zeros; on a full disk it stays empty. A file too short for its
-// fields is an error.
+// OpenCheckpoint opens and reads the checkpoint file. If the file is missing or empty, it is
+// durably initialized with zeros, or left empty if the disk is full. A non-empty file that is too
+// short is an error.
 func (l Layout) OpenCheckpoint() (*CheckpointFile, Checkpoint, error) {
 	f, err := fsutil.OpenFile(l.Checkpoint(), os.O_RDWR|os.O_CREATE)
 	if err != nil {
@@ -171,8 +170,8 @@ func (l Layout) OpenCheckpoint() (*CheckpointFile, Checkpoint, error) {
 	return file, c, nil
 }
 
-// ReadCheckpoint reads the checkpoint and changes nothing. A missing file is an
-// error that is fs.ErrNotExist; an empty one is all zeros, as for OpenCheckpoint.
+// ReadCheckpoint reads the checkpoint file without changing it. An empty file gives a zero
+// Checkpoint. If the file is missing, the error wraps fs.ErrNotExist.
 func (l Layout) ReadCheckpoint() (Checkpoint, error) {
 	b, err := os.ReadFile(l.Checkpoint())
 	if err != nil {
@@ -184,8 +183,9 @@ func (l Layout) ReadCheckpoint() (Checkpoint, error) {
 	return decodePage(l.Checkpoint(), b)
 }
 
-// Save makes v durable in place. All fields lie in one sector, so a power cut leaves
-// the old or the new values. A larger log offset of NoteLogDurable stays.
+// Save overwrites the checkpoint with v and syncs it. All fields lie in one disk sector, so a power
+// failure leaves either the old or the new values. If NoteLogDurable has recorded a larger log
+// offset than v has, that offset is kept.
 func (c *CheckpointFile) Save(v Checkpoint) error {
 	c.mu.Lock()
 	v.Positions.LogDurable = max(v.Positions.LogDurable, c.logDurable)
@@ -200,9 +200,9 @@ func (c *CheckpointFile) Save(v Checkpoint) error {
 	return nil
 }
 
-// NoteLogDurable writes the durable offset of the log into a checkpoint with known
-// positions, and syncs nothing: a killed process leaves it, a power cut may take it back
-// to what was saved. It costs one small write. An empty file on a full disk stays empty.
+// NoteLogDurable updates the log's durable offset in a checkpoint that already has known positions,
+// using one small write and no sync. The new value survives a process crash, but a power failure
+// may revert it to the last saved value. A write that fails because the disk is full is ignored.
 func (c *CheckpointFile) NoteLogDurable(offset int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -215,5 +215,5 @@ func (c *CheckpointFile) NoteLogDurable(offset int64) error {
 	return nil
 }
 
-// Close closes the file and saves nothing.
+// Close closes the file without saving a checkpoint.
 func (c *CheckpointFile) Close() error { return c.f.Close() }

@@ -2,16 +2,17 @@ package storedir
 
 import "slices"
 
-// clockStepsFile is config/clockSteps.json. RocketMQ ignores it.
+// clockStepsFile is the format of config/clockSteps.json, which RocketMQ ignores.
 type clockStepsFile struct {
 	Offsets []int64 `json:"offsets"`
 }
 
-// ClockSteps is the path of the list of places where the clock was set back.
+// ClockSteps returns the path of the file that lists the log offsets at which the clock was set
+// back.
 func (l Layout) ClockSteps() string { return l.config("clockSteps.json") }
 
-// LoadClockSteps returns the log offsets, ascending, of the records that have an earlier store time
-// than the record before them. Without the file there are none.
+// LoadClockSteps returns, in ascending order, the log offsets of the records whose store time is
+// earlier than that of the preceding record. A missing file gives an empty list.
 func (l Layout) LoadClockSteps() ([]int64, error) {
 	var f clockStepsFile
 	if err := loadJSON(l.ClockSteps(), &f); err != nil {
@@ -21,7 +22,7 @@ func (l Layout) LoadClockSteps() ([]int64, error) {
 	return f.Offsets, nil
 }
 
-// SaveClockSteps replaces the list durably. An empty list removes the file.
+// SaveClockSteps durably replaces the list of clock steps. An empty list removes the file.
 func (l Layout) SaveClockSteps(offsets []int64) error {
 	if len(offsets) == 0 {
 		return removeIfThere(l.ClockSteps())

@@ -11,12 +11,12 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// DelayOffsets is the progress of delayed delivery: for each level, counted
-// from 1, the queue offset of the first message not yet delivered.
+// DelayOffsets records the delivery progress of delayed messages. It maps each delay level,
+// starting at 1, to the queue offset of the first undelivered message.
 type DelayOffsets map[int]int64
 
-// delayOffsetFile is config/delayOffset.json. The version counts saves; a
-// broker compares it between master and slave.
+// delayOffsetFile is the format of config/delayOffset.json. DataVersion counts the saves, and
+// RocketMQ compares it between a master and its replicas.
 type delayOffsetFile struct {
 	DataVersion struct {
 		Counter      int64 `json:"counter"`
@@ -26,15 +26,16 @@ type delayOffsetFile struct {
 	OffsetTable DelayOffsets `json:"offsetTable"`
 }
 
-// DelayOffset is the path of the progress of delayed delivery.
+// DelayOffset returns the path of the file that records the delivery progress of delayed messages.
 func (l Layout) DelayOffset() string { return l.config("delayOffset.json") }
 
-// unquotedKey is an object key as some Java writers leave it: a bare number.
+// unquotedKey matches an unquoted numeric object key, which is invalid JSON but is written by
+// RocketMQ's JSON library.
 var unquotedKey = regexp.MustCompile(`([{,]\s*)(-?\d+)(\s*:)`)
 
-// LoadDelayOffsets reads the progress; with none saved it is empty. If the file
-// cannot be read as JSON the one before it (.bak) counts. Bare numbers as keys,
-// as RocketMQ may write them, are understood.
+// LoadDelayOffsets reads the delivery progress of delayed messages. If the file cannot be read or
+// parsed, it uses the backup (.bak). If neither file exists, the result is empty. It accepts the
+// unquoted numeric keys that RocketMQ may write.
 func (l Layout) LoadDelayOffsets() (DelayOffsets, error) {
 	path := l.DelayOffset()
 	offsets, err := loadDelayOffsets(path)
@@ -48,7 +49,7 @@ func (l Layout) LoadDelayOffsets() (DelayOffsets, error) {
 	case errors.Is(err, fs.ErrNotExist) && errors.Is(backupErr, fs.ErrNotExist):
 		return DelayOffsets{}, nil
 	}
-	return nil, fmt.Errorf("load progress of delayed messages: %w; and its backup: %w", err, backupErr)
+	return nil, fmt.Errorf("load the delivery progress of delayed messages: %w; the backup also failed to load: %w", err, backupErr)
 }
 
 func loadDelayOffsets(path string) (DelayOffsets, error) {
@@ -61,13 +62,14 @@ func loadDelayOffsets(path string) (DelayOffsets, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if f.OffsetTable == nil {
-		return nil, fmt.Errorf("%s: no offsetTable", path)
+		return nil, fmt.Errorf("%s: the offsetTable field is missing", path)
 	}
 	return f.OffsetTable, nil
 }
 
-// SaveDelayOffsets replaces the progress durably and keeps the one before it as
-// .bak. counter is how often it was saved, nowMs the time of the save.
+// SaveDelayOffsets durably replaces the delivery progress and keeps the previous file as a backup
+// (.bak). counter is the number of saves so far, and nowMs is the current Unix time in
+// milliseconds.
 func (l Layout) SaveDelayOffsets(o DelayOffsets, counter, nowMs int64) error {
 	path := l.DelayOffset()
 	old, err := os.ReadFile(path)

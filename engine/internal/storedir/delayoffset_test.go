@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestDelayOffsetsSurviveSaveAndLoad(t *testing.T) {
+func TestDelayOffsets_RoundTrip(t *testing.T) {
 	l := Layout(t.TempDir())
 	if got, err := l.LoadDelayOffsets(); err != nil || len(got) != 0 {
 		t.Fatalf("nothing saved: got %v, %v; want none", got, err)
@@ -23,7 +23,7 @@ func TestDelayOffsetsSurviveSaveAndLoad(t *testing.T) {
 	}
 }
 
-func TestDelayOffsetsAsOtherWritersLeaveThem(t *testing.T) {
+func TestDelayOffsets_LoadRocketMQFilesAndBackups(t *testing.T) {
 	for name, c := range map[string]struct {
 		file, backup string
 		want         DelayOffsets

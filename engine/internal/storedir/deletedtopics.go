@@ -2,20 +2,20 @@ package storedir
 
 import "maps"
 
-// DeletedTopics are the topics, by name, that were deleted while the commit log may
-// still have had records of them. It has the deletions of this engine, and those of RocketMQ that
-// recovery has inferred. RocketMQ does not read the list; its recovery may bring such records back.
+// DeletedTopics holds, by name, the deleted topics that may still have records in the commit log.
+// It includes deletions made by this engine and deletions by RocketMQ that recovery has inferred.
+// RocketMQ does not read this list, so its recovery may put those records back into queues.
 type DeletedTopics map[string]DeletedTopic
 
-// A DeletedTopic is the place in the log at which a topic was deleted.
+// A DeletedTopic records the position in the commit log at which a topic was deleted.
 type DeletedTopic struct {
-	// Before: its records before this log offset belong to no queue any more.
+	// Before is the log offset below which the topic's records no longer belong to any queue.
 	Before int64 `json:"before"`
-	// Next has the next queue offset of each queue at that place: with the queues
-	// gone only these records knew it.
+	// Next holds each queue's next offset at the time of the deletion. Once the queues are deleted,
+	// only the deleted records would otherwise show these offsets.
 	Next map[int32]int64 `json:"next"`
-	// QueueBefore is Before for single queues. RocketMQ does not record where it deleted a topic,
-	// so the place is inferred for each queue.
+	// QueueBefore is like Before for individual queues. RocketMQ does not record where it deleted a
+	// topic, so recovery infers the offset separately for each queue.
 	QueueBefore map[int32]int64 `json:"queueBefore,omitempty"`
 }
 
@@ -40,8 +40,8 @@ func (d DeletedTopics) Clone() DeletedTopics {
 	return clone
 }
 
-// DeleteQueue records that RocketMQ deleted the records of a queue before a log offset. The queue
-// offsets then start at 0 again.
+// DeleteQueue records that RocketMQ deleted a queue's records below a log offset. The queue's
+// offsets then restart at 0.
 func (d DeletedTopics) DeleteQueue(topic string, id int32, before int64) {
 	t := d[topic]
 	if t.QueueBefore == nil {
@@ -52,15 +52,15 @@ func (d DeletedTopics) DeleteQueue(topic string, id int32, before int64) {
 	d[topic] = t
 }
 
-// deletedTopicsFile is config/deletedTopics.json.
+// deletedTopicsFile is the format of config/deletedTopics.json.
 type deletedTopicsFile struct {
 	Topics DeletedTopics `json:"topics"`
 }
 
-// DeletedTopics is the path of the list of deleted topics.
+// DeletedTopics returns the path of the file that lists the deleted topics.
 func (l Layout) DeletedTopics() string { return l.config("deletedTopics.json") }
 
-// LoadDeletedTopics reads the list; without the file it is empty.
+// LoadDeletedTopics reads the list of deleted topics. A missing file gives an empty list.
 func (l Layout) LoadDeletedTopics() (DeletedTopics, error) {
 	var f deletedTopicsFile
 	if err := loadJSON(l.DeletedTopics(), &f); err != nil {
@@ -69,7 +69,7 @@ func (l Layout) LoadDeletedTopics() (DeletedTopics, error) {
 	return f.Topics, nil
 }
 
-// SaveDeletedTopics replaces the list durably; without any topic it removes the file.
+// SaveDeletedTopics durably replaces the list of deleted topics. An empty list removes the file.
 func (l Layout) SaveDeletedTopics(topics DeletedTopics) error {
 	if len(topics) == 0 {
 		return removeIfThere(l.DeletedTopics())

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestDeletedTopicsSurviveSaveAndLoad(t *testing.T) {
+func TestDeletedTopics_RoundTrip(t *testing.T) {
 	l := Layout(t.TempDir())
 	if got, err := l.LoadDeletedTopics(); err != nil || len(got) != 0 {
 		t.Fatalf("nothing saved: got %v, %v; want none", got, err)
@@ -31,6 +31,6 @@ func TestDeletedTopicsSurviveSaveAndLoad(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := l.LoadDeletedTopics(); err == nil {
-		t.Error("a damaged file was taken")
+		t.Error("a corrupt file was accepted")
 	}
 }

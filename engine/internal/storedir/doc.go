@@ -1,22 +1,21 @@
-// Package storedir owns what lies in the root of a store directory and is not
-// a log: the directory lock, the abort marker, the checkpoint, the progress of delayed
-// messages, and the lists of skipped ranges and of deleted topics.
+// Package storedir defines the layout of a store directory and reads and writes its metadata files:
+// the abort marker, the checkpoint, the delivery progress of delayed messages, and the lists of
+// skipped log ranges, deleted topics and clock steps.
 //
 //	<root>/
 //	├── commitlog/        00000000000000000000, 00000000001073741824, …
 //	├── consumequeue/     <topic>/<queue id>/00000000000000000000, …
 //	├── index/            yyyyMMddHHmmssSSS, …
-//	├── config/           JSON
-//	├── commitlab-repair/ present while a repair runs, or after it was killed; see staging.go
-//	├── abort             present while the store is open, or after a crash
-//	├── checkpoint        4096 bytes: the time and the place up to which each part is durable
+//	├── config/           JSON metadata
+//	├── commitlab-repair/ exists during a repair, or after an interrupted one; see Layout.Stage
+//	├── abort             exists while the store is open, or after a crash
+//	├── checkpoint        records how much of the log, queues and index is durable
 //	└── lock              byte 0 is locked while the store is open
 //
-// All of it is as Apache RocketMQ writes it, or in places that it does not look at, so
-// that either opens the other's directory. The lock is taken before anything in the
-// directory is changed, and released after everything else.
+// Everything is either in Apache RocketMQ's format or in a location that RocketMQ ignores, so each
+// can open the other's directory. The caller must hold the lock whenever it changes the directory.
 //
-// [Layout.Unsupported] and [Layout.Sizes] inspect a directory without changing it. The first
-// decides by a list of what is supported (see rules): anything else in the root that is not empty
-// is reported, by the name of the RocketMQ feature if it is a known one.
+// [Layout.Unsupported] and [Layout.Sizes] inspect a directory without changing it. Unsupported uses
+// an allowlist: it reports every other non-empty file or directory in the root, with the name of
+// the RocketMQ feature if it is known.
 package storedir

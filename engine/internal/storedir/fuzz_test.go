@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// stray writes one file of a store directory.
+// stray writes one file into a store directory.
 func stray(t *testing.T, path string, content []byte) {
 	t.Helper()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, content, 0o644)); err != nil {
@@ -18,8 +18,8 @@ func stray(t *testing.T, path string, content []byte) {
 	}
 }
 
-// Whatever stands in a checkpoint, it is refused and left alone, or read the same
-// by both who read it, and saved again in the bytes that count.
+// Any checkpoint file must either be rejected and left unchanged, or be read identically by
+// OpenCheckpoint and ReadCheckpoint and survive being saved.
 func FuzzCheckpoint(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(make([]byte, checkpointBytes))
@@ -35,7 +35,7 @@ func FuzzCheckpoint(f *testing.F) {
 		}
 		if err != nil {
 			if after, err := os.ReadFile(l.Checkpoint()); err != nil || string(after) != string(content) {
-				t.Fatalf("refused, but changed to %d bytes (%v)", len(after), err)
+				t.Fatalf("rejected, but changed to %d bytes (%v)", len(after), err)
 			}
 			return
 		}
@@ -52,8 +52,8 @@ func FuzzCheckpoint(f *testing.F) {
 	})
 }
 
-// Whatever stands in the two files of the progress, it is an error or a progress
-// that survives being saved.
+// Any delay offset file and backup must either fail to load or survive being saved and loaded
+// again.
 func FuzzDelayOffsets(f *testing.F) {
 	f.Add([]byte(`{"offsetTable":{1:3,2:5}}`), []byte(nil))
 	f.Add([]byte("{\n\t\"dataVersion\":{\"counter\":2},\n\t\"offsetTable\":{\"1\":3 , 18 : -5}\n}"), []byte(nil))
@@ -77,8 +77,8 @@ func FuzzDelayOffsets(f *testing.F) {
 	})
 }
 
-// Whatever stands in the list of skipped ranges, it is an error or an ascending
-// list that survives being saved.
+// Any skipped ranges file must either fail to load or give an ascending list that survives being
+// saved.
 func FuzzSkipped(f *testing.F) {
 	f.Add([]byte(`{"ranges":[{"from":0,"to":5},{"from":5,"to":9}]}`))
 	f.Add([]byte(`{"ranges":[{"from":5,"to":9},{"from":0,"to":5}]}`))
@@ -108,8 +108,7 @@ func FuzzSkipped(f *testing.F) {
 	})
 }
 
-// Only the existence of the marker counts: no content keeps it from being seen,
-// set and cleared.
+// The abort marker can be detected, set and cleared regardless of its contents.
 func FuzzAbortMarker(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte("4711"))
@@ -129,8 +128,7 @@ func FuzzAbortMarker(f *testing.F) {
 	})
 }
 
-// Whatever stands in the list of deleted topics, it is an error or a list that survives
-// being saved.
+// Any deleted topics file must either fail to load or survive being saved and loaded again.
 func FuzzDeletedTopics(f *testing.F) {
 	f.Add([]byte(`{"topics":{"t":{"before":100,"next":{"0":5,"3":7}},"主题":{"before":0,"next":null}}}`))
 	f.Add([]byte(`{"topics":{"":{"before":-1,"next":{"-1":-9223372036854775808}}}}`))

@@ -11,10 +11,10 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// config is the path of a file in the directory config.
+// config returns the path of a file in the config directory.
 func (l Layout) config(name string) string { return filepath.Join(string(l), "config", name) }
 
-// loadJSON decodes the file at path into v, which keeps its value if there is no file.
+// loadJSON decodes the JSON file at path into v. It leaves v unchanged if the file does not exist.
 func loadJSON(path string, v any) error {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -29,7 +29,7 @@ func loadJSON(path string, v any) error {
 	return nil
 }
 
-// saveJSON replaces the file at path with v, durably.
+// saveJSON durably replaces the file at path with the JSON encoding of v.
 func (l Layout) saveJSON(path string, v any) error {
 	b, err := json.MarshalIndent(v, "", "\t")
 	if err == nil {
@@ -44,7 +44,7 @@ func (l Layout) saveJSON(path string, v any) error {
 	return nil
 }
 
-// removeIfThere removes the file at path, durably, if it exists.
+// removeIfThere durably removes the file at path if it exists.
 func removeIfThere(path string) error {
 	if err := fsutil.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove %s: %w", path, err)

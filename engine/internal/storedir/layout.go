@@ -10,17 +10,17 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// A Layout names the places in a store directory. Its value is the root.
+// A Layout is the path of a store's root directory. Its methods locate, read and write the files in
+// that directory.
 type Layout string
 
-// Make creates the root directory, with its parents, if it is absent. The new
-// names are durable.
+// Make durably creates the root directory and any missing parents.
 func (l Layout) Make() error {
 	root, err := filepath.Abs(string(l))
 	if err != nil {
 		return fmt.Errorf("create store directory %s: %w", l, err)
 	}
-	var within []string // directories that get a new name
+	var within []string // parents of the new directories, which must be synced
 	for dir := root; ; dir = filepath.Dir(dir) {
 		if _, err := os.Stat(dir); err == nil || dir == filepath.Dir(dir) {
 			break
@@ -38,32 +38,32 @@ func (l Layout) Make() error {
 	return nil
 }
 
-// CommitLog is the directory of the commit log files.
+// CommitLog returns the directory of the commit log files.
 func (l Layout) CommitLog() string { return l.at("commitlog") }
 
-// ConsumeQueue is the directory of the consume queues.
+// ConsumeQueue returns the root directory of the consume queues.
 func (l Layout) ConsumeQueue() string { return l.at("consumequeue") }
 
-// ConsumeQueueExt is the directory of their extensions.
+// ConsumeQueueExt returns the root directory of the consume queue extension files.
 func (l Layout) ConsumeQueueExt() string { return l.at("consumequeue_ext") }
 
-// Index is the directory of the index files.
+// Index returns the directory of the index files.
 func (l Layout) Index() string { return l.at("index") }
 
-// Recycle is the directory of files that are to be used again. It exists while
-// the store is open with destroy recycle, and after a crash of such a store.
+// Recycle returns the directory of expired log files that are waiting to be reused. It exists while
+// a store that recycles files is open, and remains after a crash.
 func (l Layout) Recycle() string { return l.at("recycle") }
 
-// Abort is the path of the abort marker.
+// Abort returns the path of the abort marker.
 func (l Layout) Abort() string { return l.at("abort") }
 
-// Checkpoint is the path of the checkpoint file.
+// Checkpoint returns the path of the checkpoint file.
 func (l Layout) Checkpoint() string { return l.at("checkpoint") }
 
-// Lock is the path of the lock file.
+// Lock returns the path of the lock file.
 func (l Layout) Lock() string { return l.at("lock") }
 
-// MakeConfig creates the directory config, durably, if it is absent.
+// MakeConfig durably creates the config directory if it does not exist.
 func (l Layout) MakeConfig() error {
 	err := fsutil.Mkdir(l.at("config"))
 	if err == nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestMakeCreatesTheDirectoryWithItsParents(t *testing.T) {
+func TestMake_CreatesParentDirectories(t *testing.T) {
 	root := t.TempDir()
 	for _, path := range []string{"a/b/c", "a/b/c", "a/b", "a/d/"} { // new, there already, a parent, beside
 		l := Layout(filepath.Join(root, path))

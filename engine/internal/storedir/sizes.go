@@ -16,23 +16,25 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// A Size is a value found in the files of a store, and the file that shows it. It is zero if no
-// file does.
+// A Size is a setting inferred from a store's files, together with the file from which it was
+// inferred. It is zero if no file shows the setting.
 type Size struct {
 	Value int64
 	Path  string
 }
 
-// Sizes are the file sizes that a store was created with.
+// Sizes holds the file sizes with which a store was created.
 type Sizes struct {
 	CommitLog, ConsumeQueue, ConsumeQueueExt Size // bytes
 	IndexSlots, IndexItems                   Size
 }
 
-// Sizes finds the file sizes of the store, and changes nothing. A file may have been truncated, so
-// the largest of each kind decides. guess is the index layout that the caller expects; see
-// [index.Listed.Layout]. The cost does not grow with the number of queues, except for listing the
-// topics. The error is that of reading.
+// Sizes infers the store's file sizes without changing the directory. It uses the largest file of
+// each kind, because a file may have been truncated. guess is the index layout that the caller
+// expects; see [index.Listed.Layout].
+//
+// Apart from listing the topics, the cost does not grow with the number of queues. Sizes fails only
+// if a read fails.
 func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
 	log := func(yield func([]numbered, error) bool) { yield(listNumbered(l.CommitLog())) }
 	var errs [4]error
@@ -41,14 +43,14 @@ func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
 	s.ConsumeQueueExt, errs[2] = largest(queues(l.ConsumeQueueExt()), func(int64) bool { return true })
 	s.IndexSlots, s.IndexItems, errs[3] = l.indexLayout(guess)
 	if err := cmp.Or(errs[:]...); err != nil {
-		return Sizes{}, fmt.Errorf("find the file sizes: %w", err)
+		return Sizes{}, fmt.Errorf("determine the store's file sizes: %w", err)
 	}
 	return s, nil
 }
 
 const (
-	leastLogBytes = 4096 // a smaller log file was truncated
-	sampleFiles   = 16   // how many files largest compares; loading rejects a larger one later
+	leastLogBytes = 4096 // a smaller log file must have been truncated
+	sampleFiles   = 16   // files that largest examines; loading rejects any larger file later
 )
 
 // largest returns the largest valid size among the files of the first few directories.
@@ -80,8 +82,8 @@ func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 	empty := func(f index.Listed) int { return int(1 - min(max(f.Header.Count-1, 0), 1)) }
 	f := slices.MinFunc(files, func(a, b index.Listed) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), empty(a)-empty(b)) })
 	found, ok := guess, true
-	if unclean, _ := l.AbortMarker().Present(); !unclean || f.Bytes != guess.FileBytes() { // after a crash the contents prove nothing
-		found, ok, _ = f.Layout(guess) // as in indexFiles, an unreadable file is no error
+	if unclean, _ := l.AbortMarker().Present(); !unclean || f.Bytes != guess.FileBytes() { // after a crash, trust the size and not the contents
+		found, ok, _ = f.Layout(guess) // as in indexFiles, ignore an unreadable file
 	}
 	if ok {
 		slots, items = Size{int64(found.Slots), f.Path}, Size{int64(found.Items), f.Path}
@@ -89,8 +91,8 @@ func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 	return slots, items, nil
 }
 
-// indexFiles lists the index. A store opens without an index that cannot be read, so only a broken
-// link is an error.
+// indexFiles lists the index files. A store can be opened even if its index is unreadable, so the
+// only error reported is a broken symbolic link.
 func (l Layout) indexFiles() ([]index.Listed, error) {
 	files, _, err := index.List(l.Index())
 	if errors.Is(err, fsutil.ErrBrokenLink) {
@@ -99,7 +101,7 @@ func (l Layout) indexFiles() ([]index.Listed, error) {
 	return files, nil
 }
 
-// A numbered is a file of the log or of a queue, named by the offset of its first byte.
+// A numbered is a commit log or consume queue file. Its name is the offset of its first byte.
 type numbered struct {
 	path       string
 	base, size int64
@@ -107,7 +109,7 @@ type numbered struct {
 
 func (f numbered) end() int64 { return f.base + f.size }
 
-// listNumbered returns the numbered files of dir that are not empty, in order.
+// listNumbered returns the non-empty numbered files in dir, sorted by offset.
 func listNumbered(dir string) (files []numbered, err error) {
 	entries, err := readDir(dir)
 	for _, e := range entries {
@@ -126,7 +128,7 @@ func listNumbered(dir string) (files []numbered, err error) {
 	return files, err
 }
 
-// queues yields the files of each directory <root>/<topic>/<queue id>.
+// queues iterates over the queue directories root/<topic>/<queue id> and yields the files of each.
 func queues(root string) iter.Seq2[[]numbered, error] {
 	return func(yield func([]numbered, error) bool) {
 		topics, err := readDir(root)
@@ -158,7 +160,7 @@ func (f numbered) lastEntry() (n int64, last consumequeue.Entry, err error) {
 		err = cmp.Or(err, readErr)
 		entry := consumequeue.DecodeEntry(b)
 		if entry.Size > 0 {
-			last = entry // the search only moves forward from here
+			last = entry // later probes of the binary search are all after this one
 		}
 		return entry.Size <= 0
 	}))

@@ -2,24 +2,22 @@ package storedir
 
 import "fmt"
 
-// A SkippedRange is a damaged part of the commit log that reading skips, in log
-// offsets: [From, To). RocketMQ does not know of such ranges; it ends the log at the
-// first.
+// A SkippedRange is a corrupt range [From, To) of commit log offsets that readers skip. RocketMQ
+// does not support skipped ranges and ends the log at the first one.
 type SkippedRange struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
 }
 
-// skippedFile is config/skippedRanges.json.
+// skippedFile is the format of config/skippedRanges.json.
 type skippedFile struct {
 	Ranges []SkippedRange `json:"ranges"`
 }
 
-// Skipped is the path of the list of skipped ranges.
+// Skipped returns the path of the file that lists the skipped ranges.
 func (l Layout) Skipped() string { return l.config("skippedRanges.json") }
 
-// LoadSkipped reads the skipped ranges, in ascending order; without the file there are
-// none.
+// LoadSkipped returns the skipped ranges in ascending order. A missing file gives an empty list.
 func (l Layout) LoadSkipped() ([]SkippedRange, error) {
 	var f skippedFile
 	if err := loadJSON(l.Skipped(), &f); err != nil {
@@ -35,7 +33,7 @@ func (l Layout) LoadSkipped() ([]SkippedRange, error) {
 	return f.Ranges, nil
 }
 
-// SaveSkipped replaces the list durably; without any range it removes the file.
+// SaveSkipped durably replaces the list of skipped ranges. An empty list removes the file.
 func (l Layout) SaveSkipped(ranges []SkippedRange) error {
 	if len(ranges) == 0 {
 		return removeIfThere(l.Skipped())

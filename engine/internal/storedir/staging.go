@@ -13,43 +13,47 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// A repair builds its files in the staging directory, a store of its own that shares the log:
+// An offline repair builds its files in a staging directory, which is a separate store that shares
+// the commit log:
 //
 //	<root>/commitlab-repair/
-//	├── commitlog         a link to ../commitlog
-//	├── consumequeue/     starts as a copy, and so do consumequeue_ext, config and checkpoint
+//	├── commitlog         symbolic link to ../commitlog
+//	├── consumequeue/     starts as a copy, as do consumequeue_ext, config and checkpoint
 //	├── index/            starts empty
-//	└── commit.json       the commit point
+//	└── commit.json       written last; commits the repair
 //
-// Without commit.json the store has its old state, and FinishStaging removes the staging directory.
-// With it the store has its new state, and FinishStaging first moves the rest of that into place.
-// RocketMQ ignores the staging directory. If it starts in between, it finds the queues and the
-// index each complete, either old or new.
+// If commit.json does not exist, FinishStaging discards the staging directory. If it exists,
+// FinishStaging first moves the new files into place. RocketMQ ignores the staging directory. If it
+// starts during the swap, it finds the queues and the index each either entirely old or entirely
+// new.
 //
-// Where one of the replaced directories is a symbolic link, the new one is built next to the
-// link's target, with stagedSuffix, and the staging directory has a link to it.
+// If a directory to be replaced is a symbolic link, its replacement is built next to the link's
+// target, with stagedSuffix appended, and the staging directory links to it.
 const (
 	stagingName  = "commitlab-repair"
 	stagedSuffix = ".repair"
 	commitName   = "commit.json"
 )
 
-// replaced are the directories that a repair replaces.
+// replaced lists the directories that a repair replaces.
 var replaced = []string{"consumequeue_ext", "consumequeue", "index"}
 
-// A stagingCommit is commit.json.
+// A stagingCommit is the format of commit.json.
 type stagingCommit struct {
-	// Checkpoint is the old checkpoint file. Once the store has another one, the swap has either
-	// finished or was overtaken by a program that used the store, and must not continue.
+	// Checkpoint holds the contents of the old checkpoint file. If the store's checkpoint differs,
+	// either the swap has finished or another program has used the store since, and the swap must
+	// not continue.
 	Checkpoint []byte `json:"checkpoint"`
-	// Inodes identify the new directories, by name, before and after they are swapped.
+	// Inodes maps each directory name to the inode number of the new directory, which identifies it
+	// both before and after the swap.
 	Inodes map[string]uint64 `json:"inodes"`
 }
 
-// Staging is the staging directory of a repair.
+// Staging returns the layout of the repair's staging directory.
 func (l Layout) Staging() Layout { return Layout(l.at(stagingName)) }
 
-// CheckReplaceable reports why a repair could not replace the queues or the index. It only reads.
+// CheckReplaceable returns an error if a repair could not atomically replace the queue or index
+// directories. It changes nothing.
 func (l Layout) CheckReplaceable() error {
 	for _, name := range replaced {
 		err := walkResolved(l.at(name), func(path, _ string, e fs.DirEntry) error {
@@ -65,8 +69,8 @@ func (l Layout) CheckReplaceable() error {
 	return nil
 }
 
-// Stage creates the staging directory, which must not exist. The caller holds the lock, and calls
-// FinishStaging afterwards, also after an error.
+// Stage creates and populates the staging directory for a repair. The directory must not exist. The
+// caller must hold the store's lock and must call FinishStaging afterward, even if Stage fails.
 func (l Layout) Stage() error {
 	staging := l.Staging()
 	if err := errors.Join(fsutil.Mkdir(string(staging)), os.Symlink(filepath.Join("..", "commitlog"), staging.CommitLog())); err != nil {
@@ -84,9 +88,9 @@ func (l Layout) Stage() error {
 			return err
 		}
 		if _, err := os.Lstat(target); err == nil {
-			return fmt.Errorf("%s is in the way of the new %s; remove it", target, name)
+			return fmt.Errorf("%s already exists, but the repair needs that path for the new %s directory; remove it", target, name)
 		}
-		if err := os.Symlink(target, staging.at(name)); err != nil { // first, so that a crash leaves no orphan
+		if err := os.Symlink(target, staging.at(name)); err != nil { // link first, so a crash leaves no orphan
 			return err
 		}
 		if err := fsutil.Mkdir(target); err != nil {
@@ -104,14 +108,14 @@ func (l Layout) Stage() error {
 			return err
 		}
 	}
-	if _, err := os.Stat(l.Recycle()); err == nil { // its existence tells recovery how to read the log
+	if _, err := os.Stat(l.Recycle()); err == nil { // tells recovery that log files may be reused
 		return fsutil.Mkdir(staging.Recycle())
 	}
 	return nil
 }
 
-// CommitStaging gives the staged files the owners and modes of those that they replace, makes them
-// durable, and then makes them the state of the store. FinishStaging has to follow.
+// CommitStaging commits a repair. It gives the staged files the owners and modes of the files that
+// they replace, syncs them, and writes commit.json. The caller must then call FinishStaging.
 func (l Layout) CommitStaging() error {
 	commit := stagingCommit{Inodes: make(map[string]uint64)}
 	for _, name := range replaced {
@@ -140,14 +144,15 @@ func (l Layout) CommitStaging() error {
 	return l.Staging().saveJSON(l.Staging().at(commitName), commit)
 }
 
-// predecessor returns the file whose owner and mode the new entry e at path gets: the old one of
-// that name, or for a file with a new name another file of the old directory, or else e itself.
+// predecessor returns the file whose owner and mode should be copied to the new entry e, which will
+// be installed at path. That is the old file at path if there is one, otherwise another file in the
+// same directory, and otherwise e itself.
 func predecessor(path string, e fs.DirEntry) (fs.FileInfo, error) {
 	if old, err := os.Stat(path); err == nil && old.IsDir() == e.IsDir() {
 		return old, nil
 	}
 	if !e.IsDir() {
-		siblings, _ := os.ReadDir(filepath.Dir(path)) // none if the directory is new
+		siblings, _ := os.ReadDir(filepath.Dir(path)) // empty if the directory is new
 		if i := slices.IndexFunc(siblings, func(s fs.DirEntry) bool { return s.Type().IsRegular() }); i >= 0 {
 			return siblings[i].Info()
 		}
@@ -155,15 +160,15 @@ func predecessor(path string, e fs.DirEntry) (fs.FileInfo, error) {
 	return e.Info()
 }
 
-// StagingCommitted reports whether a repair has passed its commit point and is not finished.
+// StagingCommitted reports whether a repair has been committed but not yet finished.
 func (l Layout) StagingCommitted() bool {
 	_, err := os.Stat(l.Staging().at(commitName))
 	return err == nil
 }
 
-// FinishStaging completes a repair that was committed, and removes the staging directory, if there
-// is one. If a directory cannot be swapped, it restores the old state and returns the error.
-// syncDir makes the names of a directory durable. The caller holds the lock.
+// FinishStaging completes a committed repair and removes the staging directory, if there is one. If
+// a directory cannot be swapped, it restores the old state and returns the error. It calls syncDir
+// to sync directories. The caller must hold the store's lock.
 func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	staging := l.Staging()
 	if _, err := os.Lstat(string(staging)); errors.Is(err, fs.ErrNotExist) {
@@ -173,7 +178,7 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	if l.StagingCommitted() {
 		var undone bool
 		if undone, swapErr = l.swap(syncDir); swapErr != nil && !undone {
-			return fmt.Errorf("finish the repair in %s, which the next Open tries again: %w", staging, swapErr)
+			return fmt.Errorf("cannot finish the repair staged in %s (it is retried when the store is next opened): %w", staging, swapErr)
 		}
 		if err := errors.Join(os.Remove(staging.at(commitName)), syncDir(string(staging))); err != nil {
 			return errors.Join(swapErr, err)
@@ -185,7 +190,8 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	return errors.Join(swapErr, os.RemoveAll(string(staging)), syncDir(string(l)))
 }
 
-// removeStaged removes the staged directories: the new ones before the swap, the old ones after.
+// removeStaged deletes the directories at the staged paths. These are the new directories before
+// the swap and the old ones after it.
 func (l Layout) removeStaged() (err error) {
 	for _, name := range replaced {
 		staged, _ := l.stagedPaths(name)
@@ -194,8 +200,8 @@ func (l Layout) removeStaged() (err error) {
 	return err
 }
 
-// swap moves the committed state into place, the checkpoint last. It may be repeated after a crash.
-// undone reports that the store has its old state again after the error.
+// swap moves the committed files into place, ending with the checkpoint. It is safe to repeat after
+// a crash. If it fails, undone reports whether the old state was restored.
 func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 	staging := l.Staging()
 	var commit stagingCommit
@@ -205,7 +211,7 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 	if now, err := readIfThere(l.Checkpoint()); err != nil || !bytes.Equal(now, commit.Checkpoint) {
 		return false, err
 	}
-	if err := syncDir(string(staging)); err != nil { // a killed process may not have synced the commit
+	if err := syncDir(string(staging)); err != nil { // a killed process may not have synced commit.json
 		return false, err
 	}
 	var swapped []string
@@ -224,7 +230,7 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 				}
 				return undoErr == nil, errors.Join(err, undoErr)
 			}
-		default: // in a copy of the store, old and new cannot be distinguished
+		default: // the store was copied, so inodes no longer identify the new directory
 			return false, nil
 		}
 		swapped = append(swapped, name)
@@ -238,8 +244,9 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 	return false, err
 }
 
-// adoptStagedFiles takes over what the rebuild found out about the log, and then the checkpoint.
-// The checkpoint is written in place, which is atomic and needs no free space.
+// adoptStagedFiles copies the staged lists of deleted topics and clock steps into the store, and
+// then the checkpoint. The checkpoint is overwritten in place, which is atomic and needs no free
+// space.
 func (l Layout) adoptStagedFiles() error {
 	for _, path := range []func(Layout) string{Layout.DeletedTopics, Layout.ClockSteps} {
 		staged, stagedErr := readIfThere(path(l.Staging()))
@@ -266,7 +273,7 @@ func (l Layout) adoptStagedFiles() error {
 	return errors.Join(file.Save(checkpoint), file.Close())
 }
 
-// stagedPaths returns where the new directory of a name is built, and the path that it replaces.
+// stagedPaths returns the path at which the named directory is built and the path that it replaces.
 func (l Layout) stagedPaths(name string) (staged, live string) {
 	staged = l.Staging().at(name)
 	if target, err := os.Readlink(staged); err == nil && strings.HasSuffix(target, stagedSuffix) {
@@ -275,8 +282,8 @@ func (l Layout) stagedPaths(name string) (staged, live string) {
 	return staged, l.at(name)
 }
 
-// walkResolved visits root, following it if it is a link, and all below it. It does nothing if root
-// does not exist.
+// walkResolved calls visit for root and everything under it, following root if it is a symbolic
+// link. It does nothing if root does not exist.
 func walkResolved(root string, visit func(path, relative string, e fs.DirEntry) error) error {
 	if _, err := os.Lstat(root); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -293,7 +300,7 @@ func walkResolved(root string, visit func(path, relative string, e fs.DirEntry) 
 	})
 }
 
-// readIfThere returns the contents of a file, or nothing if it does not exist.
+// readIfThere returns the contents of a file, or nil if the file does not exist.
 func readIfThere(path string) ([]byte, error) {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {

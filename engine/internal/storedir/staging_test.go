@@ -10,8 +10,9 @@ import (
 	"commitlab/engine/fsutil/dirtest"
 )
 
-// committedRepair returns a store whose repair has just passed the commit point. The file "state"
-// in its queues and index holds "old", and the staged ones hold "new". The index is behind a link.
+// committedRepair returns a store whose repair has just been committed. The file "state" in its
+// queue and index directories holds "old", and the staged copies hold "new". The index directory is
+// a symbolic link.
 func committedRepair(t *testing.T) Layout {
 	l := Layout(t.TempDir())
 	write := func(l Layout, state string) error {
@@ -25,8 +26,8 @@ func committedRepair(t *testing.T) Layout {
 	return l
 }
 
-// wantState demands that the staging directory is gone, and the state of queues, index and
-// checkpoint.
+// wantState checks that the staging directory is gone and that the queues, the index and the
+// checkpoint are in the given state.
 func wantState(t *testing.T, l Layout, want string) {
 	t.Helper()
 	queues, _ := os.ReadFile(filepath.Join(l.ConsumeQueue(), "state"))

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestAbortMarkerExistsBetweenSetAndClear(t *testing.T) {
+func TestAbortMarker_ExistsBetweenSetAndClear(t *testing.T) {
 	m := Layout(t.TempDir()).AbortMarker()
 	for i, step := range []struct {
 		do   func() error
@@ -18,7 +18,7 @@ func TestAbortMarkerExistsBetweenSetAndClear(t *testing.T) {
 	}{
 		{func() error { return nil }, false},
 		{m.Set, true},
-		{m.Set, true}, // after a crash it is there already
+		{m.Set, true}, // after a crash the marker already exists
 		{m.Clear, false},
 	} {
 		if err := step.do(); err != nil {
@@ -33,13 +33,13 @@ func TestAbortMarkerExistsBetweenSetAndClear(t *testing.T) {
 	}
 }
 
-func TestPageHasTheSizeOfItsDrawing(t *testing.T) {
+func TestCheckpoint_HasTheDocumentedSize(t *testing.T) {
 	if got := binary.Size(page{}); got != pageBytes {
 		t.Errorf("a page has %d bytes, want %d", got, pageBytes)
 	}
 }
 
-func TestCheckpointKeepsItsFieldsAndLayout(t *testing.T) {
+func TestCheckpoint_KeepsItsFieldsAndLayout(t *testing.T) {
 	l := Layout(t.TempDir())
 	f, c, err := l.OpenCheckpoint()
 	if err != nil || c != (Checkpoint{}) {
@@ -64,9 +64,9 @@ func TestCheckpointKeepsItsFieldsAndLayout(t *testing.T) {
 	}
 }
 
-// RocketMQ 5.5, with accelerated recovery, fails after a kill if it does not find
-// here from where queues are to be recovered.
-func TestCheckpointTellsRocketMQWhatQueuesHold(t *testing.T) {
+// With accelerated recovery, RocketMQ 5.5 fails after a kill unless this field gives the offset
+// from which to recover the queues.
+func TestCheckpoint_WritesQueueOffsetForRocketMQ(t *testing.T) {
 	l := Layout(t.TempDir())
 	f, _, err := l.OpenCheckpoint()
 	if err != nil {
@@ -81,11 +81,11 @@ func TestCheckpointTellsRocketMQWhatQueuesHold(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := hex.EncodeToString(b[40:48]); got != "0000000000001234" {
-		t.Errorf("at 40 stands %s, want the offset up to which units are durable", got)
+		t.Errorf("byte 40 holds %s, want the offset up to which queue entries are durable", got)
 	}
 }
 
-func TestShortCheckpointIsAnErrorThatNamesItsSize(t *testing.T) {
+func TestCheckpoint_RejectsAShortFile(t *testing.T) {
 	l := Layout(t.TempDir())
 	if err := os.WriteFile(l.Checkpoint(), make([]byte, 39), 0o644); err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestShortCheckpointIsAnErrorThatNamesItsSize(t *testing.T) {
 	}
 }
 
-func TestReadingACheckpointMakesNone(t *testing.T) {
+func TestReadCheckpoint_CreatesNoFile(t *testing.T) {
 	l := Layout(t.TempDir())
 	if _, err := l.ReadCheckpoint(); !errors.Is(err, os.ErrNotExist) {
 		t.Fatalf("missing checkpoint: got %v", err)
@@ -116,7 +116,7 @@ func TestReadingACheckpointMakesNone(t *testing.T) {
 	}
 }
 
-func TestPositionsAreKeptAndBelongToTheirTimes(t *testing.T) {
+func TestCheckpoint_DiscardsPositionsIfTimesChange(t *testing.T) {
 	l := Layout(t.TempDir())
 	f, c, err := l.OpenCheckpoint()
 	if err != nil || c.Positions.Known {
@@ -139,7 +139,7 @@ func TestPositionsAreKeptAndBelongToTheirTimes(t *testing.T) {
 		t.Errorf("noted: got %+v, %v; want %+v", got, err, want)
 	}
 	old := want
-	old.Positions.LogDurable = 4 // read before it was noted
+	old.Positions.LogDurable = 4 // a value read before NoteLogDurable
 	if err := errors.Join(f.Save(old), f.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +150,7 @@ func TestPositionsAreKeptAndBelongToTheirTimes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// RocketMQ moves its times; a sector may be damaged.
+	// RocketMQ may update the times, or the sector may be corrupt.
 	for _, at := range []int{7, 15, 23, positionsAt, positionsAt + 15, positionsAt + 32, positionsAt + 72, sumAt + 7, logDurableAt + 7, logDurableAt + 8} {
 		b[at] ^= 1
 		if err := os.WriteFile(l.Checkpoint(), b, 0o644); err != nil {
@@ -163,7 +163,7 @@ func TestPositionsAreKeptAndBelongToTheirTimes(t *testing.T) {
 	}
 }
 
-func TestSkippedRangesAreKept(t *testing.T) {
+func TestSkippedRanges_RoundTrip(t *testing.T) {
 	l := Layout(t.TempDir())
 	if got, err := l.LoadSkipped(); err != nil || len(got) > 0 {
 		t.Fatalf("without a file: got %v, %v", got, err)

@@ -11,28 +11,29 @@ import (
 	"commitlab/engine/internal/consumequeue"
 )
 
-// RocketMQ 5 stores a timer message in queue 0 of timerTopic and then appends an entry for it
-// to the directory timerlog. config/timercheck records the progress.
+// timerTopic is the topic in whose queue 0 RocketMQ 5 first stores a timer message. RocketMQ then
+// adds an entry for the message to the timerlog directory and records its progress in
+// config/timercheck.
 const timerTopic = "rmq_sys_wheel_timer"
 
-// timerProgress is the beginning of config/timercheck, big-endian.
+// timerProgress holds the first fields of config/timercheck, which are big-endian.
 type timerProgress struct {
-	DeliveredMs int64 // timers before this time were delivered, epoch ms
+	DeliveredMs int64 // timers before this Unix time in milliseconds have been delivered
 	_           int64
-	Entered     int64 // messages before this queue offset have their entry
+	Entered     int64 // messages below this queue offset have a timerlog entry
 }
 
-// An entry of timerlog has timerEntryBytes. Its timer is due at the sum of the epoch ms (8 bytes) at
-// timerWrittenAt and the ms (4 bytes) at timerDelayAt.
+// Layout of a timerlog entry. The timer's delivery time is the 8-byte Unix time at timerWrittenAt
+// plus the 4-byte delay at timerDelayAt, both in milliseconds.
 const (
 	timerEntryBytes = 52
 	timerWrittenAt  = 16
 	timerDelayAt    = 24
 )
 
-// pendingTimer returns the file that shows an undelivered timer message, or "". This store would
-// not deliver the message, and its retention could delete it: only a running broker copies such
-// messages forward before their log file expires.
+// pendingTimer returns the path of a file that shows an undelivered timer message, or "" if there
+// is none. This store would not deliver such a message and could delete it, because only a running
+// broker copies it forward before its log file expires.
 func (l Layout) pendingTimer(string) (string, error) {
 	files, err := listNumbered(filepath.Join(l.ConsumeQueue(), timerTopic, "0"))
 	if err != nil || len(files) == 0 {
@@ -43,7 +44,7 @@ func (l Layout) pendingTimer(string) (string, error) {
 		return "", err
 	}
 	var progress timerProgress
-	_, _ = binary.Decode(check, binary.BigEndian, &progress) // a missing or short file claims nothing
+	_, _ = binary.Decode(check, binary.BigEndian, &progress) // a missing or short file means no progress
 	for _, f := range files {
 		n, _, err := f.lastEntry()
 		if err != nil {
@@ -64,7 +65,7 @@ func (l Layout) pendingTimer(string) (string, error) {
 	return "", nil
 }
 
-// dueFrom reports whether a file of timerlog has a timer that is due at or after a time.
+// dueFrom reports whether a timerlog file has a timer that is due at or after the Unix time ms.
 func (f numbered) dueFrom(ms int64) (bool, error) {
 	file, err := os.Open(f.path)
 	if err != nil {

@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// ListedTopics returns the topics in config/topics.json, the table that a RocketMQ broker keeps.
-// It returns nil if there is no table to rely on: the file is missing, unreadable or empty, or
-// config has a subdirectory, where a broker of 5.x may keep a newer table in RocksDB.
+// ListedTopics returns the topics in config/topics.json, a RocketMQ broker's topic table. It
+// returns nil if the table is missing, unreadable or empty. It also returns nil if config has a
+// subdirectory, because a RocketMQ 5 broker may keep a newer table there in RocksDB.
 func (l Layout) ListedTopics() map[string]bool {
 	var f struct {
 		Topics map[string]json.RawMessage `json:"topicConfigTable"`

@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The drawings in the comments and the constants must agree.
-func TestDrawingsAgreeWithTheConstants(t *testing.T) {
+// The format tables in the comments must match the constants.
+func TestFormat_DocumentationMatchesConstants(t *testing.T) {
 	type field struct{ offset, width int }
 	for _, c := range []struct {
 		file   string
@@ -22,8 +22,8 @@ func TestDrawingsAgreeWithTheConstants(t *testing.T) {
 		{"doc.go", map[string]field{
 			"physical offset": {atPhysicalOffset, 8}, "size": {atSize, 4}, "tags code": {atTagsCode, 8},
 		}, EntryBytes},
-		{"extunit.go", map[string]field{
-			"unit size": {atExtSize, 2}, "tags code": {atExtTagsCode, 8},
+		{"ext_entry.go", map[string]field{
+			"entry size": {atExtSize, 2}, "tags code": {atExtTagsCode, 8},
 			"store timestamp": {atExtStoreTime, 8}, "filter length": {atExtFilterLength, 2},
 		}, extHeadBytes},
 	} {
@@ -47,9 +47,9 @@ func TestDrawingsAgreeWithTheConstants(t *testing.T) {
 	}
 }
 
-func TestEntryBytes(t *testing.T) {
+func TestEntry_MatchesTestVectors(t *testing.T) {
 	for _, c := range []struct {
-		unit     Entry
+		entry    Entry
 		hex      string
 		valid    bool
 		prefills bool
@@ -61,20 +61,20 @@ func TestEntryBytes(t *testing.T) {
 		{Entry{PhysicalOffset: math.MaxInt64, Size: 1}, "7fffffffffffffff000000010000000000000000", false, false},
 	} {
 		b := make([]byte, EntryBytes)
-		EncodeEntry(b, c.unit)
+		EncodeEntry(b, c.entry)
 		if got := hex.EncodeToString(b); got != c.hex {
-			t.Errorf("%+v is %s, expected %s", c.unit, got, c.hex)
+			t.Errorf("%+v is %s, expected %s", c.entry, got, c.hex)
 		}
-		if got := DecodeEntry(b); got != c.unit {
-			t.Errorf("%s is %+v, expected %+v", c.hex, got, c.unit)
+		if got := DecodeEntry(b); got != c.entry {
+			t.Errorf("%s is %+v, expected %+v", c.hex, got, c.entry)
 		}
-		if c.unit.Valid() != c.valid || c.unit.IsPrefill() != c.prefills {
-			t.Errorf("%+v: valid %v, pre-fill %v", c.unit, c.unit.Valid(), c.unit.IsPrefill())
+		if c.entry.Valid() != c.valid || c.entry.IsPrefill() != c.prefills {
+			t.Errorf("%+v: valid %v, pre-fill %v", c.entry, c.entry.Valid(), c.entry.IsPrefill())
 		}
 	}
 }
 
-func TestEveryEntrySurvivesEncoding(t *testing.T) {
+func TestEntry_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		u := Entry{rapid.Int64().Draw(t, "physical"), rapid.Int32().Draw(t, "size"), rapid.Int64().Draw(t, "tags")}
 		b := make([]byte, EntryBytes)
@@ -85,8 +85,8 @@ func TestEveryEntrySurvivesEncoding(t *testing.T) {
 	})
 }
 
-// A hash of 32 bits and a time of delivery are never taken for an address.
-func TestAddressesAreToldFromTagsCodes(t *testing.T) {
+// A 32-bit hash or a delivery time must never be mistaken for an extension address.
+func TestIsExtAddress_RejectsRealTagsCodes(t *testing.T) {
 	for tags, want := range map[int64]bool{
 		0: false, math.MaxInt32: false, math.MinInt32: false, 1795992738170: false, math.MaxInt64: false,
 		math.MinInt32 - 1: true, math.MinInt64: true,

@@ -13,10 +13,10 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// A Feature is something that RocketMQ can keep in a store directory and this store cannot.
+// A Feature names a RocketMQ feature whose files this store does not support.
 type Feature string
 
-// The unsupported features, each with the setting of RocketMQ that enables it.
+// The unsupported features. Each name includes the RocketMQ setting that enables the feature.
 const (
 	BatchQueues     Feature = "batch consume queues (queue.type=BatchCQ)"
 	InnerBatches    Feature = "inner batches (system flag 0x80)"
@@ -34,41 +34,42 @@ const (
 // An UnsupportedError reports a feature of a store directory that this store does not support.
 type UnsupportedError struct {
 	Feature Feature `json:"feature"`
-	Path    string  `json:"path"` // the file that shows the feature; begins with the store directory
+	Path    string  `json:"path"` // a file that shows the feature, including the store directory
 }
 
 func (e *UnsupportedError) Error() string {
 	return fmt.Sprintf("not supported: %s; see %s", e.Feature, e.Path)
 }
 
-// A rule decides about the entries of the root directory whose names match a pattern.
+// A rule classifies the entries of the store's root directory whose names match a pattern.
 type rule struct {
 	pattern string
 	feature Feature
-	// find returns the file in or at path that shows the feature, or "". nil accepts the entry.
+	// find returns a file at or under path that shows the feature is in use, or "" if there is
+	// none. If find is nil, the entry is always accepted.
 	find func(l Layout, path string) (string, error)
 }
 
-// rules lists what RocketMQ 4.9 and 5.x, and this store, put into the root directory. An entry
-// that matches no rule is rejected unless it is empty.
+// rules covers everything that RocketMQ 4.9, RocketMQ 5 and this store create in the root
+// directory. An entry that matches no rule is rejected unless it is empty.
 var rules = []rule{
 	{pattern: "abort"}, {pattern: "checkpoint"}, {pattern: "lock"}, {pattern: "recycle"}, {pattern: stagingName},
 	{pattern: "index"}, {pattern: "consumequeue_ext"},
-	{pattern: "commitlog"}, // see logElsewhere
+	{pattern: "commitlog"}, // checked separately by findExternalLog
 	{"consumequeue", RocksDBQueues, file("CURRENT")},
 
-	// The rest of config is the broker's metadata, as JSON or in RocksDB: topics, groups, consumer
-	// offsets. It refers to messages by queue offset, which stays valid. So does kvStore.
+	// The other files in config, and those in kvStore, are broker metadata such as topics, groups
+	// and consumer offsets. They refer to messages by queue offset, so they stay valid.
 	{"config", BatchQueues, topicAttribute("queue.type", "BatchCQ")},
 	{"config", Compaction, topicAttribute("cleanup.policy", "COMPACTION")},
 	{"config", TieredStorage, file("tieredStoreMetadata.json")},
 	{pattern: "kvStore"},
 
-	// Every 5.x broker creates these, also if it never uses them.
+	// Every RocketMQ 5 broker creates these, even if it never uses them.
 	{"compaction", Compaction, dataExcept("position-checkpoint*")},
 	{"rocksdbstore", RocksDBMessages, dataExcept("CURRENT", "IDENTITY", "LOG*", "MANIFEST-*", "OPTIONS-*", "*.dbtmp")},
 	{"timerwheel*", PendingTimers, Layout.pendingTimer},
-	{pattern: "timerlog"}, // see pendingTimer
+	{pattern: "timerlog"}, // checked by pendingTimer
 	{pattern: "abort.bak"},
 
 	{"batchconsumequeue", BatchQueues, dataExcept()},
@@ -78,13 +79,13 @@ var rules = []rule{
 	{"brokerIdentity*", Controller, dataExcept()},
 	{"tiered_index_file", TieredStorage, dataExcept()},
 
-	// Of the file system or of tools; RocketMQ creates no hidden files.
+	// These belong to the file system or to other tools. RocketMQ creates no hidden files.
 	{pattern: "lost+found"}, {pattern: ".*"},
 }
 
-// Unsupported returns the features of the directory that this store does not support, each once.
-// Inner batches are not among them: only a scan of the log finds those. It changes nothing, and a
-// directory that does not exist has none. The error is that of reading.
+// Unsupported returns the unsupported features that the directory uses, without changing the
+// directory. It does not detect inner batches, which only a scan of the log can find. A missing
+// directory has no unsupported features. It fails only if a read fails.
 func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 	add := func(feature Feature, path string) {
 		if path != "" && !slices.ContainsFunc(found, func(u *UnsupportedError) bool { return u.Feature == feature && feature != Unknown }) {
@@ -111,8 +112,8 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 			add(r.feature, path)
 		}
 	}
-	if !slices.ContainsFunc(found, func(u *UnsupportedError) bool { return u.Feature == DLedger }) { // has its own log
-		path, err := l.logElsewhere()
+	if !slices.ContainsFunc(found, func(u *UnsupportedError) bool { return u.Feature == DLedger }) { // DLedger keeps its log elsewhere
+		path, err := l.findExternalLog()
 		if err != nil {
 			return nil, fmt.Errorf("inspect store directory: %w", err)
 		}
@@ -134,7 +135,8 @@ func readDir(dir string) ([]fs.DirEntry, error) {
 	return entries, unlessMissing(err)
 }
 
-// unlessMissing drops the error for a path that does not exist or leads through a file.
+// unlessMissing returns nil if err means that a path does not exist or has a non-directory
+// component, and err otherwise.
 func unlessMissing(err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil
@@ -142,7 +144,7 @@ func unlessMissing(err error) error {
 	return err
 }
 
-// file finds a regular file by its name in a directory.
+// file returns a find function that looks for a file with the given name in a directory.
 func file(name string) func(Layout, string) (string, error) {
 	return func(_ Layout, dir string) (string, error) {
 		path := filepath.Join(dir, name)
@@ -153,7 +155,8 @@ func file(name string) func(Layout, string) (string, error) {
 	}
 }
 
-// dataExcept finds a file that is not empty and whose name matches none of the patterns.
+// dataExcept returns a find function that searches recursively for a non-empty file whose name
+// matches none of the patterns.
 func dataExcept(patterns ...string) func(Layout, string) (string, error) {
 	var find func(Layout, string) (string, error)
 	find = func(l Layout, path string) (string, error) {
@@ -175,8 +178,9 @@ func dataExcept(patterns ...string) func(Layout, string) (string, error) {
 	return find
 }
 
-// topicAttribute finds config/topics.json if a topic has an attribute. Such a topic counts before
-// its first message: RocketMQ would not load the queue that a put creates here.
+// topicAttribute returns a find function that reports config/topics.json if any topic has the given
+// attribute. Such a topic is unsupported even if it has no messages yet, because RocketMQ would not
+// load the queue that this store would create for it.
 func topicAttribute(name, value string) func(Layout, string) (string, error) {
 	attribute := regexp.MustCompile(`"` + regexp.QuoteMeta(name) + `"\s*:\s*"` + value + `"`)
 	return func(_ Layout, config string) (string, error) {

@@ -7,9 +7,10 @@ import (
 	"commitlab/engine/message"
 )
 
-// history returns what Open will know about how the log was left.
+// history returns the information about the last shutdown that engine.Open would use to find the
+// end of the commit log.
 func (s *State) history(dir string) commitlog.History {
-	h := commitlog.History{Dir: "commitlog", Clean: !s.Abort, Durable: -1, Reused: Recycled(dir)}
+	h := commitlog.History{Dir: "commitlog", Clean: !s.Abort, Durable: -1, Reused: recycled(dir)}
 	if c := s.Checkpoint; c != nil {
 		if h.DurableMs = c.CommitLogMs; c.Positions.Known {
 			h.Durable = c.Positions.LogDurable
@@ -21,7 +22,8 @@ func (s *State) history(dir string) commitlog.History {
 	return h
 }
 
-// runAt returns the run of valid records that ends at a position of a file, or a new one.
+// runAt returns the run of consecutive valid records that ends at the given position in f. It
+// starts a new run if there is none.
 func (l *logWalk) runAt(f numbered, at int64) *commitlog.Run {
 	runs := l.runs[f.base]
 	if n := len(runs); n == 0 || runs[n-1].To != f.base+at {
@@ -31,7 +33,8 @@ func (l *logWalk) runAt(f numbered, at int64) *commitlog.Run {
 	return &runs[len(runs)-1]
 }
 
-// addToRun notes a record that passes the checks of Open, unless a power cut left it incomplete.
+// addToRun adds a valid record to the current run, or reports a fault if a power failure left the
+// record incomplete.
 func (l *logWalk) addToRun(f numbered, at int64, rec *message.Record, b []byte) {
 	end := at + int64(rec.Size)
 	if err := l.history.Torn(rec, b[:rec.Size], end); err != nil {
@@ -43,15 +46,16 @@ func (l *logWalk) addToRun(f numbered, at int64, rec *message.Record, b []byte) 
 	run.Sealed = end == f.size
 }
 
-// seal notes that the rest of a file is filler. Open does not search for filler after corruption.
+// seal records that the rest of a file is padding. Like engine.Open, it ignores padding that
+// directly follows corruption.
 func (l *logWalk) seal(f numbered, at int64) {
 	if run := l.runAt(f, at); run.Records > 0 || at == 0 {
 		run.Sealed = true
 	}
 }
 
-// findEnd decides, by the rules of Open, where the log ends, and gives the faults of the log their
-// severity. It runs after the log and the queues were read.
+// findEnd determines the end of the commit log by the rules of engine.Open and sets the severity of
+// the log's faults. The log and the queues must have been read already.
 func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	var scans []commitlog.FileScan
 	for _, f := range l.files {
@@ -59,17 +63,18 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 			scans = append(scans, commitlog.FileScan{Path: f.name, Base: f.base, End: f.end(), Runs: l.runs[f.base]})
 		}
 	}
-	end, _ := recovery.FindEnd(scans, l.history, recovery.Skip) // only Refuse fails
+	end, _ := recovery.FindEnd(scans, l.history, recovery.Skip) // this mode never fails
 	r, kept := l.r, end.Offset
-	// RocketMQ saves no durable offset. A record at the end was durable if the shutdown was clean or
-	// the checkpoint is newer, and either its remains or a queue entry show that there was one.
+	// RocketMQ does not save a durable offset. A record at the end of the log is known to have been
+	// durable if two conditions hold: its remains or a queue entry show that it existed, and the
+	// shutdown was clean or the checkpoint is newer than the record.
 	h := &l.history
 	truncated := h.Durable < 0 && (l.durableCorrupt[kept] || queues.pointsAt[kept] && (h.Clean || end.LatestMs < h.DurableMs))
 	switch {
 	case len(end.Corruptions) > 0:
 		kept = noLimit
 		if d := end.Corruptions[0]; l.firstFault > d.Offset {
-			r.fault(Fatal, CommitLog, d.File, d.Position, "no record at offset %d, although the log was durable beyond it", d.Offset)
+			r.fault(Fatal, CommitLog, d.File, d.Position, "there is no valid record at offset %d, although the log was durable beyond that offset", d.Offset)
 		}
 	case truncated:
 		kept = noLimit
@@ -86,7 +91,7 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	return end
 }
 
-// findDeletions returns the deletions by RocketMQ that Open will infer; see
+// findDeletions returns the topic deletions by RocketMQ that engine.Open would infer; see
 // [recovery.FindDeletions].
 func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery.Deletion, storedir.DeletedTopics) {
 	e := recovery.Evidence{

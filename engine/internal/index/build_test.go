@@ -11,13 +11,13 @@ import (
 	"commitlab/engine/message"
 )
 
-// Goal: files that are built in memory are, byte for byte, those that single puts
-// make. Method: the same records into two sets, across several files, with records
-// added again and the clock set back in between.
-func TestBuiltFilesEqualThoseOfPuts(t *testing.T) {
+// Files built in memory must be byte for byte identical to files written item by item. The test
+// adds the same records to two sets, across several files, with repeated records and a clock that
+// is set back.
+func TestBuild_MatchesUnbufferedFiles(t *testing.T) {
 	for _, l := range []Layout{small, {Slots: 1, Items: 2}, {Slots: 5000, Items: 30_000}} {
 		random := rand.New(rand.NewPCG(3, uint64(l.Items)))
-		beds := [2]*bed{newRealBed(t), newRealBed(t)}
+		beds := [2]*fixture{newRealBed(t), newRealBed(t)}
 		sets := [2]*Set{beds[0].open(l), beds[1].open(l)}
 		sets[1].BeginBuild()
 		for i := range min(3*l.Items+5, 40_000) {
@@ -27,7 +27,7 @@ func TestBuiltFilesEqualThoseOfPuts(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if i%997 == 3 { // what is there already is not entered again
+			if i%997 == 3 { // existing keys are not added again
 				if err := sets[1].Add(&Record{Topic: r.Topic, Keys: r.Keys, Physical: r.Physical, StoreMs: r.StoreMs}); err != nil {
 					t.Fatal(err)
 				}
@@ -39,7 +39,7 @@ func TestBuiltFilesEqualThoseOfPuts(t *testing.T) {
 		if a, b := find(t, sets[0], "hot", 0, forever), find(t, sets[1], "hot", 0, forever); len(a) == 0 || fmt.Sprint(a) != fmt.Sprint(b) {
 			t.Errorf("%+v: %d and %d records are found", l, len(a), len(b))
 		}
-		add(t, sets[1], 1<<40, 1<<40, "later") // goes on as any other set
+		add(t, sets[1], 1<<40, 1<<40, "later") // the set works normally after EndBuild
 		if got := find(t, sets[1], "later", 0, forever); len(got) != 1 {
 			t.Errorf("%+v: what is put afterwards is found %d times", l, len(got))
 		}
@@ -61,10 +61,9 @@ func TestBuiltFilesEqualThoseOfPuts(t *testing.T) {
 	}
 }
 
-// A process that is killed while the index is built leaves whole files, and at most
-// one without items, which the next start removes: nothing is found twice, and adding
-// again from the end on completes the index.
-func TestKilledBuildIsCompleted(t *testing.T) {
+// A process killed during a build leaves complete files and at most one empty file, which recovery
+// removes. Adding records from EndPhysical must then complete the index without duplicates.
+func TestBuild_ResumesAfterAKill(t *testing.T) {
 	b := newRealBed(t)
 	l := Layout{Slots: 10, Items: 50}
 	s := b.open(l)

@@ -20,32 +20,31 @@ import (
 
 const forever = math.MaxInt64
 
-// small has few slots, so that chains are long, and items that lie across
-// sectors.
+// small is a layout with few slots, so that chains are long, and with items that span sectors.
 var small = Layout{Slots: 7, Items: 60}
 
-// A bed is what a set of a test lies on: a directory, a file system that may
-// fail or lose power, a clock, and the log output.
-type bed struct {
+// A fixture is the environment of a test's Set: a directory, a file system that can fail or lose power,
+// a clock, and the log output.
+type fixture struct {
 	t    testing.TB
 	dir  string
-	heap *mmaptest.Heap // nil: the real system
+	heap *mmaptest.Heap // nil for the real file system
 	now  time.Time
 	log  *logBuffer
 }
 
-func newBed(t testing.TB) *bed {
+func newFixture(t testing.TB) *fixture {
 	b := newRealBed(t)
 	b.heap = mmaptest.NewHeap()
 	b.heap.LoseNames = true
 	return b
 }
 
-func newRealBed(t testing.TB) *bed {
-	return &bed{t: t, dir: t.TempDir(), now: time.Date(2026, 11, 29, 12, 0, 0, 0, time.UTC), log: &logBuffer{}}
+func newRealBed(t testing.TB) *fixture {
+	return &fixture{t: t, dir: t.TempDir(), now: time.Date(2026, 11, 29, 12, 0, 0, 0, time.UTC), log: &logBuffer{}}
 }
 
-func (b *bed) options(l Layout) Options {
+func (b *fixture) options(l Layout) Options {
 	o := Options{
 		Slots: l.Slots, Items: l.Items, Now: func() time.Time { return b.now }, Logger: slog.New(slog.NewTextHandler(b.log, nil)),
 		Files: segment.Options{
@@ -59,18 +58,18 @@ func (b *bed) options(l Layout) Options {
 	return o
 }
 
-// open opens the set after an orderly end. At the end of the test it is audited
-// and closed, unless the test did so.
-func (b *bed) open(l Layout) *Set { return b.openWith(b.options(l)) }
+// open opens the set as after a clean shutdown. When the test ends, the set is audited and closed
+// unless it is closed already.
+func (b *fixture) open(l Layout) *Set { return b.openWith(b.options(l)) }
 
 // openUnclean opens the set after a crash, with the checkpoint's timestamp.
-func (b *bed) openUnclean(l Layout, durableMs int64) *Set {
+func (b *fixture) openUnclean(l Layout, durableMs int64) *Set {
 	o := b.options(l)
 	o.Unclean, o.DurableMs = true, durableMs
 	return b.openWith(o)
 }
 
-func (b *bed) openWith(o Options) *Set {
+func (b *fixture) openWith(o Options) *Set {
 	b.t.Helper()
 	s, err := Open(b.dir, o)
 	if err != nil {
@@ -88,8 +87,8 @@ func (b *bed) openWith(o Options) *Set {
 	return s
 }
 
-// names are the entries of the directory.
-func (b *bed) names() (names []string) {
+// names returns the names of the files in the directory.
+func (b *fixture) names() (names []string) {
 	b.t.Helper()
 	entries, err := os.ReadDir(b.dir)
 	if err != nil {
@@ -102,7 +101,7 @@ func (b *bed) names() (names []string) {
 }
 
 // patch overwrites bytes of a file that is not open.
-func (b *bed) patch(name string, at int, content []byte) {
+func (b *fixture) patch(name string, at int, content []byte) {
 	b.t.Helper()
 	f, err := os.OpenFile(filepath.Join(b.dir, name), os.O_RDWR, 0)
 	if err != nil {
@@ -114,7 +113,7 @@ func (b *bed) patch(name string, at int, content []byte) {
 	}
 }
 
-// faultsOf returns what Audit calls wrong in a file.
+// faultsOf returns the faults that Audit reports for a file.
 func faultsOf(l Layout, b []byte) (faults []string) {
 	l.Audit(b, func(what string) { faults = append(faults, what) })
 	return faults
@@ -124,8 +123,8 @@ func faultsOf(l Layout, b []byte) (faults []string) {
 func audit(t testing.TB, s *Set) {
 	t.Helper()
 	for _, f := range s.Files() {
-		if f.damaged.Load() {
-			continue // the test made it so
+		if f.corrupt.Load() {
+			continue // the test corrupted this file on purpose
 		}
 		f.layout.Audit(f.b, func(what string) { t.Errorf("%s: %s", f.Path(), what) })
 		if h := DecodeHeader(f.b); h != f.Header() && f.Len() > 0 {
@@ -134,7 +133,7 @@ func audit(t testing.TB, s *Set) {
 	}
 }
 
-// add adds a record with keys, all of topic T.
+// add adds a record of topic T with the given keys.
 func add(t testing.TB, s *Set, physical, storeMs int64, keys ...string) {
 	t.Helper()
 	if err := s.Add(record(physical, storeMs, keys...)); err != nil {
@@ -165,7 +164,7 @@ func search(t testing.TB, s *Set, hash int32, beginMs, endMs int64) (all []int64
 	return all
 }
 
-// closeSet closes a set that the test goes on to open again.
+// closeSet closes a set that the test will reopen.
 func closeSet(t testing.TB, s *Set) {
 	t.Helper()
 	audit(t, s)
@@ -174,7 +173,7 @@ func closeSet(t testing.TB, s *Set) {
 	}
 }
 
-// A logBuffer collects log lines of several goroutines.
+// A logBuffer collects log output and is safe for concurrent use.
 type logBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -186,7 +185,7 @@ func (l *logBuffer) Write(p []byte) (int, error) {
 	return l.buf.Write(p)
 }
 
-// warnings is the number of warnings that contain text.
+// warnings returns the number of warnings that contain text.
 func (l *logBuffer) warnings(text string) (n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -198,13 +197,13 @@ func (l *logBuffer) warnings(text string) (n int) {
 	return n
 }
 
-// abandon leaves a set as a killed process does.
+// abandon closes a set without syncing it, as if the process were killed.
 func abandon(s *Set) { s.setFiles(nil) }
 
-// Layout is the geometry of all files.
+// Layout returns the layout of the set's files.
 func (s *Set) Layout() Layout { return s.layout }
 
-// Open does [Load] and [Set.Recover].
+// Open calls [Load] and [Set.Recover].
 func Open(dir string, o Options) (*Set, error) {
 	s, err := Load(dir, o)
 	if err != nil {
@@ -219,9 +218,8 @@ func Open(dir string, o Options) (*Set, error) {
 	return s, nil
 }
 
-// Damaged reports that a chain could not be walked to its end, so that
-// candidates may be missing.
-func (c *Cursor) Damaged() bool { return c.damaged }
+// Corrupt reports whether the cursor met a corrupt link, so that candidates may be missing.
+func (c *Cursor) Corrupt() bool { return c.corrupt }
 
-// Name is the last part of Path: the time of creation.
+// Name returns the file's base name, which is its creation time.
 func (f *File) Name() string { return filepath.Base(f.seg.Path()) }

@@ -10,11 +10,11 @@ import (
 	"commitlab/engine/message"
 )
 
-// chained returns a bed with one closed file of n keys that all lie in slot 0 of
-// the layout, and its name.
-func chained(t *testing.T, l Layout, n int) (*bed, string) {
+// chained returns a fixture with one closed file whose n keys all hash to slot 0, and the name of
+// that file.
+func chained(t *testing.T, l Layout, n int) (*fixture, string) {
 	t.Helper()
-	b := newBed(t)
+	b := newFixture(t)
 	s := b.open(l)
 	for i := range n {
 		if err := s.Put(int32(i*l.Slots), int64(i)*100, 1000); err != nil {
@@ -28,9 +28,8 @@ func chained(t *testing.T, l Layout, n int) (*bed, string) {
 
 func word(v int32) []byte { return binary.BigEndian.AppendUint32(nil, uint32(v)) }
 
-// B-08 (apache/rocketmq PR 8018): damaged links in an index file can send a lookup
-// round for ever.
-func TestB08_ADamagedChainEndsTheWalk(t *testing.T) {
+// apache/rocketmq#8018: corrupt links in an index file can make a lookup loop forever.
+func TestSearch_StopsAtACorruptLink(t *testing.T) {
 	l := Layout{Slots: 4, Items: 30}
 	previousOf := func(n int) int { return l.itemAt(n) + previousAt }
 	type patch struct {
@@ -64,32 +63,33 @@ func TestB08_ADamagedChainEndsTheWalk(t *testing.T) {
 					t.Errorf("candidate %d of a key that nobody has", cursor.Physical())
 				}
 				cursor.Release()
-				if !cursor.Damaged() {
-					t.Error("the cursor does not say that the chain is damaged")
+				if !cursor.Corrupt() {
+					t.Error("the cursor does not say that the chain is corrupt")
 				}
-				// The walk is a few steps; a limit this wide only catches an endless one.
+				// The search takes a few steps, so this generous limit catches only an endless
+				// loop.
 				if took := time.Since(start); took > 10*time.Second {
 					t.Errorf("took %v", took)
 				}
 			}
-			if n := b.log.warnings("damaged link"); n != 1 {
+			if n := b.log.warnings("corrupt link"); n != 1 {
 				t.Errorf("%d warnings, want 1", n)
 			}
 			if n := s.Snapshot().CorruptFiles; n != 1 {
-				t.Errorf("%d damaged files, want 1", n)
+				t.Errorf("%d corrupt files, want 1", n)
 			}
 		})
 	}
 }
 
-// What lies before the damage in a chain is still found, and other files are.
-func TestDamageHidesOnlyWhatLiesBehindIt(t *testing.T) {
+// Items before the corrupt link, and items in other files, are still found.
+func TestSearch_FindsItemsBeforeACorruptLink(t *testing.T) {
 	l := Layout{Slots: 4, Items: 30}
 	b, name := chained(t, l, 20)
 	b.patch(name, l.itemAt(10)+previousAt, word(15))
 	s := b.open(l)
 	for _, i := range []int{19, 10, 9} {
-		s.damages.Store(0)
+		s.corruptFiles.Store(0)
 		got := search(t, s, int32(i*l.Slots), 0, forever)
 		if found := slices.Equal(got, []int64{int64(i) * 100}); found != (i >= 9) {
 			t.Errorf("key %d: candidates %v", i, got)
@@ -97,8 +97,8 @@ func TestDamageHidesOnlyWhatLiesBehindIt(t *testing.T) {
 	}
 }
 
-// A damaged slot or link is not carried on by the items put later.
-func TestPutDoesNotLinkToADamagedSlot(t *testing.T) {
+// New items must not copy a corrupt slot value into their link.
+func TestPut_DoesNotCopyACorruptSlot(t *testing.T) {
 	l := Layout{Slots: 4, Items: 30}
 	b, name := chained(t, l, 20)
 	b.patch(name, l.slotAt(0), word(-77))
@@ -109,45 +109,45 @@ func TestPutDoesNotLinkToADamagedSlot(t *testing.T) {
 	if it := l.Item(s.Files()[0].b, 21); it.Previous != 0 {
 		t.Errorf("previous is %d, want 0", it.Previous)
 	}
-	s.Files()[0].damaged.Store(true) // the audit at the end would name the lost chain
+	s.Files()[0].corrupt.Store(true) // the final audit would report the lost chain
 }
 
-// After an unclean end, items are believed up to the first one that a missing
-// sector could have damaged. Each case loses something else of a file of 40 keys;
-// after adding the records again from the end that Open returns, nothing is missing.
-func TestUncleanFileIsRepairedWhateverIsMissing(t *testing.T) {
+// After an unclean shutdown, recovery keeps the items before the first one that a lost sector may
+// have corrupted. Each case loses a different part of a file with 40 keys. No key may be missing
+// after the records from EndPhysical on have been added again.
+func TestRecover_RepairsAnyLostSector(t *testing.T) {
 	l := small
-	zero := func(from, to int) func(b *bed, name string) {
-		return func(b *bed, name string) { b.patch(name, from, make([]byte, to-from)) }
+	zero := func(from, to int) func(b *fixture, name string) {
+		return func(b *fixture, name string) { b.patch(name, from, make([]byte, to-from)) }
 	}
-	set := func(at int, v int32) func(b *bed, name string) {
-		return func(b *bed, name string) { b.patch(name, at, word(v)) }
+	set := func(at int, v int32) func(b *fixture, name string) {
+		return func(b *fixture, name string) { b.patch(name, at, word(v)) }
 	}
-	cases := map[string]func(b *bed, name string){
-		"nothing":                      func(*bed, string) {},
-		"all slots":                    zero(HeaderBytes, l.itemAt(0)),
-		"one slot":                     set(l.slotAt(3), 0),
-		"a slot ahead of the count":    set(l.slotAt(3), 41),
-		"a slot in another chain":      set(l.slotAt(3), 7),
-		"a link":                       set(l.itemAt(20)+previousAt, 0),
-		"a link into another chain":    set(l.itemAt(20)+previousAt, 11),
-		"an item":                      zero(l.itemAt(20), l.itemAt(21)),
-		"the last item":                zero(l.itemAt(40), l.itemAt(41)),
-		"the first item":               zero(l.itemAt(1), l.itemAt(2)),
-		"a count that is older":        set(countAt, 17),
-		"a count that is newer":        set(countAt, 45),
-		"a count beyond the file":      set(countAt, 1<<30),
-		"a count below zero":           set(countAt, -3),
-		"the end":                      zero(endPhysicalAt, endPhysicalAt+8),
-		"the begin time":               zero(beginTimeAt, beginTimeAt+8),
-		"the header":                   zero(0, HeaderBytes),
-		"everything":                   zero(0, int(l.FileBytes())),
-		"all items":                    zero(l.itemAt(0), int(l.FileBytes())),
-		"stale items behind the count": set(l.itemAt(50)+hashAt, 12345),
+	cases := map[string]func(b *fixture, name string){
+		"nothing":                     func(*fixture, string) {},
+		"all slots":                   zero(HeaderBytes, l.itemAt(0)),
+		"one slot":                    set(l.slotAt(3), 0),
+		"a slot ahead of the count":   set(l.slotAt(3), 41),
+		"a slot in another chain":     set(l.slotAt(3), 7),
+		"a link":                      set(l.itemAt(20)+previousAt, 0),
+		"a link into another chain":   set(l.itemAt(20)+previousAt, 11),
+		"an item":                     zero(l.itemAt(20), l.itemAt(21)),
+		"the last item":               zero(l.itemAt(40), l.itemAt(41)),
+		"the first item":              zero(l.itemAt(1), l.itemAt(2)),
+		"a count that is older":       set(countAt, 17),
+		"a count that is newer":       set(countAt, 45),
+		"a count beyond the file":     set(countAt, 1<<30),
+		"a count below zero":          set(countAt, -3),
+		"the end":                     zero(endPhysicalAt, endPhysicalAt+8),
+		"the begin time":              zero(beginTimeAt, beginTimeAt+8),
+		"the header":                  zero(0, HeaderBytes),
+		"everything":                  zero(0, int(l.FileBytes())),
+		"all items":                   zero(l.itemAt(0), int(l.FileBytes())),
+		"stale items after the count": set(l.itemAt(50)+hashAt, 12345),
 	}
 	for at := 0; at < int(l.FileBytes()); at += sectorBytes {
 		cases[fmt.Sprintf("the sector at %d", at)] = zero(at, min(at+sectorBytes, int(l.FileBytes())))
-		// Of an item that lies in two sectors, one part.
+		// Lose one part of an item that spans two sectors.
 		if n := (at - l.itemAt(0)) / ItemBytes; at > l.itemAt(1) && n <= 40 && l.itemAt(n) < at {
 			cases[fmt.Sprintf("the first part of item %d", n)] = zero(l.itemAt(n), at)
 			cases[fmt.Sprintf("the second part of item %d and the next", n)] = zero(at, l.itemAt(n+2))
@@ -155,7 +155,7 @@ func TestUncleanFileIsRepairedWhateverIsMissing(t *testing.T) {
 	}
 	for name, harm := range cases {
 		t.Run(name, func(t *testing.T) {
-			b := newBed(t)
+			b := newFixture(t)
 			s := b.open(l)
 			records := func(from int64) {
 				for i := range int64(20) {
@@ -186,18 +186,18 @@ func TestUncleanFileIsRepairedWhateverIsMissing(t *testing.T) {
 			}
 			for n := s.Files()[0].Len() + 1; n < l.Items; n++ {
 				if it := l.Item(s.Files()[0].b, n); it != (Item{}) {
-					t.Errorf("item %d behind the end is not erased: %+v", n, it)
+					t.Errorf("item %d after the end is not erased: %+v", n, it)
 				}
 			}
 		})
 	}
 }
 
-// Opening after a crash does not read the files that the checkpoint vouches for:
-// a fault in one of them, which Audit would find, is still there.
-func TestUncleanOpenTrustsTheCheckpoint(t *testing.T) {
+// Recovery after a crash does not scan the files that the checkpoint records as durable, so a fault
+// in one of them remains.
+func TestRecover_TrustsTheCheckpoint(t *testing.T) {
 	l := Layout{Slots: 4, Items: 5}
-	b := newBed(t)
+	b := newFixture(t)
 	s := b.open(l)
 	for i := range int64(24) {
 		add(t, s, i*10, 1_000_000+i*1000, fmt.Sprint("k", i))
@@ -213,26 +213,25 @@ func TestUncleanOpenTrustsTheCheckpoint(t *testing.T) {
 	if got := s.DurableMs(); got != s.Files()[len(s.Files())-1].Header().EndMs {
 		t.Errorf("durable to %d, want the end of the last full file, which was checked and synced", got)
 	}
-	f.damaged.Store(true)
+	f.corrupt.Store(true)
 }
 
-// Behind a file that lost items or its header nothing can stay, since records
-// are added in order.
-func TestUncleanGapTakesYoungerFilesAway(t *testing.T) {
+// The index must have no gap, so files after one that lost items or its header are deleted.
+func TestRecover_DeletesFilesAfterAGap(t *testing.T) {
 	l := Layout{Slots: 4, Items: 5}
 	for _, c := range []struct {
 		name      string
 		durable   int // number of files the checkpoint covers
-		harmed    int // this file
+		harmed    int // index of the file to corrupt
 		at        int
-		wantItems int64 // kept at least, at most one less
+		wantItems int64 // items kept; may be one less
 	}{
 		{"an item", 1, 2, l.itemAt(2), 9},
 		{"the header", 1, 2, 0, 8},
 		{"no checkpoint", 0, 0, l.itemAt(2), 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := newBed(t)
+			b := newFixture(t)
 			s := b.open(l)
 			for i := range int64(24) {
 				add(t, s, i*10, 1_000_000+i*1000, fmt.Sprint("k", i))
@@ -265,8 +264,8 @@ func TestUncleanGapTakesYoungerFilesAway(t *testing.T) {
 	}
 }
 
-// A header that contradicts the items is repaired even after an orderly end.
-func TestCleanFileWithAContradictingHeaderIsRepaired(t *testing.T) {
+// A header that contradicts the items is repaired even after a clean shutdown.
+func TestRecover_RepairsInconsistentHeaderAfterCleanShutdown(t *testing.T) {
 	for name, harm := range map[string][2]int32{
 		"end":         {endPhysicalAt + 4, 7},
 		"begin":       {beginPhysicalAt + 4, 7},

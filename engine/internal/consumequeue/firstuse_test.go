@@ -12,10 +12,10 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// Files are opened and mapped when they are first used. These tests are about what
-// that use meets, and what it must not change.
+// Queue files are opened and mapped on first use. These tests cover the errors and races of that
+// first use.
 
-// unused opens a queue over files made by hand and leaves them unopened.
+// unused loads a queue from directly written files without opening them.
 func unused(t *testing.T, dir string, o Options) *Queue {
 	t.Helper()
 	q, err := Open(dir, o)
@@ -35,15 +35,15 @@ func mappings(heap *mmaptest.Heap) (n int) {
 	return n
 }
 
-// Goal: everybody may be the first. Readers, the writer, who syncs and who cleans meet
-// in files that nobody has used, and each file is mapped once.
-func TestFirstUsesMayMeet(t *testing.T) {
+// Readers, the writer, Sync and the cleaner race to use each file first. Each file must be mapped
+// exactly once.
+func TestFirstUse_MapsEachFileOnce(t *testing.T) {
 	for round := range int64(20) {
 		bothWays(t, func(t *testing.T, clean bool) {
 			o, heap := onHeap(8)
 			end := 17 + round%8
-			o.Clean, o.Durable = clean, unit(end).End()
-			q := unused(t, writeFiles(t, 8, 0, 3, unitsOf(0, end)), o)
+			o.Clean, o.Durable = clean, entryAt(end).End()
+			q := unused(t, writeFiles(t, 8, 0, 3, entriesOf(0, end)), o)
 			before := mappings(heap)
 			begin := make(chan struct{})
 			var group sync.WaitGroup
@@ -51,20 +51,20 @@ func TestFirstUsesMayMeet(t *testing.T) {
 				func() { put(t, q, end, end+1) },
 				func() {
 					for n := range end {
-						if u, ok := q.Read(n); n >= 4 && (!ok || u != unit(n)) {
+						if u, ok := q.Read(n); n >= 4 && (!ok || u != entryAt(n)) {
 							t.Errorf("offset %d: %+v, %v", n, u, ok)
 						}
 					}
 				},
 				func() {
-					if units, err := q.Entries(end-1, 1); err != nil || units.At(0) != unit(end-1) {
-						t.Errorf("units: %v", err)
+					if entries, err := q.Entries(end-1, 1); err != nil || entries.At(0) != entryAt(end-1) {
+						t.Errorf("entries: %v", err)
 					} else {
-						units.Release()
+						entries.Release()
 					}
 				},
 				func() {
-					if at := searched(t, q, unit(9).PhysicalOffset, Lower, func(u Entry) (int64, bool) { return u.PhysicalOffset, true }); at != 9 {
+					if at := searched(t, q, entryAt(9).PhysicalOffset, Lower, func(u Entry) (int64, bool) { return u.PhysicalOffset, true }); at != 9 {
 						t.Errorf("search: %d", at)
 					}
 				},
@@ -74,7 +74,7 @@ func TestFirstUsesMayMeet(t *testing.T) {
 					}
 				},
 				func() {
-					if n, err := q.DeleteBefore(unit(4).PhysicalOffset, noon); n != 0 || err != nil {
+					if n, err := q.DeleteBefore(entryAt(4).PhysicalOffset, noon); n != 0 || err != nil {
 						t.Errorf("%d deleted (%v)", n, err)
 					}
 				},
@@ -94,29 +94,29 @@ func TestFirstUsesMayMeet(t *testing.T) {
 	}
 }
 
-// Goal: a file that cannot be opened is an error and never the end of what stands in
-// it. Method: the first mapping fails for each use in turn, and all is there after it.
-func TestAFirstUseThatFailsLosesNothing(t *testing.T) {
+// A file that cannot be opened must cause an error, not a shorter queue. The first mapping fails
+// for each kind of call in turn, and no entry may be lost.
+func TestFirstUse_CanBeRetried(t *testing.T) {
 	const end = 11
 	full := errors.New("out of mappings")
 	for name, use := range map[string]func(q *Queue) error{
-		"units":   func(q *Queue) error { _, err := q.Entries(1, 3); return err },
-		"put":     func(q *Queue) error { return q.Put(end, unit(end)) },
-		"confirm": func(q *Queue) error { return q.Put(3, unit(3)) },
+		"entries": func(q *Queue) error { _, err := q.Entries(1, 3); return err },
+		"put":     func(q *Queue) error { return q.Put(end, entryAt(end)) },
+		"confirm": func(q *Queue) error { return q.Put(3, entryAt(3)) },
 		"skip":    func(q *Queue) error { return q.Skip(end + 1) },
-		"min":     func(q *Queue) error { _, err := q.CorrectMin(unit(5).PhysicalOffset); return err },
-		"delete":  func(q *Queue) error { _, err := q.DeleteBefore(unit(9).PhysicalOffset, noon); return err },
+		"min":     func(q *Queue) error { _, err := q.CorrectMin(entryAt(5).PhysicalOffset); return err },
+		"delete":  func(q *Queue) error { _, err := q.DeleteBefore(entryAt(9).PhysicalOffset, noon); return err },
 		"time": func(q *Queue) error {
 			_, err := q.SearchByTime(TimeSearch{Ms: 5, StoreTime: func(u Entry) (int64, error) { return u.TagsCode, nil }})
 			return err
 		},
-		"addresses": func(q *Queue) error { _, _, _, err := q.AddressBounds(); return err },
-		"truncate":  func(q *Queue) error { return q.TruncateTo(unit(9).End()) },
-		"cut":       func(q *Queue) error { return q.CutAt(9) },
+		"addresses": func(q *Queue) error { _, _, _, err := q.addressBounds(); return err },
+		"truncate":  func(q *Queue) error { return q.TruncateTo(entryAt(9).End()) },
+		"cut":       func(q *Queue) error { return q.TruncateAt(9) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, heap := onHeap(4)
-			q := unused(t, writeFiles(t, 4, 0, 3, unitsOf(0, end)), o)
+			q := unused(t, writeFiles(t, 4, 0, 3, entriesOf(0, end)), o)
 			heap.Fail(full, 1, mmaptest.OpMap)
 			if err := use(q); !errors.Is(err, full) || errors.Is(err, ErrNotFound) {
 				t.Errorf("got %v", err)
@@ -127,47 +127,47 @@ func TestAFirstUseThatFailsLosesNothing(t *testing.T) {
 		})
 	}
 	o, heap := onHeap(4)
-	q := unused(t, writeFiles(t, 4, 0, 3, unitsOf(0, end)), o)
+	q := unused(t, writeFiles(t, 4, 0, 3, entriesOf(0, end)), o)
 	heap.Fail(full, 2, mmaptest.OpMap)
 	if _, ok := q.Read(5); ok {
 		t.Error("read from a file that cannot be opened")
 	}
-	if got := q.Below(unit(5).End()); got != 0 {
-		t.Errorf("below: %d, though that cannot be told", got)
+	if got := q.EndBelow(entryAt(5).End()); got != 0 {
+		t.Errorf("got %d although the file cannot be read", got)
 	}
 	wantRange(t, q, 0, end)
 }
 
-// A file that was there at the start and is not as it was at its first use.
-func TestDamageIsFoundAtTheFirstUse(t *testing.T) {
-	for name, damage := range map[string]func(path string) error{
+// A file is changed between loading and its first use.
+func TestFirstUse_DetectsChangedFiles(t *testing.T) {
+	for name, corrupt := range map[string]func(path string) error{
 		"removed": os.Remove,
 		"cut":     func(path string) error { return os.Truncate(path, 3*EntryBytes) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := onDisk(4)
-			q := unused(t, writeFiles(t, 4, 0, 3, unitsOf(0, 11)), o)
-			if err := damage(filepath.Join(q.Dir(), segment.FileName(4*EntryBytes))); err != nil {
+			q := unused(t, writeFiles(t, 4, 0, 3, entriesOf(0, 11)), o)
+			if err := corrupt(filepath.Join(q.Dir(), segment.FileName(4*EntryBytes))); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := q.Entries(5, 1); err == nil || errors.Is(err, ErrNotFound) {
-				t.Errorf("units: %v", err)
+				t.Errorf("entries: %v", err)
 			}
-			if _, err := q.CorrectMin(unit(6).PhysicalOffset); err == nil || q.Min() != 0 {
+			if _, err := q.CorrectMin(entryAt(6).PhysicalOffset); err == nil || q.Min() != 0 {
 				t.Errorf("the minimum became %d (%v)", q.Min(), err)
 			}
-			if u, ok := q.Read(9); !ok || u != unit(9) {
-				t.Errorf("a file beside: %+v, %v", u, ok)
+			if u, ok := q.Read(9); !ok || u != entryAt(9) {
+				t.Errorf("another file: %+v, %v", u, ok)
 			}
 		})
 	}
 }
 
-// What is left of a unit that a cut went through is no unit, though offset and size are whole.
-func TestAFileEndsInFrontOfAEntryThatIsCut(t *testing.T) {
+// A truncated entry is invalid even if its offset and size fields are intact.
+func TestOpen_DropsATruncatedEntry(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		for _, file := range []int64{0, 2} {
-			dir := writeFiles(t, 4, 0, 3, unitsOf(0, 12))
+			dir := writeFiles(t, 4, 0, 3, entriesOf(0, 12))
 			if err := os.Truncate(filepath.Join(dir, segment.FileName(file*4*EntryBytes)), 2*EntryBytes+13); err != nil {
 				t.Fatal(err)
 			}
@@ -178,25 +178,25 @@ func TestAFileEndsInFrontOfAEntryThatIsCut(t *testing.T) {
 	})
 }
 
-// Whatever stands at the ends is known without a file.
-func TestEndsAreKnownWithoutAFile(t *testing.T) {
+// The first and last entries are cached, so reading them opens no file.
+func TestCachedEnds_NeedNoOpenFile(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		for _, files := range []int64{1, 3} {
 			for lead := range int64(3) {
 				o, heap := onHeap(4)
 				o.Clean = clean
 				end := files*4 - 1
-				units := append(make([]Entry, 0), unitsOf(0, end)...)
+				entries := append(make([]Entry, 0), entriesOf(0, end)...)
 				for i := range lead {
-					units[i] = prefill
+					entries[i] = prefill
 				}
-				q := unused(t, writeFiles(t, 4, 0, int(files), units), o)
+				q := unused(t, writeFiles(t, 4, 0, int(files), entries), o)
 				before := mappings(heap)
 				at, u, ok := q.LastEntry()
-				if q.Min() != lead || q.Max() != end || q.MaxPhysical() != unit(end-1).End() || !ok || at != end-1 || u != unit(end-1) {
+				if q.Min() != lead || q.Max() != end || q.MaxPhysical() != entryAt(end-1).End() || !ok || at != end-1 || u != entryAt(end-1) {
 					t.Errorf("[%d, %d) up to %d, last %d %+v %v", q.Min(), q.Max(), q.MaxPhysical(), at, u, ok)
 				}
-				if got := q.Below(unit(end).End()); got != end {
+				if got := q.EndBelow(entryAt(end).End()); got != end {
 					t.Errorf("below: %d", got)
 				}
 				if mappings(heap) != before && (files == 1 || lead == 0) {
@@ -207,15 +207,15 @@ func TestEndsAreKnownWithoutAFile(t *testing.T) {
 	})
 }
 
-// What was read at the start is no answer any more once it was cut off.
-func TestEndsFollowACut(t *testing.T) {
+// The cached first and last entries must not be returned after they have been truncated.
+func TestCachedEnds_AreInvalidatedByTruncation(t *testing.T) {
 	o, _ := onHeap(4)
-	q := unused(t, writeFiles(t, 4, 0, 2, unitsOf(0, 8)), o)
-	if err := q.CutAt(4); err != nil {
+	q := unused(t, writeFiles(t, 4, 0, 2, entriesOf(0, 8)), o)
+	if err := q.TruncateAt(4); err != nil {
 		t.Fatal(err)
 	}
-	if at, u, ok := q.LastEntry(); !ok || at != 3 || u != unit(3) {
-		t.Errorf("last unit %d %+v %v", at, u, ok)
+	if at, u, ok := q.LastEntry(); !ok || at != 3 || u != entryAt(3) {
+		t.Errorf("last entry %d %+v %v", at, u, ok)
 	}
 	if err := q.Reset(0); err != nil {
 		t.Fatal(err)
@@ -229,8 +229,8 @@ func TestEndsFollowACut(t *testing.T) {
 	}
 }
 
-// Queues that nobody used are deleted without being mapped.
-func TestDeletingWhatNobodyUsedMapsNothing(t *testing.T) {
+// Unused queue files are deleted without being mapped.
+func TestDeleteBefore_DoesNotMapUnusedFiles(t *testing.T) {
 	o, heap := onHeap(4)
 	root := t.TempDir()
 	table := openTable(t, root, o)
@@ -242,8 +242,8 @@ func TestDeletingWhatNobodyUsedMapsNothing(t *testing.T) {
 	if err := table.Delete("T", noon); err != nil {
 		t.Fatal(err)
 	}
-	// All records are gone: the last file stays.
-	if n, err := table.Get("U", 0).DeleteBefore(unit(11).End(), noon); n != 2 || err != nil {
+	// The last file is kept even though all its records have expired.
+	if n, err := table.Get("U", 0).DeleteBefore(entryAt(11).End(), noon); n != 2 || err != nil {
 		t.Errorf("%d deleted (%v)", n, err)
 	}
 	if held, err := table.Reap(noon.Add(time.Hour), 0); held != 0 || err != nil {
@@ -254,14 +254,14 @@ func TestDeletingWhatNobodyUsedMapsNothing(t *testing.T) {
 	}
 }
 
-// stale makes a directory of which a power cut has left a hole before the last unit.
+// stale creates a queue in which a power failure has left a hole before the last entry.
 func stale(t *testing.T, perFile int64) string {
 	t.Helper()
-	return writeFiles(t, perFile, 0, 1, append(unitsOf(0, 3), Entry{}, Entry{}, unit(5)))
+	return writeFiles(t, perFile, 0, 1, append(entriesOf(0, 3), Entry{}, Entry{}, entryAt(5)))
 }
 
-// standsBehind reports what stands at an offset in the file itself.
-func standsBehind(t *testing.T, dir string, offset int64) Entry {
+// entryOnDisk reads the entry at an offset directly from the file.
+func entryOnDisk(t *testing.T, dir string, offset int64) Entry {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, segment.FileName(0)))
 	if err != nil {
@@ -270,40 +270,39 @@ func standsBehind(t *testing.T, dir string, offset int64) Entry {
 	return DecodeEntry(b[offset*EntryBytes:])
 }
 
-// What an abnormal exit left behind the end is erased before anything is stored
-// there, and before the store can be closed in order, but not by the start.
-func TestWhatStandsBehindTheEndIsErasedInTime(t *testing.T) {
+// Stale entries from an unclean shutdown are erased before the next Put or full Sync, but not at
+// startup.
+func TestErase_RunsBeforePutOrSync(t *testing.T) {
 	for name, use := range map[string]func(q *Queue) error{
-		"put":   func(q *Queue) error { return q.Put(3, unit(3)) },
+		"put":   func(q *Queue) error { return q.Put(3, entryAt(3)) },
 		"sync":  func(q *Queue) error { _, err := q.Sync(0); return err },
-		"cut":   func(q *Queue) error { return q.CutAt(2) },
+		"cut":   func(q *Queue) error { return q.TruncateAt(2) },
 		"reset": func(q *Queue) error { return q.Reset(0) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			o, _ := onHeap(5000) // more than is read of a short queue
+			o, _ := onHeap(5000) // beyond the first read of the scan
 			o.Clean = false
 			q := unused(t, stale(t, 5000), o)
-			if _, err := q.Sync(4); err != nil || standsBehind(t, q.Dir(), 5) != unit(5) {
-				t.Errorf("before: %+v (%v)", standsBehind(t, q.Dir(), 5), err)
+			if _, err := q.Sync(4); err != nil || entryOnDisk(t, q.Dir(), 5) != entryAt(5) {
+				t.Errorf("before: %+v (%v)", entryOnDisk(t, q.Dir(), 5), err)
 			}
 			if err := use(q); err != nil {
 				t.Fatal(err)
 			}
 			q.Close()
-			if got := standsBehind(t, q.Dir(), 5); got != (Entry{}) {
+			if got := entryOnDisk(t, q.Dir(), 5); got != (Entry{}) {
 				t.Errorf("left: %+v", got)
 			}
 		})
 	}
 }
 
-// An erase syncs the file. When that fails nobody knows what is durable of the units
-// before it.
-func TestAnEraseThatFailsIsAFailedSync(t *testing.T) {
+// Erasing syncs the file. If that fails, the earlier entries can no longer be assumed durable.
+func TestErase_FailureCountsAsFailedSync(t *testing.T) {
 	broken := errors.New("input/output error")
 	for _, op := range []mmaptest.Op{mmaptest.OpSyncData, mmaptest.OpWrite} {
 		for name, use := range map[string]func(q *Queue) error{
-			"put":  func(q *Queue) error { return q.Put(3, unit(3)) },
+			"put":  func(q *Queue) error { return q.Put(3, entryAt(3)) },
 			"sync": func(q *Queue) error { _, err := q.Sync(0); return err },
 		} {
 			t.Run(name+" "+string(op), func(t *testing.T) {
@@ -314,7 +313,7 @@ func TestAnEraseThatFailsIsAFailedSync(t *testing.T) {
 				if err := use(q); !errors.Is(err, broken) {
 					t.Errorf("got %v", err)
 				}
-				if _, err := q.Sync(0); !errors.Is(err, ErrSyncFailed) || !errors.Is(err, broken) {
+				if _, err := q.Sync(0); !errors.Is(err, errSyncFailed) || !errors.Is(err, broken) {
 					t.Errorf("sync: %v", err)
 				}
 				put(t, q, 3, 9)
@@ -323,10 +322,10 @@ func TestAnEraseThatFailsIsAFailedSync(t *testing.T) {
 		}
 	}
 	o, heap := onHeap(5000)
-	o.Clean, o.Durable = false, unit(2).End()
+	o.Clean, o.Durable = false, entryAt(2).End()
 	q := unused(t, stale(t, 5000), o)
 	heap.Fail(broken, 1, mmaptest.OpMap)
-	if _, err := q.Sync(0); !errors.Is(err, broken) || errors.Is(err, ErrSyncFailed) {
+	if _, err := q.Sync(0); !errors.Is(err, broken) || errors.Is(err, errSyncFailed) {
 		t.Errorf("a file that cannot be opened now: %v", err)
 	}
 	if _, err := q.Sync(0); err != nil {

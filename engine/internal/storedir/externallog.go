@@ -13,17 +13,17 @@ import (
 	"commitlab/engine/message"
 )
 
-// logElsewhere returns the file that shows that the directory commitlog holds only a part of the
-// log, or "". The evidence is a gap between log files, or a log that does not end within its last
-// file together with a queue entry or an index file that points past that file. Queue entries past
-// an end within the last file are what a power cut leaves, and recovery truncates them.
+// findExternalLog checks whether part of the commit log is stored outside the commitlog directory. It
+// returns the path of a file that shows this, or "" if there is no evidence.
 //
-// If this store wrote the checkpoint, the durable offset in it tells the two cases apart exactly,
-// so the decision is left to recovery.
+// The evidence is either a gap between log files, or a queue entry or index file that points past a
+// full last log file. Entries that point past a partly filled last file are a normal result of a
+// power failure, and recovery truncates them. If this engine wrote the checkpoint, recovery can
+// distinguish the two cases from the durable offset, so findExternalLog leaves the decision to it.
 //
-// One case has no evidence: commitlog holds a single file, the one being written, and the older
-// ones are elsewhere. That directory is identical to one whose older files have expired.
-func (l Layout) logElsewhere() (string, error) {
+// One case cannot be detected. A directory that holds only the newest log file, with the older ones
+// elsewhere, is identical to one whose older files have expired.
+func (l Layout) findExternalLog() (string, error) {
 	saved, err := l.ReadCheckpoint()
 	if err == nil && saved.Positions.Known {
 		return "", nil
@@ -36,7 +36,7 @@ func (l Layout) logElsewhere() (string, error) {
 	for i, f := range files {
 		if i > 0 && last.end() < f.base {
 			if last.size != f.size {
-				return "", nil // a file of the wrong size, which opening the log reports
+				return "", nil // a file has the wrong size; opening the log reports that
 			}
 			return filepath.Join(l.CommitLog(), segment.FileName(last.end())), nil
 		}
@@ -46,7 +46,7 @@ func (l Layout) logElsewhere() (string, error) {
 	switch {
 	case err != nil:
 		return "", err
-	case len(files) == 0 && path == "" && saved.CommitLogMs > 0: // RocketMQ never deletes its last file
+	case len(files) == 0 && path == "" && saved.CommitLogMs > 0: // RocketMQ never deletes its last log file
 		return l.Checkpoint(), nil
 	case len(files) > 0 && path != "":
 		if full, err := last.full(); !full {
@@ -56,7 +56,8 @@ func (l Layout) logElsewhere() (string, error) {
 	return path, nil
 }
 
-// pointsPast returns a queue or index file that refers to a record that ends after a log offset.
+// pointsPast returns the path of a queue or index file that refers to a record ending after a log
+// offset, or "" if there is none.
 func (l Layout) pointsPast(offset int64) (string, error) {
 	for files, err := range queues(l.ConsumeQueue()) {
 		if err != nil {
@@ -82,7 +83,8 @@ func (l Layout) pointsPast(offset int64) (string, error) {
 	return "", err
 }
 
-// full reports whether records fill a log file to its end, so that the log continues after it.
+// full reports whether a commit log file is filled to its end, which means that the log continues
+// in another file.
 func (f numbered) full() (bool, error) {
 	file, err := os.Open(f.path)
 	if err != nil {
@@ -92,7 +94,7 @@ func (f numbered) full() (bool, error) {
 	for r := bufio.NewReaderSize(file, 1<<20); ; {
 		head, err := r.Peek(message.BlankBytes)
 		if err == nil {
-			size, magic := message.Stated(head)
+			size, magic := message.PeekHeader(head)
 			if magic != message.MagicV1 && magic != message.MagicV2 || size <= 0 {
 				return magic == message.MagicBlank, nil
 			}

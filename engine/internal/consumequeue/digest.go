@@ -1,0 +1,81 @@
+package consumequeue
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"sort"
+	"sync/atomic"
+
+	"commitlab/engine/internal/segment"
+)
+
+// EndBelow returns the queue offset after the last entry whose record ends at or before a log offset.
+// The result does not depend on Min.
+//
+// If there is no such entry, the result is 0, unless the queue's first file starts after offset 0.
+// Such entries may then have been in deleted files, and the result is the offset of the first
+// message. The result is also 0 if a required file is truncated or cannot be opened.
+//
+// A queue that starts in a later file because its topic was deleted and created again looks like
+// one whose files were deleted. A Sum saved before the queue was created then no longer matches,
+// and the next recovery reads more of the log than necessary.
+func (q *Queue) EndBelow(physical int64) int64 {
+	files := q.files.Files()
+	last, e, ok := q.lastMessage(q.max.Load())
+	if !ok || len(files) == 0 {
+		return 0
+	}
+	if e.End() <= physical {
+		return last + 1
+	}
+	for _, f := range files {
+		if f.Base() > last*EntryBytes {
+			break
+		}
+		if f.Short() { // Use would extend the truncated file, but Open may still reject the store
+			return 0
+		}
+		if err := f.Use(); err != nil && !errors.Is(err, segment.ErrClosed) {
+			return 0
+		}
+	}
+	first := files[0].Base() / EntryBytes
+	// For the binary search, treat a pre-fill entry like the last message before it.
+	n := sort.Search(int(last-first), func(i int) bool {
+		e, err := q.at(first + int64(i))
+		if err != nil || !e.Valid() || e.IsPrefill() {
+			if _, e, ok = q.lastMessage(first + int64(i)); !ok {
+				return false
+			}
+		}
+		return e.End() > physical
+	})
+	if before, _, ok := q.lastMessage(first + int64(n)); ok {
+		return before + 1
+	}
+	if first == 0 {
+		return 0
+	}
+	return q.firstMessage(first, last+1)
+}
+
+// Sum returns a digest of every queue's [Queue.EndBelow] for a log offset. Recovery compares it with
+// the saved value to detect missing queues or entries. The digest does not cover the contents of
+// the entries, and entries added for later records do not change it, except as noted at EndBelow.
+//
+// It uses SHA-256 because, with a linear hash, the errors of two queues could cancel out in the
+// sum.
+func (t *Table) Sum(physical int64) uint64 {
+	var sum atomic.Uint64
+	eachParallel(t.All(), func(e *NamedQueue) error {
+		if n := e.EndBelow(physical); n > 0 {
+			text := binary.BigEndian.AppendUint32([]byte(e.Topic), uint32(e.ID))
+			text = binary.BigEndian.AppendUint64(text, uint64(n))
+			digest := sha256.Sum256(text)
+			sum.Add(binary.BigEndian.Uint64(digest[:]))
+		}
+		return nil
+	})
+	return sum.Load()
+}

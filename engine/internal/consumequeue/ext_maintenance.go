@@ -1,0 +1,88 @@
+package consumequeue
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"commitlab/engine/internal/segment"
+)
+
+// TruncateAfter durably removes the extension entries after the one at address. Recovery calls it
+// with the highest address that remains in the queue. If address is not an extension address, all
+// entries are removed.
+func (x *extFiles) TruncateAfter(address int64) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	files := x.files.Files()
+	if len(files) == 0 {
+		return nil
+	}
+	end := files[0].Base()
+	if IsExtAddress(address) {
+		e, ok := x.Get(address, nil)
+		if !ok {
+			return fmt.Errorf("%w: no extension entry at offset %d of %s", ErrNotFound, ExtOffset(address), x.files.Dir())
+		}
+		end = ExtOffset(address) + e.size()
+	}
+	if end >= x.end.Load() {
+		return nil
+	}
+	if err := x.truncate(end, true); err != nil {
+		return fmt.Errorf("truncate consume queue extension %s at byte %d: %w", x.files.Dir(), end, err)
+	}
+	return nil
+}
+
+// DeleteBefore deletes the files that lie entirely below address, oldest first, and returns their
+// number. The caller passes the lowest address in the queue's live entries. The last file is always
+// kept. Files that readers hold are handled as in [Queue.DeleteBefore].
+func (x *extFiles) DeleteBefore(address int64, now time.Time) (deleted int, err error) {
+	if !IsExtAddress(address) {
+		return 0, nil
+	}
+	deleted, err = x.held.dropBelow(x.files, ExtOffset(address), now)
+	if err != nil {
+		return deleted, fmt.Errorf("delete files of consume queue extension %s: %w", x.files.Dir(), err)
+	}
+	return deleted, nil
+}
+
+// Reap frees deleted extension files; see [Queue.Reap].
+func (x *extFiles) Reap(now time.Time, force time.Duration) (held int, err error) {
+	return x.held.reap(now, force)
+}
+
+// Sync makes all extension entries durable. Call it before syncing the queue entries that refer to
+// them. After errSyncFailed the caller must not retry, because a later success would not mean that
+// the entries are durable.
+func (x *extFiles) Sync() error {
+	for _, f := range unsyncedFiles(x.files) {
+		switch _, err := f.Sync(x.opt.SyncPath); {
+		case err == nil, errors.Is(err, segment.ErrClosed):
+		case isMissingDir(err):
+			return fmt.Errorf("consume queue extension: %w", err)
+		default:
+			return fmt.Errorf("%w: %w", errSyncFailed, err)
+		}
+	}
+	return nil
+}
+
+// Close closes the files without syncing them.
+func (x *extFiles) Close() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.files.Close()
+}
+
+// Destroy deletes the extension's files and directory.
+func (x *extFiles) Destroy(now time.Time) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err := x.held.dropAll(x.files, now); err != nil {
+		return fmt.Errorf("destroy consume queue extension %s: %w", x.files.Dir(), err)
+	}
+	return removeEmpty(x.files.Dir(), x.opt.Files.Disk)
+}

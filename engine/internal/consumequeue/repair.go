@@ -1,0 +1,113 @@
+package consumequeue
+
+import (
+	"cmp"
+	"fmt"
+
+	"commitlab/engine/fsutil"
+)
+
+// Repair prepares a queue for rebuilding after a failed Put. It recreates the directory and
+// restores the length of files that another process has truncated or removed, so that the lost
+// entries read as zeros. Max does not change.
+//
+// Repair returns the log offset from which the caller must put the entries again, calling Replace
+// after each [ConflictError]. Until then, the lost entries cannot be read.
+func (q *Queue) Repair() (from int64, err error) {
+	q.putMu.Lock()
+	defer q.putMu.Unlock()
+	if q.closed {
+		return 0, ErrClosed
+	}
+	if err := fsutil.MkdirAll(q.dir); err != nil {
+		return 0, fmt.Errorf("repair consume queue: %w", err)
+	}
+	for _, f := range q.files.Files() {
+		if err := f.Restore(); err != nil {
+			return 0, fmt.Errorf("repair consume queue %s: %w", q.dir, err)
+		}
+	}
+	for at, end := q.min.Load(), q.max.Load(); at < end; {
+		entries, err := q.span(at, end)
+		if err != nil {
+			return from, fmt.Errorf("repair consume queue %s: %w", q.dir, err)
+		}
+		for _, e := range entries.All() {
+			if !e.Valid() {
+				entries.Release()
+				return from, nil
+			}
+			if !e.IsPrefill() {
+				from = e.End()
+			}
+		}
+		at += int64(entries.Len())
+		entries.Release()
+	}
+	return max(from, q.maxPhysical.Load()), nil
+}
+
+// Replace overwrites the entry at an offset below Max after a [ConflictError]. It may run
+// concurrently with readers only while the queue is being repaired.
+func (q *Queue) Replace(offset int64, e Entry) error {
+	q.syncMu.Lock()
+	defer q.syncMu.Unlock()
+	q.putMu.Lock()
+	defer q.putMu.Unlock()
+	f := q.files.Find(offset * EntryBytes)
+	if q.closed || f == nil {
+		return ErrClosed
+	}
+	var b [EntryBytes]byte
+	EncodeEntry(b[:], e)
+	if err := f.Write(b[:], offset*EntryBytes-f.Base()); err != nil {
+		return fmt.Errorf("replace entry %d of consume queue %s: %w", offset, q.dir, err)
+	}
+	q.files.Unsync(offset * EntryBytes)
+	return nil
+}
+
+// A Hole is a range [From, To) of queue offsets whose entries are invalid.
+type Hole struct{ From, To int64 }
+
+// Holes reads all entries between Min and Max and returns the holes among them, in order.
+func (q *Queue) Holes() (holes []Hole, err error) {
+	for at, end := q.min.Load(), q.max.Load(); at < end; {
+		entries, err := q.span(at, end)
+		if err != nil {
+			return nil, fmt.Errorf("scan consume queue %s for lost entries: %w", q.dir, err)
+		}
+		for offset, e := range entries.All() {
+			switch last := len(holes) - 1; {
+			case e.Valid():
+			case last >= 0 && holes[last].To == offset:
+				holes[last].To++
+			default:
+				holes = append(holes, Hole{offset, offset + 1})
+			}
+		}
+		at += int64(entries.Len())
+		entries.Release()
+	}
+	return holes, nil
+}
+
+// Fill replaces the entries of a hole that are still invalid with pre-fill entries, which readers
+// skip, and returns their number. The caller must first put the entries of all records in the log
+// again. Fill fails if a file has been truncated again in the meantime.
+func (q *Queue) Fill(h Hole) (filled int, err error) {
+	for offset := max(h.From, q.min.Load()); offset < h.To; offset++ {
+		e, err := q.at(offset)
+		if err == nil && e.Valid() {
+			continue
+		}
+		if err := cmp.Or(err, q.CheckLength(offset)); err != nil {
+			return filled, fmt.Errorf("fill entry %d of consume queue %s: %w", offset, q.dir, err)
+		}
+		if err := q.Replace(offset, prefill); err != nil {
+			return filled, err
+		}
+		filled++
+	}
+	return filled, nil
+}

@@ -1,0 +1,351 @@
+package index
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"commitlab/engine/mmap"
+)
+
+// sectorBytes is the number of bytes that a disk writes atomically. An index item may span two
+// sectors.
+const sectorBytes = 512
+
+// Recover repairs the loaded files so that the package's invariants hold, and deletes empty files.
+// It repairs every file whose header contradicts its items and, after an unclean shutdown, every
+// file that may not be durable.
+//
+// Recover must be called before the first Add and must not run concurrently with other methods.
+// Afterward, EndPhysical returns the offset that RecoverableEnd predicted.
+func (s *Set) Recover() error {
+	if err := s.removeLost(); err != nil {
+		return err
+	}
+	files := s.Files()
+	kept, err := s.recoverable()
+	if err != nil {
+		return err
+	}
+	s.kept = nil
+	trusted := s.trusted(files)
+	for i, k := range kept {
+		f := files[i]
+		f.durable.Store(f.full.Load() || i < len(files)-1)
+		if k.agrees {
+			continue
+		}
+		if i < trusted {
+			s.logger.Warn("the header of an index file contradicts its items; repairing the file", "file", f.Path())
+		}
+		if err := s.repair(f, k.items); err != nil {
+			return err
+		}
+		f.durable.Store(f.full.Load())
+	}
+	if err := s.deleteFrom(len(kept)); err != nil {
+		return err
+	}
+	return s.settle()
+}
+
+// RecoverableEnd returns the log offset of the last record that will be in the index after Recover, or -1
+// if there is none. It changes nothing.
+//
+// After a clean shutdown, whole reports whether all of that record's items are present. It is false
+// if the last file is full, because further items may have been in a lost file.
+func (s *Set) RecoverableEnd() (end int64, whole bool, err error) {
+	kept, err := s.recoverable()
+	end = -1
+	for _, k := range kept {
+		if k.items > 0 {
+			end, whole = k.end, k.agrees && k.items < s.layout.Items-1
+		}
+	}
+	return end, whole, err
+}
+
+// recoverableItems describes the leading items of a file that recovery can keep.
+type recoverableItems struct {
+	items  int
+	first  int32 // hash in the first item
+	end    int64 // log offset in the last item to keep
+	agrees bool  // the header is consistent, so the items were not scanned
+}
+
+// recoverable determines which items of each file recovery can keep. Nothing is kept after a lost item or
+// a missing file, because the index must have no gap. If two files overlap in the log, one of them
+// does not belong here and nothing is kept at all.
+//
+// The result is cached, so that RecoverableEnd and Recover together scan a large file only once.
+func (s *Set) recoverable() (kept []recoverableItems, err error) {
+	if s.kept != nil {
+		return s.kept, nil
+	}
+	defer func() { s.kept = kept }()
+	files := s.Files()
+	for i := 1; i < len(files); i++ {
+		if files[i].beginPhysical.Load() < files[i-1].endPhysical.Load() {
+			s.logger.Warn("two index files cover overlapping ranges of the log; rebuilding the index from the log", "file", files[i].Path())
+			return nil, nil
+		}
+	}
+	trusted := s.trusted(files)
+	end := int64(-1)
+	for i, f := range files {
+		k, err := f.recoverable(i < trusted)
+		if err != nil {
+			return nil, fmt.Errorf("index: read %s: %w", f.Path(), err)
+		}
+		if begin := f.beginPhysical.Load(); k.items > 0 && begin > end && s.opt.HasKeysBetween != nil && s.opt.HasKeysBetween(end, begin, k.first) {
+			s.logger.Warn("an index file is missing; rebuilding the index from that point in the log", "inFrontOf", f.Path(), "from", end, "to", begin)
+			break
+		}
+		end = f.endPhysical.Load()
+		kept = append(kept, k)
+		if !k.agrees && !(k.items == f.Len() && f.full.Load()) {
+			break
+		}
+	}
+	return kept, nil
+}
+
+// trusted returns the number of leading files whose items need not be checked individually.
+func (s *Set) trusted(files []*File) int {
+	if s.opt.Unclean {
+		return durableFiles(files, s.opt.DurableMs)
+	}
+	return len(files)
+}
+
+// durableFiles returns the number of leading files that the checkpoint records as durable. The
+// checkpoint identifies the newest durable file by its end time, durableMs. If no full file has
+// exactly that time, as after a truncation, the files that end no later count as durable, except
+// for the last file.
+func durableFiles(files []*File, durableMs int64) int {
+	for i, f := range files {
+		if f.full.Load() && f.endMs.Load() == durableMs {
+			return i + 1
+		}
+	}
+	n := 0
+	for n < len(files)-1 && files[n].endMs.Load() <= durableMs {
+		n++
+	}
+	return n
+}
+
+// recoverable determines which items of f recovery can keep. For a trusted file it accepts the header if
+// that agrees with the first and last item. It keeps nothing if the header's times are
+// inconsistent, because item times are relative to the header's begin time.
+func (f *File) recoverable(trusted bool) (k recoverableItems, err error) {
+	defer mmap.Recover(&err, mmap.GuardFaults())
+	h := DecodeHeader(f.b)
+	if n := int(h.Count) - 1; trusted && n > 0 && n < f.layout.Items {
+		first, last := f.layout.Item(f.b, 1), f.layout.Item(f.b, n)
+		if !h.timed(last) {
+			return recoverableItems{}, nil
+		}
+		if first.Physical == h.BeginPhysical && last.Physical == h.EndPhysical && first.Hash >= 0 && last.Hash >= 0 {
+			return recoverableItems{n, first.Hash, h.EndPhysical, true}, nil
+		}
+	}
+	if k.items = f.itemsBelow(math.MaxInt64); k.items > 0 {
+		k.first, k.end = f.layout.Item(f.b, 1).Hash, f.layout.Item(f.b, k.items).Physical
+	}
+	return k, nil
+}
+
+// timed reports whether the header's begin and end times agree with the last item's seconds. This
+// is the only way to detect a corrupt begin time, on which all item times depend.
+func (h *Header) timed(last Item) bool {
+	if h.Count == 2 { // RocketMQ counts the first item's seconds from the previous file
+		return h.BeginMs == h.EndMs
+	}
+	return last.Seconds == secondsBetween(h.BeginMs, h.EndMs)
+}
+
+// repair keeps the given number of leading items in f, rebuilds the slots and links from them,
+// erases the rest, and syncs the file. It must not run concurrently with other methods.
+//
+// It does not sync an unfinished file that needed no change, which is the usual case after the
+// process is killed. That would delay startup, and an unfinished file is not synced in normal
+// operation either; see Step.
+func (s *Set) repair(f *File, items int) error {
+	before := f.Len()
+	h, changed, err := f.rebuild(items + 1)
+	if err == nil {
+		err = f.seg.Erase(int64(f.layout.itemAt(int(h.Count))), true, &s.opt.Files)
+	}
+	lost := max(before+1-int(h.Count), 0)
+	changed = changed || lost > 0
+	if err == nil && (changed || int(h.Count) == f.layout.Items) {
+		err = f.seg.SyncAll()
+	}
+	if err != nil {
+		return fmt.Errorf("index: repair %s: %w", f.Path(), err)
+	}
+	f.adopt(h)
+	f.ordered.Store(h.Count == 1)
+	s.dropped.Add(int64(lost))
+	if changed {
+		s.logger.Info("repaired an index file", "file", f.Path(), "items", f.Len(), "dropped", lost)
+	}
+	return nil
+}
+
+// slotsAhead is the prefetch distance, in items, when rebuild loads slots into the CPU cache.
+const slotsAhead = 16
+
+// rebuild recomputes the links, slots and header of the mapped file for the items numbered below
+// count. It returns the new header and reports whether anything changed.
+func (f *File) rebuild(count int) (h Header, changed bool, err error) {
+	defer mmap.Recover(&err, mmap.GuardFaults())
+	old := DecodeHeader(f.b)
+
+	// Fix the items before the slots, so that a slot never points at an item with a stale link.
+	slots, err := newSlotTable(f.layout)
+	if err != nil {
+		return h, false, err
+	}
+	defer func() { err = errors.Join(err, slots.release()) }()
+	h = Header{Count: int32(count)}
+	var next [slotsAhead]int // ring buffer of the slots of the next items
+	for n := 1 - slotsAhead; n < count; n++ {
+		place := &next[(n+slotsAhead)%slotsAhead]
+		slot := *place                              // the slot of item n; its ring position is reused below
+		if ahead := n + slotsAhead; ahead < count { // slots are random, so each would be a cache miss
+			*place = f.layout.SlotOf(f.layout.Item(f.b, ahead).Hash)
+			slots.prefetch(*place)
+		}
+		if n < 1 {
+			continue
+		}
+		b := f.b[f.layout.itemAt(n):]
+		it := decodeItem(b)
+		previous := slots.exchange(slot, int32(n))
+		if it.Previous != previous {
+			it.Previous, changed = previous, true
+			encodeItem(b, it)
+		}
+		if previous == 0 {
+			h.UsedSlots++
+		}
+	}
+	differed, err := slots.storeTo(f)
+	if err != nil {
+		return h, changed, err
+	}
+	if count > 1 {
+		last := f.layout.Item(f.b, count-1)
+		h.BeginMs, h.BeginPhysical, h.EndPhysical = old.BeginMs, old.BeginPhysical, last.Physical
+		// The header has the exact time of only the old last item. If that item was dropped, use
+		// the latest time that the new last item can have.
+		h.EndMs = old.EndMs
+		if count != int(old.Count) || old.EndPhysical != last.Physical {
+			h.EndMs = old.BeginMs
+			if count > 2 {
+				h.EndMs += int64(last.Seconds)*1000 + 999
+			}
+		}
+	}
+	encodeHeader(f.b, h)
+	return h, changed || differed || h != old, nil
+}
+
+// itemsBelow returns the number of leading items that are intact and point below the log offset
+// limit.
+//
+// It detects lost sectors without reading the log. Items are written once and in order, so a sector
+// that was not fully persisted has zeros in place of its newest items. An item that spans two
+// sectors can lose either part. If the first part is lost, its hash is zero. If the second part is
+// lost, the next item is zero too, or does not exist. The last item is therefore dropped if it
+// spans two sectors. Dropping an intact item is harmless, because the caller adds it again.
+//
+// If all items are present but contradict the header's times, the result is 0.
+func (f *File) itemsBelow(limit int64) int {
+	h := DecodeHeader(f.b)
+	if h.BeginMs <= 0 {
+		return 0
+	}
+	count := min(int(h.Count), f.layout.Items)
+	before := h.BeginPhysical
+	n := 1
+	for ; n < count; n++ {
+		it := f.layout.Item(f.b, n)
+		if it.Hash < 0 || it.Seconds < 0 || it.Physical < before ||
+			n == 1 && it.Physical != before || it.Hash == 0 && f.straddles(n) || it == (Item{}) {
+			break
+		}
+		if it.Physical >= limit { // this item is intact, so all earlier ones are too
+			return n - 1
+		}
+		before = it.Physical
+	}
+	if n > 1 && f.straddles(n-1) {
+		n--
+	} else if n > 1 && n == int(h.Count) && !h.timed(f.layout.Item(f.b, n-1)) {
+		return 0
+	}
+	return n - 1
+}
+
+// straddles reports whether item n spans two disk sectors.
+func (f *File) straddles(n int) bool {
+	at := f.layout.itemAt(n)
+	return at/sectorBytes != (at+ItemBytes-1)/sectorBytes
+}
+
+// Truncate removes the items that point at or after the log offset limit. Recovery calls it once
+// the end of the log is known.
+func (s *Set) Truncate(limit int64) error {
+	for i, f := range s.Files() {
+		if f.endPhysical.Load() < limit {
+			continue
+		}
+		if err := s.deleteFrom(i + 1); err != nil {
+			return err
+		}
+		var items int
+		err := mmap.Guard(func() error { items = f.itemsBelow(limit); return nil })
+		if err != nil {
+			return fmt.Errorf("index: read %s: %w", f.Path(), err)
+		}
+		if err := s.repair(f, items); err != nil {
+			return err
+		}
+		f.durable.Store(false)
+		break
+	}
+	return s.settle()
+}
+
+// settle deletes the last file if recovery left it empty, and recomputes the set's end offset and
+// durable time.
+func (s *Set) settle() error {
+	var err error
+	if files := s.Files(); len(files) > 0 && files[len(files)-1].Len() == 0 {
+		err = s.deleteFrom(len(files) - 1)
+	}
+	s.end = s.EndPhysical()
+	s.settleDurable()
+	return err
+}
+
+// deleteFrom deletes the files at index i and later. It deletes the newest first, so that a crash in
+// between leaves no gap.
+func (s *Set) deleteFrom(i int) error {
+	files := s.Files()
+	s.setFiles(files[:i:i])
+	var errs []error
+	for _, f := range slices.Backward(files[i:]) {
+		s.logger.Info("removing an index file that cannot be kept; records that are still in the log will be indexed again", "file", f.Path(), "items", f.Len())
+		s.dropped.Add(int64(f.Len()))
+		errs = append(errs, f.dropBuffer())
+		f.releaseView()
+		_, err := f.seg.Destroy(s.opt.Now(), 0)
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}

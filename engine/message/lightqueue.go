@@ -1,0 +1,123 @@
+package message
+
+import (
+	"bytes"
+	"fmt"
+	"iter"
+	"strconv"
+	"strings"
+)
+
+// LightTopicPrefix is the topic prefix of light message queues (RocketMQ's LMQ). A light queue is
+// an additional consume queue, always with queue id 0, for messages that are stored under another
+// topic.
+//
+// A producer lists a message's light queues in [PropertyLightQueues]. The store adds
+// [PropertyLightOffsets], which holds the message's offset in each of those queues. Both lists are
+// comma-separated.
+const LightTopicPrefix = "%LMQ%"
+
+const lightSeparator = ","
+
+// A QueuePosition identifies one entry of a consume queue.
+type QueuePosition struct {
+	Topic       []byte
+	QueueID     int32
+	QueueOffset int64
+}
+
+// LightPositions iterates over the record's positions in light queues, as listed in its properties. It
+// skips malformed offsets and topics that are not valid directory names. RocketMQ 4.9 also allows
+// listed topics without [LightTopicPrefix]; those use the record's own queue id.
+func (r *Record) LightPositions() iter.Seq[QueuePosition] {
+	return func(yield func(QueuePosition) bool) {
+		names, _ := r.Properties.Get(PropertyLightQueues)
+		offsets, _ := r.Properties.Get(PropertyLightOffsets)
+		for name := range bytes.SplitSeq(names, []byte(lightSeparator)) {
+			var text []byte
+			text, offsets, _ = bytes.Cut(offsets, []byte(lightSeparator))
+			offset, err := strconv.ParseInt(string(text), 10, 64)
+			if err != nil || offset < 0 || checkName(string(name), maxTopicBytes) != nil {
+				continue
+			}
+			position := QueuePosition{Topic: name, QueueOffset: offset}
+			if !bytes.HasPrefix(name, []byte(LightTopicPrefix)) {
+				position.QueueID = r.QueueID
+			}
+			if !yield(position) {
+				return
+			}
+		}
+	}
+}
+
+// WithoutPadding returns p without the trailing padding that RocketMQ 5.3.0 and earlier may add, or
+// p itself if there is none.
+//
+// Those releases reserve space for the record CRC in every record that has light queues, but leave
+// it unwritten if the CRC is disabled (apache/rocketmq#8350). The space then holds zeros or bytes
+// of an earlier message. The start of a record CRC followed by zeros is a torn write, and is not
+// removed.
+func (p Properties) WithoutPadding() Properties {
+	n := len(p) - crcTailBytes
+	if n <= 0 || p[n-1] != propertySeparator {
+		return p
+	}
+	written := bytes.TrimRight(p[n:], "\x00")
+	if name := written[:min(len(written), crcNameBytes)]; len(name) > 0 && strings.HasPrefix(crcTailPrefix, string(name)) {
+		return p
+	}
+	if _, light := p[:n].Get(PropertyLightOffsets); !light {
+		return p
+	}
+	return p[:n]
+}
+
+// UsesLightQueues reports whether records of a topic are added to the light queues that they list.
+// It is false for the retry, dead-letter, system and delayed-message topics. Their messages are
+// added to light queues when they are stored again under their real topic, and any light queue
+// offsets that they carry are stale. RocketMQ 4.9 adds them to light queues anyway.
+func UsesLightQueues[T ~string | ~[]byte](topic T) bool {
+	t := string(topic)
+	return !strings.HasPrefix(t, RetryTopicPrefix) && !strings.HasPrefix(t, "%DLQ%") && !strings.HasPrefix(t, "rmq_sys_") && t != ScheduleTopic
+}
+
+// LightQueues returns the topics of the light queues that the message lists. Call it only if
+// Plan.Light is true for the message.
+func (m *Message) LightQueues() []string {
+	names, _ := m.Properties.Get(PropertyLightQueues)
+	return strings.Split(string(names), lightSeparator)
+}
+
+// WithLightOffsets returns a copy of the message with [PropertyLightOffsets] set to offsets, which
+// has one value for each of [Message.LightQueues]. It updates the message's plan p to match. It
+// fails with [ErrPropertiesTooLong] if the added property does not fit.
+func (m *Message) WithLightOffsets(offsets []int64, p *Plan) (*Message, error) {
+	var list []byte
+	for i, offset := range offsets {
+		if i > 0 {
+			list = append(list, lightSeparator...)
+		}
+		list = strconv.AppendInt(list, offset, 10)
+	}
+	light := *m
+	var err error
+	if light.Properties, err = m.Properties.Set(PropertyLightOffsets, string(list)); err != nil {
+		return nil, err
+	}
+	return &light, p.planProperties(light.Properties)
+}
+
+// checkLight checks that every light queue that a message lists has a valid name. A name without
+// LightTopicPrefix would permanently stop dispatch in RocketMQ 5.
+func checkLight(m *Message) error {
+	for _, name := range m.LightQueues() {
+		if !strings.HasPrefix(name, LightTopicPrefix) {
+			return fmt.Errorf("%w: property %s lists topic %q, but light queue topics must begin with %s", ErrIllegal, PropertyLightQueues, name, LightTopicPrefix)
+		}
+		if err := checkName(name, maxTopicBytes); err != nil {
+			return fmt.Errorf("property %s: %w", PropertyLightQueues, err)
+		}
+	}
+	return nil
+}
