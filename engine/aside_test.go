@@ -61,7 +61,7 @@ func TestTroubleOfTheIndexCostsKeyQueriesAlone(t *testing.T) {
 						t.Errorf("queue t%d ends at %d, want %d", i, max, next/3)
 					}
 				}
-				if n := log.count("set aside"); n != 1 {
+				if n := log.count("is quarantined"); n != 1 {
 					t.Errorf("%d warnings, want 1:\n%s", n, log.String())
 				}
 				if reopened {

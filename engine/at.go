@@ -1,14 +1,15 @@
 package engine
 
-// A View is the result of At: one message, whose bytes point into the mapped log file and are valid
-// until the view is released. The rules of [Result] for copies and concurrency apply.
+// A View holds the single message that [Store.At] returns. The message's bytes point into the
+// mapped commit log file and are valid until the view is released. The rules of [Result] for copies
+// and concurrent use apply to a View too.
 type View struct {
 	StoredMessage
 	lease lease
 }
 
-// Release ends the lifetime of the message's bytes and sets the byte slices of v to nil. Further
-// calls do nothing, whether on v or on a copy of it.
+// Release invalidates the message's bytes and sets the byte slices of v to nil. Later calls do
+// nothing, whether on v or on a copy of it.
 func (v *View) Release() {
 	if h := v.lease.end(); h != nil {
 		v.dropBytes()
@@ -16,7 +17,8 @@ func (v *View) Release() {
 	}
 }
 
-// CopyAndRelease is [Result.CopyAndRelease] for the one message of v.
+// CopyAndRelease copies the message to ordinary Go memory and releases v. It can fail in the same
+// ways as [Result.CopyAndRelease].
 func (v *View) CopyAndRelease() (StoredMessage, error) {
 	h := v.lease.end()
 	if h == nil {
@@ -31,12 +33,15 @@ func (v *View) CopyAndRelease() (StoredMessage, error) {
 	return copies[0], nil
 }
 
-// Revoked is [Result.Revoked] for the one message of v.
+// Revoked reports whether the message's bytes were replaced by zeros; see [Result.Revoked].
 func (v *View) Revoked() bool { return v.lease.revoked() }
 
-// At returns the message whose record begins at a physical offset. The caller must release the
-// view. The error is ErrNotFound for an offset outside the log or between records, and
-// ErrUnreadable if the record cannot be read from the disk.
+// At returns the message whose record starts at the given byte offset in the commit log, such as
+// the PhysicalOffset of a [PutResult]. It does not need the message to be dispatched. The caller
+// must release the view.
+//
+// The error is [ErrNotFound] if no record starts at the offset, [ErrUnreadable] if the record
+// cannot be read from the disk, and [ErrClosing] if the store is closed.
 func (s *Store) At(offset int64) (v View, err error) {
 	view, err := s.reader.at(&v.StoredMessage, offset, 0)
 	if err != nil {

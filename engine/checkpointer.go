@@ -12,19 +12,19 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// checkpointInterval is how often the checkpoint is saved, besides each time when the queues
-// have become durable: what it does not know to be durable is verified after a kill.
+// checkpointInterval is how often the checkpoint is saved. It is also saved after each flush of the
+// consume queues. After a crash, recovery must verify everything newer than the checkpoint.
 const checkpointInterval = time.Second
 
-// A checkpointer saves how far log, queues and index are durable: in store times,
-// as RocketMQ reads them, and in log offsets. Recovery learns from them what must be
-// there; they never run ahead of the syncs. It is a service.
+// A checkpointer is the service that saves how much of the commit log, the consume queues and the
+// index is on disk. It saves store times, which RocketMQ reads, and log offsets. Recovery relies on
+// this data being present, so the checkpoint never runs ahead of the flushes.
 type checkpointer struct {
 	dir        storedir.Layout
-	replicated bool // the confirmed offset is saved too
+	replicated bool // also save the confirmed offset
 
-	// The parts whose progress is saved. Open sets each one when it has created it. All but log
-	// are nil if the options disable them.
+	// The checkpoint records the progress of these parts of the store. Open sets each field when it
+	// has created the part. All except log are nil if the options disable them.
 	log        *commitlog.Log
 	dispatch   *dispatch.Dispatcher
 	queueFlush *consumequeue.Flusher
@@ -32,22 +32,22 @@ type checkpointer struct {
 	delivery   *schedule.Service
 
 	file  *storedir.CheckpointFile // nil until Open has accepted the directory
-	saved storedir.Checkpoint      // as in the file, but for what the log has noted since
-	// unsaved are the ranges that Open has skipped in the log, if the disk had no space for
-	// their list. Until it has, the next Open finds the damage again.
+	saved storedir.Checkpoint      // the file's contents, apart from NoteLogDurable
+	// unsaved holds the corrupt log ranges that Open skipped but could not save because the disk
+	// was full. Until they are saved, the next Open detects the corruption again.
 	unsaved commitlog.Ranges
 }
 
 // Name implements service.Service.
 func (c *checkpointer) Name() string { return "checkpoint" }
 
-// NoteLogDurable is called by the log after each sync.
+// NoteLogDurable records the flushed offset. The commit log calls it after each flush.
 func (c *checkpointer) NoteLogDurable(offset int64) error { return c.file.NoteLogDurable(offset) }
 
 // Step saves the checkpoint if it has changed.
 func (c *checkpointer) Step(time.Time) (int, error) { return 0, c.finish() }
 
-// now is the checkpoint as it could be saved now.
+// now returns a checkpoint that describes the data currently on disk.
 func (c *checkpointer) now() storedir.Checkpoint {
 	next := c.saved
 	set := func(field *int64, ms int64) {
@@ -71,7 +71,8 @@ func (c *checkpointer) now() storedir.Checkpoint {
 		}
 	}
 	if c.index != nil {
-		next.IndexMs = c.index.DurableMs() // 0 as well: files that were lost are built anew, with the same times
+		// Save the time even if it is 0, because rebuilt index files have the times of lost ones.
+		next.IndexMs = c.index.DurableMs()
 		p.Indexed, p.IndexEnd = c.dispatch.Indexed()
 	}
 	if c.delivery != nil {
@@ -82,8 +83,8 @@ func (c *checkpointer) now() storedir.Checkpoint {
 	return next
 }
 
-// save makes a checkpoint durable, if it is another than the last. On a full disk an empty one
-// stays empty: it claims nothing.
+// save writes a checkpoint to disk if it differs from the last one. A full disk is not an error
+// while the saved checkpoint is still empty, because an empty checkpoint claims nothing.
 func (c *checkpointer) save(next storedir.Checkpoint) error {
 	if next == c.saved {
 		return nil
@@ -97,7 +98,8 @@ func (c *checkpointer) save(next storedir.Checkpoint) error {
 	return nil
 }
 
-// finish saves the checkpoint, for the last time when the store is about to be closed.
+// finish saves the skipped ranges, the clock steps and the checkpoint. It runs in every Step and
+// once more during Close.
 func (c *checkpointer) finish() error {
 	switch err := saveSkipped(c.dir, nil, c.unsaved); {
 	case err == nil:
@@ -107,8 +109,8 @@ func (c *checkpointer) finish() error {
 	}
 	next := c.now()
 	if d := c.dispatch; d != nil {
-		// Open looks for clock steps only after the durable offset of the queues, so that offset
-		// must not advance until the steps before it are saved.
+		// Open searches for clock steps only after the checkpoint's consume queue offset, so that
+		// offset must not advance until the earlier steps are saved.
 		if err := d.SaveClockSteps(); fsutil.IsDiskFull(err) {
 			next.ConsumeQueueMs = c.saved.ConsumeQueueMs
 			next.Positions.QueuesDurable, next.Positions.QueuesSum = c.saved.Positions.QueuesDurable, c.saved.Positions.QueuesSum

@@ -358,18 +358,18 @@ func TestDelayedMessagesThatWaitAreKeptOrMissed(t *testing.T) {
 				t.Errorf("%d files deleted, %d delayed messages lost; want %d", gone, lost, c.lost)
 			}
 			due := time.UnixMilli(first.StoreTimestampMs).Add(time.Hour).Format("2006-01-02T15:04")
-			if n := w.count("before they were delivered", "messages=2", "firstDue="+due); (n == 1) != (c.lost > 0) {
+			if n := w.count("the messages are lost", "messages=2", "firstDue="+due); (n == 1) != (c.lost > 0) {
 				t.Errorf("%d warnings of the loss:\n%s", n, w.String())
 			}
 			kept := s.Snapshot().Retention.KeptFiles
-			if n := w.count("delayed messages wait in them", "messages=2", "firstDue="+due); (n == 1) != (c.lost == 0) || (kept == 4) != (c.lost == 0) {
+			if n := w.count("kept past their retention", "messages=2", "firstDue="+due); (n == 1) != (c.lost == 0) || (kept == 4) != (c.lost == 0) {
 				t.Errorf("%d files are kept, and %d warnings name them:\n%s", kept, n, w.String())
 			}
 			disk.set(80, nil)
 			if n := deliverAt(t, s, time.Now().Add(3*time.Hour).UnixMilli()); c.lost == 0 && n != 2 {
 				t.Errorf("%d messages delivered, want 2", n)
 			}
-			if w.count("is skipped") > 0 {
+			if w.count("cannot be delivered") > 0 {
 				t.Errorf("what was deleted is named again:\n%s", w.String())
 			}
 			if c.lost == 0 && (pass(t, s, time.Now()) == 0 || s.Snapshot().Retention.KeptFiles > 0) {
@@ -391,7 +391,7 @@ func TestFillingDiskWithNothingToDeleteIsReported(t *testing.T) {
 		if n := pass(t, s, time.Now().Add(time.Duration(i)*time.Hour)); n != 0 {
 			t.Fatalf("at %d %%: %d files went", c.percent, n)
 		}
-		if n := log.count("a disk fills up", "diskMaxUsedPercent=75", "level=WARN"); n != c.reports {
+		if n := log.count("the disk is filling up", "diskMaxUsedPercent=75", "level=WARN"); n != c.reports {
 			t.Errorf("at %d %%: reported %d times, want %d:\n%s", c.percent, n, c.reports, log)
 		}
 	}
@@ -727,7 +727,7 @@ func TestDelayedMessagesOfAHeldFileAreNamed(t *testing.T) {
 		if n := pass(t, s, now); n != files {
 			t.Errorf("%d files went, want %d", n, files)
 		}
-		if lost := s.Snapshot().Retention.LostDelayed; lost != 1 || w.count("before they were delivered", "messages=1") != 1 {
+		if lost := s.Snapshot().Retention.LostDelayed; lost != 1 || w.count("the messages are lost", "messages=1") != 1 {
 			t.Errorf("%d delayed messages are lost, want 1:\n%s", lost, w.String())
 		}
 		now = now.Add(10 * time.Second)

@@ -18,17 +18,16 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// A cleaner deletes what the store need not keep: files of the commit log as
-// retention.plan (cleanplan.go) decides, then what points to them: files of the index, and
-// files of queues whose last unit is below the log's minimum. The last file of each always
-// stays. It is a service.
+// A cleaner is the service that deletes old files. It deletes the commit log files that the
+// retention policy selects, and then the index and consume queue files that point only to deleted
+// records. It always keeps the last file of the log, of the index and of each queue.
 //
-//	pass, every CleanInterval:   plan ─► retire one ─► pause ─► plan ─► …   a batch at most
-//	then, if the log's minimum moved:   index, queues: a batch ─► pause ─► a batch ─► …
+//	every interval:       plan ─► retire one file ─► pause ─► plan ─► …  (at most one batch)
+//	if the log shrank:    index files ─► a batch of queues ─► pause ─► a batch of queues ─► …
 //
-// It plans again for every file, so that it stops as soon as a disk is empty
-// enough. A retired file is off the log at once; taking it down is the reaper's. No
-// more are retired while mostBacklog files wait for that.
+// The cleaner plans again before each file, so it stops as soon as the disk has enough space.
+// Retiring a file removes it from the log at once, and the reaper unmaps and closes it later. The
+// cleaner retires no more files while maxBacklog files are waiting for the reaper.
 type cleaner struct {
 	log      *commitlog.Log
 	disk     *diskWatch
@@ -41,34 +40,34 @@ type cleaner struct {
 	logger   *slog.Logger
 
 	cleanerSettings
-	began time.Time // with a monotonic reading
+	began time.Time // includes a monotonic clock reading
 
 	mu       sync.Mutex
 	clock    retention.Clock // guarded by mu
-	passAt   time.Time       // guarded by mu; when the next pass begins
-	left     int             // guarded by mu; files that this pass may still delete; 0: no pass
-	nextAt   time.Time       // guarded by mu; the pause ends
-	failedAt time.Time       // guarded by mu; last attempt at a file that could not be removed
-	minAt    int64           // guarded by mu; the log's minimum that the queues were cleaned to
+	passAt   time.Time       // guarded by mu; start of the next pass
+	left     int             // guarded by mu; files this pass may still delete; 0 between passes
+	nextAt   time.Time       // guarded by mu; end of the current pause
+	failedAt time.Time       // guarded by mu; time of the last failed deletion
+	minAt    int64           // guarded by mu; start of the log when the queues were last cleaned
 	pending  pendingQueues   // guarded by mu
-	blocked  bool            // guarded by mu; readers hold up the first file, with destroy blocking
-	filling  bool            // guarded by mu; see warnFilling
-	warned   map[int64]bool  // guarded by mu; bases of files whose doubtful age was logged
-	stopped  bool            // guarded by mu; nothing is deleted any more
+	blocked  bool            // guarded by mu; DestroyBlocking waits for readers of the first file
+	filling  bool            // guarded by mu; warnFilling has logged its warning
+	warned   map[int64]bool  // guarded by mu; files, by base offset, with a logged AgeWarning
+	stopped  bool            // guarded by mu; Close has ended all deletion
 
-	forced atomic.Int64 // files deleted that had not expired
-	held   atomic.Int64 // deleted files that readers hold
-	lost   atomic.Int64 // delayed messages that were deleted and not delivered
-	kept   atomic.Int64 // files that stay only because delayed messages wait, at the last pass
+	forced atomic.Int64 // unexpired files deleted because the disk was full
+	held   atomic.Int64 // deleted files that readers still hold
+	lost   atomic.Int64 // delayed messages deleted before delivery
+	kept   atomic.Int64 // files that the last pass kept only for delayed messages
 }
 
 // cleanerSettings are the options that the cleaner uses.
 type cleanerSettings struct {
 	policy         retention.Policy
-	delay          time.Duration // before the first pass
-	interval       time.Duration // between passes
-	pause          time.Duration // between two files of a pass
-	grace          time.Duration // for which readers may hold a deleted file
+	delay          time.Duration // time before the first pass
+	interval       time.Duration // time between passes
+	pause          time.Duration // time between two files of a pass
+	grace          time.Duration // how long readers may hold a deleted file
 	manual         bool          // delete files only in deleteExpired
 	blocking       bool          // wait for readers before a file is retired
 	warningPercent int           // disk usage above which puts are rejected; only logged
@@ -77,22 +76,23 @@ type cleanerSettings struct {
 // Name implements service.Service.
 func (c *cleaner) Name() string { return "clean" }
 
-// tick is how often Step is to be called.
+// tick returns the interval at which Step must be called.
 func (c *cleaner) tick() time.Duration { return min(c.interval, c.pause) }
 
-// retryHanged is the time between attempts at a file that cannot be removed.
+// retryDeleteInterval is the time between attempts to delete a file whose deletion has failed.
 const retryDeleteInterval = 2 * time.Minute
 
-// mostBacklog is how many files of the log may wait to be taken down. Each still has its
-// space, a mapping and a descriptor: to delete faster than files are taken down would free
-// nothing.
+// maxBacklog is the number of deleted commit log files that may wait to be unmapped and closed.
+// Each one still occupies disk space, a mapping and a file descriptor, so deleting files faster
+// than the reaper closes them would free nothing.
 const maxBacklog = 32
 
-// backlogged reports whether mostBacklog files or more wait to be taken down.
+// backlogged reports whether at least maxBacklog deleted files are waiting to be unmapped.
 func (c *cleaner) backlogged() bool { return c.log.Waiting() >= maxBacklog }
 
-// Step deletes at most one file of the commit log, and what points to it at the
-// end of a pass. It reports no work: otherwise its loop would call it again without a pause.
+// Step deletes at most one commit log file. At the end of a pass it also deletes the index and
+// queue files that point to deleted records. It always reports zero work, because otherwise the
+// service loop would call it again without a pause.
 func (c *cleaner) Step(now time.Time) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -117,25 +117,25 @@ func (c *cleaner) Step(now time.Time) (int, error) {
 	return 0, err
 }
 
-// oversize reports whether the log is larger than it may be.
+// oversize reports whether the commit log is larger than MaxLogBytes.
 func (c *cleaner) oversize() bool {
 	limit := c.policy.MaxLogBytes
 	return limit > 0 && c.log.End()-c.log.Min() > limit
 }
 
-// retire deletes the first file that the plan names, if any, and returns its size.
-// A file that ends behind limit stays, and all stay while too many wait to be taken
-// down. The caller holds mu.
+// retire deletes the oldest commit log file if the retention policy selects it, and returns its
+// size, or 0 if nothing was deleted. It keeps a file that ends past the log offset limit, and
+// deletes nothing while the reaper is backlogged. The caller holds mu.
 func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, err error) {
 	if c.stopped {
 		return 0, ErrClosing
 	}
 	settled, stepped := c.clock.At(now, now.Sub(c.began))
 	if stepped {
-		c.logger.Warn("the clock was set forward; the ages of commit log files follow it an hour later, unless it is set back", "now", now, "untilThen", settled)
+		c.logger.Warn("the system clock jumped forward; retention ignores the jump for an hour, in case the clock is set back", "now", now, "untilThen", settled)
 	}
-	disks, _ := c.disk.measure() // the disk watch logs what cannot be measured
-	// A full disk needs the space more than the log needs files to recycle.
+	disks, _ := c.disk.measure() // the disk watch logs measurement errors
+	// On a full disk, free the space instead of keeping files for recycling.
 	reuse := retention.Fullest(disks).Percent <= c.policy.DiskMaxUsedPercent
 	if c.recycler != nil && !reuse {
 		if err := c.recycler.Drop(); err != nil {
@@ -158,7 +158,7 @@ func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, e
 	r := due[0]
 	if r.AgeWarning != "" && !c.warned[r.Base] {
 		c.warned[r.Base] = true
-		c.logger.Warn("age of a commit log file is doubtful", "file", r.Path, "reason", r.AgeWarning)
+		c.logger.Warn("the age of a commit log file is uncertain", "file", r.Path, "reason", r.AgeWarning)
 	}
 	if r.Hanged && !c.failedAt.IsZero() && now.Sub(c.failedAt) < retryDeleteInterval {
 		return 0, nil
@@ -181,15 +181,15 @@ func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, e
 	delete(c.warned, r.Base)
 	if r.Forced {
 		c.forced.Add(1)
-		c.logger.Warn("commit log file deleted by force", "file", r.Path, "reason", r.Reason)
+		c.logger.Warn("commit log file deleted by force, before it expired, because the disk is full", "file", r.Path, "reason", r.Reason)
 	} else {
 		c.logger.Info("commit log file deleted", "file", r.Path, "reason", r.Reason)
 	}
 	return r.End - r.Base, nil
 }
 
-// noteKept counts the files that stay only because delayed messages wait, and logs when there
-// begin to be some. The caller holds mu.
+// reportKept counts the files that are kept only because they hold or follow undelivered delayed
+// messages. It logs a warning when that count rises from zero. The caller holds mu.
 func (c *cleaner) reportKept(present retention.State) {
 	without := c.policy
 	without.KeepDelayed, without.Batch = false, len(present.Files)
@@ -198,39 +198,39 @@ func (c *cleaner) reportKept(present retention.State) {
 		return
 	}
 	messages, _, dueMs := waitingDelayed(c.delivery, kept[0].Base, kept[len(kept)-1].End)
-	c.logger.Warn("the commit log keeps files for longer than it should, since delayed messages wait in them; with keepDelayed=off they are deleted, and the messages lost",
+	c.logger.Warn("commit log files are kept past their retention because they hold undelivered delayed messages; keepDelayed=off deletes the files and loses those messages",
 		"firstFile", kept[0].Path, "files", len(kept), "messages", messages, "firstDue", time.UnixMilli(dueMs), "reason", kept[0].Reason)
 }
 
-// missDelayed names the delayed messages that wait in a file which is to go now. Nobody can
-// read them any more, even if the file itself stays for a while.
+// reportLostDelayed counts and logs the undelivered delayed messages in a file that is about to be
+// deleted. They become unreadable even if removing the file takes longer.
 func (c *cleaner) reportLostDelayed(r retention.Deletion) {
 	lost, _, dueMs := waitingDelayed(c.delivery, r.Base, r.End)
 	if lost == 0 {
 		return
 	}
 	c.lost.Add(lost)
-	c.logger.Warn("delayed messages are deleted before they were delivered", "file", r.Path, "messages", lost, "firstDue", time.UnixMilli(dueMs), "reason", r.Reason)
+	c.logger.Warn("deleting a commit log file that holds undelivered delayed messages; the messages are lost", "file", r.Path, "messages", lost, "firstDue", time.UnixMilli(dueMs), "reason", r.Reason)
 }
 
-// warnFilling logs, once until the disk is emptier, that a pass found nothing to delete on
-// a disk that is fuller than it may be. The caller holds mu.
+// warnFilling logs a warning when a pass finds nothing to delete although disk usage is above
+// DiskMaxUsedPercent. It does not warn again until usage has dropped. The caller holds mu.
 func (c *cleaner) warnFilling(disk retention.Disk) {
 	p := &c.policy
 	filling := disk.Percent > p.DiskMaxUsedPercent
 	if filling && c.reaper.Backlog() > 0 {
-		return // space is about to be free
+		return // deleted files are about to free space
 	}
 	if filling && !c.filling {
-		c.logger.Warn("a disk fills up, and no file of the commit log can be deleted: none has expired, or only the last one is left; puts are refused above diskWarningPercent",
+		c.logger.Warn("the disk is filling up, but no commit log file can be deleted because none has expired or only the last one is left; puts are rejected above diskWarningPercent",
 			"disk", disk.Path, "percent", disk.Percent, "diskMaxUsedPercent", p.DiskMaxUsedPercent, "fileReserved", p.FileReserved,
 			"diskWarningPercent", c.warningPercent)
 	}
 	c.filling = filling
 }
 
-// begin starts the clock that ages are judged by. storeMs are times of records, the
-// newest among them; those from the future are ignored.
+// startClock starts the clock that measures the age of files, from the newest of the given store
+// times. Store times in the future are ignored.
 func (c *cleaner) startClock(now time.Time, storeMs ...int64) {
 	var newestMs int64
 	for _, ms := range storeMs {
@@ -245,15 +245,15 @@ func (c *cleaner) startClock(now time.Time, storeMs ...int64) {
 	defer c.mu.Unlock()
 	newest := time.UnixMilli(newestMs)
 	if c.clock.Start(newest, now, now.Sub(c.began)) {
-		c.logger.Info("nothing was stored for a while, or the clock was set forward; the ages of commit log files follow it an hour later", "now", now, "untilThen", newest)
+		c.logger.Info("the store was idle or the system clock jumped forward; for an hour, retention does not add that time to the age of commit log files", "now", now, "untilThen", newest)
 	}
 }
 
-// makeRoom deletes expired files before Open changes anything else, as long as a
-// disk is fuller than it may be: what follows in Open has to write. end is where the
-// log will end. Above the limit from which files go by force the wall clock counts,
-// right or wrong: the store may not open otherwise. A file that cannot be deleted is
-// logged only: there may be room enough without it.
+// makeRoom deletes expired files during Open while disk usage is above DiskMaxUsedPercent, because
+// the rest of recovery needs space to write. end is the log offset at which the recovered log will
+// end. Above DiskCleanForciblyPercent, makeRoom trusts the system clock without the usual delay,
+// since the store might not open otherwise. A failed deletion is only logged, as there may be
+// enough space anyway.
 func (c *cleaner) makeRoom(now time.Time, end int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -271,7 +271,7 @@ func (c *cleaner) makeRoom(now time.Time, end int64) {
 		}
 		size, err := c.retire(now, false, end)
 		if err != nil {
-			c.logger.Warn("an expired commit log file cannot be deleted, though the disk is full; the store opens with it", "percent", used, "err", err)
+			c.logger.Warn("the disk is full and an expired commit log file cannot be deleted; the store opens anyway", "percent", used, "err", err)
 		}
 		if size == 0 || err != nil {
 			return
@@ -280,7 +280,8 @@ func (c *cleaner) makeRoom(now time.Time, end int64) {
 	}
 }
 
-// limit is the log offset below which only readers need the log.
+// limit returns the log offset below which all records are flushed and dispatched. Only files below
+// it may be deleted.
 func (c *cleaner) limit() int64 {
 	limit := c.log.Flushed()
 	if d := c.dispatch; d != nil {
@@ -289,8 +290,8 @@ func (c *cleaner) limit() int64 {
 	return limit
 }
 
-// finish ends a pass: it deletes what points to records that are gone, and looks
-// after deleted files that readers hold. The caller holds mu.
+// finish ends a cleaning pass. It deletes the index and queue files that point to deleted records,
+// and reclaims deleted files that readers have held for too long. The caller holds mu.
 func (c *cleaner) finish(now time.Time) error {
 	if c.stopped {
 		return ErrClosing
@@ -310,15 +311,16 @@ func (c *cleaner) finish(now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// behind are the queues whose files are still to be deleted, to a minimum of the log.
+// pendingQueues lists the queues that may still have files pointing below first, the start of the
+// commit log.
 type pendingQueues struct {
 	queues []consumequeue.NamedQueue
 	first  int64
-	failed bool // for one of them: all are tried again
+	failed bool // a deletion failed, so the next pass checks all queues again
 }
 
-// follow deletes what points to records below first, the log's minimum. The caller
-// holds mu.
+// cleanDerived deletes the index files that point only below first, the start of the commit log,
+// and begins to do the same for the consume queues. The caller holds mu.
 func (c *cleaner) cleanDerived(first int64, now time.Time) (err error) {
 	if c.index != nil {
 		_, err = c.index.DeleteBefore(first, now, c.grace)
@@ -329,9 +331,9 @@ func (c *cleaner) cleanDerived(first int64, now time.Time) (err error) {
 	return errors.Join(err, c.cleanQueues(now))
 }
 
-// followOn goes on with the queues that follow has left to do, until it has deleted files of
-// a batch of them. So deletions in thousands of queues leave the disk time for other work.
-// The caller holds mu.
+// cleanQueues deletes obsolete files of the pending queues. It stops after deleting files from one
+// batch of queues, so that cleaning thousands of queues does not monopolize the disk. The caller
+// holds mu.
 func (c *cleaner) cleanQueues(now time.Time) error {
 	b := &c.pending
 	if len(b.queues) == 0 || c.stopped {
@@ -341,7 +343,7 @@ func (c *cleaner) cleanQueues(now time.Time) error {
 	for cleaned := 0; len(b.queues) > 0 && cleaned < c.policy.Batch; b.queues = b.queues[1:] {
 		e := b.queues[0]
 		if c.queues.Get(e.Topic, e.ID) != e.Queue {
-			continue // its topic was deleted
+			continue // the queue's topic has been deleted
 		}
 		deleted, err := e.DeleteBefore(b.first, now)
 		if deleted > 0 {
@@ -358,9 +360,9 @@ func (c *cleaner) cleanQueues(now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// finishDeletions tries again the deletions of topics that failed, and forgets those
-// that the log has left behind. It is no part of finish: what cannot be removed of one
-// topic does not concern expired files. The caller holds mu.
+// finishDeletions retries failed topic deletions and forgets deleted topics that have no records
+// left in the log. It is separate from finish, so that a topic that cannot be removed does not make
+// DeleteExpired fail. The caller holds mu.
 func (c *cleaner) finishDeletions(now time.Time) error {
 	if c.queues == nil || c.stopped {
 		return nil
@@ -379,8 +381,9 @@ func (c *cleaner) deleteTopic(topic string) error {
 	return c.dispatch.DeleteTopic(topic)
 }
 
-// end refuses further deletions, by hand too, after the one that is under way: the file that
-// readers hold up goes now, since queues and index no longer point to it.
+// end waits for the current deletion and prevents all later ones, including manual ones. If the
+// deletion of a file was waiting for readers, end deletes the file now, because the queues and the
+// index no longer point to it.
 func (c *cleaner) end() (err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -391,7 +394,7 @@ func (c *cleaner) end() (err error) {
 	return err
 }
 
-// passesByHand is how many passes one DeleteExpired makes at most.
+// manualBatches is the maximum number of batches of files that one DeleteExpired call deletes.
 const manualBatches = 20
 
 // deleteExpired implements Store.DeleteExpired. It stops pausing once closing is closed.

@@ -107,7 +107,7 @@ func TestB91_RealFilesFromTheFutureGoOnTime(t *testing.T) {
 	o.Logger = log.logger()
 	s = openStore(t, dir, o)
 	doubts := func(file int64) int {
-		return log.count("is doubtful", filepath.Join(s.dir.CommitLog(), segment.FileName(file*size)))
+		return log.count("is uncertain", filepath.Join(s.dir.CommitLog(), segment.FileName(file*size)))
 	}
 	later := time.Now().Add(2 * hour)
 	touch(t, dir, later)

@@ -159,7 +159,7 @@ func TestB86_SkippedDamageIsPassedByAllReaders(t *testing.T) {
 					if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, ranges) || r.NewlySkipped == 0 || r.NewlySkipped > len(lost) {
 						t.Errorf("recovery says %+v, want %v skipped", r, ranges)
 					}
-					if n := w.count("damaged", fmt.Sprint("offset=", all[lost[0]].offset)); n != 1 {
+					if n := w.count("the commit log is corrupt", fmt.Sprint("offset=", all[lost[0]].offset)); n != 1 {
 						t.Errorf("%d warnings name the damage, want 1:\n%s", n, w)
 					}
 					for round := range 2 {

@@ -10,13 +10,13 @@ import (
 	"commitlab/engine/message"
 )
 
-// delayed returns what is stored for a message with a delay level: the same
-// under the schedule topic, with its destination in properties. A level beyond the table
-// counts as the highest, and is stored as that. A message without a level, or of a
-// transaction that is not committed, stays as it is. An exact time of delivery gives way to
-// a level, as in RocketMQ, and is refused without one.
+// delayed returns the message to store for m, which has a delay level or, if timed is set, an exact
+// delivery time. The result is a copy in the schedule topic that carries its real topic and queue
+// in properties. A level past the end of the table is stored as the highest level. A message
+// without a level, or in an uncommitted transaction, is returned unchanged. As in RocketMQ, a level
+// takes precedence over an exact delivery time. An exact time without a level is rejected.
 func (s *Store) delayed(m *message.Message, timed bool) (*message.Message, error) {
-	given := 0 // also of an empty property, which counts as absent
+	given := 0 // an empty property counts as absent
 	if value, ok := m.Properties.Get(message.PropertyDelay); ok {
 		var err error
 		if given, err = strconv.Atoi(string(value)); err != nil {
@@ -53,9 +53,9 @@ func (s *Store) delayed(m *message.Message, timed bool) (*message.Message, error
 	return &d, nil
 }
 
-// waitingDelayed counts the delayed messages that wait in a part of the log, [from, to).
-// behind is one more than the log offset of the first, and dueMs the earliest time at which
-// one is due.
+// waitingDelayed counts the undelivered delayed messages in the log range [from, to). It also
+// returns the log offset of the first one plus one, and the earliest time at which one is due.
+// delivery may be nil.
 func waitingDelayed(delivery *schedule.Service, from, to int64) (n, firstPlusOne, dueMs int64) {
 	if delivery == nil {
 		return 0, 0, 0
@@ -72,27 +72,28 @@ func waitingDelayed(delivery *schedule.Service, from, to int64) (n, firstPlusOne
 	return n, firstPlusOne, dueMs
 }
 
-// warnDelayed names the levels in which messages wait for another time than the table of
-// delays has for them, and messages that wait for a timer.
+// warnDelayed logs a warning for each delay level whose waiting messages were put with a different
+// delay than is now configured. It also warns about RocketMQ timer messages, which this store does
+// not deliver.
 func (s *Store) warnDelayed() {
 	if first, next := s.QueueBounds(message.TimerTopic, 0); first < next {
-		s.opt.Logger.Warn("the store has messages with an exact time of delivery; those that still wait are delivered by RocketMQ 5 only: this engine has no timer",
+		s.opt.Logger.Warn("the store contains timer messages (with an exact delivery time); this engine has no timer, so only RocketMQ 5 can deliver those that are still pending",
 			"topic", message.TimerTopic, "messages", next-first)
 	}
-	if s.offline != nil && s.offline.job.Options.DelayLevels == "" { // there is no table to compare with
+	if s.offline != nil && s.offline.job.Options.DelayLevels == "" { // no levels to compare with
 		return
 	}
 	for _, w := range s.delivery.Waiting(0, math.MaxInt64) {
 		view, err := s.At(w.First.PhysicalOffset)
 		if err != nil {
-			continue // met when it is due
+			continue // delivery reports the error when the message is due
 		}
 		delay := w.First.DeliverAtMs - view.StoreTimestamp
 		view.Release()
 		if w.Level <= len(s.delays) && delay == s.delays[w.Level-1] {
 			continue
 		}
-		s.opt.Logger.Warn("delayed messages were put under another table of delays; they are delivered at the time stored with them",
+		s.opt.Logger.Warn("delayed messages were put with different delayLevels than are configured now; they keep their original delivery time",
 			"level", w.Level, "messages", w.Messages, "delay", time.Duration(delay)*time.Millisecond, "delayLevels", s.opt.DelayLevels)
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// delayQueues is the store as the delivery of delayed messages needs it. It implements
-// [schedule.Store]; its methods are called by one goroutine at a time.
+// delayQueues implements [schedule.Store]: it reads the queues of delayed messages and puts due
+// messages into their real queues. Its methods are called by one goroutine at a time.
 type delayQueues struct {
 	dir      storedir.Layout
 	log      *commitlog.Log
@@ -26,14 +26,14 @@ type delayQueues struct {
 	delays   message.DelayLevels
 	logger   *slog.Logger
 
-	saves int64     // of the progress
-	last  PutResult // of the last delivery
+	saves int64     // number of calls to Save
+	last  PutResult // the most recently delivered message
 }
 
-// newDelivery returns the service that delivers delayed messages. It goes on where the
-// saved progress is, and leaves out what was delivered behind it: delivered has, by level,
-// the log offsets of records of the schedule topic, as recovery found them. It serves the
-// levels of the table, and others in which messages wait.
+// newDelivery returns the service that delivers delayed messages, starting at the saved progress.
+// The service skips messages that were delivered after that progress was saved: delivered lists
+// their log offsets by delay level, as recovery found them. It serves all configured levels, and
+// any higher level that has a queue.
 func newDelivery(d *delayQueues, saved storedir.DelayOffsets, delivered map[int][]int64) *schedule.Service {
 	var levels []int
 	for i := range d.delays {
@@ -52,8 +52,8 @@ func (d *delayQueues) Bounds(level int) (first, next int64) {
 	return queueBounds(d.queues.Get(message.ScheduleTopic, int32(level-1)), d.log)
 }
 
-// End implements schedule.Store. A start on a full disk may leave a queue incomplete, but the
-// log has its end.
+// End implements schedule.Store. It also consults the commit log, because the queue may be
+// incomplete after a start on a full disk.
 func (d *delayQueues) End(level int) int64 {
 	_, next := d.Bounds(level)
 	_, offsets := d.log.QueueOffsets(message.ScheduleTopic)
@@ -79,12 +79,13 @@ func (d *delayQueues) Entry(level int, offset int64) (schedule.Entry, bool) {
 	return schedule.Entry{PhysicalOffset: u.PhysicalOffset, DeliverAtMs: u.TagsCode}, true
 }
 
-// lostEntry stands for a message that recovery did not find in the log. It is due at once, and
-// Deliver passes over it as over what retention has deleted.
+// lostEntry represents a delayed message that recovery did not find in the log. It is due
+// immediately, and Deliver skips it like a message that retention has deleted.
 var lostEntry = schedule.Entry{PhysicalOffset: -1}
 
-// isLost reports whether the queue of a level has a place for a message that the log lacks. A
-// unit that is only missing in the queue is soon restored from the log.
+// isLost reports whether the queue entry at offset is a placeholder for a message that is not in
+// the log. If only the queue entry is missing, isLost has it restored from the log and returns
+// false.
 func (d *delayQueues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 	entries, err := q.Entries(offset, 1)
 	if err != nil {
@@ -98,9 +99,9 @@ func (d *delayQueues) isLost(q *consumequeue.Queue, level int, offset int64) boo
 	return entries.At(0).IsPrefill()
 }
 
-// due is the time of delivery that the record of a unit gives, for a unit with the
-// hash of the tags in place of a time. RocketMQ 4.9 writes such units when it recovers,
-// before it has read its table of delays, and then delivers at once.
+// due computes the delivery time from the record, for a queue entry that holds a tag hash instead
+// of a time. RocketMQ 4.9 writes such entries during recovery, before it has loaded its delay
+// levels, and then delivers the messages immediately.
 func (d *delayQueues) due(u consumequeue.Entry) int64 {
 	var m StoredMessage
 	view, err := d.reader.at(&m, u.PhysicalOffset, 0)
@@ -122,23 +123,24 @@ func (d *delayQueues) StoredMs(u schedule.Entry) int64 {
 	return m.StoreTimestamp
 }
 
-// Deliver implements schedule.Store: it puts the message again under its real
-// topic and queue. The prepared offset, which only transactions use, is the log offset
-// of the record that it came from, so that recovery knows what was delivered. A record
-// that names no destination, or that is damaged, is skipped with a warning; one that
-// cannot be read from the disk or be put now is an error, and those behind it wait.
+// Deliver implements schedule.Store by putting the message into its real topic and queue. It stores
+// the log offset of the original record in PreparedOffset, which otherwise only transactions use,
+// so that recovery can tell which messages were delivered.
+//
+// A record that is corrupt or has no destination is skipped with a warning. If the record cannot be
+// read or the put fails, Deliver returns an error, and later messages of the level wait.
 func (d *delayQueues) Deliver(level int, offset int64, u schedule.Entry) error {
 	skip := func(why any) error {
-		d.logger.Warn("delayed message cannot be delivered and is skipped", "level", level, "queueOffset", offset, "reason", why)
+		d.logger.Warn("skipping a delayed message that cannot be delivered", "level", level, "queueOffset", offset, "reason", why)
 		return nil
 	}
 	if u.PhysicalOffset < d.log.Min() {
-		return nil // deleted or lost, and logged then
+		return nil // deleted or lost, which has already been logged
 	}
 	var stored StoredMessage
 	view, err := d.reader.queued(&stored, u.PhysicalOffset, message.ScheduleTopic, int32(level-1), offset)
 	if errors.Is(err, ErrUnreadable) || err != nil && d.reader.isClosing() {
-		return err // the next Step tries again
+		return err // the schedule service retries the delivery
 	}
 	if err != nil {
 		return skip(err)
@@ -155,7 +157,7 @@ func (d *delayQueues) Deliver(level int, offset int64, u schedule.Entry) error {
 		return skip(err)
 	}
 	if string(topic) == message.HalfTopic || string(topic) == message.ScheduleTopic {
-		return skip("destination " + string(topic))
+		return skip("the destination is the system topic " + string(topic))
 	}
 	m.Topic, m.QueueID, m.PreparedOffset = string(topic), int32(id), u.PhysicalOffset
 	pos, err := d.putAgain(&m)
@@ -168,12 +170,13 @@ func (d *delayQueues) Deliver(level int, offset int64, u schedule.Entry) error {
 	return err
 }
 
-// putAgain puts a message that was accepted when it was put first: limits that have changed
-// since do not bind it. It does not wait for the disk; Sync does, for all that a Step delivers.
+// putAgain puts a delayed message that is due. The message was accepted once, so the current body
+// size limit does not apply. putAgain does not wait for the disk; Sync does that once for all
+// messages of a Step.
 //
-// If there is no room for what the record has more than the one that waited, a longer topic, a
-// checksum or offsets in light queues, the properties with the destination are left out. If
-// that is not enough for the offsets, the light queues do not get the message.
+// The new record can be larger than the original because of a longer topic, a checksum or light
+// queue offsets. If it is too large, putAgain first drops the properties that name the destination,
+// and then the light queues.
 func (d *delayQueues) putAgain(m *message.Message) (pos PutResult, err error) {
 	limits := d.writer.limits
 	limits.MaxBodyBytes = math.MaxInt32
@@ -190,7 +193,7 @@ func (d *delayQueues) putAgain(m *message.Message) (pos PutResult, err error) {
 			break
 		}
 		if dispensable != nil && plan.Light {
-			d.logger.Warn("light queues do not get a delayed message: its record has no room for their offsets", "topic", m.Topic, "queue", m.QueueID, "err", err)
+			d.logger.Warn("a delayed message is delivered without its light queues, because their offsets do not fit into the record", "topic", m.Topic, "queue", m.QueueID, "err", err)
 		}
 	}
 	return pos, err
@@ -204,10 +207,10 @@ func (d *delayQueues) Sync() error {
 	return d.writer.awaitDurable(d.last)
 }
 
-// Save implements schedule.Store. What the progress counts as delivered is made durable
-// first: a power cut may take the progress back, but never a message.
+// Save implements schedule.Store. It flushes the delivered messages before it saves the progress,
+// so a power failure can lose progress but never a message.
 func (d *delayQueues) Save(offsets map[int]int64, nowMs int64) error {
-	if err := d.log.Flush(); err != nil { // also during Close
+	if err := d.log.Flush(); err != nil { // unlike Store.Flush, this works during Close
 		return classify(err)
 	}
 	d.saves++

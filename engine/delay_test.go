@@ -407,7 +407,7 @@ func TestDelayedMessageWithoutADestination(t *testing.T) {
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, []string{"good"}) {
 		t.Errorf("arrived %q, want the good one", got)
 	}
-	if n := w.count("is skipped"); n != 7 {
+	if n := w.count("cannot be delivered"); n != 7 {
 		t.Errorf("%d warnings, want 7:\n%s", n, w.String())
 	}
 	checkDerived(t, s)
@@ -519,7 +519,7 @@ func TestExactTimeOfDeliveryIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	openByHand(t, string(s.dir), Options{DelayLevels: "1s 1m", Logger: w.logger()})
-	if w.count("exact time of delivery", message.TimerTopic, "messages=1") != 1 {
+	if w.count("timer messages", message.TimerTopic, "messages=1") != 1 {
 		t.Errorf("no warning of what waits for a timer:\n%s", w.String())
 	}
 }
@@ -551,7 +551,7 @@ func TestDelayedMessagesKeepTheirTimeWhenTheLevelsChange(t *testing.T) {
 		var w warnings
 		reopen(Options{ConsumeQueueExt: extension, DelayLevels: "5s 1h", Logger: w.logger()})
 		for level := range 4 {
-			if w.count("another table of delays", fmt.Sprintf("level=%d", level+1)) != 1 {
+			if w.count("different delayLevels", fmt.Sprintf("level=%d", level+1)) != 1 {
 				t.Errorf("killed %v: no warning for level %d:\n%s", killed, level+1, w.String())
 			}
 		}

@@ -1,17 +1,19 @@
 package engine
 
-// Deleted is what a deletion by hand did.
+// Deleted reports how much of the commit log DeleteExpired removed.
 type Deleted struct {
-	Files int   `json:"files"` // of the commit log
+	Files int   `json:"files"` // number of commit log files
 	Bytes int64 `json:"bytes"`
 }
 
-// DeleteExpired deletes expired files of the commit log now, whatever the hour,
-// and what points to them in queues and index: at most 20 batches, with the usual
-// pause after each file, and none while 32 files wait to be taken down: then the next
-// call goes on. When it returns the files are off the log; their disk space follows
-// by the option destroy. What has expired is as with the option
-// fileReserved.
+// DeleteExpired deletes the commit log files that are older than Options.FileReserved now,
+// regardless of Options.DeleteWhen. It also deletes the consume queue and index files that point
+// only to those files.
+//
+// One call deletes at most 200 commit log files and pauses for Options.DeleteFileInterval after
+// each. It stops early while 32 deleted files are waiting to be unmapped; call it again to
+// continue. When it returns, the deleted messages can no longer be read. Options.Destroy determines
+// when their disk space is freed.
 func (s *Store) DeleteExpired() (Deleted, error) {
 	return s.cleaner.deleteExpired(s.closing)
 }

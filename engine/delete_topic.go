@@ -6,28 +6,28 @@ import (
 	"commitlab/engine/message"
 )
 
-// DeleteTopic removes all queues of a topic. From then on nothing is found in them
-// of what was put before the call: Get answers NoMessageInQueue. Their files are
-// taken down as those of the log are, so that readers who hold messages or units
-// keep them. An unknown topic is no error.
+// DeleteTopic deletes all queues of a topic. Afterwards Get reports [NoMessageInQueue] for them,
+// and never returns a message that was put before the call. Results that readers still hold remain
+// valid. Deleting an unknown topic is not an error.
 //
-// The records stay in the log until their files go, and are found by offset and
-// key until then. That they belong to no queue any more is remembered in the store
-// directory, so that no recovery brings them back.
+// The messages stay in the commit log until retention deletes their files, and until then At and
+// Query still find them. The deletion is saved in the store directory, so recovery does not bring
+// the queues back.
 //
-// A message put to the topic later creates its queue anew. Its queue offset
-// continues where the topic was, so that no offset is given to two messages,
-// as long as the store stays open or the log reaches back to the deletion.
+// Putting a message to the topic later creates its queue again. Queue offsets continue where they
+// left off, so that no offset is used twice. This holds as long as the store stays open or the
+// commit log still reaches back to the deletion.
 //
-// It fails with ErrNoDispatch, with ErrClosing, or if files cannot be removed: then
-// it may be called again, and the cleaner tries after each of its passes. Until one
-// succeeds nothing that was put to the topic since is found in its queues.
+// The error is [ErrIllegalMessage] for a system topic, [ErrNoDispatch] or [ErrClosing]. If files
+// cannot be removed, DeleteTopic returns that error and may be called again; the store also retries
+// after each retention pass. Until a retry succeeds, new messages of the topic do not appear in its
+// queues.
 func (s *Store) DeleteTopic(topic string) error {
 	if s.dispatch == nil {
 		return fmt.Errorf("delete topic %s: %w", topic, ErrNoDispatch)
 	}
 	if isSystemTopic(topic) {
-		return fmt.Errorf("delete topic %s: %w: the topic is the store's own", topic, ErrIllegalMessage)
+		return fmt.Errorf("delete topic %s: %w: a system topic cannot be deleted", topic, ErrIllegalMessage)
 	}
 	if err := s.cleaner.deleteTopic(topic); err != nil {
 		return fmt.Errorf("delete topic %s: %w", topic, err)
@@ -35,7 +35,7 @@ func (s *Store) DeleteTopic(topic string) error {
 	return nil
 }
 
-// isSystemTopic reports whether the store needs a topic for its own work.
+// isSystemTopic reports whether a topic is reserved for delayed or transactional messages.
 func isSystemTopic(topic string) bool {
 	return topic == message.ScheduleTopic || topic == message.HalfTopic
 }

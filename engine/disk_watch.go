@@ -12,26 +12,22 @@ import (
 	"commitlab/engine/internal/retention"
 )
 
-// A diskWatch looks at how full the disks of a store are, and refuses puts while
-// one is too full. It is a service apart from cleaning: the slower files are
-// deleted, the more it is needed.
+// A diskWatch is the service that measures disk usage and rejects puts while a disk is too full. It
+// is separate from the cleaner, because it matters most when deletion is slow.
 //
-//	percent   ≤ forcibly            … ≤ warning            > warning
-//	puts      accepted              as before              refused
-//
-// The percentages are the options diskCleanForciblyPercent and diskWarningPercent. The
-// refusal names the fullest of the disks that are too full. A disk that cannot be measured
-// counts as it did before.
+// It starts to reject puts when usage exceeds DiskWarningPercent, and accepts them again when usage
+// has fallen to DiskCleanForciblyPercent. The error names the fullest of the disks that are too
+// full. A disk that cannot be measured keeps its previous state.
 type diskWatch struct {
 	paths             []string
 	usage             func(path string) (fsutil.DiskUsage, error)
 	warning, forcibly int
 
 	mu   sync.Mutex
-	full map[string]retention.Disk // guarded by mu; the disks that are too full, by path, as measured last
+	full map[string]retention.Disk // guarded by mu; the disks that are too full, by path
 
-	percent   atomic.Int64          // of the fullest, at the last look
-	rejection atomic.Pointer[error] // what puts fail with; nil while they are accepted
+	percent   atomic.Int64          // last measured usage of the fullest disk
+	rejection atomic.Pointer[error] // the error for puts; nil while they are accepted
 }
 
 func newDiskWatch(o Options, paths ...string) *diskWatch {
@@ -48,8 +44,7 @@ func newDiskWatch(o Options, paths ...string) *diskWatch {
 // Name implements service.Service.
 func (d *diskWatch) Name() string { return "disk-watch" }
 
-// measure returns the use of all disks that can be measured. The error names
-// the others.
+// measure returns the usage of every disk that can be measured, and an error for the others.
 func (d *diskWatch) measure() (disks []retention.Disk, err error) {
 	var errs []error
 	for _, path := range d.paths {
@@ -59,7 +54,7 @@ func (d *diskWatch) measure() (disks []retention.Disk, err error) {
 			ratio, err = usage.Ratio()
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("measure how full the disk of %s is: %w", path, err))
+			errs = append(errs, fmt.Errorf("measure disk usage of %s: %w", path, err))
 			continue
 		}
 		disks = append(disks, retention.Disk{Path: path, Percent: int(math.Round(ratio * 100))})
@@ -77,7 +72,7 @@ func (d *diskWatch) Step(time.Time) (int, error) {
 	return 0, err
 }
 
-// judge decides whether puts are accepted.
+// evaluate updates the set of disks that are too full, and with it the error for puts.
 func (d *diskWatch) evaluate(disks []retention.Disk) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -96,12 +91,12 @@ func (d *diskWatch) evaluate(disks []retention.Disk) {
 	for _, path := range d.paths {
 		full = append(full, d.full[path])
 	}
-	err := fmt.Errorf("%w: %s; puts are refused above diskWarningPercent %d until it is diskCleanForciblyPercent %d or less",
+	err := fmt.Errorf("%w: %s; puts are rejected above diskWarningPercent (%d) until usage falls to diskCleanForciblyPercent (%d)",
 		ErrDiskFull, retention.Fullest(full), d.warning, d.forcibly)
 	d.rejection.Store(&err)
 }
 
-// check returns an error wrapping ErrDiskFull while puts are refused.
+// check returns an error that wraps ErrDiskFull while puts are rejected, and nil otherwise.
 func (d *diskWatch) check() error {
 	if rejection := d.rejection.Load(); rejection != nil {
 		return *rejection

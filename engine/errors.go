@@ -12,64 +12,91 @@ import (
 	"commitlab/engine/message"
 )
 
-// Errors of Put and PutBatch, by what the caller can do.
+// Errors of [Store.Put] and [Store.PutBatch]. Like all errors of this package they are returned
+// wrapped, so test them with [errors.Is].
 var (
-	// The message is at fault; the same message will fail again.
-	ErrIllegalMessage    = message.ErrIllegal
+	// ErrIllegalMessage means that the message is invalid, for example because it has no topic or
+	// its body exceeds Options.MaxBodyBytes. Nothing was stored, and a retry will fail again.
+	ErrIllegalMessage = message.ErrIllegal
+	// ErrPropertiesTooLong means that the message's properties exceed the record format's limit of
+	// 32 KiB. Nothing was stored.
 	ErrPropertiesTooLong = message.ErrPropertiesTooLong
-	ErrRecordTooLarge    = message.ErrRecordTooLarge
-	// ErrNoTimer: the message has an exact time of delivery, in TIMER_DELIVER_MS,
-	// TIMER_DELAY_SEC or TIMER_DELAY_MS. Delay levels are possible.
-	ErrNoTimer = errors.New("no timer: an exact time of delivery (TIMER_…) is not supported; use a delay level (DELAY)")
+	// ErrRecordTooLarge means that the encoded message or batch is too large, for example larger
+	// than a commit log file. Nothing was stored.
+	ErrRecordTooLarge = message.ErrRecordTooLarge
+	// ErrNoTimer means that the message asks for an exact delivery time with the property
+	// TIMER_DELIVER_MS, TIMER_DELAY_SEC or TIMER_DELAY_MS. Only delay levels are supported.
+	ErrNoTimer = errors.New("exact delivery times (TIMER_* properties) are not supported; use a delay level (the DELAY property)")
 
-	// The store cannot take it now; nothing was stored, later may work.
-	ErrDiskFull      = errors.New("disk is full")
+	// ErrDiskFull means that the disk has no space or is fuller than Options.DiskWarningPercent. A
+	// retry may succeed once space has been freed.
+	ErrDiskFull = errors.New("disk is full")
+	// ErrPageCacheBusy means that another append has been stalled for longer than
+	// Options.PageCacheBusyTimeout. Nothing was stored, and a retry may succeed.
 	ErrPageCacheBusy = commitlog.ErrBusy
 
-	// The message is stored, but its durability is not confirmed.
+	// ErrFlushTimeout means that the message was stored, but was not flushed to disk within
+	// Options.SyncFlushTimeout.
 	ErrFlushTimeout = commitlog.ErrFlushTimeout
 
-	// The store takes nothing more.
-	ErrClosing    = commitlog.ErrClosing
+	// ErrClosing means that Close has been called. Reads return it too.
+	ErrClosing = commitlog.ErrClosing
+	// ErrSyncFailed means that a flush to disk has failed. The store accepts no more messages until
+	// it is opened again.
 	ErrSyncFailed = commitlog.ErrSyncFailed
 )
 
-// Errors of reads.
+// Errors of the methods that read messages.
 var (
-	// ErrNotFound: there is no record at an offset.
+	// ErrNotFound means that no record starts at the given commit log offset.
 	ErrNotFound = commitlog.ErrNotFound
-	// ErrUnreadable: the disk does not give the bytes at an offset. Another attempt
-	// may succeed.
+	// ErrUnreadable means that a record or queue entry cannot be read from the disk at the moment.
+	// A retry may succeed.
 	ErrUnreadable = commitlog.ErrUnreadable
-	// ErrRevoked: the log file of a message was destroyed by force before the message was copied;
-	// see [Result.Revoked].
-	ErrRevoked = errors.New("log file was deleted and held for longer than destroyForceAfter")
-	// ErrNoDispatch: the store was opened with dispatch off (or, for a query,
-	// with index off), so messages can only be read by physical offset.
-	ErrNoDispatch = errors.New("store does not dispatch: option dispatch or index is off")
+	// ErrRevoked means that the file of a message was deleted and reclaimed before the message was
+	// copied; see [Result.Revoked].
+	ErrRevoked = errors.New("the commit log file was deleted, and the result was held for longer than destroyForceAfter")
+	// ErrNoDispatch means that the read needs consume queues or the index, and
+	// Options.DisableDispatch or Options.DisableIndex has turned them off. [Store.At] still works.
+	ErrNoDispatch = errors.New("consume queues or the index are disabled (option dispatch or index is off)")
 )
 
 // ErrInvalidArgument means that an argument is out of range. The store is unchanged.
 var ErrInvalidArgument = errors.New("invalid argument")
 
-// ErrDispatchBehind is returned by Close when queues could not follow the log to its
-// end; the next Open builds what is missing. Put returns it beyond maxDispatchLag, and
-// then nothing was stored.
+// ErrDispatchBehind means that the consume queues are missing messages of the commit log. Put
+// returns it, and stores nothing, while the lag exceeds Options.MaxDispatchLag. Close returns it if
+// the queues could not be completed, in which case the next Open adds the missing entries.
 var ErrDispatchBehind = dispatch.ErrBehind
 
-// A LockedError is returned by Open when another process, or this one, has the
-// directory open.
+// A LockedError is returned by [Open], as a pointer, if this or another process already has the
+// directory open. It has these fields:
+//
+//	Path      string // the lock file
+//	HolderPID int    // the process that holds the lock, or 0 if it is unknown
 type LockedError = fsutil.LockedError
 
-// An UnsupportedError is returned by Open when the directory uses a feature of RocketMQ that this
-// store does not have. The features are listed in package storedir.
+// An UnsupportedError is returned by [Open], as a pointer, if the directory uses a RocketMQ feature
+// that this package does not support, such as batch queues, RocksDB, compaction, pending timer
+// messages, DLedger, controller mode or tiered storage. It has these fields:
+//
+//	Feature // a string type: the feature, and the RocketMQ setting that enables it
+//	Path    // a string: the file that shows that the feature is in use
 type UnsupportedError = storedir.UnsupportedError
 
-// A CorruptionError is returned by Open when the commit log is damaged in the
-// middle.
+// A CorruptionError is returned by [Open], as a pointer, if a part of the commit log that had been
+// flushed is corrupt or missing. Options.OnCorruption can make Open skip or truncate that part
+// instead. The error has these fields:
+//
+//	File     string // the corrupt file
+//	Offset   int64  // log offset of the first invalid byte
+//	Position int64  // the same position, relative to the start of File
+//	Behind   int64  // log offset of a valid record after the corruption, or -1
+//	Durable  int64  // log offset up to which the log had been flushed, or -1 if unknown
+//	Reason   error  // why the bytes at Offset are not a valid record
 type CorruptionError = commitlog.CorruptionError
 
-// classify gives an error of the commit log its place in the list above.
+// classify wraps a commit log error in ErrDiskFull or ErrClosing where one of them applies.
 func classify(err error) error {
 	switch {
 	case fsutil.IsDiskFull(err):

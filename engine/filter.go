@@ -7,23 +7,27 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Filter selects messages. MatchEntry is called first, which is cheap, and
-// MatchRecord for those that pass.
+// A Filter selects the messages that [Store.Get] returns. [Tags] returns a ready-made one.
+//
+// Get first calls MatchEntry with the tags code from the queue entry, which is the hash of the
+// message's tags. This avoids reading the message. If MatchEntry returns true, Get reads the
+// message and calls MatchRecord, which must not modify or keep rec.
 type Filter interface {
 	MatchEntry(tagsCode int64) bool
 	MatchRecord(rec *message.Record) bool
 }
 
-// A BitMapFilter is a Filter that also looks at the bit map which a message may have in the
-// extension of its queue (option consumeQueueExt), before MatchEntry. The store writes none;
-// RocketMQ's broker does, with enableCalcFilterBitMap.
+// A BitMapFilter is a [Filter] that also checks the filter bitmap in a message's queue extension
+// entry (see Options.ConsumeQueueExt). MatchBitMap is called before MatchEntry, and only if the
+// message has a bitmap. This package never writes bitmaps; a RocketMQ broker writes them if
+// enableCalcFilterBitMap is set.
 type BitMapFilter interface {
 	Filter
 	MatchBitMap(bits []byte) bool
 }
 
-// matchEntry reports whether a filter passes a unit, by what the extension has of it if its
-// tags code is an address there.
+// matchEntry reports whether filter accepts a queue entry. If the tags code is the address of an
+// extension entry, the filter is applied to the bitmap and tags code stored there.
 func matchEntry(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
 	if ext, ok := q.Extended(tagsCode); ok {
 		if f, looks := filter.(BitMapFilter); looks && len(ext.Filter) > 0 && !f.MatchBitMap(ext.Filter) {
@@ -34,14 +38,14 @@ func matchEntry(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
 	return filter.MatchEntry(tagsCode)
 }
 
-// A TagFilter passes messages with one of its tags: it compares the hash in the
-// unit first, then the tags themselves.
+// A TagFilter is a [Filter] that accepts messages with one of a set of tags. Create one with
+// [Tags]. It compares the hash in the queue entry first, and then the tags themselves.
 type TagFilter struct {
 	tags  []string
 	codes []int64
 }
 
-// Tags returns a filter for messages whose TAGS property is one of tags.
+// Tags returns a [Filter] that accepts the messages whose TAGS property equals one of tags.
 func Tags(tags ...string) TagFilter {
 	f := TagFilter{tags: tags}
 	for _, t := range tags {
@@ -50,13 +54,13 @@ func Tags(tags ...string) TagFilter {
 	return f
 }
 
-// MatchEntry implements Filter. An address of an extension unit that is not there, or not
-// read, passes.
+// MatchEntry implements [Filter]. It accepts the address of an extension entry that could not be
+// read, and leaves the decision to MatchRecord.
 func (f TagFilter) MatchEntry(tagsCode int64) bool {
 	return consumequeue.IsExtAddress(tagsCode) || slices.Contains(f.codes, tagsCode)
 }
 
-// MatchRecord implements Filter.
+// MatchRecord implements [Filter].
 func (f TagFilter) MatchRecord(rec *message.Record) bool {
 	tags, _ := rec.Properties.Get(message.PropertyTags)
 	return slices.Contains(f.tags, string(tags))

@@ -8,84 +8,90 @@ import (
 	"commitlab/engine/internal/dispatch"
 )
 
-// A GetStatus is the outcome of Get, by the name that it has in RocketMQ.
+// A GetStatus describes the outcome of [Store.Get]. The values are RocketMQ's status names.
 type GetStatus string
 
-// The statuses, in the order in which they are decided.
+// The values of GetStatus, in the order in which Get checks for them. Only Found comes with
+// messages. In every case GetResult.Next is the offset at which to continue.
 const (
-	// NoMessageInQueue: the queue does not exist or never had a message.
+	// NoMessageInQueue means that the queue does not exist or has never had a message.
 	NoMessageInQueue GetStatus = "NO_MESSAGE_IN_QUEUE"
-	// OffsetTooSmall: the messages at the offset have been removed.
+	// OffsetTooSmall means that the message at the offset has been deleted.
 	OffsetTooSmall GetStatus = "OFFSET_TOO_SMALL"
-	// OffsetOverflowOne: the offset is that of the next message to come.
+	// OffsetOverflowOne means that the offset is the end of the queue: the reader has caught up.
 	OffsetOverflowOne GetStatus = "OFFSET_OVERFLOW_ONE"
-	// OffsetOverflowBadly: the offset lies further ahead than that.
+	// OffsetOverflowBadly means that the offset is past the end of the queue.
 	OffsetOverflowBadly GetStatus = "OFFSET_OVERFLOW_BADLY"
-	// OffsetFoundNull: the queue's units at the offset have just been removed.
+	// OffsetFoundNull means that the queue entries at the offset were deleted during the call.
 	OffsetFoundNull GetStatus = "OFFSET_FOUND_NULL"
-	// NoMatchedMessage: there are messages, but the filter passes none of those
-	// looked at.
+	// NoMatchedMessage means that the filter rejected all the messages that Get examined.
 	NoMatchedMessage GetStatus = "NO_MATCHED_MESSAGE"
-	// MessageWasRemoving: the units are there, their records are not any more.
+	// MessageWasRemoving means that the queue entries exist, but their messages have been deleted.
 	MessageWasRemoving GetStatus = "MESSAGE_WAS_REMOVING"
-	// Found: at least one message is returned.
+	// Found means that the result has at least one message.
 	Found GetStatus = "FOUND"
 )
 
-// A GetResult is the result of Get. Its messages are in queue order. A message that is read from a
-// light queue has the topic, queue ID and queue offset of its own queue.
+// A GetResult receives the result of [Store.Get]. The zero value is ready for use. The embedded
+// [Result] holds the messages, in queue order, and must be released.
+//
+// A message that is read from a light queue (a secondary queue, RocketMQ's LMQ) has the topic,
+// queue ID and queue offset of the queue that it was put to.
 type GetResult struct {
 	Result
 	Status GetStatus
-	// Next is the queue offset to ask for next.
+	// Next is the queue offset to pass to the next call of Get.
 	Next int64
-	// Min and Max are the queue's offsets: the first message it still has, and
-	// the one behind its last.
+	// Min is the offset of the oldest message in the queue, and Max is the offset after the newest.
 	Min, Max int64
-	// Bytes is the total size of the messages' records.
+	// Bytes is the total size of the returned records.
 	Bytes int64
 }
 
-// readLimits bound one Get.
+// readLimits limits the work of one Get call.
 type readLimits struct {
-	filterEntries int      // how many units it looks at, if the caller's limit is lower
-	cached        transfer // what it returns of messages that are likely in memory
-	cold          transfer // and of those more than ColdAfterBytes behind the end of the log
+	filterEntries int      // queue entries to examine, unless the caller's limit is higher
+	cached        transfer // for messages that are probably in memory
+	cold          transfer // for messages more than ColdAfterBytes before the end of the log
 }
 
-// A transfer is a number of messages and of their bytes.
+// A transfer limits the number and the total size of the messages in a result.
 type transfer struct {
 	messages int
 	bytes    int64
 }
 
-// rocketMQReads are the defaults of RocketMQ.
+// rocketMQReads holds RocketMQ's default read limits.
 var rocketMQReads = readLimits{filterEntries: 800, cached: transfer{32, 256 << 10}, cold: transfer{8, 64 << 10}}
 
-// Get reads messages of a queue from a queue offset on: at most limit, and no
-// more than 32 with 256 KiB, or 8 with 64 KiB that are likely on the disk, but at least
-// one if there is one. A nil filter passes all.
+// Get reads up to limit messages from a queue, starting at a queue offset, and stores them in r. It
+// does not wait for new messages; use [Store.Wait] for that, or [Store.Follow] for both. A nil
+// filter accepts every message. An unknown queue or an offset outside the queue is not an error: r
+// has no messages, and r.Status gives the reason.
 //
-// Next is past everything that was looked at, found or filtered out, and
-// past units whose records were removed, so that a reader which goes on there
-// always makes progress and never misses a message that is still in the log. While
-// the store closes Get fails with ErrClosing and leaves no message out. A message
-// that cannot be read from the disk ends the result before it; if it is the first one
-// the error is ErrUnreadable, and Next stays there: only the caller can skip it.
+// Get first releases the previous contents of r. The caller must release r after the last use; see
+// [Result] for how long the messages' bytes are valid.
 //
-// Get releases r and then stores the result in it. The caller must release r; see [Result] for the
-// lifetime of the bytes. After an error r has no messages. A limit below 1 is ErrInvalidArgument.
+// Whatever the limit, one call returns at most 32 messages and 256 KiB, or 8 messages and 64 KiB if
+// they are probably not in the page cache. The first message is returned even if it is larger.
+// Continue at r.Next, which is past all messages that were returned, filtered out or deleted. A
+// reader that does so always makes progress and never misses a message that is still stored.
+//
+// If a message cannot be read from the disk, the result ends before it. If it is the first message,
+// the error is [ErrUnreadable] and r.Next points to it, so the caller decides whether to retry or
+// skip it. The other errors are [ErrInvalidArgument] for a limit below 1, [ErrNoDispatch] and
+// [ErrClosing]. After an error r has no messages.
 func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, limit int, filter Filter) error {
 	r.reset()
 	*r = GetResult{Result: r.Result, Next: offset}
 	if limit < 1 {
-		return fmt.Errorf("get %s/%d: %w", topic, queueID, limitError(limit))
+		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, limitError(limit))
 	}
 	if s.queues == nil {
-		return fmt.Errorf("get %s/%d: %w", topic, queueID, ErrNoDispatch)
+		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, ErrNoDispatch)
 	}
 	if s.reader.isClosing() {
-		return fmt.Errorf("get %s/%d: %w", topic, queueID, ErrClosing)
+		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, ErrClosing)
 	}
 	q := s.queues.Get(topic, queueID)
 	if q != nil {
@@ -112,19 +118,20 @@ func limitError(limit int) error {
 	return fmt.Errorf("%w: the limit must be at least 1, got %d", ErrInvalidArgument, limit)
 }
 
-// scan walks the units of one queue file from offset on.
+// scan reads messages for Get, starting at offset and staying within one consume queue file.
 func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID int32, offset int64, limit int, filter Filter) error {
 	entries, err := q.Entries(offset, max(s.reads.filterEntries, limit))
-	if errors.Is(err, consumequeue.ErrNotFound) && !s.reader.isClosing() { // deleted since Min was read
+	// The entries may have been deleted after Get read the queue's bounds.
+	if errors.Is(err, consumequeue.ErrNotFound) && !s.reader.isClosing() {
 		r.Status, r.Next = OffsetFoundNull, max(q.Min(), offset)
 		return nil
 	}
 	if err != nil {
 		s.dispatch.QuarantineIfTruncated(q, topic, queueID, offset)
-		return fmt.Errorf("get %s: %w", q.Dir(), s.reader.orClosing(err))
+		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.orClosing(err))
 	}
 	defer entries.Release()
-	if filter == nil { // else few of the records may be read
+	if filter == nil { // a filter may reject most records without reading them
 		s.prefetch(&entries, min(limit, s.reads.cached.messages))
 	}
 	r.Status = NoMatchedMessage
@@ -137,7 +144,7 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 			if r.Status == Found {
 				return nil
 			}
-			return fmt.Errorf("get %s: %w", q.Dir(), err)
+			return fmt.Errorf("get from queue %s: %w", q.Dir(), err)
 		}
 		r.Next = at + 1
 		if u.IsPrefill() || filter != nil && !matchEntry(q, u.TagsCode, filter) {
@@ -145,17 +152,18 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 		}
 		m := r.next()
 		view, err := s.reader.queued(m, u.PhysicalOffset, topic, queueID, at)
-		if err != nil && s.reader.isClosing() { // not removed: gone with the store
+		// A read that fails because of Close must not make the reader skip the message.
+		if err != nil && s.reader.isClosing() {
 			r.reset()
 			r.Next, r.Bytes = offset, 0
-			return fmt.Errorf("get %s: %w", q.Dir(), ErrClosing)
+			return fmt.Errorf("get from queue %s: %w", q.Dir(), ErrClosing)
 		}
 		if err != nil && !errors.Is(err, ErrNotFound) {
-			r.Next = at // it may be there
+			r.Next = at // the message may still exist
 			if r.Status == Found {
 				return nil
 			}
-			return fmt.Errorf("get %s: message %d: %w", q.Dir(), at, err)
+			return fmt.Errorf("get from queue %s: message %d: %w", q.Dir(), at, err)
 		}
 		if err != nil {
 			if len(r.Messages) == 0 {
@@ -174,8 +182,8 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 	return nil
 }
 
-// prefetch prefetches what is decoded of the first n records: the head, and topic and
-// properties at the end. The waits for the memory then overlap.
+// prefetch prefetches the parts of the first n records that Get decodes: the header, and the topic
+// and properties at the end. Their cache misses then overlap.
 func (s *Store) prefetch(entries *consumequeue.Entries, n int) {
 	const partBytes = 96
 	for i := range min(n, entries.Len()) {
@@ -185,23 +193,23 @@ func (s *Store) prefetch(entries *consumequeue.Entries, n int) {
 	}
 }
 
-// isMissing reports whether u, one of units, was lost: there are zeros in its place, because its
-// file was cut, or a process was killed that restored it.
+// isMissing reports whether the queue entry u has been lost and reads as zeros. That happens if its
+// file was truncated, or if a process was killed while restoring it.
 func isMissing(q *consumequeue.Queue, entries *consumequeue.Entries, offset int64, u consumequeue.Entry) bool {
 	return !u.Valid() && !entries.Revoked() && offset >= q.Min()
 }
 
-// restore has a queue restored from the log, since the unit at an offset is missing. It returns
-// why that cannot be read now. If the log lacks the record too, readers pass over the unit
-// afterwards; see dispatcher.fill.
+// restore asks the dispatcher to rebuild a queue whose entry at offset is missing, and returns the
+// error to report in the meantime. If the record is missing from the log too, readers skip the
+// entry once the queue has been rebuilt.
 func restore(d *dispatch.Dispatcher, topic string, queueID int32, offset int64) error {
-	err := fmt.Errorf("%w: unit %d was lost, and is built again from the log", ErrUnreadable, offset)
+	err := fmt.Errorf("%w: queue entry %d is missing and is being rebuilt from the commit log", ErrUnreadable, offset)
 	d.QuarantineQueue(topic, queueID, err)
 	return err
 }
 
-// fits reports whether one more message may be added: the first always may.
-// What is likely to come from the disk is limited more tightly.
+// fits reports whether the message of entry u can be added to r within the read limits. The first
+// message always fits. Lower limits apply to messages that are probably not in memory.
 func (s *Store) fits(r *GetResult, u consumequeue.Entry, limit int) bool {
 	n := len(r.Messages)
 	if n == 0 {

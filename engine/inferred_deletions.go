@@ -7,17 +7,19 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// findDeletions infers which topics RocketMQ has deleted, and returns all deletions if any is new.
-// Queues that still have entries of deleted records are marked to be rebuilt. No file changes.
+// findDeletions infers which topics RocketMQ has deleted. If it finds a new deletion it returns all
+// deletions, and otherwise nil. Queues that still have entries for deleted records are marked to be
+// rebuilt. It changes no files.
 func (o *opener) findDeletions() (all storedir.DeletedTopics, err error) {
 	s := o.store
 	queues := s.queues
-	if queues == nil { // the evidence is lost once this engine has saved a checkpoint
+	// Check even without dispatch, because the next checkpoint destroys the evidence.
+	if queues == nil {
 		if o.saved.Positions.Known || !mayExist(s.dir.ConsumeQueue()) {
 			return nil, nil
 		}
-		if queues, err = o.loadQueues(); err != nil { // the log alone can still be used
-			s.opt.Logger.Warn("the consume queues cannot be read, so topics that RocketMQ has deleted are not detected", "err", err)
+		if queues, err = o.loadQueues(); err != nil { // the commit log is still usable
+			s.opt.Logger.Warn("cannot read the consume queues, so topics that RocketMQ has deleted are not detected", "err", err)
 			return nil, nil
 		}
 		defer queues.Close()
@@ -34,7 +36,7 @@ func (o *opener) findDeletions() (all storedir.DeletedTopics, err error) {
 	}
 	found, all := recovery.FindDeletions(e)
 	for _, d := range found {
-		s.opt.Logger.Warn("RocketMQ has deleted a topic; its records are kept out of the queue",
+		s.opt.Logger.Warn("detected a topic that RocketMQ has deleted; its old messages are not added to the consume queue",
 			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before, "evidence", d.Reason, "recordedIn", s.dir.DeletedTopics())
 	}
 	for _, q := range queues.All() {
@@ -50,8 +52,9 @@ func (o *opener) findDeletions() (all storedir.DeletedTopics, err error) {
 	return all, nil
 }
 
-// recordDeletions saves what findDeletions returned. It must precede the abort marker and the
-// checkpoint, which overwrite the evidence. If the disk is full, the cleaner saves it later.
+// recordDeletions saves the result of findDeletions. It must run before the abort marker and the
+// checkpoint are written, because they overwrite the evidence. If the disk is full, the cleaner
+// saves the deletions later.
 func (o *opener) recordDeletions(all storedir.DeletedTopics) error {
 	if all == nil {
 		return nil

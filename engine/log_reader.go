@@ -15,8 +15,8 @@ type logReader struct {
 	closing <-chan struct{} // closed when Store.Close begins
 }
 
-// isClosing reports whether Close has begun, so that what cannot be read may
-// still be in the store.
+// isClosing reports whether Close has begun. From then on, a read can fail even though the message
+// is still in the store.
 func (r *logReader) isClosing() bool {
 	select {
 	case <-r.closing:
@@ -26,7 +26,7 @@ func (r *logReader) isClosing() bool {
 	}
 }
 
-// orClosing returns err, or ErrClosing in its place once Close has begun.
+// orClosing returns ErrClosing if Close has begun, and err otherwise.
 func (r *logReader) orClosing(err error) error {
 	if r.isClosing() {
 		return ErrClosing
@@ -34,8 +34,8 @@ func (r *logReader) orClosing(err error) error {
 	return err
 }
 
-// at reads the record at offset into m and returns the view of its bytes, which the caller must
-// release. likely is the probable size of the record in bytes, 0 if that is not known.
+// at reads the record at a log offset into m and returns a view of its bytes, which the caller must
+// release. likely is the expected size of the record in bytes, or 0 if it is unknown.
 func (r *logReader) at(m *StoredMessage, offset, likely int64) (segment.View, error) {
 	view, err := r.log.Record(&m.Record, offset, likely)
 	if err == nil {
@@ -43,21 +43,21 @@ func (r *logReader) at(m *StoredMessage, offset, likely int64) (segment.View, er
 		return view, nil
 	}
 	m.dropBytes()
-	if errors.Is(err, segment.ErrClosed) && !r.isClosing() { // deleted just now
-		return segment.View{}, fmt.Errorf("at: %w: %w", ErrNotFound, err)
+	if errors.Is(err, segment.ErrClosed) && !r.isClosing() { // retention has just deleted the file
+		return segment.View{}, fmt.Errorf("read commit log: %w: %w", ErrNotFound, err)
 	}
-	return segment.View{}, fmt.Errorf("at: %w", classify(err))
+	return segment.View{}, fmt.Errorf("read commit log: %w", classify(err))
 }
 
-// queued is at for the record that the queue entry at offset points to. A record of another queue
-// or queue offset means that the entry is corrupt.
+// queued is like at, for the record that the queue entry at offset points to. If the record belongs
+// to another queue or queue offset, the entry is corrupt and the error is ErrNotFound.
 func (r *logReader) queued(m *StoredMessage, physical int64, topic string, queueID int32, offset int64) (segment.View, error) {
 	view, err := r.at(m, physical, 0)
 	if err != nil {
 		return segment.View{}, err
 	}
 	if (m.QueueOffset != offset || m.QueueID != queueID || string(m.Topic) != topic) && !isLight(m.Record, topic, queueID) {
-		err := fmt.Errorf("%w: the unit at %d of queue %s/%d points at %d, where message %d of %s/%d stands",
+		err := fmt.Errorf("%w: entry %d of queue %s/%d points to commit log offset %d, which holds message %d of queue %s/%d",
 			ErrNotFound, offset, topic, queueID, physical, m.QueueOffset, m.Topic, m.QueueID)
 		discard(m, view)
 		return segment.View{}, err
@@ -65,7 +65,7 @@ func (r *logReader) queued(m *StoredMessage, physical int64, topic string, queue
 	return view, nil
 }
 
-// isLight reports whether a record names a queue as one that it is in beside its own.
+// isLight reports whether a record lists the given queue as one of its light queues.
 func isLight(rec message.Record, topic string, queueID int32) bool {
 	for place := range rec.LightPositions() {
 		if place.QueueID == queueID && string(place.Topic) == topic {

@@ -13,8 +13,8 @@ import (
 type logWriter struct {
 	log     *commitlog.Log
 	limits  message.Limits
-	durable bool          // puts wait for the flush
-	timeout time.Duration // of that wait
+	durable bool          // puts wait until the message is flushed
+	timeout time.Duration // how long a put waits for the flush
 	disk    *diskWatch
 	lag     *lagWatch
 }
@@ -27,8 +27,8 @@ func (w *logWriter) check() error {
 	return w.disk.check()
 }
 
-// put appends a prepared message and waits until it is durable, if option flush and the
-// message want it.
+// put appends a prepared message. With FlushSync it waits until the message is on disk, unless the
+// message has the property WAIT=false.
 func (w *logWriter) put(m *message.Message, plan *message.Plan) (PutResult, error) {
 	if err := w.check(); err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
@@ -45,7 +45,7 @@ func (w *logWriter) put(m *message.Message, plan *message.Plan) (PutResult, erro
 	return PutResult(pos), nil
 }
 
-// awaitDurable waits until the last record of a put is durable.
+// awaitDurable waits until the record at last, and every record before it, is on disk.
 func (w *logWriter) awaitDurable(last PutResult) error {
 	if err := w.log.WaitDurable(last.End(), w.timeout); err != nil {
 		return fmt.Errorf("put at offset %d: %w", last.PhysicalOffset, classify(err))

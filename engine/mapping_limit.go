@@ -7,33 +7,32 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// A mappingNeed is how many mappings the files of a store take.
+// A mappingNeed is an estimate of how many memory mappings a process needs for a store.
 type mappingNeed struct {
-	Log     int // files of the commit log
-	Queues  int // files of consume queues
-	Index   int // files of the index
-	Ahead   int // files that may be created before one of these goes
-	Program int // mappings of the program apart from the store
+	Log     int // commit log files
+	Queues  int // consume queue files
+	Index   int // index files
+	Ahead   int // new files that may be created before old ones are deleted
+	Program int // mappings of the rest of the program
 }
 
-// programMappings is an ample allowance for a Go program without a store.
+// programMappings is a generous allowance for the mappings of a Go program without a store.
 const programMappings = 256
 
-// Total is the sum.
+// Total returns the total number of mappings.
 func (n mappingNeed) Total() int { return n.Log + n.Queues + n.Index + n.Ahead + n.Program }
 
-// mappingNeed counts the files that Open is about to map, and those of queues, which
-// readers map one by one, and estimates what follows: the log grows to maxLogBytes, if
-// that is set, and each queue, the index and the log begin a file more before an older
-// one goes. Of log and index it only lists names. A directory that cannot be listed
-// counts as empty: whatever opens it next returns the error.
+// mappingNeed counts the files of the commit log, the consume queues and the index, and allows for
+// growth: the log may reach MaxLogBytes, and the log, the index and each queue create a new file
+// before an old one is deleted. A directory that cannot be listed counts as empty, because opening
+// it will report the error.
 func (s *Store) mappingNeed() mappingNeed {
 	n := mappingNeed{Program: programMappings}
 	n.Log = countFiles(s.dir.CommitLog())
 	if most := s.opt.MaxLogBytes; most > 0 {
 		n.Log = max(n.Log, int((most+s.opt.CommitLogFileBytes-1)/s.opt.CommitLogFileBytes))
 	}
-	n.Ahead = 2 // the next file of the log, and one that is being retired
+	n.Ahead = 2 // the next log file, and one that is being deleted
 	if s.queues != nil {
 		var queues int
 		n.Queues, queues = s.queues.Files()
@@ -46,7 +45,7 @@ func (s *Store) mappingNeed() mappingNeed {
 	return n
 }
 
-// countFiles counts the files in dir.
+// countFiles returns the number of files in dir, not counting hidden files.
 func countFiles(dir string) (files int) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
@@ -57,12 +56,12 @@ func countFiles(dir string) (files int) {
 	return files
 }
 
-// nearPercent is how much of the limit may be needed without a warning.
+// mappingWarningPercent is the share of the system's mapping limit above which Open warns.
 const mappingWarningPercent = 80
 
-// warnMappings logs a warning if the files of the store come near the number of mappings that
-// the system allows. If the limit is unknown it does nothing. It is called once the
-// queues are loaded, which maps nothing, and before the first mapping is made.
+// warnMappings logs a warning if the store's files need nearly as many memory mappings as the
+// system allows. It does nothing if the limit is unknown. Open calls it after loading the queues,
+// which maps no files, and before the first file is mapped.
 func (s *Store) warnMappings() {
 	ask := s.opt.mapCountLimit
 	if ask == nil {
@@ -76,7 +75,7 @@ func (s *Store) warnMappings() {
 	if int64(n.Total())*100 <= int64(limit)*mappingWarningPercent {
 		return
 	}
-	s.opt.Logger.Warn("the files of the store come near the number of mappings that the system allows (vm.max_map_count); at the limit no file can be opened or created; raise vm.max_map_count or use larger files",
+	s.opt.Logger.Warn("the store needs nearly as many memory mappings as the system allows, and at the limit it cannot open or create files; raise vm.max_map_count or use larger files",
 		"store", string(s.dir), "need", n.Total(), "limit", limit,
 		"log", n.Log, "queues", n.Queues, "index", n.Index, "ahead", n.Ahead, "program", n.Program)
 }

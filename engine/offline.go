@@ -19,31 +19,36 @@ import (
 	"commitlab/engine/message"
 )
 
-// Offline changes a store directory that no process has open. Each operation holds the lock of the
-// directory, and examines the store before it writes anything: if the store cannot be opened or
+// Offline performs maintenance on a store directory that no process has open. Each operation locks
+// the directory and inspects the store before it writes anything. If the store cannot be opened or
 // the request is invalid, the directory is left unchanged. No operation delivers delayed messages.
-// Besides the errors of Open, each may return ErrDelayLevels, audit.ErrNoStore, or the error of its
-// context.
+//
+// Each operation may return the errors of [Open], [ErrDelayLevels], audit.ErrNoStore, or the error
+// of its context.
 type Offline struct {
 	Dir string
-	// Options are those of the store. DelayLevels is used only for delayed messages whose delivery
-	// time is lost, and has no default here. Queue extensions are used if the store has any.
+	// Options are the store's options. DelayLevels has no default here, and is needed only for
+	// delayed messages whose delivery time has been lost. Queue extension files are used if the
+	// store has any.
 	Options Options
-	// DryRun returns what the operation would do and writes nothing, not even the lock file.
+	// DryRun makes an operation report what it would do without writing anything, not even the lock
+	// file.
 	DryRun bool
 }
 
-// Errors of Offline.
+// Errors of the [Offline] operations.
 var (
-	// ErrDelayLevels reports a waiting delayed message that has no queue entry with its delivery
-	// time. The log does not record the delay, so the default levels could deliver it early.
-	ErrDelayLevels = errors.New("the delay levels of the store are needed")
-	// ErrTopic reports a topic that cannot be deleted: it has no queue, or is a system topic.
+	// ErrDelayLevels means that Options.DelayLevels must be set, because an undelivered delayed
+	// message has lost the queue entry with its delivery time. The commit log does not record the
+	// delay, and the default levels could deliver the message too early.
+	ErrDelayLevels = errors.New("the store's delay levels must be specified")
+	// ErrTopic means that a topic cannot be deleted because it has no queues or is a system topic.
 	ErrTopic = errors.New("cannot delete this topic")
 )
 
-// DeleteTopic deletes the queues of a topic, as [Store.DeleteTopic] does, and returns their number.
-// After a kill, the next Open finds the topic either complete or deleted.
+// DeleteTopic deletes the queues of a topic, like [Store.DeleteTopic], and returns their number. If
+// the process is killed during the call, the next Open finds the topic either intact or completely
+// deleted.
 func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err error) {
 	if isSystemTopic(topic) {
 		return 0, fmt.Errorf("%w: %s is a system topic", ErrTopic, topic)
@@ -51,7 +56,7 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 	err = f.run(func(j *offlineJob) error {
 		return j.use(ctx, func(o *opener) error {
 			if queues = o.queuesOf(topic); queues == 0 {
-				return fmt.Errorf("%w: there is no queue of topic %s", ErrTopic, topic)
+				return fmt.Errorf("%w: topic %s has no queues", ErrTopic, topic)
 			}
 			return nil
 		}, func(s *Store) error { return s.DeleteTopic(topic) })
@@ -59,9 +64,9 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 	return queues, err
 }
 
-// DeleteExpired deletes all expired files, as [Store.DeleteExpired] does. It deletes the oldest
-// file first, so a kill or an error on the way leaves a valid store that has lost only expired
-// files. The result counts the files that were deleted before an error.
+// DeleteExpired deletes all expired files, like [Store.DeleteExpired]. It deletes the oldest file
+// first, so an interruption leaves a valid store that has lost only expired files. If there is an
+// error, the result counts the files that were deleted before it.
 func (f Offline) DeleteExpired(ctx context.Context) (all Deleted, err error) {
 	f.Options.DisableCleanFileForcibly, f.Options.DeleteFileInterval = true, time.Millisecond
 	err = f.run(func(j *offlineJob) error {
@@ -84,16 +89,16 @@ func (f Offline) DeleteExpired(ctx context.Context) (all Deleted, err error) {
 	return all, err
 }
 
-// An offlineJob is an operation of Offline that holds the lock.
+// An offlineJob is an Offline operation in progress. It holds the directory lock.
 type offlineJob struct {
 	Offline
 	dir           storedir.Layout
 	lock          *fsutil.DirLock
 	delivered     storedir.DelayOffsets
-	deliveryTimes map[int64]int64 // from the queues, by log offset
+	deliveryTimes map[int64]int64 // read from the consume queues; keyed by log offset
 }
 
-// run locks the directory, without writing to it, and calls do.
+// run locks the store directory, without writing to it, and calls do with the job.
 func (f Offline) run(do func(*offlineJob) error) (err error) {
 	if err := audits.CheckStore(f.Dir); err != nil {
 		return err
@@ -110,7 +115,8 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 	}
 	o := &j.Options
 	o.manual, o.DisableDispatch, o.DisablePreallocate, o.Populate, o.Destroy = true, false, true, PopulateNone, DestroyInline
-	if topics, _ := os.ReadDir(j.dir.ConsumeQueueExt()); len(topics) > 0 { // if unreadable, opening the queues says so
+	// Opening the queues reports any error.
+	if topics, _ := os.ReadDir(j.dir.ConsumeQueueExt()); len(topics) > 0 {
 		o.ConsumeQueueExt = true
 	}
 	if _, err := j.dir.ReadCheckpoint(); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -129,8 +135,8 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 	return err
 }
 
-// use opens the store if check agrees, calls change and closes the store. In a dry run it stops
-// after check, which is called before anything is written.
+// use opens the store, calls change and closes the store. It calls check before anything is
+// written, and stops there if check fails or this is a dry run.
 func (j *offlineJob) use(ctx context.Context, check func(*opener) error, change func(*Store) error) error {
 	s, err := j.open(ctx, j.dir, j.Options, func(o *opener) error {
 		if err := check(o); err != nil || !j.DryRun {
@@ -146,20 +152,20 @@ func (j *offlineJob) use(ctx context.Context, check func(*opener) error, change 
 	return errors.Join(change(s), s.Close())
 }
 
-// errExamined ends an Open that was only to read.
-var errExamined = errors.New("the store was only examined")
+// errExamined stops an Open that was meant only to inspect the store, before its first write.
+var errExamined = errors.New("the store was inspected but not opened")
 
-// open opens the store, or its staging directory, under the lock of the job. An error of check
-// leaves the directory unchanged.
+// open opens the store, or its staging directory, under the job's lock. If check returns an error,
+// the directory is left unchanged.
 func (j *offlineJob) open(ctx context.Context, dir storedir.Layout, o Options, check func(*opener) error) (*Store, error) {
 	return openLocked(string(dir), o, j.lock, &offlineOpen{job: j, ctx: ctx, staged: dir != j.dir, check: check})
 }
 
-// An offlineOpen is how one Open of an offlineJob differs from a plain one.
+// An offlineOpen holds the additional state that Open needs for an offline operation.
 type offlineOpen struct {
 	job    *offlineJob
 	ctx    context.Context
-	staged bool // the log belongs to another store, and must not be written
+	staged bool // dir is a staging directory, whose commit log must not be written
 	check  func(*opener) error
 
 	deleted storedir.DeletedTopics // set by approve
@@ -171,14 +177,15 @@ type offlineOpen struct {
 // isStaged reports whether the store is the staging directory of a repair.
 func (s *Store) isStaged() bool { return s.offline != nil && s.offline.staged }
 
-// A waitingRecord is a delayed message beyond the saved progress of delivery.
+// A waitingRecord is a delayed message that is past the saved delivery progress.
 type waitingRecord struct {
-	offset int64 // in the log
+	offset int64 // commit log offset
 	level  int
-	timed  bool // a queue entry has its delivery time
+	timed  bool // a queue entry holds the delivery time
 }
 
-// visit takes a scanned record into account. It is safe for concurrent use.
+// visit remembers a scanned record if it is a delayed message that may be undelivered. It is safe
+// for concurrent use.
 func (x *offlineOpen) visit(rec *message.Record) {
 	level := int(rec.QueueID) + 1
 	if string(rec.Topic) != message.ScheduleTopic || rec.QueueOffset < x.job.delivered[level] || !message.TransactionOf(rec.SysFlag).Queued() {
@@ -189,8 +196,8 @@ func (x *offlineOpen) visit(rec *message.Record) {
 	x.waiting = append(x.waiting, waitingRecord{rec.PhysicalOffset, level, rec.IsTagsCode(x.job.deliveryTimes[rec.PhysicalOffset])})
 }
 
-// approve decides, after the scan and before the first write, whether Open continues. inferred is
-// the result of findDeletions.
+// approve decides whether an offline Open may continue. It is called after the log scan and before
+// the first write. inferred is the result of findDeletions.
 func (x *offlineOpen) approve(o *opener, inferred storedir.DeletedTopics) error {
 	if x.deleted = inferred; inferred == nil && o.store.dispatch != nil {
 		x.deleted = o.store.dispatch.Deletions()
@@ -225,7 +232,7 @@ func (o *opener) queuesOf(topic string) int {
 	return len(ids)
 }
 
-// expired returns what DeleteExpired would delete once Open is done.
+// expired returns the number and size of the files that DeleteExpired would delete after Open.
 func (o *opener) expired() (d Deleted) {
 	s := o.store
 	now := retention.State{Now: time.Now(), Manual: true, Limit: o.end.Offset}
@@ -234,7 +241,7 @@ func (o *opener) expired() (d Deleted) {
 		now.Limit = min(now.Limit, o.saved.ConfirmOffset)
 	}
 	_, now.Delayed, _ = waitingDelayed(s.delivery, s.log.Min(), math.MaxInt64)
-	for _, w := range s.offline.waiting { // some may not be in their queues yet
+	for _, w := range s.offline.waiting { // some of these messages may not be in their queues yet
 		if now.Delayed == 0 || w.offset < now.Delayed {
 			now.Delayed = w.offset + 1
 		}

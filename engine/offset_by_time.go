@@ -18,22 +18,22 @@ const (
 	Upper = Bound(consumequeue.Upper)
 )
 
-// OffsetByTime returns the queue offset for a store time in epoch milliseconds. With Lower it is
-// the first message stored at that time or later, or the next offset if there is none. With Upper
-// it is the last message stored at that time or earlier, or the first offset if there is none.
-// An unknown queue gives 0.
+// OffsetByTime returns the queue offset that corresponds to a store time, given in Unix
+// milliseconds. With [Lower] it is the offset of the first message stored at or after that time, or
+// the end of the queue if there is none. With [Upper] it is the offset of the last message stored
+// at or before that time, or the start of the queue if there is none. For an unknown queue it is 0.
 //
-// The result is exact even if the clock was set back, also in a log that RocketMQ wrote, because
-// the dispatcher notes where store times decrease. There are two limits, beyond which a consumer
-// that starts at the result may skip messages. The store keeps at most 1,000 such places and logs
-// a warning about more. And with RecoverFrom set to one of RocketMQ's rules, Open does not
-// dispatch all that RocketMQ wrote, so it may not see them.
+// The result is exact even if the system clock was set back, and also in a log that RocketMQ wrote,
+// because the store records where store times decrease. In two cases a consumer that starts at the
+// result may skip messages. First, the store records at most 1,000 such places, and logs a warning
+// if there are more. Second, if Options.RecoverFrom selects one of RocketMQ's rules, Open does not
+// read everything that RocketMQ wrote and may miss some of these places.
 //
-// If a record or queue entry that could be the answer cannot be read, the error is ErrUnreadable.
-// Other errors are ErrNoDispatch and ErrClosing.
+// The error is [ErrUnreadable] if a record or queue entry that could be the answer cannot be read,
+// [ErrNoDispatch] if dispatch is disabled, and [ErrClosing] once Close has begun.
 func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bound) (int64, error) {
 	if s.queues == nil {
-		return 0, fmt.Errorf("offset by time in %s/%d: %w", topic, queueID, ErrNoDispatch)
+		return 0, fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, ErrNoDispatch)
 	}
 	q := s.queue(topic, queueID)
 	if q == nil {
@@ -44,18 +44,18 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 	if errors.Is(err, consumequeue.ErrLost) {
 		s.dispatch.QuarantineQueue(topic, queueID, err)
 	}
-	if s.reader.isClosing() { // records may have been skipped only because the store closes
+	if s.reader.isClosing() { // the search may have skipped records whose files were being closed
 		err = ErrClosing
 	} else if err != nil && !errors.Is(err, ErrUnreadable) {
 		err = fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("offset by time in %s/%d: %w", topic, queueID, err)
+		return 0, fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, err)
 	}
 	return offset, nil
 }
 
-// storeTime reads the store time of a unit's record.
+// storeTime returns the store time of the record that a queue entry points to.
 func (s *Store) storeTime(u consumequeue.Entry) (ms int64, err error) {
 	view, err := s.At(u.PhysicalOffset)
 	if errors.Is(err, ErrNotFound) {

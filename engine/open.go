@@ -14,16 +14,20 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Open opens the store in dir, which is created if absent. It takes the directory lock, inspects
-// and recovers what is there, and then accepts messages. File sizes that o leaves zero are taken
-// from the existing files. Symbolic links are followed.
+// Open opens the store in dir, and creates the directory if it does not exist. It locks the
+// directory, recovers from a crash if there was one, and starts the store's background goroutines.
+// The caller must call [Store.Close]. Options{} selects the defaults, with file sizes taken from
+// the existing files. Symbolic links are followed.
 //
-// Open rejects a directory, and leaves it exactly as it was, with
-//   - a *LockedError if it is open already,
-//   - an *UnsupportedError if it uses a feature of RocketMQ that this store does not have,
-//   - a *CorruptionError if its commit log is corrupt or incomplete,
-//   - an error that wraps ErrOption if an option is invalid or contradicts the size of the files,
-//   - another error if the checkpoint, a file in config or a queue cannot be read.
+// In the following cases Open fails and leaves the directory unchanged:
+//
+//	*LockedError       this or another process already has the directory open
+//	*UnsupportedError  the directory uses a RocketMQ feature that this package does not support
+//	*CorruptionError   the commit log is corrupt or incomplete
+//	ErrOption          an option is invalid or contradicts the size of the existing files
+//	any other error    the checkpoint, a consume queue or a file in config/ cannot be read
+//
+// The errors are wrapped, so test them with [errors.As] or [errors.Is].
 func Open(dir string, o Options) (*Store, error) {
 	lock, err := fsutil.ReserveLock(storedir.Layout(dir).Lock())
 	if err != nil {
@@ -39,8 +43,8 @@ func Open(dir string, o Options) (*Store, error) {
 	return s, nil
 }
 
-// openLocked is Open for a caller that has reserved the lock. Close releases the lock, unless
-// offline is set.
+// openLocked is Open for a caller that has already reserved the directory lock. Close releases the
+// lock, unless offline is non-nil.
 func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpen) (*Store, error) {
 	opt, err := o.ResolveFor(dir)
 	if err != nil {
@@ -48,7 +52,7 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 	}
 	delays, err := message.ParseDelayLevels(opt.DelayLevels)
 	if err != nil {
-		panic("engine: resolved options with delayLevels " + opt.DelayLevels)
+		panic("engine: resolved options have invalid delayLevels: " + opt.DelayLevels)
 	}
 	s := &Store{
 		dir: storedir.Layout(dir), opt: opt, delays: delays, lock: lock, offline: offline,
@@ -63,7 +67,7 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 	}
 	s.logRetention()
 	memory, limit := mmap.Memory()
-	opt.Logger.Info("messages further than coldAfterBytes behind the end of the log are taken to be on the disk, not in memory", "store", dir, "memoryBytes", memory, "limitedBy", limit, "coldAfterBytes", opt.ColdAfterBytes)
+	opt.Logger.Info("messages more than coldAfterBytes before the end of the commit log are assumed not to be in the page cache", "store", dir, "memoryBytes", memory, "limitedBy", limit, "coldAfterBytes", opt.ColdAfterBytes)
 	if s.queues != nil {
 		s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
 			Interval: opt.FlushConsumeQueueThoroughInterval, LogFileBytes: opt.CommitLogFileBytes, Dispatched: s.dispatch.Progress,
@@ -72,7 +76,8 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 		})
 		s.checkpoint.queueFlush = s.queueFlush
 	}
-	// A full disk must reject the very first put. The service logs a disk that it cannot measure.
+	// Measure the disks now, so that a full disk rejects even the first put. The disk watch service
+	// logs any error when it runs.
 	_, _ = s.disk.Step(time.Now())
 	s.services = newServices(s)
 	s.services.start()

@@ -6,9 +6,9 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// EvictLog makes the commit log durable and asks the system to drop its files from the
-// page cache, so that what is read next comes from the disk. It is for measurements;
-// files that other processes have mapped stay cached. LogCache returns what has stayed.
+// EvictLog flushes the commit log and asks the operating system to drop its files from the page
+// cache, so that later reads come from the disk. It is intended for benchmarks. Files that another
+// process has mapped remain cached; [Store.LogCache] reports how many pages remain.
 func (s *Store) EvictLog() error {
 	if s.reader.isClosing() {
 		return fmt.Errorf("evict the commit log: %w", ErrClosing)
@@ -16,6 +16,6 @@ func (s *Store) EvictLog() error {
 	return s.log.Evict()
 }
 
-// LogCache counts the pages of the commit log's files in the page cache. Where the
-// system has no such call, the error wraps errors.ErrUnsupported.
+// LogCache reports how many pages of the commit log are in the page cache. On systems that cannot
+// report this, the error wraps [errors.ErrUnsupported].
 func (s *Store) LogCache() (mmap.CacheStat, error) { return s.log.CacheStat() }

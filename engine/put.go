@@ -25,31 +25,32 @@ type PutResult struct {
 // End returns the commit log offset just after the message's record.
 func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 
-// Put appends a message to the commit log and returns its position. The store reads m only
-// during the call. Put is safe for concurrent use.
+// Put appends a message to the commit log and returns its position. The message needs a Topic; its
+// queue is created automatically, and a nil Body is an empty body. Put does not modify m or keep
+// any reference to it.
 //
-// What holds when Put returns without an error depends on the options Flush and SyncPath:
+// When Put returns without an error, the guarantees depend on Options.Flush and Options.SyncPath:
 //
-//	Flush  SyncPath          At reads it   survives kill -9   survives a power cut
-//	async  msync, fdatasync  yes           yes                after the next flush
-//	async  pwrite            after commit  after commit       after the next flush
-//	sync   any               yes           yes                yes
+//	Flush       SyncPath          At finds it   survives kill -9  survives a power failure
+//	FlushAsync  msync, fdatasync  yes           yes               after the next flush
+//	FlushAsync  pwrite            after commit  after commit      after the next flush
+//	FlushSync   any               yes           yes               yes
 //
-// A commit writes the transient buffers of pwrite to the page cache, every CommitInterval and
-// before each flush. A flush happens in the background (see FlushInterval), in Flush and in
-// Close. A message with the property WAIT=false has the guarantees of async in either mode.
+// A commit writes the transient buffers of SyncPwrite to the page cache. It happens every
+// Options.CommitInterval and before each flush. A flush happens in the background (see
+// Options.FlushInterval), in [Store.Flush] and in [Store.Close]. A message with the property
+// WAIT=false always has the guarantees of FlushAsync.
 //
-// In every mode, Get, Query and OffsetByTime find the message only after it has been dispatched,
-// which happens in the background. Call Wait first. With synchronous flush, only durable
-// messages are dispatched.
+// Get, Query and OffsetByTime find a message only after a background goroutine has dispatched it,
+// that is, added it to its queue and to the index. [Store.Wait] and [Store.Follow] wait for that.
+// With FlushSync, a message is dispatched only after it has been flushed.
 //
-// A message with the property DELAY waits in the schedule topic until it is due
-// and is then put again; the result is its place in the schedule topic.
+// A message with the property DELAY is held in a system topic until it is due, and is then put into
+// its own queue. The result is its position in the system topic.
 //
-// If the result of a failed Put has a Size, the message is stored but not known
-// to be durable: ErrFlushTimeout, ErrSyncFailed, or ErrDiskFull where a sparse
-// file found no blocks for what was in a transient buffer. Otherwise nothing was
-// stored.
+// If Put fails and the result's Size is 0, nothing was stored. If Size is not 0, the message was
+// appended but may not be on disk. The error is then [ErrFlushTimeout], [ErrSyncFailed], or
+// [ErrDiskFull] if a transient buffer could not be written to a sparse file.
 func (s *Store) Put(m *message.Message) (PutResult, error) {
 	var plan message.Plan
 	err := plan.Prepare(m, &s.writer.limits)
@@ -64,23 +65,25 @@ func (s *Store) Put(m *message.Message) (PutResult, error) {
 	return s.writer.put(m, &plan)
 }
 
-// PutBatch stores messages of one topic and queue next to each other in the
-// log, all or none. Results and errors are as for Put, one result for each
-// message.
+// PutBatch appends messages next to each other in the commit log, either all of them or none, and
+// returns one result for each. The guarantees and errors are those of [Store.Put].
+//
+// The batch must not be empty, and all its messages must have the same topic and queue. It cannot
+// contain delayed messages, transactional messages or messages for light queues.
 func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 	if len(batch) == 0 {
-		return nil, fmt.Errorf("put batch: %w: it is empty", ErrIllegalMessage)
+		return nil, fmt.Errorf("put batch: %w: the batch is empty", ErrIllegalMessage)
 	}
 	plans := make([]message.Plan, len(batch))
 	wait := false
 	for i := range batch {
 		m := &batch[i]
 		if m.Topic != batch[0].Topic || m.QueueID != batch[0].QueueID {
-			return nil, fmt.Errorf("put batch: %w: message %d goes to queue %s/%d, message 0 to %s/%d",
+			return nil, fmt.Errorf("put batch: %w: message %d is for queue %s/%d, but message 0 is for %s/%d",
 				ErrIllegalMessage, i, m.Topic, m.QueueID, batch[0].Topic, batch[0].QueueID)
 		}
 		if message.TransactionOf(m.SysFlag) != message.TransactionNone {
-			return nil, fmt.Errorf("put batch: %w: message %d is part of a transaction", ErrIllegalMessage, i)
+			return nil, fmt.Errorf("put batch: %w: message %d is part of a transaction, which a batch does not support", ErrIllegalMessage, i)
 		}
 		plan := &plans[i]
 		if err := plan.Prepare(m, &s.writer.limits); err != nil {
@@ -90,10 +93,10 @@ func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 			return nil, fmt.Errorf("put batch: message %d: %w", i, ErrNoTimer)
 		}
 		if plan.Delayed {
-			return nil, fmt.Errorf("put batch: %w: message %d is delayed", ErrIllegalMessage, i)
+			return nil, fmt.Errorf("put batch: %w: message %d is delayed, which a batch does not support", ErrIllegalMessage, i)
 		}
-		if plan.Light { // RocketMQ stores it, and its light queues never get it
-			return nil, fmt.Errorf("put batch: %w: message %d names light queues", ErrIllegalMessage, i)
+		if plan.Light { // RocketMQ accepts such a message but never adds it to its light queues
+			return nil, fmt.Errorf("put batch: %w: message %d lists light queues, which a batch does not support", ErrIllegalMessage, i)
 		}
 		wait = wait || !plan.NoWait
 	}

@@ -11,43 +11,47 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Query selects messages of a topic by key. A message is found under its unique key and under
-// each word of its keys.
+// A Query selects the messages of a topic that have a given key. A message's keys are its UNIQ_KEY
+// property and each space-separated word of its KEYS property.
 type Query struct {
 	Topic, Key string
-	// Limit is the maximum number of messages and must be positive. The option maxQueryMessages
-	// can lower it.
+	// Limit is the maximum number of messages to return and must be positive.
+	// Options.MaxQueryMessages can lower it.
 	Limit int
-	// BeginMs and EndMs bound the store time, in epoch milliseconds and both inclusive.
-	// Zero means no bound.
+	// BeginMs and EndMs restrict the store time, in Unix milliseconds. Both are inclusive, and zero
+	// means no bound.
 	BeginMs, EndMs int64
 }
 
-// A QueryResult is the result of Query. Its messages are in the order of the queries, and newest
-// first for each query.
+// A QueryResult receives the result of [Store.Query]. The zero value is ready for use. The embedded
+// [Result] holds the messages and must be released. They are grouped in the order of the queries,
+// newest first within each query.
 type QueryResult struct {
 	Result
-	// IndexLastUpdateMs and IndexLastUpdateOffset are the store time and physical offset of the
-	// last record in the index when the query began, or 0 and -1 if there was none. Later messages
-	// may not be found yet.
+	// IndexLastUpdateMs and IndexLastUpdateOffset are the store time and the commit log offset of
+	// the last indexed message when the query began, or 0 and -1 if the index was empty. Later
+	// messages may be missing from the result.
 	IndexLastUpdateMs, IndexLastUpdateOffset int64
 }
 
-// queriesAtOnce is the number of queries whose cache misses overlap.
+// queriesAtOnce is the number of queries that are interleaved so that their cache misses overlap.
 const queriesAtOnce = 16
 
-// Query finds messages by key and stores them in r, which it releases first. The caller must
-// release r; see [Result] for the lifetime of the bytes.
+// Query finds messages by key and stores them in r. It first releases the previous contents of r.
+// The caller must release r after the last use; see [Result] for how long the messages' bytes are
+// valid. Finding nothing is not an error. A message can be found only after it has been dispatched;
+// see [Store.Wait].
 //
-// Several queries in one call are faster than one call for each: a lookup has three cache misses
-// (index slot, index item and record), and those of different queries overlap.
-// [StoredMessage.QueryIndex] says which query found a message. No query finds a message twice.
+// Passing several queries to one call is faster than making one call for each, because their CPU
+// cache misses overlap. [StoredMessage.QueryIndex] identifies the query that found a message. A
+// single query never returns a message twice.
 //
-// Every candidate from the index is compared with the record itself, so keys with the same hash do
-// not see each other's messages. Records that are no longer in the log are skipped.
+// Every match in the index is checked against the message itself, so a hash collision never returns
+// a wrong message. Deleted messages are skipped.
 //
-// After an error r has no messages. The error is ErrInvalidArgument for a limit below 1, and
-// ErrUnreadable if a candidate cannot be read from the disk.
+// The error is [ErrInvalidArgument] for a limit below 1, [ErrUnreadable] if a possible match cannot
+// be read from the disk, [ErrNoDispatch] if the index is disabled, and [ErrClosing] once Close has
+// begun. After an error r has no messages.
 func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	r.reset()
 	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1
@@ -60,7 +64,7 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 		return fmt.Errorf("query by key: %w", ErrNoDispatch)
 	}
 	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
-	if len(queries) == 1 { // nothing to overlap
+	if len(queries) == 1 { // a single query gains nothing from interleaving
 		cursor := s.search(&queries[0])
 		err = s.answer(&r.Result, &cursor, &queries[0], 0)
 		cursor.Release()
@@ -75,8 +79,8 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	return err
 }
 
-// queryAtOnce takes each step for all queries before the next one. first is the QueryIndex of
-// queries[0].
+// queryAtOnce runs several queries in lockstep: it prefetches all their index slots, then all their
+// index items, then all their records. first is the QueryIndex of queries[0].
 func (s *Store) queryAtOnce(r *Result, queries []Query, first int) (err error) {
 	var cursors [queriesAtOnce]index.Cursor
 	for i := range queries {
@@ -100,13 +104,13 @@ func (s *Store) queryAtOnce(r *Result, queries []Query, first int) (err error) {
 	return err
 }
 
-// search returns a cursor over the candidates for q.
+// search returns a cursor over the index items that may match q.
 func (s *Store) search(q *Query) index.Cursor {
 	beginMs, endMs := q.bounds()
 	return s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
 }
 
-// answer adds to r those of the cursor's candidates that match q.
+// answer reads the records that the cursor points to, and adds those that match q to r.
 func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int) error {
 	limit := q.Limit
 	if most := s.opt.MaxQueryMessages; most > 0 {
@@ -120,9 +124,10 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 			return fmt.Errorf("query %s by key: %w", q.Topic, err)
 		}
 		if err != nil {
-			continue // deleted with its file
+			continue // the record's file has been deleted
 		}
-		// An intact index yields decreasing offsets, so only a corrupt one needs the search.
+		// An intact index yields decreasing offsets, so the search for duplicates runs only if the
+		// index is corrupt.
 		at := m.PhysicalOffset
 		if !q.matches(m) ||
 			at >= oldest && slices.ContainsFunc(r.Messages[first:], func(m StoredMessage) bool { return m.PhysicalOffset == at }) {
@@ -132,7 +137,7 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 		m.QueryIndex, oldest = queryIndex, min(oldest, at)
 		r.keep(view)
 	}
-	// While the store closes, a skipped record may still be in the log.
+	// During Close, a record may have been skipped although it is still in the log.
 	if err := s.reader.orClosing(cursor.Err()); err != nil {
 		return fmt.Errorf("query %s by key: %w", q.Topic, err)
 	}

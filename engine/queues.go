@@ -11,8 +11,8 @@ type QueueName struct {
 	ID    int32 // the QueueID of the queue's messages
 }
 
-// Queues returns the queues of the store, ordered by topic and id. None is there
-// before its first message; one whose messages are all gone still is.
+// Queues returns the queues of the store, sorted by topic and ID. A queue exists once its first
+// message has been dispatched, and continues to exist after all its messages have expired.
 func (s *Store) Queues() []QueueName {
 	if s.queues == nil {
 		return nil
@@ -25,8 +25,9 @@ func (s *Store) Queues() []QueueName {
 	return names
 }
 
-// QueueBounds returns the offset of the first message a queue still has and of
-// the one behind its last. Both are 0 for an unknown queue.
+// QueueBounds returns the range of queue offsets that can be read: first is the offset of the
+// oldest message that has not been deleted, and next is the offset after the newest dispatched
+// message. They are equal if the queue is empty, and both are 0 if it does not exist.
 func (s *Store) QueueBounds(topic string, queueID int32) (first, next int64) {
 	return queueBounds(s.queue(topic, queueID), s.log)
 }
@@ -39,7 +40,7 @@ func queueBounds(q *consumequeue.Queue, log *commitlog.Log) (first, next int64) 
 	return q.MinIn(log.Min()), q.Max()
 }
 
-// queue returns a queue, nil if there is none or the store does not dispatch.
+// queue returns a consume queue, or nil if it does not exist or dispatch is disabled.
 func (s *Store) queue(topic string, id int32) *consumequeue.Queue {
 	if s.queues == nil {
 		return nil

@@ -8,8 +8,8 @@ import (
 	"commitlab/engine/internal/recovery"
 )
 
-// complete syncs the log and meanwhile rebuilds what is derived from it: nothing relies
-// on either before the checkpoint is saved again.
+// complete flushes the commit log while it rebuilds the queues and the index. The two can run
+// concurrently, because nothing relies on either until the next checkpoint is saved.
 func (o *opener) complete() error {
 	synced := make(chan error, 1)
 	go func() { synced <- o.store.log.SyncSettled() }()
@@ -17,8 +17,8 @@ func (o *opener) complete() error {
 	return errors.Join(err, <-synced)
 }
 
-// derive completes queues and index from the settled log and prepares the delivery of delayed
-// messages, before there are readers.
+// derive completes the consume queues and the index from the recovered commit log, and prepares the
+// delivery of delayed messages.
 func (o *opener) derive() error {
 	s, d := o.store, o.store.dispatch
 	if d == nil {
@@ -28,12 +28,12 @@ func (o *opener) derive() error {
 		return err
 	}
 	if err := o.rebuild(); err != nil {
-		return fmt.Errorf("dispatch the log from offset %d: %w", s.recovery.DispatchOffset, err)
+		return fmt.Errorf("rebuild consume queues and index from commit log offset %d: %w", s.recovery.DispatchOffset, err)
 	}
 	if err := d.Resume(o.start.Queues <= s.log.Min()); err != nil {
 		return err
 	}
-	if d.Offset() < s.log.Committed() { // the queues do not have the last offsets yet
+	if d.Offset() < s.log.Committed() { // incomplete queues cannot supply the next offsets
 		o.raiseQueueOffsets()
 	}
 	o.prepareDelivery()
@@ -41,7 +41,7 @@ func (o *opener) derive() error {
 	return nil
 }
 
-// raiseQueueOffsets lets the log assign only queue offsets behind those of its records.
+// raiseQueueOffsets makes the log assign only queue offsets after those of the scanned records.
 func (o *opener) raiseQueueOffsets() {
 	for key, span := range o.end.Queues {
 		o.store.log.RaiseQueueOffset(key.Topic, key.ID, span.Next)
@@ -73,7 +73,8 @@ func (o *opener) rebuild() error {
 	return nil
 }
 
-// dispatched counts bytes of the log as rebuilt. It fails if a repair has been canceled.
+// dispatched adds bytes to the progress of the rebuild. It returns an error if the rebuild is part
+// of a repair that has been canceled.
 func (o *opener) dispatched(bytes int64) error {
 	if o.meter.Add(bytes, false); o.store.isStaged() {
 		return o.store.offline.ctx.Err()

@@ -19,25 +19,43 @@ import (
 )
 
 type (
-	// A Recovery is what Open found and did.
+	// A Recovery reports what [Open] found in the directory and how it recovered the store. It is
+	// part of a [Snapshot]. Its main fields are:
+	//
+	//	Clean             bool   // the store had been shut down cleanly
+	//	Reason            string // why verification started where it did
+	//	StartOffset       int64  // commit log offset at which verification started
+	//	EndOffset         int64  // end of the recovered commit log
+	//	RecordsScanned    int64  // records that were verified
+	//	RecordsDispatched int64  // records that were dispatched again
+	//	NewlySkipped      int    // corrupt ranges that this Open skipped
+	//	TotalNs           int64  // duration of recovery in nanoseconds
 	Recovery = recovery.Summary
-	// A RecoveryProgress is how far Open is.
+	// A RecoveryProgress reports how far [Open] has come; see Options.OnProgress. It has these
+	// fields, which all refer to the current phase:
+	//
+	//	Phase             string        // "scan" or "dispatch"
+	//	Files, FilesTotal int           // commit log files done, and in total
+	//	Bytes, BytesTotal int64         // bytes done, and in total
+	//	Elapsed           time.Duration
+	//	Remaining         time.Duration // an estimate, or 0 if there is none yet
 	RecoveryProgress = recovery.Progress
 )
 
-// An opener applies what package recovery decides about the directory of a store:
+// An opener recovers a store directory. Package recovery makes the decisions, and the opener
+// applies them:
 //
-//	open ─► FindStart ─► scan ─► FindEnd ─► FindDeletions ─► settle ─► rebuild, while the log is synced
+//	open ─► FindStart ─► scan ─► FindEnd ─► FindDeletions ─► settle ─► rebuild and flush
 //
-// Until the log end is known it changes nothing, so a rejected directory stays as it was. Then
-// claim creates what is missing, expired files of a full disk are deleted, the abort marker is
-// set, and only then is anything truncated, erased or written.
+// The opener changes nothing until the end of the log is known, so a rejected directory is left as
+// it was. It then creates missing directories, deletes expired files if the disk is full and sets
+// the abort marker. Only after that does it truncate, erase or write any data.
 type opener struct {
 	store      *Store
 	clean      bool
-	reused     bool // see commitlog.History
+	reused     bool // log files may be recycled ones; see commitlog.History
 	saved      storedir.Checkpoint
-	skipped    commitlog.Ranges // by an earlier Open
+	skipped    commitlog.Ranges // corrupt ranges that an earlier Open skipped
 	delays     storedir.DelayOffsets
 	start      recovery.Start
 	deliveries *recovery.Deliveries
@@ -45,7 +63,7 @@ type opener struct {
 	meter      *recovery.Meter
 }
 
-// load reads and recovers the directory. If it fails, release closes what it has opened.
+// load reads and recovers the store directory. If it fails, the caller must call release.
 func (s *Store) load() error {
 	began := time.Now()
 	marker := s.dir.AbortMarker()
@@ -93,7 +111,7 @@ func (s *Store) load() error {
 	for _, head := range d.Heads {
 		storeMs = append(storeMs, head.StoreMs)
 	}
-	if s.dispatch != nil { // so that the cleaner knows what waits
+	if s.dispatch != nil { // the cleaner must know which delayed messages are undelivered
 		o.prepareDelivery()
 	}
 	if s.offline != nil {
@@ -111,7 +129,8 @@ func (s *Store) load() error {
 	if err := o.recordDeletions(deleted); err != nil {
 		return err
 	}
-	if err := marker.Set(); err != nil { // from here on a crash leaves queues and index behind the log
+	// From here on, a crash can leave queues and index incomplete.
+	if err := marker.Set(); err != nil {
 		return err
 	}
 	if err := o.settle(); err != nil {
@@ -120,7 +139,7 @@ func (s *Store) load() error {
 	if err := o.complete(); err != nil {
 		return err
 	}
-	if s.recycler == nil && reused && !s.isStaged() { // settle has erased the bytes of earlier files
+	if s.recycler == nil && reused && !s.isStaged() { // settle has erased stale recycled data
 		if err := segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.disk); err != nil {
 			return err
 		}
@@ -129,26 +148,27 @@ func (s *Store) load() error {
 	if err := s.checkpoint.save(s.checkpoint.now()); err != nil {
 		return err
 	}
-	if s.recycler != nil { // not before: see segment.Recycler.Prepare
+	if s.recycler != nil { // must come last; see segment.Recycler.Prepare
 		return s.recycler.Prepare(s.dir.CommitLog())
 	}
 	return nil
 }
 
-// claim makes the first changes to a directory that is accepted: it creates the missing
-// directories, the lock file and the checkpoint. Setting the abort marker makes the names durable.
+// claim makes the first changes to a directory that has passed inspection: it creates the missing
+// directories, the lock file and the checkpoint. Their names become durable when the abort marker
+// is set.
 func (o *opener) claim() error {
 	s := o.store
 	if err := s.dir.Make(); err != nil {
 		return err
 	}
-	if !s.isStaged() { // the lock is that of the real store
+	if !s.isStaged() { // a staging directory uses the lock of the real store
 		if err := s.lock.Claim(); err != nil {
 			return err
 		}
 	}
 	if err := s.dir.FinishStaging(s.opt.disk.SyncDir); err != nil {
-		s.opt.Logger.Warn("the files of an interrupted repair cannot be removed", "dir", s.dir.Staging(), "err", err)
+		s.opt.Logger.Warn("cannot remove the files of an interrupted repair", "dir", s.dir.Staging(), "err", err)
 	}
 	for _, dir := range s.diskPaths() {
 		if err := fsutil.MkdirAll(dir); err != nil {
@@ -156,10 +176,11 @@ func (o *opener) claim() error {
 		}
 	}
 	if s.index != nil {
-		_ = fsutil.MkdirAll(s.dir.Index()) // the store works without an index, which tries again
+		_ = fsutil.MkdirAll(s.dir.Index()) // not fatal; the index retries later
 	}
 	if s.recycler != nil {
-		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.disk); err != nil { // a killed process left them
+		// Remove recycled files that a crash has left over.
+		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.disk); err != nil {
 			return err
 		}
 	}
@@ -168,7 +189,8 @@ func (o *opener) claim() error {
 	return err
 }
 
-// open loads queues, log and index, and changes none of them.
+// open loads the consume queues, the commit log and the index without changing them, and returns
+// the facts that decide where recovery starts.
 func (o *opener) open() (d recovery.Directory, err error) {
 	s, p := o.store, o.saved.Positions
 	d = recovery.Directory{
@@ -233,7 +255,7 @@ func (s *Store) dispatchConfig() dispatch.Config {
 		Dir: s.dir, Log: s.log, Queues: s.queues, Index: s.index, Waiters: s.waiters, Logger: s.opt.Logger,
 		IndexTags: s.opt.IndexTags, Extended: s.opt.ConsumeQueueExt,
 		EntriesPerFile: s.opt.ConsumeQueueFileBytes / consumequeue.EntryBytes,
-		DurableOnly:    s.opt.Flush == FlushSync, Delays: s.delays, Readable: s.opt.OnDispatched,
+		DurableOnly:    s.opt.Flush == FlushSync, Delays: s.delays, OnDispatched: s.opt.OnDispatched,
 	}
 	if s.offline != nil {
 		c.DeliveryTimes = s.offline.job.deliveryTimes
@@ -251,22 +273,22 @@ func (o *opener) loadQueues() (*consumequeue.Table, error) {
 	return consumequeue.LoadTable(s.dir.ConsumeQueue(), options)
 }
 
-// loadIndex loads the index. With complete it looks for missing files.
+// loadIndex loads the index. If complete is set, the index also checks for missing files.
 func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 	s := o.store
 	options := s.opt.index(s.optional, s.reaper, o.clean, o.saved.IndexMs, s.wakers.index.Wake)
 	if complete {
 		log, tags := s.log, s.opt.IndexTags
 		options.HasKeysBetween = func(from, to int64, first int32) bool {
-			return dispatch.MissesKeys(log, set, tags, from, to, first)
+			return dispatch.HasKeysBetween(log, set, tags, from, to, first)
 		}
 	}
 	set, err = index.Load(s.dir.Index(), options)
 	return set, err
 }
 
-// scan verifies the log from the start of recovery and finds its end. files is the
-// number of all log files.
+// scan verifies the commit log from the file where recovery starts, and finds the end of the log.
+// files is the total number of log files.
 func (o *opener) scan(files int) error {
 	s := o.store
 	h := commitlog.History{Dir: s.dir.CommitLog(), Clean: o.clean, Durable: -1, DurableMs: o.saved.CommitLogMs, Reused: o.reused, Skipped: o.skipped}
@@ -287,7 +309,8 @@ func (o *opener) scan(files int) error {
 	}
 	scans, err := s.log.Scan(commitlog.ScanOptions{
 		From: o.start.File, Workers: s.opt.RecoveryWorkers, History: h, Unchecked: s.opt.DisableRecoverCRC, Visit: visit, Read: o.meter.Add,
-		Light: s.queues == nil || o.start.Partial || !o.saved.Positions.Known, // only then their spans are used
+		// Light queue offsets are collected only in the cases that use them.
+		Light: s.queues == nil || o.start.Partial || !o.saved.Positions.Known,
 	})
 	if err != nil {
 		return err
@@ -311,7 +334,7 @@ func (o *opener) scan(files int) error {
 		return err
 	}
 	for _, d := range o.end.Corruptions {
-		s.opt.Logger.Warn("commit log is damaged", "file", d.File, "position", d.Position, "offset", d.Offset,
+		s.opt.Logger.Warn("the commit log is corrupt", "file", d.File, "position", d.Position, "offset", d.Offset,
 			"reason", d.Reason, "nextRecord", d.Behind, "onCorruption", s.opt.OnCorruption, "logEnd", o.end.Offset)
 	}
 	if s.opt.OnCorruption == CorruptionSkip {

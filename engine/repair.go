@@ -13,27 +13,29 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// Repaired is the result of a repair.
+// Repaired is the result of [Offline.Repair].
 type Repaired struct {
-	Records int64 `json:"records"` // in the commit log
+	Records int64 `json:"records"` // number of records in the commit log
 }
 
-// Repair rebuilds the consume queues and the index from the commit log. It keeps what only the old
-// queues know: delivery times, filter bitmaps of intact queues, the next offset of a queue whose
-// messages have all expired, and which topics RocketMQ has deleted. Unset index options are taken
-// from the old index.
+// Repair rebuilds the consume queues and the index from the commit log. It preserves the
+// information that only the old queues hold: delivery times, the filter bitmaps of intact queues,
+// the next offset of a queue whose messages have all expired, and the topics that RocketMQ has
+// deleted. Index options that are not set are taken from the old index.
 //
-// The new files are built next to the old ones, so the disk needs room for both; see
-// [storedir.Layout.Stage]. They are verified with package audit and then swapped in. A failure or a
-// cancellation before the swap leaves the directory unchanged. After a kill the next Open finds the
-// old state or the new one. Last, the store is opened and closed, which truncates a torn end of the
-// log as every Open does; only an error that says so comes from after the swap.
+// The new files are built next to the old ones, so the disk needs space for both. They are verified
+// with package audit and then swapped in. A failure or cancellation before the swap leaves the
+// directory unchanged. If the process is killed, the next Open finds either the old state or the
+// new one.
+//
+// Finally Repair opens and closes the store, which truncates a partly written last record as every
+// Open does. An error from this last step states that the files have already been replaced.
 func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 	err = f.run(func(j *offlineJob) error {
-		logOnly := j.Options // the old queues and index may be corrupt, or have other sizes
+		logOnly := j.Options // the old queues and index may be corrupt or have other file sizes
 		logOnly.DisableDispatch, logOnly.IndexSlots, logOnly.IndexItems = true, 0, 0
 		_, err := j.open(ctx, j.dir, logOnly, func(o *opener) error {
-			found, next := &o.store.opt, &j.Options // removing queues must not lose their file sizes
+			found, next := &o.store.opt, &j.Options // keep the file sizes of the old queues
 			next.ConsumeQueueFileBytes, next.ConsumeQueueExtFileBytes = found.ConsumeQueueFileBytes, found.ConsumeQueueExtFileBytes
 			next.IndexSlots, next.IndexItems = cmp.Or(next.IndexSlots, found.IndexSlots), cmp.Or(next.IndexItems, found.IndexItems)
 			next.DisableIndex, next.disk = false, found.disk
@@ -57,7 +59,8 @@ func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 	return r, nil
 }
 
-// finishRepair completes a repair that was killed after its commit point, under the lock.
+// finishRepair completes a repair that was killed after its commit point. The caller holds the
+// directory lock.
 func finishRepair(dir storedir.Layout) error {
 	if !dir.StagingCommitted() {
 		return nil
@@ -83,15 +86,15 @@ func (j *offlineJob) repair(ctx context.Context) error {
 		err = s.Close()
 	}
 	if err != nil {
-		return fmt.Errorf("the queues and the index were replaced, but then: %w", err)
+		return fmt.Errorf("the consume queues and the index were replaced, but opening and closing the store afterwards failed: %w", err)
 	}
 	return nil
 }
 
-// replace builds the new state and swaps it in.
+// replace builds new consume queues and a new index in the staging directory and swaps them in.
 func (j *offlineJob) replace(ctx context.Context) error {
 	finish := func() error { return j.dir.FinishStaging(j.Options.disk.SyncDir) }
-	if err := finish(); err != nil { // removes what a killed repair left
+	if err := finish(); err != nil { // removes the files of an interrupted repair
 		return err
 	}
 	err := j.dir.Stage()
@@ -104,8 +107,9 @@ func (j *offlineJob) replace(ctx context.Context) error {
 	return errors.Join(err, finish())
 }
 
-// buildVerified builds the staged queues and index. Recovery corrects the copies of the old queues,
-// which keeps as much of them as possible. A queue that is still corrupt is built from scratch.
+// buildVerified builds and verifies the staged queues and index. It starts from copies of the old
+// queues, which recovery corrects, to preserve as much of them as possible. A queue that is still
+// corrupt after that is rebuilt from scratch.
 func (j *offlineJob) buildVerified(ctx context.Context) error {
 	staging := j.dir.Staging()
 	report, err := j.build(ctx, staging)
@@ -121,15 +125,16 @@ func (j *offlineJob) buildVerified(ctx context.Context) error {
 		return err
 	}
 	for _, fault := range report.Faults {
-		if fault.Part != audits.Root { // Open accepts those, and a repair does not cause them
+		// Open tolerates faults in the root directory, and a repair causes none.
+		if fault.Part != audits.Root {
 			return fmt.Errorf("the rebuilt store does not pass verification: %v", fault)
 		}
 	}
 	return ctx.Err()
 }
 
-// build opens the staged store, which compares its queues with the whole log, closes it and audits
-// it.
+// build opens the staged store, which checks its queues against the whole log, and then closes and
+// audits it.
 func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audits.Report, error) {
 	o := j.Options
 	o.RecoverFrom = RecoverFirst

@@ -11,10 +11,13 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A StoredMessage is a message as it is stored in the commit log. It is a plain value that owns
-// nothing. Its byte slices (Topic, Body, Properties and Bytes) belong to the [Result] or [View]
-// that it came from: they must not be written, and reading them after that was released can crash
-// the process. The messages that CopyAndRelease returns have neither restriction.
+// A StoredMessage is a message that was read from the store. The embedded [message.Record] has its
+// fields, such as Topic, Body, Properties, QueueOffset, PhysicalOffset and StoreTimestamp.
+//
+// The byte slices (Topic, Body, Properties and Bytes) belong to the [Result] or [View] that the
+// message came from. They must not be modified, and reading them after the release can crash the
+// process. Messages from CopyAndRelease and [Store.Follow] are copies, and have neither
+// restriction.
 type StoredMessage struct {
 	message.Record
 	// QueryIndex is the position, among the queries passed to [Store.Query], of the query that
@@ -24,21 +27,22 @@ type StoredMessage struct {
 	bytes []byte
 }
 
-// Bytes returns the whole record as stored.
+// Bytes returns the message's whole record, as it is encoded in the commit log.
 func (m *StoredMessage) Bytes() []byte { return m.bytes }
 
-// dropBytes removes every pointer into the log from m.
+// dropBytes clears every slice of m that points into the commit log.
 func (m *StoredMessage) dropBytes() { m.Topic, m.Body, m.Properties, m.bytes = nil, nil, nil, nil }
 
-// A Result holds the messages of a Get or a Query. Their bytes are not copied: they point into the
-// mapped log files, which stay mapped until the result is released, even if retention deletes the
-// files or the store is closed. The one exception is described at Revoked.
+// A Result holds the messages that [Store.Get] or [Store.Query] has read. Their bytes are not
+// copied. They point into the mapped commit log files and are valid until the result is released,
+// even if retention deletes the files or the store is closed. [Result.Revoked] describes the one
+// exception. To keep messages for longer, use [Result.CopyAndRelease].
 //
 // The zero value is ready for use. Passing a result to another read releases it and reuses its
 // memory, so a loop of reads does not allocate and needs only one Release at the end.
 //
 // A copy of a Result refers to the same messages, and releasing either releases both. Release may
-// be called concurrently with itself; all other use needs the caller's synchronization.
+// be called concurrently with itself. The caller must synchronize all other use.
 type Result struct {
 	Messages []StoredMessage
 
@@ -49,20 +53,21 @@ type Result struct {
 	reusableBy *Result
 }
 
-// Release ends the lifetime of the messages' bytes. It empties Messages and sets the byte slices of
-// its former elements to nil. Further calls do nothing, whether on r or on a copy of it, even if r
-// has been reused since the copy was made.
+// Release invalidates the messages' bytes and lets the store unmap their files. It empties Messages
+// and sets the byte slices of its former elements to nil. Later calls do nothing, whether on r or
+// on a copy of it, even if r has been reused since the copy was made.
 func (r *Result) Release() {
 	if h := r.lease.end(); h != nil {
 		r.free(h)
 	}
 }
 
-// CopyAndRelease copies the messages to ordinary Go memory and releases r, also if it fails. The
+// CopyAndRelease copies the messages to ordinary Go memory and releases r, even if it fails. The
 // copies belong to the caller and need no release.
 //
-// It returns all messages or none. The error is ErrRevoked if a log file was destroyed by force,
-// ErrUnreadable if the disk failed, and ErrInvalidArgument if the messages were already released.
+// It returns either all messages or none. The error is [ErrRevoked] if a file was reclaimed (see
+// [Result.Revoked]), [ErrUnreadable] if the disk failed, and [ErrInvalidArgument] if r was already
+// released.
 func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
 	if r.lease.holder == nil {
 		return nil, nil
@@ -75,18 +80,19 @@ func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
 	return h.copy(h.messages)
 }
 
-// Revoked reports whether a log file of the messages was destroyed by force, which happens when a
-// deleted file is held for longer than the option destroyForceAfter. The bytes then read as zeros.
-// Call it after reading them and before Release: if it is false, what was read is intact.
+// Revoked reports whether the store has reclaimed a file that holds one of the messages. That
+// happens if retention deletes the file and the result is then held for longer than
+// Options.DestroyForceAfter. The bytes then read as zeros. Call Revoked after reading the bytes and
+// before Release: if it returns false, the bytes that were read are intact.
 func (r *Result) Revoked() bool { return r.lease.revoked() }
 
-// free empties r and frees h, the holder of its lease, which the caller has ended.
+// free empties r and frees h, the holder of r's lease. The caller has already ended the lease.
 func (r *Result) free(h *holder) {
 	r.Messages, r.reusableBy = h.messages[:0], r
 	h.free()
 }
 
-// reset releases r and prepares it for a read.
+// reset releases the messages of r and prepares it for another read.
 func (r *Result) reset() {
 	r.Release()
 	if r.reusableBy != r {
@@ -95,8 +101,8 @@ func (r *Result) reset() {
 	r.Messages, r.lease, r.reusableBy = r.Messages[:0], lease{}, r
 }
 
-// next returns the place of the next message, which is too large to be passed by value on the hot
-// path. The caller reads into it and then calls keep or discard.
+// next returns the slot for the next message, because a StoredMessage is too large to pass by value
+// on the hot path. The caller reads into the slot and then calls keep or discard.
 func (r *Result) next() *StoredMessage {
 	n := len(r.Messages)
 	grown := append(r.Messages, StoredMessage{})
@@ -110,7 +116,7 @@ func (r *Result) next() *StoredMessage {
 	return &grown[n]
 }
 
-// keep adds the message that was read into next, and takes over the view of its bytes.
+// keep adds the message in the slot returned by next to r, and takes ownership of its view.
 func (r *Result) keep(view segment.View) {
 	if r.lease.holder == nil {
 		r.lease, r.reusableBy = newLease(), nil
@@ -128,18 +134,19 @@ func discard(m *StoredMessage, view segment.View) {
 
 var errReleased = fmt.Errorf("copy messages: %w: the result was already released", ErrInvalidArgument)
 
-// A lease is the right to release the file references of one result. It may be copied freely: the
-// first copy to end it advances the holder's generation, which invalidates all others for good.
+// A lease is the right to release the file references of one result. It may be copied freely. The
+// first copy that ends the lease advances the holder's generation, which permanently invalidates
+// all other copies.
 type lease struct {
-	holder     *holder // nil if nothing was held
+	holder     *holder // nil if the result never held a message
 	generation uint64
 }
 
-// A holder keeps the file references of one result at a time.
+// A holder owns the references to mapped files for one result. Holders are pooled and reused.
 type holder struct {
 	generation atomic.Uint64
 	views      []segment.View
-	messages   []StoredMessage // of a Result, whose own slice the caller can change
+	messages   []StoredMessage // a copy of Result.Messages, which the caller may change
 }
 
 var holders = sync.Pool{New: func() any {
@@ -151,7 +158,8 @@ func newLease() lease {
 	return lease{h, h.generation.Load()}
 }
 
-// end returns the holder to exactly one caller, who must free it, and nil to all others.
+// end ends the lease. It returns the holder to exactly one caller, who must free it, and nil to all
+// others.
 func (l lease) end() *holder {
 	// Loading first saves an atomic write in the common case of reuse after Release.
 	if l.active() && l.holder.generation.CompareAndSwap(l.generation, l.generation+1) {
@@ -185,7 +193,7 @@ func (h *holder) checkRevoked() error {
 	return nil
 }
 
-// copy returns deep copies of messages, whose bytes are those of h's views.
+// copy returns deep copies of messages, which must point into h's views.
 func (h *holder) copy(messages []StoredMessage) ([]StoredMessage, error) {
 	copies := make([]StoredMessage, len(messages))
 	var err error
@@ -200,7 +208,8 @@ func (h *holder) copy(messages []StoredMessage) ([]StoredMessage, error) {
 			break
 		}
 	}
-	// A file is marked as revoked before its bytes change, so the check must follow the copy.
+	// A file is marked as revoked before its bytes are replaced by zeros, so this check must come
+	// after the copy.
 	if revoked := h.checkRevoked(); revoked != nil {
 		return nil, revoked
 	}

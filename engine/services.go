@@ -10,34 +10,36 @@ import (
 )
 
 const (
-	// deliveryInterval bounds how late a delayed message arrives.
+	// deliveryInterval is how often the store checks for delayed messages that are due.
 	deliveryInterval = 20 * time.Millisecond
-	// reaperNice is the priority of the reaper: no caller waits for it.
+	// reaperNice lowers the scheduling priority of the reaper, which unmaps deleted files. No
+	// caller waits for that work.
 	reaperNice = 10
 )
 
-// wakers wake those services that are constructed with what wakes them.
+// wakers holds the wake-up handles of the services that other parts of the store wake. They are
+// created first, because those parts are constructed before the service loops.
 type wakers struct{ reaper, index, checkpoint *service.Waker }
 
 func newWakers() wakers {
 	return wakers{reaper: service.NewWaker(), index: service.NewWaker(), checkpoint: service.NewWaker()}
 }
 
-// A duty is a background job of the store.
+// A job is one background activity of the store.
 type job struct {
-	on     bool          // the options want it
-	loop   *service.Loop // nil for the log, which has several of its own
-	start  func()        // in place of the loop's
-	finish func() error  // is called once the loop has stopped; may be nil
+	on     bool          // enabled by the options
+	loop   *service.Loop // nil for the commit log, which runs its own loops
+	start  func()        // used if loop is nil
+	finish func() error  // called after the loop has stopped; may be nil
 }
 
-// services is the table of all duties. They start in its order and stop in reverse, so
-// that each stops before those that it relies on: no message is put any more when the
-// log stops, and the dispatcher follows a stopped log to its end. Queues and index are
-// made durable after the log, and the checkpoint is saved after them.
+// services lists the store's background jobs. They start in this order and stop in reverse, so each
+// job stops before the jobs that it depends on. Delivery of delayed messages stops before the
+// commit log does. The dispatcher then processes the rest of the log, the queues and the index are
+// flushed, and finally the checkpoint is saved.
 type services []job
 
-// newServices returns the table for a store that is loaded.
+// newServices returns the background jobs of a store that has finished recovery.
 func newServices(s *Store) services {
 	onError := service.WarnOnce(s.opt.Logger)
 	loop := func(svc service.Service, o service.Options) *service.Loop {
@@ -60,7 +62,7 @@ func newServices(s *Store) services {
 	}
 }
 
-// start begins all duties.
+// start starts all enabled jobs.
 func (v services) start() {
 	for _, d := range v {
 		switch {
@@ -73,7 +75,7 @@ func (v services) start() {
 	}
 }
 
-// stop ends all duties, the last first, and returns what could not be finished.
+// stop stops all jobs in reverse order and returns the errors of their finish functions.
 func (v services) stop() error {
 	var errs []error
 	for _, d := range slices.Backward(v) {

@@ -8,7 +8,7 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// loadSkipped reads the ranges of the log that an earlier Open has skipped.
+// loadSkipped reads the corrupt commit log ranges that an earlier Open has skipped.
 func loadSkipped(dir storedir.Layout) (commitlog.Ranges, error) {
 	saved, err := dir.LoadSkipped()
 	var ranges commitlog.Ranges
@@ -18,7 +18,7 @@ func loadSkipped(dir storedir.Layout) (commitlog.Ranges, error) {
 	return ranges, err
 }
 
-// saveSkipped makes the skipped ranges durable, if they have changed.
+// saveSkipped writes the skipped commit log ranges to disk if they have changed.
 func saveSkipped(dir storedir.Layout, before, now commitlog.Ranges) error {
 	if slices.Equal(before, now) {
 		return nil

@@ -7,30 +7,31 @@ import (
 	"commitlab/engine/internal/index"
 )
 
-// A Snapshot is the state of a store at one moment, for reports.
+// A Snapshot holds a store's counters and state at one moment, for monitoring and reports. It can
+// be encoded as JSON, which also shows all fields of CommitLog and Index.
 type Snapshot struct {
 	CommitLog commitlog.Snapshot `json:"commitLog"`
-	// DispatchedOffset is the log offset below which messages are found by queue
-	// and key, Dispatched the number of records dispatched since Open.
+	// DispatchedOffset is the value of [Store.Dispatched]. Dispatched is the number of records that
+	// were dispatched since Open began.
 	DispatchedOffset int64 `json:"dispatchedOffset"`
 	Dispatched       int64 `json:"dispatched"`
 	Lag              Lag   `json:"lag"`
-	// Quarantined has what cannot take messages now, with the reason: "index", or a queue as
-	// topic/id, at most 10. It is tried again every second.
+	// Quarantined lists up to 10 queues that cannot be written at the moment, as "topic/id", each
+	// with the reason. The index appears as "index". The store retries them every second.
 	Quarantined map[string]string `json:"quarantined,omitempty"`
 	Index       *index.Snapshot   `json:"index,omitempty"`
 	Retention   RetentionSnapshot `json:"retention"`
-	// Recovery is what Open did; it does not change any more.
+	// Recovery reports what Open did. It never changes.
 	Recovery Recovery `json:"recovery"`
-	// SystemCalls has the outcome of the optional system calls: "ok", or the first
-	// failure with its errno. A call that is not listed was not tried.
+	// SystemCalls gives the outcome of each optional system call, such as madvise or mlock: "ok",
+	// or the first failure with its errno. A call that is not listed has not been tried.
 	SystemCalls map[string]string `json:"systemCalls"`
-	// SystemCallFailures counts failures, for the calls that failed.
+	// SystemCallFailures counts the failures of each optional system call that has failed.
 	SystemCallFailures map[string]int64 `json:"systemCallFailures,omitempty"`
 }
 
-// Dispatched is the log offset below which messages are found by queue and key;
-// 0 with dispatch off. It costs one load.
+// Dispatched returns the commit log offset below which all messages can be read by queue and by
+// key, or 0 if dispatch is disabled. It takes no lock and is cheap enough to poll.
 func (s *Store) Dispatched() int64 {
 	if s.dispatch == nil {
 		return 0
@@ -38,10 +39,10 @@ func (s *Store) Dispatched() int64 {
 	return s.dispatch.Offset()
 }
 
-// Snapshot returns the state now.
+// Snapshot returns the current counters and state of the store.
 func (s *Store) Snapshot() Snapshot {
 	snap := Snapshot{Recovery: s.recovery, SystemCalls: s.optional.Outcomes(), SystemCallFailures: s.optional.Failures()}
-	if s.dispatch != nil { // before the log: it follows
+	if s.dispatch != nil { // read first, so that the dispatch offset is never past the log's
 		snap.DispatchedOffset, snap.Dispatched = s.dispatch.Offset(), s.dispatch.Records()
 		snap.Lag = Lag(s.dispatch.Lag(time.Now()))
 		snap.Quarantined = s.dispatch.Quarantined(10)
@@ -55,26 +56,26 @@ func (s *Store) Snapshot() Snapshot {
 	return snap
 }
 
-// A Lag is how far the queues are behind the log.
+// A Lag describes the messages that are in the commit log but not yet in their consume queues.
 type Lag struct {
 	Bytes    int64 `json:"bytes"`
-	Messages int64 `json:"messages"` // an upper bound
-	Ms       int64 `json:"ms"`       // since the first message that waits was stored
+	Messages int64 `json:"messages"` // an upper bound on their number
+	Ms       int64 `json:"ms"`       // age of the oldest one, in milliseconds
 }
 
-// A RetentionSnapshot is the state of what deletes files. Files of the commit log
-// that were deleted are counted in its own snapshot.
+// A RetentionSnapshot holds the state of file deletion and disk usage. The total number of deleted
+// commit log files is in Snapshot.CommitLog.
 type RetentionSnapshot struct {
-	ForcedFiles   int64 `json:"forcedFiles"`   // deleted though not expired, because the disk was full
-	LostDelayed   int64 `json:"lostDelayed"`   // delayed messages deleted before they were delivered
-	KeptFiles     int64 `json:"keptFiles"`     // that stay beyond their retention because delayed messages wait
-	RecycledFiles int64 `json:"recycledFiles"` // deleted files that became the log's next
-	FreedBytes    int64 `json:"freedBytes"`    // of the disk, given back by files of all kinds
-	HeldFiles     int64 `json:"heldFiles"`     // deleted, but held by readers, at the last pass
-	ReaperBacklog int   `json:"reaperBacklog"` // deleted files that wait to be taken down
-	WaitingFiles  int   `json:"waitingFiles"`  // deleted files that wait to be recycled
-	DiskPercent   int   `json:"diskPercent"`   // in use on the fullest disk, at the last look; 0 unknown
-	// PutRejection is why puts are refused, empty while they are accepted.
+	ForcedFiles   int64 `json:"forcedFiles"`   // unexpired files deleted on a full disk
+	LostDelayed   int64 `json:"lostDelayed"`   // delayed messages deleted before delivery
+	KeptFiles     int64 `json:"keptFiles"`     // files kept only for delayed messages
+	RecycledFiles int64 `json:"recycledFiles"` // deleted files reused as new log files
+	FreedBytes    int64 `json:"freedBytes"`    // disk space freed by all deletions
+	HeldFiles     int64 `json:"heldFiles"`     // deleted files that readers held in the last pass
+	ReaperBacklog int   `json:"reaperBacklog"` // deleted files waiting to be unmapped
+	WaitingFiles  int   `json:"waitingFiles"`  // deleted files waiting to be recycled
+	DiskPercent   int   `json:"diskPercent"`   // last usage of the fullest disk; 0 if unknown
+	// PutRejection is the reason why puts are rejected (a full disk or dispatch lag), or empty.
 	PutRejection string `json:"putRejection,omitempty"`
 }
 

@@ -17,37 +17,39 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Store is an open store directory. All methods are safe for concurrent use.
+// A Store is an open store directory. It appends messages to a commit log and makes them readable
+// by queue, by key and by time. Create one with [Open] and end its use with [Store.Close]. All
+// methods are safe for concurrent use.
 type Store struct {
 	dir      storedir.Layout
-	opt      Options // resolved
+	opt      Options // with defaults filled in
 	delays   message.DelayLevels
-	reads    readLimits // immutable once the store is used
+	reads    readLimits // not modified once the store is in use
 	optional *stats.Optional
 
 	lock     *fsutil.DirLock
-	offline  *offlineOpen      // nil unless an operation of Offline has opened the store
-	recycler *segment.Recycler // nil unless destroy is recycle
+	offline  *offlineOpen      // nil unless an Offline operation opened the store
+	recycler *segment.Recycler // nil unless deleted files are recycled
 	reaper   *segment.Reaper
 	disk     *diskWatch
 	cleaner  *cleaner
 	log      *commitlog.Log
-	queues   *consumequeue.Table // nil with dispatch off
-	index    *index.Set          // nil with dispatch or index off
+	queues   *consumequeue.Table // nil if dispatch is disabled
+	index    *index.Set          // nil if dispatch or the index is disabled
 	waiters  *dispatch.Waiters
 	reader   logReader
 	writer   logWriter
 
-	dispatch   *dispatch.Dispatcher  // nil with dispatch off
-	queueFlush *consumequeue.Flusher // nil with dispatch off
-	delivery   *schedule.Service     // nil with dispatch off
+	dispatch   *dispatch.Dispatcher  // nil if dispatch is disabled
+	queueFlush *consumequeue.Flusher // nil if dispatch is disabled
+	delivery   *schedule.Service     // nil if dispatch is disabled
 	lagWatch   *lagWatch
 	checkpoint *checkpointer
 	wakers     wakers
 	services   services
-	recovery   Recovery // immutable after Open
+	recovery   Recovery // not modified after Open
 
-	// indexLacks: the next Open has to complete the index.
+	// indexIncomplete is set if the index is missing keys at Close. The next Open adds them.
 	indexIncomplete bool
 
 	closing   chan struct{} // closed when Close begins
@@ -55,7 +57,7 @@ type Store struct {
 	closeErr  error
 }
 
-// release closes what load has opened. It syncs nothing.
+// release closes everything that load has opened, without flushing it.
 func (s *Store) release() error {
 	var errs []error
 	if s.index != nil {
@@ -79,7 +81,7 @@ func (s *Store) release() error {
 	return errors.Join(errs...)
 }
 
-// diskPaths are the directories whose disks can become full.
+// diskPaths returns the directories whose disk usage the store monitors.
 func (s *Store) diskPaths() []string {
 	if s.opt.DisableDispatch {
 		return []string{s.dir.CommitLog()}
@@ -87,11 +89,12 @@ func (s *Store) diskPaths() []string {
 	return []string{s.dir.CommitLog(), s.dir.ConsumeQueue()}
 }
 
-// Options are the options as resolved in Open.
+// Options returns the store's options, with all defaults filled in.
 func (s *Store) Options() Options { return s.opt }
 
-// Flush makes every message that was put before the call durable. It fails with ErrSyncFailed or
-// ErrDiskFull if that is not possible, and with ErrClosing once Close has begun.
+// Flush blocks until every message that was put before the call is on disk. It fails with
+// [ErrSyncFailed] or [ErrDiskFull] if the messages cannot be written, and with [ErrClosing] once
+// Close has begun.
 func (s *Store) Flush() error {
 	if s.reader.isClosing() {
 		return fmt.Errorf("flush: %w", ErrClosing)
@@ -99,11 +102,13 @@ func (s *Store) Flush() error {
 	return classify(s.log.Flush())
 }
 
-// Close refuses further puts, makes everything durable and releases the
-// directory. Views that are still held stay valid until their Release. If something
-// could not be made durable the error names it and the abort marker stays, so
-// that the next Open recovers with care. For the index alone there is a warning in place
-// of the error. Further calls return the same error.
+// Close stops accepting puts, flushes all data to disk and unlocks the directory. Waiting readers
+// fail with [ErrClosing]. A [Result] or [View] that is still held remains valid until it is
+// released.
+//
+// If some data cannot be flushed, Close returns an error, and the next Open recovers as it would
+// after a crash. If only the index is affected, Close logs a warning instead of returning an error.
+// Later calls return the same result as the first.
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() { s.closeErr = s.close() })
 	return s.closeErr
@@ -128,17 +133,19 @@ func (s *Store) close() error {
 	return nil
 }
 
-// finishIndex makes the index durable, as far as that is possible.
+// finishIndex flushes the index during Close. A failure is only logged, because the next Open can
+// complete the index from the log.
 func (s *Store) finishIndex() error {
 	s.warnIndexIncomplete(errors.Join(s.dispatch.IndexErr(), s.index.Sync()))
 	return nil
 }
 
-// noteIndex logs why the index lacks keys at the end, once.
+// warnIndexIncomplete records that the index is missing keys and logs the first such error. It does
+// nothing if err is nil.
 func (s *Store) warnIndexIncomplete(err error) {
 	if err == nil || s.indexIncomplete {
 		return
 	}
 	s.indexIncomplete = true
-	s.opt.Logger.Warn("the index is closed without all keys; the next Open completes it", "err", err)
+	s.opt.Logger.Warn("the index is missing keys at shutdown; the next Open adds them", "err", err)
 }

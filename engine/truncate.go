@@ -14,8 +14,9 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// settle ends log, queues and index at the log end. The checkpoint is lowered first, so
-// that the next Open does not take what is cut here for something that was lost.
+// settle truncates the commit log, the consume queues and the index to the recovered end of the
+// log. It lowers the checkpoint first, so that the next Open does not mistake the truncated data
+// for lost data.
 func (o *opener) settle() error {
 	began := time.Now()
 	s, end := o.store, o.end.Offset
@@ -41,7 +42,7 @@ func (o *opener) settle() error {
 	if err := s.log.Settle(settlement); err != nil {
 		return err
 	}
-	if s.queues == nil { // otherwise the queues have the offsets, once they are complete
+	if s.queues == nil { // with dispatch, the rebuilt queues supply the next offsets
 		o.raiseQueueOffsets()
 	} else if err := truncateQueues(s.queues, end); err != nil {
 		return err
@@ -64,18 +65,19 @@ func (o *opener) settle() error {
 	return nil
 }
 
-// cutQueues ends all queues at the log end.
+// truncateQueues removes the queue entries that point past end, the end of the commit log.
 func truncateQueues(queues *consumequeue.Table, end int64) error {
 	if err := queues.Settle(); err != nil {
 		return err
 	}
 	if err := queues.TruncateTo(end); err != nil {
-		return fmt.Errorf("cut consume queues at log offset %d: %w", end, err)
+		return fmt.Errorf("truncate consume queues to commit log offset %d: %w", end, err)
 	}
 	return nil
 }
 
-// cutIndex ends the index at the log end. After an error it is empty.
+// truncateIndex removes the index items that point past end, the end of the commit log. If that
+// fails, it empties the index.
 func truncateIndex(keys *index.Set, end int64) error {
 	err := keys.Recover()
 	if err == nil {
@@ -83,19 +85,21 @@ func truncateIndex(keys *index.Set, end int64) error {
 	}
 	if err != nil {
 		keys.Clear()
-		return fmt.Errorf("cut index at log offset %d: %w", end, err)
+		return fmt.Errorf("truncate the index to commit log offset %d: %w", end, err)
 	}
 	return nil
 }
 
-// cutsUnused reports whether settle will call cutUnused.
+// truncatesDisabled reports whether settle will call truncateDisabled.
 func (o *opener) truncatesDisabled() bool {
 	return o.store.index == nil && (!o.clean || len(o.end.Corruptions) > 0)
 }
 
-// checkUnused loads what cutUnused will load, so that an error comes before the first change.
+// checkDisabled loads the files that truncateDisabled will need, so that any error occurs before
+// the directory is changed.
 func (o *opener) checkDisabled() error {
-	if !o.truncatesDisabled() || o.store.offline != nil && o.store.queues == nil { // a repair only reads the log
+	// A repair only reads the log.
+	if !o.truncatesDisabled() || o.store.offline != nil && o.store.queues == nil {
 		return nil
 	}
 	keys, err := o.loadIndex(false)
@@ -114,9 +118,9 @@ func (o *opener) checkDisabled() error {
 	return err
 }
 
-// cutUnused does for the index, or for deletions, queues and index, what settle does where the
-// options use them. The next Open may use them: by then the store was closed in order, and other
-// records have the places of those that were cut.
+// truncateDisabled truncates an index, consume queues and topic deletions that exist on disk
+// although the options disable them. A later Open may enable them again. It would see a clean
+// shutdown, while new records occupy the offsets that the stale entries point to.
 func (o *opener) truncateDisabled(next *storedir.Checkpoint) error {
 	s, end := o.store, o.end.Offset
 	if mayExist(s.dir.Index()) {
@@ -125,10 +129,11 @@ func (o *opener) truncateDisabled(next *storedir.Checkpoint) error {
 			return err
 		}
 		if err := truncateIndex(keys, end); err != nil {
-			s.opt.Logger.Warn("the index was removed; an Open that uses it builds it again from the log", "err", err)
+			s.opt.Logger.Warn("the index could not be truncated and was removed; the next Open with the index enabled rebuilds it from the commit log", "err", err)
 		}
 		next.IndexMs = keys.DurableMs()
-		next.Positions.Indexed, next.Positions.IndexEnd = 0, -1 // its last record may lack keys
+		// The last record may be only partly indexed.
+		next.Positions.Indexed, next.Positions.IndexEnd = 0, -1
 		if err := errors.Join(keys.Unavailable(), keys.Close()); err != nil {
 			return err
 		}
@@ -158,7 +163,7 @@ func (o *opener) truncateDisabled(next *storedir.Checkpoint) error {
 	return err
 }
 
-// mayExist reports whether a directory exists, or cannot be looked at.
+// mayExist reports whether a path exists. It also returns true if that cannot be determined.
 func mayExist(dir string) bool {
 	_, err := os.Stat(dir)
 	return !errors.Is(err, os.ErrNotExist)

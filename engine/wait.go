@@ -7,12 +7,16 @@ import (
 	"commitlab/engine/internal/commitlog"
 )
 
-// Wait returns when the queue holds the given queue offset, at once if it does
-// already. It fails with the context's error, with ErrClosing when the store
-// closes, and with ErrNoDispatch. The queue need not exist yet.
+// Wait blocks until the message at the given queue offset has been dispatched, so that Get and
+// Query can find it. It returns immediately if that has already happened. The queue need not exist
+// yet. Pass the QueueOffset of a [PutResult] to wait for that message, or the Next of a [GetResult]
+// to wait for the next one.
+//
+// The error wraps the cause of ctx being done, [ErrClosing] if the store is closed, or
+// [ErrNoDispatch] if dispatch is disabled.
 func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset int64) error {
 	if s.queues == nil {
-		return fmt.Errorf("wait for %s/%d at %d: %w", topic, queueID, offset, ErrNoDispatch)
+		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, ErrNoDispatch)
 	}
 	arrived := s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, func() bool {
 		q := s.queues.Get(topic, queueID)
@@ -23,7 +27,7 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 		err = context.Cause(ctx)
 	}
 	if err = s.reader.orClosing(err); err != nil {
-		return fmt.Errorf("wait for %s/%d at %d: %w", topic, queueID, offset, err)
+		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, err)
 	}
 	return nil
 }

@@ -124,7 +124,7 @@ func TestB52_EffectiveLimitsAreLogged(t *testing.T) {
 		_, err = s.Put(newMessage("t", 0, "x"))
 		return err != nil
 	})
-	for _, want := range []string{"92 % full", "diskWarningPercent 90", s.dir.CommitLog()} {
+	for _, want := range []string{"92 % full", "diskWarningPercent (90)", s.dir.CommitLog()} {
 		if !errors.Is(err, ErrDiskFull) || !strings.Contains(err.Error(), want) {
 			t.Errorf("put says %q, want ErrDiskFull and %q", err, want)
 		}
@@ -157,7 +157,7 @@ func TestB50_B51_RefusalHealsAndUnknownIsNoMeasurement(t *testing.T) {
 	if s.log.Min() != 0 {
 		t.Error("files were deleted, though nothing is known of the disk")
 	}
-	if n := log.count("measure how full", errNoDisk.Error()); n != 1 {
+	if n := log.count("measure disk usage", errNoDisk.Error()); n != 1 {
 		t.Errorf("said %d times, want once:\n%s", n, log)
 	}
 	for range 3 {

@@ -11,65 +11,65 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A job is a record on its way through the dispatcher.
+// A job is a decoded record together with everything that is needed to dispatch it.
 type job struct {
 	record message.Record
-	queued bool                // it has a place in a queue, unless its topic was deleted since
-	light  bool                // it has places in light queues as well
-	queue  *consumequeue.Queue // its queue; nil if there was none yet
+	queued bool                // belongs in a queue, unless its topic has been deleted
+	light  bool                // also belongs in light queues
+	queue  *consumequeue.Queue // nil if the queue did not exist when the record was read
 	entry  consumequeue.Entry
-	// extended: the queue gets an extension unit as well. Light queues get none.
+	// extended means that the queue also gets an extension entry. Light queues never get one.
 	extended bool
 	keys     index.Record
 }
 
-// A batch is a row of records that were read from the log and are to be dispatched. It
-// belongs to one goroutine at a time.
+// A batch is a sequence of consecutive commit log records that are ready to be dispatched. It is
+// used by one goroutine at a time.
 type batch struct {
 	capacity   []job
-	jobs       []job        // part of room; valid until the view is released
-	view       segment.View // backs the jobs
-	from, next int64        // log offsets: of the batch, and where the log goes on behind it
-	err        error        // why nothing can be read at next
+	jobs       []job        // a prefix of capacity; valid until view is released
+	view       segment.View // holds the bytes of the records
+	from, next int64        // log offsets of this batch and the next
+	err        error        // why no record could be read at next
 }
 
 func newBatch(records int) *batch { return &batch{capacity: make([]job, records)} }
 
-// A batchReader reads batches from the log: it decodes records and prepares all that
-// their dispatch needs, so that the dispatcher has only to store it. It changes nothing,
-// and belongs to one goroutine at a time.
+// A batchReader reads batches from the commit log. It decodes the records and computes their queue
+// entries and key hashes, so the dispatcher only has to write them. It modifies no files and is
+// used by one goroutine at a time.
 //
-// The records were written by another processor, and the slots of their keys lie
-// anywhere in a large table: each is a miss of the cache, and done one record at
-// a time the misses are most of a dispatch. So the reader prefetches a whole batch before
-// its first record is dispatched.
+// Dispatch time is dominated by CPU cache misses: another CPU wrote the records, and their index
+// slots are scattered over a large table. The reader therefore prefetches a whole batch before its
+// first record is dispatched.
 type batchReader struct {
 	log    *commitlog.Log
 	queues *consumequeue.Table
-	index  *index.Set // nil: no index
-	// indexTags enters tags beside keys.
+	index  *index.Set // nil if the index is disabled
+	// indexTags indexes a message's tags as well as its keys.
 	indexTags bool
-	extended  bool // queues have extensions
+	extended  bool // queues have extension files
 	delays    message.DelayLevels
-	// deliveryTimes replace those that follow from delays, by log offset; usually nil.
+	// deliveryTimes, keyed by log offset, override the times computed from delays. The map is
+	// usually nil.
 	deliveryTimes map[int64]int64
-	// queuesFrom: records before this log offset are in their queues.
+	// queuesFrom is the log offset below which records are already in their queues.
 	queuesFrom int64
-	// indexFrom: records before this log offset are in the index, and are not prepared for
-	// it. If it has lost them since, Add prepares them.
+	// indexFrom is the log offset below which records are already in the index, so their keys are
+	// not hashed in advance. If the index has lost them since, index.Set.Add hashes them.
 	indexFrom int64
 
-	known commitlog.QueueMap[*consumequeue.Queue] // met so far; nil while there is none
+	known commitlog.QueueMap[*consumequeue.Queue] // cache of queue lookups
 }
 
 const (
-	jobsAhead  = 16 // records that are prefetched at once
-	fetchAhead = 4  // records between the one that is decoded and the one that is prefetched
+	jobsAhead  = 16 // records whose index slots are prefetched together
+	fetchAhead = 4  // how many records ahead of the decoder to prefetch
 )
 
-// read reads a batch at a log offset, from the log up to a limit. The rest of a file
-// behind a blank record, and a skipped range, are a batch without jobs. If what is next ends
-// behind the limit, next stays at the offset, without an error.
+// read fills b with the records that start at the log offset from and end at or before limit. The
+// padding at the end of a file and a skipped corrupt range each produce a batch without jobs. If
+// the first record ends past limit, b.next equals from and b.err is nil.
 func (r *batchReader) read(b *batch, from, limit int64) {
 	b.jobs, b.from, b.next = nil, from, from
 	b.err = r.fill(b, limit)
@@ -89,15 +89,16 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 	}
 	b.view = view
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	if fileEnd-b.from < message.BlankBytes && fileEnd <= limit { // no room was left for a blank record
+	// The rest of the file may be too short even for a blank record.
+	if fileEnd-b.from < message.BlankBytes && fileEnd <= limit {
 		b.next = fileEnd
 		return nil
 	}
 	if size, _ := message.PeekHeader(view.Bytes()); limit < r.log.Committed() && b.from+max(size, message.BlankBytes) > limit {
-		return nil // a copy may be confirmed up to within a record
+		return nil // the confirmed offset may be inside a record
 	}
 	if isBlank(view.Bytes()) {
-		if fileEnd <= limit { // otherwise the file is just being closed
+		if fileEnd <= limit { // otherwise the writer is still finishing the file
 			b.next = fileEnd
 		}
 		return nil
@@ -112,17 +113,17 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 	return nil
 }
 
-// errNoRecord: there are bytes to dispatch, and they are no record.
-var errNoRecord = errors.New("no record to dispatch")
+// errNoRecord reports that the bytes to be dispatched are not a valid record.
+var errNoRecord = errors.New("the commit log has no valid record at this offset")
 
-// isBlank reports whether data begins with a blank record, which fills the rest of a file.
+// isBlank reports whether data starts with a blank record, the padding at the end of a log file.
 func isBlank(data []byte) bool {
 	_, magic, err := message.RecordSize(data)
 	return err == nil && magic == message.MagicBlank
 }
 
-// decode makes jobs of the next records of data, up to the room or to what is no
-// record. If there are none it returns why. They are valid as long as data.
+// decode decodes records from data into capacity, until capacity is full, data ends or a record is
+// invalid. In the last case it also returns the decoding error. The jobs point into data.
 func (r *batchReader) decode(data []byte, capacity []job) (jobs []job, err error) {
 	for n := range capacity {
 		if len(data) == 0 {
@@ -140,8 +141,8 @@ func (r *batchReader) decode(data []byte, capacity []job) (jobs []job, err error
 	return capacity, nil
 }
 
-// prefetchRecord prefetches what dispatching reads of a record: the head, and topic and
-// properties at the end. That a record of this size begins at the position is a guess.
+// prefetchRecord prefetches the parts of a record that dispatch reads: the header, and the topic
+// and properties at the end. The position and size are guesses based on the current record.
 func prefetchRecord(data []byte, at, size int) {
 	const part = 128
 	if at+size > len(data) {
@@ -153,7 +154,7 @@ func prefetchRecord(data []byte, at, size int) {
 	}
 }
 
-// prepare finds the queue of a record and makes its unit and its index entry.
+// prepare looks up the queue of a record and computes its queue entry and its index keys.
 func (r *batchReader) prepare(job *job) {
 	rec, words := &job.record, job.record.Properties.DispatchValues()
 	job.extended = r.extended

@@ -10,8 +10,9 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// catchUp goes on with the pass that completes what was set aside, or begins one if it is
-// due, and returns how many records of the log were read. The caller holds mu.
+// catchUp continues the current catch-up pass, or starts one if it is due, and returns the number
+// of records that it read. A pass replays the log into the quarantined queues and index. The caller
+// holds mu.
 func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 	qt := d.quarantine
 	if len(qt.all) == 0 || qt.at < 0 && now.Before(qt.passAt) {
@@ -21,7 +22,7 @@ func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 		qt.change(func() { qt.at = d.beginPass() })
 	}
 	queuesFrom := d.queuesFrom
-	d.replaying, d.queuesFrom = true, 0 // what is set aside may lack older units
+	d.replaying, d.queuesFrom = true, 0 // a quarantined queue may be missing older entries
 	defer func() { d.replaying, d.queuesFrom = false, queuesFrom }()
 	to := d.at.Load()
 	for end := min(to, qt.at+stepBytes); qt.at < end && qt.anyActive(); qt.at = d.batch.next {
@@ -42,8 +43,8 @@ func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 	return worked
 }
 
-// mendAll makes all that was set aside ready for what it lacks, and returns the log offset
-// where the pass begins.
+// beginPass repairs the files of the quarantined queues and index, and returns the log offset from
+// which the pass must replay records.
 func (d *Dispatcher) beginPass() int64 {
 	first, from := d.log.Min(), d.at.Load()
 	for key, s := range d.quarantine.all {
@@ -65,8 +66,8 @@ func (d *Dispatcher) beginPass() int64 {
 	return from
 }
 
-// again gives the records of a batch to the queues that lack them, and to the index, and
-// releases its view. A batch without records is an error.
+// replay writes the records of a batch to the quarantined queues and index that are missing them,
+// and releases the batch's view. It returns an error if the batch does not advance in the log.
 func (d *Dispatcher) replay(b *batch) (err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
@@ -102,7 +103,8 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 	return nil
 }
 
-// fillAll fills the holes that a pass has left in the queues that did not fail in it.
+// fillAllHoles calls fillHoles at the end of a catch-up pass, for each queue that had lost entries
+// and did not fail in the pass.
 func (d *Dispatcher) fillAllHoles() {
 	for key, s := range d.quarantine.all {
 		if s.failing || len(s.holes) == 0 {
@@ -114,12 +116,13 @@ func (d *Dispatcher) fillAllHoles() {
 	}
 }
 
-// fill lets readers pass the lost units of a queue whose records are lost too: skipped as
-// damaged, or deleted. That cannot be undone, so it takes a pass over the whole log; a shorter
-// one began where the unit before the hole points, which may be damaged as well.
+// fillHoles writes placeholders for lost queue entries whose records are also lost (deleted, or
+// skipped as corrupt), so that readers can continue past them. This cannot be undone, so it
+// requires a pass over the whole log. A shorter pass starts at the offset in the entry before the
+// hole, and that entry may be corrupt too.
 func (d *Dispatcher) fillHoles(key commitlog.QueueKey, s *member) error {
 	queue := d.queues.Get(key.Topic, key.ID)
-	if queue == nil || queue.MaxPhysical() > d.at.Load() { // the records may be yet to come
+	if queue == nil || queue.MaxPhysical() > d.at.Load() { // the records may not be dispatched yet
 		return nil
 	}
 	left, err := queue.Holes()
@@ -127,12 +130,12 @@ func (d *Dispatcher) fillHoles(key commitlog.QueueKey, s *member) error {
 		return err
 	}
 	if s.missingFrom > d.log.Min() {
-		return fmt.Errorf("unit %d has no record from log offset %d on; the next pass reads the whole log", left[0].From, s.missingFrom)
+		return fmt.Errorf("no record for queue entry %d was found from commit log offset %d on; the next attempt searches the whole log", left[0].From, s.missingFrom)
 	}
 	for _, hole := range s.holes {
 		filled, err := queue.Fill(hole)
 		if filled > 0 {
-			d.logger.Warn("messages are lost in both consume queue and commit log; readers pass over them",
+			d.logger.Warn("messages are missing from both the consume queue and the commit log; readers skip them",
 				"topic", key.Topic, "queue", key.ID, "from", hole.From, "to", hole.To, "messages", filled)
 		}
 		if err != nil {
@@ -143,8 +146,8 @@ func (d *Dispatcher) fillHoles(key commitlog.QueueKey, s *member) error {
 	return err
 }
 
-// mendHoles quarantines the queues that have lost entries and repairs them at once. Unless everywhere
-// is set, it only checks the first entry of each queue, whose record may have expired.
+// repairHoles quarantines the queues that have lost entries and repairs them at once. Unless
+// everywhere is set, it only checks the first entry of each queue, whose record may have expired.
 func (d *Dispatcher) repairHoles(everywhere bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -153,7 +156,7 @@ func (d *Dispatcher) repairHoles(everywhere bool) {
 			continue
 		}
 		if holes, err := e.Holes(); err != nil || len(holes) > 0 {
-			d.quarantine.add(commitlog.QueueKey{Topic: e.Topic, ID: e.ID}, d.log.Min(), cmp.Or(err, errors.New("units are lost")))
+			d.quarantine.add(commitlog.QueueKey{Topic: e.Topic, ID: e.ID}, d.log.Min(), cmp.Or(err, errors.New("the consume queue has lost entries")))
 		}
 	}
 	for now := time.Now(); d.catchUp(now) > 0; {

@@ -8,7 +8,7 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// maxClockSteps bounds the cost of a search by time in a log whose store times are in no order.
+// maxClockSteps limits the cost of a search by time in a log whose store times are unordered.
 const maxClockSteps = 1000
 
 // clockSteps lists the records that have an earlier store time than the record before them,
@@ -20,29 +20,30 @@ type clockSteps struct {
 	logger *slog.Logger
 
 	mu       sync.Mutex
-	offsets  []int64 // guarded by mu; log offsets, ascending; replaced, never modified
+	offsets  []int64 // guarded by mu; ascending log offsets; replaced, never modified
 	unsaved  bool    // guarded by mu
-	overflow bool    // guarded by mu; the warning about maxClockSteps was logged
+	overflow bool    // guarded by mu; the maxClockSteps warning has been logged
 }
 
-// loadClockSteps reads the saved steps. If the file is unreadable, complete is false, and the
+// loadClockSteps reads the saved clock steps. If the file is unreadable, complete is false, and the
 // steps must be found again by dispatching the whole log.
 func loadClockSteps(dir storedir.Layout, logger *slog.Logger) (c *clockSteps, complete bool) {
 	offsets, err := dir.LoadClockSteps()
 	if err != nil {
-		logger.Warn("the list of clock steps is rebuilt from the commit log", "err", err)
+		logger.Warn("cannot read the saved list of clock steps (places where store times decrease); rebuilding it from the commit log", "err", err)
 	}
 	return &clockSteps{dir: dir, logger: logger, offsets: offsets, unsaved: err != nil}, err == nil
 }
 
-// list returns the log offsets of the steps, ascending. The caller must not modify them.
+// list returns the log offsets of the clock steps in ascending order. The caller must not modify
+// the slice.
 func (c *clockSteps) list() []int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.offsets
 }
 
-// add lists the record at a log offset.
+// add records a clock step at a log offset.
 func (c *clockSteps) add(offset int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,7 +58,8 @@ func (c *clockSteps) add(offset int64) {
 	}
 }
 
-// save forgets the steps up to logMin, the start of the log, and makes the others durable.
+// save drops the clock steps at or before logMin, the start of the log, and writes the rest to
+// disk.
 func (c *clockSteps) save(logMin int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -9,14 +9,14 @@ import (
 	"commitlab/engine/message"
 )
 
-// forget deletes the queues of a topic while dispatch waits.
+// DeleteTopic saves the deletion of a topic and removes its queues. Dispatch pauses meanwhile.
 func (d *Dispatcher) DeleteTopic(topic string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	end, next := d.log.QueueOffsets(topic)
-	if len(next) > 0 { // else no record of it could come back
-		// A power cut must not leave a log that ends before: what is then put there
-		// was never deleted.
+	if len(next) > 0 { // otherwise the topic has no records that recovery could bring back
+		// Flush first. If a power failure shortened the log to before the deletion, new records at
+		// those offsets would be treated as deleted.
 		if err := d.log.Flush(); err != nil {
 			return err
 		}
@@ -32,8 +32,8 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 	return d.queues.Delete(topic, time.Now())
 }
 
-// forgetForgotten drops what is remembered of deleted topics whose records have
-// left the log, and saves the deletions that Open could not save.
+// PruneDeletions forgets the deleted topics that have no records left in the log. It also saves any
+// deletions that Open could not save.
 func (d *Dispatcher) PruneDeletions() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -80,7 +80,7 @@ func (d *Dispatcher) SetDeletions(deleted storedir.DeletedTopics, saved bool) {
 	d.deleted, d.unsaved = deleted, !saved
 }
 
-// saveDeletions replaces what is remembered of deleted topics. The caller holds mu.
+// saveDeletions saves and adopts a new list of deleted topics. The caller holds mu.
 func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
 	if err := d.dir.SaveDeletedTopics(deleted); err != nil {
 		return err
@@ -99,7 +99,7 @@ func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
 	if len(d.deleted) == 0 {
 		return nil
 	}
-	newest := make(map[string]int64) // topic: log offset behind its last record with a unit
+	newest := make(map[string]int64) // by topic, the log offset after its last queued record
 	for _, e := range d.queues.All() {
 		newest[e.Topic] = max(newest[e.Topic], e.MaxPhysical())
 	}
@@ -112,7 +112,7 @@ func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
 	return errors.Join(errs...)
 }
 
-// isDeleted reports whether a record was there before its topic was deleted.
+// isDeleted reports whether a record was written before its topic was deleted.
 func (d *Dispatcher) isDeleted(rec *message.Record) bool {
 	if len(d.deleted) == 0 {
 		return false

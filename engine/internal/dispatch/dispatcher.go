@@ -35,21 +35,21 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// dispatchStepBytes bounds how much of the log one Step dispatches.
+// stepBytes limits how many bytes of the commit log one Step dispatches.
 const stepBytes = 1 << 20
 
-// How often the dispatcher looks at the end of the log. Puts do not wake it: to wake a
-// thread costs the waker tens of microseconds on a virtual machine. After a Step that
-// dispatched something it looks again after dispatchNap, then after twice that, and so on
-// up to dispatchInterval (see service.Options.Nap). So a message of a steady stream can be
-// read about 0.1 ms after its put, and the first one after a pause within about 1 ms.
+// Interval and Nap control how often the dispatcher polls the end of the log. Puts do not wake it,
+// because waking a thread costs the caller tens of microseconds on a virtual machine. After a Step
+// that found work, the dispatcher sleeps for Nap, then for twice as long, and so on up to Interval.
+// In a steady stream a message is readable about 0.1 ms after its put, and the first message after
+// a pause within about 1 ms.
 const (
 	Interval = time.Millisecond
 	Nap      = 50 * time.Microsecond
 )
 
 // ErrBehind reports that the consume queues are missing records of the commit log.
-var ErrBehind = errors.New("dispatch is behind")
+var ErrBehind = errors.New("dispatch lags behind the commit log")
 
 // A Config holds everything that a Dispatcher uses.
 type Config struct {
@@ -70,57 +70,56 @@ type Config struct {
 	// log offset of its record.
 	Delays        message.DelayLevels
 	DeliveryTimes map[int64]int64
-	// Readable, if not nil, is called with Offset after each batch that Step dispatches.
-	Readable func(offset int64)
+	// OnDispatched, if not nil, is called with Offset after each batch that Step dispatches.
+	OnDispatched func(offset int64)
 }
 
-// A dispatcher follows the log: it enters each record in the index, then in its
-// consume queue, then notifies waiting readers. It is a service and, once Open is done, the only
-// writer of queues and index.
+// A Dispatcher follows the commit log and writes each record to the index and to its consume queue.
+// After recovery it is the only writer of both. It implements service.Service.
 //
-// The watermark moves past a record when all three are done. A queue that cannot take
-// it (a full disk, a damaged file) is set aside, and so is the index: see aside.go. They may
-// get a record twice: both know what they have already.
+// The dispatch offset advances past a record once the record has been written, or once the queue or
+// index that failed has been quarantined. Writing a record twice is harmless, because queues and
+// the index recognize records that they already have.
 type Dispatcher struct {
-	batchReader // guarded by mu
-	waiters     *Waiters
-	dir         storedir.Layout
-	logger      *slog.Logger
-	readable    func(offset int64) // Options.OnDispatched; may be nil
-	durableOnly bool               // follow Flushed instead of Committed: readers see only what is on disk
-	// repair is set while Open builds what is missing: a unit that differs from
-	// the log is replaced then, and reported otherwise. What Open has to leave, since the
-	// disk is full or it is not confirmed, Step does in the same way, up to repairEnd.
+	batchReader  // guarded by mu
+	waiters      *Waiters
+	dir          storedir.Layout
+	logger       *slog.Logger
+	onDispatched func(offset int64) // may be nil
+	durableOnly  bool               // dispatch only flushed records
+	// recovering is set while the queues are rebuilt after a restart. A queue entry that differs
+	// from the log is then replaced instead of being reported as an error. If Rebuild stops early,
+	// because the disk is full or records are unconfirmed, Step continues in this mode up to
+	// recoveryEnd.
 	recovering  bool
 	recoveryEnd int64 // log offset
-	// assigned has the next offset of each queue, by the records that Open has found, if Open
-	// builds only a part of what is missing; see skipEntries.
+	// assigned is Plan.Assigned during recovery, and nil afterwards; see skipEntries.
 	assigned map[commitlog.QueueKey]commitlog.Span
-	// mending is set while queues that were set aside are completed: a unit that differs
-	// from the log is then replaced in its place.
+	// replaying is set during a catch-up pass. A queue entry that differs from the log is then
+	// overwritten, and the entries after it are kept.
 	replaying      bool
-	entriesPerFile int64 // of a consume queue
+	entriesPerFile int64 // capacity of a consume queue file
 	quarantine     *quarantine
 	steps          *clockSteps
 
-	// mu is held while records are dispatched, and while a topic is deleted: no record
-	// of it is then on its way into a queue.
+	// mu is held while records are dispatched and while a topic is deleted, so that no record is
+	// written to a queue that is being deleted.
 	mu      sync.Mutex
-	deleted storedir.DeletedTopics // guarded by mu once services run
-	unsaved bool                   // guarded by mu; the disk had no space for what Open added to deleted
-	batch   *batch                 // guarded by mu; of Step
+	deleted storedir.DeletedTopics // guarded by mu after recovery
+	unsaved bool                   // guarded by mu; deleted has changes that are not on disk
+	batch   *batch                 // guarded by mu; reused by each Step
 
 	// rebuilt is the number of records that Rebuild dispatched, and backlog the number that it left
 	// to Step. Neither changes after recovery.
 	rebuilt, backlog int64
 
-	confirmed atomic.Int64 // log offset; see Store.Confirm
+	confirmed atomic.Int64 // log offset; see Confirm
 
-	// Written under mu.
-	at        atomic.Int64 // Dispatched: log offset below which everything is done
-	storeMs   atomic.Int64 // store time of the last record dispatched
-	records   atomic.Int64 // records dispatched
-	deletions atomic.Int64 // of topics, failed ones too
+	// These fields are written with mu held and may be read without it.
+	at        atomic.Int64 // log offset of the next record to dispatch
+	storeMs   atomic.Int64 // store time of the last dispatched record
+	records   atomic.Int64 // number of dispatched records
+	deletions atomic.Int64 // number of topic deletions, including failed ones
 }
 
 // New returns a dispatcher and loads its saved state. It changes no file. If clockStepsLost is
@@ -132,7 +131,7 @@ func New(c Config) (d *Dispatcher, clockStepsLost bool, err error) {
 			log: c.Log, queues: c.Queues, index: c.Index, indexTags: c.IndexTags, extended: c.Extended,
 			delays: c.Delays, deliveryTimes: c.DeliveryTimes,
 		},
-		waiters: c.Waiters, dir: c.Dir, logger: c.Logger, readable: c.Readable, durableOnly: c.DurableOnly,
+		waiters: c.Waiters, dir: c.Dir, logger: c.Logger, onDispatched: c.OnDispatched, durableOnly: c.DurableOnly,
 		entriesPerFile: c.EntriesPerFile, quarantine: newQuarantine(c.Logger), batch: newBatch(jobsAhead),
 	}
 	steps, loaded := loadClockSteps(c.Dir, c.Logger)
@@ -160,7 +159,7 @@ func (d *Dispatcher) Confirmed() int64 { return d.confirmed.Load() }
 // Name implements service.Service.
 func (d *Dispatcher) Name() string { return "dispatch" }
 
-// limit is the log offset up to which records may be dispatched.
+// limit returns the log offset up to which records may be dispatched.
 func (d *Dispatcher) limit() int64 {
 	if d.durableOnly {
 		return min(d.log.Flushed(), d.confirmed.Load())
@@ -168,9 +167,9 @@ func (d *Dispatcher) limit() int64 {
 	return min(d.log.Committed(), d.confirmed.Load())
 }
 
-// Step dispatches records until dispatchStepBytes are done, or all that may be
-// dispatched, and returns the number of records; a skipped range, or the rest of a file,
-// counts as one.
+// Step dispatches the available records, up to stepBytes of them, and then works on the catch-up
+// pass if one is due. It returns the number of records processed. A skipped range or the padding at
+// the end of a file counts as one record.
 func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 	from, limit := d.at.Load(), d.limit()
 	if from >= limit && d.quarantine.count.Load() == 0 && !d.recovering {
@@ -179,7 +178,8 @@ func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	defer func() { worked += d.catchUp(now) }()
-	if d.endRecovery(); d.recovering { // before skipEntries a later message would get the place of an earlier one
+	// Until skipEntries has run, a new message could take an old one's position.
+	if d.endRecovery(); d.recovering {
 		limit = min(limit, d.recoveryEnd)
 	}
 	for at := from; at < min(limit, from+stepBytes); at = d.at.Load() {
@@ -188,8 +188,8 @@ func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 			break
 		}
 		done, err := d.store(d.batch)
-		if worked += done; d.readable != nil && done > 0 {
-			d.readable(d.Offset())
+		if worked += done; d.onDispatched != nil && done > 0 {
+			d.onDispatched(d.Offset())
 		}
 		if err != nil {
 			return worked, err
@@ -198,13 +198,14 @@ func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 	return worked, nil
 }
 
-// store dispatches a batch, releases its view and returns how many of its records are
-// done. Then it returns why the batch ends, if that is an error.
+// store dispatches a batch and releases its view. It returns the number of records dispatched, and
+// any error from dispatching or from reading the batch.
 func (d *Dispatcher) store(b *batch) (done int, err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	d.prefetch(b.jobs[:min(jobsAhead, len(b.jobs))])
-	for from := 0; from < len(b.jobs); from += jobsAhead { // what the next ones need arrives while these are stored
+	// Prefetch the next group while this one is written.
+	for from := 0; from < len(b.jobs); from += jobsAhead {
 		to := min(from+jobsAhead, len(b.jobs))
 		d.prefetch(b.jobs[to:min(to+jobsAhead, len(b.jobs))])
 		n, err := d.dispatchAll(b.jobs[from:to])
@@ -213,13 +214,13 @@ func (d *Dispatcher) store(b *batch) (done int, err error) {
 		}
 	}
 	if b.err != nil {
-		return done, fmt.Errorf("dispatch at offset %d: %w", b.next, b.err)
+		return done, fmt.Errorf("dispatch the record at commit log offset %d: %w", b.next, b.err)
 	}
 	d.at.Store(b.next)
 	return max(done, 1), nil
 }
 
-// prefetch prefetches the memory that storing the jobs will touch.
+// prefetch prefetches the index slots that the jobs will update.
 func (d *Dispatcher) prefetch(jobs []job) {
 	if d.index == nil {
 		return
@@ -229,8 +230,8 @@ func (d *Dispatcher) prefetch(jobs []job) {
 	}
 }
 
-// dispatchAll dispatches the records that are next, then moves the watermark past them,
-// and returns how many that were.
+// dispatchAll dispatches consecutive records, advances the dispatch offset past them and returns
+// their number.
 func (d *Dispatcher) dispatchAll(jobs []job) (done int, err error) {
 	at, storeMs := d.at.Load(), d.storeMs.Load()
 	for ; done < len(jobs); done++ {
@@ -239,12 +240,12 @@ func (d *Dispatcher) dispatchAll(jobs []job) (done int, err error) {
 		}
 		storeMs = jobs[done].record.StoreTimestamp
 		if err = d.dispatch(&jobs[done]); err != nil {
-			err = fmt.Errorf("dispatch at offset %d: %w", at, err)
+			err = fmt.Errorf("dispatch the record at commit log offset %d: %w", at, err)
 			break
 		}
 		at += int64(jobs[done].record.Size)
 	}
-	if done > 0 { // once for all: each ordered store waits for the memory that the records have touched
+	if done > 0 { // once per group, because each atomic store waits for all earlier memory writes
 		d.records.Add(int64(done))
 		d.storeMs.Store(jobs[done-1].record.StoreTimestamp)
 		d.at.Store(at)
@@ -252,9 +253,9 @@ func (d *Dispatcher) dispatchAll(jobs []job) (done int, err error) {
 	return done, err
 }
 
-// dispatched is the log offset below which the queues have everything, with the store time of
-// the last record dispatched, or of an earlier one. Before skipEntries it claims nothing: the
-// next start may have another rule, and skip none.
+// Progress returns the log offset below which the consume queues are complete, with the store time
+// of the last dispatched record or an earlier one. During a partial rebuild it reports no progress,
+// because the next Open may use another recovery rule and add the entries that this one would skip.
 func (d *Dispatcher) Progress() consumequeue.Dispatched {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -265,26 +266,26 @@ func (d *Dispatcher) Progress() consumequeue.Dispatched {
 	return has
 }
 
-// complete is the log offset below which the queues have everything.
+// Offset returns the log offset below which every record is in its consume queue.
 func (d *Dispatcher) Offset() int64 { return min(d.quarantine.complete.Load(), d.at.Load()) }
 
-// indexed is the log offset below which the index has everything, and then the offset of its
-// last record, -1 if it has none.
+// Indexed returns the log offset below which every record is in the index, and the offset of the
+// last indexed record, or -1 if the index is empty.
 func (d *Dispatcher) Indexed() (below, last int64) {
-	d.quarantine.mu.Lock() // meanwhile no pass begins, which may take files off the index
+	d.quarantine.mu.Lock() // blocks a new catch-up pass, which may remove index files
 	defer d.quarantine.mu.Unlock()
-	below = d.at.Load() // first: the index may grow
+	below = d.at.Load() // read before EndPhysical, because the index may grow
 	if s := d.quarantine.all[indexKey]; s != nil {
 		below = s.missingFrom
 	}
 	return below, d.index.EndPhysical()
 }
 
-// finish tries a last time to complete what was set aside, and returns ErrDispatchBehind
-// unless the queues have the whole log, as far as it is confirmed. What the index lacks is
-// added by the next Open.
+// Finish makes a last attempt to complete the quarantined queues and index at shutdown. It returns
+// an error that wraps ErrBehind if any confirmed record is not in its queue. An incomplete index is
+// not an error, because the next Open adds the missing keys.
 func (d *Dispatcher) Finish() error {
-	_, _ = d.queues.Sync(0, d.QuarantineAfterSync) // finds files that were cut
+	_, _ = d.queues.Sync(0, d.QuarantineAfterSync) // detects truncated files
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.quarantine.passAt = time.Time{}
@@ -296,10 +297,10 @@ func (d *Dispatcher) Finish() error {
 	}
 	d.read(d.batch, at, end)
 	defer d.batch.view.Release()
-	if d.batch.err == nil && d.batch.next == at { // confirmed up to within a message
+	if d.batch.err == nil && d.batch.next == at { // the confirmed offset is inside a record
 		return nil
 	}
-	err := fmt.Errorf("%w: dispatched up to offset %d of %d", ErrBehind, at, end)
+	err := fmt.Errorf("%w: consume queues are complete up to commit log offset %d of %d", ErrBehind, at, end)
 	for key, s := range d.quarantine.all {
 		if key != indexKey {
 			return errors.Join(err, s.reason)

@@ -11,7 +11,8 @@ import (
 
 func (d *Dispatcher) dispatch(job *job) error {
 	rec := &job.record
-	// The index comes first, so that a message that a reader sees in its queue is also found by key.
+	// Update the index first, so that a message that is visible in its queue can also be found by
+	// key.
 	if d.index != nil && !d.quarantine.has(nil, indexKey.ID) {
 		if err := d.index.Add(&job.keys); err != nil {
 			d.quarantine.add(indexKey, rec.PhysicalOffset, err)
@@ -24,7 +25,7 @@ func (d *Dispatcher) dispatch(job *job) error {
 	}
 	if queued {
 		if err := d.enqueue(job); err != nil {
-			if d.recovering && fsutil.IsDiskFull(err) { // it would be so with all queues
+			if d.recovering && fsutil.IsDiskFull(err) { // every other queue would fail too
 				return err
 			}
 			d.quarantine.add(commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}, rec.PhysicalOffset, err)
@@ -42,7 +43,7 @@ func (d *Dispatcher) dispatch(job *job) error {
 	return nil
 }
 
-// dispatchLight puts the unit of a record into the light queues that the record names.
+// dispatchLight adds a record to each of the light queues that are listed in its properties.
 func (d *Dispatcher) dispatchLight(job *job) error {
 	for place := range job.record.LightPositions() {
 		if d.quarantine.has(place.Topic, place.QueueID) {
@@ -58,12 +59,13 @@ func (d *Dispatcher) dispatchLight(job *job) error {
 	return nil
 }
 
-// enqueueLight puts the unit of a record into one light queue.
+// enqueueLight adds a record to one light queue.
 //
-// Its place there is the queue offset that the record has for it. But RocketMQ has given
-// offsets to messages that got no unit, and then put the next unit at the end of the queue,
-// before its offset. So the unit of a record may stand elsewhere already, and a new one always
-// goes to the end, unless it is the first, or mending finds the place of its own empty.
+// The record states its offset in that queue, but the offset is not reliable. RocketMQ sometimes
+// assigns an offset without writing an entry, and then appends the next entry at the end of the
+// queue, before its stated offset. A new entry is therefore always appended at the end. The stated
+// offset is used only for the first entry of a queue, and when a catch-up pass finds that position
+// empty.
 func (d *Dispatcher) enqueueLight(job *job, place message.QueuePosition) (err error) {
 	light := *job
 	light.extended = false
@@ -89,7 +91,7 @@ func (d *Dispatcher) enqueueLight(job *job, place message.QueuePosition) (err er
 	return nil
 }
 
-// enqueue puts the unit of a record into its queue, which is created if need be.
+// enqueue writes the queue entry of a record, and creates the queue if necessary.
 func (d *Dispatcher) enqueue(job *job) (err error) {
 	rec := &job.record
 	for {
@@ -112,14 +114,15 @@ func (d *Dispatcher) enqueue(job *job) (err error) {
 	}
 }
 
-// mend deals with what a queue refused. It returns nil if the Put should be
-// tried again.
+// resolveRejection handles an error from writing a queue entry. It returns nil if it has removed
+// the cause and the write should be retried.
 func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 	rec, queue := &job.record, job.queue
 	var conflict *consumequeue.ConflictError
 	var gap *consumequeue.GapError
 	switch {
-	case errors.Is(rejection, consumequeue.ErrClosed) && !d.recovering: // the topic was deleted since
+	// The topic has been deleted.
+	case errors.Is(rejection, consumequeue.ErrClosed) && !d.recovering:
 		d.known.DropTopic(string(rec.Topic))
 		job.queue = nil
 		return nil
@@ -128,15 +131,15 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 			job.entry = conflict.Have
 			return nil
 		}
-		// Where only the tags code is wrong the units behind stay: they have times of delivery
-		// that the log does not hold.
+		// If only the tags code is wrong, keep the later entries. They may hold delivery times that
+		// cannot be recovered from the log.
 		if have := conflict.Have; d.replaying || have.PhysicalOffset == job.entry.PhysicalOffset && have.Size == job.entry.Size {
 			return queue.Replace(rec.QueueOffset, job.entry)
 		}
 		return queue.TruncateAt(rec.QueueOffset)
 	case errors.As(rejection, &gap) && (d.recovering || d.replaying):
-		// Records between are not in the log any more, or were cut out of it. If
-		// none of the queue's own is there either, it starts anew.
+		// The records in the gap have expired or were truncated from the log. If the log has none
+		// of the queue's earlier records either, restart the queue at this offset.
 		if queue.MaxPhysical() <= d.log.Min() {
 			return queue.Reset(rec.QueueOffset)
 		}
@@ -145,8 +148,8 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 	return rejection
 }
 
-// has reports whether a unit of the job's queue is that of the record. A delayed message keeps
-// the time in its unit when the table of delays changes.
+// has reports whether u is a valid queue entry for the job's record. The entry of a delayed message
+// remains valid, with its original delivery time, after the delay levels have changed.
 func (j *job) has(u consumequeue.Entry) bool {
 	code := u.TagsCode
 	if ext, ok := j.queue.Extended(code); ok && ext.StoreTimestampMs == j.record.StoreTimestamp {

@@ -9,9 +9,10 @@ type Lag struct {
 	Ms       int64 // age of the oldest of them, in milliseconds
 }
 
-// lag returns how far the queues are behind the log. It reads one record there.
+// Lag returns the current lag of the consume queues. It reads the first undispatched record to find
+// its age.
 func (d *Dispatcher) Lag(now time.Time) (lag Lag) {
-	// Read in this order, so that what is dispatched meanwhile does not count as waiting.
+	// Read the log's counters first, so that records dispatched meanwhile do not count as lag.
 	appended, end := d.log.Snapshot().Appends, d.log.Committed()
 	done, at := d.records.Load()-d.rebuilt-d.quarantine.missed.Load(), d.Offset()
 	if at >= end {

@@ -8,10 +8,13 @@ import (
 	"commitlab/engine/internal/index"
 )
 
-// keyed implements index.Options.HasKeysBetween. It looks at some thousand records at most: where so
-// many have no keys, none is likely to be missing. Behind damage that no earlier Open has
-// skipped there may be keys.
-func MissesKeys(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, first int32) bool {
+// HasKeysBetween reports whether the log has keys between two adjacent index files, which means that an
+// index file between them is missing. from is the log offset of the last record in the earlier
+// file, to that of the first record in the later file, and first the hash of that file's first key.
+//
+// It examines a few thousand records at most. If that many have no keys, a file is unlikely to be
+// missing. Corruption that no earlier Open has skipped is assumed to hide keys.
+func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, first int32) bool {
 	r := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
 	for at, left := max(from, log.Min()), 256; at < to && left > 0; left-- {
 		b := newBatch(jobsAhead)
@@ -27,7 +30,7 @@ func MissesKeys(log *commitlog.Log, set *index.Set, indexTags bool, from, to int
 		return false
 	}
 	b := newBatch(1)
-	r.read(b, to, log.Appended()) // before the log is settled nothing counts as committed
+	r.read(b, to, log.Appended()) // nothing is committed until recovery has truncated the log
 	defer b.view.Release()
 	return len(b.jobs) > 0 && !b.jobs[0].keys.BeginsWith(first)
 }

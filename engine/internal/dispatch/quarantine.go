@@ -15,44 +15,40 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// asideRetry is the time between two attempts to complete what was set aside.
+// retryInterval is the time between two catch-up passes over the quarantined queues and index.
 const retryInterval = time.Second
 
-// An aside is a queue, or the index, that could not take a record. The dispatcher goes on
-// without it and completes it later, in passes for all that is set aside:
-//
-//	dispatch ─ error ─► set aside ─► pass: mend it, and give it the records of the log ─┬─► complete
-//	                        ▲        from the first that it lacks up to the dispatcher  │
-//	                        └─────────────── error: the next pass, a second later ──────┘
+// A member is a quarantined consume queue, or the quarantined index.
 type member struct {
-	missingFrom int64 // log offset of the first record that it may lack
-	reason      error // why it was set aside, or failed in the last pass
-	failing     bool  // it failed in this pass, which goes on without it
+	missingFrom int64 // log offset of the first record that may be missing
+	reason      error // the most recent failure
+	failing     bool  // failed in the current pass, which now skips it
 
-	holes []consumequeue.Hole // of its queue, when this pass began
+	holes []consumequeue.Hole // lost entries of the queue at the start of the pass
 }
 
-// theIndex is the key of the index among the queues that are set aside.
+// indexKey represents the index in the map of quarantined queues.
 var indexKey = commitlog.QueueKey{ID: -1}
 
-// asides are all that was set aside.
+// A quarantine is the set of consume queues, and possibly the index, that could not be written. The
+// dispatcher skips them until a catch-up pass has made them complete.
 type quarantine struct {
 	logger *slog.Logger
 
 	mu  sync.Mutex
-	all map[commitlog.QueueKey]*member // changed under the dispatcher's mu and this one, read under either
+	all map[commitlog.QueueKey]*member // writing needs mu and Dispatcher.mu, reading either
 
-	// Guarded by the dispatcher's mu.
-	at     int64     // log offset that a pass has come to; -1 between passes
-	passAt time.Time // when the next pass begins
+	// The state of the catch-up pass is guarded by Dispatcher.mu.
+	at     int64     // log offset that the pass has reached; -1 between passes
+	passAt time.Time // start time of the next pass
 
-	// missed counts the messages that queues did not get because they were set aside. It is
-	// 0 again when all queues are complete.
+	// missed counts the messages that were not dispatched because their queue was quarantined. It
+	// returns to 0 when no queue is quarantined.
 	missed atomic.Int64
 
-	// Set by change.
-	count    atomic.Int64 // of queues and index in all
-	complete atomic.Int64 // the lowest log offset that a queue may lack, MaxInt64 if there is none
+	// These summaries of the map can be read without a lock. The change method updates them.
+	count    atomic.Int64 // number of members
+	complete atomic.Int64 // lowest log offset that a queue may be missing, or MaxInt64
 }
 
 func newQuarantine(logger *slog.Logger) *quarantine {
@@ -61,7 +57,7 @@ func newQuarantine(logger *slog.Logger) *quarantine {
 	return qt
 }
 
-// change runs f, which may change what mu guards, and sets count and complete accordingly.
+// change calls f with mu held and then recomputes the count and complete fields.
 func (qt *quarantine) change(f func()) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
@@ -79,13 +75,14 @@ func (qt *quarantine) change(f func()) {
 	qt.complete.Store(lowest)
 }
 
-// has reports whether a queue, or the index, is set aside.
+// has reports whether a queue or the index is quarantined. The caller holds Dispatcher.mu.
 func (qt *quarantine) has(topic []byte, id int32) bool {
-	return qt.count.Load() > 0 && qt.all[commitlog.QueueKey{Topic: string(topic), ID: id}] != nil // as a literal the key costs no copy
+	// A key literal avoids copying the topic.
+	return qt.count.Load() > 0 && qt.all[commitlog.QueueKey{Topic: string(topic), ID: id}] != nil
 }
 
-// add sets a queue or the index aside, unless it is already. lacks is the log offset of the
-// record that it could not take.
+// add quarantines a queue or the index, unless it is already quarantined. missingFrom is the log
+// offset of the record that could not be written to it.
 func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason error) {
 	if qt.all[key] != nil {
 		return
@@ -94,21 +91,22 @@ func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason erro
 	if key != indexKey {
 		what = "consume queue"
 	}
-	if key == indexKey || qt.complete.Load() == math.MaxInt64 { // a full disk does it to thousands of queues
-		qt.logger.Warn("the "+what+" cannot take a message and is set aside; all else goes on, and it is tried again every second",
+	// Log only the first queue, because a full disk can fail thousands of them.
+	if key == indexKey || qt.complete.Load() == math.MaxInt64 {
+		qt.logger.Warn("the "+what+" cannot be written and is quarantined; other queues are not affected, and the write is retried every second",
 			"topic", key.Topic, "queue", key.ID, "offset", missingFrom, "err", reason)
 	}
 	qt.change(func() { qt.all[key] = &member{missingFrom: missingFrom, reason: reason} })
 }
 
-// forget drops the queues of a topic that is deleted.
+// forget removes the queues of a deleted topic from quarantine.
 func (qt *quarantine) forget(topic string) {
 	qt.change(func() {
 		maps.DeleteFunc(qt.all, func(key commitlog.QueueKey, _ *member) bool { return key != indexKey && key.Topic == topic })
 	})
 }
 
-// reason returns why a queue or the index is set aside, nil if it is not.
+// reason returns the error for which a queue or the index is quarantined, or nil if it is not.
 func (qt *quarantine) reason(key commitlog.QueueKey) error {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
@@ -118,8 +116,7 @@ func (qt *quarantine) reason(key commitlog.QueueKey) error {
 	return nil
 }
 
-// reasons returns why something is set aside, by name: "index", or topic/id. It returns
-// at most limit of them.
+// reasons implements Dispatcher.Quarantined.
 func (qt *quarantine) reasons(limit int) map[string]string {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
@@ -143,22 +140,23 @@ func (qt *quarantine) reasons(limit int) map[string]string {
 	return reasons
 }
 
-// suspect sets a queue aside in which a reader, or a sync, has found damage.
+// QuarantineQueue quarantines a queue in which a reader or a flush has found corruption. The next
+// catch-up pass repairs it from the log.
 func (d *Dispatcher) QuarantineQueue(topic string, id int32, reason error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.quarantine.add(commitlog.QueueKey{Topic: topic, ID: id}, d.at.Load(), reason)
 }
 
-// suspectCut has a queue mended if another process has cut the file of a unit that could not
-// be read.
+// QuarantineIfTruncated is called when the entry at a queue offset could not be read. It
+// quarantines the queue if the cause is that another process has truncated the queue's file.
 func (d *Dispatcher) QuarantineIfTruncated(q *consumequeue.Queue, topic string, id int32, offset int64) {
 	if err := q.CheckLength(offset); errors.Is(err, segment.ErrCut) {
 		d.QuarantineQueue(topic, id, err)
 	}
 }
 
-// following reports whether the pass goes on: something has not failed in it.
+// anyActive reports whether any quarantined queue or index has not failed in the current pass.
 func (qt *quarantine) anyActive() bool {
 	for _, s := range qt.all {
 		if !s.failing {
@@ -168,13 +166,14 @@ func (qt *quarantine) anyActive() bool {
 	return false
 }
 
-// endPass ends a pass. What did not fail in it is complete, and no longer set aside.
+// endPass ends a catch-up pass. Every queue or index that did not fail in the pass is now complete
+// and is released from quarantine.
 func (qt *quarantine) endPass(now time.Time) {
 	qt.change(func() {
 		qt.at, qt.passAt = -1, now.Add(retryInterval)
 		maps.DeleteFunc(qt.all, func(_ commitlog.QueueKey, s *member) bool { return !s.failing })
 		if len(qt.all) == 0 {
-			qt.logger.Info("consume queues and index are complete again; nothing is set aside")
+			qt.logger.Info("all consume queues and the index are complete again; nothing is quarantined")
 		}
 	})
 }

@@ -52,7 +52,7 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 	}
 	d.endRecovery()
 	if fsutil.IsDiskFull(err) {
-		d.logger.Warn("queues and index lack messages until the disk has space", "from", d.at.Load(), "to", end, "err", err)
+		d.logger.Warn("the disk is full; consume queues and the index are missing messages until space is freed", "from", d.at.Load(), "to", end, "err", err)
 	} else if err != nil {
 		return err
 	}
@@ -65,32 +65,31 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 	return nil
 }
 
-// A rebuild dispatches the log up to its end, before there are readers and writers.
-// Reading is half of the work, so another goroutine does that some batches ahead:
+// A rebuild dispatches the commit log during recovery, before there are readers or writers. Reading
+// is half of the work, so a second goroutine can read a few batches ahead:
 //
-//	log ─► read: decode, hash, find queues ─► full ─► store: units, index items
+//	log ─► read: decode, hash, find queues ─► full ─► store: queue entries, index items
 //	       ▲                                          │
 //	       └────────────────── free ◄─────────────────┘
 //
-// What is stored, and in which order, is the same as with Step.
+// It writes the same data in the same order as Dispatcher.Step.
 type rebuild struct {
-	dispatch *Dispatcher // its batchReader belongs to the goroutine that reads
+	dispatch *Dispatcher // only the reading goroutine uses its batchReader
 	end      int64       // log offset
-	// progress is called, by the caller of run, with how many bytes of the log are done. Its
-	// error ends the rebuild.
+	// progress is Plan.Progress. It is called on the goroutine that called run.
 	progress func(bytes int64) error
 
-	full, free chan *batch // have room for all batches
+	full, free chan *batch // each can buffer all batches
 	quit       chan struct{}
 }
 
 const (
 	rebuildBatches = 4
-	rebuildRecords = 128 // of a batch
+	rebuildRecords = 128 // records per batch
 )
 
-// run dispatches from the watermark to the end, with or without a goroutine that
-// reads ahead.
+// run dispatches from the current dispatch offset to r.end. If ahead is set, a second goroutine
+// reads the log.
 func (r *rebuild) run(ahead bool) error {
 	d := r.dispatch
 	d.mu.Lock()
@@ -110,7 +109,7 @@ func (r *rebuild) run(ahead bool) error {
 	return nil
 }
 
-// overlap stores what another goroutine reads.
+// overlap dispatches batches while a second goroutine reads the next ones.
 func (r *rebuild) overlap() (err error) {
 	r.full, r.free, r.quit = make(chan *batch, rebuildBatches), make(chan *batch, rebuildBatches), make(chan struct{})
 	for range rebuildBatches {
@@ -133,7 +132,7 @@ func (r *rebuild) overlap() (err error) {
 	return err
 }
 
-// readAll reads batches from a log offset on, until the end or quit.
+// readAll reads batches from a log offset until it reaches r.end, a read fails or quit is closed.
 func (r *rebuild) readAll(from int64) {
 	defer close(r.full)
 	for from < r.end {
@@ -152,7 +151,7 @@ func (r *rebuild) readAll(from int64) {
 	}
 }
 
-// read reads a batch. Recovery has found records up to the end, so there is one.
+// read reads a batch. Recovery has verified the log up to r.end, so an empty batch is an error.
 func (r *rebuild) read(b *batch, from int64) {
 	r.dispatch.read(b, from, r.end)
 	if b.err == nil && b.next == from {
@@ -160,7 +159,7 @@ func (r *rebuild) read(b *batch, from int64) {
 	}
 }
 
-// store dispatches a batch.
+// store dispatches a batch and reports the progress.
 func (r *rebuild) store(b *batch) error {
 	_, err := r.dispatch.store(b)
 	if err == nil {
@@ -169,24 +168,25 @@ func (r *rebuild) store(b *batch) error {
 	return err
 }
 
-// endRepair ends repair, once all is dispatched that the log had when Open began. A queue that
-// cannot be moved on then is set aside. The caller holds mu, or is Open.
+// endRecovery leaves recovery mode once all records that were in the log at Open are dispatched. A
+// queue that cannot skip ahead to its assigned offset is quarantined. The caller holds mu or is
+// Rebuild.
 func (d *Dispatcher) endRecovery() {
 	if !d.recovering || d.at.Load() < d.recoveryEnd {
 		return
 	}
 	for key, span := range d.assigned {
 		if err := d.skipEntries(key, span); err != nil {
-			d.quarantine.add(key, d.log.Min(), fmt.Errorf("skip units: %w", err))
+			d.quarantine.add(key, d.log.Min(), fmt.Errorf("skip missing queue entries: %w", err))
 		}
 	}
 	d.queuesFrom, d.recovering, d.assigned = 0, false, nil
 }
 
-// skipEntries moves a queue that did not get all units of the log on to the next queue
-// offset that the log has assigned: the messages between are not found by queue any
-// more, and the next one has its place. A deleted topic that nothing was put to since has
-// no queues, and lacks none. What is set aside gets its units from the log.
+// skipEntries advances a queue that a partial rebuild left incomplete to the next queue offset that
+// the log has assigned, so that new messages get the right position. The skipped messages can no
+// longer be read through the queue. skipEntries leaves alone a quarantined queue, which a catch-up
+// pass completes, and a deleted topic without new messages, which has no queues.
 func (d *Dispatcher) skipEntries(key commitlog.QueueKey, span commitlog.Span) error {
 	if d.quarantine.all[key] != nil || span.To <= d.deleted[key.Topic].BeforeIn(key.ID) {
 		return nil
@@ -197,14 +197,14 @@ func (d *Dispatcher) skipEntries(key commitlog.QueueKey, span commitlog.Span) er
 		return err
 	}
 	if q.Max() < next {
-		d.logger.Warn("consume queue lacks messages that are in the log, and skips them; with recoverFrom durable or first they would have been added",
+		d.logger.Warn("a consume queue skips messages that are in the commit log but were not recovered; recoverFrom=durable or recoverFrom=first would have recovered them",
 			"topic", key.Topic, "queue", key.ID, "from", q.Max(), "to", next)
 	}
 	for before := q.Max(); q.Max() < next && err == nil; {
 		if q.MaxPhysical() > 0 {
 			err = q.Skip(min(next, q.Max()+d.entriesPerFile))
 		} else if err = q.Reset(next); err != nil {
-			_ = q.Reset(before) // without units it loses none if this fails, too
+			_ = q.Reset(before) // the queue is empty, so a second failure loses nothing
 		}
 	}
 	return err

@@ -12,8 +12,8 @@ import (
 // offsets past the records of the log. wholeLog means that Rebuild supplied every queue entry that
 // the log can supply, so any entries that are still missing are lost.
 func (d *Dispatcher) Resume(wholeLog bool) error {
-	if err := d.queues.CorrectMin(d.log.Min()); err != nil { // the cleaner tries again
-		d.logger.Warn("the first offset of a consume queue could not be corrected; until the next cleaning it seems to have messages that are deleted", "err", err)
+	if err := d.queues.CorrectMin(d.log.Min()); err != nil { // the next retention pass retries
+		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted", "err", err)
 	}
 	if wholeLog {
 		d.repairHoles(len(d.log.Skipped()) > 0)
@@ -25,12 +25,12 @@ func (d *Dispatcher) Resume(wholeLog bool) error {
 	return nil
 }
 
-// resumeQueueOffsets sets the queue offsets that the log assigns next: the end of each
-// queue, and the end of a deleted topic unless something was put to it since.
+// resumeQueueOffsets tells the log which queue offsets to assign next: the end of each queue or,
+// for a deleted topic without new messages, the end that it had when it was deleted.
 //
-// Note: the records of the log do not have them. RocketMQ assigns the offsets of a topic
-// that it has deleted from 0 again, and the older records, with higher ones, may still be
-// there. No queue takes a unit that leaves a gap behind the last one.
+// These offsets cannot be taken from the records in the log. RocketMQ restarts the offsets of a
+// deleted topic at 0, while older records with higher offsets may still exist, and a queue rejects
+// an entry that would leave a gap.
 func (d *Dispatcher) resumeQueueOffsets() {
 	for _, e := range d.queues.All() {
 		d.log.RaiseQueueOffset(e.Topic, e.ID, e.Max())
@@ -44,8 +44,9 @@ func (d *Dispatcher) resumeQueueOffsets() {
 	}
 }
 
-// raiseLightOffsets does the same for light queues, which the scan has left out, from the
-// records that are not dispatched yet. It counts these records.
+// raiseLightOffsets makes the log assign only light queue offsets after those of the records that
+// are not dispatched yet. The recovery scan does not collect these offsets. It also counts the
+// undispatched records in d.backlog.
 func (d *Dispatcher) raiseLightOffsets() (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for at := d.Offset(); at < d.recoveryEnd; at = d.batch.next {

@@ -8,34 +8,36 @@ import (
 	"commitlab/engine/internal/commitlog"
 )
 
-// waiters are the readers that wait for a message in a queue.
+// Waiters tracks the readers that are waiting for new messages in consume queues. The zero value is
+// ready for use, and it is safe for concurrent use.
 type Waiters struct {
-	count atomic.Int64 // readers waiting anywhere; lets the dispatcher pass by
+	count atomic.Int64 // all waiting readers; lets notify skip the lock
 
 	mu     sync.Mutex
-	queues map[commitlog.QueueKey]*waiting // guarded by mu; only queues that have waiting readers
+	queues map[commitlog.QueueKey]*waiting // guarded by mu; only queues with readers
 }
 
-// waiting is what the readers of one queue share until the next notify.
+// waiting is the state that the waiting readers of one queue share until the next notify.
 type waiting struct {
 	ready   chan struct{} // closed by notify
-	readers int           // guarded by waiters.mu
+	readers int           // guarded by Waiters.mu
 }
 
-// notify wakes the readers of one queue.
+// notify wakes all readers that are waiting for a queue.
 func (w *Waiters) notify(topic []byte, id int32) {
 	if w.count.Load() == 0 {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if on := w.queues[commitlog.QueueKey{Topic: string(topic), ID: id}]; on != nil { // as a literal the key costs no copy
+	// A key literal avoids copying the topic.
+	if on := w.queues[commitlog.QueueKey{Topic: string(topic), ID: id}]; on != nil {
 		close(on.ready)
 		delete(w.queues, commitlog.QueueKey{Topic: string(topic), ID: id})
 	}
 }
 
-// join adds a reader to those of a queue.
+// join registers a reader that is about to wait for a queue.
 func (w *Waiters) join(key commitlog.QueueKey) *waiting {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -51,8 +53,8 @@ func (w *Waiters) join(key commitlog.QueueKey) *waiting {
 	return on
 }
 
-// leave takes a reader off again. The last one leaves nothing behind, so that
-// waiting for queues that never come to be costs nothing in the end.
+// leave unregisters a reader. The last reader removes the queue from the map, so waiting for a
+// queue that is never created does not leak memory.
 func (w *Waiters) leave(key commitlog.QueueKey, on *waiting) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -2,31 +2,33 @@ package retention
 
 import "time"
 
-// A steadyClock gives the time that ages are computed with. It follows the wall clock,
-// but a step forward only after settleTime: a clock that was set to next year
-// would make all files expire at once, and may be set back soon. A step back makes
-// files younger and is followed at once. The time in which the store was not open, or
-// idle before, counts as a step: after a start of the machine the clock may be years
-// ahead until a time server corrects it.
+// A Clock supplies the time from which the age of files is computed. It follows the wall clock, but
+// accepts a forward jump only after the jump has lasted for an hour. Otherwise a clock that is
+// briefly set to next year would expire every file. A backward jump only makes files younger and is
+// accepted at once.
 //
-// Note: a clock that stays wrong longer is believed. Nothing distinguishes that from a
-// store that nothing was put to for years, whose files have expired.
+// The time for which the store was closed or idle before Open also counts as a jump, because after
+// a reboot the clock may be years ahead until a time server corrects it.
+//
+// A clock that stays wrong for more than an hour is trusted, since that cannot be distinguished
+// from a store that really was idle for years. The zero value is ready for use.
 type Clock struct {
 	running bool
-	wall    time.Time     // as of the last call, without a monotonic part
-	elapsed time.Duration // as of the last call
-	ahead   time.Duration // by how much the wall clock is not believed
-	stepped time.Duration // elapsed when it stepped forward last
+	wall    time.Time     // wall clock at the last call, without a monotonic reading
+	elapsed time.Duration // monotonic clock at the last call
+	ahead   time.Duration // how much of the wall clock is not trusted yet
+	stepped time.Duration // monotonic clock at the last forward jump
 }
 
 const (
-	// settleTime is how long a step forward must last.
+	// settleTime is how long a forward jump of the wall clock must last before it is trusted.
 	settleTime = time.Hour
-	// stepTime is the least that counts as a step.
+	// stepTime is the largest change of the wall clock that does not count as a jump.
 	stepTime = time.Minute
 )
 
-// begin starts the clock of a store whose newest record was stored at a time.
+// Start starts the clock for a store whose newest record has the store time newest. It reports
+// whether the time since then counts as a jump. See At for wall and elapsed.
 func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (stepped bool) {
 	c.running, c.wall, c.elapsed, c.stepped = true, wall.Round(0), elapsed, elapsed
 	if idle := c.wall.Sub(newest); idle > stepTime {
@@ -35,8 +37,9 @@ func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (stepped bo
 	return c.ahead > 0
 }
 
-// at returns the time to compute ages with, and whether the wall clock stepped forward since
-// the last call. elapsed is what the monotonic clock counts, from any moment on.
+// At returns the time from which to compute ages, and whether the wall clock has jumped forward
+// since the last call. wall is the current wall clock time, and elapsed is a monotonic clock
+// reading with any fixed origin.
 func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, stepped bool) {
 	wall = wall.Round(0)
 	if c.running {

@@ -2,17 +2,17 @@ package retention
 
 import "fmt"
 
-// A diskUse is how full the file system below a path is.
+// A Disk describes how full the file system that contains Path is.
 type Disk struct {
 	Path    string
-	Percent int // in use, rounded up; as df computes it
+	Percent int // used space, rounded up as df does
 }
 
 func (u Disk) String() string {
 	return fmt.Sprintf("the disk of %s is %d %% full", u.Path, u.Percent)
 }
 
-// fullest returns the disk with the largest percentage, and a zero diskUse without any disk.
+// Fullest returns the disk with the highest usage, or the zero Disk if there is none.
 func Fullest(disks []Disk) (most Disk) {
 	for _, u := range disks {
 		if u.Percent > most.Percent {

@@ -22,35 +22,35 @@ type Policy struct {
 	Batch                    int // maximum number of files in one plan
 }
 
-// A situation is what a cleaning pass decides by, beside the policy.
+// A State describes the commit log and its disks at the moment when a Policy is applied.
 type State struct {
-	Now   time.Time             // by the wall clock
-	Ahead time.Duration         // by how much now is not believed yet; see steadyClock
-	Disks []Disk                // those that could be measured
-	Files []commitlog.FileState // of the commit log, oldest first
-	// limit is a log offset: a file that ends behind it is not yet durable, or not
-	// dispatched, and stays.
+	Now   time.Time             // wall clock time
+	Ahead time.Duration         // how much of Now is not trusted yet; see Clock
+	Disks []Disk                // the disks that could be measured
+	Files []commitlog.FileState // commit log files, oldest first
+	// Limit is the log offset below which records are flushed and dispatched. A file that ends past
+	// Limit is kept.
 	Limit int64
-	// delayed is one more than the log offset of the first delayed message that waits; 0 if
-	// none does.
+	// Delayed is the log offset of the first undelivered delayed message plus one, or 0 if there is
+	// none.
 	Delayed int64
-	// asked: DeleteExpired was called, so expired files go whatever the hour.
+	// Manual means that the user asked for deletion, so expired files are deleted at any hour.
 	Manual bool
-	// freeing: blocks of files deleted earlier are not free yet, so the disks will
-	// be emptier soon without any more deletions.
+	// Freeing means that files deleted earlier have not released their blocks yet, so disk usage is
+	// about to drop without further deletions.
 	Freeing bool
 }
 
-// A retirement is one file of the commit log that is to be deleted.
+// A Deletion is a commit log file that is due to be deleted, with the reason.
 type Deletion struct {
 	commitlog.FileState
 	Reason     string
-	Forced     bool   // deleted though it has not expired, because the disk is full
-	AgeWarning string // why the age of the file is uncertain; see newestRecord
+	Forced     bool   // not expired, but the disk is full
+	AgeWarning string // why the file's age is uncertain; usually empty
 }
 
-// plan returns the files to delete, the oldest first: at most a batch, never the last
-// one, and none without all before it.
+// Plan returns the commit log files to delete, oldest first. The result is always a prefix of
+// s.Files, has at most p.Batch files and never includes the last file.
 func (p Policy) Plan(s State) []Deletion {
 	if len(s.Files) == 0 {
 		return nil
@@ -71,10 +71,11 @@ func (p Policy) Plan(s State) []Deletion {
 	return due
 }
 
-// decide reports whether file i of a log of size bytes is to be deleted, and fills in why.
+// decide reports whether file i is due to be deleted, and stores the reason in r. size is the size
+// of the commit log in bytes, not counting the files before i.
 func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
 	if r.Hanged {
-		r.Reason = "it was to go before, but its name could not be removed, or readers held it"
+		r.Reason = "an earlier attempt to delete the file failed or was blocked by readers"
 		return true
 	}
 	fullest := Fullest(s.Disks)
@@ -82,14 +83,14 @@ func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
 		return false
 	}
 	if p.MaxLogBytes > 0 && size > p.MaxLogBytes {
-		r.Reason = fmt.Sprintf("the log has %d bytes, maxLogBytes is %d", size, p.MaxLogBytes)
+		r.Reason = fmt.Sprintf("the commit log has %d bytes, maxLogBytes is %d", size, p.MaxLogBytes)
 		return true
 	}
 	var newest time.Time
 	trusted := s.Now.Add(-s.Ahead)
 	newest, r.AgeWarning = newestRecord(s.Files, i, trusted)
 	if age := trusted.Sub(newest); age >= p.FileReserved {
-		r.Reason = fmt.Sprintf("expired: newest record is %v old, fileReserved is %v", age.Truncate(time.Millisecond), p.FileReserved)
+		r.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v", age.Truncate(time.Millisecond), p.FileReserved)
 		if s.Manual || p.Hours.Contains(s.Now) {
 			return true
 		}
@@ -101,21 +102,20 @@ func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
 	}
 	if p.CleanFileForcibly && fullest.Percent > p.DiskCleanForciblyPercent && !s.Freeing {
 		r.Forced = true
-		r.Reason = fmt.Sprintf("not expired, by force: %s, diskCleanForciblyPercent is %d", fullest, p.DiskCleanForciblyPercent)
+		r.Reason = fmt.Sprintf("not expired, but deleted by force: %s, diskCleanForciblyPercent is %d", fullest, p.DiskCleanForciblyPercent)
 		return true
 	}
 	return false
 }
 
-// implausible is how far in the future a store time lies that is not believed.
+// implausible is how far in the future a store time must be for retention to ignore it.
 const implausible = 24 * time.Hour
 
-// newestRecord returns when the newest record of file i was stored, judging by
-// the first records around it: the next file began with the append that this one
-// had no room for. A store time from the future is passed over and the next file's
-// taken, which is later still; without any it is the time of the file. A store time
-// that is earlier than that of an older file is not believed either. doubt is
-// what was not believed, and why.
+// newestRecord estimates the store time of the newest record in file i. It uses the first record of
+// the next file, which is the append that did not fit into file i. If that time is unreadable or in
+// the future, it tries the later files, and finally the modification time of file i. The result is
+// never earlier than the first record of file i or of an older file, which guards against a clock
+// that was set back. warning explains why a store time was ignored.
 func newestRecord(files []commitlog.FileState, i int, now time.Time) (newest time.Time, warning string) {
 	latest := now.Add(implausible).UnixMilli()
 	found := int64(0)
@@ -125,14 +125,14 @@ func newestRecord(files []commitlog.FileState, i int, now time.Time) (newest tim
 			break
 		}
 		if warning == "" && f.FirstMs > latest {
-			warning = fmt.Sprintf("the record behind it was stored at %v, in the future", time.UnixMilli(f.FirstMs))
+			warning = fmt.Sprintf("the first record of a later file was stored at %v, in the future", time.UnixMilli(f.FirstMs))
 		}
 	}
 	if found == 0 {
 		if warning == "" {
-			warning = "no store time behind it can be read"
+			warning = "no store time can be read from a later file"
 		}
-		warning += "; it is judged by the time of the file"
+		warning += "; the file's modification time is used instead"
 		found = files[i].ModifiedMs
 	}
 	for _, f := range files[:i+1] {

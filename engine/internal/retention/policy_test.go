@@ -10,11 +10,10 @@ import (
 
 const planFile = 1000 // bytes
 
-// four is at four in the morning, local time: the hour in which expired files go.
+// four is 04:30 local time, within the default hour for deleting expired files.
 var four = time.Date(2026, 3, 2, 4, 30, 0, 0, time.Local)
 
-// ages describes files, oldest first, by the age of the first record of each; the
-// last one is the file that is written.
+// ages returns commit log files, oldest first, whose first records have the given ages.
 func ages(now time.Time, ages ...time.Duration) (files []commitlog.FileState) {
 	for i, age := range ages {
 		files = append(files, commitlog.FileState{
@@ -24,7 +23,7 @@ func ages(now time.Time, ages ...time.Duration) (files []commitlog.FileState) {
 	return files
 }
 
-// same is n files, of one age.
+// same returns n commit log files of the same age.
 func same(now time.Time, n int, age time.Duration) (files []commitlog.FileState) {
 	list := make([]time.Duration, n)
 	for i := range list {
@@ -41,7 +40,6 @@ var defaults = Policy{
 	CleanFileForcibly: true, KeepDelayed: true, Batch: 10,
 }
 
-// Goal: the whole of what is deleted when, and why.
 func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 	noon := four.Add(8 * hour)
 	with := func(change func(p *Policy)) Policy {
@@ -53,46 +51,46 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 	for name, c := range map[string]struct {
 		policy  Policy
 		s       State
-		deleted int    // files that go, from the first on
-		reason  string // of the first
+		deleted int    // number of files to delete
+		reason  string // part of the reason for the first file
 		forced  bool
 	}{
-		"nothing there":                        {defaults, State{Now: four}, 0, "", false},
-		"one file, however old":                {defaults, State{Now: four, Files: same(four, 1, 1000*hour), Disks: at(99)}, 0, "", false},
-		"expired, in its hour":                 {defaults, State{Now: four, Files: same(four, 4, 73*hour)}, 3, "expired", false},
-		"expired, at another hour":             {defaults, State{Now: noon, Files: same(noon, 4, 73*hour)}, 0, "", false},
-		"expired, clock not believed":          {defaults, State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 77*hour)}, 3, "expired", false},
-		"expired only by a clock not believed": {defaults, State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 76*hour)}, 0, "", false},
-		"the hour is that of the wall clock":   {defaults, State{Now: noon, Ahead: 8 * hour, Files: same(noon, 4, 99*hour)}, 0, "", false},
-		"expired, by hand":                     {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Manual: true}, 3, "expired", false},
-		"young, by hand":                       {defaults, State{Now: noon, Files: same(noon, 4, 71*hour), Manual: true}, 0, "", false},
-		"expired, disk at its limit":           {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(75)}, 0, "", false},
-		"expired, disk above":                  {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(76)}, 3, "76 % full, diskMaxUsedPercent is 75", false},
-		"expired, the other disk above":        {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: []Disk{{"/log", 10}, {"/queue", 80}}}, 3, "/queue", false},
-		"a batch at most":                      {defaults, State{Now: four, Files: same(four, 55, 73*hour)}, 10, "expired", false},
-		"in order, none from the middle":       {defaults, State{Now: four, Files: ages(four, 90*hour, 80*hour, 10*hour, 90*hour, 9*hour, 1*hour)}, 1, "expired", false},
-		"the newest record counts":             {defaults, State{Now: four, Files: ages(four, 100*hour, 71*hour, 1*hour)}, 0, "", false},
-		"young, disk at the forcing limit":     {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(85)}, 0, "", false},
-		"young, disk above":                    {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(86)}, 3, "by force: the disk of /log is 86 % full, diskCleanForciblyPercent is 85", true},
-		"young, not by force":                  {with(func(p *Policy) { p.CleanFileForcibly = false }), State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99)}, 0, "", false},
-		"young, space is on its way":           {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99), Freeing: true}, 0, "", false},
-		"expired, space is on its way":         {defaults, State{Now: noon, Files: same(noon, 4, 99*hour), Disks: at(99), Freeing: true}, 3, "expired", false},
-		"disk unknown":                         {defaults, State{Now: noon, Files: same(noon, 4, 99*hour)}, 0, "", false},
-		"larger than it may be":                {with(func(p *Policy) { p.MaxLogBytes = 2 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 3, "maxLogBytes is 2000", false},
-		"as large as it may be":                {with(func(p *Policy) { p.MaxLogBytes = 5 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 0, "", false},
-		"may have no byte":                     {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0)}, 4, "maxLogBytes", false},
-		"not yet dispatched":                   {defaults, State{Now: four, Files: same(four, 4, 73*hour), Limit: 2*planFile - 1}, 1, "expired", false},
-		"larger, but not yet durable":          {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Limit: 1}, 0, "", false},
-		"expired, one waits in the third":      {defaults, State{Now: four, Files: same(four, 5, 73*hour), Delayed: 2*planFile + 1}, 2, "expired", false},
-		"larger, one waits in the first":       {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(85)}, 0, "", false},
-		"one waits, but the disk is fuller":    {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(86)}, 4, "maxLogBytes", false},
-		"one waits, space is on its way":       {defaults, State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1, Disks: at(86), Freeing: true}, 0, "", false},
-		"one waits, and may go":                {with(func(p *Policy) { p.KeepDelayed = false }), State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1}, 4, "expired", false},
-		"several hours":                        {with(func(p *Policy) { p.Hours = Hours{2: true, 12: true} }), State{Now: noon, Files: same(noon, 2, 73*hour)}, 1, "expired", false},
-		"shorter retention":                    {with(func(p *Policy) { p.FileReserved = hour }), State{Now: four, Files: same(four, 2, hour)}, 1, "expired", false},
-		"a name that could not be removed":     {defaults, State{Now: noon, Files: hanged(same(noon, 3, 1*hour))}, 1, "its name could not be removed, or readers held it", false},
-		"some expired, the rest young":         {defaults, State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(80)}, 2, "expired", false},
-		"some expired, the rest goes by force": {defaults, State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(90)}, 4, "expired", false},
+		"no files":                              {defaults, State{Now: four}, 0, "", false},
+		"one file, however old":                 {defaults, State{Now: four, Files: same(four, 1, 1000*hour), Disks: at(99)}, 0, "", false},
+		"expired, in its hour":                  {defaults, State{Now: four, Files: same(four, 4, 73*hour)}, 3, "expired", false},
+		"expired, at another hour":              {defaults, State{Now: noon, Files: same(noon, 4, 73*hour)}, 0, "", false},
+		"expired even by the trusted time":      {defaults, State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 77*hour)}, 3, "expired", false},
+		"expired only by the untrusted time":    {defaults, State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 76*hour)}, 0, "", false},
+		"the hour comes from the wall clock":    {defaults, State{Now: noon, Ahead: 8 * hour, Files: same(noon, 4, 99*hour)}, 0, "", false},
+		"expired, manual deletion":              {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Manual: true}, 3, "expired", false},
+		"young, manual deletion":                {defaults, State{Now: noon, Files: same(noon, 4, 71*hour), Manual: true}, 0, "", false},
+		"expired, disk at its limit":            {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(75)}, 0, "", false},
+		"expired, disk above":                   {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(76)}, 3, "76 % full, diskMaxUsedPercent is 75", false},
+		"expired, the other disk above":         {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: []Disk{{"/log", 10}, {"/queue", 80}}}, 3, "/queue", false},
+		"at most one batch":                     {defaults, State{Now: four, Files: same(four, 55, 73*hour)}, 10, "expired", false},
+		"in order, none from the middle":        {defaults, State{Now: four, Files: ages(four, 90*hour, 80*hour, 10*hour, 90*hour, 9*hour, 1*hour)}, 1, "expired", false},
+		"age is that of the newest record":      {defaults, State{Now: four, Files: ages(four, 100*hour, 71*hour, 1*hour)}, 0, "", false},
+		"young, disk at the forcing limit":      {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(85)}, 0, "", false},
+		"young, disk above":                     {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(86)}, 3, "by force: the disk of /log is 86 % full, diskCleanForciblyPercent is 85", true},
+		"young, not by force":                   {with(func(p *Policy) { p.CleanFileForcibly = false }), State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99)}, 0, "", false},
+		"young, space is being freed":           {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99), Freeing: true}, 0, "", false},
+		"expired, space is being freed":         {defaults, State{Now: noon, Files: same(noon, 4, 99*hour), Disks: at(99), Freeing: true}, 3, "expired", false},
+		"disk unknown":                          {defaults, State{Now: noon, Files: same(noon, 4, 99*hour)}, 0, "", false},
+		"above the size limit":                  {with(func(p *Policy) { p.MaxLogBytes = 2 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 3, "maxLogBytes is 2000", false},
+		"at the size limit":                     {with(func(p *Policy) { p.MaxLogBytes = 5 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 0, "", false},
+		"size limit of one byte":                {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0)}, 4, "maxLogBytes", false},
+		"not yet dispatched":                    {defaults, State{Now: four, Files: same(four, 4, 73*hour), Limit: 2*planFile - 1}, 1, "expired", false},
+		"too large, but not yet flushed":        {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Limit: 1}, 0, "", false},
+		"expired, delayed message in file 3":    {defaults, State{Now: four, Files: same(four, 5, 73*hour), Delayed: 2*planFile + 1}, 2, "expired", false},
+		"too large, delayed message in file 1":  {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(85)}, 0, "", false},
+		"delayed message, but disk too full":    {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(86)}, 4, "maxLogBytes", false},
+		"delayed message, space is being freed": {defaults, State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1, Disks: at(86), Freeing: true}, 0, "", false},
+		"delayed message, keepDelayed off":      {with(func(p *Policy) { p.KeepDelayed = false }), State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1}, 4, "expired", false},
+		"several hours":                         {with(func(p *Policy) { p.Hours = Hours{2: true, 12: true} }), State{Now: noon, Files: same(noon, 2, 73*hour)}, 1, "expired", false},
+		"shorter retention":                     {with(func(p *Policy) { p.FileReserved = hour }), State{Now: four, Files: same(four, 2, hour)}, 1, "expired", false},
+		"an earlier deletion failed":            {defaults, State{Now: noon, Files: undeletable(same(noon, 3, 1*hour))}, 1, "an earlier attempt", false},
+		"some expired, the rest young":          {defaults, State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(80)}, 2, "expired", false},
+		"some expired, the rest by force":       {defaults, State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(90)}, 4, "expired", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.s.Limit == 0 {
@@ -100,11 +98,11 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 			}
 			due := c.policy.Plan(c.s)
 			if len(due) != c.deleted {
-				t.Fatalf("%d files go, want %d: %+v", len(due), c.deleted, due)
+				t.Fatalf("%d files are deleted, want %d: %+v", len(due), c.deleted, due)
 			}
 			for i, r := range due {
 				if r.Base != int64(i)*planFile {
-					t.Errorf("file %d of the plan is the one at %d", i, r.Base)
+					t.Errorf("file %d of the plan starts at offset %d", i, r.Base)
 				}
 			}
 			if c.deleted > 0 && (!strings.Contains(due[0].Reason, c.reason) || due[0].Forced != c.forced) {
@@ -114,14 +112,14 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 	}
 }
 
-func hanged(files []commitlog.FileState) []commitlog.FileState {
+func undeletable(files []commitlog.FileState) []commitlog.FileState {
 	files[0].Hanged = true
 	return files
 }
 
-// B-45 (apache/rocketmq#1948), H24: the time of a file does not change on some systems
-// when it is written through a mapping, and changes when it is copied. The store times
-// of records decide, whatever time the file has, in both directions.
+// On some systems a file's modification time does not change when it is written through a mapping,
+// and it does change when the file is copied (apache/rocketmq#1948). Retention must use the store
+// times of the records, whether the file looks older or younger.
 func TestPlan_UsesStoreTimesRatherThanFileTimes(t *testing.T) {
 	for _, c := range []struct {
 		records, file time.Duration
@@ -132,14 +130,14 @@ func TestPlan_UsesStoreTimesRatherThanFileTimes(t *testing.T) {
 			files[i].ModifiedMs = four.Add(-c.file).UnixMilli()
 		}
 		if due := defaults.Plan(State{Now: four, Files: files, Limit: 1 << 40}); len(due) != c.deleted {
-			t.Errorf("records %v old, files %v old: %d files go, want %d", c.records, c.file, len(due), c.deleted)
+			t.Errorf("records %v old, files %v old: %d files are deleted, want %d", c.records, c.file, len(due), c.deleted)
 		}
 	}
 }
 
-// B-91 (redpanda-data/redpanda#9820): one store time far in the future stopped deletion
-// for ever. It is passed over for what was stored later, and for the time of the file
-// where there is nothing.
+// A single store time far in the future must not stop deletion forever, as it did in
+// redpanda-data/redpanda#9820. Retention uses a later record instead, or the file's modification
+// time if there is none.
 func TestPlan_IgnoresStoreTimesInTheFuture(t *testing.T) {
 	policy := defaults
 	policy.FileReserved = hour
@@ -149,23 +147,23 @@ func TestPlan_IgnoresStoreTimesInTheFuture(t *testing.T) {
 		deleted int
 		warning string
 	}{
-		"record behind the file":  {func(f []commitlog.FileState) { f[1].FirstMs = four.Add(tenYears).UnixMilli() }, 5, "in the future"},
-		"first record of the log": {func(f []commitlog.FileState) { f[0].FirstMs = four.Add(tenYears).UnixMilli() }, 5, ""},
-		"all behind it, old files": {func(f []commitlog.FileState) {
+		"first record of the next file": {func(f []commitlog.FileState) { f[1].FirstMs = four.Add(tenYears).UnixMilli() }, 5, "in the future"},
+		"first record of the log":       {func(f []commitlog.FileState) { f[0].FirstMs = four.Add(tenYears).UnixMilli() }, 5, ""},
+		"all later records, old files": {func(f []commitlog.FileState) {
 			for i := range f[1:] {
 				f[i+1].FirstMs = four.Add(tenYears).UnixMilli()
 			}
-		}, 5, "judged by the time of the file"},
-		"all behind it, young files": {func(f []commitlog.FileState) {
+		}, 5, "modification time"},
+		"all records, young files": {func(f []commitlog.FileState) {
 			for i := range f {
 				f[i].FirstMs, f[i].ModifiedMs = four.Add(tenYears).UnixMilli(), four.UnixMilli()
 			}
 		}, 0, ""},
-		"cannot be read": {func(f []commitlog.FileState) {
+		"unreadable store times": {func(f []commitlog.FileState) {
 			for i := range f {
 				f[i].FirstMs = 0
 			}
-		}, 5, "no store time behind it can be read"},
+		}, 5, "no store time can be read from a later file"},
 		"the clock was set back while the last file was written": {func(f []commitlog.FileState) {
 			for i := range f {
 				f[i].FirstMs, f[i].ModifiedMs = four.UnixMilli(), four.UnixMilli()
@@ -178,14 +176,12 @@ func TestPlan_IgnoresStoreTimesInTheFuture(t *testing.T) {
 			c.change(files)
 			due := policy.Plan(State{Now: four, Files: files, Limit: 1 << 40})
 			if len(due) != c.deleted || c.deleted > 0 && !strings.Contains(due[0].AgeWarning, c.warning) {
-				t.Errorf("%d files go, want %d: %+v", len(due), c.deleted, due)
+				t.Errorf("%d files are deleted, want %d: %+v", len(due), c.deleted, due)
 			}
 		})
 	}
 }
 
-// H16: an hour of deletion that made no sense ended all cleaning, also that of a
-// full disk. It is refused by Open.
 func TestParseHours_AcceptsOnlyHoursOfTheDay(t *testing.T) {
 	for text, want := range map[string][]int{"04": {4}, "4": {4}, "02;14": {2, 14}, " 0 ; 23;": {0, 23}} {
 		h, err := ParseHours(text)
@@ -202,7 +198,7 @@ func TestParseHours_AcceptsOnlyHoursOfTheDay(t *testing.T) {
 	}
 	for _, text := range []string{"03:04:05", "24", "-1", "4,5", "four", ";", "4;;5"} {
 		if _, err := ParseHours(text); err == nil {
-			t.Errorf("%q was taken", text)
+			t.Errorf("%q was accepted", text)
 		}
 	}
 }

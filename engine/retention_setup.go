@@ -5,7 +5,7 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// deleteFileBatch is how many files of the commit log one pass deletes at most.
+// deleteFileBatch is the maximum number of commit log files that one retention pass deletes.
 const deleteFileBatch = 10
 
 // cleanerSettings extracts the settings of the cleaner from resolved options.
@@ -25,8 +25,8 @@ func (o Options) cleanerSettings() cleanerSettings {
 	}
 }
 
-// prepareRetention creates cleaner, reaper, Recycler and disk watch. reused reports that
-// the store was last open with a Recycler, and was not closed.
+// prepareRetention creates the reaper, the recycler and the disk watch. reused reports that the
+// store crashed while it was recycling files, so log files may contain stale data.
 func (s *Store) prepareRetention() (reused bool, err error) {
 	if reused, err = segment.WasRecycling(s.dir.Recycle(), s.dir.CommitLog()); err != nil {
 		return false, err
@@ -45,7 +45,7 @@ func (s *Store) prepareRetention() (reused bool, err error) {
 // logRetention logs the retention settings.
 func (s *Store) logRetention() {
 	o := s.opt
-	s.opt.Logger.Info("retention of commit log files", "store", string(s.dir), "fileReserved", o.FileReserved, "deleteWhen", o.DeleteWhen, "maxLogBytes", o.MaxLogBytes,
+	s.opt.Logger.Info("commit log retention settings", "store", string(s.dir), "fileReserved", o.FileReserved, "deleteWhen", o.DeleteWhen, "maxLogBytes", o.MaxLogBytes,
 		"diskMaxUsedPercent", o.DiskMaxUsedPercent, "diskCleanForciblyPercent", o.DiskCleanForciblyPercent,
 		"diskWarningPercent", o.DiskWarningPercent, "cleanFileForcibly", !o.DisableCleanFileForcibly, "keepDelayed", !o.DisableKeepDelayed, "destroy", string(o.Destroy))
 }
