@@ -28,27 +28,27 @@ import (
 	"commitlab/engine"
 )
 
-var dirFlag = flag.String("dir", "", "directory for the stores of benchmarks; decides the disk (default: the system's temporary directory)")
+var dirFlag = flag.String("dir", "", "directory for the benchmarks' stores, which determines the disk under test (default: the system's temporary directory)")
 
-var volumeFlag = flag.Int64("volume", 64<<20, "bytes that scenarios which only read store first")
+var volumeFlag = flag.Int64("volume", 64<<20, "size in bytes of the data set for scenarios that only read")
 
-// benchConfigs are the configurations that every scenario of the engine runs with.
+// benchConfigs lists the configurations with which each engine scenario is benchmarked.
 var benchConfigs = []string{"rocketmq", "rocketmq-warm", "tuned"}
 
 const (
-	timedEvery = 16 // one operation in so many is timed by itself
-	// benchFileBytes is the size of commit log files: small enough that preparing them
-	// does not take longer than what is measured.
+	timedEvery = 16 // one in this many operations is timed individually
+	// benchFileBytes is the commit log file size. It is small so that preparing files does not take
+	// longer than the measurement.
 	benchFileBytes = 64 << 20
-	// benchDestroyBytes is that of files that are filled only to be destroyed.
+	// benchDestroyBytes is the commit log file size in the destroy benchmark.
 	benchDestroyBytes = 4 << 20
 )
 
-// benchRates are the rates of scenarios that measure a service of the store: with messages
-// as fast as they can be put, they would measure the backlog.
+// benchRates limits the put rate of scenarios that measure a background service. At full speed they
+// would only measure that service's backlog.
 var benchRates = map[string]string{"dispatch": "50000"}
 
-// The names are those of exported results, so that benchstat can compare both.
+// The benchmark names match those in exported reports, so that benchstat can compare the two.
 func BenchmarkAppend(b *testing.B)         { benchmark(b, "append") }
 func BenchmarkDispatch(b *testing.B)       { benchmark(b, "dispatch") }
 func BenchmarkLookup(b *testing.B)         { benchmark(b, "lookup") }
@@ -70,7 +70,7 @@ func BenchmarkBaselinePwrite(b *testing.B) { benchmark(b, "baseline_pwrite") }
 func BenchmarkBaselineDevice(b *testing.B) { benchmark(b, "baseline_device") }
 func BenchmarkBaselineFsync(b *testing.B)  { benchmark(b, "baseline_fsync") }
 
-// benchmark runs a scenario, one of the engine with each of benchConfigs.
+// benchmark runs the named scenario with each of benchConfigs, or only once if it is a baseline.
 func benchmark(b *testing.B, name string) {
 	root := benchRoot(b)
 	s, err := scenario.Find(name)
@@ -96,9 +96,8 @@ func benchmark(b *testing.B, name string) {
 	}
 }
 
-// benchRoot is where the stores go. Kernel and file system are lines of the output that
-// benchstat takes for configuration keys, as in exported results, since figures of a tmpfs
-// do not compare with those of a disk.
+// benchRoot returns the directory for the stores. It also prints the kernel and the file system as
+// benchstat configuration keys, because results on tmpfs and on a disk are not comparable.
 func benchRoot(b *testing.B) string {
 	root := *dirFlag
 	if root == "" {
@@ -109,7 +108,7 @@ func benchRoot(b *testing.B) string {
 	return root
 }
 
-// measureConfig does b.N operations with a configuration.
+// measureConfig runs b.N operations with the named configuration.
 func measureConfig(b *testing.B, d *driver, config string) {
 	s := d.scenario
 	c, err := scenario.FindConfig(config)
@@ -117,13 +116,13 @@ func measureConfig(b *testing.B, d *driver, config string) {
 		b.Fatal(err)
 	}
 	spec := scenario.Spec{Options: scenario.Options{Options: c.Options}, Writers: s.Writers, Workload: workload.Spec{Seed: 1}}
-	// What a store logs in order would stand in the middle of a line of results.
+	// Informational log messages would appear in the middle of a benchmark result line.
 	spec.Options.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	record, err := scenario.RecordBytes(spec.Workload)
 	if err != nil {
 		b.Fatal(err)
 	}
-	// A file's worth to spare for what does not fit at ends of files.
+	// Add a margin for the space that is wasted at the end of each file.
 	spec.MaxBytes = min(s.MaxBytes, int64(float64(b.N)*record*1.02)+8<<20)
 	if s.Reads {
 		spec.MaxBytes = *volumeFlag
@@ -144,8 +143,8 @@ func measureConfig(b *testing.B, d *driver, config string) {
 	report(b, s, total)
 }
 
-// report reports the times of all operations, those of the scenario's primary one
-// without its name.
+// report adds the mean and percentile times of each operation to the benchmark result. Units are
+// prefixed with the operation's name, except for the scenario's primary operation.
 func report(b *testing.B, s scenario.Scenario, total []result.OpTimes) {
 	for _, op := range total {
 		unit := op.Name + "-"
@@ -164,43 +163,43 @@ func report(b *testing.B, s scenario.Scenario, total []result.OpTimes) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "ops/s")
 }
 
-// driver counts operations of a scenario instead of timing a window of them. A
-// store whose byte budget is used is replaced by a fresh one.
+// A driver runs a fixed number of a scenario's operations, as testing.B requires. When a store's
+// byte budget is used up, it continues with a new store.
 type driver struct {
-	scenario scenario.Scenario
-	spec     scenario.Spec
-	root     string
-	pacer    pace.Pacer       // of each worker; nil for a closed loop
-	stores   int              // how many were used
-	beside   []result.OpTimes // what was recorded beside the workers
+	scenario   scenario.Scenario
+	spec       scenario.Spec
+	root       string
+	pacer      pace.Pacer       // paces each worker; nil for a closed loop
+	stores     int              // number of stores used
+	background []result.OpTimes // times recorded by background goroutines
 }
 
-// run does n operations, shared out to the writers. start and stop bracket the
-// operations and leave everything else out.
+// run divides n operations among the writers. It calls start and stop around the operations, so
+// that setup and verification are not timed.
 func (d *driver) run(ctx context.Context, n int, start, stop func()) ([]result.OpTimes, error) {
 	spec, err := d.scenario.Resolve(d.spec)
 	if err != nil {
 		return nil, err
 	}
-	crew := make([]*measure.Worker, spec.Writers)
-	for i := range crew {
-		crew[i] = measure.NewWorker(i, spec.Workload.Seed, d.scenario.Ops[0], d.scenario.Ops[1:]...)
+	workers := make([]*measure.Worker, spec.Writers)
+	for i := range workers {
+		workers[i] = measure.NewWorker(i, spec.Workload.Seed, d.scenario.Ops[0], d.scenario.Ops[1:]...)
 	}
 	for n > 0 {
-		done, err := d.store(ctx, spec, crew, n, start, stop)
+		done, err := d.store(ctx, spec, workers, n, start, stop)
 		if err != nil {
 			return nil, err
 		}
 		if done == 0 {
-			return nil, fmt.Errorf("%s: a store of %d bytes took no operation", d.scenario.Name, spec.MaxBytes)
+			return nil, fmt.Errorf("%s: no operation completed in a store of %d bytes", d.scenario.Name, spec.MaxBytes)
 		}
 		n -= done
 	}
-	return d.observed(crew), nil
+	return d.observed(workers), nil
 }
 
-// store does up to n operations on a fresh store, less if its budget ends.
-func (d *driver) store(ctx context.Context, spec scenario.Spec, crew []*measure.Worker, n int, start, stop func()) (done int, err error) {
+// store runs n operations on a new store, or fewer if its byte budget is used up.
+func (d *driver) store(ctx context.Context, spec scenario.Spec, workers []*measure.Worker, n int, start, stop func()) (done int, err error) {
 	d.stores++
 	dir, err := os.MkdirTemp(d.root, "bench-")
 	if err != nil {
@@ -214,15 +213,15 @@ func (d *driver) store(ctx context.Context, spec scenario.Spec, crew []*measure.
 	}
 	if source, ok := instance.(measure.EventSource); ok {
 		source.Events().Start()
-		defer func() { d.beside = append(d.beside, source.Events().Observed()...) }()
+		defer func() { d.background = append(d.background, source.Events().Observed()...) }()
 	}
-	counts := make([]int, len(crew))
-	errs := make([]error, len(crew))
+	counts := make([]int, len(workers))
+	errs := make([]error, len(workers))
 	var all sync.WaitGroup
 	start()
-	for i, w := range crew {
-		share := n / len(crew)
-		if i < n%len(crew) {
+	for i, w := range workers {
+		share := n / len(workers)
+		if i < n%len(workers) {
 			share++
 		}
 		all.Go(func() { counts[i], errs[i] = d.repeat(instance, w, share) })
@@ -230,7 +229,7 @@ func (d *driver) store(ctx context.Context, spec scenario.Spec, crew []*measure.
 	all.Wait()
 	stop()
 	for f, has := instance.(measure.Finisher); has && !slices.ContainsFunc(errs, func(err error) bool { return err != nil }); {
-		if crew = slices.DeleteFunc(slices.Clone(crew), f.Finish); len(crew) == 0 {
+		if workers = slices.DeleteFunc(slices.Clone(workers), f.Finish); len(workers) == 0 {
 			break
 		}
 		time.Sleep(100 * time.Microsecond)
@@ -241,7 +240,7 @@ func (d *driver) store(ctx context.Context, spec scenario.Spec, crew []*measure.
 	return done, errors.Join(errors.Join(errs...), instance.Verify(ctx), instance.Close())
 }
 
-// repeat does n operations, less if the target ends them.
+// repeat runs n operations on one worker, or fewer if the scenario ends the run early.
 func (d *driver) repeat(instance measure.Instance, w *measure.Worker, n int) (done int, err error) {
 	waiter := pace.NewWaiter(pace.NewClock(), pace.Hybrid, 1, nil)
 	for ; done < n; done++ {
@@ -263,22 +262,22 @@ func (d *driver) repeat(instance measure.Instance, w *measure.Worker, n int) (do
 	return done, nil
 }
 
-// observed merges what was recorded by the workers and beside them, by operation.
-func (d *driver) observed(crew []*measure.Worker) []result.OpTimes {
-	total := crew[0].Observed()
-	for _, w := range crew[1:] {
-		d.beside = append(d.beside, w.Observed()...)
+// observed merges the times recorded by all workers and background goroutines, per operation.
+func (d *driver) observed(workers []*measure.Worker) []result.OpTimes {
+	total := workers[0].Observed()
+	for _, w := range workers[1:] {
+		d.background = append(d.background, w.Observed()...)
 	}
-	for _, op := range d.beside {
+	for _, op := range d.background {
 		i := slices.IndexFunc(total, func(t result.OpTimes) bool { return t.Name == op.Name })
 		total[i].Add(op)
 	}
 	return total
 }
 
-// Goal: the benchmarks work, also when a store is used up in the middle, and do
-// exactly as many operations as they report.
-func TestDriverDoesEveryOperation(t *testing.T) {
+// The driver runs the requested number of operations in every scenario, even if it has to switch to
+// a new store.
+func TestDriver_RunsEveryOperation(t *testing.T) {
 	for _, s := range scenario.All {
 		t.Run(s.Name, func(t *testing.T) {
 			n, writers, stores := 750, 3, 3
@@ -304,10 +303,10 @@ func TestDriverDoesEveryOperation(t *testing.T) {
 				t.Fatal(err)
 			}
 			if running || brackets != d.stores || d.stores < stores {
-				t.Errorf("timer ran %d times over %d stores and is on: %v; want once for each of %d stores or more", brackets, d.stores, running, stores)
+				t.Errorf("the timer was started %d times for %d stores (still running: %v); want once for each of at least %d stores", brackets, d.stores, running, stores)
 			}
 			if timed := total[0].Service.Count(); timed < int64(n/timedEvery) || timed > int64(n/timedEvery+3*d.stores) {
-				t.Errorf("%d operations were timed by themselves, want %d or a few more", timed, n/timedEvery)
+				t.Errorf("%d operations were timed individually, want %d or a few more", timed, n/timedEvery)
 			}
 			for _, op := range total {
 				if op.Name == s.Primary && op.Service.Count() == 0 {
@@ -315,14 +314,15 @@ func TestDriverDoesEveryOperation(t *testing.T) {
 				}
 			}
 			if left, err := os.ReadDir(d.root); err != nil || len(left) > 0 {
-				t.Errorf("left behind: %v, %v", left, err)
+				t.Errorf("files were not cleaned up: %v, %v", left, err)
 			}
 		})
 	}
 }
 
-// Goal: ns/op is what an export has under this name, and not the generator's time as well.
-func TestBenchmarksReportServiceTimes(t *testing.T) {
+// ns/op must be the time of the operation alone, as in exported reports, without the time to
+// generate its message.
+func TestBenchmarks_ReportServiceTimes(t *testing.T) {
 	s, err := scenario.Find("append")
 	if err != nil {
 		t.Fatal(err)
@@ -337,9 +337,9 @@ func TestBenchmarksReportServiceTimes(t *testing.T) {
 	}
 }
 
-// Issue 16.20: benchstat compares go test with an export only if the names are the same.
-// Method: this program runs one operation of a benchmark, and a run of that load is exported.
-func TestBenchmarkHasTheNameOfItsExport(t *testing.T) {
+// benchstat can compare `go test -bench` output with an exported report only if the benchmark names
+// match. The test runs one iteration of a benchmark and exports a run with the same parameters.
+func TestBenchmarks_AreNamedLikeExportedResults(t *testing.T) {
 	for benchmark, name := range map[string]string{"Append": "append", "Destroy": "destroy"} {
 		t.Run(name, func(t *testing.T) { wantNameOfExport(t, benchmark, name) })
 	}

@@ -15,10 +15,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// appender puts messages into a store. It is the instance of append,
-// append_sync and roll.
-//
-// Concurrency: the store is shared, everything else belongs to one worker.
+// An appender puts messages into a store. It implements the scenarios append and append_sync, and
+// other scenarios that write embed it. Workers share the store, and each has its own appendWriter.
 type appender struct {
 	*background
 	spec    Spec
@@ -26,31 +24,31 @@ type appender struct {
 	writers []*appendWriter
 }
 
-// appendWriter is the state of one worker.
+// An appendWriter holds the state of one worker that puts messages.
 type appendWriter struct {
 	generator *workload.Generator
-	next      *message.Message // of the generator; nil until Prepare
+	next      *message.Message // next message to put; nil until Prepare
 	written   sample[appended]
 	last      appended // zero before the first put
-	full      bool     // the last put reached the end of the byte budget
+	full      bool     // the last put used up the run's byte budget
 }
 
-// appended is where the store put one message.
+// appended records where the store wrote one message.
 type appended struct {
 	sequence       uint64
 	physicalOffset int64
 	queueOffset    int64
 }
 
-// newAppender returns an appender whose store also reports these operations.
+// newAppender returns an appender that also records the given background operations of its store.
 func newAppender(spec Spec, ops ...string) *appender {
 	b := observe(&spec.Options, spec.Dir, ops...)
 	return &appender{background: b, spec: spec}
 }
 
-// Setup opens the store, puts one message, which creates the first file, and waits
-// until the file after it is prepared. A run is shorter than a store's life: it
-// would contain these two far too often. Rolls have a scenario of their own.
+// Setup opens the store, puts one message to create the first commit log file, and waits until the
+// second file is preallocated. A short run would otherwise overweight these one-time costs. The
+// roll scenario measures the switch to a new file.
 func (a *appender) Setup(ctx context.Context) error {
 	data, err := workload.New(a.spec.Workload)
 	if err != nil {
@@ -62,7 +60,7 @@ func (a *appender) Setup(ctx context.Context) error {
 	if a.store, err = engine.Open(a.spec.Dir, a.spec.Options.Options); err != nil {
 		return err
 	}
-	_, err = settingUp.put(ctx, func() (engine.PutResult, error) { return a.put(a.writers[0]) })
+	_, err = setupRetry.put(ctx, func() (engine.PutResult, error) { return a.put(a.writers[0]) })
 	if err == nil {
 		err = await(ctx, func() (bool, error) { return a.store.Snapshot().CommitLog.Prepared, nil })
 	}
@@ -72,7 +70,7 @@ func (a *appender) Setup(ctx context.Context) error {
 	return nil
 }
 
-// Prepare generates the worker's next message, which a caller of a store has already.
+// Prepare generates the worker's next message, so that generating it is not timed.
 func (a *appender) Prepare(w *measure.Worker) {
 	if writer := a.writers[w.ID]; writer.next == nil {
 		writer.next = writer.generator.Next()
@@ -85,8 +83,8 @@ func (a *appender) Op(w *measure.Worker) error {
 	return err
 }
 
-// append puts the worker's next message and notes its offset, and whether it is the
-// first record of a file other than the first: it may have waited for that file.
+// append puts the worker's next message and notes its offset for the outlier log. It also notes if
+// the message started a new file, because the put may then have waited for that file.
 func (a *appender) append(w *measure.Worker) (engine.PutResult, error) {
 	r, err := a.put(a.writers[w.ID])
 	if err == nil {
@@ -101,7 +99,7 @@ func (a *appender) append(w *measure.Worker) (engine.PutResult, error) {
 
 func (a *appender) put(w *appendWriter) (engine.PutResult, error) {
 	if w.full {
-		return engine.PutResult{}, errVolumeFull
+		return engine.PutResult{}, errBudgetUsed
 	}
 	m := w.next
 	if m == nil {
@@ -123,10 +121,11 @@ func (a *appender) rolled(r engine.PutResult) bool {
 	return r.PhysicalOffset > 0 && r.PhysicalOffset%a.spec.Options.CommitLogFileBytes == 0
 }
 
-// Counters returns the store's own counters.
+// Counters returns a snapshot of the store's counters.
 func (a *appender) Counters() any { return a.store.Snapshot() }
 
-// Storage is what the log holds, and what all files of the store take.
+// Storage returns the number of bytes written to the commit log, the number it still holds, and the
+// disk space used by all files of the store.
 func (a *appender) Storage() measure.Storage {
 	log := a.store.Snapshot().CommitLog
 	s := measure.Storage{Stored: log.AppendedOffset, Held: log.AppendedOffset - log.MinOffset}
@@ -136,10 +135,9 @@ func (a *appender) Storage() measure.Storage {
 	return s
 }
 
-// Verify reads a sample of each worker's messages and its last one back by physical
-// offset and compares them with the workload. Messages that the store has deleted
-// are left out; the last of all never is. It flushes first: what is only in
-// transient buffers cannot be read.
+// Verify reads back a sample of each worker's messages, including its last one, and compares them
+// with the generated workload. It skips messages that retention has deleted. It flushes the store
+// first, because records in transient buffers cannot be read.
 func (a *appender) Verify(ctx context.Context) error {
 	if err := a.store.Flush(); err != nil {
 		return fmt.Errorf("verify: %w", err)
@@ -161,12 +159,12 @@ func (a *appender) Verify(ctx context.Context) error {
 			verified++
 			if err != nil {
 				errs = append(errs, fmt.Errorf("verify worker %d at offset %d: %w", id, p.physicalOffset, err))
-				break // one per worker is enough
+				break // report only the first error of each worker
 			}
 		}
 	}
 	if verified == 0 {
-		errs = append(errs, errors.New("verify: no message that was put is left"))
+		errs = append(errs, errors.New("verify: none of the sampled messages is still in the commit log"))
 	}
 	return errors.Join(errs...)
 }
@@ -185,14 +183,14 @@ func (a *appender) verify(w *appendWriter, p appended) error {
 	return w.generator.Check(p.sequence, r.Topic, r.QueueID, r.Body)
 }
 
-// Close closes the store, so that it needs no recovery.
+// Close shuts the store down cleanly.
 func (a *appender) Close() error { return a.store.Close() }
 
-// roller is an appender that also times the puts that go to a new file.
+// A roller is an appender that separately times the puts that start a new commit log file.
 type roller struct{ *appender }
 
-// Op puts the worker's next message. The two clock readings are part of the
-// append's service time.
+// Op puts the worker's next message. Its two extra clock readings are included in the measured time
+// of the append.
 func (r roller) Op(w *measure.Worker) error {
 	start := w.Now()
 	result, err := r.append(w)

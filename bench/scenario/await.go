@@ -7,8 +7,7 @@ import (
 	"commitlab/engine"
 )
 
-// await calls done every millisecond until it returns true or an error, or the
-// context ends.
+// await calls done every millisecond until done returns true or an error, or ctx is canceled.
 func await(ctx context.Context, done func() (bool, error)) error {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
@@ -24,7 +23,7 @@ func await(ctx context.Context, done func() (bool, error)) error {
 	}
 }
 
-// awaitDispatch returns when queues and index hold everything that was put.
+// awaitDispatch waits until every stored message is in the consume queues and the index.
 func awaitDispatch(ctx context.Context, s *engine.Store) error {
 	return await(ctx, func() (bool, error) {
 		snap := s.Snapshot()

@@ -10,19 +10,18 @@ import (
 	"commitlab/engine"
 )
 
-// background records what a store does beside the operations: the processor time of its
-// services, when it synced, when its populate window was behind, and the steps of
-// destroying files.
+// background records the background activity of a store: the CPU time of its services, its syncs,
+// the periods in which the writer overtook the populate window, and the steps of deleting files.
 type background struct {
 	events *measure.Events
 	logDir string
-	timed  bool              // the steps of destroying a file of the log are operations
-	files  atomic.Int64      // of the log, destroyed
-	window engine.StepReport // the last of the populate window; of its goroutine
+	timed  bool              // record the steps of deleting a commit log file as timed operations
+	files  atomic.Int64      // number of commit log files deleted
+	window engine.StepReport // last report of the populate window; used only by its goroutine
 }
 
-// observe makes a store with these options report to a background, which has events of
-// these operations.
+// observe installs callbacks in o so that the store reports to the returned background. ops are the
+// names of the operations that the background may record.
 func observe(o *Options, storeDir string, ops ...string) *background {
 	b := &background{
 		events: measure.NewEvents(ops...), logDir: filepath.Join(storeDir, "commitlog"),
@@ -32,10 +31,11 @@ func observe(o *Options, storeDir string, ops ...string) *background {
 	return b
 }
 
-// Events are of the store that is observed.
+// Events returns the recorded background events of the store.
 func (b *background) Events() *measure.Events { return b.events }
 
-// roles are the roles of the store's services in the cost of a run.
+// roles maps each background service of the store to the category under which reports show its CPU
+// time.
 var roles = map[string]string{
 	"flush": result.RoleFlush, "commit": result.RoleFlush, "queue-flush": result.RoleFlush,
 	"index-sync": result.RoleFlush, "checkpoint": result.RoleFlush,
@@ -44,8 +44,8 @@ var roles = map[string]string{
 	"reaper": result.RoleDestroy, "clean": result.RoleDestroy,
 }
 
-// stepped receives each step of a service (engine.Options.OnStep). A window that was
-// overtaken was behind at some time since its step before.
+// stepped is the engine.Options.OnStep callback. If the writer overtook the populate window, the
+// exact moment is unknown, so the whole time since the window's previous step counts as disturbed.
 func (b *background) stepped(r engine.StepReport) {
 	role, known := roles[r.Service]
 	if known && r.CPU > 0 {
@@ -63,10 +63,9 @@ func (b *background) stepped(r engine.StepReport) {
 	}
 }
 
-// destroyed receives each step of destroying a file (engine.Options.OnDestroy). Steps
-// that do work are disturbances. StepWait and StepTotal are not: for most of their time
-// nothing happens. Files of queues and index disturb as well, but their steps are not
-// timed, since these files have other sizes.
+// destroyed is the engine.Options.OnDestroy callback. Each step of deleting a file counts as a
+// disturbance, except StepWait and StepTotal, which are mostly idle time. Only steps for commit log
+// files are timed, because consume queue and index files have other sizes.
 func (b *background) destroyed(step engine.DestroyStep) {
 	op, ofLog := stepOps[step.Name], filepath.Dir(step.Path) == b.logDir
 	if step.Name != engine.StepWait && step.Name != engine.StepTotal {

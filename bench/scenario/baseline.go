@@ -12,11 +12,10 @@ import (
 	"commitlab/engine/message"
 )
 
-// baseline writes encoded records without the engine: the cost below which no store
-// of this kind can go on this machine. The store function is the way of writing.
+// A baseline writes encoded records without the engine. It measures the lowest cost that any store
+// using the same write method could reach on this machine.
 //
-// Concurrency: each worker has its own writer; they share the volume's claim, once
-// per extent.
+// Each worker has its own writer. Workers synchronize only when they claim a new extent.
 type baseline struct {
 	spec    Spec
 	how     preparation
@@ -25,10 +24,10 @@ type baseline struct {
 	writers []*writer
 }
 
-// storeFunc writes a record at an offset of one of the volume's files.
+// A storeFunc writes a record at an offset in one of the volume's files.
 type storeFunc func(v *volume, file int, at int64, r *record) error
 
-// writer is the state of one worker of a baseline.
+// A writer holds the state of one worker in a baseline scenario.
 type writer struct {
 	generator *workload.Generator
 	records   []record
@@ -60,8 +59,8 @@ func (b *baseline) Setup(ctx context.Context) error {
 	return b.volume.open(ctx, b.how)
 }
 
-// Prepare generates a message that is not written. Those who put messages do so before each:
-// rates and processor time of both hold the same work of the generator.
+// Prepare generates a message and discards it. Scenarios that use the engine generate a message
+// before each put, so doing the same here keeps throughput and CPU time comparable.
 func (b *baseline) Prepare(mw *measure.Worker) { b.writers[mw.ID].generator.Next() }
 
 // Op writes the worker's next record.
@@ -81,7 +80,7 @@ func (b *baseline) Op(mw *measure.Worker) error {
 	return nil
 }
 
-// Verify reads a sample of the records back with pread, past the mapping.
+// Verify reads back a sample of the records with pread, bypassing the memory mapping.
 func (b *baseline) Verify(ctx context.Context) error {
 	var errs []error
 	for id, w := range b.writers {
@@ -93,7 +92,7 @@ func (b *baseline) Verify(ctx context.Context) error {
 			got := make([]byte, len(want))
 			_, err := b.volume.handles[p.file].ReadAt(got, p.at)
 			if err == nil && !bytes.Equal(got, want) {
-				err = fmt.Errorf("%d bytes read back differ from the record that was written", len(got))
+				err = fmt.Errorf("the %d bytes read back differ from the record that was written", len(got))
 			}
 			if err != nil {
 				errs = append(errs, fmt.Errorf("verify worker %d, file %d, offset %d: %w", id, p.file, p.at, err))
@@ -107,8 +106,8 @@ func (b *baseline) Verify(ctx context.Context) error {
 // Close closes the files.
 func (b *baseline) Close() error { return b.volume.close() }
 
-// storeMapped copies a record into the mapping and stores the CRC of its body,
-// computed as in an append.
+// storeMapped computes the CRC of the record's body, as an append does, and copies the record into
+// the memory mapping.
 func storeMapped(v *volume, file int, at int64, r *record) error {
 	crc := message.Checksum32(r.body)
 	dst := v.regions[file].Bytes()[at : at+int64(len(r.bytes))]

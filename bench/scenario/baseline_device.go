@@ -12,29 +12,29 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// baselineDevice is the limit of a log that is written for longer than the page cache lasts.
-// Each worker collects the records of an extent and writes them past the page cache, into
-// blocks that were written before. With several workers the device is never idle.
+// baselineDevice measures the disk's write throughput, which limits a log that outgrows the page
+// cache. Each worker buffers the records of one extent and writes them with direct I/O into blocks
+// that were written before. Several workers keep the device busy.
 type baselineDevice struct {
 	*baseline
-	direct  []*os.File    // the files of the volume
-	buffers []mmap.Region // by worker; the bytes of its extent
+	direct  []*os.File    // the volume's files, opened for direct I/O
+	buffers []mmap.Region // one per worker; holds its current extent
 }
 
-// directBlockBytes is the alignment of direct writes.
+// directBlockBytes is the alignment that direct I/O requires.
 const directBlockBytes = 4096
 
 func newBaselineDevice(spec Spec) measure.Instance {
 	file := &spec.Options.CommitLogFileBytes
 	extentBytes := min(*file&^(directBlockBytes-1), workerExtentBytes)
-	*file -= *file % extentBytes // all extents are whole
+	*file -= *file % extentBytes // make the file a whole number of extents
 	return &baselineDevice{baseline: newBaseline(spec, written, extentBytes, nil)}
 }
 
-// Setup prepares the files and drops their pages.
+// Setup prepares the files and evicts them from the page cache.
 func (b *baselineDevice) Setup(ctx context.Context) error {
 	if largest := int64(b.spec.Workload.Body.Max()); largest+recordRoomBytes > b.volume.extentBytes {
-		return fmt.Errorf("size: a body has %d bytes, baseline_device takes at most %d", largest, b.volume.extentBytes-recordRoomBytes)
+		return fmt.Errorf("size: the largest body has %d bytes, but baseline_device accepts at most %d", largest, b.volume.extentBytes-recordRoomBytes)
 	}
 	if err := b.baseline.Setup(ctx); err != nil {
 		return err
@@ -54,13 +54,14 @@ func (b *baselineDevice) Setup(ctx context.Context) error {
 		if err != nil {
 			return errors.Join(err, b.Close())
 		}
-		_ = buffer.Advise(0, b.volume.extentBytes, mmap.HugePage) // without it requests are smaller
+		_ = buffer.Advise(0, b.volume.extentBytes, mmap.HugePage) // huge pages allow larger I/O requests
 		b.buffers = append(b.buffers, buffer)
 	}
 	return nil
 }
 
-// Op adds the worker's next record to its extent, which is written first if it is full.
+// Op adds the worker's next record to its buffer. If the buffer is full, Op first writes it to
+// disk.
 func (b *baselineDevice) Op(mw *measure.Worker) error {
 	w := b.writers[mw.ID]
 	i := w.turn % recordsPerWorker

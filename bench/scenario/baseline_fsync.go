@@ -9,13 +9,13 @@ import (
 	"commitlab/engine/message"
 )
 
-// baselineFsync is the limit for durable appends: writers hand encoded records to a
-// group, whose leader writes them with one pwrite into blocks that were written
-// before and calls fdatasync once.
+// baselineFsync measures the lowest possible cost of durable appends. Concurrent writers form a
+// group, whose leader writes all their records with one pwrite and one fdatasync. The disk blocks
+// have been written before, so the sync allocates nothing.
 type baselineFsync struct {
 	*baseline
 	group  *groupWriter
-	extent extent // of the whole log; used by the leader only
+	extent extent // shared by all writers; used only by the group leader
 }
 
 func newBaselineFsync(spec Spec) measure.Instance {
@@ -24,7 +24,7 @@ func newBaselineFsync(spec Spec) measure.Instance {
 	return b
 }
 
-// Op makes the worker's next record durable.
+// Op writes the worker's next record and waits until it is on disk.
 func (b *baselineFsync) Op(mw *measure.Worker) error {
 	w := b.writers[mw.ID]
 	r := &w.records[w.turn%recordsPerWorker]
@@ -48,8 +48,7 @@ func (b *baselineFsync) writeGroup(records []byte) error {
 	return region.SyncData(at, int64(len(records)))
 }
 
-// Verify reads each file from its start: there must be at least as many valid records
-// as were acknowledged.
+// Verify checks that the files hold at least as many valid records as were acknowledged.
 func (b *baselineFsync) Verify(ctx context.Context) error {
 	acknowledged, found := 0, 0
 	for _, w := range b.writers {
@@ -62,12 +61,12 @@ func (b *baselineFsync) Verify(ctx context.Context) error {
 		found += countRecords(region.Bytes())
 	}
 	if found < acknowledged {
-		return fmt.Errorf("verify: %d records were acknowledged as durable, only %d are in the files", acknowledged, found)
+		return fmt.Errorf("verify: %d records were acknowledged as durable, but only %d are in the files", acknowledged, found)
 	}
 	return nil
 }
 
-// countRecords counts the valid records that b starts with.
+// countRecords returns the number of consecutive valid records at the start of b.
 func countRecords(b []byte) int {
 	for n := 0; ; n++ {
 		size, kind, err := message.Check(b, message.CheckOptions{})

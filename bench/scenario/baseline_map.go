@@ -8,11 +8,11 @@ import (
 	"commitlab/bench/measure"
 )
 
-// baselineMap is the limit of lookup: a Go map from key to offset, and the same copy
-// of the record.
+// baselineMap measures the lowest possible cost of a lookup by key. It finds the record's offset in
+// a Go map and copies the record as the lookup scenario does.
 type baselineMap struct {
 	keyLookup
-	places map[string]int64 // key: offset of the record
+	places map[string]int64 // commit log offset by key
 }
 
 func newBaselineMap(spec Spec) measure.Instance {
@@ -35,15 +35,15 @@ func (b *baselineMap) Setup(ctx context.Context) error {
 func (b *baselineMap) Prepare(w *measure.Worker) {
 	b.keyLookup.Prepare(w)
 	q := &b.readers[w.ID].asked
-	q.key = strings.Clone(q.key) // as a caller has it: not the map's own bytes
+	q.key = strings.Clone(q.key) // a real caller's key would not share memory with the map
 }
 
-// Op looks the key up and copies its record.
+// Op looks up the chosen key and copies its record.
 func (b *baselineMap) Op(w *measure.Worker) error {
 	r := b.readers[w.ID]
 	offset, ok := b.places[r.asked.key]
 	if !ok || offset != r.asked.offset {
-		return fmt.Errorf("%w: key %s", errAnswer, r.asked.key)
+		return fmt.Errorf("%w: key %s", errWrongResult, r.asked.key)
 	}
 	view, err := b.store.At(offset)
 	if err != nil {

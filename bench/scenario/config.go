@@ -9,17 +9,17 @@ import (
 	"commitlab/engine"
 )
 
-// Config is a named set of engine options.
+// A Config is a named set of engine options.
 type Config struct {
 	Name    string
-	Doc     string // one line
+	Doc     string // one-line description
 	Options engine.Options
 }
 
-// rocketMQ is the store of Apache RocketMQ with its defaults: files that are only a
-// length, pages created by the writer's first touch, msync every 500 ms, deleted files that
-// block the cleaner while they are read. File size and flush mode are left open: a scenario
-// may need its own. RocketMQDifferences lists what these options do not reach.
+// rocketMQ models Apache RocketMQ's default settings: sparse files, page faults in the writer,
+// msync every 500 ms, and a cleaner that waits for readers of a deleted file. File size and flush
+// mode are unset so that scenarios can choose them. RocketMQDifferences lists the remaining
+// differences.
 var rocketMQ = engine.Options{
 	AppendLock:              engine.LockMutex,
 	Clock:                   engine.ClockExact,
@@ -43,20 +43,20 @@ var rocketMQ = engine.Options{
 	RecoveryWorkers:         1,
 }
 
-// RocketMQDifferences are what the store does otherwise than RocketMQ under the
-// configurations with its name.
+// RocketMQDifferences lists how the engine still differs from RocketMQ when it runs with one of the
+// rocketmq configurations.
 var RocketMQDifferences = []string{
-	"The name of a deleted file goes before its mapping, not after it.",
-	"A reader who has held a deleted file for 120 s finds zeros; RocketMQ unmaps the file under it.",
-	"Deleted files of queues and index do not block those behind them.",
-	"Files expire by the store times of records, not by their modification time.",
-	"Files of queues and index have their blocks reserved; RocketMQ's are only a length.",
-	"The dispatcher looks for new records every 0.05 to 1 ms, not every 1 ms, and reads several at a time.",
-	"Checkpoint and progress files have durable offsets beside the times, and are written for them.",
-	"An append that finds no free transient buffer waits for one; RocketMQ writes to the file's mapping.",
+	"A deleted file is unlinked before it is unmapped; RocketMQ unmaps it first.",
+	"A reader that holds a deleted file for more than 120 s reads zeros; RocketMQ unmaps the file under the reader.",
+	"A consume queue or index file that readers hold does not delay the deletion of later files.",
+	"Files expire by the store times of their records, not by their modification time.",
+	"Disk blocks are reserved for consume queue and index files; RocketMQ creates them sparse.",
+	"The dispatcher polls for new records every 0.05 to 1 ms instead of every 1 ms, and reads them in batches.",
+	"Checkpoint and progress files store durable offsets as well as timestamps, and are rewritten when those offsets change.",
+	"An append waits if no transient buffer is free; RocketMQ writes to the file's mapping instead.",
 }
 
-// Configs lists the named configurations in the order in which they are shown.
+// Configs lists the named configurations in display order.
 var Configs = []Config{
 	{
 		Name:    "rocketmq",
@@ -65,17 +65,17 @@ var Configs = []Config{
 	},
 	{
 		Name:    "rocketmq-warm",
-		Doc:     "the same with warmMapedFileEnable: every page touched, locked, willneed",
+		Doc:     "rocketmq with warmMapedFileEnable: each new file is touched, locked in memory and advised willneed",
 		Options: rocketMQWarm(),
 	},
 	{
 		Name:    "rocketmq-transient",
-		Doc:     "the same with transientStorePoolEnable: appends go to 5 buffers of 1 GiB, committed every 200 ms",
+		Doc:     "rocketmq with transientStorePoolEnable: appends go to 5 buffers of 1 GiB that are committed every 200 ms",
 		Options: rocketMQTransient(),
 	},
 	{
 		Name: "tuned",
-		Doc:  "this engine's defaults: blocks reserved, large pages, a populated window ahead of the writer",
+		Doc:  "this engine's defaults: reserved disk blocks, huge pages, and pages faulted in ahead of the writer",
 	},
 }
 
@@ -96,13 +96,14 @@ func rocketMQTransient() engine.Options {
 	return o
 }
 
-// FindConfig returns the configuration of that name; the error names those that exist.
+// FindConfig returns the configuration with the given name. If there is none, the error suggests
+// valid names.
 func FindConfig(name string) (Config, error) {
 	return find("configuration", Configs, name, func(c Config) string { return c.Name })
 }
 
-// With returns the options with settings of the form key=value put over them;
-// all problems are joined.
+// With returns the configuration's options after applying settings of the form key=value. The error
+// lists every invalid setting.
 func (c Config) With(settings ...string) (Options, error) {
 	o := Options{Options: c.Options}
 	var errs []error

@@ -9,7 +9,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// enumerated returns the options that are one of several words, with every word.
+// enumerated returns the allowed values of every option that is an enumeration or a switch.
 func enumerated(t *testing.T) map[string][]string {
 	all := make(map[string][]string)
 	words := regexp.MustCompile(`^\w+(, \w+)+$`)
@@ -19,15 +19,15 @@ func enumerated(t *testing.T) map[string][]string {
 		}
 	}
 	if len(all) < 20 {
-		t.Fatalf("found only these options with words: %v", all)
+		t.Fatalf("found too few options with enumerated values: %v", all)
 	}
-	delete(all, "flush") // the scenario chooses it
+	delete(all, "flush") // the scenario sets the flush mode
 	return all
 }
 
-// Goal: no configuration on offer fails in a scenario on offer, and no value of an
-// option fails an append. Method: each of them once, small, with everything verified.
-func TestEveryConfigurationRunsInEveryScenario(t *testing.T) {
+// Every named configuration passes a small verified run of every scenario, and every value of an
+// enumerated option passes one of append.
+func TestConfigs_RunInEveryScenario(t *testing.T) {
 	smallOptions := func(p *Spec, s Scenario) {
 		if p.Options.TransientBufferBytes > 0 {
 			p.Options.TransientBufferBytes = 256 << 10

@@ -9,50 +9,50 @@ import (
 	"commitlab/engine"
 )
 
-// destroyer fills some files and destroys them, with nothing beside it but pressure:
+// A destroyer measures file deletion in an otherwise idle store. Each operation is one round that
+// fills some commit log files and deletes them:
 //
-//	put ─► N files full ─► flush ─► DeleteExpired ─► every step of each file ─► gone
-//	                                ├──────────────────── expire ───────────────┤
+//	put ─► N files full ─► flush ─► DeleteExpired ─► unlink, unmap, close ─► done
+//	                                ├─────────────────── expire ────────────────┤
 //
-// One operation is one such round. All files but the last expire: their records are
-// older than a millisecond.
+// The retention time is one millisecond, so every file but the last expires.
 type destroyer struct {
 	*appender
-	fill int64 // bytes put in a round
+	fill int64 // bytes to put in each round
 }
 
-// goneWithin is how long a round waits for its files, including readers that hold
-// them.
-const goneWithin = time.Minute
+// deleteTimeout is how long a round of the destroy scenario waits for its files to be deleted,
+// including the time that readers hold them.
+const deleteTimeout = time.Minute
 
 func newDestroyer(spec Spec) measure.Instance {
 	fill := max(spec.MaxBytes, spec.Options.CommitLogFileBytes)
-	spec.MaxBytes = math.MaxInt64 // a run ends by time or count
+	spec.MaxBytes = math.MaxInt64 // only the duration or operation count ends the run
 	return &destroyer{appender: newAppender(spec, destroyOps...), fill: fill}
 }
 
-// Op is one round.
+// Op fills commit log files, deletes them, and waits until the deletion is complete.
 func (d *destroyer) Op(w *measure.Worker) error {
 	writer := d.writers[w.ID]
-	for filled := int64(0); filled < d.fill; {
+	for n := int64(0); n < d.fill; {
 		r, err := d.put(writer)
 		if err != nil {
 			return err
 		}
-		filled += int64(r.Size)
+		n += int64(r.Size)
 	}
-	if err := d.store.Flush(); err != nil { // only durable files are deleted
+	if err := d.store.Flush(); err != nil { // the store deletes only flushed files
 		return err
 	}
 	before := d.files.Load()
 	start := w.Now()
-	deleted, err := d.expire(goneWithin)
+	deleted, err := d.expire(deleteTimeout)
 	if err != nil {
 		return err
 	}
 	for d.files.Load()-before < deleted {
-		if w.Now()-start > goneWithin {
-			return fmt.Errorf("%d of %d deleted files are still there after %v", before+deleted-d.files.Load(), deleted, goneWithin)
+		if w.Now()-start > deleteTimeout {
+			return fmt.Errorf("%d of %d expired files have not been deleted after %v", before+deleted-d.files.Load(), deleted, deleteTimeout)
 		}
 		time.Sleep(100 * time.Microsecond)
 	}
@@ -60,15 +60,15 @@ func (d *destroyer) Op(w *measure.Worker) error {
 	return nil
 }
 
-// Storage leaves out what the files take: after a round the log holds next to nothing.
+// Storage reports no disk usage, because the commit log is almost empty after each round.
 func (d *destroyer) Storage() measure.Storage {
 	s := d.appender.Storage()
 	s.OnDisk = 0
 	return s
 }
 
-// expire deletes all files that have expired and returns how many. With destroy blocking
-// a held file is in the way; it is tried again as often as the cleaner would.
+// expire deletes all expired files and returns their number. With destroy=blocking, a file that a
+// reader holds stops the deletion, so expire retries at the cleaner's interval.
 func (d *destroyer) expire(within time.Duration) (files int64, err error) {
 	o := d.store.Options()
 	pause := o.CleanInterval
@@ -79,7 +79,7 @@ func (d *destroyer) expire(within time.Duration) (files int64, err error) {
 			return files, err
 		}
 		if tries <= 0 {
-			return files, fmt.Errorf("readers still hold up the first file after %v", within)
+			return files, fmt.Errorf("cannot delete the oldest file: readers still hold it after %v", within)
 		}
 		time.Sleep(pause)
 	}

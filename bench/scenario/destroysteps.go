@@ -2,8 +2,8 @@ package scenario
 
 import "commitlab/engine"
 
-// stepOps are the operations that the steps of destroying a commit log file are timed
-// as, by step. The option destroy and readers that hold the file decide which occur.
+// stepOps maps each step of deleting a commit log file to the operation name under which it is
+// timed. Which steps occur depends on the destroy option and on whether readers hold the file.
 var stepOps = map[string]string{
 	engine.StepWait:    "destroy.wait",
 	engine.StepUnlink:  "destroy.unlink",
@@ -14,7 +14,7 @@ var stepOps = map[string]string{
 	engine.StepTotal:   "destroy.total",
 }
 
-// destroyOps lists them in the order in which a file meets them.
+// destroyOps lists the operation names of the deletion steps in the order in which they occur.
 var destroyOps = []string{
 	stepOps[engine.StepUnlink], stepOps[engine.StepRecycle], stepOps[engine.StepWait], stepOps[engine.StepReplace],
 	stepOps[engine.StepUnmap], stepOps[engine.StepClose], stepOps[engine.StepTotal],

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// find returns the item of that name; the error suggests a name that exists.
+// find returns the item with the given name. If there is none, the error suggests valid names.
 func find[T any](kind string, items []T, name string, nameOf func(T) string) (T, error) {
 	var names []string
 	for _, item := range items {
@@ -19,8 +19,8 @@ func find[T any](kind string, items []T, name string, nameOf func(T) string) (T,
 	return none, fmt.Errorf("%s %q does not exist%s", kind, name, Suggestion(name, names))
 }
 
-// Suggestion returns the end of an error message: the known word nearest to a mistyped one, or
-// all of them when none is near.
+// Suggestion returns text to append to an error about an unknown name. It proposes the most similar
+// known name, or lists all known names if none is similar.
 func Suggestion(got string, known []string) string {
 	best, distance := "", len(got)/2+1
 	for _, k := range known {
@@ -34,7 +34,7 @@ func Suggestion(got string, known []string) string {
 	return "; want one of " + strings.Join(slices.Sorted(slices.Values(known)), ", ")
 }
 
-// editDistance is the Levenshtein distance of two short words.
+// editDistance returns the Levenshtein distance between a and b.
 func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

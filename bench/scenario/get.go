@@ -8,11 +8,11 @@ import (
 	"commitlab/engine"
 )
 
-// getter reads neighbouring messages of a queue from a random offset on.
+// A getter reads batches of consecutive messages from random positions in the consume queues.
 type getter struct {
-	filled
+	filledStore
 	results []*engine.GetResult
-	counts  map[queue]int64 // messages in each queue
+	counts  map[queue]int64 // number of messages in each queue
 	queues  []queue
 }
 
@@ -21,7 +21,7 @@ type queue struct {
 	id    int32
 }
 
-// getMessages is how many messages one get asks for.
+// getMessages is the maximum number of messages that one Get call requests.
 const getMessages = 32
 
 // Setup fills the store.
@@ -53,12 +53,12 @@ func (g *getter) Op(w *measure.Worker) error {
 	}
 	defer r.Release()
 	if r.Status != engine.Found || r.Messages[0].QueueOffset != from {
-		return fmt.Errorf("%w: get %s/%d at %d: %v", errAnswer, q.topic, q.id, from, r.Status)
+		return fmt.Errorf("%w: get from queue %s/%d at offset %d returned status %v", errWrongResult, q.topic, q.id, from, r.Status)
 	}
 	return nil
 }
 
-// Verify reads a sample of the messages by queue offset and compares them with the
+// Verify reads back a sample of the messages by queue offset and compares them with the generated
 // workload.
 func (g *getter) Verify(ctx context.Context) error {
 	var r engine.GetResult
@@ -68,7 +68,7 @@ func (g *getter) Verify(ctx context.Context) error {
 		}
 		defer r.Release()
 		if r.Status != engine.Found {
-			return fmt.Errorf("%w: get %s/%d at %d: %v", errAnswer, m.topic, m.queue, m.queueOffset, r.Status)
+			return fmt.Errorf("%w: get from queue %s/%d at offset %d returned status %v", errWrongResult, m.topic, m.queue, m.queueOffset, r.Status)
 		}
 		return check(&r.Messages[0])
 	})

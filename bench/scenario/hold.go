@@ -2,10 +2,12 @@ package scenario
 
 import "commitlab/engine"
 
-// Holder is an instance whose records readers can hold, for pressure.
+// A Holder is a scenario instance that lets other goroutines keep references to its records. The
+// held-readers pressure uses it to delay the deletion of files.
 type Holder interface {
-	// HoldOldest returns a record of the oldest file, the next to be destroyed. The
-	// caller releases it. Any goroutine may call it between Setup and Close.
+	// HoldOldest returns a record from the oldest commit log file, which is the next one to be
+	// deleted. The caller must release the view. Any goroutine may call HoldOldest between Setup
+	// and Close.
 	HoldOldest() (engine.View, error)
 }
 
@@ -13,7 +15,7 @@ type Holder interface {
 func (a *appender) HoldOldest() (engine.View, error) { return holdOldest(a.store) }
 
 // HoldOldest implements Holder.
-func (f *filled) HoldOldest() (engine.View, error) { return holdOldest(f.store) }
+func (f *filledStore) HoldOldest() (engine.View, error) { return holdOldest(f.store) }
 
 func holdOldest(s *engine.Store) (engine.View, error) {
 	return s.At(s.Snapshot().CommitLog.MinOffset)

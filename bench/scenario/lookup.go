@@ -10,43 +10,40 @@ import (
 	"commitlab/engine"
 )
 
-// lookup finds messages by key and copies the records, which the store has compared
-// with their key.
-//
-// Concurrency: the store and the messages are shared and only read; each worker has
-// a reader of its own.
+// lookup is the state shared by the scenarios that find messages by key and copy their records.
+// Workers share the store and the message list read-only, and each has its own keyReader.
 type lookup struct {
-	filled
-	readers []*keyReader // by worker
+	filledStore
+	readers []*keyReader // one per worker
 }
 
-// question is a key and the record that it must lead to.
-type question struct {
+// A keyQuery is a key to look up and the expected result.
+type keyQuery struct {
 	topic, key string
-	offset     int64 // of the record; -1 if there is none
+	offset     int64 // expected commit log offset; -1 if the key should not be found
 }
 
-// keyReader asks a store for messages by key. Owned by one goroutine.
+// A keyReader looks up messages by key. It must be used by only one goroutine.
 type keyReader struct {
-	asked question
-	sum   byte // see take
+	asked keyQuery
+	sum   byte // keeps the compiler from removing the reads in take
 	found engine.QueryResult
-	copy  []byte // the last record found; nothing is copied if it has no room
+	copy  []byte // receives the last record found; nil to skip copying
 }
 
 func newKeyReader(body workload.Sizes) *keyReader {
 	return &keyReader{copy: make([]byte, body.Max()+recordRoomBytes)}
 }
 
-// recordRoomBytes is how much larger than its body a record of a workload may be.
+// recordRoomBytes is the most by which a generated record can exceed the size of its body.
 const recordRoomBytes = 4 << 10
 
-// errAnswer is wrapped by errors about a store that returned something wrong.
-var errAnswer = errors.New("wrong answer")
+// errWrongResult is wrapped by errors which report that the store returned incorrect data.
+var errWrongResult = errors.New("the store returned a wrong result")
 
-// take makes q the next question and reads its bytes: the caller of a store has just
-// got the key from somewhere, so the store need not wait for the generator's memory.
-func (r *keyReader) take(q question) {
+// take makes q the next query and loads its topic and key into the CPU cache. A real caller would
+// have just received the key, so cache misses on it should not be timed.
+func (r *keyReader) take(q keyQuery) {
 	for i := range len(q.key) {
 		r.sum ^= q.key[i]
 	}
@@ -56,8 +53,8 @@ func (r *keyReader) take(q question) {
 	r.asked = q
 }
 
-// find looks a key up, copies the record and returns its physical offset; -1 if
-// there is none.
+// find looks up a key, copies the record and returns its physical offset, or -1 if the key is not
+// found.
 func (r *keyReader) find(s *engine.Store, topic, key string) (offset int64, err error) {
 	if err := s.Query(&r.found, engine.Query{Topic: topic, Key: key, Limit: 1}); err != nil {
 		return 0, err
@@ -76,11 +73,11 @@ func (r *keyReader) consume(m *engine.StoredMessage) (offset int64) {
 	return m.PhysicalOffset
 }
 
-// answer looks the key of a question up and compares the offset.
-func (r *keyReader) answer(s *engine.Store, q question) error {
+// check looks up the key of q and returns an error unless it leads to the expected offset.
+func (r *keyReader) check(s *engine.Store, q keyQuery) error {
 	offset, err := r.find(s, q.topic, q.key)
 	if err == nil && offset != q.offset {
-		err = fmt.Errorf("%w: key %s led to offset %d, want %d", errAnswer, q.key, offset, q.offset)
+		err = fmt.Errorf("%w: key %s was found at offset %d, want %d (-1 means not found)", errWrongResult, q.key, offset, q.offset)
 	}
 	return err
 }
@@ -96,44 +93,44 @@ func (l *lookup) Setup(ctx context.Context) error {
 	return nil
 }
 
-func (l *lookup) question(i int) question {
+func (l *lookup) keyQuery(i int) keyQuery {
 	m := &l.put[i]
-	return question{topic: m.topic, key: m.key, offset: m.offset}
+	return keyQuery{topic: m.topic, key: m.key, offset: m.offset}
 }
 
-// keyLookup is a lookup of keys that a chooser chooses. The choice is not part of the
-// operation: it goes to a random place in a list of all messages.
+// A keyLookup looks up one key per operation. The key is chosen in Prepare, so that the random
+// access to the list of all messages is not timed.
 type keyLookup struct {
 	lookup
 	choose chooser
 }
 
-type chooser func(*lookup, *keyReader, *measure.Worker) question
+type chooser func(*lookup, *keyReader, *measure.Worker) keyQuery
 
 func newKeyLookup(spec Spec, choose chooser) *keyLookup {
-	return &keyLookup{lookup: lookup{filled: filled{spec: spec}}, choose: choose}
+	return &keyLookup{lookup: lookup{filledStore: filledStore{spec: spec}}, choose: choose}
 }
 
-// Prepare chooses the next question.
+// Prepare chooses the next key to look up.
 func (k *keyLookup) Prepare(w *measure.Worker) {
 	r := k.readers[w.ID]
 	r.take(k.choose(&k.lookup, r, w))
 }
 
-// Op asks the question and copies the answer.
+// Op looks up the chosen key and copies its record.
 func (k *keyLookup) Op(w *measure.Worker) error {
 	r := k.readers[w.ID]
-	return r.answer(k.store, r.asked)
+	return r.check(k.store, r.asked)
 }
 
-// chooseUniform chooses a stored message, each with equal chance.
-func chooseUniform(l *lookup, _ *keyReader, w *measure.Worker) question {
-	return l.question(w.Rand.IntN(len(l.put)))
+// chooseUniform chooses the key of a stored message uniformly at random.
+func chooseUniform(l *lookup, _ *keyReader, w *measure.Worker) keyQuery {
+	return l.keyQuery(w.Rand.IntN(len(l.put)))
 }
 
-// chooseMiss chooses a key that was never stored, as long as the others.
-func chooseMiss(l *lookup, r *keyReader, w *measure.Worker) question {
-	q := l.question(w.Rand.IntN(len(l.put)))
+// chooseMiss chooses a key that was never stored but has the same length as the stored keys.
+func chooseMiss(l *lookup, r *keyReader, w *measure.Worker) keyQuery {
+	q := l.keyQuery(w.Rand.IntN(len(l.put)))
 	q.key, q.offset = "-"+q.key[1:], -1
 	return q
 }

@@ -7,26 +7,26 @@ import (
 	"commitlab/engine"
 )
 
-// batchKeys is how many keys one operation of lookup_batch asks for.
+// batchKeys is the number of keys in each call of the lookup_batch scenario.
 const batchKeys = 16
 
-// batchLookup finds several messages by key with one call, and copies them.
+// A batchLookup looks up several keys with one Query call and copies the records.
 type batchLookup struct {
 	lookup
-	batches []keyBatch // by worker
+	batches []keyBatch // one per worker
 }
 
-// keyBatch is the next queries of a worker, and the offsets that they must lead to.
+// A keyBatch holds a worker's next queries and the commit log offsets that they should return.
 type keyBatch struct {
 	queries [batchKeys]engine.Query
 	offsets [batchKeys]int64
 }
 
 func newBatchLookup(spec Spec) measure.Instance {
-	return &batchLookup{lookup: lookup{filled: filled{spec: spec}}, batches: make([]keyBatch, spec.Writers)}
+	return &batchLookup{lookup: lookup{filledStore: filledStore{spec: spec}}, batches: make([]keyBatch, spec.Writers)}
 }
 
-// Prepare chooses the next keys, each with equal chance.
+// Prepare chooses the next batch of keys uniformly at random.
 func (l *batchLookup) Prepare(w *measure.Worker) {
 	r, b := l.readers[w.ID], &l.batches[w.ID]
 	for i := range b.queries {
@@ -35,7 +35,8 @@ func (l *batchLookup) Prepare(w *measure.Worker) {
 	}
 }
 
-// Op asks for the keys, copies the answers, and observes the share of one key as a lookup.
+// Op looks up the batch and copies the records. It records the average time per key as the lookup
+// operation.
 func (l *batchLookup) Op(w *measure.Worker) error {
 	r, b, start := l.readers[w.ID], &l.batches[w.ID], w.Now()
 	err := l.store.Query(&r.found, b.queries[:]...)
@@ -46,7 +47,7 @@ func (l *batchLookup) Op(w *measure.Worker) error {
 			offset, found = r.consume(&found[0]), found[1:]
 		}
 		if err == nil && offset != b.offsets[i] {
-			err = fmt.Errorf("%w: key %s led to offset %d, want %d", errAnswer, b.queries[i].Key, offset, b.offsets[i])
+			err = fmt.Errorf("%w: key %s was found at offset %d, want %d (-1 means not found)", errWrongResult, b.queries[i].Key, offset, b.offsets[i])
 		}
 	}
 	r.found.Release()

@@ -15,53 +15,50 @@ import (
 	"commitlab/engine"
 )
 
-// coldLookup is a lookup in a log that is not in the page cache, so that every
-// record comes from the disk. Beside the readers runs a ticker that shares nothing
-// with them: it shows how their waiting delays other goroutines.
+// A coldLookup looks up keys in a commit log that is not in the page cache, so every record is read
+// from disk. An independent 1 ms ticker runs concurrently and shows how much the readers' waits for
+// the disk delay other goroutines.
 //
-//	log       │ block │ block │ block │ …     one read in each block,
-//	                                          in random order: a round
+//	log       │ block │ block │ block │ …     a round reads one record from
+//	                                          each block, in random order
 //	          evict ─► round ─► evict ─► round ─► …
 //
-// The kernel reads more than it is asked for. A record is cold if nothing near it
-// was read since the log was evicted, so a round reads one record of each block, and
-// a block is larger than what Linux reads around a page by default. A device may be
-// set to more: unless advise is random, the counter roundBytes shows whether a round
-// has warmed the whole log.
+// Because of read-ahead, a record is cold only if no nearby record was read since the last
+// eviction. A block is therefore larger than Linux's default read-ahead. If the device uses a
+// larger read-ahead and advise is not random, the counter roundBytes shows whether a round has
+// cached the whole log.
 //
-// The worker that comes to the end of a round evicts the log while the others wait;
-// that time belongs to the operation turn, not to the read within it.
-//
-// Note: a goroutine that evicted by time was delayed by the readers, the more so the
-// worse their way of reading: the log warmed up.
+// The worker that finishes a round evicts the log while the others wait. That time counts toward
+// the operation "turn" but not toward "read". Evicting on a timer does not work: slow readers delay
+// the evicting goroutine, and the log becomes cached.
 type coldLookup struct {
 	lookup
-	blocks []int // index in put of the first message of each block, and the end
+	blocks []int // index in put of each block's first message, then len(put)
 
-	round    sync.RWMutex // read-locked by readers
-	order    []int        // guarded by round; blocks in the order they are read
-	next     atomic.Int64 // place in order
+	round    sync.RWMutex // held for reading during a lookup, for writing during eviction
+	order    []int        // guarded by round; block numbers in reading order
+	next     atomic.Int64 // index in order of the next block
 	rand     *rand.Rand   // guarded by round
 	evicting atomic.Bool
 
-	ticks  aside
+	ticks  durationBuffer
 	stop   chan struct{}
 	ticker sync.WaitGroup
 
 	mu    sync.Mutex
-	cache cacheAccount // guarded by mu
+	cache cacheStats // guarded by mu
 }
 
-// cacheAccount is how cold the log was.
-type cacheAccount struct {
+// cacheStats describes how much of the commit log was in the page cache during a lookup_cold run.
+type cacheStats struct {
 	LogBytes int64 `json:"logBytes"`
-	Blocks   int   `json:"blocks"` // reads in a round
-	Rounds   int64 `json:"rounds"` // evictions
-	// Unknown is why the kernel cannot report what is cached; the figures below are
-	// then zero.
+	Blocks   int   `json:"blocks"` // number of reads per round
+	Rounds   int64 `json:"rounds"` // number of evictions
+	// Unknown, if set, explains why the kernel cannot report the cached pages. The byte counts
+	// below are then zero.
 	Unknown string `json:"unknown,omitempty"`
-	// FilledBytes were cached when the store had been filled, RoundBytes at most
-	// at the end of a round, LeftBytes at most after an eviction.
+	// FilledBytes is the number of cached bytes after the store was filled. RoundBytes is the
+	// maximum at the end of a round, and LeftBytes is the maximum after an eviction.
 	FilledBytes int64 `json:"filledBytes"`
 	RoundBytes  int64 `json:"roundBytes"`
 	LeftBytes   int64 `json:"leftBytes"`
@@ -70,19 +67,19 @@ type cacheAccount struct {
 
 const (
 	tickerInterval = time.Millisecond
-	// coldBlockBytes is twice what Linux reads around a faulting page by default.
+	// coldBlockBytes is twice the default amount that Linux reads around a faulting page.
 	coldBlockBytes = 256 << 10
 )
 
 func newColdLookup(spec Spec) measure.Instance {
 	return &coldLookup{
-		lookup: lookup{filled: filled{spec: spec}},
+		lookup: lookup{filledStore: filledStore{spec: spec}},
 		rand:   rand.New(rand.NewPCG(spec.Workload.Seed, 0)),
-		ticks:  aside{op: opTicker}, stop: make(chan struct{}),
+		ticks:  durationBuffer{op: opTicker}, stop: make(chan struct{}),
 	}
 }
 
-// Setup fills the store and evicts its log.
+// Setup fills the store and evicts its commit log from the page cache.
 func (c *coldLookup) Setup(ctx context.Context) error {
 	if err := c.lookup.Setup(ctx); err != nil {
 		return err
@@ -90,18 +87,18 @@ func (c *coldLookup) Setup(ctx context.Context) error {
 	end := c.put[len(c.put)-1].offset
 	for at := int64(0); at <= end; at += coldBlockBytes {
 		first := sort.Search(len(c.put), func(i int) bool { return c.put[i].offset >= at })
-		if n := len(c.blocks); n == 0 || first > c.blocks[n-1] { // not within a long message
+		if n := len(c.blocks); n == 0 || first > c.blocks[n-1] { // skip blocks that lie inside one large message
 			c.order = append(c.order, len(c.blocks))
 			c.blocks = append(c.blocks, first)
 		}
 	}
 	c.blocks = append(c.blocks, len(c.put))
 	c.cache.LogBytes, c.cache.Blocks = end+int64(c.put[len(c.put)-1].size), len(c.order)
-	filled, err := c.cachedBytes()
+	cached, err := c.cachedBytes()
 	if errors.Is(err, errors.ErrUnsupported) {
 		c.cache.Unknown, err = err.Error(), nil
 	}
-	c.cache.FilledBytes = filled
+	c.cache.FilledBytes = cached
 	if err == nil {
 		err = c.begin()
 	}
@@ -112,7 +109,8 @@ func (c *coldLookup) Setup(ctx context.Context) error {
 	return nil
 }
 
-// cachedBytes is how much of the log is in the page cache; 0 if unknown.
+// cachedBytes returns the number of commit log bytes in the page cache, or 0 if the kernel cannot
+// report it.
 func (c *coldLookup) cachedBytes() (int64, error) {
 	if c.cache.Unknown != "" { // immutable after Setup
 		return 0, nil
@@ -121,7 +119,8 @@ func (c *coldLookup) cachedBytes() (int64, error) {
 	return stat.CachedPages * int64(os.Getpagesize()), err
 }
 
-// begin evicts the log and begins a round. Called with round locked, or by Setup.
+// begin evicts the commit log and starts a new round. Except during Setup, the caller must hold
+// c.round for writing.
 func (c *coldLookup) begin() error {
 	c.evicting.Store(true)
 	defer c.evicting.Store(false)
@@ -148,8 +147,8 @@ func (c *coldLookup) begin() error {
 	return nil
 }
 
-// tick is due every millisecond and records how late it is. A missed tick is late as
-// well; ticks during an eviction do not count.
+// tick wakes up every millisecond and records how late each wake-up is. Missed ticks also count as
+// late. Ticks during an eviction are ignored.
 func (c *coldLookup) tick() {
 	begin := time.Now()
 	for due := tickerInterval; ; due += tickerInterval {
@@ -165,7 +164,7 @@ func (c *coldLookup) tick() {
 	}
 }
 
-// Op takes the next block of the round and reads one message of it by key.
+// Op looks up a random message from the round's next unread block.
 func (c *coldLookup) Op(w *measure.Worker) error {
 	c.ticks.observe(w)
 	block, err := c.take()
@@ -174,17 +173,17 @@ func (c *coldLookup) Op(w *measure.Worker) error {
 	}
 	defer c.round.RUnlock()
 	first, end := c.blocks[block], c.blocks[block+1]
-	q := c.question(first + w.Rand.IntN(end-first))
+	q := c.keyQuery(first + w.Rand.IntN(end-first))
 	start := w.Now()
-	if err := c.readers[w.ID].answer(c.store, q); err != nil {
+	if err := c.readers[w.ID].check(c.store, q); err != nil {
 		return err
 	}
 	w.Observe(opRead, w.Now()-start)
 	return nil
 }
 
-// take returns a block that was not read in this round, with round read-locked
-// if there is no error.
+// take returns a block that has not been read in this round. On success, the caller holds c.round
+// for reading and must unlock it.
 func (c *coldLookup) take() (block int, err error) {
 	for {
 		c.round.RLock()
@@ -193,12 +192,12 @@ func (c *coldLookup) take() (block int, err error) {
 		}
 		c.round.RUnlock()
 		if err := c.renew(); err != nil {
-			return 0, fmt.Errorf("keep the log cold: %w", err)
+			return 0, fmt.Errorf("evict the commit log from the page cache: %w", err)
 		}
 	}
 }
 
-// renew begins the next round, unless another worker has done so.
+// renew starts the next round, unless another worker has already started it.
 func (c *coldLookup) renew() error {
 	c.round.Lock()
 	defer c.round.Unlock()
@@ -208,7 +207,7 @@ func (c *coldLookup) renew() error {
 	return c.begin()
 }
 
-// Counters returns the store's own counters and those of its page cache.
+// Counters returns the store's counters and the page cache statistics.
 func (c *coldLookup) Counters() any {
 	c.mu.Lock()
 	cache := c.cache
@@ -216,11 +215,11 @@ func (c *coldLookup) Counters() any {
 	cache.TicksLost = c.ticks.dropped()
 	return struct {
 		engine.Snapshot
-		Cache cacheAccount `json:"cache"`
+		Cache cacheStats `json:"cache"`
 	}{c.store.Snapshot(), cache}
 }
 
-// Close ends the ticker and closes the store.
+// Close stops the ticker and closes the store.
 func (c *coldLookup) Close() error {
 	close(c.stop)
 	c.ticker.Wait()

@@ -6,9 +6,9 @@ import (
 	"commitlab/bench/measure"
 )
 
-// Goal: a round reads each block once and the log is evicted between rounds;
-// the counters tell how well that worked.
-func TestColdLogIsEvictedEveryRound(t *testing.T) {
+// Each round reads every block once, and the commit log is evicted from the page cache between
+// rounds.
+func TestColdLookup_EvictsTheLogEveryRound(t *testing.T) {
 	s, err := Find("lookup_cold")
 	if err != nil {
 		t.Fatal(err)
@@ -35,19 +35,19 @@ func TestColdLogIsEvictedEveryRound(t *testing.T) {
 			t.Errorf("%d of %d blocks were read in a round", len(read), c.cache.Blocks)
 		}
 	}
-	account := c.cache
-	if account.Rounds != rounds {
-		t.Errorf("evicted %d times, want %d", account.Rounds, rounds)
+	stats := c.cache
+	if stats.Rounds != rounds {
+		t.Errorf("evicted %d times, want %d", stats.Rounds, rounds)
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
 	switch {
-	case account.Unknown != "":
-		t.Skipf("what is cached is not known: %s", account.Unknown)
-	case account.LeftBytes >= account.FilledBytes:
-		t.Skip("the file system of the temporary directory keeps its pages, as one in memory does")
-	case account.FilledBytes < account.LogBytes || account.LeftBytes > account.LogBytes/4:
-		t.Errorf("not cold: %+v", account)
+	case stats.Unknown != "":
+		t.Skipf("the kernel cannot report cached pages: %s", stats.Unknown)
+	case stats.LeftBytes >= stats.FilledBytes:
+		t.Skip("the temporary directory is on a file system that cannot evict pages, such as tmpfs")
+	case stats.FilledBytes < stats.LogBytes || stats.LeftBytes > stats.LogBytes/4:
+		t.Errorf("the commit log was not evicted from the page cache: %+v", stats)
 	}
 }

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-func TestMilestonesTellWhenAnOffsetWasPassed(t *testing.T) {
+func TestMilestones_ReportWhenAnOffsetWasReached(t *testing.T) {
 	m := new(milestones)
 	var seen int64
 	if _, ok := m.when(1, &seen); ok {
-		t.Error("passed before anything was")
+		t.Error("an empty ring reports that offset 1 was reached")
 	}
 	for i := range int64(5) {
 		m.add(100*(i+1), time.Duration(i+1))
@@ -27,7 +27,7 @@ func TestMilestonesTellWhenAnOffsetWasPassed(t *testing.T) {
 	if at, ok := m.when(501, &seen); at != 6 || !ok {
 		t.Errorf("501: at %d, %v", at, ok)
 	}
-	var late int64 // after the ring went round, a later milestone stands for those that are gone
+	var late int64 // after the ring wraps around, the oldest remaining milestone is returned
 	for i := range int64(2 * len(m.ring)) {
 		m.add(700+i, time.Duration(7+i))
 	}
@@ -36,8 +36,8 @@ func TestMilestonesTellWhenAnOffsetWasPassed(t *testing.T) {
 	}
 }
 
-// Goal: beside the one who adds, nobody sees an offset with another's time.
-func TestMilestonesAreWholeWhileOthersAreAdded(t *testing.T) {
+// A concurrent reader never sees an offset paired with the time of an earlier milestone.
+func TestMilestones_AreConsistentDuringConcurrentAdds(t *testing.T) {
 	const last = 200_000
 	m := new(milestones)
 	go func() {
@@ -52,15 +52,15 @@ func TestMilestonesAreWholeWhileOthersAreAdded(t *testing.T) {
 			continue
 		}
 		if int64(at) < offset/10 {
-			t.Fatalf("%d was passed at %d, before it was added", offset, at)
+			t.Fatalf("offset %d was reached at time %d, before it was added", offset, at)
 		}
 		offset = 10 * (int64(at) + 1)
 	}
 }
 
-// Goal: each message is found once, in order, by the milestone behind it; who looks
-// late makes it no later.
-func TestAwaitingTakesTheTimeOfTheMilestone(t *testing.T) {
+// Each message is returned once, in order, with the time of the first milestone that covers it.
+// Checking late does not increase the measured latency.
+func TestAwaiting_UsesTheTimeOfTheMilestone(t *testing.T) {
 	m, a := new(milestones), new(awaiting)
 	for i := range int64(4) {
 		a.add(awaited{end: 10 * (i + 1), at: time.Duration(100 * (i + 1))})
@@ -73,13 +73,13 @@ func TestAwaitingTakesTheTimeOfTheMilestone(t *testing.T) {
 		}
 	}
 	if _, ok := a.next(m); ok {
-		t.Error("a message was found that is not dispatched")
+		t.Error("next returned a message that has not been dispatched")
 	}
 	m.add(40, 1000)
 	if took, ok := a.next(m); !ok || took != 600 {
 		t.Errorf("the last message: %v, %v; want 600", took, ok)
 	}
 	if _, ok := a.next(m); ok {
-		t.Error("there is one more")
+		t.Error("next returned more messages than were added")
 	}
 }

@@ -11,35 +11,34 @@ import (
 	"commitlab/engine/message"
 )
 
-// mixer does everything at once: messages are put and dispatched, each queue has a
-// reader at its end, and after every lookupEvery puts a worker looks up an earlier
-// message of its own by key.
+// A mixer writes and reads concurrently. Messages are put and dispatched, a tail reader consumes
+// each queue, and every lookupEvery puts a worker looks up one of its earlier messages by key.
 //
 //	worker         put ─────► log ─► queues ─► tail reader of each queue
 //	               lookup ◄───────── index
 //
-// One operation is a put, what was observed of the tail readers since the last
-// one, and now and then a lookup.
+// Each operation records the tail readers' latest times, puts a message, and sometimes looks one
+// up.
 type mixer struct {
 	*appender
-	lookers []*looker // by worker
-	tails   *tails
+	lookups []*keySampler // one per worker
+	tails   *tailReaders
 }
 
-// looker is the lookup side of one worker.
-type looker struct {
+// A keySampler keeps a sample of one worker's keys and looks them up.
+type keySampler struct {
 	*keyReader
 	puts  uint64
 	known sample[known]
 }
 
-// known is a message that can be looked up once it is dispatched.
+// known is a message that can be looked up by key once it has been dispatched.
 type known struct {
-	question
-	end int64 // log offset after it
+	keyQuery
+	end int64 // commit log offset of the end of the record
 }
 
-// lookupEvery is how many puts of a worker come to one lookup.
+// lookupEvery is the number of puts per lookup in the mixed scenario.
 const lookupEvery = 16
 
 func newMixer(spec Spec) measure.Instance {
@@ -47,8 +46,8 @@ func newMixer(spec Spec) measure.Instance {
 	return &mixer{appender: newAppender(spec)}
 }
 
-// Setup opens the store with one message in it, starts the tail readers and waits
-// until they have got it and the index has it.
+// Setup opens the store, puts one message, starts the tail readers, and waits until that message
+// has been indexed and read.
 func (m *mixer) Setup(ctx context.Context) error {
 	if err := m.appender.Setup(ctx); err != nil {
 		return err
@@ -64,16 +63,16 @@ func (m *mixer) Setup(ctx context.Context) error {
 	writer := m.writers[0]
 	first := writer.written.kept[0]
 	for range m.writers {
-		l := &looker{keyReader: newKeyReader(m.spec.Workload.Body), known: newSample[known]()}
+		l := &keySampler{keyReader: newKeyReader(m.spec.Workload.Body), known: newSample[known]()}
 		l.remember(writer.generator.At(first.sequence), first.physicalOffset, first.physicalOffset)
-		m.lookers = append(m.lookers, l)
+		m.lookups = append(m.lookups, l)
 	}
 	return nil
 }
 
 // Op puts the worker's next message.
 func (m *mixer) Op(w *measure.Worker) error {
-	writer, l := m.writers[w.ID], m.lookers[w.ID]
+	writer, l := m.writers[w.ID], m.lookups[w.ID]
 	m.tails.gets.observe(w)
 	if err := m.tails.failure.get(); err != nil {
 		return err
@@ -91,35 +90,36 @@ func (m *mixer) Op(w *measure.Worker) error {
 	return l.lookUp(w, m.store)
 }
 
-// remember offers a message to the sample that is looked up.
-func (l *looker) remember(m *message.Message, offset, end int64) {
+// remember offers a message to the sample from which lookups are drawn.
+func (l *keySampler) remember(m *message.Message, offset, end int64) {
 	key, _ := m.Properties.Get(message.PropertyUniqueKey)
-	l.known.offer(known{question{topic: m.Topic, key: string(key), offset: offset}, end})
+	l.known.offer(known{keyQuery{topic: m.Topic, key: string(key), offset: offset}, end})
 }
 
-// lookUp looks one of the dispatched messages up; the first one is dispatched.
-func (l *looker) lookUp(w *measure.Worker, s *engine.Store) error {
+// lookUp looks up a random sampled message. If that message has not been dispatched yet, it uses
+// the first one, which Setup has waited for.
+func (l *keySampler) lookUp(w *measure.Worker, s *engine.Store) error {
 	k := &l.known.kept[w.Rand.IntN(len(l.known.kept))]
 	if k.end > s.Dispatched() {
 		k = &l.known.kept[0]
 	}
-	q := k.question
-	q.key = strings.Clone(q.key) // as a caller has it
+	q := k.keyQuery
+	q.key = strings.Clone(q.key) // a real caller would have the key in the CPU cache
 	start := w.Now()
-	if err := l.answer(s, q); err != nil {
+	if err := l.check(s, q); err != nil {
 		return err
 	}
 	w.Observe(opLookup, w.Now()-start)
 	return nil
 }
 
-// tailPatience is how long Verify waits for the tail readers.
-const tailPatience = 10 * time.Second
+// tailTimeout is how long Verify waits for the tail readers to catch up.
+const tailTimeout = 10 * time.Second
 
-// Verify checks that the tail readers have got every message, and compares a sample
-// of the log.
+// Verify checks that the tail readers have received every message, and compares a sample of the
+// commit log with the generated workload.
 func (m *mixer) Verify(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, tailPatience)
+	ctx, cancel := context.WithTimeout(ctx, tailTimeout)
 	defer cancel()
 	err := awaitDispatch(ctx, m.store)
 	if err == nil {
@@ -128,7 +128,7 @@ func (m *mixer) Verify(ctx context.Context) error {
 	return errors.Join(err, m.appender.Verify(ctx))
 }
 
-// Close ends the tail readers and closes the store.
+// Close stops the tail readers and closes the store.
 func (m *mixer) Close() error {
 	if m.tails != nil {
 		m.tails.stop()

@@ -11,20 +11,19 @@ import (
 	"commitlab/engine"
 )
 
-// rebuilder times how long the store takes to build queues and index from its log.
-// One operation is the whole log.
-type rebuilder struct{ atRest }
+// A rebuilder measures how long the store takes to rebuild its consume queues and index. Each
+// operation processes the whole commit log.
+type rebuilder struct{ closedStore }
 
-// noteMessages is the name under which a rebuild notes how many messages it
-// dispatched.
+// noteMessages labels the number of dispatched messages in the outlier record of a rebuild.
 const noteMessages = "messages"
 
 func newRebuilder(spec Spec) measure.Instance {
-	return &rebuilder{atRest{filled: filled{spec: spec}}}
+	return &rebuilder{closedStore{filledStore: filledStore{spec: spec}}}
 }
 
-// Op removes queues and index and opens the store. It observes the time of dispatch
-// per message and the time of the opening per MiB of log.
+// Op deletes the consume queues and the index and opens the store. It records the dispatch time per
+// message and the time of Open per MiB of commit log.
 func (r *rebuilder) Op(w *measure.Worker) error {
 	for _, derived := range []string{"consumequeue", "index"} {
 		if err := os.RemoveAll(filepath.Join(r.spec.Dir, derived)); err != nil {
@@ -40,7 +39,7 @@ func (r *rebuilder) Op(w *measure.Worker) error {
 	snap := s.Snapshot()
 	w.Note(noteMessages, snap.Dispatched)
 	if snap.Dispatched < r.messages {
-		err = fmt.Errorf("%w: dispatched %d of %d messages", errAnswer, snap.Dispatched, r.messages)
+		err = fmt.Errorf("%w: dispatched %d of %d messages", errWrongResult, snap.Dispatched, r.messages)
 	} else {
 		w.Observe(opDispatchMessage, time.Duration(snap.Recovery.DispatchNs/snap.Dispatched))
 		w.Observe(opRebuildMiB, perMiB(open, snap.Recovery.EndOffset))

@@ -9,18 +9,19 @@ import (
 	"commitlab/bench/measure"
 )
 
-// recent holds a sample of the messages of all workers: those that may not be
-// dispatched yet, and the latest ones, for lookups. Safe for concurrent use.
+// recent is a ring buffer with a sample of the latest messages of all workers. The retention
+// scenarios use it to measure dispatch latency and to choose keys for lookups. It is safe for
+// concurrent use.
 type recent struct {
-	first atomic.Int64 // log offset after the oldest not dispatched; MaxInt64 for none
+	first atomic.Int64 // end offset of the oldest undispatched message; MaxInt64 if none
 
 	mu         sync.Mutex
 	ring       [recentMessages]recentMessage // guarded by mu
-	head, tail uint64                        // guarded by mu; [head,tail) may not be dispatched
+	head, tail uint64                        // guarded by mu; messages in [head, tail) await dispatch
 }
 
-// recentMessages is a power of two. When the ring is full, further messages are not
-// followed.
+// recentMessages is the capacity of the ring of recent messages, and must be a power of two. While
+// that many messages await dispatch, new ones are not sampled.
 const recentMessages = 1 << 12
 
 type recentMessage struct {
@@ -42,8 +43,8 @@ func (r *recent) add(m recentMessage) {
 	}
 }
 
-// observe records how long the messages below dispatched took, unless another worker
-// is doing so.
+// observe records the dispatch latency of the sampled messages below the offset dispatched. It
+// returns immediately if another goroutine holds the lock.
 func (r *recent) observe(w *measure.Worker, dispatched int64) {
 	if !r.mu.TryLock() {
 		return
@@ -61,8 +62,8 @@ func (r *recent) observe(w *measure.Worker, dispatched int64) {
 	r.first.Store(math.MaxInt64)
 }
 
-// pick returns one of the newer messages, and whether it is dispatched; older ones
-// may be about to be deleted.
+// pick returns a random message from the newer half of the ring and reports whether it has been
+// dispatched. Older messages are avoided because retention may be about to delete them.
 func (r *recent) pick(random *rand.Rand, dispatched int64) (recentMessage, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

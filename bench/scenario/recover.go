@@ -13,43 +13,43 @@ import (
 	"commitlab/engine"
 )
 
-// recoverer times how long a store takes to open. An operation is one restart:
+// A recoverer measures how long a store takes to open. Each operation is one restart with these
+// steps:
 //
-//	scan the log     as baseline_scan does, over the same files           scan.mib
-//	leave it         put the directory into the state of the scenario
-//	open             verify, settle, queues, index, dispatch              recover.open
-//	close
+//	step                                                        timed as
+//	scan the commit log, as baseline_scan does                  scan.mib
+//	put the directory into the state that the scenario tests
+//	open the store                                              recover.open, recover.mib
+//	close the store
 //
-// so that one run measures both in turn. Both are also given as the time per MiB of
-// log: recover.mib is the whole time of opening divided by what was verified; the
-// ratio of scan.mib to it is how near opening comes to just reading. A MiB in 250 µs
-// is 4.2 GB/s.
+// scan.mib and recover.mib are times per MiB; 250 µs per MiB is 4.2 GB/s. recover.mib is the total
+// time of Open divided by the amount of log verified. Their ratio shows how close recovery comes to
+// the cost of only reading the log.
 //
-// The log is in the page cache: Setup has just written it, and every scan reads it.
-// After a start of the machine, opening waits for the disk in addition.
+// The log is in the page cache throughout. After a reboot, Open would also wait for the disk.
 type recoverer struct {
 	baselineScan
 	leave      func(*recoverer) error
-	checkpoint []byte // the file's contents when everything was put and the store still open
+	checkpoint []byte // checkpoint file as it was before the first Close
 
-	mu      sync.Mutex
-	account recoverAccount // guarded by mu
+	mu    sync.Mutex
+	stats recoveryStats // guarded by mu
 }
 
-// recoverAccount is the last restart.
-type recoverAccount struct {
+// recoveryStats describes the most recent restart in a recover scenario.
+type recoveryStats struct {
 	engine.Recovery
 	LogBytes int64 `json:"logBytes"`
-	// ScanBytesPerSecond and OpenBytesPerSecond are the log over the time of the
-	// scan, and what was verified over the time of opening.
+	// ScanBytesPerSecond is the throughput of the plain scan. OpenBytesPerSecond is the number of
+	// verified bytes divided by the time of Open.
 	ScanBytesPerSecond int64 `json:"scanBytesPerSecond"`
 	OpenBytesPerSecond int64 `json:"openBytesPerSecond"`
-	// ScanProcessorNs and OpenProcessorNs are the CPU time of the process in the two.
-	// On a busy machine they compare better than elapsed time, but do not show what
-	// is done in parallel.
+	// ScanProcessorNs and OpenProcessorNs are the CPU time of the process during the scan and
+	// during Open. On a busy machine they are more stable than elapsed time, but they hide the gain
+	// from parallel work.
 	ScanProcessorNs int64 `json:"scanProcessorNs"`
 	OpenProcessorNs int64 `json:"openProcessorNs"`
-	// CachedBytes of the log were in the page cache after opening; -1 if unknown.
+	// CachedBytes is the number of commit log bytes in the page cache after Open, or -1 if unknown.
 	CachedBytes int64 `json:"cachedBytes"`
 }
 
@@ -63,21 +63,21 @@ func newRecoverer(spec Spec, leave func(*recoverer) error) measure.Instance {
 	return r
 }
 
-// leftClosed leaves the store as Close did.
-func leftClosed(*recoverer) error { return nil }
+// afterCleanShutdown leaves the store directory unchanged.
+func afterCleanShutdown(*recoverer) error { return nil }
 
-// leftKilled leaves the store as a killed process would: with its abort marker and
-// an older checkpoint.
-func leftKilled(r *recoverer) error {
+// afterKill makes the store directory look as if the process had been killed, by restoring the
+// abort marker and an older checkpoint.
+func afterKill(r *recoverer) error {
 	return errors.Join(
 		os.WriteFile(r.path("abort"), nil, 0o644),
 		os.WriteFile(r.path("checkpoint"), r.checkpoint, 0o644),
 	)
 }
 
-// leftBare leaves a killed store with only its log, so that all of it is verified
-// and queues and index are built again.
-func leftBare(r *recoverer) error {
+// afterKillLogOnly simulates a kill and deletes the checkpoint, consume queues and index. Open must
+// then verify the whole commit log and rebuild the rest.
+func afterKillLogOnly(r *recoverer) error {
 	return errors.Join(
 		os.WriteFile(r.path("abort"), nil, 0o644),
 		os.RemoveAll(r.path("checkpoint")),
@@ -88,49 +88,48 @@ func leftBare(r *recoverer) error {
 
 func (r *recoverer) path(name string) string { return filepath.Join(r.spec.Dir, name) }
 
-// Op is one restart.
+// Op scans the commit log and then opens and closes the store.
 func (r *recoverer) Op(w *measure.Worker) error {
-	used, start := processorNs(), w.Now()
+	used, start := cpuNs(), w.Now()
 	if err := r.scan.pass(); err != nil {
 		return err
 	}
-	scan, scanUsed := w.Now()-start, processorNs()-used
+	scan, scanUsed := w.Now()-start, cpuNs()-used
 	w.Observe(opScan, perMiB(scan, r.scan.end))
 	if err := r.leave(r); err != nil {
 		return err
 	}
-	used, start = processorNs(), w.Now()
+	used, start = cpuNs(), w.Now()
 	s, err := engine.Open(r.spec.Dir, r.spec.Options.Options)
 	if err != nil {
 		return err
 	}
-	open, openUsed := w.Now()-start, processorNs()-used
+	open, openUsed := w.Now()-start, cpuNs()-used
 	recovery := s.Snapshot().Recovery
 	w.Observe(opRecoverOpen, open)
 	w.Observe(opRecoverMiB, perMiB(open, recovery.BytesScanned))
 	w.Note(noteScanned, recovery.BytesScanned)
-	account := recoverAccount{
+	stats := recoveryStats{
 		Recovery: recovery, LogBytes: r.scan.end, CachedBytes: -1,
 		ScanBytesPerSecond: perSecond(r.scan.end, scan), OpenBytesPerSecond: perSecond(recovery.BytesScanned, open),
 		ScanProcessorNs: scanUsed, OpenProcessorNs: openUsed,
 	}
 	if cache, err := s.LogCache(); err == nil {
-		account.CachedBytes = cache.CachedPages * int64(os.Getpagesize())
+		stats.CachedBytes = cache.CachedPages * int64(os.Getpagesize())
 	}
 	r.mu.Lock()
-	r.account = account
+	r.stats = stats
 	r.mu.Unlock()
 	if recovery.EndOffset != r.scan.end {
-		err = fmt.Errorf("%w: opened, the log ends at offset %d, want %d", errAnswer, recovery.EndOffset, r.scan.end)
+		err = fmt.Errorf("%w: after recovery the commit log ends at offset %d, want %d", errWrongResult, recovery.EndOffset, r.scan.end)
 	}
 	return errors.Join(err, s.Close())
 }
 
-// noteScanned is the name under which a restart notes how much of the log was
-// verified.
+// noteScanned labels the number of verified commit log bytes in the outlier record of a restart.
 const noteScanned = "scannedBytes"
 
-// perMiB is the time per MiB when n bytes took d.
+// perMiB returns the time per MiB, given that n bytes took d.
 func perMiB(d time.Duration, n int64) time.Duration {
 	return time.Duration(float64(d) * (1 << 20) / float64(max(n, 1)))
 }
@@ -139,8 +138,8 @@ func perSecond(n int64, d time.Duration) int64 {
 	return int64(float64(n) / max(d, 1).Seconds())
 }
 
-// processorNs is the CPU time of the process so far, user and system; 0 if unknown.
-func processorNs() int64 {
+// cpuNs returns the user and system CPU time of the process in nanoseconds, or 0 if unknown.
+func cpuNs() int64 {
 	var used syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &used) != nil {
 		return 0
@@ -148,9 +147,9 @@ func processorNs() int64 {
 	return used.Utime.Nano() + used.Stime.Nano()
 }
 
-// Counters returns the account of the last restart.
+// Counters returns the statistics of the most recent restart.
 func (r *recoverer) Counters() any {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.account
+	return r.stats
 }

@@ -7,7 +7,7 @@ import (
 	"commitlab/engine"
 )
 
-// Names of the operations that scenarios time; see Operations.
+// These are the names of the operations that scenarios time. Operations describes each one.
 const (
 	opAppend = "append"
 	opRoll   = "roll"
@@ -38,47 +38,48 @@ const (
 	opScan        = "scan.mib"
 )
 
-// Operations lists what scenarios time, by the names that reports use.
+// Operations describes the timed operations, under the names that reports use.
 var Operations = []struct{ Name, Doc string }{
 	{opAppend, "one put"},
-	{opRoll, "a put that went to a new file"},
-	{opWrite, "one record of a baseline"},
-	{opLookup, "one message by key, copied"},
-	{opBatch, "16 messages by key with one call, copied; lookup is the share of one"},
-	{opGet, "neighbouring messages of a queue"},
-	{opTurn, "a read, and now and then the eviction of the log before it"},
-	{opRead, "one message by key from a cold log, copied"},
-	{opTicker, "how late a goroutine is that is due every millisecond"},
-	{opMix, "a put, and now and then a lookup"},
-	{opTailGet, "what has come at the end of a queue"},
-	{opFollow, "a put and a look at what has become readable"},
-	{opReadable, "from the start of a put until its message is found"},
-	{opDispatch, "from the return of a put until its message is found; one in many is followed"},
-	{opRound, "files filled, flushed and taken down"},
-	{opExpire, "from the call that deletes files until they are gone"},
-	{opRebuild, "a restart that builds queues and index anew"},
-	{opDispatchMessage, "the share of one message in the dispatch of a rebuild"},
-	{opRebuildMiB, "the share of one MiB of log in the opening that builds them"},
-	{opRestart, "one scan of the log, one opening and closing of the store"},
-	{opRecoverOpen, "the opening in it"},
-	{opRecoverMiB, "the share of one MiB of verified log in the opening"},
-	{opScan, "one MiB of log read and its CRC taken"},
-	{"destroy.…", "a step of taking one file down; destroy.total is from the first attempt until nothing is left"},
+	{opRoll, "a put that started a new commit log file"},
+	{opWrite, "writing one record without the engine, in a baseline scenario"},
+	{opLookup, "finding one message by key and copying it"},
+	{opBatch, "finding and copying 16 messages by key in one call; lookup is then the time per key"},
+	{opGet, "reading up to 32 consecutive messages from a queue"},
+	{opTurn, "one cold read, including any wait while the commit log is evicted from the page cache"},
+	{opRead, "finding and copying one message by key when the commit log is not in the page cache"},
+	{opTicker, "the wake-up delay of a goroutine that is scheduled every millisecond"},
+	{opMix, "one put, plus a lookup by key after every 16th put"},
+	{opTailGet, "reading the messages that have just arrived at the end of a queue"},
+	{opFollow, "one put, plus checking which earlier messages have been dispatched"},
+	{opReadable, "dispatch latency, from the start of a put until its message can be read by queue and key"},
+	{opDispatch, "dispatch latency, from the return of a put until its message can be read; sampled for 1 put in 64"},
+	{opRound, "filling, flushing and deleting a set of commit log files"},
+	{opExpire, "the time from the DeleteExpired call until the files are completely deleted"},
+	{opRebuild, "a restart that rebuilds the consume queues and the index"},
+	{opDispatchMessage, "the dispatch time per message during a rebuild"},
+	{opRebuildMiB, "the time of Open per MiB of commit log during a rebuild"},
+	{opRestart, "scanning the commit log once, then opening and closing the store"},
+	{opRecoverOpen, "opening the store during a restart"},
+	{opRecoverMiB, "the time of Open per MiB of verified commit log"},
+	{opScan, "reading one MiB of the commit log and computing its CRC"},
+	{"destroy.…", "one step of deleting a file; destroy.total covers all steps from the first attempt"},
 }
 
-// What a crash would lose, in words for the manifest, where options do not decide it.
+// These durability descriptions go into the run manifest of scenarios whose durability does not
+// depend on the engine options.
 const (
-	readOnly      = "nothing is written while it is measured"
-	pageCacheOnly = "page cache only: a power cut loses what the kernel has not written"
+	readOnly      = "nothing is written during the measurement"
+	pageCacheOnly = "page cache only: a power failure loses data that the kernel has not written back"
 )
 
-// All lists the scenarios in the order in which they are shown.
+// All lists the scenarios in display order.
 var All = slices.Concat(appends, restarts, reads, mixtures, baselines)
 
 var appends = []Scenario{
 	{
 		Name:    "append",
-		Doc:     "put messages; the store flushes in the background; no dispatch unless set",
+		Doc:     "put messages with background flushing; dispatch is off unless you set dispatch=on",
 		Ops:     []string{opAppend},
 		Primary: opAppend, Writers: 1, MaxBytes: 4 << 30, Engine: true,
 		New:   func(s Spec) measure.Instance { return newAppender(s) },
@@ -86,7 +87,7 @@ var appends = []Scenario{
 	},
 	{
 		Name:    "append_sync",
-		Doc:     "put messages; each put returns when its message is on disk; no dispatch unless set",
+		Doc:     "put messages, each waiting until it is on disk; dispatch is off unless you set dispatch=on",
 		Ops:     []string{opAppend},
 		Primary: opAppend, Writers: 64, MaxBytes: 2 << 30, Engine: true,
 		New:   func(s Spec) measure.Instance { return newAppender(s) },
@@ -94,7 +95,7 @@ var appends = []Scenario{
 	},
 	{
 		Name:    "roll",
-		Doc:     "put messages into 4 MiB files; the puts that open a new file are timed apart",
+		Doc:     "put messages into 4 MiB files and separately time the puts that start a new file",
 		Ops:     []string{opAppend, opRoll},
 		Primary: opRoll, Writers: 1, MaxBytes: 2 << 30, Engine: true,
 		New:   func(s Spec) measure.Instance { return roller{newAppender(s)} },
@@ -102,7 +103,7 @@ var appends = []Scenario{
 	},
 	{
 		Name:    "dispatch",
-		Doc:     "put messages and time until each can be found by queue and key",
+		Doc:     "put messages and measure how long each takes to become readable by queue and key",
 		Ops:     []string{opFollow, opAppend, opReadable},
 		Primary: opReadable, Writers: 1, MaxBytes: 2 << 30, Engine: true,
 		New: newFollower, needs: needDispatch,
@@ -112,14 +113,14 @@ var appends = []Scenario{
 var restarts = []Scenario{
 	{
 		Name:    "dispatch_rebuild",
-		Doc:     "restart a store without queues and index: they are built from the log",
+		Doc:     "restart a store that must rebuild its consume queues and index from the commit log",
 		Ops:     []string{opRebuild, opDispatchMessage, opRebuildMiB},
 		Primary: opDispatchMessage, Writers: 1, MaxBytes: 1 << 30, Engine: true, Reads: true, Slow: true,
 		New: newRebuilder, needs: needRebuild,
 	},
-	recovery("recover", "open a store that was closed in order; beside it a scan of its log", leftClosed),
-	recovery("recover_killed", "the same after a kill: everything from the checkpoint on is verified again", leftKilled),
-	recovery("recover_bare", "the same after a kill with only the log left: queues and index are built again", leftBare),
+	recovery("recover", "open a store after a clean shutdown, and compare with a plain scan of its commit log", afterCleanShutdown),
+	recovery("recover_killed", "open a store after a simulated kill, verifying the commit log from the checkpoint onward", afterKill),
+	recovery("recover_bare", "open a killed store that has only its commit log, rebuilding the consume queues and index", afterKillLogOnly),
 }
 
 func recovery(name, doc string, leave func(*recoverer) error) Scenario {
@@ -132,28 +133,28 @@ func recovery(name, doc string, leave func(*recoverer) error) Scenario {
 }
 
 var reads = []Scenario{
-	byKey("lookup", "find one message by its unique key, any of those stored, and copy it", chooseUniform),
-	byKey("lookup_miss", "the same with keys that were never stored", chooseMiss),
+	byKey("lookup", "find a random stored message by its unique key and copy it", chooseUniform),
+	byKey("lookup_miss", "look up keys that were never stored", chooseMiss),
 	{
 		Name:    "lookup_batch",
-		Doc:     "lookup with 16 keys in one call",
+		Doc:     "find and copy 16 messages by key in one call",
 		Ops:     []string{opBatch, opLookup},
 		Primary: opLookup, Writers: 1, MaxBytes: 1200 << 20, Engine: true, Reads: true,
 		New: newBatchLookup, needs: needDispatch, durability: readOnly,
 	},
 	{
 		Name:    "lookup_cold",
-		Doc:     "lookup from a log that is kept out of the page cache; a 1 ms ticker beside it",
+		Doc:     "look up keys while the commit log is kept out of the page cache, and measure how late a 1 ms ticker runs",
 		Ops:     []string{opTurn, opRead, opTicker},
 		Primary: opRead, Writers: 64, MaxBytes: 2 << 30, Engine: true, Reads: true,
 		New: newColdLookup, needs: needCold, durability: readOnly,
 	},
 	{
 		Name:    "get",
-		Doc:     "read up to 32 neighbouring messages of a queue from a random offset on",
+		Doc:     "read up to 32 consecutive messages from a random offset of a queue",
 		Ops:     []string{opGet},
 		Primary: opGet, Writers: 1, MaxBytes: 1200 << 20, Engine: true, Reads: true,
-		New:   func(s Spec) measure.Instance { return &getter{filled: filled{spec: s}} },
+		New:   func(s Spec) measure.Instance { return &getter{filledStore: filledStore{spec: s}} },
 		needs: needDispatch, durability: readOnly,
 	},
 }
@@ -170,21 +171,21 @@ func byKey(name, doc string, choose chooser) Scenario {
 var mixtures = []Scenario{
 	{
 		Name:    "mixed",
-		Doc:     "put and dispatch messages, with a reader at the end of each queue and a lookup every 16 puts",
+		Doc:     "put and dispatch messages while a reader consumes each queue, with a lookup by key every 16 puts",
 		Ops:     []string{opMix, opAppend, opTailGet, opLookup},
 		Primary: opAppend, Writers: 1, MaxBytes: 2 << 30, Engine: true,
 		New: newMixer, needs: needDispatch,
 	},
 	{
 		Name:    "destroy",
-		Doc:     "fill files of 256 MiB and destroy them; each step of it is timed; readers may hold them (--pressure held-readers)",
+		Doc:     "fill 256 MiB files, delete them and time each step; --pressure held-readers adds readers that hold them",
 		Ops:     append([]string{opRound, opExpire}, destroyOps...),
 		Primary: opExpire, Writers: 1, MaxBytes: 512 << 20, Engine: true, Reads: true, Slow: true,
 		New: newDestroyer, needs: needDestroy,
 	},
-	retention("retention", "put and dispatch into a log of four files of 64 MiB, so that files are created and destroyed all the time; lookups beside",
+	retention("retention", "put, dispatch and look up messages in a log limited to four 64 MiB files, which are continually created and deleted",
 		engine.FlushAsync, 1, 16<<30),
-	retention("retention_sync", "the same with puts that return when their message is on disk",
+	retention("retention_sync", "like retention, but each put waits until its message is on disk",
 		engine.FlushSync, 64, 4<<30),
 }
 
@@ -201,35 +202,37 @@ func retention(name, doc string, flush engine.FlushMode, writers int, maxBytes i
 var baselines = []Scenario{
 	{
 		Name:    "baseline_map",
-		Doc:     "limit of lookup: a Go map from key to offset and the same copy",
+		Doc:     "lower bound for lookup: find the offset in a Go map and copy the record",
 		Ops:     []string{opLookup},
 		Primary: opLookup, Writers: 1, MaxBytes: 1200 << 20, Reads: true,
 		New: newBaselineMap, needs: needDispatch, durability: readOnly,
 	},
 	{
 		Name:    "baseline_scan",
-		Doc:     "limit of recover: the log read in sequence from the page cache and its CRC taken, 1 MiB at a time",
+		Doc:     "lower bound for recover: read the cached commit log sequentially and compute its CRC, 1 MiB at a time",
 		Ops:     []string{opScan},
 		Primary: opScan, Writers: 1, MaxBytes: 512 << 20, Reads: true, OpBytes: scanStepBytes,
-		New:   func(s Spec) measure.Instance { return &baselineScan{atRest: atRest{filled: filled{spec: s}}} },
+		New: func(s Spec) measure.Instance {
+			return &baselineScan{closedStore: closedStore{filledStore: filledStore{spec: s}}}
+		},
 		needs: needRecovery, durability: readOnly,
 	},
-	writes("baseline_memcpy", "limit of append: body CRC and copy of an encoded record into a populated mapping", populated, storeMapped),
-	writes("baseline_mmap", "the same into a sparse mapping: the writer's first touch creates the pages", sparse, storeMapped),
-	writes("baseline_pwrite", "body CRC and one pwrite of an encoded record", sparse, storePwrite),
+	writes("baseline_memcpy", "lower bound for append: compute the body CRC and copy an encoded record into a prefaulted mapping", populated, storeMapped),
+	writes("baseline_mmap", "like baseline_memcpy, but into a sparse file, so the writer takes the page faults", sparse, storeMapped),
+	writes("baseline_pwrite", "compute the body CRC and write an encoded record with one pwrite", sparse, storePwrite),
 	{
 		Name:    "baseline_fsync",
-		Doc:     "limit of append_sync: grouped pwrite and fdatasync into written blocks",
+		Doc:     "lower bound for append_sync: group commit with pwrite and fdatasync into preinitialized blocks",
 		Ops:     []string{opWrite},
 		Primary: opWrite, Writers: 64, MaxBytes: 2 << 30,
 		New: newBaselineFsync, durability: "durable when the write returns (fdatasync)",
 	},
 	{
 		Name:    "baseline_device",
-		Doc:     "limit of retention: records written past the page cache, 4 MiB at a time",
+		Doc:     "lower bound for retention: write records with direct I/O, 4 MiB at a time",
 		Ops:     []string{opWrite},
 		Primary: opWrite, Writers: 4, MaxBytes: 2 << 30,
-		New: newBaselineDevice, durability: "direct writes without a sync: a power cut loses what the device has cached",
+		New: newBaselineDevice, durability: "direct I/O without a sync: a power failure loses data in the device's cache",
 	},
 }
 

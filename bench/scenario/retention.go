@@ -15,56 +15,57 @@ import (
 	"commitlab/engine/message"
 )
 
-// retainer appends to a log of bounded size, so that files are created at one end and
-// destroyed at the other for as long as it runs:
+// A retainer appends to a commit log of limited size, so the store continually creates new files
+// and deletes old ones:
 //
-//	    DeleteExpired of the store itself        dispatch        put
+//	         deleted by retention                dispatch        put
 //	log ├────────────┼───────────────────────────────┼────────────┤─►
-//	      destroyed           maxLogBytes             ▲
+//	                          maxLogBytes             ▲
 //	                                              lookup by key, at a low fixed rate
 //
-// Append, dispatch and lookup are bystanders of the destructions: each is compared
-// inside and outside of them.
+// Reports compare the latency of append, dispatch and lookup during deletions with their latency at
+// other times.
 type retainer struct {
 	*appender
 	data *workload.Workload
 
 	recent  recent
-	follows bool        // dispatch is on; immutable after Setup
-	mostAt  int64       // bytes of the log at which the run ends: deletion does not keep up
-	behind  atomic.Bool // the log is larger than mostAt
+	follows bool        // whether dispatch is on; immutable after Setup
+	maxSize int64       // commit log size at which the run ends because deletion is too slow
+	behind  atomic.Bool // the commit log has exceeded maxSize
 
 	stop    context.CancelFunc
-	lookers sync.WaitGroup
+	lookups sync.WaitGroup
 	failure firstError
 }
 
 const (
-	// followEvery is how many puts of a worker come to one whose dispatch is followed.
-	// Following all would add to the time of the put.
+	// followEvery is the number of puts per dispatch latency sample. Sampling every put would slow
+	// the puts down.
 	followEvery = 64
-	// lookupPeriod is the time between two lookups beside the load.
+	// lookupPeriod is the time between two background lookups in the retention scenarios.
 	lookupPeriod = 5 * time.Millisecond
-	// mostBehind is how much larger than maxLogBytes the log may get.
-	mostBehind = 2 << 30
+	// maxExcessBytes is how far the commit log may grow beyond maxLogBytes before the run ends.
+	maxExcessBytes = 2 << 30
 )
 
-// errFellBehind ends a run in order.
-var errFellBehind = fmt.Errorf("%w: deletion does not keep up with the writers", measure.ErrEnd)
+// errFellBehind ends a run early, without failing it, when files are written faster than they are
+// deleted.
+var errFellBehind = fmt.Errorf("%w: file deletion cannot keep up with the writers", measure.ErrEnd)
 
 func newRetainer(spec Spec) measure.Instance {
 	if !spec.Options.DisableDispatch {
-		spec.Workload.UniqueKeys = true // for the lookups
+		spec.Workload.UniqueKeys = true // lookups need unique keys
 	}
 	r := &retainer{
 		appender: newAppender(spec, append(destroyOps, opLookup)...),
-		mostAt:   min(spec.Options.MaxLogBytes, math.MaxInt64-mostBehind) + mostBehind,
+		maxSize:  min(spec.Options.MaxLogBytes, math.MaxInt64-maxExcessBytes) + maxExcessBytes,
 	}
 	r.recent.first.Store(math.MaxInt64)
 	return r
 }
 
-// Setup opens the store and starts the lookups, if messages can be found.
+// Setup opens the store and, if dispatch is on, starts the background lookups.
 func (r *retainer) Setup(ctx context.Context) (err error) {
 	if r.data, err = workload.New(r.spec.Workload); err != nil {
 		return err
@@ -77,16 +78,16 @@ func (r *retainer) Setup(ctx context.Context) (err error) {
 		return nil
 	}
 	r.follows = true
-	r.lookers.Go(func() {
+	r.lookups.Go(func() {
 		if err := r.lookUp(ctx); err != nil {
-			r.failure.set(fmt.Errorf("lookup beside the load: %w", err))
+			r.failure.set(fmt.Errorf("background lookup: %w", err))
 		}
 	})
 	return nil
 }
 
-// Op puts the worker's next message, observes it as a roll too if it is the first of a
-// file, and observes those of the followed messages that have been dispatched.
+// Op puts the worker's next message, and also records it as a roll if it started a new file. It
+// then records the latency of sampled messages that have been dispatched.
 func (r *retainer) Op(w *measure.Worker) error {
 	if err := r.failure.get(); err != nil {
 		return err
@@ -114,10 +115,10 @@ func (r *retainer) Op(w *measure.Worker) error {
 	return nil
 }
 
-// lookUp looks up a recent message every lookupPeriod, until the context ends.
+// lookUp looks up a recent message by key every lookupPeriod until ctx is canceled.
 func (r *retainer) lookUp(ctx context.Context) error {
 	random := rand.New(rand.NewPCG(r.spec.Workload.Seed, 1))
-	var generators []*workload.Generator // of this goroutine
+	var generators []*workload.Generator // separate from the workers' generators
 	for id := range r.spec.Writers {
 		generators = append(generators, r.data.Generator(id))
 	}
@@ -146,22 +147,23 @@ func (r *retainer) lookUp(ctx context.Context) error {
 		case offset == m.physicalOffset:
 			r.events.Record(opLookup, start, took)
 		case m.physicalOffset >= r.store.Snapshot().CommitLog.MinOffset:
-			return fmt.Errorf("%w: key %s led to offset %d, want %d", errAnswer, key, offset, m.physicalOffset)
+			return fmt.Errorf("%w: key %s was found at offset %d, want %d (-1 means not found)", errWrongResult, key, offset, m.physicalOffset)
 		}
 	}
 }
 
-// Counters returns the store's own counters. A log that has grown too large is noticed
-// here.
+// Counters returns a snapshot of the store's counters. It also checks whether the commit log has
+// grown too large, which keeps that check out of the timed operation.
 func (r *retainer) Counters() any {
 	snap := r.store.Snapshot()
-	if log := &snap.CommitLog; log.AppendedOffset-log.MinOffset > r.mostAt {
+	if log := &snap.CommitLog; log.AppendedOffset-log.MinOffset > r.maxSize {
 		r.behind.Store(true)
 	}
 	return snap
 }
 
-// Verify compares the records that the log still has.
+// Verify returns any error of the background lookups, and checks a sample of the records that have
+// not been deleted.
 func (r *retainer) Verify(ctx context.Context) error {
 	if err := r.failure.get(); err != nil {
 		return err
@@ -169,9 +171,9 @@ func (r *retainer) Verify(ctx context.Context) error {
 	return r.appender.Verify(ctx)
 }
 
-// Close ends the lookups and closes the store.
+// Close stops the background lookups and closes the store.
 func (r *retainer) Close() error {
 	r.stop()
-	r.lookers.Wait()
+	r.lookups.Wait()
 	return r.appender.Close()
 }

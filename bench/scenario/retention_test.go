@@ -14,7 +14,7 @@ import (
 	"commitlab/engine"
 )
 
-// rolling makes a small spec in which files come and go several times a second.
+// rolling changes a Spec so that the store creates and deletes files several times per second.
 func rolling(p *Spec) {
 	p.Options.CommitLogFileBytes, p.Options.FlushInterval, p.Options.DeleteFileInterval = 64<<10, time.Millisecond, time.Millisecond
 	p.MaxBytes = 2 << 20
@@ -31,8 +31,8 @@ func serviceOf(t *testing.T, all []result.OpTimes, name string) *hist.Dist {
 	return nil
 }
 
-// A boundedRetainer is a retainer that ends the run in order once so many files of the log
-// were begun and destroyed, however long a busy disk takes for that.
+// A boundedRetainer ends its run once the given numbers of commit log files have been started and
+// deleted, so that a slow disk cannot fail the test.
 type boundedRetainer struct {
 	*retainer
 	begun, destroyed int64
@@ -40,14 +40,14 @@ type boundedRetainer struct {
 
 func (d boundedRetainer) Op(w *measure.Worker) error {
 	if d.files.Load() >= d.destroyed && d.store.Snapshot().CommitLog.AppendedOffset >= d.begun*d.spec.Options.CommitLogFileBytes {
-		return errVolumeFull
+		return errBudgetUsed
 	}
 	return d.retainer.Op(w)
 }
 
-// Goal: with each way to destroy the log stays small while it is written, its steps
-// are timed, and every append is either inside or outside of a disturbance.
-func TestRetentionDestroysWhileItAppends(t *testing.T) {
+// In every destroy mode, old files are deleted during the run and each deletion is timed. Every
+// append is classified as either during or outside a disturbance.
+func TestRetention_DeletesFilesWhileAppending(t *testing.T) {
 	s, err := Find("retention")
 	if err != nil {
 		t.Fatal(err)
@@ -70,13 +70,13 @@ func TestRetentionDestroysWhileItAppends(t *testing.T) {
 				t.Fatalf("run ended %q: %s, %v", o.Status, o.Reason, err)
 			}
 			if serviceOf(t, o.Ops, "destroy.total").Count() < 5 || serviceOf(t, o.Ops, "roll").Count() < 20 {
-				t.Errorf("%d files were destroyed and %d begun, want 5 and 20",
+				t.Errorf("%d files were deleted and %d started, want at least 5 and 20",
 					serviceOf(t, o.Ops, "destroy.total").Count(), serviceOf(t, o.Ops, "roll").Count())
 			}
 			appends := serviceOf(t, o.Ops, "append").Count()
 			inside, outside := serviceOf(t, o.Bystanders, "append.inside").Count(), serviceOf(t, o.Bystanders, "append.outside").Count()
 			if inside+outside != appends || inside == 0 {
-				t.Errorf("of %d appends %d were inside and %d outside, want all of them and some inside", appends, inside, outside)
+				t.Errorf("of %d appends, %d were during a disturbance and %d outside; want all classified and some during one", appends, inside, outside)
 			}
 			for _, name := range []string{"roll", "destroy.total"} {
 				if sink.marks[name] < 5 {
@@ -84,13 +84,14 @@ func TestRetentionDestroysWhileItAppends(t *testing.T) {
 				}
 			}
 			if log := sink.last.CommitLog; log.MinOffset < 5*spec.Options.CommitLogFileBytes {
-				t.Errorf("the log begins at %d and ends at %d", log.MinOffset, log.AppendedOffset)
+				t.Errorf("too few files were deleted: the commit log spans offsets %d to %d", log.MinOffset, log.AppendedOffset)
 			}
 		})
 	}
 }
 
-// lastCounters keeps the last snapshot of a store, and counts the marks of all ticks.
+// lastCounters is a result sink that keeps the store's last snapshot and counts the event marks by
+// name.
 type lastCounters struct {
 	last  engine.Snapshot
 	marks map[string]int
@@ -106,7 +107,7 @@ func (c *lastCounters) Tick(t result.Tick) error {
 
 func (c *lastCounters) Outlier(result.Outlier) error { return nil }
 
-func TestRetentionWithoutDispatch(t *testing.T) {
+func TestRetention_RunsWithoutDispatch(t *testing.T) {
 	s, err := Find("retention")
 	if err != nil {
 		t.Fatal(err)
@@ -117,8 +118,8 @@ func TestRetentionWithoutDispatch(t *testing.T) {
 	}
 }
 
-// Goal: a log that grows although it should not ends the run in order.
-func TestRetentionEndsWhenDeletionFallsBehind(t *testing.T) {
+// If the commit log grows far beyond its limit, the run ends early without failing.
+func TestRetention_EndsWhenDeletionIsTooSlow(t *testing.T) {
 	s, err := Find("retention")
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +129,7 @@ func TestRetentionEndsWhenDeletionFallsBehind(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := instance.(*retainer)
-	r.mostAt = 1
+	r.maxSize = 1
 	if r.Counters(); !errors.Is(r.Op(measure.NewWorker(0, 1, s.Ops[0], s.Ops[1:]...)), measure.ErrEnd) {
 		t.Error("an append to a log that is too large does not end the run")
 	}
@@ -137,9 +138,9 @@ func TestRetentionEndsWhenDeletionFallsBehind(t *testing.T) {
 	}
 }
 
-// Goal: a reader who holds a record keeps its file from going, but not its space:
-// after the patience the record is revoked, and its file is gone with the release.
-func TestDestroyWaitsForAReader(t *testing.T) {
+// A reader that holds a record delays the deletion of its file. After DestroyForceAfter the record
+// is revoked, and the deletion completes when the reader releases it.
+func TestDestroy_WaitsForAReader(t *testing.T) {
 	s, err := Find("destroy")
 	if err != nil {
 		t.Fatal(err)
@@ -164,7 +165,7 @@ func TestDestroyWaitsForAReader(t *testing.T) {
 		}
 		var err error
 		if !view.Revoked() {
-			err = fmt.Errorf("the record at offset %d is still the reader's", view.PhysicalOffset)
+			err = fmt.Errorf("the record at offset %d has not been revoked", view.PhysicalOffset)
 		}
 		view.Release()
 		released <- err
@@ -177,10 +178,10 @@ func TestDestroyWaitsForAReader(t *testing.T) {
 		t.Error(err)
 	}
 	if n := instance.(*destroyer).files.Load(); n < 1 {
-		t.Errorf("%d files are gone, want the one that was held", n)
+		t.Errorf("%d files were deleted, want at least the one that the reader held", n)
 	}
 	if s := instance.(*destroyer).Storage(); s.OnDisk != 0 || s.Stored == 0 {
-		t.Errorf("storage is %+v, want what was stored and no share of the disk", s)
+		t.Errorf("storage is %+v, want stored bytes but no disk usage", s)
 	}
 	if n := serviceOf(t, w.Observed(), "expire").Count(); n != 1 {
 		t.Errorf("expire was observed %d times, want once", n)

@@ -1,15 +1,12 @@
 package scenario
 
-// sampleSize is how many operations of each worker Verify checks. Even, so that
-// dropping every second one keeps the spacing.
+// sampleSize is the maximum number of operations per worker that Verify checks. It must be even, so
+// that dropping every second item keeps the sample evenly spaced.
 const sampleSize = 256
 
-// sample is an evenly spaced sample of a worker's operations: every stride-th. When it
-// is full, every second one is dropped and the stride doubles, so that it always spans
-// the run from its first operation on. Offering one costs a comparison for most
-// operations and allocates nothing.
-//
-// Owned by one worker while it runs.
+// A sample keeps every stride-th item of a stream. When it is full, it drops every second item and
+// doubles the stride, so it always spans the whole run evenly. Offering an item never allocates. A
+// sample must be used by only one goroutine at a time.
 type sample[T any] struct {
 	kept   []T
 	seen   uint64
@@ -20,7 +17,7 @@ func newSample[T any]() sample[T] {
 	return sample[T]{kept: make([]T, 0, sampleSize), stride: 1}
 }
 
-// offer adds the next operation if its turn comes.
+// offer passes the next item of the stream to the sample, which keeps every stride-th one.
 func (s *sample[T]) offer(item T) {
 	n := s.seen
 	s.seen++

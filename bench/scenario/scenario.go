@@ -10,74 +10,73 @@ import (
 	"commitlab/engine"
 )
 
-// noteOffset is the name under which an append notes its physical offset.
+// noteOffset labels the physical offset in the outlier record of an append.
 const noteOffset = "offset"
 
-// errVolumeFull ends a run in order: its byte budget is used up.
-var errVolumeFull = fmt.Errorf("%w: byte budget used", measure.ErrEnd)
+// errBudgetUsed ends a run early, without failing it, when the run has written Spec.MaxBytes.
+var errBudgetUsed = fmt.Errorf("%w: byte budget used", measure.ErrEnd)
 
-// Spec is one run of a scenario, without its schedule.
+// A Spec holds the parameters of one benchmark run, apart from its rate and duration.
 type Spec struct {
-	// Options are those of the configuration under test and what the scenario
-	// needs. Baselines use only the file size.
+	// Options are the engine options of the configuration under test, as adjusted by
+	// [Scenario.Resolve]. Baselines that write use only the commit log file size.
 	Options Options `json:"-"`
-	// Dir is an empty or missing directory for this run alone. The scenario leaves
-	// its files there.
+	// Dir is the directory for this run's files. It must be empty or not exist. The scenario does
+	// not delete the files afterward.
 	Dir      string        `json:"-"`
 	Workload workload.Spec `json:"workload"`
-	// Writers is the number of workers that call Op; 0 means the scenario's
-	// default.
+	// Writers is the number of concurrent workers. Zero selects the scenario's default.
 	Writers int `json:"writers"`
-	// MaxBytes is the byte budget of the run; 0 means the scenario's default.
-	// The store may have one file more than that on disk.
+	// MaxBytes is the byte budget: the most data that the run may write. Disk usage can exceed it
+	// by one file. Zero selects the scenario's default.
 	MaxBytes int64 `json:"maxBytes"`
-	// PrefaultBytes is how much free memory is touched and freed between Setup and the
-	// warm-up. The caller does that; see pressure.Prefault.
+	// PrefaultBytes is the amount of free memory that the caller should touch and release between
+	// Setup and the warm-up; see pressure.Prefault.
 	PrefaultBytes int64 `json:"prefaultBytes,omitempty"`
 }
 
-// Scenario is something that can be measured.
+// A Scenario describes one benchmark: the operations it times and how to create an instance.
 type Scenario struct {
 	Name string
-	Doc  string // one line
-	// Ops are the operations that are timed: first that of Op itself, then what
-	// is observed within.
+	Doc  string // one-line description
+	// Ops names the timed operations. The first is the whole Op call, and the others are parts of
+	// it or background work.
 	Ops []string
-	// Primary is the operation the scenario is about, one of Ops.
+	// Primary is the element of Ops that reports treat as the scenario's main result.
 	Primary string
-	// Bystanders are those of Ops that are compared inside and outside of the
-	// disturbances that the scenario reports.
+	// Bystanders are the elements of Ops whose latency during disturbances, such as file deletions,
+	// is compared with their latency at other times.
 	Bystanders []string
-	// Writers and MaxBytes are the defaults of Spec.
+	// Writers and MaxBytes are the defaults for the Spec fields of the same names.
 	Writers  int
 	MaxBytes int64
-	// Engine: a store is measured. A baseline has none and takes only the file size
-	// from a configuration.
+	// Engine is true if the scenario measures the store, and false for a baseline.
 	Engine bool
-	// Reads: MaxBytes is what an operation reads from, or fills anew, and not what
-	// all of them write. A run then ends by time or count alone.
+	// Reads is true if MaxBytes is the size of the data set that operations read or refill, rather
+	// than a limit on writes. Only the duration or operation count then ends a run.
 	Reads bool
-	// Rolling: old files are destroyed during the run, so MaxBytes is what is
-	// written and not what is on the disk at a time.
+	// Rolling is true if old files are deleted during the run. MaxBytes then limits the total bytes
+	// written, and disk usage stays lower.
 	Rolling bool
-	// Slow: one operation takes about a second; benchmarks leave it to loadgen.
+	// Slow is true if one operation takes about a second. Such a scenario has no warm-up by
+	// default.
 	Slow bool
-	// OpBytes is how much an operation reads; 0 means one record.
+	// OpBytes is the number of bytes that one operation reads. Zero means one record.
 	OpBytes int64
-	// New returns an instance for a resolved spec.
+	// New creates an instance of the scenario from a Spec that Resolve has returned.
 	New func(Spec) measure.Instance
 
-	needs      func(*Options) error // fills in what the scenario needs; nil for nothing
-	durability string               // what a crash would lose; "" if the options decide it
+	needs      func(*Options) error // adjusts and checks the engine options; may be nil
+	durability string               // fixed result of Durability; "" if it depends on the options
 }
 
-// Find returns the scenario of that name; the error names those that exist.
+// Find returns the scenario with the given name. If there is none, the error suggests valid names.
 func Find(name string) (Scenario, error) {
 	return find("scenario", All, name, func(s Scenario) string { return s.Name })
 }
 
-// Resolve fills in the scenario's defaults and needs and resolves the options; all
-// problems are joined.
+// Resolve returns spec with the scenario's defaults and required engine options filled in. The
+// error lists every invalid value.
 func (s Scenario) Resolve(spec Spec) (Spec, error) {
 	var errs []error
 	spec.Writers = cmp.Or(spec.Writers, s.Writers)
@@ -100,7 +99,7 @@ func (s Scenario) Resolve(spec Spec) (Spec, error) {
 	}
 	errs = append(errs, err)
 	if largest, most := spec.Workload.Body.Max(), spec.Options.MaxBodyBytes; errors.Join(errs...) == nil && s.Engine && int64(largest) > int64(most) {
-		errs = append(errs, fmt.Errorf("size: a body has %d bytes, want at most maxBodyBytes, which is %d", largest, most))
+		errs = append(errs, fmt.Errorf("size: the largest message body has %d bytes, but maxBodyBytes is %d", largest, most))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return spec, fmt.Errorf("scenario %s: %w", s.Name, err)
@@ -108,10 +107,10 @@ func (s Scenario) Resolve(spec Spec) (Spec, error) {
 	return spec, nil
 }
 
-// maxWriters bounds the goroutines of a run; each has its own histograms.
+// maxWriters limits the number of workers in a run, because each has its own histograms.
 const maxWriters = 4096
 
-// Durability returns what a crash would lose, in words for the manifest.
+// Durability describes, for the run manifest, when written data becomes safe from a crash.
 func (s Scenario) Durability(o Options) string {
 	if s.durability != "" {
 		return s.durability
@@ -119,10 +118,10 @@ func (s Scenario) Durability(o Options) string {
 	if o.Flush == engine.FlushSync {
 		return fmt.Sprintf("sync flush (%s): durable when put returns", o.SyncPath)
 	}
-	text := fmt.Sprintf("async flush every %v of %d pages or more, of all every %v",
+	text := fmt.Sprintf("async flush every %v if at least %d pages are dirty, and always every %v",
 		o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval)
 	if o.SyncPath == engine.SyncPwrite {
-		text = fmt.Sprintf("transient buffers, committed every %v (lost with the process); ", o.CommitInterval) + text
+		text = fmt.Sprintf("transient buffers committed every %v (a process crash loses their contents); ", o.CommitInterval) + text
 	}
 	return text
 }

@@ -22,7 +22,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// small returns a resolved spec that any machine can run in a moment.
+// small returns a resolved Spec that is small enough to run quickly on any machine.
 func small(t testing.TB, s Scenario, change func(*Spec)) Spec {
 	t.Helper()
 	spec := Spec{
@@ -47,7 +47,7 @@ func small(t testing.TB, s Scenario, change func(*Spec)) Spec {
 	return spec
 }
 
-// run runs a scenario until its byte budget is used, or for a moment where it only reads.
+// run runs a scenario until its byte budget is used up, or for 100 ms if it only reads.
 func run(t testing.TB, s Scenario, spec Spec) (measure.Outcome, error) {
 	t.Helper()
 	return runFor(t, s, spec, 100*time.Millisecond)
@@ -56,7 +56,7 @@ func run(t testing.TB, s Scenario, spec Spec) (measure.Outcome, error) {
 func runFor(t testing.TB, s Scenario, spec Spec, reading time.Duration) (measure.Outcome, error) {
 	t.Helper()
 	instance := s.New(spec)
-	plan := measure.Plan{Primary: s.Ops[0], Ops: s.Ops[1:], Workers: spec.Writers, Duration: 10 * time.Minute} // the budget ends it
+	plan := measure.Plan{Primary: s.Ops[0], Ops: s.Ops[1:], Workers: spec.Writers, Duration: 10 * time.Minute} // the byte budget ends the run earlier
 	if s.Reads {
 		plan.Workers, plan.Duration = 1, reading
 	}
@@ -69,9 +69,8 @@ func runFor(t testing.TB, s Scenario, spec Spec, reading time.Duration) (measure
 	return measure.Run(t.Context(), instance, plan, nil)
 }
 
-// paced is the rate at which a scenario is run that does something beside its puts: slow
-// enough for files to be taken down, or messages to become readable, before the budget
-// is used. It is 0 for the others.
+// paced returns the put rate for scenarios that measure background work, and 0 for the others. The
+// rate is low enough for deletion or dispatch to happen before the byte budget is used up.
 func paced(s Scenario) float64 {
 	switch {
 	case s.Rolling:
@@ -82,9 +81,9 @@ func paced(s Scenario) float64 {
 	return 0
 }
 
-// Goal: every scenario does its work, ends in order when its budget is used,
-// verifies what it wrote and leaves a closed store.
-func TestEveryScenarioRunsUntilItsBudgetIsUsed(t *testing.T) {
+// Every scenario times all its operations, stops at its byte budget, passes verification and closes
+// its store cleanly.
+func TestScenarios_RunUntilTheByteBudgetIsUsed(t *testing.T) {
 	for _, s := range All {
 		t.Run(s.Name, func(t *testing.T) {
 			spec := small(t, s, func(p *Spec) {
@@ -95,7 +94,7 @@ func TestEveryScenarioRunsUntilItsBudgetIsUsed(t *testing.T) {
 				}
 			})
 			o, err := run(t, s, spec)
-			if paced(s) > 0 && o.Status == result.Invalid { // a machine that stood still
+			if paced(s) > 0 && o.Status == result.Invalid { // the machine stalled and the run missed its rate
 				o.Status, o.Reason = result.OK, "byte budget used"
 			}
 			if err != nil || o.Status != result.OK || !s.Reads && !strings.Contains(o.Reason, "byte budget used") {
@@ -105,16 +104,15 @@ func TestEveryScenarioRunsUntilItsBudgetIsUsed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// Blanks at file ends and what fits no more cost less than one record
-			// per file; all workers of a baseline but the one that finds the volume
-			// full may leave most of an extent, here a file, unfinished.
+			// Each file wastes less than one record at its end. In a baseline, all workers but one
+			// may also leave most of an extent unused, and here an extent is a whole file.
 			most := float64(spec.MaxBytes)/record + float64(spec.Writers)
 			least := 0.9*most - 10
 			if !s.Engine {
 				least -= float64(spec.Options.CommitLogFileBytes) / record * float64(spec.Writers-1)
 			}
 			if done := float64(o.Done); !s.Reads && (done > most || done < least) {
-				t.Errorf("%v records of %v bytes were written, want about %v: the budget", done, record, most)
+				t.Errorf("%v records of %v bytes were written, want about %v to fill the byte budget", done, record, most)
 			}
 			for i, op := range o.Ops {
 				if op.Name != s.Ops[i] || op.Service.Count() == 0 && !sometimes[op.Name] {
@@ -128,14 +126,13 @@ func TestEveryScenarioRunsUntilItsBudgetIsUsed(t *testing.T) {
 	}
 }
 
-// sometimes are steps of a destruction that other values of the option destroy
-// have, or readers who hold on.
+// sometimes lists the deletion steps that occur only in other destroy modes or when readers hold a
+// file.
 var sometimes = map[string]bool{
 	"destroy.replace": true, "destroy.recycle": true,
 }
 
-// Goal: roll times exactly the puts that open a file.
-func TestRollIsObservedOncePerFile(t *testing.T) {
+func TestRoll_IsRecordedOncePerFile(t *testing.T) {
 	s, err := Find("roll")
 	if err != nil {
 		t.Fatal(err)
@@ -151,9 +148,8 @@ func TestRollIsObservedOncePerFile(t *testing.T) {
 	}
 }
 
-// Goal: Verify cannot be satisfied by a store that lost or changed a message.
-// Method: change one byte of each appended body behind the store's back.
-func TestVerifyFindsAChangedByte(t *testing.T) {
+// Verify must fail after one byte of each message body has been changed directly in the files.
+func TestVerify_DetectsAChangedByte(t *testing.T) {
 	for _, s := range All {
 		t.Run(s.Name, func(t *testing.T) {
 			spec := small(t, s, nil)
@@ -164,7 +160,7 @@ func TestVerifyFindsAChangedByte(t *testing.T) {
 			w := measure.NewWorker(0, 1, s.Ops[0], s.Ops[1:]...)
 			operations := 20
 			if s.Name == "baseline_device" {
-				operations = 300 // it writes whole extents
+				operations = 300 // enough to fill an extent, which is its unit of writing
 			}
 			for range operations {
 				if err := w.Do(instance); err != nil {
@@ -176,9 +172,9 @@ func TestVerifyFindsAChangedByte(t *testing.T) {
 	}
 }
 
-// Goal: where the log is bounded, what was deleted is not missed, and what is left is
-// compared.
-func TestVerifyOfABoundedLogComparesWhatIsLeft(t *testing.T) {
+// With a size limit on the commit log, Verify ignores deleted messages but still checks the
+// remaining ones.
+func TestVerify_ChecksTheMessagesThatRetentionKept(t *testing.T) {
 	for _, name := range []string{"append", "dispatch"} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Find(name)
@@ -207,8 +203,8 @@ func TestVerifyOfABoundedLogComparesWhatIsLeft(t *testing.T) {
 	}
 }
 
-// verifyFindsChanges demands that an instance verifies its store, but not once bodies in
-// it are changed, and closes it.
+// verifyFindsChanges checks that Verify succeeds at first and fails after the message bodies are
+// corrupted. It then closes the instance.
 func verifyFindsChanges(t *testing.T, instance measure.Instance, dir string) {
 	t.Helper()
 	if err := instance.Verify(t.Context()); err != nil {
@@ -223,8 +219,8 @@ func verifyFindsChanges(t *testing.T, instance measure.Instance, dir string) {
 	}
 }
 
-// flipBodies changes one byte in the body of every record below dir. A cleaner may take
-// files meanwhile.
+// flipBodies changes one byte in the body of every record under dir. It tolerates files that
+// retention deletes concurrently.
 func flipBodies(t *testing.T, dir string) {
 	t.Helper()
 	flipped := 0
@@ -268,7 +264,7 @@ func flipBodies(t *testing.T, dir string) {
 	}
 }
 
-func TestOperationsAllocateNothing(t *testing.T) {
+func TestOp_DoesNotAllocate(t *testing.T) {
 	for _, name := range []string{"append", "baseline_memcpy", "baseline_mmap", "baseline_pwrite", "dispatch", "lookup", "lookup_batch", "get"} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Find(name)
@@ -295,7 +291,7 @@ func TestOperationsAllocateNothing(t *testing.T) {
 	}
 }
 
-func TestResolveFillsInAndJoinsProblems(t *testing.T) {
+func TestResolve_FillsInDefaultsAndReportsAllErrors(t *testing.T) {
 	sync, err := Find("append_sync")
 	if err != nil {
 		t.Fatal(err)
@@ -323,7 +319,7 @@ func TestResolveFillsInAndJoinsProblems(t *testing.T) {
 	}
 }
 
-func TestEveryOperationIsExplained(t *testing.T) {
+func TestOperations_DescribeEveryTimedOperation(t *testing.T) {
 	explained := map[string]bool{}
 	for _, o := range Operations {
 		explained[o.Name] = true
@@ -331,13 +327,13 @@ func TestEveryOperationIsExplained(t *testing.T) {
 	for _, s := range All {
 		for _, op := range s.Ops {
 			if !explained[op] && !strings.HasPrefix(op, "destroy.") {
-				t.Errorf("%s times %s, which Operations lacks", s.Name, op)
+				t.Errorf("scenario %s times %s, which is missing from Operations", s.Name, op)
 			}
 		}
 	}
 }
 
-func TestFindNamesWhatIsNear(t *testing.T) {
+func TestFind_SuggestsASimilarName(t *testing.T) {
 	if _, err := Find("apend"); err == nil || !strings.Contains(err.Error(), `did you mean "append"?`) {
 		t.Errorf("Find says %v", err)
 	}
@@ -346,9 +342,9 @@ func TestFindNamesWhatIsNear(t *testing.T) {
 	}
 }
 
-// Goal: every named configuration is one the engine accepts, in every scenario
-// that measures the engine, and is kept apart from the others.
-func TestEveryConfigurationResolvesInEveryScenario(t *testing.T) {
+// Every named configuration is valid in every scenario and resolves to different options than the
+// others.
+func TestConfigs_ResolveInEveryScenario(t *testing.T) {
 	for _, s := range All {
 		seen := map[string]string{}
 		for _, c := range Configs {
@@ -366,15 +362,15 @@ func TestEveryConfigurationResolvesInEveryScenario(t *testing.T) {
 			}
 			seen[string(options)] = c.Name
 			if s.Durability(spec.Options) == "" {
-				t.Errorf("%s with %s does not say what a crash loses", s.Name, c.Name)
+				t.Errorf("%s with %s has no durability description", s.Name, c.Name)
 			}
 		}
 	}
 }
 
-// B-141 (PragmaticFlow/NBomber#606): an interrupted run must close the store as it
-// would at its end: no abort marker, so that the next open needs no recovery.
-func TestB141_InterruptedRunClosesTheStore(t *testing.T) {
+// An interrupted run must close its store cleanly, so that the next Open needs no crash recovery
+// (PragmaticFlow/NBomber#606).
+func TestRun_ClosesTheStoreWhenInterrupted(t *testing.T) {
 	s, err := Find("append")
 	if err != nil {
 		t.Fatal(err)
@@ -404,7 +400,7 @@ func TestB141_InterruptedRunClosesTheStore(t *testing.T) {
 	}
 }
 
-// interruptingPacer interrupts the run when an operation is about to be due.
+// interruptingPacer calls interrupt when the operation with the given number is scheduled.
 type interruptingPacer struct {
 	pace.Pacer
 	at        uint64
@@ -418,15 +414,15 @@ func (p *interruptingPacer) Due(n uint64) time.Duration {
 	return p.Pacer.Due(n)
 }
 
-// Goal: rates and processor time can be compared, since each holds the same work of the
-// generator: every scenario that writes makes its message outside of the operation.
-func TestWhoeverWritesGeneratesAMessageBefore(t *testing.T) {
+// Every scenario that writes generates its message outside the timed operation, so that throughput
+// and CPU time are comparable between scenarios.
+func TestScenarios_GenerateMessagesOutsideTheTimedOperation(t *testing.T) {
 	for _, s := range All {
 		if s.Ops[0] != opAppend && s.Ops[0] != opWrite {
 			continue
 		}
 		if _, ok := s.New(small(t, s, nil)).(measure.Preparer); !ok {
-			t.Errorf("%s prepares nothing", s.Name)
+			t.Errorf("%s does not implement measure.Preparer", s.Name)
 		}
 	}
 }

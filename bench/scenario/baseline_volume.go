@@ -12,39 +12,36 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// preparation is how the files of a baseline are prepared before the first byte is
-// written. Each baseline has its own, independent of the configuration under test.
+// preparation selects how a baseline's files are initialized before the run. It is fixed for each
+// baseline and does not depend on the engine options.
 type preparation int
 
 const (
-	sparse    preparation = iota // length only: blocks and pages on first touch
-	populated                    // blocks reserved and every page created
-	written                      // blocks written with zeros and synced
+	sparse    preparation = iota // only the file length is set
+	populated                    // disk blocks are reserved and all pages faulted in
+	written                      // zeros are written and synced
 )
 
-// workerExtentBytes is what a worker of a baseline claims at a time, so that
-// the operation itself shares nothing with other workers.
+// workerExtentBytes is the amount of file space that a baseline worker claims at a time, so that
+// individual writes need no synchronization.
 const workerExtentBytes = 4 << 20
 
-// volume is the disk space of a baseline: as many files of the commit log's
-// size as the run's byte budget holds, each written once from start to end.
-// Nothing is recycled: a page that was written before is faster to write
-// again, and an append never has that advantage.
+// A volume is the set of files that a baseline writes. They have the size of commit log files and
+// together hold the run's byte budget. Each byte is written only once, because rewriting a page is
+// faster than any append could be.
 //
-// Concurrency: claim may be called by any worker; open and close only while
-// none runs.
+// Any worker may call claim concurrently. open and close must not run while workers do.
 type volume struct {
 	dir         string
 	fileBytes   int64
 	files       int
-	extentBytes int64 // claimed at a time
+	extentBytes int64 // bytes claimed at a time
 	regions     []mmap.Region
 	handles     []*os.File
-	next        atomic.Int64 // start of the next unclaimed extent, in bytes of the whole volume
+	next        atomic.Int64 // offset of the next unclaimed extent, counted across all files
 }
 
-// newVolume lays out budget bytes in files of fileBytes; the last one is not
-// shortened.
+// newVolume returns a volume with enough files of size fileBytes to hold budget bytes.
 func newVolume(dir string, fileBytes, budget, extentBytes int64) *volume {
 	return &volume{
 		dir:         dir,
@@ -54,8 +51,7 @@ func newVolume(dir string, fileBytes, budget, extentBytes int64) *volume {
 	}
 }
 
-// open creates, maps and prepares the files. When it fails nothing is left
-// open.
+// open creates, maps and prepares the volume's files. If it fails, it closes all of them.
 func (v *volume) open(ctx context.Context, how preparation) error {
 	if err := os.MkdirAll(v.dir, 0o777); err != nil {
 		return err
@@ -103,8 +99,7 @@ func (v *volume) openFile(path string, how preparation) error {
 	return nil
 }
 
-// close unmaps and closes all files. They stay on disk: the caller owns the
-// directory.
+// close unmaps and closes the volume's files but does not delete them.
 func (v *volume) close() error {
 	var errs []error
 	for _, r := range v.regions {
@@ -117,19 +112,19 @@ func (v *volume) close() error {
 	return errors.Join(errs...)
 }
 
-// extent is a worker's current piece of the volume.
+// An extent is the range of a file that one worker has claimed for its writes.
 type extent struct {
 	file int
-	at   int64 // next free byte, in the file
+	at   int64 // file offset of the next free byte
 	end  int64
 }
 
-// place returns where the worker's next n bytes go. When its extent is full it claims
-// the next one; errVolumeFull if there is none.
+// place returns the position for a worker's next n bytes, claiming a new extent if the current one
+// is full. It returns errBudgetUsed when the volume is full.
 func (v *volume) place(e *extent, n int64) (file int, at int64, err error) {
 	for e.at+n > e.end {
 		if n > v.fileBytes {
-			return 0, 0, fmt.Errorf("record of %d bytes does not fit a file of %d bytes: raise commitLogFileBytes", n, v.fileBytes)
+			return 0, 0, fmt.Errorf("a record of %d bytes does not fit in a file of %d bytes; increase commitLogFileBytes", n, v.fileBytes)
 		}
 		if err := v.claim(e, max(v.extentBytes, n)); err != nil {
 			return 0, 0, err
@@ -140,13 +135,13 @@ func (v *volume) place(e *extent, n int64) (file int, at int64, err error) {
 	return e.file, at, nil
 }
 
-// claim takes the next size bytes for a worker, less where a file ends.
+// claim reserves the next size bytes of the volume for a worker, or fewer at the end of a file.
 func (v *volume) claim(e *extent, size int64) error {
 	for {
 		start := v.next.Load()
 		file := start / v.fileBytes
 		if file >= int64(v.files) {
-			return errVolumeFull
+			return errBudgetUsed
 		}
 		end := min(start+size, (file+1)*v.fileBytes)
 		if v.next.CompareAndSwap(start, end) {

@@ -5,23 +5,23 @@ import (
 	"sync"
 )
 
-// groupWriter makes many concurrent records durable with few syncs. A writer leads a
-// new group when none is open: it waits for the sync before it to end, while others
-// join, then writes all records of the group with one call and syncs once. All return
-// together.
+// A groupWriter implements group commit: it makes concurrent records durable with few syncs. A
+// writer that finds no open group starts one and becomes its leader. Other writers join the group
+// while the leader waits for the previous sync. The leader then writes all the group's records with
+// one call and syncs once, and all members return together.
 //
 //	writers   A ──join──┐              C ─join─┐
 //	          B ──join──┤              A ─join─┤
 //	group 1   lead ─────┴─ write+sync ─┐       │
 //	group 2                  lead ─────┴ wait ─┴─ write+sync ─
 //
-// write is called by one leader at a time, in the order of the groups.
+// The write function is called by one leader at a time, in group order.
 type groupWriter struct {
 	write func(records []byte) error
 
 	mu   sync.Mutex
-	open *group   // guarded by mu; nil when no group can be joined
-	free []*group // guarded by mu; buffers to use again
+	open *group   // guarded by mu; the group that writers can join, or nil
+	free []*group // guarded by mu; finished groups for reuse
 
 	turn chan struct{} // holds a token while a leader writes
 }
@@ -30,7 +30,7 @@ func newGroupWriter(write func(records []byte) error) *groupWriter {
 	return &groupWriter{write: write, turn: make(chan struct{}, 1)}
 }
 
-// group is the records that one sync makes durable.
+// A group holds the records that one sync makes durable.
 type group struct {
 	records []byte
 	members int           // writers that have not returned yet
@@ -38,7 +38,7 @@ type group struct {
 	err     error
 }
 
-// append returns when the record is durable.
+// append adds a record to the open group and waits until that group is on disk.
 func (w *groupWriter) append(record []byte) error {
 	w.mu.Lock()
 	g, leads := w.open, w.open == nil
@@ -62,8 +62,8 @@ func (w *groupWriter) append(record []byte) error {
 
 func (w *groupWriter) lead(g *group) {
 	w.turn <- struct{}{}
-	// The writers of the previous group are about to come back. Let them run first,
-	// or every second group has one member only.
+	// Yield so that the writers of the previous group can join this one. Otherwise every second
+	// group would have only one member.
 	runtime.Gosched()
 	w.mu.Lock()
 	w.open = nil
@@ -73,7 +73,7 @@ func (w *groupWriter) lead(g *group) {
 	close(g.done)
 }
 
-// newGroup is called with mu held.
+// newGroup returns an empty group, reusing a finished one if possible. The caller must hold mu.
 func (w *groupWriter) newGroup() *group {
 	if n := len(w.free); n > 0 {
 		g := w.free[n-1]

@@ -6,32 +6,32 @@ import (
 	"commitlab/bench/measure"
 )
 
-// follower is an appender that also times how long each message takes from the start
-// of its put until it can be found by queue and key. The dispatcher reports that time
-// (Options.OnDispatched); the worker only reads the reports after each put, so that its
-// own delays do not count.
+// A follower is an appender that also measures dispatch latency: the time from the start of a put
+// until its message can be read by queue and key. The dispatcher supplies the end time through
+// Options.OnDispatched, so delays of the worker do not affect the result.
 type follower struct {
 	*appender
-	began    time.Time // of the times below
+	began    time.Time // origin of the times in passed and awaiting
 	passed   *milestones
-	awaiting []awaiting // by worker
+	awaiting []awaiting // one per worker
 }
 
-// awaited is a message that may not be dispatched yet.
+// awaited is a message whose dispatch has not been observed yet.
 type awaited struct {
-	end int64         // log offset after it
-	at  time.Duration // when its put began
+	end int64         // commit log offset of the end of the record
+	at  time.Duration // start time of the measurement
 }
 
-// awaiting is a ring of messages of one worker, oldest first. When it is full,
-// further messages are not followed.
+// awaiting is a ring buffer of one worker's undispatched messages, oldest first. While it is full,
+// the dispatch latency of new messages is not measured.
 type awaiting struct {
 	ring       [maxAwaiting]awaited
 	head, tail uint
-	seen       int64 // see milestones.when
+	seen       int64 // cursor for milestones.when
 }
 
-// maxAwaiting bounds what a worker follows at a time; a power of two.
+// maxAwaiting is the number of undispatched messages that one worker can track. It must be a power
+// of two.
 const maxAwaiting = 1 << 14
 
 func (a *awaiting) add(m awaited) {
@@ -41,7 +41,7 @@ func (a *awaiting) add(m awaited) {
 	}
 }
 
-// next removes the oldest message if it is dispatched and returns the time it took.
+// next removes the oldest message if it has been dispatched, and returns its dispatch latency.
 func (a *awaiting) next(passed *milestones) (took time.Duration, ok bool) {
 	if a.head == a.tail {
 		return 0, false
@@ -62,8 +62,8 @@ func newFollower(spec Spec) measure.Instance {
 	return f
 }
 
-// Op puts the worker's next message, timed as append, and observes which messages
-// have become readable.
+// Op puts the worker's next message, records the time of the put, and records the dispatch latency
+// of the messages that have become readable.
 func (f *follower) Op(w *measure.Worker) error {
 	start, began := w.Now(), time.Since(f.began)
 	r, err := f.append(w)
@@ -76,8 +76,9 @@ func (f *follower) Op(w *measure.Worker) error {
 	return nil
 }
 
-// Finish observes which messages have become readable. Without it after the last put, those
-// that take longest would be missing.
+// Finish records the dispatch latency of the messages that have become readable, and reports
+// whether none remain. It is also called after the last put, so that the slowest messages are not
+// omitted.
 func (f *follower) Finish(w *measure.Worker) (done bool) {
 	awaiting := &f.awaiting[w.ID]
 	for {

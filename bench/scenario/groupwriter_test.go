@@ -10,10 +10,9 @@ import (
 	"time"
 )
 
-// Goal: a group's members return only when their record was written, in groups
-// that do not overlap. Method: virtual time; a sync takes 1 ms, 50 writers
-// append 20 records each.
-func TestGroupReturnsAfterTheSyncOfItsRecord(t *testing.T) {
+// Every record is written exactly once, groups never overlap, and concurrent writers share syncs.
+// The test uses virtual time, in which a sync takes 1 ms.
+func TestGroupWriter_SharesSyncsBetweenWriters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log []byte
 		syncs, writing := 0, false
@@ -44,17 +43,17 @@ func TestGroupReturnsAfterTheSyncOfItsRecord(t *testing.T) {
 		for i := range writers {
 			for j := range each {
 				if record := fmt.Appendf(nil, "<%d.%d>", i, j); bytes.Count(log, record) != 1 {
-					t.Errorf("record %s is %d times in the log, want once", record, bytes.Count(log, record))
+					t.Errorf("record %s appears %d times in the log, want once", record, bytes.Count(log, record))
 				}
 			}
 		}
 		if syncs > 2*each+2 {
-			t.Errorf("%d syncs for %d records of each of %d writers: groups do not form", syncs, each, writers)
+			t.Errorf("%d syncs for %d records from each of %d writers: writers do not share syncs", syncs, each, writers)
 		}
 	})
 }
 
-func TestGroupIsDurableOnReturn(t *testing.T) {
+func TestGroupWriter_ReturnsOnlyWhenDurable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var durable []byte
@@ -83,9 +82,9 @@ func TestGroupIsDurableOnReturn(t *testing.T) {
 	})
 }
 
-func TestGroupTellsEveryMemberOfAFailure(t *testing.T) {
+func TestGroupWriter_ReportsAFailureToEveryMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		broken := errors.New("disk is gone")
+		broken := errors.New("disk failure")
 		calls := 0
 		w := newGroupWriter(func([]byte) error {
 			time.Sleep(time.Millisecond)
@@ -109,20 +108,20 @@ func TestGroupTellsEveryMemberOfAFailure(t *testing.T) {
 			})
 		}
 		all.Wait()
-		// The first group held at least its leader.
+		// The first group, which succeeds, has between one and ten members.
 		if failed < 10 || failed > 19 {
 			t.Errorf("%d of 20 appends failed; want all but those of the first group", failed)
 		}
 	})
 }
 
-func TestGroupReusesItsBuffers(t *testing.T) {
+func TestGroupWriter_ReusesBuffers(t *testing.T) {
 	w := newGroupWriter(func([]byte) error { return nil })
 	record := make([]byte, 1024)
 	for range 10 {
 		_ = w.append(record)
 	}
-	// The channel that wakes a group is the one thing made anew.
+	// Each group allocates only the channel that wakes its members.
 	if allocs := testing.AllocsPerRun(100, func() { _ = w.append(record) }); allocs > 1 {
 		t.Errorf("%v allocations per group, want 1", allocs)
 	}

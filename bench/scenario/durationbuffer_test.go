@@ -8,10 +8,10 @@ import (
 	"commitlab/bench/measure"
 )
 
-// Goal: each duration is recorded once, by whichever worker comes by, and those
-// beyond the bound are counted.
-func TestAsideIsRecordedOnce(t *testing.T) {
-	a := aside{op: opTailGet}
+// With concurrent writers and workers, each duration is recorded exactly once or counted as
+// dropped.
+func TestDurationBuffer_RecordsEachDurationOnce(t *testing.T) {
+	a := durationBuffer{op: opTailGet}
 	workers := []*measure.Worker{measure.NewWorker(0, 1, opMix, opTailGet), measure.NewWorker(1, 1, opMix, opTailGet)}
 	var adding, observing sync.WaitGroup
 	const each = 20_000
@@ -47,11 +47,11 @@ func TestAsideIsRecordedOnce(t *testing.T) {
 		t.Errorf("%d durations recorded or lost, want %d", recorded, 2*each)
 	}
 
-	for range maxAside + 5 {
+	for range maxBuffered + 5 {
 		a.add(1)
 	}
 	a.observe(workers[0])
-	if got := workers[0].Observed()[1].Service.Count(); got != maxAside {
-		t.Errorf("%d recorded of more than the bound, want %d", got, maxAside)
+	if got := workers[0].Observed()[1].Service.Count(); got != maxBuffered {
+		t.Errorf("%d durations recorded after overfilling the buffer, want %d", got, maxBuffered)
 	}
 }

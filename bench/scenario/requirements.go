@@ -9,11 +9,10 @@ import (
 	"commitlab/engine"
 )
 
-// The functions below fill in the options that a scenario needs and the
-// configuration leaves open; an option that contradicts what the scenario measures
-// is an error.
+// The functions in this file set the engine options that a scenario needs, unless the configuration
+// has set them. They return an error if an option contradicts what the scenario measures.
 
-// needLog leaves dispatch out unless it was set.
+// needLog requires the given flush mode, and turns dispatch off unless it was explicitly set to on.
 func needLog(o *Options, flush engine.FlushMode) error {
 	o.DisableDispatch = !o.dispatchOn
 	return needFlush(o, flush)
@@ -21,7 +20,7 @@ func needLog(o *Options, flush engine.FlushMode) error {
 
 func needFlush(o *Options, mode engine.FlushMode) error {
 	if o.Flush != "" && o.Flush != mode {
-		return fmt.Errorf("option flush: got %s, want %s: that is what the scenario measures", o.Flush, mode)
+		return fmt.Errorf("option flush: got %s, want %s, which is the mode that this scenario measures", o.Flush, mode)
 	}
 	o.Flush = mode
 	return nil
@@ -29,56 +28,58 @@ func needFlush(o *Options, mode engine.FlushMode) error {
 
 func needDispatch(o *Options) error {
 	if o.DisableDispatch || o.DisableIndex {
-		return errors.New("options dispatch and index: got off, want on: that is what the scenario measures")
+		return errors.New("options dispatch and index must be on, because this scenario needs the consume queues and the index")
 	}
 	return nil
 }
 
-// needRebuild has all of the log dispatched: RocketMQ's rules would leave out what lies
-// before the files that it verifies.
+// needRebuild makes recovery dispatch the whole commit log. RocketMQ's recovery rules would skip
+// the older files.
 func needRebuild(o *Options) error {
 	o.RecoverFrom = engine.RecoverFirst
 	return needDispatch(o)
 }
 
-// needSmallFiles has files roll often and leaves dispatch out.
+// needSmallFiles uses small commit log files so that they fill quickly, and turns dispatch off
+// unless it was explicitly set to on.
 func needSmallFiles(o *Options) error {
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, 4<<20)
 	o.DisableDispatch = !o.dispatchOn
 	return nil
 }
 
-// needRecovery has the byte budget spread over several log files.
+// needRecovery uses a file size that spreads the stored messages over several commit log files.
 func needRecovery(o *Options) error {
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, 64<<20)
 	return needDispatch(o)
 }
 
-// needCold has every record read by the way that the option coldRead names, and
-// the kernel read no more than it is asked for.
+// needCold makes the store treat every record as cold, so that the coldRead option applies to all
+// reads. It also turns read-ahead off.
 func needCold(o *Options) error {
 	o.Advise = cmp.Or(o.Advise, engine.AdviseRandom)
 	o.ColdAfterBytes = cmp.Or(o.ColdAfterBytes, 1)
 	return needDispatch(o)
 }
 
-// needDestroy has files expire at once, but deleted only on request.
+// needDestroy makes files expire immediately but keeps the store from deleting them until the
+// scenario asks.
 func needDestroy(o *Options) error {
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, 256<<20)
 	o.DisableDispatch = !o.dispatchOn
 	o.FileReserved = cmp.Or(o.FileReserved, time.Millisecond)
-	o.DeleteWhen = cmp.Or(o.DeleteWhen, fmt.Sprintf("%02d", (time.Now().Hour()+12)%24)) // not within the next hours
+	o.DeleteWhen = cmp.Or(o.DeleteWhen, fmt.Sprintf("%02d", (time.Now().Hour()+12)%24)) // 12 hours from now
 	o.DeleteFileInterval = cmp.Or(o.DeleteFileInterval, time.Millisecond)
-	o.CleanInterval = cmp.Or(o.CleanInterval, 100*time.Millisecond) // how often held files are tried again
+	o.CleanInterval = cmp.Or(o.CleanInterval, 100*time.Millisecond) // retry interval for files that readers hold
 	o.DestroyForceAfter = cmp.Or(o.DestroyForceAfter, 500*time.Millisecond)
 	return nil
 }
 
-// rollingFiles is how many files the log of a retention scenario may have.
+// rollingFiles is the default size limit of the commit log in the retention scenarios, in files.
 const rollingFiles = 4
 
-// needRolling keeps the log to a few small files. Without dispatch append is the
-// only bystander.
+// needRolling limits the commit log to a few small files. Dispatch may be off, in which case the
+// scenario measures only appends and deletions.
 func needRolling(o *Options, flush engine.FlushMode) error {
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, 64<<20)
 	o.MaxLogBytes = cmp.Or(o.MaxLogBytes, rollingFiles*o.CommitLogFileBytes)

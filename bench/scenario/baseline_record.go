@@ -7,20 +7,20 @@ import (
 	"commitlab/engine/message"
 )
 
-// recordsPerWorker is how many encoded records a baseline's worker writes in turn: few,
-// so that they stay in the first-level cache, as a message that was just created does.
+// recordsPerWorker is the number of encoded records that a baseline worker cycles through. It is
+// small so that they stay in the L1 cache, as a newly created message would.
 const recordsPerWorker = 16
 
-// record is one encoded message and its body within.
+// A record is one encoded message.
 type record struct {
 	bytes []byte
-	body  []byte // view into bytes
+	body  []byte // subslice of bytes
 }
 
-// crcOffset is where a record keeps the CRC of its body: after size and magic.
+// crcOffset is the position of the body CRC in a record, after the size and the magic number.
 const crcOffset = 8
 
-// encodeRecords encodes the first messages of a worker as the store would.
+// encodeRecords encodes a worker's first messages in the commit log's record format.
 func encodeRecords(w *workload.Workload, worker int) ([]record, error) {
 	g := w.Generator(worker)
 	records := make([]record, recordsPerWorker)
@@ -41,15 +41,15 @@ func encodeRecords(w *workload.Workload, worker int) ([]record, error) {
 	return records, nil
 }
 
-// placed is where a baseline wrote which of a worker's records.
+// placed records the file and offset at which a baseline wrote one of a worker's records.
 type placed struct {
 	file   int
 	at     int64
 	record int
 }
 
-// RecordBytes is the mean size of a record of the workload: the mean body and the
-// overhead of the first messages.
+// RecordBytes returns the mean size of a workload's encoded records. The overhead per record is
+// estimated from the first messages.
 func RecordBytes(spec workload.Spec) (float64, error) {
 	w, err := workload.New(spec)
 	if err != nil {

@@ -12,29 +12,27 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// logScan reads a commit log in sequence and takes the CRC of every byte: the least
-// work that verifies it. It maps file after file, as recovery does, so the page
-// faults of a fresh mapping are part of it; it ignores record limits and uses one
-// processor.
+// A logScan reads a commit log sequentially and computes the CRC of every byte, which is the
+// minimum work needed to verify it. Like recovery, it maps one file at a time and takes the page
+// faults of a new mapping. It ignores record boundaries and uses one CPU.
 //
-// The log is in the page cache, since it has just been written. What the disk would
-// add is not measured, here or in recovery.
+// The log has just been written and is in the page cache, so disk reads are not measured.
 type logScan struct {
-	files     []string // oldest first
+	files     []string // paths, oldest first
 	fileBytes int64
-	end       int64 // bytes of the log; the rest of the last file is not read
+	end       int64 // end offset of the log; later bytes are not read
 	sums      []uint32
 
-	at     int64 // next byte
+	at     int64 // offset of the next byte to read
 	file   *os.File
-	region mmap.Region // of the file that holds at; nil between files
+	region mmap.Region // mapping of the current file; nil between files
 }
 
-// scanStepBytes is what one operation of a scan reads.
+// scanStepBytes is the number of bytes that one step of a commit log scan reads.
 const scanStepBytes = 1 << 20
 
-// newLogScan scans the log of a closed store up to end once and keeps the CRC of
-// each step.
+// newLogScan reads the commit log of a closed store once, up to offset end, and saves the CRC of
+// each step for later comparison.
 func newLogScan(dir string, fileBytes, end int64) (*logScan, error) {
 	l := &logScan{fileBytes: fileBytes, end: end}
 	for base := int64(0); base < end; base += fileBytes {
@@ -50,8 +48,8 @@ func newLogScan(dir string, fileBytes, end int64) (*logScan, error) {
 	return l, nil
 }
 
-// step reads up to scanStepBytes and returns their CRC. Behind the last byte it
-// begins again.
+// step reads up to scanStepBytes of the commit log and returns their CRC. At the end of the log it
+// wraps around to the start.
 func (l *logScan) step() (sum uint32, err error) {
 	if l.region == nil {
 		if err := l.open(); err != nil {
@@ -94,22 +92,24 @@ func (l *logScan) close() error {
 	return errors.Join(errs...)
 }
 
-// check reads the next step and compares its CRC with that of the first pass.
+// check reads the next part of the commit log and compares its CRC with the one from the first
+// pass.
 func (l *logScan) check() error {
 	at := l.at
 	sum, err := l.step()
 	if err != nil {
 		return err
 	}
-	// Steps end with their file, so they are numbered by file and place in it.
+	// A step never crosses a file boundary, so its index depends on the file and the position in
+	// it.
 	steps := (l.fileBytes + scanStepBytes - 1) / scanStepBytes
 	if want := l.sums[at/l.fileBytes*steps+at%l.fileBytes/scanStepBytes]; sum != want {
-		return fmt.Errorf("%w: the log from offset %d on has CRC %08x, had %08x", errAnswer, at, sum, want)
+		return fmt.Errorf("%w: the commit log at offset %d has CRC %08x, but had %08x in the first scan", errWrongResult, at, sum, want)
 	}
 	return nil
 }
 
-// pass reads the whole log.
+// pass reads and checks the whole commit log once.
 func (l *logScan) pass() error {
 	for {
 		if err := l.check(); err != nil || l.at == 0 {
@@ -118,23 +118,23 @@ func (l *logScan) pass() error {
 	}
 }
 
-// baselineScan times the steps of a scan of a log that the engine wrote.
+// baselineScan times a sequential CRC scan of a commit log that the engine wrote.
 type baselineScan struct {
-	atRest
+	closedStore
 	scan *logScan
 }
 
-// Setup fills a store and closes it.
+// Setup fills a store, closes it and scans its commit log once.
 func (b *baselineScan) Setup(ctx context.Context) (err error) {
-	if err := b.atRest.Setup(ctx); err != nil {
+	if err := b.closedStore.Setup(ctx); err != nil {
 		return err
 	}
 	b.scan, err = newLogScan(b.spec.Dir, b.spec.Options.CommitLogFileBytes, b.end)
 	return err
 }
 
-// Op reads the next MiB.
+// Op reads the next MiB of the commit log.
 func (b *baselineScan) Op(*measure.Worker) error { return b.scan.check() }
 
-// Close closes the file that the scan is in.
+// Close closes the commit log file that is being scanned.
 func (b *baselineScan) Close() error { return b.scan.close() }

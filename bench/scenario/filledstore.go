@@ -12,17 +12,17 @@ import (
 	"commitlab/engine/message"
 )
 
-// filled is a store full of dispatched messages: what scenarios that read start from.
-// The messages are those of the generator of worker 0.
-type filled struct {
+// A filledStore is a store full of dispatched messages, and is the starting point of the scenarios
+// that read. Its messages come from the workload generator of worker 0.
+type filledStore struct {
 	spec  Spec
 	data  *workload.Workload
 	store *engine.Store
-	put   []stored // by sequence; one in step of them
-	step  int      // 0 means 1
+	put   []stored // every step-th message, in the order of the puts
+	step  int      // sampling interval of put; 0 means 1
 }
 
-// stored is where one message is, and its unique key.
+// stored holds the location and the unique key of one stored message.
 type stored struct {
 	offset      int64
 	queueOffset int64
@@ -32,8 +32,8 @@ type stored struct {
 	key         string
 }
 
-// fill opens the store and puts messages until the byte budget is used.
-func (f *filled) fill(ctx context.Context) (err error) {
+// fill opens the store and puts messages until the run's byte budget is used up.
+func (f *filledStore) fill(ctx context.Context) (err error) {
 	f.spec.Workload.UniqueKeys = true
 	if f.data, err = workload.New(f.spec.Workload); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (f *filled) fill(ctx context.Context) (err error) {
 	return nil
 }
 
-func (f *filled) putAll(ctx context.Context) error {
+func (f *filledStore) putAll(ctx context.Context) error {
 	g := f.data.Generator(0)
 	var m *message.Message
 	put := func() (engine.PutResult, error) { return f.store.Put(m) }
@@ -56,7 +56,7 @@ func (f *filled) putAll(ctx context.Context) error {
 			return err
 		}
 		m = g.Next()
-		r, err := settingUp.put(ctx, put)
+		r, err := setupRetry.put(ctx, put)
 		if err != nil {
 			return err
 		}
@@ -70,9 +70,9 @@ func (f *filled) putAll(ctx context.Context) error {
 	return awaitDispatch(ctx, f.store)
 }
 
-// Verify reads a sample of the messages back by physical offset and compares them
-// with the workload.
-func (f *filled) Verify(ctx context.Context) error {
+// Verify reads back a sample of the messages by physical offset and compares them with the
+// generated workload.
+func (f *filledStore) Verify(ctx context.Context) error {
 	return f.verify(ctx, func(m *stored, check func(*engine.StoredMessage) error) error {
 		view, err := f.store.At(m.offset)
 		if err != nil {
@@ -83,8 +83,9 @@ func (f *filled) Verify(ctx context.Context) error {
 	})
 }
 
-// verify calls read for a sample of the messages; read passes the record of each to check.
-func (f *filled) verify(ctx context.Context, read func(m *stored, check func(*engine.StoredMessage) error) error) error {
+// verify compares a sample of the messages with the generated workload. The read function must
+// fetch the given message from the store and pass it to check.
+func (f *filledStore) verify(ctx context.Context, read func(m *stored, check func(*engine.StoredMessage) error) error) error {
 	g := f.data.Generator(0)
 	for i := 0; i < len(f.put); i += max(len(f.put)/sampleSize, 1) {
 		if err := ctx.Err(); err != nil {
@@ -98,26 +99,26 @@ func (f *filled) verify(ctx context.Context, read func(m *stored, check func(*en
 	return nil
 }
 
-// Counters returns the store's own counters.
-func (f *filled) Counters() any { return f.store.Snapshot() }
+// Counters returns a snapshot of the store's counters.
+func (f *filledStore) Counters() any { return f.store.Snapshot() }
 
 // Close closes the store.
-func (f *filled) Close() error { return f.store.Close() }
+func (f *filledStore) Close() error { return f.store.Close() }
 
-// atRest is a filled store that is closed: what scenarios start from that open it
-// themselves or read its files.
-type atRest struct {
-	filled
+// A closedStore is a store that has been filled and then closed. It is the starting point of the
+// scenarios that open the store themselves or read its files directly.
+type closedStore struct {
+	filledStore
 	messages int64
-	end      int64 // of the log
-	// beforeClose is called when all messages are dispatched; nil for nothing.
+	end      int64 // end offset of the commit log
+	// beforeClose, if not nil, is called after all messages are dispatched and before the store is
+	// closed.
 	beforeClose func() error
 }
 
-// Setup fills a store and closes it. Of the list of messages only what Verify reads
-// is kept: half a million of them would be a load on the garbage collector while
-// something is measured.
-func (a *atRest) Setup(ctx context.Context) (err error) {
+// Setup fills a store and closes it. It keeps only the sample of messages that Verify reads,
+// because the full list would add garbage collection work during the measurement.
+func (a *closedStore) Setup(ctx context.Context) (err error) {
 	if err := a.fill(ctx); err != nil {
 		return err
 	}
@@ -135,16 +136,16 @@ func (a *atRest) Setup(ctx context.Context) (err error) {
 	return errors.Join(err, a.store.Close())
 }
 
-// Verify opens the store once more and compares a sample.
-func (a *atRest) Verify(ctx context.Context) (err error) {
+// Verify reopens the store and compares a sample of its messages with the generated workload.
+func (a *closedStore) Verify(ctx context.Context) (err error) {
 	if a.store, err = engine.Open(a.spec.Dir, a.spec.Options.Options); err != nil {
 		return err
 	}
-	return errors.Join(a.filled.Verify(ctx), a.store.Close())
+	return errors.Join(a.filledStore.Verify(ctx), a.store.Close())
 }
 
-// Counters returns nil: no store is open between operations.
-func (a *atRest) Counters() any { return nil }
+// Counters returns nil, because the store is closed between operations.
+func (a *closedStore) Counters() any { return nil }
 
-// Close has nothing to close.
-func (a *atRest) Close() error { return nil }
+// Close does nothing, because the store is already closed.
+func (a *closedStore) Close() error { return nil }

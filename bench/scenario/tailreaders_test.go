@@ -11,9 +11,9 @@ import (
 	"commitlab/engine"
 )
 
-// Goal: the tail readers get every message of every queue, and a caller that waits
-// for more than there is learns how many there were.
-func TestTailReadersGetEveryMessage(t *testing.T) {
+// The tail readers receive every message of every queue, and waiting for more messages than exist
+// times out.
+func TestTailReaders_ReceiveEveryMessage(t *testing.T) {
 	data, err := workload.New(workload.Spec{Topics: 2, Queues: 3})
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestTailReadersGetEveryMessage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tails := followTails(s, data.Spec())
+	readers := followTails(s, data.Spec())
 	const messages = 500
 	g := data.Generator(0)
 	for range messages {
@@ -34,25 +34,24 @@ func TestTailReadersGetEveryMessage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := tails.await(t.Context(), messages); err != nil {
+	if err := readers.await(t.Context(), messages); err != nil {
 		t.Error(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if err := tails.await(ctx, messages+1); !errors.Is(err, context.DeadlineExceeded) {
+	if err := readers.await(ctx, messages+1); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("waiting for one more: %v", err)
 	}
-	tails.stop()
-	if got := tails.read.Load(); got != messages || tails.failure.get() != nil {
-		t.Errorf("read %d of %d messages, failure %v", got, messages, tails.failure.get())
+	readers.stop()
+	if got := readers.read.Load(); got != messages || readers.failure.get() != nil {
+		t.Errorf("read %d of %d messages, failure %v", got, messages, readers.failure.get())
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// Goal: a reader that ends before it is asked to is an error of the run.
-func TestTailReaderThatFailsIsReported(t *testing.T) {
+func TestTailReaders_ReportAFailedReader(t *testing.T) {
 	s, err := engine.Open(filepath.Join(t.TempDir(), "store"), engine.Options{
 		CommitLogFileBytes:    1 << 20,
 		ConsumeQueueFileBytes: 2000,
@@ -61,12 +60,12 @@ func TestTailReaderThatFailsIsReported(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tails := followTails(s, workload.Spec{Topics: 1, Queues: 1})
+	readers := followTails(s, workload.Spec{Topics: 1, Queues: 1})
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := tails.await(t.Context(), 1); !errors.Is(err, engine.ErrClosing) {
+	if err := readers.await(t.Context(), 1); !errors.Is(err, engine.ErrClosing) {
 		t.Errorf("got %v, want ErrClosing", err)
 	}
-	tails.stop()
+	readers.stop()
 }

@@ -11,21 +11,21 @@ import (
 	"commitlab/engine"
 )
 
-// tails are readers at the end of every queue of a workload, one goroutine each: they
-// wait for the next message and get what is there.
-type tails struct {
+// tailReaders consumes every queue of a workload, with one goroutine per queue that waits for new
+// messages and reads them.
+type tailReaders struct {
 	store   *engine.Store
-	gets    aside
+	gets    durationBuffer
 	cancel  context.CancelFunc
 	readers sync.WaitGroup
-	read    atomic.Int64 // messages got by all readers
+	read    atomic.Int64 // total number of messages read
 	failure firstError
 }
 
-// followTails starts the readers. Each begins at the first message of its queue.
-func followTails(s *engine.Store, w workload.Spec) *tails {
+// followTails starts one reader per queue, each at the queue's first message.
+func followTails(s *engine.Store, w workload.Spec) *tailReaders {
 	ctx, cancel := context.WithCancel(context.Background())
-	t := &tails{store: s, gets: aside{op: opTailGet}, cancel: cancel}
+	t := &tailReaders{store: s, gets: durationBuffer{op: opTailGet}, cancel: cancel}
 	for _, topic := range w.TopicNames() {
 		for id := range int32(w.Queues) {
 			t.readers.Go(func() {
@@ -38,9 +38,9 @@ func followTails(s *engine.Store, w workload.Spec) *tails {
 	return t
 }
 
-// follow reads one queue until the context ends. The get is timed, the wait before
-// it is not.
-func (t *tails) follow(ctx context.Context, topic string, id int32) error {
+// follow reads one queue until ctx is canceled. It times each Get but not the wait for new
+// messages.
+func (t *tailReaders) follow(ctx context.Context, topic string, id int32) error {
 	var r engine.GetResult
 	for next := int64(0); ; next = r.Next {
 		if err := t.store.Wait(ctx, topic, id, next); err != nil {
@@ -58,24 +58,24 @@ func (t *tails) follow(ctx context.Context, topic string, id int32) error {
 		}
 		r.Release()
 		if !gapless {
-			return fmt.Errorf("%w: get %s/%d at %d: %v, %d messages, next %d", errAnswer, topic, id, next, r.Status, n, r.Next)
+			return fmt.Errorf("%w: get from queue %s/%d at offset %d returned status %v, %d messages and next offset %d", errWrongResult, topic, id, next, r.Status, n, r.Next)
 		}
 		t.gets.add(took)
 		t.read.Add(n)
 	}
 }
 
-// await returns when the readers have got this number of messages in all, or one has failed.
-func (t *tails) await(ctx context.Context, messages int64) error {
+// await waits until the readers have read the given total number of messages, or one of them fails.
+func (t *tailReaders) await(ctx context.Context, messages int64) error {
 	err := await(ctx, func() (bool, error) { return t.read.Load() >= messages, t.failure.get() })
 	if err != nil && err == ctx.Err() {
-		err = fmt.Errorf("tail readers have %d of %d messages: %w", t.read.Load(), messages, err)
+		err = fmt.Errorf("the tail readers have read only %d of %d messages: %w", t.read.Load(), messages, err)
 	}
 	return err
 }
 
-// stop ends all readers.
-func (t *tails) stop() {
+// stop cancels all readers and waits for them to exit.
+func (t *tailReaders) stop() {
 	t.cancel()
 	t.readers.Wait()
 }
