@@ -251,7 +251,7 @@ func TestWith_AppliesPeerAndStoreSettings(t *testing.T) {
 }
 
 func TestDurability_ReflectsSettings(t *testing.T) {
-	for i, want := range []string{"async flush every 500 ms of 4 pages", "async flush every 500 ms", "transient buffers, committed every 200 ms"} {
+	for i, want := range []string{"async flush every 500 ms if at least 4 pages", "async flush every 500 ms", "transient buffers committed every 200 ms"} {
 		o, err := peer.Configs[i].Options.Resolve("append", nil)
 		if got := o.Durability("append"); err != nil || !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %q, want %q", peer.Configs[i].Name, got, want)
@@ -261,7 +261,7 @@ func TestDurability_ReflectsSettings(t *testing.T) {
 	if got := o.Durability("append_sync"); !strings.Contains(got, "transient pool is not used") {
 		t.Errorf("synchronous with a transient pool: %q", got)
 	}
-	if got := o.Durability("lookup"); got != "nothing is written while it is measured" {
+	if got := o.Durability("lookup"); got != "nothing is written during the measurement" {
 		t.Errorf("lookup: %q", got)
 	}
 }

@@ -57,10 +57,10 @@ func rocketMQDurability(o Options) string {
 		}
 		return byDefault
 	}
-	text := fmt.Sprintf("async flush every %s ms of %s pages or more, of all every %s ms",
+	text := fmt.Sprintf("async flush every %s ms if at least %s pages are dirty, and always every %s ms",
 		interval("flushIntervalCommitLog", "500"), interval("flushCommitLogLeastPages", "4"), interval("flushCommitLogThoroughInterval", "10000"))
 	if transient {
-		text = fmt.Sprintf("transient buffers, committed every %s ms (lost with the process); ", interval("commitIntervalCommitLog", "200")) + text
+		text = fmt.Sprintf("transient buffers committed every %s ms (a process crash loses their contents); ", interval("commitIntervalCommitLog", "200")) + text
 	}
 	return text
 }

@@ -89,7 +89,7 @@ func ratePerSecond(p pace.Pacer) (rate float64, ok bool) {
 // Durability describes what a crash would lose in the given scenario, for the run's manifest.
 func (o Options) Durability(scenario string) string {
 	if n, _ := needsOf(scenario); n.reads {
-		return "nothing is written while it is measured"
+		return "nothing is written during the measurement"
 	}
 	p, err := o.program()
 	if err != nil {
