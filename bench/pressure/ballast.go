@@ -80,7 +80,7 @@ func (r *ballast) take(n int64) error {
 	if !r.locked {
 		return nil
 	}
-	if err := region.Lock(0, n, false); err != nil {
+	if err := region.Lock(0, n); err != nil {
 		if r.held == r.taken-n { // the first that could not be
 			r.notes = append(r.notes, fmt.Sprintf("memory from %s on is touched and not locked: %v", host.Size(r.held), err))
 		}

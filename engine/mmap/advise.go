@@ -15,8 +15,6 @@ type Advice string
 const (
 	// Normal selects the kernel's default read-ahead.
 	Normal Advice = "normal"
-	// Sequential asks the kernel to read ahead aggressively and to free pages soon after use.
-	Sequential Advice = "sequential"
 	// Random disables read-ahead.
 	Random Advice = "random"
 	// WillNeed starts reading the range into the page cache.

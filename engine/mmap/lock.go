@@ -6,17 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func (r *region) Lock(off, n int64, onFault bool) error {
-	op := "lock"
-	if onFault {
-		op = "lock on fault"
-	}
-	return r.withRange(op, off, n, func(mem []byte) error {
-		call := unix.Mlock
-		if onFault {
-			call = mlockOnFault
-		}
-		if err := retry(func() error { return call(mem) }); err != nil {
+func (r *region) Lock(off, n int64) error {
+	return r.withRange("lock", off, n, func(mem []byte) error {
+		if err := retry(func() error { return unix.Mlock(mem) }); err != nil {
 			return fmt.Errorf("%w (RLIMIT_MEMLOCK %s)", err, memlockLimit())
 		}
 		return nil

@@ -104,18 +104,13 @@ func TestLock_ReportsErrnoAndLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := newAnonymous(t, 1<<20)
-	if err := r.Lock(0, limit/2, false); err != nil {
+	if err := r.Lock(0, limit/2); err != nil {
 		t.Skipf("cannot lock within the limit: %v", err)
 	}
-	for _, onFault := range []bool{false, true} {
-		err := r.Lock(0, 1<<20, onFault)
-		if !errors.Is(err, unix.ENOMEM) {
-			t.Errorf("onFault=%v: got %v, want ENOMEM", onFault, err)
-			continue
-		}
-		if !strings.Contains(err.Error(), "RLIMIT_MEMLOCK 65536 bytes") {
-			t.Errorf("onFault=%v: error does not name the limit: %v", onFault, err)
-		}
+	if err := r.Lock(0, 1<<20); !errors.Is(err, unix.ENOMEM) {
+		t.Errorf("got %v, want ENOMEM", err)
+	} else if !strings.Contains(err.Error(), "RLIMIT_MEMLOCK 65536 bytes") {
+		t.Errorf("error does not name the limit: %v", err)
 	}
 	r.Bytes()[1<<20-1] = 1 // the memory is still usable
 	if err := r.Unlock(0, limit/2); err != nil {

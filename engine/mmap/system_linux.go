@@ -1,8 +1,6 @@
 package mmap
 
 import (
-	"unsafe"
-
 	"golang.org/x/sys/unix"
 )
 
@@ -10,7 +8,7 @@ func fdatasync(fd int) error { return unix.Fdatasync(fd) }
 
 // adviceNumbers maps each Advice to its madvise(2) constant.
 var adviceNumbers = map[Advice]int{
-	Normal: unix.MADV_NORMAL, Sequential: unix.MADV_SEQUENTIAL, Random: unix.MADV_RANDOM,
+	Normal: unix.MADV_NORMAL, Random: unix.MADV_RANDOM,
 	WillNeed: unix.MADV_WILLNEED, DontNeed: unix.MADV_DONTNEED, HugePage: unix.MADV_HUGEPAGE, SmallPage: unix.MADV_NOHUGEPAGE,
 }
 
@@ -19,14 +17,6 @@ func populate(mem []byte, m PopulateMode) error {
 		return unix.Madvise(mem, unix.MADV_POPULATE_WRITE)
 	}
 	return unix.Madvise(mem, unix.MADV_POPULATE_READ)
-}
-
-func mlockOnFault(mem []byte) error {
-	_, _, errno := unix.Syscall(unix.SYS_MLOCK2, uintptr(unsafe.Pointer(unsafe.SliceData(mem))), uintptr(len(mem)), unix.MLOCK_ONFAULT)
-	if errno != 0 {
-		return errno
-	}
-	return nil
 }
 
 func cachestat(fd int, off, n int64) (CacheStat, error) {

@@ -12,12 +12,10 @@ func fdatasync(fd int) error { return unix.Fsync(fd) }
 
 // adviceNumbers maps each Advice to its madvise(2) constant.
 var adviceNumbers = map[Advice]int{
-	Normal: unix.MADV_NORMAL, Sequential: unix.MADV_SEQUENTIAL, Random: unix.MADV_RANDOM,
+	Normal: unix.MADV_NORMAL, Random: unix.MADV_RANDOM,
 	WillNeed: unix.MADV_WILLNEED, DontNeed: unix.MADV_DONTNEED,
 }
 
 func populate([]byte, PopulateMode) error { return errors.ErrUnsupported }
-
-func mlockOnFault([]byte) error { return errors.ErrUnsupported }
 
 func cachestat(int, int64, int64) (CacheStat, error) { return CacheStat{}, errors.ErrUnsupported }

@@ -165,7 +165,7 @@ func (f *File) lock(o *Options) error {
 	if memory, limit := mmap.Memory(); memory > 0 && 2*f.size > memory/10*9 {
 		return fmt.Errorf("two files of %d bytes do not fit into the memory limit of %d bytes (%s); use smaller files", f.size, memory, limit)
 	}
-	return f.region.Lock(0, f.size, false)
+	return f.region.Lock(0, f.size)
 }
 
 // populate maps the pages of [off, off+n) for writing and reports whether it succeeded.

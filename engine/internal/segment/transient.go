@@ -53,7 +53,7 @@ func NewPool(count int, size int64, o *Options, ready bool, onEmpty func()) (*Po
 			clear(region.Bytes()) // touch the pages, because mlock may fail
 		}
 		if ready || o.MemoryLock {
-			o.Optional.Record("mlock transient buffers", region.Lock(0, size, false), "buffers stay unlocked")
+			o.Optional.Record("mlock transient buffers", region.Lock(0, size), "buffers stay unlocked")
 		}
 		p.free <- region.Bytes()
 	}

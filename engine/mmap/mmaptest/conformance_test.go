@@ -124,8 +124,7 @@ func calls(r mmap.Region) map[string]func(off, n int64) error {
 		},
 		"Advise":    func(off, n int64) error { return r.Advise(off, n, mmap.Normal) },
 		"Populate":  func(off, n int64) error { return r.Populate(off, n, mmap.PopulateWrite) },
-		"Lock":      func(off, n int64) error { return r.Lock(off, n, false) },
-		"LockFault": func(off, n int64) error { return r.Lock(off, n, true) },
+		"Lock":      r.Lock,
 		"Unlock":    r.Unlock,
 		"CacheStat": func(off, n int64) error { _, err := r.CacheStat(off, n); return err },
 	}

@@ -160,8 +160,8 @@ func (r *faultyRegion) Populate(off, n int64, m mmap.PopulateMode) error {
 	return r.call(OpPopulate, off, n, func(off, n int64) error { return r.Region.Populate(off, n, m) })
 }
 
-func (r *faultyRegion) Lock(off, n int64, onFault bool) error {
-	return r.call(OpLock, off, n, func(off, n int64) error { return r.Region.Lock(off, n, onFault) })
+func (r *faultyRegion) Lock(off, n int64) error {
+	return r.call(OpLock, off, n, r.Region.Lock)
 }
 
 func (r *faultyRegion) SetName(name string) {

@@ -98,7 +98,7 @@ func TestFail_StopsAfterTheGivenNumberOfCalls(t *testing.T) {
 		t.Errorf("third sync: %v", err)
 	}
 	h.Fail(syscall.EPERM, 1, mmaptest.OpLock)
-	if err := r.Lock(0, 1, true); !errors.Is(err, syscall.EPERM) {
+	if err := r.Lock(0, 1); !errors.Is(err, syscall.EPERM) {
 		t.Errorf("lock: got %v, want EPERM", err)
 	}
 	h.Fail(errors.ErrUnsupported, 1, mmaptest.OpAllocate)

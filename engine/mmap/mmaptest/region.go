@@ -68,7 +68,7 @@ func (r *region) SetName(string)   {}
 
 func (r *region) Advise(off, n int64, _ mmap.Advice) error         { return r.do(off, n, nothing) }
 func (r *region) Populate(off, n int64, _ mmap.PopulateMode) error { return r.do(off, n, nothing) }
-func (r *region) Lock(off, n int64, _ bool) error                  { return r.do(off, n, nothing) }
+func (r *region) Lock(off, n int64) error                          { return r.do(off, n, nothing) }
 func (r *region) Unlock(off, n int64) error                        { return r.do(off, n, nothing) }
 
 func nothing([]byte) error { return nil }
