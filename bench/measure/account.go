@@ -10,34 +10,35 @@ import (
 )
 
 const (
-	// SlowAfter is the service time from which an operation is looked into: its
-	// thread's accounting is read and its own time derived. The own time of a
-	// shorter one is its service time.
+	// slowAfter is the service time above which an operation is inspected: the worker reads its
+	// thread's accounting and derives the operation's own time from it. For a shorter operation,
+	// own time equals service time.
 	slowAfter = 20 * time.Microsecond
-	// snapshotAge is how old the reading before an operation may be. One that is
-	// older is taken anew before the operation starts: 0.35 µs for each 200 µs.
+	// maxReadingAge is how old the last accounting reading may be when an operation starts. An
+	// older reading is refreshed first, which costs 0.35 µs once every 200 µs.
 	maxReadingAge = 200 * time.Microsecond
-	// spareAge and spareTime are the age from which a reading is renewed while a
-	// worker waits for a due time, and how far that must be off.
+	// A worker that is waiting for a due time refreshes its accounting reading if the reading is
+	// older than idleRefreshAge and the due time is more than idleRefreshMargin away.
 	idleRefreshAge    = maxReadingAge / 2
 	idleRefreshMargin = 3 * time.Microsecond
-	// readingError is the disagreement of the clock and the thread's CPU clock that
-	// proves nothing.
+	// readingError is the measurement error between the monotonic clock and the thread's CPU clock.
+	// Smaller differences between the two are ignored.
 	readingError = 2 * time.Microsecond
 )
 
-// reading is the accounting of a thread by the kernel, all of it since the thread
-// began, at one time of the run's clock.
+// reading is a snapshot of the kernel's accounting for one thread, taken at one time on the run's
+// clock. All counters are totals since the thread started.
 type reading struct {
 	at                     time.Duration
 	cpu                    time.Duration
-	voluntary, involuntary int64 // context switches: blocked, and preempted
+	voluntary, involuntary int64 // context switches due to blocking and to preemption
 	minor, major           int64 // page faults
 	delay                  time.Duration
-	hasDelay               bool // the kernel keeps the run delay
+	hasDelay               bool // whether the kernel reports the run delay
 }
 
-// minus is what happened since an earlier reading; at is then the time between the two.
+// minus returns the difference between r and an earlier reading. In the result, the field at holds
+// the time between the two readings.
 func (r reading) minus(o reading) reading {
 	return reading{
 		at: r.at - o.at, cpu: r.cpu - o.cpu,
@@ -47,14 +48,13 @@ func (r reading) minus(o reading) reading {
 	}
 }
 
-// ownTime is the own time of an operation by what its thread's accounting shows of
-// the stretch d, which holds the operation and little else; see the package
-// comment. It is never more than service.
+// ownTime returns an operation's own time: its service time minus the time that its thread lost to
+// preemption or to the hypervisor. d is the change in the thread's accounting over a period that
+// contains the operation and little else. The result never exceeds service.
 //
-// Without a voluntary switch the thread was never blocked: what is not CPU time is
-// time in which it was runnable and did not run, or was stolen from it. With one,
-// blocked time looks like the wait for a processor after it, so that only
-// the run delay is taken out, and without a run delay nothing.
+// A thread without a voluntary context switch never blocked, so any time that is not CPU time was
+// lost. If the thread did block, CPU time cannot distinguish blocking from waiting for a CPU
+// afterwards. In that case only the run delay is subtracted, if the kernel reports it.
 func ownTime(service time.Duration, d reading) time.Duration {
 	var lost time.Duration
 	switch {
@@ -69,47 +69,49 @@ func ownTime(service time.Duration, d reading) time.Duration {
 	return max(service-lost, 0)
 }
 
-// threadSource reads the accounting of the calling thread. It belongs to one
-// worker, whose goroutine is locked to its thread while the readings are compared.
+// threadSource reads the kernel's accounting for the calling thread. Each worker has its own
+// threadSource, and the worker's goroutine must stay locked to one thread between two readings that
+// are compared.
 type threadSource interface {
-	// read takes a reading. It is called with that of before, whose run delay still
-	// holds if the thread was not switched since.
+	// read returns a new reading. before is the previous reading, whose run delay is reused if the
+	// thread has had no context switch since.
 	read(clock *pace.Clock, before reading) reading
 	close()
 }
 
-// account keeps the accounting of one worker's thread.
+// account tracks the CPU time, context switches and page faults of one worker's thread.
 type account struct {
 	clock    *pace.Clock
-	source   threadSource // nil where own time is not available
+	source   threadSource // nil if own time is not available
 	last     reading
-	seen     time.Duration     // the worker's latest reading of the clock
+	seen     time.Duration     // when the worker last read the clock
 	bind     func(worker bool) // Plan.Bind; may be nil
-	readings uint64            // for operations, since they were last counted
-	cost     time.Duration     // of one reading
+	readings uint64            // readings taken for operations and not yet recorded
+	cost     time.Duration     // duration of one reading
 
-	// What happens to a thread that only waits, since it was last counted: how long the
-	// worker spun, and its stalls of more than readingError. Those of more than SlowAfter
-	// count only if the accounting shows nothing: no switch, and no steal.
+	// spun is how long the worker has spun while waiting for due times, and stalls lists the gaps
+	// longer than readingError that it saw while spinning. Both are reset when they are recorded. A
+	// gap longer than slowAfter counts as a stall only if the thread's accounting shows neither a
+	// context switch nor steal time.
 	spun   time.Duration
 	stalls []time.Duration
-	idle   bool // the worker has done nothing but spin since seen
+	idle   bool // whether the worker has only spun since it last read the clock
 }
 
-// mostStalls is how many stalls are kept from one operation to the next.
+// maxStalls is the maximum number of stalls that a worker keeps between two operations.
 const maxStalls = 16
 
-// lock binds the goroutine to its thread, since the kernel accounts for threads: a
-// goroutine that the Go scheduler preempts continues on the same one.
+// lock locks the goroutine to its OS thread. The kernel's accounting is per thread, so the
+// goroutine must resume on the same thread after the Go scheduler preempts it.
 func (a *account) lock() {
 	runtime.LockOSThread()
-	a.last, a.seen, a.idle = reading{}, -time.Hour, false // of another thread
+	a.last, a.seen, a.idle = reading{}, -time.Hour, false // they may describe another thread
 	if a.bind != nil {
 		a.bind(true)
 	}
 }
 
-// unlock is the opposite of lock, for a wait.
+// unlock undoes lock, so that the goroutine does not occupy a thread while it waits.
 func (a *account) unlock() {
 	if a.bind != nil {
 		a.bind(false)
@@ -117,8 +119,8 @@ func (a *account) unlock() {
 	runtime.UnlockOSThread()
 }
 
-// open locks the calling goroutine to its thread, until close, and measures what a reading
-// of its accounting costs.
+// open locks the calling goroutine to its thread until close is called, and measures how long it
+// takes to read the thread's accounting.
 func (a *account) open(source threadSource) {
 	a.lock()
 	a.source = source
@@ -143,12 +145,10 @@ func (a *account) read() {
 	a.readings++
 }
 
-// ready takes a reading where the last one is too old for an operation that starts
-// now, and where the worker did not see the clock for a while: whatever took the
-// thread's processor meanwhile is then no part of the stretch that the operation is
-// judged by. It returns the start of the operation.
-//
-// anew takes a reading in any case.
+// ready prepares the accounting for an operation that is about to start, and returns the
+// operation's start time. It takes a new reading if force is set, if the last reading is too old,
+// or if the worker has not read the clock recently. This keeps an earlier preemption from being
+// subtracted from the operation.
 func (a *account) ready(start time.Duration, force bool) time.Duration {
 	if a.source == nil {
 		return start
@@ -159,7 +159,7 @@ func (a *account) ready(start time.Duration, force bool) time.Duration {
 		return start
 	}
 	before := a.last
-	for range 3 { // again if the thread was preempted right there
+	for range 3 { // retry if the thread was preempted just after the reading
 		a.read()
 		start = a.clock.Now()
 		if start-a.last.at <= slowAfter {
@@ -170,22 +170,23 @@ func (a *account) ready(start time.Duration, force bool) time.Duration {
 	return start
 }
 
-// waiting is called while the worker spins, left before the due time.
+// waiting is called on each iteration while the worker spins. left is the time remaining until the
+// next operation is due.
 func (a *account) waiting(now, left time.Duration) {
 	before, gap := a.last, now-a.seen
 	renew := left > idleRefreshMargin && (gap > slowAfter || now-before.at > idleRefreshAge)
 	if renew {
-		a.last = a.source.read(a.clock, a.last) // costs no operation anything
+		a.last = a.source.read(a.clock, a.last) // not charged to any operation
 	}
 	a.noteWait(gap, &before)
 	a.seen, a.idle = now, !renew
 }
 
-// noteWait notes the time between two readings of the clock, if the worker did nothing but spin
-// in it. before is the reading of its accounting before that.
+// noteWait records the gap between two clock readings, provided that the worker only spun between
+// them. before is the accounting reading from before the gap.
 //
-// Note: the last turn of a spin counts too. A stall that is longer than the time between two
-// operations always ends there.
+// The last iteration of a spin is recorded too, because a stall that is longer than the interval
+// between two operations always ends in that iteration.
 func (a *account) noteWait(gap time.Duration, before *reading) {
 	if !a.idle {
 		return
@@ -195,7 +196,7 @@ func (a *account) noteWait(gap time.Duration, before *reading) {
 		a.spun += gap
 	} else {
 		d := a.last.minus(*before)
-		stolen := ownTime(gap, d) <= gap/2 // an operation would have that as its class
+		stolen := ownTime(gap, d) <= gap/2 // steal time is a separate tail class
 		stall = before.at > 0 && d.at > 0 && d.voluntary+d.involuntary == 0 && !stolen
 	}
 	if stall && len(a.stalls) < maxStalls {
@@ -203,9 +204,9 @@ func (a *account) noteWait(gap time.Duration, before *reading) {
 	}
 }
 
-// own is the own time of an operation that ended just now. looked reports that it
-// was slow and looked into, and d what the accounting showed: also of an ordinary one if
-// anyway is set.
+// own returns the own time of the operation that has just ended. inspected reports whether the
+// operation was slow enough to be inspected, and d is the change in the thread's accounting. If
+// always is set, d is also filled in for a fast operation.
 func (a *account) own(start, end time.Duration, always bool) (own time.Duration, d reading, inspected bool) {
 	a.seen, a.idle = end, false
 	service := end - start
@@ -222,13 +223,13 @@ func (a *account) own(start, end time.Duration, always bool) (own time.Duration,
 	return ownTime(service, d), d, true
 }
 
-// account is where the run's own times come from.
+// account describes how the run measured own times, or why it could not.
 func (r *run) account() *result.Accounting {
 	switch {
 	case r.tally != nil && r.tally.Accounting != nil:
 		return r.tally.Accounting
 	case r.tally != nil:
-		return &result.Accounting{Why: "the program that was measured does not record it"}
+		return &result.Accounting{Why: "the measured program does not record own time"}
 	case !r.accounting:
 		return &result.Accounting{Why: r.plan.noOwnReason}
 	}

@@ -13,7 +13,7 @@ import (
 	"commitlab/bench/pace"
 )
 
-func TestOwnTimeFollowsTheRule(t *testing.T) {
+func TestOwnTime_SubtractsOnlyLostCPUTime(t *testing.T) {
 	for name, c := range map[string]struct {
 		service time.Duration
 		d       reading
@@ -34,9 +34,9 @@ func TestOwnTimeFollowsTheRule(t *testing.T) {
 	}
 }
 
-// The own time and sojourn of each operation in testdata/own.txt, from which the
-// programs of other languages are tested as well.
-func TestOwnTimeOfKnownOperations(t *testing.T) {
+// testdata/own.txt lists operations with their expected own time and sojourn. The load generators
+// in other languages are tested against the same file.
+func TestOwnTime_MatchesSharedTestVectors(t *testing.T) {
 	text, err := os.ReadFile("testdata/own.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -63,18 +63,18 @@ func TestOwnTimeOfKnownOperations(t *testing.T) {
 	}
 }
 
-// burning is a target whose operation takes so much of its thread's CPU time,
-// however long that is by the wall clock.
+// burning is a target whose operation uses a fixed amount of CPU time, however long that takes on
+// the wall clock.
 type burning struct {
 	counted
 	cpu   time.Duration
 	clock *pace.Clock
 	files func() threadSource
-	took  []time.Duration // of CPU time, by operation: more where a hypervisor stole some
+	took  []time.Duration // CPU time of each operation; may include steal time
 }
 
 func (b *burning) Op(*Worker) error {
-	runtime.LockOSThread() // the CPU time that is left to burn is that of one thread
+	runtime.LockOSThread() // CPU time is measured per thread
 	defer runtime.UnlockOSThread()
 	source := b.files()
 	defer source.close()
@@ -89,9 +89,9 @@ func (b *burning) Op(*Worker) error {
 	return nil
 }
 
-// Goal: own time is the time that the thread ran, whatever else the machine does.
-// Method: operations of 1 ms of CPU time beside two goroutines that spin.
-func TestOwnTimeIsTheTimeThatTheThreadRan(t *testing.T) {
+// Operations that use 1 ms of CPU time compete with one spinning goroutine per CPU. Their own time
+// must still equal the time for which their thread ran.
+func TestOwnTime_EqualsThreadCPUTimeUnderContention(t *testing.T) {
 	files := newThreads()
 	if source := files(); source == nil {
 		t.Skip("the kernel keeps no CPU time of a thread: own time is not available")
@@ -109,7 +109,7 @@ func TestOwnTimeIsTheTimeThatTheThreadRan(t *testing.T) {
 	inst := &burning{counted: counted{n: 101}, cpu: time.Millisecond, clock: pace.NewClock(), files: files}
 	o, err := Run(t.Context(), inst, Plan{Primary: "op", Duration: time.Hour, Tick: time.Minute}, nil)
 	if err != nil || o.Ops[0].Own.Count() != 100 || !o.Accounting.Own || o.Accounting.LookedInto != 100 {
-		t.Fatalf("%d own times, accounting %+v, error %v: want all 100 operations looked into", o.Ops[0].Own.Count(), *o.Accounting, err)
+		t.Fatalf("%d own times, accounting %+v, error %v: want all 100 operations inspected", o.Ops[0].Own.Count(), *o.Accounting, err)
 	}
 	own, _ := o.Ops[0].Own.Percentile(50)
 	service, _ := o.Ops[0].Service.Percentile(50)
@@ -121,13 +121,13 @@ func TestOwnTimeIsTheTimeThatTheThreadRan(t *testing.T) {
 	}
 }
 
-// More workers than processors keep no threads, and say so: own time is not
-// available rather than bought with another load.
-func TestNoOwnTimeWithMoreWorkersThanProcessors(t *testing.T) {
+// With more workers than CPUs, locking workers to threads would distort the measurement. The run
+// must record no own times and give the reason.
+func TestOwnTime_UnavailableWithMoreWorkersThanCPUs(t *testing.T) {
 	inst := &finite{}
 	inst.left.Store(100)
 	o, err := Run(t.Context(), inst, Plan{Primary: "op", Workers: runtime.GOMAXPROCS(0) + 1, Duration: time.Minute}, nil)
-	if err != nil || o.Accounting.Own || !strings.Contains(o.Accounting.Why, "processors") || o.Ops[0].Own.Count() != 0 || o.Ops[0].Service.Count() != 100 {
+	if err != nil || o.Accounting.Own || !strings.Contains(o.Accounting.Why, "CPUs") || o.Ops[0].Own.Count() != 0 || o.Ops[0].Service.Count() != 100 {
 		t.Errorf("accounting %+v, %d own times of %d operations, error %v: want none, and why", *o.Accounting, o.Ops[0].Own.Count(), o.Ops[0].Service.Count(), err)
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// caused is a target whose operations each meet one artificial cause, which prepare
-// sets up.
+// caused is a target in which every operation is slowed down by the same artificial cause. The
+// prepare function, if set, arranges that cause.
 type caused struct {
 	counted
 	prepare func()
@@ -51,9 +51,9 @@ func (o *outliers) Outlier(one result.Outlier) error {
 	return nil
 }
 
-// wantCause runs operations that each meet a cause and requires that nine of ten of
-// those have its class which took long and for the larger part by themselves. Where the
-// machine took the larger part of an operation, the machine is its cause.
+// wantCause runs operations that are all slowed down by one cause, and requires that at least 90 %
+// of the slow ones are attributed to it. Operations that spent most of their time preempted are
+// ignored, unless preemption is the cause under test.
 func wantCause(t *testing.T, cause string, operations int, inst *caused) {
 	t.Helper()
 	if source := newThreads()(); source == nil {
@@ -61,7 +61,8 @@ func wantCause(t *testing.T, cause string, operations int, inst *caused) {
 	} else {
 		source.close()
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection is a cause of its own
+	// A garbage collection would be a competing cause.
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	const enough = 20
 	inst.n = uint64(operations) + 1
 	var all outliers
@@ -86,13 +87,13 @@ func wantCause(t *testing.T, cause string, operations int, inst *caused) {
 	}
 }
 
-// The lock is held from before the operation starts until 200 µs after.
-func TestHeldLockIsBlockedOnALock(t *testing.T) {
+// Another goroutine holds the lock from before each operation starts until 200 µs into it.
+func TestCause_HeldLockIsBlockedOnLock(t *testing.T) {
 	if runtime.GOMAXPROCS(0) < 2 {
-		t.Skip("one processor: nobody else can hold a lock while the operation runs")
+		t.Skip("needs two CPUs, so that another goroutine can hold the lock while the operation runs")
 	}
 	if raceDetector {
-		t.Skip("the race detector maps memory of its own within operations: whether the lock or such a page blocked one is not known")
+		t.Skip("the race detector causes page faults within operations, which cannot be distinguished from waiting for the lock")
 	}
 	var lock sync.Mutex
 	var started atomic.Bool
@@ -116,8 +117,8 @@ func TestHeldLockIsBlockedOnALock(t *testing.T) {
 }
 
 // Each operation reads a page of a mapped file that is not in memory.
-func TestEvictedPageIsBlockedOnDisk(t *testing.T) {
-	const pages, stride = 202, 1 << 20 // far apart: no page is read ahead with another
+func TestCause_EvictedPageIsBlockedOnDisk(t *testing.T) {
+	const pages, stride = 202, 1 << 20 // far enough apart to defeat read-ahead
 	f, err := os.Create(filepath.Join(t.TempDir(), "evicted"))
 	if err != nil {
 		t.Fatal(err)
@@ -147,7 +148,8 @@ func TestEvictedPageIsBlockedOnDisk(t *testing.T) {
 	sum := byte(0)
 	evicted := false
 	for tries := 0; tries < 100 && !evicted; tries++ { // a page that was just written may be in use
-		if err := unix.Madvise(mapped, unix.MADV_DONTNEED); err != nil { // a mapped page is not evicted
+		// The kernel does not evict mapped pages.
+		if err := unix.Madvise(mapped, unix.MADV_DONTNEED); err != nil {
 			t.Fatal(err)
 		}
 		if err := unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED); err != nil {
@@ -165,13 +167,13 @@ func TestEvictedPageIsBlockedOnDisk(t *testing.T) {
 	}
 }
 
-// faultsMajor reports whether a page had to be read for f.
+// faultsMajor reports whether calling f caused a major page fault.
 func faultsMajor(f func()) bool {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	source, clock := newThreads()(), pace.NewClock()
 	if source == nil {
-		return true // not known
+		return true // cannot be checked
 	}
 	defer source.close()
 	before := source.read(clock, reading{})
@@ -179,13 +181,13 @@ func faultsMajor(f func()) bool {
 	return source.read(clock, before).minus(before).major > 0
 }
 
-func TestForcedCollectionIsGarbageCollection(t *testing.T) {
+func TestCause_ForcedGCIsGarbageCollection(t *testing.T) {
 	wantCause(t, result.GarbageCollection, 100, &caused{op: runtime.GC})
 }
 
-// Each operation computes for 10 ms of its thread's CPU time, some time slices, beside
-// three times as many programs as there are processors.
-func TestHogIsPreemption(t *testing.T) {
+// Each operation uses 10 ms of CPU time, which spans several time slices, while three busy
+// processes per CPU compete with it.
+func TestCause_CPUHogIsPreemption(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	for range 3 * runtime.NumCPU() {
@@ -193,7 +195,7 @@ func TestHogIsPreemption(t *testing.T) {
 		if err := hog.Start(); err != nil {
 			t.Fatal(err)
 		}
-		defer func() { _ = hog.Wait() }() // was killed
+		defer func() { _ = hog.Wait() }() // the process was killed, so Wait fails
 	}
 	defer stop()
 	clock, files := pace.NewClock(), newThreads()

@@ -8,40 +8,39 @@ import (
 	"commitlab/bench/result"
 )
 
-// progress is what the controlling goroutine of a run knows and nobody else
-// touches.
+// progress holds the state of a run that only its controlling goroutine accesses.
 type progress struct {
 	sink      Sink      // may be nil
-	wallStart time.Time // date of the run's zero
+	wallStart time.Time // wall-clock time at which the run's clock started
 	wallStep  time.Duration
 
-	opened    time.Duration // start of the window; -1 before
+	opened    time.Duration // start of the measured window; -1 until it opens
 	lastTick  time.Duration
 	drained   time.Duration // end of the run
 	cancelled bool
 	awaited   time.Duration   // how long the run waited for its last operations
-	hung      []time.Duration // ages of those abandoned: since they were due, or in a closed loop began
-	left      uint64          // those of them that belong to the window
+	hung      []time.Duration // time since each abandoned operation was due or started
+	left      uint64          // number of abandoned operations that belong to the window
 
-	tickOps    []opTotals // of the current interval; empty between ticks
+	tickOps    []opTotals // totals of the current interval; empty between ticks
 	tickHiccup hist.Dist
-	sum        buffer // its counters only, over all workers and intervals
+	sum        buffer // counters summed over all workers and intervals; no histograms
 	ops        []opTotals
 	hiccups    hist.Dist
 	drift      drift
-	counters   any // of the last tick
+	counters   any // the target's counters at the last tick
 
-	machineStart, machineEnd Machine // at the limits of the window
+	machineStart, machineEnd Machine // at the start and end of the measured window
 	processStart, processEnd process
 	deviceStart, deviceEnd   device
 	tail                     tail
-	stages                   []stageTotals // as run.schedule
+	stages                   []stageTotals // indexed like run.schedule
 	concurrentEvents         concurrentEvents
 	collections              collections
 	throttledBefore          time.Duration
-	sampled                  sampled // at the last tick
+	sampled                  sampled // system counters at the last tick
 	cache                    map[string]result.Cached
-	cacheAt                  time.Duration // when that was counted
+	cacheAt                  time.Duration // when the page cache was last counted
 	storageStart, storageEnd Storage
 }
 
@@ -54,9 +53,9 @@ func newProgress(sink Sink, ops int) progress {
 	}
 }
 
-// prefault prepares the sums of the primary operation, which has these kinds of time beside its
-// service time, and those of the other operations, hiccups and tail. Otherwise a tick would, within
-// the window, and for a rare time or cause only after minutes.
+// prefault allocates and touches the histograms that hold the run's totals, so that this does not
+// happen during the measured window. kinds lists the metrics that are recorded for the primary
+// operation in addition to service time.
 func (p *progress) prefault(kinds []int) {
 	for i := range p.ops {
 		for kind := range kindCount {
@@ -74,28 +73,29 @@ func (p *progress) prefault(kinds []int) {
 	}
 }
 
-// date turns a time of the run into a date, monotonically.
+// date converts a time on the run's clock to a timestamp, ignoring any later adjustment of the wall
+// clock.
 func (p *progress) date(t time.Duration) time.Time { return p.wallStart.Add(t) }
 
-// noteWall keeps the largest step of the wall clock against the monotonic one.
+// noteWall tracks the largest jump of the wall clock relative to the monotonic clock.
 func (p *progress) noteWall(wall time.Time, now time.Duration) {
-	// Round(0) strips the monotonic readings, which would hide a step.
+	// Round(0) strips the monotonic readings, which would hide a jump of the wall clock.
 	step := wall.Round(0).Sub(p.date(now).Round(0))
 	if step.Abs() > p.wallStep.Abs() {
 		p.wallStep = step
 	}
 }
 
-// discardHiccups forgets the hiccups before the window.
+// discardHiccups discards the hiccups recorded before the measured window.
 func (r *run) discardHiccups() {
 	b := r.hiccup.exchange()
 	*b.ops[0][service] = hist.Counts{}
 	b.reset()
 }
 
-// collect takes what was recorded since the last tick from all workers, hands it
-// to the sink and adds it to the sums. After the drain, when last is set, an
-// interval without operations is left out.
+// collect gathers what all workers recorded since the last tick, passes it to the sink and adds it
+// to the run's totals. last is set for the final call after the drain, and that interval is omitted
+// if it has no operations.
 func (r *run) collect(now time.Duration, last bool) {
 	failedBefore, endedBefore := r.sum.failed, r.sum.ended
 	var slow []result.Outlier
@@ -151,8 +151,8 @@ func (r *run) collect(now time.Duration, last bool) {
 	r.lastTick = now
 }
 
-// takeBuffer adds what w recorded in b to the current interval and to the sums of the run,
-// and empties b. It returns slow with the outliers of b behind.
+// takeBuffer adds a worker's buffer to the current interval and to the run's totals, and then
+// empties the buffer. It returns slow with the buffer's outliers appended.
 func (r *run) takeBuffer(w *Worker, b *buffer, m *concurrentEvents, slow []result.Outlier) []result.Outlier {
 	for i := range b.ops {
 		r.tickOps[i].take(&b.ops[i])
@@ -208,7 +208,7 @@ func (r *run) tickIsEmpty() bool {
 	return true
 }
 
-// anySorted reports whether the sorter has judged any operation.
+// anySorted reports whether any of the given distributions contains an operation.
 func anySorted(bystanders []result.OpTimes) bool {
 	return slices.ContainsFunc(bystanders, func(t result.OpTimes) bool { return t.Service != nil })
 }
@@ -232,7 +232,7 @@ func (r *run) makeTick(now time.Duration, failed uint64) result.Tick {
 	return t
 }
 
-// noteInterval keeps what steadiness needs of a tick of the window.
+// noteInterval passes the p99 latency and the throughput of one tick to the steady-state check.
 func (r *run) noteInterval(t result.Tick, ended uint64) {
 	typical := t.Ops[0].Response
 	if r.closed {

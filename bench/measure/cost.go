@@ -7,20 +7,21 @@ import (
 	"commitlab/bench/result"
 )
 
-// process is what this process has used so far.
+// process is a snapshot of the resources that this process has used since it started.
 type process struct {
 	cpu          time.Duration
 	minor, major int64
-	written      int64 // bytes caused to be written to a device
-	read         int64 // bytes fetched from a device
-	memory       int64 // resident anonymous bytes now
+	written      int64 // bytes written to block devices on its behalf
+	read         int64 // bytes read from block devices
+	memory       int64 // current resident anonymous memory, in bytes
 	hasWritten   bool
-	ok           bool // false where the system counts nothing
+	ok           bool // false if the operating system provides no usage data
 	gcs          int64
 	gcPause      time.Duration
 }
 
-// readCollections adds the number of garbage collections and their pauses.
+// readCollections returns p with the number of garbage collections and their total pause time
+// filled in.
 func (p process) readCollections() process {
 	var gc debug.GCStats
 	debug.ReadGCStats(&gc)
@@ -28,8 +29,8 @@ func (p process) readCollections() process {
 	return p
 }
 
-// cost is what the window and the drain took per operation; nil where the system does
-// not count it.
+// cost returns the resources used per operation during the measured window and the drain. It
+// returns nil if no operation completed or the operating system provides no usage data.
 func (r *run) cost() *result.Cost {
 	n := r.sum.done + r.sum.late
 	if n == 0 || !r.processEnd.ok || !r.processStart.ok {
@@ -51,16 +52,18 @@ func (r *run) cost() *result.Cost {
 	return c
 }
 
-// device is what the block device of a store has written so far, for all processes.
+// device holds the number of bytes that all processes have written to the store's block device.
 type device struct {
 	written int64 // bytes
-	ok      bool  // false where there is no such device
+	ok      bool  // false if the store is not on a block device
 }
 
-// LogFiles is the part of Plan.Files whose device and pages are counted in result.IO.
+// LogFiles is the key in Plan.Files of the commit log directory. The device traffic and page cache
+// usage in result.IO refer to this directory.
 const LogFiles = "log"
 
-// io returns the traffic for one of n operations; nil where the system does not count it.
+// io returns the device traffic per operation, given n operations. It returns nil if the operating
+// system does not report device traffic.
 func (r *run) io(n float64) *result.IO {
 	if !r.deviceStart.ok || !r.deviceEnd.ok || !r.processEnd.hasWritten {
 		return nil
@@ -75,18 +78,19 @@ func (r *run) io(n float64) *result.IO {
 	return io
 }
 
-// Used is what a process used in the window and the drain of a run, in all.
+// Usage is the total of the resources that a process used during the measured window and the drain
+// of a benchmark run.
 type Usage struct {
 	CPUNs                    map[string]float64 // by role; see result.Cost
 	MinorFaults, MajorFaults int64
-	Written                  *int64 // bytes caused to be written to a device; nil if unknown
+	Written                  *int64 // bytes written to block devices; nil if unknown
 	Stored                   int64
-	Held, OnDisk             int64 // at the end; see Storage
+	Held, OnDisk             int64 // bytes at the end of the run; see Storage
 	GCs                      uint32
 	GCPauseNs                int64
 }
 
-// Per returns the cost of one of n operations; n is at least 1.
+// Per divides the usage by n operations and returns the cost of one. n must be at least 1.
 func (u Usage) Per(n uint64) *result.Cost {
 	c := &result.Cost{Operations: n, CPUNs: make(map[string]float64), GCs: u.GCs, GCPauseNs: u.GCPauseNs}
 	for role, ns := range u.CPUNs {
@@ -105,7 +109,7 @@ func (u Usage) Per(n uint64) *result.Cost {
 	return c
 }
 
-// ratio is nil where it does not exist.
+// ratio returns a/b, or nil if b is not positive.
 func ratio(a, b int64) *float64 {
 	if b <= 0 {
 		return nil
@@ -114,8 +118,9 @@ func ratio(a, b int64) *float64 {
 	return &q
 }
 
-// cpuByRole splits the processor time of the process between workers, the target's
-// services and the rest; "process" alone where that is not known.
+// cpuByRole splits the CPU time of the process into that of the workers, the target's background
+// services and everything else. If the workers' share is unknown, the total is reported under the
+// key "process".
 func (r *run) cpuByRole(all time.Duration) map[string]float64 {
 	roles := make(map[string]float64)
 	rest := all

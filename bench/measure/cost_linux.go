@@ -28,8 +28,8 @@ func readProcess() process {
 	return p
 }
 
-// readDevice reads the statistics of the block device that path is on. Their seventh field
-// counts sectors of 512 bytes, whatever the device's own are.
+// readDevice reads the I/O statistics of the block device that holds path. The seventh field is the
+// number of sectors written, always in units of 512 bytes.
 func readDevice(path string) device {
 	var file unix.Stat_t
 	if unix.Stat(path, &file) != nil {

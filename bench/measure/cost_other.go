@@ -2,7 +2,7 @@
 
 package measure
 
-// readProcess is not available on this system: ok is false.
+// readProcess returns no usage data on systems other than Linux.
 func readProcess() process { return process{} }
 
 func readDevice(string) device { return device{} }

@@ -1,17 +1,24 @@
-// Package measure is the one measuring core of the lab: it drives an Instance
-// through warm-up, window and drain, and records where the time went. It knows
-// no engine.
+// Package measure runs a benchmark against a target (an Instance) and records the latency of every
+// operation. All scenarios use this package, and it does not depend on any storage engine.
 //
-//	run's clock  0          cut                          end         limit
+// A run has three phases: warm-up, measured window and drain.
+//
+//	run's clock  0       windowStart                     end         limit
 //	             |  warm-up  |  measured window           |   drain   |
-//	due there:     not kept    Due                          (nothing is due here)
+//	due there:     discarded   Due                          (nothing is due here)
 //	ended there:               Done                         Late        Unfinished, NeverSent
 //
-// In an open loop the schedule (bench/pace) gives each operation number a due
-// time. Workers draw numbers in order (see tickets), each not before its due
-// time and late if need be; nothing is skipped.
+// In an open loop, a schedule from package pace gives each operation a due time. Workers take the
+// operations in order and start each one at its due time, or as soon as possible afterwards. No
+// operation is skipped. In a closed loop, each worker starts its next operation when the previous
+// one ends.
 //
-// # Four times of an operation
+// An operation belongs to the window if its due time does, regardless of when it ends. A closed
+// loop has no due times, so the start time decides, and response time, sojourn, slip and lag are
+// not recorded. If the schedule has stages (steps, ramps or bursts), each stage is also recorded
+// separately; see result.Stage.
+//
+// # Latency metrics
 //
 //	due       worker free           start     preempted, stolen     end
 //	 |-------------|------------------|--------###########------------|
@@ -20,128 +27,115 @@
 //	 |<-------------------------- response -------------------------->|
 //	 |<-- queueing, ideally --><-- own -->|                              sojourn
 //
-// Response is end - due and service end - start, both as they happened.
+// Response time runs from the due time to the end of the operation. Service time runs from its
+// start to its end.
 //
-// Own time is service without the time in which the operation's thread was runnable
-// and did not run, or the host had taken the processor. Time blocked in the kernel
-// for the store (page lock, disk, futex) stays in: it is the store's.
+// Own time is the service time minus the time in which the thread was runnable but not running, or
+// the hypervisor had taken its CPU. Time spent blocked on a page lock, a disk or a futex is
+// included, because the store caused it.
 //
-// Sojourn (a term of queueing theory) is completion - due of a first-in-first-out
-// server with these own times and a generator that is never late:
+// Sojourn, a term from queueing theory, is the response time that a first-in, first-out server
+// would have with these own times and a load generator that is never late:
 //
-//	ideal start = max(due, ideal end of the worker's operation before)
+//	ideal start = max(due, ideal end of the worker's previous operation)
 //	ideal end   = ideal start + own
 //	sojourn     = ideal end - due
 //
-// A target that stalls makes its callers queue in it. A generator or a machine that
-// stalls does not: it makes response, slip and lag large. Operations that a late
-// generator sends into a stall of the target do count with what they met there, and
-// what comes in a burst meets warm caches and background work that had time to catch
-// up, or not to.
+// A stall of the target increases sojourn, because operations queue up. A stall of the load
+// generator or the machine increases only response time, slip and lag. The correction is not
+// perfect: a late generator sends operations in a burst, so they may run into a stall of the
+// target, find warmer caches, or find background work in a different state.
 //
-// Lag is start - max(due, end of the worker's last operation with these service times
-// and a generator that is never late): the share of the slip that the generator owes
-// to itself, piling up included.
+// Lag is the part of the slip that the load generator caused, including the backlog from its
+// earlier delays. It is the actual start time minus the start time that the operation would have
+// had with the same service times and a generator that is never late.
 //
-// # How own time is had
+// # How own time is measured
 //
-// (account.go ownTime.) Each worker's goroutine keeps its thread while it operates, since
-// the kernel accounts for threads. An operation of at most SlowAfter (20 µs) counts with
-// its service time. After a longer one the worker reads its thread's CPU clock
-// (CLOCK_THREAD_CPUTIME_ID), its context switches and page faults
-// (getrusage(RUSAGE_THREAD)), and, where the kernel fills it, its run delay
-// (/proc/PID/task/TID/schedstat). The reading before is at most 200 µs old when the
-// operation starts: it is renewed while the worker spins for a due time, or else just
-// before the operation, outside of its service. It is also renewed when the worker did not
-// see the clock for 20 µs, so that between reading and operation no long preemption can
-// hide. Of what the two readings differ by,
+// The kernel's accounting is per thread, so each worker stays locked to one thread. For an
+// operation of up to 20 µs, own time equals service time. After a longer operation the worker
+// inspects it by reading the thread's CPU clock (CLOCK_THREAD_CPUTIME_ID), its context switches and
+// page faults (getrusage with RUSAGE_THREAD) and, if available, its run delay
+// (/proc/PID/task/TID/schedstat).
 //
-//	no voluntary switch               own = service - (wall - CPU): the thread was never
-//	                                  blocked, so it was preempted or stolen
+// These values are compared with an earlier reading, which is at most 200 µs old when the operation
+// starts. The earlier reading is refreshed while the worker spins or just before the operation,
+// never within the service time. It is also refreshed if the worker has not read the clock for 20
+// µs, so that a long preemption before the operation is not attributed to it. The difference
+// between the two readings gives a value between 0 and the service time:
+//
+//	no voluntary switch               own = service - (wall time - CPU time)
 //	voluntary switch, run delay       own = service - run delay
-//	voluntary switch, no run delay    own = service: blocked time looks like
-//	                                  the wait for a processor after it
+//	voluntary switch, no run delay    own = service
 //
-// and own is between 0 and service. A goroutine that the Go runtime parks (a mutex, a
-// channel, a group commit) blocks its thread in a futex: a voluntary switch, and the
-// store's time. Its wake-up takes some microseconds longer than that of a goroutine
-// without a thread of its own. The kernel does not see why it was parked: where the
-// Go scheduler preempts it, as it does after 10 ms, that wait stays in as well. So a
-// worker yields between two operations every 5 ms, and only one that the kernel held up
-// for longer is preempted within an operation.
+// When the Go runtime parks a worker on a mutex, a channel or a group commit, the thread blocks in
+// a futex. That is a voluntary switch and counts as the store's time. Waking a locked goroutine
+// takes a few microseconds longer than waking an unlocked one. Preemption by the Go scheduler,
+// which happens after 10 ms, looks the same to the kernel. To avoid it, each worker yields between
+// two operations every 5 ms.
 //
-// Error: 2 µs of disagreement of the two clocks prove nothing and are left in. A
-// preemption of less than 20 µs between reading and operation is taken out of the
-// operation: own is then too short by as much. Where the host steals a processor and
-// the guest's kernel does not take that out of a thread's CPU clock (paravirtual
-// steal accounting), stolen time is left in; Load.Steal shows how much there was.
-// A thread of the store that takes the worker's processor is taken out as well:
-// Accounting.TakenOutNs shows how much was. Time that others spend waiting for a
-// lock whose holder was preempted is not taken out. Cost: a reading takes 0.35 µs,
-// with a run delay 1.3 µs; Accounting.CostNs is what that came to per operation.
+// Own time has these sources of error:
 //
-// Without these sources own and sojourn are not recorded, and Accounting has the reason.
-// Nor are they where there are more workers than processors: each would need a thread,
-// and waking a thread instead of a goroutine is work that no program without it does
-// (64 synchronous writers on 2 processors did a half to a fifth of the operations).
+//   - Differences of less than 2 µs between the two clocks are not subtracted.
+//   - A preemption of less than 20 µs just before the operation is subtracted from it.
+//   - Steal time is included if the guest kernel has no paravirtual steal accounting.
+//     Load.Steal reports the amount.
+//   - Preemption by one of the store's own threads is subtracted like any other.
+//     Accounting.TakenOutNs reports the total time subtracted.
+//   - Time spent waiting for a lock whose holder was preempted is included.
 //
-// # Where the tail comes from
+// A reading takes 0.35 µs, or 1.3 µs with the run delay. Accounting.CostNs reports the average cost
+// per operation.
 //
-// Each operation that was looked into has a class (see result.Causes): what its
-// thread's accounting shows, or else what went on meanwhile: a pause of the Go runtime
-// (the second of the two of a collection: the runtime keeps no date of the first), a
-// destroy step, a sync or an overtaken populate window that the target reported
-// (Events.Disturb), a roll that the operation noted (NoteRoll), a hiccup. What became
-// known after the tick in which the operation ended is missing. An operation that was
-// blocked and met a minor fault counts as blocked on a page, also if a lock blocked it:
-// the kernel does not keep which. One operation in 4,096 is looked into however short it
-// was: how often those met the same is the base rate that separates a cause from a
-// coincidence.
+// Own time and sojourn are not recorded if the kernel has no per-thread accounting, or if there are
+// more workers than CPUs. Locking that many workers to threads would change the result: 64
+// synchronous writers on 2 CPUs completed only a fifth to a half as many operations. Accounting.Why
+// gives the reason.
 //
-// The lab has a cause of its own. A worker that yields may go on with another thread on another
-// processor, and its next operation then takes some microseconds. At 200,000 per second that is
-// one operation in a thousand, just what p99.9 reports; they have the class "cold after a yield".
+// # Causes of tail latency
 //
-// Interrupts, and a host that takes the processor for microseconds, leave no trace in the
-// accounting of a thread. They also hit a worker that only waits for a due time, which
-// sees them as stalls between two readings of the clock. As much of the time of operations
-// without a cause as that rate explains is short stalls of the machine: an estimate, made apart for
-// those that were looked into and those that were too short for that. The rest is unexplained.
+// Each inspected operation is assigned one cause from result.Causes. The cause comes from the
+// thread's accounting or from an event that overlapped the operation: a garbage collection pause, a
+// disturbance reported through Events.Disturb, a file roll (NoteRoll) or a hiccup of the machine.
+// One in 4,096 operations is inspected regardless of its duration. These samples give the base rate
+// of each cause, which helps to distinguish a real cause from a coincidence.
 //
-// # What makes a run invalid
+// The classification has limits. The Go runtime dates only the second of the two pauses of a
+// collection. An event is missed if it is reported after the tick in which the operation ended. An
+// operation that both blocked and had a minor fault counts as blocked on a page, even if it was
+// really blocked on a lock.
 //
-// Only facts about the generator and the machine (result.Load); no rule sees how the
-// target did. See validity.go.
+// The measurement adds one cause of its own. After a yield, a worker may resume on another CPU, and
+// its next operation then takes a few microseconds. At 200,000 operations per second this affects
+// one in a thousand, which is enough to move p99.9. These operations have the class "cold after a
+// yield".
 //
-// An operation belongs to the window by its due time, wherever it ends: one due
-// in the warm-up and ended in the window is not kept; one due in the window and
-// ended in the drain is. A closed loop has no due times: there the start decides,
-// and response, sojourn, slip and lag do not exist.
+// Interrupts and very short pauses by the hypervisor do not appear in a thread's accounting. They
+// also hit a worker that is spinning until a due time, which sees them as gaps between two clock
+// readings. The rate of these gaps gives an estimate of how much of the remaining tail is due to
+// short stalls of the machine. The estimate is made separately for operations above and below 20
+// µs. The rest is reported as unexplained.
 //
-// What the generator has to do for an operation before there is anything to ask is
-// no part of it: see Preparer.
+// # Invalid runs
 //
-// Where the schedule has stages (steps, ramps, bursts) the operations due in each are also
-// kept apart; see result.Stage.
+// Whether a run is valid depends only on the load generator and the machine (result.Load), never on
+// the performance of the target. The rules are in validity.go.
 //
-// What a target does in goroutines of its own it records through Events. It can
-// also report there that it was doing something by which operations may have suffered;
-// those that overlapped are then kept apart (see Plan.Bystanders). What
-// goes on beside the load on purpose, Plan.Beside starts and ends.
+// # Work outside operations
 //
-// # Concurrency
+// A target implements Preparer for per-operation setup that must not be timed, and uses Events to
+// record the work of its own goroutines. Operations that overlap such work can be recorded
+// separately; see Plan.Bystanders. Plan.Background runs a deliberate background load.
 //
-// Each worker is a goroutine with a recorder of its own. The operation path reads
-// the clock twice, plus once or more while it waits for a due time; it takes no
-// lock and allocates nothing. Run's own goroutine collects the recorders at each
-// tick (see recorder), merges them, and feeds the Sink. It also reads what the machine did
-// and what the page cache holds (system.go): 1 to 2 ms of processor time per tick
-// (BenchmarkTickSystem), none of it on the operation path. A further goroutine,
-// sleeping in the kernel, does nothing but sleep and look at the clock: its
-// lateness is the hiccup histogram, the noise of the machine and the Go
-// scheduler in the same units.
+// # Concurrency and memory
 //
-// Memory is bounded by workers, operations and histogram kinds (112 KiB each,
-// twice), not by the rate, the length of the run, or how far the target falls behind. A long run
-// collects its garbage at a fixed size (garbage.go).
+// Each worker is a goroutine with its own recorder. The hot path takes no lock, allocates nothing,
+// and reads the clock twice per operation, not counting the wait for the due time. At each tick,
+// the goroutine that called Run merges the recorders and passes the result to the Sink. It also
+// samples system counters and the page cache, which takes 1 to 2 ms of CPU time per tick
+// (BenchmarkTickSystem). Another goroutine repeatedly sleeps and records how late it wakes up. This
+// hiccup histogram shows the noise of the machine and the Go scheduler.
+//
+// Memory use depends on the number of workers and histograms (112 KiB each, double-buffered). It
+// does not depend on the rate, the length of the run or the size of the backlog.
 package measure

@@ -29,7 +29,7 @@ func (f *finite) Op(*Worker) error {
 	return nil
 }
 
-func TestTargetEndsTheRunInOrder(t *testing.T) {
+func TestErrEnd_EndsTheRunWithoutFailingIt(t *testing.T) {
 	constant, err := pace.NewConstant(1000)
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,8 @@ func TestTargetEndsTheRunInOrder(t *testing.T) {
 			target := &finite{}
 			target.left.Store(50)
 			o, err := Run(t.Context(), target, Plan{Primary: "op", Workers: 2, Pacer: pacer, Duration: time.Minute}, nil)
-			// On a busy machine the open loop's generator may be found too slow.
+			// On a busy machine, an open-loop run may be marked invalid because the generator was
+			// late.
 			inOrder := o.Status == result.OK && strings.Contains(o.Reason, "no room") || name == "open" && o.Status == result.Invalid
 			if err != nil || !inOrder {
 				t.Errorf("run ended %q, reason %q, error %v; want ok with the target's reason", o.Status, o.Reason, err)
@@ -48,19 +49,19 @@ func TestTargetEndsTheRunInOrder(t *testing.T) {
 				t.Errorf("%d operations done and %d failed, want 50 and 0", o.Done+o.Late, o.Failed)
 			}
 			if o.Window <= 0 || o.Window >= time.Minute {
-				t.Errorf("window is %v long, want it cut short", o.Window)
+				t.Errorf("the measured window is %v long, want it to end early", o.Window)
 			}
 			if !target.verified {
-				t.Error("what was done was not verified")
+				t.Error("Verify was not called")
 			}
 		})
 	}
 }
 
-func TestTargetThatEndsInTheWarmUpMeasuresNothing(t *testing.T) {
+func TestErrEnd_DuringWarmupFailsTheRun(t *testing.T) {
 	target := &finite{}
 	o, err := Run(t.Context(), target, Plan{Primary: "op", Warmup: time.Minute, Duration: time.Minute}, nil)
-	if err != nil || o.Status != result.Failed || !strings.Contains(o.Reason, "in the warm-up") {
+	if err != nil || o.Status != result.Failed || !strings.Contains(o.Reason, "during the warm-up") {
 		t.Errorf("run ended %q, reason %q, error %v; want failed in the warm-up", o.Status, o.Reason, err)
 	}
 }

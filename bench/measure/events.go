@@ -12,51 +12,51 @@ import (
 	"commitlab/bench/result"
 )
 
-// EventSource is an optional part of an Instance: operations that end in
-// goroutines of the target and not in Op.
+// EventSource is an optional interface for an Instance that performs timed work in its own
+// goroutines, outside Op.
 type EventSource interface {
-	// Events returns the one Events of the instance, from Setup on.
+	// Events returns the instance's event recorder. It must return the same value every time after
+	// Setup.
 	Events() *Events
 }
 
-// Events takes operations that no worker does: steps of a background job, reads
-// of a goroutine beside the load. The run collects them at each tick, so that
-// they stand beside the operations of workers, under names of the plan.
+// Events records operations that the target performs outside the workers, such as the steps of a
+// background job or the reads of a concurrent consumer. The run collects them at each tick and
+// reports them alongside the workers' operations.
 //
-// No worker may observe an operation of one of these names.
+// The names given to NewEvents must be listed in the plan, and workers must not pass them to
+// Observe. Operations that end before the measured window or after the drain are discarded.
 //
-// What ends before the measured window opens, or after the drain, is dropped.
-//
-// All methods are safe for concurrent use and take a mutex: they are for what
-// happens some thousand times a second, and not for the path of an Op.
+// All methods are safe for concurrent use. They take a mutex, so they suit a few thousand calls per
+// second and should not be called from Op.
 type Events struct {
 	names []string // immutable
 
 	mu    sync.Mutex
-	clock *pace.Clock    // of the run; nil while nothing is recorded
+	clock *pace.Clock    // the run's clock; nil while not recording
 	ops   []*hist.Counts // in the order of names
-	split []int          // of each name its place among the bystanders, or -1
+	split []int          // index of each name in Plan.Bystanders, or -1
 	taken eventSpans
 
-	disturbances map[string][]timeRange   // by cause, for the tail; the sorter has its own
-	marks        map[string][]timeRange   // by name, for the clock of the run
+	disturbances map[string][]timeRange   // by cause, for tail classification
+	marks        map[string][]timeRange   // by name, for the timeline
 	cpu          map[string]time.Duration // by role
 }
 
-// eventSpans is what the sorter of bystanders takes from Events.
+// eventSpans holds the disturbances and operations that Events buffers for the sorter.
 type eventSpans struct {
 	disturbances []disturbance
 	bystanders   []span
 }
 
-// disturbance is one that operations are compared around.
+// disturbance is a period of background work in the target that may have slowed operations down.
 type disturbance struct {
 	cause, name string
 	timeRange
 }
 
-// NewEvents returns an Events for operations of these names, which must be among
-// those of the plan.
+// NewEvents returns an Events that records operations with the given names. Each name must also be
+// listed in the plan.
 func NewEvents(names ...string) *Events {
 	e := &Events{names: names}
 	for range names {
@@ -65,12 +65,12 @@ func NewEvents(names ...string) *Events {
 	return e
 }
 
-// Record takes an operation that began at start and took d. An unknown name is a
-// mistake in the program and panics.
+// Record records an operation that began at start and lasted d. It panics if the name was not
+// passed to NewEvents.
 func (e *Events) Record(name string, start time.Time, d time.Duration) {
 	i := slices.Index(e.names, name)
 	if i < 0 {
-		panic(fmt.Sprintf("measure: event %q recorded, want one of %q", name, e.names))
+		panic(fmt.Sprintf("measure: cannot record unknown event %q; the known events are %q", name, e.names))
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -84,11 +84,12 @@ func (e *Events) Record(name string, start time.Time, d time.Duration) {
 	}
 }
 
-// Disturb records that something went on from start for d by which operations may
-// have suffered: result.DestroyStep, result.FileRoll, result.SyncInProgress or
-// result.Overtaken. It is called as soon as that is over, and marks it under the name.
-// Bystanders are sorted by destroy steps, and compared around those of each name, and
-// around rolls.
+// Disturb records background work that began at start, lasted d and may have slowed operations
+// down. Call it as soon as the work has ended. cause is result.DestroyStep, result.FileRoll,
+// result.SyncInProgress or result.Overtaken, and name is the label on the timeline.
+//
+// The operations in Plan.Bystanders are split by whether they overlapped a destroy step. Primary
+// operations are also compared before, during and after destroy steps and file rolls.
 func (e *Events) Disturb(cause, name string, start time.Time, d time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -102,8 +103,8 @@ func (e *Events) Disturb(cause, name string, start time.Time, d time.Duration) {
 	e.disturbances[cause] = append(e.disturbances[cause], i)
 }
 
-// Mark records that something of this name went on from start for d, to be shown on the
-// run's clock; see result.Tick.
+// Mark records a named event that began at start and lasted d, for display on the run's timeline.
+// See result.Tick.
 func (e *Events) Mark(name string, start time.Time, d time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -112,7 +113,7 @@ func (e *Events) Mark(name string, start time.Time, d time.Duration) {
 	}
 }
 
-// mark is Mark for a caller who holds mu, while a run records.
+// mark implements Mark. The caller must hold mu, and recording must be active.
 func (e *Events) mark(name string, start time.Time, d time.Duration) timeRange {
 	from := e.clock.At(start)
 	i := timeRange{from, from + d}
@@ -120,8 +121,8 @@ func (e *Events) mark(name string, start time.Time, d time.Duration) timeRange {
 	return i
 }
 
-// Worked records that a service of the target used processor time in one of the roles
-// of result.Cost.
+// AddCPUTime records CPU time used by a background service of the target. role is a key of
+// result.Cost.CPUNs.
 func (e *Events) AddCPUTime(role string, cpu time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -130,7 +131,7 @@ func (e *Events) AddCPUTime(role string, cpu time.Duration) {
 	}
 }
 
-// open begins to record, on the clock of a run.
+// open starts recording, using the given clock for all times.
 func (e *Events) open(clock *pace.Clock, plan Plan) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -142,17 +143,19 @@ func (e *Events) open(clock *pace.Clock, plan Plan) {
 	}
 }
 
-// close ends recording.
+// close stops recording.
 func (e *Events) close() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.clock = nil
 }
 
-// Start begins to record outside of a run, for drivers that use NewWorker.
+// Start starts recording without a call to Run. It is for callers that drive operations themselves
+// with NewWorker.
 func (e *Events) Start() { e.open(pace.NewClock(), Plan{}) }
 
-// Observed ends what Start began, and returns what was recorded in the order of the names.
+// Observed stops the recording begun by Start and returns the recorded service times, in the order
+// of the names given to NewEvents.
 func (e *Events) Observed() []result.OpTimes {
 	e.close()
 	e.mu.Lock()
@@ -164,8 +167,8 @@ func (e *Events) Observed() []result.OpTimes {
 	return all
 }
 
-// take adds what was recorded since the last call to the totals of the plan's
-// operations.
+// take moves the service times recorded since the last call to into, which is indexed like the
+// plan's operations.
 func (e *Events) take(plan Plan, into []opTotals) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -174,7 +177,7 @@ func (e *Events) take(plan Plan, into []opTotals) {
 	}
 }
 
-// places are the indexes of the events among the plan's operations.
+// places returns the index of each event name in the plan's list of operations.
 func (e *Events) places(plan Plan) []int {
 	var places []int
 	for _, name := range e.names {
@@ -183,7 +186,7 @@ func (e *Events) places(plan Plan) []int {
 	return places
 }
 
-// takeSpans returns what came together for the sorter since the last call.
+// takeSpans returns and clears the disturbances and operations buffered for the sorter.
 func (e *Events) takeSpans() eventSpans {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -192,8 +195,8 @@ func (e *Events) takeSpans() eventSpans {
 	return taken
 }
 
-// takeDisturbances returns the disturbances since the last call by cause, and the marks by
-// name.
+// takeDisturbances returns and clears the recorded disturbances, keyed by cause, and the timeline
+// marks, keyed by name.
 func (e *Events) takeDisturbances() (disturbances, marks map[string][]timeRange) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -202,18 +205,18 @@ func (e *Events) takeDisturbances() (disturbances, marks map[string][]timeRange)
 	return disturbances, marks
 }
 
-// worked returns the processor time by role so far.
+// cpuTimes returns the CPU time reported so far for each role.
 func (e *Events) cpuTimes() map[string]time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return maps.Clone(e.cpu)
 }
 
-// check reports names that the plan has not.
+// check returns an error if an event name is missing from the plan's operations.
 func (e *Events) check(plan Plan) error {
 	for _, name := range e.names {
 		if !slices.Contains(plan.names(), name) {
-			return fmt.Errorf("target has events %q, plan has operations %q", name, plan.names())
+			return fmt.Errorf("the target records the events %q, but the plan lists only the operations %q", name, plan.names())
 		}
 	}
 	return nil

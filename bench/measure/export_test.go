@@ -7,16 +7,15 @@ import (
 	"commitlab/bench/result"
 )
 
-// Virtually makes a plan fit for virtual time, which the kernel's accounting knows
-// nothing of: threads that are switched voluntarily all the time, so that own times
-// are service times.
+// InVirtualTime adapts a plan to testing/synctest. The kernel's thread accounting does not follow
+// virtual time, so it is replaced by a fake in which own time always equals service time.
 func (p Plan) InVirtualTime() Plan {
 	p.Wait = pace.Timer
 	p.threads = func() threadSource { return new(blocking) }
 	return p
 }
 
-// blocking is a thread that is blocked at each operation.
+// blocking is a fake threadSource that reports a voluntary context switch at every reading.
 type blocking struct{ voluntary int64 }
 
 func (b *blocking) read(clock *pace.Clock, _ reading) reading {
@@ -26,7 +25,7 @@ func (b *blocking) read(clock *pace.Clock, _ reading) reading {
 
 func (*blocking) close() {}
 
-// TickSystem reads what a tick has beside the operations.
+// TickSystem reads the system counters and page cache usage that a run samples at each tick.
 func TickSystem(files map[string]string) *result.System {
 	s := sample().since(sampled{})
 	s.Cache = pageCache(files)

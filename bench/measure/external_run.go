@@ -7,54 +7,57 @@ import (
 	"commitlab/bench/result"
 )
 
-// Tally is what a generator in another process counted, by the rules of the
-// package comment: all of an Outcome that its Ticks do not hold. Times are on
-// that generator's clock, whose zero is the pacer's.
+// Tally holds the totals that a load generator in another process reports for one run. Together
+// with the run's ticks, it is enough to build an Outcome. Times are on that generator's clock,
+// which starts at zero when the schedule does.
 type Tally struct {
-	Date    time.Time     // of the clock's zero
-	Opened  time.Duration // start of the window; negative if it never opened
-	End     time.Duration // of the window
+	Date    time.Time     // wall-clock time at which the generator's clock started
+	Opened  time.Duration // start of the measured window; negative if it never opened
+	End     time.Duration // end of the measured window
 	Drained time.Duration // end of the run
 
-	// Of primary operations that belong to the window; see Outcome.
+	// These fields count the primary operations that belong to the measured window, as in Outcome.
 	Done, Late, Failed, Unfinished uint64
-	// Ended counts the operations that ended in the window without an error, whenever they
-	// were due. Busy is the time in the window that workers spent in operations.
+	// Ended is the number of operations that succeeded within the measured window, regardless of
+	// when they were due. Busy is the total time that workers spent in operations during the
+	// window.
 	Ended uint64
 	Busy  time.Duration
 
-	// Delays is what the generator did, and Accounting where its own times come
-	// from, both by the rules of this package. Nil if it did not record that: then
-	// the share of operations that started late is taken from their lag, which is
-	// at least as much.
+	// Delays describes how late the generator started operations, and Accounting describes how it
+	// measured own time. Each is nil if it was not recorded. Without Delays, the fraction of late
+	// operations is estimated from the lag distribution, which gives an upper bound.
 	Delays     *Delays
 	Accounting *result.Accounting
-	// Tail and Cost are those of an Outcome; nil if it did not record them.
+	// Tail and Cost have the same meaning as in Outcome, and are nil if they were not recorded.
 	Tail *result.Tail
 	Cost *result.Cost
-	// Steal and Throttled are shares of what the machine took; see Machine.Shares.
+	// Steal and Throttled are the fractions of time lost to the hypervisor and to the cgroup's CPU
+	// quota; see Machine.Shares.
 	Steal, Throttled *float64
 	Limits           *result.Limits // see Machine.Limits
 
 	OutliersDropped uint64
-	// Failure is what ended the run early: ErrEnd in order, anything else as a
-	// failure. Nil if nothing did.
+	// Failure is the error that ended the run early, or nil. The run counts as failed unless the
+	// error wraps ErrEnd.
 	Failure   error
-	Cancelled bool // ended early on request
+	Cancelled bool // whether the run was interrupted
 }
 
-// Delays is how a generator in another process was late: see Load of bench/result.
+// Delays describes how late a load generator in another process started its operations. See
+// result.Load.
 type Delays struct {
-	Started uint64 // operations of the window that were started
-	// Held is how many of those had a delay, start - max(due, worker free), of at
-	// least the time that the schedule leaves to each worker for one operation.
+	Started uint64 // operations of the measured window that were started
+	// Held is the number of started operations that the generator delayed by at least the scheduled
+	// interval between two operations of one worker. The delay is measured from the moment at which
+	// the operation was due and its worker was free.
 	Held uint64
-	Late time.Duration // part of the window with such a delay above LateAfter
+	Late time.Duration // total time in the window spent in delays longer than 20 µs
 }
 
-// Outcome is what Run would have returned for a run that another process
-// measured: the same sums, the same steadiness, the same judgement. The plan is
-// the one that process was given, and ticks are all it recorded.
+// Outcome builds the result of a run that another process measured, using the same rules for
+// totals, steadiness and validity as Run. plan is the plan that the process was given, and ticks
+// are all the intervals that it recorded.
 func (t Tally) Outcome(plan Plan, ticks []result.Tick) (Outcome, error) {
 	plan, err := plan.Resolve()
 	if err != nil {
@@ -82,8 +85,8 @@ func (t Tally) Outcome(plan Plan, ticks []result.Tick) (Outcome, error) {
 	return r.outcome(), nil
 }
 
-// addTick adds an interval that another process recorded. Whether the run was steady is
-// judged without the last one, that of the drain.
+// addTick adds an interval that another process recorded. The interval that covers the drain is
+// excluded from the steady-state check.
 func (r *run) addTick(t result.Tick) {
 	for i, op := range t.Ops {
 		r.ops[i].addTimes(op)

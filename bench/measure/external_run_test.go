@@ -1,8 +1,6 @@
 package measure_test
 
 import (
-	"commitlab/bench/hist"
-	"commitlab/bench/result"
 	"errors"
 	"fmt"
 	"testing"
@@ -11,11 +9,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"commitlab/bench/hist"
 	"commitlab/bench/measure"
 	"commitlab/bench/pace"
+	"commitlab/bench/result"
 )
 
-// tallyOf is what another process would say of a run that had this outcome.
+// tallyOf returns the Tally that another process would report for a run with outcome o.
 func tallyOf(o measure.Outcome, failure error) measure.Tally {
 	return measure.Tally{
 		Date: o.Start.Add(-o.Warmup), Opened: o.Warmup, End: o.Warmup + o.Window, Drained: o.Warmup + o.Window + o.Drained,
@@ -27,10 +27,10 @@ func tallyOf(o measure.Outcome, failure error) measure.Tally {
 	}
 }
 
-// A run that another process measured is summed up and judged as one of this
-// process. Method: take what Run gave its sink, sum it up, compare with what Run
-// returned.
-func TestTallyGivesTheOutcomeOfRun(t *testing.T) {
+// A run measured by another process must be summarized and evaluated like a local one. The test
+// rebuilds the outcome from the ticks that Run passed to its sink, and compares it with the outcome
+// that Run returned.
+func TestTally_GivesTheSameOutcomeAsRun(t *testing.T) {
 	slow := func(w *measure.Worker) error {
 		if w.N == 500 {
 			time.Sleep(300 * time.Millisecond)
@@ -39,7 +39,7 @@ func TestTallyGivesTheOutcomeOfRun(t *testing.T) {
 		time.Sleep(time.Millisecond)
 		return nil
 	}
-	for rate, why := range map[string]string{"800": "a stall and the queue behind it", "max": "a closed loop", "2000": "more than it can do"} {
+	for rate, why := range map[string]string{"800": "a stall and the resulting backlog", "max": "a closed loop", "2000": "a rate above the target's capacity"} {
 		t.Run(rate, func(t *testing.T) {
 			pacer, err := pace.Parse(rate)
 			if err != nil {
@@ -55,7 +55,8 @@ func TestTallyGivesTheOutcomeOfRun(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				// Steadiness counts operations by due time here, and by end there.
+				// Steadiness differs slightly, because a Tally counts operations by due time and
+				// Run counts them by end time.
 				ignore := cmpopts.IgnoreFields(measure.Outcome{}, "Steadiness", "WallStep")
 				about := cmpopts.EquateApprox(1e-6, 0)
 				if diff := cmp.Diff(want, got, ignore, about, cmp.Comparer(equalDists)); diff != "" {
@@ -76,7 +77,7 @@ func equalDists(a, b *hist.Dist) bool {
 	return a.Extremes == b.Extremes && a.Histogram().Equals(b.Histogram())
 }
 
-func TestTallySaysHowTheRunEnded(t *testing.T) {
+func TestTally_ReportsHowTheRunEnded(t *testing.T) {
 	plan := measure.Plan{Primary: "op", Duration: time.Second}
 	window := measure.Tally{Opened: 0, End: time.Second, Drained: time.Second}
 	for name, c := range map[string]struct {
@@ -84,12 +85,12 @@ func TestTallySaysHowTheRunEnded(t *testing.T) {
 		status result.Status
 		reason string
 	}{
-		"in order":         {func(*measure.Tally) {}, result.OK, ""},
-		"cancelled":        {func(t *measure.Tally) { t.Cancelled, t.End = true, time.Second/2 }, result.Interrupted, "interrupted 500ms into a window of 1s"},
+		"complete":         {func(*measure.Tally) {}, result.OK, ""},
+		"cancelled":        {func(t *measure.Tally) { t.Cancelled, t.End = true, time.Second/2 }, result.Interrupted, "interrupted after 500ms of a 1s measured window"},
 		"failed":           {func(t *measure.Tally) { t.Failure = errors.New("no space") }, result.Failed, "no space"},
-		"budget used":      {func(t *measure.Tally) { t.Failure = fmt.Errorf("%w: full", measure.ErrEnd) }, result.OK, "1s into a window of 1s: " + measure.ErrEnd.Error() + ": full"},
-		"in the warm-up":   {func(t *measure.Tally) { t.Opened, t.Failure = -1, measure.ErrEnd }, result.Failed, "in the warm-up: " + measure.ErrEnd.Error()},
-		"without a window": {func(t *measure.Tally) { t.Opened, t.Cancelled = -1, true }, result.Interrupted, "interrupted 0s into a window of 1s"},
+		"budget used":      {func(t *measure.Tally) { t.Failure = fmt.Errorf("%w: full", measure.ErrEnd) }, result.OK, "stopped after 1s of a 1s measured window: " + measure.ErrEnd.Error() + ": full"},
+		"in the warm-up":   {func(t *measure.Tally) { t.Opened, t.Failure = -1, measure.ErrEnd }, result.Failed, "during the warm-up: " + measure.ErrEnd.Error()},
+		"without a window": {func(t *measure.Tally) { t.Opened, t.Cancelled = -1, true }, result.Interrupted, "interrupted after 0s of a 1s measured window"},
 	} {
 		tally := window
 		c.change(&tally)

@@ -7,18 +7,20 @@ import (
 	"commitlab/bench/result"
 )
 
-// Looked is what the accounting of a thread showed of one operation of a generator in
-// another process. Times are on that generator's clock.
+// InspectedOp holds the thread accounting for one operation that was measured by a load generator
+// in another process. All times are on that generator's clock.
 type InspectedOp struct {
 	Start, End, Own                      time.Duration
 	Voluntary, Involuntary, Minor, Major int64
-	Sampled                              bool // looked into however short it was
+	// Sampled is set if the operation was inspected as a periodic sample.
+	Sampled bool
 }
 
-// Pause is when a garbage collector stopped that process.
+// Pause is a period in which a garbage collector stopped the measured process.
 type Pause struct{ Start, End time.Duration }
 
-// during is what is known of the time beside the operations of another process.
+// during converts the garbage collection pauses of another process into the form used to classify
+// slow operations.
 func during(pauses []Pause) *concurrentEvents {
 	m := &concurrentEvents{during: make(map[string][]timeRange)}
 	for _, p := range pauses {
@@ -34,11 +36,11 @@ func (l InspectedOp) op() *slowOp {
 	}}
 }
 
-// Cause is the class of an operation, one of result.Causes.
+// Cause returns the reason why the operation was slow, as one of result.Causes.
 func (l InspectedOp) Cause(pauses []Pause) string { return during(pauses).class(l.op()) }
 
-// TailOf is where the time of the slowest operations went, by the rules of the package
-// comment. lost is how many of them left no record, and service has the service times of all
+// TailOf breaks down the time of the slowest operations of another process by cause. lost is the
+// number of slow operations that could not be recorded, and service holds the service times of all
 // operations.
 func TailOf(inspected []InspectedOp, pauses []Pause, lost uint64, service *hist.Dist) *result.Tail {
 	t, m := &tail{lost: lost}, during(pauses)

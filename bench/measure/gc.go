@@ -6,18 +6,20 @@ import (
 	"time"
 )
 
-// After the first leftAlone of a window, a tick collects the garbage of the process when there is
-// mostGarbage, and returns the free memory to the system. A tick of one second leaves 150 to 300 KB.
+// Once the measured window is older than gcGracePeriod, each tick forces a garbage collection if
+// there are more than maxGarbage bytes of garbage, and returns the free memory to the operating
+// system. A one-second tick produces 150 to 300 KB of garbage.
 //
-// Note: the runtime would wait until the heap has nearly doubled, and the heap is mostly histograms
-// that live as long as the run. And it keeps what the largest heap so far has taken, so that the
-// memory of the process rises with each stall of the machine that is worse than those before.
+// On its own, the runtime would wait until the heap had nearly doubled, although the heap consists
+// mostly of long-lived histograms. It would also retain its peak heap size, so the memory use of
+// the process would grow with every stall that is worse than all earlier ones.
 const (
 	gcGracePeriod = 10 * time.Second
 	maxGarbage    = 4 << 20
 )
 
-// collectGarbage is called after each tick, with the time since the window opened.
+// collectGarbage forces a garbage collection if too much garbage has accumulated. It is called
+// after each tick with the time since the measured window opened.
 func collectGarbage(measured time.Duration) {
 	if measured <= gcGracePeriod {
 		return
@@ -29,20 +31,21 @@ func collectGarbage(measured time.Duration) {
 	}
 }
 
-// collections is what the runtime reports of its garbage collections. Reading it again reuses its
-// 10 KB.
+// collections is a reusable 10 KB buffer for the runtime's garbage collection statistics.
 type collections struct{ debug.GCStats }
 
-// pauses returns when the Go runtime ended collections after oldest, with the length of both of
-// their pauses. now is the run's clock. The runtime keeps dates: they are compared with the date
-// now, since the wall clock may have been set or slewed since the run began.
+// pauses returns one time range for each garbage collection that ended after oldest. Each range is
+// as long as the collection's two pauses together. oldest and now are times on the run's clock.
+//
+// The runtime reports wall-clock times. They are converted relative to the current wall-clock time,
+// because the system clock may have been adjusted since the run began.
 func (c *collections) pauses(oldest, now time.Duration) (all []timeRange) {
 	debug.ReadGCStats(&c.GCStats)
 	date := time.Now().Round(0)
 	for i, end := range c.PauseEnd {
 		to := now - date.Sub(end)
 		if to < oldest {
-			break // the latest come first
+			break // the list is sorted newest first
 		}
 		all = append(all, timeRange{to - c.Pause[i], to})
 	}

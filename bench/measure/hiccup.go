@@ -7,19 +7,20 @@ import (
 	"commitlab/bench/pace"
 )
 
-// hiccupPeriod is how often the hiccup meter wants to wake up.
+// hiccupPeriod is the interval at which the hiccup meter sleeps and checks how late it woke up.
 const hiccupPeriod = time.Millisecond
 
-// hiccupsKept is how many late sleeps of a tick are kept for the tail.
+// hiccupsKept is the maximum number of late wake-ups per tick that are kept to explain slow
+// operations.
 const hiccupsKept = 1 << 10
 
-// meterHiccups sleeps once in each period, in the kernel, and records how late it woke.
-// Periods that passed during one long sleep each count with their own lateness: a hiccup of
-// 50 ms hits fifty of them. The time within the period is random: a wake-up interrupts a
-// processor for some 20 µs, and would otherwise hit, at a constant rate, either no operation
-// or one in each period.
-// Sleeps that were late by more than a period are kept for the tail, as slow operations.
-// It returns when stop is closed.
+// meterHiccups measures scheduling noise until stop is closed. Once per hiccupPeriod it sleeps in
+// the kernel and records how late it woke up. If it oversleeps several periods, it records a value
+// for each of them, so a 50 ms hiccup produces fifty values. Wake-ups that are more than one period
+// late are also kept to explain slow operations.
+//
+// The wake-up time within each period is random. A wake-up interrupts a CPU for about 20 µs, so at
+// a constant operation rate a fixed time would hit either one operation in every period or none.
 func meterHiccups(clock *pace.Clock, mode pace.Mode, rec *recorder, stop <-chan struct{}) {
 	waiter := pace.NewWaiter(clock, mode, 1, stop)
 	due := clock.Now()

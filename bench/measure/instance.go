@@ -5,75 +5,73 @@ import (
 	"errors"
 )
 
-// ErrEnd, wrapped by an error of Op, means that the target has given what it can
-// (its space is used up, its input is read) and ends the run in order: what was
-// measured until then counts, and that Op itself counts as nothing. The
-// outcome's Reason is the error.
-var ErrEnd = errors.New("target ended the run")
+// ErrEnd ends a run early without failing it. Op returns an error that wraps ErrEnd when the target
+// cannot continue, for example because its disk budget or its input is exhausted. The measurements
+// so far stay valid, the last call of Op is not counted, and the error text becomes Outcome.Reason.
+var ErrEnd = errors.New("the target ended the run early")
 
-// Instance is one target, made ready to be operated on. A run calls Setup once,
-// then Op from all its workers, then Verify, then Close.
+// Instance is the target of a benchmark run. Run calls Setup once, then Op from every worker, then
+// Verify, and finally Close.
 type Instance interface {
-	// Setup prepares the target. It is not timed. When it fails it cleans up
-	// after itself: Close is not called.
+	// Setup prepares the target and is not timed. If it fails, it must clean up after itself,
+	// because Close is not called.
 	Setup(ctx context.Context) error
-	// Op does one operation of the plan's primary kind. Each worker calls it from
-	// a goroutine of its own, never twice at once for one worker. It must not
-	// keep w. An error is counted and the operation leaves no latency; how many
-	// errors end the run is in the plan.
+	// Op performs one primary operation. Workers call it concurrently, each from its own goroutine.
+	// Op must not retain w. If it returns an error, the operation is counted as failed and its
+	// latency is not recorded. The run ends after more than Plan.MaxErrors errors.
 	Op(w *Worker) error
-	// Verify checks, untimed, that the target did what Op claimed. It is called
-	// after the last Op has returned; not after a failed run, and not when an Op
-	// never returned.
+	// Verify checks that the operations had the expected effect, and is not timed. It is called
+	// after the last Op has returned, unless the run failed or an Op never returned.
 	Verify(ctx context.Context) error
-	// Close frees the target. It is called exactly once after a successful Setup,
-	// possibly while an Op that hangs is still inside.
+	// Close releases the target's resources. It is called exactly once after a successful Setup,
+	// possibly while a hung Op is still running.
 	Close() error
 }
 
-// Preparer is an optional part of an Instance: what the generator has to do for an
-// operation before there is anything to ask the target, such as choosing a key. A
-// random choice among many is a cache miss or two, as long as the shortest of
-// operations; within Op it would count as the target's time.
+// Preparer is an optional interface for an Instance that needs untimed setup before each operation,
+// such as choosing a key. A random choice from a large set costs one or two cache misses, which is
+// as much as the fastest operations and must not count as the target's time.
 type Preparer interface {
-	// Prepare is called before each Op, by the same worker, outside of every time
-	// that is measured: before the due time is waited for, and in a closed loop
-	// before the operation starts. The worker's N is not yet that of the operation,
-	// and there may be none to come. It must not observe or note anything.
+	// Prepare is called by the same worker before each Op, before the wait for the due time, and is
+	// not timed. w.N does not yet hold the number of the next operation, and the run may end before
+	// that operation starts. Prepare must not call Observe or Note.
 	Prepare(w *Worker)
 }
 
-// Finisher is an optional part of an Instance whose operations leave something behind that
-// is observed later.
+// Finisher is an optional interface for an Instance whose operations have results that arrive after
+// Op returns.
 type Finisher interface {
-	// Finish observes what has come since the worker's last Op, and reports whether that is
-	// all. The worker calls it after its last Op, during the drain, until it is. It must not
-	// block.
+	// Finish records the results that have arrived since the worker's last Op, and reports whether
+	// all of them have now arrived. The worker calls it repeatedly during the drain until it
+	// returns true. It must not block.
 	Finish(w *Worker) (done bool)
 }
 
-// CounterSource is an optional part of an Instance: numbers sampled at each tick.
+// CounterSource is an optional interface for an Instance with counters that should be sampled at
+// each tick.
 type CounterSource interface {
-	// Counters returns a value that encodes to JSON. It is called from the run's
-	// own goroutine while operations go on, and must not block.
+	// Counters returns the current counters as a value that can be encoded as JSON. It is called
+	// concurrently with Op and must not block.
 	Counters() any
 }
 
-// StorageSource is an optional part of an Instance that stores bytes.
+// StorageSource is an optional interface for an Instance that can report how many bytes it has
+// stored.
 type StorageSource interface {
-	// Storage is called from the run's own goroutine when the window opens and after
-	// the last operation, and not when an Op never returned.
+	// Storage returns the current totals. It is called when the measured window opens, and again
+	// after the last operation unless an Op never returned.
 	Storage() Storage
 }
 
-// Storage is what a target stored so far, in bytes.
+// Storage is the amount of data that a target has stored, in bytes.
 type Storage struct {
-	Stored int64 // since Setup
-	Held   int64 // not deleted
-	OnDisk int64 // that the files take on their device; 0 if unknown
+	Stored int64 // written since Setup
+	Held   int64 // written and not yet deleted
+	OnDisk int64 // disk space used by the files; 0 if unknown
 }
 
-// storage returns what the target stored so far; nothing if it is no StorageSource.
+// storage returns the target's storage totals. It returns zeros if the target is not a
+// StorageSource or an operation is hung.
 func (r *run) storage() Storage {
 	if source, ok := r.inst.(StorageSource); ok && len(r.hung) == 0 {
 		return source.Storage()

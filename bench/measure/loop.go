@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// work is the life of one worker. It is the operation path: between two Ops it
-// takes no lock and allocates nothing.
+// work is the main loop of one worker. This is the hot path: it takes no lock and allocates nothing
+// between two calls of Op.
 func (r *run) work(w *Worker) {
 	if r.accounting {
 		w.account.open(r.plan.threads())
@@ -54,31 +54,32 @@ func (r *run) work(w *Worker) {
 	}
 }
 
-// leave returns the ideal end of the worker's next operation, from which its sojourn follows;
-// see the package comment.
+// advanceSojourn returns the time at which an operation would have ended if the load generator had
+// never been late and each operation had taken only its own time. Sojourn is this time minus the
+// due time.
 func (w *Worker) advanceSojourn(due, own time.Duration) time.Duration {
 	w.sojournFree = max(due, w.sojournFree) + own
 	return w.sojournFree
 }
 
-// times are those of one operation on the run's clock.
+// times holds the measurements of one operation. Points in time are on the run's clock.
 type times struct {
 	due, start, end time.Duration
-	from            time.Duration // when it was due and its worker free
-	ideal           time.Duration // start, if the generator had never been late
+	from            time.Duration // the later of the due time and the end of the previous operation
+	ideal           time.Duration // start time if the generator had never been late
 	own             time.Duration
-	left            time.Duration // ideal end; see leave
-	inspected       bool          // it was slow, and its accounting was read
-	sampled         bool          // its accounting was read as that of an ordinary one
+	left            time.Duration // ideal end time; see advanceSojourn
+	inspected       bool          // accounting was read because the operation was slow
+	sampled         bool          // accounting was read as a periodic sample
 	cold            bool          // see Worker.isCold
-	account         reading       // what it showed
+	account         reading       // change in the thread's accounting
 }
 
-// begin takes the worker's next operation and returns when it may start; ok is
-// false when there is none. A target that prepares its operations does so first.
+// begin calls Prepare if the target has it, claims the worker's next operation and waits until the
+// operation may start. ok is false if there are no more operations.
 //
-// The gate may still be "recording" from the operation before; it is set to
-// idle before anything that takes long.
+// The recorder's gate may still be gateRecording from the previous operation. It is set to gateIdle
+// before any step that can take long.
 func (r *run) begin(w *Worker) (due, start time.Duration, ok bool) {
 	if r.accounting && w.free-w.yielded > yieldEvery {
 		w.yield()
@@ -99,7 +100,7 @@ func (r *run) begin(w *Worker) (due, start time.Duration, ok bool) {
 	return due, start, ok && start < time.Duration(r.sendUntil.Load())
 }
 
-// record counts an operation that ended without an error. b is open.
+// record records a successful operation in b, which the caller has obtained from recorder.open.
 func (r *run) record(w *Worker, b *buffer, t *times) {
 	start, end := t.start, t.end
 	windowStart, limit := time.Duration(r.windowStart.Load()), time.Duration(r.end.Load())
@@ -123,7 +124,7 @@ func (r *run) record(w *Worker, b *buffer, t *times) {
 		w.rec.span(w.split[0], start, end)
 	}
 	ops := &b.ops[0]
-	staged := ops // all but slip and lag
+	staged := ops // receives all metrics except slip and lag
 	if len(b.stages) > 0 {
 		staged = r.stage(w, b, t)
 	}
@@ -140,7 +141,8 @@ func (r *run) record(w *Worker, b *buffer, t *times) {
 		b.keepSlow(w, t)
 	}
 	if r.accounting {
-		if room := cap(b.stalls) - len(b.stalls); room > 0 { // else time and stalls are both left out
+		// If the buffer is full, drop the spin time too, so that the stall rate stays correct.
+		if room := cap(b.stalls) - len(b.stalls); room > 0 {
 			b.spun += w.account.spun
 			b.stalls = append(b.stalls, w.account.stalls[:min(room, len(w.account.stalls))]...)
 		}
@@ -172,8 +174,8 @@ func (r *run) record(w *Worker, b *buffer, t *times) {
 	}
 }
 
-// keepOutlier copies the operation's facts, up to the capacity that newBuffer
-// made.
+// keepOutlier stores the current operation as an outlier, or counts it as dropped if the buffer is
+// full.
 func (b *buffer) keepOutlier(w *Worker, t *times) {
 	if len(b.outliers) == cap(b.outliers) {
 		b.dropped++
@@ -184,9 +186,9 @@ func (b *buffer) keepOutlier(w *Worker, t *times) {
 	})
 }
 
-// endsRun counts an operation that returned an error, and reports whether that ends the
-// run: when there are more than Plan.MaxErrors, those before the window included, or when
-// the error is ErrEnd, by which the target ends the run.
+// endsRun counts an operation that returned an error, and reports whether the run must end. The run
+// ends if the error is ErrEnd or if there have been more than Plan.MaxErrors errors, including
+// those during the warm-up.
 func (r *run) endsRun(w *Worker, b *buffer, err error) bool {
 	if !errors.Is(err, ErrEnd) {
 		if w.measuring {

@@ -6,9 +6,10 @@ import (
 	"commitlab/bench/result"
 )
 
-// Machine is what the host and the control group have taken so far; see ReadMachine.
+// Machine is a snapshot of the cumulative counters for CPU steal time, cgroup CPU throttling and
+// memory pressure. ReadMachine returns one.
 type Machine struct {
-	steal, totalCPU time.Duration // stolen, and all processor time there was
+	steal, totalCPU time.Duration // steal time and total time, summed over all CPUs
 	quota
 	memoryWait   time.Duration
 	memoryWaitOf string // see result.Limits
@@ -16,14 +17,15 @@ type Machine struct {
 	hasThrottled bool
 }
 
-// quota is what cpu.stat has counted so far.
+// quota holds the CPU throttling counters from a cgroup's cpu.stat file.
 type quota struct {
 	periods, throttledPeriods int64
 	throttled                 time.Duration
 }
 
-// Shares is what was taken since an earlier reading: stolen of the processor time,
-// throttled of the time that passed. Nil where it is not counted.
+// Shares compares m with an earlier snapshot. It returns steal time as a fraction of all CPU time,
+// and throttled time as a fraction of the elapsed time passed. A result is nil if the system does
+// not report that counter.
 func (m Machine) Shares(before Machine, passed time.Duration) (steal, throttled *float64) {
 	if all := m.totalCPU - before.totalCPU; m.hasSteal && before.hasSteal && all > 0 {
 		share := float64(m.steal-before.steal) / float64(all)
@@ -36,7 +38,8 @@ func (m Machine) Shares(before Machine, passed time.Duration) (steal, throttled 
 	return steal, throttled
 }
 
-// Limits is what was counted since an earlier reading.
+// Limits returns the CPU throttling and the time spent waiting for memory since an earlier
+// snapshot.
 func (m Machine) Limits(before Machine) *result.Limits {
 	var l result.Limits
 	if m.hasThrottled && before.hasThrottled {

@@ -12,7 +12,8 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// ReadMachine reads /proc/stat, and the cpu.stat and memory pressure of the process's control groups.
+// ReadMachine reads the steal time from /proc/stat, and the CPU throttling and memory pressure of
+// the process's cgroup.
 func ReadMachine() Machine {
 	var m Machine
 	proc, err := procfs.NewDefaultFS()
@@ -41,11 +42,12 @@ func ReadMachine() Machine {
 	return m
 }
 
-// memoryWait reads for how long some task of the control group has waited for memory. Only
-// version 2 counts that; without it the result is that of the machine.
+// memoryWait returns the total time in which some task of the cgroup waited for memory. Only cgroup
+// v2 reports this. Otherwise memoryWait returns the value for the whole machine, and the result of
+// says which one it is.
 func memoryWait(root, machine string, groups []procfs.Cgroup) (wait time.Duration, of string) {
 	read := func(path string) bool {
-		text, _ := os.ReadFile(path) // a file that is missing fails the scan
+		text, _ := os.ReadFile(path) // if the file is missing, Sscanf fails
 		var average float64
 		_, err := fmt.Sscanf(string(text), "some avg10=%f avg60=%f avg300=%f total=%d", &average, &average, &average, &wait)
 		return err == nil
@@ -63,10 +65,11 @@ func memoryWait(root, machine string, groups []procfs.Cgroup) (wait time.Duratio
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// groupThrottled sums how often and how long a control group and those above it were throttled: the kernel
-// counts that in the group that has the quota. A container has its group at the root of the mount.
+// groupThrottled sums the CPU throttling counters of a cgroup and its ancestors, because the kernel
+// counts throttling in the cgroup that has the quota. Inside a container, the container's cgroup is
+// at the root of the mount.
 func groupThrottled(root string, g procfs.Cgroup) (sum quota, ok bool) {
-	mounts := []string{root} // version 2
+	mounts := []string{root} // cgroup v2
 	if slices.Contains(g.Controllers, "cpu") {
 		mounts = []string{filepath.Join(root, strings.Join(g.Controllers, ",")), filepath.Join(root, "cpu")}
 	} else if len(g.Controllers) > 0 {
@@ -83,8 +86,8 @@ func groupThrottled(root string, g procfs.Cgroup) (sum quota, ok bool) {
 	return sum, ok
 }
 
-// add adds the cpu.stat of a control group, which has the throttled time in microseconds in
-// version 2 and in nanoseconds in version 1. ok is false where it has neither.
+// add adds the counters from a cpu.stat file to q, and reports whether the file contains a
+// throttled time. That time is in microseconds in cgroup v2 and in nanoseconds in cgroup v1.
 func (q *quota) add(path string) (ok bool) {
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// golang/go#33803: a quota stopped the process, and no result showed it. The quota may be that of
-// a group above its own, as in a pod or a Slurm job.
-func TestThrottlingIsReadWhereTheQuotaIs(t *testing.T) {
+// CPU throttling must appear in the results (golang/go#33803), even if the quota is set on a parent
+// cgroup, as in a Kubernetes pod or a Slurm job.
+func TestThrottling_IncludesParentCgroups(t *testing.T) {
 	root := t.TempDir()
 	if err := os.CopyFS(root, fstest.MapFS{
 		"cpu.stat":          {Data: []byte("usage_usec 9\n")},
@@ -27,7 +27,7 @@ func TestThrottlingIsReadWhereTheQuotaIs(t *testing.T) {
 	}
 	for _, c := range []struct {
 		group procfs.Cgroup
-		want  time.Duration // 0: not counted
+		want  time.Duration // 0 if throttling is not reported
 	}{
 		{procfs.Cgroup{Path: "/job"}, 1600 * time.Millisecond},
 		{procfs.Cgroup{Path: "/job/task"}, 1600 * time.Millisecond},
@@ -42,9 +42,9 @@ func TestThrottlingIsReadWhereTheQuotaIs(t *testing.T) {
 	}
 }
 
-// golang/go#33803, apache/rocketmq-docker#93: a result had neither the periods of the quota nor
-// the memory pressure of its control group.
-func TestLimitsAreTheDifferenceOfTwoReadings(t *testing.T) {
+// A result must include the CPU quota periods and the memory pressure of its cgroup
+// (golang/go#33803, apache/rocketmq-docker#93).
+func TestLimits_AreTheDifferenceOfTwoSnapshots(t *testing.T) {
 	read := func(group procfs.Cgroup, stat, groupWait, machineWait string) (m Machine) {
 		const psi = "some avg10=0.10 avg60=0.00 avg300=0.00 total="
 		root := t.TempDir()

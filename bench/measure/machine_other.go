@@ -2,5 +2,5 @@
 
 package measure
 
-// ReadMachine is not available on this system: all is zero.
+// ReadMachine returns an empty snapshot on systems other than Linux.
 func ReadMachine() Machine { return Machine{} }

@@ -1,7 +1,5 @@
 package measure_test
 
-// What of an outcome goes into the run's record.
-
 import (
 	"strings"
 	"testing"
@@ -11,10 +9,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// B-104 (grafana/k6#2837): the tool fell short of the rate and the run looked fine. All
-// operations that were due must be accounted for, and a shortfall be a warning even
-// where the target is to blame.
-func TestB104_EverythingDueIsAccountedFor(t *testing.T) {
+// The manifest must account for every scheduled operation, and must warn if the offered rate was
+// not reached, even when the target is the bottleneck (grafana/k6#2837).
+func TestManifest_WarnsAboutRateShortfall(t *testing.T) {
 	o := measure.Outcome{
 		Status: result.OK, Window: 10 * time.Second,
 		OfferedPerS: 1000, AchievedPerS: 500,
@@ -36,12 +33,12 @@ func TestB104_EverythingDueIsAccountedFor(t *testing.T) {
 	}
 }
 
-// An operation that is longer than the window has a time and no rate; a rate of 0
-// would say that nothing was done.
-func TestWindowWithinAnOperationHasNoRate(t *testing.T) {
+// An operation that outlasts the measured window has a latency but no throughput. A throughput of 0
+// would wrongly suggest that nothing was done.
+func TestManifest_OmitsRateIfNoOperationEndedInTheWindow(t *testing.T) {
 	o := measure.Outcome{Status: result.OK, Closed: true, Window: time.Second, Late: 1}
 	e, err := o.End()
-	if err != nil || e.AchievedPerSecond != nil || e.Done != 1 || len(e.Warnings) != 1 || !strings.Contains(e.Warnings[0], "no operation ended within the window of 1s") {
+	if err != nil || e.AchievedPerSecond != nil || e.Done != 1 || len(e.Warnings) != 1 || !strings.Contains(e.Warnings[0], "no operation ended within the measured window of 1s") {
 		t.Errorf("rate %v, done %d, warnings %q, error %v; want no rate, one done, and a warning", e.AchievedPerSecond, e.Done, e.Warnings, err)
 	}
 	o.Done, o.AchievedPerS = 2, 2

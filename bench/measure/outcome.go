@@ -9,67 +9,68 @@ import (
 	"commitlab/bench/result"
 )
 
-// Outcome is the result of a run. Every count is of operations whose due time (in
-// a closed loop: whose start) lies in the measured window.
+// Outcome is the result of a benchmark run. Its counts cover the operations that were due in the
+// measured window or, in a closed loop, started in it:
 //
 //	Due = Done + Late + Failed + Unfinished + NeverSent
 type Outcome struct {
-	// Status is OK, Interrupted (the context was cancelled; what was measured is
-	// kept), Failed (the target or the sink returned an error), or Invalid (the load
-	// was not the load that was asked for).
+	// Status is OK, Interrupted, Failed or Invalid. Interrupted means that the context was
+	// cancelled, and the measurements so far are kept. Failed means that the target or the sink
+	// returned an error. Invalid means that the generator could not produce the requested load.
 	Status result.Status
-	Reason string // why the status is not ok, or why an ok run ended early; empty otherwise
-	Closed bool   // closed loop: no response time, slip or lag exists
+	Reason string // why the status is not OK or the run ended early; otherwise empty
+	Closed bool   // whether the run was a closed loop, without response time, slip or lag
 
-	Start   time.Time     // date at which the window opened; zero if it never did
-	Warmup  time.Duration // what came before the window
-	Window  time.Duration // actual length of the window; 0 if it never opened
-	Drained time.Duration // from the end of the window to the last operation or the drain limit
+	Start   time.Time     // when the measured window opened; zero if it never did
+	Warmup  time.Duration // actual length of the warm-up
+	Window  time.Duration // actual length of the measured window; 0 if it never opened
+	Drained time.Duration // actual length of the drain after the window
 
 	OfferedPerS  float64 // Due / Window; 0 in a closed loop
-	AchievedPerS float64 // operations ended well in the window, whenever due, / Window
+	AchievedPerS float64 // successful operations that ended in the window, per second
 
 	Due        uint64 // due in the window
-	Done       uint64 // ended well, in the window
-	Late       uint64 // ended well, during the drain
+	Done       uint64 // succeeded within the window
+	Late       uint64 // succeeded during the drain
 	Failed     uint64 // returned an error
-	Unfinished uint64 // still inside Op when the run ended
-	NeverSent  uint64 // due, but no worker was free until the drain limit, or the run ended early
+	Unfinished uint64 // still running when the run ended
+	NeverSent  uint64 // due, but not started before the run ended
 
-	Ops []result.OpTimes // in the order of the plan's names, the primary one first
-	// Bystanders are result.InsideOp and result.OutsideOp of each of Plan.Bystanders,
-	// with a service time only; Disturbed what they were sorted by, nil without any.
+	Ops []result.OpTimes // the primary operation, followed by those in Plan.Ops
+	// Bystanders holds two service time distributions for each operation in Plan.Bystanders: one
+	// inside disturbances and one outside. Disturbed summarizes the disturbances. Both are nil if
+	// the plan has no bystanders.
 	Bystanders []result.OpTimes
 	Disturbed  *result.Disturbed
-	// Backlog holds, for each operation never sent, how long it had been due when
-	// the run ended: a lower bound of its response time. It is not part of any
-	// response distribution.
+	// Backlog is the distribution of how long each operation that was never sent had been due when
+	// the run ended. This is a lower bound on its response time, and is not included in the
+	// response time distribution.
 	Backlog *hist.Dist
-	Hiccup  *hist.Dist // how late a thread that only sleeps woke up
-	// Busy is the share of the workers' time in the window spent inside Op.
+	Hiccup  *hist.Dist // wake-up delays of a thread that only sleeps
+	// Busy is the fraction of the measured window that the workers spent in Op.
 	Busy float64
 
-	// Load is what the generator and the machine did, and Accounting where own times
-	// come from. Neither is nil.
+	// Load describes how well the load generator kept to its schedule and how noisy the machine
+	// was. Accounting describes how own times were measured. Neither is nil.
 	Load       *result.Load
 	Accounting *result.Accounting
-	Stages     []result.Stage // of the schedule; nil for none
-	// Tail is where the time of the slowest operations went, and Cost what the run
-	// took beside time; nil where that is not recorded.
+	Stages     []result.Stage // one per stage of the schedule; nil for a constant load
+	// Tail breaks down the time of the slowest operations by cause. Cost is the CPU time, memory
+	// and I/O used per operation. Each is nil if it was not recorded.
 	Tail *result.Tail
 	Cost *result.Cost
 
-	Counters any // of the last tick; nil if there are none
+	Counters any // the target's counters at the last tick; nil if it has none
 
 	Steadiness      Steadiness
 	OutliersDropped uint64
-	// WallStep is the largest difference seen between the wall clock and the
-	// run's start date plus monotonic time. Durations do not depend on it; from
-	// about a second on, dates of this run and of other logs do not match.
+	// WallStep is the largest jump of the wall clock relative to the monotonic clock during the
+	// run. It does not affect any duration, but after a large jump the run's timestamps no longer
+	// match those in other logs.
 	WallStep time.Duration
 }
 
-// outcome sums up a run whose workers have returned or were abandoned.
+// outcome builds the result of the run after all workers have returned or been abandoned.
 func (r *run) outcome() Outcome {
 	o := Outcome{
 		Status:          result.OK,
@@ -108,7 +109,8 @@ func (r *run) outcome() Outcome {
 	return o
 }
 
-// addWindow adds what is relative to the window.
+// addWindow fills in the fields of o that depend on the measured window, such as rates and the
+// backlog.
 func (r *run) addWindow(o *Outcome) {
 	end := time.Duration(r.end.Load())
 	o.Start = r.date(r.opened)
@@ -124,7 +126,8 @@ func (r *run) addWindow(o *Outcome) {
 	}
 	last := pace.Count(r.plan.Pacer, end)
 	due := last - pace.Count(r.plan.Pacer, r.opened)
-	// A cancelled run can have started an operation in the same instant.
+	// In a cancelled run, an operation may have started at the very end of the window, so o.Due can
+	// exceed the count from the schedule.
 	if due > o.Due {
 		o.NeverSent = due - o.Due
 		o.Due = due
@@ -136,10 +139,10 @@ func (r *run) addWindow(o *Outcome) {
 	o.Stages = r.stageResults(end)
 }
 
-// backlog is the waiting time so far of the operations [first, last), which were
-// never sent. Numbers are drawn in order, so those not sent are the last ones.
-// Beyond some millions, evenly spaced ones stand for their neighbours: a rate far
-// above what the generator can do must not make the end of a run last.
+// backlog returns how long the unsent operations numbered [first, last) have been due. Operations
+// are claimed in order, so the unsent ones are always the last. If there are more than a few
+// million, it samples them evenly, so that an unrealistically high rate does not delay the end of
+// the run.
 func (r *run) backlog(first, last uint64) *hist.Dist {
 	const maxSamples = 4 << 20
 	stride := (last-first)/maxSamples + 1
@@ -156,14 +159,14 @@ func (r *run) setStatus(o *Outcome) {
 	case r.hasFailed():
 		o.Status, o.Reason = result.Failed, r.failure.Error()
 	case r.hasEnded() && r.opened < 0:
-		o.Status, o.Reason = result.Failed, fmt.Sprintf("in the warm-up: %v", r.failure)
+		o.Status, o.Reason = result.Failed, fmt.Sprintf("during the warm-up: %v", r.failure)
 	case r.cancelled:
-		o.Status, o.Reason = result.Interrupted, fmt.Sprintf("interrupted %v into a window of %v", o.Window, r.plan.Duration)
+		o.Status, o.Reason = result.Interrupted, fmt.Sprintf("interrupted after %v of a %v measured window", o.Window, r.plan.Duration)
 	default:
 		if fault := generatorFault(o); fault != "" {
 			o.Status, o.Reason = result.Invalid, fault
 		} else if r.hasEnded() {
-			o.Reason = fmt.Sprintf("%v into a window of %v: %v", o.Window, r.plan.Duration, r.failure)
+			o.Reason = fmt.Sprintf("stopped after %v of a %v measured window: %v", o.Window, r.plan.Duration, r.failure)
 		}
 	}
 }

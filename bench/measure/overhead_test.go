@@ -9,7 +9,7 @@ import (
 	"commitlab/bench/pace"
 )
 
-// counted is a target that does nothing, n times.
+// counted is a target that does no work and ends the run after n operations.
 type counted struct{ n uint64 }
 
 func (*counted) Setup(context.Context) error  { return nil }
@@ -36,10 +36,10 @@ func drive(tb testing.TB, n uint64, p pace.Pacer) Outcome {
 	return o
 }
 
-// The operation path allocates nothing: a thousand times the operations cost no
-// more objects than a few ticks of the helpers do.
-func TestOperationPathDoesNotAllocate(t *testing.T) {
-	due, err := pace.NewBurst(1_000_000, 2*time.Hour) // all at once
+// The hot path must not allocate: a million operations may allocate only slightly more objects than
+// a thousand.
+func TestHotPath_DoesNotAllocate(t *testing.T) {
+	due, err := pace.NewBurst(1_000_000, 2*time.Hour) // all operations are due at once
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,9 +58,9 @@ func TestOperationPathDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// BenchmarkOverhead is what measuring adds to an operation, here one that observes
-// a part of itself and leaves a note. accounting-ns/op is the part of it that reads
-// the thread's accounting: below 3 on a machine at rest.
+// BenchmarkOverhead measures the cost of measuring an operation that calls Observe and Note once
+// each. The metric accounting-ns/op is the part spent reading the thread's accounting, and is below
+// 3 on an idle machine.
 func BenchmarkOverhead(b *testing.B) {
 	for name, open := range map[string]bool{"closed": false, "open": true} {
 		b.Run("loop="+name, func(b *testing.B) {

@@ -10,99 +10,104 @@ import (
 	"commitlab/bench/result"
 )
 
-// Bystanders are operations that go on while the target does something else that
-// may hurt them: appends while a file is destroyed. Each operation of a kind
-// named in Plan.Bystanders is put into one of two distributions:
+// A bystander is an operation that runs while the target does background work that may slow it
+// down, such as an append while a file is being deleted. That background work is called a
+// disturbance. Each operation listed in Plan.Bystanders is recorded in one of two distributions,
+// depending on whether it overlapped a disturbance or the margin after it:
 //
 //	disturbance      ├──────────┤··margin··┤
 //	operations    ├─┤  ├─┤    ├──────┤   ├─┤    ├─┤
 //	              out  inside   inside   inside  outside
 //
-// A disturbance is only known when it is over (Events.Disturb), so operations
-// wait, for as long as patience. Of a disturbance that lasts
-// longer, what came before is judged already; how much that was is counted.
+// The target reports a disturbance only after it has ended (Events.Disturb), so operations are
+// classified with a delay of classifyDelay. If a disturbance lasts longer than that, the operations
+// at its start have already been counted as outside. The result reports how much time was affected.
 //
-// Those of the primary kind are also put together by whether they came before, during or
-// after events of one name: rolls, and each step of taking a file down (result.Phase).
+// Primary operations are also grouped by whether they ran before, during or after each kind of
+// event, such as a file roll or a step in deleting a file (result.Phase).
 
-// span is one operation of a bystander kind.
+// span is the start and end time of one operation listed in Plan.Bystanders.
 type span struct {
-	bystander  int // place in Plan.Bystanders
+	bystander  int // index in Plan.Bystanders
 	start, end time.Duration
 }
 
-// interruption is one disturbance.
+// timeRange is a period on the run's clock, such as a GC pause or a file deletion.
 type timeRange struct{ start, end time.Duration }
 
 const (
 	sortPeriod = 20 * time.Millisecond
-	// patience is how long an operation waits for the end of what went on
-	// beside it.
+	// classifyDelay is how long the sorter holds an operation before classifying it, so that the
+	// target has time to report any disturbance that overlapped the operation.
 	classifyDelay = time.Second
-	// spansKept is how many operations all workers together may end in a
-	// sortPeriod, before some are left out.
+	// spansKept is the number of operations that all workers together can buffer during one
+	// sortPeriod. Further operations are counted as lost.
 	spansKept    = 1 << 16
 	minSpansKept = 1 << 10
-	// batchSpans is the capacity of a batch. It is fixed, since buffers that grow and are used
-	// again would all, in a long run, reach the size of its largest burst.
+	// batchSpans is the fixed capacity of a batch of spans. If reused batches could grow, all of
+	// them would eventually reach the size of the largest burst in a long run.
 	batchSpans = 1 << 8
-	// disturbancesKept is how many disturbances of a kind stay known that ended before all
-	// waiting operations. The last one would do, but for operations that are recorded late.
+	// disturbancesKept is the number of past disturbances of each kind that the sorter keeps after
+	// all operations waiting for them are classified. They are needed for operations that are
+	// recorded late.
 	disturbancesKept = 64
 )
 
-// sorter puts the spans of a run's workers into place. Between start and stop it
-// has a goroutine of its own.
+// sorter classifies the workers' operations by whether they overlapped a disturbance, such as a
+// file deletion. It runs in its own goroutine during the measured window.
 type sorter struct {
-	workers []*Worker // immutable, as are the next three
-	events  *Events   // nil if the target has none
+	workers []*Worker // immutable, like all fields above mu
+	events  *Events   // nil if the target reports no events
 	margin  time.Duration
 	names   []string
-	first   int // place of the primary operation among them, or -1
+	first   int // index of the primary operation in names, or -1
 
-	mu              sync.Mutex  // guards all below
+	mu              sync.Mutex  // guards all fields below
 	waiting         []batch     // oldest first
-	free            [][]span    // for batches
-	windows         []timeRange // of destroy steps; margins included, ascending, apart from each other
-	near            []timeRange // the same of all events, with margins on both sides
+	free            [][]span    // buffers available for new batches
+	windows         []timeRange // destroy steps plus their margins; sorted and disjoint
+	near            []timeRange // all events plus a margin on both sides; sorted and disjoint
 	eventPhases     []*eventPhases
-	classifiedUntil time.Duration  // operations that ended earlier have been judged
-	tick, all       []overlapDists // by bystander: since the last tick, and altogether
+	classifiedUntil time.Duration  // operations that ended before this time are classified
+	tick, all       []overlapDists // per bystander: since the last tick, and in total
 	unsorted        time.Duration
 	lost            uint64
 	past            pastWindows
 }
 
-// pastWindows is the sum of the windows that a sorter has forgotten.
+// pastWindows holds the count and total length of the disturbances that the sorter has already
+// discarded.
 type pastWindows struct {
 	count int
 	time  time.Duration
-	end   time.Duration // of the last one
+	end   time.Duration // end of the latest disturbance
 }
 
 func (p *pastWindows) add(windows []timeRange) {
 	for _, w := range windows {
 		if p.count > 0 {
-			w.start = max(w.start, p.end) // a long step may reach back into forgotten ones
+			w.start = max(w.start, p.end) // a long step may overlap discarded ones
 		}
 		p.count, p.time, p.end = p.count+1, p.time+max(w.end-w.start, 0), max(w.end, p.end)
 	}
 }
 
-// batch is a part of what the workers did up to one time.
+// batch holds some of the operations that the workers completed before the time until.
 type batch struct {
 	until time.Duration
 	spans []span
 }
 
-// around is what operations of the primary kind did around the disturbances of one name.
+// eventPhases holds the service times of primary operations before, during and after all events
+// with the same name.
 type eventPhases struct {
 	name   string
-	times  []timeRange // ascending, apart from each other
+	times  []timeRange // sorted and disjoint
 	phases [len(result.Phases)]hist.Dist
 }
 
-// sides are the two distributions of one bystander.
+// overlapDists holds the service times of one kind of operation, split by whether each operation
+// overlapped a disturbance.
 type overlapDists struct{ inside, outside hist.Dist }
 
 func newSorter(workers []*Worker, events *Events, plan Plan) *sorter {
@@ -117,7 +122,7 @@ func newSorter(workers []*Worker, events *Events, plan Plan) *sorter {
 	return s
 }
 
-// run gathers and judges until stop is closed.
+// run periodically collects and classifies operations until stop is closed.
 func (s *sorter) run(now func() time.Duration, stop <-chan struct{}) {
 	ticker := time.NewTicker(sortPeriod)
 	defer ticker.Stop()
@@ -133,7 +138,7 @@ func (s *sorter) run(now func() time.Duration, stop <-chan struct{}) {
 	}
 }
 
-// gather takes what workers and events have done so far.
+// gather collects the operations and disturbances recorded since the last call.
 func (s *sorter) gather(now time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,7 +158,7 @@ func (s *sorter) gather(now time.Duration) {
 	}
 }
 
-// beginBatch adds an empty batch to those that wait. The caller holds mu.
+// beginBatch appends an empty batch to the waiting list. The caller must hold mu.
 func (s *sorter) beginBatch(until time.Duration) {
 	b := batch{until: until}
 	if n := len(s.free); n > 0 {
@@ -165,7 +170,8 @@ func (s *sorter) beginBatch(until time.Duration) {
 	s.waiting = append(s.waiting, b)
 }
 
-// keep copies spans to the last batch, and to more of the same time. The caller holds mu.
+// keep appends spans to the last batch, and starts new batches as each one fills up. The caller
+// must hold mu.
 func (s *sorter) keep(spans []span) {
 	for {
 		b := &s.waiting[len(s.waiting)-1]
@@ -178,7 +184,7 @@ func (s *sorter) keep(spans []span) {
 	}
 }
 
-// disturb adds a disturbance. The caller holds mu.
+// disturb records a disturbance that the target reported. The caller must hold mu.
 func (s *sorter) disturb(d disturbance) {
 	if d.cause == result.DestroyStep {
 		if d.start < s.classifiedUntil {
@@ -201,7 +207,7 @@ func (s *sorter) disturb(d disturbance) {
 	s.eventPhases[i].times = join(s.eventPhases[i].times, d.timeRange)
 }
 
-// join adds an interruption to ascending ones and joins those that touch.
+// join inserts d into a sorted list of time ranges and merges ranges that overlap or touch.
 func join(all []timeRange, d timeRange) []timeRange {
 	first := after(all, d.start)
 	last := first
@@ -212,12 +218,13 @@ func join(all []timeRange, d timeRange) []timeRange {
 	return slices.Replace(all, first, last, d)
 }
 
-// after returns the place of the first of ascending interruptions that does not end before t.
+// after returns the index of the first range in a sorted list that ends at or after t.
 func after(all []timeRange, t time.Duration) int {
 	return sort.Search(len(all), func(i int) bool { return all[i].end >= t })
 }
 
-// judge sorts the operations of batches taken up to a time.
+// classify records each operation collected up to the given time as inside or outside a
+// disturbance.
 func (s *sorter) classify(until time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -237,7 +244,7 @@ func (s *sorter) classify(until time.Duration) {
 			}
 			into.Record(int64(op.end-op.start), 1)
 		}
-		if len(s.free) <= len(s.waiting)/8 { // enough for some periods, and not all that a burst took
+		if len(s.free) <= len(s.waiting)/8 { // keep a few buffers, and free the rest after a burst
 			s.free = append(s.free, b.spans[:0])
 		}
 		s.classifiedUntil = b.until
@@ -247,7 +254,8 @@ func (s *sorter) classify(until time.Duration) {
 	s.forget()
 }
 
-// forget drops the disturbances that no operation will be compared with. The caller holds mu.
+// forget discards old disturbances that no remaining operation can overlap. The caller must hold
+// mu.
 func (s *sorter) forget() {
 	old := func(all []timeRange) int { return max(after(all, s.classifiedUntil)-disturbancesKept, 0) }
 	s.past.add(s.windows[:old(s.windows)])
@@ -263,7 +271,8 @@ func (op span) overlaps(all []timeRange) bool {
 	return i < len(all) && all[i].start <= op.end
 }
 
-// recordAround records an operation in its phase of the events of each name.
+// recordAround records, for each event name, whether op ran shortly before, during or shortly after
+// such an event.
 func (s *sorter) recordAround(op span) {
 	for _, e := range s.eventPhases {
 		next := after(e.times, op.start)
@@ -282,14 +291,15 @@ func (s *sorter) recordAround(op span) {
 	}
 }
 
-// finish judges everything that is left; no operation is recorded any more.
+// finish classifies all remaining operations. It is called after the workers have stopped.
 func (s *sorter) finish(now time.Duration) {
 	s.gather(now)
 	s.classify(now)
 }
 
-// take returns what was judged since the last call, as operations of a tick. What came around
-// events is in the last tick alone: each line of the log costs time, and there are many names.
+// take returns the distributions of the operations classified since the last call. The
+// distributions before, during and after events are returned only for the last tick, because there
+// are many of them and each one takes time to write to the histogram log.
 func (s *sorter) take(last bool) []result.OpTimes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -313,7 +323,7 @@ func (s *sorter) take(last bool) []result.OpTimes {
 	return ticks
 }
 
-// times is a copy of the two distributions of an operation.
+// times returns copies of the inside and outside distributions, named after op.
 func (v *overlapDists) times(op string) []result.OpTimes {
 	return []result.OpTimes{
 		{Name: result.InsideOp(op), Service: v.inside.Clone()},
@@ -321,7 +331,7 @@ func (v *overlapDists) times(op string) []result.OpTimes {
 	}
 }
 
-// outcome sums up; take has been called after finish.
+// outcome adds the sorter's totals to o. Call finish and then take before calling it.
 func (s *sorter) outcome(o *Outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

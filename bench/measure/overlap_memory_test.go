@@ -8,21 +8,20 @@ import (
 	"commitlab/bench/result"
 )
 
-// liveHeap is the size of the heap after a collection, in bytes.
+// liveHeap returns the size of the heap in bytes after a garbage collection.
 func liveHeap() int64 {
 	var m runtime.MemStats
 	runtime.GC()
-	runtime.GC() // empties the pools
+	runtime.GC() // the second collection empties every sync.Pool
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
 }
 
-// RickStrahl/WestWindWebSurge#76: memory grew with the length of a run. The sorter kept every
-// disturbance, and each of its buffers grew to the largest burst that it had ever held.
-//
-// Goal: it holds as much after a day as after an hour, and its sums are exact. Method: ten
-// operations and a destroy step in each second, and a burst about once an hour.
-func TestSorterOfADayIsBounded(t *testing.T) {
+// Memory use must not grow with the length of a run (RickStrahl/WestWindWebSurge#76). The test
+// simulates a day with ten operations and one destroy step per second, and a burst about once an
+// hour. The sorter must use as much memory after a day as after an hour, and its totals must be
+// exact.
+func TestSorter_UsesBoundedMemoryForADay(t *testing.T) {
 	const step, burstEvery, day = 100 * time.Millisecond, 3500*time.Second + 100*time.Millisecond, 24 * time.Hour
 	w := &Worker{rec: newRecorder(1, nil, 0)}
 	w.rec.keepSpans(spansKept)
@@ -52,7 +51,7 @@ func TestSorterOfADayIsBounded(t *testing.T) {
 	if grown > 512<<10 {
 		t.Error("want at most 512 KiB")
 	}
-	w.rec.span(0, 0, day+time.Hour) // has lasted through all that is forgotten
+	w.rec.span(0, 0, day+time.Hour) // an operation that overlaps all discarded disturbances
 	s.classify(day)
 	s.finish(day + time.Hour)
 	s.take(true)

@@ -1,10 +1,9 @@
 package measure_test
 
-// Operations beside the workers, and what they do to those who happen to be
-// around. In virtual time, so that every count is exact.
+// These tests cover the target's background work and its effect on concurrent operations. They run
+// in virtual time, so all counts are exact.
 
 import (
-	"commitlab/bench/result"
 	"context"
 	"errors"
 	"slices"
@@ -14,14 +13,14 @@ import (
 
 	"commitlab/bench/measure"
 	"commitlab/bench/pace"
+	"commitlab/bench/result"
 )
 
-// disturbing is a target with a goroutine that does something for a while at set
-// times of the run.
+// disturbing is a target with a goroutine that reports a disturbance at regular intervals.
 type disturbing struct {
 	target
 	events  *measure.Events
-	every   time.Duration // from one beginning to the next
+	every   time.Duration // time between the starts of two disturbances
 	lasting time.Duration
 	stop    context.CancelFunc
 	done    chan struct{}
@@ -63,7 +62,8 @@ func bystandersOf(o measure.Outcome) (inside, outside int64) {
 	return inside, outside
 }
 
-// around counts the operations of a name among the bystanders of all ticks.
+// around returns the number of operations recorded under the given name in the Bystanders of all
+// ticks.
 func around(ticks []result.Tick, name string) (count int64) {
 	for _, tick := range ticks {
 		for _, b := range tick.Bystanders {
@@ -75,12 +75,12 @@ func around(ticks []result.Tick, name string) (count int64) {
 	return count
 }
 
-// Goal: an operation stands inside if it overlapped a disturbance or its margin,
-// outside otherwise, and none is lost or counted twice.
-func TestBystandersAreSortedByOverlap(t *testing.T) {
-	// One operation of 1 ms every 10 ms; a disturbance of 50 ms in each second, from
-	// 950 ms on; a margin of 15 ms. Those due at 950 … 1000 overlap, the one due at
-	// 1010 the margin; the one due at 940 has ended.
+// An operation counts as inside if it overlapped a disturbance or its margin, and as outside
+// otherwise. No operation may be lost or counted twice.
+func TestBystanders_AreSplitByOverlap(t *testing.T) {
+	// A 1 ms operation is due every 10 ms. A 50 ms disturbance starts 950 ms into each second and
+	// has a margin of 15 ms. The operations due from 950 to 1000 ms overlap the disturbance, and
+	// the one due at 1010 ms overlaps the margin.
 	inst := &disturbing{events: measure.NewEvents("step"), every: time.Second, lasting: 50 * time.Millisecond}
 	inst.op = serving(time.Millisecond)
 	plan := measure.Plan{
@@ -99,7 +99,8 @@ func TestBystandersAreSortedByOverlap(t *testing.T) {
 		if d := o.Disturbed; d.Count != 10 || d.TimeNs != int64(10*65*time.Millisecond) || d.UnsortedNs != 0 || d.Lost != 0 || d.MarginNs != int64(plan.Margin) {
 			t.Errorf("disturbed by %+v, want 10 times 65 ms, margin included, all of it in time", *d)
 		}
-		// Before: due at 940; during: 950 … 1000; after: 1010.
+		// The operation due at 940 ms is before the disturbance, those from 950 to 1000 ms are
+		// during it, and the one at 1010 ms is after it.
 		for phase, want := range map[result.Phase]int64{result.Before: 10, result.During: 60, result.After: 10} {
 			if got := around(sink.ticks, result.AroundOp("op", phase, "step")); got != want {
 				t.Errorf("%d operations %s the steps, want %d", got, phase, want)
@@ -119,8 +120,8 @@ func TestBystandersAreSortedByOverlap(t *testing.T) {
 	})
 }
 
-// Goal: what a worker observes is sorted like the operation itself.
-func TestObservedSpansAreSorted(t *testing.T) {
+// Steps recorded with ObserveSpan are split by overlap in the same way as primary operations.
+func TestBystanders_IncludeObservedSpans(t *testing.T) {
 	inst := &disturbing{events: measure.NewEvents("step"), every: time.Second, lasting: 100 * time.Millisecond}
 	inst.op = func(w *measure.Worker) error {
 		start := w.Now()
@@ -136,7 +137,8 @@ func TestObservedSpansAreSorted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Those due at 900 … 1000 of each second; of the last one 900 … 990 are due.
+		// The operations due from 900 to 1000 ms of each second are inside. In the last second, the
+		// one at 1000 ms is past the end of the window.
 		in, out := o.Bystanders[0], o.Bystanders[1]
 		if in.Name != "part.inside" || out.Name != "part.outside" || in.Service.Count() != 5*11-1 || out.Service.Count() != 500-5*11+1 {
 			t.Errorf("%s %d, %s %d: want part.inside 54 and part.outside 446", in.Name, in.Service.Count(), out.Name, out.Service.Count())
@@ -147,9 +149,9 @@ func TestObservedSpansAreSorted(t *testing.T) {
 	})
 }
 
-// Goal: a disturbance that is longer than anybody waits is not passed over in
-// silence.
-func TestDisturbanceKnownTooLateIsSaid(t *testing.T) {
+// If a disturbance lasts longer than the sorter waits, the result must report how much of it was
+// missed.
+func TestBystanders_ReportDisturbancesKnownTooLate(t *testing.T) {
 	inst := &disturbing{events: measure.NewEvents("step"), every: 5 * time.Second, lasting: 3 * time.Second}
 	inst.op = serving(time.Millisecond)
 	plan := measure.Plan{Ops: []string{"step"}, Bystanders: []string{"op"}, Pacer: constant(t, 100), Duration: 6 * time.Second}
@@ -162,13 +164,13 @@ func TestDisturbanceKnownTooLateIsSaid(t *testing.T) {
 			t.Errorf("%d sorted operations, want all 600", inside+outside)
 		}
 		if d := o.Disturbed; d.UnsortedNs < 1.9e9 || d.UnsortedNs > 2.1e9 {
-			t.Errorf("%d ns of the disturbance are said to be unsorted, want about 2e9: all but the last second", d.UnsortedNs)
+			t.Errorf("%d ns of the disturbance are reported as missed, want about 2e9 (all but the last second)", d.UnsortedNs)
 		}
 	})
 }
 
-// Goal: events count from the opening of the window on, under the plan's names.
-func TestEventsBelongToTheWindow(t *testing.T) {
+// Events are recorded only after the measured window opens, under the names in the plan.
+func TestEvents_AreRecordedOnlyInTheWindow(t *testing.T) {
 	inst := &disturbing{events: measure.NewEvents("step"), every: 100 * time.Millisecond, lasting: 10 * time.Millisecond}
 	inst.op = serving(time.Millisecond)
 	plan := measure.Plan{
@@ -192,7 +194,7 @@ func TestEventsBelongToTheWindow(t *testing.T) {
 	})
 }
 
-func TestEventsMustBeInThePlan(t *testing.T) {
+func TestEvents_MustBeListedInThePlan(t *testing.T) {
 	inst := &disturbing{events: measure.NewEvents("step"), every: time.Second}
 	runInVirtualTime(t, inst, measure.Plan{Duration: time.Second}, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err == nil || o.Status != result.Failed {
@@ -200,13 +202,13 @@ func TestEventsMustBeInThePlan(t *testing.T) {
 		}
 	})
 	if _, err := measure.Run(t.Context(), &target{}, measure.Plan{Primary: "op", Duration: time.Second, Bystanders: []string{"other"}}, nil); err == nil {
-		t.Error("a bystander that is no operation is accepted")
+		t.Error("Run accepted a bystander that is not an operation of the plan")
 	}
 }
 
-// Goal: what is to go on beside the load begins after Setup, ends before Verify,
-// and ends also when the run does not come to its end.
-func TestBesideSurroundsTheLoad(t *testing.T) {
+// The background load starts after Setup and stops before Verify. It is also stopped when the run
+// ends early.
+func TestBackground_RunsBetweenSetupAndVerify(t *testing.T) {
 	broken := errors.New("broken")
 	for _, c := range []struct {
 		name        string
@@ -245,7 +247,7 @@ func TestBesideSurroundsTheLoad(t *testing.T) {
 					t.Errorf("status %q, error %v, closed %v: want %q and %v", o.Status, err, closed, c.status, c.wantedError)
 				}
 				if !slices.Equal(calls, c.want) {
-					t.Errorf("came as %q, want %q", calls, c.want)
+					t.Errorf("calls were %q, want %q", calls, c.want)
 				}
 			})
 		})

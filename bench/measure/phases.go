@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// event is what ended a wait of the controlling goroutine.
+// event is the reason why run.until stopped waiting.
 type event int
 
 const (
-	reached         event = iota // the time came
-	cancelled                    // the context was
-	runFailed                    // something failed
+	reached         event = iota // the requested time was reached
+	cancelled                    // the context was cancelled
+	runFailed                    // the run failed
 	workersReturned              // every worker has returned
 )
 
-// until waits for time t of the run, or for one of the other events whose channel
-// is not nil.
+// until waits until time t on the run's clock or until one of the channels is closed. A nil channel
+// is ignored.
 func (r *run) until(t time.Duration, cancel, failed, workersDone <-chan struct{}) event {
 	timer := time.NewTimer(t - r.clock.Now())
 	defer timer.Stop()
@@ -35,14 +35,14 @@ func (r *run) until(t time.Duration, cancel, failed, workersDone <-chan struct{}
 	}
 }
 
-// warmUp waits for the window to open; false means that it never will.
+// warmUp waits until the measured window opens. It returns false if the run ended first.
 func (r *run) warmUp(ctx context.Context) bool {
 	windowStart := time.Duration(r.windowStart.Load())
 	known := windowStart != math.MaxInt64
 	if !known {
 		windowStart = r.plan.Warmup
 	}
-	// A target may have ended in a window that is open already, before anybody looked.
+	// The window may already be open by the time this goroutine sees that the run has ended.
 	if r.until(windowStart, ctx.Done(), r.failed, nil) != reached && r.clock.Now() < windowStart {
 		return false
 	}
@@ -60,7 +60,7 @@ func (r *run) warmUp(ctx context.Context) bool {
 	return true
 }
 
-// warmedOps is the number of operations that a closed loop has done so far.
+// warmedOps returns the number of warm-up operations that a closed loop has completed.
 func (r *run) warmedOps() uint64 {
 	sum := uint64(0)
 	for _, w := range r.workers {
@@ -69,7 +69,7 @@ func (r *run) warmedOps() uint64 {
 	return sum
 }
 
-// window waits for the end of the window, with a tick per interval.
+// window waits until the measured window ends, and collects the measurements at each tick.
 func (r *run) window(ctx context.Context) {
 	closeWindow := r.openWindow()
 	defer closeWindow()
@@ -100,7 +100,8 @@ func (r *run) window(ctx context.Context) {
 	}
 }
 
-// openWindow starts what covers exactly the window, and returns its end.
+// openWindow starts the recorders and hooks that cover the measured window. It returns the function
+// to call when the window closes.
 func (r *run) openWindow() (closeWindow func()) {
 	r.discardHiccups()
 	if r.events != nil {
@@ -114,19 +115,19 @@ func (r *run) openWindow() (closeWindow func()) {
 	}
 	closed, err := r.plan.Window()
 	if err != nil {
-		r.fail(fmt.Errorf("open window: %w", err))
+		r.fail(fmt.Errorf("start of the measured window: %w", err))
 		return func() {}
 	}
 	return func() {
 		if err := closed(); err != nil {
-			r.fail(fmt.Errorf("close window: %w", err))
+			r.fail(fmt.Errorf("end of the measured window: %w", err))
 		}
 	}
 }
 
-// drain waits for the workers, first for those that have a backlog of the window
-// to work off, then for the operations under way, each no longer than its limit,
-// and counts what never ended. A cancelled or failed run has no first part.
+// drain waits for the workers after the measured window. It first lets them work off their backlog,
+// unless the run was cancelled or failed, and then waits for the operations still in progress. Each
+// step has a time limit. Operations that have not returned by then are counted as unfinished.
 func (r *run) drain(ctx context.Context) {
 	orderly := !r.cancelled && !isClosed(r.failed)
 	if orderly {
@@ -163,5 +164,6 @@ func (r *run) drain(ctx context.Context) {
 	}
 }
 
-// grace is how long operations under way are awaited once no more are started.
+// grace returns how long the run waits for operations in progress after it has stopped starting new
+// ones.
 func (r *run) grace() time.Duration { return max(r.plan.Drain, time.Second) }

@@ -11,75 +11,78 @@ import (
 	"commitlab/bench/pace"
 )
 
-// Plan is how an Instance is driven. The zero value of each field but Primary
-// and Duration is a default.
+// Plan describes how to run a benchmark against an Instance. Primary and Duration are required. The
+// zero value of every other field selects its default.
 type Plan struct {
-	Primary string   // name of the operation that Op is, such as "append"
-	Ops     []string // further names that Op may pass to Worker.Observe
-	Workers int      // goroutines that call Op; default 1
+	Primary string   // name of the operation that Op performs, such as "append"
+	Ops     []string // names of other operations, recorded with Worker.Observe or Events
+	Workers int      // number of goroutines that call Op; default 1
 
-	// Bystanders are the names, among Primary and Ops, of operations whose service
-	// times are also sorted by whether they overlapped a disturbance that the
-	// target reported (Events.Disturb), or one that had ended less than Margin
-	// before, default 1 ms. Of what a worker observes, ObserveSpan is needed.
+	// Bystanders lists operations, from Primary and Ops, whose service times are also split by
+	// whether they overlapped a disturbance reported through Events.Disturb. A disturbance is
+	// extended by Margin (default 1 ms) at its end. A worker must record such an operation with
+	// ObserveSpan rather than Observe.
 	Bystanders []string
 	Margin     time.Duration
 
-	// Pacer is the schedule; nil or pace.Closed is a closed loop.
+	// Pacer is the schedule of due times. Nil or pace.Closed selects a closed loop.
 	Pacer pace.Pacer
-	// Wait is how workers pass the time until an operation is due.
+	// Wait selects how workers wait until an operation is due.
 	Wait pace.Mode
 
-	// The warm-up ends when both have passed: Warmup, and the due time of
-	// operation number WarmupOps (in a closed loop: when so many were done).
+	// The warm-up lasts at least Warmup, and at least until WarmupOps operations have been due or,
+	// in a closed loop, completed.
 	Warmup    time.Duration
 	WarmupOps uint64
-	Duration  time.Duration // of the window that is measured; required
-	// Drain is for how long after the window operations that were due in it are
-	// still started. Those under way then are awaited for as long again, at least
-	// 1 s. Negative for none. Default 5 s; those under way then also get twice the
-	// time of the longest operation that ended within the window.
+	Duration  time.Duration // length of the measured window; required
+	// Drain is how long after the measured window the workers may still start operations that were
+	// due in it. The run then waits equally long, but at least 1 s, for operations in progress. A
+	// negative value disables the drain. The default is 5 s, and with the default the run waits up
+	// to twice the longest service time seen in the window if that is longer.
 	Drain time.Duration
-	// Tick is the length of an interval handed to the sink. Default: DefaultTick.
+	// Tick is the length of each interval passed to the Sink. The default is DefaultTick(Duration).
 	Tick time.Duration
 
-	Seed uint64 // of the workers' random sources
+	Seed uint64 // seed of the workers' random number generators
 
-	// Inject is added to each operation, computing, and part of all its times: a
-	// difference of known size that a comparison must find. Up to one clock read more.
+	// Inject is a busy-wait that is added to every operation and included in all of its latencies.
+	// It creates a difference of known size, to test that a comparison detects it. The actual delay
+	// may be longer by one clock read.
 	Inject time.Duration
 
-	// MaxErrors is how many failed operations a run bears; one more ends it.
+	// MaxErrors is the number of failed operations that the run tolerates. One more failure ends
+	// the run.
 	MaxErrors uint64
 
-	// OutlierOver is the service or response time from which an operation leaves
-	// an Outlier; 0 for none. OutlierLimit bounds them per worker and tick
-	// (default 64); those beyond are counted.
+	// OutlierOver is the service or response time at or above which an operation is reported
+	// individually as an outlier. Zero disables outliers. OutlierLimit is the maximum number
+	// reported per worker and tick (default 64), and any further ones are only counted.
 	OutlierOver  time.Duration
 	OutlierLimit int
 
-	// Beside, if set, is called after Setup and before the first Op; the function
-	// it returns is called once, after the last Op and before Verify. For what
-	// goes on beside the load, on purpose.
+	// Background, if set, starts a background load that runs concurrently with the operations. It
+	// is called after Setup and before the first Op. The function that it returns stops the load,
+	// and is called once after the last Op and before Verify.
 	Background func(ctx context.Context) (ended func() error, err error)
-	// Bind, if set, is called by a worker with true when its goroutine has got a thread of its
-	// own, and with false before it gives that up. Where there are no own times it is not.
+	// Bind, if set, lets the caller pin workers to CPUs. A worker calls it with true after locking
+	// itself to a thread, and with false before unlocking. It is not called if own time is
+	// unavailable, because workers are then not locked to threads.
 	Bind func(worker bool)
-	// Window, if set, is called when the measured window opens; the function it
-	// returns is called when the window closes, before the drain. For profiles.
+	// Window, if set, is called when the measured window opens, for example to start a profile. The
+	// function that it returns is called when the window closes, before the drain.
 	Window func() (closed func() error, err error)
-	// Files are the directories of the target's files by part ("log"), whose pages in the
-	// page cache are counted at each tick; see result.System.
+	// Files maps each part of the store, such as "log", to its directory. The run reports the page
+	// cache usage of each part at every tick; see result.System.
 	Files map[string]string
-	// Wall is the wall clock, for dates only; default time.Now.
+	// Wall returns the wall-clock time, which is used only for timestamps. The default is time.Now.
 	Wall func() time.Time
 
-	// threads returns the accounting of the calling thread, nil if there is none;
-	// default newThreads. Tests in virtual time have their own.
+	// threads returns a reader for the calling thread's accounting, or nil if there is none. The
+	// default comes from newThreads, and tests in virtual time substitute a fake.
 	threads     func() threadSource
-	noOwnReason string // why threads returns nil, if it does
+	noOwnReason string // why own time is unavailable if threads returns nil
 
-	adaptiveDrain bool // Drain was left open
+	adaptiveDrain bool // whether Drain has its default value, which adapts to slow operations
 }
 
 const (
@@ -89,55 +92,57 @@ const (
 	maxTickLength       = time.Minute
 )
 
-// mostTicks is how many intervals a window of up to 20 hours has at most: a report reads
-// all of them.
+// maxTicks is the maximum number of intervals in a measured window of up to 20 hours. The number is
+// limited because a report reads every interval.
 const maxTicks = 1200
 
-// DefaultTick is a twentieth of the window, but at least 100 ms, and at most 1 s in the first
-// 20 minutes; in longer windows the intervals become longer and not more, up to a minute.
+// DefaultTick returns the default interval length for a measured window. It is one twentieth of the
+// window, limited to between 100 ms and 1 s. For windows longer than 20 minutes it grows, up to one
+// minute, so that the number of intervals stays the same.
 func DefaultTick(window time.Duration) time.Duration {
 	return min(max(window/20, 100*time.Millisecond), max(window/maxTicks, time.Second), maxTickLength)
 }
 
-// Resolve fills in defaults and reports everything that is wrong at once.
+// Resolve validates the plan and returns a copy with the defaults filled in. The error lists all
+// invalid fields.
 func (p Plan) Resolve() (Plan, error) {
 	var problems []error
 	if p.Primary == "" {
-		problems = append(problems, errors.New("primary operation has no name"))
+		problems = append(problems, errors.New("the primary operation has no name"))
 	}
 	names := append([]string{p.Primary}, p.Ops...)
 	slices.Sort(names)
 	if len(slices.Compact(names)) != len(p.Ops)+1 {
-		problems = append(problems, fmt.Errorf("operation names %q, %q are not distinct", p.Primary, p.Ops))
+		problems = append(problems, fmt.Errorf("operation names must be distinct, got %q and %q", p.Primary, p.Ops))
 	}
 	for _, name := range p.Bystanders {
 		if !slices.Contains(names, name) {
-			problems = append(problems, fmt.Errorf("bystander %q is none of the operations %q", name, names))
+			problems = append(problems, fmt.Errorf("Bystanders lists %q, which is not one of the operations %q", name, names))
 		}
 	}
 	if p.Margin < 0 {
-		problems = append(problems, fmt.Errorf("margin %v: want at least 0", p.Margin))
+		problems = append(problems, fmt.Errorf("margin must not be negative, got %v", p.Margin))
 	}
 	if p.Duration <= 0 {
-		problems = append(problems, fmt.Errorf("duration %v: want more than 0", p.Duration))
+		problems = append(problems, fmt.Errorf("duration must be positive, got %v", p.Duration))
 	}
 	if p.Workers < 0 {
-		problems = append(problems, fmt.Errorf("workers %d: want at least 1", p.Workers))
+		problems = append(problems, fmt.Errorf("the number of workers must be at least 1, got %d", p.Workers))
 	}
 	if p.Warmup < 0 {
-		problems = append(problems, fmt.Errorf("warm-up %v: want at least 0", p.Warmup))
+		problems = append(problems, fmt.Errorf("warm-up must not be negative, got %v", p.Warmup))
 	}
 	if p.Tick < 0 || p.Tick > maxTickLength {
-		problems = append(problems, fmt.Errorf("tick %v: want more than 0 and at most %v", p.Tick, maxTickLength))
+		problems = append(problems, fmt.Errorf("tick is %v, but must be positive and at most %v", p.Tick, maxTickLength))
 	}
 	if p.Inject < 0 {
-		problems = append(problems, fmt.Errorf("injected delay %v: want at least 0", p.Inject))
+		problems = append(problems, fmt.Errorf("the injected delay must not be negative, got %v", p.Inject))
 	}
 	if p.OutlierOver < 0 || p.OutlierLimit < 0 {
-		problems = append(problems, fmt.Errorf("outliers over %v, limit %d: want at least 0", p.OutlierOver, p.OutlierLimit))
+		problems = append(problems, fmt.Errorf("the outlier threshold and limit must not be negative, got %v and %d", p.OutlierOver, p.OutlierLimit))
 	}
 	if len(problems) > 0 {
-		return p, fmt.Errorf("plan: %w", errors.Join(problems...))
+		return p, fmt.Errorf("invalid benchmark plan: %w", errors.Join(problems...))
 	}
 	p.Workers = max(p.Workers, 1)
 	if p.Pacer == nil {
@@ -163,13 +168,13 @@ func (p Plan) Resolve() (Plan, error) {
 	case p.threads != nil:
 	case p.Workers > runtime.GOMAXPROCS(0):
 		p.threads = func() threadSource { return nil }
-		p.noOwnReason = fmt.Sprintf("%d workers on %d processors: a thread for each would change what is measured", p.Workers, runtime.GOMAXPROCS(0))
+		p.noOwnReason = fmt.Sprintf("there are more workers (%d) than CPUs (%d), and locking each worker to a thread would distort the measurement", p.Workers, runtime.GOMAXPROCS(0))
 	default:
 		p.threads = newThreads()
-		p.noOwnReason = "the kernel keeps no CPU time and switches of a thread"
+		p.noOwnReason = "the kernel does not report CPU time and context switches per thread"
 	}
 	return p, nil
 }
 
-// names lists the operations of a run, the primary one first.
+// names returns the names of all operations in the plan, starting with the primary one.
 func (p Plan) names() []string { return append([]string{p.Primary}, p.Ops...) }

@@ -2,5 +2,5 @@
 
 package measure
 
-// raceDetector reports that the race detector is on.
+// raceDetector reports whether the tests were built with the race detector.
 const raceDetector = true

@@ -1,53 +1,129 @@
 package measure_test
 
-// Tests in real time, off by default: go test ./bench/measure -long. They need a
-// machine with a processor to spare, for their subject is what the machine does.
+// These tests check pacing against the real clock, so they must not share the CPUs with other
+// tests. Run them on their own:
+//
+//	go test ./bench/measure -count=1 -run '^TestRealTime' -realtime
 
 import (
-	"context"
 	"flag"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"commitlab/bench/measure"
 )
 
-var long = flag.Bool("long", false, "run the tests that take seconds of real time on a quiet machine")
+var realTime = flag.Bool("realtime", false, "run the pacing tests that need an otherwise idle machine")
 
-func needsQuietMachine(t *testing.T) {
+func requireRealTime(t *testing.T) {
 	t.Helper()
-	if !*long {
-		t.Skip("needs 20 s of real time on a quiet machine: -long is not set")
+	if !*realTime {
+		t.Skip("needs an otherwise idle machine; run it alone with -realtime")
 	}
 }
 
-// B-101 (openmessaging/benchmark#247): latency was taken from the real send, so that
-// waiting before the send was not seen. This is the same in real time.
-func TestB101_StallInRealTime(t *testing.T) {
-	needsQuietMachine(t)
-	inst := &target{op: stallingOp(5*time.Second, 10*time.Second)}
-	o, err := measure.Run(context.Background(), inst, measure.Plan{
-		Primary: "op", Workers: 150, Pacer: constant(t, 1000), Duration: 20 * time.Second,
-	}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Logf("response p90 %v, p99 %v; service p99 %v; lag p99.9 %v", percentile(o.Ops[0].Response, 90),
-		percentile(o.Ops[0].Response, 99), percentile(o.Ops[0].Service, 99), percentile(o.Ops[0].Lag, 99.9))
-	checkStall(t, o, 2)
-}
-
-// B-113 (golang/go#63145): timers of a millisecond broke pacing at finer intervals.
-func TestB113_ScheduleIsKeptBelowTheGranularityOfTimers(t *testing.T) {
-	needsQuietMachine(t)
-	for _, perSecond := range []float64{50_000, 200_000} {
-		o, err := measure.Run(context.Background(), &target{}, measure.Plan{
-			Primary: "op", Pacer: constant(t, perSecond), Duration: 5 * time.Second,
-		}, nil)
-		if err != nil || o.AchievedPerS < 0.999*perSecond {
-			t.Errorf("achieved %.0f/s of %.0f/s, error %v: want 99.9 %%", o.AchievedPerS, perSecond, err)
+// A stall of the target must appear in the response time of every operation that was due during
+// the stall (coordinated omission, openmessaging/benchmark#247).
+//
+// Of 4,000 operations, 1,000 are due during a one-second stall and must wait between 1 ms and 1 s.
+// Noise can only lengthen a response time, so the lower bounds are exact. The upper bounds allow
+// for 5 % of the stall plus the longest hiccup that the run measured.
+func TestRealTime_StallAppearsInResponseTimes(t *testing.T) {
+	requireRealTime(t)
+	const from, to = time.Second, 2 * time.Second
+	stall := func(w *measure.Worker) error {
+		if now := w.Now(); now >= from && now < to {
+			time.Sleep(to - now)
 		}
-		t.Logf("%.0f/s: slip p50 %v, p99 %v, p99.9 %v, hiccup p99.9 %v", perSecond, percentile(o.Ops[0].Slip, 50),
-			percentile(o.Ops[0].Slip, 99), percentile(o.Ops[0].Slip, 99.9), percentile(o.Hiccup, 99.9))
+		return nil
 	}
+	for _, workers := range []int{1, 150} {
+		t.Run(fmt.Sprintf("workers=%d", workers), func(t *testing.T) {
+			plan := measure.Plan{Primary: "op", Workers: workers, Pacer: constant(t, 1000), Duration: 4 * time.Second}
+			o, err := measure.Run(t.Context(), &target{op: stall}, plan, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			op := o.Ops[0]
+			if o.Due != 4000 || op.Response.Count() != 4000 {
+				t.Fatalf("%d operations due, %d recorded; want 4000 of each", o.Due, op.Response.Count())
+			}
+			hiccup := percentile(o.Hiccup, 100)
+			tolerance := (to-from)/20 + hiccup
+			t.Logf("longest hiccup %v, tolerance %v", hiccup, tolerance)
+			for percent, want := range map[float64]time.Duration{
+				50: 0, 90: 600 * time.Millisecond, 99: 960 * time.Millisecond, 99.9: 996 * time.Millisecond,
+			} {
+				if got := percentile(op.Response, percent); got < want || got > want+tolerance {
+					t.Errorf("response p%v is %v, want %v to %v", percent, got, want, want+tolerance)
+				}
+				// Sojourn needs own times, which a run with more workers than CPUs does not have.
+				if got := percentile(op.Sojourn, percent); o.Accounting.Own && (got-want).Abs() > tolerance {
+					t.Errorf("sojourn p%v is %v, want %v within %v", percent, got, want, tolerance)
+				}
+			}
+			if n := op.Service.Above(int64(to-from) / 2); n < 1 || n > int64(workers) {
+				t.Errorf("the stall is in %d service times, want 1 to %d (one per worker)", n, workers)
+			}
+		})
+	}
+}
+
+// Go's timers fire up to a millisecond late (golang/go#63145), but operations that are due a few
+// microseconds apart must still start on time.
+//
+// The test alternates short runs with a bare spin loop on the same schedule, which shows how
+// punctual a thread can be on this machine. It compares medians, so occasional stalls do not count.
+func TestRealTime_ScheduleIsKeptBelowTimerResolution(t *testing.T) {
+	requireRealTime(t)
+	const (
+		rounds = 9
+		window = 200 * time.Millisecond
+		margin = 10 * time.Microsecond
+		// With more noise than this, the limit would also accept pacing by sleeping.
+		maxNoise = 10 * time.Microsecond
+	)
+	for _, perSecond := range []int{50_000, 200_000} {
+		t.Run(fmt.Sprintf("rate=%d", perSecond), func(t *testing.T) {
+			interval := time.Second / time.Duration(perSecond)
+			count := int(window / interval)
+			var slips, noises []time.Duration
+			for range rounds {
+				noises = append(noises, spinLateness(interval, count))
+				plan := measure.Plan{Primary: "op", Pacer: constant(t, float64(perSecond)), Duration: window}
+				o, err := measure.Run(t.Context(), &target{}, plan, nil)
+				if err != nil || o.Done+o.Late != uint64(count) {
+					t.Fatalf("%d operations completed, error %v; want %d", o.Done+o.Late, err, count)
+				}
+				slips = append(slips, percentile(o.Ops[0].Slip, 50))
+			}
+			t.Logf("median start delay per round: load generator %v, spin loop %v", slips, noises)
+			slip, noise := median(slips), median(noises)
+			if noise > maxNoise {
+				t.Fatalf("the machine is too busy for this test: even a spin loop is late by a median of %v", noise)
+			}
+			if slip > noise+margin {
+				t.Errorf("operations start a median of %v late, want at most %v", slip, noise+margin)
+			}
+		})
+	}
+}
+
+// spinLateness spins until each of count evenly spaced due times and returns the median delay.
+func spinLateness(interval time.Duration, count int) time.Duration {
+	delays := make([]time.Duration, count)
+	start := time.Now()
+	for i := range delays {
+		due := time.Duration(i) * interval
+		for delays[i] = -1; delays[i] < 0; {
+			delays[i] = time.Since(start) - due
+		}
+	}
+	return median(delays)
+}
+
+func median(values []time.Duration) time.Duration {
+	return slices.Sorted(slices.Values(values))[len(values)/2]
 }

@@ -10,7 +10,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// kinds of time recorded of one operation, in the order of result.Kinds.
+// These constants index the latency metrics of an operation, in the order of result.Kinds.
 const (
 	service = iota
 	own
@@ -20,21 +20,21 @@ const (
 	lag
 	kindCount
 
-	// slow is the service of operations that were looked into. With an own time, the
-	// cells of service hold the others only, and those of own the looked into: the
-	// two times of an ordinary operation are one, and recorded once.
+	// slow indexes the service times of inspected operations. When own time is available, the
+	// service histogram holds only fast operations and the own histogram only inspected ones. A
+	// fast operation has equal service and own times, so it is recorded only once.
 	slow      = kindCount
 	cellKinds = kindCount + 1
 )
 
-// series is the recording side of one operation of one worker. Observed operations
-// have service only; what is not recorded is nil.
+// series holds one worker's histograms for one kind of operation. Metrics that are not recorded are
+// nil, and operations recorded with Observe have only a service time.
 type series [cellKinds]*hist.Counts
 
-// opTotals sums one operation's series.
+// opTotals holds the merged latency distributions of one kind of operation.
 type opTotals [kindCount]hist.Dist
 
-// times is a copy of the sums so far.
+// times returns a copy of the distributions under the given operation name.
 func (t *opTotals) times(name string) result.OpTimes {
 	op := result.OpTimes{Name: name}
 	for i, kind := range result.Kinds {
@@ -43,7 +43,7 @@ func (t *opTotals) times(name string) result.OpTimes {
 	return op
 }
 
-// take adds a series and empties it.
+// take adds the histograms of s to t and empties them.
 func (t *opTotals) take(s *series) {
 	for kind := range kindCount {
 		switch c := s[kind]; {
@@ -59,48 +59,49 @@ func (t *opTotals) take(s *series) {
 	}
 }
 
-// addTimes adds what was recorded elsewhere.
+// addTimes adds distributions that another process recorded.
 func (t *opTotals) addTimes(op result.OpTimes) {
 	for i, kind := range result.Kinds {
 		t[i].Add(op.Of(kind))
 	}
 }
 
-// buffer is everything a worker records within one interval.
+// buffer holds everything that one worker records during one interval.
 type buffer struct {
-	ops []series // in the order of the plan's names
-	// stages holds the times of primary operations in the place of ops, but for slip and
-	// lag; nil where the schedule has no stages.
+	ops []series // indexed like Plan.names
+	// stages holds the primary operation's histograms for each stage of the schedule, and is empty
+	// for a constant load. Slip and lag are always recorded in ops.
 	stages []stageBuffer
 
-	// Of primary operations that belong to the window:
-	done   uint64 // ended well, inside the window
-	late   uint64 // ended well, after it
+	// These fields count the primary operations that belong to the measured window.
+	done   uint64 // succeeded within the window
+	late   uint64 // succeeded after the window
 	failed uint64 // returned an error
 
-	// Of whatever a worker did in the window, also for operations due before it:
-	ended uint64        // operations that ended well
-	busy  time.Duration // spent in Op
+	// These fields cover all activity during the measured window, including operations that were
+	// due before it.
+	ended uint64        // successful operations
+	busy  time.Duration // time spent in Op
 
-	facts     generatorFacts // of the operations of the window
-	inspected uint64         // of those, how many were looked into
-	takenOut  time.Duration  // and how much longer their service was than their own time
+	facts     generatorFacts // how late the generator started operations
+	inspected uint64         // number of inspected operations
+	takenOut  time.Duration  // their total service time minus their total own time
 
-	accounted time.Duration // spent on readings
-	hasDelay  bool          // readings have the run delay
-	workerCPU time.Duration // of the worker's thread
+	accounted time.Duration // time spent reading the thread's accounting
+	hasDelay  bool          // whether the readings include the run delay
+	workerCPU time.Duration // CPU time of the worker's thread
 
-	spun   time.Duration   // without an operation
-	stalls []time.Duration // meanwhile; len bounded by its capacity
+	spun   time.Duration   // time spent spinning until due times
+	stalls []time.Duration // gaps seen while spinning; never grows past its capacity
 
-	slow     []slowOp // len bounded by its capacity
-	slowLost uint64   // beyond it
+	slow     []slowOp // never grows past its capacity
+	slowLost uint64   // operations that did not fit
 
-	outliers []rawOutlier // len bounded by its capacity
-	dropped  uint64       // outliers beyond it
+	outliers []rawOutlier // never grows past its capacity
+	dropped  uint64       // outliers that did not fit
 }
 
-// rawOutlier is an Outlier as the worker leaves it, without pointers to follow.
+// rawOutlier is the fixed-size form in which a worker stores an outlier without allocating.
 type rawOutlier struct {
 	n uint64
 	times
@@ -108,8 +109,9 @@ type rawOutlier struct {
 	noteCount int
 }
 
-// newBuffer has room for the service times of all operations but those beside, which
-// no worker does, and for these kinds of the primary one.
+// newBuffer allocates a service time histogram for each of ops operations, except for the indexes
+// in eventOps, which Events records instead. The primary operation also gets a histogram for each
+// metric in kinds.
 func newBuffer(ops int, kinds []int, outliers int, eventOps ...int) *buffer {
 	b := &buffer{ops: make([]series, ops), outliers: make([]rawOutlier, 0, outliers)}
 	for i := range b.ops {
@@ -123,13 +125,13 @@ func newBuffer(ops int, kinds []int, outliers int, eventOps ...int) *buffer {
 	return b
 }
 
-// reset empties b but for its histograms, which were taken.
+// reset clears everything in b except its histograms, which the caller has already emptied.
 func (b *buffer) reset() {
 	*b = buffer{ops: b.ops, stages: b.stages, outliers: b.outliers[:0], slow: b.slow[:0], stalls: b.stalls[:0]}
 }
 
-// A recorder's gate is where its worker is. Inside an Op it is positive and
-// holds the due time.
+// A recorder's gate tells the controlling goroutine what the worker is doing. While the worker is
+// in Op, the gate is positive and encodes the operation's due time.
 const (
 	gateIdle      = 0  // outside Op, not recording
 	gateRecording = -1 // the worker may write to the active buffer
@@ -137,11 +139,12 @@ const (
 
 func gateInside(due time.Duration) int64 { return int64(due) + 1 }
 
-// gateAbandoned marks an Op that returned after the run had abandoned it.
+// gateAbandoned returns the gate value for an operation that returned after the run had stopped
+// waiting for it.
 func gateAbandoned(due time.Duration) int64 { return -2 - int64(due) }
 
-// unfinished is the due time of an Op that the run has abandoned, if gate
-// holds one.
+// unfinished decodes a gate value. If the worker is still in an operation, or returned from it too
+// late to be recorded, unfinished returns that operation's due time and true.
 func unfinished(gate int64) (due time.Duration, ok bool) {
 	switch {
 	case gate > gateIdle:
@@ -152,36 +155,37 @@ func unfinished(gate int64) (due time.Duration, ok bool) {
 	return 0, false
 }
 
-// recorder hands a worker's buffers over while the worker goes on.
+// recorder is a double buffer through which a worker passes its measurements to the controlling
+// goroutine without locking.
 //
-//	worker    gate = recording -> load active -> write to it -> gate = something else
-//	run       active = other -> wait while gate is recording -> the old buffer is ours
+//	worker       set gate to recording, load active, write to it, set gate to another value
+//	controller   swap active, wait while gate is recording, read the old buffer
 //
-// Either the worker sees the new buffer, or the run sees the gate and waits for
-// the few nanoseconds that recording takes: both the gate and active are
-// sequentially consistent. The run never waits for an Op, so an interval is
-// complete even while a worker is stuck inside one; and the worker never waits.
+// Both gate and active are sequentially consistent. Therefore either the worker sees the new
+// buffer, or the controller sees the gate and waits the few nanoseconds that recording takes. The
+// worker never waits. The controller never waits for an Op, so it can complete an interval even
+// while a worker is stuck in one.
 type recorder struct {
 	gate   atomic.Int64           // written by the worker only
-	active atomic.Pointer[buffer] // written by the run only
-	spare  *buffer                // the run's; empty between exchanges
+	active atomic.Pointer[buffer] // written by the controller only
+	spare  *buffer                // owned by the controller; empty between exchanges
 
-	// The same for the spans of bystanders, exchanged by the sorter; nil without
-	// bystanders.
+	// spans and spareSpans are a second double buffer, which passes the start and end times of
+	// operations to the sorter. They are nil if the plan has no bystanders.
 	spans      atomic.Pointer[spanBuffer]
-	spareSpans *spanBuffer // the sorter's
+	spareSpans *spanBuffer // owned by the sorter
 }
 
-// spanBuffer is the operations of bystander kinds that one worker did since the
-// last exchange.
+// spanBuffer holds the start and end times of the operations in Plan.Bystanders that one worker
+// completed since the last exchange.
 type spanBuffer struct {
-	spans []span // len bounded by its capacity
-	lost  uint64 // beyond it
+	spans []span // never grows past its capacity
+	lost  uint64 // operations that did not fit
 }
 
 func newSpanBuffer(capacity int) *spanBuffer {
 	b := &spanBuffer{spans: make([]span, capacity)}
-	// Written to once, as in hist.NewCounts, as far as a busy worker gets.
+	// Touch the part of the buffer that is normally used, to avoid page faults on the hot path.
 	for i := 0; i < min(capacity, minSpansKept); i++ {
 		b.spans[i].bystander = 1
 	}
@@ -191,14 +195,14 @@ func newSpanBuffer(capacity int) *spanBuffer {
 
 func (b *spanBuffer) reset() { b.spans, b.lost = b.spans[:0], 0 }
 
-// keepSpans makes the recorder keep spans of up to capacity operations.
+// keepSpans allocates the recorder's span buffers, each with room for capacity operations.
 func (r *recorder) keepSpans(capacity int) {
 	r.spareSpans = newSpanBuffer(capacity)
 	r.spans.Store(newSpanBuffer(capacity))
 }
 
-// span keeps one operation of a bystander kind. The worker has opened the
-// recorder.
+// span stores the start and end time of one operation. The worker must have set the gate to
+// gateRecording.
 func (r *recorder) span(bystander int, start, end time.Duration) {
 	b := r.spans.Load()
 	if len(b.spans) == cap(b.spans) {
@@ -208,7 +212,8 @@ func (r *recorder) span(bystander int, start, end time.Duration) {
 	b.spans = append(b.spans, span{bystander, start, end})
 }
 
-// exchangeSpans takes the spans so far from the worker, by the rules of exchange.
+// exchangeSpans swaps the span buffers and returns the one that the worker has filled. The caller
+// must empty it before the next call.
 func (r *recorder) exchangeSpans() *spanBuffer {
 	full := r.spans.Load()
 	r.spans.Store(r.spareSpans)
@@ -223,21 +228,21 @@ func newRecorder(ops int, kinds []int, outliers int, eventOps ...int) *recorder 
 	return r
 }
 
-// open makes the active buffer the worker's until the gate is set again.
+// open returns the active buffer. The worker may write to it until it next changes the gate.
 func (r *recorder) open() *buffer {
 	r.gate.Store(gateRecording)
 	return r.active.Load()
 }
 
-// keepSlow makes the recorder keep that many slow operations, and stalls.
+// keepSlow allocates room in both buffers for capacity slow operations and as many stalls.
 func (r *recorder) keepSlow(capacity int) {
 	for _, b := range []*buffer{r.spare, r.active.Load()} {
 		b.slow, b.stalls = make([]slowOp, 0, capacity), make([]time.Duration, 0, capacity)
 	}
 }
 
-// exchange takes the buffer written so far from the worker. The caller reads and
-// empties it, and must have done so before the next exchange.
+// exchange swaps the buffers and returns the one that the worker has filled. The caller must empty
+// it before the next call.
 func (r *recorder) exchange() *buffer {
 	full := r.active.Load()
 	r.active.Store(r.spare)
@@ -246,8 +251,8 @@ func (r *recorder) exchange() *buffer {
 	return full
 }
 
-// settled waits until the worker is not recording and returns the gate. It takes
-// long only if the worker lost its processor just there.
+// settled waits until the worker has finished recording, and returns the gate value. The wait is
+// long only if the worker was preempted while recording.
 func (r *recorder) settled() int64 {
 	for tries := 0; ; tries++ {
 		if gate := r.gate.Load(); gate != gateRecording {

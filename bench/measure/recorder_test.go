@@ -8,9 +8,9 @@ import (
 	"commitlab/bench/hist"
 )
 
-// A worker records while its buffers are exchanged: nothing is lost, nothing is
-// counted twice, and (under the race detector) nobody reads what is written.
-func TestExchangeLosesNothing(t *testing.T) {
+// A worker records values while its buffers are being exchanged. No value may be lost or counted
+// twice, and the race detector must find no data race.
+func TestRecorder_ExchangeLosesNoValues(t *testing.T) {
 	const values = 200_000
 	rec := newRecorder(1, nil, 0)
 	var writer sync.WaitGroup

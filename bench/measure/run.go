@@ -15,22 +15,23 @@ import (
 	"commitlab/bench/result"
 )
 
-// Run drives inst through plan and feeds sink, which may be nil. It returns what
-// was measured also when ctx is cancelled (status Interrupted, nil error) and
-// when an Op, the sink, Verify or Close fails (status Failed and that error).
+// Run benchmarks inst according to plan and streams the measurements to sink, which may be nil.
 //
-// An Op that never returns does not keep Run: it is counted as unfinished, its
-// goroutine is left behind, Verify is not called, and the run has failed. In the
-// worst case Run takes the warm-up and the window, the drain limit three times
-// (backlog, operations under way, Close; of the last two each at least 1 s), and
-// what Setup, Verify and the sink take; see also Plan.Drain.
+// Run returns the measurements so far even if it ends early. If ctx is cancelled, the status is
+// Interrupted and the error is nil. If Op, Verify, Close or the sink fails, the status is Failed
+// and Run returns that error.
+//
+// An Op that never returns does not block Run. The operation is counted as unfinished, its
+// goroutine is leaked, Verify is skipped and the run fails. After the measured window, Run waits at
+// most once each for the backlog, for operations in progress and for a Close that hangs with them;
+// see Plan.Drain. Setup, Verify and the sink have no time limit.
 func Run(ctx context.Context, inst Instance, plan Plan, sink Sink) (Outcome, error) {
 	plan, err := plan.Resolve()
 	if err != nil {
 		return Outcome{Status: result.Failed, Reason: err.Error()}, err
 	}
 	if err := inst.Setup(ctx); err != nil {
-		err = fmt.Errorf("set up: %w", err)
+		err = fmt.Errorf("set up the benchmark target: %w", err)
 		return Outcome{Status: result.Failed, Reason: err.Error()}, err
 	}
 	ended, err := startBackground(ctx, inst, plan)
@@ -39,12 +40,12 @@ func Run(ctx context.Context, inst Instance, plan Plan, sink Sink) (Outcome, err
 		return Outcome{Status: result.Failed, Reason: err.Error()}, err
 	}
 	ended = sync.OnceValue(ended)
-	defer ended() // also when something panics
+	defer ended() // stop the background load even after a panic
 	r := newRun(inst, plan, sink)
 	r.start()
 	r.control(ctx)
 	if err = ended(); err != nil {
-		err = fmt.Errorf("end what went on beside: %w", err)
+		err = fmt.Errorf("stop the background load: %w", err)
 	}
 	outcome := r.outcome()
 	if err = errors.Join(err, r.finish(ctx)); err != nil {
@@ -54,7 +55,8 @@ func Run(ctx context.Context, inst Instance, plan Plan, sink Sink) (Outcome, err
 	return outcome, nil
 }
 
-// beside checks the target against the plan and starts what runs beside the load.
+// startBackground checks that the plan lists all of the target's events, and starts the plan's
+// background load. It returns the function that stops the load.
 func startBackground(ctx context.Context, inst Instance, plan Plan) (ended func() error, err error) {
 	if source, ok := inst.(EventSource); ok {
 		if err := source.Events().check(plan); err != nil {
@@ -65,50 +67,51 @@ func startBackground(ctx context.Context, inst Instance, plan Plan) (ended func(
 		return func() error { return nil }, nil
 	}
 	if ended, err = plan.Background(ctx); err != nil {
-		return nil, fmt.Errorf("start what runs beside the load: %w", err)
+		return nil, fmt.Errorf("start the background load: %w", err)
 	}
 	return ended, nil
 }
 
-// run is one run. Fields without a remark are immutable after newRun.
+// run holds the state of one benchmark run. Unless noted otherwise, its fields do not change after
+// newRun.
 type run struct {
 	inst     Instance
-	preparer Preparer // nil if the target prepares nothing
+	preparer Preparer // nil if the target is not a Preparer
 	plan     Plan
 	closed   bool
-	schedule []pace.Stage // the stages of the window; nil for none
-	tally    *Tally       // what another process recorded; nil of a run of this one
-	// accounting: own times are available.
+	schedule []pace.Stage // stages within the window; nil for a constant load
+	tally    *Tally       // set only if another process measured the run
+	// accounting reports whether own times can be measured.
 	accounting bool
-	clock      *pace.Clock // its zero is the pacer's
+	clock      *pace.Clock // due times are relative to this clock
 	workers    []*Worker
 	hiccup     *recorder
-	events     *Events // nil if the target has none
-	sorter     *sorter // nil without bystanders
+	events     *Events // nil if the target reports no events
+	sorter     *sorter // nil if the plan has no bystanders
 
 	running     sync.WaitGroup
-	helpers     sync.WaitGroup // the hiccup meter
+	helpers     sync.WaitGroup // the hiccup meter and the sorter
 	workersDone chan struct{}  // closed when all workers have returned
-	stop        chan struct{}  // closed by halt: ends waits
+	stop        chan struct{}  // closed by halt to interrupt all waits
 
-	sequencer *sequencer // of an open loop
-	delays    delays     // of the generator, in an open loop
+	sequencer *sequencer // nil in a closed loop
+	delays    delays     // tracks how late the generator is in an open loop
 
 	_ [64]byte
-	// Limits of the run's clock, in nanoseconds; written by the controlling
-	// goroutine, read by workers for each operation.
-	windowStart atomic.Int64 // start of the window; MaxInt64 until a closed loop has done its WarmupOps
-	end         atomic.Int64 // end of the window; operations due later do not exist
-	sendUntil   atomic.Int64 // no operation starts later
-	abandoned   atomic.Bool  // what ends now is no longer recorded
+	// The controlling goroutine writes these limits, and workers read them for every operation.
+	// Times are in nanoseconds on the run's clock.
+	windowStart atomic.Int64 // MaxInt64 until a closed loop has completed WarmupOps
+	end         atomic.Int64 // end of the window; operations due later are not run
+	sendUntil   atomic.Int64 // no operation starts after this time
+	abandoned   atomic.Bool  // once set, operations that end are not recorded
 	_           [64]byte
 
 	errors   atomic.Uint64
 	failOnce sync.Once
 	failure  error         // written before failed is closed
-	failed   chan struct{} // closed at the first failure or orderly end
+	failed   chan struct{} // closed on the first fatal error, including ErrEnd
 
-	progress // of the controlling goroutine
+	progress // accessed only by the controlling goroutine
 }
 
 func newRun(inst Instance, plan Plan, sink Sink) *run {
@@ -135,7 +138,7 @@ func newRun(inst Instance, plan Plan, sink Sink) *run {
 	}
 	r.progress = newProgress(sink, len(plan.Ops)+1)
 	r.prefault(kinds)
-	runtime.GC() // so that the garbage of Setup is not collected within the window
+	runtime.GC() // collect the garbage from Setup before the measured window
 	windowStart, end := r.plannedWindow()
 	if !r.closed {
 		n := max(pace.Count(plan.Pacer, end)-pace.Count(plan.Pacer, windowStart), 1)
@@ -167,8 +170,8 @@ func newRun(inst Instance, plan Plan, sink Sink) *run {
 	return r
 }
 
-// plannedWindow is the window as far as it is known beforehand: a closed loop with a
-// number of warm-up operations opens it when they are done.
+// plannedWindow returns the start and end of the measured window. For a closed loop with
+// Plan.WarmupOps they are not known in advance, and both results are MaxInt64.
 func (r *run) plannedWindow() (windowStart, end time.Duration) {
 	if r.closed && r.plan.WarmupOps > 0 {
 		return math.MaxInt64, math.MaxInt64
@@ -180,8 +183,8 @@ func (r *run) plannedWindow() (windowStart, end time.Duration) {
 	return windowStart, windowStart + r.plan.Duration
 }
 
-// kinds returns the kinds of time that are recorded of primary operations in addition to
-// their service time.
+// kinds returns the latency metrics that are recorded for primary operations in addition to service
+// time. It also sets r.accounting.
 func (r *run) kinds() []int {
 	var kinds []int
 	if source := r.plan.threads(); source != nil {
@@ -198,7 +201,8 @@ func (r *run) kinds() []int {
 	return kinds
 }
 
-// sortBystanders prepares the workers and the sorter.
+// sortBystanders creates the sorter and the workers' span buffers, which are needed for
+// Plan.Bystanders.
 func (r *run) sortBystanders() {
 	for _, w := range r.workers {
 		w.rec.keepSpans(max(spansKept/len(r.workers), minSpansKept))
@@ -209,8 +213,8 @@ func (r *run) sortBystanders() {
 	r.sorter = newSorter(r.workers, r.events, r.plan)
 }
 
-// setWindow fixes the window. The end is stored first: a worker that sees the cut
-// sees the end.
+// setWindow publishes the measured window to the workers. It stores the end first, so that a worker
+// that sees the start also sees the end.
 func (r *run) setWindow(windowStart, end time.Duration) {
 	r.sendUntil.Store(int64(end))
 	if !r.closed {
@@ -231,7 +235,7 @@ func (r *run) start() {
 	}()
 }
 
-// fail ends the run with err; only the first call counts.
+// fail ends the run with err. Only the first call has any effect.
 func (r *run) fail(err error) {
 	r.failOnce.Do(func() {
 		r.failure = err
@@ -239,7 +243,7 @@ func (r *run) fail(err error) {
 	})
 }
 
-// halt ends sending now: what is due and not yet started stays undone.
+// halt stops the workers from starting any more operations, including those that are already due.
 func (r *run) halt() {
 	now := r.clock.Now()
 	r.sendUntil.Store(min(r.sendUntil.Load(), int64(now)))
@@ -249,8 +253,8 @@ func (r *run) halt() {
 	}
 }
 
-// control is the run's own goroutine, from the start of the workers until all
-// have returned or were abandoned.
+// control takes the run through warm-up, measured window and drain. It returns when all workers
+// have returned or been abandoned.
 func (r *run) control(ctx context.Context) {
 	if r.warmUp(ctx) {
 		r.window(ctx)
@@ -258,10 +262,10 @@ func (r *run) control(ctx context.Context) {
 	r.drain(ctx)
 }
 
-// agesListed is how many operations that never returned are listed with their age.
+// agesListed is the maximum number of hung operations whose age is listed in the error message.
 const agesListed = 16
 
-// finish checks and closes the target.
+// finish verifies and closes the target, and returns any error that failed the run.
 func (r *run) finish(ctx context.Context) error {
 	var err error
 	switch {
@@ -270,19 +274,19 @@ func (r *run) finish(ctx context.Context) error {
 	case len(r.hung) > 0:
 		slices.Sort(r.hung)
 		slices.Reverse(r.hung)
-		err = fmt.Errorf("%d operations did not return within %v after the last one was started; the oldest were due %v ago; want a longer drain, or a target that answers",
+		err = fmt.Errorf("%d operations were still running %v after the run stopped sending; the oldest were due %v ago; increase the drain time, or check whether the target is hung",
 			len(r.hung), r.awaited.Round(100*time.Millisecond), r.hung[:min(len(r.hung), agesListed)])
 	default:
-		// A cancelled context ends the load, not the check of what was done.
+		// Cancellation stops the load, but the completed operations are still verified.
 		if err = r.inst.Verify(context.WithoutCancel(ctx)); err != nil {
-			err = fmt.Errorf("verify: %w", err)
+			err = fmt.Errorf("verify the target's data after the run: %w", err)
 		}
 	}
 	return errors.Join(err, r.closeInstance())
 }
 
-// closeInstance bounds Close when operations hang inside the target, since then
-// Close may hang as well.
+// closeInstance closes the target. If operations are hung, it waits only for a limited time,
+// because Close may hang as well.
 func (r *run) closeInstance() error {
 	closing := make(chan error, 1)
 	go func() { closing <- r.inst.Close() }()
@@ -293,15 +297,15 @@ func (r *run) closeInstance() error {
 	select {
 	case err := <-closing:
 		if err != nil {
-			return fmt.Errorf("close: %w", err)
+			return fmt.Errorf("close the benchmark target: %w", err)
 		}
 		return nil
 	case <-limit:
-		return fmt.Errorf("close did not return within %v", r.grace())
+		return fmt.Errorf("the benchmark target's Close did not return within %v", r.grace())
 	}
 }
 
-// hasFailed reports a failure, which an orderly end by the target is not: see ErrEnd.
+// hasFailed reports whether the run ended with an error other than ErrEnd.
 func (r *run) hasFailed() bool { return isClosed(r.failed) && !errors.Is(r.failure, ErrEnd) }
 
 func (r *run) hasEnded() bool { return isClosed(r.failed) && errors.Is(r.failure, ErrEnd) }

@@ -1,11 +1,9 @@
 package measure_test
 
-// What a run must say when the target cannot keep up, hangs, or is interrupted.
-// All of it in virtual time: the schedules, the waits and the limits are exact.
+// These tests check what a run reports when the target is too slow, hangs or is interrupted. They
+// run in virtual time, so all schedules and time limits are exact.
 
 import (
-	"commitlab/bench/hist"
-	"commitlab/bench/result"
 	"context"
 	"errors"
 	"fmt"
@@ -15,8 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"commitlab/bench/hist"
 	"commitlab/bench/measure"
 	"commitlab/bench/pace"
+	"commitlab/bench/result"
 )
 
 func constant(t testing.TB, perSecond float64) pace.Pacer {
@@ -28,7 +28,7 @@ func constant(t testing.TB, perSecond float64) pace.Pacer {
 	return p
 }
 
-// virtually runs inst in virtual time.
+// runInVirtualTime runs inst in virtual time and passes the result to check.
 func runInVirtualTime(t *testing.T, inst measure.Instance, plan measure.Plan, sink measure.Sink, check func(*testing.T, measure.Outcome, error)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -46,7 +46,7 @@ func percentile(d *hist.Dist, percent float64) time.Duration {
 	return time.Duration(ns)
 }
 
-// near reports whether got is within a histogram's error of want.
+// near reports whether got equals want within the resolution of a histogram.
 func near(got, want time.Duration) bool {
 	return got >= want && float64(got) <= float64(want)*1.001+1
 }
@@ -59,16 +59,18 @@ func checkSum(t *testing.T, o measure.Outcome) {
 	}
 }
 
-// B-103 (giltene/wrk2#54): users could not tell why latency is far above service time.
-func TestB103_ServiceAndResponseAreSeparateMeasures(t *testing.T) {
+// Service time and response time are reported separately, so that users can see why latency is far
+// above the service time (giltene/wrk2#54).
+func TestRun_SeparatesServiceAndResponseTime(t *testing.T) {
 	inst := &target{op: serving(time.Second)}
 	plan := measure.Plan{Pacer: constant(t, 5), Duration: 30 * time.Second, Drain: -1}
 	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 		if err != nil || o.Status != result.OK {
-			t.Errorf("status %q (%s), error %v: want ok, the target is what is slow", o.Status, o.Reason, err)
+			t.Errorf("status %q (%s), error %v: want ok, because a slow target does not invalidate a run", o.Status, o.Reason, err)
 		}
 		op := o.Ops[0]
-		// The operation that starts as the window ends is under way, or not sent.
+		// The operation that starts exactly at the end of the window may count as late or as never
+		// sent.
 		if o.Due != 150 || o.Done != 30 || o.Late+o.NeverSent != 120 {
 			t.Errorf("due %d, done %d, late %d, never sent %d: want 150, 30 and together 120", o.Due, o.Done, o.Late, o.NeverSent)
 		}
@@ -88,9 +90,9 @@ func TestB103_ServiceAndResponseAreSeparateMeasures(t *testing.T) {
 	})
 }
 
-// B-104 (grafana/k6#2837): the tool fell short of the rate and the run still looked
-// fine.
-func TestB104_EveryOperationDueIsAccountedFor(t *testing.T) {
+// A run that falls short of the offered rate must account for every scheduled operation
+// (grafana/k6#2837).
+func TestRun_AccountsForEveryScheduledOperation(t *testing.T) {
 	inst := &target{op: serving(time.Millisecond)}
 	plan := measure.Plan{Workers: 2, Pacer: constant(t, 4000), Duration: 2 * time.Second, Drain: 500 * time.Millisecond}
 	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
@@ -113,9 +115,9 @@ func TestB104_EveryOperationDueIsAccountedFor(t *testing.T) {
 	})
 }
 
-// B-106 (tsenart/vegeta#164): latency fell when load rose, since waiting for the tick
-// was counted.
-func TestB106_LatencyDoesNotDependOnTheRate(t *testing.T) {
+// Latency must not include the wait for the due time, which would make it fall as the rate rises
+// (tsenart/vegeta#164).
+func TestRun_LatencyDoesNotDependOnTheRate(t *testing.T) {
 	for _, perSecond := range []float64{1, 10, 1000} {
 		t.Run(fmt.Sprint(perSecond), func(t *testing.T) {
 			inst := &target{op: serving(time.Millisecond)}
@@ -134,9 +136,8 @@ func TestB106_LatencyDoesNotDependOnTheRate(t *testing.T) {
 	}
 }
 
-// B-107 (tsenart/vegeta#344): a slow target made workers without limit until memory
-// ended.
-func TestB107_StalledTargetCostsNoMemory(t *testing.T) {
+// A stalled target must not cause unbounded growth in workers or memory (tsenart/vegeta#344).
+func TestRun_UsesBoundedMemoryWhenTheTargetStalls(t *testing.T) {
 	inst := &target{op: serving(61500 * time.Millisecond)}
 	plan := measure.Plan{Workers: 4, Pacer: constant(t, 20_000), Duration: time.Minute, Drain: time.Second}
 	var before, after runtime.MemStats
@@ -156,9 +157,8 @@ func TestB107_StalledTargetCostsNoMemory(t *testing.T) {
 	})
 }
 
-// B-109 (tsenart/vegeta#244): a run of five minutes took fourteen, since it waited for
-// answers without an end.
-func TestB109_RunEndsAlthoughTheTargetHangs(t *testing.T) {
+// A run must end on time even if the target never responds (tsenart/vegeta#244).
+func TestRun_EndsWhenTheTargetHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
@@ -181,7 +181,7 @@ func TestB109_RunEndsAlthoughTheTargetHangs(t *testing.T) {
 		if took := time.Since(start); took != 9*time.Second {
 			t.Errorf("run took %v, want the window of 5s and twice the drain limit of 2s", took)
 		}
-		if err == nil || o.Status != result.Failed || !strings.Contains(o.Reason, "3 operations did not return within 2s after the last one was started; the oldest were due [6.5s 6.499s 6.498s] ago") {
+		if err == nil || o.Status != result.Failed || !strings.Contains(o.Reason, "3 operations were still running 2s after the run stopped sending; the oldest were due [6.5s 6.499s 6.498s] ago") {
 			t.Errorf("status %q (%s), error %v: want failed, since 3 operations hang", o.Status, o.Reason, err)
 		}
 		if o.Done != 2500 || o.Unfinished != 3 || o.NeverSent != 2497 {
@@ -197,9 +197,9 @@ func TestB109_RunEndsAlthoughTheTargetHangs(t *testing.T) {
 	})
 }
 
-// An operation of 70 s in the last second failed the run after 10 s, though the run had seen one
-// as long end well.
-func TestDefaultDrainFollowsTheLongestOperation(t *testing.T) {
+// With the default drain, a 70 s operation that starts in the last second of the window must be
+// allowed to finish, because an equally long one has already succeeded.
+func TestDrain_DefaultAdaptsToTheLongestOperation(t *testing.T) {
 	for drain, want := range map[time.Duration]result.Status{0: result.OK, 5 * time.Second: result.Failed} {
 		synctest.Test(t, func(t *testing.T) {
 			const takes = 70 * time.Second
@@ -208,13 +208,13 @@ func TestDefaultDrainFollowsTheLongestOperation(t *testing.T) {
 			if o, _ := measure.Run(t.Context(), inst, plan.InVirtualTime(), nil); o.Status != want {
 				t.Errorf("drain %v: status %q (%s), want %q", drain, o.Status, o.Reason, want)
 			}
-			time.Sleep(takes) // for the one that was abandoned
+			time.Sleep(takes) // let the abandoned operation return
 		})
 	}
 }
 
-// A Close that hangs along with its operations must not keep the run either.
-func TestRunEndsAlthoughCloseHangs(t *testing.T) {
+// Run must also return if Close hangs together with the operations.
+func TestRun_EndsWhenCloseHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
@@ -223,14 +223,15 @@ func TestRunEndsAlthoughCloseHangs(t *testing.T) {
 			close: func() error { <-release; return nil },
 		}
 		_, err := measure.Run(context.Background(), inst, measure.Plan{Primary: "op", Wait: pace.Timer, Duration: time.Second}.InVirtualTime(), nil)
-		if err == nil || !strings.Contains(err.Error(), "close did not return") {
+		if err == nil || !strings.Contains(err.Error(), "Close did not return") {
 			t.Errorf("error %v, want one that says that Close did not return", err)
 		}
 	})
 }
 
-// B-135 (hazelcast/hazelcast-simulator#1024): the warm-up was in the results.
-func TestB135_WarmupIsCutByDueTime(t *testing.T) {
+// Operations that were due during the warm-up must not appear in the results
+// (hazelcast/hazelcast-simulator#1024).
+func TestWarmup_ExcludesOperationsByDueTime(t *testing.T) {
 	inst := &target{op: func(w *measure.Worker) error {
 		if w.Now() < 10*time.Second {
 			time.Sleep(100 * time.Millisecond)
@@ -245,12 +246,12 @@ func TestB135_WarmupIsCutByDueTime(t *testing.T) {
 			t.Errorf("done %d, counted %d, warm-up %v, error %v: want 20000 of each and 10s", o.Done, o.Ops[0].Service.Count(), o.Warmup, err)
 		}
 		if got := percentile(o.Ops[0].Response, 99.9); !near(got, time.Millisecond) {
-			t.Errorf("response p99.9 %v, want 1ms: what was due before the cut and ended after it is not counted", got)
+			t.Errorf("response p99.9 %v, want 1ms: operations due during the warm-up must not count, even if they end in the window", got)
 		}
 	})
 }
 
-func TestWarmupLastsUntilEnoughOperations(t *testing.T) {
+func TestWarmup_LastsUntilEnoughOperations(t *testing.T) {
 	for name, pacer := range map[string]pace.Pacer{"open": constant(t, 100), "closed": nil} {
 		t.Run(name, func(t *testing.T) {
 			inst := &target{op: serving(10 * time.Millisecond)}
@@ -267,12 +268,12 @@ func TestWarmupLastsUntilEnoughOperations(t *testing.T) {
 	}
 }
 
-// preparing is a target that takes its time to prepare.
+// preparing is a target whose Prepare method takes the time d.
 type preparing struct {
 	target
 	d         time.Duration
 	prepared  int  // calls of Prepare
-	ready     bool // since the last Op
+	ready     bool // whether Prepare was called since the last Op
 	unreadyOp bool
 }
 
@@ -288,9 +289,9 @@ func (p *preparing) Op(w *measure.Worker) error {
 	return p.target.Op(w)
 }
 
-// Goal: what is prepared for an operation is no part of its times. Method: 3 ms of
-// preparation for 1 ms of service; 100 a second leave room for both.
-func TestPreparationIsNotMeasured(t *testing.T) {
+// The time spent in Prepare must not be part of any latency. Each operation takes 3 ms to prepare
+// and 1 ms to run, and at 100 per second there is time for both.
+func TestPrepare_IsNotTimed(t *testing.T) {
 	for name, pacer := range map[string]pace.Pacer{"open": constant(t, 100), "closed": nil} {
 		t.Run(name, func(t *testing.T) {
 			inst := &preparing{target: target{op: serving(time.Millisecond)}, d: 3 * time.Millisecond}
@@ -319,8 +320,8 @@ func TestPreparationIsNotMeasured(t *testing.T) {
 	}
 }
 
-// B-141 (PragmaticFlow/NBomber#606): an interrupt lost all results.
-func TestB141_InterruptKeepsWhatWasMeasured(t *testing.T) {
+// An interrupted run must keep the measurements made so far (PragmaticFlow/NBomber#606).
+func TestInterrupt_KeepsMeasurements(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), 7*time.Second)
 		defer cancel()
@@ -353,7 +354,7 @@ func TestB141_InterruptKeepsWhatWasMeasured(t *testing.T) {
 	})
 }
 
-func TestInterruptInTheWarmupMeasuresNothing(t *testing.T) {
+func TestInterrupt_DuringWarmupMeasuresNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
@@ -369,11 +370,11 @@ func TestInterruptInTheWarmupMeasuresNothing(t *testing.T) {
 	})
 }
 
-func TestSlowGeneratorMakesTheRunInvalid(t *testing.T) {
+func TestValidity_SlowGeneratorInvalidatesTheRun(t *testing.T) {
 	inst := &target{op: serving(10 * time.Microsecond)}
 	plan := measure.Plan{Pacer: slowPacer{constant(t, 10_000)}, Duration: 2 * time.Second, Drain: -1}
 	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
-		if err != nil || o.Status != result.Invalid || !strings.Contains(o.Reason, "whatever the target") {
+		if err != nil || o.Status != result.Invalid || !strings.Contains(o.Reason, "regardless of the target") {
 			t.Errorf("status %q (%s), error %v: want invalid by the generator's own pace", o.Status, o.Reason, err)
 		}
 		if o.AchievedPerS > 2000 || o.Due != 20_000 {
@@ -383,7 +384,7 @@ func TestSlowGeneratorMakesTheRunInvalid(t *testing.T) {
 	})
 }
 
-// slowPacer is a generator that takes a millisecond to find out what is due.
+// slowPacer simulates a slow load generator by taking a millisecond to compute each due time.
 type slowPacer struct{ pace.Pacer }
 
 func (s slowPacer) Due(n uint64) time.Duration {
@@ -391,12 +392,12 @@ func (s slowPacer) Due(n uint64) time.Duration {
 	return s.Pacer.Due(n)
 }
 
-func TestErrorsAreCountedAndEndTheRunBeyondTheLimit(t *testing.T) {
+func TestRun_FailsAfterMaxErrors(t *testing.T) {
 	broken := errors.New("broken")
 	for limit, want := range map[uint64]result.Status{0: result.Failed, 9: result.Failed, 10: result.OK} {
 		t.Run(fmt.Sprint(limit), func(t *testing.T) {
 			inst := &target{op: func(w *measure.Worker) error {
-				if w.N < 1000 && w.N%100 == 7 { // ten of them
+				if w.N < 1000 && w.N%100 == 7 { // ten operations fail
 					return fmt.Errorf("operation %d: %w", w.N, broken)
 				}
 				return nil
@@ -418,7 +419,7 @@ func TestErrorsAreCountedAndEndTheRunBeyondTheLimit(t *testing.T) {
 	}
 }
 
-func TestFailuresOfTheFrame(t *testing.T) {
+func TestRun_FailsIfSetupVerifyCloseOrSinkFails(t *testing.T) {
 	broken := errors.New("broken")
 	fail := func(context.Context) error { return broken }
 	for name, c := range map[string]struct {
@@ -454,7 +455,7 @@ func TestFailuresOfTheFrame(t *testing.T) {
 	}
 }
 
-func TestPlanReportsAllProblems(t *testing.T) {
+func TestPlan_ReportsAllInvalidFields(t *testing.T) {
 	_, err := measure.Run(context.Background(), &target{}, measure.Plan{Workers: -1, Tick: time.Hour, Ops: []string{"a", "a"}}, nil)
 	for _, want := range []string{"primary", "distinct", "duration", "workers", "tick"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -463,7 +464,7 @@ func TestPlanReportsAllProblems(t *testing.T) {
 	}
 }
 
-func TestWindowHookCoversTheWindow(t *testing.T) {
+func TestWindowHook_CoversTheMeasuredWindow(t *testing.T) {
 	var opened, closed time.Time
 	plan := measure.Plan{
 		Pacer: constant(t, 100), Warmup: 3 * time.Second, Duration: 2 * time.Second,

@@ -8,28 +8,28 @@ import (
 	"commitlab/bench/pace"
 )
 
-// tickets hands the operations of a schedule to the workers, in order and each
-// once. A number is drawn only when its due time has come, so that a worker that
-// is late or stuck holds nothing back: a free worker takes what is due first.
+// sequencer hands out the operations of a schedule to the workers, in order and exactly once each.
+// A worker claims an operation only when it is due, so a slow or stuck worker never holds back an
+// operation that a free worker could run. A free worker that waits for the next due time is called
+// a watcher.
 //
-//	free worker -+- next is due -------------> draw it, operate
-//	             +- fewer than watchers -----> wait for its due time, then draw
-//	             +- otherwise ---------------> park until a watcher goes to operate
+//	free worker -+- next operation is due ----> claim it and run it
+//	             +- below the watcher limit --> wait for its due time, then claim it
+//	             +- otherwise ----------------> park until a watcher is needed
 //
-// Note: if each worker drew a number first and then waited for it, many workers
-// would sleep with fine system timers at once. Each of those blocks a processor
-// of the Go scheduler until it is noticed: 64 workers at 50,000/s were late by
-// 1 ms in the median.
+// If each worker claimed an operation first and then waited for it, many workers would sleep in the
+// kernel at once. Each of them would block a P until the Go scheduler noticed. With that design, 64
+// workers at 50,000 operations per second were late by a median of 1 ms.
 type sequencer struct {
 	pacer    pace.Pacer
-	watchers int32 // the most workers that wait for the clock at once; immutable
+	watchers int32 // maximum number of workers waiting for a due time; immutable
 
 	_        [64]byte
 	next     atomic.Uint64 // number of the next operation
 	_        [64]byte
 	watching atomic.Int32
 	parked   atomic.Int32
-	wake     chan struct{} // capacity 1: a wake-up is kept for who is about to park
+	wake     chan struct{} // capacity 1, so that a worker about to park does not miss a wake-up
 }
 
 func newSequencer(p pace.Pacer) *sequencer {
@@ -40,14 +40,14 @@ func newSequencer(p pace.Pacer) *sequencer {
 	}
 }
 
-// draw waits for the next operation that nobody has drawn. ok is false when there
-// is none before end, or stop was closed.
+// claim waits until the next unclaimed operation is due and claims it for w. ok is false if no
+// operation is due before end, or if stop was closed.
 func (t *sequencer) claim(w *Worker, end *atomic.Int64, stop <-chan struct{}) (n uint64, due, start time.Duration, ok bool) {
 	for {
 		n = t.next.Load()
 		due = t.pacer.Due(n)
 		if int64(due) >= end.Load() {
-			t.wakeOne() // that worker finds the end as well, and wakes the next one
+			t.wakeOne() // each woken worker also sees the end and wakes the next
 			return n, due, 0, false
 		}
 		start = w.clock.Now()
@@ -69,8 +69,9 @@ func (t *sequencer) claim(w *Worker, end *atomic.Int64, stop <-chan struct{}) (n
 	}
 }
 
-// await passes time until due as a watcher, or parks until one is wanted; watched
-// reports which. ok is false when stop was closed.
+// await waits until the due time if fewer than the maximum number of workers are doing so, and then
+// returns with watched set. Otherwise it parks the worker until it is needed. ok is false if stop
+// was closed.
 func (t *sequencer) await(w *Worker, due time.Duration, stop <-chan struct{}) (now time.Duration, watched, ok bool) {
 	if t.watching.Add(1) <= t.watchers {
 		now, ok = w.until(due)
@@ -79,7 +80,8 @@ func (t *sequencer) await(w *Worker, due time.Duration, stop <-chan struct{}) (n
 	}
 	t.parked.Add(1)
 	defer t.parked.Add(-1)
-	// Either the last watcher sees us parked, or we see that it has gone.
+	// Either the last watcher sees that this worker is parked, or this worker sees that no watcher
+	// is left.
 	if t.watching.Add(-1) == 0 {
 		return 0, false, true
 	}
@@ -91,8 +93,8 @@ func (t *sequencer) await(w *Worker, due time.Duration, stop <-chan struct{}) (n
 	}
 }
 
-// replaceWatcher sees to it that somebody watches the clock while the caller
-// operates, if there is anybody; it reports whether that took time.
+// replaceWatcher wakes a parked worker if no worker is waiting for the next due time. It reports
+// whether it did so, in which case the caller must read the clock again.
 func (t *sequencer) replaceWatcher() bool {
 	if t.parked.Load() == 0 || t.watching.Load() > 0 {
 		return false
@@ -104,6 +106,6 @@ func (t *sequencer) replaceWatcher() bool {
 func (t *sequencer) wakeOne() {
 	select {
 	case t.wake <- struct{}{}:
-	default: // a wake-up is under way already
+	default: // a wake-up is already pending
 	}
 }

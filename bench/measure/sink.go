@@ -2,12 +2,13 @@ package measure
 
 import "commitlab/bench/result"
 
-// Sink takes a run's data as it comes; *result.Writer is one. It is called from one
-// goroutine, never concurrently; an error ends the run.
+// Sink receives a run's measurements while the run is in progress. *result.Writer implements it.
+// Its methods are never called concurrently, and an error from either one ends the run.
 type Sink interface {
-	// Tick takes one interval. The distributions belong to the sink from then on.
+	// Tick receives the measurements of one interval. The sink takes ownership of the
+	// distributions.
 	Tick(result.Tick) error
-	// Outlier takes one slow operation; all of an interval come just before its
-	// Tick.
+	// Outlier receives one slow operation. The outliers of an interval are delivered just before
+	// the call of Tick for that interval.
 	Outlier(result.Outlier) error
 }

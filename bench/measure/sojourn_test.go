@@ -1,7 +1,7 @@
 package measure_test
 
-// Sojourn shows what the target did to its callers and nothing else: the stalls of a
-// generator, which response shows as well, are not in it. All in virtual time.
+// Sojourn must include the stalls of the target but not those of the load generator, whereas
+// response time includes both. These tests run in virtual time.
 
 import (
 	"fmt"
@@ -14,8 +14,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// stallingPacer is a generator that stands still for the first part of each second
-// of a run.
+// stallingPacer simulates a load generator that stalls for the first part of every second.
 type stallingPacer struct {
 	pace.Pacer
 	zero time.Time
@@ -32,7 +31,7 @@ func (s *stallingPacer) Due(n uint64) time.Duration {
 	return s.Pacer.Due(n)
 }
 
-// within checks a percentile to a share of what is wanted.
+// within checks that a percentile of d equals want within the relative tolerance share.
 func within(t *testing.T, name string, d *hist.Dist, percent float64, want time.Duration, share float64) {
 	t.Helper()
 	got := percentile(d, percent)
@@ -41,8 +40,8 @@ func within(t *testing.T, name string, d *hist.Dist, percent float64, want time.
 	}
 }
 
-// A generator that stands still 100 ms each second, and a target that never does.
-func TestStallOfTheGeneratorIsNotInSojourn(t *testing.T) {
+// The load generator stalls for 100 ms every second, and the target never stalls.
+func TestSojourn_ExcludesGeneratorStalls(t *testing.T) {
 	inst := &target{op: serving(time.Microsecond)}
 	plan := measure.Plan{Pacer: &stallingPacer{Pacer: constant(t, 1000), part: 100 * time.Millisecond}, Duration: 20 * time.Second}
 	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
@@ -60,14 +59,14 @@ func TestStallOfTheGeneratorIsNotInSojourn(t *testing.T) {
 			}
 		}
 		if l := o.Load; *l.StartedLate < 0.09 || *l.StartedLate > 0.11 || l.ResponseJudged || l.ResponseWhy == "" || !l.Made {
-			t.Errorf("load is %+v, want a tenth started late, response not judged, and the load made", *l)
+			t.Errorf("load is %+v, want a valid run with 10 %% started late and response times not comparable", *l)
 		}
 	})
 }
 
-// Both at once: sojourn is what the target's stall alone makes of it, as far as the
-// generator was there: operations that it sent 100 ms late met the target's stall.
-func TestSojournShowsTheStallOfTheTargetOnly(t *testing.T) {
+// Both the generator and the target stall. Sojourn must reflect only the target's stall. The
+// tolerance allows for operations that the generator sent up to 100 ms late into that stall.
+func TestSojourn_IncludesOnlyTargetStalls(t *testing.T) {
 	inst := &target{op: stallingOp(5*time.Second, 10*time.Second)}
 	plan := measure.Plan{Workers: 150, Pacer: &stallingPacer{Pacer: constant(t, 1000), part: 100 * time.Millisecond}, Duration: 20 * time.Second}
 	runInVirtualTime(t, inst, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
@@ -84,8 +83,8 @@ func TestSojournShowsTheStallOfTheTargetOnly(t *testing.T) {
 	})
 }
 
-// Where nothing stalls the ideal course is the real one.
-func TestSojournIsResponseWithoutStalls(t *testing.T) {
+// If the generator never stalls, sojourn equals response time.
+func TestSojourn_EqualsResponseTimeWithoutStalls(t *testing.T) {
 	inst := &target{op: serving(700 * time.Microsecond)}
 	runInVirtualTime(t, inst, measure.Plan{Pacer: constant(t, 1000), Duration: 5 * time.Second}, nil, func(t *testing.T, o measure.Outcome, err error) {
 		op := o.Ops[0]
@@ -98,11 +97,11 @@ func TestSojournIsResponseWithoutStalls(t *testing.T) {
 	})
 }
 
-// Goal: no rule sees a configuration's outcome. Method: one generator, targets from
-// instant to slower than the rate; what the run reports of its load is the same.
-func TestJudgementDoesNotDependOnTheTarget(t *testing.T) {
+// The validity of a run must not depend on the target's speed. Each generator is run against
+// targets ranging from instant to too slow for the rate, and must get the same verdict every time.
+func TestValidity_DoesNotDependOnTheTarget(t *testing.T) {
 	for _, generator := range []struct {
-		part                time.Duration // of each second that it stands still
+		part                time.Duration // how long the generator stalls in each second
 		made, responseValid bool
 	}{{0, true, true}, {500 * time.Microsecond, true, true}, {100 * time.Millisecond, true, false}, {900 * time.Millisecond, true, false}} {
 		for _, serve := range []time.Duration{0, 10 * time.Microsecond, 300 * time.Microsecond, 900 * time.Microsecond, 5 * time.Millisecond} {
@@ -120,7 +119,7 @@ func TestJudgementDoesNotDependOnTheTarget(t *testing.T) {
 			})
 		}
 	}
-	// A generator that cannot make the rate at all.
+	// A generator that cannot reach the rate at all makes the run invalid for every target.
 	for _, serve := range []time.Duration{0, 100 * time.Microsecond, 2 * time.Millisecond} {
 		plan := measure.Plan{Pacer: slowPacer{constant(t, 10_000)}, Duration: time.Second, Drain: -1}
 		runInVirtualTime(t, &target{op: serving(serve)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {

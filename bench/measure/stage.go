@@ -9,14 +9,15 @@ import (
 	"commitlab/bench/result"
 )
 
-// stageBuffer is what a worker records of the operations due in one stage of the
-// schedule: their times, but for slip and lag.
+// stageBuffer holds one worker's latency histograms, except slip and lag, for the operations due in
+// one stage of the schedule.
 type stageBuffer struct {
 	series
-	inTime uint64 // ended well before the stage did
+	inTime uint64 // operations that succeeded before the stage ended
 }
 
-// keepStages makes the recorder keep n stages apart, with the kinds given.
+// keepStages allocates separate histograms for n stages of the schedule, for service time and the
+// metrics in kinds.
 func (r *recorder) keepStages(n int, kinds []int) {
 	for _, b := range []*buffer{r.spare, r.active.Load()} {
 		b.stages = make([]stageBuffer, n)
@@ -31,8 +32,8 @@ func (r *recorder) keepStages(n int, kinds []int) {
 	}
 }
 
-// stage returns where the times of an operation go, and counts it. The due times of a
-// worker never fall.
+// stage returns the histograms of the stage in which an operation was due, and counts the operation
+// if it ended within that stage. It relies on a worker's due times never decreasing.
 func (r *run) stage(w *Worker, b *buffer, t *times) *series {
 	for w.stage < len(r.schedule)-1 && t.due >= r.schedule[w.stage].To {
 		w.stage++
@@ -44,15 +45,15 @@ func (r *run) stage(w *Worker, b *buffer, t *times) *series {
 	return &s.series
 }
 
-// stageTotals is what the run's own goroutine sums up of one stage.
+// stageTotals holds the measurements of one stage of the schedule, merged over all workers.
 type stageTotals struct {
-	tick    opTotals // of the current interval; empty between ticks
+	tick    opTotals // totals of the current interval; empty between ticks
 	service hist.Dist
 	inTime  uint64
 	tail    tail
 }
 
-// takeStages adds what a worker recorded by stage.
+// takeStages adds a worker's per-stage measurements to the totals of each stage.
 func (r *run) takeStages(b *buffer, m *concurrentEvents) {
 	for i := range b.stages {
 		r.stages[i].tick.take(&b.stages[i].series)
@@ -67,7 +68,8 @@ func (r *run) takeStages(b *buffer, m *concurrentEvents) {
 	}
 }
 
-// joinStages adds the stages to the interval as a whole, and returns them apart.
+// joinStages merges the current interval of every stage into the overall interval, and returns the
+// distributions of the individual stages.
 func (r *run) joinStages() (byStage []result.OpTimes) {
 	for i := range r.stages {
 		s := &r.stages[i]
@@ -84,7 +86,7 @@ func (r *run) joinStages() (byStage []result.OpTimes) {
 	return byStage
 }
 
-// stageResults sums up the stages that began before the window ended.
+// stageResults returns a summary of each stage that began before the measured window ended.
 func (r *run) stageResults(end time.Duration) (all []result.Stage) {
 	for i, s := range r.schedule {
 		if s.From >= end {

@@ -9,13 +9,13 @@ import (
 	"commitlab/bench/result"
 )
 
-// grafana/k6#204: the figures of a load that changes were those of all its stages in one.
-func TestStagesHaveFiguresOfTheirOwn(t *testing.T) {
+// Each stage of a varying load must have its own results (grafana/k6#204).
+func TestStages_HaveSeparateResults(t *testing.T) {
 	pacer, err := pace.Parse("step:10,50,200/2s")
 	if err != nil {
 		t.Fatal(err)
 	}
-	inst := &target{op: serving(10 * time.Millisecond)} // 100 per second
+	inst := &target{op: serving(10 * time.Millisecond)} // a capacity of 100 operations per second
 	sink := &collector{}
 	plan := measure.Plan{Pacer: pacer, Warmup: time.Second, Duration: 5 * time.Second, Tick: 700 * time.Millisecond, Drain: 10 * time.Second}
 	runInVirtualTime(t, inst, plan, sink, func(t *testing.T, o measure.Outcome, err error) {
@@ -58,8 +58,8 @@ func TestStagesHaveFiguresOfTheirOwn(t *testing.T) {
 	})
 }
 
-// Goal: what a schedule changes on purpose is no warm-up that was too short.
-func TestScheduledChangesAreNoWarmup(t *testing.T) {
+// A rate change in the schedule must not be mistaken for a warm-up that was too short.
+func TestSteadiness_IgnoresScheduledRateChanges(t *testing.T) {
 	pacer, err := pace.Parse("step:20,60/10s")
 	if err != nil {
 		t.Fatal(err)

@@ -11,56 +11,58 @@ import (
 	"commitlab/bench/pace"
 )
 
-// Steadiness is whether the measured window was a steady state. It is a label,
-// not a filter.
+// Steadiness describes whether latency and throughput were stable during the measured window. It is
+// informational, and an unsteady run is still valid.
 type Steadiness struct {
-	// Verdict is "steady", "too short", "steady after 3s", or what moved: "p99 rises
-	// 12 %, rate falls 7 %" (from the first half of the window to the second). It is "load
-	// changes" where the schedule moves it.
+	// Verdict is "steady", "too short", "steady after 3s", or a description of the change from the
+	// first half of the window to the second, such as "p99 rises 12 %, rate falls 7 %". It is "load
+	// changes" if the schedule varies the rate on purpose.
 	Verdict   string
-	Intervals int // full intervals with operations that it rests on
-	// Settled is when the window became steady; 0 if it was from the start, or never.
+	Intervals int // number of intervals that the verdict is based on
+	// Settled is the time at which the run became steady. It is 0 if the run was steady from the
+	// start or never became steady.
 	Settled   time.Duration
 	P99, Rate Trend
 }
 
-// Trend is the movement of one quantity over the window, in relative terms.
+// Trend describes the relative change of one metric over the measured window.
 type Trend struct {
-	// Slope is the Theil-Sen estimate of d ln(quantity) / dt per minute; Low and
-	// High are its 95 % interval.
+	// Slope is the Theil-Sen estimate of the change per minute in the natural logarithm of the
+	// metric. Low and High are the bounds of its 95 % confidence interval.
 	Slope, Low, High float64
-	// Halves is the quantity's median in the second half over that in the first,
-	// minus 1.
+	// Halves is the relative change of the metric's median from the first half of the window to the
+	// second. For example, 0.1 is an increase of 10 %.
 	Halves float64
 }
 
 const (
-	minIntervals = 8 // below, the normal approximation of the interval is poor
+	minIntervals = 8 // with fewer, the normal approximation of the confidence interval is poor
 	minDrift     = 0.05
 )
 
-// interval is what steadiness needs of a tick, or of several neighbouring ones.
+// interval holds the p99 latency and the throughput of one tick, or the mean of several consecutive
+// ticks.
 type interval struct {
 	at   time.Duration // middle of the interval
 	p99  float64       // natural logarithm of nanoseconds
 	rate float64       // natural logarithm of operations per second
 }
 
-// drift keeps the intervals of a run. Its memory does not grow with the run: beyond
-// mostIntervals neighbours become one, with the mean of their logarithms.
+// drift holds the time series from which a run's steadiness is evaluated. To keep its memory
+// bounded, it averages adjacent intervals whenever it reaches maxIntervals.
 type drift struct {
 	kept    []interval
-	merged  int      // ticks in one interval, a power of two; 0 before the first
-	partial interval // sum of the ticks that do not yet make an interval
-	ticks   int      // in partial
-	all     int      // ticks with operations
+	merged  int      // ticks per interval, a power of two; 0 before the first tick
+	partial interval // sum of the ticks that do not yet fill an interval
+	ticks   int      // number of ticks in partial
+	all     int      // total number of ticks with operations
 }
 
-// mostIntervals bounds the pairs of which a trend takes the median: 0.1 s for two
-// trends.
+// maxIntervals limits the length of the time series, because the trend estimate examines every pair
+// of intervals. At this size, estimating both trends takes 0.1 s.
 const maxIntervals = 512
 
-// add takes a tick in; one in which nothing ended is left out.
+// add appends one tick to the time series. Ticks without completed operations are ignored.
 func (d *drift) add(at time.Duration, p99, rate float64) {
 	if p99 <= 0 || rate <= 0 {
 		return
@@ -87,8 +89,8 @@ func (d *drift) add(at time.Duration, p99, rate float64) {
 	d.merged *= 2
 }
 
-// steadiness judges the window, unless its load is meant to change. Bursts are judged: each is
-// like the one before.
+// steadiness evaluates whether the run was steady, unless the schedule varies the rate on purpose.
+// Burst schedules are evaluated, because all bursts are alike.
 func (r *run) steadiness() Steadiness {
 	_, bursts := r.plan.Pacer.(pace.Burst)
 	if !bursts && pace.Stages(r.plan.Pacer, r.opened, time.Duration(r.end.Load())) != nil {
@@ -97,10 +99,10 @@ func (r *run) steadiness() Steadiness {
 	return r.drift.evaluate()
 }
 
-// judge judges the run. The state is steady when, for both log p99 and log rate, the
-// interval of the slope contains 0 or the halves differ by less than 5 %: a slope
-// too small to matter is no drift, nor is a difference that noise explains. A run
-// that is steady without its beginning began too early: its warm-up was too short.
+// evaluate decides whether the run was steady. A metric is steady if the confidence interval of its
+// slope contains 0, or if the two halves of the window differ by less than 5 %. Both p99 latency
+// and throughput must be steady. If the run is steady only after its first intervals, the warm-up
+// was too short, and the verdict says when the run settled.
 func (d *drift) evaluate() Steadiness {
 	s := steadiness(d.kept)
 	s.Intervals = d.all
@@ -114,9 +116,10 @@ func (d *drift) evaluate() Steadiness {
 	return s
 }
 
-// beginning returns how many intervals the run took to become steady, 0 if it was steady from
-// the start, or never. It looks for a change of level in the first half of the run; if there
-// is none and the run as a whole is not steady, it leaves out up to a third.
+// beginning returns the number of intervals that the run took to become steady, or 0 if it was
+// steady from the start or never became steady. It first searches for a change of level in the
+// first half of the run. If there is none and the run is not steady, it tries dropping up to a
+// third of the intervals from the start.
 func (d *drift) beginning(steady bool) int {
 	settles := func(first int) bool {
 		return first > 0 && len(d.kept)-first >= minIntervals && steadiness(d.kept[first:]).Verdict == "steady"
@@ -134,7 +137,7 @@ func (d *drift) beginning(steady bool) int {
 	return 0
 }
 
-// series returns the quantities of the intervals.
+// series returns the logarithms of the p99 latency and the throughput of each interval.
 func (d *drift) series() (p99, rate []float64) {
 	for _, i := range d.kept {
 		p99, rate = append(p99, i.p99), append(rate, i.rate)
@@ -142,12 +145,12 @@ func (d *drift) series() (p99, rate []float64) {
 	return p99, rate
 }
 
-// change returns after how many values, up to half of them, the level of y changed; 0 if it
-// did not. It is where the rank sums of the two sides differ most (Pettitt 1979), if that is
-// more than chance does once in a thousand times and the medians differ enough to matter.
+// change returns the index in the first half of y at which the level changes, or 0 if there is no
+// such point. It picks the point where the rank sums of the two sides differ most (Pettitt 1979),
+// and accepts it if it is significant at the 0.1 % level and the medians differ by at least 5 %.
 func change(y []float64) int {
 	n, at, maxZ := len(y), 0, 3.29
-	sum := 0 // over pairs with one value on each side, by which of them is larger
+	sum := 0 // sum of the signs of the differences between all pairs across the split
 	for i := range n / 2 {
 		for j := range y {
 			sum += cmp.Compare(y[i], y[j])
@@ -163,7 +166,8 @@ func change(y []float64) int {
 	return at
 }
 
-// steadiness judges a sequence of intervals.
+// steadiness estimates the latency and throughput trends over the given intervals and returns the
+// verdict.
 func steadiness(all []interval) Steadiness {
 	var seconds, p99s, rates []float64
 	for _, i := range all {
@@ -205,9 +209,9 @@ func (t Trend) direction() string {
 	return fmt.Sprintf("%s %.0f %%", verb, math.Abs(t.Halves)*100)
 }
 
-// trend estimates the slope of y over x as the median of the slopes of all pairs
-// of points (Theil), with the interval that follows from the distribution of
-// Kendall's tau (Sen 1968). len(x) >= 2, x strictly rising in seconds.
+// trend estimates the slope of y over x as the median of the slopes between all pairs of points
+// (Theil). The confidence interval comes from the distribution of Kendall's tau (Sen 1968). x is in
+// seconds, must be strictly increasing and must have at least two elements.
 func trend(x, y []float64) Trend {
 	n := len(x)
 	slopes := make([]float64, 0, n*(n-1)/2)
@@ -232,7 +236,7 @@ func trend(x, y []float64) Trend {
 
 func sorted(v []float64) []float64 { return slices.Sorted(slices.Values(v)) }
 
-// median of a sorted, non-empty slice.
+// median returns the median of a sorted, non-empty slice.
 func median(v []float64) float64 {
 	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// intervals makes n intervals of a second from functions of the place, 0 to 1.
+// intervals builds a series of n one-second intervals. The functions p99 and rate receive the
+// relative position in the series, from 0 to 1.
 func intervals(n int, p99, rate func(x float64) float64) *drift {
 	d := new(drift)
 	for i := range n {
@@ -18,7 +19,7 @@ func intervals(n int, p99, rate func(x float64) float64) *drift {
 	return d
 }
 
-// before is one value in the first n of 20 intervals and another one later.
+// before returns first for the first n of 20 intervals, and later for the rest.
 func before(x float64, n int, first, later float64) float64 {
 	if x*19 < float64(n)-0.5 {
 		return first
@@ -26,7 +27,7 @@ func before(x float64, n int, first, later float64) float64 {
 	return later
 }
 
-func TestSteadiness(t *testing.T) {
+func TestSteadiness_Verdicts(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	flat := func(float64) float64 { return 1000 }
 	noisy := func(float64) float64 { return 1000 * math.Exp(0.2*random.NormFloat64()) }
@@ -52,8 +53,8 @@ func TestSteadiness(t *testing.T) {
 	}
 }
 
-func TestTrendFindsTheSlope(t *testing.T) {
-	// ln doubles every minute: slope 1 per minute, whatever a few points say.
+func TestTrend_IsRobustToOutliers(t *testing.T) {
+	// The logarithm grows by 1 per minute. Two outliers must not change the estimated slope.
 	all := intervals(61, func(x float64) float64 { return 1000 * math.Exp(x) }, func(float64) float64 { return 1 })
 	all.kept[10].p99, all.kept[50].p99 = math.Log(1e9), 0
 	got := all.evaluate().P99
@@ -62,21 +63,21 @@ func TestTrendFindsTheSlope(t *testing.T) {
 	}
 }
 
-// A day of ticks costs neither memory nor time, and a drift over it is found.
-func TestDriftOfADayIsBounded(t *testing.T) {
+// A day of ticks must fit in bounded memory, and a slow drift over that day must still be detected.
+func TestSteadiness_UsesBoundedMemoryForADay(t *testing.T) {
 	day := intervals(86_400, func(x float64) float64 { return 1000 * math.Exp(x) }, func(float64) float64 { return 1000 })
 	if got := len(day.kept); got >= maxIntervals || cap(day.kept) > 2*maxIntervals {
 		t.Errorf("%d intervals are kept, want less than %d", got, maxIntervals)
 	}
 	got := day.evaluate()
-	// e in a day: 1/1440 per minute.
+	// The logarithm grows by 1 per day, which is 1/1440 per minute.
 	if got.Intervals != 86_400 || math.Abs(got.P99.Slope*1440-1) > 0.01 || got.Verdict != "p99 rises 65 %" {
 		t.Errorf("%d intervals, slope %g a day, %q: want all of them, 1, and a rise", got.Intervals, got.P99.Slope*1440, got.Verdict)
 	}
 }
 
-// A run that settles within its first third is steady from there on, and is reported so.
-func TestSteadyAfterTheBeginning(t *testing.T) {
+// A run that settles within its first third must be reported as steady from that point on.
+func TestSteadiness_DetectsLateSettling(t *testing.T) {
 	flat := func(float64) float64 { return 1000 }
 	got := intervals(40, func(x float64) float64 { return 1000 * math.Exp(5*max(0, 0.3-x)) * (1 - 0.02*x) }, flat).evaluate()
 	if !strings.HasPrefix(got.Verdict, "steady after ") {
@@ -84,9 +85,9 @@ func TestSteadyAfterTheBeginning(t *testing.T) {
 	}
 }
 
-func TestAWarningProposesTheWarmup(t *testing.T) {
+func TestWarnings_SuggestALongerWarmup(t *testing.T) {
 	o := Outcome{Warmup: time.Second, Steadiness: Steadiness{Settled: 2 * time.Second}}
-	want := "the first 2s of the window were not steady yet and are in all figures; repeat with a warm-up of 3.5s"
+	want := "the run was not steady during the first 2s of the measured window, which affects all results; repeat it with a warm-up of 3.5s"
 	if got := o.warnings(); len(got) != 1 || got[0] != want {
 		t.Errorf("warnings %q, want %q", got, want)
 	}

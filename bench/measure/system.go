@@ -8,13 +8,14 @@ import (
 	"commitlab/bench/result"
 )
 
-// waits is what the kernel has counted of the whole machine so far, and what it holds now.
+// waits holds the machine's cumulative pressure stall times (PSI), and the current number of bytes
+// that are dirty or under writeback.
 type waits struct {
 	cpu, memory, io  time.Duration
 	dirty, writeback int64
 }
 
-// sampled is a reading of all that result.System is made of, but for the page cache.
+// sampled is a snapshot of all counters reported in result.System, except for page cache usage.
 type sampled struct {
 	process process
 	machine Machine
@@ -23,7 +24,7 @@ type sampled struct {
 
 func sample() sampled { return sampled{readProcess(), ReadMachine(), readWaits()} }
 
-// since returns what went on since an earlier reading.
+// since returns the change in the system counters since an earlier snapshot.
 func (s sampled) since(before sampled) *result.System {
 	return &result.System{
 		MinorFaults: s.process.minor - before.process.minor, MajorFaults: s.process.major - before.process.major,
@@ -35,8 +36,8 @@ func (s sampled) since(before sampled) *result.System {
 	}
 }
 
-// pageCache counts the files of a target in the page cache, by part; nil where the kernel
-// does not count.
+// pageCache returns the page cache usage of each directory in parts. Directories whose usage cannot
+// be determined are omitted.
 func pageCache(parts map[string]string) map[string]result.Cached {
 	all := make(map[string]result.Cached)
 	for part, dir := range parts {
@@ -47,17 +48,19 @@ func pageCache(parts map[string]string) map[string]result.Cached {
 	return all
 }
 
-// cachePause is how long a count stands, in ticks that are shorter: it is most of what they cost.
+// cacheCountPeriod is the minimum time between two counts of page cache usage. Counting is the most
+// expensive part of a tick, so shorter ticks reuse the previous count.
 const cacheCountPeriod = 500 * time.Millisecond
 
-// mostCounted is how many files of a part are counted. Opening one costs some microseconds,
-// and a store may have thousands of queues; a part is never taken for the whole.
+// maxCountedFiles is the largest number of files in a directory tree for which page cache usage is
+// counted. Opening a file takes a few microseconds, and a store may have thousands of queues. A
+// larger tree is omitted rather than counted in part.
 const maxCountedFiles = 256
 
-// marksKept is how many events of one name an interval has at most.
+// marksKept is the maximum number of timeline events with the same name in one interval.
 const marksKept = 32
 
-// marks returns what a tick keeps of single events.
+// marks returns the longest events of each name in the current tick, for the timeline.
 func (r *run) marks(m *concurrentEvents) map[string][]result.Mark {
 	marks := make(map[string][]result.Mark)
 	for name, all := range m.marks {
@@ -68,12 +71,12 @@ func (r *run) marks(m *concurrentEvents) map[string][]result.Mark {
 	return marks
 }
 
-// longest returns the n longest, or all if there are no more.
+// longest returns the n longest time ranges, or all of them if there are at most n.
 func longest(all []timeRange, n int) []timeRange {
 	if len(all) <= n {
 		return all
 	}
-	all = slices.Clone(all) // the tail has them too
+	all = slices.Clone(all) // the slice is shared with tail classification
 	slices.SortFunc(all, func(a, b timeRange) int { return cmp.Compare(b.end-b.start, a.end-a.start) })
 	return all[:n]
 }

@@ -30,14 +30,14 @@ func readWaits() waits {
 	return w
 }
 
-// cached counts the files below dir in the page cache with cachestat(2). ok is false where
-// the kernel does not count, and where there are too many files.
+// cached uses cachestat(2) to sum the page cache usage of the files under dir. ok is false if the
+// kernel does not support the call, or if there are no files or more than maxCountedFiles.
 func cached(dir string) (sum result.Cached, ok bool) {
 	page := int64(os.Getpagesize())
 	files := 0
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
-			return nil // a store deletes files meanwhile
+			return nil // the store may delete files during the walk
 		}
 		if files++; files > maxCountedFiles {
 			return fs.SkipAll
@@ -48,7 +48,8 @@ func cached(dir string) (sum result.Cached, ok bool) {
 		}
 		defer unix.Close(fd)
 		var c unix.Cachestat_t
-		if err := unix.Cachestat(uint(fd), &unix.CachestatRange{}, &c, 0); err != nil { // a length of 0 is all
+		// A range of length 0 covers the whole file.
+		if err := unix.Cachestat(uint(fd), &unix.CachestatRange{}, &c, 0); err != nil {
 			return err
 		}
 		sum.Cached += int64(c.Cache) * page

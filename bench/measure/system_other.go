@@ -4,7 +4,7 @@ package measure
 
 import "commitlab/bench/result"
 
-// readWaits is not available on this system: all is zero.
+// readWaits returns zeros on systems other than Linux.
 func readWaits() waits { return waits{} }
 
 func cached(string) (result.Cached, bool) { return result.Cached{}, false }

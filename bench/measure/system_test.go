@@ -10,8 +10,9 @@ import (
 	"commitlab/bench/measure"
 )
 
-// A part is counted whole or not at all: a few files of many would look like a small cache.
-func TestPageCacheIsCountedByPart(t *testing.T) {
+// A directory's page cache usage is counted completely or not at all, because a partial count would
+// look like low usage.
+func TestPageCache_IsCountedPerDirectory(t *testing.T) {
 	dir := t.TempDir()
 	write := func(part string, files int) string {
 		path := filepath.Join(dir, part)
@@ -28,15 +29,15 @@ func TestPageCacheIsCountedByPart(t *testing.T) {
 	parts := map[string]string{"log": write("log", 2), "queues": write("queues", 257), "index": filepath.Join(dir, "none")}
 	cache := measure.TickSystem(parts).Cache
 	if _, counted := cache["log"]; !counted {
-		t.Skip("the kernel does not count the page cache by file: cachestat(2) is in Linux 6.5")
+		t.Skip("needs cachestat(2), which was added in Linux 6.5")
 	}
 	if got, want := cache["log"].Cached, int64(6*os.Getpagesize()); got != want || len(cache) != 1 {
 		t.Errorf("cached are %+v, want %d bytes of the log and nothing else", cache, want)
 	}
 }
 
-// What a tick costs beside the operations, in the run's own goroutine: with a log of 256 MiB
-// in the page cache, 64 queues and an index file.
+// BenchmarkTickSystem measures the cost of sampling the system counters at a tick, for a store with
+// a cached 256 MiB commit log, 64 queues and one index file.
 func BenchmarkTickSystem(b *testing.B) {
 	dir := b.TempDir()
 	files := map[string]string{}

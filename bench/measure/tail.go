@@ -9,31 +9,32 @@ import (
 	"commitlab/bench/result"
 )
 
-// slowOp is an operation that is kept for the tail: a slow one, a sample of the
-// ordinary ones, or one that was cold.
+// slowOp is an operation that is kept for the analysis of tail latency. It is a slow operation, a
+// periodic sample, or the first operation after a yield.
 type slowOp struct {
 	times
 	roll bool
 }
 
 const (
-	// sampleEvery is how many operations of a worker share one sample, a power of two.
+	// sampleEvery is the sampling interval for base rates: each worker inspects one in this many
+	// operations regardless of its duration. It must be a power of two.
 	sampleEvery = 4096
-	// slowKept bounds the records of all workers within a tick, and slowFewest,
-	// slowMost those of one.
+	// slowKept is the number of slow operations that all workers together can keep per tick. Each
+	// worker's share is limited to between minSlowKept and maxSlowKept.
 	slowKept    = 1 << 14
 	minSlowKept = 16
 	maxSlowKept = 1 << 10
 )
 
-// NoteRoll is the name of the note of an operation that went to a new file.
+// NoteRoll is the name that an operation passes to Worker.Note when it rolls over to a new file.
 const NoteRoll = "roll"
 
-// keepSlow keeps an operation for the tail.
+// keepSlow stores the current operation for the analysis of tail latency, if the buffer has room.
 func (b *buffer) keepSlow(w *Worker, t *times) {
 	room := cap(b.slow)
 	if !t.inspected && !t.sampled {
-		room /= 2 // cold ones must not crowd out slow ones
+		room /= 2 // operations with cold caches must not crowd out slow ones
 	}
 	switch {
 	case len(b.slow) < room:
@@ -43,18 +44,19 @@ func (b *buffer) keepSlow(w *Worker, t *times) {
 	}
 }
 
-// meanwhile is what went on beside the operations of a tick, and in the time before it
-// that the longest of them may reach back to.
+// concurrentEvents holds the events that may explain slow operations, such as GC pauses and syncs.
+// It covers the current tick and eventHistory before it.
 type concurrentEvents struct {
 	during    map[string][]timeRange // by cause
-	marks     map[string][]timeRange // by name, those of the tick alone
+	marks     map[string][]timeRange // by name; current tick only
 	throttled bool
 }
 
-// remembered is how long before a tick what went on is still known.
+// eventHistory is how long events from earlier ticks are kept, so that they can explain long
+// operations that end in the current tick.
 const eventHistory = time.Second
 
-// overlaps reports whether something of the cause went on during an operation.
+// overlaps reports whether an event with the given cause overlapped op.
 func (m *concurrentEvents) overlaps(cause string, op *slowOp) bool {
 	return slices.ContainsFunc(m.during[cause], func(i timeRange) bool {
 		return i.start <= op.end && op.start <= i.end
@@ -63,7 +65,7 @@ func (m *concurrentEvents) overlaps(cause string, op *slowOp) bool {
 
 type causeSet [len(result.Causes)]bool
 
-// met returns the causes that an operation met, by their place in result.Causes.
+// causes reports which causes apply to op. The result is indexed like result.Causes.
 func (m *concurrentEvents) causes(op *slowOp) causeSet {
 	a := &op.account
 	lost := op.end-op.start-op.own >= (op.end-op.start)/2
@@ -82,37 +84,37 @@ func (m *concurrentEvents) causes(op *slowOp) causeSet {
 		a.minor > 0,
 		m.overlaps(result.MachineHiccup, op),
 		op.cold,
-		false, // no single operation shows it; see tail.shortStalls
+		false, // short stalls are estimated statistically; see tail.shortStalls
 		true,
 	}
 }
 
-// class is the cause of a slow operation.
+// class returns the first entry of result.Causes that applies to a slow operation.
 func (m *concurrentEvents) class(op *slowOp) string {
 	causes := m.causes(op)
 	return result.Causes[slices.Index(causes[:], true)]
 }
 
-// classOf is the place of a cause in result.Causes.
+// classOf returns the index of cause in result.Causes.
 func classOf(cause string) int { return slices.Index(result.Causes[:], cause) }
 
-// rolled reports that an operation noted a roll.
+// rolled reports whether an operation's notes include a file roll.
 func rolled(notes []note) bool {
 	return slices.ContainsFunc(notes, func(n note) bool { return n.name == NoteRoll })
 }
 
-// tail sums up the slow operations of a window.
+// tail accumulates the slow operations of a measured window by cause.
 type tail struct {
 	classes [len(result.Causes)]hist.Dist // service times, by cause
-	base    [len(result.Causes)]uint64    // samples that met a cause
+	base    [len(result.Causes)]uint64    // number of samples to which each cause applied
 	sampled uint64
 	lost    uint64
 
-	stalls hist.Dist     // of workers that only waited
-	spun   time.Duration // how long they did
+	stalls hist.Dist     // gaps that workers saw while spinning
+	spun   time.Duration // total time that workers spent spinning
 }
 
-// addWaits adds what happened to a worker while it only waited.
+// addWaits adds the time that a worker spent spinning and the stalls that it saw during that time.
 func (t *tail) addWaits(b *buffer) {
 	t.spun += b.spun
 	for _, d := range b.stalls {
@@ -120,9 +122,10 @@ func (t *tail) addWaits(b *buffer) {
 	}
 }
 
-// shortStalls is the share of some time, which operations of more than from and at most to
-// nanoseconds took beyond a threshold, that a machine explains which stalls them as often as
-// workers that only wait. Only stalls of the same lengths count.
+// shortStalls estimates the fraction of tail time that is due to short stalls of the machine,
+// assuming that stalls hit operations at the same rate as they hit spinning workers. ns is the
+// total time by which operations with a service time in (from, to] exceeded threshold. Only stalls
+// in the same range are counted. All times are in nanoseconds.
 func (t *tail) shortStalls(service *hist.Dist, threshold, from, to, ns int64) float64 {
 	if t.spun == 0 || ns == 0 {
 		return 0
@@ -151,7 +154,8 @@ func (t *tail) add(op *slowOp, m *concurrentEvents) {
 	}
 }
 
-// result is the tail beyond the p99.9 of service; nil without operations.
+// result breaks down the service time above p99.9 by cause. It returns nil if there were no
+// operations.
 func (t *tail) result(service *hist.Dist) *result.Tail {
 	threshold, ok := service.Percentile(99.9)
 	if !ok {
@@ -167,13 +171,14 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 	withoutCause := func(count, ns, from, to int64) {
 		share := t.shortStalls(service, threshold, from, to, ns)
 		stalled, stalledNs := int64(math.Round(share*float64(count))), int64(share*float64(ns))
-		if stalled == 0 || stalled == count { // a class without operations has no time
+		if stalled == 0 || stalled == count { // a class with no operations gets no time
 			stalledNs = ns * stalled / max(count, 1)
 		}
 		counts[stall], times[stall] = counts[stall]+stalled, times[stall]+stalledNs
 		counts[unexplained], times[unexplained] = counts[unexplained]+count-stalled, times[unexplained]+ns-stalledNs
 	}
-	count, ns := beyond(service, threshold, 0, int64(slowAfter)) // too short to be looked into
+	// These operations were too short to be inspected.
+	count, ns := beyond(service, threshold, 0, int64(slowAfter))
 	withoutCause(max(count-counts[cold], 0), max(ns-times[cold], 0), 0, int64(slowAfter))
 	count, ns = beyond(&t.classes[unexplained], threshold, int64(slowAfter), math.MaxInt64)
 	withoutCause(count, ns, int64(slowAfter), math.MaxInt64)
@@ -198,8 +203,8 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 	return r
 }
 
-// beyond is how many of the values above from and up to to are above a threshold, and by how
-// much in all.
+// beyond considers the values of d in (from, to]. It returns how many of them exceed threshold, and
+// the total amount by which they exceed it.
 func beyond(d *hist.Dist, threshold, from, to int64) (count, ns int64) {
 	for upper, n := range d.Cells() {
 		if upper > max(threshold, from) && upper <= to {
@@ -210,7 +215,8 @@ func beyond(d *hist.Dist, threshold, from, to int64) (count, ns int64) {
 	return count, ns
 }
 
-// observeMeanwhile adds what went on since the last tick to what is remembered.
+// updateConcurrentEvents adds the events since the last tick to the run's event history, and drops
+// events that are too old.
 func (r *run) updateConcurrentEvents(hiccups []slowOp, throttled time.Duration) *concurrentEvents {
 	m, oldest := &r.concurrentEvents, r.lastTick-eventHistory
 	if m.during == nil {

@@ -17,7 +17,7 @@ const (
 	us = time.Microsecond
 )
 
-func TestEachCauseHasItsClass(t *testing.T) {
+func TestTail_ClassifiesEachCause(t *testing.T) {
 	busy := &concurrentEvents{during: map[string][]timeRange{
 		result.GarbageCollection: {{100 * ms, 101 * ms}}, result.DestroyStep: {{200 * ms, 210 * ms}},
 		result.SyncInProgress: {{300 * ms, 310 * ms}}, result.Overtaken: {{400 * ms, 410 * ms}},
@@ -55,8 +55,9 @@ func TestEachCauseHasItsClass(t *testing.T) {
 	}
 }
 
-// What operations suffer no more often than a worker that only waits is the machine's.
-func TestShortStallsHitWhoeverRuns(t *testing.T) {
+// Slow operations are attributed to the machine to the extent that a spinning worker stalls just as
+// often.
+func TestTail_EstimatesShortStallsFromSpinning(t *testing.T) {
 	for name, c := range map[string]struct {
 		spun time.Duration
 		want map[string]int64
@@ -67,7 +68,7 @@ func TestShortStallsHitWhoeverRuns(t *testing.T) {
 	} {
 		var sums tail
 		service := new(hist.Dist)
-		service.Record(10_000, 99_990) // a second in all
+		service.Record(10_000, 99_990) // one second in total
 		for range 10 {
 			sums.add(&slowOp{times: times{end: 30 * us, own: 30 * us}}, &concurrentEvents{})
 			service.Record(30_000, 1)
@@ -87,9 +88,9 @@ func TestShortStallsHitWhoeverRuns(t *testing.T) {
 	}
 }
 
-// A tail: what lies beyond p99.9, by class, with how often ordinary operations met
-// the same.
-func TestTailSharesTheTimeBeyondTheThreshold(t *testing.T) {
+// The time above p99.9 is split by cause, and each cause has the base rate at which it applies to
+// ordinary operations.
+func TestTail_SplitsTimeAboveThresholdByCause(t *testing.T) {
 	var sums tail
 	service := new(hist.Dist)
 	service.Record(1000, 99_900)
@@ -119,12 +120,13 @@ func TestTailSharesTheTimeBeyondTheThreshold(t *testing.T) {
 		}
 	}
 	if new(tail).result(nil) != nil {
-		t.Error("nothing has a tail")
+		t.Error("got a tail for a run without operations, want nil")
 	}
 }
 
-// Goal: the first throttling of a control group counts like each later one.
-func TestFirstThrottlingIsSeen(t *testing.T) {
+// CPU throttling must be detected the first time it happens, when the cgroup's counter rises from
+// zero.
+func TestTail_DetectsFirstThrottling(t *testing.T) {
 	r := &run{clock: pace.NewClock(), plan: Plan{Wall: time.Now}}
 	for i, c := range []struct {
 		sum  time.Duration
@@ -136,24 +138,26 @@ func TestFirstThrottlingIsSeen(t *testing.T) {
 	}
 }
 
-// Goal: operations beyond p99.9 that were too short to be looked into have their share. It once
-// went to the causes of the others.
-func TestShortOperationsOfTheTailAreUnexplained(t *testing.T) {
+// Operations above p99.9 that are too short to be inspected must count as unexplained. Their time
+// must not be attributed to the causes of other operations.
+func TestTail_UninspectedOperationsAreUnexplained(t *testing.T) {
 	var sums tail
 	service := new(hist.Dist)
 	service.Record(1000, 99_989)
 	service.Record(11_000, 10)
 	service.Record(101_000, 1)
 	sums.add(&slowOp{times: times{end: 101 * us, own: 101 * us, account: reading{minor: 1}}}, &concurrentEvents{})
-	sums.addWaits(&buffer{spun: time.Millisecond, stalls: []time.Duration{ms}}) // a long stall explains no short operation
+	// A long stall cannot explain a short operation.
+	sums.addWaits(&buffer{spun: time.Millisecond, stalls: []time.Duration{ms}})
 	got := sums.result(service).Classes
 	if len(got) != 2 || got[1].Cause != result.Unexplained || got[1].Count != 10 || math.Abs(got[1].Share-0.5) > 0.01 {
 		t.Errorf("classes are %+v, want half of the time unexplained, in 10 operations", got)
 	}
 }
 
-// Goal: only the first operation after a yield is cold, and its time is not unexplained as well.
-func TestFirstOperationAfterAYieldIsCold(t *testing.T) {
+// Only the first operation after a yield counts as cold, and its time must not also count as
+// unexplained.
+func TestTail_FirstOperationAfterYieldIsCold(t *testing.T) {
 	for name, c := range map[string]struct {
 		free, start, took time.Duration // the worker yielded at 10 ms
 		want              bool
@@ -180,9 +184,9 @@ func TestFirstOperationAfterAYieldIsCold(t *testing.T) {
 	}
 }
 
-// Goal: a gap of microseconds between two turns of a spin is a stall, and one in which the
-// worker recorded an operation is none.
-func TestShortStallsAreSeenWhileSpinning(t *testing.T) {
+// A gap of several microseconds between two iterations of a spin is a stall, unless the worker ran
+// an operation in between.
+func TestSpin_DetectsShortStalls(t *testing.T) {
 	a := account{last: reading{at: 1}}
 	for _, now := range []time.Duration{5 * us, 6 * us, 14 * us} {
 		a.waiting(now, 0)
@@ -193,9 +197,9 @@ func TestShortStallsAreSeenWhileSpinning(t *testing.T) {
 	}
 }
 
-// Goal: a stall that lasts beyond the due time counts. At 200,000 per second all those of more
-// than 5 µs do; they were once missed, and the operations that met the same were unexplained.
-func TestStallAcrossTheDueTimeIsSeen(t *testing.T) {
+// A stall that extends past the due time must be counted. At 200,000 operations per second, this
+// applies to every stall longer than 5 µs.
+func TestSpin_DetectsStallAcrossTheDueTime(t *testing.T) {
 	a := account{source: newThreads()(), last: reading{at: 1}}
 	if a.source == nil {
 		t.Skip("the kernel keeps no accounting of a thread")
@@ -208,9 +212,9 @@ func TestStallAcrossTheDueTimeIsSeen(t *testing.T) {
 	}
 }
 
-// Goal: a stall that the thread's CPU clock leaves out has a class of its own, and must not
-// explain operations a second time.
-func TestStolenWaitIsNoShortStall(t *testing.T) {
+// A stall that is missing from the thread's CPU time is steal time. Steal time has its own class,
+// so it must not also count as a short stall.
+func TestSpin_DoesNotCountStealTimeAsStall(t *testing.T) {
 	for cpu, want := range map[time.Duration]int{ms: 1, ms / 10: 0} {
 		a := account{last: reading{at: 2 * ms, cpu: cpu}, idle: true}
 		if a.noteWait(ms, &reading{at: ms}); len(a.stalls) != want {

@@ -1,15 +1,15 @@
 package measure_test
 
 import (
-	"commitlab/bench/result"
 	"context"
 	"sync/atomic"
 	"time"
 
 	"commitlab/bench/measure"
+	"commitlab/bench/result"
 )
 
-// target is an Instance made of functions; what is nil does nothing.
+// target is an Instance whose methods call the given functions. A nil function does nothing.
 type target struct {
 	setup, verify func(context.Context) error
 	op            func(*measure.Worker) error

@@ -13,27 +13,26 @@ import (
 	"commitlab/bench/pace"
 )
 
-// thread reads the accounting of a thread from Linux: the thread's CPU clock,
-// getrusage(RUSAGE_THREAD), and the run delay in /proc/PID/task/TID/schedstat where
-// the kernel fills it (with CONFIG_SCHED_INFO; elsewhere the file is missing or
-// holds zeros).
+// thread reads a thread's accounting on Linux. It uses the thread's CPU clock,
+// getrusage(RUSAGE_THREAD) and the run delay in /proc/PID/task/TID/schedstat. Without
+// CONFIG_SCHED_INFO, that file is missing or contains zeros.
 //
-// A worker can change its thread between two waits, so the files are those of all
-// workers of a run.
+// A worker can move to another thread while it waits, so all workers of a run share the open
+// schedstat files.
 type thread struct {
 	files *schedstats
-	fills bool // false once the kernel was seen not to
+	fills bool // false once the kernel is known not to report the run delay
 }
 
-// schedstats are the open schedstat files of threads, by thread id.
+// schedstats caches the open schedstat file of each thread, keyed by thread ID.
 type schedstats struct {
 	mu    sync.Mutex
 	users int
 	fd    map[int]int
 }
 
-// newThreads returns what returns the source of the calling thread, nil if the
-// kernel has none.
+// newThreads returns a function that creates a threadSource for one worker. That function returns
+// nil if the kernel has no per-thread accounting.
 func newThreads() func() threadSource {
 	files := &schedstats{fd: make(map[int]int)}
 	return func() threadSource {
@@ -49,7 +48,7 @@ func newThreads() func() threadSource {
 	}
 }
 
-// of returns the file of a thread.
+// of returns the descriptor of a thread's schedstat file, and opens the file if necessary.
 func (s *schedstats) of(tid int) (fd int, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -64,21 +63,23 @@ func (s *schedstats) of(tid int) (fd int, ok bool) {
 	return fd, true
 }
 
-// drop closes the file of a thread that is gone: another one may get its id.
+// drop closes the schedstat file of a thread that has exited, because a new thread may reuse its
+// ID.
 func (s *schedstats) drop(tid int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if fd, ok := s.fd[tid]; ok {
-		_ = unix.Close(fd) // read only
+		_ = unix.Close(fd) // the file was only read
 		delete(s.fd, tid)
 	}
 }
 
-// read reads the clocks without the Go scheduler's system call bookkeeping: neither
-// call blocks. A reading costs about 0.35 µs, with the run delay about 1 µs more.
+// read returns the calling thread's accounting. It uses raw system calls, which bypass the Go
+// scheduler and are safe here because none of them blocks. A reading takes about 0.35 µs, plus
+// about 1 µs if the run delay has to be read.
 func (t *thread) read(clock *pace.Clock, before reading) reading {
 	var r reading
-	for range 3 { // again if the thread lost its processor between the two clocks
+	for range 3 { // retry if the thread was preempted between reading the two clocks
 		r.at = clock.Now()
 		var now unix.Timespec
 		unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_THREAD_CPUTIME_ID, uintptr(unsafe.Pointer(&now)), 0)
@@ -101,7 +102,7 @@ func (t *thread) read(clock *pace.Clock, before reading) reading {
 	return r
 }
 
-// runDelay is how long the thread has been runnable without running.
+// runDelay returns the total time that the calling thread has spent runnable but not running.
 func (t *thread) runDelay() (time.Duration, bool) {
 	tid := unix.Gettid()
 	fd, ok := t.files.of(tid)
@@ -118,8 +119,8 @@ func (t *thread) runDelay() (time.Duration, bool) {
 	ran, rest, _ := bytes.Cut(text[:n], []byte(" "))
 	delay, _, found := bytes.Cut(rest, []byte(" "))
 	ns, err := strconv.ParseInt(string(delay), 10, 64)
-	// A thread that reads this has run: without a time of that the kernel does not
-	// count.
+	// The calling thread has obviously run, so a run time of zero means that the kernel does not
+	// collect these statistics.
 	if !found || err != nil || string(ran) == "0" {
 		t.fills = false
 		return 0, false
@@ -127,7 +128,7 @@ func (t *thread) runDelay() (time.Duration, bool) {
 	return time.Duration(ns), true
 }
 
-// close closes the files with the last user.
+// close releases the shared schedstat files. The last user closes them.
 func (t *thread) close() {
 	t.files.mu.Lock()
 	defer t.files.mu.Unlock()
@@ -135,7 +136,7 @@ func (t *thread) close() {
 		return
 	}
 	for tid, fd := range t.files.fd {
-		_ = unix.Close(fd) // read only
+		_ = unix.Close(fd) // the file was only read
 		delete(t.files.fd, tid)
 	}
 }

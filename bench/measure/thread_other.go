@@ -2,5 +2,6 @@
 
 package measure
 
-// newThreads returns a function that returns nil: own time is not available here.
+// newThreads returns a function that always returns nil, because own time can be measured only on
+// Linux.
 func newThreads() func() threadSource { return func() threadSource { return nil } }

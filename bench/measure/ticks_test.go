@@ -1,7 +1,6 @@
 package measure_test
 
 import (
-	"commitlab/bench/result"
 	"context"
 	"testing"
 	"testing/synctest"
@@ -9,9 +8,10 @@ import (
 
 	"commitlab/bench/measure"
 	"commitlab/bench/pace"
+	"commitlab/bench/result"
 )
 
-// count sums the primary operations of all ticks.
+// count returns the total number of primary operations in all ticks.
 func count(ticks []result.Tick) int64 {
 	sum := int64(0)
 	for _, t := range ticks {
@@ -22,9 +22,9 @@ func count(ticks []result.Tick) int64 {
 	return sum
 }
 
-// An interval is complete although a worker is stuck inside an operation: what it
-// recorded before is in the interval in which it ended, and the others go on.
-func TestStuckWorkerHoldsNoTickBack(t *testing.T) {
+// A worker that is stuck in an operation must not delay a tick. Its earlier operations appear in
+// the interval in which they ended, and the other workers continue.
+func TestTicks_AreNotDelayedByAStuckWorker(t *testing.T) {
 	inst := &target{op: func(w *measure.Worker) error {
 		if now := w.Now(); w.ID == 0 && now >= 1500*time.Millisecond && now < 4*time.Second {
 			time.Sleep(4*time.Second - now)
@@ -54,12 +54,12 @@ func TestStuckWorkerHoldsNoTickBack(t *testing.T) {
 	})
 }
 
-// counting is a target with counters of its own.
+// counting is a target that implements CounterSource.
 type counting struct{ target }
 
 func (c *counting) Counters() any { return c.ops.Load() }
 
-func TestTicksCarryTheTargetsCounters(t *testing.T) {
+func TestTicks_IncludeTargetCounters(t *testing.T) {
 	inst := &counting{target{op: serving(time.Millisecond)}}
 	sink := &collector{}
 	plan := measure.Plan{Duration: 2 * time.Second, Tick: time.Second}
@@ -72,8 +72,8 @@ func TestTicksCarryTheTargetsCounters(t *testing.T) {
 	})
 }
 
-// A closed loop has no due times, so that these must not look like zero.
-func TestClosedLoopHasNoResponseTime(t *testing.T) {
+// A closed loop has no due times, so response time, slip and lag must be absent rather than zero.
+func TestClosedLoop_HasNoResponseTime(t *testing.T) {
 	inst := &target{op: serving(time.Millisecond)}
 	sink := &collector{}
 	runInVirtualTime(t, inst, measure.Plan{Duration: time.Second}, sink, func(t *testing.T, o measure.Outcome, err error) {
@@ -87,7 +87,7 @@ func TestClosedLoopHasNoResponseTime(t *testing.T) {
 	})
 }
 
-func TestObservedOperationsHaveTheirOwnHistogram(t *testing.T) {
+func TestObserve_UsesASeparateHistogram(t *testing.T) {
 	inst := &target{op: func(w *measure.Worker) error {
 		if w.N%10 == 0 {
 			w.Observe("roll", 5*time.Millisecond)
@@ -107,7 +107,7 @@ func TestObservedOperationsHaveTheirOwnHistogram(t *testing.T) {
 	})
 }
 
-func TestOutliersAreKeptUpToTheLimit(t *testing.T) {
+func TestOutliers_AreKeptUpToTheLimit(t *testing.T) {
 	inst := &target{op: func(w *measure.Worker) error {
 		w.Note("offset", int64(w.N)*100)
 		if w.N%10 == 3 {
@@ -134,8 +134,9 @@ func TestOutliersAreKeptUpToTheLimit(t *testing.T) {
 	})
 }
 
-// B-129 (wg/wrk#82): sampling per thread distorted the tail.
-func TestB129_EveryOperationOfEveryWorkerIsInTheTail(t *testing.T) {
+// Every operation of every worker must be recorded, because sampling per thread distorts the tail
+// (wg/wrk#82).
+func TestRun_RecordsEveryOperationOfEveryWorker(t *testing.T) {
 	var calls [4]int
 	inst := &target{op: func(w *measure.Worker) error {
 		calls[w.ID]++
@@ -158,8 +159,8 @@ func TestB129_EveryOperationOfEveryWorkerIsInTheTail(t *testing.T) {
 	})
 }
 
-// B-149 (gombit-dev/gombit PR 210): elapsed time by the wall clock turned negative.
-func TestB149_StepsOfTheWallClockMoveNoDuration(t *testing.T) {
+// A jump of the wall clock must not affect any measured duration (gombit-dev/gombit PR 210).
+func TestRun_WallClockJumpsDoNotAffectDurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		wall := func() time.Time {
@@ -191,9 +192,9 @@ func TestB149_StepsOfTheWallClockMoveNoDuration(t *testing.T) {
 	})
 }
 
-// Goal: the report of a run of a day reads no more intervals than that of an hour
+// Longer runs get longer intervals, so that the amount of data in a report stays bounded
 // (RickStrahl/WestWindWebSurge#76).
-func TestLongWindowsHaveLongerIntervalsAndNotMore(t *testing.T) {
+func TestDefaultTick_GrowsWithTheWindow(t *testing.T) {
 	for window, want := range map[time.Duration]time.Duration{
 		time.Second: 100 * time.Millisecond, 10 * time.Second: 500 * time.Millisecond,
 		20 * time.Minute: time.Second, time.Hour: 3 * time.Second, 24 * time.Hour: time.Minute,

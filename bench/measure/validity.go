@@ -9,38 +9,41 @@ import (
 	"commitlab/bench/result"
 )
 
-// Whether a figure counts is decided by facts about the generator and the machine
-// alone: a rule that saw how the target did would keep the runs in which a
-// configuration was bad and drop those in which it was good, or the reverse. So the
-// rules below see a generatorFacts and nothing else, and a test runs targets of many
-// speeds against one generator and wants one judgement.
+// The validity of a run depends only on the load generator and the machine. A rule that considered
+// the target's performance would bias comparisons, by excluding a configuration's good runs or its
+// bad ones. The rules in this file therefore use only generatorFacts, and a test checks that
+// targets of different speeds get the same verdict.
 
 const (
-	// LateAfter is the delay from which the generator counts as late. It is above
-	// what an interrupt or a cache miss costs, and below what a preemption costs.
+	// lateAfter is the start delay above which the load generator counts as late. It is longer than
+	// an interrupt or a cache miss, and shorter than a preemption.
 	lateAfter = 20 * time.Microsecond
-	// lateShare is the share of the schedule that the generator may be late for
-	// before response times are not compared: a tenth of what lies beyond p99.
+	// lateShare is the largest fraction of the schedule for which the load generator may be late if
+	// response times are to be compared. It is one tenth of the 1 % of operations above p99.
 	lateShare = 0.001
-	// A generator with a delay of its own before this share of the operations, each as
-	// long as the schedule leaves for one, could not have made the rate of a target
-	// that takes no time. Stalls, however many, precede few operations: those that
-	// piled up behind them start at once. (Of a target that does a single operation
-	// between two stalls the rule does not know.)
+	// heldShare is the fraction of delayed operations at which a run becomes invalid. An operation
+	// counts as delayed if the generator held it back for at least the scheduled interval between
+	// two operations. Such a generator could not reach the rate even with an infinitely fast
+	// target. Occasional stalls do not trigger this rule, because the operations that queue up
+	// during a stall then start immediately. The rule cannot recognize stalls if the target
+	// completes only one operation between two of them.
 	heldShare = 0.9
-	// One that stood still for this share of the schedule sent bursts of 20 times the
-	// rate and not the load.
+	// stalledShare is the fraction of the measured window for which the load generator must have
+	// been stalled for the run to be invalid. At that point it sends bursts at 20 times the
+	// requested rate instead of the requested load.
 	stalledShare = 0.95
-	// targetBusy: workers that spent this share of the window inside the target were
-	// held up by it, also where none of them got to an operation of the window.
+	// targetBusy applies when no operation of the measured window was started. If the workers spent
+	// at least this fraction of the window inside the target, the target was the bottleneck and the
+	// run is still valid.
 	targetBusy = 0.9
 )
 
-// generatorFacts is what a generator did, whatever its target.
+// generatorFacts describes how well the load generator kept to its schedule, independently of the
+// target's speed.
 type generatorFacts struct {
-	started uint64        // operations of the window that were started
-	held    uint64        // of those, with a delay as long as the schedule leaves for one
-	late    time.Duration // part of the window with a delay above LateAfter
+	started uint64        // operations of the measured window that were started
+	held    uint64        // operations delayed by at least the scheduled interval
+	late    time.Duration // total time in the window spent in delays longer than lateAfter
 }
 
 func (f *generatorFacts) add(o generatorFacts) {
@@ -49,20 +52,20 @@ func (f *generatorFacts) add(o generatorFacts) {
 	f.started += o.started
 }
 
-// delays collects generatorFacts. An operation's delay is the time for which it was
-// due, its worker was free, and it had not started. What it waits while its worker
-// is in the target is the target's.
+// delays measures how late the load generator starts operations. An operation's delay is the time
+// for which it was due and its worker was free, but it had not yet started. Time spent waiting
+// while the worker is busy in the target does not count.
 //
 //	worker   ──in the target──┤ free                 ├─next operation
 //	due                 │                            │
 //	                          |<────── delay ───────>|
 type delays struct {
-	spacing   time.Duration // that the schedule leaves to each worker for one operation
-	lateUntil atomic.Int64  // delays of several workers at one time count once
+	spacing   time.Duration // scheduled interval between two operations of one worker
+	lateUntil atomic.Int64  // end of the last counted delay, so that overlaps count once
 }
 
-// note adds the delay of an operation that started at start. from is when it could
-// have started, and end that of the window.
+// note adds one operation's delay to f. from is the earliest time at which the operation could have
+// started, start is when it did start, and end is the end of the measured window.
 func (d *delays) note(f *generatorFacts, from, start, end time.Duration) {
 	f.started++
 	if start-from >= d.spacing {
@@ -83,7 +86,8 @@ func (d *delays) note(f *generatorFacts, from, start, end time.Duration) {
 	}
 }
 
-// judge returns what the facts of a window of this length allow.
+// evaluate decides whether the generator produced the requested load during a window of the given
+// length, and whether response times can be compared.
 func (f generatorFacts) evaluate(window time.Duration) result.Load {
 	l := result.Load{LateAfterNs: int64(lateAfter), Made: true}
 	if f.started == 0 || window <= 0 {
@@ -98,27 +102,28 @@ func (f generatorFacts) evaluate(window time.Duration) result.Load {
 	return l
 }
 
-// judgeResponse sets whether response times may be compared with so much of the
-// schedule started late.
+// setResponseValidity records in l whether response times can be compared, given the fraction of
+// the schedule for which the generator was late.
 func setResponseValidity(l *result.Load, late float64) {
 	l.StartedLate, l.ResponseWhy = &late, ""
 	if l.ResponseJudged = late <= lateShare; !l.ResponseJudged {
-		l.ResponseWhy = fmt.Sprintf("the generator started %.2g %% late by more than %v", 100*late, lateAfter)
+		l.ResponseWhy = fmt.Sprintf("the load generator was late for %.2g %% of the schedule, counting delays over %v", 100*late, lateAfter)
 	}
 }
 
-// load judges the generator of a run and adds what is known of the machine.
+// load evaluates how well the generator kept to its schedule, and adds the machine's steal time,
+// throttling and hiccups.
 func (r *run) load(o *Outcome) *result.Load {
 	var l result.Load
 	if r.closed {
-		l = result.Load{LateAfterNs: int64(lateAfter), Made: true, ResponseWhy: "a closed loop has no due times"}
+		l = result.Load{LateAfterNs: int64(lateAfter), Made: true, ResponseWhy: "a closed-loop run has no schedule, so it has no response times"}
 	} else {
 		l = r.sum.facts.evaluate(o.Window)
 		if lag := o.Ops[0].Lag; r.tally != nil && r.tally.Delays == nil && lag.Count() > 0 {
 			setResponseValidity(&l, float64(lag.Above(int64(lateAfter)))/float64(lag.Count()))
 		}
 		if r.sum.facts.started == 0 && o.Due > 0 && o.NeverSent == o.Due {
-			// No figure exists that could be kept or dropped.
+			// No operation was measured, so considering the target here cannot bias any result.
 			l.Made = o.Busy >= targetBusy
 		}
 	}
@@ -137,15 +142,15 @@ func nsAt(d *hist.Dist, percent float64) *int64 {
 	return nil
 }
 
-// generatorFault is why a run's load was not the load that was asked for; empty if
-// it was.
+// generatorFault explains why the generator did not produce the requested load. It returns "" if it
+// did.
 func generatorFault(o *Outcome) string {
 	switch {
 	case o.Closed || o.Due == 0 || o.Load.Made:
 		return ""
 	case o.NeverSent == o.Due:
-		return fmt.Sprintf("generator: %d operations due, none sent", o.Due)
+		return fmt.Sprintf("the load generator sent none of the %d scheduled operations", o.Due)
 	}
-	return fmt.Sprintf("generator: it stood still for %.0f %% of the schedule, and %.0f %% of the operations waited for it as long as the schedule leaves for one, whatever the target",
+	return fmt.Sprintf("the load generator could not produce the requested rate, regardless of the target: it was stalled for %.0f %% of the schedule and delayed %.0f %% of the operations by at least the interval between two operations",
 		100**o.Load.StartedLate, 100**o.Load.HeldBack)
 }

@@ -13,52 +13,53 @@ import (
 	"commitlab/bench/result"
 )
 
-// maxNotes bounds the notes of one operation; Note drops those beyond.
+// maxNotes is the maximum number of notes per operation. Worker.Note ignores any further ones.
 const maxNotes = 8
 
-// note is a number that an Op attached to itself.
+// note is a named number that Op attaches to the current operation with Worker.Note.
 type note struct {
 	name  string
 	value int64
 }
 
-// Worker is one caller of Op. An Op uses the fields and methods of the Worker it
-// was given, from its own goroutine and only until it returns.
+// Worker represents one goroutine that calls Op. Op may use the Worker that it receives only from
+// the calling goroutine, and only until it returns.
 type Worker struct {
-	ID   int        // from 0
-	Rand *rand.Rand // seeded from the plan's seed and ID
-	// N is the number of the current operation: in an open loop its place in the
-	// schedule, shared by all workers; in a closed loop a count of this worker.
+	ID   int        // numbered from 0
+	Rand *rand.Rand // seeded from Plan.Seed and ID
+	// N is the number of the current operation. In an open loop it is the position in the schedule
+	// that all workers share. In a closed loop each worker counts its own operations.
 	N uint64
 
 	names  []string // immutable
-	split  []int    // immutable; of each name its place among the bystanders, or -1
+	split  []int    // index of each name in Plan.Bystanders, or -1; immutable
 	clock  *pace.Clock
 	rec    *recorder
 	waiter *pace.Waiter
-	// ideallyFree is when the worker would have ended its last operation if the
-	// generator had never been late; see package comment on lag.
+	// ideallyFree is when the worker would have finished its last operation if the load generator
+	// had never been late. It is used to compute lag.
 	ideallyFree time.Duration
-	// sojournFree is the same with own times in the place of service times.
+	// sojournFree is like ideallyFree, but is computed from own times instead of service times. It
+	// is used to compute sojourn.
 	sojournFree time.Duration
-	free        time.Duration // end of the last operation, as it happened
-	yielded     time.Duration // when it last yielded
+	free        time.Duration // when the last operation actually ended
+	yielded     time.Duration // when the worker last yielded
 	account     account
-	taken       uint64        // operations begun in a closed loop
-	operations  uint64        // that have ended
-	cpu         time.Duration // of the thread, at the last reading of an operation that was measured
-	measuring   bool          // the current operation belongs to the window
-	stage       int           // of the schedule, in which the last operation was due
+	taken       uint64        // operations started in a closed loop
+	operations  uint64        // operations completed
+	cpu         time.Duration // thread CPU time as of the last recorded operation
+	measuring   bool          // whether the current operation belongs to the window
+	stage       int           // index of the stage in which the last operation was due
 	inside      int64         // gate value while inside the current Op
 	notes       [maxNotes]note
 	noteCount   int
-	warmed      atomic.Uint64 // operations done before the window of a closed loop
-	_           [64]byte      // workers do not share cache lines
+	warmed      atomic.Uint64 // warm-up operations completed in a closed loop
+	_           [64]byte      // padding against false sharing between workers
 }
 
-// NewWorker makes a worker outside of a run, for drivers that count instead of
-// timing, such as a testing.B loop: set N, call Op, read Observed. The names are
-// those that Observe may use besides primary.
+// NewWorker returns a worker for callers that drive operations themselves, such as a testing.B
+// loop. Set N and call Do or Timed for each operation, then call Observed. ops lists the names
+// other than primary that may be passed to Observe.
 func NewWorker(id int, seed uint64, primary string, ops ...string) *Worker {
 	names := append([]string{primary}, ops...)
 	w := newWorker(id, seed, names, pace.NewClock(), newRecorder(len(names), nil, 0))
@@ -76,8 +77,8 @@ func newWorker(id int, seed uint64, names []string, clock *pace.Clock, rec *reco
 	}
 }
 
-// until waits for due. A spin that yields its processor is one of a goroutine without
-// a thread of its own.
+// until waits for the due time. If the wait yields to other goroutines, the worker unlocks its
+// thread for the duration.
 func (w *Worker) until(due time.Duration) (now time.Duration, ok bool) {
 	if w.account.source == nil || !w.waiter.Yields() {
 		return w.waiter.Until(due)
@@ -87,38 +88,40 @@ func (w *Worker) until(due time.Duration) (now time.Duration, ok bool) {
 	return w.waiter.Until(due)
 }
 
-// yieldEvery is half of the time after which the Go scheduler preempts a goroutine.
+// yieldEvery is how often a worker yields to the Go scheduler. It is half of the time slice after
+// which the scheduler preempts a goroutine.
 const yieldEvery = 5 * time.Millisecond
 
-// yield begins a new time slice of the Go scheduler between two operations. A goroutine that
-// is preempted within one blocks its thread, and that wait would count as the target's.
+// yield starts a new Go scheduler time slice between two operations. If the scheduler preempted the
+// worker during an operation instead, the thread would block and the wait would count as the
+// target's time.
 func (w *Worker) yield() {
 	w.rec.gate.Store(gateIdle)
-	if w.account.bind != nil { // its thread has processors of its own
+	if w.account.bind != nil { // stay on this thread, which is pinned to dedicated CPUs
 		runtime.Gosched()
-	} else { // unlocked, the thread need not sleep
+	} else { // unlock first, so that the thread does not have to sleep
 		w.account.unlock()
 		runtime.Gosched()
 		w.account.lock()
-		w.cpu = 0 // it may be another thread
+		w.cpu = 0 // the worker may now be on another thread
 	}
 	w.yielded = w.clock.Now()
 }
 
-// isCold reports whether the operation that has just ended was the first after a yield, came soon
-// after it, and took as long as caches may explain that hold nothing of the worker.
+// isCold reports whether the operation that has just ended was probably slowed down by cold CPU
+// caches. That is the case if it was the first operation after a yield, started soon after the
+// yield, and took between readingError and slowAfter.
 func (w *Worker) isCold(start, end time.Duration) bool {
 	return w.yielded > w.free && start-w.yielded < maxReadingAge && end-start > readingError && end-start <= slowAfter
 }
 
-// Now is the run's monotonic clock, for the durations given to Observe. One
-// reading costs some 35 ns.
+// Now returns the time on the run's monotonic clock. Use it to measure durations for Observe. A
+// call takes about 35 ns.
 func (w *Worker) Now() time.Duration { return w.clock.Now() }
 
-// Observe records the duration of an operation inside the current Op under a
-// name of its own, which must be one of the plan's: anything else is a mistake in
-// the program and panics. Like the Op itself it counts only inside the measured
-// window. It does not allocate.
+// Observe records the duration of a named step within the current Op. It panics if the plan does
+// not list the name. Nothing is recorded unless the current operation belongs to the measured
+// window. Observe does not allocate.
 func (w *Worker) Observe(op string, d time.Duration) {
 	if !w.measuring {
 		return
@@ -130,11 +133,11 @@ func (w *Worker) Observe(op string, d time.Duration) {
 			return
 		}
 	}
-	panic(fmt.Sprintf("measure: operation %q observed, plan has %q", op, w.names))
+	panic(fmt.Sprintf("measure: cannot record unknown operation %q; the plan lists %q", op, w.names))
 }
 
-// ObserveSpan is Observe of an operation by when it began and ended on the run's
-// clock, which need not be just now. It is how a bystander is observed.
+// ObserveSpan is like Observe, but takes the start and end times on the run's clock, which may lie
+// in the past. Operations listed in Plan.Bystanders must be recorded this way.
 func (w *Worker) ObserveSpan(op string, start, end time.Duration) {
 	w.Observe(op, end-start)
 	if !w.measuring || w.split == nil {
@@ -147,9 +150,9 @@ func (w *Worker) ObserveSpan(op string, start, end time.Duration) {
 	}
 }
 
-// Note attaches a number to the current operation, to be kept if it becomes an
-// Outlier: an offset, a stage time, a file crossing. At most eight per operation
-// are kept. It does not allocate when name is a constant.
+// Note attaches a named number, such as an offset or the duration of a step, to the current
+// operation. The notes are reported if the operation becomes an outlier. At most eight are kept per
+// operation. Note does not allocate if name is a constant.
 func (w *Worker) Note(name string, value int64) {
 	if w.noteCount < maxNotes {
 		w.notes[w.noteCount] = note{name, value}
@@ -157,8 +160,8 @@ func (w *Worker) Note(name string, value int64) {
 	}
 }
 
-// Do prepares for an operation, if the target is a Preparer, and calls Op once. For
-// workers made by NewWorker.
+// Do runs one untimed operation: it calls Prepare if inst is a Preparer, and then Op. It is for
+// workers created by NewWorker.
 func (w *Worker) Do(inst Instance) error {
 	w.prepare(inst)
 	return inst.Op(w)
@@ -170,8 +173,7 @@ func (w *Worker) prepare(inst Instance) {
 	}
 }
 
-// Timed is Do that records the service time of the Op under the primary name: two
-// clock readings and one record.
+// Timed is like Do, but also records the service time of Op under the primary operation's name.
 func (w *Worker) Timed(inst Instance) error {
 	w.noteCount = 0
 	w.prepare(inst)
@@ -185,8 +187,8 @@ func (w *Worker) Timed(inst Instance) error {
 	return err
 }
 
-// Observed returns what a worker made by NewWorker has recorded since the last
-// call, in the order of its names, and starts anew.
+// Observed returns and clears the service times that a worker created by NewWorker has recorded.
+// They are in the order of the names given to NewWorker.
 func (w *Worker) Observed() []result.OpTimes {
 	full := w.rec.exchange()
 	all := make([]result.OpTimes, len(w.names))
@@ -196,7 +198,7 @@ func (w *Worker) Observed() []result.OpTimes {
 	return all
 }
 
-// observed takes the service times of an operation.
+// observed moves the service times in from to a new result with the given operation name.
 func observed(name string, from *hist.Counts) result.OpTimes {
 	var sum hist.Dist
 	sum.Take(from)

@@ -1,7 +1,5 @@
 package measure_test
 
-// What workers observe and record, in and outside of a run.
-
 import (
 	"testing"
 	"time"
@@ -9,9 +7,9 @@ import (
 	"commitlab/bench/measure"
 )
 
-// B-126 (sourcegraph/sourcegraph-public-snapshot PR 9840): percentiles of parts were
-// averaged.
-func TestB126_PercentilesComeFromMergedWorkers(t *testing.T) {
+// Percentiles must be computed from the merged histograms of all workers, not averaged across
+// workers (sourcegraph/sourcegraph-public-snapshot PR 9840).
+func TestRun_ComputesPercentilesFromMergedWorkers(t *testing.T) {
 	inst := &target{op: func(w *measure.Worker) error {
 		times, d := 1000, 10*time.Millisecond
 		if w.ID == 1 {
@@ -37,7 +35,7 @@ func TestB126_PercentilesComeFromMergedWorkers(t *testing.T) {
 	})
 }
 
-func TestTimedWorkerOutsideOfARun(t *testing.T) {
+func TestWorker_RecordsWithoutARun(t *testing.T) {
 	w := measure.NewWorker(3, 1, "op", "part")
 	inst := &target{op: func(w *measure.Worker) error {
 		w.Observe("part", time.Duration(w.N))
@@ -58,7 +56,7 @@ func TestTimedWorkerOutsideOfARun(t *testing.T) {
 	}
 }
 
-func TestObservingAnUnknownOperationPanics(t *testing.T) {
+func TestObserve_PanicsOnUnknownOperation(t *testing.T) {
 	defer func() {
 		if recover() == nil {
 			t.Error("no panic")
