@@ -5,24 +5,26 @@ import (
 	"time"
 )
 
-// Burst is a group of operations due at one moment, once per period.
+// Burst is a schedule in which a fixed number of operations are due at the same moment, once per
+// period.
 type Burst struct {
 	size   uint64        // operations per burst; > 0
 	period time.Duration // > 0
 }
 
-// NewBurst returns a schedule of size operations at once, every period.
+// NewBurst returns a schedule in which size operations are due at the start of every period. Both
+// arguments must be positive.
 func NewBurst(size uint64, period time.Duration) (Pacer, error) {
 	if size == 0 {
-		return nil, fmt.Errorf("burst of 0 operations")
+		return nil, fmt.Errorf("the burst size must be at least 1")
 	}
 	if period <= 0 {
-		return nil, fmt.Errorf("burst period %v: want more than 0", period)
+		return nil, fmt.Errorf("the burst period must be positive, got %v", period)
 	}
 	return Burst{size: size, period: period}, nil
 }
 
-// Due is the start of the burst that operation n belongs to.
+// Due returns the start time of the burst that contains operation n.
 func (b Burst) Due(n uint64) time.Duration {
 	burst := n / b.size
 	if burst > uint64(never/b.period) {

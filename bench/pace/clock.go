@@ -2,21 +2,20 @@ package pace
 
 import "time"
 
-// Clock counts monotonic time from its creation. A reading costs one
-// time.Since of a fixed base, about half of a time.Now, because the date is not
-// read. It is safe for concurrent use, and inside a testing/synctest bubble it
-// is virtual, as all of package time is.
+// Clock measures the monotonic time since its creation. Reading it costs about half as much as
+// time.Now, because it does not read the wall clock. It is safe for concurrent use, and follows
+// virtual time inside a testing/synctest bubble.
 type Clock struct {
 	base time.Time // immutable; holds a monotonic reading
 }
 
-// NewClock starts a clock at zero.
+// NewClock returns a clock that starts at zero.
 func NewClock() *Clock { return &Clock{base: time.Now()} }
 
-// Now is the monotonic time since the clock was created. Steps of the wall clock do
-// not move it.
+// Now returns the monotonic time since the clock was created. Changes to the wall clock do not
+// affect it.
 func (c *Clock) Now() time.Duration { return time.Since(c.base) }
 
-// At is the time of the clock at t, a time.Now of the same process. It is
-// negative for a t before the clock was created.
+// At converts t, which must come from time.Now in this process, to a time on this clock. The result
+// is negative if t is earlier than the creation of the clock.
 func (c *Clock) At(t time.Time) time.Duration { return t.Sub(c.base) }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Constant is a steady rate: operation n is due at n / rate.
+// Constant is a schedule with a fixed rate: operation n is due after n / rate seconds.
 type Constant struct {
 	rate float64 // per second; > 0
 }
@@ -19,23 +19,25 @@ func NewConstant(perSecond float64) (Pacer, error) {
 	return Constant{rate: perSecond}, nil
 }
 
-// Due divides for each n, so that rounding never adds up to a drift.
+// Due returns the due time of operation n. It is computed directly from n, so rounding errors do
+// not accumulate.
 func (c Constant) Due(n uint64) time.Duration {
 	return duration(float64(n) / c.rate)
 }
 
-// Rate is the same at all times.
+// Rate returns the number of operations per second.
 func (c Constant) Rate() float64 { return c.rate }
 
 func (c Constant) String() string { return formatRate(c.rate) }
 
-// checkRate refuses rates that are not positive finite numbers.
+// checkRate returns an error unless the rate is positive and at most maxRate.
 func checkRate(name string, perSecond float64) error {
 	if !(perSecond > 0) || perSecond > maxRate {
-		return fmt.Errorf("%s %v per second: want more than 0 and at most %v", name, perSecond, float64(maxRate))
+		return fmt.Errorf("%s is %v per second, but must be positive and at most %v", name, perSecond, float64(maxRate))
 	}
 	return nil
 }
 
-// maxRate is one operation per nanosecond, the resolution of a due time.
+// maxRate is the highest supported rate. It is one operation per nanosecond, the resolution of a
+// due time.
 const maxRate = 1e9

@@ -2,17 +2,18 @@ package pace
 
 import "time"
 
-// Dither returns a schedule with the rates of p, Constant or Step, that does not keep step with
-// the kernel's timer tick. Any other schedule is returned as it is.
+// Dither returns a schedule with the same rates as p that does not run in lockstep with the
+// kernel's timer interrupt. Only constant and step schedules are changed.
 //
-// A tick interrupts a processor every 1, 4 or 10 ms, on a virtual machine for some 40 µs. At a round
-// rate a whole number of operations lies between two ticks. By the chance of when a run begins,
-// every tick then hits an operation or none does, and at 200,000 per second that decides p99.9 and
-// p99.99.
+// The timer interrupts each CPU every 1, 4 or 10 ms, and takes about 40 µs on a virtual machine. At
+// a round rate, a whole number of operations fits between two interrupts. Depending on when the run
+// starts, either every interrupt hits an operation or none does. At 200,000 operations per second,
+// that determines p99.9 and p99.99.
 //
-// So each operation is due a little later, by less than the time to the next one and by at most
-// 100 µs. That delay rises and falls about ten times a second: neighbours keep their distance
-// within 0.2 %, and a window of whole periods has as many operations as before.
+// Dither therefore delays each operation by at most 100 µs, and by less than the gap to the next
+// operation. The delay rises and falls about ten times per second. The gap between consecutive
+// operations changes by at most 0.2 %, and a window of whole periods contains as many operations as
+// before.
 func Dither(p Pacer) Pacer {
 	switch p.(type) {
 	case Constant, step:
@@ -21,16 +22,18 @@ func Dither(p Pacer) Pacer {
 	return p
 }
 
-// dithered has the notation of the schedule that it delays.
+// dithered is a schedule with slightly delayed due times. Its String method returns the notation of
+// the original schedule.
 type dithered struct{ Pacer }
 
 const (
 	maxDither = 100 * time.Microsecond
-	// sweep is how long the delay takes to rise, and to fall again. It is no multiple of a tick.
+	// sweep is the time that the dither delay takes to rise from zero to its maximum, and also to
+	// fall back. It is deliberately not a multiple of the kernel's timer period.
 	sweep = 51_713 * time.Microsecond
 )
 
-// Due delays that of the schedule by a triangle wave.
+// Due returns the original due time plus a delay that follows a triangle wave.
 func (d dithered) Due(n uint64) time.Duration {
 	due, next := d.Pacer.Due(n), d.Pacer.Due(n+1)
 	room := max(min(next-due, maxDither)-1, 0)

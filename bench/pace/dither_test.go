@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// hitByTicks counts the ticks of half a second, one in 4 ms from first on, that fall into an
-// operation of 400 ns.
+// hitByTicks simulates half a second of timer interrupts, one every 4 ms starting at first. It
+// returns how many of them fall within an operation that takes 400 ns.
 func hitByTicks(p Pacer, first time.Duration) (hits int) {
 	for tick := first; tick < first+500*time.Millisecond; tick += 4 * time.Millisecond {
 		if tick-p.Due(Count(p, tick)-1) <= 400*time.Nanosecond {
@@ -16,9 +16,10 @@ func hitByTicks(p Pacer, first time.Duration) (hits int) {
 	return hits
 }
 
-// Goal: whenever a run begins, about as many ticks hit an operation as its share of the time
-// explains, 10 of 125. Without Dither it is all of them or none.
-func TestDitherKeepsNoStepWithTheTick(t *testing.T) {
+// With dither, the fraction of timer interrupts that hit an operation must match the fraction of
+// time spent in operations (10 of 125), whenever the run starts. Without dither, either all of them
+// hit or none does.
+func TestDither_AvoidsLockstepWithTimerInterrupts(t *testing.T) {
 	plain := Constant{rate: 200_000}
 	for first := time.Millisecond + 50; first < time.Millisecond+5*time.Microsecond; first += 100 {
 		if hits := hitByTicks(plain, first); hits != 0 && hits != 125 {
@@ -30,8 +31,8 @@ func TestDitherKeepsNoStepWithTheTick(t *testing.T) {
 	}
 }
 
-// Goal: the load stays what was asked for.
-func TestDitherKeepsRateAndStages(t *testing.T) {
+// Dither must not change the rate or the stages of a schedule.
+func TestDither_KeepsRateAndStages(t *testing.T) {
 	for _, text := range []string{"1", "1000", "200k", "1000000000", "step:20k,100k/1s"} {
 		plain, err := Parse(text)
 		if err != nil {
@@ -51,6 +52,6 @@ func TestDitherKeepsRateAndStages(t *testing.T) {
 		}
 	}
 	if !IsClosed(Dither(Closed{})) {
-		t.Error("a closed loop has got due times")
+		t.Error("Dither turned a closed loop into an open one")
 	}
 }

@@ -1,23 +1,19 @@
-// Package pace computes when operations are due, and waits for that moment.
+// Package pace computes when the operations of a benchmark are due, and waits until then.
 //
-// A Pacer is a schedule: a pure function from the number of an operation to its
-// due time. The schedule is the origin of every response time, so nothing that
-// happens during a run may change it:
+// A Pacer is a schedule: a pure function from an operation's number to its due time. Response times
+// are measured from the due time, so nothing that happens during a run may change the schedule:
 //
 //	number n:     0    1    2    3    4    5    6    7
 //	due:          |    |    |    |    |    |    |    |      Due(n), from the start of the run
-//	service:      ###  ##################  ## ## ##  ###    what the target did
-//	start - due:                         <-- 3, 4, 5 start late, none is skipped,
-//	                                         and their due times stay where they were
+//	service:      ###  ##################  ## ## ##  ###    time spent in the target
+//	start - due:                         <-- 3, 4 and 5 start late, but none is skipped
+//	                                         and their due times do not move
 //
-// Schedules are immutable and safe for concurrent use;
-// Due is monotone: Due(n) <= Due(n+1). Due and Rate allocate nothing.
+// Schedules are immutable and safe for concurrent use. Due never decreases as n grows, and does not
+// allocate.
 //
-// A Waiter turns a due time into a wait. Runtime timers are late by up to about
-// one millisecond when the process is idle, so the Waiter sleeps with a timer
-// while the due time is far, with a system sleep while it is near, and spins on
-// the clock only for the last stretch. It never returns early and never decides
-// that a due time has been missed: a late caller gets the time at once and goes on.
-//
-// The package knows nothing of targets, workers or histograms.
+// A Waiter blocks until a due time. Go's timers fire up to about a millisecond late in an idle
+// process, so a Waiter uses a timer only while the due time is far away. It then sleeps in the
+// kernel, and finally spins on the clock. It never returns early. If the due time has already
+// passed, it returns immediately.
 package pace

@@ -26,7 +26,7 @@ var schedules = []string{
 	"step:1k,5k,20k/10s", "step:100,1/250ms", "poisson:5k", "poisson:200k/seed=7", "burst:100/10ms", "burst:1/1s",
 }
 
-func TestDueNeverFalls(t *testing.T) {
+func TestDue_NeverDecreases(t *testing.T) {
 	for _, s := range schedules {
 		p := parse(t, s)
 		rapid.Check(t, func(t *rapid.T) {
@@ -43,7 +43,7 @@ func TestDueNeverFalls(t *testing.T) {
 	}
 }
 
-func TestCountIsTheInverseOfDue(t *testing.T) {
+func TestCount_IsTheInverseOfDue(t *testing.T) {
 	for _, s := range schedules {
 		p := parse(t, s)
 		rapid.Check(t, func(t *rapid.T) {
@@ -56,8 +56,8 @@ func TestCountIsTheInverseOfDue(t *testing.T) {
 	}
 }
 
-// The number of operations due in a span is the integral of the rate over it.
-func TestOperationsDueAreTheIntegralOfTheRate(t *testing.T) {
+// The number of operations due in a period must equal the integral of the rate over that period.
+func TestCount_IsTheIntegralOfTheRate(t *testing.T) {
 	const length = 30 * time.Second
 	for s, want := range map[string]float64{
 		"200000": 6e6, "50k": 1.5e6, "1.5M": 45e6, "0.2": 6, "3": 90,
@@ -66,7 +66,8 @@ func TestOperationsDueAreTheIntegralOfTheRate(t *testing.T) {
 		"poisson:5k": 150_000, "poisson:200k/seed=7": 6e6, "burst:100/10ms": 300_000, "burst:1/1s": 30,
 	} {
 		p := parse(t, s)
-		// Bursts come whole, and Poisson arrivals scatter by the root of their number.
+		// The tolerance allows for one whole burst, and for the standard deviation of a Poisson
+		// count.
 		tolerance := 100 + 4*math.Sqrt(want)
 		if got := float64(pace.Count(p, length)); math.Abs(got-want) > tolerance {
 			t.Errorf("%s: %v operations in %v, want %v", s, got, length, want)
@@ -74,7 +75,7 @@ func TestOperationsDueAreTheIntegralOfTheRate(t *testing.T) {
 	}
 }
 
-func TestKnownDueTimes(t *testing.T) {
+func TestDue_MatchesKnownValues(t *testing.T) {
 	for _, c := range []struct {
 		schedule string
 		n        uint64
@@ -84,7 +85,7 @@ func TestKnownDueTimes(t *testing.T) {
 		{"1k", 4999, 4999 * time.Millisecond},
 		{"200k", 1, 5 * time.Microsecond},
 		{"0.2", 3, 15 * time.Second},
-		{"ramp:0-100/2s", 100, 2 * time.Second}, // half of the final rate on average
+		{"ramp:0-100/2s", 100, 2 * time.Second}, // the average rate is half of the final rate
 		{"ramp:0-100/2s", 25, time.Second},
 		{"ramp:0-100/2s", 300, 4 * time.Second},
 		{"step:10,20/1s", 10, time.Second},
@@ -99,9 +100,9 @@ func TestKnownDueTimes(t *testing.T) {
 	}
 }
 
-// B-113 (golang/go#63145): a schedule kept by adding up rounded intervals drifts; one
-// kept from the start does not.
-func TestB113_ScheduleDoesNotDrift(t *testing.T) {
+// Due times must not drift over a long run, as they would if rounded intervals were added up
+// (golang/go#63145).
+func TestDue_DoesNotDrift(t *testing.T) {
 	for perSecond, rate := range map[string]uint64{"50k": 50_000, "30k": 30_000, "7k": 7000, "333333": 333_333} {
 		p := parse(t, perSecond)
 		day := rate * 24 * 3600
@@ -111,11 +112,11 @@ func TestB113_ScheduleDoesNotDrift(t *testing.T) {
 	}
 }
 
-func TestPoissonGapsAreExponential(t *testing.T) {
+func TestPoisson_GapsAreExponential(t *testing.T) {
 	p := parse(t, "poisson:1000/seed=3")
 	const n = 200_000 // more than three periods
 	var sum, squares float64
-	beyond := 0 // gaps longer than three times the mean; exp(-3) of them
+	beyond := 0 // gaps longer than three times the mean; the expected fraction is exp(-3)
 	for i := range uint64(n) {
 		gap := (p.Due(i+1) - p.Due(i)).Seconds() * 1000
 		sum += gap
@@ -134,7 +135,7 @@ func TestPoissonGapsAreExponential(t *testing.T) {
 	}
 }
 
-func TestPoissonIsAFunctionOfItsSeed(t *testing.T) {
+func TestPoisson_IsDeterminedByItsSeed(t *testing.T) {
 	a, same, other := parse(t, "poisson:1k/seed=1"), parse(t, "poisson:1k"), parse(t, "poisson:1k/seed=2")
 	differ := 0
 	for n := range uint64(1000) {
@@ -150,7 +151,7 @@ func TestPoissonIsAFunctionOfItsSeed(t *testing.T) {
 	}
 }
 
-func TestParseReadsWhatStringWrites(t *testing.T) {
+func TestParse_RoundTripsWithString(t *testing.T) {
 	for _, s := range append(schedules, "max", "") {
 		p := parse(t, s)
 		again := parse(t, p.String())
@@ -160,24 +161,24 @@ func TestParseReadsWhatStringWrites(t *testing.T) {
 	}
 }
 
-func TestParseErrorsSayWhatIsWrong(t *testing.T) {
+func TestParse_ExplainsInvalidSchedules(t *testing.T) {
 	for s, want := range map[string]string{
-		"fast":               `"fast" is not a rate`,
-		"0":                  "more than 0",
-		"-5":                 "more than 0",
-		"NaN":                "more than 0",
+		"fast":               `"fast" is not a number of operations`,
+		"0":                  "must be positive",
+		"-5":                 "must be positive",
+		"NaN":                "must be positive",
 		"2000M":              "at most 1e+09",
-		"ramp:1k-2k":         "duration after a slash",
-		"ramp:1k/10s":        "joined by a dash",
-		"ramp:5-0/1s":        "ramp end 0",
-		"ramp:1-2/0s":        "ramp duration 0s",
+		"ramp:1k-2k":         "slash and a duration",
+		"ramp:1k/10s":        "separated by a dash",
+		"ramp:5-0/1s":        "final rate of the ramp is 0",
+		"ramp:1-2/0s":        "ramp duration must be positive",
 		"step:1k,0/1s":       "step 1",
 		"step:1k/-1s":        "step duration",
-		"burst:0/1s":         "burst of 0",
+		"burst:0/1s":         "burst size must be at least 1",
 		"burst:5/0s":         "burst period",
 		"burst:x/1s":         "burst size",
 		"poisson:5k/7":       "seed=NUMBER",
-		"poisson:0":          "more than 0",
+		"poisson:0":          "must be positive",
 		"poisson:5/seed=-1":  "seed",
 		"sine:1k/10s":        `"sine"`,
 		"step:1k,2k/fortune": "invalid duration",
@@ -189,13 +190,13 @@ func TestParseErrorsSayWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestClosedLoopIsRecognised(t *testing.T) {
+func TestIsClosed_RecognizesClosedLoops(t *testing.T) {
 	if !pace.IsClosed(nil) || !pace.IsClosed(pace.Closed{}) || !pace.IsClosed(parse(t, "max")) || pace.IsClosed(parse(t, "1")) {
-		t.Error("closed loop is nil, Closed and max, and nothing else")
+		t.Error("IsClosed must be true for nil, Closed and max, and false for a constant rate")
 	}
 }
 
-func TestScheduleAllocatesNothing(t *testing.T) {
+func TestDue_DoesNotAllocate(t *testing.T) {
 	for _, s := range schedules {
 		p := parse(t, s)
 		n := uint64(0)
@@ -205,7 +206,7 @@ func TestScheduleAllocatesNothing(t *testing.T) {
 	}
 }
 
-func TestWaiterInVirtualTimeIsExact(t *testing.T) {
+func TestWaiter_IsExactInVirtualTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock := pace.NewClock()
 		w := pace.NewWaiter(clock, pace.Timer, 1, make(chan struct{}))
@@ -214,14 +215,14 @@ func TestWaiterInVirtualTimeIsExact(t *testing.T) {
 				t.Errorf("waited until %v, want %v", now, due)
 			}
 		}
-		// A late caller gets the time and does not wait.
+		// If the due time has passed, Until returns the current time immediately.
 		if now, ok := w.Until(time.Minute); now != time.Hour || !ok {
 			t.Errorf("late by an hour: now %v, want %v", now, time.Hour)
 		}
 	})
 }
 
-func TestStopEndsLongWaits(t *testing.T) {
+func TestWaiter_StopInterruptsLongWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock, stop := pace.NewClock(), make(chan struct{})
 		time.AfterFunc(time.Second, func() { close(stop) })
@@ -235,8 +236,9 @@ func TestStopEndsLongWaits(t *testing.T) {
 	})
 }
 
-// In real time, with every means of waiting: never early, and nothing allocated.
-func TestHybridWaiterIsNeverEarly(t *testing.T) {
+// In real time, the waiter must never return early and must not allocate, whether it uses a timer,
+// a kernel sleep or a spin.
+func TestWaiter_HybridIsNeverEarly(t *testing.T) {
 	for _, spinners := range []int{1, 1000} {
 		clock := pace.NewClock()
 		w := pace.NewWaiter(clock, pace.Hybrid, spinners, make(chan struct{}))

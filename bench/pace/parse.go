@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Parse reads the notation of a schedule:
+// Parse parses a schedule in one of these forms:
 //
 //	max                      closed loop (also the empty string)
 //	200000   200k   1.5M     constant rate per second
 //	ramp:1k-100k/10s         from 1,000/s to 100,000/s within 10 s, then constant
-//	step:1k,5k,20k/10s       each rate for 10 s, the last one stays
+//	step:1k,5k,20k/10s       each rate for 10 s; the last rate continues
 //	poisson:5k               independent arrivals, 5,000/s on average
-//	poisson:5k/seed=7        the same from another seed (default 1)
+//	poisson:5k/seed=7        the same with another seed (default 1)
 //	burst:100/10ms           100 operations at once, every 10 ms
 func Parse(s string) (Pacer, error) {
 	p, err := parse(s)
@@ -41,7 +41,7 @@ func parse(s string) (Pacer, error) {
 		return parsePoisson(body, tail, hasTail)
 	}
 	if !hasTail {
-		return nil, fmt.Errorf("want a duration after a slash, as in %s:.../10s", kind)
+		return nil, fmt.Errorf("the schedule must end with a slash and a duration, as in %s:.../10s", kind)
 	}
 	span, err := time.ParseDuration(tail)
 	if err != nil {
@@ -54,7 +54,7 @@ func parse(s string) (Pacer, error) {
 			return nil, err
 		}
 		if len(ends) != 2 {
-			return nil, fmt.Errorf("ramp %q: want two rates joined by a dash", body)
+			return nil, fmt.Errorf("a ramp needs two rates separated by a dash, got %q", body)
 		}
 		return newRamp(ends[0], ends[1], span)
 	case "step":
@@ -70,7 +70,7 @@ func parse(s string) (Pacer, error) {
 		}
 		return NewBurst(size, span)
 	}
-	return nil, fmt.Errorf("schedule kind %q: want ramp, step, poisson or burst", kind)
+	return nil, fmt.Errorf("unknown kind of schedule %q; use ramp, step, poisson or burst", kind)
 }
 
 func parsePoisson(body, tail string, hasTail bool) (Pacer, error) {
@@ -82,7 +82,7 @@ func parsePoisson(body, tail string, hasTail bool) (Pacer, error) {
 	if hasTail {
 		digits, ok := strings.CutPrefix(tail, "seed=")
 		if !ok {
-			return nil, fmt.Errorf("after the slash: %q: want seed=NUMBER", tail)
+			return nil, fmt.Errorf("expected seed=NUMBER after the slash, got %q", tail)
 		}
 		if seed, err = strconv.ParseUint(digits, 10, 64); err != nil {
 			return nil, fmt.Errorf("seed: %w", err)
@@ -91,7 +91,7 @@ func parsePoisson(body, tail string, hasTail bool) (Pacer, error) {
 	return newPoisson(rates[0], seed)
 }
 
-// parseRates reads numbers with an optional factor: k for thousands, M for millions.
+// parseRates parses numbers with an optional suffix: k for thousands or M for millions.
 func parseRates(words ...string) ([]float64, error) {
 	rates := make([]float64, len(words))
 	for i, word := range words {
@@ -103,14 +103,14 @@ func parseRates(words ...string) ([]float64, error) {
 		}
 		number, err := strconv.ParseFloat(digits, 64)
 		if err != nil {
-			return nil, fmt.Errorf("%q is not a rate per second", word)
+			return nil, fmt.Errorf("%q is not a number of operations per second, such as 500, 200k or 1.5M", word)
 		}
 		rates[i] = number * factor
 	}
 	return rates, nil
 }
 
-// formatRate writes a rate so that parseRates reads the same value.
+// formatRate formats a rate so that parseRates returns exactly the same value.
 func formatRate(perSecond float64) string {
 	return strconv.FormatFloat(perSecond, 'f', -1, 64)
 }

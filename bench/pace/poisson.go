@@ -6,25 +6,23 @@ import (
 	"time"
 )
 
-// Poisson is a schedule of independent arrivals: gaps are exponentially
-// distributed, as when many clients that know nothing of each other send.
+// poisson is a schedule with exponentially distributed gaps between operations, which models many
+// independent clients.
 //
-// Arrivals come in periods of 65536. The gaps of one period are drawn from the
-// seed and scaled so that a period lasts exactly 65536/rate; further periods use
-// the same gaps from another starting point, so that Due needs no state.
-//
-// Note: drawing fresh gaps for ever would make Due(n) a sum over all gaps before
-// n, or a cursor that workers have to share.
+// Operations are grouped into periods of 65,536. The gaps of one period are generated from the seed
+// and scaled so that the period lasts exactly 65536/rate seconds. Later periods reuse the same gaps
+// from a different starting point. This keeps Due stateless: with fresh gaps for every operation,
+// Due(n) would have to sum all earlier gaps, or the workers would have to share a cursor.
 type poisson struct {
 	rate   float64 // per second; > 0
 	seed   uint64
-	prefix []float64 // prefix[i] is the share of a period before arrival i; len poissonPeriod+1; immutable
+	prefix []float64 // prefix[i] is the fraction of a period before operation i; immutable
 }
 
 const poissonPeriod = 1 << 16
 
-// NewPoisson makes arrivals of perSecond on average. Equal seeds give equal
-// schedules.
+// newPoisson returns a Poisson schedule with an average of perSecond operations per second. The
+// same seed always gives the same schedule.
 func newPoisson(perSecond float64, seed uint64) (Pacer, error) {
 	if err := checkRate("rate", perSecond); err != nil {
 		return nil, err
@@ -42,7 +40,8 @@ func newPoisson(perSecond float64, seed uint64) (Pacer, error) {
 	return poisson{rate: perSecond, seed: seed, prefix: prefix}, nil
 }
 
-// Due adds the whole periods before n to the gaps of n's own period.
+// Due returns the due time of operation n: the length of all earlier periods plus the gaps before n
+// in its own period.
 func (p poisson) Due(n uint64) time.Duration {
 	period, i := n/poissonPeriod, n%poissonPeriod
 	first := mix(p.seed^period) % poissonPeriod
@@ -60,8 +59,8 @@ func (p poisson) String() string {
 	return fmt.Sprintf("poisson:%s/seed=%d", formatRate(p.rate), p.seed)
 }
 
-// mix is the finaliser of SplitMix64 (Steele, Lea, Flood 2014): neighbouring
-// inputs give unrelated outputs.
+// mix is the finalizer of SplitMix64 (Steele, Lea, Flood 2014). It maps consecutive inputs to
+// unrelated outputs.
 func mix(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

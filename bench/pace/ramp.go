@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Ramp is a rate that moves linearly from one value to another and then stays.
+// ramp is a schedule whose rate changes linearly from one value to another and then stays constant.
 //
 //	rate  to |        ________
 //	         |      /
@@ -19,23 +19,24 @@ type ramp struct {
 	over     time.Duration // > 0
 }
 
-// NewRamp returns a ramp. It may start at 0 but must end above 0.
+// newRamp returns a schedule whose rate changes linearly during the time over. The initial rate may
+// be 0, but the final rate must be positive.
 func newRamp(from, to float64, over time.Duration) (Pacer, error) {
 	if from != 0 {
-		if err := checkRate("ramp start", from); err != nil {
+		if err := checkRate("the initial rate of the ramp", from); err != nil {
 			return nil, err
 		}
 	}
-	if err := checkRate("ramp end", to); err != nil {
+	if err := checkRate("the final rate of the ramp", to); err != nil {
 		return nil, err
 	}
 	if over <= 0 {
-		return nil, fmt.Errorf("ramp duration %v: want more than 0", over)
+		return nil, fmt.Errorf("the ramp duration must be positive, got %v", over)
 	}
 	return ramp{from: from, to: to, over: over}, nil
 }
 
-// Due solves from*t + (to-from)*t*t/(2*over) = n for t.
+// Due returns the due time t of operation n, by solving from*t + (to-from)*t*t/(2*over) = n.
 func (r ramp) Due(n uint64) time.Duration {
 	over := r.over.Seconds()
 	number := float64(n)
@@ -45,7 +46,7 @@ func (r ramp) Due(n uint64) time.Duration {
 	}
 	slope := (r.to - r.from) / over
 	root := math.Sqrt(r.from*r.from + 2*slope*number)
-	// Equal to (root-from)/slope, without the cancellation when slope is small.
+	// This equals (root-from)/slope, but avoids the loss of precision when slope is small.
 	return duration(2 * number / max(r.from+root, math.SmallestNonzeroFloat64))
 }
 

@@ -4,5 +4,5 @@ package pace
 
 import "time"
 
-// nap falls back to the runtime's timers; the slip shows what that costs.
+// kernelSleep falls back to Go's timers on systems other than Linux, so operations may start later.
 func kernelSleep(d time.Duration) { time.Sleep(d) }

@@ -7,28 +7,28 @@ import (
 	"time"
 )
 
-// Stage is a part of a schedule whose rate changes, with figures of its own: a step, a
-// stretch of a ramp, or some bursts with the gaps behind them.
+// Stage is a part of a varying schedule that gets its own results: one step, one section of a ramp,
+// or a group of bursts.
 //
-// Note: a gap is no stage of its own. An operation belongs to the stage in which it is due,
-// and all of a burst are due in one instant: a gap has none, and the burst alone has no length
-// for a rate. Beyond ten bursts neighbours share a stage, because each stage has histograms
-// of its own in every worker.
+// An operation belongs to the stage in which it is due. A burst has no duration and the pause after
+// it has no operations, so the two form one stage. If there are more than ten bursts, consecutive
+// ones share a stage, because every worker needs separate histograms for each stage.
 type Stage struct {
-	Name     string        // "step2", "ramp4", "burst1-25": numbers are those of the schedule, from 1
-	From, To time.Duration // on the schedule's clock, within the limits of Stages
+	Name     string        // such as "step2", "ramp4" or "burst1-25"; numbered from 1
+	From, To time.Duration // on the schedule's clock, clipped to the range passed to Stages
 }
 
-// staged is a schedule that consists of pieces, numbered from 0.
+// staged is a schedule that consists of pieces, such as steps or bursts, which are numbered from 0.
 type staged interface {
-	// begin is when piece i begins, Never if there is none.
+	// begin returns the start time of piece i, or the constant never if there is no such piece.
 	begin(i int) time.Duration
-	// pieces is what they are called, and how many stages may show them.
+	// pieces returns the name for a piece, such as "step", and the maximum number of stages into
+	// which the pieces are grouped.
 	pieces() (kind string, maxStages int)
 }
 
-// Stages divides what is due in [from, to) into stages in their order, without gaps
-// between them. It returns nil where the load is constant.
+// Stages divides the period [from, to) of a schedule into consecutive stages. It returns nil if the
+// rate does not change during that period.
 func Stages(p Pacer, from, to time.Duration) []Stage {
 	if d, ok := p.(dithered); ok {
 		p = d.Pacer
@@ -37,7 +37,7 @@ func Stages(p Pacer, from, to time.Duration) []Stage {
 	if !ok {
 		return nil
 	}
-	begun := func(t time.Duration) int { // pieces that begin before t
+	begun := func(t time.Duration) int { // number of pieces that begin before t
 		return sort.Search(math.MaxInt, func(i int) bool { return s.begin(i) >= t })
 	}
 	kind, maxStages := s.pieces()
@@ -67,8 +67,8 @@ func (s step) begin(i int) time.Duration {
 
 func (s step) pieces() (kind string, maxStages int) { return "step", len(s.rates) }
 
-// rampStretches is into how many equal stretches a ramp is divided; one more is what
-// follows it.
+// rampStretches is the number of equally long stages into which a ramp is divided. The constant
+// rate after the ramp is one more stage.
 const rampStretches = 4
 
 func (r ramp) begin(i int) time.Duration {
@@ -84,7 +84,7 @@ func (b Burst) begin(i int) time.Duration { return times(b.period, i) }
 
 func (b Burst) pieces() (kind string, maxStages int) { return "burst", 10 }
 
-// times returns n times d, at most Never.
+// times returns n * d, or the maximum Duration on overflow.
 func times(d time.Duration, n int) time.Duration {
 	if n > 0 && d > never/time.Duration(n) {
 		return never

@@ -8,7 +8,7 @@ import (
 	"commitlab/bench/pace"
 )
 
-func TestStagesOfAWindow(t *testing.T) {
+func TestStages_DivideTheWindow(t *testing.T) {
 	for _, c := range []struct {
 		schedule string
 		from, to time.Duration

@@ -7,13 +7,15 @@ import (
 	"time"
 )
 
-// Step holds each of several rates for the same time; the last one stays.
+// step is a schedule that runs at each of several rates for the same length of time. The last rate
+// continues indefinitely.
 type step struct {
 	rates []float64     // per second; all > 0; immutable
 	hold  time.Duration // > 0
 }
 
-// NewStep returns a staircase of at least one rate, each held for hold.
+// newStep returns a schedule that runs at each rate for the time hold. At least one rate is
+// required.
 func newStep(hold time.Duration, rates ...float64) (Pacer, error) {
 	for i, rate := range rates {
 		if err := checkRate(fmt.Sprintf("step %d", i), rate); err != nil {
@@ -21,13 +23,13 @@ func newStep(hold time.Duration, rates ...float64) (Pacer, error) {
 		}
 	}
 	if hold <= 0 {
-		return nil, fmt.Errorf("step duration %v: want more than 0", hold)
+		return nil, fmt.Errorf("the step duration must be positive, got %v", hold)
 	}
 	return step{rates: slices.Clone(rates), hold: hold}, nil
 }
 
-// Due walks the steps; the fraction of an operation left over at the end of a
-// step is carried into the next one.
+// Due returns the due time of operation n. If a step ends partway between two operations, the
+// remaining fraction carries over to the next step.
 func (s step) Due(n uint64) time.Duration {
 	hold := s.hold.Seconds()
 	left := float64(n)

@@ -5,50 +5,46 @@ import (
 	"time"
 )
 
-// Mode is how a Waiter waits.
+// Mode selects how a Waiter waits for a due time.
 type Mode int
 
 const (
-	// Hybrid uses a runtime timer while the due time is far, a system sleep while
-	// it is near, and a spin for the last stretch. It holds a schedule to well
-	// under a microsecond and costs up to one processor at high rates.
+	// Hybrid uses a Go timer while the due time is far away, then sleeps in the kernel, and finally
+	// spins. It is accurate to well under a microsecond, and uses up to one CPU at high rates.
 	Hybrid Mode = iota
-	// Timer uses runtime timers alone: no spin, lateness up to about a
-	// millisecond. For machines with no processor to spare, and the only mode
-	// that works in virtual time.
+	// Timer uses only Go timers. It never spins, but may be up to about a millisecond late. It
+	// suits machines with no spare CPU, and is the only mode that works in virtual time.
 	Timer
 )
 
-// Measured on an otherwise idle 2-core virtual machine (Linux 6, Go 1.26):
-// time.Sleep(50 µs) is late by 1.02-1.08 ms, time.Sleep(1 ms) by 80-220 µs;
-// nanosleep(2) is late by 35-120 µs, of which 50 µs are the kernel's default
-// timer slack.
+// These margins come from measurements on an idle 2-core virtual machine (Linux 6, Go 1.26).
+// time.Sleep(50 µs) returns 1.02 to 1.08 ms late, and time.Sleep(1 ms) 80 to 220 µs late.
+// nanosleep(2) returns 35 to 120 µs late, which includes the kernel's default timer slack of 50 µs.
 const (
-	// timerMargin is how long before the due time a runtime timer is set.
+	// timerMargin is how long before the due time a Go timer is set to fire.
 	timerMargin = 1500 * time.Microsecond
-	// napMargin is how long before the due time a system sleep ends on paper.
+	// kernelSleepMargin is how long before the due time a kernel sleep is set to end.
 	kernelSleepMargin = 120 * time.Microsecond
-	// shortestNap is the shortest sleep worth a system call.
+	// minKernelSleep is the shortest wait for which a system call is worthwhile.
 	minKernelSleep = 50 * time.Microsecond
 )
 
-// Waiter waits for due times on one clock. It belongs to one goroutine.
+// Waiter waits for due times on a Clock. It is not safe for concurrent use.
 type Waiter struct {
 	clock *Clock
 	mode  Mode
-	yield bool            // spin by yielding the processor
-	stop  <-chan struct{} // closed to end long waits
+	yield bool            // whether to yield to other goroutines while spinning
+	stop  <-chan struct{} // closed to interrupt long waits
 	timer *time.Timer     // reused, so that a wait allocates nothing
 
-	// Spinning, if set, is called once in each turn of a spin of Until with the
-	// clock's reading and what is left until the due time. It must return within a
-	// fraction of what is left.
+	// Spinning, if set, is called on each iteration while Until spins. It receives the current time
+	// and the time left until the due time, and must return in much less than that.
 	Spinning func(now, left time.Duration)
 }
 
-// NewWaiter returns a waiter on clock. Closing stop ends its waits. neighbours is
-// the number of goroutines that may spin at the same time, this one included:
-// if they could take every processor, each spin yields to other goroutines.
+// NewWaiter returns a Waiter for the given clock. Closing stop interrupts its waits. spinners is
+// the number of goroutines, including the caller, that may spin at the same time. If they could
+// occupy every CPU, the Waiter yields to other goroutines while it spins.
 func NewWaiter(clock *Clock, mode Mode, spinners int, stop <-chan struct{}) *Waiter {
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
@@ -61,15 +57,13 @@ func NewWaiter(clock *Clock, mode Mode, spinners int, stop <-chan struct{}) *Wai
 	}
 }
 
-// Yields reports whether a spin gives the processor to other goroutines. The caller
-// must then not be locked to its thread: each turn would then cost two
-// switches of threads.
+// Yields reports whether the Waiter yields to other goroutines while it spins. If so, the caller
+// should not be locked to its thread, because each yield would then cost two thread switches.
 func (w *Waiter) Yields() bool { return w.yield }
 
-// Until waits for due and returns the first clock reading at or after it. When
-// due has passed it returns at once. ok is false when stop was closed before the
-// due time came; waits shorter than two milliseconds may run to their end all
-// the same.
+// Until waits until due and returns the first clock reading at or after it. It returns immediately
+// if due has passed. ok is false if stop was closed first, but a wait shorter than two milliseconds
+// may ignore stop.
 func (w *Waiter) Until(due time.Duration) (now time.Duration, ok bool) {
 	for {
 		now = w.clock.Now()
@@ -95,9 +89,8 @@ func (w *Waiter) Until(due time.Duration) (now time.Duration, ok bool) {
 	}
 }
 
-// Sleep is one sleep until due, without a spin: it returns as late as the
-// machine woke it, with the clock read at once. ok is false when stop was
-// closed meanwhile.
+// Sleep sleeps once until due, without spinning, and returns the time at which it actually woke up.
+// ok is false if the sleep was interrupted because stop was closed.
 func (w *Waiter) Sleep(due time.Duration) (now time.Duration, ok bool) {
 	wait := due - w.clock.Now()
 	ok = true
@@ -111,7 +104,7 @@ func (w *Waiter) Sleep(due time.Duration) (now time.Duration, ok bool) {
 	return w.clock.Now(), ok
 }
 
-// sleep waits on the runtime timer; false means that stop was closed.
+// sleep waits for d on a Go timer. It returns false if stop was closed first.
 func (w *Waiter) sleep(d time.Duration) bool {
 	w.timer.Reset(d)
 	select {
