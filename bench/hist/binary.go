@@ -2,8 +2,8 @@ package hist
 
 import "encoding/binary"
 
-// MarshalBinary writes the extremes and the cells that hold values, for another process of the
-// same build: a few hundred bytes.
+// MarshalBinary encodes the distribution, typically in a few hundred bytes. The format is only for
+// passing a distribution between processes of the same build.
 func (d *Dist) MarshalBinary() ([]byte, error) {
 	b := binary.AppendVarint(nil, d.Extremes.MaxNs)
 	b = binary.AppendVarint(b, d.Extremes.OverRange)
@@ -14,7 +14,7 @@ func (d *Dist) MarshalBinary() ([]byte, error) {
 	return b, nil
 }
 
-// UnmarshalBinary reads what MarshalBinary wrote.
+// UnmarshalBinary decodes a distribution that was encoded by MarshalBinary.
 func (d *Dist) UnmarshalBinary(b []byte) error {
 	var numbers []int64
 	for len(b) > 0 {
@@ -24,7 +24,7 @@ func (d *Dist) UnmarshalBinary(b []byte) error {
 		}
 		numbers, b = append(numbers, n), b[size:]
 	}
-	if len(numbers) < 3 || len(numbers)%2 == 0 { // three, and pairs
+	if len(numbers) < 3 || len(numbers)%2 == 0 { // three header values, then (cell, count) pairs
 		return errTruncated
 	}
 	*d = Dist{Extremes: Extremes{numbers[0], numbers[1], numbers[2]}}

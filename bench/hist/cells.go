@@ -2,8 +2,9 @@ package hist
 
 import "iter"
 
-// Cells is a distribution as the cells that hold values, in ascending order: a few hundred
-// of 28,000. Its largest value is known as the end of its cell.
+// Cells is a sparse histogram that lists only the non-empty cells, in ascending order. These are
+// typically a few hundred out of 28,000. The maximum is known only as the upper bound of the last
+// cell.
 type Cells []filledCell
 
 type filledCell struct {
@@ -11,10 +12,10 @@ type filledCell struct {
 	n    int64
 }
 
-// Count is the number of values.
+// Count returns the number of recorded values.
 func (c Cells) Count() (sum int64) { return c.above(-1) }
 
-// Above is the number of values in cells above that of ns.
+// Above returns the number of values greater than ns, not counting those in the same cell as ns.
 func (c Cells) Above(ns int64) int64 { return c.above(cellOf(uint64(min(max(ns, 0), HighestNs)))) }
 
 func (c Cells) above(cell int) (sum int64) {
@@ -24,7 +25,7 @@ func (c Cells) above(cell int) (sum int64) {
 	return sum
 }
 
-// All yields the largest value of each cell and how many are in it.
+// All yields the upper bound, in nanoseconds, and the count of each non-empty cell.
 func (c Cells) All() iter.Seq2[int64, int64] {
 	return func(yield func(int64, int64) bool) {
 		for _, e := range c {
@@ -35,7 +36,7 @@ func (c Cells) All() iter.Seq2[int64, int64] {
 	}
 }
 
-// AddCells adds another distribution.
+// AddCells adds the values of a sparse histogram to d.
 func (d *Dist) AddCells(c Cells) {
 	if len(c) == 0 {
 		return

@@ -2,17 +2,16 @@ package hist
 
 import "math/bits"
 
-// Range and resolution of every histogram of the lab: 1 ns to 100 s with three
-// significant digits.
+// Every histogram covers the range from 1 ns to 100 s with three significant digits.
 const (
 	lowestNs          = 1
 	HighestNs         = 100_000_000_000
 	significantDigits = 3
 )
 
-// The cell layout of hdrhistogram.New(LowestNs, HighestNs, SignificantDigits), as
-// the library derives it: 2048 cells of width 1, then blocks of 1024 cells whose
-// width doubles from block to block.
+// These constants reproduce the cell layout of hdrhistogram.New(lowestNs, HighestNs,
+// significantDigits). There are 2048 cells of width 1, followed by blocks of 1024 cells whose width
+// doubles with each block.
 const (
 	subBucketBits = 11
 	subBucketMask = 1<<subBucketBits - 1
@@ -21,24 +20,22 @@ const (
 	cellCount     = (bucketCount + 1) << halfBits
 )
 
-// Counts is the recording side of a distribution: an array of cells and nothing
-// else. It costs a quarter of hdrhistogram's RecordValue (2.5 against 9 ns), merges
-// without iterators, and keeps what the library drops: values above the range are
-// counted, and the maximum is exact. A test compares it with the library cell by
-// cell.
+// Counts is a histogram that is optimized for recording on the hot path. Recording a value takes
+// 2.5 ns, compared with 9 ns in the hdrhistogram package, which has the same cell layout. Unlike
+// that package, Counts also counts values above the range and keeps the exact maximum.
 //
-// It has one writer and no synchronisation of its own. A cell holds less than 2^32
-// values: it must be taken (Dist.Take) before.
+// Counts is not safe for concurrent use. Its cells are 32 bits wide, so it must be emptied with
+// Dist.Take before any cell reaches 2^32 values.
 type Counts struct {
 	cell [cellCount]uint32
 	max  int64
-	over int64 // recorded above HighestNs
-	// excessNs is by how much those exceed it in all.
+	over int64 // number of values above HighestNs
+	// excessNs is the total amount by which the out-of-range values exceed HighestNs.
 	excessNs int64
 }
 
-// NewCounts allocates Counts and writes to all of its pages, so that the first
-// values do not fault them in on the operation path.
+// NewCounts returns an empty Counts whose memory has already been touched, so that recording causes
+// no page faults.
 func NewCounts() *Counts {
 	c := new(Counts)
 	for i := 0; i < len(c.cell); i += 512 {
@@ -48,13 +45,13 @@ func NewCounts() *Counts {
 	return c
 }
 
-// cellOf is the index of the cell that holds v, 0 <= v <= HighestNs.
+// cellOf returns the index of the cell that holds v, which must be at most HighestNs.
 func cellOf(v uint64) int {
 	shift := uint(bits.Len64(v|subBucketMask)) - subBucketBits
 	return int(shift<<halfBits) + int(v>>shift)
 }
 
-// upperEnd is the largest value of a cell: the inverse of cellOf.
+// upperEnd returns the largest value that falls into the given cell.
 func upperEnd(cell int) int64 {
 	if cell <= subBucketMask {
 		return int64(cell)
@@ -64,8 +61,7 @@ func upperEnd(cell int) int64 {
 	return (first+1)<<shift - 1
 }
 
-// Record counts one value. Negative values, which a monotonic clock cannot give,
-// count as zero.
+// Record records one duration in nanoseconds. A negative value is recorded as zero.
 func (c *Counts) Record(ns int64) {
 	ns = max(ns, 0)
 	c.max = max(c.max, ns)

@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Counts exists for its speed; it must be the library's histogram in all else.
-func TestCountsHaveTheLayoutOfTheLibrary(t *testing.T) {
+// Counts exists only for speed, so its cells must match those of the hdrhistogram package exactly.
+func TestCounts_MatchHdrHistogramLayout(t *testing.T) {
 	library := hdrhistogram.New(lowestNs, HighestNs, significantDigits)
 	if got := len(library.Export().Counts); got != cellCount {
 		t.Fatalf("library has %d cells, want %d", got, cellCount)
@@ -24,7 +24,7 @@ func TestCountsHaveTheLayoutOfTheLibrary(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Both ends and the inside of every cell.
+	// Record the lowest, middle and highest value of every cell.
 	for v := int64(0); v <= HighestNs; {
 		next := v + cellWidth(v)
 		if got := upperEnd(cellOf(uint64(v))); got != next-1 {
@@ -46,7 +46,7 @@ func TestCountsHaveTheLayoutOfTheLibrary(t *testing.T) {
 	}
 }
 
-// cellWidth is the number of values that share v's cell, found without cellOf.
+// cellWidth returns the width of the cell that holds v, computed independently of cellOf.
 func cellWidth(v int64) int64 {
 	width := int64(1)
 	for v/width > subBucketMask {

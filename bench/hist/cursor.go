@@ -2,19 +2,19 @@ package hist
 
 import "encoding/binary"
 
-// A cursor passes over the cells of a Dist that hold values, in ascending order.
+// A cursor iterates over the non-empty cells of a Dist in ascending order.
 type cursor struct {
-	filledCell // the current one
+	filledCell // the current cell
 
-	// What follows it, in one of the two forms.
+	// The remaining cells are in one of these fields, depending on whether the Dist is packed.
 	all    []int64
 	packed []byte
 }
 
-// cursor stands in front of the first cell.
+// cursor returns a cursor that is positioned before the first cell.
 func (d *Dist) cursor() cursor { return cursor{filledCell{cell: -1}, d.cell, d.packed} }
 
-// next moves to the next cell and reports whether there is one.
+// next advances to the next non-empty cell and reports whether there is one.
 func (c *cursor) next() bool {
 	for i, n := range c.all {
 		if n > 0 {
@@ -31,7 +31,7 @@ func (c *cursor) next() bool {
 	return true
 }
 
-// pack returns two varints for each cell that holds values: its distance from the one before,
+// pack encodes each non-empty cell as two varints: its distance from the previous non-empty cell,
 // and its count. It allocates once.
 func (d *Dist) pack() []byte {
 	var scratch [2 * binary.MaxVarintLen64]byte

@@ -7,36 +7,37 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Extremes is what an HdrHistogram cannot keep of its values.
+// Extremes holds the information about very large values that an HdrHistogram cannot represent.
 type Extremes struct {
-	// MaxNs is the exact largest value; 0 when nothing was recorded.
+	// MaxNs is the exact maximum in nanoseconds, or 0 if nothing was recorded.
 	MaxNs int64 `json:"max_ns"`
-	// OverRange is the number of values above HighestNs. Each is in the last cell
-	// too, so that the histogram's count is the number of operations.
+	// OverRange is the number of values above HighestNs. These values are also counted in the
+	// histogram's last cell, so that its total count is correct.
 	OverRange int64 `json:"over_range"`
-	// ExcessNs is by how much those values exceed HighestNs in all, 0 where it was not kept.
+	// ExcessNs is the total amount by which the out-of-range values exceed HighestNs. It is 0 if
+	// the source of the data did not record it.
 	ExcessNs int64 `json:"excess_ns,omitempty"`
 }
 
-// Add adds the extremes of another part of the same distribution.
+// Add merges the extremes of another set of values into e.
 func (e *Extremes) Add(o Extremes) {
 	e.MaxNs = max(e.MaxNs, o.MaxNs)
 	e.OverRange += o.OverRange
 	e.ExcessNs += o.ExcessNs
 }
 
-// Dist is a distribution of nanoseconds. The zero value and nil are empty. It is
-// not safe for concurrent use while one of its users changes it.
+// Dist is a distribution of durations in nanoseconds. The zero value and a nil pointer are both
+// empty. A Dist must not be modified while another goroutine uses it.
 type Dist struct {
-	// Extremes is exact where every part that was added kept its own.
+	// Extremes is exact if every distribution that was merged into this one had exact extremes.
 	Extremes Extremes
 
-	cell   []int64 // len cellCount; nil until something was added
-	packed []byte  // the values of a clone, until something is added; see pack
+	cell   []int64 // cellCount elements; nil until a value is added
+	packed []byte  // compact form of a clone, until it is modified; see pack
 	count  int64
 }
 
-// Count is the number of values.
+// Count returns the number of recorded values.
 func (d *Dist) Count() int64 {
 	if d == nil {
 		return 0
@@ -44,7 +45,7 @@ func (d *Dist) Count() int64 {
 	return d.count
 }
 
-// Record counts one value n times; see Counts.Record.
+// Record records the duration ns, in nanoseconds, n times. A negative duration is recorded as zero.
 func (d *Dist) Record(ns, n int64) {
 	if n <= 0 {
 		return
@@ -61,7 +62,8 @@ func (d *Dist) Record(ns, n int64) {
 	d.count += n
 }
 
-// grow gives d all cells.
+// grow allocates the full array of cells if d does not have it yet, and unpacks any packed values
+// into it.
 func (d *Dist) grow() {
 	if d.cell != nil {
 		return
@@ -73,17 +75,17 @@ func (d *Dist) grow() {
 	}
 }
 
-// Prefault empties d and writes to all of its memory, so that its first use allocates nothing
-// and has no page faults.
+// Prefault empties d and touches all of its memory, so that later use causes no allocation or page
+// fault.
 func (d *Dist) Prefault() {
 	d.grow()
 	d.Reset()
 }
 
-// Take adds what c holds and empties c.
+// Take adds the values in c to d and empties c.
 func (d *Dist) Take(c *Counts) { Move(c, d) }
 
-// Move adds what c holds to each of the distributions and empties c.
+// Move adds the values in c to each of the given distributions and empties c.
 func Move(c *Counts, into ...*Dist) {
 	for _, d := range into {
 		d.grow()
@@ -98,7 +100,7 @@ func Move(c *Counts, into ...*Dist) {
 	*c = Counts{}
 }
 
-// Add adds another distribution, which may be nil.
+// Add adds the values of o to d. o may be nil.
 func (d *Dist) Add(o *Dist) {
 	if o.Count() == 0 {
 		return
@@ -111,8 +113,8 @@ func (d *Dist) Add(o *Dist) {
 	d.Extremes.Add(o.Extremes)
 }
 
-// SetExtremes replaces the extremes by exact ones that were kept elsewhere; those
-// without a maximum change nothing.
+// SetExtremes replaces d's extremes with exact values that were stored separately. It does nothing
+// if e.MaxNs is 0.
 func (d *Dist) SetExtremes(e Extremes) {
 	if e.MaxNs > 0 {
 		d.Extremes = e
@@ -125,8 +127,8 @@ func (d *Dist) Reset() {
 	*d = Dist{cell: d.cell}
 }
 
-// Clone is an independent copy; nil if d is empty. It takes about two bytes for each cell that
-// holds values, since a run keeps several clones of each interval while it is measured.
+// Clone returns an independent copy of d, or nil if d is empty. The copy is packed into about two
+// bytes per non-empty cell, because a run keeps several copies of every interval in memory.
 func (d *Dist) Clone() *Dist {
 	if d.Count() == 0 {
 		return nil
@@ -134,7 +136,8 @@ func (d *Dist) Clone() *Dist {
 	return &Dist{Extremes: d.Extremes, packed: d.pack(), count: d.count}
 }
 
-// Histogram is an independent copy in the library's form, without the extremes.
+// Histogram returns a copy of d as an hdrhistogram.Histogram. The copy does not include the
+// extremes.
 func (d *Dist) Histogram() *hdrhistogram.Histogram {
 	if d.Count() == 0 {
 		return hdrhistogram.New(lowestNs, HighestNs, significantDigits)
@@ -146,8 +149,8 @@ func (d *Dist) Histogram() *hdrhistogram.Histogram {
 	})
 }
 
-// Percentile is the value that percent (0 to 100: 99.9, not 0.999) of the values do
-// not exceed, by the rule of the package comment. ok is false without values.
+// Percentile returns the nearest-rank percentile in nanoseconds, rounded up to the end of its cell.
+// percent ranges from 0 to 100, so pass 99.9 rather than 0.999. ok is false if d is empty.
 func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 	if d.Count() == 0 {
 		return 0, false
@@ -155,13 +158,15 @@ func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 	return d.Ascend()(percent), true
 }
 
-// Ascend returns Percentile as a function that passes over the cells once for all its calls. Their
-// percents must not fall, and d must have values and stay unchanged meanwhile.
+// Ascend returns a function that computes many percentiles in a single pass over the cells.
+// Successive calls must not ask for a lower percentile. d must not be empty, and must not change
+// while the function is in use.
 func (d *Dist) Ascend() func(percent float64) (ns int64) {
-	c, seen := d.cursor(), int64(0) // values up to and in the cursor's cell
+	c, seen := d.cursor(), int64(0) // number of values up to and including the current cell
 	return func(percent float64) int64 {
 		exact := min(max(percent, 0), 100) / 100 * float64(d.count)
-		// The product may exceed a whole number by its rounding error.
+		// Rounding may push the product just above a whole number, which must not increase the
+		// rank.
 		rank := max(int64(math.Ceil(exact-1e-14*exact)), 1)
 		for seen < rank && c.next() {
 			seen += c.n
@@ -173,8 +178,8 @@ func (d *Dist) Ascend() func(percent float64) (ns int64) {
 	}
 }
 
-// Mean is the mean of the values, each taken as the middle of its cell; by how much some
-// exceed the range is exact. ok is false without values.
+// Mean returns the mean in nanoseconds, using the midpoint of each cell. Values above the range
+// contribute their exact excess. ok is false if d is empty.
 func (d *Dist) Mean() (ns float64, ok bool) {
 	if d.Count() == 0 {
 		return 0, false
@@ -190,8 +195,8 @@ func (d *Dist) Mean() (ns float64, ok bool) {
 	return sum / float64(d.count), true
 }
 
-// Cells yields the cells that hold values, in ascending order: the largest value
-// of the cell and how many are in it.
+// Cells yields the upper bound, in nanoseconds, and the count of each non-empty cell in ascending
+// order.
 func (d *Dist) Cells() iter.Seq2[int64, int64] {
 	return func(yield func(upper, n int64) bool) {
 		if d == nil {
@@ -205,7 +210,7 @@ func (d *Dist) Cells() iter.Seq2[int64, int64] {
 	}
 }
 
-// Above is the number of values in cells above that of ns.
+// Above returns the number of values greater than ns, not counting those in the same cell as ns.
 func (d *Dist) Above(ns int64) int64 {
 	if d.Count() == 0 || ns >= HighestNs {
 		return 0

@@ -1,8 +1,5 @@
 package hist
 
-// What a distribution shows must follow from the values that went in, whatever
-// their number, range and origin.
-
 import (
 	"fmt"
 	"math"
@@ -29,10 +26,9 @@ func percentile(d *Dist, percent float64) time.Duration {
 	return time.Duration(ns)
 }
 
-// Goal: a percentile is never below the value of its rank, never more than 0.1 %
-// above it, and never above the exact maximum. Method: random sizes and values,
-// compared with the sorted values.
-func TestPercentileIsNeverBelowTheTruth(t *testing.T) {
+// A percentile must never be below the true value, more than 0.1 % above it, or above the exact
+// maximum. The test compares it with a sorted list of random values.
+func TestPercentile_IsNeverBelowTheTrueValue(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 7))
 	for range 300 {
 		values := make([]int64, 1+random.IntN(2000))
@@ -57,9 +53,9 @@ func TestPercentileIsNeverBelowTheTruth(t *testing.T) {
 	}
 }
 
-// B-112 (tsenart/vegeta PR 41): a p95 below the mean was reported as a bug; it is real
-// where a few values are very large.
-func TestB112_MeanMayExceedPercentiles(t *testing.T) {
+// A p95 below the mean looks like a bug, but is correct when a few values are very large
+// (tsenart/vegeta PR 41).
+func TestMean_MayExceedPercentiles(t *testing.T) {
 	d := new(Dist)
 	d.Record(int64(2*time.Millisecond), 14950)
 	d.Record(int64(3*time.Second), 50)
@@ -74,9 +70,9 @@ func TestB112_MeanMayExceedPercentiles(t *testing.T) {
 	}
 }
 
-// B-114 (RediSearch/RediSearchBenchmark#18): a value above the histogram's range ended
-// the benchmark in a panic.
-func TestB114_ValuesOutOfRangeAreCounted(t *testing.T) {
+// A value above the histogram's range must be counted and must not cause a panic
+// (RediSearch/RediSearchBenchmark#18).
+func TestRecord_CountsOutOfRangeValues(t *testing.T) {
 	const huge = 500 * time.Second
 	d := new(Dist)
 	d.Record(int64(time.Millisecond), 95)
@@ -91,20 +87,19 @@ func TestB114_ValuesOutOfRangeAreCounted(t *testing.T) {
 	}
 }
 
-// B-117 (HdrHistogram/hdrhistogram-go#60): an empty histogram gave percentiles other
-// than zero.
-func TestB117_NoDataIsNotZero(t *testing.T) {
+// An empty distribution must have no percentiles and no mean (HdrHistogram/hdrhistogram-go#60).
+func TestDist_EmptyHasNoPercentileOrMean(t *testing.T) {
 	for _, d := range []*Dist{nil, new(Dist)} {
 		_, hasPercentile := d.Percentile(99)
 		_, hasMean := d.Mean()
 		if hasPercentile || hasMean || d.Count() != 0 || d.Clone() != nil {
-			t.Errorf("nothing has a percentile or mean: %v %v, count %d", hasPercentile, hasMean, d.Count())
+			t.Errorf("empty distribution: has percentile %v, has mean %v, count %d; want none", hasPercentile, hasMean, d.Count())
 		}
 	}
 }
 
-// B-118 (tsliwowicz/go-wrk PR 34): 0.99 was passed where 99 is meant.
-func TestB118_PercentilesAreInPerCent(t *testing.T) {
+// Percentile takes a percentage such as 99, not a fraction such as 0.99 (tsliwowicz/go-wrk PR 34).
+func TestPercentile_TakesAPercentage(t *testing.T) {
 	d := new(Dist)
 	for i := range 1000 {
 		d.Record(int64(i+1), 1)
@@ -116,9 +111,8 @@ func TestB118_PercentilesAreInPerCent(t *testing.T) {
 	}
 }
 
-// B-120 (HdrHistogram/hdr_histogram_erl PR 11): merging unlike histograms dropped
-// values, and only a return value reported it.
-func TestB120_SumsLoseNothing(t *testing.T) {
+// Merging histograms must never drop values (HdrHistogram/hdr_histogram_erl PR 11).
+func TestAdd_LosesNoValues(t *testing.T) {
 	var sum, total Dist
 	part := NewCounts()
 	for range 10 {
@@ -137,8 +131,8 @@ func TestB120_SumsLoseNothing(t *testing.T) {
 	}
 }
 
-// Goal: a part whose file has no sum of what exceeds the range takes none from the others.
-func TestMeanOfPartsWithAndWithoutExcess(t *testing.T) {
+// Merging a distribution that has no ExcessNs must not discard the ExcessNs of the others.
+func TestMean_MergesPartsWithAndWithoutExcess(t *testing.T) {
 	old, sum := of(500*time.Second, 500*time.Second), of(400*time.Second)
 	old.Extremes.ExcessNs = 0
 	sum.Add(old)
@@ -147,7 +141,7 @@ func TestMeanOfPartsWithAndWithoutExcess(t *testing.T) {
 	}
 }
 
-func TestCellsAndAboveAgree(t *testing.T) {
+func TestAbove_AgreesWithCells(t *testing.T) {
 	d := of(1, 5, 5, 3000, time.Second, 200*time.Second)
 	sum, above := int64(0), d.Above(5)
 	for upper, n := range d.Cells() {
@@ -160,7 +154,7 @@ func TestCellsAndAboveAgree(t *testing.T) {
 	}
 }
 
-func TestDistributionIsTheSameInAnotherProcess(t *testing.T) {
+func TestMarshalBinary_RoundTrips(t *testing.T) {
 	var want, got Dist
 	for ns := int64(0); ns < 3*HighestNs; ns = 3*ns + 1 {
 		want.Record(ns, 1+ns%5)
@@ -177,8 +171,9 @@ func TestDistributionIsTheSameInAnotherProcess(t *testing.T) {
 	}
 }
 
-// Goal: a clone, which has only its filled cells, answers as its original does, also once it grows.
-func TestCloneAnswersAsItsOriginal(t *testing.T) {
+// A packed clone must give the same results as its original, both before and after values are added
+// to it.
+func TestClone_BehavesLikeTheOriginal(t *testing.T) {
 	d := new(Dist)
 	for ns := int64(0); ns < 3*HighestNs; ns += ns/7 + 1 {
 		d.Record(ns, 1+ns%5)

@@ -1,27 +1,27 @@
-// Package hist is the one distribution of the lab: its geometry, the recording
-// side, merging, percentiles, and the conversion to and from HdrHistogram.
+// Package hist provides the latency histograms that all benchmarks use. It records and merges them,
+// computes percentiles, and converts them to and from the HdrHistogram format.
 //
-//	Counts  one writer, no synchronisation, 2.5 ns per value: the operation path
+//	Counts  records values on the hot path: one writer, 2.5 ns per value
 //	   │ Take
-//	Dist    sums of Counts, of other Dists, and of Cells, as logs hold them
-//	   │ Percentile, Max, Mean, Above
-//	figures of a report
+//	Dist    merges Counts, other Dists, and Cells decoded from a log
+//	   │ Percentile, Mean, Above
+//	values in a report
 //
-// # Geometry
+// # Range and resolution
 //
-// Every histogram covers 1 ns to 100 s with three significant digits, in the cells
-// of hdrhistogram.New(LowestNs, HighestNs, SignificantDigits), so that merging
-// loses nothing. A histogram of another geometry is an error, never a silent loss.
+// Every histogram covers 1 ns to 100 s with three significant digits. All histograms have the same
+// cells (HdrHistogram's buckets), so merging loses no precision. Decoding a histogram with a
+// different range or resolution is an error.
 //
-// # The percentile rule
+// # Percentiles
 //
-// The percentile p of n values is the value of rank ⌈p/100·n⌉ in ascending order
-// (nearest rank), as the upper end of its cell, and never more than the exact
-// maximum. It is thus never below the truth, and above it by 1/1000 at most.
+// Percentile p of n values is the value with rank ⌈p/100·n⌉ in ascending order (the nearest-rank
+// method). It is rounded up to the end of its cell, but never above the exact maximum. The result
+// is therefore never below the true value, and at most 0.1 % above it.
 //
-// A value above 100 s is counted in the last cell and in Extremes.OverRange. A
-// percentile that falls among such values is the exact maximum. Of no values there
-// is no percentile: ok is false, and a report prints nothing rather than 0.
+// A value above 100 s is counted in the last cell and in Extremes.OverRange. A percentile that
+// falls among such values is reported as the exact maximum. An empty distribution has no
+// percentiles, so a report prints no value rather than 0.
 //
-// Percentiles of parts cannot be averaged: add the parts, then take the percentile.
+// Percentiles cannot be averaged. Merge the distributions first, and then take the percentile.
 package hist

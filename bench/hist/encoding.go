@@ -11,11 +11,11 @@ import (
 	"math"
 )
 
-// Encoder writes distributions in HdrHistogram's compressed encoding (V2, in base64). The zero
-// value is ready. It is not safe for concurrent use.
+// Encoder encodes distributions in HdrHistogram's compressed V2 format, as base64. The zero value
+// is ready to use. It is not safe for concurrent use.
 //
-// Note: the library's encoder leaves a MiB of garbage for each histogram, which is collected
-// in the process that is being measured.
+// It replaces the encoder of the hdrhistogram package, which allocates 1 MiB per histogram and
+// would trigger garbage collections in the measured process.
 type Encoder struct {
 	plain   []byte
 	deflate *zlib.Writer
@@ -23,8 +23,9 @@ type Encoder struct {
 	text    []byte
 }
 
-// Encode returns the encoding of d, which is valid until the next call. d may be nil; its cells
-// hold fewer than 2^55 values each, below which the format's numbers are Go's varints.
+// Encode returns the encoding of d, which may be nil. The result is valid until the next call. Each
+// cell must hold fewer than 2^55 values, because the format's integers match Go's varints only
+// below that limit.
 func (e *Encoder) Encode(d *Dist) []byte {
 	be := binary.BigEndian
 	b := append(e.plain[:0], make([]byte, plainHeader)...)
@@ -32,28 +33,28 @@ func (e *Encoder) Encode(d *Dist) []byte {
 	for upper, n := range d.Cells() {
 		cell := cellOf(uint64(upper))
 		if cell > next {
-			b = binary.AppendVarint(b, int64(next-cell)) // so many empty cells
+			b = binary.AppendVarint(b, int64(next-cell)) // a negative count is a run of empty cells
 		}
 		b, next = binary.AppendVarint(b, n), cell+1
 	}
 	if next == 0 {
-		b = append(b, 0) // an empty histogram has its first cell
+		b = append(b, 0) // an empty histogram still encodes its first cell
 	}
 	be.PutUint32(b, plainCookie|varintWords)
 	be.PutUint32(b[4:], uint32(len(b)-plainHeader))
 	be.PutUint32(b[12:], significantDigits)
 	be.PutUint64(b[16:], lowestNs)
 	be.PutUint64(b[24:], HighestNs)
-	be.PutUint64(b[32:], math.Float64bits(1)) // the scale of values
+	be.PutUint64(b[32:], math.Float64bits(1)) // the scale factor for values
 	e.plain = b
 
 	if e.deflate == nil {
 		e.deflate = zlib.NewWriter(nil)
 	}
 	e.binary.Reset()
-	e.binary.Write(make([]byte, 8)) // for cookie and length
+	e.binary.Write(make([]byte, 8)) // placeholder for the cookie and the length
 	e.deflate.Reset(&e.binary)
-	_, _ = e.deflate.Write(e.plain) // a buffer does not fail
+	_, _ = e.deflate.Write(e.plain) // writing to a bytes.Buffer cannot fail
 	_ = e.deflate.Close()
 	b = e.binary.Bytes()
 	be.PutUint32(b, compressedCookie|varintWords)
@@ -62,11 +63,12 @@ func (e *Encoder) Encode(d *Dist) []byte {
 	return e.text
 }
 
-// Decoder reads histograms of the lab's geometry in HdrHistogram's compressed encoding
-// (V2, in base64). The zero value is ready. It is not safe for concurrent use.
+// Decoder decodes histograms in HdrHistogram's compressed V2 format, given as base64. They must
+// have this package's range and resolution. The zero value is ready to use. It is not safe for
+// concurrent use.
 //
-// Note: the library's decoder makes a whole histogram of each, and then a copy, which took
-// twenty times as long: minutes for the log of an hour.
+// It replaces the decoder of the hdrhistogram package, which builds and copies a full histogram
+// each time. That was twenty times slower, and took minutes for a one-hour log.
 type Decoder struct {
 	binary  []byte
 	source  bytes.Reader
@@ -75,7 +77,8 @@ type Decoder struct {
 	cells   Cells
 }
 
-// The cookies that both layers of the encoding begin with, without the bits of the word size.
+// The compressed and the uncompressed layer of the encoding each start with a magic number, called
+// a cookie. The cookie constants omit the bits that give the word size.
 const (
 	compressedCookie = 0x1c849304
 	plainCookie      = 0x1c849303
@@ -84,9 +87,10 @@ const (
 	plainHeader      = 40
 )
 
-var errTruncated = errors.New("encoded histogram is cut off")
+var errTruncated = errors.New("the encoded histogram is truncated or corrupt")
 
-// Decode returns the cells, which are valid until the next call.
+// Decode decodes one histogram and returns its non-empty cells. The result is valid until the next
+// call.
 func (d *Decoder) Decode(encoded []byte) (Cells, error) {
 	var err error
 	if d.binary, err = base64.StdEncoding.AppendDecode(d.binary[:0], encoded); err != nil {
@@ -96,7 +100,7 @@ func (d *Decoder) Decode(encoded []byte) (Cells, error) {
 		return nil, errTruncated
 	}
 	if c := binary.BigEndian.Uint32(d.binary) & cookieMask; c != compressedCookie {
-		return nil, fmt.Errorf("encoded histogram begins with %#x, want %#x", c, compressedCookie)
+		return nil, fmt.Errorf("the compressed histogram has the magic number %#x, want %#x", c, compressedCookie)
 	}
 	d.source.Reset(d.binary[8:])
 	if d.inflate == nil {
@@ -114,17 +118,17 @@ func (d *Decoder) Decode(encoded []byte) (Cells, error) {
 	return d.read(d.plain.Bytes())
 }
 
-// read takes the encoding apart once it is inflated.
+// read parses the decompressed encoding of a histogram.
 func (d *Decoder) read(b []byte) (Cells, error) {
 	if len(b) < plainHeader || len(b)-plainHeader != int(binary.BigEndian.Uint32(b[4:])) {
 		return nil, errTruncated
 	}
 	if c := binary.BigEndian.Uint32(b) & cookieMask; c != plainCookie {
-		return nil, fmt.Errorf("histogram begins with %#x, want %#x", c, plainCookie)
+		return nil, fmt.Errorf("the decompressed histogram has the magic number %#x, want %#x", c, plainCookie)
 	}
 	digits, low, high := binary.BigEndian.Uint32(b[12:]), binary.BigEndian.Uint64(b[16:]), binary.BigEndian.Uint64(b[24:])
 	if low != lowestNs || high != HighestNs || digits != significantDigits {
-		return nil, fmt.Errorf("histogram has range %d..%d, %d digits, want %d..%d, %d digits", low, high, digits, lowestNs, int64(HighestNs), significantDigits)
+		return nil, fmt.Errorf("the histogram has the range %d..%d with %d significant digits, want %d..%d with %d digits", low, high, digits, lowestNs, int64(HighestNs), significantDigits)
 	}
 	d.cells = d.cells[:0]
 	cell := int64(0)
@@ -134,11 +138,11 @@ func (d *Decoder) read(b []byte) (Cells, error) {
 			return nil, errTruncated
 		}
 		b = b[size:]
-		if n < 0 { // -n empty cells
+		if n < 0 { // a negative count is a run of empty cells
 			n, cell = 0, cell-n-1
 		}
 		if cell < 0 || cell >= cellCount {
-			return nil, fmt.Errorf("histogram has more than %d cells", cellCount)
+			return nil, fmt.Errorf("the encoded histogram has more than the expected %d cells", cellCount)
 		}
 		if n > 0 {
 			d.cells = append(d.cells, filledCell{int(cell), n})
@@ -148,8 +152,9 @@ func (d *Decoder) read(b []byte) (Cells, error) {
 	return d.cells, nil
 }
 
-// zigzag reads a number that takes 7 bits of each byte, and 8 of a ninth, with its sign in
-// the lowest bit. size is how many bytes it took, 0 where b ends before it does.
+// zigzag decodes a ZigZag varint in HdrHistogram's variant, which uses 7 bits of each of the first
+// eight bytes and all 8 bits of the ninth. size is the number of bytes read, or 0 if b is
+// truncated.
 func zigzag(b []byte) (n int64, size int) {
 	u := uint64(0)
 	for i, c := range b {

@@ -7,7 +7,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-func TestDecoderReadsWhatTheLibraryWrites(t *testing.T) {
+func TestDecoder_ReadsHdrHistogramOutput(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var decoder Decoder
 	for _, values := range []int{0, 1, 3, 2000} {
@@ -36,7 +36,7 @@ func TestDecoderReadsWhatTheLibraryWrites(t *testing.T) {
 		}
 		for size := range len(encoded) {
 			if _, err := decoder.Decode(encoded[:size]); err == nil {
-				t.Fatalf("%d of %d bytes are read as a histogram", size, len(encoded))
+				t.Fatalf("Decode accepted the first %d of %d bytes", size, len(encoded))
 			}
 			if size > 200 {
 				break
@@ -48,11 +48,11 @@ func TestDecoderReadsWhatTheLibraryWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := decoder.Decode(other); err == nil {
-		t.Error("a histogram of another range is read")
+		t.Error("Decode accepted a histogram with a different range")
 	}
 }
 
-func TestLibraryReadsWhatTheEncoderWrites(t *testing.T) {
+func TestEncoder_OutputIsReadByHdrHistogram(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	var encoder Encoder
 	for _, values := range []int{2000, 0, 1, 3} {
