@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// Activity is a reading of what a machine has done so far. Only the difference of two
-// readings has a meaning.
+// Activity is a snapshot of the machine's cumulative activity counters. Use Since to compare two
+// snapshots.
 type Activity struct {
 	at            time.Time
-	processes     map[int]process // by PID, without this one
-	waited        *Pressure       // microseconds; nil where the kernel has none
-	swapped       uint64          // pages in and out
-	queued        time.Duration   // of all requests to the disk
-	thermalEvents uint64          // how often a CPU was slowed down for its temperature
-	mhz           float64         // of the fastest CPU now; 0 if not known
+	processes     map[int]process // by PID, excluding this process
+	waited        *Pressure       // total stall times in microseconds; nil without PSI support
+	swapped       uint64          // pages swapped in and out
+	queued        time.Duration   // total time that disk requests have spent queued or in flight
+	thermalEvents uint64          // number of times that a CPU was thermally throttled
+	mhz           float64         // current frequency of the fastest CPU; 0 if unknown
 }
 
 type process struct {
@@ -25,22 +25,22 @@ type process struct {
 	cpu  time.Duration
 }
 
-// Recent is what went on between two readings.
+// Recent describes the machine's activity between two snapshots.
 type Recent struct {
-	Others float64   // processors that other processes used
-	PSI    *Pressure // in percent of the time; nil where the kernel has none
-	// Throttled is the share of the time in which the control group had no quota left. The
-	// caller reads and sets it.
+	Others float64   // average number of CPUs used by other processes
+	PSI    *Pressure // stall times as percentages; nil without PSI support
+	// Throttled is the fraction of time in which the cgroup was throttled by its CPU quota. Since
+	// does not set it, so the caller must.
 	Throttled float64
 
-	busiest       []string // of the other processes
+	busiest       []string // descriptions of the busiest other processes
 	swapped       uint64
-	queue         float64 // mean length of the disk's queue
+	queue         float64 // mean length of the disk's request queue
 	thermalEvents uint64
 	mhz           float64
 }
 
-// Since returns what went on since an earlier reading.
+// Since returns the machine's activity between an earlier snapshot and a.
 func (a Activity) Since(before Activity) Recent {
 	took := a.at.Sub(before.at)
 	r := Recent{
@@ -76,18 +76,18 @@ func (a Activity) Since(before Activity) Recent {
 	return r
 }
 
-// recent adds findings about what the machine does now.
+// recent adds findings about the machine's current activity.
 func (c *findings) recent(r Recent) {
-	c.when(r.Others > 0.1, Warning, fmt.Sprintf("other processes use %.1f CPUs now: %s", r.Others, strings.Join(r.busiest, ", ")),
-		"they take processor time and cache from the generator and the store", "stop them, or wait until they have ended")
-	c.when(r.Throttled > 0, Warning, fmt.Sprintf("the control group is stopped for %.0f %% of the time: its quota is used up", 100*r.Throttled),
-		"a stopped group answers nobody, for up to 100 ms at a time", "end what else runs in the group, or lift the CPU quota")
-	c.when(r.swapped > 0, Warning, fmt.Sprintf("%d pages are being swapped", r.swapped),
-		"a page of the program that was swapped out is a stall when it is used", "free memory")
-	c.when(r.queue > 1, Warning, fmt.Sprintf("the disk %s has %.0f requests in its queue", c.Dir.Device, r.queue),
-		"a sync waits for the requests of others", "stop what writes there, or wait; see iostat -x 1")
-	c.when(r.thermalEvents > 0, Warning, "a CPU is slowed down for its temperature",
-		"the same work takes longer from one run to the next", "wait, cool the machine, or measure at a lower rate")
-	c.when(r.mhz > 0 && r.mhz < 0.8*c.MaxMHz, Warning, fmt.Sprintf("the fastest CPU runs at %.0f of %.0f MHz", r.mhz, c.MaxMHz),
-		"the clock frequency changes with load and temperature, and all times with it", "see governor and cooling")
+	c.when(r.Others > 0.1, Warning, fmt.Sprintf("other processes are using %.1f CPUs: %s", r.Others, strings.Join(r.busiest, ", ")),
+		"they compete with the load generator and the store for CPU time and caches", "stop these processes, or wait until they finish")
+	c.when(r.Throttled > 0, Warning, fmt.Sprintf("the cgroup is throttled for %.0f %% of the time because it has used up its CPU quota", 100*r.Throttled),
+		"all threads in a throttled cgroup are paused for up to 100 ms at a time", "stop the other processes in the cgroup, or raise its CPU quota")
+	c.when(r.swapped > 0, Warning, fmt.Sprintf("the machine is swapping: %d pages were swapped during the check", r.swapped),
+		"the benchmark stalls whenever it touches a page that was swapped out", "free up memory before running benchmarks")
+	c.when(r.queue > 1, Warning, fmt.Sprintf("disk %s has an average of %.0f requests in its queue", c.Dir.Device, r.queue),
+		"the store's syncs have to wait for the I/O of other processes", "stop the processes that are using this disk, or wait until iostat -x 1 shows that it is idle")
+	c.when(r.thermalEvents > 0, Warning, "a CPU is being throttled because of its temperature",
+		"thermal throttling makes the same work take a different time in each run", "let the machine cool down, improve its cooling, or benchmark at a lower rate")
+	c.when(r.mhz > 0 && r.mhz < 0.8*c.MaxMHz, Warning, fmt.Sprintf("the fastest CPU is running at %.0f MHz, but its maximum is %.0f MHz", r.mhz, c.MaxMHz),
+		"the CPU frequency varies with load and temperature, and all measured latencies vary with it", "check the CPU frequency governor and the machine's cooling")
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/procfs/blockdevice"
 )
 
-// ReadActivity reads what the machine has done so far; the disk is the one that was
-// collected. It takes some 10 ms.
+// ReadActivity takes a snapshot of the machine's activity counters, including those of the disk in
+// f.Dir. It takes about 10 ms.
 func (f Facts) ReadActivity() Activity {
 	if s, ok := f.source(); ok {
 		return s.activity()

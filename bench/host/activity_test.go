@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Goal: what spoils a run now is found, whatever the machine did before.
-func TestWhatGoesOnNowIsFound(t *testing.T) {
+// Findings must reflect the machine's current activity, not its totals since boot.
+func TestCheck_ReportsCurrentActivity(t *testing.T) {
 	start := time.Now()
 	reading := func(after time.Duration, change func(*Activity)) Activity {
 		a := Activity{
@@ -21,21 +21,21 @@ func TestWhatGoesOnNowIsFound(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(a *Activity)
-		want   string // in the only finding
+		want   string // expected substring of the only finding
 	}{
 		{"nothing", func(*Activity) {}, ""},
-		{"busy process", func(a *Activity) { a.processes[8] = process{"make", time.Hour + time.Second} }, "use 0.5 CPUs now: make (8) 50 %"},
+		{"busy process", func(a *Activity) { a.processes[8] = process{"make", time.Hour + time.Second} }, "are using 0.5 CPUs: make (8) 50 %"},
 		{"new process", func(a *Activity) { a.processes[10] = process{"new", time.Hour} }, ""},
-		{"swap", func(a *Activity) { a.swapped += 4 }, "4 pages are being swapped"},
+		{"swap", func(a *Activity) { a.swapped += 4 }, "4 pages were swapped"},
 		{"disk queue", func(a *Activity) { a.queued += 10 * time.Second }, "5 requests in its queue"},
 		{"heat", func(a *Activity) { a.thermalEvents++ }, "temperature"},
-		{"frequency", func(a *Activity) { a.mhz = 1200 }, "1200 of 3000 MHz"},
-		{"pressure", func(a *Activity) { a.waited.CPUSome += 1e6 }, "wait for a CPU in 50 %"},
+		{"frequency", func(a *Activity) { a.mhz = 1200 }, "1200 MHz, but its maximum is 3000 MHz"},
+		{"pressure", func(a *Activity) { a.waited.CPUSome += 1e6 }, "waiting for a CPU 50 %"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := quiet()
 			f.MaxMHz = 3000
-			f.PSI = &Pressure{CPUSome: 94} // a compiler that has ended
+			f.PSI = &Pressure{CPUSome: 94} // earlier load that has since ended
 			found := Check(f, reading(2*time.Second, c.change).Since(before))
 			switch {
 			case c.want == "" && len(found) > 0, c.want != "" && (len(found) != 1 || !strings.Contains(found[0].What, c.want)):
@@ -45,12 +45,12 @@ func TestWhatGoesOnNowIsFound(t *testing.T) {
 	}
 }
 
-// Goal: a quota that is used up comes after what is graver.
-func TestThrottlingIsSortedIn(t *testing.T) {
+// The warning about CPU throttling must be sorted after more severe findings.
+func TestCheck_SortsThrottlingBySeverity(t *testing.T) {
 	f := quiet()
 	f.Dir.FileSystem = "tmpfs"
 	found := Check(f, Recent{PSI: f.PSI, Throttled: 0.2})
-	if len(found) != 2 || found[0].Severity != Problem || !strings.Contains(found[1].What, "stopped for 20 %") {
+	if len(found) != 2 || found[0].Severity != Problem || !strings.Contains(found[1].What, "throttled for 20 %") {
 		t.Errorf("found %+v, want the tmpfs and then the quota", found)
 	}
 }

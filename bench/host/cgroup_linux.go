@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// cgroup reads the limits of the process's control group and of all above it: the
-// tightest one applies.
+// cgroup reads the limits of the process's cgroup and all of its ancestors, and keeps the tightest
+// of each.
 func (s *source) cgroup() {
 	self, err := s.proc.Self()
 	if !s.try("cgroup", err) {
@@ -31,20 +31,21 @@ func (s *source) cgroup() {
 	}
 	s.Cgroup = limits.CgroupLimits
 	if s.MemoryBytes > 0 && s.Cgroup.MemoryBytes >= s.MemoryBytes {
-		s.Cgroup.MemoryBytes = 0 // more than there is: no limit
+		s.Cgroup.MemoryBytes = 0 // a limit above physical memory has no effect
 	}
 	if s.Cgroup.MemoryBytes > 0 {
-		s.AvailableBytes = min(s.AvailableBytes, max(limits.room, 1)) // 0 is unknown
+		// Report at least one byte, because 0 means unknown.
+		s.AvailableBytes = min(s.AvailableBytes, max(limits.room, 1))
 	}
 }
 
 type cgroupReader struct {
 	CgroupLimits
-	room   uint64 // memory that the tightest group still has; of no meaning without a limit
+	room   uint64 // bytes left under the tightest memory limit, if there is one
 	mounts []*procfs.MountInfo
 }
 
-// group takes in the limits of one line of /proc/self/cgroup.
+// group reads the limits of the cgroup given by one line of /proc/self/cgroup.
 func (c *cgroupReader) group(g procfs.Cgroup) {
 	v2 := len(g.Controllers) == 0
 	for _, m := range c.mounts {
@@ -70,9 +71,9 @@ func has(options map[string]string, name string) bool {
 	return ok
 }
 
-// walk calls f for the directory of a group and all above it up to the mount.
-// For a group outside of the mount's root it starts at the mount point, where a
-// container sees its own group.
+// walk calls f for the directory of a cgroup and for each ancestor up to the mount point. If the
+// cgroup is outside the mount's root, it visits only the mount point, which is where a container
+// sees its own cgroup.
 func (c *cgroupReader) walk(m *procfs.MountInfo, group string, f func(dir string)) {
 	if m.FSType == "cgroup" {
 		c.Version = 1
@@ -100,7 +101,7 @@ func readWords(dir, file string) []string {
 	return strings.Fields(string(b))
 }
 
-// cpus takes a quota and a period; "max" and -1 are no quota.
+// cpus records a CPU limit, given as a quota and a period. A quota of "max" or -1 means no limit.
 func (c *cgroupReader) cpus(words []string) {
 	if len(words) != 2 {
 		return
@@ -115,8 +116,9 @@ func (c *cgroupReader) cpus(words []string) {
 	}
 }
 
-// memory takes a limit in bytes, "max" if there is none, what is used of it, and the
-// statistics that have how much of that is page cache, which the kernel can drop.
+// memory records a cgroup's memory limit and how much of it is still available. The arguments are
+// the words of the cgroup's limit, usage and memory.stat files. Page cache counts as available,
+// because the kernel can reclaim it.
 func (c *cgroupReader) memory(limit, used, stat []string, prefix string) {
 	n := number(limit)
 	if n == 0 {
@@ -132,11 +134,12 @@ func (c *cgroupReader) memory(limit, used, stat []string, prefix string) {
 	}
 }
 
-// hits takes how often a group reached its limit. With version 2 that has the groups below
-// it in it.
+// hits records how often a cgroup has reached its memory limit. It keeps the maximum, because in
+// cgroup v2 the count includes all descendants.
 func (c *cgroupReader) hits(n uint64) { c.LimitHits = max(c.LimitHits, n) }
 
-// number reads the only word of a file; 0 if it is no number.
+// number parses the contents of a file that holds a single number. It returns 0 for any other
+// contents.
 func number(words []string) uint64 {
 	if len(words) != 1 {
 		return 0
@@ -148,7 +151,8 @@ func number(words []string) uint64 {
 	return n
 }
 
-// valueOf finds a value in a file of names and values; 0 if it is not there.
+// valueOf returns the number that follows name in a list of names and values, or 0 if name is
+// missing.
 func valueOf(words []string, name string) uint64 {
 	if i := slices.Index(words, name); i >= 0 && i+1 < len(words) {
 		return number(words[i+1 : i+2])

@@ -3,38 +3,36 @@ package host
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
-	"strings"
 )
 
-// Severity orders findings.
+// Severity says how seriously a finding affects benchmark results.
 type Severity int
 
 const (
-	Note    Severity = iota // to know when reading figures
-	Warning                 // spoils figures; they can still be compared with care
-	Problem                 // the run would fail or measure something else
+	Note    Severity = iota // useful to know when reading results
+	Warning                 // distorts results, so compare them with care
+	Problem                 // the run would fail or measure the wrong thing
 )
 
 func (s Severity) String() string { return [...]string{"note", "warning", "problem"}[s] }
 
-// MarshalText makes a Severity a word in JSON.
+// MarshalText encodes a Severity as "note", "warning" or "problem".
 func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// Finding is something about a machine that a user should know before trusting
-// figures from it.
+// Finding is a condition of the machine that users should know about before they trust its
+// benchmark results.
 type Finding struct {
 	Severity Severity `json:"severity"`
-	What     string   `json:"what"`   // what was seen, with its value
-	Why      string   `json:"why"`    // what it does to results
+	What     string   `json:"what"`   // the condition that was observed
+	Why      string   `json:"why"`    // how it affects results
 	Advice   string   `json:"advice"` // what to do; "" if nothing can be done
-	// Fix is a command that does it; "" if there is none that is right on any machine.
+	// Fix is a shell command that corrects the condition, or "" if no command suits every machine.
 	Fix string `json:"fix,omitempty"`
 }
 
-// fixedBy adds the command to a finding, which may be nil.
+// fixedBy sets the finding's Fix command. It does nothing if f is nil.
 func (f *Finding) fixedBy(command string) {
 	if f != nil {
 		f.Fix = command
@@ -44,13 +42,13 @@ func (f *Finding) fixedBy(command string) {
 const (
 	mib = 1 << 20
 	gib = 1 << 30
-	// fileBytes is RocketMQ's size of a commit log file, to which most limits are
-	// compared.
+	// fileBytes is RocketMQ's default commit log file size. Most checks compare limits with it.
 	fileBytes = gib
 )
 
-// Check returns what a user should know about a machine, the directory of a planned run and
-// what goes on now, gravest first. Unknown facts give no finding.
+// Check examines the machine, the store directory and the recent activity for conditions that would
+// distort a benchmark. It returns the findings with the most severe first. Unknown facts produce no
+// findings.
 func Check(f Facts, r Recent) []Finding {
 	f.PSI = r.PSI
 	c := findings{Facts: f}
@@ -66,7 +64,7 @@ func Check(f Facts, r Recent) []Finding {
 	return c.list
 }
 
-// findings is the facts and what was found in them so far.
+// findings holds the facts being checked and the findings so far.
 type findings struct {
 	Facts
 	list []Finding
@@ -76,7 +74,7 @@ func (c *findings) add(s Severity, what, why, advice string) {
 	c.list = append(c.list, Finding{Severity: s, What: what, Why: why, Advice: advice})
 }
 
-// when adds a finding if the facts call for it, and returns it, else nil.
+// when adds a finding and returns it if applies is true. Otherwise it returns nil.
 func (c *findings) when(applies bool, s Severity, what, why, advice string) *Finding {
 	if !applies {
 		return nil
@@ -86,39 +84,39 @@ func (c *findings) when(applies bool, s Severity, what, why, advice string) *Fin
 }
 
 func (c *findings) cpu() {
-	c.when(c.CPUs < 4, Warning, fmt.Sprintf("%d CPUs", c.CPUs),
-		"the generator, the engine's services and the kernel's write-back share them, and each shows up in the others' latency",
-		"use a machine with 4 CPUs or more, or keep to one writer and rates well below the maximum")
+	c.when(c.CPUs < 4, Warning, fmt.Sprintf("this process can use only %d CPUs", c.CPUs),
+		"the load generator, the store's background services and kernel writeback compete for the CPUs, which increases latency",
+		"use a machine with at least 4 CPUs, or use a single writer at a rate well below the maximum")
 	quota := c.Cgroup.CPUs
-	c.when(quota > 0 && quota < float64(c.CPUs), Warning, fmt.Sprintf("the control group allows %.3g of %d CPUs", quota, c.CPUs),
-		"a group that has used up its quota is stopped for the rest of a period, up to 100 ms: that is the tail you will see",
-		"lift the CPU quota, or set GOMAXPROCS to no more than the quota")
-	c.when(c.Governor != "" && c.Governor != "performance", Warning, "CPU frequency governor "+c.Governor,
-		"the clock frequency follows the load, so that a paced run is slower per operation than a full one",
+	c.when(quota > 0 && quota < float64(c.CPUs), Warning, fmt.Sprintf("the cgroup's CPU quota is %.3g of %d CPUs", quota, c.CPUs),
+		"a cgroup that has used up its CPU quota is paused for up to 100 ms, and these pauses will dominate tail latency",
+		"remove the CPU quota, or set GOMAXPROCS to no more than the quota")
+	c.when(c.Governor != "" && c.Governor != "performance", Warning, "the CPU frequency governor is "+c.Governor,
+		"the CPU frequency depends on the load, so operations take longer at a low rate than at the maximum rate",
 		"cpupower frequency-set -g performance").fixedBy("cpupower frequency-set -g performance")
 	fastClocks := []string{"", "tsc", "kvm-clock", "arch_sys_counter", "hyperv_clocksource_tsc_page"}
-	c.when(!slices.Contains(fastClocks, c.Clocksource), Warning, "clock source "+c.Clocksource,
-		"reading it is a system call or a device access, and every operation reads it twice",
+	c.when(!slices.Contains(fastClocks, c.Clocksource), Warning, "the kernel's clock source is "+c.Clocksource,
+		"reading this clock requires a system call or a device access, and the benchmark reads it twice per operation",
 		"if the kernel offers tsc: echo tsc > /sys/devices/system/clocksource/clocksource0/current_clocksource").fixedBy("echo tsc > /sys/devices/system/clocksource/clocksource0/current_clocksource")
-	c.when(c.ClockReadNs > 150, Warning, fmt.Sprintf("one reading of the clock takes %.0f ns", c.ClockReadNs),
-		"it is part of every service time; operations of about that length cannot be distinguished",
-		"compare with the baseline scenarios, which pay the same")
-	c.when(c.Virtualisation != "", Note, c.Virtualisation,
-		"memory and CPU are the host's: first touches and absolute times drift from hour to hour; hardware counters are missing",
-		"compare only what ran interleaved in one study")
-	c.when(c.FreePageReporting, Warning, "free memory goes back to the host (free page reporting)",
-		"the first touch of a page that was free for some seconds waits for the host and costs up to ten times as much: creating new files pays it, writing to recycled ones does not",
-		"give runs of up to two seconds a prefault (--prefault 512MiB), or have the host switch it off")
+	c.when(c.ClockReadNs > 150, Warning, fmt.Sprintf("reading the clock takes %.0f ns", c.ClockReadNs),
+		"every service time includes the cost of reading the clock, so differences between very fast operations are hidden",
+		"compare the results with the baseline scenarios, which have the same overhead")
+	c.when(c.Virtualisation != "", Note, "virtualised environment: "+c.Virtualisation,
+		"CPUs and memory are shared with the host, so page fault costs and absolute latencies drift from hour to hour, and hardware performance counters are unavailable",
+		"compare only configurations that ran interleaved in the same study")
+	c.when(c.FreePageReporting, Warning, "this virtual machine returns free memory to the hypervisor (free page reporting)",
+		"touching a page that has been free for a few seconds costs up to ten times as much as usual, which slows down writes to new files but not to recycled ones",
+		"use --prefault 512MiB for runs of up to two seconds, or disable free page reporting in the hypervisor")
 }
 
 func (c *findings) contention() {
-	c.when(c.StealFraction > 0.01, Warning, fmt.Sprintf("%.1f %% of the CPU time wanted was stolen by the host", 100*c.StealFraction),
-		"the machine stops without knowing; the hiccup histogram shows how long",
-		"use a dedicated machine, or more blocks")
+	c.when(c.StealFraction > 0.01, Warning, fmt.Sprintf("the hypervisor has stolen %.1f %% of the busy CPU time since boot", 100*c.StealFraction),
+		"the hypervisor pauses this virtual machine at unpredictable times; the hiccup histogram shows for how long",
+		"use a dedicated machine, or repeat the runs in more blocks")
 	if p := c.PSI; p == nil {
-		c.when(c.Load1 > 0.5*float64(max(1, c.CPUsOnline)), Warning, fmt.Sprintf("load average %.2f on %d CPUs", c.Load1, c.CPUsOnline),
-			"something else runs on this machine and will be in the figures",
-			"stop it, or wait; see top")
+		c.when(c.Load1 > 0.5*float64(max(1, c.CPUsOnline)), Warning, fmt.Sprintf("the load average is %.2f on %d CPUs", c.Load1, c.CPUsOnline),
+			"other processes are running on this machine and will affect the results",
+			"find the busy processes with top, and stop them or wait until they finish")
 	} else {
 		for _, r := range []struct {
 			what  string
@@ -127,39 +125,39 @@ func (c *findings) contention() {
 		}{
 			{"a CPU", p.CPUSome, 10}, {"memory", p.MemorySome, 1}, {"I/O", p.IOSome, 5},
 		} {
-			c.when(r.share > r.limit, Warning, fmt.Sprintf("tasks wait for %s in %.0f %% of the time", r.what, r.share),
-				"something else runs on this machine and will be in the figures",
-				"stop it, or wait; see top and /proc/pressure")
+			c.when(r.share > r.limit, Warning, fmt.Sprintf("tasks are waiting for %s %.0f %% of the time", r.what, r.share),
+				"other processes are running on this machine and will affect the results",
+				"find the busy processes with top and /proc/pressure, and stop them or wait until they finish")
 		}
 	}
 }
 
 func (c *findings) memory() {
 	available, limit := c.AvailableBytes, c.Cgroup.MemoryBytes
-	c.when(available > 0 && available < 4*gib, Warning, "available memory "+Size(available),
-		"a few commit log files of 1 GiB fill it, and the kernel then writes back and evicts pages under the writer",
-		"free memory, or use smaller files: --set commitLogFileBytes=…")
-	c.when(limit > 0 && limit < 4*gib, Warning, "the control group's memory limit is "+Size(limit),
-		"page cache of the store counts against it; at the limit every new page waits for an old one",
-		"raise the limit, or use smaller files: --set commitLogFileBytes=…")
+	c.when(available > 0 && available < 4*gib, Warning, "available memory is only "+Size(available),
+		"a few 1 GiB commit log files will fill the memory, and the kernel must then write back and evict pages while the store is writing",
+		"free up memory, or use smaller commit log files: --set commitLogFileBytes=…")
+	c.when(limit > 0 && limit < 4*gib, Warning, "the cgroup's memory limit is "+Size(limit),
+		"the store's page cache counts against the memory limit, and at the limit each new page must wait until an old one is reclaimed",
+		"raise the memory limit, or use smaller commit log files: --set commitLogFileBytes=…")
 	swappiness, err := strconv.ParseUint(c.Swappiness, 10, 64)
-	c.when(err == nil && swappiness > 10 && c.SwapBytes > 0, Warning, fmt.Sprintf("swap is on with swappiness %d", swappiness),
-		"a full page cache pushes the program's own memory out, and its return is a stall",
+	c.when(err == nil && swappiness > 10 && c.SwapBytes > 0, Warning, fmt.Sprintf("swap is enabled with swappiness %d", swappiness),
+		"a full page cache can push the benchmark's own memory into swap, and reading it back causes stalls",
 		"sysctl vm.swappiness=1, or swapoff -a").fixedBy("sysctl vm.swappiness=1")
 	dirty, ok := c.dirtyLimit()
-	c.when(ok && dirty < fileBytes, Warning, "writers are throttled from "+Size(dirty)+" of dirty pages on",
-		"less than one commit log file: an unthrottled run measures the disk, not the engine",
+	c.when(ok && dirty < fileBytes, Warning, "the kernel throttles writers at "+Size(dirty)+" of dirty pages",
+		"the dirty page limit is smaller than one commit log file, so a run at the maximum rate measures the disk rather than the store",
 		"sysctl vm.dirty_ratio=40 (or vm.dirty_bytes)").fixedBy("sysctl vm.dirty_ratio=40")
-	c.when(c.THP == "always", Note, "transparent huge pages are on for everything",
-		"the heap of the program is compacted and merged in the background",
+	c.when(c.THP == "always", Note, "transparent huge pages are enabled for all memory",
+		"the kernel compacts the benchmark's heap and merges it into huge pages in the background",
 		"echo madvise > /sys/kernel/mm/transparent_hugepage/enabled").fixedBy("echo madvise > /sys/kernel/mm/transparent_hugepage/enabled")
-	c.when(c.THP == "never", Warning, "transparent huge pages are off",
-		"advise=hugepage does nothing, and each 4 KiB of a file is a page fault of its own",
+	c.when(c.THP == "never", Warning, "transparent huge pages are disabled",
+		"the option advise=hugepage has no effect, and every 4 KiB page of a mapped file causes its own page fault",
 		"echo madvise > /sys/kernel/mm/transparent_hugepage/enabled").fixedBy("echo madvise > /sys/kernel/mm/transparent_hugepage/enabled")
 }
 
-// dirtyLimit returns the amount of dirty memory from which the kernel makes writers
-// wait. A limit in bytes overrules the ratio, which is of available memory.
+// dirtyLimit returns the amount of dirty page cache at which the kernel throttles writers.
+// vm.dirty_bytes takes precedence over vm.dirty_ratio, which is a percentage of available memory.
 func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 	if n, err := strconv.ParseUint(c.DirtyBytes, 10, 64); err == nil && n > 0 {
 		return n, true
@@ -173,37 +171,37 @@ func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 
 func (c *findings) limits() {
 	if c.OS != "linux" {
-		c.add(Warning, "operating system "+c.OS,
-			"most of what this store is built on (fallocate, populate, cachestat, pressure) exists on Linux only",
-			"measure on Linux")
+		c.add(Warning, "the operating system is "+c.OS,
+			"the store and the benchmarks rely on features that only Linux has (fallocate, MADV_POPULATE_WRITE, cachestat, PSI)",
+			"run the benchmarks on Linux")
 		return
 	}
 	c.when(!c.Root && c.MemlockBytes < 2*fileBytes, Warning, "RLIMIT_MEMLOCK is "+Size(c.MemlockBytes),
-		"configurations that lock a commit log file in memory cannot, and are measured without the lock",
-		"ulimit -l unlimited, or LimitMEMLOCK=infinity in the unit, or --set memoryLock=off").fixedBy("ulimit -l unlimited")
+		"the limit is too low to lock commit log files in memory, so configurations that request locking are measured without it",
+		"run ulimit -l unlimited, set LimitMEMLOCK=infinity in the systemd unit, or use --set memoryLock=off").fixedBy("ulimit -l unlimited")
 	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*fileBytes, Warning, "RLIMIT_AS is "+Size(c.AddressBytes),
-		"each commit log file is a mapping, and the next one is prepared beside it: where there is no room, the run fails",
-		"ulimit -v unlimited, or smaller files: --set commitLogFileBytes=…").fixedBy("ulimit -v unlimited")
+		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",
+		"run ulimit -v unlimited, or use smaller commit log files: --set commitLogFileBytes=…").fixedBy("ulimit -v unlimited")
 	c.when(c.MaxMapCount > 0 && c.MaxMapCount < 65530, Warning, fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
-		"each file of a consume queue is a mapping; many queues end in ENOMEM",
+		"each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
 		"sysctl vm.max_map_count=262144").fixedBy("sysctl vm.max_map_count=262144")
-	c.when(c.OpenFiles < 4096, Warning, fmt.Sprintf("at most %d open files", c.OpenFiles),
-		"each file of the store stays open",
+	c.when(c.OpenFiles < 4096, Warning, fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
+		"the store keeps its files open, so a large store can reach the open file limit",
 		"ulimit -n 65536").fixedBy("ulimit -n 65536")
 	for _, k := range []struct {
 		major, minor int
 		what, why    string
 	}{
-		{5, 14, "MADV_POPULATE_WRITE", "populate=window and populate=file do nothing, and every first touch of a page is a fault under the writer"},
-		{6, 5, "cachestat", "reports do not show which part of a file was in memory or dirty"},
+		{5, 14, "MADV_POPULATE_WRITE", "the options populate=window and populate=file have no effect, so the writer takes a page fault on every new page"},
+		{6, 5, "cachestat", "reports cannot show how much of each file was cached or dirty"},
 	} {
-		c.when(olderThan(c.Kernel, k.major, k.minor), Warning, fmt.Sprintf("kernel %s has no %s", c.Kernel, k.what), k.why,
+		c.when(olderThan(c.Kernel, k.major, k.minor), Warning, fmt.Sprintf("kernel %s does not support %s", c.Kernel, k.what), k.why,
 			fmt.Sprintf("use Linux %d.%d or newer", k.major, k.minor))
 	}
 }
 
-// olderThan compares a kernel release such as "6.18.44-fc"; one that cannot be
-// read is not older.
+// olderThan reports whether a kernel release, such as "6.18.44-fc", is older than major.minor. It
+// returns false if the release cannot be parsed.
 func olderThan(release string, major, minor int) bool {
 	var a, b int
 	if n, _ := fmt.Sscanf(release, "%d.%d", &a, &b); n != 2 {
@@ -214,35 +212,9 @@ func olderThan(release string, major, minor int) bool {
 
 func (c *findings) program() {
 	c.when(c.GOMAXPROCS == 1, Warning, "GOMAXPROCS is 1",
-		"a page fault holds the only processor: generator, engine and hiccup meter stop together",
+		"with GOMAXPROCS=1, a single page fault stalls the load generator, the store and the hiccup meter together",
 		"unset GOMAXPROCS").fixedBy("unset GOMAXPROCS")
-	c.when(c.Modified, Note, "the program was built from a changed tree",
-		"the revision in the results is not what was measured",
-		"commit before a run that is to be kept")
-}
-
-// Size writes bytes in the largest binary unit that they reach.
-func Size[T int | int64 | uint64](n T) string {
-	if uint64(n) == math.MaxUint64 {
-		return "unlimited"
-	}
-	size, unit := float64(n), "B"
-	for _, u := range []string{"KiB", "MiB", "GiB", "TiB"} {
-		if size < 1024 {
-			break
-		}
-		size, unit = size/1024, u
-	}
-	return strconv.FormatFloat(math.Round(size*10)/10, 'f', -1, 64) + " " + unit
-}
-
-// option reports whether a comma-separated list of mount options holds name,
-// alone or with a value.
-func option(options, name string) bool {
-	for o := range strings.SplitSeq(options, ",") {
-		if o == name || strings.HasPrefix(o, name+"=") {
-			return true
-		}
-	}
-	return false
+	c.when(c.Modified, Note, "the program was built with uncommitted changes",
+		"the Git revision recorded in the results does not match the code that was measured",
+		"commit your changes before a run whose results you want to keep")
 }

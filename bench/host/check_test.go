@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// quiet is a machine that spoils nothing.
+// quiet returns the facts of a machine for which Check has no findings.
 func quiet() Facts {
 	return Facts{
 		OS: "linux", Arch: "amd64", Kernel: "6.18.44", CPUs: 8, CPUsOnline: 8,
@@ -24,22 +24,22 @@ func quiet() Facts {
 	}
 }
 
-// check is Check with the pressure of the facts.
+// check calls Check with no recent activity other than the pressure recorded in f.
 func check(f Facts) []Finding { return Check(f, Recent{PSI: f.PSI}) }
 
-func TestQuietMachineHasNoFindings(t *testing.T) {
+func TestCheck_QuietMachineHasNoFindings(t *testing.T) {
 	for _, f := range check(quiet()) {
 		t.Errorf("%s: %s", f.Severity, f.What)
 	}
 }
 
-// One thing at a time is wrong; exactly that is found.
-func TestWhatSpoilsResultsIsFound(t *testing.T) {
+// Each case introduces one bad condition, which must produce exactly one finding.
+func TestCheck_ReportsEachBadCondition(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		change   func(f *Facts)
 		severity Severity
-		what     string // in the finding's What
+		what     string // expected substring of Finding.What
 	}{
 		{"few cores", func(f *Facts) { f.CPUs = 2 }, Warning, "2 CPUs"},
 		{"cpu quota", func(f *Facts) { f.Cgroup.CPUs = 1.5 }, Warning, "1.5 of 8 CPUs"},
@@ -48,12 +48,12 @@ func TestWhatSpoilsResultsIsFound(t *testing.T) {
 		{"clock cost", func(f *Facts) { f.ClockReadNs = 900 }, Warning, "900 ns"},
 		{"virtual machine", func(f *Facts) { f.Virtualisation = "virtual machine" }, Note, "virtual machine"},
 		{"free page reporting", func(f *Facts) { f.FreePageReporting = true }, Warning, "free page reporting"},
-		{"read-ahead", func(f *Facts) { f.Dir.Device, f.Dir.ReadAheadKiB = "vda", 8192 }, Warning, "vda reads 8192 KiB ahead"},
+		{"read-ahead", func(f *Facts) { f.Dir.Device, f.Dir.ReadAheadKiB = "vda", 8192 }, Warning, "vda has a read-ahead of 8192 KiB"},
 		{"steal", func(f *Facts) { f.StealFraction = 0.03 }, Warning, "3.0 %"},
-		{"cpu pressure", func(f *Facts) { f.PSI.CPUSome = 40 }, Warning, "a CPU in 40 %"},
-		{"memory pressure", func(f *Facts) { f.PSI.MemorySome = 2 }, Warning, "memory in 2 %"},
-		{"io pressure", func(f *Facts) { f.PSI.IOSome = 30 }, Warning, "I/O in 30 %"},
-		{"load without psi", func(f *Facts) { f.PSI, f.Load1 = nil, 6 }, Warning, "load average 6.00"},
+		{"cpu pressure", func(f *Facts) { f.PSI.CPUSome = 40 }, Warning, "a CPU 40 %"},
+		{"memory pressure", func(f *Facts) { f.PSI.MemorySome = 2 }, Warning, "memory 2 %"},
+		{"io pressure", func(f *Facts) { f.PSI.IOSome = 30 }, Warning, "I/O 30 %"},
+		{"load without psi", func(f *Facts) { f.PSI, f.Load1 = nil, 6 }, Warning, "load average is 6.00"},
 		{"little memory", func(f *Facts) { f.AvailableBytes, f.DirtyBytes = 3*gib, "2147483648" }, Warning, "3 GiB"},
 		{"memory limit", func(f *Facts) { f.Cgroup.MemoryBytes = 512 * mib }, Warning, "512 MiB"},
 		{"swap", func(f *Facts) { f.SwapBytes = gib }, Warning, "swappiness 60"},
@@ -64,19 +64,19 @@ func TestWhatSpoilsResultsIsFound(t *testing.T) {
 		{"memlock", func(f *Facts) { f.MemlockBytes = 8 * mib }, Warning, "RLIMIT_MEMLOCK is 8 MiB"},
 		{"map count", func(f *Facts) { f.MaxMapCount = 1000 }, Warning, "max_map_count is 1000"},
 		{"open files", func(f *Facts) { f.OpenFiles = 256 }, Warning, "256 open files"},
-		{"kernel without cachestat", func(f *Facts) { f.Kernel = "5.15.0-91-generic" }, Warning, "no cachestat"},
+		{"kernel without cachestat", func(f *Facts) { f.Kernel = "5.15.0-91-generic" }, Warning, "does not support cachestat"},
 		{"not linux", func(f *Facts) { f.OS = "darwin" }, Warning, "darwin"},
-		{"one processor", func(f *Facts) { f.GOMAXPROCS = 1 }, Warning, "GOMAXPROCS"},
-		{"changed tree", func(f *Facts) { f.Modified = true }, Note, "changed tree"},
-		{"read-only", func(f *Facts) { f.Dir.ReadOnly = true }, Problem, "cannot be written"},
+		{"one CPU", func(f *Facts) { f.GOMAXPROCS = 1 }, Warning, "GOMAXPROCS"},
+		{"uncommitted changes", func(f *Facts) { f.Modified = true }, Note, "uncommitted changes"},
+		{"read-only", func(f *Facts) { f.Dir.ReadOnly = true }, Problem, "is not writable"},
 		{"tmpfs", func(f *Facts) { f.Dir.FileSystem, f.Dir.Journal = "tmpfs", "no" }, Problem, "tmpfs"},
 		{"container layer", func(f *Facts) { f.Dir.FileSystem = "overlay" }, Warning, "overlay"},
-		{"program in between", func(f *Facts) { f.Dir.FileSystem = "fuse.sshfs" }, Problem, "fuse.sshfs"},
+		{"FUSE", func(f *Facts) { f.Dir.FileSystem = "fuse.sshfs" }, Problem, "fuse.sshfs"},
 		{"compression", func(f *Facts) { f.Dir.FileSystem, f.Dir.MountOptions = "btrfs", "compress=zstd:3,rw" }, Warning, "compress"},
 		{"deduplication", func(f *Facts) { f.Dir.FileSystem = "zfs" }, Warning, "deduplicate"},
-		{"no huge pages", func(f *Facts) { f.THP = "never" }, Warning, "huge pages are off"},
+		{"no huge pages", func(f *Facts) { f.THP = "never" }, Warning, "huge pages are disabled"},
 		{"network", func(f *Facts) { f.Dir.FileSystem = "nfs4" }, Problem, "nfs4"},
-		{"rotating", func(f *Facts) { f.Dir.Rotational, f.Dir.Device = "yes", "sda" }, Warning, "sda rotates"},
+		{"rotating", func(f *Facts) { f.Dir.Rotational, f.Dir.Device = "yes", "sda" }, Warning, "sda is a rotating"},
 		{"full disk", func(f *Facts) { f.Dir.AvailableBytes = gib }, Problem, "1 GiB of disk"},
 		{"nearly full disk", func(f *Facts) { f.Dir.AvailableBytes = 50 * gib }, Warning, "95 % full"},
 		{"discard", func(f *Facts) { f.Dir.MountOptions = "discard,rw" }, Warning, "with discard"},
@@ -101,7 +101,7 @@ func TestWhatSpoilsResultsIsFound(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotKnownIsNotAFinding(t *testing.T) {
+func TestCheck_IgnoresUnknownFacts(t *testing.T) {
 	f := quiet()
 	f.Kernel, f.Governor, f.Clocksource, f.DirtyRatio, f.DirtyBytes, f.Swappiness = "", "", "", "", "", ""
 	f.AvailableBytes, f.MaxMapCount, f.PSI = 0, 0, nil
@@ -111,7 +111,7 @@ func TestWhatIsNotKnownIsNotAFinding(t *testing.T) {
 	}
 }
 
-func TestRootIsExemptFromMemlock(t *testing.T) {
+func TestCheck_RootIsExemptFromMemlockLimit(t *testing.T) {
 	f := quiet()
 	f.MemlockBytes, f.Root = 8*mib, true
 	if found := check(f); len(found) != 0 {
@@ -119,7 +119,7 @@ func TestRootIsExemptFromMemlock(t *testing.T) {
 	}
 }
 
-func TestGravestFindingsComeFirst(t *testing.T) {
+func TestCheck_SortsFindingsBySeverity(t *testing.T) {
 	f := quiet()
 	f.Modified = true          // note
 	f.CPUs = 2                 // warning
@@ -137,7 +137,7 @@ func TestGravestFindingsComeFirst(t *testing.T) {
 	}
 }
 
-func TestKernelReleasesAreCompared(t *testing.T) {
+func TestOlderThan_ComparesKernelReleases(t *testing.T) {
 	for _, c := range []struct {
 		release string
 		want    bool
@@ -148,7 +148,7 @@ func TestKernelReleasesAreCompared(t *testing.T) {
 	}
 }
 
-func TestDiffNamesLastingDifferencesOnly(t *testing.T) {
+func TestDiff_IgnoresVolatileFacts(t *testing.T) {
 	a, b := quiet(), quiet()
 	b.Kernel, b.Dir.FileSystem, b.Governor = "6.19.0", "xfs", ""
 	b.AvailableBytes, b.PSI, b.Load1, b.Dir.AvailableBytes, b.ClockReadNs = 1, &Pressure{IOSome: 3}, 9, 1, 99
@@ -165,7 +165,7 @@ func TestDiffNamesLastingDifferencesOnly(t *testing.T) {
 	}
 }
 
-func TestFactsComeBackFromJSON(t *testing.T) {
+func TestFacts_RoundTripThroughJSON(t *testing.T) {
 	want := Collect(t.TempDir())
 	b, err := json.Marshal(want)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// Collect reads the facts for a run in dir, or, if that does not exist yet, in the
-// nearest directory above it. It takes a few milliseconds.
+// Collect gathers facts about the machine and about the file system that holds dir. If dir does not
+// exist yet, it uses the nearest existing parent. It takes a few milliseconds.
 func Collect(dir string) Facts {
 	f := Facts{
 		OS:         runtime.GOOS,
@@ -40,13 +40,13 @@ func Collect(dir string) Facts {
 	return f
 }
 
-// Memory returns how many bytes of memory this process may use, of the machine or of the
-// tightest control group, and how many of them can be taken without paging out.
+// Memory returns the number of bytes that this process may use, which is the machine's memory or
+// the tightest cgroup limit, and how many of them are available without swapping.
 func Memory() (total, available int64, err error) {
 	var f Facts
 	f.memory()
 	if f.MemoryBytes == 0 || f.AvailableBytes == 0 {
-		return 0, 0, fmt.Errorf("free memory is not known: %s", strings.Join(f.Unknown, "; "))
+		return 0, 0, fmt.Errorf("cannot determine the available memory: %s", strings.Join(f.Unknown, "; "))
 	}
 	total = int64(f.MemoryBytes)
 	if limit := int64(f.Cgroup.MemoryBytes); limit > 0 {
@@ -55,20 +55,20 @@ func Memory() (total, available int64, err error) {
 	return total, int64(f.AvailableBytes), nil
 }
 
-// MemoryLimitHits is how often the control groups of this process have reached a limit of
-// memory since they were created; 0 where that is not known.
+// MemoryLimitHits returns how often this process's cgroups have reached their memory limit since
+// they were created, or 0 if that is unknown.
 func MemoryLimitHits() uint64 {
 	var f Facts
 	f.memory()
 	return f.Cgroup.LimitHits
 }
 
-// unknown notes that something could not be read.
+// unknown records that a fact could not be read, and why.
 func (f *Facts) unknown(what string, err error) {
 	f.Unknown = append(f.Unknown, fmt.Sprintf("%s: %v", what, err))
 }
 
-// nearest returns dir or the first directory above it that exists.
+// nearest returns dir if it exists, and otherwise its nearest existing parent.
 func nearest(dir string) string {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -86,8 +86,8 @@ func nearest(dir string) string {
 	}
 }
 
-// clockReadNs measures one time.Now: the least of several rounds, in which nothing
-// interfered.
+// clockReadNs measures the cost of one call of time.Now in nanoseconds. It uses the fastest of
+// several rounds, to exclude interference.
 func clockReadNs() float64 {
 	const rounds, reads = 20, 1000
 	least := time.Duration(1<<63 - 1)
@@ -101,8 +101,8 @@ func clockReadNs() float64 {
 	return float64(least.Nanoseconds()) / reads
 }
 
-// revision reads the commit that the program was built from. "go run" and "go test" do
-// not stamp it; then it is that of the checkout they run in.
+// revision records the Git commit that the program was built from. Binaries built by "go run" and
+// "go test" do not contain it, so it falls back to the checkout in the working directory.
 func (f *Facts) revision() {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
@@ -137,7 +137,7 @@ func (f *Facts) checkoutRevision() error {
 	// The working directory may belong to some other project.
 	module, err := os.ReadFile(filepath.Join(top, "go.mod"))
 	if err != nil || !strings.HasPrefix(string(module), "module commitlab\n") {
-		return fmt.Errorf("not in a checkout of commitlab: %s", top)
+		return fmt.Errorf("the working directory is in %s, which is not a checkout of commitlab", top)
 	}
 	if f.Revision, err = git("rev-parse", "HEAD"); err != nil {
 		return err

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// system reads the machine, the limits and the volume of dir from /proc, /sys
-// and system calls.
+// system collects facts about the machine, the process's limits and the volume that holds dir,
+// using /proc, /sys and system calls.
 func (f *Facts) system(dir string) {
 	s, ok := f.source()
 	if !ok {
@@ -30,7 +30,7 @@ func (f *Facts) system(dir string) {
 	f.Virtualisation = s.virtualisation()
 }
 
-// memory reads what Memory returns.
+// memory collects only the facts about memory and cgroup limits.
 func (f *Facts) memory() {
 	if s, ok := f.source(); ok {
 		s.memory()
@@ -45,14 +45,14 @@ func (f *Facts) source() (s source, ok bool) {
 	return s, s.try("proc", err)
 }
 
-// source is the two pseudo file systems that facts come from; tests use others.
+// source reads facts from /proc and /sys. Tests point it at fake directory trees.
 type source struct {
 	*Facts
 	proc              procfs.FS
 	procRoot, sysRoot string
 }
 
-// try reports whether err is nil, and notes as unknown what could not be read.
+// try reports whether err is nil. If it is not, try adds the error to Facts.Unknown.
 func (s *source) try(what string, err error) bool {
 	if err != nil {
 		s.unknown(what, err)
@@ -60,7 +60,7 @@ func (s *source) try(what string, err error) bool {
 	return err == nil
 }
 
-// sys reads one line below /sys; "" if there is none.
+// sys returns the trimmed contents of a file under /sys, or "" if it cannot be read.
 func (s *source) sys(path ...string) string {
 	b, err := os.ReadFile(filepath.Join(append([]string{s.sysRoot}, path...)...))
 	if err != nil {
@@ -69,15 +69,15 @@ func (s *source) sys(path ...string) string {
 	return strings.TrimSpace(string(b))
 }
 
-// sysctl reads one kernel setting; "" if there is none.
+// sysctl returns the value of a kernel setting, or "" if it cannot be read.
 func (s *source) sysctl(name string) string {
 	v, err := s.proc.SysctlStrings(name)
 	s.try(name, err)
 	return strings.Join(v, " ")
 }
 
-// selected returns the choice in brackets of a list such as
-// "always [madvise] never", or the whole text if there is none.
+// selected returns the bracketed choice in a list such as "always [madvise] never". If there are no
+// brackets, it returns the whole text.
 func selected(list string) string {
 	_, choice, _ := strings.Cut(list, "[")
 	if choice, _, ok := strings.Cut(choice, "]"); ok {
@@ -91,7 +91,8 @@ func (s *source) kernel() {
 	if s.try("kernel", unix.Uname(&u)) {
 		s.Kernel = unix.ByteSliceToString(u.Release[:])
 	}
-	// No file has this descriptor: a kernel that can count answers EBADF.
+	// Probe with an invalid descriptor: a kernel that has cachestat returns EBADF rather than
+	// ENOSYS.
 	if err := unix.Cachestat(^uint(0), &unix.CachestatRange{}, &unix.Cachestat_t{}, 0); errors.Is(err, unix.ENOSYS) {
 		s.unknown("pages of a file in the page cache", err)
 	}
@@ -137,8 +138,8 @@ func (s *source) memory() {
 	s.THPShmem = selected(s.sys("kernel/mm/transparent_hugepage/shmem_enabled"))
 }
 
-// freePageReporting reads bit 5 of the features that the guest's balloon has agreed upon
-// with its host (Virtual I/O Device specification 1.2, 5.5.3).
+// freePageReporting reports whether the virtio balloon device has negotiated free page reporting
+// with the hypervisor. This is feature bit 5 (Virtual I/O Device specification 1.2, section 5.5.3).
 func (s *source) freePageReporting() bool {
 	const reporting = 5
 	found, _ := filepath.Glob(filepath.Join(s.sysRoot, "bus/virtio/drivers/virtio_balloon/virtio*"))
@@ -166,19 +167,21 @@ func (s *source) pressure() {
 	s.PSI = s.psi(func(l *procfs.PSILine) float64 { return l.Avg10 })
 }
 
-// waited is for how many microseconds tasks have waited so far.
+// waited returns the cumulative pressure stall times in microseconds, or nil if the kernel does not
+// report them.
 func (s *source) waited() *Pressure {
 	return s.psi(func(l *procfs.PSILine) float64 { return float64(l.Total) })
 }
 
-// psi returns one figure of each line; nil where the kernel has none.
+// psi reads the pressure stall information in /proc/pressure and applies value to each line. It
+// returns nil if the kernel does not support PSI.
 func (s *source) psi(value func(*procfs.PSILine) float64) *Pressure {
 	var p Pressure
 	for _, r := range []struct {
 		name       string
 		some, full *float64
 	}{
-		{"cpu", &p.CPUSome, nil}, // a whole machine cannot wait for its own CPUs
+		{"cpu", &p.CPUSome, nil}, // "full" CPU pressure is undefined for a whole machine
 		{"memory", &p.MemorySome, &p.MemoryFull},
 		{"io", &p.IOSome, &p.IOFull},
 	} {
@@ -216,8 +219,8 @@ func (s *source) limits() {
 	}
 }
 
-// virtualisation names what the program runs in. A container inside of a
-// virtual machine is named with it.
+// virtualisation describes the virtual machine and the container that the program runs in. It
+// returns "" if it detects neither.
 func (s *source) virtualisation() string {
 	var in []string
 	if v := s.sys("hypervisor/type"); v != "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-func TestCollectKnowsThisMachine(t *testing.T) {
+func TestCollect_ReadsBasicFacts(t *testing.T) {
 	dir := t.TempDir()
 	f := Collect(filepath.Join(dir, "not", "there", "yet"))
 	if f.OS != "linux" || f.Kernel == "" || f.CPUs != runtime.NumCPU() || f.GoVersion != runtime.Version() || f.PageBytes != os.Getpagesize() {
@@ -31,7 +31,7 @@ func TestCollectKnowsThisMachine(t *testing.T) {
 	}
 }
 
-func TestPreflightOfThisMachineGivesReasons(t *testing.T) {
+func TestCheck_ExplainsEveryFinding(t *testing.T) {
 	for _, g := range check(Collect(t.TempDir())) {
 		if g.What == "" || g.Why == "" {
 			t.Errorf("finding without a reason: %+v", g)
@@ -39,7 +39,7 @@ func TestPreflightOfThisMachineGivesReasons(t *testing.T) {
 	}
 }
 
-func TestTmpfsIsFound(t *testing.T) {
+func TestCheck_ReportsTmpfs(t *testing.T) {
 	dir, err := os.MkdirTemp("/dev/shm", "preflight")
 	if err != nil {
 		t.Skipf("no /dev/shm to write to: %v", err)
@@ -54,7 +54,7 @@ func TestTmpfsIsFound(t *testing.T) {
 	}
 }
 
-// tree writes files below a fresh directory.
+// tree creates the given files in a new temporary directory and returns its path.
 func tree(t *testing.T, files map[string]string) string {
 	t.Helper()
 	root := t.TempDir()
@@ -70,8 +70,9 @@ func tree(t *testing.T, files map[string]string) string {
 	return root
 }
 
-// A machine with everything that this one may not have.
-func TestFactsComeFromProcAndSys(t *testing.T) {
+// The test uses fake /proc and /sys trees, so that it covers features that the real machine may not
+// have.
+func TestCollect_ParsesProcAndSys(t *testing.T) {
 	proc := tree(t, map[string]string{
 		"cpuinfo": "processor\t: 0\nvendor_id\t: GenuineIntel\nmodel name\t: Xeon\nflags\t\t: fpu hypervisor\n\n" +
 			"processor\t: 1\nvendor_id\t: GenuineIntel\nmodel name\t: Xeon\nflags\t\t: fpu hypervisor\n\n",
@@ -140,7 +141,7 @@ func TestFactsComeFromProcAndSys(t *testing.T) {
 		t.Error("(-want +got)\n" + d)
 	}
 	if len(unknown) != 6 || !strings.HasPrefix(unknown[0], "vm.dirty_background_ratio: ") {
-		t.Errorf("unknown is %q, want the six settings that this tree lacks", unknown)
+		t.Errorf("Unknown is %q, want the six settings that are missing from the fake tree", unknown)
 	}
 
 	f.Dir.Source = "/dev/nvme0n1p3"
@@ -156,11 +157,11 @@ func TestFactsComeFromProcAndSys(t *testing.T) {
 	}
 }
 
-func TestMountOfADirectory(t *testing.T) {
+func TestMountOf_FindsTheDeepestMount(t *testing.T) {
 	mounts := []*procfs.MountInfo{
 		{MountID: 1, MountPoint: "/", MajorMinorVer: "8:1"},
 		{MountID: 2, MountPoint: "/data", MajorMinorVer: "8:2"},
-		{MountID: 3, MountPoint: "/data", MajorMinorVer: "8:3"}, // hides the one before
+		{MountID: 3, MountPoint: "/data", MajorMinorVer: "8:3"}, // mounted over the previous entry
 		{MountID: 4, MountPoint: "/database", MajorMinorVer: "8:4"},
 		{MountID: 5, MountPoint: "/btrfs", MajorMinorVer: "0:50"},
 	}
@@ -184,7 +185,7 @@ func TestMountOfADirectory(t *testing.T) {
 	}
 }
 
-func TestTightestCgroupLimitRules(t *testing.T) {
+func TestCgroup_TightestLimitApplies(t *testing.T) {
 	v2 := tree(t, map[string]string{
 		"memory.max":       "max\n",
 		"a/memory.max":     "1073741824\n",
@@ -207,7 +208,8 @@ func TestTightestCgroupLimitRules(t *testing.T) {
 			CgroupLimits{Version: 2}},
 		{"version 1", []*procfs.MountInfo{{FSType: "cgroup", MountPoint: cpu, Root: "/", SuperOptions: map[string]string{"cpu": ""}}},
 			[]procfs.Cgroup{{Controllers: []string{"cpu"}, Path: "/g"}}, CgroupLimits{Version: 1, CPUs: 0.5}},
-		// A container sees its own group at the mount point, by the host's path.
+		// A container sees its own cgroup at the mount point, although the path is that on the
+		// host.
 		{"container", []*procfs.MountInfo{{FSType: "cgroup", MountPoint: memory, Root: "/docker/x", SuperOptions: map[string]string{"memory": ""}}},
 			[]procfs.Cgroup{{Controllers: []string{"memory"}, Path: "/docker/x"}}, CgroupLimits{Version: 1, MemoryBytes: 4096}},
 		{"container, path outside", []*procfs.MountInfo{{FSType: "cgroup", MountPoint: memory, Root: "/docker/x", SuperOptions: map[string]string{"memory": ""}}},
@@ -224,9 +226,9 @@ func TestTightestCgroupLimitRules(t *testing.T) {
 	}
 }
 
-// apache/rocketmq-docker#93: sizes were taken from the memory of the machine, and the
-// process was killed in a container that has less.
-func TestAvailableMemoryIsThatOfTheControlGroup(t *testing.T) {
+// Available memory must respect the cgroup limit. A process that sizes itself by the machine's
+// memory gets killed in a smaller container (apache/rocketmq-docker#93).
+func TestCgroup_LimitsAvailableMemory(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		mount *procfs.MountInfo

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// system has nothing to read on this operating system.
+// system records that machine facts are unavailable on systems other than Linux.
 func (f *Facts) system(string) {
 	f.unknown("machine", errors.ErrUnsupported)
 }
 
 func (f *Facts) memory() { f.system("") }
 
-// ReadActivity has nothing to read on this operating system.
+// ReadActivity returns an empty snapshot on systems other than Linux.
 func (f Facts) ReadActivity() Activity { return Activity{at: time.Now()} }

@@ -8,15 +8,15 @@ import (
 	"slices"
 )
 
-// Difference is one fact that two runs do not share.
+// Difference is a fact about the machine that has different values in two runs.
 type Difference struct {
-	Fact string `json:"fact"` // by its JSON name; "dir.file_system"
-	A    string `json:"a"`    // "" where it is not known
+	Fact string `json:"fact"` // JSON name, such as "dir.file_system"
+	A    string `json:"a"`    // "" if unknown
 	B    string `json:"b"`
 }
 
-// volatile are the facts that differ between any two runs and matter only when they
-// are extreme, which Check reports.
+// volatile lists the facts that Diff ignores because they differ between any two runs. Check
+// reports them if they are extreme.
 var volatile = map[string]bool{
 	"available_bytes": true, "dir.available_bytes": true, "dir.path": true,
 	"clock_read_ns": true, "steal_fraction": true, "load_1min": true,
@@ -24,8 +24,8 @@ var volatile = map[string]bool{
 	"psi.io_some": true, "cgroup.limit_hits": true, "psi.io_full": true, "unknown": true,
 }
 
-// Diff lists the lasting facts in which f and g differ, sorted by name. Those
-// that change from minute to minute (free memory, load) are left out.
+// Diff returns the facts that differ between f and g, sorted by name. It ignores facts that change
+// constantly, such as free memory and load.
 func (f Facts) Diff(g Facts) []Difference {
 	a, b := f.flat(), g.flat()
 	names := maps.Clone(a)
@@ -39,18 +39,18 @@ func (f Facts) Diff(g Facts) []Difference {
 	return list
 }
 
-// flat returns the facts by their JSON names, those of nested objects with the
-// outer name in front.
+// flat returns all facts keyed by their JSON names. Nested fields have dotted names, such as
+// "dir.file_system".
 func (f Facts) flat() map[string]string {
 	b, err := json.Marshal(f)
 	if err != nil {
-		panic(fmt.Sprintf("host: facts are not plain data: %v", err))
+		panic(fmt.Sprintf("host: cannot encode the machine facts as JSON: %v", err))
 	}
 	numbers := json.NewDecoder(bytes.NewReader(b))
-	numbers.UseNumber() // keeps their notation
+	numbers.UseNumber() // keep numbers exactly as formatted
 	var object map[string]any
 	if err := numbers.Decode(&object); err != nil {
-		panic(fmt.Sprintf("host: facts are not an object: %v", err))
+		panic(fmt.Sprintf("host: cannot decode the machine facts as a JSON object: %v", err))
 	}
 	all := make(map[string]string)
 	flatten("", object, all)

@@ -1,11 +1,12 @@
-// Package host reads facts about the machine that a result depends on, and warns of
-// what would spoil a result on it.
+// Package host collects facts about the machine that affect benchmark results, and warns about
+// conditions that would distort them.
 //
-// [Collect] fills [Facts], which is stored with every run: two results are comparable
-// only as far as their facts agree, and [Facts.Diff] lists where they do not.
-// [Check] returns findings, each with its reason and what to do about it.
+// [Collect] returns the [Facts] that are stored with every run. [Facts.Diff] lists the differences
+// between two machines, which limit how far their results can be compared. [Check] returns a list
+// of findings, each with an explanation and advice. [Place] assigns CPUs to the workers of a load
+// generator.
 //
-// Reading never fails as a whole: a container hides files, another operating
-// system has none of them. What could not be read is named in Facts.Unknown.
-// Nothing here changes a setting, and nothing runs while a run is measured.
+// Collect never fails, although containers hide some files and other operating systems have none of
+// them. Facts that cannot be read are listed in Facts.Unknown. This package changes no system
+// settings, and collects nothing during a measurement.
 package host

@@ -1,10 +1,9 @@
 package host
 
-// Facts describes the machine, the process and the directory of a run, as far
-// as they are known. Every field is optional: what could not be read is left
-// at its zero value and named in Unknown.
+// Facts describes the machine, the process and the store directory of a benchmark run. A fact that
+// could not be read keeps its zero value and is listed in Unknown.
 type Facts struct {
-	// Machine.
+	// The machine's hardware and operating system.
 	Hostname       string  `json:"hostname,omitempty"`
 	OS             string  `json:"os"`
 	Arch           string  `json:"arch"`
@@ -15,19 +14,20 @@ type Facts struct {
 	Governor       string  `json:"governor,omitempty"`    // CPU frequency governor of CPU 0
 	MaxMHz         float64 `json:"max_mhz,omitempty"`
 	Clocksource    string  `json:"clocksource,omitempty"`
-	ClockReadNs    float64 `json:"clock_read_ns,omitempty"` // cost of one time.Now
+	ClockReadNs    float64 `json:"clock_read_ns,omitempty"` // cost of one call of time.Now
 	MemoryBytes    uint64  `json:"memory_bytes,omitempty"`
-	AvailableBytes uint64  `json:"available_bytes,omitempty"` // to this process, in its control group
+	AvailableBytes uint64  `json:"available_bytes,omitempty"` // available within the cgroup limit
 	SwapBytes      uint64  `json:"swap_bytes,omitempty"`
 	PageBytes      int     `json:"page_bytes"`
-	// FreePageReporting: memory that is free goes back to the host after some seconds.
+	// FreePageReporting reports whether this virtual machine returns free memory to the hypervisor
+	// after a few seconds.
 	FreePageReporting bool `json:"free_page_reporting,omitempty"`
 
-	Virtualisation string  `json:"virtualisation,omitempty"` // hypervisor or container, "" if none was seen
-	StealFraction  float64 `json:"steal_fraction,omitempty"` // of the CPU time since boot that was wanted
+	Virtualisation string  `json:"virtualisation,omitempty"` // hypervisor and container, if any
+	StealFraction  float64 `json:"steal_fraction,omitempty"` // of non-idle CPU time since boot
 	Load1          float64 `json:"load_1min,omitempty"`
 
-	// Kernel settings that decide how mapped files behave.
+	// Kernel settings that affect memory-mapped files.
 	THP                  string `json:"thp,omitempty"` // transparent_hugepage/enabled
 	THPShmem             string `json:"thp_shmem,omitempty"`
 	DirtyRatio           string `json:"dirty_ratio,omitempty"`
@@ -39,63 +39,64 @@ type Facts struct {
 	Swappiness           string `json:"swappiness,omitempty"`
 	MaxMapCount          uint64 `json:"max_map_count,omitempty"`
 
-	// Limits of the process. Unlimited is the largest uint64.
-	MemlockBytes uint64       `json:"memlock_bytes"`
-	OpenFiles    uint64       `json:"open_files"`
-	AddressBytes uint64       `json:"address_bytes,omitempty"` // of address space; 0 for no limit
+	// Resource limits of the process. The largest uint64 means unlimited.
+	MemlockBytes uint64 `json:"memlock_bytes"`
+	OpenFiles    uint64 `json:"open_files"`
+	// AddressBytes is the address space limit, or 0 if there is none.
+	AddressBytes uint64       `json:"address_bytes,omitempty"`
 	Root         bool         `json:"root"`
 	Cgroup       CgroupLimits `json:"cgroup"`
 
-	// PSI at the time of reading; nil where the kernel has none.
+	// PSI is the kernel's pressure stall information at the time of collection, or nil if it is not
+	// supported.
 	PSI *Pressure `json:"psi,omitempty"`
 
-	// The directory that was measured.
+	// Dir describes the volume that holds the store's files.
 	Dir Volume `json:"dir"`
 
-	// The program.
+	// The benchmark program and its Go runtime.
 	GoVersion  string `json:"go_version"`
 	GOMAXPROCS int    `json:"gomaxprocs"`
-	SliceNs    int64  `json:"slice_ns,omitempty"` // of a thread; 0 if unknown
+	SliceNs    int64  `json:"slice_ns,omitempty"` // scheduler time slice; 0 if unknown
 	GOGC       string `json:"gogc,omitempty"`
 	GOMEMLIMIT string `json:"gomemlimit,omitempty"`
 	GODEBUG    string `json:"godebug,omitempty"`
 	Revision   string `json:"revision,omitempty"` // git commit the program was built from
-	Modified   bool   `json:"modified,omitempty"` // built from a tree with changes
+	Modified   bool   `json:"modified,omitempty"` // built with uncommitted changes
 
-	Unknown []string `json:"unknown,omitempty"` // what could not be read, and why
+	Unknown []string `json:"unknown,omitempty"` // facts that could not be read, with the reasons
 }
 
-// Volume is the file system and the device below a directory.
+// Volume describes the file system and the block device that hold a directory.
 type Volume struct {
 	Path           string `json:"path,omitempty"`
 	FileSystem     string `json:"file_system,omitempty"` // ext4, xfs, tmpfs, …
 	MountPoint     string `json:"mount_point,omitempty"`
-	MountOptions   string `json:"mount_options,omitempty"` // sorted, comma-separated; per mount and per file system
-	ReadOnly       bool   `json:"read_only,omitempty"`     // to this process
+	MountOptions   string `json:"mount_options,omitempty"` // sorted and comma-separated
+	ReadOnly       bool   `json:"read_only,omitempty"`     // not writable by this process
 	Source         string `json:"source,omitempty"`
 	Device         string `json:"device,omitempty"` // kernel name: vda, nvme0n1
 	DeviceModel    string `json:"device_model,omitempty"`
 	Rotational     string `json:"rotational,omitempty"` // "yes" or "no", as the device reports
-	Scheduler      string `json:"scheduler,omitempty"`  // the one in use
+	Scheduler      string `json:"scheduler,omitempty"`  // active I/O scheduler
 	WriteCache     string `json:"write_cache,omitempty"`
 	ReadAheadKiB   uint64 `json:"read_ahead_kib,omitempty"`
-	Journal        string `json:"journal,omitempty"` // "yes", "no" or "" (not known)
+	Journal        string `json:"journal,omitempty"` // "yes", "no", or "" if unknown
 	TotalBytes     uint64 `json:"total_bytes,omitempty"`
 	AvailableBytes uint64 `json:"available_bytes,omitempty"`
 }
 
-// CgroupLimits is what the control group of the process allows. Zero means no
-// limit.
+// CgroupLimits holds the CPU and memory limits of the process's cgroup. Zero means no limit.
 type CgroupLimits struct {
 	Version     int     `json:"version,omitempty"` // 1 or 2
 	CPUs        float64 `json:"cpus,omitempty"`    // quota divided by period
 	MemoryBytes uint64  `json:"memory_bytes,omitempty"`
-	// LimitHits is how often memory had reached a limit since the groups were created.
+	// LimitHits is how often the memory limit has been reached since the cgroup was created.
 	LimitHits uint64 `json:"limit_hits,omitempty"`
 }
 
-// Pressure is the share of the last ten seconds, in percent, in which some or
-// all tasks waited for a resource.
+// Pressure holds Linux pressure stall information (PSI): the percentage of time in which some
+// tasks, or all tasks, were waiting for a resource. In Facts it covers the last ten seconds.
 type Pressure struct {
 	CPUSome    float64 `json:"cpu_some"`
 	MemorySome float64 `json:"memory_some"`

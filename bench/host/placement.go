@@ -11,11 +11,11 @@ import (
 	"strings"
 )
 
-// CPUs is a set of logical processors, ascending. Its text is that of the kernel and of
-// taskset: "0-3,8".
+// CPUs is a set of logical CPU numbers in ascending order. Its text form is the one that the kernel
+// and taskset use, such as "0-3,8".
 type CPUs []int
 
-// ParseCPUs reads a set of processors.
+// parseCPUs parses a CPU list such as "0-3,8".
 func parseCPUs(text string) (CPUs, error) {
 	var set CPUs
 	for part := range strings.SplitSeq(strings.TrimSpace(text), ",") {
@@ -26,7 +26,7 @@ func parseCPUs(text string) (CPUs, error) {
 			to, err = strconv.Atoi(last)
 		}
 		if err != nil || from < 0 || to < from || to >= maxCPUs {
-			return nil, fmt.Errorf("%q is no list of processors such as 0-3,8", text)
+			return nil, fmt.Errorf("%q is not a list of CPUs such as 0-3,8", text)
 		}
 		for cpu := from; cpu <= to; cpu++ {
 			set = append(set, cpu)
@@ -36,7 +36,7 @@ func parseCPUs(text string) (CPUs, error) {
 	return slices.Compact(set), nil
 }
 
-// maxCPUs is how many processors the kernel's masks hold here.
+// maxCPUs is the number of CPUs that an affinity mask can hold.
 const maxCPUs = 1024
 
 func (c CPUs) String() string {
@@ -56,17 +56,17 @@ func (c CPUs) String() string {
 	return strings.Join(parts, ",")
 }
 
-// A Placement gives the workers of a load generator processors of their own, and all
-// other threads of the run, the target's services among them, the others.
+// A Placement reserves some CPUs for the load generator's workers. All other threads, including the
+// store's background services, run on the remaining CPUs.
 type Placement struct{ Workers, Services CPUs }
 
-// placedFrom is the number of processors from which workers are placed by default. On
-// fewer the services would have one, or none.
+// minPlacementCPUs is the smallest number of CPUs for which workers are pinned by default. With
+// fewer, the store's background services would get at most one CPU.
 const minPlacementCPUs = 4
 
-// Place returns where this number of workers run: on the processors that text lists, or by
-// default ("") on as many as there are workers, if the process may use at least 4 and half
-// of them are enough. It returns nil for "none", and where there is nothing to place.
+// Place chooses CPUs for the given number of workers. text is a CPU list, "none" or "". With "",
+// each worker gets one CPU, provided that the process may use at least four CPUs and the workers
+// need at most half of them. Place returns nil if the workers should not be pinned.
 func Place(text string, workers int) (*Placement, error) {
 	if text == "none" {
 		return nil, nil
@@ -86,11 +86,11 @@ func Place(text string, workers int) (*Placement, error) {
 	rest := slices.DeleteFunc(slices.Clone(all), func(cpu int) bool { return slices.Contains(chosen, cpu) })
 	switch {
 	case len(rest) != len(all)-len(chosen):
-		return nil, fmt.Errorf("processors %s: this process may use %s", chosen, all)
+		return nil, fmt.Errorf("cannot pin workers to CPUs %s: this process may use only CPUs %s", chosen, all)
 	case len(rest) == 0:
-		return nil, fmt.Errorf("processors %s are all that this process may use: none is left for the store's services", chosen)
+		return nil, fmt.Errorf("cannot pin workers to CPUs %s: no CPU would be left for the store's background services", chosen)
 	case workers > len(all):
-		return nil, fmt.Errorf("%d workers on %d processors cannot be placed: each needs a thread of its own", workers, len(all))
+		return nil, fmt.Errorf("cannot pin %d workers to CPUs: there must not be more workers than the %d available CPUs", workers, len(all))
 	}
 	return newPlacement(chosen, rest), nil
 }
@@ -101,7 +101,7 @@ func newPlacement(workers, services CPUs) *Placement {
 	return &Placement{Workers: workers, Services: services}
 }
 
-// String names the processors, and their NUMA nodes.
+// String describes the placement, including the NUMA nodes of its CPUs.
 func (p *Placement) String() string {
 	return fmt.Sprintf("workers on CPU %s%s, all else on %s%s", p.Workers, nodes(sysNode, p.Workers), p.Services, nodes(sysNode, p.Services))
 }
@@ -111,7 +111,8 @@ const (
 	sysNode = "/sys/devices/system/node"
 )
 
-// core is a number that hardware threads of one core share.
+// core returns an identifier for the physical core of a logical CPU. Hardware threads of the same
+// core have the same identifier.
 func core(cpu int) int {
 	text, err := os.ReadFile(fmt.Sprintf("%s/cpu%d/topology/thread_siblings_list", sysCPU, cpu))
 	if err != nil {
@@ -124,7 +125,8 @@ func core(cpu int) int {
 	return siblings[0]
 }
 
-// nodes names the NUMA nodes of a set, "" where the kernel lists none in dir.
+// nodes describes the NUMA nodes that the given CPUs belong to. It returns "" if the kernel lists
+// no such nodes in dir.
 func nodes(dir string, set CPUs) string {
 	all, _ := filepath.Glob(filepath.Join(dir, "node[0-9]*")) // the pattern is well formed
 	var names []string
@@ -133,7 +135,7 @@ func nodes(dir string, set CPUs) string {
 		if err != nil {
 			continue
 		}
-		cpus, _ := parseCPUs(string(text)) // a node without processors has an empty list
+		cpus, _ := parseCPUs(string(text)) // a node without CPUs has an empty list
 		if slices.ContainsFunc(set, func(cpu int) bool { return slices.Contains(cpus, cpu) }) {
 			names = append(names, strings.TrimPrefix(filepath.Base(node), "node"))
 		}
@@ -144,15 +146,15 @@ func nodes(dir string, set CPUs) string {
 	return " (NUMA node " + strings.Join(names, ", ") + ")"
 }
 
-// errPlacement wraps why threads could not be placed.
-var errPlacement = errors.New("place threads on processors")
+// errPlacement is the prefix of errors from setting a thread's CPU affinity.
+var errPlacement = errors.New("pin threads to CPUs")
 
-// Bind puts the calling thread on the processors of the workers, or back on those of the
-// services. It is for a process for which Services.BindProcess has succeeded.
+// Bind pins the calling thread to the workers' CPUs if worker is true, and to the services' CPUs
+// otherwise. Call it only after Services.BindProcess has succeeded.
 func (p *Placement) Bind(worker bool) {
 	cpus := p.Services
 	if worker {
 		cpus = p.Workers
 	}
-	_ = cpus.Bind() // the same call has worked for the whole process
+	_ = cpus.bind(0) // BindProcess has shown that setting the affinity works
 }

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// allowedCPUs are those that this process may use.
+// allowedCPUs returns the CPUs that this process may run on.
 func allowedCPUs() (all CPUs) {
 	var set unix.CPUSet
 	if unix.SchedGetaffinity(os.Getpid(), &set) != nil {
@@ -23,24 +23,21 @@ func allowedCPUs() (all CPUs) {
 	return all
 }
 
-// Bind leaves the calling thread on these processors.
-func (c CPUs) Bind() error { return c.bind(0) }
-
+// bind pins a thread to the CPUs in c. Thread 0 is the calling thread.
 func (c CPUs) bind(thread int) error {
 	var set unix.CPUSet
 	for _, cpu := range c {
 		set.Set(cpu)
 	}
 	if err := unix.SchedSetaffinity(thread, &set); err != nil {
-		return fmt.Errorf("%w: thread %d on %s: %w", errPlacement, thread, c, err)
+		return fmt.Errorf("%w: thread %d, CPUs %s: %w", errPlacement, thread, c, err)
 	}
 	return nil
 }
 
-// BindProcess leaves all threads of this process on these processors, and those that they
-// start.
+// BindProcess pins all threads of this process to the CPUs in c. New threads inherit the setting.
 func (c CPUs) BindProcess() error {
-	for range 3 { // a thread may start another while they are listed
+	for range 3 { // repeat, because new threads may start during a pass
 		threads, err := os.ReadDir("/proc/self/task")
 		if err != nil {
 			return fmt.Errorf("%w: %w", errPlacement, err)
@@ -50,7 +47,7 @@ func (c CPUs) BindProcess() error {
 			if err == nil {
 				err = c.bind(id)
 			}
-			if err != nil && !errors.Is(err, unix.ESRCH) { // it has ended
+			if err != nil && !errors.Is(err, unix.ESRCH) { // ESRCH: the thread has exited
 				return err
 			}
 		}

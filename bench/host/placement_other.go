@@ -6,8 +6,7 @@ import "errors"
 
 func allowedCPUs() CPUs { return nil }
 
-// Bind is not available here.
-func (c CPUs) Bind() error { return errors.Join(errPlacement, errors.ErrUnsupported) }
+func (c CPUs) bind(int) error { return errors.Join(errPlacement, errors.ErrUnsupported) }
 
-// BindProcess is not available here.
-func (c CPUs) BindProcess() error { return c.Bind() }
+// BindProcess returns an error, because pinning threads is supported only on Linux.
+func (c CPUs) BindProcess() error { return c.bind(0) }

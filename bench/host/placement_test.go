@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 )
 
-func TestCPUListsAreThoseOfTheKernel(t *testing.T) {
+func TestCPUs_UseTheKernelListFormat(t *testing.T) {
 	for text, want := range map[string]string{"0": "0", "0-3,8": "0-3,8", "8,1,0,9,8\n": "0-1,8-9", "5-5": "5"} {
 		set, err := parseCPUs(text)
 		if err != nil || set.String() != want {
@@ -21,8 +21,8 @@ func TestCPUListsAreThoseOfTheKernel(t *testing.T) {
 	}
 }
 
-// Each worker needs a processor, and the services one at least.
-func TestPlacementLeavesServicesAProcessor(t *testing.T) {
+// A placement must give each worker a CPU and leave at least one CPU for the store's services.
+func TestPlace_LeavesACPUForServices(t *testing.T) {
 	all := allowedCPUs()
 	if len(all) == 0 {
 		t.Skip("this system has no sched_getaffinity")
@@ -30,7 +30,7 @@ func TestPlacementLeavesServicesAProcessor(t *testing.T) {
 	if p, err := Place("none", 1); p != nil || err != nil {
 		t.Errorf("none is %v (%v), want no placement", p, err)
 	}
-	for text, want := range map[string]string{all.String(): "none is left", "1023": "this process may use"} {
+	for text, want := range map[string]string{all.String(): "no CPU would be left", "1023": "this process may use"} {
 		if p, err := Place(text, 1); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("workers on %s: %v, %v, want an error with %q", text, p, err, want)
 		}
@@ -47,7 +47,7 @@ func TestPlacementLeavesServicesAProcessor(t *testing.T) {
 	}
 }
 
-func TestNUMANodeIsNamedAlsoWhereThereIsOne(t *testing.T) {
+func TestPlacement_ListsNUMANodes(t *testing.T) {
 	for want, files := range map[string]fstest.MapFS{
 		"":                  {},
 		" (NUMA node 0)":    {"node0/cpulist": {Data: []byte("0-3\n")}},

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Slice is how long the calling thread runs before a waiting one gets its processor,
-// if nothing more urgent wakes up; 0 if unknown.
+// timeSlice returns the kernel scheduler's time slice for the calling thread, or 0 if it is
+// unknown.
 func timeSlice() time.Duration {
 	attr, err := unix.SchedGetAttr(0, 0)
 	if err != nil || attr.Policy != unix.SCHED_NORMAL {

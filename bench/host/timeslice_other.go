@@ -4,5 +4,5 @@ package host
 
 import "time"
 
-// Slice is 0: unknown on this system.
+// timeSlice returns 0, because the scheduler's time slice is known only on Linux.
 func timeSlice() time.Duration { return 0 }

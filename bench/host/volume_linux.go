@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// volume reads the file system of dir and the device below it.
+// volume collects facts about the file system and the block device that hold dir.
 func (s *source) volume(dir string) {
 	var st unix.Stat_t
 	if err := unix.Stat(dir, &st); err != nil {
@@ -35,7 +35,7 @@ func (s *source) volume(dir string) {
 	number := fmt.Sprintf("%d:%d", unix.Major(uint64(st.Dev)), unix.Minor(uint64(st.Dev)))
 	m := mountOf(mounts, number, dir)
 	if m == nil {
-		s.unknown("volume", fmt.Errorf("no mount holds %s", dir))
+		s.unknown("volume", fmt.Errorf("cannot find the mount that contains %s", dir))
 		return
 	}
 	s.Dir.FileSystem = m.FSType
@@ -46,9 +46,9 @@ func (s *source) volume(dir string) {
 	s.Dir.Journal = s.journal()
 }
 
-// mountOf returns the mount that dir is in: the deepest of those with the
-// device number, or, where the file system shows another number to stat
-// (btrfs, overlay), the deepest of all. The last of equals hides the others.
+// mountOf returns the mount that contains dir. It prefers the deepest mount with the given device
+// number. If none matches, as on btrfs and overlay, it returns the deepest mount with any number.
+// Among mounts at the same path the last one wins, because it hides the others.
 func mountOf(mounts []*procfs.MountInfo, number, dir string) *procfs.MountInfo {
 	var best *procfs.MountInfo
 	for _, byNumber := range []bool{true, false} {
@@ -71,7 +71,8 @@ func below(path, dir string) bool {
 	return dir == "/" || path == dir || strings.HasPrefix(path, dir+"/")
 }
 
-// mountOptions joins the options of the mount and of its file system.
+// mountOptions returns the per-mount and per-file-system options as one sorted, comma-separated
+// list.
 func mountOptions(m *procfs.MountInfo) string {
 	all := make(map[string]bool)
 	for _, options := range []map[string]string{m.Options, m.SuperOptions} {
@@ -85,15 +86,15 @@ func mountOptions(m *procfs.MountInfo) string {
 	return strings.Join(slices.Sorted(maps.Keys(all)), ",")
 }
 
-// device reads the block device of a device number; a file system without one
-// (tmpfs, overlay) leaves all fields empty.
+// device collects facts about the block device with the given major:minor number. It does nothing
+// for a file system without a device, such as tmpfs or overlay.
 func (s *source) device(number string) {
 	link, err := filepath.EvalSymlinks(filepath.Join(s.sysRoot, "dev/block", number))
 	if err != nil {
 		return
 	}
 	if _, err := os.Stat(filepath.Join(link, "partition")); err == nil {
-		link = filepath.Dir(link) // settings belong to the whole disk
+		link = filepath.Dir(link) // the settings belong to the whole disk, not the partition
 	}
 	name := filepath.Base(link)
 	s.Dir.Device = name
@@ -104,9 +105,9 @@ func (s *source) device(number string) {
 	s.Dir.ReadAheadKiB, _ = strconv.ParseUint(s.sys("block", name, "queue/read_ahead_kb"), 10, 64)
 }
 
-// journal is "yes" for a file system that survives a crash by a journal (or, as btrfs,
-// by never writing in place). The kernel lists the journals of ext4 in /proc/fs/jbd2,
-// by partition.
+// journal returns "yes" if the file system has a journal or is copy-on-write, "no" if it has
+// neither protection, and "" if that is unknown. For ext3 and ext4 it checks whether /proc/fs/jbd2
+// lists the partition.
 func (s *source) journal() string {
 	switch s.Dir.FileSystem {
 	case "xfs", "btrfs", "f2fs", "zfs", "bcachefs":
@@ -115,7 +116,7 @@ func (s *source) journal() string {
 		return "no"
 	case "ext3", "ext4":
 		if !exists(filepath.Join(s.procRoot, "fs/ext4")) {
-			return "" // the kernel's tables are hidden
+			return "" // /proc/fs is hidden, as in some containers
 		}
 		source, err := filepath.EvalSymlinks(s.Dir.Source)
 		if err != nil {

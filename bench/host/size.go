@@ -1,0 +1,22 @@
+package host
+
+import (
+	"math"
+	"strconv"
+)
+
+// Size formats a number of bytes with a binary unit, such as "1.5 GiB". It formats the largest
+// uint64 as "unlimited".
+func Size[T int | int64 | uint64](n T) string {
+	if uint64(n) == math.MaxUint64 {
+		return "unlimited"
+	}
+	size, unit := float64(n), "B"
+	for _, u := range []string{"KiB", "MiB", "GiB", "TiB"} {
+		if size < 1024 {
+			break
+		}
+		size, unit = size/1024, u
+	}
+	return strconv.FormatFloat(math.Round(size*10)/10, 'f', -1, 64) + " " + unit
+}
