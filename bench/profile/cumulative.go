@@ -9,16 +9,17 @@ import (
 	"github.com/google/pprof/profile"
 )
 
-// While a session runs, every mutex contention is recorded and one blocking event
-// per 10 µs blocked, on average, so that short waits do not drown the run.
+// While profiling, the runtime records every mutex contention, but on average only one blocking
+// event per 10 µs spent blocked. This keeps the overhead of short waits low.
 const (
 	mutexFraction = 1
 	blockRateNs   = 10_000
 )
 
-// SampleAllocations turns on the samples that heap profiles consist of, if the program has
-// turned them off. A program does that to keep its memory flat: the runtime keeps a record of
-// each stack that it has ever sampled, and these reach 2 MiB only after hours.
+// SampleAllocations enables allocation sampling, which heap profiles need, if the program has
+// disabled it. A program may disable it to keep its memory use constant, because the runtime keeps
+// a record of every stack that it has sampled, and these records grow for hours before they reach 2
+// MiB.
 func SampleAllocations() {
 	if runtime.MemProfileRate == 0 {
 		runtime.MemProfileRate = 512 << 10 // the runtime's default
@@ -27,7 +28,7 @@ func SampleAllocations() {
 
 func beginHeap(out io.Writer, w *window) (func() error, error) {
 	SampleAllocations()
-	// The heap profile is as of the last completed collection.
+	// A heap profile reflects the last completed garbage collection, so run one now.
 	runtime.GC()
 	return w.beginDifference(out, "heap", func() {}, runtime.GC)
 }
@@ -42,9 +43,9 @@ func beginBlock(out io.Writer, w *window) (func() error, error) {
 	return w.beginDifference(out, "block", func() { runtime.SetBlockProfileRate(0) }, func() {})
 }
 
-// beginDifference takes the named runtime profile now and at the end, and writes
-// the second less the first. restore is called at the end or on error, settle
-// before the second is taken.
+// beginDifference takes a snapshot of the named runtime profile. It returns a function that takes a
+// second snapshot and writes the difference to out. restore is called when profiling ends or fails
+// to start, and settle is called just before the second snapshot.
 func (w *window) beginDifference(out io.Writer, name string, restore, settle func()) (func() error, error) {
 	first, err := snapshot(name)
 	if err != nil {

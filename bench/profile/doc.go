@@ -1,22 +1,21 @@
-// Package profile takes profiles of exactly one measured window.
+// Package profile records Go runtime profiles that cover exactly the measured window of a benchmark
+// run. It writes one file for each kind of profile:
 //
-//	Start -- window -- Stop         per kind, in dir:
-//	  cpu    samples of running code        RUN-SCENARIO-CONFIG.cpu.pprof
-//	  wall   samples of all goroutines      ...wall.pprof     running or waiting (fgprof)
-//	  heap   growth and allocations         ...heap.pprof     end minus start
-//	  mutex  contention                     ...mutex.pprof    end minus start
-//	  block  waits                          ...block.pprof    end minus start
-//	  trace  execution trace                ...trace          for go tool trace
+//	cpu    samples of running code                      RUN-SCENARIO-CONFIG.cpu.pprof
+//	wall   samples of running and waiting goroutines    RUN-SCENARIO-CONFIG.wall.pprof
+//	heap   allocations and heap growth                  RUN-SCENARIO-CONFIG.heap.pprof
+//	mutex  lock contention                              RUN-SCENARIO-CONFIG.mutex.pprof
+//	block  time spent blocked                           RUN-SCENARIO-CONFIG.block.pprof
+//	trace  execution trace for go tool trace            RUN-SCENARIO-CONFIG.trace
 //
-// The runtime's heap, mutex and block profiles count from the start of the
-// process; what is written here is their difference over the window. Every pprof
-// file carries the date and the length of the window and, as comments, the run,
-// the scenario and the configuration it belongs to.
+// The runtime's heap, mutex and block profiles accumulate from the start of the process, so this
+// package writes the difference between the end and the start of the window. Every pprof file
+// records the start time and length of the window, and has comments with the run, scenario and
+// configuration.
 //
-// A profiled run is not a timing run: taking the profile costs time, the wall profile
-// more with each goroutine. Each file has a comment about that; callers keep the two
-// apart.
+// Profiling slows a run down, and the cost of the wall profile grows with the number of goroutines.
+// Do not compare the latencies of a profiled run with those of other runs.
 //
-// One Session at a time per process: the runtime has one CPU profiler and one
-// tracer, and the mutex and block rates are global.
+// A process can profile only one window at a time, because the runtime's profilers and sampling
+// rates are global.
 package profile

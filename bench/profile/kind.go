@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Kind is one kind of profile.
+// Kind identifies a kind of profile, such as CPU or heap.
 type Kind string
 
 const (
@@ -18,11 +18,11 @@ const (
 	Trace Kind = "trace"
 )
 
-// Kinds lists all kinds in the order in which they are started.
+// allKinds lists every kind of profile in the order in which they are started.
 var allKinds = []Kind{Heap, Mutex, Block, Trace, Wall, CPU}
 
-// ParseKinds reads a list such as "cpu,wall". The empty string is no kind; "all"
-// is every kind. A kind named twice counts once.
+// ParseKinds parses a comma-separated list of profile kinds, such as "cpu,wall". The empty string
+// selects none and "all" selects every kind. Duplicates are ignored.
 func ParseKinds(list string) ([]Kind, error) {
 	if list == "" {
 		return nil, nil
@@ -34,7 +34,7 @@ func ParseKinds(list string) ([]Kind, error) {
 	for word := range strings.SplitSeq(list, ",") {
 		k := Kind(strings.TrimSpace(word))
 		if !slices.Contains(allKinds, k) {
-			return nil, fmt.Errorf("profile kind %q: want all or a list of %s", word, join(allKinds))
+			return nil, fmt.Errorf("unknown kind of profile %q; use \"all\" or a comma-separated list from %s", word, join(allKinds))
 		}
 		if !slices.Contains(kinds, k) {
 			kinds = append(kinds, k)
@@ -51,12 +51,12 @@ func join(kinds []Kind) string {
 	return strings.Join(words, ",")
 }
 
-// Label names what a profile is of. Empty parts are left out of the file name.
+// Label identifies the run that a profile belongs to. Empty fields are omitted from the file name.
 type Label struct{ Run, Scenario, Config string }
 
-// FileName is the name of a profile's file: run, scenario and configuration, then
-// the kind. Characters that do not belong in a file name become underscores.
-func (l Label) FileName(k Kind) string {
+// fileName returns the file name for a profile, which consists of the run, scenario, configuration
+// and kind. Characters that are unsafe in a file name are replaced by underscores.
+func (l Label) fileName(k Kind) string {
 	var parts []string
 	for _, part := range []string{l.Run, l.Scenario, l.Config} {
 		if part != "" {
@@ -81,10 +81,10 @@ func fileRune(r rune) rune {
 	return '_'
 }
 
-// comments is the label in the words of the profile's comment table.
+// comments returns the label as a list of pprof comments.
 func (l Label) comments(k Kind) []string {
 	return []string{
 		"run=" + l.Run, "scenario=" + l.Scenario, "config=" + l.Config, "kind=" + string(k),
-		"profiled run: its latencies are not comparable with those of other runs",
+		"profiling slows a run down, so do not compare this run's latencies with those of other runs",
 	}
 }

@@ -16,8 +16,8 @@ import (
 
 var label = Label{Run: "b3", Scenario: "append", Config: "tuned"}
 
-// take profiles work for the given kinds and returns the files by kind, with the
-// length of the window as seen from outside.
+// take profiles a call of work. It returns the contents of each profile, and the elapsed time
+// including starting and stopping the profilers.
 func take(t *testing.T, work func(), kinds ...Kind) (map[Kind][]byte, time.Duration) {
 	t.Helper()
 	dir := t.TempDir()
@@ -34,9 +34,9 @@ func take(t *testing.T, work func(), kinds ...Kind) (map[Kind][]byte, time.Durat
 	length := time.Since(before)
 	files := map[Kind][]byte{}
 	for _, kind := range kinds {
-		path := filepath.Join(dir, label.FileName(kind))
+		path := filepath.Join(dir, label.fileName(kind))
 		if !slices.Contains(paths, path) {
-			t.Errorf("files %q lack %s", paths, path)
+			t.Errorf("the returned paths %q do not include %s", paths, path)
 		}
 		if files[kind], err = os.ReadFile(path); err != nil {
 			t.Fatal(err)
@@ -54,7 +54,7 @@ func parse(t *testing.T, data []byte) *pprofile.Profile {
 	return p
 }
 
-// total sums one sample type over the samples that pass through function.
+// total returns the sum of one sample type over all samples whose stack includes function.
 func total(p *pprofile.Profile, sampleType, function string) int64 {
 	column := slices.IndexFunc(p.SampleType, func(v *pprofile.ValueType) bool { return v.Type == sampleType })
 	sum := int64(0)
@@ -80,9 +80,9 @@ func passes(s *pprofile.Sample, function string) bool {
 //go:noinline
 func sleepInTarget(d time.Duration) { time.Sleep(d) }
 
-// B-137 (felixge/fgprof#16): a wall-clock profile came without period type, unit and
-// duration, so that tools took it for CPU time.
-func TestB137_WallProfileSaysWhatItIs(t *testing.T) {
+// A wall-clock profile must state its period type, unit and duration, or tools mistake it for a CPU
+// profile (felixge/fgprof#16).
+func TestWallProfile_HasPeriodTypeAndDuration(t *testing.T) {
 	before := time.Now()
 	files, length := take(t, func() { sleepInTarget(300 * time.Millisecond) }, Wall)
 	p := parse(t, files[Wall])
@@ -96,19 +96,19 @@ func TestB137_WallProfileSaysWhatItIs(t *testing.T) {
 		t.Errorf("start %v, want within %v of %v", start, length, before)
 	}
 	if total(p, "time", "sleepInTarget") <= 0 {
-		t.Error("waiting goroutine does not show")
+		t.Error("the sleeping goroutine is missing from the profile")
 	}
 	for _, want := range []string{"run=b3", "scenario=append", "config=tuned", "kind=wall"} {
 		if !slices.Contains(p.Comments, want) {
-			t.Errorf("comments %q lack %q", p.Comments, want)
+			t.Errorf("the comments %q do not include %q", p.Comments, want)
 		}
 	}
-	if got, want := label.FileName(Wall), "b3-append-tuned.wall.pprof"; got != want {
+	if got, want := label.fileName(Wall), "b3-append-tuned.wall.pprof"; got != want {
 		t.Errorf("file name %q, want %q", got, want)
 	}
 }
 
-func TestWallProfileOfNoLengthIsAnError(t *testing.T) {
+func TestWallProfile_FailsIfTheWindowIsTooShort(t *testing.T) {
 	dir := t.TempDir()
 	s, err := startSession(dir, label, []Kind{Wall})
 	if err != nil {
@@ -119,7 +119,7 @@ func TestWallProfileOfNoLengthIsAnError(t *testing.T) {
 	}
 }
 
-func TestCPUProfileCoversTheWindow(t *testing.T) {
+func TestCPUProfile_CoversTheWindow(t *testing.T) {
 	files, length := take(t, func() { time.Sleep(50 * time.Millisecond) }, CPU)
 	p := parse(t, files[CPU])
 	if p.PeriodType.Type != "cpu" {
@@ -146,7 +146,7 @@ func allocateWithin() {
 	}
 }
 
-func TestHeapProfileHoldsAllocationsOfTheWindowOnly(t *testing.T) {
+func TestHeapProfile_CoversOnlyTheWindow(t *testing.T) {
 	allocateBefore()
 	files, _ := take(t, allocateWithin, Heap)
 	p := parse(t, files[Heap])
@@ -171,7 +171,7 @@ func contend() {
 	done.Wait()
 }
 
-func TestMutexAndBlockProfilesHoldTheWindowOnly(t *testing.T) {
+func TestMutexAndBlockProfiles_CoverOnlyTheWindow(t *testing.T) {
 	take(t, contend, Mutex, Block)
 	files, _ := take(t, func() {}, Mutex, Block)
 	for _, kind := range []Kind{Mutex, Block} {
@@ -187,14 +187,14 @@ func TestMutexAndBlockProfilesHoldTheWindowOnly(t *testing.T) {
 	}
 }
 
-func TestTraceIsWritten(t *testing.T) {
+func TestTrace_IsWritten(t *testing.T) {
 	files, _ := take(t, func() {}, Trace)
 	if !bytes.HasPrefix(files[Trace], []byte("go 1.")) {
 		t.Errorf("trace starts %.16q, want the header of an execution trace", files[Trace])
 	}
 }
 
-func TestFailedStartLeavesNothing(t *testing.T) {
+func TestSession_CleansUpAfterFailedStart(t *testing.T) {
 	if err := pprof.StartCPUProfile(&bytes.Buffer{}); err != nil {
 		t.Skipf("the test itself runs under the CPU profiler: %v", err)
 	}
@@ -207,11 +207,11 @@ func TestFailedStartLeavesNothing(t *testing.T) {
 	if left, _ := os.ReadDir(dir); len(left) != 0 {
 		t.Errorf("files left: %v", left)
 	}
-	// Nothing of the failed session runs on: the same kinds start again.
+	// The failed session must have stopped its profilers, so the same kinds can be started again.
 	take(t, func() {}, CPU, Mutex, Trace)
 }
 
-func TestWindowHookWritesWhenTheWindowCloses(t *testing.T) {
+func TestWindow_WritesProfilesOnClose(t *testing.T) {
 	dir := t.TempDir()
 	closed, err := Window(dir, label, []Kind{Heap})()
 	if err != nil {
@@ -241,12 +241,12 @@ func TestParseKinds(t *testing.T) {
 	}
 }
 
-func TestFileNameHoldsNoPath(t *testing.T) {
+func TestFileName_ReplacesUnsafeCharacters(t *testing.T) {
 	l := Label{Run: "append/4", Config: "lock=none flush"}
-	if got, want := l.FileName(Trace), "append_4-lock_none_flush.trace"; got != want {
+	if got, want := l.fileName(Trace), "append_4-lock_none_flush.trace"; got != want {
 		t.Errorf("file name %q, want %q", got, want)
 	}
-	if got, want := (Label{}).FileName(CPU), "run.cpu.pprof"; got != want {
+	if got, want := (Label{}).fileName(CPU), "run.cpu.pprof"; got != want {
 		t.Errorf("file name without label %q, want %q", got, want)
 	}
 }

@@ -27,13 +27,13 @@ func beginCPU(out io.Writer, w *window) (func() error, error) {
 	}, nil
 }
 
-// beginWall samples the stacks of all goroutines 99 times a second.
+// beginWall starts sampling the stacks of all goroutines 99 times per second.
 func beginWall(out io.Writer, w *window) (func() error, error) {
 	var raw bytes.Buffer
 	stop := fgprof.Start(&raw, fgprof.FormatPprof)
 	return func() error {
 		if err := stopWall(stop); err != nil {
-			return fmt.Errorf("window of %v: %w", w.length(), err)
+			return fmt.Errorf("the measured window lasted %v: %w", w.length(), err)
 		}
 		p, err := profile.Parse(&raw)
 		if err != nil {
@@ -45,12 +45,12 @@ func beginWall(out io.Writer, w *window) (func() error, error) {
 	}, nil
 }
 
-// stopWall turns the panic of fgprof (v0.9.5 divides by a rate that rounds to
-// zero when the window was too short for a sample) into an error.
+// stopWall stops the wall-clock profiler and converts a panic into an error. fgprof v0.9.5 divides
+// by zero if the window was too short for a sample.
 func stopWall(stop func() error) (err error) {
 	defer func() {
 		if recover() != nil {
-			err = fmt.Errorf("too short for a sample of the wall clock")
+			err = fmt.Errorf("too short for the wall-clock profiler to take a sample")
 		}
 	}()
 	return stop()
@@ -68,7 +68,7 @@ func beginTrace(out io.Writer, _ *window) (func() error, error) {
 
 func (w *window) length() time.Duration { return w.end.Sub(w.start) }
 
-// write completes a profile's metadata with those of the window and encodes it.
+// write adds the window's start time, length and label to a profile and writes the profile to out.
 func (w *window) write(out io.Writer, p *profile.Profile) error {
 	p.TimeNanos = w.start.UnixNano()
 	p.DurationNanos = w.length().Nanoseconds()

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// collector takes one kind of profile. begin starts it; the function it returns
-// ends it and writes the file.
+// A collector starts one kind of profile. The function that it returns stops the profile and writes
+// it to out.
 type collector func(out io.Writer, w *window) (end func() error, err error)
 
 var collectors = map[Kind]collector{
@@ -23,36 +23,36 @@ var collectors = map[Kind]collector{
 	Trace: beginTrace,
 }
 
-// window is what the profiles of a session have in common.
+// window holds the label, kind and time range of one profile.
 type window struct {
 	label Label
 	kind  Kind
-	start time.Time // with monotonic reading
+	start time.Time // includes a monotonic clock reading
 	end   time.Time
 }
 
-// Session is a set of profiles being taken.
+// session is a set of profiles that are being recorded.
 type session struct {
 	running []*running
 }
 
-// running is one profile being taken, with its file.
+// running is one profile that is being recorded, together with its output file.
 type running struct {
 	*window
 	file *os.File
 	stop func() error
 }
 
-// Start begins profiles of the given kinds, to be written to dir, which must
-// exist. On error nothing runs on and no file is left.
+// startSession starts recording the given kinds of profile into dir, which must exist. If it fails,
+// it stops the profiles that it has started and removes their files.
 func startSession(dir string, label Label, kinds []Kind) (*session, error) {
 	s := &session{}
-	// The order of Kinds keeps the snapshots out of the samples.
+	// Starting in this order keeps the work of taking snapshots out of the sampled profiles.
 	for _, kind := range allKinds {
 		if !slices.Contains(kinds, kind) {
 			continue
 		}
-		r, err := start(filepath.Join(dir, label.FileName(kind)), label, kind)
+		r, err := start(filepath.Join(dir, label.fileName(kind)), label, kind)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("start %s profile: %w", kind, err), s.discard())
 		}
@@ -73,9 +73,8 @@ func start(path string, label Label, kind Kind) (*running, error) {
 	return r, nil
 }
 
-// Stop ends the profiles, the last started first, and writes their files. It
-// returns the paths of those that succeeded and the errors of the others. A
-// session is stopped once.
+// Stop stops the profiles in reverse order and writes their files. It returns the paths of the
+// files that were written and the errors for the others. It must be called only once.
 func (s *session) Stop() (paths []string, err error) {
 	var problems []error
 	for _, r := range slices.Backward(s.running) {
@@ -99,8 +98,8 @@ func (s *session) discard() error {
 	return err
 }
 
-// Window returns a hook for measure.Plan.Window: it starts the profiles when the
-// window opens and writes them when it closes.
+// Window returns a hook for measure.Plan.Window that starts the given profiles when the measured
+// window opens, and writes them to dir when it closes. dir must exist.
 func Window(dir string, label Label, kinds []Kind) func() (closed func() error, err error) {
 	return func() (func() error, error) {
 		s, err := startSession(dir, label, kinds)
