@@ -1,9 +1,9 @@
-// Package workload generates the data that is stored: sizes, topics, queues, keys, tags
-// and bodies, whose every byte follows from three numbers.
+// Package workload generates the messages that benchmarks store, including their sizes, topics,
+// queues, keys, tags and bodies.
 //
-// A message is a pure function of (seed, worker, sequence). Nothing about it is stored,
-// so a run of any length can be checked afterwards: read a record, generate the message
-// again with the same three numbers, compare.
+// Each message is a pure function of a seed, a worker number and a sequence number. A run of any
+// length can therefore be verified without keeping a copy of its data: read a record, generate the
+// same message again, and compare the two.
 //
 //	body, n bytes
 //	 0        8        12       16         24                     n-8      n
@@ -11,14 +11,12 @@
 //	 │ seed   │ worker │ length │ sequence │ noise                │ tail   │
 //	 └────────┴────────┴────────┴──────────┴──────────────────────┴────────┘
 //
-// Numbers are big-endian. The noise is random bytes, others in each body, so that a disk that
-// compresses or deduplicates gains nothing; where it should, Spec.Compressible is by how
-// much. The tail is a hash of (seed, worker, sequence): a body that begins with one message
-// and ends with another has a head and a tail that disagree. A body below 32 bytes has no
-// tail, one below 24 bytes only the first n bytes of the head.
+// Numbers are big-endian. The noise is random data that differs in every body, so that a disk gains
+// nothing from compression or deduplication unless Spec.Compressible is set. The tail is a hash of
+// the seed, worker and sequence, which reveals a body that was torn between two messages. A body
+// shorter than 32 bytes has no tail, and one shorter than 24 bytes has only the first n bytes of
+// the header.
 //
-// Concurrency: a Workload is immutable after New and shared by all workers. A
-// Generator belongs to one worker; it owns one message.Message and its bytes
-// and hands out the same pointer again and again, so that a steady state
-// allocates nothing.
+// A Workload is immutable and is shared by all workers. Each worker has its own Generator, which
+// reuses one message.Message and its buffers, so that it does not allocate in the steady state.
 package workload

@@ -8,7 +8,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// Layout of a body; see the package comment for the picture.
+// These constants give the layout of a message body, which the package comment illustrates.
 const (
 	seedOffset     = 0
 	workerOffset   = seedOffset + 8
@@ -16,19 +16,19 @@ const (
 	sequenceOffset = lengthOffset + 4
 	headBytes      = sequenceOffset + 8
 	tailBytes      = 8
-	stampedBytes   = headBytes + tailBytes // bodies from this size on have a tail
+	stampedBytes   = headBytes + tailBytes // smallest body that has a tail
 )
 
-// Generator generates the messages of one worker. Not safe for concurrent use.
+// Generator generates the messages of one worker. It is not safe for concurrent use.
 type Generator struct {
 	workload   *Workload
 	worker     int
-	stream     uint64 // what the draws of this worker start from
-	sequence   uint64 // of the next message
-	draw       draw   // of the last message
+	stream     uint64 // seed of this worker's random values
+	sequence   uint64 // sequence number of the next message
+	draw       draw   // random values of the last message
 	message    message.Message
-	body       []byte // as long as the largest, at least as a head
-	properties []byte // reused
+	body       []byte // large enough for the largest body and for the header
+	properties []byte // buffer that is reused for each message
 }
 
 // Generator returns the generator of a worker. Generators with the same
@@ -50,18 +50,19 @@ func (w *Workload) Generator(worker int) *Generator {
 	return g
 }
 
-// Sequence is the number of the message that Next will return.
+// Sequence returns the sequence number of the message that Next will return.
 func (g *Generator) Sequence() uint64 { return g.sequence }
 
-// Next returns the next message. The message and all its bytes belong to the generator
-// and are valid until the next call of Next or At.
+// Next returns the next message. The message and its byte slices belong to the generator, and are
+// valid until the next call of Next, At or Check.
 func (g *Generator) Next() *message.Message {
 	m := g.At(g.sequence)
 	g.sequence++
 	return m
 }
 
-// At returns message number sequence without moving on. Same lifetime as Next.
+// At returns the message with the given sequence number, without advancing the generator. The
+// message is valid until the next call of Next, At or Check.
 func (g *Generator) At(sequence uint64) *message.Message {
 	w, m := g.workload, &g.message
 	d := &g.draw
@@ -76,7 +77,8 @@ func (g *Generator) At(sequence uint64) *message.Message {
 	return m
 }
 
-// fill writes the body in place. A body shorter than the head is the start of it.
+// fill writes a message body into the generator's buffer and returns it. A body that is shorter
+// than the header is a prefix of the header.
 func (g *Generator) fill(d *draw, sequence uint64) []byte {
 	binary.BigEndian.PutUint32(g.body[lengthOffset:], uint32(d.size))
 	binary.BigEndian.PutUint64(g.body[sequenceOffset:], sequence)
@@ -89,9 +91,9 @@ func (g *Generator) fill(d *draw, sequence uint64) []byte {
 	return g.body[:d.size]
 }
 
-// Check compares what was read back with message number sequence; the error
-// names the field and, for a body, the first byte that differs. It overwrites
-// the generator's message, as At does.
+// Check compares a stored message with the generated message that has the given sequence number.
+// The error identifies the field that differs and, for a body, the first differing byte. Check
+// overwrites the message that Next or At last returned.
 func (g *Generator) Check(sequence uint64, topic []byte, queueID int32, body []byte) error {
 	want := g.At(sequence)
 	where := func() string { return fmt.Sprintf("message %d of worker %d", sequence, g.worker) }
@@ -110,12 +112,12 @@ func (g *Generator) Check(sequence uint64, topic []byte, queueID int32, body []b
 	for body[at] == want.Body[at] {
 		at++
 	}
-	return fmt.Errorf("%s: byte %d of %d of the body is %#02x, want %#02x", where(), at, len(body), body[at], want.Body[at])
+	return fmt.Errorf("%s: byte %d of %d in the body is %#02x, want %#02x", where(), at, len(body), body[at], want.Body[at])
 }
 
-// Identify reads worker and sequence back from a body of this workload; Check then
-// compares the rest. ok is false for a body that is too short, has another seed or
-// another length than it was generated with.
+// Identify extracts the worker and sequence number from a message body, so that Check can verify
+// the rest. ok is false if the body is too short, has a different seed, or does not have the length
+// given in its header.
 func (w *Workload) Identify(body []byte) (worker int, sequence uint64, ok bool) {
 	if len(body) < headBytes ||
 		binary.BigEndian.Uint64(body[seedOffset:]) != w.spec.Seed ||

@@ -7,41 +7,42 @@ import (
 	"strings"
 )
 
-// Ratio is by how much bodies can be compressed, such as 2 for 2:1. 0 and 1 mean not at
-// all.
+// Ratio is the compression ratio of message bodies, such as 2 for 2:1. The values 0 and 1 mean
+// incompressible.
 type Ratio float64
 
-// maxRatio leaves four random bytes in each span.
+// maxRatio is the highest supported compression ratio. It leaves four random bytes in each span.
 const maxRatio = spanBytes / 4
 
 func (r Ratio) String() string { return strconv.FormatFloat(float64(r), 'g', -1, 64) + ":1" }
 
-// MarshalText writes what UnmarshalText reads.
+// MarshalText formats the ratio in the form "2:1".
 func (r Ratio) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// UnmarshalText reads a ratio such as 2:1 or 1.5:1.
+// UnmarshalText parses a ratio such as "2:1" or "1.5:1".
 func (r *Ratio) UnmarshalText(text []byte) error {
 	number, isRatio := strings.CutSuffix(string(text), ":1")
 	f, err := strconv.ParseFloat(number, 64)
 	if !isRatio || err != nil || !(f >= 1 && f <= maxRatio) {
-		return fmt.Errorf("%q is not a ratio from 1:1 to %d:1, such as 2:1", text, maxRatio)
+		return fmt.Errorf("invalid compression ratio %q: use a value from 1:1 to %d:1, such as 2:1", text, maxRatio)
 	}
 	*r = Ratio(f)
 	return nil
 }
 
 const (
-	// tableBytes is the size of each of the two tables whose bytes are combined. Both stay
-	// in the second-level cache, and there are 4 GiB of combinations.
+	// tableBytes is the size of each of the two random tables from which message bodies are
+	// generated. Both tables fit in the L2 cache, and together they give 4 GiB of combinations.
 	tableBytes = 1 << 16
-	// spanBytes is a piece of a body that can be compressed: random bytes, then zeros.
+	// spanBytes is the size of one span of a compressible body. Each span consists of random bytes
+	// followed by zeros.
 	spanBytes = 256
 )
 
-// noise is the source of random bytes of a workload. Immutable.
+// noise generates the random bytes of message bodies. It is immutable.
 type noise struct {
-	a, b   []byte // tableBytes each
-	random int    // bytes at the start of each span; spanBytes if nothing can be compressed
+	a, b   []byte // random tables of tableBytes each
+	random int    // random bytes at the start of each span; spanBytes if incompressible
 }
 
 func newNoise(seed uint64, ratio Ratio) noise {
@@ -56,9 +57,9 @@ func newNoise(seed uint64, ratio Ratio) noise {
 	return noise{a: tables[:tableBytes], b: tables[tableBytes:], random: int(spanBytes / max(ratio, 1))}
 }
 
-// fill overwrites body with bytes that follow from hash: the two tables combined by XOR, each
-// read from a place of its own. Two bodies have a stretch in common only if both places
-// happen to lie equally far apart.
+// fill overwrites body with pseudo-random bytes. It XORs the two tables, starting in each at an
+// offset derived from hash. Two bodies can share a run of bytes only if their two offsets happen to
+// be the same distance apart.
 func (n *noise) fill(body []byte, hash uint64) {
 	places := mix(hash ^ 0xfe)
 	a, b := int(places%tableBytes), int(places>>32%tableBytes)
@@ -72,8 +73,9 @@ func (n *noise) fill(body []byte, hash uint64) {
 	}
 }
 
-// combine fills dst and returns the places after it. Each time the first table ends, the
-// second one is shifted, so that a long body does not repeat.
+// combine fills dst with the XOR of the two tables, starting at offsets a and b, and returns the
+// offsets at which to continue. Each time the first table wraps around, the second is shifted by
+// one byte, so that a long body does not repeat itself.
 func (n *noise) combine(dst []byte, a, b int) (nextA, nextB int) {
 	for len(dst) > 0 {
 		done := subtle.XORBytes(dst, n.a[a:min(a+len(dst), tableBytes)], n.b[b:])

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// Goal: a disk that compresses or deduplicates shows no rates that real data would not
-// reach, unless that is what is asked for (axboe/fio#463).
-func TestBodiesCompressAsMuchAsIsAskedFor(t *testing.T) {
+// Bodies must be only as compressible as requested. Otherwise a disk that compresses or
+// deduplicates would show rates that real data cannot reach (axboe/fio#463).
+func TestBodies_HaveTheRequestedCompressionRatio(t *testing.T) {
 	for _, c := range []struct {
 		ratio     string
 		low, high float64
@@ -48,7 +48,7 @@ func TestBodiesCompressAsMuchAsIsAskedFor(t *testing.T) {
 	}
 	for _, text := range []string{"", "2", "0:1", "1:2", "NaN:1", "65:1"} {
 		if err := new(Ratio).UnmarshalText([]byte(text)); err == nil {
-			t.Errorf("ratio %q is taken", text)
+			t.Errorf("the invalid ratio %q was accepted", text)
 		}
 	}
 }

@@ -8,15 +8,16 @@ import (
 	"commitlab/engine/message"
 )
 
-// What ends a name and a value in the encoded form of message.Properties, whose own
-// Append takes the value as a string; here values are composed in the buffer.
+// These bytes terminate a name and a value in encoded message properties. This package encodes
+// properties itself, because message.Properties.Append takes each value as a string, whereas here
+// values are built directly in the buffer.
 const (
 	nameEnd  = 0x01
 	valueEnd = 0x02
 )
 
-// appendProperties appends the encoded properties of a message in the order in
-// which clients write them: unique key, keys, tag.
+// appendProperties appends the encoded properties of a message in the order that RocketMQ clients
+// use: unique key, keys, tag.
 func (w *Workload) appendProperties(dst []byte, d *draw) []byte {
 	if w.spec.UniqueKeys {
 		dst = appendName(dst, message.PropertyUniqueKey)
@@ -46,9 +47,9 @@ func appendName(dst []byte, name string) []byte {
 	return append(append(dst, name...), nameEnd)
 }
 
-// appendUniqueKey appends 32 hex digits, the length of a client's unique key
-// for an IPv4 host. The store does not interpret it, so it is drawn
-// instead of derived from process and clock.
+// appendUniqueKey appends a unique key of 32 hex digits, the length that a RocketMQ client on an
+// IPv4 host produces. The store does not interpret the key, so it is pseudo-random rather than
+// derived from the process ID and the time.
 func appendUniqueKey(dst []byte, hash uint64) []byte {
 	var raw [16]byte
 	binary.BigEndian.PutUint64(raw[:8], hash)

@@ -7,47 +7,46 @@ import (
 	"strings"
 )
 
-// DefaultBodyBytes is the body size of the zero Sizes.
+// defaultBodyBytes is the body size that the zero value of Sizes generates.
 const defaultBodyBytes = 1024
 
-// maxBodyBytes bounds what ParseSizes accepts. It is far above what the store
-// takes by default (4 MiB), so that the store's own limit can be tested.
+// maxBodyBytes is the largest body size that ParseSizes accepts. It is far above the store's
+// default limit of 4 MiB, so that this limit can be tested.
 const maxBodyBytes = 64 << 20
 
-// Sizes is a distribution of body sizes in bytes. The zero value is a fixed
-// DefaultBodyBytes. It is written as text everywhere (flags, study files,
-// manifests), see ParseSizes.
+// Sizes is a distribution of body sizes in bytes. The zero value always gives 1,024 bytes. Flags,
+// study files and manifests all use the text form described at ParseSizes.
 type Sizes struct {
 	parts []sizeRange
 	total uint64 // sum of the weights
 	max   int
 }
 
-// sizeRange is a uniform range of sizes, both ends included.
+// sizeRange is an inclusive range of uniformly distributed body sizes.
 type sizeRange struct {
 	low, high int
 	weight    uint64
 }
 
-// ParseSizes reads a size distribution:
+// ParseSizes parses a distribution of body sizes:
 //
-//	1024                    every body 1,024 bytes
-//	256-4KiB                uniform, both ends included
-//	128x6,1KiBx3,16KiBx1    mixed: six of ten are 128 bytes, and so on
-//	64-512x9,64KiB          ranges and single sizes mix; a weight left out is 1
+//	1024                    every body has 1,024 bytes
+//	256-4KiB                uniform, including both ends
+//	128x6,1KiBx3,16KiBx1    weighted: six in ten bodies have 128 bytes, and so on
+//	64-512x9,64KiB          ranges and single sizes combined; the default weight is 1
 func ParseSizes(text string) (Sizes, error) {
 	var s Sizes
 	for part := range strings.SplitSeq(text, ",") {
 		r, err := parseRange(strings.TrimSpace(part))
 		if err != nil {
-			return Sizes{}, fmt.Errorf("sizes %q: %w", text, err)
+			return Sizes{}, fmt.Errorf("body sizes %q: %w", text, err)
 		}
 		s.parts = append(s.parts, r)
 		s.total += r.weight
 		s.max = max(s.max, r.high)
 	}
 	if s.total > math.MaxUint32 {
-		return Sizes{}, fmt.Errorf("sizes %q: weights add up to %d, want at most %d", text, s.total, uint32(math.MaxUint32))
+		return Sizes{}, fmt.Errorf("body sizes %q: the weights add up to %d, but the maximum is %d", text, s.total, uint32(math.MaxUint32))
 	}
 	return s, nil
 }
@@ -58,7 +57,7 @@ func parseRange(text string) (r sizeRange, err error) {
 	if before, weight, ok := strings.Cut(text, "x"); ok {
 		w, err := strconv.ParseUint(weight, 10, 32)
 		if err != nil || w == 0 {
-			return r, fmt.Errorf("weight %q is not a whole number from 1 on", weight)
+			return r, fmt.Errorf("weight %q is not a positive integer", weight)
 		}
 		span, r.weight = before, w
 	}
@@ -73,7 +72,7 @@ func parseRange(text string) (r sizeRange, err error) {
 		return r, err
 	}
 	if r.low > r.high {
-		return r, fmt.Errorf("range %q runs backwards", span)
+		return r, fmt.Errorf("the size range %q must start with the smaller size", span)
 	}
 	return r, nil
 }
@@ -84,12 +83,12 @@ func parseBodySize(text string) (int, error) {
 		return 0, err
 	}
 	if n < 1 || n > maxBodyBytes {
-		return 0, fmt.Errorf("body of %d bytes is outside 1 to %d", n, maxBodyBytes)
+		return 0, fmt.Errorf("the body size is %d bytes, but must be between 1 and %d", n, maxBodyBytes)
 	}
 	return int(n), nil
 }
 
-// String is the text ParseSizes reads back, sizes in plain bytes.
+// String returns the distribution in the form that ParseSizes accepts, with all sizes in bytes.
 func (s Sizes) String() string {
 	if len(s.parts) == 0 {
 		return strconv.Itoa(defaultBodyBytes)
@@ -110,10 +109,10 @@ func (s Sizes) String() string {
 	return b.String()
 }
 
-// MarshalText and UnmarshalText carry Sizes through JSON, YAML and flags.
+// MarshalText returns the same text as String, for use in JSON, YAML and flags.
 func (s Sizes) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText reads what ParseSizes reads.
+// UnmarshalText parses a distribution of body sizes; see ParseSizes.
 func (s *Sizes) UnmarshalText(text []byte) error {
 	parsed, err := ParseSizes(string(text))
 	if err == nil {
@@ -122,7 +121,7 @@ func (s *Sizes) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Max is the largest size the distribution can give.
+// Max returns the largest possible body size in bytes.
 func (s Sizes) Max() int {
 	if len(s.parts) == 0 {
 		return defaultBodyBytes
@@ -130,7 +129,7 @@ func (s Sizes) Max() int {
 	return s.max
 }
 
-// Mean is the expected size.
+// Mean returns the mean body size in bytes.
 func (s Sizes) Mean() float64 {
 	if len(s.parts) == 0 {
 		return defaultBodyBytes
@@ -142,7 +141,7 @@ func (s Sizes) Mean() float64 {
 	return sum / float64(s.total)
 }
 
-// fixed is the one size that the distribution gives, -1 if there are several.
+// fixed returns the body size if all bodies have the same size, and -1 otherwise.
 func (s Sizes) fixed() int {
 	switch {
 	case len(s.parts) == 0:
@@ -153,7 +152,7 @@ func (s Sizes) fixed() int {
 	return -1
 }
 
-// at maps 64 random bits to a size.
+// at picks a body size from the distribution, using 64 random bits.
 func (s *Sizes) at(bits uint64) int {
 	if len(s.parts) == 0 {
 		return defaultBodyBytes
@@ -174,11 +173,11 @@ func (s *Sizes) at(bits uint64) int {
 	return r.low + int(below(bits&math.MaxUint32, uint64(r.high-r.low+1)))
 }
 
-// below scales 32 random bits to [0, n), n at most 2^32.
+// below maps 32 random bits to an integer in [0, n). n must be at most 2^32.
 func below(bits32, n uint64) uint64 { return bits32 * n >> 32 }
 
-// byteUnits are tried in this order, so that a unit that ends in another one's
-// letters comes first.
+// byteUnits lists the size suffixes in the order in which they are matched. "B" is last because all
+// the others end with it.
 var byteUnits = []struct {
 	suffix string
 	bytes  int64
@@ -187,9 +186,9 @@ var byteUnits = []struct {
 	{"kB", 1e3}, {"MB", 1e6}, {"GB", 1e9}, {"TB", 1e12}, {"B", 1},
 }
 
-// ParseBytes reads a number of bytes: a whole number, alone or with a unit
-// (B, KiB, MiB, GiB, TiB for powers of 1024; kB, MB, GB, TB for powers of
-// 1000). Units are case-sensitive: a "mb" could be meant either way.
+// ParseBytes parses a size in bytes, given as an integer with an optional unit. The units are B,
+// the binary units KiB, MiB, GiB and TiB, and the decimal units kB, MB, GB and TB. They are
+// case-sensitive, because "mb" would be ambiguous.
 func ParseBytes(text string) (int64, error) {
 	number, factor := text, int64(1)
 	for _, u := range byteUnits {
@@ -203,7 +202,7 @@ func ParseBytes(text string) (int64, error) {
 		return 0, fmt.Errorf("%q is not a size such as 1024, 64KiB or 1GiB", text)
 	}
 	if n > math.MaxInt64/factor {
-		return 0, fmt.Errorf("size %q does not fit 63 bits", text)
+		return 0, fmt.Errorf("size %q is too large for a 64-bit integer", text)
 	}
 	return n * factor, nil
 }

@@ -8,30 +8,31 @@ import (
 	"strconv"
 )
 
-// Spec describes a workload. The zero value is one topic with one queue,
-// bodies of 1,024 bytes, no properties, seed 0.
+// Spec describes a workload. The zero value has one topic with one queue, bodies of 1,024 bytes, no
+// properties and seed 0.
 type Spec struct {
 	Seed uint64 `json:"seed"`
 	// Body is the distribution of body sizes.
 	Body Sizes `json:"body"`
-	// Compressible is by how much bodies can be compressed, alone and together.
+	// Compressible is the compression ratio of the bodies, whether they are compressed individually
+	// or together.
 	Compressible Ratio `json:"compressible,omitempty"`
-	// Topics and Queues span the (topic, queue) pairs; each message goes to one
-	// of them with equal chance. 0 means 1.
+	// Topics is the number of topics and Queues is the number of queues per topic. Each message
+	// goes to a uniformly chosen queue. For both fields, 0 means 1.
 	Topics int `json:"topics,omitempty"`
 	Queues int `json:"queues,omitempty"`
-	// Tags is the number of distinct tags, one per message; 0 means no tag.
+	// Tags is the number of distinct tags. Each message has one tag, or none if Tags is 0.
 	Tags int `json:"tags,omitempty"`
-	// Keys is the number of distinct keys; 0 means no keys.
+	// Keys is the number of distinct message keys. If it is 0, messages have no keys.
 	Keys int `json:"keys,omitempty"`
-	// KeysPerMessage counts the keys of one message when Keys is not 0; 0
-	// means 1.
+	// KeysPerMessage is the number of keys in each message if Keys is not 0. The default is 1.
 	KeysPerMessage int `json:"keysPerMessage,omitempty"`
-	// UniqueKeys gives each message the UNIQ_KEY property that clients add.
+	// UniqueKeys adds to each message the UNIQ_KEY property that RocketMQ clients set.
 	UniqueKeys bool `json:"uniqueKeys,omitempty"`
 }
 
-// Bounds of a Spec. Names are part of every record, so they stay short.
+// These are the upper limits for the fields of a Spec. They keep topic, tag and key names short,
+// since every record contains them.
 const (
 	maxTopics         = 10_000
 	maxQueues         = 1_000
@@ -44,7 +45,7 @@ func (s Spec) withDefaults() (Spec, error) {
 	var errs []error
 	check := func(name string, got, limit int) {
 		if got < 0 || got > limit {
-			errs = append(errs, fmt.Errorf("%s is %d, want 0 to %d", name, got, limit))
+			errs = append(errs, fmt.Errorf("%s is %d, but must be between 0 and %d", name, got, limit))
 		}
 	}
 	check("topics", s.Topics, maxTopics)
@@ -60,7 +61,7 @@ func (s Spec) withDefaults() (Spec, error) {
 	return s, nil
 }
 
-// TopicNames lists the topics that the messages go to.
+// TopicNames returns the names of the workload's topics.
 func (s Spec) TopicNames() []string {
 	names := make([]string, s.Topics)
 	for i := range names {
@@ -69,20 +70,20 @@ func (s Spec) TopicNames() []string {
 	return names
 }
 
-// Workload is a resolved Spec with its names and noise. Immutable, safe for any number of
-// goroutines.
+// Workload is a validated Spec together with the data needed to generate its messages. It is
+// immutable and safe for concurrent use.
 type Workload struct {
 	spec   Spec
 	topics []string
 	tags   [][]byte
 	noise  noise
 
-	size  int    // of every body; -1 if they vary
-	pairs uint64 // of topic and queue
-	keyed bool   // messages have properties
+	size  int    // size of every body in bytes; -1 if sizes vary
+	pairs uint64 // number of (topic, queue) pairs
+	keyed bool   // whether messages have properties
 }
 
-// New checks the spec, all problems joined, and prepares names and noise.
+// New validates spec and returns its workload. The error lists all invalid fields.
 func New(spec Spec) (*Workload, error) {
 	spec, err := spec.withDefaults()
 	if err != nil {
@@ -99,25 +100,25 @@ func New(spec Spec) (*Workload, error) {
 	return w, nil
 }
 
-// Spec returns the resolved spec.
+// Spec returns the workload's spec with the defaults filled in.
 func (w *Workload) Spec() Spec { return w.spec }
 
-// draw is everything that is random about one message.
+// draw holds the pseudo-random values of one message.
 type draw struct {
 	size  int
 	topic int
 	queue int32
 	tag   int
-	hash  uint64 // source of the tail, the keys and the unique key
+	hash  uint64 // seed for the body, the keys and the unique key
 }
 
-// stream is the start of a worker's draws.
+// stream returns the seed from which all of a worker's messages are derived.
 func (w *Workload) stream(worker int) uint64 {
 	return mix(w.spec.Seed ^ uint64(worker)*0x9e3779b97f4a7c15)
 }
 
-// draw computes message number sequence of a worker's stream. Only stream and draw turn
-// random numbers into content: a change here changes every workload.
+// draw computes the pseudo-random values of one message from its worker's seed and its sequence
+// number. Any change here or in stream changes the messages of every workload.
 func (w *Workload) draw(d *draw, stream, sequence uint64) {
 	h := mix(stream + sequence)
 	d.hash, d.size, d.topic, d.queue, d.tag = h, w.size, 0, 0, 0
@@ -134,8 +135,8 @@ func (w *Workload) draw(d *draw, stream, sequence uint64) {
 	}
 }
 
-// mix is the finaliser of the SplitMix64 generator (Steele, Lea, Flood 2014):
-// a bijection of 64 bits in which every input bit reaches every output bit.
+// mix is the finalizer of the SplitMix64 generator (Steele, Lea, Flood 2014). It is a 64-bit
+// bijection in which every input bit affects every output bit.
 func mix(x uint64) uint64 {
 	x ^= x >> 30
 	x *= 0xbf58476d1ce4e5b9
@@ -144,14 +145,14 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// keyNumber returns the i-th key of a message; two keys of one message may be equal.
+// keyNumber returns the number of a message's i-th key. A message may have the same key twice.
 func (w *Workload) keyNumber(hash uint64, i int) uint64 {
 	high, _ := bits.Mul64(mix(hash^uint64(i+3)), uint64(w.spec.Keys))
 	return high
 }
 
-// Hosts and birth of every message: constant, so that records do not depend on
-// the machine or the clock. The store stamps its own time.
+// All messages have the same born host, store host and born timestamp, so that their contents do
+// not depend on the machine or the clock. The store adds its own store timestamp.
 var (
 	bornHost  = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), 54321)
 	storeHost = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), 10911)

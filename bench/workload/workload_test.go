@@ -32,10 +32,9 @@ func sizes(t testing.TB, text string) Sizes {
 	return s
 }
 
-// Goal: a result can be repeated on another machine and by a later version.
-// Method: hash the first thousand messages of two workers; the value must stay
-// for ever, or every recorded seed loses its meaning.
-func TestWorkloadIsPinned(t *testing.T) {
+// A seed must produce the same messages on every machine and in every version, or recorded results
+// could not be reproduced. The expected hash must therefore never change.
+func TestWorkload_NeverChangesForASeed(t *testing.T) {
 	w := newWorkload(t, Spec{
 		Seed: 42, Body: sizes(t, "16x2,100-300x3,1KiB"),
 		Topics: 3, Queues: 4, Tags: 5, Keys: 1000, KeysPerMessage: 2, UniqueKeys: true,
@@ -54,7 +53,7 @@ func TestWorkloadIsPinned(t *testing.T) {
 	}
 }
 
-func TestMessagesDependOnSeedWorkerAndSequenceOnly(t *testing.T) {
+func TestMessages_DependOnlyOnSeedWorkerAndSequence(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := Spec{Seed: rapid.Uint64().Draw(t, "seed"), Tags: 3, Keys: 50, UniqueKeys: true, Topics: 2, Queues: 3}
 		spec.Body, _ = ParseSizes("1-200")
@@ -77,7 +76,7 @@ func TestMessagesDependOnSeedWorkerAndSequenceOnly(t *testing.T) {
 	})
 }
 
-func TestCheckNamesWhatDiffers(t *testing.T) {
+func TestCheck_ReportsTheDifferingField(t *testing.T) {
 	w := newWorkload(t, Spec{Seed: 7, Queues: 8})
 	m := *w.Generator(3).At(11)
 	flipped := func(at int) []byte {
@@ -107,9 +106,9 @@ func TestCheckNamesWhatDiffers(t *testing.T) {
 	}
 }
 
-// Goal: a record torn between two messages of the same size is noticed from
-// its body alone.
-func TestTornBodyIsFound(t *testing.T) {
+// A record that was torn between two messages of the same size must be detectable from its body
+// alone.
+func TestCheck_DetectsTornBody(t *testing.T) {
 	w := newWorkload(t, Spec{Seed: 1})
 	torn := bytes.Clone(w.Generator(0).At(1).Body)
 	copy(torn[512:], w.Generator(0).At(2).Body[512:])
@@ -123,21 +122,21 @@ func TestTornBodyIsFound(t *testing.T) {
 	}
 }
 
-func TestIdentifyRefusesForeignBodies(t *testing.T) {
+func TestIdentify_RejectsForeignBodies(t *testing.T) {
 	w := newWorkload(t, Spec{Seed: 1})
 	body := w.Generator(9).At(5).Body
 	if worker, sequence, ok := w.Identify(body); !ok || worker != 9 || sequence != 5 {
 		t.Errorf("Identify = %d, %d, %v; want 9, 5, true", worker, sequence, ok)
 	}
 	foreign := newWorkload(t, Spec{Seed: 2}).Generator(9).At(5).Body
-	for name, b := range map[string][]byte{"other seed": foreign, "cut": body[:1023], "short": body[:headBytes-1], "empty": nil} {
+	for name, b := range map[string][]byte{"other seed": foreign, "truncated": body[:1023], "short": body[:headBytes-1], "empty": nil} {
 		if _, _, ok := w.Identify(b); ok {
 			t.Errorf("%s: Identify accepts it", name)
 		}
 	}
 }
 
-func TestPropertiesAreThoseOfAClient(t *testing.T) {
+func TestProperties_MatchThoseOfAClient(t *testing.T) {
 	m := newWorkload(t, Spec{Seed: 3, Tags: 2, Keys: 10, KeysPerMessage: 3, UniqueKeys: true}).Generator(0).At(0)
 	got := map[string]string{}
 	for name, value := range message.Properties(m.Properties).All() {
@@ -148,7 +147,7 @@ func TestPropertiesAreThoseOfAClient(t *testing.T) {
 	}
 }
 
-func TestSpreadReachesEveryQueueAndSize(t *testing.T) {
+func TestGenerator_CoversEveryQueueAndSize(t *testing.T) {
 	w := newWorkload(t, Spec{Seed: 5, Topics: 3, Queues: 4, Body: sizes(t, "10x3,20-22")})
 	g := w.Generator(0)
 	pairs, bySize := map[string]int{}, map[int]int{}
@@ -171,7 +170,7 @@ func TestSpreadReachesEveryQueueAndSize(t *testing.T) {
 	}
 }
 
-func TestSteadyStateAllocatesNothing(t *testing.T) {
+func TestGenerator_DoesNotAllocate(t *testing.T) {
 	g := newWorkload(t, Spec{Topics: 4, Queues: 4, Tags: 4, Keys: 1 << 20, KeysPerMessage: 2, UniqueKeys: true, Body: sizes(t, "1-2KiB")}).Generator(0)
 	for range 100 {
 		g.Next()
@@ -181,7 +180,7 @@ func TestSteadyStateAllocatesNothing(t *testing.T) {
 	}
 }
 
-func TestSpecErrorsAreJoined(t *testing.T) {
+func TestNew_ReportsAllInvalidFields(t *testing.T) {
 	_, err := New(Spec{Topics: -1, Tags: maxTags + 1})
 	if err == nil || !strings.Contains(err.Error(), "topics is -1") || !strings.Contains(err.Error(), "tags is 10001") {
 		t.Errorf("New says %v; want both topics and tags named", err)
