@@ -12,13 +12,13 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// ballast is memory that is taken and not used.
+// ballast allocates memory and keeps it resident, so that less is available to the page cache.
 type ballast struct {
 	bytes   int64
 	locked  bool
 	regions []mmap.Region
 	taken   int64
-	held    int64 // of these, locked
+	held    int64 // bytes that are locked in memory
 	notes   []string
 }
 
@@ -26,7 +26,7 @@ func parseBallast(argument string) (source, error) {
 	bytes, how, given := strings.Cut(argument, "/")
 	n, err := workload.ParseBytes(bytes)
 	if err != nil || n < 1 || given && how != "locked" && how != "touched" {
-		return nil, errors.New("a size, touched by default, or locked: 2GiB or 2GiB/locked")
+		return nil, errors.New("a size, optionally followed by /touched (the default) or /locked, such as 2GiB/locked")
 	}
 	return ballast{bytes: n, locked: how == "locked"}, nil
 }
@@ -34,16 +34,17 @@ func parseBallast(argument string) (source, error) {
 func (p ballast) missing(Env) string {
 	m, err := memory()
 	if err != nil {
-		return fmt.Sprintf("free memory is unknown: %v", err)
+		return fmt.Sprintf("cannot check whether there is enough memory: %v", err)
 	}
 	if room := memoryRoom(m.available, m.total); p.bytes > room {
-		return fmt.Sprintf("%s are asked for; %s are available, of which %s are kept: %s will be taken",
+		return fmt.Sprintf("%s of memory was requested, but %s is available and %s is kept in reserve, so only %s will be allocated",
 			host.Size(p.bytes), host.Size(m.available), host.Size(memoryReserve(m.total)), host.Size(room))
 	}
 	return ""
 }
 
-// ballastChunk is taken at a time; before each, free memory is read again.
+// ballastChunk is the amount of memory that is allocated at a time. Available memory is checked
+// again before each chunk.
 const ballastChunk = 64 * mib
 
 func (p ballast) start(ctx context.Context, _ Env) (running, error) {
@@ -55,7 +56,7 @@ func (p ballast) start(ctx context.Context, _ Env) (running, error) {
 		}
 		n := min(p.bytes-r.taken, ballastChunk)
 		if n > memoryRoom(m.available, m.total) {
-			r.notes = append(r.notes, fmt.Sprintf("%s of %s were taken: only %s are available, of which %s are kept",
+			r.notes = append(r.notes, fmt.Sprintf("allocated only %s of the requested %s, because %s of memory is available and %s is kept in reserve",
 				host.Size(r.taken), host.Size(p.bytes), host.Size(m.available), host.Size(memoryReserve(m.total))))
 			break
 		}
@@ -66,7 +67,7 @@ func (p ballast) start(ctx context.Context, _ Env) (running, error) {
 	return r, nil
 }
 
-// take maps n bytes and touches their pages.
+// take maps n bytes of anonymous memory, touches every page, and locks the pages if requested.
 func (r *ballast) take(n int64) error {
 	region, err := mmap.Anonymous(n)
 	if err != nil {
@@ -81,8 +82,8 @@ func (r *ballast) take(n int64) error {
 		return nil
 	}
 	if err := region.Lock(0, n); err != nil {
-		if r.held == r.taken-n { // the first that could not be
-			r.notes = append(r.notes, fmt.Sprintf("memory from %s on is touched and not locked: %v", host.Size(r.held), err))
+		if r.held == r.taken-n { // report only the first failure
+			r.notes = append(r.notes, fmt.Sprintf("memory beyond the first %s was allocated but not locked: %v", host.Size(r.held), err))
 		}
 		return nil
 	}
@@ -95,9 +96,9 @@ func (r *ballast) stop() (Report, error) {
 	for _, region := range r.regions {
 		errs = append(errs, region.Unmap())
 	}
-	did := fmt.Sprintf("%s of memory touched", host.Size(r.taken))
+	did := fmt.Sprintf("allocated and touched %s of memory", host.Size(r.taken))
 	if r.locked {
-		did += fmt.Sprintf(", %s of it locked", host.Size(r.held))
+		did += fmt.Sprintf(", and locked %s of it", host.Size(r.held))
 	}
 	return Report{
 		Did: did, Notes: r.notes,

@@ -12,14 +12,15 @@ import (
 	"commitlab/bench/host"
 )
 
-// memoryGroup is a memory control group in which others can be created.
+// memoryCgroup says where the process's memory cgroup is, and where a new cgroup can be created for
+// it.
 type memoryCgroup struct {
-	version int    // of control groups, 1 or 2
-	home    string // directory of the group that the process is in
-	parent  string // directory in which a group for it is created
+	version int    // cgroup version, 1 or 2
+	home    string // directory of the process's current cgroup
+	parent  string // directory in which to create the new cgroup
 }
 
-// Names of the files of a group, by version.
+// cgroupFiles holds the names of a cgroup's memory files for each cgroup version.
 var cgroupFiles = map[int]struct{ limit, peak, hits string }{
 	1: {"memory.limit_in_bytes", "memory.max_usage_in_bytes", "memory.failcnt"},
 	2: {"memory.max", "memory.peak", ""},
@@ -27,18 +28,18 @@ var cgroupFiles = map[int]struct{ limit, peak, hits string }{
 
 const cgroupPrefix = "commitlab-"
 
-// confine moves a process to a new group with a limit. Its memory so far stays
-// charged to the old one; what it touches from now on, page cache included, is
-// charged to the new.
+// confine moves a process into a new cgroup with a memory limit. Memory that the process already
+// uses stays charged to the old cgroup. New memory, including page cache, is charged to the new
+// one.
 func (g memoryCgroup) confine(pid int, bytes int64) (running, error) {
 	g.removeAbandoned()
 	r := &confined{memoryCgroup: g, pid: pid, bytes: bytes, dir: filepath.Join(g.parent, cgroupPrefix+strconv.Itoa(pid))}
 	if err := os.Mkdir(r.dir, 0o755); err != nil {
-		return nil, fmt.Errorf("create a memory control group: %w", err)
+		return nil, fmt.Errorf("create a memory cgroup: %w", err)
 	}
 	err := writeNumber(filepath.Join(r.dir, cgroupFiles[g.version].limit), bytes)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrPermission) && !exists(filepath.Join(r.dir, cgroupFiles[g.version].limit)) {
-		err = fmt.Errorf("%w: groups in %s have no memory controller", errNoCgroup, g.parent)
+		err = fmt.Errorf("%w: the memory controller is not enabled for cgroups in %s", errNoCgroup, g.parent)
 	}
 	if err == nil {
 		err = writeNumber(filepath.Join(r.dir, "cgroup.procs"), int64(pid))
@@ -49,18 +50,19 @@ func (g memoryCgroup) confine(pid int, bytes int64) (running, error) {
 	return r, nil
 }
 
-// removeAbandoned removes groups of processes that were killed.
+// removeAbandoned removes the cgroups that killed benchmark processes have left behind.
 func (g memoryCgroup) removeAbandoned() {
 	dirs, _ := filepath.Glob(filepath.Join(g.parent, cgroupPrefix+"*"))
 	for _, dir := range dirs {
 		pid, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), cgroupPrefix))
 		if err == nil && !exists(filepath.Join("/proc", strconv.Itoa(pid))) {
-			os.Remove(dir) // only works on an empty group, and is tried again next time
+			os.Remove(dir) // fails if the cgroup is not empty; the next run tries again
 		}
 	}
 }
 
-// hasMemory reports whether groups in dir (version 2) have the memory controller.
+// hasMemory reports whether the memory controller is enabled for the children of the cgroup v2
+// directory dir.
 func hasMemory(dir string) bool {
 	text, err := os.ReadFile(filepath.Join(dir, "cgroup.subtree_control"))
 	return err == nil && slices.Contains(strings.Fields(string(text)), "memory")
@@ -71,7 +73,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// writeNumber writes a number to a file of the kernel, which must exist.
+// writeNumber writes a number to an existing kernel control file.
 func writeNumber(path string, n int64) (err error) {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -82,7 +84,8 @@ func writeNumber(path string, n int64) (err error) {
 	return err
 }
 
-// readNumber reads a number from such a file; ok is false where there is none.
+// readNumber reads a number from a kernel control file. ok is false if the file cannot be read or
+// does not contain a number.
 func readNumber(path string) (n float64, ok bool) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -92,7 +95,7 @@ func readNumber(path string) (n float64, ok bool) {
 	return n, err == nil
 }
 
-// confined is a process in a group of its own.
+// confined is a process that has been moved into its own memory cgroup.
 type confined struct {
 	memoryCgroup
 	pid   int
@@ -102,20 +105,20 @@ type confined struct {
 
 func (r *confined) stop() (Report, error) {
 	report := Report{
-		Did:    fmt.Sprintf("a memory control group (version %d) with a limit of %s", r.version, host.Size(r.bytes)),
+		Did:    fmt.Sprintf("ran in a cgroup (v%d) with a memory limit of %s", r.version, host.Size(r.bytes)),
 		Values: map[string]float64{"limitBytes": float64(r.bytes), "version": float64(r.version)},
 	}
 	files := cgroupFiles[r.version]
 	if peak, ok := readNumber(filepath.Join(r.dir, files.peak)); ok {
-		report.Did += fmt.Sprintf("; at most %s were in use", host.Size(int64(peak)))
+		report.Did += fmt.Sprintf("; peak usage was %s", host.Size(int64(peak)))
 		report.Values["mostBytes"] = peak
 	}
 	if n, ok := readNumber(filepath.Join(r.dir, files.hits)); ok && files.hits != "" {
-		report.Did += fmt.Sprintf("; the limit was hit %.0f times", n)
+		report.Did += fmt.Sprintf("; the limit was reached %.0f times", n)
 		report.Values["limitHits"] = n
 	}
 	if err := writeNumber(filepath.Join(r.home, "cgroup.procs"), int64(r.pid)); err != nil {
-		return report, fmt.Errorf("go back to the old memory control group: %w", err)
+		return report, fmt.Errorf("move the process back to its original memory cgroup: %w", err)
 	}
 	return report, os.Remove(r.dir)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// ownMemoryGroup finds the memory control group of this process, and where a
-// group for it can be created.
+// ownMemoryCgroup finds this process's memory cgroup and the directory in which a new cgroup can be
+// created for it.
 func ownMemoryCgroup() (memoryCgroup, error) {
 	fs, err := procfs.NewDefaultFS()
 	if err != nil {
@@ -34,15 +34,14 @@ func ownMemoryCgroup() (memoryCgroup, error) {
 	}
 	procs, err := os.OpenFile(filepath.Join(g.home, "cgroup.procs"), os.O_WRONLY, 0)
 	if err != nil {
-		return memoryCgroup{}, fmt.Errorf("%w: %w: it takes root, or a group that was delegated to this user", errNoCgroup, err)
+		return memoryCgroup{}, fmt.Errorf("%w: %w; this requires root or a cgroup that is delegated to this user", errNoCgroup, err)
 	}
 	return g, procs.Close()
 }
 
-// memoryGroupOf decides from the lines of /proc/self/cgroup and the mounts. With
-// version 1 a group is created below the process's own. With version 2 it is created
-// beside it: a group that has processes may not have groups below it that share
-// memory out, unless it is the root.
+// memoryCgroupOf finds the memory cgroup from the entries of /proc/self/cgroup and the mount table.
+// In cgroup v1, the new cgroup will be a child of the current one. In v2 it will be a sibling,
+// because only the root cgroup may have both processes and children with the memory controller.
 func memoryCgroupOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (memoryCgroup, bool) {
 	for _, g := range groups {
 		if !slices.Contains(g.Controllers, "memory") {

@@ -21,7 +21,7 @@ func mounted(kind, at string, options ...string) *procfs.MountInfo {
 	return m
 }
 
-func TestMemoryGroupIsFoundInBothVersions(t *testing.T) {
+func TestMemoryCgroup_IsFoundInV1AndV2(t *testing.T) {
 	root := t.TempDir()
 	must := func(err error) {
 		if err != nil {
@@ -43,28 +43,27 @@ func TestMemoryGroupIsFoundInBothVersions(t *testing.T) {
 	}
 	g, ok = memoryCgroupOf([]procfs.Cgroup{{Path: "/slice/unit"}}, []*procfs.MountInfo{two})
 	if !ok || g.version != 2 || g.parent != filepath.Join(root, "two/slice") || g.home != filepath.Join(root, "two/slice/unit") {
-		t.Errorf("version 2: %+v, %v; want a group beside the own one", g, ok)
+		t.Errorf("version 2: %+v, %v; want a sibling of the current cgroup", g, ok)
 	}
 	if g, ok = memoryCgroupOf([]procfs.Cgroup{{Path: "/slice"}}, []*procfs.MountInfo{two}); ok {
-		t.Errorf("a parent without the memory controller is taken: %+v", g)
+		t.Errorf("a parent without the memory controller was accepted: %+v", g)
 	}
 }
 
-// Goal: the process is moved and the limit is set, and both are taken back. Method:
-// a group of this test's own, with a child process in the place of the load
-// generator.
-func TestMemoryLimitConfinesAndLetsGo(t *testing.T) {
+// confine must move a process into a cgroup with the limit, and stop must undo both steps. The test
+// uses its own cgroup, and a child process in place of the load generator.
+func TestMemoryLimit_MovesTheProcessAndRestoresIt(t *testing.T) {
 	const mount = "/sys/fs/cgroup/memory"
 	home := filepath.Join(mount, fmt.Sprintf("commitlab-test-%d", os.Getpid()))
 	if !exists(filepath.Join(mount, "memory.limit_in_bytes")) {
-		t.Skip("needs the memory controller of control groups, version 1")
+		t.Skip("needs the cgroup v1 memory controller")
 	}
 	if err := os.Mkdir(home, 0o755); err != nil {
-		t.Skipf("needs to make a control group: %v", err)
+		t.Skipf("needs permission to create a cgroup: %v", err)
 	}
 	defer func() {
 		if err := os.Remove(home); err != nil {
-			t.Errorf("the group of the test: %v", err)
+			t.Errorf("remove the test's cgroup: %v", err)
 		}
 	}()
 	process := exec.Command("sleep", "60")
@@ -74,7 +73,7 @@ func TestMemoryLimitConfinesAndLetsGo(t *testing.T) {
 	defer func() { process.Process.Kill(); process.Wait() }()
 	pid := process.Process.Pid
 
-	// Left by a process that was killed: no such number can exist.
+	// Simulate a cgroup left by a killed process, using a PID that cannot exist.
 	abandoned := filepath.Join(home, cgroupPrefix+"2147483647")
 	if err := os.Mkdir(abandoned, 0o755); err != nil {
 		t.Fatal(err)
@@ -102,7 +101,7 @@ func TestMemoryLimitConfinesAndLetsGo(t *testing.T) {
 	}
 }
 
-// groupOf is the memory control group of a process.
+// groupOf returns the path of a process's memory cgroup.
 func groupOf(t *testing.T, pid int) string {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
@@ -117,22 +116,23 @@ func groupOf(t *testing.T, pid int) string {
 	return ""
 }
 
-// Goal: where no group can be made, ballast takes its place, and a warning names it.
-func TestBallastTakesThePlaceOfALimit(t *testing.T) {
+// If no cgroup can be created, memory-limit must fall back to ballast and say so in its report.
+func TestMemoryLimit_FallsBackToBallast(t *testing.T) {
 	m, err := memory()
 	if err != nil {
 		t.Skipf("needs to know free memory: %v", err)
 	}
-	p := memoryLimit{bytes: m.available + gib} // nothing to take: 1 byte
+	// The limit is above the available memory, so the ballast is only one byte.
+	p := memoryLimit{bytes: m.available + gib}
 	r, err := p.fallBack(t.Context(), Env{}, errNoCgroup)
 	if err != nil {
 		t.Fatal(err)
 	}
 	report, err := r.stop()
-	if err != nil || len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "ballast was put in its place") {
+	if err != nil || len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "allocated ballast memory instead") {
 		t.Errorf("report is %+v, %v", report, err)
 	}
-	// A directory that is no control group: its files are missing.
+	// An ordinary directory has none of the cgroup control files.
 	dir := t.TempDir()
 	if _, err := (memoryCgroup{version: 2, home: dir, parent: dir}).confine(os.Getpid(), gib); !errors.Is(err, errNoCgroup) {
 		t.Errorf("confine in a directory that is no group: %v", err)

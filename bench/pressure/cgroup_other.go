@@ -4,7 +4,7 @@ package pressure
 
 import "fmt"
 
-// ownMemoryGroup finds none: control groups are of Linux.
+// ownMemoryCgroup always returns an error, because cgroups exist only on Linux.
 func ownMemoryCgroup() (memoryCgroup, error) {
-	return memoryCgroup{}, fmt.Errorf("%w: control groups exist on Linux only", errNoCgroup)
+	return memoryCgroup{}, fmt.Errorf("%w: cgroups exist only on Linux", errNoCgroup)
 }

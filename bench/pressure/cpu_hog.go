@@ -10,10 +10,8 @@ import (
 	"time"
 )
 
-// cpuHog is processes that compute.
-//
-// Note: goroutines would load the Go scheduler, which other programs do not: they would
-// take the generator's Ps and not only its processors.
+// cpuHog runs child processes that do nothing but use CPU time. Goroutines would not be a realistic
+// substitute, because they would also compete with the load generator inside the Go scheduler.
 type cpuHog struct {
 	count     int
 	begun     time.Time
@@ -37,8 +35,8 @@ func (cpuHog) missing(Env) string {
 	return ""
 }
 
-// hogProgram computes as long as the process with the id in its argument lives, which it
-// checks every some ten milliseconds: nothing else ends it when that process is killed.
+// hogProgram is a shell script that spins for as long as the process with the given PID exists. It
+// checks every few tens of milliseconds, so that it exits even if that process is killed.
 const hogProgram = `while kill -0 "$1" 2>/dev/null; do i=0; while [ "$i" -lt 20000 ]; do i=$((i+1)); done; done`
 
 func (p cpuHog) start(context.Context, Env) (running, error) {
@@ -53,7 +51,7 @@ func (p cpuHog) start(context.Context, Env) (running, error) {
 	return &p, nil
 }
 
-// hogOf is a process that computes for as long as the owner lives.
+// hogOf returns a command that uses CPU time until the process with the PID owner exits.
 func hogOf(owner int) *exec.Cmd {
 	return exec.Command("sh", "-c", hogProgram, "cpu-hog", strconv.Itoa(owner))
 }
@@ -65,12 +63,13 @@ func (r *cpuHog) stop() (Report, error) {
 	early := 0
 	for _, cmd := range r.processes {
 		if err := cmd.Process.Kill(); err != nil {
-			early++ // it has ended by itself
+			early++ // the process has already exited
 		}
 	}
 	for _, cmd := range r.processes {
 		var exit *exec.ExitError
-		if err := cmd.Wait(); err != nil && !errors.As(err, &exit) { // killed is an exit
+		// An ExitError is expected, because the process was killed.
+		if err := cmd.Wait(); err != nil && !errors.As(err, &exit) {
 			errs = append(errs, err)
 		}
 		if s := cmd.ProcessState; s != nil {
@@ -78,11 +77,11 @@ func (r *cpuHog) stop() (Report, error) {
 		}
 	}
 	report := Report{
-		Did:    fmt.Sprintf("%d processes computed for %.2f s of processor time in %.2f s", len(r.processes), used.Seconds(), took.Seconds()),
+		Did:    fmt.Sprintf("%d busy processes used %.2f s of CPU time in %.2f s", len(r.processes), used.Seconds(), took.Seconds()),
 		Values: map[string]float64{"processes": float64(len(r.processes)), "cpuSeconds": used.Seconds(), "seconds": took.Seconds()},
 	}
 	if early > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("%d processes had ended before they were killed", early))
+		report.Notes = append(report.Notes, fmt.Sprintf("%d of the busy processes exited before the end of the run", early))
 	}
 	return report, errors.Join(errs...)
 }

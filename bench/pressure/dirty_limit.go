@@ -11,9 +11,9 @@ import (
 	"commitlab/bench/workload"
 )
 
-// dirtyLimit is vm.dirty_bytes for one device: the kernel pauses its writers as their dirty
-// pages come near the limit. Only a loop device gets one, since the limit of a real disk would
-// hold for every process of the machine.
+// dirtyLimit is the equivalent of vm.dirty_bytes for a single device: the kernel throttles writers
+// as the device's dirty pages approach the limit. It is allowed only on loop devices, because a
+// limit on a real disk would affect every process on the machine.
 type dirtyLimit struct{ bytes int64 }
 
 func parseDirtyLimit(argument string) (source, error) {
@@ -24,8 +24,8 @@ func parseDirtyLimit(argument string) (source, error) {
 	return dirtyLimit{n}, nil
 }
 
-// loopSettings returns the directory with the writeback settings of the loop device that dir
-// is on.
+// loopSettings returns the sysfs directory with the writeback settings of the loop device that
+// holds dir.
 func loopSettings(dir string) (string, error) {
 	const loopMajor = 7
 	var file syscall.Stat_t
@@ -34,7 +34,7 @@ func loopSettings(dir string) (string, error) {
 	}
 	major, minor := file.Dev>>8&0xfff, file.Dev&0xff|file.Dev>>12&0xfff00
 	if major != loopMajor {
-		return "", fmt.Errorf("the store is on device %d:%d, want --dir on a loop device of its own, as scripts/folklore.sh creates one", major, minor)
+		return "", fmt.Errorf("the store is on device %d:%d, which is not a loop device; put --dir on a dedicated loop device, as scripts/folklore.sh does", major, minor)
 	}
 	return fmt.Sprintf("/sys/class/bdi/%d:%d", major, minor), nil
 }
@@ -52,29 +52,31 @@ func (p dirtyLimit) start(_ context.Context, env Env) (running, error) {
 		return nil, err
 	}
 	r := &limitedDevice{dir: dir, before: map[string]int64{}}
-	for _, name := range []string{"max_ratio_fine", "strict_limit"} { // the kernel keeps max_bytes as that ratio
+	// The kernel stores max_bytes as max_ratio_fine, so that is the value to restore.
+	for _, name := range []string{"max_ratio_fine", "strict_limit"} {
 		n, ok := readNumber(filepath.Join(dir, name))
 		if !ok {
-			return nil, fmt.Errorf("%s has no %s, want Linux 6.2 or later", dir, name)
+			return nil, fmt.Errorf("%s has no file %s; a per-device dirty limit needs Linux 6.2 or later", dir, name)
 		}
 		r.before[name] = int64(n)
 	}
 	if err := writeNumber(filepath.Join(dir, "max_bytes"), p.bytes); err != nil {
-		return nil, fmt.Errorf("%w; it takes root, and a limit below that of the machine", err)
+		return nil, fmt.Errorf("%w; setting a dirty limit requires root, and the limit must be below the system-wide one", err)
 	}
-	// Otherwise the limit holds only while the whole machine has many dirty pages.
+	// Without strict_limit, the device's limit applies only while the whole machine has many dirty
+	// pages.
 	return r, writeNumber(filepath.Join(dir, "strict_limit"), 1)
 }
 
-// limitedDevice is a device with a dirty limit.
+// limitedDevice is a loop device whose dirty page limit has been lowered.
 type limitedDevice struct {
 	dir    string
-	before map[string]int64 // its settings, by file
+	before map[string]int64 // original settings, by file name
 }
 
 func (r *limitedDevice) stop() (report Report, err error) {
 	if limit, ok := readNumber(filepath.Join(r.dir, "max_bytes")); ok {
-		report.Did = fmt.Sprintf("loop device %s had a strict limit of %s of dirty pages", filepath.Base(r.dir), host.Size(int64(limit)))
+		report.Did = fmt.Sprintf("loop device %s was limited to %s of dirty pages", filepath.Base(r.dir), host.Size(int64(limit)))
 		report.Values = map[string]float64{"limitBytes": limit}
 	}
 	for name, n := range r.before {

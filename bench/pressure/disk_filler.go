@@ -12,7 +12,7 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// diskFiller takes disk space until a given ratio of the disk is used.
+// diskFiller allocates disk space until a given fraction of the disk is in use.
 type diskFiller struct {
 	ratio           float64
 	dir             string
@@ -22,14 +22,15 @@ type diskFiller struct {
 	notes           []string
 }
 
-// highestRatio is a hard limit: above it other programs fail.
+// maxFillRatio is the highest disk usage that may be requested. Above it, other programs start to
+// fail.
 const maxFillRatio = 0.95
 
 func parseDiskFiller(argument string) (source, error) {
 	percent, ok := strings.CutSuffix(argument, "%")
 	n, err := strconv.ParseFloat(percent, 64)
 	if err != nil || !ok || !(n >= 1 && n <= 100*maxFillRatio) {
-		return nil, fmt.Errorf("a share of the disk from 1%% to %.0f%%", 100*maxFillRatio)
+		return nil, fmt.Errorf("a disk usage from 1%% to %.0f%%", 100*maxFillRatio)
 	}
 	return diskFiller{ratio: n / 100}, nil
 }
@@ -40,14 +41,15 @@ func (p diskFiller) missing(env Env) string {
 	case err != nil:
 		return err.Error()
 	case need == 0:
-		return fmt.Sprintf("more than %.0f %% of the disk are used already: nothing will be taken", 100*p.ratio)
+		return fmt.Sprintf("the disk is already more than %.0f %% full, so no space will be allocated", 100*p.ratio)
 	case need > room:
-		return fmt.Sprintf("it would take %s and no more than %s may be taken", host.Size(need), host.Size(room))
+		return fmt.Sprintf("reaching the requested disk usage needs %s, but only %s can be allocated without using the reserve", host.Size(need), host.Size(room))
 	}
 	return ""
 }
 
-// room is how much may be taken of the disk of dir, and how much the ratio needs.
+// room returns how many bytes may be allocated on the disk that holds dir, and how many are needed
+// to reach the requested usage.
 func (p diskFiller) room(dir string) (room, need int64, err error) {
 	usage, err := fsutil.Usage(dir)
 	if err != nil {
@@ -58,7 +60,7 @@ func (p diskFiller) room(dir string) (room, need int64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	if name == "tmpfs" || name == "ramfs" { // its space is memory
+	if name == "tmpfs" || name == "ramfs" { // files there use memory
 		m, err := memory()
 		if err != nil {
 			return 0, 0, err
@@ -68,7 +70,8 @@ func (p diskFiller) room(dir string) (room, need int64, err error) {
 	return room, need, nil
 }
 
-// fillerBytes is the size of one of its files: some file systems have a limit.
+// fillerBytes is the maximum size of each filler file, because some file systems limit the file
+// size.
 const fillerBytes = gib
 
 func (p diskFiller) start(_ context.Context, env Env) (running, error) {
@@ -79,7 +82,7 @@ func (p diskFiller) start(_ context.Context, env Env) (running, error) {
 	r := &p
 	r.dir = env.Dir
 	if need > room {
-		r.notes = append(r.notes, fmt.Sprintf("%s of the %s needed were taken: the rest is kept as a reserve", host.Size(room), host.Size(need)))
+		r.notes = append(r.notes, fmt.Sprintf("allocated only %s of the required %s, to leave a reserve of free disk space", host.Size(room), host.Size(need)))
 	}
 	if r.before, err = ratioOf(env.Dir); err != nil {
 		return nil, err
@@ -101,7 +104,7 @@ func ratioOf(dir string) (float64, error) {
 	return usage.Ratio()
 }
 
-// take reserves n bytes in a file of its own.
+// take allocates n bytes of disk space in a new unlinked file.
 func (r *diskFiller) take(n int64) error {
 	f, err := unlinkedFile(r.dir)
 	if err != nil {
@@ -121,7 +124,7 @@ func (r *diskFiller) stop() (Report, error) {
 		errs = append(errs, f.Close())
 	}
 	return Report{
-		Did: fmt.Sprintf("%s taken: the disk went from %.0f %% used to %.0f %%, %.0f %% were asked for",
+		Did: fmt.Sprintf("allocated %s, which raised disk usage from %.0f %% to %.0f %% (requested: %.0f %%)",
 			host.Size(r.taken), 100*r.before, 100*r.reached, 100*r.ratio),
 		Values: map[string]float64{"takenBytes": float64(r.taken), "ratioBefore": r.before, "ratioReached": r.reached},
 		Notes:  r.notes,

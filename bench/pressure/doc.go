@@ -1,34 +1,30 @@
-// Package pressure does on purpose what otherwise happens by chance while a store is
-// measured: something else writes, takes memory, fills the disk.
+// Package pressure creates controlled interference while a store is being measured, such as
+// competing writes, scarce memory or a nearly full disk.
 //
-//	kind           what happens beside the load                       released by
-//	held-readers   records are kept by readers for longer than a      releasing them
-//	               destruction waits
-//	page-writer    a file of its own is written at a set rate and     the file has no name: the system,
-//	               dropped, again and again                           when it is closed or the process dies
-//	ballast        memory is touched, or locked                       unmapping it
-//	memory-limit   the process gets a memory control group of its     going back to the old group; without
-//	               own; where that cannot be, ballast                 groups as for ballast
-//	dirty-limit    the loop device of the store gets a limit of       restoring its settings
-//	               dirty pages of its own
-//	disk-filler    blocks are reserved up to a ratio of the disk      as for page-writer
-//	fsync-storm    small durable writes at a set rate                 as for page-writer
-//	cpu-hog        processes that do nothing but compute              ending them; they also end by
-//	                                                                  themselves when this process is gone
+//	kind          effect
+//	held-readers  readers hold records for longer than a file deletion waits for them
+//	page-writer   a separate file is repeatedly written at a fixed rate and truncated
+//	ballast       memory is allocated and touched, and optionally locked
+//	memory-limit  the process moves to a cgroup with a memory limit, or falls back to ballast
+//	dirty-limit   the store's loop device gets its own limit on dirty pages
+//	disk-filler   disk space is allocated until the disk is filled to a given percentage
+//	fsync-storm   small writes are synced at a fixed rate
+//	cpu-hog       child processes run busy loops
 //
-// Kinds combine: "held-readers=8,page-writer=200MB/s". Each reports afterwards what it
-// really did, since a machine may not allow what was asked for.
+// Kinds can be combined, as in "held-readers=8,page-writer=200MB/s". Each kind reports what it
+// actually did, because the machine may not allow what was requested.
 //
-// Prefault is no kind: it removes a pressure that the host of a virtual machine puts on by chance.
+// Prefault does the opposite: it removes interference that the hypervisor of a virtual machine
+// causes.
 //
-// # Invariants
+// # Safety
 //
-//   - Memory and disk are only taken down to a reserve (see room.go), whatever was
-//     asked for.
-//   - Session.Stop releases what was taken, also when the context ends. Nothing
-//     outlives a killed process for long: files have no names, processes watch their
-//     parent, and the next run that creates a control group removes empty ones. The
-//     exception is a dirty limit, which stays on its loop device.
+// A reserve of memory and disk space is always left free, regardless of the request.
 //
-// A Set is immutable. A Session's methods may be called from any goroutine.
+// Session.Stop releases all resources, and is called automatically when the context is cancelled.
+// Little is left behind even if the process is killed: temporary files are unlinked, child
+// processes exit when their parent does, and the next run that creates a cgroup removes abandoned
+// ones. The exception is a dirty page limit, which stays on its loop device.
+//
+// A Set is immutable, and a Session is safe for concurrent use.
 package pressure

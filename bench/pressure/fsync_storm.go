@@ -10,20 +10,21 @@ import (
 	"time"
 )
 
-// fsyncStorm makes small writes durable, as a database beside the log would.
+// fsyncStorm repeatedly writes and syncs small blocks, like a database that shares the disk with
+// the store.
 type fsyncStorm struct {
-	perSecond float64 // 0: as many as possible
+	perSecond float64 // 0 means as fast as possible
 	file      *os.File
 	*loop
 
-	// Of the goroutine until it has ended.
+	// Only the writing goroutine accesses these fields until it has exited.
 	syncs           int64
 	waited, longest time.Duration
 }
 
 const (
 	syncBlock   = 4 << 10
-	syncSpan    = 1 << 20 // the blocks of its file are written again and again
+	syncSpan    = 1 << 20 // size of the file, which is overwritten cyclically
 	maxSyncRate = 1e6
 )
 
@@ -70,7 +71,7 @@ func (r *fsyncStorm) sync() {
 	}
 }
 
-// wait is how long it is until the n-th write is due.
+// wait returns the time remaining until write number n is due.
 func (r *fsyncStorm) wait(n int64) time.Duration {
 	if r.perSecond == 0 {
 		return 0
@@ -82,11 +83,11 @@ func (r *fsyncStorm) stop() (Report, error) {
 	took := r.end()
 	asked := "as many as possible"
 	if r.perSecond > 0 {
-		asked = fmt.Sprintf("%.6g a second", r.perSecond)
+		asked = fmt.Sprintf("%.6g per second", r.perSecond)
 	}
 	mean := r.waited / time.Duration(max(r.syncs, 1))
 	return Report{
-		Did: fmt.Sprintf("%d durable writes of 4 KiB in %.1f s: %.1f a second, asked for were %s; one took %v, the longest %v",
+		Did: fmt.Sprintf("wrote and synced %d blocks of 4 KiB in %.1f s, or %.1f per second (requested: %s); mean latency %v, maximum %v",
 			r.syncs, took.Seconds(), float64(r.syncs)/took.Seconds(), asked, mean.Round(time.Microsecond), r.longest.Round(time.Microsecond)),
 		Values: map[string]float64{
 			"syncs": float64(r.syncs), "perSecond": float64(r.syncs) / took.Seconds(),

@@ -11,21 +11,21 @@ import (
 	"time"
 )
 
-// Holder is a scenario whose records readers can hold.
+// Holder is implemented by scenarios that let the held-readers pressure hold on to their records.
 type Holder interface {
-	// Hold returns a record of the oldest file, which keeps that file's mapping
-	// until it is released. It may be called from any goroutine.
+	// Hold returns a record from the oldest file. The file stays mapped until the record is
+	// released. Hold is safe for concurrent use.
 	Hold() (Held, error)
 }
 
-// Held is a record that a reader holds.
+// Held is a record that a reader is holding. The reader must call Release.
 type Held interface {
-	// Revoked reports that the record was revoked meanwhile.
+	// Revoked reports whether the store has revoked access to the record while it was held.
 	Revoked() bool
 	Release()
 }
 
-// heldReaders are readers that keep what they read for a while.
+// heldReaders simulates slow consumers that hold each record for a fixed time.
 type heldReaders struct {
 	count int
 	hold  time.Duration
@@ -41,11 +41,11 @@ func parseHeldReaders(argument string) (source, error) {
 	p := heldReaders{hold: defaultHold}
 	var err error
 	if p.count, err = strconv.Atoi(count); err != nil || p.count < 1 || p.count > maxReaders {
-		return nil, fmt.Errorf("a number of readers from 1 to %d, and how long they hold: 8 or 8/5s", maxReaders)
+		return nil, fmt.Errorf("a number of readers from 1 to %d with an optional hold time, such as 8 or 8/5s", maxReaders)
 	}
 	if timed {
 		if p.hold, err = time.ParseDuration(hold); err != nil || p.hold <= 0 {
-			return nil, errors.New("readers and a duration above 0: 8/5s")
+			return nil, errors.New("a number of readers and a positive hold time, such as 8/5s")
 		}
 	}
 	return p, nil
@@ -78,10 +78,10 @@ type runningReaders struct {
 
 	held, peak, total, revoked, failed atomic.Int64
 	firstErrOnce                       sync.Once
-	firstErr                           error // why the first one was refused; guarded by reason
+	firstErr                           error // first error from Hold; set by firstErrOnce
 }
 
-// read holds one record after another.
+// read repeatedly holds and releases a record until the loop is stopped.
 func (r *runningReaders) read() {
 	const retry = 5 * time.Millisecond // a file may just have been deleted
 	for {
@@ -108,7 +108,7 @@ func (r *runningReaders) read() {
 	}
 }
 
-// raise makes v at least n.
+// raise atomically sets v to n if n is greater.
 func raise(v *atomic.Int64, n int64) {
 	for old := v.Load(); n > old && !v.CompareAndSwap(old, n); old = v.Load() {
 	}
@@ -117,7 +117,7 @@ func raise(v *atomic.Int64, n int64) {
 func (r *runningReaders) stop() (Report, error) {
 	r.end()
 	report := Report{
-		Did: fmt.Sprintf("%d readers, at most %d at a time, held %d records for %v each; %d were revoked",
+		Did: fmt.Sprintf("%d readers (at most %d at a time) held %d records for %v each, and the store revoked %d of them",
 			r.count, r.peak.Load(), r.total.Load(), r.hold, r.revoked.Load()),
 		Values: map[string]float64{
 			"readers": float64(r.count), "mostHeld": float64(r.peak.Load()),
@@ -125,7 +125,7 @@ func (r *runningReaders) stop() (Report, error) {
 		},
 	}
 	if n := r.failed.Load(); n > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("%d times there was nothing to hold: %v", n, r.firstErr))
+		report.Notes = append(report.Notes, fmt.Sprintf("%d attempts to hold a record failed; the first error was: %v", n, r.firstErr))
 	}
 	return report, nil
 }

@@ -14,7 +14,7 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// records is a holder that counts.
+// records is a fake Holder that counts holds and releases.
 type records struct {
 	held, released, peak atomic.Int64
 	fail                 atomic.Bool
@@ -35,7 +35,7 @@ type heldRecord struct{ of *records }
 func (h heldRecord) Revoked() bool { return h.of.revoke }
 func (h heldRecord) Release()      { h.of.released.Add(1) }
 
-func TestHeldReadersHoldAndRelease(t *testing.T) {
+func TestHeldReaders_HoldAndReleaseRecords(t *testing.T) {
 	r := &records{revoke: true}
 	report := apply(t, "held-readers=4/20ms", Env{Holder: r}, 100*time.Millisecond)[0]
 	if held := r.held.Load(); held != r.released.Load() || r.peak.Load() != 4 || report.Values["holds"] != float64(held) || report.Values["mostHeld"] != 4 {
@@ -49,7 +49,7 @@ func TestHeldReadersHoldAndRelease(t *testing.T) {
 	r.fail.Store(true)
 	report = apply(t, "held-readers=2", Env{Holder: r}, 20*time.Millisecond)[0]
 	if report.Values["holds"] != 0 || report.Values["refused"] < 2 || len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "nothing there") {
-		t.Errorf("report of refused readers is %+v", report)
+		t.Errorf("report with failing holds is %+v", report)
 	}
 	if _, err := parse(t, "held-readers=1").Start(t.Context(), Env{}); !errors.Is(err, errNoHolder) {
 		t.Errorf("without a holder: %v", err)
@@ -59,7 +59,7 @@ func TestHeldReadersHoldAndRelease(t *testing.T) {
 	}
 }
 
-func TestPageWriterKeepsItsRateAndLeavesNothing(t *testing.T) {
+func TestPageWriter_KeepsItsRateAndLeavesNoFile(t *testing.T) {
 	dir := t.TempDir()
 	const rate, d = 40e6, 300 * time.Millisecond
 	report := apply(t, "page-writer=40MB/s", Env{Dir: dir}, d)[0]
@@ -70,12 +70,12 @@ func TestPageWriterKeepsItsRateAndLeavesNothing(t *testing.T) {
 	if got := v["bytesPerSecond"] * v["seconds"]; got < v["writtenBytes"]*0.99 || got > v["writtenBytes"]*1.01 {
 		t.Errorf("rate %v over %v s is not what was written: %v", v["bytesPerSecond"], v["seconds"], v["writtenBytes"])
 	}
-	if left := listDir(t, dir); len(left) > 0 || !strings.Contains(report.Did, "of 40.0 asked for") {
+	if left := listDir(t, dir); len(left) > 0 || !strings.Contains(report.Did, "(requested: 40.0 MB/s)") {
 		t.Errorf("left %q, report %q", left, report.Did)
 	}
 }
 
-func TestPageWriterDropsItsFile(t *testing.T) {
+func TestPageWriter_TruncatesItsFile(t *testing.T) {
 	dir := t.TempDir()
 	f, err := unlinkedFile(dir)
 	if err != nil {
@@ -95,7 +95,7 @@ func TestPageWriterDropsItsFile(t *testing.T) {
 	}
 }
 
-func TestBallastIsTakenAndGivenBack(t *testing.T) {
+func TestBallast_IsAllocatedAndReleased(t *testing.T) {
 	if _, err := memory(); err != nil {
 		t.Skipf("needs to know free memory: %v", err)
 	}
@@ -116,8 +116,9 @@ func TestBallastIsTakenAndGivenBack(t *testing.T) {
 	}
 }
 
-// Goal: what was locked is reported, whether the process may lock or not.
-func TestLockedBallastSaysWhatIsLocked(t *testing.T) {
+// The report must say how much memory was locked, whether or not the process is allowed to lock
+// memory.
+func TestBallast_ReportsLockedBytes(t *testing.T) {
 	if _, err := memory(); err != nil {
 		t.Skipf("needs to know free memory: %v", err)
 	}
@@ -128,13 +129,13 @@ func TestLockedBallastSaysWhatIsLocked(t *testing.T) {
 	}
 }
 
-func TestBallastLeavesTheReserve(t *testing.T) {
+func TestBallast_LeavesTheReserve(t *testing.T) {
 	m, err := memory()
 	if err != nil {
 		t.Skipf("needs to know free memory: %v", err)
 	}
 	set := parse(t, "ballast=1000000GiB")
-	if got := set.Missing(Env{}); len(got) != 1 || !strings.Contains(got[0], "will be taken") {
+	if got := set.Missing(Env{}); len(got) != 1 || !strings.Contains(got[0], "will be allocated") {
 		t.Errorf("missing: %q, want the amount that will be taken", got)
 	}
 	for _, c := range []struct{ available, total, want int64 }{
@@ -149,7 +150,7 @@ func TestBallastLeavesTheReserve(t *testing.T) {
 	}
 }
 
-// resident is the resident size of the process in bytes.
+// resident returns the resident set size of this process in bytes.
 func resident(t *testing.T) int64 {
 	t.Helper()
 	text, err := os.ReadFile("/proc/self/statm")
@@ -163,7 +164,7 @@ func resident(t *testing.T) int64 {
 	return pages * int64(os.Getpagesize())
 }
 
-func TestFsyncStormCountsItsSyncs(t *testing.T) {
+func TestFsyncStorm_CountsItsSyncs(t *testing.T) {
 	dir := t.TempDir()
 	v := apply(t, "fsync-storm=100/s", Env{Dir: dir}, 200*time.Millisecond)[0].Values
 	if v["syncs"] < 1 || v["syncs"] > 100*v["seconds"]+1 || v["maxMs"] < v["meanMs"] {
@@ -177,7 +178,7 @@ func TestFsyncStormCountsItsSyncs(t *testing.T) {
 	}
 }
 
-func TestCPUHogComputesAndEnds(t *testing.T) {
+func TestCPUHog_UsesCPUAndStops(t *testing.T) {
 	set := parse(t, "cpu-hog=2")
 	if m := set.Missing(Env{}); len(m) > 0 {
 		t.Skip(m[0])
@@ -197,9 +198,9 @@ func TestCPUHogComputesAndEnds(t *testing.T) {
 	}
 }
 
-// Goal: a hog does not outlive a process that was killed. Method: one that belongs
-// to another process than this.
-func TestCPUHogEndsWithItsOwner(t *testing.T) {
+// A busy process must exit when the process that started it is killed. The test uses a child
+// process as the owner.
+func TestCPUHog_ExitsWithItsOwner(t *testing.T) {
 	if m := (cpuHog{}).missing(Env{}); m != "" {
 		t.Skip(m)
 	}
@@ -228,8 +229,9 @@ func TestCPUHogEndsWithItsOwner(t *testing.T) {
 	}
 }
 
-func TestToRatioIsWhatTheRatioNeeds(t *testing.T) {
-	u := fsutil.DiskUsage{Total: 1000 * mib, Free: 600 * mib, Available: 550 * mib} // 50 MiB for root
+func TestBytesToRatio_ReachesTheRatio(t *testing.T) {
+	// The file system reserves 50 MiB for root.
+	u := fsutil.DiskUsage{Total: 1000 * mib, Free: 600 * mib, Available: 550 * mib}
 	for ratio, want := range map[float64]int64{0.5: 75 * mib, 0.9: 455 * mib, 0.4: 0} {
 		if got := bytesToRatio(u, ratio); got != want {
 			t.Errorf("to %.0f %%: %s, want %s", 100*ratio, host.Size(got), host.Size(want))

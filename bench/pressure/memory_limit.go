@@ -10,11 +10,12 @@ import (
 	"commitlab/bench/workload"
 )
 
-// memoryLimit makes memory scarce for this process alone, page cache that it
-// brings in included.
+// memoryLimit limits the memory of this process, including the page cache that it fills, without
+// affecting other processes.
 type memoryLimit struct{ bytes int64 }
 
-// leastLimit is what a load generator with one worker and small files needs to live.
+// minMemoryLimit is the smallest memory limit under which a load generator with one worker and
+// small files can run.
 const minMemoryLimit = 64 * mib
 
 func parseMemoryLimit(argument string) (source, error) {
@@ -30,7 +31,7 @@ func (p memoryLimit) missing(env Env) string {
 	if err == nil {
 		return ""
 	}
-	text := fmt.Sprintf("%v; ballast takes its place", err)
+	text := fmt.Sprintf("%v; ballast memory will be allocated instead", err)
 	if b, err := p.ballast(); err != nil {
 		text += fmt.Sprintf(": %v", err)
 	} else if m := b.missing(env); m != "" {
@@ -51,10 +52,10 @@ func (p memoryLimit) start(ctx context.Context, env Env) (running, error) {
 	return r, err
 }
 
-// errNoGroup: no memory control group can be used.
-var errNoCgroup = errors.New("no memory control group can be created")
+// errNoCgroup means that the process cannot be moved into a memory cgroup.
+var errNoCgroup = errors.New("cannot create a memory cgroup")
 
-// ballast leaves as much memory as the limit would.
+// ballast returns a ballast that leaves as much memory available as the limit would.
 func (p memoryLimit) ballast() (ballast, error) {
 	m, err := memory()
 	if err != nil {
@@ -63,7 +64,8 @@ func (p memoryLimit) ballast() (ballast, error) {
 	return ballast{bytes: max(m.available-p.bytes, 1)}, nil
 }
 
-// instead puts ballast in the place of a limit, with a note in its report.
+// fallBack allocates ballast memory when the memory limit cannot be set, and adds the reason to the
+// report.
 func (p memoryLimit) fallBack(ctx context.Context, env Env, why error) (running, error) {
 	b, err := p.ballast()
 	if err != nil {
@@ -73,10 +75,11 @@ func (p memoryLimit) fallBack(ctx context.Context, env Env, why error) (running,
 	if err != nil {
 		return r, errors.Join(why, err)
 	}
-	return &fallback{r, fmt.Sprintf("no memory limit: %v; ballast was put in its place, which also takes memory from others", why)}, nil
+	return &fallback{r, fmt.Sprintf("could not set a memory limit (%v); allocated ballast memory instead, which also affects other processes", why)}, nil
 }
 
-// insteadOf is another kind of pressure than was asked for.
+// fallback is pressure that runs in place of the requested kind. Its report includes a note with
+// the reason.
 type fallback struct {
 	running
 	note string

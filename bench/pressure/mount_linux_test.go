@@ -9,7 +9,7 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// smallDisk is a file system of 32 MiB of its own.
+// smallDisk mounts a 32 MiB tmpfs for the test and returns its path.
 func smallDisk(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -33,7 +33,7 @@ func ratioNow(t *testing.T, dir string) float64 {
 	return r
 }
 
-func TestDiskFillerReachesTheRatioAndGivesBack(t *testing.T) {
+func TestDiskFiller_ReachesTheRatioAndReleasesSpace(t *testing.T) {
 	dir := smallDisk(t)
 	session, err := parse(t, "disk-filler=85%").Start(t.Context(), Env{Dir: dir})
 	if err != nil {
@@ -43,7 +43,7 @@ func TestDiskFillerReachesTheRatioAndGivesBack(t *testing.T) {
 		t.Errorf("the disk is used to %v, want 0.85", got)
 	}
 	if left := listDir(t, dir); len(left) > 0 {
-		t.Errorf("its files have names: %q", left)
+		t.Errorf("the filler files were not unlinked: %q", left)
 	}
 	reports, err := session.Stop()
 	if err != nil || reports[0].Values["ratioReached"] < 0.85 || len(reports[0].Notes) > 0 {
@@ -57,8 +57,8 @@ func TestDiskFillerReachesTheRatioAndGivesBack(t *testing.T) {
 	}
 }
 
-// Goal: a reserve is kept whatever is asked for, and that is reported.
-func TestDiskFillerKeepsTheReserve(t *testing.T) {
+// A reserve of disk space must stay free regardless of the request, and the report must say so.
+func TestDiskFiller_LeavesTheReserve(t *testing.T) {
 	dir := smallDisk(t)
 	f, err := unlinkedFile(dir)
 	if err != nil {
@@ -68,19 +68,19 @@ func TestDiskFillerKeepsTheReserve(t *testing.T) {
 	if err := fsutil.Fallocate(f, 31<<20); err != nil {
 		t.Fatal(err)
 	}
-	if m := parse(t, "disk-filler=90%").Missing(Env{Dir: dir}); len(m) != 1 || !strings.Contains(m[0], "used already") {
-		t.Errorf("missing: %q, want that more is used already", m)
+	if m := parse(t, "disk-filler=90%").Missing(Env{Dir: dir}); len(m) != 1 || !strings.Contains(m[0], "already more than") {
+		t.Errorf("Missing returned %q, want a message that the disk is already fuller than requested", m)
 	}
 	if report := apply(t, "disk-filler=90%", Env{Dir: dir}, 0)[0]; report.Values["takenBytes"] != 0 {
 		t.Errorf("report is %+v, want nothing taken", report)
 	}
-	if _, err := parse(t, "page-writer=1MB/s").Start(t.Context(), Env{Dir: dir}); err == nil || !strings.Contains(err.Error(), "no room") {
+	if _, err := parse(t, "page-writer=1MB/s").Start(t.Context(), Env{Dir: dir}); err == nil || !strings.Contains(err.Error(), "not enough disk space") {
 		t.Errorf("page writer on a full disk: %v", err)
 	}
 }
 
-// Goal: what a killed process took of the disk is free again.
-func TestKilledProcessLeavesNoFile(t *testing.T) {
+// Disk space that a process allocated must be freed when the process is killed.
+func TestUnlinkedFile_IsFreedWhenTheProcessIsKilled(t *testing.T) {
 	dir := smallDisk(t)
 	cmd := exec.Command("sleep", "60")
 	f, err := unlinkedFile(dir)
@@ -105,9 +105,9 @@ func TestKilledProcessLeavesNoFile(t *testing.T) {
 	}
 }
 
-func TestDirtyLimitRefusesWhatIsNoLoopDevice(t *testing.T) {
+func TestDirtyLimit_RejectsNonLoopDevices(t *testing.T) {
 	set, env := parse(t, "dirty-limit=16MiB"), Env{Dir: "/proc"}
-	if _, err := set.Start(t.Context(), env); err == nil || !strings.Contains(err.Error(), "want --dir on a loop device") || len(set.Missing(env)) != 1 {
+	if _, err := set.Start(t.Context(), env); err == nil || !strings.Contains(err.Error(), "not a loop device") || len(set.Missing(env)) != 1 {
 		t.Errorf("error %v, missing %q; want both to ask for a loop device", err, set.Missing(env))
 	}
 }

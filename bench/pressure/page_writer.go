@@ -13,19 +13,21 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// pageWriter dirties pages of the page cache that belong to no log.
+// pageWriter writes to a separate file at a fixed rate, so that its dirty pages compete with the
+// store's.
 type pageWriter struct {
 	bytesPerSecond int64
 	file           *os.File
-	maxBytes       int64 // bytes of the file before it is dropped
+	maxBytes       int64 // file size at which the file is truncated
 	*loop
 
-	// Of the goroutine until it has ended.
+	// Only the writing goroutine accesses these fields until it has exited.
 	written, drops int64
 }
 
 const (
-	// fewestBytes per second are written at least, mostBytes are on the disk at a time.
+	// minWriteRate is the lowest rate that may be requested, in bytes per second.
+	// maxWriterFileBytes is the most disk space that the file may use.
 	minWriteRate       = 1 << 16
 	maxWriterFileBytes = 512 * mib
 	writeBlock         = 256 << 10
@@ -49,7 +51,7 @@ func (p pageWriter) start(_ context.Context, env Env) (running, error) {
 		return nil, err
 	}
 	if p.maxBytes = min(maxWriterFileBytes, diskRoom(usage)/2); p.maxBytes < writeBlock {
-		return nil, fmt.Errorf("no room: %s are available in %s, of which %s are kept", host.Size(int64(usage.Available)), env.Dir, host.Size(diskReserve(usage)))
+		return nil, fmt.Errorf("not enough disk space: %s is available in %s, and %s is kept in reserve", host.Size(int64(usage.Available)), env.Dir, host.Size(diskReserve(usage)))
 	}
 	if p.file, err = unlinkedFile(env.Dir); err != nil {
 		return nil, err
@@ -59,7 +61,7 @@ func (p pageWriter) start(_ context.Context, env Env) (running, error) {
 	return &p, nil
 }
 
-// write keeps up with the rate: what is due is written in blocks, then it waits.
+// write writes blocks at the requested rate until the loop is stopped.
 func (r *pageWriter) write() {
 	block := make([]byte, writeBlock)
 	for i := range block {
@@ -83,7 +85,7 @@ func (r *pageWriter) write() {
 	}
 }
 
-// drop releases the pages and blocks of the file.
+// drop truncates the file, which frees its cached pages and disk blocks.
 func (r *pageWriter) drop(at *int64) {
 	if err := r.file.Truncate(0); err != nil {
 		r.fail(err)
@@ -96,7 +98,7 @@ func (r *pageWriter) stop() (Report, error) {
 	took := r.end()
 	perSecond := float64(r.written) / took.Seconds()
 	return Report{
-		Did: fmt.Sprintf("%s written in %.1f s: %.1f MB/s of %.1f asked for, in a file of at most %s that was dropped %d times",
+		Did: fmt.Sprintf("wrote %s in %.1f s at %.1f MB/s (requested: %.1f MB/s) to a file of at most %s, which was truncated %d times",
 			host.Size(r.written), took.Seconds(), perSecond/1e6, float64(r.bytesPerSecond)/1e6, host.Size(r.maxBytes), r.drops),
 		Values: map[string]float64{"writtenBytes": float64(r.written), "bytesPerSecond": perSecond, "drops": float64(r.drops), "seconds": took.Seconds()},
 		Notes:  r.notes(),

@@ -8,34 +8,38 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Prefault touches so many bytes of free memory, down to the reserve at most, frees them
-// again, and returns how many it touched. It ends early, with the context's error, when ctx does.
+// Prefault touches the given number of bytes of free memory and then frees them again. It leaves
+// the memory reserve alone, and returns the number of bytes that it touched. If ctx is cancelled,
+// it stops early and returns the context's error.
 //
-// The host of a virtual machine may take free memory back (free page reporting). A new page then
-// costs about ten times as much as one that was freed a moment ago, and the guest counts the
-// difference as processor time of the thread. Which kind a run gets depends on what ran before.
-// The kernel hands out first what was freed last, so that after Prefault a run gets the cheap kind,
-// until the host takes that back too, some two seconds later.
+// A hypervisor with free page reporting reclaims the free memory of a virtual machine. Touching a
+// reclaimed page costs about ten times as much as touching a recently freed one, and the guest
+// counts this as the thread's CPU time. Results would then depend on what ran before. The kernel
+// reuses the most recently freed pages first, so after Prefault a run gets cheap pages for about
+// two seconds, until the hypervisor reclaims them again.
 func Prefault(ctx context.Context, bytes int64) (touched int64, err error) {
 	m, err := memory()
 	if err != nil {
-		return 0, fmt.Errorf("prefault: %w", err)
+		return 0, fmt.Errorf("prefault free memory: %w", err)
 	}
 	for bytes = min(bytes, memoryRoom(m.available, m.total)); touched < bytes && ctx.Err() == nil; {
 		n := min(bytes-touched, prefaultStep)
 		region, mapErr := mmap.Anonymous(n)
 		if mapErr != nil {
-			return touched, fmt.Errorf("prefault: %w", mapErr)
+			return touched, fmt.Errorf("prefault free memory: %w", mapErr)
 		}
-		defer func() { err = errors.Join(err, region.Unmap()) }() // at the end, or the next step would get these pages
-		_ = region.Advise(0, n, mmap.HugePage)                    // a hint: small pages take longer, and may not join again
+		// Unmap last, or the next step would reuse these pages.
+		defer func() { err = errors.Join(err, region.Unmap()) }()
+		// Huge pages are optional. Small pages are slower to touch and may stay fragmented.
+		_ = region.Advise(0, n, mmap.HugePage)
 		if err := mmap.Prefault(region); err != nil {
-			return touched, fmt.Errorf("prefault: %w", err)
+			return touched, fmt.Errorf("prefault free memory: %w", err)
 		}
 		touched += n
 	}
 	return touched, ctx.Err()
 }
 
-// prefaultStep is how much is touched with one call: a quarter of a second at most.
+// prefaultStep is the number of bytes that Prefault touches between two checks for cancellation.
+// One step takes at most a quarter of a second.
 const prefaultStep = 64 << 20

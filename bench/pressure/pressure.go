@@ -8,72 +8,72 @@ import (
 	"strings"
 )
 
-// Kind is one kind of pressure, for lists.
+// Kind describes one kind of pressure, such as a CPU hog, for parsing and for help texts.
 type Kind struct {
 	Name    string
-	Example string // of its argument
-	Doc     string // one line
+	Example string // example of a valid argument
+	Doc     string // one-line description
 
 	parse func(argument string) (source, error)
 }
 
-// Kinds lists the kinds in the order in which they are shown.
+// Kinds lists all kinds of pressure in the order in which help texts show them.
 var Kinds = []Kind{
-	{"held-readers", "8/2s", "readers that each keep a record of the oldest file for so long, default 2s", parseHeldReaders},
-	{"page-writer", "200MB/s", "a file of its own written at this rate and dropped, again and again", parsePageWriter},
-	{"ballast", "2GiB/locked", "memory touched, or locked", parseBallast},
-	{"memory-limit", "2GiB", "a memory control group for this process; ballast where that cannot be", parseMemoryLimit},
-	{"dirty-limit", "16MiB", "writers wait when the store's device, a loop device, has so many dirty bytes", parseDirtyLimit},
-	{"disk-filler", "85%", "blocks reserved until so much of the disk is used, at most 95%", parseDiskFiller},
-	{"fsync-storm", "100/s", "durable writes of 4 KiB at this rate, or max", parseFsyncStorm},
-	{"cpu-hog", "1", "processes that do nothing but compute", parseCPUHog},
+	{"held-readers", "8/2s", "readers that each hold a record in the oldest file for this long (default 2s)", parseHeldReaders},
+	{"page-writer", "200MB/s", "write to a separate file at this rate, and truncate it when it gets large", parsePageWriter},
+	{"ballast", "2GiB/locked", "allocate and touch this much memory, and optionally lock it", parseBallast},
+	{"memory-limit", "2GiB", "limit this process's memory with a cgroup, or fall back to ballast", parseMemoryLimit},
+	{"dirty-limit", "16MiB", "throttle writers at this many dirty bytes; the store must be on a loop device", parseDirtyLimit},
+	{"disk-filler", "85%", "allocate disk space until the disk is this full (at most 95%)", parseDiskFiller},
+	{"fsync-storm", "100/s", "write and sync 4 KiB blocks at this rate, or as fast as possible with max", parseFsyncStorm},
+	{"cpu-hog", "1", "run this many processes that do nothing but use CPU time", parseCPUHog},
 }
 
-// Spec is one kind of pressure and how much of it.
+// Spec is one kind of pressure together with its parsed argument.
 type Spec struct {
 	Kind  string
-	Asked string // the argument as given
+	Asked string // the argument as the user wrote it
 
 	source source
 }
 
-// source is a kind of pressure with its argument.
+// source is a configured kind of pressure that can be started.
 type source interface {
-	// missing returns what the machine or the scenario lacks for it and what is done
-	// instead; "" if nothing.
+	// missing explains why this pressure cannot be applied as requested, and what will happen
+	// instead. It returns "" if there is no obstacle.
 	missing(env Env) string
-	// start begins; the context may end a long beginning. What it returns is stopped also
-	// when there is an error.
+	// start starts the pressure. Cancelling ctx aborts a slow start. The caller must stop a non-nil
+	// result even if start also returns an error.
 	start(ctx context.Context, env Env) (running, error)
 }
 
-// running is pressure that was started.
+// running is one kind of pressure that is currently being applied.
 type running interface {
-	// stop ends it, releases what it took, and reports what it did. Called once.
+	// stop ends the pressure, releases its resources and reports what it did. It is called once.
 	stop() (Report, error)
 }
 
-// Env is where pressure is put on.
+// Env is the environment in which pressure is applied.
 type Env struct {
-	// Dir is a directory on the disk under test, which exists.
+	// Dir is an existing directory on the disk under test.
 	Dir string
-	// Holder has the records that readers hold; nil if the scenario has none.
+	// Holder provides the records for held-readers. It is nil if the scenario has none.
 	Holder Holder
 }
 
-// Report is what one kind of pressure really did.
+// Report describes what one kind of pressure actually did during a run.
 type Report struct {
 	Kind, Asked string
-	Did         string             // in words
-	Values      map[string]float64 // the same in figures, by name with unit
-	Notes       []string           // why something else or less was done than asked
+	Did         string             // summary for people to read
+	Values      map[string]float64 // the same as numbers, with the unit in each key
+	Notes       []string           // reasons for any deviation from the request
 }
 
-// Set is kinds of pressure that are put on together. The zero value is none.
+// Set is a list of kinds of pressure that are applied together. The zero value applies none.
 type Set []Spec
 
-// Parse reads a list such as "held-readers=8,page-writer=200MB/s"; "" is none.
-// All problems are joined.
+// Parse parses a list such as "held-readers=8,page-writer=200MB/s". The empty string gives an empty
+// Set. The error lists all invalid items.
 func Parse(text string) (Set, error) {
 	var set Set
 	var errs []error
@@ -89,13 +89,13 @@ func Parse(text string) (Set, error) {
 		i := slices.Index(names, name)
 		switch {
 		case i < 0:
-			errs = append(errs, fmt.Errorf("pressure %q does not exist; want one of %s", name, strings.Join(names, ", ")))
+			errs = append(errs, fmt.Errorf("unknown kind of pressure %q; use one of %s", name, strings.Join(names, ", ")))
 			continue
 		case !ok || argument == "":
-			errs = append(errs, fmt.Errorf("pressure %s: it needs an argument, such as %s=%s", name, name, Kinds[i].Example))
+			errs = append(errs, fmt.Errorf("pressure %s needs an argument, such as %s=%s", name, name, Kinds[i].Example))
 			continue
 		case slices.ContainsFunc(set, func(s Spec) bool { return s.Kind == name }):
-			errs = append(errs, fmt.Errorf("pressure %s is given twice", name))
+			errs = append(errs, fmt.Errorf("pressure %s is listed twice", name))
 			continue
 		}
 		source, err := Kinds[i].parse(argument)
@@ -107,7 +107,7 @@ func Parse(text string) (Set, error) {
 	return set, errors.Join(errs...)
 }
 
-// String is the list that Parse reads.
+// String returns the set in the form that Parse accepts.
 func (s Set) String() string {
 	var items []string
 	for _, spec := range s {
@@ -116,9 +116,9 @@ func (s Set) String() string {
 	return strings.Join(items, ",")
 }
 
-// Split separates the limits, which must hold before a store is set up, from the other kinds.
-// A page stays charged to the control group that brought it in: a store that was filled
-// before a memory limit would stay in memory whatever its size.
+// Split separates the memory and dirty page limits, which must be applied before the store is set
+// up, from the other kinds. A cached page stays charged to the cgroup that first used it, so a
+// store filled before a memory limit is set would stay in memory regardless of its size.
 func (s Set) Split() (limits, others Set) {
 	for _, spec := range s {
 		switch spec.source.(type) {
@@ -131,8 +131,8 @@ func (s Set) Split() (limits, others Set) {
 	return limits, others
 }
 
-// Missing returns what the machine or the scenario lacks for each kind that cannot be
-// what was asked for. It starts nothing.
+// Missing returns one explanation for each kind of pressure that cannot be applied as requested on
+// this machine or in this scenario. It does not start anything.
 func (s Set) Missing(env Env) []string {
 	var all []string
 	for _, spec := range s {

@@ -19,7 +19,7 @@ func parse(t testing.TB, text string) Set {
 	return set
 }
 
-// put puts pressure on for a while and returns what it reports.
+// apply applies the given pressure for the duration d and returns its reports.
 func apply(t testing.TB, text string, env Env, d time.Duration) []Report {
 	t.Helper()
 	session, err := parse(t, text).Start(t.Context(), env)
@@ -34,7 +34,7 @@ func apply(t testing.TB, text string, env Env, d time.Duration) []Report {
 	return reports
 }
 
-// leftIn lists what is left in a directory.
+// listDir returns the names of the files in dir.
 func listDir(t testing.TB, dir string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -48,7 +48,7 @@ func listDir(t testing.TB, dir string) []string {
 	return names
 }
 
-func TestParseReadsWhatStringWrites(t *testing.T) {
+func TestParse_RoundTripsWithString(t *testing.T) {
 	const text = "held-readers=8,page-writer=200MB/s,ballast=2GiB/locked,memory-limit=1GiB,dirty-limit=16MiB,disk-filler=85%,fsync-storm=100/s,cpu-hog=2"
 	set := parse(t, text)
 	if got := set.String(); got != text {
@@ -61,7 +61,7 @@ func TestParseReadsWhatStringWrites(t *testing.T) {
 		t.Errorf("read %+v", set)
 	}
 	if set := parse(t, ""); set != nil || set.String() != "" {
-		t.Errorf("nothing was read as %v", set)
+		t.Errorf("the empty string was parsed as %v", set)
 	}
 	for _, k := range Kinds {
 		if _, err := Parse(k.Name + "=" + k.Example); err != nil {
@@ -70,27 +70,27 @@ func TestParseReadsWhatStringWrites(t *testing.T) {
 	}
 }
 
-// Goal: a mistake is an error that shows what was given and what is wanted.
-func TestBadSpecsAreErrorsThatHelp(t *testing.T) {
+// The error for an invalid argument must show both the given value and the expected form.
+func TestParse_ExplainsInvalidArguments(t *testing.T) {
 	for text, want := range map[string]string{
-		"readers=8":             `pressure "readers" does not exist; want one of held-readers, page-writer`,
-		"cpu-hog":               "pressure cpu-hog: it needs an argument, such as cpu-hog=1",
-		"cpu-hog=":              "it needs an argument",
-		"cpu-hog=1,cpu-hog=2":   "pressure cpu-hog is given twice",
+		"readers=8":             `unknown kind of pressure "readers"; use one of held-readers, page-writer`,
+		"cpu-hog":               "pressure cpu-hog needs an argument, such as cpu-hog=1",
+		"cpu-hog=":              "needs an argument",
+		"cpu-hog=1,cpu-hog=2":   "pressure cpu-hog is listed twice",
 		"cpu-hog=0":             `pressure cpu-hog: got "0", want a number of processes`,
 		"held-readers=0":        `got "0", want a number of readers`,
-		"held-readers=8/0s":     `got "8/0s", want readers and a duration`,
+		"held-readers=8/0s":     `got "8/0s", want a number of readers and a positive hold time`,
 		"page-writer=200MB":     `got "200MB", want a rate of 64KiB/s or more, such as 200MB/s`,
 		"page-writer=1/s":       "want a rate",
-		"ballast=lots":          "want a size, touched by default, or locked",
-		"ballast=1GiB/frozen":   "want a size, touched by default, or locked",
+		"ballast=lots":          "want a size, optionally followed by",
+		"ballast=1GiB/frozen":   "want a size, optionally followed by",
 		"memory-limit=1MiB":     "want a size of 64 MiB or more",
-		"disk-filler=96%":       "want a share of the disk from 1% to 95%",
-		"disk-filler=0.5":       "want a share of the disk",
-		"disk-filler=NaN%":      "want a share of the disk",
+		"disk-filler=96%":       "want a disk usage from 1% to 95%",
+		"disk-filler=0.5":       "want a disk usage",
+		"disk-filler=NaN%":      "want a disk usage",
 		"fsync-storm=0/s":       "want a rate such as 100/s, or max",
 		"fsync-storm=100":       "want a rate",
-		"walk=1,cpu-hog=x,bear": `"bear" does not exist`,
+		"walk=1,cpu-hog=x,bear": `unknown kind of pressure "bear"`,
 	} {
 		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Parse(%q) says %v; want it to contain %q", text, err, want)
@@ -98,7 +98,7 @@ func TestBadSpecsAreErrorsThatHelp(t *testing.T) {
 	}
 }
 
-// fakeSource is a kind of pressure that writes down what happens to it.
+// fakeSource is a kind of pressure that only logs when it is started and stopped.
 type fakeSource struct {
 	name string
 	fail error
@@ -117,7 +117,7 @@ func (f fakeSource) stop() (Report, error) {
 	return Report{Did: f.name}, nil
 }
 
-func TestStartIsAllOrNothing(t *testing.T) {
+func TestStart_StopsEverythingOnFailure(t *testing.T) {
 	var log []string
 	broken := errors.New("broken")
 	set := Set{
@@ -136,8 +136,8 @@ func TestStartIsAllOrNothing(t *testing.T) {
 	}
 }
 
-// Goal: an interrupt ends the pressure, and Stop still returns what it did.
-func TestSessionEndsWithItsContext(t *testing.T) {
+// Cancelling the context must end the pressure, and Stop must still return the reports.
+func TestSession_EndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	dir := t.TempDir()

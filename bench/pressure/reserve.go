@@ -14,8 +14,8 @@ const (
 	gib = 1 << 30
 )
 
-// memoryState is the memory that this process may use, in bytes, and how much of it can be
-// taken without paging out.
+// memoryState holds the number of bytes that this process may use, and how many of them are
+// available without swapping.
 type memoryState struct{ total, available int64 }
 
 func memory() (m memoryState, err error) {
@@ -23,32 +23,35 @@ func memory() (m memoryState, err error) {
 	return m, err
 }
 
-// memoryReserve is the memory that is never taken: a tenth of all, at least 1 GiB.
+// memoryReserve returns the amount of memory that pressure always leaves free: a tenth of the
+// total, but at least 1 GiB.
 func memoryReserve(total int64) int64 { return max(total/10, gib) }
 
-// memoryRoom is how much memory may be taken: what is available less the reserve.
+// memoryRoom returns how many bytes of memory pressure may allocate, which is the available memory
+// minus the reserve.
 func memoryRoom(available, total int64) int64 { return max(available-memoryReserve(total), 0) }
 
-// diskReserve is the disk space that is never taken: a fiftieth, at most 1 GiB.
+// diskReserve returns the disk space that pressure always leaves free: 2 % of the disk, but at most
+// 1 GiB.
 func diskReserve(u fsutil.DiskUsage) int64 {
 	return int64(min(u.Total/50, gib))
 }
 
-// diskRoom is how much of a disk may be taken.
+// diskRoom returns how many bytes of disk space pressure may allocate.
 func diskRoom(u fsutil.DiskUsage) int64 {
 	return max(int64(u.Available)-diskReserve(u), 0)
 }
 
-// toRatio is how many bytes it takes until the disk is used to a ratio, as
-// fsutil.DiskUsage.Ratio has it; 0 when it is already.
+// bytesToRatio returns how many bytes must be allocated for fsutil.DiskUsage.Ratio to reach ratio.
+// It returns 0 if the disk is already that full.
 func bytesToRatio(u fsutil.DiskUsage, ratio float64) int64 {
 	used := float64(u.Total - u.Free)
 	usable := used + float64(u.Available)
 	return max(int64(math.Ceil(ratio*usable-used)), 0)
 }
 
-// nameless creates a file without a name in dir: its space is free again when it is
-// closed, however the process ends.
+// unlinkedFile creates a temporary file in dir and unlinks it, so that its space is freed when it
+// is closed or the process dies.
 func unlinkedFile(dir string) (*os.File, error) {
 	f, err := os.CreateTemp(dir, "pressure-")
 	if err != nil {
@@ -56,7 +59,7 @@ func unlinkedFile(dir string) (*os.File, error) {
 	}
 	if err := os.Remove(f.Name()); err != nil {
 		f.Close()
-		return nil, fmt.Errorf("remove the name of the file: %w", err)
+		return nil, fmt.Errorf("unlink a temporary file: %w", err)
 	}
 	return f, nil
 }

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// Session is pressure that was started.
+// Session represents a Set of pressure that is being applied. Call Stop to end it.
 type Session struct {
-	stop func() ([]Report, error) // once
+	stop func() ([]Report, error) // runs only once and caches its results
 }
 
-// Start begins all kinds of the set, in order. When one fails, those that were started
-// are stopped. The session also ends when ctx does.
+// Start starts every kind of pressure in the set, in order. If one fails to start, the others are
+// stopped again. The session ends when Stop is called or ctx is cancelled.
 func (s Set) Start(ctx context.Context, env Env) (*Session, error) {
 	var started []running
 	stop := func() ([]Report, error) {
@@ -41,31 +41,32 @@ func (s Set) Start(ctx context.Context, env Env) (*Session, error) {
 		}
 	}
 	session := &Session{stop: sync.OnceValues(stop)}
-	context.AfterFunc(ctx, func() { _, _ = session.Stop() }) // the caller of Stop gets the same
+	// A later call of Stop returns these results.
+	context.AfterFunc(ctx, func() { _, _ = session.Stop() })
 	return session, nil
 }
 
-// Stop ends all kinds, gives back what they took and returns what each did, in
-// the order of the set. Further calls return the same.
+// Stop ends all pressure, releases its resources and returns one report per kind, in the order of
+// the set. Later calls return the same results.
 func (s *Session) Stop() ([]Report, error) { return s.stop() }
 
-// loop is goroutines that go on until end is called.
+// loop manages a group of goroutines that run until end is called.
 type loop struct {
 	begun time.Time
 	ended chan struct{}
 	group sync.WaitGroup
 
-	// Of the goroutine until it has ended.
+	// Only the loop's goroutine accesses these fields until it has exited.
 	failures int64
-	failure  error // the last one
+	failure  error // the most recent error
 }
 
 func newLoop() *loop { return &loop{begun: time.Now(), ended: make(chan struct{})} }
 
-// run starts a goroutine.
+// run starts f in a new goroutine that end waits for.
 func (l *loop) run(f func()) { l.group.Go(f) }
 
-// pause waits; false means that it is time to end.
+// pause waits for d. It returns false as soon as the loop has been told to end.
 func (l *loop) pause(d time.Duration) bool {
 	select {
 	case <-l.ended:
@@ -83,21 +84,21 @@ func (l *loop) pause(d time.Duration) bool {
 	}
 }
 
-// fail counts a failure, after which the loop goes on.
+// fail records an error without ending the loop.
 func (l *loop) fail(err error) {
 	l.failures++
 	l.failure = err
 }
 
-// notes reports the failures.
+// notes returns a summary of the recorded errors for the report, or nil if there were none.
 func (l *loop) notes() []string {
 	if l.failures == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("%d writes failed, the last one: %v", l.failures, l.failure)}
+	return []string{fmt.Sprintf("%d writes failed; the last error was: %v", l.failures, l.failure)}
 }
 
-// end ends the goroutines and returns how long they ran.
+// end stops the goroutines, waits for them to exit and returns how long they ran.
 func (l *loop) end() time.Duration {
 	close(l.ended)
 	l.group.Wait()
