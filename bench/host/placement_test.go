@@ -37,13 +37,13 @@ func TestPlace_LeavesACPUForServices(t *testing.T) {
 	}
 	p, err := Place("", 1)
 	if placed := len(all) >= minPlacementCPUs; err != nil || (p != nil) != placed {
-		t.Fatalf("%d processors: %v (%v), want a placement: %t", len(all), p, err, placed)
+		t.Fatalf("%d CPUs: %v (%v), want a placement: %t", len(all), p, err, placed)
 	}
 	if p != nil && (len(p.Workers) != 1 || len(p.Services) != len(all)-1) {
 		t.Errorf("placement of one worker on %s is: %s", all, p)
 	}
 	if p, err := Place("", len(all)); p != nil || err != nil {
-		t.Errorf("as many workers as processors: %v (%v), want no placement", p, err)
+		t.Errorf("as many workers as CPUs: %v (%v), want no placement", p, err)
 	}
 }
 

@@ -112,7 +112,7 @@ func TestValidity_DoesNotDependOnTheTarget(t *testing.T) {
 				}
 				runInVirtualTime(t, &target{op: serving(serve)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
 					if l := o.Load; err != nil || l.Made != generator.made || l.ResponseJudged != generator.responseValid || (o.Status == result.OK) != generator.made {
-						t.Errorf("status %s, made %v, response judged %v (%s), started late %.3f, held back %.3f, error %v: want made %v, judged %v whatever the target",
+						t.Errorf("status %s, made %v, response comparable %v (%s), started late %.3f, held back %.3f, error %v: want made %v, comparable %v for every target",
 							o.Status, l.Made, l.ResponseJudged, l.ResponseWhy, *l.StartedLate, *l.HeldBack, err, generator.made, generator.responseValid)
 					}
 				})

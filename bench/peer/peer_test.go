@@ -132,7 +132,7 @@ func TestRun_RejectsInvalidResults(t *testing.T) {
 		peertest.Fails:        "put: the disk is full",
 		peertest.Miscounts:    "contains 1000 operations, but the outcome reports 1001",
 		peertest.WrongTag:     `any of the plan's operations ["append"]`,
-		peertest.WrongRange:   "histogram has range 1..1000000",
+		peertest.WrongRange:   "histogram has the range 1..1000000",
 		peertest.MissingLines: `tag is "hiccup", want "append.sojourn"`,
 		peertest.WrongFacts:   "refers to facts entry 2",
 		peertest.ExtraLines:   `"hiccup" does not belong to any interval`,

@@ -120,7 +120,7 @@ scenarios:
 		{Scenario: "append", Only: []string{"other"}}, {Scenario: "append", Pressure: "rain"}, {Scenario: "append", Set: map[string]string{"colour": "red"}},
 	}}
 	_, err = s.Plan(plenty)
-	for _, want := range []string{`only: configuration "other" is not listed`, `pressure "rain" does not exist`, `option "colour" does not exist`} {
+	for _, want := range []string{`only: configuration "other" is not listed`, `unknown kind of pressure "rain"`, `option "colour" does not exist`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Plan returned %v; want it to contain %q", err, want)
 		}

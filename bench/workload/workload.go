@@ -45,7 +45,7 @@ func (s Spec) withDefaults() (Spec, error) {
 	var errs []error
 	check := func(name string, got, limit int) {
 		if got < 0 || got > limit {
-			errs = append(errs, fmt.Errorf("%s is %d, but must be between 0 and %d", name, got, limit))
+			errs = append(errs, fmt.Errorf("%s is %d, want 0 to %d", name, got, limit))
 		}
 	}
 	check("topics", s.Topics, maxTopics)
