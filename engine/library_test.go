@@ -1,0 +1,57 @@
+package engine_test
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The test follows the README: it creates a module next to a clone, adds the README's lines to
+// go.mod, runs go mod tidy, and runs the README's program.
+func TestReadme_ProgramRunsInAModuleOutsideTheTree(t *testing.T) {
+	root, err := filepath.Abs("..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	sums, err := os.ReadFile(filepath.Join(root, "go.sum")) // spares a request to the checksum database
+	if err != nil {
+		t.Fatal(err)
+	}
+	block := func(language string) string {
+		_, rest, found := strings.Cut(string(readme), "```"+language+"\n")
+		if !found {
+			t.Fatalf("the README has no %s block", language)
+		}
+		code, _, _ := strings.Cut(rest, "```")
+		return code
+	}
+	parent := t.TempDir()
+	module := filepath.Join(parent, "consumer")
+	if err := errors.Join(
+		os.Symlink(root, filepath.Join(parent, "commitlab")),
+		os.Mkdir(module, 0o755),
+		os.WriteFile(filepath.Join(module, "go.mod"), []byte("module consumer\n\n"+block("gomod")), 0o644),
+		os.WriteFile(filepath.Join(module, "go.sum"), sums, 0o644),
+		os.WriteFile(filepath.Join(module, "main.go"), []byte(block("go")), 0o644),
+	); err != nil {
+		t.Fatal(err)
+	}
+	var out []byte
+	for _, args := range [][]string{{"mod", "tidy"}, {"run", "."}} {
+		cmd := exec.CommandContext(t.Context(), "go", args...)
+		cmd.Dir = module
+		if out, err = cmd.CombinedOutput(); err != nil {
+			t.Fatalf("go %s: %v\n%s", strings.Join(args, " "), err, out)
+		}
+	}
+	if !strings.Contains(string(out), "two books") {
+		t.Errorf("the program did not print its message:\n%s", out)
+	}
+}
