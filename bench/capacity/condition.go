@@ -54,7 +54,7 @@ const minDelivered = 0.9
 // evaluate checks whether a run at the given rate met the condition. It returns an error if the run
 // completed operations but did not record the condition's metric.
 func (c Condition) evaluate(rate float64, s result.Summary) (Probe, error) {
-	ns, ok := s.Figure(c.Metric)
+	ns, ok := s.Value(c.Metric)
 	if !ok && s.Done > 0 {
 		return Probe{}, fmt.Errorf("the run of configuration %s did not record the metric %s", s.Config, c.Metric)
 	}

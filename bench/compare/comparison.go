@@ -172,7 +172,7 @@ func (r *Run) load() *result.Load {
 // unjudged states why response times of the run are not to be compared, "" if they are.
 func (r *Run) LateReason() string {
 	l := r.load()
-	if l == nil || l.ResponseJudged {
+	if l == nil || l.ResponseComparable {
 		return ""
 	}
 	return l.ResponseWhy
@@ -282,7 +282,7 @@ func (r *Run) value(m result.Metric) float64 {
 		return achieved
 	case result.CPU, result.Written, result.Stored, result.Memory:
 		if r.Manifest.End != nil {
-			if v, ok := (&result.Summary{Cost: r.Manifest.End.Cost}).Figure(m); ok {
+			if v, ok := (&result.Summary{Cost: r.Manifest.End.Cost}).Value(m); ok {
 				return v
 			}
 		}
@@ -298,7 +298,7 @@ func (r *Run) value(m result.Metric) float64 {
 		}
 	}
 	if r.Summary != nil { // it has more percentiles
-		if v, ok := r.Summary.Figure(m); ok {
+		if v, ok := r.Summary.Value(m); ok {
 			return v
 		}
 	}

@@ -235,7 +235,7 @@ func (r *run) account() *result.Accounting {
 	}
 	a := &result.Accounting{
 		Own: true, Sources: []string{"thread CPU clock", "rusage"},
-		SlowAfterNs: int64(slowAfter), LookedInto: r.sum.inspected, TakenOutNs: int64(r.sum.takenOut),
+		SlowAfterNs: int64(slowAfter), Inspected: r.sum.inspected, TakenOutNs: int64(r.sum.takenOut),
 		ErrorNs: int64(readingError),
 	}
 	if r.sum.hasDelay {

@@ -108,7 +108,7 @@ func TestOwnTime_EqualsThreadCPUTimeUnderContention(t *testing.T) {
 	}
 	inst := &burning{counted: counted{n: 101}, cpu: time.Millisecond, clock: pace.NewClock(), files: files}
 	o, err := Run(t.Context(), inst, Plan{Primary: "op", Duration: time.Hour, Tick: time.Minute}, nil)
-	if err != nil || o.Ops[0].Own.Count() != 100 || !o.Accounting.Own || o.Accounting.LookedInto != 100 {
+	if err != nil || o.Ops[0].Own.Count() != 100 || !o.Accounting.Own || o.Accounting.Inspected != 100 {
 		t.Fatalf("%d own times, accounting %+v, error %v: want all 100 operations inspected", o.Ops[0].Own.Count(), *o.Accounting, err)
 	}
 	own, _ := o.Ops[0].Own.Percentile(50)

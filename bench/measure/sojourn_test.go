@@ -58,7 +58,7 @@ func TestSojourn_ExcludesGeneratorStalls(t *testing.T) {
 				t.Errorf("%s is at most %v, want 1µs: it does not wait for the generator", name, got)
 			}
 		}
-		if l := o.Load; *l.StartedLate < 0.09 || *l.StartedLate > 0.11 || l.ResponseJudged || l.ResponseWhy == "" || !l.Made {
+		if l := o.Load; *l.StartedLate < 0.09 || *l.StartedLate > 0.11 || l.ResponseComparable || l.ResponseWhy == "" || !l.Made {
 			t.Errorf("load is %+v, want a valid run with 10 %% started late and response times not comparable", *l)
 		}
 	})
@@ -91,7 +91,7 @@ func TestSojourn_EqualsResponseTimeWithoutStalls(t *testing.T) {
 		if err != nil || op.Sojourn.Count() != 5000 || op.Sojourn.Extremes != op.Response.Extremes || percentile(op.Sojourn, 50) != percentile(op.Response, 50) {
 			t.Errorf("sojourn %+v, response %+v, error %v: want the same", op.Sojourn.Extremes, op.Response.Extremes, err)
 		}
-		if l := o.Load; *l.StartedLate != 0 || !l.ResponseJudged {
+		if l := o.Load; *l.StartedLate != 0 || !l.ResponseComparable {
 			t.Errorf("load is %+v, want nothing late", *l)
 		}
 	})
@@ -111,9 +111,9 @@ func TestValidity_DoesNotDependOnTheTarget(t *testing.T) {
 					Duration: 2 * time.Second, Drain: time.Minute,
 				}
 				runInVirtualTime(t, &target{op: serving(serve)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
-					if l := o.Load; err != nil || l.Made != generator.made || l.ResponseJudged != generator.responseValid || (o.Status == result.OK) != generator.made {
+					if l := o.Load; err != nil || l.Made != generator.made || l.ResponseComparable != generator.responseValid || (o.Status == result.OK) != generator.made {
 						t.Errorf("status %s, made %v, response comparable %v (%s), started late %.3f, held back %.3f, error %v: want made %v, comparable %v for every target",
-							o.Status, l.Made, l.ResponseJudged, l.ResponseWhy, *l.StartedLate, *l.HeldBack, err, generator.made, generator.responseValid)
+							o.Status, l.Made, l.ResponseComparable, l.ResponseWhy, *l.StartedLate, *l.HeldBack, err, generator.made, generator.responseValid)
 					}
 				})
 			})
@@ -123,7 +123,7 @@ func TestValidity_DoesNotDependOnTheTarget(t *testing.T) {
 	for _, serve := range []time.Duration{0, 100 * time.Microsecond, 2 * time.Millisecond} {
 		plan := measure.Plan{Pacer: slowPacer{constant(t, 10_000)}, Duration: time.Second, Drain: -1}
 		runInVirtualTime(t, &target{op: serving(serve)}, plan, nil, func(t *testing.T, o measure.Outcome, err error) {
-			if o.Load.Made || o.Load.ResponseJudged || o.Status != result.Invalid {
+			if o.Load.Made || o.Load.ResponseComparable || o.Status != result.Invalid {
 				t.Errorf("service %v: status %s, load %+v: want invalid by the generator", serve, o.Status, *o.Load)
 			}
 		})

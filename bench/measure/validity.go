@@ -106,7 +106,7 @@ func (f generatorFacts) evaluate(window time.Duration) result.Load {
 // the schedule for which the generator was late.
 func setResponseValidity(l *result.Load, late float64) {
 	l.StartedLate, l.ResponseWhy = &late, ""
-	if l.ResponseJudged = late <= lateShare; !l.ResponseJudged {
+	if l.ResponseComparable = late <= lateShare; !l.ResponseComparable {
 		l.ResponseWhy = fmt.Sprintf("the load generator was late for %.2g %% of the schedule, counting delays over %v", 100*late, lateAfter)
 	}
 }

@@ -166,7 +166,7 @@ func (in *results) check() error {
 // there is no tail analysis.
 func (in *results) addTail(lost uint64) {
 	inspected := slices.Concat(in.inspected...)
-	if a := in.tally.Accounting; in.tally.Tail != nil || a == nil || !a.Own || a.LookedInto > 0 && len(inspected) == 0 {
+	if a := in.tally.Accounting; in.tally.Tail != nil || a == nil || !a.Own || a.Inspected > 0 && len(inspected) == 0 {
 		return
 	}
 	var service hist.Dist

@@ -160,10 +160,10 @@ func TestNoPathOfTheMachineIsPrinted(t *testing.T) {
 func late(cell string, blocks ...int) func(string, int, *result.End) bool {
 	return func(c string, block int, e *result.End) bool {
 		share, hiccup, steal := 0.0, int64(90_000), 0.02
-		e.Load = &result.Load{StartedLate: &share, HiccupP99Ns: &hiccup, Steal: &steal, Made: true, ResponseJudged: true}
+		e.Load = &result.Load{StartedLate: &share, HiccupP99Ns: &hiccup, Steal: &steal, Made: true, ResponseComparable: true}
 		if c == cell && slices.Contains(blocks, block) {
 			share = 0.14
-			e.Load.ResponseJudged, e.Load.ResponseWhy = false, "the generator started 14 % late by more than 20µs"
+			e.Load.ResponseComparable, e.Load.ResponseWhy = false, "the generator started 14 % late by more than 20µs"
 		}
 		return true
 	}

@@ -120,7 +120,7 @@ func ownTimeSource(r *compare.Run) []string {
 	}
 	return []string{
 		"from " + strings.Join(a.Sources, ", "),
-		fmt.Sprintf("%s operations of %s and more looked into", chart.Count(int64(a.LookedInto)), chart.Duration(float64(a.SlowAfterNs))),
+		fmt.Sprintf("%s operations of %s and more looked into", chart.Count(int64(a.Inspected)), chart.Duration(float64(a.SlowAfterNs))),
 		fmt.Sprintf("costs %s ns per operation", chart.Significant(a.CostNs, 2)),
 		prefixed("may be off by ", nonZero(time.Duration(a.ErrorNs))),
 	}

@@ -69,8 +69,8 @@ type Disturbed struct {
 
 // Bystander holds an operation's service times inside and outside of disturbances.
 type Bystander struct {
-	Inside  Figures `json:"inside_ns"`
-	Outside Figures `json:"outside_ns"`
+	Inside  LatencyStats `json:"inside_ns"`
+	Outside LatencyStats `json:"outside_ns"`
 }
 
 // groupBystanders moves the per-disturbance and per-phase entries of s.Ops to s.Bystander and
@@ -79,10 +79,10 @@ func (s *Summary) groupBystanders() {
 	for name, part := range s.Ops {
 		if _, phase, event, ok := AroundOf(name); ok {
 			if s.Around == nil {
-				s.Around = make(map[string]map[Phase]Figures)
+				s.Around = make(map[string]map[Phase]LatencyStats)
 			}
 			if s.Around[event] == nil {
-				s.Around[event] = make(map[Phase]Figures)
+				s.Around[event] = make(map[Phase]LatencyStats)
 			}
 			s.Around[event][phase] = part.Service
 			delete(s.Ops, name)

@@ -10,7 +10,7 @@ import (
 func TestSummary_KeepsJSONFieldNames(t *testing.T) {
 	one, ns := 1.0, int64(1)
 	summary := Summary{
-		Ops:  map[string]OpSummary{"append": {Service: Figures{P9999: &ns}}},
+		Ops:  map[string]OpSummary{"append": {Service: LatencyStats{P9999: &ns}}},
 		Load: &Load{StartedLate: &one, Steal: &one, Throttled: &one, HiccupP999Ns: &ns},
 		Tail: &Tail{Classes: []TailClass{{Cause: SyncInProgress, Base: &one}}},
 		Cost: &Cost{CPUNs: map[string]float64{RoleFlush: 1}, DevicePerStored: &one, DiskPerStored: &one},

@@ -29,11 +29,11 @@ type Load struct {
 	Limits *Limits `json:"limits,omitempty"`
 	// Made reports whether the requested load was generated. If not, the run is Invalid.
 	Made bool `json:"made"`
-	// ResponseJudged reports whether response time and slip can be compared with those of other
+	// ResponseComparable reports whether response time and slip can be compared with those of other
 	// runs. If not, ResponseWhy gives the reason. Service time, own time and sojourn are comparable
 	// either way.
-	ResponseJudged bool   `json:"response_judged"`
-	ResponseWhy    string `json:"response_why,omitempty"`
+	ResponseComparable bool   `json:"response_judged"`
+	ResponseWhy        string `json:"response_why,omitempty"`
 }
 
 // Limits holds the kernel's counters of CPU throttling and memory pressure during the measurement
@@ -61,9 +61,9 @@ type Accounting struct {
 	Why     string   `json:"why,omitempty"`
 	Sources []string `json:"sources,omitempty"` // "thread CPU clock", "rusage", "run delay"
 	// SlowAfterNs is the service time at which an operation is inspected for the cause of its
-	// delay. LookedInto is the number of operations that were inspected.
+	// delay. Inspected is the number of operations that were inspected.
 	SlowAfterNs int64  `json:"slow_after_ns,omitempty"`
-	LookedInto  uint64 `json:"looked_into"`
+	Inspected   uint64 `json:"looked_into"`
 	// TakenOutNs is the sum of all service times minus the sum of all own times.
 	TakenOutNs int64 `json:"taken_out_ns"`
 	// CostNs is the average overhead of the accounting per operation. ErrorNs is the maximum error

@@ -83,11 +83,11 @@ func (m Metric) quantity() string {
 	return "a time"
 }
 
-// Figure returns the value of a metric in this run. If the run has no such value, for example
+// Value returns the value of a metric in this run. If the run has no such value, for example
 // because the operation never occurred, ok is false. A run has only one rate, that of the operation
 // its workers repeat. The caller must make sure that a rate metric refers to that operation,
 // because the summary cannot check it.
-func (s *Summary) Figure(m Metric) (value float64, ok bool) {
+func (s *Summary) Value(m Metric) (value float64, ok bool) {
 	switch m.Kind {
 	case Rate, Period:
 		if s.AchievedPerSecond == nil || *s.AchievedPerSecond <= 0 {
@@ -102,15 +102,15 @@ func (s *Summary) Figure(m Metric) (value float64, ok bool) {
 	case Written, Stored, Memory:
 		return s.Cost.size(m.Kind)
 	}
-	figures := s.Hiccup
+	stats := s.Hiccup
 	if m.Op != "" {
 		op, has := s.Ops[m.Op]
 		if !has {
 			return 0, false
 		}
-		figures = op.Of(m.Kind)
+		stats = op.Of(m.Kind)
 	}
-	v := figures.Value(m.Statistic)
+	v := stats.Value(m.Statistic)
 	if v == nil {
 		return 0, false
 	}

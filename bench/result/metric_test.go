@@ -42,7 +42,7 @@ func TestSummary_LooksUpMetrics(t *testing.T) {
 	} {
 		m, err := ParseMetric(text)
 		must(t, err)
-		if got, ok := s.Figure(m); !ok || got != want {
+		if got, ok := s.Value(m); !ok || got != want {
 			t.Errorf("%s is %v, %v; want %v", text, got, ok, want)
 		}
 	}
@@ -50,7 +50,7 @@ func TestSummary_LooksUpMetrics(t *testing.T) {
 	for _, text := range []string{"append.rate", "append.period", "append.response.p50", "roll.service.p50"} {
 		m, err := ParseMetric(text)
 		must(t, err)
-		if got, ok := s.Figure(m); ok {
+		if got, ok := s.Value(m); ok {
 			t.Errorf("%s is %v, want none", text, got)
 		}
 	}

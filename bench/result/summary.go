@@ -39,30 +39,30 @@ type Summary struct {
 	Disturbed *Disturbed           `json:"disturbed,omitempty"`
 	// Around holds the service time of the primary operation before, during and after background
 	// events, keyed by event name.
-	Around     map[string]map[Phase]Figures `json:"around,omitempty"`
-	Load       *Load                        `json:"load,omitempty"`
-	Accounting *Accounting                  `json:"accounting,omitempty"`
-	Tail       *Tail                        `json:"tail,omitempty"`
-	Cost       *Cost                        `json:"cost,omitempty"`
-	Pressure   []Pressure                   `json:"pressure,omitempty"`
-	Hiccup     Figures                      `json:"hiccup_ns"`
-	Steadiness string                       `json:"steadiness,omitempty"`
-	Warnings   []string                     `json:"warnings,omitempty"`
+	Around     map[string]map[Phase]LatencyStats `json:"around,omitempty"`
+	Load       *Load                             `json:"load,omitempty"`
+	Accounting *Accounting                       `json:"accounting,omitempty"`
+	Tail       *Tail                             `json:"tail,omitempty"`
+	Cost       *Cost                             `json:"cost,omitempty"`
+	Pressure   []Pressure                        `json:"pressure,omitempty"`
+	Hiccup     LatencyStats                      `json:"hiccup_ns"`
+	Steadiness string                            `json:"steadiness,omitempty"`
+	Warnings   []string                          `json:"warnings,omitempty"`
 }
 
 // OpSummary holds the latency statistics of one operation.
 type OpSummary struct {
-	Count    int64   `json:"count"`
-	Service  Figures `json:"service_ns"`
-	Own      Figures `json:"own_ns"`
-	Sojourn  Figures `json:"sojourn_ns"`
-	Response Figures `json:"response_ns"`
-	Slip     Figures `json:"slip_ns"`
-	Lag      Figures `json:"lag_ns"`
+	Count    int64        `json:"count"`
+	Service  LatencyStats `json:"service_ns"`
+	Own      LatencyStats `json:"own_ns"`
+	Sojourn  LatencyStats `json:"sojourn_ns"`
+	Response LatencyStats `json:"response_ns"`
+	Slip     LatencyStats `json:"slip_ns"`
+	Lag      LatencyStats `json:"lag_ns"`
 }
 
 // Of returns the statistics of one kind of latency. It panics if k is not one of Kinds.
-func (o OpSummary) Of(k Kind) Figures {
+func (o OpSummary) Of(k Kind) LatencyStats {
 	switch k {
 	case Service:
 		return o.Service
@@ -80,8 +80,8 @@ func (o OpSummary) Of(k Kind) Figures {
 	panic(fmt.Sprintf("result: unknown latency kind %q", k))
 }
 
-// Figures holds the percentiles of one latency distribution, in nanoseconds.
-type Figures struct {
+// LatencyStats holds the percentiles of one latency distribution, in nanoseconds.
+type LatencyStats struct {
 	P50   *int64 `json:"p50"`
 	P90   *int64 `json:"p90"`
 	P99   *int64 `json:"p99"`
@@ -107,7 +107,7 @@ type Percentile struct {
 var Percentiles = []Percentile{{"p50", 50}, {"p90", 90}, {"p99", 99}, {"p99.9", 99.9}, {"p99.99", 99.99}}
 
 // Value returns the named statistic ("p50" to "p99.99", or "max"), or nil if there is none.
-func (f Figures) Value(name string) *int64 {
+func (f LatencyStats) Value(name string) *int64 {
 	switch name {
 	case "p50":
 		return f.P50
@@ -126,8 +126,8 @@ func (f Figures) Value(name string) *int64 {
 }
 
 // percentilesOf computes the percentiles of d, which may be nil.
-func percentilesOf(d *hist.Dist) Figures {
-	var f Figures
+func percentilesOf(d *hist.Dist) LatencyStats {
+	var f LatencyStats
 	if d.Count() == 0 {
 		return f
 	}
@@ -168,7 +168,7 @@ func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) 
 		Study: man.Study, Cell: man.Cell, Block: man.Block, Pace: man.Pace, Closed: man.Closed,
 		Ops: make(map[string]OpSummary),
 	}
-	of := func(tag string) Figures {
+	of := func(tag string) LatencyStats {
 		f := percentilesOf(m.Tags[tag])
 		f.Samples = samples[tag]
 		return f

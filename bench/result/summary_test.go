@@ -51,8 +51,8 @@ func TestSummary_EncodesValuesAsJSON(t *testing.T) {
 	if op["count"] != 10000.0 {
 		t.Errorf("count is %v, want 10000", op["count"])
 	}
-	for name, figures := range map[string]any{"service_ns": op["service_ns"], "response_ns": op["response_ns"], "slip_ns": op["slip_ns"], "hiccup_ns": got["hiccup_ns"]} {
-		f, _ := figures.(map[string]any)
+	for name, stats := range map[string]any{"service_ns": op["service_ns"], "response_ns": op["response_ns"], "slip_ns": op["slip_ns"], "hiccup_ns": got["hiccup_ns"]} {
+		f, _ := stats.(map[string]any)
 		for _, statistic := range []string{"p50", "p90", "p99", "p99.9", "p99.99", "max"} {
 			if _, ok := f[statistic].(float64); !ok {
 				t.Errorf("%s of %s is %v, want a number", statistic, name, f[statistic])
@@ -199,7 +199,7 @@ func TestRate_ExcludesPauses(t *testing.T) {
 
 // A percentile is reliable only if it is based on enough independent values.
 func TestSummary_EstimatesEffectiveSampleSize(t *testing.T) {
-	run := func(slow func(i int) int64) Figures {
+	run := func(slow func(i int) int64) LatencyStats {
 		w := create(t, Manifest{})
 		for i := range 60 {
 			h := times(1000-slow(i), 1000)

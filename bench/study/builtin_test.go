@@ -95,7 +95,7 @@ func TestBuiltin_RatioMetricsAreMeasured(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					if v, ok := s.Figure(m); !ok || v <= 0 {
+					if v, ok := s.Value(m); !ok || v <= 0 {
 						t.Errorf("%s is %v, %v; want a positive value", text, v, ok)
 					}
 				}

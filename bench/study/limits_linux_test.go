@@ -46,7 +46,7 @@ func TestExecute_CountsDeviceWritesUnderADirtyLimit(t *testing.T) {
 	if after := settings(); after != before || during == before || !strings.HasSuffix(during, "\n1\n") {
 		t.Errorf("the settings were %q, %q and %q; want a strict limit during the run only", before, during, after)
 	}
-	if got, _ := s.Figure(result.Metric{Op: "append", Kind: result.Written}); got < size/4 || got > 2*size {
+	if got, _ := s.Value(result.Metric{Op: "append", Kind: result.Written}); got < size/4 || got > 2*size {
 		t.Errorf("%.0f bytes were written for a put of %d; the run is %s: %s", got, size, s.Status, s.Reason)
 	}
 }

@@ -14,7 +14,7 @@ func TestExecute_ReportsProcessMemory(t *testing.T) {
 	r.Root = t.TempDir()
 	_, s := execute(t, t.Context(), r)
 	runtime.KeepAlive(held)
-	if got, _ := s.Figure(result.Metric{Op: "append", Kind: result.Memory}); got < 64<<20 || got > 2<<30 {
+	if got, _ := s.Value(result.Metric{Op: "append", Kind: result.Memory}); got < 64<<20 || got > 2<<30 {
 		t.Errorf("memory: %.0f bytes, want the 64 MiB that the test holds plus the harness's own memory", got)
 	}
 }

@@ -69,7 +69,7 @@ func printMarkdown(w io.Writer, dir, unit string) error {
 		rule += "--:|"
 	}
 	fmt.Fprintf(w, "\n%s\n", rule)
-	row := func(name string, f result.Figures) {
+	row := func(name string, f result.LatencyStats) {
 		fmt.Fprintf(w, "| %s | %d |", name, f.Count)
 		for _, column := range columns {
 			fmt.Fprintf(w, " %s |", latency(f.Value(column), unit))
