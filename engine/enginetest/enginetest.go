@@ -4,7 +4,6 @@ package enginetest
 
 import (
 	"commitlab/engine"
-	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/internal/testhook"
@@ -18,14 +17,6 @@ type (
 	OSDisk = segment.OSDisk
 	// Layout gives the paths inside a store directory.
 	Layout = storedir.Layout
-	Entry  = consumequeue.Entry
-)
-
-const EntryBytes = consumequeue.EntryBytes
-
-var (
-	DecodeEntry = consumequeue.DecodeEntry
-	FileName    = segment.FileName
 )
 
 // WithSystem returns options that make a store map its files through mapper and call disk instead

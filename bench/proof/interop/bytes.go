@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"commitlab/engine/enginetest"
 	"commitlab/engine/message"
 )
 
@@ -158,7 +157,7 @@ func (c *comparison) queues() error {
 
 // unit compares two units of the same place: both must lead to the same record,
 // each in its own log.
-func (c *comparison) unit(x, y enginetest.Entry) error {
+func (c *comparison) unit(x, y queueEntry) error {
 	i, okX := c.a.at[x.PhysicalOffset]
 	j, okY := c.b.at[y.PhysicalOffset]
 	if !okX || !okY || i != j {

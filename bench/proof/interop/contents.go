@@ -1,6 +1,7 @@
 package interop
 
 import (
+	"encoding/binary"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,7 +18,7 @@ type contents struct {
 	records []record
 	blanks  []record
 	at      map[int64]int // physical offset: index in records
-	queues  map[string][]enginetest.Entry
+	queues  map[string][]queueEntry
 }
 
 // A record with its place and its bytes.
@@ -28,7 +29,7 @@ type record struct {
 }
 
 func readContents(dir string) (*contents, error) {
-	c := &contents{dir: dir, at: make(map[int64]int), queues: make(map[string][]enginetest.Entry)}
+	c := &contents{dir: dir, at: make(map[int64]int), queues: make(map[string][]queueEntry)}
 	if err := c.readLog(enginetest.Layout(dir).CommitLog()); err != nil {
 		return nil, err
 	}
@@ -106,12 +107,26 @@ func (c *contents) readQueues(root string) error {
 		if err != nil {
 			return err
 		}
-		for ; len(b) >= enginetest.EntryBytes && !allZero(b[:enginetest.EntryBytes]); b = b[enginetest.EntryBytes:] {
-			c.queues[name] = append(c.queues[name], enginetest.DecodeEntry(b))
+		for ; len(b) >= entryBytes && !allZero(b[:entryBytes]); b = b[entryBytes:] {
+			c.queues[name] = append(c.queues[name], decodeEntry(b))
 		}
 		if !allZero(b) {
 			return fmt.Errorf("%s: units behind the end of the queue", folder)
 		}
 	}
 	return nil
+}
+
+// A queueEntry is one entry of a consume queue file, which takes entryBytes on disk.
+type queueEntry struct {
+	PhysicalOffset int64
+	Size           int32
+	TagsCode       int64
+}
+
+const entryBytes = 20
+
+func decodeEntry(b []byte) queueEntry {
+	be := binary.BigEndian
+	return queueEntry{int64(be.Uint64(b)), int32(be.Uint32(b[8:])), int64(be.Uint64(b[12:]))}
 }

@@ -112,3 +112,6 @@ func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }
+
+// fileName returns the name of the commit log or consume queue file that starts at offset.
+func fileName(offset int64) string { return fmt.Sprintf("%020d", offset) }

@@ -63,7 +63,7 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	for _, m := range f.messages { // before they are dispatched, so that queues and index agree
 		expired := binary.BigEndian.AppendUint64(nil, uint64(time.Now().Add(-2*fixtureRetention).UnixMilli()))
 		f.keepFrom = m.PhysicalOffset - m.PhysicalOffset%fixtureFileBytes
-		if err := overwrite(filepath.Join(dir, "commitlog", enginetest.FileName(f.keepFrom)), m.PhysicalOffset-f.keepFrom+storeTimeAt, expired); err != nil {
+		if err := overwrite(filepath.Join(dir, "commitlog", fileName(f.keepFrom)), m.PhysicalOffset-f.keepFrom+storeTimeAt, expired); err != nil {
 			return nil, err
 		}
 	}
@@ -81,7 +81,7 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	}
 	// Open notices neither: the tags code of a queue entry, and the hash of an index item.
 	return f, errors.Join(
-		overwrite(filepath.Join(dir, "consumequeue", "kept", "0", enginetest.FileName(0)), 12, []byte("\x00corrupt")),
+		overwrite(filepath.Join(dir, "consumequeue", "kept", "0", fileName(0)), 12, []byte("\x00corrupt")),
 		overwrite(files[0], int64(40+4*o.IndexSlots+2*20), []byte("\x00bad"))) // header, slots, two items
 }
 

@@ -13,7 +13,6 @@ import (
 
 	"commitlab/engine"
 	"commitlab/engine/audit"
-	"commitlab/engine/enginetest"
 )
 
 // Options of a run.
@@ -274,5 +273,5 @@ func drop(store string, lives []*history, fileBytes int64) error {
 	if last < 0 {
 		return nil
 	}
-	return overwrite(filepath.Join(store, "commitlog", enginetest.FileName(last/fileBytes*fileBytes)), last%fileBytes, make([]byte, fileBytes-last%fileBytes))
+	return overwrite(filepath.Join(store, "commitlog", fileName(last/fileBytes*fileBytes)), last%fileBytes, make([]byte, fileBytes-last%fileBytes))
 }
