@@ -321,8 +321,8 @@ type Advice string
 
 const (
 	// AdviseHugePage requests 2 MiB pages while a file is being written (MADV_HUGEPAGE). They are
-	// cheaper to fault in and to flush, but each sync writes whole 2 MiB pages. The file system must
-	// support them, as XFS does and ext4 since Linux 6.16.
+	// cheaper to fault in and to flush, but each sync writes whole 2 MiB pages. The file system
+	// must support them, as XFS does and ext4 since Linux 6.16.
 	AdviseHugePage Advice = "hugepage"
 	// AdviseNormal keeps the kernel's default read-ahead.
 	AdviseNormal Advice = "normal"
@@ -365,7 +365,7 @@ const (
 	DestroyRecycle DestroyMode = "recycle"
 )
 
-// CorruptionPolicy selects what Open does if flushed parts of the commit log are corrupt or missing.
+// CorruptionPolicy selects what Open does if flushed commit log data is corrupt or missing.
 type CorruptionPolicy string
 
 const (

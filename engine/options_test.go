@@ -144,7 +144,7 @@ type sparseDisk struct{ segment.OSDisk }
 func (sparseDisk) Fallocate(*os.File, int64) error { return nil }
 
 // At the smallest and the largest accepted value of each numeric option, a store keeps its messages
-// through a retention pass and a restart. A huge FileReserved once overflowed and expired every file.
+// through a retention pass and a restart. A huge FileReserved once overflowed and lost data.
 func TestOptions_ExtremeValuesLoseNoMessages(t *testing.T) {
 	base := small(Options{
 		disk: sparseDisk{}, diskUsage: (&fakeDisk{}).usage,

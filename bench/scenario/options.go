@@ -51,7 +51,7 @@ func (f field) in(o *Options) reflect.Value { return reflect.ValueOf(&o.Options)
 var durationType = reflect.TypeFor[time.Duration]()
 
 // Set changes one option, as --set name=value does. Sizes take 67108864 or 64MiB, durations need a
-// unit (500ms, 48h), and switches take on, off, true or false. Ranges and the values of enumerations
+// unit (500ms, 48h), and switches take on, off, true or false. Ranges and enumerated values
 // are checked later, by [Scenario.Resolve].
 func (o *Options) Set(name, value string) error {
 	f, err := find("option", fields, name, func(f field) string { return f.name })
