@@ -18,7 +18,7 @@ import (
 
 // What cleaning does with the files of a store on disk: their times, names that
 // cannot be removed, and how many wait to be taken down. What goes when is decided in
-// cleanplan_test.go.
+// package retention.
 
 // thresholds sets limits below which the disk of a test is.
 func thresholds(o Options, disk *fakeDisk) Options {

@@ -22,11 +22,11 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 		q := s.queues.Get(topic, queueID)
 		return q != nil && q.Max() > offset
 	})
-	var err error
-	if !arrived {
+	err := s.reader.orClosing(nil)
+	if !arrived && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	if err = s.reader.orClosing(err); err != nil {
+	if err != nil {
 		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, err)
 	}
 	return nil
