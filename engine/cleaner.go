@@ -160,10 +160,10 @@ func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, e
 		c.warned[r.Base] = true
 		c.logger.Warn("the age of a commit log file is uncertain", "file", r.Path, "reason", r.AgeWarning)
 	}
-	if r.Hanged && !c.failedAt.IsZero() && now.Sub(c.failedAt) < retryDeleteInterval {
+	if r.DeletePending && !c.failedAt.IsZero() && now.Sub(c.failedAt) < retryDeleteInterval {
 		return 0, nil
 	}
-	if !r.Hanged {
+	if !r.DeletePending {
 		c.reportLostDelayed(r)
 	}
 	if c.blocked = c.blocking && c.log.Withdraw(now, c.grace); c.blocked {

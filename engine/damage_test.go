@@ -64,7 +64,7 @@ func TestGoldenStoresWithDamage(t *testing.T) {
 			}
 			before := allFiles(t, g.dir)
 			var damage *CorruptionError
-			if _, err := Open(g.dir, o); !errors.As(err, &damage) || damage.Offset != cut || damage.Behind <= cut {
+			if _, err := Open(g.dir, o); !errors.As(err, &damage) || damage.Offset != cut || damage.NextValid <= cut {
 				t.Fatalf("refuse: got %v, want a CorruptionError at %d", err, cut)
 			}
 			if after := allFiles(t, g.dir); !maps.Equal(before, after) {
@@ -74,7 +74,7 @@ func TestGoldenStoresWithDamage(t *testing.T) {
 			whole.deliver(t, g.dir)
 			o.OnCorruption = CorruptionSkip
 			s := openUnaudited(t, g.dir, o, "its log is damaged")
-			lost := commitlog.Range{From: damage.Offset, To: damage.Behind}
+			lost := commitlog.Range{From: damage.Offset, To: damage.NextValid}
 			if r := s.Snapshot().Recovery; r.NewlySkipped != 1 || !slices.Equal(r.Skipped, commitlog.Ranges{lost}) {
 				t.Errorf("skip: recovery says %+v, want the range %v", r, lost)
 			}

@@ -88,12 +88,12 @@ type UnsupportedError = storedir.UnsupportedError
 // flushed is corrupt or missing. Options.OnCorruption can make Open skip or truncate that part
 // instead. The error has these fields:
 //
-//	File     string // the corrupt file
-//	Offset   int64  // log offset of the first invalid byte
-//	Position int64  // the same position, relative to the start of File
-//	Behind   int64  // log offset of a valid record after the corruption, or -1
-//	Durable  int64  // log offset up to which the log had been flushed, or -1 if unknown
-//	Reason   error  // why the bytes at Offset are not a valid record
+//	File      string // the corrupt file
+//	Offset    int64  // log offset of the first invalid byte
+//	Position  int64  // the same position, relative to the start of File
+//	NextValid int64  // log offset of a valid record after the corruption, or -1
+//	Durable   int64  // log offset up to which the log had been flushed, or -1 if unknown
+//	Reason    error  // why the bytes at Offset are not a valid record
 type CorruptionError = commitlog.CorruptionError
 
 // classify wraps a commit log error in ErrDiskFull or ErrClosing where one of them applies.

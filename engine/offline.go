@@ -129,7 +129,7 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 		return err
 	}
 	err = do(j)
-	if corrupt := (*CorruptionError)(nil); errors.As(err, &corrupt) && corrupt.Behind < 0 {
+	if corrupt := (*CorruptionError)(nil); errors.As(err, &corrupt) && corrupt.NextValid < 0 {
 		return fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again", err, j.dir.Checkpoint())
 	}
 	return err

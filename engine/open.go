@@ -8,7 +8,7 @@ import (
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
-	"commitlab/engine/internal/stats"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -57,7 +57,7 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 	s := &Store{
 		dir: storedir.Layout(dir), opt: opt, delays: delays, lock: lock, offline: offline,
 		reads:    rocketMQReads,
-		optional: stats.NewOptional(opt.Logger),
+		optional: segment.NewOptionalCalls(opt.Logger),
 		waiters:  new(dispatch.Waiters),
 		wakers:   newWakers(),
 		closing:  make(chan struct{}),

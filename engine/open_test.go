@@ -296,7 +296,7 @@ func TestB86_B99_H08_DamageInTheMiddleIsRefusedAndNamed(t *testing.T) {
 				if !errors.As(err, &damage) {
 					t.Fatalf("got %v, want a CorruptionError", err)
 				}
-				if damage.Offset != bad.offset || damage.Behind != records[index+1].offset || damage.Position != bad.offset%fileBytes {
+				if damage.Offset != bad.offset || damage.NextValid != records[index+1].offset || damage.Position != bad.offset%fileBytes {
 					t.Errorf("got %+v, want damage at %d and a sound record at %d", damage, bad.offset, records[index+1].offset)
 				}
 				// Repaired, all is there.

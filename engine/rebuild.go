@@ -12,7 +12,7 @@ import (
 // concurrently, because nothing relies on either until the next checkpoint is saved.
 func (o *opener) complete() error {
 	synced := make(chan error, 1)
-	go func() { synced <- o.store.log.SyncSettled() }()
+	go func() { synced <- o.store.log.SyncRecovered() }()
 	err := o.derive()
 	return errors.Join(err, <-synced)
 }

@@ -335,7 +335,7 @@ func (o *opener) scan(files int) error {
 	}
 	for _, d := range o.end.Corruptions {
 		s.opt.Logger.Warn("the commit log is corrupt", "file", d.File, "position", d.Position, "offset", d.Offset,
-			"reason", d.Reason, "nextRecord", d.Behind, "onCorruption", s.opt.OnCorruption, "logEnd", o.end.Offset)
+			"reason", d.Reason, "nextRecord", d.NextValid, "onCorruption", s.opt.OnCorruption, "logEnd", o.end.Offset)
 	}
 	if s.opt.OnCorruption == CorruptionSkip {
 		r.NewlySkipped = len(o.end.Corruptions)

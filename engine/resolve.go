@@ -16,7 +16,6 @@ import (
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/stats"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/internal/testhook"
 	"commitlab/engine/message"
@@ -224,16 +223,16 @@ func oneOf[T ~string](r *resolver, name string, v *T, allowed ...T) {
 }
 
 // commitLog translates resolved options for the commit log.
-func (o Options) commitLog(optional *stats.Optional, reaper *segment.Reaper) commitlog.Options {
+func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reaper) commitlog.Options {
 	files := segment.Options{
 		FileBytes: o.CommitLogFileBytes, Allocate: segment.Allocation(o.Allocate),
 		Populate: segment.Populate(o.Populate), PopulateWindowBytes: o.PopulateWindowBytes,
 		WarmUp: o.WarmUp, MemoryLock: o.MemoryLock, Advise: segment.Advice(o.Advise),
-		Prefetch: !o.DisablePrefetch, Shelve: o.ColdRead != ColdPread,
+		Prefetch: !o.DisablePrefetch, CloseFullFiles: o.ColdRead != ColdPread,
 		Mapper: o.mapper, Disk: o.disk, Optional: optional, Reaper: reaper,
 	}
 	if o.Advise == AdviseHugePage { // only while writing: a cold read should not load 2 MiB
-		files.Advise, files.Writing = segment.AdviseNormal, segment.AdviseHugePage
+		files.Advise, files.WriteAdvice = segment.AdviseNormal, segment.AdviseHugePage
 	}
 	return commitlog.Options{
 		Files: files, Preallocate: !o.DisablePreallocate, AppendCRC: o.AppendCRC,
@@ -255,25 +254,25 @@ func (o Options) commitLog(optional *stats.Optional, reaper *segment.Reaper) com
 // derivedFiles returns the file options shared by the consume queues and the index. Disk blocks are
 // reserved in small steps, so that a full disk causes an error rather than a fault and little space
 // is wasted. Pages are loaded one at a time, so that the writer never waits for read-ahead.
-func (o Options) derivedFiles(optional *stats.Optional, reaper *segment.Reaper) segment.Options {
+func (o Options) derivedFiles(optional *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
 	return segment.Options{
 		Allocate: segment.Stepwise, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
-		Writing: segment.AdviseRandom, SyncLater: true,
+		WriteAdvice: segment.AdviseRandom, SyncLater: true,
 		Mapper: o.mapper, Disk: o.disk, Optional: optional, Reaper: reaper,
 	}
 }
 
 // consumeQueue translates resolved options for the consume queues.
-func (o Options) consumeQueue(optional *stats.Optional, reaper *segment.Reaper, clean bool) consumequeue.Options {
+func (o Options) consumeQueue(optional *segment.OptionalCalls, reaper *segment.Reaper, clean bool) consumequeue.Options {
 	files := o.derivedFiles(optional, reaper)
 	files.FileBytes, files.Unclean = o.ConsumeQueueFileBytes, !clean
 	return consumequeue.Options{Files: files, SyncPath: segment.SyncMsync, Clean: clean, Logger: o.Logger}
 }
 
 // index translates resolved options for the key index.
-func (o Options) index(optional *stats.Optional, reaper *segment.Reaper, clean bool, durableMs int64, wake func()) index.Options {
+func (o Options) index(optional *segment.OptionalCalls, reaper *segment.Reaper, clean bool, durableMs int64, wake func()) index.Options {
 	files := o.derivedFiles(optional, reaper)
-	files.Writing, files.Unclean = "", !clean
+	files.WriteAdvice, files.Unclean = "", !clean
 	return index.Options{
 		Slots: o.IndexSlots, Items: o.IndexItems, Files: files,
 		Unclean: !clean, DurableMs: durableMs, Wake: wake, Logger: o.Logger,

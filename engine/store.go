@@ -12,7 +12,6 @@ import (
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/stats"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
@@ -25,7 +24,7 @@ type Store struct {
 	opt      Options // with defaults filled in
 	delays   message.DelayLevels
 	reads    readLimits // not modified once the store is in use
-	optional *stats.Optional
+	optional *segment.OptionalCalls
 
 	lock     *fsutil.DirLock
 	offline  *offlineOpen      // nil unless an Offline operation opened the store

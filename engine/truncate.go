@@ -35,11 +35,11 @@ func (o *opener) settle() error {
 	if err := s.checkpoint.save(next); err != nil {
 		return err
 	}
-	settlement := commitlog.Settlement{End: end, Skipped: skipped, Erase: !o.clean, Reused: o.reused, Durable: end, ReadOnly: s.isStaged()}
+	plan := commitlog.RecoveryPlan{End: end, Skipped: skipped, Erase: !o.clean, Reused: o.reused, Durable: end, ReadOnly: s.isStaged()}
 	if !o.clean {
-		settlement.Durable = next.Positions.LogDurable
+		plan.Durable = next.Positions.LogDurable
 	}
-	if err := s.log.Settle(settlement); err != nil {
+	if err := s.log.ApplyRecovery(plan); err != nil {
 		return err
 	}
 	if s.queues == nil { // with dispatch, the rebuilt queues supply the next offsets

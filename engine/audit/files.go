@@ -93,7 +93,7 @@ func (c chain) auditSizes(r *Report, part Part, size int64, short bool) {
 		case f.size == 0 && i == len(c)-1:
 		case f.size > size || f.size < size && !short:
 			r.fault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, size)
-		case i > 0 && size > 0 && ((f.base-c[0].base)%size != 0 || (f.base-c[i-1].base)/size > segment.MostMissing+1):
+		case i > 0 && size > 0 && ((f.base-c[0].base)%size != 0 || (f.base-c[i-1].base)/size > segment.MaxMissing+1):
 			r.fault(Fatal, part, f.name, 0, "the file's offset is too far from that of %s, or the distance is not a multiple of the file size, %d bytes", c[i-1].name, size)
 		}
 	}

@@ -161,7 +161,7 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 func (l *Log) explainFault(err error, size int64) error {
 	var fault *mmap.FaultError
 	if errors.As(err, &fault) {
-		err = errors.Join(err, l.queue.Last().Backed(max(size, message.BlankBytes)))
+		err = errors.Join(err, l.queue.Last().DiagnoseFault(max(size, message.BlankBytes)))
 	}
 	return err
 }

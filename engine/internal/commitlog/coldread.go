@@ -64,7 +64,7 @@ func (l *Log) populated(f *segment.File, pos, readable int64) (segment.View, err
 }
 
 func (l *Log) prefetch(f *segment.File, pos, n int64) bool {
-	return l.opt.Files.Optional.Record("populate cold record", f.Prefetch(pos, n), "readers take page faults")
+	return l.opt.Files.Optional.Record("populate cold record", f.LoadPages(pos, n), "readers take page faults")
 }
 
 // statedSize returns the size field of the record at the start of view, or 0 if it exceeds limit.

@@ -12,7 +12,6 @@ import (
 	"go.uber.org/goleak"
 
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/stats"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -30,7 +29,7 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 		Files: segment.Options{
 			FileBytes: testFileBytes,
 			Allocate:  segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
-			Mapper: heap, Disk: heap, Optional: stats.NewOptional(nil),
+			Mapper: heap, Disk: heap, Optional: segment.NewOptionalCalls(nil),
 		},
 		TransientBuffers: 2, TransientBufferBytes: testFileBytes, CommitInterval: 200 * time.Millisecond,
 		SyncPath: segment.SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4, FlushThoroughInterval: 10 * time.Second,

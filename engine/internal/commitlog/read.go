@@ -77,7 +77,7 @@ const fetchBytes = 2 << 10
 // usually read the body too.
 func fetch(f *segment.File, pos, likely int64) {
 	if likely > 0 {
-		f.FetchLines(pos, min(likely, fetchBytes))
+		f.PrefetchLines(pos, min(likely, fetchBytes))
 	}
 }
 

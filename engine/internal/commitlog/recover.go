@@ -53,7 +53,7 @@ func firstMs(f *segment.File) (ms int64, err error) {
 }
 
 // A RecoveryPlan is recovery's decision on where the commit log ends and how to clean up its tail.
-type Settlement struct {
+type RecoveryPlan struct {
 	// End is the log offset at which the log ends. All data after it is erased.
 	End int64
 	// Skipped lists the corrupt ranges before End that readers must skip.
@@ -74,7 +74,7 @@ type Settlement struct {
 
 // ApplyRecovery truncates the log as the plan specifies. It must be called before Start, with no
 // concurrent use of the log, and be followed by SyncRecovered.
-func (l *Log) Settle(s Settlement) error {
+func (l *Log) ApplyRecovery(s RecoveryPlan) error {
 	files := l.queue.Files()
 	l.skipped = s.Skipped
 	l.committed.Store(s.End)
@@ -105,11 +105,11 @@ func (l *Log) Settle(s Settlement) error {
 }
 
 // SyncRecovered syncs the log up to the end that ApplyRecovery set. Reads may run concurrently.
-func (l *Log) SyncSettled() error {
+func (l *Log) SyncRecovered() error {
 	durable, logEnd := l.flushed.Load(), l.committed.Load()
 	for _, f := range l.queue.Files() {
-		end := min(f.End(), logEnd)                      // the zeros after the end need no sync
-		if end <= max(durable, f.Base()) || f.Doomed() { // a file being deleted needs no sync
+		end := min(f.End(), logEnd)                          // the zeros after the end need no sync
+		if end <= max(durable, f.Base()) || f.Destroying() { // a file being deleted needs no sync
 			continue
 		}
 		if err := f.SyncTo(end - f.Base()); err != nil {

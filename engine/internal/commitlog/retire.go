@@ -22,7 +22,7 @@ type FileState struct {
 	ModifiedMs int64
 	// DeletePending is true if deletion of the file has begun but not finished, because it could
 	// not be unlinked or readers still held it after Withdraw.
-	Hanged bool
+	DeletePending bool
 }
 
 // retired holds the commit log's bookkeeping for retention.
@@ -42,7 +42,7 @@ func (l *Log) FileStates() []FileState {
 	files := l.queue.Files()
 	states := make([]FileState, len(files))
 	for i, f := range files {
-		states[i] = FileState{Path: f.Path(), Base: f.Base(), End: f.End(), FirstMs: l.retired.firstMs[f.Base()], Hanged: f.Doomed()}
+		states[i] = FileState{Path: f.Path(), Base: f.Base(), End: f.End(), FirstMs: l.retired.firstMs[f.Base()], DeletePending: f.Destroying()}
 		if info, err := os.Stat(f.Path()); err == nil {
 			states[i].ModifiedMs = info.ModTime().UnixMilli()
 		}

@@ -54,7 +54,7 @@ type FileScan struct {
 type Run struct {
 	From, To int64 // log offsets
 	Records  int64
-	First    Place
+	First    RecordInfo
 	LatestMs int64 // highest store time in the run
 	// Sealed is true if the run ends at the end of the file or at the blank record that fills the
 	// rest of it.
@@ -66,7 +66,7 @@ type Run struct {
 }
 
 // A RecordInfo holds the queue, queue offset and store time of a record.
-type Place struct {
+type RecordInfo struct {
 	Queue       QueueKey
 	QueueOffset int64
 	Queued      bool // false for transaction records that are not dispatched to a queue
@@ -187,7 +187,7 @@ func (s *scanner) walk(pos int64) (run Run, err error) {
 		}
 		if pos >= s.asked {
 			s.asked = min(pos+progressBytes, int64(len(s.data)))
-			_ = s.file.Prefetch(pos, s.asked-pos) // on failure the pages are faulted in
+			_ = s.file.LoadPages(pos, s.asked-pos) // on failure the pages are faulted in
 		}
 		rec := &s.rec
 		kind, reason := message.CheckRecord(rec, s.data[pos:], s.checks(pos))

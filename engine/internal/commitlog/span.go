@@ -33,7 +33,7 @@ func (s Span) Then(next Span) Span {
 func (r *Run) Add(rec *message.Record, light bool) {
 	queued := message.TransactionOf(rec.SysFlag).Queued()
 	if r.Records == 0 {
-		r.First = Place{QueueKey{string(rec.Topic), rec.QueueID}, rec.QueueOffset, queued, rec.StoreTimestamp}
+		r.First = RecordInfo{QueueKey{string(rec.Topic), rec.QueueID}, rec.QueueOffset, queued, rec.StoreTimestamp}
 		r.LatestMs, r.Queues = rec.StoreTimestamp, new(QueueMap[Span])
 	}
 	r.Records++

@@ -36,7 +36,7 @@ func (q *Queue) EndBelow(physical int64) int64 {
 		if f.Short() { // Use would extend the truncated file, but Open may still reject the store
 			return 0
 		}
-		if err := f.Use(); err != nil && !errors.Is(err, segment.ErrClosed) {
+		if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
 			return 0
 		}
 	}

@@ -164,7 +164,7 @@ func (x *extFiles) store(f *segment.File, n int64, encode func([]byte)) error {
 		return err
 	}
 	if err := mmap.Guard(func() error { encode(b); return nil }); err != nil {
-		return fmt.Errorf("put to consume queue extension %s: %w", x.files.Dir(), errors.Join(err, f.Backed(n)))
+		return fmt.Errorf("put to consume queue extension %s: %w", x.files.Dir(), errors.Join(err, f.DiagnoseFault(n)))
 	}
 	f.Publish(n)
 	return nil

@@ -10,7 +10,6 @@ import (
 	"go.uber.org/goleak"
 
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/stats"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -35,7 +34,7 @@ func onDisk(perFile int64) Options {
 		Files: segment.Options{
 			FileBytes: perFile * EntryBytes,
 			Allocate:  segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
-			Mapper: mmap.OS, Disk: segment.OSDisk{}, Optional: stats.NewOptional(nil),
+			Mapper: mmap.OS, Disk: segment.OSDisk{}, Optional: segment.NewOptionalCalls(nil),
 		},
 		SyncPath: segment.SyncMsync, Clean: true,
 		Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
@@ -212,7 +211,7 @@ func OpenTable(root string, o Options) (*Table, error) {
 
 // Open loads and settles the queue in dir, creating the directory if necessary.
 func Open(dir string, o Options) (*Queue, error) {
-	o.Files.Late = true
+	o.Files.Lazy = true
 	if err := o.check(); err != nil {
 		return nil, err
 	}

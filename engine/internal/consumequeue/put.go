@@ -197,7 +197,7 @@ func (q *Queue) store(f *segment.File, e Entry, n int64) error {
 		return err
 	}
 	if err := encodeTimes(b, e); err != nil {
-		return fmt.Errorf("put to consume queue %s: %w", q.dir, errors.Join(err, f.Backed(n*EntryBytes)))
+		return fmt.Errorf("put to consume queue %s: %w", q.dir, errors.Join(err, f.DiagnoseFault(n*EntryBytes)))
 	}
 	f.Publish(n * EntryBytes)
 	return nil

@@ -18,8 +18,8 @@ import (
 // extension. A reader that cannot find an extension entry reads the record instead.
 type extension struct {
 	open   atomic.Pointer[extFiles] // nil while not open
-	mu     sync.Mutex             // serializes opening and closing
-	failed bool                   // opening failed or the queue is closed; guarded by mu
+	mu     sync.Mutex               // serializes opening and closing
+	failed bool                     // opening failed or the queue is closed; guarded by mu
 }
 
 // useExt returns the queue's extension, opening it if necessary. It returns nil if the queue has no
@@ -48,7 +48,7 @@ func (q *Queue) useExt() *extFiles {
 
 func (q *Queue) openExt() (*extFiles, error) {
 	o := *q.opt
-	o.Files.FileBytes, o.Files.Allocate, o.Files.Late = o.ExtFileBytes, segment.Sparse, false
+	o.Files.FileBytes, o.Files.Allocate, o.Files.Lazy = o.ExtFileBytes, segment.Sparse, false
 	_, last, _, err := q.addressBounds()
 	if err != nil {
 		return nil, err

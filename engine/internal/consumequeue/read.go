@@ -45,7 +45,7 @@ func (q *Queue) at(offset int64) (Entry, error) {
 // viewOf returns a view of n bytes of f, opening the file if necessary. It returns ErrNotFound if
 // the file is being deleted.
 func viewOf(f *segment.File, pos, n int64) (segment.View, error) {
-	if err := f.Use(); err != nil && !errors.Is(err, segment.ErrClosed) {
+	if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
 		return segment.View{}, fmt.Errorf("consume queue: %w", err)
 	}
 	v, err := f.View(pos, n)
@@ -108,7 +108,7 @@ func (q *Queue) CheckLength(offset int64) error {
 	if f == nil || !f.Opened() {
 		return nil
 	}
-	return f.Uncut()
+	return f.CheckLength()
 }
 
 // Len returns the number of entries in the view.

@@ -55,7 +55,7 @@ func (q *Queue) recover() error {
 	q.first, q.last, q.unerased = s.first, s.last, !q.opt.Clean && !s.zeros
 	end := s.end / EntryBytes
 	if from > 0 && (!s.first.ok() || !s.last.ok()) { // the first or last message is in an unscanned file
-		if err := q.files.Use(); err != nil {
+		if err := q.files.EnsureOpen(); err != nil {
 			return err
 		}
 		q.min.Store(files[0].Base() / EntryBytes)
@@ -86,7 +86,7 @@ func (q *Queue) settle() error {
 		return fmt.Errorf("truncate consume queue %s at byte %d: %w", q.dir, end, err)
 	}
 	if !q.opt.Clean {
-		q.files.Unsync(q.EndBelow(q.opt.Durable) * EntryBytes)
+		q.files.MarkUnsynced(q.EndBelow(q.opt.Durable) * EntryBytes)
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func (q *Queue) erase() error {
 	if !q.unerased || last == nil {
 		return nil
 	}
-	if err := last.Use(); err != nil {
+	if err := last.EnsureOpen(); err != nil {
 		return fmt.Errorf("consume queue: %w", err)
 	}
 	if err := last.Erase(q.max.Load()*EntryBytes-last.Base(), true, &q.opt.Files); err != nil {
@@ -127,7 +127,7 @@ func (q *Queue) TruncateTo(physical int64) error {
 	if q.maxPhysical.Load() <= physical {
 		return nil
 	}
-	if err := q.files.Use(); err != nil {
+	if err := q.files.EnsureOpen(); err != nil {
 		return fmt.Errorf("truncate consume queue %s: %w", q.dir, err)
 	}
 	keep := q.max.Load()
@@ -151,7 +151,7 @@ func (q *Queue) TruncateAt(offset int64) error {
 	if offset >= q.max.Load() {
 		return nil
 	}
-	if err := q.files.Use(); err != nil {
+	if err := q.files.EnsureOpen(); err != nil {
 		return fmt.Errorf("truncate consume queue %s: %w", q.dir, err)
 	}
 	return q.truncate(offset)

@@ -23,7 +23,7 @@ func (q *Queue) Repair() (from int64, err error) {
 		return 0, fmt.Errorf("repair consume queue: %w", err)
 	}
 	for _, f := range q.files.Files() {
-		if err := f.Restore(); err != nil {
+		if err := f.RestoreLength(); err != nil {
 			return 0, fmt.Errorf("repair consume queue %s: %w", q.dir, err)
 		}
 	}
@@ -63,7 +63,7 @@ func (q *Queue) Replace(offset int64, e Entry) error {
 	if err := f.Write(b[:], offset*EntryBytes-f.Base()); err != nil {
 		return fmt.Errorf("replace entry %d of consume queue %s: %w", offset, q.dir, err)
 	}
-	q.files.Unsync(offset * EntryBytes)
+	q.files.MarkUnsynced(offset * EntryBytes)
 	return nil
 }
 

@@ -47,7 +47,7 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 		if errors.Is(err, segment.ErrClosed) {
 			continue // the file was deleted concurrently
 		}
-		if errors.Is(err, segment.ErrCut) || isMissingDir(err) { // the kernel dropped no dirty pages; see Repair
+		if errors.Is(err, segment.ErrTruncated) || isMissingDir(err) { // the kernel dropped no dirty pages; see Repair
 			return synced, fmt.Errorf("consume queue: %w", err)
 		}
 		if err != nil {

@@ -170,7 +170,7 @@ func (t *Table) Sync(leastPages int, truncated func(e NamedQueue, err error)) (s
 	err = eachParallel(t.All(), func(e *NamedQueue) error {
 		n, err := e.Sync(leastPages)
 		sum.Add(n)
-		if errors.Is(err, segment.ErrCut) {
+		if errors.Is(err, segment.ErrTruncated) {
 			mu.Lock()
 			defer mu.Unlock()
 			truncated(*e, err)

@@ -151,7 +151,7 @@ func (d *Dispatcher) QuarantineQueue(topic string, id int32, reason error) {
 // QuarantineIfTruncated is called when the entry at a queue offset could not be read. It
 // quarantines the queue if the cause is that another process has truncated the queue's file.
 func (d *Dispatcher) QuarantineIfTruncated(q *consumequeue.Queue, topic string, id int32, offset int64) {
-	if err := q.CheckLength(offset); errors.Is(err, segment.ErrCut) {
+	if err := q.CheckLength(offset); errors.Is(err, segment.ErrTruncated) {
 		d.QuarantineQueue(topic, id, err)
 	}
 }

@@ -46,7 +46,7 @@ func (s *Set) Search(hash int32, beginMs, endMs int64) Cursor {
 func (c *Cursor) PrefetchSlot() {
 	if n := len(c.files); n > 0 {
 		f := c.files[n-1]
-		f.seg.FetchLines(int64(f.layout.slotAt(f.layout.SlotOf(c.hash))), SlotBytes)
+		f.seg.PrefetchLines(int64(f.layout.slotAt(f.layout.SlotOf(c.hash))), SlotBytes)
 	}
 }
 
@@ -55,7 +55,7 @@ func (c *Cursor) PrefetchSlot() {
 func (c *Cursor) PrefetchItem() {
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
 	if c.next != 0 || c.older() {
-		c.file.seg.FetchLines(int64(c.file.layout.itemAt(int(c.next))), 2*ItemBytes) // Reach reads the second item
+		c.file.seg.PrefetchLines(int64(c.file.layout.itemAt(int(c.next))), 2*ItemBytes) // Reach reads the second item
 	}
 }
 

@@ -91,7 +91,7 @@ func (f *File) put(hash int32, physical, storeMs int64) (err error) {
 		}
 		return nil
 	}
-	if err := f.seg.Back(int64(at + ItemBytes)); err != nil {
+	if err := f.seg.AllocateTo(int64(at + ItemBytes)); err != nil {
 		return err
 	}
 	defer mmap.Recover(&err, mmap.GuardFaults())

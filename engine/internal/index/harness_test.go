@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/stats"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
@@ -49,7 +48,7 @@ func (b *fixture) options(l Layout) Options {
 		Slots: l.Slots, Items: l.Items, Now: func() time.Time { return b.now }, Logger: slog.New(slog.NewTextHandler(b.log, nil)),
 		Files: segment.Options{
 			Allocate: segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
-			Mapper: mmap.OS, Disk: segment.OSDisk{}, Optional: stats.NewOptional(nil),
+			Mapper: mmap.OS, Disk: segment.OSDisk{}, Optional: segment.NewOptionalCalls(nil),
 		},
 	}
 	if b.heap != nil {

@@ -8,7 +8,7 @@ func (s *Set) Repair() (from int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, f := range s.Files() {
-		if f.buffer != nil || f.seg.Uncut() != nil {
+		if f.buffer != nil || f.seg.CheckLength() != nil {
 			s.discard(i)
 			break
 		}

@@ -56,7 +56,7 @@ func (t *slotTable) exchange(slot int, n int32) (before int32) {
 
 // storeTo updates the slots of f to match the table and reports whether any slot changed.
 func (t *slotTable) storeTo(f *File) (changed bool, err error) {
-	stored, err := f.seg.Stored(HeaderBytes, HeaderBytes+int64(len(t.b)))
+	stored, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.b)))
 	if err != nil {
 		return false, err
 	}

@@ -56,7 +56,7 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 		return e, nil
 	}
 	if len(scans) == 0 {
-		gone := &commitlog.CorruptionError{File: h.Dir, Behind: -1, Durable: h.Durable, Reason: errNoFiles}
+		gone := &commitlog.CorruptionError{File: h.Dir, NextValid: -1, Durable: h.Durable, Reason: errNoFiles}
 		if policy == Refuse {
 			return e, gone
 		}
@@ -81,7 +81,7 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 		}
 		switch e.Corruptions = append(e.Corruptions, corruption); policy {
 		case Skip:
-			to := corruption.Behind
+			to := corruption.NextValid
 			if to < 0 {
 				to = corruption.Durable
 			}
@@ -149,7 +149,7 @@ func (e *End) stale(r commitlog.Run) bool {
 // corruption returns the corruption at the current end of the log, or nil if the log may validly end
 // there. runs holds the runs of valid records after that offset.
 func (e *End) corruption(scans []commitlog.FileScan, runs []positionedRun, h commitlog.History) *commitlog.CorruptionError {
-	d := &commitlog.CorruptionError{Offset: e.Offset, Behind: -1, Durable: h.Durable, Reason: errMissingFiles}
+	d := &commitlog.CorruptionError{Offset: e.Offset, NextValid: -1, Durable: h.Durable, Reason: errMissingFiles}
 	known := h.Durable >= 0
 	if known && e.Offset >= h.Durable {
 		return nil
@@ -157,11 +157,11 @@ func (e *End) corruption(scans []commitlog.FileScan, runs []positionedRun, h com
 	for _, r := range runs {
 		durable := known && r.From < h.Durable && r.Records > 0
 		if durable || !e.stale(r.Run) && (known || h.Clean || h.DurableMs > 0) {
-			d.Behind = r.From
+			d.NextValid = r.From
 			break
 		}
 	}
-	if !known && d.Behind < 0 && !(h.Clean && e.Offset == scans[0].Base && isForeign(scans[0])) {
+	if !known && d.NextValid < 0 && !(h.Clean && e.Offset == scans[0].Base && isForeign(scans[0])) {
 		return nil
 	}
 	for _, s := range scans {

@@ -17,7 +17,7 @@ func row(from, to int64, sealed bool) commitlog.Run {
 	r := commitlog.Run{From: from, To: to, Sealed: sealed, Queues: new(commitlog.QueueMap[commitlog.Span])}
 	if to > from {
 		r.Records = (to - from) / 10
-		r.First = commitlog.Place{Queue: key, QueueOffset: from / 10, Queued: true, StoreMs: from / 10}
+		r.First = commitlog.RecordInfo{Queue: key, QueueOffset: from / 10, Queued: true, StoreMs: from / 10}
 		r.LatestMs = to/10 - 1
 		*r.Queues.Of(key.Topic, key.ID) = commitlog.Span{From: from, To: to, Next: to / 10}
 	}
@@ -101,7 +101,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 			if err != nil || e.Offset != c.torn || len(e.Skipped)+len(e.Corruptions) > 0 {
 				t.Errorf("%s: ends at %d, skipped %v, %v; want the end at %d", c.name, e.Offset, e.Skipped, err, c.torn)
 			}
-		case !errors.As(err, &d) || d.Offset != c.corruption.at || d.Behind != c.corruption.behind || d.File == "":
+		case !errors.As(err, &d) || d.Offset != c.corruption.at || d.NextValid != c.corruption.behind || d.File == "":
 			t.Errorf("%s: got %v, want corruption at %d, a record at %d", c.name, err, c.corruption.at, c.corruption.behind)
 		}
 		e, err = FindEnd(c.scans, c.history, Truncate)

@@ -74,7 +74,7 @@ func (p Policy) Plan(s State) []Deletion {
 // decide reports whether file i is due to be deleted, and stores the reason in r. size is the size
 // of the commit log in bytes, not counting the files before i.
 func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
-	if r.Hanged {
+	if r.DeletePending {
 		r.Reason = "an earlier attempt to delete the file failed or was blocked by readers"
 		return true
 	}

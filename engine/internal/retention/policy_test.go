@@ -113,7 +113,7 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 }
 
 func undeletable(files []commitlog.FileState) []commitlog.FileState {
-	files[0].Hanged = true
+	files[0].DeletePending = true
 	return files
 }
 

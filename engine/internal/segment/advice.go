@@ -18,12 +18,12 @@ func (f *File) advise(a Advice, o *Options) {
 
 // adviseWriting applies the madvise advice for a file that is about to be written.
 func (f *File) adviseWriting(o *Options) {
-	if o.Writing == "" {
+	if o.WriteAdvice == "" {
 		f.advise(o.Advise, o)
 		return
 	}
 	if !f.writing.Swap(true) {
-		f.advise(o.Writing, o)
+		f.advise(o.WriteAdvice, o)
 	}
 }
 

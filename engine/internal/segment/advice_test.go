@@ -11,7 +11,7 @@ import (
 // The advice for writing is reset exactly once, when the file is full and durable.
 func TestWriteAdvice_EndsWhenTheFileIsFull(t *testing.T) {
 	o, heap := newOptions()
-	o.Writing = AdviseHugePage
+	o.WriteAdvice = AdviseHugePage
 	f := newFileAt(t, o, 0)
 	calls := func() int { return count(heap, mmaptest.OpAdvise) }
 	if got := calls(); got != 2 {
@@ -43,7 +43,7 @@ func TestWriteAdvice_EndsWhenTheFileIsFull(t *testing.T) {
 // appended to gets the advice for writing.
 func TestWriteAdvice_AppliesOnlyToTheLastFile(t *testing.T) {
 	o, heap := newOptions()
-	o.FileBytes, o.PopulateWindowBytes, o.Writing = 2*WindowStepBytes, WindowStepBytes, AdviseRandom
+	o.FileBytes, o.PopulateWindowBytes, o.WriteAdvice = 2*WindowStepBytes, WindowStepBytes, AdviseRandom
 	f := newFileAt(t, o, 0)
 	path := f.Path()
 	f.Shutdown()
@@ -74,7 +74,7 @@ func TestWriteAdvice_AppliesOnlyToTheLastFile(t *testing.T) {
 func TestPopulate_KeepsUsingHugePages(t *testing.T) {
 	const part = 10 * WindowStepBytes
 	o, _ := newOptions()
-	o.FileBytes, o.Writing, o.Mapper, o.Disk = 12*part, AdviseHugePage, mmap.OS, OSDisk{}
+	o.FileBytes, o.WriteAdvice, o.Mapper, o.Disk = 12*part, AdviseHugePage, mmap.OS, OSDisk{}
 	f := newFileAt(t, o, 0)
 	var faults []int64
 	for at := int64(0); at < o.FileBytes; at += part {

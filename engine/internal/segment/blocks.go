@@ -23,7 +23,7 @@ const hugePageBytes = 2 << 20
 
 // AllocateTo allocates disk blocks for the file up to the position end, so that writes before that
 // position cannot fault on a full disk. Only the appender may call it.
-func (f *File) Back(end int64) error {
+func (f *File) AllocateTo(end int64) error {
 	if end <= f.allocated {
 		return nil
 	}
@@ -31,7 +31,7 @@ func (f *File) Back(end int64) error {
 }
 
 func (f *File) reserveBlocks(end int64) error {
-	if err := f.Uncut(); err != nil { // fallocate would re-extend a truncated file and hide the loss
+	if err := f.CheckLength(); err != nil { // fallocate would re-extend a truncated file and hide the loss
 		return err
 	}
 	to := f.opt.blocks(end + min(end, maxAheadBytes))
@@ -80,7 +80,7 @@ func (f *File) Trim() error {
 // RestoreLength extends a file that another process has truncated or deleted to its full length.
 // The lost bytes read as zeros, and existing views remain valid. A deleted file is not recreated
 // while its descriptor is still open. Only the appender may call it.
-func (f *File) Restore() error {
+func (f *File) RestoreLength() error {
 	return f.withFileAs(os.O_RDWR|os.O_CREATE, func(file *os.File) error {
 		info, err := file.Stat()
 		if err != nil || info.Size() >= f.size {

@@ -44,7 +44,7 @@ func TestAllocateTo_DetectsTruncation(t *testing.T) {
 	if err := os.Truncate(f.path, 0); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.Back(1 << 20); !errors.Is(err, ErrCut) {
-		t.Errorf("got %v, want %v", err, ErrCut)
+	if err := f.AllocateTo(1 << 20); !errors.Is(err, ErrTruncated) {
+		t.Errorf("got %v, want %v", err, ErrTruncated)
 	}
 }

@@ -150,7 +150,7 @@ func (f *File) warm(o *Options) error {
 	}
 	if o.WarmUp {
 		if err := f.touchPages(); err != nil {
-			return fmt.Errorf("warm up %s: %w", f.path, errors.Join(err, f.Backed(f.size)))
+			return fmt.Errorf("warm up %s: %w", f.path, errors.Join(err, f.DiagnoseFault(f.size)))
 		}
 	}
 	if o.MemoryLock {
@@ -176,7 +176,7 @@ func (f *File) lock(o *Options) error {
 func (f *File) populate(off, n int64, o *Options) bool {
 	for end := off + n; off < end; off += WindowStepBytes {
 		step := min(WindowStepBytes, end-off)
-		if o.Writing == AdviseHugePage {
+		if o.WriteAdvice == AdviseHugePage {
 			_ = f.region.Populate(off, step, mmap.PopulateRead) // the next call reports any failure
 		}
 		if !o.Optional.Record("populate", f.region.Populate(off, step, mmap.PopulateWrite), "appends take page faults") {

@@ -38,7 +38,7 @@ func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 
 // closeDescriptor closes the descriptor of a file that is full and synced, but keeps the mapping.
 func (f *File) closeDescriptor() {
-	if !f.opt.Shelve || f.flushed.Load() < f.size {
+	if !f.opt.CloseFullFiles || f.flushed.Load() < f.size {
 		return
 	}
 	if file := f.file.Swap(nil); file != nil {

@@ -85,7 +85,7 @@ func (f *File) Shutdown() {
 }
 
 // Destroying reports whether Destroy or Withdraw has been called.
-func (f *File) Doomed() bool { return f.teardown.destroyed.Load() }
+func (f *File) Destroying() bool { return f.teardown.destroyed.Load() }
 
 // Held reports whether the file's owner or any reader still holds a reference to it.
 func (f *File) Held() bool { return !f.life.idle() }

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/engine/internal/stats"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -289,7 +288,7 @@ func TestRecycler_DeletesAFileOnFailure(t *testing.T) {
 		{op: mmaptest.OpRename}, {op: mmaptest.OpSyncDir},
 	} {
 		d := newDestroying(t, DestroyRecycle)
-		d.Optional = stats.NewOptional(quiet())
+		d.Optional = NewOptionalCalls(quiet())
 		d.Reaper.opt.Optional = d.Optional
 		dir := t.TempDir()
 		f, err := Create(filepath.Join(dir, FileName(0)), 0, d.Options)

@@ -88,7 +88,7 @@ func (f *File) eraseWhole(file *os.File, edge int64, o *Options) error {
 // zeroUpTo reports whether [pos, limit) contains only zeros. It skips the ranges that the file
 // system reports as never written.
 func (f *File) zeroUpTo(pos, limit int64) (zero bool, err error) {
-	stored, err := f.Stored(pos, limit)
+	stored, err := f.DataExtents(pos, limit)
 	if err != nil {
 		return false, err
 	}
@@ -110,7 +110,7 @@ type Extent struct{ From, To int64 }
 // DataExtents returns the parts of [pos, limit) that may contain data, in ascending order. It omits
 // the ranges that the file system reports as never written. Recovery must call it before reading
 // the file, because pages loaded by read-ahead are reported as data.
-func (f *File) Stored(pos, limit int64) (parts []Extent, err error) {
+func (f *File) DataExtents(pos, limit int64) (parts []Extent, err error) {
 	if err := f.ensureOpen(); err != nil {
 		return nil, err
 	}

@@ -128,7 +128,7 @@ func (f *File) Reserve(n int64) ([]byte, error) {
 	if err := f.ensureOpen(); err != nil {
 		return nil, err
 	}
-	if err := f.Back(pos + n); err != nil {
+	if err := f.AllocateTo(pos + n); err != nil {
 		return nil, err
 	}
 	return f.data[pos : pos+n : pos+n], nil
@@ -175,7 +175,7 @@ func (f *File) View(pos, n int64) (View, error) {
 // PrefetchLines asks the CPU to load the cache lines of [pos, pos+n) for an upcoming read. It never
 // blocks and needs no reference to the file. It ignores any part of the range outside the file, and
 // does nothing if the file is not mapped yet.
-func (f *File) FetchLines(pos, n int64) {
+func (f *File) PrefetchLines(pos, n int64) {
 	if end := min(pos+n, f.size); 0 <= pos && pos < end && f.opened.Load() {
 		mmap.Prefetch(f.data[pos:end])
 	}
@@ -241,11 +241,11 @@ func (f *File) Commit() (int64, error) {
 }
 
 // ErrTruncated means that another process has shortened a file that is in use.
-var ErrCut = errors.New("truncated by another process")
+var ErrTruncated = errors.New("truncated by another process")
 
 // CheckLength returns an error that wraps ErrTruncated if another process has shortened the open
 // file. Accessing the mapping past the new end would fault, and pwrite there would leave a hole.
-func (f *File) Uncut() error {
+func (f *File) CheckLength() error {
 	var info os.FileInfo
 	err := f.withFile(func(file *os.File) (err error) {
 		info, err = file.Stat()
@@ -255,7 +255,7 @@ func (f *File) Uncut() error {
 		return fmt.Errorf("stat %s: %w", f.path, err)
 	}
 	if info.Size() < f.size {
-		return fmt.Errorf("%s was %w: %d bytes, expected %d", f.path, ErrCut, info.Size(), f.size)
+		return fmt.Errorf("%s was %w: %d bytes, expected %d", f.path, ErrTruncated, info.Size(), f.size)
 	}
 	return nil
 }
@@ -263,8 +263,8 @@ func (f *File) Uncut() error {
 // DiagnoseFault finds out why a write of n bytes at the wrote position faulted: the file was
 // truncated, or the disk has no block for one of the pages. It writes a zero byte to each page with
 // pwrite, and returns nil if that now succeeds. Only the appender may call it.
-func (f *File) Backed(n int64) error {
-	if err := f.Uncut(); err != nil {
+func (f *File) DiagnoseFault(n int64) error {
+	if err := f.CheckLength(); err != nil {
 		return err
 	}
 	pos := f.wrote.Load()
@@ -297,7 +297,7 @@ func (f *File) Sync(path SyncPath) (int64, error) {
 		err = f.withFile(func(*os.File) error { return f.region.SyncData(from, to-from) })
 	}
 	if err == nil {
-		err = f.Uncut() // a sync of truncated pages succeeds without writing them
+		err = f.CheckLength() // a sync of truncated pages succeeds without writing them
 	}
 	if err == nil {
 		err = f.endSync()

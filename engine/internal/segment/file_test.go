@@ -12,7 +12,6 @@ import (
 	"syscall"
 	"testing"
 
-	"commitlab/engine/internal/stats"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -64,7 +63,7 @@ func TestCreate_WritesZerosWithoutFallocate(t *testing.T) {
 	for _, errno := range []error{syscall.EOPNOTSUPP, syscall.ENOSYS, syscall.EINVAL} {
 		o, heap := newOptions()
 		var notices bytes.Buffer
-		o.Optional = stats.NewOptional(slog.New(slog.NewTextHandler(&notices, nil)))
+		o.Optional = NewOptionalCalls(slog.New(slog.NewTextHandler(&notices, nil)))
 		heap.Fail(fmt.Errorf("%w: %w", errors.ErrUnsupported, errno), 3, mmaptest.OpAllocate)
 		for i := range 3 {
 			newFileAt(t, o, int64(i)*o.FileBytes)
@@ -169,7 +168,7 @@ func TestSync_FailsOnATruncatedFile(t *testing.T) {
 	if _, err := f.Sync(SyncMsync); err == nil || !strings.Contains(err.Error(), "truncated by another process") || f.Flushed() != 0 {
 		t.Errorf("got %v, flushed %d", err, f.Flushed())
 	}
-	if err := f.Backed(1); err == nil || !strings.Contains(err.Error(), "expected 16384") {
+	if err := f.DiagnoseFault(1); err == nil || !strings.Contains(err.Error(), "expected 16384") {
 		t.Errorf("DiagnoseFault: got %v", err)
 	}
 }
@@ -180,13 +179,13 @@ func TestDiagnoseFault_ChecksEveryPage(t *testing.T) {
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 4000, 1)
 	before := count(heap, mmaptest.OpWrite)
-	if err := f.Backed(5000); err != nil { // pages 0, 1 and 2
+	if err := f.DiagnoseFault(5000); err != nil { // pages 0, 1 and 2
 		t.Fatal(err)
 	}
 	if n := count(heap, mmaptest.OpWrite) - before; n != 3 {
 		t.Errorf("checked %d pages, want 3", n)
 	}
-	if err := f.Backed(1 << 40); err != nil {
+	if err := f.DiagnoseFault(1 << 40); err != nil {
 		t.Errorf("beyond the file: %v", err)
 	}
 }

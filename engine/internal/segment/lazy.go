@@ -29,7 +29,7 @@ func (f *File) Opened() bool { return f.opened.Load() }
 
 // EnsureOpen opens and maps the file if necessary. It returns ErrClosed if the file was shut down
 // before it was ever opened.
-func (f *File) Use() error {
+func (f *File) EnsureOpen() error {
 	if f.opened.Load() {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (f *File) open() error {
 		return f.openPlaceholder()
 	}
 	file, err := openFile(f.path, os.O_RDWR)
-	if f.Doomed() { // checked after opening, because a newer file may have taken the name
+	if f.Destroying() { // checked after opening, because a newer file may have taken the name
 		if err == nil {
 			_ = file.Close() // nothing was written
 		}
@@ -136,9 +136,9 @@ func (f *File) Short() bool {
 }
 
 // EnsureOpen opens and maps all files of the queue, skipping those that have been shut down.
-func (q *Queue) Use() error {
+func (q *Queue) EnsureOpen() error {
 	for _, f := range q.Files() {
-		if err := f.Use(); err != nil && !errors.Is(err, ErrClosed) {
+		if err := f.EnsureOpen(); err != nil && !errors.Is(err, ErrClosed) {
 			return err
 		}
 	}

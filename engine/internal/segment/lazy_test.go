@@ -21,7 +21,7 @@ func newLazyQueue(t *testing.T, o *Options, n int) *Queue {
 		appendBytes(t, f, int(o.FileBytes), byte(i+1))
 	}
 	q.Close()
-	o.Late = true
+	o.Lazy = true
 	late, err := OpenQueue(q.Dir(), o, quiet())
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func TestLazy_MapsOnlyUsedFiles(t *testing.T) {
 	if _, err := q.Files()[1].Peek(got, 9); err != nil || got[0] != 2 {
 		t.Errorf("peek into an open file: %v, %v", got, err)
 	}
-	if err := q.Use(); err != nil || count(heap, mmaptest.OpMap)-mapped != 3 {
+	if err := q.EnsureOpen(); err != nil || count(heap, mmaptest.OpMap)-mapped != 3 {
 		t.Errorf("%d mappings for three files (%v)", count(heap, mmaptest.OpMap)-mapped, err)
 	}
 }
@@ -81,7 +81,7 @@ func TestLazy_MapsOnlyUsedFiles(t *testing.T) {
 func TestLazy_SyncsDataMarkedUnsynced(t *testing.T) {
 	o, _ := newOptions()
 	q := newLazyQueue(t, o, 2)
-	q.Unsync(testFileBytes + 100)
+	q.MarkUnsynced(testFileBytes + 100)
 	if n, err := q.Files()[0].Sync(SyncFdatasync); n != 0 || err != nil || q.Files()[0].Opened() {
 		t.Errorf("the first file: %d, %v", n, err)
 	}
@@ -116,12 +116,12 @@ func TestLazy_RetriesAFailedOpen(t *testing.T) {
 	if _, err := f.View(0, 1); !errors.Is(err, errInjected) || f.life.state.Load()>>1 != 1 {
 		t.Errorf("view: %v, %d references", err, f.life.state.Load()>>1)
 	}
-	if err := q.Use(); !errors.Is(err, errInjected) {
+	if err := q.EnsureOpen(); !errors.Is(err, errInjected) {
 		t.Errorf("use: %v", err)
 	}
 	wantView(t, f, 1)
 	q.Close()
-	if f.Use() != nil || f.Available() {
+	if f.EnsureOpen() != nil || f.Available() {
 		t.Error("a file opened on first use was not closed normally")
 	}
 }
@@ -165,7 +165,7 @@ func TestLazy_OnlyUnlinksAnUnusedFile(t *testing.T) {
 					t.Errorf("%s of a file that was never opened", e.Op)
 				}
 			}
-			if err := f.Use(); !errors.Is(err, ErrClosed) {
+			if err := f.EnsureOpen(); !errors.Is(err, ErrClosed) {
 				t.Errorf("use: %v", err)
 			}
 		})
@@ -218,7 +218,7 @@ func TestLazy_ValidatesTheDirectoryOnLoad(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := OpenQueue(q.Dir(), o, quiet())
-			o.Late = false
+			o.Lazy = false
 			if _, early := OpenQueue(q.Dir(), o, quiet()); err == nil || early == nil || err.Error() != early.Error() {
 				t.Errorf("lazy: %v, eager: %v", err, early)
 			}
@@ -254,7 +254,7 @@ func TestLazy_PrefetchDoesNotOpenAFile(t *testing.T) {
 	for _, opened := range []bool{false, true} {
 		for _, pos := range []int64{-1, 0, 100, o.FileBytes - 1, o.FileBytes} {
 			for _, n := range []int64{-1, 0, 1, o.FileBytes, 1 << 62} {
-				f.FetchLines(pos, n)
+				f.PrefetchLines(pos, n)
 			}
 		}
 		if n := count(heap, mmaptest.OpMap) - mapped; f.Opened() != opened || opened != (n == 1) {

@@ -15,7 +15,7 @@ import (
 
 // MaxMissing is the maximum number of consecutive files that may be missing from a queue. A larger
 // gap suggests that the files do not belong to the same queue.
-const MostMissing = 1000
+const MaxMissing = 1000
 
 // Missing reports whether the file did not exist when its queue was opened.
 func (f *File) Missing() bool { return f.missing }

@@ -1,7 +1,6 @@
 package segment
 
 import (
-	"commitlab/engine/internal/stats"
 	"commitlab/engine/mmap"
 )
 
@@ -111,20 +110,20 @@ type Options struct {
 	Prefetch bool
 	// WriteAdvice, if not empty, replaces Advise while a file is being written. Once the file is
 	// full and durable, the kernel's default applies.
-	Writing Advice
+	WriteAdvice Advice
 	// SyncLater defers syncing the metadata of a new file or directory until the file's first Sync,
 	// so that the writer does not wait for the disk. Use it for files that can be rebuilt.
 	SyncLater bool
 	// CloseFullFiles closes the descriptors of files that are full and durable, but keeps their
 	// mappings. Do not combine it with readers that use pread, which would have to reopen the file
 	// and cannot do so once it is deleted.
-	Shelve bool
+	CloseFullFiles bool
 	// Unclean means that the previous process did not shut down cleanly, so the metadata of files
 	// that it created may not be durable.
 	Unclean bool
 	// Lazy defers opening and mapping each existing file until its first use. It cannot be combined
 	// with transient buffers, a Window or a Prealloc.
-	Late bool
+	Lazy bool
 	// Transient, if not nil, provides the buffers that hold appended data until it is committed.
 	Transient *Pool
 	// Reaper, if not nil, unmaps and closes destroyed files. Otherwise the last Release does so.
@@ -133,5 +132,5 @@ type Options struct {
 	Mapper mmap.Mapper
 	Disk   Disk
 	// Optional records the outcomes of system calls whose failure is not fatal.
-	Optional *stats.Optional
+	Optional *OptionalCalls
 }

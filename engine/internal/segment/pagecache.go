@@ -11,7 +11,7 @@ import (
 // LoadPages reads the pages of [pos, pos+n) into memory with one blocking system call. The caller
 // must hold a View of the file. It fails if the kernel does not support the call
 // (errors.ErrUnsupported) or cannot read a page; the caller can then still fault the pages in.
-func (f *File) Prefetch(pos, n int64) error {
+func (f *File) LoadPages(pos, n int64) error {
 	return f.region.Populate(pos, n, mmap.PopulateRead)
 }
 

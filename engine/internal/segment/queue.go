@@ -79,12 +79,12 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	}
 	files := make([]*File, 0, len(found))
 	for _, e := range found {
-		if e.size > o.FileBytes || e.size < o.FileBytes && !o.Late {
+		if e.size > o.FileBytes || e.size < o.FileBytes && !o.Lazy {
 			return nil, fmt.Errorf("log file %s: size %d bytes, expected %d (the configured file size); nothing was changed", e.path, e.size, o.FileBytes)
 		}
 		if n := len(files); n > 0 {
 			want := files[n-1].End()
-			if gap := e.base - want; gap%o.FileBytes != 0 || gap < 0 || gap > MostMissing*o.FileBytes {
+			if gap := e.base - want; gap%o.FileBytes != 0 || gap < 0 || gap > MaxMissing*o.FileBytes {
 				return nil, fmt.Errorf("log directory %s: next file is %s, expected %s: names are not spaced by the configured file size of %d bytes; nothing was changed",
 					dir, FileName(e.base), FileName(want), o.FileBytes)
 			}
@@ -102,7 +102,7 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 		files = append(files, f)
 	}
 	for i, f := range files {
-		if o.Late {
+		if o.Lazy {
 			break
 		}
 		if f.missing { // on some file systems, opening the placeholder would create the file
@@ -177,7 +177,7 @@ func (q *Queue) Last() *File {
 // if there is no such file.
 func (q *Queue) MinOffset() int64 {
 	for _, f := range q.Files() {
-		if !f.Doomed() {
+		if !f.Destroying() {
 			return f.Base()
 		}
 	}
@@ -272,7 +272,7 @@ func (q *Queue) Truncate(end int64) error {
 		}
 		f.setPositions(min(end-f.base, f.size))
 		if f.short {
-			if err := f.Restore(); err != nil {
+			if err := f.RestoreLength(); err != nil {
 				return fmt.Errorf("extend %s to its full length: %w", f.path, err)
 			}
 		}
@@ -305,7 +305,7 @@ func (q *Queue) Limit(end int64) {
 
 // MarkUnsynced marks the data from the given log offset onward as not durable, so that the next
 // Sync of each file includes it. It is used by recovery.
-func (q *Queue) Unsync(from int64) {
+func (q *Queue) MarkUnsynced(from int64) {
 	for _, f := range q.Files() {
 		if pos := max(from-f.base, 0); f.flushed.Load() > pos {
 			f.flushed.Store(pos)

@@ -210,7 +210,7 @@ func TestOpenQueue_UsesAPlaceholderForAMissingFile(t *testing.T) {
 			if err := os.Remove(filepath.Join(q.Dir(), FileName(testFileBytes))); err != nil {
 				t.Fatal(err)
 			}
-			o.Late = late
+			o.Lazy = late
 			again, err := OpenQueue(q.Dir(), o, quiet())
 			if err != nil {
 				t.Fatal(err)

@@ -4,8 +4,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"commitlab/engine/internal/stats"
 )
 
 // ReaperOptions configure how a Reaper releases deleted files.
@@ -19,7 +17,7 @@ type ReaperOptions struct {
 	// Wake is called when Reaper.Step has work to do.
 	Wake func()
 	// Optional records the outcomes of system calls whose failure is not fatal.
-	Optional *stats.Optional
+	Optional *OptionalCalls
 }
 
 // A Reaper is the background service that unmaps and closes deleted files, which frees their disk

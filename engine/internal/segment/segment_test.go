@@ -12,7 +12,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"commitlab/engine/internal/stats"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -26,7 +25,7 @@ func newOptions() (*Options, *mmaptest.Heap) {
 	return &Options{
 		FileBytes: testFileBytes,
 		Allocate:  Fallocate, Populate: PopulateNone, Advise: AdviseNormal,
-		Mapper: heap, Disk: heap, Optional: stats.NewOptional(nil),
+		Mapper: heap, Disk: heap, Optional: NewOptionalCalls(nil),
 	}, heap
 }
 

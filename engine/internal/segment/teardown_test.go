@@ -190,8 +190,8 @@ func TestRelease_NeverWaitsForASystemCall(t *testing.T) {
 			})
 			<-reached
 			view.Release()
-			if !f.Doomed() || f.Waiting() != !f.Held() {
-				t.Errorf("destroying %v, held %v, waiting %v", f.Doomed(), f.Held(), f.Waiting())
+			if !f.Destroying() || f.Waiting() != !f.Held() {
+				t.Errorf("destroying %v, held %v, waiting %v", f.Destroying(), f.Held(), f.Waiting())
 			}
 			close(goOn)
 			destroyer.Wait()

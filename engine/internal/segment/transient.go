@@ -177,7 +177,7 @@ func (s *stage) commit(f *File) error {
 
 		pos := f.committed.Load()
 		if used := c.used.Load(); c.base+used > pos {
-			if err := f.Uncut(); err != nil {
+			if err := f.CheckLength(); err != nil {
 				return err
 			}
 			if err := f.zeroLastPage(pos, c.base+used); err != nil {

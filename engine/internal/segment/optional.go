@@ -1,5 +1,4 @@
-// Package stats counts how optional system calls went.
-package stats
+package segment
 
 import (
 	"log/slog"
@@ -7,10 +6,10 @@ import (
 	"sync"
 )
 
-// Optional records the outcomes of system calls that improve performance but are not required, such
+// OptionalCalls records the outcomes of system calls that improve performance but are not required, such
 // as mlock, madvise and fallocate. It logs a warning the first time that each call fails and only
 // counts later failures. The zero value records outcomes without logging.
-type Optional struct {
+type OptionalCalls struct {
 	logger *slog.Logger
 
 	mu       sync.Mutex
@@ -18,12 +17,12 @@ type Optional struct {
 	failures map[string]int64  // guarded by mu
 }
 
-// NewOptional returns an Optional that logs warnings to logger, which may be nil.
-func NewOptional(logger *slog.Logger) *Optional { return &Optional{logger: logger} }
+// NewOptionalCalls returns an OptionalCalls that logs warnings to logger, which may be nil.
+func NewOptionalCalls(logger *slog.Logger) *OptionalCalls { return &OptionalCalls{logger: logger} }
 
 // Record records the result of a system call and reports whether it succeeded. fallback describes,
 // for the warning, how the store behaves without the call.
-func (o *Optional) Record(call string, err error, fallback string) bool {
+func (o *OptionalCalls) Record(call string, err error, fallback string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.outcomes == nil {
@@ -48,14 +47,14 @@ func (o *Optional) Record(call string, err error, fallback string) bool {
 
 // Outcomes returns the outcome of each system call attempted so far: "ok", or "failed: " followed
 // by the first error.
-func (o *Optional) Outcomes() map[string]string {
+func (o *OptionalCalls) Outcomes() map[string]string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return maps.Clone(o.outcomes)
 }
 
 // Failures returns the number of failures of each system call that has failed at least once.
-func (o *Optional) Failures() map[string]int64 {
+func (o *OptionalCalls) Failures() map[string]int64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return maps.Clone(o.failures)
