@@ -77,7 +77,8 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	// File names are zero-padded to 20 digits, so sorting by name also sorts by base offset.
 	for i := 1; i < len(files); i++ {
 		if before, f := files[i-1], files[i]; before.end() != f.base {
-			gap := Fault{Part: part, File: f.name, Severity: derivedSeverity(part == CommitLog), offset: before.end()} // findEnd may raise the severity
+			// findEnd may raise the severity.
+			gap := Fault{Part: part, File: f.name, Severity: derivedSeverity(part == CommitLog), offset: before.end()}
 			r.add(gap, "the file starts at offset %d, but the previous file, %s, ends at offset %d", f.base, before.name, before.end())
 		}
 	}

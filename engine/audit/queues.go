@@ -245,7 +245,8 @@ func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) err
 		t.r.fault(severity, ConsumeQueue, f.name, position, "the entry at queue offset %d "+format, append([]any{pos.QueueOffset}, args...)...)
 	}
 	if q.marked(pos.QueueOffset) {
-		if got.PhysicalOffset != rec.PhysicalOffset { // otherwise the record lists a light queue twice
+		// Otherwise the record lists a light queue twice.
+		if got.PhysicalOffset != rec.PhysicalOffset {
 			severity = Rebuildable
 			fault("is claimed by two records; the second is at log offset %d", rec.PhysicalOffset)
 		}
@@ -317,8 +318,8 @@ func entryText(e consumequeue.Entry) string {
 	return fmt.Sprintf("(offset %d, size %d, tags code %d)", e.PhysicalOffset, e.Size, e.TagsCode)
 }
 
-// checkRemaining checks the queue entries that were not matched with a record. The whole log must have
-// been scanned already.
+// checkRemaining checks the queue entries that were not matched with a record. The whole log must
+// have been scanned already.
 func (t *queueTable) checkRemaining(l *logWalk) error {
 	for _, q := range t.all {
 		if len(q.files) == 0 {

@@ -39,8 +39,8 @@ const (
 
 var severities = []Severity{Recoverable, Rebuildable, Fatal}
 
-// derivedSeverity returns the severity of a fault in a consume queue or the index, depending on whether
-// engine.Open repairs the fault.
+// derivedSeverity returns the severity of a fault in a consume queue or the index, depending on
+// whether engine.Open repairs the fault.
 func derivedSeverity(repaired bool) Severity {
 	if repaired {
 		return Recoverable

@@ -27,7 +27,8 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 				}
 				e.TagsCode = x.TagsCode
 			}
-			if _, known := times[e.PhysicalOffset]; !known { // a partly zeroed entry points at offset 0
+			// A partly zeroed entry points at offset 0.
+			if _, known := times[e.PhysicalOffset]; !known {
 				times[e.PhysicalOffset] = e.TagsCode
 			}
 			return nil

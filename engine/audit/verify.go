@@ -57,8 +57,8 @@ func CheckStore(dir string) error {
 
 // State holds the contents of a store's lock, checkpoint and other metadata files.
 type State struct {
-	LockedBy    *int                  `json:"lockedBy"` // process id, 0 if unknown; nil if not locked
-	Abort       bool                  `json:"abort"`    // the store is open or was not shut down cleanly
+	LockedBy    *int                  `json:"lockedBy"` // pid, 0 if unknown; nil if unlocked
+	Abort       bool                  `json:"abort"`    // open, or not shut down cleanly
 	Checkpoint  *storedir.Checkpoint  `json:"checkpoint"`
 	DelayOffset storedir.DelayOffsets `json:"delayOffset,omitempty"`
 	// Skipped lists the corrupt ranges of the commit log that the store skips when reading. Verify

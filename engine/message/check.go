@@ -174,8 +174,8 @@ func RecordSize(b []byte) (size int, magic uint32, err error) {
 	return int(stated), magic, nil
 }
 
-// PeekHeader returns the size and magic fields at the start of b without validating them, so the size
-// may be negative or exceed len(b). It returns zeros if b is shorter than 8 bytes.
+// PeekHeader returns the size and magic fields at the start of b without validating them, so the
+// size may be negative or exceed len(b). It returns zeros if b is shorter than 8 bytes.
 func PeekHeader(b []byte) (size int64, magic uint32) {
 	if len(b) < BlankBytes {
 		return 0, 0

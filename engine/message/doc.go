@@ -3,7 +3,7 @@
 //
 // # Building a message
 //
-// A [Message] needs a topic and a body. Its tag and keys are [Properties]:
+// A [Message] has a topic, a queue id and a body. Its tag and keys are stored in [Properties]:
 //
 //	m := &message.Message{Topic: "orders", QueueID: 0, Body: []byte("hello")}
 //	var err error

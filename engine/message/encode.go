@@ -69,7 +69,8 @@ func (p *Plan) Prepare(m *Message, l *Limits) error {
 	}
 	p.Delayed, p.Timed, p.NoWait, p.dropCRC = found.delay, found.timed, found.noWait, found.recordCRC
 	if found.light && TransactionOf(m.SysFlag).Queued() && UsesLightQueues(m.Topic) {
-		if _, p.Light = m.Properties.Get(PropertyLightQueues); p.Light { // an empty property counts as absent
+		// An empty property counts as absent.
+		if _, p.Light = m.Properties.Get(PropertyLightQueues); p.Light {
 			if err := checkLight(m); err != nil {
 				return err
 			}

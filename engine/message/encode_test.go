@@ -216,7 +216,8 @@ func TestPrepare_DerivesIPv6FlagsFromHosts(t *testing.T) {
 	} {
 		m := vectorMessage()
 		m.BornHost, m.StoreHost = c.born, c.store
-		m.SysFlag = FlagCompressed | FlagBornHostV6 | FlagStoreHostV6 // Prepare must ignore the last two
+		// Prepare must ignore the two IPv6 flags and derive them from the hosts.
+		m.SysFlag = FlagCompressed | FlagBornHostV6 | FlagStoreHostV6
 		m.ReconsumeTimes, m.PreparedOffset = 16, 1<<40
 		b := mustEncode(t, m, Limits{}, 1, 2, 3)
 		r, err := Decode(b)

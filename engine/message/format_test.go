@@ -19,7 +19,8 @@ func TestFormat_DocumentationMatchesConstants(t *testing.T) {
 	for _, m := range line.FindAllStringSubmatch(string(text), -1) {
 		offset, _ := strconv.Atoi(m[1])
 		width, _ := strconv.Atoi(m[2])
-		if _, twice := drawn[m[3]]; !twice { // a blank record has its magic number at the same offset
+		// A blank record has its magic number at the same offset.
+		if _, twice := drawn[m[3]]; !twice {
 			drawn[m[3]] = field{offset, width}
 		}
 	}

@@ -26,9 +26,9 @@ type QueuePosition struct {
 	QueueOffset int64
 }
 
-// LightPositions iterates over the record's positions in light queues, as listed in its properties. It
-// skips malformed offsets and topics that are not valid directory names. RocketMQ 4.9 also allows
-// listed topics without [LightTopicPrefix]; those use the record's own queue id.
+// LightPositions iterates over the record's positions in light queues, as listed in its properties.
+// It skips malformed offsets and topics that are not valid directory names. RocketMQ 4.9 also
+// allows listed topics without [LightTopicPrefix]; those use the record's own queue id.
 func (r *Record) LightPositions() iter.Seq[QueuePosition] {
 	return func(yield func(QueuePosition) bool) {
 		names, _ := r.Properties.Get(PropertyLightQueues)

@@ -62,7 +62,8 @@ type Properties []byte
 // Get returns the value of the named property and reports whether the property exists. The value
 // points into p and is never empty if ok is true.
 func (p Properties) Get(name string) (value []byte, ok bool) {
-	if name == "" || strings.IndexByte(name, nameSeparator) >= 0 { // a name containing 0x02 cannot match anyway
+	if name == "" || strings.IndexByte(name, nameSeparator) >= 0 {
+		// A name containing 0x02 cannot match anyway.
 		return nil, false
 	}
 	for rest := []byte(p); len(rest) > len(name)+1; { // room for the name, a separator and a value
@@ -90,15 +91,16 @@ func (p Properties) All() iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// DispatchValues holds the property values that the store needs to add a record to its consume queues and to
-// the key index. The slices point into the properties and are nil for missing properties.
+// DispatchValues holds the property values that the store needs to add a record to its consume
+// queues and to the key index. The slices point into the properties and are nil for missing
+// properties.
 type DispatchValues struct {
 	UniqueKey, Keys, Tags []byte
 	Light                 []byte // value of PropertyLightOffsets
 }
 
-// DispatchValues extracts the values in a single pass, which is faster than calling [Properties.Get] for
-// each.
+// DispatchValues extracts the values in a single pass, which is faster than calling
+// [Properties.Get] for each.
 func (p Properties) DispatchValues() (w DispatchValues) {
 	for rest := []byte(p); len(rest) > 0; {
 		first := rest[0]

@@ -10,8 +10,8 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// EndBelow returns the queue offset after the last entry whose record ends at or before a log offset.
-// The result does not depend on Min.
+// EndBelow returns the queue offset after the last entry whose record ends at or before a log
+// offset. The result does not depend on Min.
 //
 // If there is no such entry, the result is 0, unless the queue's first file starts after offset 0.
 // Such entries may then have been in deleted files, and the result is the offset of the first
@@ -60,9 +60,10 @@ func (q *Queue) EndBelow(physical int64) int64 {
 	return q.firstMessage(first, last+1)
 }
 
-// Sum returns a digest of every queue's [Queue.EndBelow] for a log offset. Recovery compares it with
-// the saved value to detect missing queues or entries. The digest does not cover the contents of
-// the entries, and entries added for later records do not change it, except as noted at EndBelow.
+// Sum returns a digest of every queue's [Queue.EndBelow] for a log offset. Recovery compares it
+// with the saved value to detect missing queues or entries. The digest does not cover the contents
+// of the entries, and entries added for later records do not change it, except as noted at
+// EndBelow.
 //
 // It uses SHA-256 because, with a linear hash, the errors of two queues could cancel out in the
 // sum.

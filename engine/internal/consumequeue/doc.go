@@ -72,14 +72,15 @@
 // Two kinds of corruption cannot be detected this way. Entries that point past the end of the log
 // are removed by TruncateTo. A partly written tags code is found only by dispatching the log again,
 // so the store's recovery must do that, starting no later than the last sync of the queues. Put
-// accepts the entries that are right and reports the others, which the caller removes with TruncateAt.
+// accepts the entries that are right and reports the others, which the caller removes with
+// TruncateAt.
 //
 // # Concurrency
 //
 // Read, Entries, SearchByTime, Min, Max and MaxPhysical may be called from any goroutine.
 // Concurrently with them, a queue allows one writer (Put, Skip, Reset), one caller of Sync, and one
-// cleaner (CorrectMin, DeleteBefore, Reap). TruncateTo and TruncateAt are for recovery and must not run
-// concurrently with readers.
+// cleaner (CorrectMin, DeleteBefore, Reap). TruncateTo and TruncateAt are for recovery and must not
+// run concurrently with readers.
 //
 // The bytes of an [Entries] value stay mapped until it is released. A deleted file is unlinked and
 // removed from the queue at once, and is unmapped when its last reader releases it.

@@ -24,11 +24,11 @@ type extFiles struct {
 	held heldFiles
 }
 
-// openExtFiles opens the extension in dir, creating the directory if necessary. The options are those of
-// a queue, except that the file size may be any size that fits the largest entry.
+// openExtFiles opens the extension in dir, creating the directory if necessary. The options are
+// those of a queue, except that the file size may be any size that fits the largest entry.
 //
-// openExtFiles scans the entries to find the end. A partly written entry ends its file, but entries in
-// later files are kept.
+// openExtFiles scans the entries to find the end. A partly written entry ends its file, but entries
+// in later files are kept.
 func openExtFiles(dir string, o Options) (*extFiles, error) {
 	if o.Files.FileBytes < extHeadBytes+extSpareBytes {
 		return nil, fmt.Errorf("consume queue extension files of %d bytes: expected at least %d", o.Files.FileBytes, extHeadBytes+extSpareBytes)
@@ -95,8 +95,8 @@ func scanExt(f *segment.File) (end int64, err error) {
 	}
 }
 
-// truncate truncates the extension to end bytes and, if erase is true, durably zeroes the rest of the
-// last file.
+// truncate shortens the extension to end bytes and, if erase is true, durably zeroes the rest of
+// the last file.
 func (x *extFiles) truncate(end int64, erase bool) error {
 	if err := x.files.Truncate(end); err != nil {
 		return err

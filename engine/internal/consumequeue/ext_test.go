@@ -220,7 +220,7 @@ func TestExt_TruncateAfterRejectsUnknownAddress(t *testing.T) {
 	}
 	addresses := fillExt(t, x, 12)
 	if err := x.TruncateAfter(addresses[3] + 1); !errors.Is(err, ErrNotFound) {
-		t.Errorf("cut within an entry: %v", err)
+		t.Errorf("truncate within an entry: %v", err)
 	}
 	wantExt(t, x, addresses, 0, 12)
 }

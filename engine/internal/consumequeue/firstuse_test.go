@@ -110,9 +110,9 @@ func TestFirstUse_CanBeRetried(t *testing.T) {
 			_, err := q.SearchByTime(TimeSearch{Ms: 5, StoreTime: func(u Entry) (int64, error) { return u.TagsCode, nil }})
 			return err
 		},
-		"addresses": func(q *Queue) error { _, _, _, err := q.addressBounds(); return err },
-		"truncate":  func(q *Queue) error { return q.TruncateTo(entryAt(9).End()) },
-		"cut":       func(q *Queue) error { return q.TruncateAt(9) },
+		"addresses":   func(q *Queue) error { _, _, _, err := q.addressBounds(); return err },
+		"truncate":    func(q *Queue) error { return q.TruncateTo(entryAt(9).End()) },
+		"truncate at": func(q *Queue) error { return q.TruncateAt(9) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, heap := onHeap(4)
@@ -141,8 +141,8 @@ func TestFirstUse_CanBeRetried(t *testing.T) {
 // A file is changed between loading and its first use.
 func TestFirstUse_DetectsChangedFiles(t *testing.T) {
 	for name, corrupt := range map[string]func(path string) error{
-		"removed": os.Remove,
-		"cut":     func(path string) error { return os.Truncate(path, 3*EntryBytes) },
+		"removed":  os.Remove,
+		"truncate": func(path string) error { return os.Truncate(path, 3*EntryBytes) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := onDisk(4)
@@ -274,10 +274,10 @@ func entryOnDisk(t *testing.T, dir string, offset int64) Entry {
 // startup.
 func TestErase_RunsBeforePutOrSync(t *testing.T) {
 	for name, use := range map[string]func(q *Queue) error{
-		"put":   func(q *Queue) error { return q.Put(3, entryAt(3)) },
-		"sync":  func(q *Queue) error { _, err := q.Sync(0); return err },
-		"cut":   func(q *Queue) error { return q.TruncateAt(2) },
-		"reset": func(q *Queue) error { return q.Reset(0) },
+		"put":      func(q *Queue) error { return q.Put(3, entryAt(3)) },
+		"sync":     func(q *Queue) error { _, err := q.Sync(0); return err },
+		"truncate": func(q *Queue) error { return q.TruncateAt(2) },
+		"reset":    func(q *Queue) error { return q.Reset(0) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, _ := onHeap(5000) // beyond the first read of the scan

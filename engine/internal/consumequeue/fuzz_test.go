@@ -120,13 +120,13 @@ func FuzzRecover(f *testing.F) {
 		}
 		check(t, q)
 		if q.MaxPhysical() > physical/2 {
-			t.Fatalf("cut at %d, MaxPhysical %d", physical/2, q.MaxPhysical())
+			t.Fatalf("truncate at %d, MaxPhysical %d", physical/2, q.MaxPhysical())
 		}
 	})
 }
 
-// For any file contents, openExtFiles must find the same end each time, every entry before that end must
-// be readable, and Put must succeed.
+// For any file contents, openExtFiles must find the same end each time, every entry before that end
+// must be readable, and Put must succeed.
 func FuzzExtRecover(f *testing.F) {
 	encode := func(lengths ...int) (b []byte) {
 		for i, n := range lengths {

@@ -54,10 +54,10 @@ func LoadTable(root string, o Options) (*Table, error) {
 	return t, nil
 }
 
-// DiscardIncomplete reports whether any queue has lost its oldest files, and marks such queues so that
-// Settle empties them for rebuilding. A queue has lost files if its first file starts after offset
-// 0 and begins with a message that is still in the log, which starts at minPhysical. DeleteBefore
-// never leaves a queue in that state.
+// DiscardIncomplete reports whether any queue has lost its oldest files, and marks such queues so
+// that Settle empties them for rebuilding. A queue has lost files if its first file starts after
+// offset 0 and begins with a message that is still in the log, which starts at minPhysical.
+// DeleteBefore never leaves a queue in that state.
 //
 // There is a rare false positive, for one offset in 300,000: a queue that was created with its
 // first message exactly at the start of a later file. Only the log could distinguish that case.

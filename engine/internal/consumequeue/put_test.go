@@ -286,7 +286,7 @@ func TestQueue_RejectsWritesAfterClose(t *testing.T) {
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
 	q.Close()
-	for name, err := range map[string]error{"put": q.Put(3, entryAt(3)), "skip": q.Skip(4), "reset": q.Reset(9), "cut": q.TruncateAt(1)} {
+	for name, err := range map[string]error{"put": q.Put(3, entryAt(3)), "skip": q.Skip(4), "reset": q.Reset(9), "truncate": q.TruncateAt(1)} {
 		if !errors.Is(err, ErrClosed) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -11,8 +11,9 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// An extension holds a queue's extFiles, which is opened on first use and reopened after the queue is
-// truncated. Opening it discards the extension entries that the queue no longer refers to.
+// An extension holds a queue's extension files, which are opened on first use and reopened after
+// the queue is truncated. Opening it discards the extension entries that the queue no longer refers
+// to.
 //
 // If the extension fails, queue entries hold the real tags code, as in a queue without an
 // extension. A reader that cannot find an extension entry reads the record instead.

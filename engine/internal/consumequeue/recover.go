@@ -24,14 +24,16 @@ func (q *Queue) recover() error {
 	if base := files[0].Base(); base%EntryBytes != 0 {
 		return fmt.Errorf("the name of %s is not a multiple of the entry size, %d bytes", files[0].Path(), EntryBytes)
 	}
-	if i := slices.IndexFunc(files, (*segment.File).Short); i >= 0 { // the queue ends no later than in a truncated file
+	if i := slices.IndexFunc(files, (*segment.File).Short); i >= 0 {
+		// The queue ends no later than in a truncated file.
 		files = files[:i+1]
 	}
 	durable := q.opt.Durable
 	if q.opt.Clean {
 		durable = math.MaxInt64
 	}
-	if i := slices.IndexFunc(files, (*segment.File).Missing); i >= 0 { // the queue ends at a missing file
+	if i := slices.IndexFunc(files, (*segment.File).Missing); i >= 0 {
+		// The queue ends at a missing file.
 		files = files[:i+1]
 	}
 	from, err := lastTrusted(files, durable)
@@ -54,7 +56,8 @@ func (q *Queue) recover() error {
 	}
 	q.first, q.last, q.unerased = s.first, s.last, !q.opt.Clean && !s.zeros
 	end := s.end / EntryBytes
-	if from > 0 && (!s.first.ok() || !s.last.ok()) { // the first or last message is in an unscanned file
+	if from > 0 && (!s.first.ok() || !s.last.ok()) {
+		// The first or last message is in an unscanned file.
 		if err := q.files.EnsureOpen(); err != nil {
 			return err
 		}
@@ -143,8 +146,8 @@ func (q *Queue) TruncateTo(physical int64) error {
 	}
 }
 
-// TruncateAt durably removes the entries at and after a queue offset, so that they can be put again.
-// Recovery calls it after a [ConflictError].
+// TruncateAt durably removes the entries at and after a queue offset, so that they can be put
+// again. Recovery calls it after a [ConflictError].
 func (q *Queue) TruncateAt(offset int64) error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()

@@ -294,7 +294,7 @@ func TestTruncateAt_RejectsOffsetBeforeFirstFile(t *testing.T) {
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 10, 15)
 	if err := q.TruncateAt(7); !errors.Is(err, errInvalid) {
-		t.Errorf("cut at 7 of a queue whose first file starts at 8: %v", err)
+		t.Errorf("truncate at 7 of a queue whose first file starts at 8: %v", err)
 	}
 	wantRange(t, q, 10, 15)
 }
@@ -368,7 +368,8 @@ func TestQueue_SurvivesPowerFailures(t *testing.T) {
 			next = first
 			for round := range 4 {
 				q := openQueue(t, dir, o)
-				if err := heap.SyncDir(dir); err != nil { // a clone's directory entries are already durable
+				// A clone's directory entries are already durable.
+				if err := heap.SyncDir(dir); err != nil {
 					t.Fatal(err)
 				}
 				if q.Max() < synced {
@@ -386,7 +387,7 @@ func TestQueue_SurvivesPowerFailures(t *testing.T) {
 						synced = next
 					}
 				}
-				after := filepath.Join(t.TempDir(), "cut")
+				after := filepath.Join(t.TempDir(), "truncate")
 				if err := heap.CrashClone(dir, after, rng); err != nil {
 					t.Fatal(err)
 				}

@@ -117,7 +117,8 @@ func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 		if err != nil {
 			return lo, fmt.Errorf("find the first unexpired entry of consume queue %s: %w", q.dir, err)
 		}
-		first = q.firstMessage(max(last+1, lo), live) // the log may still have the records of lost entries
+		// The log may still have the records of lost entries.
+		first = q.firstMessage(max(last+1, lo), live)
 	}
 	q.raiseMin(first)
 	q.correctedFor.Store(minPhysical)

@@ -138,7 +138,8 @@ func TestCorrectMin_LetsReadersSkipExpiredEntries(t *testing.T) {
 }
 
 func TestCorrectMin_FindsFirstLiveEntry(t *testing.T) {
-	for _, first := range []int64{0, 3, 7} { // a queue that starts after offset 0 has pre-fill entries
+	// A queue that starts after offset 0 has pre-fill entries.
+	for _, first := range []int64{0, 3, 7} {
 		for minPhysical := int64(0); minPhysical <= 21*recordBytes; minPhysical += recordBytes / 2 {
 			o, _ := onHeap(6)
 			q := openQueue(t, t.TempDir(), o)

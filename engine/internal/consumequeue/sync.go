@@ -47,7 +47,8 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 		if errors.Is(err, segment.ErrClosed) {
 			continue // the file was deleted concurrently
 		}
-		if errors.Is(err, segment.ErrTruncated) || isMissingDir(err) { // the kernel dropped no dirty pages; see Repair
+		if errors.Is(err, segment.ErrTruncated) || isMissingDir(err) {
+			// The kernel dropped no dirty pages; see Repair.
 			return synced, fmt.Errorf("consume queue: %w", err)
 		}
 		if err != nil {
@@ -58,8 +59,8 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 	return synced, nil
 }
 
-// isMissingDir reports whether a sync failed only because the directory is missing. Such a failure loses
-// no data.
+// isMissingDir reports whether a sync failed only because the directory is missing. Such a failure
+// loses no data.
 func isMissingDir(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }

@@ -20,7 +20,8 @@ func TestSync_MakesEntriesDurable(t *testing.T) {
 		o.SyncPath = path
 		dir := t.TempDir()
 		q := openQueue(t, dir, o)
-		for _, n := range []int64{3, 4, 9, 16} { // within a file, at its end, and across several files
+		// Sync within a file, at its end, and across several files.
+		for _, n := range []int64{3, 4, 9, 16} {
 			put(t, q, q.Max(), n)
 			if _, err := q.Sync(0); err != nil {
 				t.Fatal(err)

@@ -2,7 +2,8 @@ package index
 
 import "fmt"
 
-// A buildBuffer buffers a new index file in memory while recovery builds the index and no search runs.
+// A buildBuffer buffers a new index file in memory while recovery builds the index and no search
+// runs.
 //
 // Keys hash to random slots, and the page fault on the first write to each mapped page costs twice
 // as much as the rest of a Put. The slots are therefore collected in memory and written once, and

@@ -55,7 +55,8 @@ func (c *Cursor) PrefetchSlot() {
 func (c *Cursor) PrefetchItem() {
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
 	if c.next != 0 || c.older() {
-		c.file.seg.PrefetchLines(int64(c.file.layout.itemAt(int(c.next))), 2*ItemBytes) // Reach reads the second item
+		// Reach reads the second item.
+		c.file.seg.PrefetchLines(int64(c.file.layout.itemAt(int(c.next))), 2*ItemBytes)
 	}
 }
 
@@ -153,8 +154,8 @@ func (c *Cursor) older() bool {
 	return false
 }
 
-// abandonChain abandons the current file's chain at a corrupt link and logs one warning per file. Older
-// items in that chain will not be found.
+// abandonChain abandons the current file's chain at a corrupt link and logs one warning per file.
+// Older items in that chain will not be found.
 func (c *Cursor) abandonChain(what string, number, link int32) {
 	c.next, c.corrupt = 0, true
 	if c.file.corrupt.CompareAndSwap(false, true) {

@@ -89,7 +89,8 @@ func loadGolden(t testing.TB, name string) golden {
 			for d := json.NewDecoder(bytes.NewReader(content)); d.More(); {
 				var line goldenLine
 				if err := d.Decode(&line); err != nil {
-					var other *json.UnmarshalTypeError // another type of line has a field with the same name
+					// Another type of line has a field with the same name.
+					var other *json.UnmarshalTypeError
 					if !errors.As(err, &other) {
 						t.Fatal(err)
 					}

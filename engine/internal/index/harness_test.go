@@ -22,8 +22,8 @@ const forever = math.MaxInt64
 // small is a layout with few slots, so that chains are long, and with items that span sectors.
 var small = Layout{Slots: 7, Items: 60}
 
-// A fixture is the environment of a test's Set: a directory, a file system that can fail or lose power,
-// a clock, and the log output.
+// A fixture is the environment of a test's Set: a directory, a file system that can fail or lose
+// power, a clock, and the log output.
 type fixture struct {
 	t    testing.TB
 	dir  string

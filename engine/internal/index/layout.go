@@ -48,7 +48,8 @@ func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
 	for slots := 1; HeaderBytes+slots*SlotBytes < len(b); slots++ {
 		other := Layout{Slots: slots, Items: (len(b) - HeaderBytes - slots*SlotBytes) / ItemBytes}
 		if other.FileBytes() == int64(len(b)) && e.holds(other) &&
-			other.Item(b, int(e.Header.Count)-1).Physical == e.Header.EndPhysical && // cheaply rules out most layouts
+			// This cheap test rules out most layouts.
+			other.Item(b, int(e.Header.Count)-1).Physical == e.Header.EndPhysical &&
 			e.agreement(other, content) == agreeAll {
 			consistent := true
 			if guess.FileBytes() == e.Bytes { // do not mistake corruption for another layout

@@ -108,7 +108,8 @@ func (m *model) powerCut(t *rapid.T) {
 	}
 	m.fixture.dir = after
 	m.open(true)
-	if err := m.fixture.heap.SyncDir(after); err != nil { // the heap does not track which file names survived
+	// The heap does not track which file names survived.
+	if err := m.fixture.heap.SyncDir(after); err != nil {
 		t.Fatal(err)
 	}
 	m.shorten(t)

@@ -50,8 +50,8 @@ func (s *Set) Recover() error {
 	return s.settle()
 }
 
-// RecoverableEnd returns the log offset of the last record that will be in the index after Recover, or -1
-// if there is none. It changes nothing.
+// RecoverableEnd returns the log offset of the last record that will be in the index after Recover,
+// or -1 if there is none. It changes nothing.
 //
 // After a clean shutdown, whole reports whether all of that record's items are present. It is false
 // if the last file is full, because further items may have been in a lost file.
@@ -74,9 +74,9 @@ type recoverableItems struct {
 	agrees bool  // the header is consistent, so the items were not scanned
 }
 
-// recoverable determines which items of each file recovery can keep. Nothing is kept after a lost item or
-// a missing file, because the index must have no gap. If two files overlap in the log, one of them
-// does not belong here and nothing is kept at all.
+// recoverable determines which items of each file recovery can keep. Nothing is kept after a lost
+// item or a missing file, because the index must have no gap. If two files overlap in the log, one
+// of them does not belong here and nothing is kept at all.
 //
 // The result is cached, so that RecoverableEnd and Recover together scan a large file only once.
 func (s *Set) recoverable() (kept []recoverableItems, err error) {
@@ -136,8 +136,8 @@ func durableFiles(files []*File, durableMs int64) int {
 	return n
 }
 
-// recoverable determines which items of f recovery can keep. For a trusted file it accepts the header if
-// that agrees with the first and last item. It keeps nothing if the header's times are
+// recoverable determines which items of f recovery can keep. For a trusted file it accepts the
+// header if that agrees with the first and last item. It keeps nothing if the header's times are
 // inconsistent, because item times are relative to the header's begin time.
 func (f *File) recoverable(trusted bool) (k recoverableItems, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
@@ -214,8 +214,10 @@ func (f *File) rebuild(count int) (h Header, changed bool, err error) {
 	var next [slotsAhead]int // ring buffer of the slots of the next items
 	for n := 1 - slotsAhead; n < count; n++ {
 		place := &next[(n+slotsAhead)%slotsAhead]
-		slot := *place                              // the slot of item n; its ring position is reused below
-		if ahead := n + slotsAhead; ahead < count { // slots are random, so each would be a cache miss
+		// Take the slot of item n from the ring before its position is reused.
+		slot := *place
+		// Slots are random, so each would be a cache miss.
+		if ahead := n + slotsAhead; ahead < count {
 			*place = f.layout.SlotOf(f.layout.Item(f.b, ahead).Hash)
 			slots.prefetch(*place)
 		}
@@ -333,8 +335,8 @@ func (s *Set) settle() error {
 	return err
 }
 
-// deleteFrom deletes the files at index i and later. It deletes the newest first, so that a crash in
-// between leaves no gap.
+// deleteFrom deletes the files at index i and later. It deletes the newest first, so that a crash
+// in between leaves no gap.
 func (s *Set) deleteFrom(i int) error {
 	files := s.Files()
 	s.setFiles(files[:i:i])

@@ -45,10 +45,10 @@ type Options struct {
 	// DurableMs is the checkpoint's index timestamp, which is the end time of the newest durable
 	// file in Unix milliseconds.
 	DurableMs int64
-	// HasKeysBetween, if not nil, reports whether the log has any key between the end of one index file and
-	// the start of the next, which means that a file is missing. The gap starts after the record at
-	// the log offset from, or at the start of the log if from is -1. It ends at the key with hash
-	// first in the record at the offset to.
+	// HasKeysBetween, if not nil, reports whether the log has any key between the end of one index
+	// file and the start of the next, which means that a file is missing. The gap starts after the
+	// record at the log offset from, or at the start of the log if from is -1. It ends at the key
+	// with hash first in the record at the offset to.
 	HasKeysBetween func(from, to int64, first int32) bool
 
 	// Now returns the time for file names and retries. If it is nil, time.Now is used.
@@ -88,8 +88,8 @@ type Set struct {
 	retryIn  time.Duration
 }
 
-// Load opens the index files in dir, which need not exist, without changing them. Only RecoverableEnd may
-// be called before Recover.
+// Load opens the index files in dir, which need not exist, without changing them. Only
+// RecoverableEnd may be called before Recover.
 //
 // A file that is larger than the layout requires makes Load fail with errSize. A shorter file and
 // all files after it are treated as lost. Other directory entries are ignored with a warning. After

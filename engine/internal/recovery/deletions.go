@@ -137,7 +137,8 @@ func (e *Evidence) deleted(key commitlog.QueueKey, t topicEvidence, anyQueue boo
 		shutDown := e.Clean && max(c.CommitLogMs, c.ConsumeQueueMs) > 0
 		removed := shutDown && !exists
 		unlisted := (shutDown || !e.Clean) && e.Listed != nil && !e.Listed[key.Topic] &&
-			!strings.HasPrefix(key.Topic, message.LightTopicPrefix) // the topic table never lists light queues
+			// The topic table never lists light queues.
+			!strings.HasPrefix(key.Topic, message.LightTopicPrefix)
 		outlived := t.existed < span.To
 		switch {
 		case !outlived && span.To <= t.deletion.To && (span.From < t.deletion.From || !span.FromZero || removed):

@@ -9,11 +9,11 @@ import (
 	"commitlab/engine/message"
 )
 
-// Policies for damage.
+// The policies that tell [FindEnd] how to handle a corrupt range of the commit log.
 const (
-	Refuse   = "reject"   // FindEnd fails
-	Skip     = "skip"     // the range is skipped, and the log goes on behind it
-	Truncate = "truncate" // the log ends before it
+	Reject   = "reject"   // fail with an error
+	Skip     = "skip"     // skip the range and keep the records after it
+	Truncate = "truncate" // end the log before the range
 )
 
 // An End describes where the commit log ends and which parts of it are corrupt.
@@ -56,11 +56,11 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 		return e, nil
 	}
 	if len(scans) == 0 {
-		gone := &commitlog.CorruptionError{File: h.Dir, NextValid: -1, Durable: h.Durable, Reason: errNoFiles}
-		if policy == Refuse {
-			return e, gone
+		lost := &commitlog.CorruptionError{File: h.Dir, NextValid: -1, Durable: h.Durable, Reason: errNoFiles}
+		if policy == Reject {
+			return e, lost
 		}
-		e.Corruptions = append(e.Corruptions, gone)
+		e.Corruptions = append(e.Corruptions, lost)
 		return e, nil
 	}
 	e.Offset = scans[0].Base
@@ -85,7 +85,7 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 			if to < 0 {
 				to = corruption.Durable
 			}
-			if to < 0 { // no record follows
+			if to < 0 { // no valid record follows the corruption
 				return e, nil
 			}
 			e.skip(to)
@@ -109,7 +109,7 @@ func (e End) finish(scans []commitlog.FileScan, h commitlog.History, policy stri
 	if corruption == nil {
 		return e, nil
 	}
-	if policy == Refuse {
+	if policy == Reject {
 		return e, corruption
 	}
 	e.Corruptions = append(e.Corruptions, corruption)
@@ -146,8 +146,8 @@ func (e *End) stale(r commitlog.Run) bool {
 	return r.First.StoreMs < e.LatestMs || r.First.Queued && r.First.QueueOffset > 0 && r.First.QueueOffset < e.Queues[r.First.Queue].Next
 }
 
-// corruption returns the corruption at the current end of the log, or nil if the log may validly end
-// there. runs holds the runs of valid records after that offset.
+// corruption describes the corrupt data at the current end of the log, or returns nil if the log
+// may validly end there. runs holds the runs of valid records after that offset.
 func (e *End) corruption(scans []commitlog.FileScan, runs []positionedRun, h commitlog.History) *commitlog.CorruptionError {
 	d := &commitlog.CorruptionError{Offset: e.Offset, NextValid: -1, Durable: h.Durable, Reason: errMissingFiles}
 	known := h.Durable >= 0
@@ -190,8 +190,8 @@ func isForeign(s commitlog.FileScan) bool {
 	return len(s.Runs) > 0 && errors.As(s.Runs[0].Reason, &bad) && (bad.Step == message.StepMagic || bad.Step == message.StepBounds)
 }
 
-// A positionedRun is a run of valid records together with the offset at which the log continues after
-// it.
+// A positionedRun is a run of valid records together with the offset at which the log continues
+// after it.
 type positionedRun struct {
 	commitlog.Run
 	after int64

@@ -40,7 +40,7 @@ func rows(r ...commitlog.Run) []commitlog.Run { return r }
 // Invalid bytes are either a torn tail or corruption, and corruption is handled according to the
 // policy.
 func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
-	type corruption struct{ at, behind int64 }
+	type corruption struct{ at, next int64 }
 	full := rows(row(0, 90, true))
 	stale := row(150, 170, false)
 	stale.First.StoreMs = 3
@@ -94,15 +94,15 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 			0, &corruption{130, 200}, commitlog.Ranges{{From: 130, To: 200}}, 230},
 		{"by time: a blank alone is no evidence", scansOf(full, rows(row(100, 130, false)), rows(row(200, 200, true))), commitlog.History{Durable: -1, Clean: true}, 130, nil, nil, 130},
 	} {
-		e, err := FindEnd(c.scans, c.history, Refuse)
+		e, err := FindEnd(c.scans, c.history, Reject)
 		var d *commitlog.CorruptionError
 		switch {
 		case c.corruption == nil:
 			if err != nil || e.Offset != c.torn || len(e.Skipped)+len(e.Corruptions) > 0 {
 				t.Errorf("%s: ends at %d, skipped %v, %v; want the end at %d", c.name, e.Offset, e.Skipped, err, c.torn)
 			}
-		case !errors.As(err, &d) || d.Offset != c.corruption.at || d.NextValid != c.corruption.behind || d.File == "":
-			t.Errorf("%s: got %v, want corruption at %d, a record at %d", c.name, err, c.corruption.at, c.corruption.behind)
+		case !errors.As(err, &d) || d.Offset != c.corruption.at || d.NextValid != c.corruption.next || d.File == "":
+			t.Errorf("%s: got %v, want corruption at %d, a record at %d", c.name, err, c.corruption.at, c.corruption.next)
 		}
 		e, err = FindEnd(c.scans, c.history, Truncate)
 		end := c.torn
@@ -122,7 +122,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		// A range that has been skipped is no longer reported as corruption under any policy.
 		h := c.history
 		h.Skipped = e.Skipped
-		for _, policy := range []string{Refuse, Skip, Truncate} {
+		for _, policy := range []string{Reject, Skip, Truncate} {
 			again, err := FindEnd(c.scans, h, policy)
 			if err != nil || again.Offset != e.Offset || !slices.Equal(again.Skipped, e.Skipped) || len(again.Corruptions) > 0 {
 				t.Errorf("%s, %s after it was skipped: ends at %d, skipped %v, corruptions %v, %v", c.name, policy, again.Offset, again.Skipped, again.Corruptions, err)

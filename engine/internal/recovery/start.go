@@ -8,12 +8,12 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// Rules by which FindStart decides.
+// The rules by which [FindStart] can choose where recovery starts.
 const (
-	Durable   = "durable"   // by the positions that the checkpoint knows to be durable
-	First     = "first"     // from the first file
-	RocketMQ  = "rocketmq"  // as RocketMQ 4.9
-	RocketMQ5 = "rocketmq5" // as RocketMQ 5
+	Durable   = "durable"   // start at the durable offsets saved in the checkpoint
+	First     = "first"     // start at the first log file
+	RocketMQ  = "rocketmq"  // start where RocketMQ 4.9 would
+	RocketMQ5 = "rocketmq5" // start where RocketMQ 5 would
 )
 
 // A Directory holds the facts about a store that are known before its commit log is scanned.

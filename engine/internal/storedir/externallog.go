@@ -13,8 +13,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// findExternalLog checks whether part of the commit log is stored outside the commitlog directory. It
-// returns the path of a file that shows this, or "" if there is no evidence.
+// findExternalLog checks whether part of the commit log is stored outside the commitlog directory.
+// It returns the path of a file that shows this, or "" if there is no evidence.
 //
 // The evidence is either a gap between log files, or a queue entry or index file that points past a
 // full last log file. Entries that point past a partly filled last file are a normal result of a
@@ -46,7 +46,8 @@ func (l Layout) findExternalLog() (string, error) {
 	switch {
 	case err != nil:
 		return "", err
-	case len(files) == 0 && path == "" && saved.CommitLogMs > 0: // RocketMQ never deletes its last log file
+	case len(files) == 0 && path == "" && saved.CommitLogMs > 0:
+		// RocketMQ never deletes its last log file.
 		return l.Checkpoint(), nil
 	case len(files) > 0 && path != "":
 		if full, err := last.full(); !full {

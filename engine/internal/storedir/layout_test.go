@@ -8,7 +8,8 @@ import (
 
 func TestMake_CreatesParentDirectories(t *testing.T) {
 	root := t.TempDir()
-	for _, path := range []string{"a/b/c", "a/b/c", "a/b", "a/d/"} { // new, there already, a parent, beside
+	for _, path := range []string{"a/b/c", "a/b/c", "a/b", "a/d/"} {
+		// The paths are a new directory, an existing one, a parent and a sibling.
 		l := Layout(filepath.Join(root, path))
 		if err := l.Make(); err != nil {
 			t.Fatal(err)

@@ -82,7 +82,8 @@ func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 	empty := func(f index.Listed) int { return int(1 - min(max(f.Header.Count-1, 0), 1)) }
 	f := slices.MinFunc(files, func(a, b index.Listed) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), empty(a)-empty(b)) })
 	found, ok := guess, true
-	if unclean, _ := l.AbortMarker().Present(); !unclean || f.Bytes != guess.FileBytes() { // after a crash, trust the size and not the contents
+	// After a crash, trust the size and not the contents.
+	if unclean, _ := l.AbortMarker().Present(); !unclean || f.Bytes != guess.FileBytes() {
 		found, ok, _ = f.Layout(guess) // as in indexFiles, ignore an unreadable file
 	}
 	if ok {

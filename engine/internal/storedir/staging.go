@@ -90,7 +90,8 @@ func (l Layout) Stage() error {
 		if _, err := os.Lstat(target); err == nil {
 			return fmt.Errorf("%s already exists, but the repair needs that path for the new %s directory; remove it", target, name)
 		}
-		if err := os.Symlink(target, staging.at(name)); err != nil { // link first, so a crash leaves no orphan
+		// Link first, so a crash leaves no orphan.
+		if err := os.Symlink(target, staging.at(name)); err != nil {
 			return err
 		}
 		if err := fsutil.Mkdir(target); err != nil {
@@ -195,7 +196,8 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 func (l Layout) removeStaged() (err error) {
 	for _, name := range replaced {
 		staged, _ := l.stagedPaths(name)
-		err = errors.Join(err, os.RemoveAll(staged), os.RemoveAll(staged+".old")) // see fsutil.Exchange
+		// An interrupted fsutil.Exchange may leave the ".old" directory.
+		err = errors.Join(err, os.RemoveAll(staged), os.RemoveAll(staged+".old"))
 	}
 	return err
 }
@@ -211,7 +213,8 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 	if now, err := readIfThere(l.Checkpoint()); err != nil || !bytes.Equal(now, commit.Checkpoint) {
 		return false, err
 	}
-	if err := syncDir(string(staging)); err != nil { // a killed process may not have synced commit.json
+	// A killed process may not have synced commit.json.
+	if err := syncDir(string(staging)); err != nil {
 		return false, err
 	}
 	var swapped []string

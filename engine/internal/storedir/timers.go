@@ -44,7 +44,8 @@ func (l Layout) pendingTimer(string) (string, error) {
 		return "", err
 	}
 	var progress timerProgress
-	_, _ = binary.Decode(check, binary.BigEndian, &progress) // a missing or short file means no progress
+	// A missing or short file means no progress.
+	_, _ = binary.Decode(check, binary.BigEndian, &progress)
 	for _, f := range files {
 		n, _, err := f.lastEntry()
 		if err != nil {

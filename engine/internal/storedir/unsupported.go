@@ -112,7 +112,8 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 			add(r.feature, path)
 		}
 	}
-	if !slices.ContainsFunc(found, func(u *UnsupportedError) bool { return u.Feature == DLedger }) { // DLedger keeps its log elsewhere
+	// DLedger keeps its log elsewhere.
+	if !slices.ContainsFunc(found, func(u *UnsupportedError) bool { return u.Feature == DLedger }) {
 		path, err := l.findExternalLog()
 		if err != nil {
 			return nil, fmt.Errorf("inspect store directory: %w", err)
