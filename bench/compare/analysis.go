@@ -13,81 +13,79 @@ import (
 	"commitlab/bench/result"
 )
 
-// Report is everything that the renderings show, computed once: Text, HTML and
-// Export only write it down. It is immutable after Load and may be read by
-// several goroutines.
+// Analysis holds the loaded results and everything that is computed from them. It does not change
+// after loading and is safe for concurrent use.
 type Analysis struct {
-	Sources  []string // the paths as given
+	Sources  []string // result paths, as given by the caller
 	Studies  []result.Study
 	Groups   []*Group
-	Unpaired bool // made by Compare: the two sides were not run in common blocks
-	// Conclusions are what the studies show of their primary metrics.
+	Unpaired bool // set by LoadUnpaired: the two results share no blocks
+	// Conclusions holds a verdict for each compared configuration and primary metric.
 	Conclusions []Conclusion
-	// Ratios are what the studies ask for beside comparisons within a group.
+	// Ratios holds the ratios that the study files request, which may span groups.
 	Ratios []*Comparison
 
-	// Problems are runs that could not be read, and files that end early.
+	// Problems holds a message for each run or file that is missing or could not be read.
 	Problems []string
-	// Damage is nil if all files are as they were written, else an error that names those
-	// that are not. They are among Problems too.
+	// Corruption lists the result files that are unreadable or have changed since they were
+	// written, or is nil if there are none. These errors also appear in Problems.
 	Corruption error
 }
 
-// Group is what can be compared: the cells of one scenario under the same pace
-// and parameters, in the order of the study.
+// Group is a set of comparable cells: they ran the same scenario with the same load and parameters.
+// The cells are in the order of the study file.
 type Group struct {
 	Scenario   string
-	Primary    string // the operation the scenario is about
+	Primary    string // name of the scenario's main operation
 	Pace       string
-	Pressure   string // put on beside the load, "" for none
-	Closed     bool   // closed loop: there are no due times and so no response time
+	Pressure   string // background pressure applied during the runs, or ""
+	Closed     bool   // closed loop: no schedule, and therefore no response time
 	Workers    int
-	Parameters map[string]string // the scenario's, flattened; equal in all cells
+	Parameters map[string]string // scenario parameters by dotted name; equal in all cells
 
 	// NotCompared holds one sentence for each configuration that LoadUnpaired could not compare.
 	NotCompared []string
 	// PrimaryMetrics are the metrics for which conclusions are drawn.
 	PrimaryMetrics []result.Metric
 	Cells          []*Cell
-	// Comparisons are those with the base, and the study's checks of its own method:
-	// A/A pairs, which must show no difference and whose interval is the noise floor,
-	// and controls, whose injected delay must be found.
+	// Comparisons holds the comparisons of each cell with the base configuration, followed by those
+	// of the A/A pairs and controls.
 	Comparisons []*Comparison
-	// checks are the pairs of cells of the checks. Their Of cells are no columns: they
-	// are not configurations that anybody chooses between.
+	// Checks holds one entry for each A/A pair and control, which identifies the two cells
+	// involved. The Of cell of a check is not in Cells, because it is not a configuration that a
+	// user would choose.
 	Checks []Comparison
-	// Options lists the engine options that differ between the Cells.
+	// Options lists the engine options that differ between the cells.
 	Options []Difference
 }
 
-// Cell is one configuration in one group: all its runs and their merged
-// latencies.
+// Cell is one configuration within a group, with all its runs and their merged latencies.
 type Cell struct {
-	Name        string // as in the study, "" for runs that belong to none
-	Label       string // as printed, distinct within the group
+	Name        string // cell name in the study, or "" for a standalone run
+	Label       string // display name, unique within the group
 	Config      string
-	Side        string            // "A" or "B" in Compare, else ""
-	Options     map[string]string // resolved, flattened
-	Runs        []*Run            // by block
-	PlannedRuns int               // how many runs its studies want
+	Side        string            // "A" or "B" in an unpaired analysis, otherwise ""
+	Options     map[string]string // resolved options by dotted name
+	Runs        []*Run            // in block order
+	PlannedRuns int               // number of runs that the studies planned
 
-	// Latency holds the merged distribution of each tag over the runs that
-	// count (see Run.Dropped). If no run counts, all that hold data are merged,
-	// and Tainted is set: figures to look at, not to compare.
+	// Latency holds the distribution of each tag, merged over the valid runs. If there is no valid
+	// run, the excluded runs are merged instead and NoValidRuns is set; such values may be shown
+	// but must not be compared.
 	Latency     map[string]*hist.Dist
 	NoValidRuns bool
 }
 
-// Run is one run, reduced to what a report needs: its histograms are gone once
-// they are merged into the cell.
+// Run summarizes one benchmark run. Its histograms are discarded after they are merged into the
+// cell.
 type Run struct {
 	Dir      string
 	Manifest result.Manifest
 	Block    Block
-	Excluded string // why the run does not count, "" if it does
+	Excluded string // why the run is excluded, or "" if it is valid
 	Latency  map[string]*RunLatency
-	// Summary is the run's figures as loadgen prints them; nil where the files
-	// are too damaged to compute it.
+	// Summary is the run summary that loadgen prints. It is nil if corrupt files prevented
+	// computing it.
 	Summary *result.Summary
 	// Files reads the result files of the run, for details that Load does not keep in memory.
 	Files *result.Run
@@ -97,31 +95,31 @@ type Run struct {
 	EndValues map[string]string
 }
 
-// Block identifies one block: configurations are paired within it.
+// Block identifies one round of a study. Runs of different configurations are paired by block.
 type Block struct {
 	Study  string
 	Number int
-	Repeat int // 0, or the count of runs of the same cell and block before
+	Repeat int // number of earlier runs of the same cell in this block
 }
 
-// compare orders blocks by study, number and repetition.
+// compare orders blocks by study, then by number, then by repetition.
 func (b Block) compare(o Block) int {
 	return cmp.Or(strings.Compare(b.Study, o.Study), cmp.Compare(b.Number, o.Number), cmp.Compare(b.Repeat, o.Repeat))
 }
 
-// RunLatency is one run's latencies of one tag.
+// RunLatency summarizes one latency distribution of one run.
 type RunLatency struct {
 	Count    int64
 	Extremes hist.Extremes
-	MeanNs   float64   // NaN without operations
-	Values   []float64 // of Statistics, in nanoseconds; NaN without operations
-	// Samples holds per percentile ("p99.9") how many independent values it rests on;
-	// nil where that is not known.
+	MeanNs   float64   // NaN if Count is 0
+	Values   []float64 // nanoseconds, one per entry of Statistics; NaN if Count is 0
+	// Samples holds the number of independent samples that support each percentile, keyed by a name
+	// such as "p99.9". It is nil if the numbers are unknown.
 	Samples map[string]result.Samples
-	Curve   []float64 // at tailAt(0), tailAt(1), …
+	Curve   []float64 // nanoseconds at TailAt(0), TailAt(1) and so on
 }
 
-// Counted returns the runs whose figures count.
+// ValidRuns returns the runs of the cell that are not excluded.
 func (c *Cell) ValidRuns() []*Run {
 	var out []*Run
 	for _, r := range c.Runs {
@@ -132,7 +130,8 @@ func (c *Cell) ValidRuns() []*Run {
 	return out
 }
 
-// shown returns the runs whose figures the cell's rows are made of.
+// ShownRuns returns the runs that Latency was merged from: the valid runs, or all runs if none is
+// valid.
 func (c *Cell) ShownRuns() []*Run {
 	if c.NoValidRuns {
 		return c.Runs
@@ -140,7 +139,7 @@ func (c *Cell) ShownRuns() []*Run {
 	return c.ValidRuns()
 }
 
-// all returns the columns and the hidden cells of the checks.
+// allCells returns the cells of the group, including those of A/A pairs and controls.
 func (g *Group) allCells() []*Cell {
 	cells := slices.Clone(g.Cells)
 	for _, c := range g.Checks {
@@ -149,13 +148,13 @@ func (g *Group) allCells() []*Cell {
 	return cells
 }
 
-// peerOption is the option that only the cells of another program have.
+// peerOption is the option that marks a configuration as an external program.
 const peerOption = "peer"
 
-// isPeer reports whether the cell is another program than the one that measured.
+// IsPeer reports whether the cell measured an external program instead of this engine.
 func (c *Cell) IsPeer() bool { return c.Options[peerOption] != "" }
 
-// state sums up how the runs of the cell ended.
+// State summarizes the states of the cell's runs, such as "ok" or "5 ok, 1 INVALID".
 func (c *Cell) State() string {
 	count := map[string]int{}
 	var order []string
@@ -174,7 +173,7 @@ func (c *Cell) State() string {
 	return strings.Join(order, ", ")
 }
 
-// name distinguishes the run from the others of its cell.
+// Name returns a name that identifies the run within its cell, such as "block 3".
 func (r *Run) Name() string {
 	if r.Block.Number == 0 {
 		return "run " + filepath.Base(r.Dir)
@@ -182,18 +181,17 @@ func (r *Run) Name() string {
 	return fmt.Sprintf("block %d", r.Block.Number)
 }
 
-// Throughput is what was asked for and what was done, summed over runs. A rate is
-// operations by measured time of the runs themselves: the time between runs
-// never enters.
+// Throughput holds the offered and achieved load of several runs. Rates are computed over the
+// measurement windows only, so pauses between runs do not affect them.
 type Throughput struct {
-	OfferedPerSecond  float64 // NaN in closed loop or when no run has ended
-	AchievedPerSecond float64 // NaN when no run has ended
+	OfferedPerSecond  float64 // NaN in a closed loop or if no run finished
+	AchievedPerSecond float64 // NaN if no run finished
 	Due, Done         uint64
 	Late, NeverSent   uint64
 	Errors            uint64
 }
 
-// Throughput sums up the runs that the cell shows.
+// Throughput returns the combined throughput of the runs that ShownRuns returns.
 func (c *Cell) Throughput() Throughput {
 	var l Throughput
 	var offered, achieved, offeredWeight, achievedWeight float64
@@ -217,12 +215,12 @@ func (c *Cell) Throughput() Throughput {
 		l.NeverSent += end.NeverSent
 		l.Errors += end.Errors
 	}
-	l.OfferedPerSecond = offered / offeredWeight // 0/0 is NaN: nothing to show
+	l.OfferedPerSecond = offered / offeredWeight // 0/0 gives NaN, which means no value
 	l.AchievedPerSecond = achieved / achievedWeight
 	return l
 }
 
-// rates returns what was offered and achieved, NaN where it is not known.
+// Rates returns the offered and achieved operations per second. An unknown rate is NaN.
 func (r *Run) Rates() (offered, achieved float64) {
 	offered, achieved = math.NaN(), math.NaN()
 	if end := r.Manifest.End; end != nil {

@@ -7,8 +7,8 @@ import (
 	"commitlab/bench/stat"
 )
 
-// floor returns the A/A comparison of the base, or else of another cell, by a metric;
-// nil where there is none with enough blocks.
+// NoiseFloor returns the A/A comparison of the base configuration on metric m or, failing that, the
+// A/A comparison of another cell. It returns nil if no A/A pair has enough blocks.
 func (g *Group) NoiseFloor(base *Cell, m result.Metric) *Comparison {
 	var any *Comparison
 	for i := range g.Checks {
@@ -22,8 +22,9 @@ func (g *Group) NoiseFloor(base *Cell, m result.Metric) *Comparison {
 	return any
 }
 
-// noise returns the range of ratios that count as noise: that of the A/A pair with 1 in
-// it, since a pair that happens to differ does not make equal figures a difference.
+// noise returns the range of ratios that count as noise: the confidence interval of the A/A pair,
+// extended to include 1. Without the extension, an A/A pair that differed by chance could make two
+// equal values appear different.
 func (g *Group) noise(base *Cell, m result.Metric) (low, high float64) {
 	floor := g.NoiseFloor(base, m)
 	if floor == nil {
@@ -32,7 +33,8 @@ func (g *Group) noise(base *Cell, m result.Metric) (low, high float64) {
 	return min(1, floor.Low), max(1, floor.High)
 }
 
-// primaryAA counts the A/A comparisons by a primary metric, of all groups.
+// primaryAA returns the number of A/A comparisons on primary metrics that have enough blocks,
+// across all groups.
 func (r *Analysis) primaryAA() (n int) {
 	for _, g := range r.Groups {
 		for _, p := range g.Comparisons {
@@ -44,16 +46,16 @@ func (r *Analysis) primaryAA() (n int) {
 	return n
 }
 
-// spoils reports whether an A/A comparison, one of so many, shows that the whole study cannot be
-// trusted. Of four pairs one differs by chance in every sixth study, so the level is divided
-// among them (Bonferroni). The smallest p that the blocks can give is always enough, or the
-// check could not fail.
+// failsAA reports whether an A/A comparison differs clearly enough to invalidate the study. With
+// four A/A comparisons, one would differ by chance in every sixth study, so the significance level
+// is divided by their number, pairs (Bonferroni correction). The smallest p-value that the blocks
+// can produce always counts as a failure; otherwise the check could never fail.
 func (p *Comparison) failsAA(pairs int) bool {
-	return p.Differs() && (p.Low > 1 || p.High < 1) && p.P <= max(level/float64(pairs), math.Ldexp(2, -p.SampleSize()))
+	return p.Differs() && (p.Low > 1 || p.High < 1) && p.P <= max(alpha/float64(pairs), math.Ldexp(2, -p.SampleSize()))
 }
 
-// missedControl reports whether a delay that was injected beside the base was not
-// found by the metric.
+// missedControl reports whether the study failed to detect, on metric m, a delay that was injected
+// into a control of the base configuration.
 func (g *Group) missedControl(base *Cell, m result.Metric) bool {
 	for i := range g.Checks {
 		p := g.Comparison(g.Checks[i].Of, m)

@@ -8,44 +8,46 @@ import (
 	"commitlab/bench/stat"
 )
 
-// Comparison is one figure divided by another of the same block. The unit is the run:
-// each block gives one ratio. Claims, A/A pairs, controls and the ratios that a study
-// asks for are all comparisons and are evaluated in the same way.
+// Comparison is the ratio between a metric of one cell and a metric of another. Each block
+// contributes one ratio. The type is used for comparisons with the base configuration, for A/A
+// pairs, for controls, and for the ratios that a study file requests.
 type Comparison struct {
 	Kind     result.ComparisonKind
-	Of, To   *Cell         // To is the base, which Of is divided by
-	OfMetric result.Metric // of a Claim, AA or Control the same as ToMetric
+	Of, To   *Cell         // the ratio is Of divided by To
+	OfMetric result.Metric // equal to ToMetric unless Kind is Asked
 	ToMetric result.Metric
-	// Primary: the metric is one that the study declared to draw conclusions from.
+	// Primary reports whether the metric is one of the study's primary metrics.
 	Primary    bool
-	InjectedNs int64         // what a control adds to each operation of Of
-	Asked      *result.Ratio // what the study wants of it; nil unless Kind is Asked
+	InjectedNs int64         // delay that a control adds to each operation of Of
+	Asked      *result.Ratio // the request in the study file; nil unless Kind is Asked
 
-	// OfValues and ToValues are the figures of the blocks that have both, in order, in the
-	// unit of their metric.
+	// OfValues and ToValues hold one value for each block that measured both sides, in block order
+	// and in the unit of their metric.
 	OfValues, ToValues []float64
-	// Comparison is Of/To over the common blocks or, if there are none and Kind is not
-	// Asked, over all runs of each side (Paired is false).
+	// Comparison is the statistical result, computed over the common blocks. If there are none and
+	// Kind is not Asked, it is computed over all runs of each side, and Paired is false.
 	stat.Comparison
-	// Adjusted is P corrected for the other comparisons of the group: Holm among the
-	// study's primary metrics, Benjamini–Hochberg among the rest.
+	// Adjusted is the p-value corrected for the other comparisons in the group. The correction is
+	// Holm's for primary metrics and Benjamini–Hochberg for all other metrics.
 	Adjusted   float64
-	Detectable float64 // difference that would have been shown, as a ratio above 1; see smallest
-	// Uncounted names the cells of an Asked comparison that have no run that counts.
-	// Their figures are in the values all the same, and prove nothing.
+	Detectable float64 // minimum detectable effect, as a ratio above 1
+	// WithoutValidRuns lists the cells of a requested ratio that have no valid run. The values of
+	// their excluded runs are used, but support no conclusion.
 	WithoutValidRuns []string
 }
 
-// Asked is the kind of the ratios that a study asks for, of any two of its cells.
+// Asked is the kind of a ratio that a study file requests between any two of its cells.
 const Asked result.ComparisonKind = "ratio"
 
-// confidence of all intervals, and the level that goes with it.
+// Confidence is the confidence level of all intervals, and alpha is the corresponding significance
+// level.
 const (
 	Confidence = 0.95
-	level      = 1 - Confidence
+	alpha      = 1 - Confidence
 )
 
-// evaluate pairs the runs by block. Only a study has blocks.
+// evaluate computes the comparison from the runs of both sides. Runs that belong to a study are
+// paired by block.
 func (p *Comparison) evaluate(of, to []*Run) {
 	base := map[Block]float64{}
 	var allOf, allTo []float64
@@ -71,7 +73,7 @@ func (p *Comparison) evaluate(of, to []*Run) {
 	p.Adjusted = p.P
 }
 
-// divisor returns what a figure of the same block is divided by.
+// divisor returns the denominator of the ratio for the block of run r.
 func (p *Comparison) divisor(r *Run) float64 {
 	switch {
 	case p.Asked == nil:
@@ -82,7 +84,7 @@ func (p *Comparison) divisor(r *Run) float64 {
 	return r.value(p.ToMetric) + p.Asked.Plus()
 }
 
-// ratios returns the ratio of each block.
+// BlockRatios returns the ratio of each block.
 func (p *Comparison) BlockRatios() []float64 {
 	out := make([]float64, len(p.OfValues))
 	for i := range out {
@@ -91,7 +93,8 @@ func (p *Comparison) BlockRatios() []float64 {
 	return out
 }
 
-// bounds returns the interval, NaN when there are too few runs for one.
+// Interval returns the confidence interval of the ratio. Both bounds are NaN if there are too few
+// runs.
 func (p *Comparison) Interval() (low, high float64) {
 	if !p.Enough {
 		return math.NaN(), math.NaN()
@@ -99,17 +102,18 @@ func (p *Comparison) Interval() (low, high float64) {
 	return p.Low, p.High
 }
 
-// differs reports whether a difference was shown.
-func (p *Comparison) Differs() bool { return p.Significant(p.Adjusted, level) }
+// Differs reports whether the difference is significant after correction for multiple comparisons.
+func (p *Comparison) Differs() bool { return p.Significant(p.Adjusted, alpha) }
 
-// change is the ratio or its inverse, whichever is above 1.
+// change returns the ratio or its reciprocal, whichever is larger.
 func (p *Comparison) change() float64 { return max(p.Ratio, 1/p.Ratio) }
 
-// runs returns how many blocks, or runs of the smaller side, were compared.
+// SampleSize returns the number of blocks that were compared or, for an unpaired comparison, the
+// number of runs on the smaller side.
 func (p *Comparison) SampleSize() int { return min(p.NA, p.NB) }
 
-// compare fills the comparisons of the group: every cell with its base, and the
-// study's checks of its own method. primary names the metrics of conclusions.
+// compare compares every cell of the group with its base configuration, and evaluates the A/A pairs
+// and controls. The argument primary lists the names of the primary metrics.
 func (g *Group) compare(primary []string) {
 	for _, c := range g.Cells {
 		if base := g.base(c); base != nil {
@@ -128,8 +132,7 @@ func (g *Group) compare(primary []string) {
 	}
 }
 
-// pair compares two cells by every metric that both have. Runs that do not count are
-// compared with nothing.
+// pair compares two cells on every metric that both of them measured, using valid runs only.
 func (g *Group) pair(of Comparison, primary []string) []*Comparison {
 	var out []*Comparison
 	for _, m := range g.metrics() {
@@ -142,9 +145,9 @@ func (g *Group) pair(of Comparison, primary []string) []*Comparison {
 	return out
 }
 
-// judged returns the runs of a cell whose figure of a metric may be compared: those
-// that count, and of response and slip only those of blocks in which the generator was
-// in time for all configurations. Where it was late these times are the generator's.
+// ComparableRuns returns the valid runs of c that may be compared on metric m. For response time
+// and slip, it omits every block in which the load generator was late for any configuration,
+// because those times then reflect the generator and not the store.
 func (g *Group) ComparableRuns(c *Cell, m result.Metric) []*Run {
 	runs := c.ValidRuns()
 	if m.Kind != result.Response && m.Kind != result.Slip {
@@ -161,7 +164,7 @@ func (g *Group) ComparableRuns(c *Cell, m result.Metric) []*Run {
 	})
 }
 
-// load returns what the generator and the machine did, nil where it is not known.
+// load returns the run's record of generator and machine behavior, or nil if there is none.
 func (r *Run) load() *result.Load {
 	if r.Manifest.End == nil {
 		return nil
@@ -169,7 +172,8 @@ func (r *Run) load() *result.Load {
 	return r.Manifest.End.Load
 }
 
-// unjudged states why response times of the run are not to be compared, "" if they are.
+// LateReason explains why the load generator was too late for the run's response times to be
+// compared. It returns "" if they can be compared.
 func (r *Run) LateReason() string {
 	l := r.load()
 	if l == nil || l.ResponseComparable {
@@ -178,8 +182,8 @@ func (r *Run) LateReason() string {
 	return l.ResponseWhy
 }
 
-// unjudged states why the metric is not judged of some run of the group, of the one in
-// which the generator was late the most.
+// LateReason explains why some runs of the group cannot be compared on metric m, using the run in
+// which the load generator was late most often. It returns "" if lateness excluded no run.
 func (g *Group) LateReason(m result.Metric) string {
 	if m.Kind != result.Response && m.Kind != result.Slip {
 		return ""
@@ -201,9 +205,9 @@ func (g *Group) LateReason(m result.Metric) string {
 	return why
 }
 
-// metrics lists what the configurations of the group are compared by: what its tables
-// show, and other primary metrics. How late the generator was is no property of a
-// configuration.
+// metrics lists the metrics on which the group's configurations are compared: the standard
+// percentiles of every tag, the rate of a closed loop, and the primary metrics. Delays of the load
+// generator are omitted, because they are not a property of a configuration.
 func (g *Group) metrics() []result.Metric {
 	var out []result.Metric
 	for _, tag := range g.Tags() {
@@ -225,10 +229,11 @@ func (g *Group) metrics() []result.Metric {
 	return out
 }
 
+// RateMetric returns the metric for the achieved rate of the group's main operation.
 func (g *Group) RateMetric() result.Metric { return result.Metric{Op: g.Primary, Kind: result.Rate} }
 
-// base returns what a cell is compared with: the first cell, or, between two
-// results, its counterpart on side A. Nil if there is none.
+// base returns the cell that c is compared with, or nil if there is none. This is the first cell of
+// the group or, in an unpaired analysis, the counterpart of c on side A.
 func (g *Group) base(c *Cell) *Cell {
 	switch {
 	case c.Side == "A":
@@ -241,7 +246,8 @@ func (g *Group) base(c *Cell) *Cell {
 	return g.Cells[0]
 }
 
-// comparison returns the comparison of a cell with its base by a metric, or nil.
+// Comparison returns the comparison of a cell with its base configuration on metric m, or nil if
+// there is none.
 func (g *Group) Comparison(of *Cell, m result.Metric) *Comparison {
 	for _, p := range g.Comparisons {
 		if p.Of == of && p.OfMetric == m {
@@ -251,7 +257,8 @@ func (g *Group) Comparison(of *Cell, m result.Metric) *Comparison {
 	return nil
 }
 
-// adjust corrects the p values for their number, the primary metrics apart.
+// adjust corrects the p-values for multiple comparisons. Primary metrics and other metrics form
+// separate families.
 func adjust(all []*Comparison) {
 	for _, primary := range []bool{true, false} {
 		var family []*Comparison
@@ -271,7 +278,7 @@ func adjust(all []*Comparison) {
 	}
 }
 
-// value returns a figure of the run in the unit of its metric, NaN where there is none.
+// value returns the run's value of metric m in the metric's unit, or NaN if the run has none.
 func (r *Run) value(m result.Metric) float64 {
 	switch m.Kind {
 	case result.Rate, result.Period:
@@ -297,7 +304,7 @@ func (r *Run) value(m result.Metric) float64 {
 			return l.Values[i]
 		}
 	}
-	if r.Summary != nil { // it has more percentiles
+	if r.Summary != nil { // the summary has additional percentiles
 		if v, ok := r.Summary.Value(m); ok {
 			return v
 		}

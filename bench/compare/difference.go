@@ -5,14 +5,14 @@ import (
 	"sort"
 )
 
-// Difference is one setting whose value is not the same in all columns. A
-// column that lacks the setting has "".
+// Difference is a setting that does not have the same value in all compared sets. The value is ""
+// for a set that does not have the setting.
 type Difference struct {
 	Name   string
 	Values []string
 }
 
-// differences lists the names whose values differ between the sets, sorted.
+// Differences returns the settings whose values differ between the sets, sorted by name.
 func Differences(sets []map[string]string) []Difference {
 	names := map[string]bool{}
 	for _, set := range sets {
@@ -36,15 +36,16 @@ func Differences(sets []map[string]string) []Difference {
 	return out
 }
 
-// optionDifferences lists the options that differ between the columns. An option that
-// one of two programs lacks is no difference between them.
+// optionDifferences lists the options that differ between the cells of a group. An option that only
+// the engine or only an external program has is listed only if it varies among that program's own
+// configurations.
 func optionDifferences(g *Group) []Difference {
 	var sets []map[string]string
 	for _, c := range g.Cells {
 		sets = append(sets, c.Options)
 	}
 	return slices.DeleteFunc(Differences(sets), func(d Difference) bool {
-		value := map[bool]string{} // by whether the program is a peer
+		value := map[bool]string{} // keyed by IsPeer
 		for i, c := range g.Cells {
 			if v, ok := value[c.IsPeer()]; ok && v != d.Values[i] {
 				return false

@@ -7,16 +7,16 @@ import (
 	"strconv"
 )
 
-// flatten turns a JSON object into dotted names and plain texts, so that two
-// objects can be compared name by name whatever they hold: {"a":{"b":1}} is
-// a.b = 1. Null, absent and empty objects are no entries.
+// flatten converts a JSON object into a map from dotted names to values as text, so that any two
+// objects can be compared key by key. For example, {"a":{"b":1}} becomes a.b = 1. Null values and
+// empty objects produce no entries.
 func flatten(raw json.RawMessage) (map[string]string, error) {
 	out := map[string]string{}
 	if len(bytes.TrimSpace(raw)) == 0 {
 		return out, nil
 	}
 	decoder := json.NewDecoder(bytes.NewReader(raw))
-	decoder.UseNumber() // large integers keep all their digits
+	decoder.UseNumber() // preserves all digits of large integers
 	var v any
 	if err := decoder.Decode(&v); err != nil {
 		return nil, err

@@ -13,26 +13,25 @@ import (
 	"commitlab/bench/stat"
 )
 
-// Budget is how much worse a metric may become. In writing it is one of
+// Budget limits how much worse a metric may become. It is written in one of two forms:
 //
-//	append.own.p99<=+5%   at most 5 % more of a time
-//	append.rate>=-5%      at least 95 % of a rate
+//	append.own.p99<=+5%   a time may increase by at most 5 %
+//	append.rate>=-5%      a rate may decrease by at most 5 %
 type Budget struct {
 	Metric result.Metric
-	Limit  float64 // ratio of new to base: 1.05 or 0.95
+	Limit  float64 // limit on the ratio new/base, such as 1.05 or 0.95
 }
 
-// ErrBudget is the error of a budget that does not apply to the results: it cannot be
-// read, or no run has its metric.
+// ErrBudget indicates that a budget cannot be parsed, or that no run measured its metric.
 var ErrBudget = errors.New("budget")
 
 var budgetText = regexp.MustCompile(`^(\S+?)\s*(<=\s*\+?|>=\s*-)(\d+(?:\.\d+)?)\s*%$`)
 
-// ParseBudget reads a budget; the error wraps ErrBudget and describes one.
+// ParseBudget parses a budget such as "append.own.p99<=+5%". Errors wrap ErrBudget.
 func ParseBudget(text string) (Budget, error) {
 	parts := budgetText.FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
-		return Budget{}, fmt.Errorf("%w %q: want one such as append.own.p99<=+5%% or append.rate>=-5%%", ErrBudget, text)
+		return Budget{}, fmt.Errorf("%w %q: invalid syntax; expected a form such as append.own.p99<=+5%% or append.rate>=-5%%", ErrBudget, text)
 	}
 	m, err := result.ParseMetric(parts[1])
 	if err != nil {
@@ -44,35 +43,38 @@ func ParseBudget(text string) (Budget, error) {
 	case err != nil:
 		return Budget{}, fmt.Errorf("%w %q: %w", ErrBudget, text, err)
 	case atLeast != (m.Kind == result.Rate):
-		return Budget{}, fmt.Errorf("%w %q: more of a rate is better and more of a time is worse: want >=-5%% of a rate, <=+5%% of all else", ErrBudget, text)
+		return Budget{}, fmt.Errorf("%w %q: wrong direction; use a lower limit such as >=-5%% for a rate, and an upper limit such as <=+5%% for any other metric", ErrBudget, text)
 	case atLeast && percent >= 100:
-		return Budget{}, fmt.Errorf("%w %q: want less than 100 %%", ErrBudget, text)
+		return Budget{}, fmt.Errorf("%w %q: the allowed decrease must be less than 100 %%", ErrBudget, text)
 	case atLeast:
 		percent = -percent
 	}
 	return Budget{m, 1 + percent/100}, nil
 }
 
-// Outcome is what a gate finds.
+// Outcome is the result of checking a change against a budget.
 type Outcome string
 
-// The outcomes. Those that are not a Pass stop a change, or at least the conclusion that it
-// costs nothing.
+// Only GatePass shows that a change is within its budget.
 const (
-	// Pass: the whole interval of the change is within the budget, and no control was missed.
+	// GatePass means that the whole confidence interval is within the budget and that no control
+	// was missed.
 	GatePass Outcome = "pass"
-	// Regression: the verdict is Worse, and the whole interval is beyond the budget.
+	// GateRegression means that the verdict is Worse and that the whole confidence interval exceeds
+	// the budget.
 	GateRegression Outcome = "regression"
-	// Inconclusive is all else that was compared.
+	// GateInconclusive means that the results are comparable but show neither a pass nor a
+	// regression.
 	GateInconclusive Outcome = "inconclusive"
-	// NotComparable: the results have no such metric under the same load, or are of different machines.
+	// GateNotComparable means that the results did not both measure the metric under the same load,
+	// or that they come from different machines.
 	GateNotComparable Outcome = "not comparable"
 )
 
-// gravity orders outcomes: that of a gate is the gravest of its budgets.
+// severity orders the outcomes from least to most severe.
 var severity = []Outcome{GatePass, GateInconclusive, GateNotComparable, GateRegression}
 
-// Gate is the conclusions of a report on the metrics of budgets, and what follows from them.
+// Gate is the result of checking benchmark results against a set of budgets.
 type Gate struct {
 	Outcome  Outcome // the most severe outcome among Results
 	Analysis *Analysis
@@ -81,7 +83,7 @@ type Gate struct {
 	Notes []string
 }
 
-// checked is a budget with the conclusion that it was applied to.
+// BudgetResult is the outcome of checking one conclusion against one budget.
 type BudgetResult struct {
 	Conclusion
 	Budget  Budget
@@ -91,8 +93,9 @@ type BudgetResult struct {
 	BlocksNeeded int
 }
 
-// NewGate applies budgets to one study, also in shards, each configuration against its first,
-// or to two results that were not run together, the second against the first.
+// NewGate checks results against budgets, which ParseBudget must accept. If the paths are one study
+// or its shards, each configuration is compared with the first. If the paths are two results that
+// were not run together, the second is compared with the first.
 func NewGate(budgets []string, paths ...string) (*Gate, error) {
 	var parsed []Budget
 	for _, text := range budgets {
@@ -108,7 +111,7 @@ func NewGate(budgets []string, paths ...string) (*Gate, error) {
 	}
 	inShards := first.Study != nil && first.Study.Shard != nil
 	if len(paths) > 2 && !inShards {
-		return nil, fmt.Errorf("%d results that are no shards: want one study, or the base and what is compared with it", len(paths))
+		return nil, fmt.Errorf("got %d results that are not shards of one study; specify one study, or a base result and a new result", len(paths))
 	}
 	b, err := read(len(paths) == 2 && !inShards, paths)
 	if err == nil && inShards {
@@ -126,7 +129,7 @@ func (b *builder) gate(budgets []Budget) (*Gate, error) {
 		metrics = append(metrics, budget.Metric.String())
 	}
 	for i := range b.analysis.Studies {
-		b.analysis.Studies[i].Primary = metrics // they are what conclusions are wanted of
+		b.analysis.Studies[i].Primary = metrics // conclusions are drawn for primary metrics only
 	}
 	g := &Gate{Outcome: GatePass, Analysis: b.finish()}
 	if g.Analysis.Corruption != nil {
@@ -151,7 +154,7 @@ func (b *builder) gate(budgets []Budget) (*Gate, error) {
 	return g, nil
 }
 
-// apply judges all conclusions on the metric of a budget.
+// apply checks every conclusion on the budget's metric against the budget.
 func (g *Gate) apply(b Budget) ([]BudgetResult, error) {
 	var all []BudgetResult
 	var why []string
@@ -171,9 +174,9 @@ func (g *Gate) apply(b Budget) ([]BudgetResult, error) {
 	}
 	switch {
 	case !exists:
-		return nil, fmt.Errorf("%w: no run has %s; there are %s, each with %s", ErrBudget, b.Metric, strings.Join(g.Analysis.tags(), ", "), statisticNames())
+		return nil, fmt.Errorf("%w: no run measured %s; available are %s, each with %s", ErrBudget, b.Metric, strings.Join(g.Analysis.tags(), ", "), statisticNames())
 	case len(all) == 0 && len(why) == 0:
-		why = []string{"want a study of two configurations, or two studies"}
+		why = []string{"specify a study with at least two configurations, or two studies"}
 	}
 	if len(all) > 0 {
 		g.Notes = append(g.Notes, why...)
@@ -184,10 +187,11 @@ func (g *Gate) apply(b Budget) ([]BudgetResult, error) {
 	return []BudgetResult{{none, b, GateNotComparable, 0}}, nil
 }
 
-// judge applies a budget to a conclusion. needed is for an inconclusive one.
+// checkBudget checks one conclusion against a budget. If the outcome is GateInconclusive, needed
+// estimates how many blocks a decision would take.
 func (g *Group) checkBudget(b Budget, c Conclusion) (o Outcome, needed int) {
 	low, high, limit := c.Low, c.High, b.Limit
-	if b.Metric.Kind == result.Rate { // less is worse
+	if b.Metric.Kind == result.Rate { // a lower rate is worse
 		low, high, limit = 1/high, 1/low, 1/limit
 	}
 	switch {
@@ -201,14 +205,13 @@ func (g *Group) checkBudget(b Budget, c Conclusion) (o Outcome, needed int) {
 	return GateInconclusive, g.blocksFor(b, c)
 }
 
-// mostBlocks is the largest number of blocks that a gate asks for. A change that needs more
-// is about as large as its budget.
+// MaxBlocks is the largest number of blocks that a gate recommends. A change that would need more
+// blocks is about as large as its budget.
 const MaxBlocks = 1000
 
-// blocksFor estimates with how many blocks the change would differ from the budget in four
-// of five repetitions, from its distance to the budget and the width of its interval, which
-// shrinks with the square root of their number. A regression must be clear of the noise
-// floor, too.
+// blocksFor estimates how many blocks are needed to distinguish the measured change from the budget
+// with a power of 80 %. It assumes that the confidence interval shrinks with the square root of the
+// number of blocks. To show a regression, the interval must also lie outside the noise floor.
 func (g *Group) blocksFor(b Budget, c Conclusion) int {
 	p, least := c.Comparison, stat.MinRuns
 	if p == nil || p.Paired {
@@ -218,15 +221,15 @@ func (g *Group) blocksFor(b Budget, c Conclusion) int {
 				family++
 			}
 		}
-		least = max(least, stat.BlocksNeeded(level, family))
+		least = max(least, stat.BlocksNeeded(alpha, family))
 	}
 	if p == nil || !p.Enough {
 		return least
 	}
-	const power = 1.4 // (1.96 + 0.84) / 1.96 standard errors
+	const power = 1.4 // (1.96 + 0.84) / 1.96, for 95 % confidence and 80 % power
 	distance := func(ratio float64) float64 { return max(math.Abs(math.Log(p.Ratio/ratio)), 1e-9) }
 	times := power * math.Log(p.High/p.Low) / 2 / distance(b.Limit)
-	if (p.Ratio > b.Limit) != (b.Metric.Kind == result.Rate) { // beyond the budget
+	if (p.Ratio > b.Limit) != (b.Metric.Kind == result.Rate) { // the estimate exceeds the budget
 		times = max(times, power*math.Log(p.Detectable)/distance(1))
 	}
 	return int(min(max(math.Ceil(float64(p.SampleSize())*times*times), float64(max(least, p.SampleSize()+1))), MaxBlocks))

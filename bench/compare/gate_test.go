@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestBudgetsAreOfWhatCanGetWorse(t *testing.T) {
+func TestParseBudget_AcceptsOnlyLimitsOnRegressions(t *testing.T) {
 	for text, want := range map[string]float64{
 		"append.own.p99<=+5%": 1.05, "append.own.p99 <= 12.5 %": 1.125, "append.rate>=-5%": 0.95, "append.period<=+0%": 1,
 	} {
@@ -23,7 +23,7 @@ func TestBudgetsAreOfWhatCanGetWorse(t *testing.T) {
 	}
 }
 
-// gated applies a budget to a simulated study.
+// gated checks a simulated study against a budget.
 func gated(t *testing.T, budget string, b *builder) BudgetResult {
 	t.Helper()
 	parsed, err := ParseBudget(budget)
@@ -37,10 +37,10 @@ func gated(t *testing.T, budget string, b *builder) BudgetResult {
 	return g.Results[0]
 }
 
-// Goal: a gate is wrong in at most one of twenty cases at the border of its budget, and with
-// as many blocks as it asks for it decides in most. Method: studies with a change
-// of exactly the budget, and of none and twice the budget, on machines of all kinds.
-func TestSimulatedGateIsSeldomWrongAndAsksForEnoughBlocks(t *testing.T) {
+// For a change exactly at the budget, a gate may be wrong in at most 5 % of cases in each
+// direction. With the number of blocks that it recommends, it must usually reach a decision. The
+// test simulates changes of zero, one and two times the budget at various noise levels.
+func TestGate_IsRarelyWrongAndRecommendsEnoughBlocks(t *testing.T) {
 	const budget, studies = "append.service.p99<=+5%", 50
 	random := rand.New(rand.NewPCG(3, 3))
 	wrong, asked, decided := 0, 0, 0
@@ -70,7 +70,7 @@ func TestSimulatedGateIsSeldomWrongAndAsksForEnoughBlocks(t *testing.T) {
 	}
 }
 
-func TestGateWithoutFiguresOfBoth(t *testing.T) {
+func TestGate_ExplainsMissingValues(t *testing.T) {
 	steady := func(int) float64 { return 1e6 }
 	for name, c := range map[string]struct {
 		change func(*Run)
@@ -78,7 +78,7 @@ func TestGateWithoutFiguresOfBoth(t *testing.T) {
 		says   string
 	}{
 		"the old build did not measure it": {func(r *Run) { r.Latency = nil }, GateNotComparable, reasonNoCommonBlock},
-		"no run counts":                    {func(r *Run) { r.Excluded = "invalid: late" }, GateInconclusive, "b has no valid run"},
+		"no valid run":                     {func(r *Run) { r.Excluded = "invalid: late" }, GateInconclusive, "b has no valid run"},
 	} {
 		b := simulated(6, steady, steady, steady)
 		for _, r := range b.order[2].Runs {

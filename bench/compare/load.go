@@ -13,19 +13,17 @@ import (
 	"commitlab/bench/result"
 )
 
-// Load reads the studies and runs at the paths and computes the report. Runs of
-// several paths that did the same under the same options are blocks of one cell.
-// Logs are streamed: memory depends on the number of cells and not on the length of
-// the runs.
+// Load reads and analyzes the study and run directories at the given paths. Runs from different
+// paths belong to the same cell if they have the same scenario, load and options. Logs are
+// streamed, so memory use does not depend on the length of the runs.
 //
-// A path that is no result is an error. A run inside a study that cannot be read is
-// listed in Problems instead.
+// A path that is neither a study nor a run is an error. An unreadable run inside a study is listed
+// in Problems instead.
 func Load(paths ...string) (*Analysis, error) { return load(false, paths) }
 
-// Compare reads two results that were not run together and compares each
-// configuration of b with the same of a. They have no common blocks to pair runs in,
-// so that everything that changed between the two results is part of the difference;
-// the report states so.
+// LoadUnpaired reads two results that were not run together, and compares each configuration of b
+// with the same configuration of a. The runs cannot be paired by block, so any change on the
+// machine between the two results is part of the measured difference.
 func LoadUnpaired(a, b string) (*Analysis, error) { return load(true, []string{a, b}) }
 
 func load(unpaired bool, paths []string) (*Analysis, error) {
@@ -39,10 +37,10 @@ func load(unpaired bool, paths []string) (*Analysis, error) {
 	return b.finish(), nil
 }
 
-// read adds the results to a new builder.
+// read returns a builder that holds the runs found at the given paths.
 func read(unpaired bool, paths []string) (*builder, error) {
 	if len(paths) == 0 {
-		return nil, errors.New("no result named: want the directory of a study or of a run")
+		return nil, errors.New("no result given: specify the directory of a study or of a run")
 	}
 	b := newBuilder()
 	b.analysis.Unpaired = unpaired
@@ -58,18 +56,18 @@ func read(unpaired bool, paths []string) (*builder, error) {
 	return b, nil
 }
 
-// builder collects runs into cells and groups, in the order they come.
+// builder sorts runs into cells and groups, in the order in which they are read.
 type builder struct {
 	analysis   *Analysis
-	studyPaths []string          // of report.Studies, as Block.Study has them
-	seen       map[string]bool   // by side and directory of a run
-	excluded   map[string]string // by spoilKey: why the block is dropped
+	studyPaths []string          // directory of each study in analysis.Studies
+	seen       map[string]bool   // runs already added, keyed by side and directory
+	excluded   map[string]string // reason for excluding a block, keyed by blockKey
 	groups     map[string]*Group
 	cells      map[string]*cellBuilder
 	order      []*cellBuilder
 }
 
-// cellBuilder keeps the latencies of runs that count apart from the others.
+// cellBuilder merges the latencies of a cell's valid runs and of its excluded runs separately.
 type cellBuilder struct {
 	*Cell
 	counted map[string]*hist.Dist
@@ -112,11 +110,11 @@ func (b *builder) addPath(path, side string) error {
 			b.problem("%v", err)
 		}
 		for _, d := range dropped {
-			b.problem("an attempt of block %d was dropped, all configurations of it: %s", d.Block, d.Why)
+			b.problem("one attempt at block %d was discarded for all configurations: %s", d.Block, d.Why)
 		}
 		for _, c := range dir.Study.Cells {
 			if !slices.ContainsFunc(runs, func(r *result.Run) bool { return r.Manifest.Cell == c.Name }) {
-				b.problem("%s has no run", c.Name)
+				b.problem("%s has no runs", c.Name)
 			}
 		}
 		blocks := map[int]bool{}
@@ -124,10 +122,10 @@ func (b *builder) addPath(path, side string) error {
 			blocks[r.Manifest.Block] = true
 		}
 		if own := dir.Study.OwnBlocks(); len(blocks) < own {
-			b.problem("the study %s has runs of %d of its %d blocks; loadgen study goes on with it", dir.Study.Name, len(blocks), own)
+			b.problem("study %s has runs for only %d of its %d blocks; resume it with loadgen study", dir.Study.Name, len(blocks), own)
 		}
 		if len(superseded) > 0 {
-			b.problem("%d earlier attempts were moved aside and are not read: %s", len(superseded), strings.Join(superseded, ", "))
+			b.problem("%d superseded attempts were ignored: %s", len(superseded), strings.Join(superseded, ", "))
 		}
 	}
 	b.excludeBlocks(runs)
@@ -139,8 +137,8 @@ func (b *builder) addPath(path, side string) error {
 	return nil
 }
 
-// unseen returns those runs that are not in the report yet. A result may be named twice,
-// through a link or as part of its study.
+// unseen returns the runs that have not been added yet. The same run can be given twice, for
+// example through a symbolic link, or both by itself and as part of its study.
 func (b *builder) unseen(runs []*result.Run, side string) []*result.Run {
 	return slices.DeleteFunc(runs, func(r *result.Run) bool {
 		path, err := filepath.Abs(r.Dir)
@@ -154,8 +152,8 @@ func (b *builder) unseen(runs []*result.Run, side string) []*result.Run {
 	})
 }
 
-// withoutLinks resolves the links in that part of an absolute path which exists: a packed run
-// has no directory on disk.
+// withoutLinks resolves symbolic links in the longest existing prefix of an absolute path. The full
+// path may not exist, because an archived run has no directory on disk.
 func withoutLinks(path string) (string, error) {
 	resolved, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -165,7 +163,7 @@ func withoutLinks(path string) (string, error) {
 	return resolved, err
 }
 
-// damage notes files that are not as they were written.
+// corruption records an error about a corrupt result file.
 func (b *builder) corruption(err error) {
 	b.problem("%v", err)
 	b.analysis.Corruption = errors.Join(b.analysis.Corruption, err)
@@ -175,16 +173,16 @@ func (b *builder) problem(format string, args ...any) {
 	b.analysis.Problems = append(b.analysis.Problems, fmt.Sprintf(format, args...))
 }
 
-// cell finds or makes the cell of a run, and its group.
+// cell returns the cell that a run belongs to, creating the cell and its group if necessary.
 func (b *builder) cell(r *result.Run, dir *result.Dir, side string) (*cellBuilder, error) {
 	m := r.Manifest
 	options, err := flatten(m.Options)
 	if err != nil {
-		return nil, fmt.Errorf("%s: options: %w", r.Dir, err)
+		return nil, fmt.Errorf("%s: cannot parse the options in the manifest: %w", r.Dir, err)
 	}
 	parameters, err := flatten(m.Spec)
 	if err != nil {
-		return nil, fmt.Errorf("%s: spec: %w", r.Dir, err)
+		return nil, fmt.Errorf("%s: cannot parse the scenario parameters in the manifest: %w", r.Dir, err)
 	}
 	maps.DeleteFunc(parameters, func(name, _ string) bool { return !isParameter(name) })
 
@@ -210,8 +208,8 @@ func (b *builder) cell(r *result.Run, dir *result.Dir, side string) (*cellBuilde
 	return c, nil
 }
 
-// blockOf identifies the block of a run. A study is known by its directory,
-// since a name may be given again; a run on its own is in no study's block.
+// blockOf returns the block of a run. The study is identified by its directory, because study names
+// are not unique. Block.Study is empty for a standalone run.
 func blockOf(r *result.Run) Block {
 	b := Block{Number: r.Manifest.Block}
 	if r.Manifest.Study != "" {
@@ -220,8 +218,8 @@ func blockOf(r *result.Run) Block {
 	return b
 }
 
-// isParameter reports whether a tag is a scenario's parameter, which must be equal for cells
-// to be compared. The seed need not be: it differs between blocks on purpose.
+// isParameter reports whether a scenario parameter must be equal for cells to be comparable. This
+// is true of every parameter except the seed, which differs between blocks on purpose.
 func isParameter(name string) bool {
 	return name != "seed" && !strings.HasSuffix(name, ".seed")
 }
@@ -244,22 +242,21 @@ func cellLabel(m result.Manifest, study *result.Study, side string) string {
 	return label
 }
 
-// spoil notes the blocks of a study in which the load of some configuration was not the
-// one asked for, or its run was interrupted. Such a block is dropped whole, for all
-// configurations of the scenario: what disturbed one run of it may have disturbed the
-// others, and dropping them one by one would choose between them by their outcome.
+// excludeBlocks records the blocks that contain an invalid or interrupted run. Such a block is
+// excluded for all configurations of the scenario: whatever disturbed one run may have disturbed
+// the others, and excluding runs individually would bias the comparison.
 //
-// Note: a run that failed or that this machine cannot make takes no other with it. It
-// has no outcome, and where one configuration never works the others are compared.
+// A run that failed, or that this machine does not support, does not exclude its block. The other
+// configurations can then be compared even if one configuration never works.
 func (b *builder) excludeBlocks(runs []*result.Run) {
 	for _, r := range runs {
 		if s := r.Manifest.Status(); r.Manifest.Study != "" && (s == result.Invalid || s == result.Interrupted) {
-			b.excluded[blockKey(r)] = fmt.Sprintf("block does not count: %s is %s in it, and a block counts for all configurations or none", r.Manifest.Config, s)
+			b.excluded[blockKey(r)] = fmt.Sprintf("block excluded: the run of %s is %s, so its block is excluded for all configurations", r.Manifest.Config, s)
 		}
 	}
 }
 
-// spoilKey names a block of one scenario and load.
+// blockKey identifies the block of a run within its scenario and load.
 func blockKey(r *result.Run) string {
 	block := blockOf(r)
 	return strings.Join([]string{block.Study, fmt.Sprint(block.Number), r.Manifest.Scenario, r.Manifest.Pace, r.Manifest.Pressure}, "\x00")
@@ -302,7 +299,7 @@ func mergeAll(into, from map[string]*hist.Dist) {
 	}
 }
 
-// finish completes the report once all runs are in.
+// finish computes the comparisons and conclusions after all runs have been added.
 func (b *builder) finish() *Analysis {
 	for _, c := range b.order {
 		slices.SortStableFunc(c.Runs, func(x, y *Run) int { return x.Block.compare(y.Block) })
@@ -331,7 +328,8 @@ func (b *builder) finish() *Analysis {
 	return b.analysis
 }
 
-// planned returns how many runs the studies of a cell want of it. A run on its own is one.
+// planned returns the number of runs that the studies planned for a cell. Each standalone run adds
+// one.
 func (b *builder) planned(c *Cell) int {
 	n := 0
 	var studies []string
@@ -348,8 +346,8 @@ func (b *builder) planned(c *Cell) int {
 	return max(n, len(c.Runs))
 }
 
-// primary returns the primary metrics of the studies that some run has. One that none
-// has is a problem, which names the metrics that there are.
+// primary returns the studies' primary metrics that at least one run measured. For every other
+// primary metric it records a problem that lists the available metrics.
 func (b *builder) primary() (names []string, metrics []result.Metric) {
 	for _, s := range b.analysis.Studies {
 		for _, name := range s.Primary {
@@ -362,14 +360,14 @@ func (b *builder) primary() (names []string, metrics []result.Metric) {
 			case err != nil:
 				b.problem("study %s: primary metric: %v", s.Name, err)
 			default:
-				b.problem("study %s: primary metric %s: no run has it; there are %s, each with %s", s.Name, name, strings.Join(b.analysis.tags(), ", "), statisticNames())
+				b.problem("study %s: no run measured the primary metric %s; available are %s, each with %s", s.Name, name, strings.Join(b.analysis.tags(), ", "), statisticNames())
 			}
 		}
 	}
 	return names, metrics
 }
 
-// tags lists the tags of all groups and the rates that are measured.
+// tags lists the latency tags of all groups, and the rate metrics of the closed-loop groups.
 func (r *Analysis) tags() []string {
 	var out []string
 	for _, g := range r.Groups {
@@ -394,8 +392,7 @@ func statisticNames() string {
 	return strings.Join(names, ", ")
 }
 
-// separateChecks moves the B cells of A/A pairs and controls out of the
-// columns.
+// separateChecks moves the second cell of each A/A pair and control from g.Cells to g.Checks.
 func (b *builder) separateChecks(g *Group) {
 	byName := map[string]*Cell{}
 	for _, c := range g.Cells {
@@ -417,7 +414,7 @@ func (b *builder) separateChecks(g *Group) {
 	g.Cells = slices.DeleteFunc(g.Cells, func(c *Cell) bool { return hidden[c] })
 }
 
-// label makes the labels of a group's cells distinct.
+// label makes the labels of a group's cells unique.
 func label(g *Group) {
 	count := map[string]int{}
 	for _, c := range g.Cells {

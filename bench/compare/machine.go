@@ -9,8 +9,9 @@ import (
 	"commitlab/bench/host"
 )
 
-// machineKeys are the keys of a file. Results in which one differs are of different machines:
-// benchstat keeps them apart, and neither Gate nor Trend compares them.
+// MachineKeys returns the properties that identify a machine in the Go benchmark format. If two
+// results differ in any of them, benchstat puts them in separate tables, a gate does not compare
+// them, and a trend reports the change of machine.
 func MachineKeys(h host.Facts) []MachineKey {
 	return []MachineKey{
 		{"goos", h.OS}, {"goarch", h.Arch}, {"pkg", "commitlab/bench"}, {"cpu", h.CPUModel},
@@ -18,20 +19,21 @@ func MachineKeys(h host.Facts) []MachineKey {
 	}
 }
 
-// machineChange lists what makes two machines different ones for a benchmark.
+// machineChange describes the MachineKeys in which b differs from a, or returns "" if there are
+// none.
 func machineChange(a, b host.Facts) string {
 	var differ []string
 	of := MachineKeys(b)
 	for i, f := range MachineKeys(a) {
 		if f.Value != of[i].Value {
-			differ = append(differ, fmt.Sprintf("%s was %s and is %s", f.Name, cmp.Or(f.Value, "unknown"), cmp.Or(of[i].Value, "unknown")))
+			differ = append(differ, fmt.Sprintf("%s changed from %s to %s", f.Name, cmp.Or(f.Value, "unknown"), cmp.Or(of[i].Value, "unknown")))
 		}
 	}
 	return strings.Join(differ, ", ")
 }
 
-// otherMachine states in which of the keys that benchstat keeps results apart by two results
-// differ; "" if they are of the same machine, or were run together.
+// otherMachine describes how the machines of two unpaired results differ. It returns "" if they are
+// the same or if the analysis is paired.
 func (r *Analysis) otherMachine() string {
 	if !r.Unpaired {
 		return ""

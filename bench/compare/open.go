@@ -11,8 +11,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// open opens the study or run at path. A file of a study or run stands for its
-// directory. Everything else is an error that names what is there instead.
+// Open opens the study or run directory at path. The path may also be the study file, manifest or
+// latency log inside such a directory. For any other path, the error describes what was found.
 func Open(path string) (*result.Dir, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -23,7 +23,7 @@ func Open(path string) (*result.Dir, error) {
 		case result.StudyFile, result.ManifestFile, result.LatencyFile:
 			return Open(filepath.Dir(path))
 		}
-		return nil, fmt.Errorf("result %s: it is a file; want the directory of a study (with %s) or of a run (with %s)",
+		return nil, fmt.Errorf("result %s: this is a file; expected the directory of a study (with %s) or of a run (with %s)",
 			path, result.StudyFile, result.ManifestFile)
 	}
 	if !hasFile(path, result.StudyFile) && !hasFile(path, result.ManifestFile) {
@@ -32,18 +32,19 @@ func Open(path string) (*result.Dir, error) {
 	return result.Open(path)
 }
 
-// noRuns explains why there is nothing to report of a study.
+// noRuns returns the error for a study directory that contains no runs.
 func noRuns(path, study string) error {
 	if hasFile(path, archivedReport) {
-		return fmt.Errorf("result %s: the runs of the study %s were not kept, only its report: %s", path, study, filepath.Join(path, archivedReport))
+		return fmt.Errorf("result %s: the runs of study %s were not kept; only its report is available: %s", path, study, filepath.Join(path, archivedReport))
 	}
-	return fmt.Errorf("result %s: the study %s has no run yet", path, study)
+	return fmt.Errorf("result %s: study %s has no runs yet", path, study)
 }
 
-// archivedReport is what scripts/reference.sh leaves beside a study.
+// archivedReport is the name of the text report that scripts/reference.sh saves with a study.
 const archivedReport = "report.txt"
 
-// notAResult explains what is missing, and names results close by.
+// notAResult returns the error for a directory that is neither a study nor a run. The error lists
+// any subdirectories that are.
 func notAResult(path string) error {
 	entries, err := os.ReadDir(path)
 	if err != nil {
@@ -56,10 +57,10 @@ func notAResult(path string) error {
 			below = append(below, child)
 		}
 	}
-	text := fmt.Sprintf("want a directory with %s (a study) or %s (a run), got one with neither and %d entries",
+	text := fmt.Sprintf("expected a directory with %s (a study) or %s (a run), but neither is among its %d entries",
 		result.StudyFile, result.ManifestFile, len(entries))
 	if len(below) > 0 {
-		text += "; results in it: " + strings.Join(below, ", ")
+		text += "; these subdirectories are results: " + strings.Join(below, ", ")
 	}
 	return fmt.Errorf("result %s: %s", path, text)
 }
@@ -69,8 +70,7 @@ func hasFile(dir, name string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// bare takes operation and path off an error of the os package, where the
-// caller names the path already.
+// withoutPath unwraps an fs.PathError, for callers whose own message already contains the path.
 func withoutPath(err error) error {
 	var p *fs.PathError
 	if errors.As(err, &p) {

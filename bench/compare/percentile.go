@@ -6,17 +6,16 @@ import (
 	"commitlab/bench/hist"
 )
 
-// Statistic is one column of a latency table.
+// Statistic is a percentile that is reported and compared for every latency distribution.
 type Statistic struct {
-	Name    string  // p50 … max
+	Name    string  // such as "p50" or "max"
 	Percent float64 // 100 is the maximum
 }
 
-// Statistics are the columns in their order.
+// Statistics lists the reported percentiles in ascending order.
 var Statistics = []Statistic{{"p50", 50}, {"p99", 99}, {"p99.9", 99.9}, {"p99.99", 99.99}, {"max", 100}}
 
-// at returns the latency in nanoseconds that percent of the operations did not
-// exceed, NaN without operations; see package hist.
+// Percentile returns the given percentile of d in nanoseconds, or NaN if d is empty.
 func Percentile(d *hist.Dist, percent float64) float64 {
 	v, ok := d.Percentile(percent)
 	if !ok {
@@ -25,7 +24,7 @@ func Percentile(d *hist.Dist, percent float64) float64 {
 	return float64(v)
 }
 
-// mean returns the mean latency in nanoseconds, NaN without operations.
+// mean returns the mean of d in nanoseconds, or NaN if d is empty.
 func mean(d *hist.Dist) float64 {
 	v, ok := d.Mean()
 	if !ok {
@@ -34,7 +33,7 @@ func mean(d *hist.Dist) float64 {
 	return v
 }
 
-// values returns the latency at each of Statistics.
+// Percentiles returns the value of d at each of Statistics, in nanoseconds.
 func Percentiles(d *hist.Dist) []float64 {
 	out := make([]float64, len(Statistics))
 	for i, s := range Statistics {
@@ -43,15 +42,15 @@ func Percentiles(d *hist.Dist) []float64 {
 	return out
 }
 
-// tailsPerDecade is how finely a curve is drawn.
+// tailsPerDecade is the number of points that a percentile curve has per power of ten.
 const tailsPerDecade = 20
 
-// tailAt returns the i-th tail of a curve: 1, 1.12, 1.26, … 10, … A tail of t
-// is the percentile that one of t operations exceeds.
+// TailAt returns the position t of the i-th point of a percentile curve: 1, 1.12, 1.26 and so on.
+// At position t, one in t operations is slower, so 1000 corresponds to p99.9.
 func TailAt(i int) float64 { return math.Pow(10, float64(i)/tailsPerDecade) }
 
-// curve returns the latency at each tail that the distribution is large enough
-// for: a tail of t needs t operations.
+// Curve returns the latencies of d in nanoseconds at TailAt(0), TailAt(1) and so on, up to the
+// position that equals the number of operations in d.
 func Curve(d *hist.Dist) []float64 {
 	n := float64(d.Count())
 	if n == 0 {
@@ -65,8 +64,8 @@ func Curve(d *hist.Dist) []float64 {
 	return out
 }
 
-// spread returns the smallest and largest value of a statistic over the shown
-// runs, one of Statistics by its index.
+// Range returns the smallest and largest per-run value of a percentile, in nanoseconds, and the
+// number of runs that have one. The argument statistic is an index into Statistics.
 func (c *Cell) Range(tag string, statistic int) (low, high float64, n int) {
 	for _, r := range c.ShownRuns() {
 		l := r.Latency[tag]
@@ -83,9 +82,9 @@ func (c *Cell) Range(tag string, statistic int) (low, high float64, n int) {
 	return low, high, n
 }
 
-// thin reports whether a percentile rests on fewer independent samples than it takes.
-// Runs are independent of each other, so their samples add up. Of a run that is too short
-// to measure how its slow operations cluster, all operations count.
+// TooFewSamples reports whether a percentile of the cell is based on too few independent samples to
+// be reliable. Runs are independent, so their sample counts add up. If a run is too short to
+// measure how its slow operations cluster, all its operations count as independent.
 func (c *Cell) TooFewSamples(tag, percentile string) bool {
 	var have, need float64
 	for _, r := range c.ShownRuns() {

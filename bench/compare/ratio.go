@@ -6,8 +6,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// ratios evaluates the ratios that the studies ask for, each from its own runs. A
-// report on two results that were not run together has none.
+// ratios evaluates the ratios that the study files request, each from the runs of its own study. An
+// unpaired analysis has no such ratios.
 func (b *builder) ratios() {
 	if b.analysis.Unpaired {
 		return
@@ -18,7 +18,7 @@ func (b *builder) ratios() {
 			var err error
 			var of, to []*Run
 			p.Of, p.OfMetric, of, err = b.askedRuns(b.studyPaths[i], asked.Of, p)
-			p.ToMetric, to = p.OfMetric, of // each of which is divided by the same time or size, unless there is a To
+			p.ToMetric, to = p.OfMetric, of // without a To cell, each run is divided by a constant
 			if err == nil && asked.To != (result.CellMetric{}) {
 				p.To, p.ToMetric, to, err = b.askedRuns(b.studyPaths[i], asked.To, p)
 			}
@@ -32,8 +32,8 @@ func (b *builder) ratios() {
 	}
 }
 
-// askedRuns returns the runs of a cell in one study, by block, and notes in p if none
-// of them counts.
+// askedRuns returns the runs of a cell within one study, in block order. If the cell has no valid
+// run, askedRuns adds it to p.WithoutValidRuns.
 func (b *builder) askedRuns(study string, asked result.CellMetric, p *Comparison) (cell *Cell, m result.Metric, runs []*Run, err error) {
 	if m, err = result.ParseMetric(asked.Metric); err != nil {
 		return nil, m, nil, err

@@ -8,8 +8,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// readRun reads the files of one run and returns it with the distributions of its tags.
-// On an error the run holds what came before the damage, and does not count.
+// readRun reads the files of one run and returns its summary and its distributions by tag. If a
+// file is corrupt, readRun returns the error together with the data read so far, and marks the run
+// as excluded.
 func readRun(r *result.Run) (*Run, map[string]*hist.Dist, error) {
 	run := &Run{Dir: r.Dir, Manifest: r.Manifest, Latency: map[string]*RunLatency{}, Files: r, EndValues: endValues(r.Manifest)}
 	merged, err := r.Merge()
@@ -32,8 +33,8 @@ func readRun(r *result.Run) (*Run, map[string]*hist.Dist, error) {
 	return run, merged.Tags, err
 }
 
-// samples returns how many independent values each percentile of a tag rests on, nil
-// where it is not known.
+// samples returns the number of independent samples for each percentile of a tag, or nil if the
+// numbers are unknown.
 func (r *Run) samples(tag string) map[string]result.Samples {
 	if r.Summary == nil {
 		return nil
@@ -45,7 +46,7 @@ func (r *Run) samples(tag string) map[string]result.Samples {
 	return r.Summary.Ops[op].Of(kind).Samples
 }
 
-// dropped states why a run does not count, "" if it does.
+// exclusionReason returns the reason for excluding a run, or "" if the run is valid.
 func exclusionReason(m result.Manifest, err error) string {
 	switch {
 	case m.Status() != result.OK:
@@ -54,21 +55,21 @@ func exclusionReason(m result.Manifest, err error) string {
 		}
 		return string(m.Status())
 	case err != nil:
-		return "damaged: its files are not as they were written"
+		return "corrupt: its files are unreadable or have changed since they were written"
 	case len(m.Profiles) > 0:
-		return "profiled: " + strings.Join(m.Profiles, ", ") + " ran along"
+		return "profiled: measured with profiling enabled (" + strings.Join(m.Profiles, ", ") + ")"
 	}
 	return ""
 }
 
-// endValues flattens the end of a run for declared tables.
+// endValues flattens the end-of-run record into a map keyed by dotted JSON name.
 func endValues(m result.Manifest) map[string]string {
 	if m.End == nil {
 		return nil
 	}
 	raw, err := json.Marshal(m.End)
 	if err != nil {
-		return nil // it was read from JSON
+		return nil // cannot happen: the record was decoded from JSON
 	}
 	values, err := flatten(raw)
 	if err != nil {

@@ -7,11 +7,11 @@ import (
 	"commitlab/bench/result"
 )
 
-// joinShards returns an error if a shard of a study stands beside a result that is no other
-// shard of the same study, by the same build of loadgen. Those that are missing are a problem.
+// joinShards checks that, if any result is a shard, all results are distinct shards of the same
+// study and were made by the same build of loadgen. Missing shards are recorded as a problem.
 //
-// Note: nothing else is to be done for shards. Their blocks are numbered as in the whole
-// study, and all comparisons are within a block, and so within a machine.
+// Shards need no further merging. Their blocks are numbered as in the complete study, and runs are
+// compared only within a block, which always runs on one machine.
 func (b *builder) joinShards() error {
 	studies := b.analysis.Studies
 	first := slices.IndexFunc(studies, func(s result.Study) bool { return s.Shard != nil })
@@ -22,16 +22,16 @@ func (b *builder) joinShards() error {
 	for i, s := range studies {
 		switch {
 		case s.Shard == nil || !s.SamePlan(studies[first]):
-			return fmt.Errorf("%s is no shard of the study in %s: the study, its cells or the build of loadgen differ", b.studyPaths[i], b.studyPaths[first])
+			return fmt.Errorf("%s is not a shard of the study in %s: the study definition, its cells or the loadgen build differ", b.studyPaths[i], b.studyPaths[first])
 		case paths[s.Shard.Number] != "":
-			return fmt.Errorf("%s and %s are both shard %s: the same blocks would count twice; name only one of them", paths[s.Shard.Number], b.studyPaths[i], s.Shard)
+			return fmt.Errorf("%s and %s are both shard %s, so the same blocks would be counted twice; specify only one of them", paths[s.Shard.Number], b.studyPaths[i], s.Shard)
 		}
 		paths[s.Shard.Number] = b.studyPaths[i]
 	}
 	for _, c := range b.order {
 		for _, r := range c.Runs {
 			if !slices.Contains(b.studyPaths, r.Block.Study) {
-				return fmt.Errorf("%s is no shard of the study in %s: it is a single run", r.Dir, b.studyPaths[first])
+				return fmt.Errorf("%s is not a shard of the study in %s: it is a single run", r.Dir, b.studyPaths[first])
 			}
 		}
 	}

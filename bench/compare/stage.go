@@ -8,19 +8,21 @@ import (
 	"commitlab/bench/result"
 )
 
-// stage is one stage of a schedule in all runs that a cell shows.
+// Stage is one stage of a load schedule, such as a step or a ramp, combined over several runs.
 type Stage struct {
-	result.Stage               // Due and InTime are sums; the limits are those of the first run
-	length       time.Duration // of all runs together
+	result.Stage               // Due and InTime are totals; the time range is that of the first run
+	length       time.Duration // total over all runs
 	tails        []*result.Tail
 }
 
-// offered and achieved are rates of the operations due in the stage: of all, and of those
-// that ended before it did.
-func (s *Stage) Offered() float64  { return float64(s.Due) / s.length.Seconds() }
+// Offered returns the number of operations per second that were scheduled during the stage.
+func (s *Stage) Offered() float64 { return float64(s.Due) / s.length.Seconds() }
+
+// Achieved returns the number of operations per second that were scheduled during the stage and
+// finished before it ended.
 func (s *Stage) Achieved() float64 { return float64(s.InTime) / s.length.Seconds() }
 
-// stages returns the stages of the schedule in their order; none where its rate is constant.
+// Stages returns the stages of the cell's load schedule in order, or nil if the rate was constant.
 func (c *Cell) Stages() []*Stage { return stagesOf(c.ShownRuns()) }
 
 func stagesOf(runs []*Run) []*Stage {
@@ -41,6 +43,7 @@ func stagesOf(runs []*Run) []*Stage {
 	return all
 }
 
+// Stages returns the stages of the run's load schedule, or nil if the rate was constant.
 func (r *Run) Stages() []result.Stage {
 	if r.Manifest.End == nil {
 		return nil
@@ -48,8 +51,9 @@ func (r *Run) Stages() []result.Stage {
 	return r.Manifest.End.Stages
 }
 
-// stagedOp returns the operation that has times by stage: the one that workers do, which
-// need not be the one that the scenario is about. "" if there is none.
+// StagedOp returns the name of the operation whose latencies are recorded per stage, or "" if there
+// is none. This is the operation that the workers perform, which may differ from the scenario's
+// main operation.
 func StagedOp[T any](latency map[string]T) string {
 	for tag := range latency {
 		name, _ := SplitTag(tag)
@@ -60,7 +64,7 @@ func StagedOp[T any](latency map[string]T) string {
 	return ""
 }
 
-// stageTags returns the tags of the operations of single stages, stage by stage.
+// StageTags returns the tags of the per-stage latency distributions, in stage order.
 func (g *Group) StageTags() []string {
 	var tags []string
 	for _, c := range g.Cells {
@@ -77,8 +81,8 @@ func (g *Group) StageTags() []string {
 	return tags
 }
 
-// ratesOf returns the offered and the achieved rate of an operation, or of a stage of it, per
-// second.
+// RatesOf returns the offered and achieved operations per second of the run or, if op refers to one
+// stage of the schedule, of that stage.
 func (r *Run) RatesOf(op string) (offered, achieved float64) {
 	_, name, ok := result.StageOf(op)
 	if !ok {
@@ -87,7 +91,7 @@ func (r *Run) RatesOf(op string) (offered, achieved float64) {
 	return stageRates([]*Run{r}, name)
 }
 
-// ratesOf is the same of all runs that the cell shows.
+// RatesOf is like [Run.RatesOf], but combines the runs that ShownRuns returns.
 func (c *Cell) RatesOf(op string) (offered, achieved float64) {
 	_, name, ok := result.StageOf(op)
 	if !ok {

@@ -8,9 +8,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// Tags returns the tags that any cell of the group has, the primary operation
-// first. The hiccup meter is left out, the parts of bystanders, and operations
-// that may occur and did not.
+// Tags returns the latency tags of the group's cells, starting with those of the main operation. It
+// omits the hiccup meter, tags that cover only a subset of an operation, and optional operations
+// that never occurred.
 func (g *Group) Tags() []string {
 	set := map[string]bool{}
 	for _, c := range g.Cells {
@@ -28,13 +28,13 @@ func (g *Group) Tags() []string {
 	return tags
 }
 
-// has reports whether any cell recorded anything under the tag.
+// HasTag reports whether any cell of the group recorded a latency under the tag.
 func (g *Group) HasTag(tag string) bool {
 	return slices.ContainsFunc(g.Cells, func(c *Cell) bool { return c.Latency[tag].Count() > 0 })
 }
 
-// isPart reports whether a tag is of operations that another tag has too: one of the two
-// parts of a bystander, those around an event, or a stage of the schedule.
+// isPart reports whether a tag covers a subset of another tag's operations: those inside or outside
+// a disturbance, those around an event, or those in one stage of the schedule.
 func isPart(tag string) bool {
 	op, _ := SplitTag(tag)
 	_, _, bystander := result.BystanderOf(op)
@@ -43,7 +43,7 @@ func isPart(tag string) bool {
 	return bystander || around || stage
 }
 
-// splitTag is the reverse of result.Tag. The hiccup meter's tag has no kind.
+// SplitTag is the inverse of result.Tag. The kind is empty for the tag of the hiccup meter.
 func SplitTag(tag string) (op string, kind result.Kind) {
 	i := strings.LastIndexByte(tag, '.')
 	if i < 0 {
@@ -52,7 +52,7 @@ func SplitTag(tag string) (op string, kind result.Kind) {
 	return tag[:i], result.Kind(tag[i+1:])
 }
 
-// tagOf returns the tag that a metric is a statistic of.
+// TagOf returns the tag of the distribution that metric m is computed from.
 func TagOf(m result.Metric) string {
 	if m.Op == "" {
 		return result.HiccupTag
@@ -60,17 +60,17 @@ func TagOf(m result.Metric) string {
 	return result.Tag(m.Op, m.Kind)
 }
 
-// metricOf is a statistic of a tag's distribution.
+// MetricOf returns the metric for one statistic, such as "p99", of a tag's distribution.
 func MetricOf(tag, statistic string) result.Metric {
 	op, kind := SplitTag(tag)
-	if kind == "" { // the hiccup meter
+	if kind == "" { // the hiccup meter has no operation
 		op = ""
 	}
 	return result.Metric{Op: op, Kind: kind, Statistic: statistic}
 }
 
-// compareTags orders by operation, the primary one first, and then by kind as
-// result.Kinds has them.
+// compareTags orders tags by operation, with the primary operation first, and then by their
+// position in result.Kinds.
 func compareTags(primary, x, y string) int {
 	xo, xk := SplitTag(x)
 	yo, yk := SplitTag(y)
@@ -86,6 +86,6 @@ func compareTags(primary, x, y string) int {
 	return slices.Index(result.Kinds, xk) - slices.Index(result.Kinds, yk)
 }
 
-// disturbance reports whether a kind is about the generator and the machine, and
-// not of what a configuration does.
+// IsGeneratorDelay reports whether a kind of latency describes the load generator and the machine,
+// rather than the configuration under test.
 func IsGeneratorDelay(k result.Kind) bool { return k == result.Slip || k == result.Lag }

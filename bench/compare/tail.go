@@ -2,7 +2,8 @@ package compare
 
 import "commitlab/bench/result"
 
-// tail returns where the time of the slowest operations of the shown runs went.
+// Tail returns the causes of the slowest operations, merged over the runs that ShownRuns returns.
+// It returns nil if no run recorded them.
 func (c *Cell) Tail() *result.Tail {
 	var tails []*result.Tail
 	for _, r := range c.ShownRuns() {
@@ -13,9 +14,9 @@ func (c *Cell) Tail() *result.Tail {
 	return mergeTails(tails)
 }
 
-// mergeTails puts the tails of several runs together, nil where none is known. Shares are
-// weighted by the time beyond the threshold of each run, base rates by their samples; the
-// threshold is the highest.
+// mergeTails merges the tail analyses of several runs, and returns nil if all are nil. Each share
+// is weighted by the run's time above its threshold, and each base rate by the run's number of
+// samples. The merged threshold is the highest one.
 func mergeTails(tails []*result.Tail) *result.Tail {
 	var all *result.Tail
 	share, base, sampled := map[string]float64{}, map[string]float64{}, map[string]float64{}

@@ -11,8 +11,7 @@ import (
 	"commitlab/bench/stat"
 )
 
-// Trend is how the figures of one study went from one result of it to the next, and where
-// they changed their level.
+// Trend shows how the metrics of a repeated study developed over time, and where they changed.
 type Trend struct {
 	Changes  int // number of change points in all series
 	Series   []Series
@@ -20,9 +19,9 @@ type Trend struct {
 	Groups   []*Group
 }
 
-// series is one metric of a configuration in all results that have it, in order of time. A
-// result is one value, the median of its blocks: they share the state of the machine, and
-// are no independent witnesses of a change.
+// Series is one metric of one configuration across results, in chronological order. Each result
+// contributes a single value, the median of its blocks, because the blocks of one result share the
+// state of the machine and are not independent evidence of a change.
 type Series struct {
 	Group         *Group
 	Configuration string
@@ -32,30 +31,30 @@ type Series struct {
 	Changes       []stat.ChangePoint
 }
 
-// origin is the result that a value is from.
+// Origin identifies the result that a value of a Series comes from.
 type Origin struct {
 	Name    string // base name of the result directory
 	Start   time.Time
 	Machine host.Facts
 }
 
-// chance is how often a series without a change shows one.
+// FalseAlarmRate is the probability of reporting a change in a series that has none.
 const FalseAlarmRate = 0.01
 
-// NewTrend reads the results of a study that was run again and again, in any order. Without
-// metrics it follows the primary ones of the studies.
+// NewTrend reads repeated results of one study, given in any order, and finds the change points of
+// the named metrics. If metrics is empty, it uses the primary metrics of the studies.
 func NewTrend(metrics []string, paths ...string) (*Trend, error) {
 	b, err := read(false, paths)
 	if err != nil {
 		return nil, err
 	}
 	if len(b.analysis.Studies) == 0 {
-		return nil, fmt.Errorf("trend: %s and others are single runs: want directories of studies", paths[0])
+		return nil, fmt.Errorf("trend: %s is a single run; specify study directories", paths[0])
 	}
 	for i := range b.analysis.Studies {
 		s := &b.analysis.Studies[i]
 		if s.Shard != nil {
-			return nil, fmt.Errorf("trend: %s is shard %s of a study: want whole studies, since each result is one value", b.studyPaths[i], s.Shard)
+			return nil, fmt.Errorf("trend: %s is shard %s of a study; specify complete studies, because each result contributes one value", b.studyPaths[i], s.Shard)
 		}
 		if len(metrics) > 0 {
 			s.Primary = metrics
@@ -64,7 +63,8 @@ func NewTrend(metrics []string, paths ...string) (*Trend, error) {
 	return b.trend(), nil
 }
 
-// trend finds the changes. It needs no comparison of configurations.
+// trend builds a series for each configuration and primary metric, without comparing
+// configurations.
 func (b *builder) trend() *Trend {
 	_, metrics := b.primary()
 	t := &Trend{Groups: b.analysis.Groups, Problems: b.analysis.Problems}
@@ -75,7 +75,8 @@ func (b *builder) trend() *Trend {
 				if !g.hasMetric(m) || slices.ContainsFunc(t.Series, func(s Series) bool {
 					return s.Group == g && s.Configuration == c.Config && s.Metric == m
 				}) {
-					continue // of other defaults, which are part of the trend
+					// One series covers a configuration even if its default options changed.
+					continue
 				}
 				if s := b.collect(g, c.Config, m); len(s.Values) > 0 {
 					t.Series = append(t.Series, s)
@@ -87,7 +88,7 @@ func (b *builder) trend() *Trend {
 	return t
 }
 
-// follow collects the values of a metric and finds its changes.
+// collect gathers the values of a metric in chronological order and finds their change points.
 func (b *builder) collect(g *Group, config string, m result.Metric) Series {
 	s := Series{Group: g, Configuration: config, Metric: m}
 	byStudy := map[string][]*Run{}
@@ -121,7 +122,7 @@ func (b *builder) started(path string) time.Time {
 	return b.analysis.Studies[slices.Index(b.studyPaths, path)].Start
 }
 
-// verdict is whether a change of the metric is for the better.
+// Verdict returns Better or Worse, depending on the direction of change point c.
 func (s *Series) Verdict(c stat.ChangePoint) Verdict {
 	if (c.Ratio > 1) == (s.Metric.Kind == result.Rate) {
 		return Better
@@ -129,7 +130,8 @@ func (s *Series) Verdict(c stat.ChangePoint) Verdict {
 	return Worse
 }
 
-// level is the median from one change to the next.
+// Level returns the median of the values between the change point with the given index and the next
+// one. The index -1 selects the values before the first change point.
 func (s *Series) Level(change int) float64 {
 	from, to := 0, len(s.Values)
 	if change >= 0 {
@@ -141,7 +143,7 @@ func (s *Series) Level(change int) float64 {
 	return stat.Median(s.Values[from:to])
 }
 
-// machine states what else changed with the result at which a level begins.
+// MachineChange describes how the machine changed at change point c, or returns "" if it did not.
 func (s *Series) MachineChange(c stat.ChangePoint) string {
 	return machineChange(s.From[c.At-1].Machine, s.From[c.At].Machine)
 }

@@ -10,9 +10,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// history is a builder with twelve results of one study, which was run once a day, the last
-// result first. The figures of seven blocks each have so much noise, and a third of it comes
-// with the day; from one result on they are slower by a factor.
+// history returns a builder with twelve daily results of one study, newest first. Each result has
+// seven blocks. Runs vary by noise, and days by a third of that. Starting with result number from,
+// latencies are multiplied by factor.
 func history(random *rand.Rand, noise float64, from int, factor float64) *builder {
 	const results, blocks = 12, 7
 	b := newBuilder()
@@ -39,10 +39,10 @@ func history(random *rand.Rand, noise float64, from int, factor float64) *builde
 	return b
 }
 
-// Goal: a slow-down of 10 % at the seventh of twelve results is found there, and none in
-// twelve equal ones. Method: 100 histories of each kind go through all that follows the
-// reading of files, with runs that differ by 3 %, as on a machine of one's own.
-func TestSimulatedTrendFindsASlowDownAtItsPlace(t *testing.T) {
+// A 10 % slowdown at the seventh of twelve results must be found at that result, and unchanged
+// series must show no change. The test simulates 100 histories of each kind, with the 3 %
+// run-to-run noise of a dedicated machine.
+func TestTrend_LocatesASlowdown(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 5))
 	const all = 100
 	placed, near, chances := 0, 0, 0
@@ -59,8 +59,8 @@ func TestSimulatedTrendFindsASlowDownAtItsPlace(t *testing.T) {
 			near++
 		}
 	}
-	t.Logf("of %d slow-downs %d were found at their place and %d beside it; %d changes in as many equal histories", all, placed, near, chances)
+	t.Logf("of %d slowdowns, %d were located exactly and %d one result off; %d false changes in as many unchanged histories", all, placed, near, chances)
 	if placed < all*90/100 || placed+near < all*95/100 || chances > all*3/100 {
-		t.Errorf("%d at their place, %d beside it, %d by chance, of %d each", placed, near, chances, all)
+		t.Errorf("%d located exactly, %d one result off, %d false changes, out of %d each", placed, near, chances, all)
 	}
 }

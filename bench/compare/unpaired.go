@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// pairSides puts each cell of side B behind the same configuration of side A.
+// pairSides reorders the cells so that each cell of side B follows the same configuration of side
+// A.
 func pairSides(g *Group) {
 	rank := map[string]int{}
 	for i, c := range g.Cells {
@@ -23,14 +24,14 @@ func pairSides(g *Group) {
 	})
 }
 
-// side returns the cells of side "A" or "B" of Compare.
+// side returns the cells of side "A" or "B" of an unpaired analysis.
 func (g *Group) side(name string) []*Cell {
 	return slices.DeleteFunc(slices.Clone(g.Cells), func(c *Cell) bool { return c.Side != name })
 }
 
-// counterpart returns the cell of side A that one of side B is compared with: that of the
-// same configuration or, where each side has one configuration only, that one. Nil if there
-// is none.
+// counterpart returns the cell of side A that cell c of side B is compared with, or nil. This is
+// the cell with the same configuration name or, if each side has just one configuration, the only
+// cell of side A.
 func (g *Group) counterpart(c *Cell) *Cell {
 	a := g.side("A")
 	for _, other := range a {
@@ -44,7 +45,7 @@ func (g *Group) counterpart(c *Cell) *Cell {
 	return nil
 }
 
-// explainSides notes in each group what Compare does not compare, and why.
+// explainSides fills in the NotCompared field of each group of an unpaired analysis.
 func explainSides(groups []*Group) {
 	for _, g := range groups {
 		a, b := g.side("A"), g.side("B")
@@ -56,13 +57,14 @@ func explainSides(groups []*Group) {
 		}
 		for _, c := range b {
 			if len(a) > 0 && g.counterpart(c) == nil {
-				g.NotCompared = append(g.NotCompared, fmt.Sprintf("%s is not compared: the other result has no configuration of this name, and several others.", c.Label))
+				g.NotCompared = append(g.NotCompared, fmt.Sprintf("%s is not compared: the other result has no configuration with this name.", c.Label))
 			}
 		}
 	}
 }
 
-// lacking states why a side has no cell in the group: what differs in its most similar load.
+// whyNoCell explains why one side has no cell in the group, by listing how that side's most similar
+// load differs.
 func (g *Group) whyNoCell(side string, groups []*Group) string {
 	var least []string
 	for _, other := range groups {
@@ -71,7 +73,7 @@ func (g *Group) whyNoCell(side string, groups []*Group) string {
 		}
 		var differ []string
 		for _, d := range Differences([]map[string]string{g.load(), other.load()}) {
-			differ = append(differ, fmt.Sprintf("%s is %s here and %s there", d.Name, cmp.Or(d.Values[0], "none"), cmp.Or(d.Values[1], "none")))
+			differ = append(differ, fmt.Sprintf("%s is %s instead of %s", d.Name, cmp.Or(d.Values[1], "none"), cmp.Or(d.Values[0], "none")))
 		}
 		if least == nil || len(differ) < len(least) {
 			least = differ
@@ -83,11 +85,11 @@ func (g *Group) whyNoCell(side string, groups []*Group) string {
 	return fmt.Sprintf("result %s has no run under the same load: %s.", side, strings.Join(least, ", "))
 }
 
-// load returns what must be equal for cells to be compared, by name.
+// load returns the settings that must be equal for cells to be comparable, keyed by name.
 func (g *Group) load() map[string]string {
 	load := map[string]string{"rate": g.Pace, "pressure": g.Pressure, "workers": fmt.Sprint(g.Workers)}
 	for name, value := range g.Parameters {
-		if name != "writers" { // as many as workers
+		if name != "writers" { // duplicates "workers"
 			load[name[strings.LastIndexByte(name, '.')+1:]] = value
 		}
 	}

@@ -7,17 +7,19 @@ import (
 	"commitlab/bench/result"
 )
 
-// Verdict is what a study can say about one configuration, its base and one metric.
+// Verdict is the result of comparing one configuration with its base on one metric.
 type Verdict string
 
-// The verdicts. Which one it is follows from the interval of the ratio, the noise
-// floor and the checks of the study alone:
+// The verdict depends only on the confidence interval of the ratio, the noise floor and the study's
+// controls:
 //
-//   - Better, Worse: the interval excludes 1 and lies outside of the noise floor, and p,
-//     corrected for the primary metrics of the group, is at most 0.05.
-//   - NoDifference: the whole interval is within the margin, or within the noise floor
-//     and ±25 %, and no control was missed.
-//   - NotTold: everything else. The reason is stated.
+//   - Better or Worse: the interval excludes 1 and lies outside the noise floor, and the
+//
+// p-value, corrected for the group's primary metrics, is at most 0.05.
+//   - NoDifference: the interval lies within Margin, or within both the noise floor and
+//
+// MaxNoise, and no control was missed.
+//   - Inconclusive: all other cases. Conclusion.Reason gives the cause.
 const (
 	Better       Verdict = "better"
 	Worse        Verdict = "worse"
@@ -25,27 +27,29 @@ const (
 	Inconclusive Verdict = "inconclusive"
 )
 
-// margin is the change that counts as none: an interval within ±5 % is no difference.
+// Margin is the relative change that is considered negligible. A confidence interval within ±5 %
+// gives the verdict NoDifference.
 const Margin = 0.05
 
-// widest is the largest change that counts as none because the noise floor holds it. Without
-// it a machine that is noisy enough would show that all configurations are equal.
+// MaxNoise is the largest relative change that can be dismissed as noise. Without this limit, a
+// very noisy machine would make all configurations appear equal.
 const MaxNoise = 0.25
 
-// Conclusion is a verdict with what it rests on. Ratios are configuration by base; a
-// figure that does not exist is NaN.
+// Conclusion is a verdict together with the values that support it. Ratios are the configuration's
+// value divided by the base's value. A value that does not exist is NaN.
 type Conclusion struct {
 	Group         *Group
 	Metric        result.Metric
 	Configuration string
 	Base          string
 	Verdict       Verdict
-	Reason        string // why nothing is concluded
+	Reason        string // why the verdict is Inconclusive
 
 	Ratio, Low, High    float64
-	FloorLow, FloorHigh float64 // what the base differs from itself by (A/A)
-	// Smallest is the smallest difference that the study would have found in nine of ten
-	// repetitions, as a ratio above 1; NaN if a larger one was found without a conclusion.
+	FloorLow, FloorHigh float64 // noise floor: confidence interval of the A/A pair
+	// Detectable is the minimum detectable effect: the smallest change that the study would detect
+	// nine times out of ten, as a ratio above 1. It is NaN if the measured change is larger than
+	// this estimate and the verdict is still Inconclusive.
 	Detectable float64
 	Blocks     int
 
@@ -53,8 +57,9 @@ type Conclusion struct {
 	Comparison *Comparison
 }
 
-// conclude draws the conclusions of a group: every configuration with its base, by
-// every primary metric that the group has, or would have with own times.
+// conclude returns a conclusion for each configuration and each primary metric that the group
+// measured. A metric that is missing only because own time was unavailable gets an inconclusive
+// verdict.
 func (g *Group) conclude(primary []result.Metric) []Conclusion {
 	var out []Conclusion
 	for _, c := range g.Cells {
@@ -71,8 +76,8 @@ func (g *Group) conclude(primary []result.Metric) []Conclusion {
 	return out
 }
 
-// hasMetric reports whether the runs of the group have a figure of the metric, judged
-// or not. In open loop the rate is what was asked for, and no figure.
+// hasMetric reports whether any run of the group, valid or not, measured metric m. In an open loop
+// the rate is an input, so it is not a measured metric.
 func (g *Group) hasMetric(m result.Metric) bool {
 	if !g.Closed && (m.Kind == result.Rate || m.Kind == result.Period) {
 		return false
@@ -87,7 +92,8 @@ func (g *Group) hasMetric(m result.Metric) bool {
 	return false
 }
 
-// noOwnTime states why a run of the group lacks a metric that needs own times; "" if none does.
+// noOwnTime explains why own time, which metric m requires, was unavailable in a run of the group.
+// It returns "" if m does not require own time or if all runs have it.
 func (g *Group) noOwnTime(m result.Metric) string {
 	needsOwn := m.Kind == result.Own || m.Kind == result.Sojourn && !g.Closed
 	if m.Op != g.Primary || !needsOwn {
@@ -119,7 +125,7 @@ func (g *Group) conclusion(c, base *Cell, m result.Metric) Conclusion {
 	if !p.Enough {
 		out.Reason = fmt.Sprintf("too few blocks (%d of %d)", p.SampleSize(), p.Needed)
 		if why := g.LateReason(m); why != "" {
-			out.Reason += "; the others are not judged: " + why
+			out.Reason += "; the other blocks are not comparable: " + why
 		}
 		return out
 	}
@@ -131,23 +137,23 @@ func (g *Group) conclusion(c, base *Cell, m result.Metric) Conclusion {
 	out.Detectable = detectable(p, floorLow, floorHigh)
 	out.Verdict, out.Reason = decide(p, floorLow, floorHigh)
 	if out.Verdict == NoDifference && g.missedControl(base, m) {
-		out.Verdict, out.Reason = Inconclusive, "the control's delay was not found"
+		out.Verdict, out.Reason = Inconclusive, "the delay injected into the control was not detected"
 	}
 	if out.Verdict == Inconclusive && p.change() >= out.Detectable {
-		out.Detectable = nan // so large a change was found and did not show
+		out.Detectable = nan // a change this large was measured and is still inconclusive
 	}
 	return out
 }
 
-// smallest returns the smallest difference that a comparison would have shown, as a ratio
-// above 1. A change that exceeds the noise by half the width of the interval clears it,
-// unless the estimate is off by as much; a simulation finds more than nine of ten.
+// detectable returns the minimum detectable effect of a comparison, as a ratio above 1. It is the
+// noise floor plus half the width of the confidence interval, on a logarithmic scale. In
+// simulations, more than nine out of ten changes of this size are detected.
 func detectable(p *Comparison, floorLow, floorHigh float64) float64 {
 	half := math.Log(p.High/p.Low) / 2
 	return math.Exp(half + math.Max(math.Log(floorHigh), -math.Log(floorLow)))
 }
 
-// decide applies the rules of the verdicts.
+// decide returns the verdict for a comparison and, if it is Inconclusive, the reason.
 func decide(p *Comparison, floorLow, floorHigh float64) (Verdict, string) {
 	up, down := Worse, Better
 	if p.OfMetric.Kind == result.Rate {
@@ -164,15 +170,14 @@ func decide(p *Comparison, floorLow, floorHigh float64) (Verdict, string) {
 	case excludes && !p.Differs():
 		return Inconclusive, fmt.Sprintf("p is %.2g after correction for multiple comparisons", p.Adjusted)
 	case excludes:
-		return Inconclusive, "it is not clear of the noise floor"
+		return Inconclusive, "the confidence interval overlaps the noise floor"
 	}
 	return Inconclusive, reasonIncludesNoChange
 }
 
-// bothDirections is the reason that needs no words beside "better or worse".
-const reasonIncludesNoChange = "the interval holds both directions"
+const reasonIncludesNoChange = "the confidence interval includes zero change"
 
-// missing states why two cells were not compared by a metric.
+// whyNotCompared explains why there is no comparison of two cells on metric m.
 func (g *Group) whyNotCompared(c, base *Cell, m result.Metric) string {
 	for _, cell := range []*Cell{base, c} {
 		if cell.NoValidRuns {
@@ -180,7 +185,7 @@ func (g *Group) whyNotCompared(c, base *Cell, m result.Metric) string {
 		}
 	}
 	if why := g.LateReason(m); why != "" {
-		return "not judged: " + why
+		return "response times are not comparable: " + why
 	}
 	if why := g.noOwnTime(m); why != "" && !g.hasMetric(m) {
 		return "own time is not available: " + why
@@ -188,5 +193,6 @@ func (g *Group) whyNotCompared(c, base *Cell, m result.Metric) string {
 	return reasonNoCommonBlock
 }
 
-// notOfBoth is the reason that more blocks do not mend.
-const reasonNoCommonBlock = "no block has it of both"
+// reasonNoCommonBlock is the only reason for an inconclusive verdict that running more blocks would
+// not remove.
+const reasonNoCommonBlock = "no block measured this metric for both configurations"

@@ -11,11 +11,11 @@ import (
 	"commitlab/bench/stat"
 )
 
-// simulatedRun gives the figure of a run of a cell, in nanoseconds, by block.
+// simulatedRun returns a cell's latency in the given block, in nanoseconds.
 type simulatedRun func(block int) float64
 
-// simulate makes a study whose runs are never written, of a base, its A/A twin and
-// other cells. It goes through everything that follows the reading of files.
+// simulate analyzes an in-memory study with a base configuration, its A/A twin and further cells.
+// It exercises every step of the analysis except reading files.
 func simulate(blocks int, base, twin simulatedRun, others ...simulatedRun) *Analysis {
 	return simulated(blocks, base, twin, others...).finish()
 }
@@ -53,8 +53,9 @@ func simulated(blocks int, base, twin simulatedRun, others ...simulatedRun) *bui
 	return b
 }
 
-// noisy draws runs on a machine whose speed changes from block to block, with a
-// standard deviation of noise between runs of a block and a factor of the cell.
+// noisy returns a generator of cells on a machine whose speed varies between blocks. Runs within a
+// block vary with the logarithmic standard deviation noise, and factor scales the latencies of a
+// cell.
 func noisy(random *rand.Rand, blocks int, noise float64) func(factor float64) simulatedRun {
 	levels := make([]float64, blocks+1)
 	for i := range levels {
@@ -65,10 +66,9 @@ func noisy(random *rand.Rand, blocks int, noise float64) func(factor float64) si
 	}
 }
 
-// Goal: a difference that is claimed is real. Method: 200 studies in which nothing
-// differs, each of two configurations besides the base and two primary metrics, go
-// through the whole of the conclusions.
-func TestSimulatedStudiesWithoutDifferenceClaimNone(t *testing.T) {
+// At most 5 % of studies without a real difference may report one. The test simulates 200 such
+// studies, each with three configurations and two primary metrics.
+func TestConclusions_RarelyReportAFalseDifference(t *testing.T) {
 	const studies = 200
 	for _, blocks := range []int{8, 12} {
 		random := rand.New(rand.NewPCG(1, uint64(blocks)))
@@ -96,10 +96,10 @@ func TestSimulatedStudiesWithoutDifferenceClaimNone(t *testing.T) {
 	}
 }
 
-// Goal: what a study states as the smallest difference that would show, shows. Method: 200
-// studies with an injected slowdown of 10 %; of those that state a smaller change, nine
-// of ten must find it, and none may find the opposite.
-func TestSimulatedDelayIsFoundWhereTheStudySaysItWould(t *testing.T) {
+// The stated minimum detectable effect must be accurate. The test simulates 200 studies with a 10 %
+// slowdown. Of the conclusions that state a smaller minimum detectable effect, 90 % must detect the
+// slowdown, and no conclusion may report an improvement.
+func TestConclusions_DetectTheMinimumDetectableEffect(t *testing.T) {
 	random := rand.New(rand.NewPCG(2, 2))
 	could, found := 0, 0
 	for range 200 {
@@ -117,13 +117,13 @@ func TestSimulatedDelayIsFoundWhereTheStudySaysItWould(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d conclusions state that they could find 10 %%, %d did", could, found)
+	t.Logf("%d conclusions have a minimum detectable effect below 10 %%; %d detected the slowdown", could, found)
 	if could < 50 || float64(found) < 0.9*float64(could) {
-		t.Errorf("%d of %d conclusions that could find 10 %% did, want at least 90 %% of at least 50", found, could)
+		t.Errorf("%d of %d sufficiently sensitive conclusions detected the slowdown, want at least 90 %% of at least 50", found, could)
 	}
 }
 
-func TestVerdicts(t *testing.T) {
+func TestVerdict_FollowsIntervalAndNoiseFloor(t *testing.T) {
 	const us = 1e3
 	always := func(values ...float64) simulatedRun {
 		return func(block int) float64 { return values[(block-1)%len(values)] }
@@ -140,7 +140,7 @@ func TestVerdicts(t *testing.T) {
 		"within the margin":   {7, steady, always(1005*us, 1001*us, 994*us), steady, NoDifference, ""},
 		"within the floor":    {7, steady, always(1100 * us), always(900*us, 1200*us), NoDifference, ""},
 		"within a wide floor": {7, steady, always(1000*us, 1500*us, 800*us), always(500*us, 2000*us), Inconclusive, reasonIncludesNoChange},
-		"overlaps the floor":  {7, steady, always(1300*us, 1350*us), always(900*us, 1320*us), Inconclusive, "it is not clear of the noise floor"},
+		"overlaps the floor":  {7, steady, always(1300*us, 1350*us), always(900*us, 1320*us), Inconclusive, "the confidence interval overlaps the noise floor"},
 		"large and noisy":     {6, steady, always(4000*us, 4000*us, 4000*us, 4000*us, 4000*us, 1500*us), always(900*us, 1600*us), Inconclusive, "p is 0.062 after correction for multiple comparisons"},
 		"either direction":    {7, steady, always(700*us, 1400*us, 900*us), steady, Inconclusive, reasonIncludesNoChange},
 		"too few blocks":      {3, steady, always(43 * us), steady, Inconclusive, "too few blocks (3 of 6)"},
@@ -154,31 +154,32 @@ func TestVerdicts(t *testing.T) {
 			t.Errorf("%s: %q has no minimum detectable effect", name, describe(got))
 		}
 		if got.Verdict == Inconclusive && max(got.Ratio, 1/got.Ratio) >= got.Detectable {
-			t.Errorf("%s: %q: so large a change was found and did not show", name, describe(got))
+			t.Errorf("%s: %q: an inconclusive change exceeds the stated minimum detectable effect", name, describe(got))
 		}
 	}
 }
 
-// A scenario with more writers than processors was left out of the conclusions in silence.
-func TestScenarioWithoutOwnTimeIsNotTold(t *testing.T) {
+// With more workers than CPUs there is no own time. The scenario must still get a conclusion that
+// gives this reason.
+func TestVerdict_IsInconclusiveWithoutOwnTime(t *testing.T) {
 	same := func(int) float64 { return 1000 }
 	b := simulated(8, same, same, same)
 	for _, c := range b.order {
 		for _, r := range c.Runs {
-			r.Manifest.End.Accounting = &result.Accounting{Why: "64 workers on 2 processors"}
+			r.Manifest.End.Accounting = &result.Accounting{Why: "64 workers on 2 CPUs"}
 		}
 	}
 	got := b.finish().Groups[0].conclude([]result.Metric{
 		{Op: "append", Kind: result.Own, Statistic: "p99"}, {Op: "lookup", Kind: result.Own, Statistic: "p50"},
 	})
-	if len(got) != 1 || got[0].Verdict != Inconclusive || got[0].Reason != "own time is not available: 64 workers on 2 processors" {
-		t.Errorf("got %+v, want one conclusion that names the reason", got)
+	if len(got) != 1 || got[0].Verdict != Inconclusive || got[0].Reason != "own time is not available: 64 workers on 2 CPUs" {
+		t.Errorf("got %+v, want one inconclusive verdict that gives the reason", got)
 	}
 }
 
-// Goal: the A/A pairs of a study share the level, and a pair whose blocks all agree spoils it
-// however many there are.
-func TestPairsShareTheLevel(t *testing.T) {
+// The significance level is divided among a study's A/A pairs, but a pair that differs in the same
+// direction in every block always fails.
+func TestFailsAA_DividesSignificanceLevelAmongPairs(t *testing.T) {
 	base := []float64{1, 1, 1, 1, 1, 1, 1, 1}
 	allHigher := []float64{1.01, 1.1, 1.2, 1.3, 1.4, 1.5, 1.6, 1.7}
 	oneLower := append([]float64{0.99}, allHigher[1:]...) // p = 0.016
@@ -189,7 +190,7 @@ func TestPairsShareTheLevel(t *testing.T) {
 	}{{oneLower, 1, true}, {oneLower, 4, false}, {allHigher, 4, true}, {allHigher, 100, true}} {
 		p := Comparison{Comparison: stat.Paired(base, c.again, Confidence)}
 		if p.Adjusted = p.P; p.failsAA(c.pairs) != c.want {
-			t.Errorf("p = %.3f among %d pairs: want spoiled %v", p.P, c.pairs, c.want)
+			t.Errorf("p = %.3f among %d pairs: want failsAA to be %v", p.P, c.pairs, c.want)
 		}
 	}
 }

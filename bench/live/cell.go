@@ -13,36 +13,40 @@ import (
 	"commitlab/bench/result"
 )
 
-// message is what the process of a cell sends: first where its profiles are, then each interval.
+// message is sent from a study's child process to the view. The first message holds the address of
+// the profile server, and each later one holds a measurement interval.
 type message struct {
-	Profiles string // address
+	Profiles string // address of the child's profile server
 	Tick     result.Tick
-	Counters json.RawMessage // of Tick
+	Counters json.RawMessage // Tick.Counters as JSON
 }
 
-// Send offers the profiles of this process on a loopback port until it ends, and returns what
-// sends the intervals of its run to the View whose Receive reads w.
+// Send connects a child process to the View whose Receive method reads the other end of w. It
+// serves this process's profiles on a loopback port until the process exits, and returns a function
+// that sends one measurement interval.
 func Send(w io.Writer) (func(result.Tick), error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	go func() { _ = http.Serve(listener, debug()) }() // ends with the process
+	go func() { _ = http.Serve(listener, debug()) }() // runs until the process exits
 	to := gob.NewEncoder(w)
 	if err := to.Encode(message{Profiles: listener.Addr().String()}); err != nil {
 		return nil, err
 	}
 	return func(t result.Tick) {
 		m := message{Tick: t}
-		m.Counters, _ = json.Marshal(t.Counters)                          // the result has it, or the error
-		m.Tick.Counters, m.Tick.Stages, m.Tick.Bystanders = nil, nil, nil // not shown
-		_ = to.Encode(m)                                                  // nobody watches any more, and the run goes on
+		// The result writer reports any error.
+		m.Counters, _ = json.Marshal(t.Counters)
+		m.Tick.Counters, m.Tick.Stages, m.Tick.Bystanders = nil, nil, nil // not used by the view
+		// The run continues even if the view is closed.
+		_ = to.Encode(m)
 	}, nil
 }
 
-// Receive takes what the process of a cell sends, until it ends.
+// Receive reads the messages that a child process writes with Send, until r ends.
 func (v *View) Receive(r io.Reader) {
-	defer io.Copy(io.Discard, r) // whatever went wrong, the process must not wait
+	defer io.Copy(io.Discard, r) // the child must never block on a full pipe
 	defer v.measuredBy(http.HandlerFunc(noRun))
 	from := gob.NewDecoder(r)
 	for {
@@ -66,14 +70,14 @@ func (v *View) measuredBy(profiles http.Handler) {
 }
 
 func noRun(w http.ResponseWriter, _ *http.Request) {
-	http.Error(w, "No run is on. Profiles are of the process that measures: ask again during a run, or use loadgen run, which is one long run.", http.StatusServiceUnavailable)
+	http.Error(w, "No run is in progress, so there is no process to profile. Try again during a run, or use loadgen run for a single long run.", http.StatusServiceUnavailable)
 }
 
 func proxy(address string) http.Handler {
 	p := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
 	p.ErrorLog = log.New(io.Discard, "", 0)
 	p.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) {
-		http.Error(w, "The run ended before its profile did: ask for fewer seconds, or use loadgen run.", http.StatusBadGateway)
+		http.Error(w, "The run ended before the profile was complete. Request fewer seconds, or use loadgen run for a single long run.", http.StatusBadGateway)
 	}
 	return p
 }

@@ -1,19 +1,23 @@
-// Package live shows runs while they are on: a page, Prometheus metrics, and the profiles of the
-// process that measures, all on one listener.
+// Package live serves a web page, Prometheus metrics and profiles for benchmark runs that are in
+// progress.
 //
-//	loadgen run                                      loadgen study
-//	measure ─ result.Tick ─► View                    View ◄─ Receive ◄─ stdout ─ Send ◄─ result.Tick ─ measure
-//	                                                   └─── /debug/ ──────────► the cell's process
+//	loadgen run                     loadgen study
+//	measure ─ result.Tick ─► View   View ◄─ Receive ◄─ stdout ─ Send ◄─ result.Tick ─ measure
+//	                                  └─── /debug/ ──────────► the child process
 //
-//	/                 what is on, what is left, latencies, rate and heat map; asks for more by itself
-//	/metrics          the same distributions as native histograms, summed over the runs of a cell
-//	/debug/pprof/     net/http/pprof
-//	/debug/fgprof     wall-clock profiles
+//	/                 progress, latencies, rate and heat map; updates automatically
+//	/metrics          the latencies as native histograms, summed over each cell's runs
+//	/debug/pprof/     net/http/pprof for the measuring process
+//	/debug/fgprof     wall-clock profiles of the measuring process
 //
-// All figures come from the intervals that a run hands to its result anyway (result.Tick), a few
-// in a second. Nothing here is on the path of an operation, and no package that measures
-// imports this one: without --listen there is no View, and the same code runs.
+// All values come from the completed intervals (result.Tick) that a run records anyway, a few times
+// per second. The live view adds nothing to the hot path. No measuring package imports this one, so
+// the same code runs with and without --listen.
 //
-// Who reaches the listener can read the command line and take profiles, which costs the run
-// processor time. An address without a host therefore means the loopback interface.
+// The page prefers own time, which is the duration of an operation excluding the time that its
+// thread waited for a CPU or was paused by the hypervisor, and sojourn time, which is the response
+// time that a first-in, first-out queue would have with these own times.
+//
+// Anyone who can reach the listener can read the command line and take profiles, which uses CPU
+// time during the run. An address without a host therefore binds to the loopback interface.
 package live

@@ -20,7 +20,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// plan opens a view of a study with two configurations, and begins its first run.
+// plan opens a view of a study with two configurations and begins its first run.
 func plan(t *testing.T) *View {
 	t.Helper()
 	v, err := Listen(":0")
@@ -36,7 +36,7 @@ func plan(t *testing.T) *View {
 	return v
 }
 
-// tick is the n-th interval of a run, in which 1,000 operations took 1 µs to 1 ms.
+// tick returns the n-th interval of a run, with 1,000 operations that took from 1 µs to 1 ms.
 func tick(n int) result.Tick {
 	d := new(hist.Dist)
 	for i := range int64(1000) {
@@ -69,7 +69,7 @@ func get(t *testing.T, v *View, path, accept string) (body string, h http.Header
 	return string(b), answer.Header
 }
 
-// metrics reads the metrics with Prometheus' own parser, in either of its formats.
+// metrics fetches the metrics in the given format and parses them with the Prometheus parser.
 func metrics(t *testing.T, v *View, accept string) map[string]*dto.MetricFamily {
 	t.Helper()
 	body, header := get(t, v, "/metrics", accept)
@@ -88,7 +88,7 @@ func metrics(t *testing.T, v *View, accept string) map[string]*dto.MetricFamily 
 
 const protobuf = "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited"
 
-func TestPrometheusReadsTheIntervals(t *testing.T) {
+func TestMetrics_AreReadableByPrometheus(t *testing.T) {
 	v := plan(t)
 	defer v.Close()
 	for n := range 3 {
@@ -108,7 +108,7 @@ func TestPrometheusReadsTheIntervals(t *testing.T) {
 		}
 	}
 
-	// The median, as histogram_quantile finds it: a bucket is 2.2 % wide.
+	// Find the median as histogram_quantile does. A bucket is 2.2 % wide.
 	h := metrics(t, v, protobuf)["loadgen_operation_duration_seconds"].GetMetric()[0].GetHistogram()
 	index, count, seen, delta := 0, int64(0), int64(0), h.GetPositiveDelta()
 	for _, span := range h.GetPositiveSpan() {
@@ -128,7 +128,7 @@ func TestPrometheusReadsTheIntervals(t *testing.T) {
 	t.Errorf("%d operations in all buckets, want 3000", seen)
 }
 
-func TestDashboardAsksForMetricsThatExist(t *testing.T) {
+func TestDashboard_UsesExistingMetrics(t *testing.T) {
 	v := plan(t)
 	defer v.Close()
 	v.Tick(tick(0))
@@ -151,8 +151,8 @@ func TestDashboardAsksForMetricsThatExist(t *testing.T) {
 	}
 }
 
-// The process of a cell sends what this one shows, and the profiles are its own.
-func TestStudyShowsWhatAnotherProcessMeasures(t *testing.T) {
+// The view shows the intervals that a child process sends, and serves the child's profiles.
+func TestReceive_ShowsChildProcessData(t *testing.T) {
 	v := plan(t)
 	defer v.Close()
 	from, to := io.Pipe()
@@ -175,12 +175,12 @@ func TestStudyShowsWhatAnotherProcessMeasures(t *testing.T) {
 	if body, _ := get(t, v, "/", ""); !strings.Contains(body, "<h2>append, rocketmq, block 1 of 1</h2>") || !strings.Contains(body, "500 µs") {
 		t.Errorf("the page does not show what was sent:\n%s", body)
 	}
-	if body, _ := get(t, v, "/debug/pprof/", ""); !strings.Contains(body, "No run is on") {
+	if body, _ := get(t, v, "/debug/pprof/", ""); !strings.Contains(body, "No run is in progress") {
 		t.Errorf("profiles without a run: %q", body)
 	}
 }
 
-func TestOpenPageGetsTheLastFigures(t *testing.T) {
+func TestClose_SendsFinalValuesToOpenPages(t *testing.T) {
 	v := plan(t)
 	v.Tick(tick(0))
 	v.Ended(result.Invalid, "the generator was late")
@@ -189,7 +189,7 @@ func TestOpenPageGetsTheLastFigures(t *testing.T) {
 	answer := make(chan string)
 	go func() {
 		w := httptest.NewRecorder()
-		v.figures(w, httptest.NewRequest("GET", "/figures?after="+version, nil))
+		v.content(w, httptest.NewRequest("GET", "/content?after="+version, nil))
 		answer <- w.Body.String()
 	}()
 	v.Close()
@@ -198,13 +198,13 @@ func TestOpenPageGetsTheLastFigures(t *testing.T) {
 	}
 }
 
-func TestAddressWithoutAHostIsLoopback(t *testing.T) {
+func TestListen_DefaultsToLoopback(t *testing.T) {
 	v, err := Listen(":0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer v.Close()
-	if where := v.Where(); !strings.HasPrefix(where, "watch it at http://127.0.0.1:") || strings.Contains(where, "warning") {
+	if where := v.Where(); !strings.HasPrefix(where, "live view: http://127.0.0.1:") || strings.Contains(where, "warning") {
 		t.Error(where)
 	}
 	if _, err := Listen(v.address); err == nil || !strings.Contains(err.Error(), "choose another port") {
@@ -220,9 +220,9 @@ func TestAddressWithoutAHostIsLoopback(t *testing.T) {
 	}
 }
 
-// Goal: the page is whole on a wide and on a narrow screen, by day and by night, while a run is on
-// and after the process has ended.
-func TestLivePageInABrowser(t *testing.T) {
+// The page must render correctly on wide and narrow screens, in light and dark themes, both during
+// a run and after the process has exited.
+func TestPage_RendersInBrowser(t *testing.T) {
 	b := pagetest.Start(t)
 	for _, width := range []int{1280, 400} {
 		for _, scheme := range []string{"light", "dark"} {

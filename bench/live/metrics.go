@@ -10,23 +10,23 @@ import (
 	"commitlab/bench/result"
 )
 
-// What Prometheus gets. Counts only ever grow while the process lives.
+// These are the Prometheus metrics. Counts never decrease during the life of the process.
 var (
 	durations = prometheus.NewDesc("loadgen_operation_duration_seconds",
-		"Times of operations in measured windows, by kind; see the package comment of bench/measure.", []string{"cell", "operation", "time"}, nil)
+		"Latency of operations during measurement. The time label is the kind of latency, as defined in package bench/measure.", []string{"cell", "operation", "time"}, nil)
 	hiccups = prometheus.NewDesc("loadgen_hiccup_seconds",
-		"How late a thread woke up that only sleeps: the noise of the machine.", []string{"cell"}, nil)
+		"Wake-up delay of an idle thread, which indicates scheduling noise on the machine.", []string{"cell"}, nil)
 	failures = prometheus.NewDesc("loadgen_failed_operations_total",
-		"Operations that returned an error; they are in no histogram.", []string{"cell"}, nil)
+		"Operations that returned an error. They are not included in any histogram.", []string{"cell"}, nil)
 	ended = prometheus.NewDesc("loadgen_runs_ended_total",
-		"Runs that have ended, by how.", []string{"cell", "status"}, nil)
+		"Finished runs, by status.", []string{"cell", "status"}, nil)
 	planned = prometheus.NewDesc("loadgen_runs_planned",
-		"Runs of the whole study.", nil, nil)
+		"Number of runs planned for the whole study.", nil, nil)
 	done = prometheus.NewDesc("loadgen_runs_done",
-		"Runs that are done, those of an earlier process included.", nil, nil)
+		"Number of finished runs, including those from before the study was resumed.", nil, nil)
 )
 
-// collector makes the metrics when they are asked for.
+// collector generates the Prometheus metrics on each scrape.
 type collector struct{ *View }
 
 func (c collector) Describe(to chan<- *prometheus.Desc) {
@@ -42,7 +42,7 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(d, t, n, labels...)
 	}
 	number(planned, prometheus.GaugeValue, float64(c.total))
-	number(done, prometheus.GaugeValue, float64(c.behind))
+	number(done, prometheus.GaugeValue, float64(c.finished))
 	for _, cell := range c.cells {
 		if len(cell.histograms) > 0 {
 			number(failures, prometheus.CounterValue, float64(cell.failed), cell.Name)
@@ -60,15 +60,15 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// series names a distribution of a cell; that of the hiccup meter has no kind.
+// series identifies one latency distribution of a cell. The kind is empty for the hiccup meter.
 type series struct {
 	operation string
 	kind      result.Kind
 }
 
-// histogram is a distribution in the buckets of a native histogram: the i-th ends at
-// 2^(i/32) s, so that one is 2.2 % wide. A cell of ours, 0.1 % wide, is in the bucket that its
-// end is in.
+// histogram is a distribution in the bucket layout of a Prometheus native histogram. Bucket i ends
+// at 2^(i/32) seconds, so each bucket is 2.2 % wide. Each hist.Dist bucket, which is 0.1 % wide, is
+// assigned to the bucket that contains its upper bound.
 type histogram struct {
 	buckets map[int]int64
 	count   int64
@@ -80,7 +80,7 @@ const (
 	bucketsPerDoubled = 1 << schema
 )
 
-// record adds an interval of a distribution.
+// record adds the latencies of one interval to the histogram of series s.
 func (c *cell) record(s series, d *hist.Dist) {
 	mean, ok := d.Mean()
 	if !ok {

@@ -21,14 +21,14 @@ var pageText string
 
 var templates = template.Must(template.New("page").Parse(pageText))
 
-// pageData is what the template shows, in the order of the page.
+// pageData is the input of the page template, in page order.
 type pageData struct {
 	Style   template.CSS
 	Version int
-	Last    bool // the process is about to end
+	Last    bool // whether the process is about to exit
 	Title   string
 	State   string
-	Run     string // what is on, or was last
+	Run     string // name of the current or most recent run
 	Now     string
 	Columns []string
 	Rows    []row
@@ -41,29 +41,30 @@ type row struct {
 	Cells       []string
 }
 
-// group is the cells of one scenario.
+// group is the chart and legend for the cells of one scenario.
 type group struct {
-	Keys   []key
-	Figure template.HTML
+	Keys  []key
+	Chart template.HTML
 }
 
 type key struct{ Class, Label string }
 
-// redraw is the shortest time between two pictures of a page.
+// redraw is the minimum time between two updates of the page.
 const redraw = 500 * time.Millisecond
 
-// longestWait is how long a page waits for something new before it gets the same once more.
+// longestWait is how long a page request waits for new data before it receives the unchanged
+// content.
 const longestWait = 20 * time.Second
 
 func (v *View) page(w http.ResponseWriter, _ *http.Request) { v.render(w, "page") }
 
-// figures returns the page's content as soon as it is another than that of the version named
-// by "after", and at the latest when the process ends.
-func (v *View) figures(w http.ResponseWriter, r *http.Request) {
+// content serves the page's content by long polling. It responds as soon as the content differs
+// from the version in the "after" parameter, or when the process exits.
+func (v *View) content(w http.ResponseWriter, r *http.Request) {
 	if after, err := strconv.Atoi(r.FormValue("after")); err == nil {
 		v.await(r, after)
 	}
-	v.render(w, "figures")
+	v.render(w, "content")
 }
 
 func (v *View) await(r *http.Request, after int) {
@@ -88,7 +89,7 @@ func (v *View) await(r *http.Request, after int) {
 func (v *View) render(w http.ResponseWriter, name string) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = templates.ExecuteTemplate(w, name, v.data()) // the client has gone
+	_ = templates.ExecuteTemplate(w, name, v.data()) // fails only if the client has disconnected
 }
 
 func (v *View) data() pageData {
@@ -97,34 +98,34 @@ func (v *View) data() pageData {
 	p := pageData{Style: report.Style(), Version: v.version, Title: v.title, State: v.state()}
 	select {
 	case <-v.closing:
-		p.Last, p.State = true, fmt.Sprintf("loadgen has ended after %d of %d runs; these are its last figures", v.behind, v.total)
+		p.Last, p.State = true, fmt.Sprintf("loadgen has exited after %d of %d runs; these are the final values", v.finished, v.total)
 	default:
 	}
-	if v.on != nil {
-		v.on.show(&p, v.blocks)
+	if v.current != nil {
+		v.current.show(&p, v.blocks)
 	}
 	p.Groups = v.groups()
 	return p
 }
 
-// state is how far the command is.
+// state describes the progress of the command.
 func (v *View) state() string {
 	switch {
 	case v.done:
-		return fmt.Sprintf("the runs have ended, %d of %d are done; the report follows", v.behind, v.total)
-	case v.on == nil:
-		return "looking at the machine"
-	case v.behind == v.total && v.on.over:
+		return fmt.Sprintf("measurement has ended with %d of %d runs done; generating the report", v.finished, v.total)
+	case v.current == nil:
+		return "checking the machine"
+	case v.finished == v.total && v.current.over:
 		return "all runs have ended"
-	case v.behind == v.total:
-		return "a block that the machine spoiled is repeated"
-	case v.made == 0:
-		return fmt.Sprintf("run %d of %d", v.behind+1, v.total)
+	case v.finished == v.total:
+		return "repeating a block that was disturbed by the machine"
+	case v.finishedHere == 0:
+		return fmt.Sprintf("run %d of %d", v.finished+1, v.total)
 	}
-	return fmt.Sprintf("%d of %d runs done, about %s left", v.behind, v.total, v.left().Round(time.Second))
+	return fmt.Sprintf("%d of %d runs done, about %s left", v.finished, v.total, v.left().Round(time.Second))
 }
 
-// show adds a run.
+// show adds the run's status, latency table and heat map to the page.
 func (r *run) show(p *pageData, blocks int) {
 	p.Run = r.cell.scenario() + ", " + r.cell.Label
 	if r.block > 0 {
@@ -143,17 +144,18 @@ func (r *run) show(p *pageData, blocks int) {
 		p.Columns = append(p.Columns, s.Name)
 	}
 	for i := range r.ops {
-		for _, kind := range judged(r.ops[i]) {
+		for _, kind := range displayKinds(r.ops[i]) {
 			if r.ops[i].Of(kind).Count() == 0 {
 				continue
 			}
 			p.Rows = append(p.Rows, latencies("value", fmt.Sprintf("%s %s time", r.ops[i].Name, kind), r.ops[i].Of(kind)))
-			if i == 0 && !r.over { // the others are too few in an interval
+			if i == 0 && !r.over { // other operations have too few samples per interval
 				p.Rows = append(p.Rows, latencies("spread", "now", r.last.Ops[i].Of(kind)))
 			}
 		}
 	}
-	p.Heat = template.HTML(r.time.Chart(r.ops[0].Name+" service time", r.cell.class, 2)) // package chart escapes all names
+	// Package chart escapes all names.
+	p.Heat = template.HTML(r.time.Chart(r.ops[0].Name+" service time", r.cell.class, 2))
 }
 
 func rate(op result.OpTimes, length time.Duration) string {
@@ -172,7 +174,7 @@ func latencies(kind, label string, d *hist.Dist) row {
 	return r
 }
 
-// groups draws what was measured so far, each scenario by itself.
+// groups draws one percentile chart per scenario from all runs so far.
 func (v *View) groups() []group {
 	var out []group
 	var names []string
@@ -192,7 +194,7 @@ func (v *View) groups() []group {
 			f.Curves = append(f.Curves, chart.Curve{Name: c.Label, Class: c.class, Points: report.Points(&c.times)})
 			g.Keys = append(g.Keys, key{c.class, c.Label})
 		}
-		if g.Figure = template.HTML(f.SVG()); g.Figure != "" {
+		if g.Chart = template.HTML(f.SVG()); g.Chart != "" {
 			out = append(out, g)
 		}
 	}

@@ -17,34 +17,35 @@ import (
 	"commitlab/bench/profile"
 )
 
-// Listen serves a new View at address, such as 127.0.0.1:6060, until Close. Without a host that is
-// the loopback interface, and port 0 is any that is free. Without an address the View is nil.
+// Listen serves a new View at an address such as 127.0.0.1:6060 until Close is called. An empty
+// host means the loopback interface, and port 0 selects a free port. If address is empty, Listen
+// returns a nil View.
 func Listen(address string) (*View, error) {
 	if address == "" {
 		return nil, nil
 	}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return nil, fmt.Errorf("want an address with a port, such as 127.0.0.1:6060: %w", err)
+		return nil, fmt.Errorf("the address must include a port, as in 127.0.0.1:6060: %w", err)
 	}
 	if host == "" {
 		host = "127.0.0.1"
 	}
 	listener, err := net.Listen("tcp", net.JoinHostPort(host, port))
 	if err != nil {
-		return nil, fmt.Errorf("%w; choose another port, or 0 for any that is free", err)
+		return nil, fmt.Errorf("%w; choose another port, or use port 0 to select a free one", err)
 	}
 	v := &View{address: listener.Addr().String(), closing: make(chan struct{}), changed: make(chan struct{}), profiles: debug()}
 	v.server = &http.Server{Handler: v.handler(), ErrorLog: log.New(io.Discard, "", 0)}
-	go func() { _ = v.server.Serve(listener) }() // until Close
+	go func() { _ = v.server.Serve(listener) }() // runs until Close
 	return v, nil
 }
 
-// Where is the address of the page, with a warning if other machines may reach it.
+// Where returns a message with the URL of the page, and a warning if other machines can reach it.
 func (v *View) Where() string {
-	text := "watch it at http://" + v.address + "/"
+	text := "live view: http://" + v.address + "/"
 	if host, _, _ := net.SplitHostPort(v.address); !net.ParseIP(host).IsLoopback() {
-		text += "; warning: other machines can reach this address, read all figures and take profiles, which disturbs the run"
+		text += "; warning: other machines can reach this address, read all results and take profiles, which disturbs the run"
 	}
 	return text
 }
@@ -54,7 +55,7 @@ func (v *View) handler() http.Handler {
 	metrics.MustRegister(collector{v})
 	m := http.NewServeMux()
 	m.HandleFunc("GET /{$}", v.page)
-	m.HandleFunc("GET /figures", v.figures)
+	m.HandleFunc("GET /content", v.content)
 	m.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
 	m.HandleFunc("/debug/", func(w http.ResponseWriter, r *http.Request) {
 		v.mu.Lock()
@@ -78,10 +79,11 @@ func debug() http.Handler {
 	return m
 }
 
-// longestClose bounds the wait for those who are being answered: a profile may take minutes.
+// longestClose limits how long Close waits for requests in progress, because a profile can take
+// minutes.
 const longestClose = 300 * time.Millisecond
 
-// Close gives open pages the last figures and ends the listener.
+// Close sends the final values to open pages and stops the server.
 func (v *View) Close() {
 	if v == nil {
 		return
@@ -90,6 +92,6 @@ func (v *View) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), longestClose)
 	defer cancel()
 	if v.server.Shutdown(ctx) != nil {
-		_ = v.server.Close() // nothing is left to be lost
+		_ = v.server.Close() // only aborts the remaining requests
 	}
 }

@@ -14,53 +14,53 @@ import (
 	"commitlab/bench/result"
 )
 
-// View is what is known of the runs of a command while they are on. All methods are safe for
-// concurrent use; a nil View takes everything and keeps nothing.
+// View holds the state of a command's runs while they are in progress. Its methods are safe for
+// concurrent use. Plan, Begin, Tick, Ended, Done and Close do nothing on a nil View.
 type View struct {
 	server  *http.Server
 	address string
-	closing chan struct{} // closed when the process is about to end
+	closing chan struct{} // closed when the process is about to exit
 
-	mu       sync.Mutex // guards all below
-	version  int        // counts changes
+	mu       sync.Mutex // guards the fields below
+	version  int        // incremented on every change
 	changed  chan struct{}
-	profiles http.Handler // of the process that measures
+	profiles http.Handler // serves the profiles of the measuring process
 
-	title  string
-	blocks int
-	total  int  // runs that were planned
-	behind int  // of those, how many are done
-	made   int  // by this process
-	done   bool // no run follows
-	begun  time.Time
-	cells  []*cell
-	on     *run // the last one between runs and at the end; nil before the first
+	title        string
+	blocks       int
+	total        int  // number of planned runs
+	finished     int  // number of finished runs
+	finishedHere int  // number of runs finished by this process
+	done         bool // no further run will start
+	begun        time.Time
+	cells        []*cell
+	current      *run // current or most recent run; nil before the first
 }
 
-// cell is all runs of a cell, summed.
+// cell accumulates the results of all runs of one configuration in one scenario.
 type cell struct {
 	result.Cell
-	class  string    // its colour and line style
-	times  hist.Dist // of the kind shown, of the primary operation
+	class  string    // CSS class for color and line style
+	times  hist.Dist // displayed latencies of the main operation
 	kind   result.Kind
-	ended  map[result.Status]int // runs by how they ended
-	failed uint64                // operations
-	// histograms are all distributions for Prometheus.
+	ended  map[result.Status]int // number of finished runs by status
+	failed uint64                // number of failed operations
+	// histograms holds all latency distributions for export to Prometheus.
 	histograms map[series]*histogram
 }
 
-// run is one run.
+// run is the state of one benchmark run.
 type run struct {
 	cell  *cell
 	block int
 	over  bool
-	state string // why there is nothing to see, or how it ended
+	state string // why there is no data yet, or how the run ended
 	ops   []result.OpTimes
-	last  result.Tick // zero before the first
+	last  result.Tick // most recent interval; zero before the first
 	time  *report.Timeline
 }
 
-// Plan announces what the command is going to do.
+// Plan sets the title, the cells, and the numbers of blocks and runs that the command will execute.
 func (v *View) Plan(title string, cells []result.Cell, blocks, runs int) {
 	if v == nil {
 		return
@@ -79,7 +79,8 @@ func (v *View) Plan(title string, cells []result.Cell, blocks, runs int) {
 	}
 }
 
-// change locks the view; the function that it returns unlocks it and wakes those who wait.
+// change locks the view. The returned function unlocks it and wakes the requests that wait for an
+// update.
 func (v *View) change() (done func()) {
 	v.mu.Lock()
 	return func() {
@@ -90,8 +91,9 @@ func (v *View) change() (done func()) {
 	}
 }
 
-// Begin opens a run of a planned cell, with so many runs behind it.
-func (v *View) Begin(name string, block, behind int) {
+// Begin starts a run of the named cell, which must have been passed to Plan. The argument finished
+// is the number of runs that are already done.
+func (v *View) Begin(name string, block, finished int) {
 	if v == nil {
 		return
 	}
@@ -100,19 +102,19 @@ func (v *View) Begin(name string, block, behind int) {
 		v.begun = time.Now()
 	}
 	i := slices.IndexFunc(v.cells, func(c *cell) bool { return c.Name == name })
-	v.behind, v.on = max(v.behind, behind), &run{cell: v.cells[i], block: block, state: "set-up and warm-up"}
+	v.finished, v.current = max(v.finished, finished), &run{cell: v.cells[i], block: block, state: "setting up and warming up"}
 	if v.cells[i].Binary != nil {
-		v.on.state = "measured by another build of loadgen, whose figures are in the report"
+		v.current.state = "this run uses another build of loadgen; its results appear only in the report"
 	}
 }
 
-// Tick takes an interval of the run that is on. It keeps nothing of t.Ops.
+// Tick adds one measurement interval of the current run.
 func (v *View) Tick(t result.Tick) {
 	if v == nil {
 		return
 	}
 	defer v.change()()
-	r := v.on
+	r := v.current
 	if r.time == nil {
 		r.state = ""
 		r.time = report.NewTimeline(t.Ops[0].Name, t.To-t.From, time.Duration(r.cell.DurationNs), runtime.NumCPU())
@@ -128,10 +130,10 @@ func (v *View) Tick(t result.Tick) {
 	r.cell.add(t)
 }
 
-// add sums an interval.
+// add adds one measurement interval to the cell's totals.
 func (c *cell) add(t result.Tick) {
 	if c.kind == "" {
-		c.kind = judged(t.Ops[0])[0]
+		c.kind = displayKinds(t.Ops[0])[0]
 	}
 	c.times.Add(t.Ops[0].Of(c.kind))
 	c.failed += t.Failed
@@ -143,9 +145,10 @@ func (c *cell) add(t result.Tick) {
 	c.record(series{}, t.Hiccup)
 }
 
-// judged are the kinds of an operation that show most of the target and least of the
-// machine, without and with waiting, as far as they were recorded.
-func judged(op result.OpTimes) []result.Kind {
+// displayKinds returns the kinds of latency to display for an operation: one without queueing time
+// and, if recorded, one with it. It prefers own time and sojourn time, which depend least on the
+// machine.
+func displayKinds(op result.OpTimes) []result.Kind {
 	kinds := []result.Kind{result.Service}
 	if op.Own.Count() > 0 {
 		kinds[0] = result.Own
@@ -158,22 +161,22 @@ func judged(op result.OpTimes) []result.Kind {
 	return kinds
 }
 
-// Ended closes the run that is on.
+// Ended records that the current run has finished with the given status.
 func (v *View) Ended(status result.Status, reason string) {
 	if v == nil {
 		return
 	}
 	defer v.change()()
-	v.made++
-	v.behind = min(v.behind+1, v.total) // a block that is repeated was counted
-	v.on.cell.ended[status]++
-	v.on.over, v.on.state = true, "ended "+string(status)
+	v.finishedHere++
+	v.finished = min(v.finished+1, v.total) // the runs of a repeated block were already counted
+	v.current.cell.ended[status]++
+	v.current.over, v.current.state = true, "ended "+string(status)
 	if reason != "" {
-		v.on.state += ": " + reason
+		v.current.state += ": " + reason
 	}
 }
 
-// Done announces that no run follows, although some may be left.
+// Done records that no further run will start, even if some planned runs remain.
 func (v *View) Done() {
 	if v == nil {
 		return
@@ -182,12 +185,12 @@ func (v *View) Done() {
 	v.done = true
 }
 
-// left estimates how long the runs that are left will take, from those that were made.
+// left estimates the remaining time from the average duration of the runs so far.
 func (v *View) left() time.Duration {
-	return time.Since(v.begun) / time.Duration(max(v.made, 1)) * time.Duration(v.total-v.behind)
+	return time.Since(v.begun) / time.Duration(max(v.finishedHere, 1)) * time.Duration(v.total-v.finished)
 }
 
-// scenario is the name under which the study has the scenario: that of the cell without its
+// scenario returns the name of the cell's scenario in the study, which is the cell name without the
 // configuration.
 func (c *cell) scenario() string {
 	config, _, _ := strings.Cut(c.Label, " ")

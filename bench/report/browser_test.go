@@ -8,9 +8,9 @@ import (
 	"commitlab/bench/report/pagetest"
 )
 
-// Goal: a reader sees all of the page, on a wide and on a narrow screen, by day and by
-// night. Method: see package pagetest.
-func TestPageInABrowser(t *testing.T) {
+// The page must render correctly on wide and narrow screens, in light and dark themes. Package
+// pagetest describes the checks.
+func TestHTML_RendersInBrowser(t *testing.T) {
 	b := pagetest.Start(t)
 	reference, err := Load("../../results/reference-quick")
 	if err != nil {

@@ -5,12 +5,11 @@ import (
 	"strings"
 )
 
-// limits states what the figures do not show, as far as it holds for this
-// report.
+// caveats lists the limitations that apply to the results in this report.
 func (r *Report) caveats() []string {
 	out := []string{
-		"One machine, one disk, one moment: the ratios may be other on yours. Run the study there.",
-		"The largest value is a single operation; it says that such a thing happens and not how often.",
+		"These results come from one machine and one disk at one time. The ratios may differ on your hardware, so run the study there.",
+		"The maximum is a single operation. It shows that such a latency can occur, but not how often.",
 	}
 	closed, async, peers, pressed, compared := false, false, false, false, false
 	for _, g := range r.groups {
@@ -25,27 +24,27 @@ func (r *Report) caveats() []string {
 		}
 	}
 	if compared {
-		out = append(out, "Ratios are Hodges–Lehmann estimates over the blocks, with the exact 95 % interval of the signed-rank test. A ratio is no statement about the configuration beyond these blocks.")
+		out = append(out, "Ratios are Hodges–Lehmann estimates over the blocks, with the exact 95 % confidence interval of the signed-rank test. They apply only to the conditions under which these blocks ran.")
 	}
 	if peers {
-		out = append(out, "A peer is another program on another runtime, which generates its load there: its distance to the others is that of both, with its runtime's pauses in it, and not of one option.")
+		out = append(out, "An external program (a peer) generates its load in its own runtime. Its difference from the other configurations reflects the whole program and runtime, including runtime pauses, and not a single option.")
 	}
 	if closed {
-		out = append(out, "A closed loop slows down together with what it measures, so that a stall costs it one slow operation. Its percentiles do not show what a client that comes at its own time would see.")
+		out = append(out, "In a closed loop the load slows down when the store does, so a stall appears as only one slow operation. The percentiles therefore understate the latency that clients with their own schedule would see.")
 	}
 	if async {
-		out = append(out, "With asynchronous flush an operation ends before its message is on disk: a power cut loses what was not yet synced. Such figures do not compare with those of synchronous flush.")
+		out = append(out, "With asynchronous flush, an operation completes before its message is on disk, and a power failure loses the data that is not yet synced. Do not compare these results with those of synchronous flush.")
 	}
-	out = append(out, "The generator runs inside the process it measures and shares its processors; the share started late, lag and hiccups show how much that disturbed it.")
+	out = append(out, "The load generator runs in the measured process and shares its CPUs. The late starts, lag and hiccups under \"Generator and machine\" show how much the generator was delayed.")
 	met := r.cgroupUsage()
 	if met.hits > 0 {
-		out = append(out, fmt.Sprintf("While this was measured, the control group reached its memory limit %s: the kernel freed pages, of the store too, and that is in the figures.", plural(int(met.hits), "time")))
+		out = append(out, fmt.Sprintf("During the measurement, the cgroup reached its memory limit %s. The kernel reclaimed pages, including those of the store, and the results include that effect.", plural(int(met.hits), "time")))
 	}
 	if pressed {
-		return append(out, "What went on beside the load did what the table of pressure says, and no more; what it was meant to stand for may do otherwise.")
+		return append(out, "The background pressure consisted only of what the Pressure table lists. The real workload that it simulates may behave differently.")
 	}
 	if met.hits > 0 || met.shortOfMemory() {
 		return out
 	}
-	return append(out, "Nothing here was measured under memory pressure, on a full disk, or beside other load, unless the scenario says so.")
+	return append(out, "Nothing here was measured under memory pressure, on a full disk, or concurrently with other load, unless the scenario says so.")
 }

@@ -8,11 +8,11 @@ import (
 	"commitlab/bench/result"
 )
 
-// limitsMet is what the CPU quota and scarce memory cost all runs of a report together.
+// cgroupUsage sums CPU throttling and memory pressure over all runs of a report.
 type cgroupUsage struct {
 	result.Limits
-	hits     uint64 // of a memory limit
-	windowNs int64  // of the runs that have Limits
+	hits     uint64 // times that the memory limit was reached
+	windowNs int64  // total measured time of the runs that recorded Limits
 }
 
 func (r *Report) cgroupUsage() (m cgroupUsage) {
@@ -42,7 +42,7 @@ func (m *cgroupUsage) add(end *result.End) {
 	m.windowNs += end.WindowNs
 }
 
-// throttling is "" where no run has counted a period.
+// throttling describes the CPU throttling, or returns "" if no run recorded a quota period.
 func (m cgroupUsage) throttling() string {
 	if m.Periods == 0 {
 		return ""
@@ -50,13 +50,13 @@ func (m cgroupUsage) throttling() string {
 	return fmt.Sprintf("%d of %d periods throttled, %s", m.ThrottledPeriods, m.Periods, chart.Duration(float64(m.ThrottledNs)))
 }
 
-// shortOfMemory reports whether tasks waited for memory in more than 1 % of the measured time.
-// Short waits occur on any machine with a page cache.
+// shortOfMemory reports whether tasks waited for memory during more than 1 % of the measured time.
+// Shorter waits occur on any machine with a page cache.
 func (m cgroupUsage) shortOfMemory() bool { return m.MemoryWaitNs > m.windowNs/100 }
 
 func (m cgroupUsage) memoryPressure() string {
 	if m.MemoryWaitOf == "" {
 		return "not recorded"
 	}
-	return fmt.Sprintf("tasks of the %s waited %s for memory in %s measured", m.MemoryWaitOf, chart.Duration(float64(m.MemoryWaitNs)), chart.Duration(float64(m.windowNs)))
+	return fmt.Sprintf("tasks of the %s waited %s for memory during %s of measurement", m.MemoryWaitOf, chart.Duration(float64(m.MemoryWaitNs)), chart.Duration(float64(m.windowNs)))
 }

@@ -2,19 +2,20 @@ package report
 
 import "commitlab/bench/result"
 
-// drawnGroup is a group as compare.js reads it: distributions that readers may compare.
+// chartGroup holds the distributions of one group for the interactive chart in compare.js.
 type chartGroup struct {
 	Name string     `json:"name"`
 	Tags []chartTag `json:"tags"`
 }
 
-// drawnTag is one kind of latency of all configurations.
+// chartTag holds one latency distribution for each configuration.
 type chartTag struct {
 	Name   string        `json:"name"`
 	Series []chartSeries `json:"series"`
 }
 
-// drawnSeries is the latencies of one configuration at each tailAt, and the maximum.
+// chartSeries holds the latencies of one configuration at each compare.TailAt position, followed by
+// the maximum.
 type chartSeries struct {
 	Name  string  `json:"name"`
 	Class string  `json:"class"`

@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/stat"
 )
 
-// panels are the tags of an operation that its figures show: the times that depend least
-// on the machine, without and with waiting, as far as they were recorded.
+// panels returns the tags to chart for an operation: one without queueing time and one with it,
+// where recorded. It prefers own time and sojourn time, which depend least on the machine.
 func (g *group) panels(op string) []string {
 	var tags []string
 	for _, kinds := range [][]result.Kind{{result.Own, result.Service}, {result.Sojourn, result.Response}} {
@@ -25,19 +25,19 @@ func (g *group) panels(op string) []string {
 	return tags
 }
 
-// percentileFigures draws the panels of an operation on the same latency axis.
+// percentileCharts draws the percentile charts of an operation with a common latency axis.
 func (g *group) percentileCharts(op string) []string {
-	var figures []chart.Percentiles
+	var charts []chart.Percentiles
 	low, high := math.Inf(1), math.Inf(-1)
 	for _, tag := range g.panels(op) {
 		f := chart.Percentiles{Title: tagText(tag), Curves: g.curves(tag), Floor: g.floorBand(tag)}
 		if l, h, ok := f.Extent(); ok {
 			low, high = min(low, l), max(high, h)
-			figures = append(figures, f)
+			charts = append(charts, f)
 		}
 	}
 	var out []string
-	for _, f := range figures {
+	for _, f := range charts {
 		f.Min, f.Max = low, high
 		out = append(out, f.SVG())
 	}
@@ -58,7 +58,7 @@ func (g *group) curves(tag string) []chart.Curve {
 	return curves
 }
 
-// Points is the distribution as a curve that ends at its exact maximum.
+// Points converts a distribution into a percentile curve that ends at the exact maximum.
 func Points(d *hist.Dist) []chart.CurvePoint {
 	var out []chart.CurvePoint
 	for i, ns := range compare.Curve(d) {
@@ -67,8 +67,9 @@ func Points(d *hist.Dist) []chart.CurvePoint {
 	return append(out, chart.CurvePoint{Tail: float64(d.Count()), Nanos: compare.Percentile(d, 100), Low: math.NaN(), High: math.NaN()})
 }
 
-// band notes the smallest and largest value of single runs at each point that
-// all shown runs reach, if there are at least two of them.
+// addBand sets Low and High of each point to the range of the per-run values. It does so only if
+// the cell has at least two runs, and only for percentiles that every run has enough operations
+// for.
 func addBand(c *compare.Cell, tag string, points []chart.CurvePoint) {
 	runs := c.ShownRuns()
 	if len(runs) < 2 {
@@ -87,9 +88,9 @@ func addBand(c *compare.Cell, tag string, points []chart.CurvePoint) {
 	}
 }
 
-// floorBand is the noise floor along the curve of the first configuration: at each point
-// its latency times the interval by which it differs from itself (A/A). Nil where that was
-// not measured in enough blocks.
+// floorBand returns the noise floor as a band around the first configuration's curve: at each
+// point, the latency multiplied by the confidence interval of the A/A pair. It returns nil if the
+// A/A pair has too few blocks.
 func (g *group) floorBand(tag string) []chart.CurvePoint {
 	base, m := g.Cells[0], compare.MetricOf(tag, "p50")
 	floor := g.NoiseFloor(base, m)
@@ -107,11 +108,11 @@ func (g *group) floorBand(tag string) []chart.CurvePoint {
 				}
 			}
 		}
-		if len(a) < floor.Needed { // the blocks are too short for percentiles this high
+		if len(a) < floor.Needed { // the runs are too short for higher percentiles
 			return out[:i]
 		}
 		ratios, _ := stat.LogRatios(a, b)
-		if len(ratios) < floor.Needed { // the shortest own times may be 0, which has no ratio
+		if len(ratios) < floor.Needed { // the shortest own times can be 0, which has no ratio
 			continue
 		}
 		_, low, high, _ := stat.SignedRankInterval(ratios, compare.Confidence)
@@ -120,7 +121,7 @@ func (g *group) floorBand(tag string) []chart.CurvePoint {
 	return out
 }
 
-// ratioFigure draws the comparisons of a tag with the first configuration.
+// ratioChart draws the ratio of each configuration to the first one, for every percentile of a tag.
 func (g *group) ratioChart(tag string) string {
 	f := chart.Ratios{Title: "ratio of " + tagText(tag), Noise: g.noiseIntervals(tag)}
 	for _, statistic := range compare.Statistics {
@@ -143,8 +144,8 @@ func (g *group) ratioChart(tag string) string {
 	return f.SVG()
 }
 
-// noiseIntervals returns what the A/A pair, if there is one with enough
-// blocks, differed by in each statistic.
+// noiseIntervals returns the noise floor for each percentile of a tag. Percentiles for which the
+// A/A pair has too few blocks are omitted.
 func (g *group) noiseIntervals(tag string) map[string]chart.Interval {
 	out := map[string]chart.Interval{}
 	for _, c := range g.Checks {

@@ -1,15 +1,15 @@
-// Compares any distributions of the page: by percentile, as shares of operations, or as
-// ratios to the first that is shown. What is chosen stands in the address of the page.
+// Draws the interactive chart, which compares the selected distributions by percentile, as a
+// cumulative distribution, or as ratios to the first one. The selection is saved in the URL.
 "use strict";
 (() => {
   const part = name => document.getElementById("compare-" + name)
   const section = document.getElementById("compare"), figure = part("figure")
   const controls = { of: part("of"), add: part("add"), view: part("view"), scale: part("scale") }
-  const all = new Map() // distributions by their place: group.tag.configuration
-  let chosen = [] // {id, on}, in the order of the keys
-  let cursor = 0.5 // share of the horizontal axis
+  const all = new Map() // distributions, keyed by the indexes "group.tag.configuration"
+  let chosen = [] // {id, on}, in legend order
+  let cursor = 0.5 // position as a fraction of the horizontal axis
 
-  // ---- what is written
+  // Number formatting.
   const significant = v => v >= 100 ? v.toFixed(0) : v === 0 ? "0" : Number(v.toPrecision(3)).toString()
   const duration = ns => {
     const [size, unit] = [[1e9, "s"], [1e6, "ms"], [1e3, "µs"], [1, "ns"]].find(u => ns >= 0.9995 * u[0]) || [1, "ns"]
@@ -19,28 +19,28 @@
   const percent = v => Number(v.toPrecision(v > 99 ? 6 : 3)) + "\u00a0%"
   const ratio = v => "×" + significant(v)
 
-  // ---- what is shown: a distribution holds its latency at the tails 1, 1.12, 1.26, … 10,
-  // …, of which one of so many operations is slower, and at last its maximum
+  // Views. A distribution holds its latencies at the tail positions 1, 1.12, 1.26 and so on,
+  // followed by its maximum. At position t, one in t operations is slower.
   const tailAt = i => 10 ** (i / 20)
   const tail = (s, i) => i < s.ns.length - 1 ? tailAt(i) : s.count
   const views = {
     percentile: {
-      x: "percentile of the operations, %", y: "latency", tails: true, write: duration,
+      x: "percentile", y: "latency", tails: true, write: duration,
       line: s => s.ns.map((ns, i) => [tail(s, i), ns]), at: (s, i) => s.ns[i],
     },
     ratio: {
-      x: "percentile of the operations, %", y: "ratio of latencies to the first", tails: true, write: ratio,
+      x: "percentile", y: "latency relative to the first line", tails: true, write: ratio,
       line: (s, base) => s.ns.slice(0, Math.min(s.ns.length, base.ns.length) - 1).map((ns, i) => [tailAt(i), ns / base.ns[i]]),
       at: (s, i, base) => s.ns[i] / base.ns[i],
     },
     share: {
-      x: "latency", y: "operations that take no longer, %", write: percent,
+      x: "latency", y: "share of operations at or below this latency", write: percent,
       line: s => s.ns.map((ns, i) => [ns, 100 - 100 / tail(s, i)]),
       at: (s, ns) => { const i = s.ns.findIndex(v => v > ns); return i < 0 ? 100 : i === 0 ? 0 : 100 - 100 / tail(s, i - 1) },
     },
   }
 
-  // ---- scales: values to pixels, and round values for the axis
+  // scale maps values to pixel positions and chooses round values for the axis ticks.
   function scale(log, low, high, from, to) {
     if (log) { low = Math.max(low, 1e-6); high = Math.max(high, low * 1.5) }
     const f = log ? Math.log : v => v, span = f(high) - f(low) || 1
@@ -81,23 +81,23 @@
       for (const v of y.ticks()) markup += rule("grid", left, y.at(v), right, y.at(v)) + text(left - 7, y.at(v) + 4, "end", view.write(v))
       markup += text((left + right) / 2, height - 6, "middle", view.x) + text(0, 12, "start", view.y)
       lines.forEach((line, i) => {
-        markup += `<polyline class="curve ${look(on[i])}" points="${line.map(p => x.at(p[0]).toFixed(1) + "," + y.at(p[1]).toFixed(1)).join(" ")}"/>`
+        markup += `<polyline class="curve ${lineClass(on[i])}" points="${line.map(p => x.at(p[0]).toFixed(1) + "," + y.at(p[1]).toFixed(1)).join(" ")}"/>`
       })
       at = x.value(cursor)
       if (view.tails) { at = Math.min(Math.round(20 * Math.log10(at)), Math.max(...shown.map(s => s.ns.length)) - 2) }
       const position = x.at(view.tails ? tailAt(at) : at)
       markup += rule("one", position, top, position, bottom)
     }
-    figure.innerHTML = markup // numbers and words of this script: no name is in it
-    part("at").textContent = at === null ? "Nothing is chosen." : view.tails ? "At p" + percentile(tailAt(at)) + ":" : "Within " + duration(at) + ":"
+    figure.innerHTML = markup // safe: contains no user-supplied names
+    part("at").textContent = at === null ? "Nothing is selected." : view.tails ? "At p" + percentile(tailAt(at)) + ":" : "Within " + duration(at) + ":"
     for (const key of part("keys").querySelectorAll("button")) {
       const s = all.get(key.value), v = at === null ? -1 : view.at(s, at, base)
       key.lastChild.textContent = key.getAttribute("aria-pressed") === "true" && v >= 0 ? " " + view.write(v) : ""
     }
   }
 
-  // look is the style of a configuration, thinner where an earlier line has it too.
-  function look(c) {
+  // lineClass returns the CSS class of a line, which is thinner if an earlier line has the same color.
+  function lineClass(c) {
     const style = all.get(c.id).class
     return style + (chosen.find(o => all.get(o.id).class === style) === c ? "" : " thin")
   }
@@ -106,7 +106,7 @@
     part("keys").replaceChildren(...chosen.map(c => {
       const s = all.get(c.id), key = document.createElement("button")
       key.value = c.id
-      key.className = "key " + look(c)
+      key.className = "key " + lineClass(c)
       key.setAttribute("aria-pressed", c.on)
       key.append(document.querySelector(".stroke").cloneNode(true), `${s.name}, ${s.tag}`, document.createElement("b"))
       key.onclick = () => { c.on = !c.on; key.setAttribute("aria-pressed", c.on); changed() }
@@ -127,7 +127,7 @@
 
   const every = tag => [...all.keys()].filter(id => id.startsWith(tag + "."))
 
-  function fromAddress() {
+  function restoreFromURL() {
     const asked = new URLSearchParams(location.hash.slice(1))
     if (!asked.get("compare")) return false
     choose(asked.get("compare").split(","))
@@ -171,7 +171,7 @@
   const own = [...controls.of.options].find(o => o.text.endsWith(" own time"))
   if (own) controls.of.value = own.value
   choose(every(controls.of.value))
-  if (!fromAddress()) draw()
-  addEventListener("hashchange", fromAddress)
+  if (!restoreFromURL()) draw()
+  addEventListener("hashchange", restoreFromURL)
   addEventListener("resize", draw)
 })()

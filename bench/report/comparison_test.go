@@ -10,7 +10,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// of returns the one comparison of the report's second cell with its first.
+// of returns the comparison of the report's second cell with its first.
 func of(t *testing.T, r *Report, tag, statistic string) *compare.Comparison {
 	t.Helper()
 	g := r.Groups[0]
@@ -21,7 +21,7 @@ func of(t *testing.T, r *Report, tag, statistic string) *compare.Comparison {
 	return nil
 }
 
-// text is the text of a report before its lines are broken.
+// text returns the text report without line wrapping.
 func text(t *testing.T, r *Report, runs bool) string {
 	t.Helper()
 	return r.text(runs, 1000)
@@ -31,13 +31,13 @@ func wantText(t *testing.T, got string, want ...string) {
 	t.Helper()
 	for _, w := range want {
 		if !strings.Contains(got, w) {
-			t.Errorf("the text lacks %q:\n%s", w, got)
+			t.Errorf("the text does not contain %q:\n%s", w, got)
 		}
 	}
 }
 
-// B-133 (golang/go#23471): one run against one run was printed like a finding.
-func TestB133_OneRunAgainstOneIsNoFinding(t *testing.T) {
+// A comparison of one run with one run must not look like a finding (golang/go#23471).
+func TestText_SingleRunsSupportNoConclusion(t *testing.T) {
 	r := two(1, always(2200*time.Microsecond), always(1540*time.Microsecond)).load(t)
 	p := of(t, r, "append.service", "p50")
 	if math.Abs(p.Ratio-0.7) > 0.002 || p.Enough {
@@ -45,16 +45,16 @@ func TestB133_OneRunAgainstOneIsNoFinding(t *testing.T) {
 	}
 	got := text(t, r, false)
 	wantText(t, got, "×0.700", "not enough blocks (1 of 6)")
-	for _, claim := range []string{"95 % interval", "p (adjusted)", "~"} {
+	for _, claim := range []string{"95 % CI", "p (adjusted)", "~"} {
 		if strings.Contains(got, claim) {
 			t.Errorf("one block shows %q:\n%s", claim, got)
 		}
 	}
 }
 
-// B-132 (golang/go#19634): repeats that were all equal have no variance, and a test
-// that divides by it found no difference.
-func TestB132_IdenticalRepeatsShowTheirDifference(t *testing.T) {
+// Identical repeats have no variance, so a test that divides by the variance finds no difference
+// (golang/go#19634).
+func TestComparison_DetectsDifferenceWithoutVariance(t *testing.T) {
 	const ms = time.Millisecond
 	old := always(115*ms, 114*ms, 115*ms, 115*ms, 115*ms, 115*ms)
 	r := two(6, old, always(78800*time.Microsecond)).load(t)
@@ -67,8 +67,8 @@ func TestB132_IdenticalRepeatsShowTheirDifference(t *testing.T) {
 	}
 }
 
-// A configuration that is the same shows ~ and an interval around 1.
-func TestNoDifferenceIsMarked(t *testing.T) {
+// Equal configurations get the mark "~" and a confidence interval that contains 1.
+func TestRatioMark_MarksEqualConfigurations(t *testing.T) {
 	const us = time.Microsecond
 	a := always(100*us, 110*us, 105*us, 120*us, 101*us, 99*us)
 	b := always(101*us, 108*us, 106*us, 119*us, 99*us, 100*us)
@@ -79,9 +79,9 @@ func TestNoDifferenceIsMarked(t *testing.T) {
 	}
 }
 
-// Pairing is by block: a machine that slows down from block to block moves
-// both sides and leaves the ratio alone.
-func TestRatioIsWithinBlocks(t *testing.T) {
+// Runs are paired by block. A machine that slows down from block to block affects both sides
+// equally and does not change the ratio.
+func TestComparison_PairsRunsByBlock(t *testing.T) {
 	const us = time.Microsecond
 	a := always(100*us, 200*us, 400*us, 800*us, 1600*us, 3200*us)
 	b := always(110*us, 220*us, 440*us, 880*us, 1760*us, 3520*us)
@@ -91,28 +91,28 @@ func TestRatioIsWithinBlocks(t *testing.T) {
 	}
 }
 
-// Six blocks cannot carry many claims: Holm's correction over the primary
-// metrics makes their p larger than the level.
-func TestClaimsAreCorrectedForTheirNumber(t *testing.T) {
+// With only six blocks and two primary metrics, Holm's correction raises the p-values above the
+// significance level.
+func TestComparison_CorrectsForMultipleMetrics(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(2*time.Millisecond))
 	s.primary = []string{"append.service.p50", "append.service.p99"}
 	r := s.load(t)
 	claim, explored := of(t, r, "append.service", "p50"), of(t, r, "append.service", "max")
 	if claim.Adjusted != 2*claim.P || ratioMark(claim) != openMark {
-		t.Errorf("claim: p %.4f adjusted %.4f mark %q, want twice p, and that the interval alone is no proof", claim.P, claim.Adjusted, ratioMark(claim))
+		t.Errorf("primary metric: p %.4f, adjusted %.4f, mark %q; want twice p and the mark ?", claim.P, claim.Adjusted, ratioMark(claim))
 	}
 	if explored.Adjusted != explored.P || ratioMark(explored) != "" {
-		t.Errorf("explored: p %.4f adjusted %.4f mark %q, want p itself and no mark", explored.P, explored.Adjusted, ratioMark(explored))
+		t.Errorf("other metric: p %.4f, adjusted %.4f, mark %q; want p unchanged and no mark", explored.P, explored.Adjusted, ratioMark(explored))
 	}
 }
 
-func TestTwinIsTheNoiseFloorAndNoColumn(t *testing.T) {
+func TestText_ShowsAAPairAsNoiseFloor(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(2*time.Millisecond))
 	s.cells = append(s.cells, syntheticCell{name: "a-again", label: "a", service: always(1010*time.Microsecond, 990*time.Microsecond)})
 	s.comparisons = []result.Comparison{{Kind: result.AA, A: "a", B: "a-again"}}
 	r := s.load(t)
 	if n := len(r.Groups[0].Cells); n != 2 {
-		t.Fatalf("%d columns, want 2: the twin is none", n)
+		t.Fatalf("%d cells, want 2 without the A/A twin", n)
 	}
 	got := text(t, r, false)
 	wantText(t, got, "noise floor (A/A a)", "0.990–1.01")
@@ -121,18 +121,18 @@ func TestTwinIsTheNoiseFloorAndNoColumn(t *testing.T) {
 	}
 }
 
-// One time of 0 in each run took the whole band away, and left its key in the legend.
-func TestNoiseFloorIsDrawnWhereTheShortestTimeIsZero(t *testing.T) {
+// A latency of 0 has no ratio, which must not prevent the rest of the noise floor from being drawn.
+func TestChart_DrawsNoiseFloorDespiteZeroLatency(t *testing.T) {
 	times := func(_ int, quantile float64) time.Duration { return time.Duration(quantile*10) * time.Millisecond }
 	s := two(6, times, times)
 	s.cells = append(s.cells, syntheticCell{name: "a-again", label: "a", service: times})
 	s.comparisons = []result.Comparison{{Kind: result.AA, A: "a", B: "a-again"}}
 	if svg := s.load(t).groups[0].percentileCharts("append")[0]; !strings.Contains(svg, `<path class="noise"`) {
-		t.Errorf("the figure has no noise floor:\n%s", svg)
+		t.Errorf("the chart has no noise floor:\n%s", svg)
 	}
 }
 
-func TestTwinThatDiffersSpoilsTheStudy(t *testing.T) {
+func TestText_WarnsWhenAAPairDiffers(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(2*time.Millisecond))
 	s.cells = append(s.cells, syntheticCell{name: "a-again", label: "a", service: always(1300 * time.Microsecond)})
 	s.comparisons = []result.Comparison{{Kind: result.AA, A: "a", B: "a-again"}}
@@ -140,9 +140,9 @@ func TestTwinThatDiffersSpoilsTheStudy(t *testing.T) {
 	wantText(t, text(t, s.load(t), false), "UNTRUSTED: two measurements of a")
 }
 
-// Two results that were made one after the other have no blocks in common,
-// even where their numbers are equal.
-func TestCompareIsUnpaired(t *testing.T) {
+// Two results that were made one after the other have no blocks in common, even if their block
+// numbers are equal.
+func TestLoadUnpaired_DoesNotPairBlocks(t *testing.T) {
 	before := two(6, always(time.Millisecond), always(time.Millisecond)).write(t)
 	after := two(6, always(2*time.Millisecond), always(time.Millisecond)).write(t)
 	r, err := loadUnpaired(before, after)
@@ -155,7 +155,7 @@ func TestCompareIsUnpaired(t *testing.T) {
 	for i := range r.groups[0].Comparisons {
 		p := r.Groups[0].Comparisons[i]
 		if p.Paired || p.To.Config != p.Of.Config || !p.Enough {
-			t.Errorf("%s with %s: paired %v, enough %v; want side against side of one configuration", p.Of.Label, p.To.Label, p.Paired, p.Enough)
+			t.Errorf("%s with %s: paired %v, enough %v; want an unpaired comparison of the same configuration", p.Of.Label, p.To.Label, p.Paired, p.Enough)
 		}
 	}
 	wantText(t, text(t, r, false), "(unpaired)", "Unpaired: the runs have no blocks in common", "A: a", "B: b")

@@ -13,25 +13,26 @@ import (
 	"commitlab/bench/stat"
 )
 
-// Conclude writes the conclusions as text, in lines of at most 80 columns: per pair of configurations one line for each primary metric. It writes
-// nothing where a study declared no metric or holds one configuration.
+// Conclude writes only the conclusions as text, wrapped at 80 columns, with one entry per pair of
+// configurations and primary metric. It writes nothing if the study has neither conclusions nor
+// checks.
 func (r *Report) Conclude(w io.Writer) error {
 	_, err := io.WriteString(w, Wrap(r.conclusionText()))
 	return err
 }
 
-// concludes reports whether there is anything to put under Conclusions. A study of one
-// configuration has only its checks.
+// concludes reports whether the Conclusions section has any content. For a study with one
+// configuration, the section holds only the results of controls and A/A pairs.
 func (r *Report) concludes() bool { return len(r.Conclusions)+len(checkNotes(r.Analysis)) > 0 }
 
-// floorNote states what is missing where no A/A pair was measured.
+// floorNote returns a warning if the results are unpaired or have no noise floor, and otherwise "".
 func floorNote(r *compare.Analysis) string {
 	if r.Unpaired {
-		return "The two results were not run together: whatever changed on the machine between them is part of every change above."
+		return "The two results were not run together, so the changes above include any change on the machine between them."
 	}
 	for _, c := range r.Conclusions {
 		if !math.IsNaN(c.Low) && math.IsNaN(c.FloorLow) {
-			return "No noise floor was measured (the study has no A/A pair with enough blocks): a change above may be the method's own."
+			return "No noise floor was measured, because the study has no A/A pair (one configuration run twice) with enough blocks. A change above may be measurement noise."
 		}
 	}
 	return ""

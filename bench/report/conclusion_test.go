@@ -17,9 +17,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// Goal: no rule sees a configuration's outcome. Method: the same study with the figures
-// of two cells exchanged has the same runs, blocks and floor, and the opposite verdict.
-func TestVerdictDoesNotDependOnWhoIsFaster(t *testing.T) {
+// Exclusion must not depend on how well a configuration performed. Swapping the latencies of two
+// cells must give the same valid runs and blocks, and the opposite verdict.
+func TestLoad_ExcludesBlocksRegardlessOfOutcome(t *testing.T) {
 	summary := map[string]compare.Verdict{}
 	for _, fast := range []string{"a", "b"} {
 		s := two(7, always(2*time.Millisecond), always(time.Millisecond))
@@ -29,7 +29,7 @@ func TestVerdictDoesNotDependOnWhoIsFaster(t *testing.T) {
 		s.primary = []string{"append.service.p50"}
 		s.end = func(cell string, block int, e *result.End) bool {
 			if cell == "b" && block == 3 {
-				e.Status, e.Reason = result.Invalid, "the load was not the one asked for"
+				e.Status, e.Reason = result.Invalid, "the requested load was not reached"
 			}
 			return true
 		}
@@ -41,7 +41,7 @@ func TestVerdictDoesNotDependOnWhoIsFaster(t *testing.T) {
 		}
 		for _, cell := range r.groups[0].Cells {
 			if n := len(cell.ValidRuns()); n != 6 {
-				t.Errorf("%d runs of %s count, want 6: block 3 is dropped for all", n, cell.Label)
+				t.Errorf("%d runs of %s are valid, want 6 because block 3 is excluded for all configurations", n, cell.Label)
 			}
 		}
 	}
@@ -50,8 +50,7 @@ func TestVerdictDoesNotDependOnWhoIsFaster(t *testing.T) {
 	}
 }
 
-// More operations per second are better.
-func TestHigherRateIsBetter(t *testing.T) {
+func TestVerdict_HigherRateIsBetter(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(time.Millisecond))
 	s.closed = true
 	s.primary = []string{"append.rate"}
@@ -66,32 +65,31 @@ func TestHigherRateIsBetter(t *testing.T) {
 	}
 }
 
-func TestMissedControlTakesNoDifferenceAway(t *testing.T) {
+func TestControl_MissedDelayMakesVerdictInconclusive(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(1001*time.Microsecond, 999*time.Microsecond))
 	s.cells = append(s.cells, syntheticCell{name: "a-delayed", label: "a", service: always(1010*time.Microsecond, 990*time.Microsecond)})
 	s.comparisons = []result.Comparison{{Kind: result.Control, A: "a", B: "a-delayed", InjectedNs: 500_000}}
 	s.primary = []string{"append.service.p50"}
 	r := s.load(t)
-	if c := r.Conclusions[0]; c.Verdict != compare.Inconclusive || c.Reason != "the control's delay was not found" {
+	if c := r.Conclusions[0]; c.Verdict != compare.Inconclusive || c.Reason != "the delay injected into the control was not detected" {
 		t.Errorf("conclusion %q", conclusionLine(c))
 	}
 	wantText(t, text(t, r, false), "Control: a delay of 500 µs", "The delay was not detected.")
 }
 
-// A primary metric that no run has is an error that names what there is.
-func TestUnknownPrimaryMetricIsNamed(t *testing.T) {
+// If no run measured a primary metric, the report lists the metrics that are available.
+func TestText_ReportsUnknownPrimaryMetric(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(time.Millisecond))
 	s.primary = []string{"append.own.p99.99", "put.service.p50", "append.service.p50"}
 	r := s.load(t)
 	if len(r.Conclusions) != 1 {
 		t.Errorf("%d conclusions, want the one of the metric that exists", len(r.Conclusions))
 	}
-	wantText(t, text(t, r, false), "primary metric append.own.p99.99: no run has it; there are append.service, append.response", "primary metric put.service.p50: no run has it")
+	wantText(t, text(t, r, false), "no run measured the primary metric append.own.p99.99; available are append.service, append.response", "no run measured the primary metric put.service.p50")
 }
 
-// The answer comes first, in lines that a terminal shows whole, and is the same in
-// text, on the page and in JSON.
-func TestConclusionsComeFirst(t *testing.T) {
+// The conclusions come first, fit the width of a terminal, and agree between text, HTML and JSON.
+func TestReport_StartsWithConclusions(t *testing.T) {
 	const us = time.Microsecond
 	s := two(6, always(1000*us, 1010*us), always(43*us))
 	s.cells = append(s.cells, syntheticCell{name: "a+aa", label: "a", service: always(1000*us, 1030*us)})
@@ -136,8 +134,7 @@ func TestConclusionsComeFirst(t *testing.T) {
 	}
 }
 
-// No path of the machine is in what is printed.
-func TestNoPathOfTheMachineIsPrinted(t *testing.T) {
+func TestReport_OmitsLocalPaths(t *testing.T) {
 	dir := two(1, always(time.Millisecond), always(time.Millisecond)).write(t)
 	r, err := Load(dir)
 	if err != nil {
@@ -147,16 +144,16 @@ func TestNoPathOfTheMachineIsPrinted(t *testing.T) {
 	for name, got := range map[string]string{"text": text(t, r, true), "page": pageOf(t, r)} {
 		for _, path := range []string{"/tmp/", "/home/", dir} {
 			if strings.Contains(got, path) {
-				t.Errorf("the %s holds %s", name, path)
+				t.Errorf("the %s contains the local path %s", name, path)
 			}
 		}
 		if !strings.Contains(html.UnescapeString(got), "loadgen study 'my study.yaml'") {
-			t.Error(fmt.Sprintf("the %s does not tell how to repeat it", name))
+			t.Error(fmt.Sprintf("the %s does not show the command for repeating the study", name))
 		}
 	}
 }
 
-// late marks the runs of a cell and block as ones in which the generator was late.
+// late marks the given blocks of a cell as runs in which the load generator was late.
 func late(cell string, blocks ...int) func(string, int, *result.End) bool {
 	return func(c string, block int, e *result.End) bool {
 		share, hiccup, steal := 0.0, int64(90_000), 0.02
@@ -169,9 +166,9 @@ func late(cell string, blocks ...int) func(string, int, *result.End) bool {
 	}
 }
 
-// Response times that the generator's lateness is in are marked and compared only in
-// blocks in which it was in time for all; service time does not depend on it.
-func TestResponseOfALateGeneratorIsNotCompared(t *testing.T) {
+// Response times from a late load generator are marked, and are compared only in blocks where the
+// generator kept to its schedule for all configurations. Service times are not affected.
+func TestVerdict_ExcludesResponseTimesOfLateGenerator(t *testing.T) {
 	s := two(7, always(time.Millisecond), always(2*time.Millisecond))
 	s.primary = []string{"append.service.p50", "append.response.p50"}
 	s.end = late("a", 1, 2, 3, 4, 5, 6, 7)
@@ -180,11 +177,11 @@ func TestResponseOfALateGeneratorIsNotCompared(t *testing.T) {
 	if service.Verdict != compare.Worse || service.Blocks != 7 {
 		t.Errorf("service time: %q of %d blocks", conclusionLine(service), service.Blocks)
 	}
-	if response.Verdict != compare.Inconclusive || !math.IsNaN(response.Ratio) || response.Reason != "not judged: the generator started 14 % late by more than 20µs" {
+	if response.Verdict != compare.Inconclusive || !math.IsNaN(response.Ratio) || response.Reason != "response times are not comparable: the generator started 14 % late by more than 20µs" {
 		t.Errorf("response time: %q", conclusionLine(response))
 	}
 	got := text(t, r, false)
-	wantText(t, got, "a ‡", "‡ Not judged in all runs", "Generator and machine")
+	wantText(t, got, "a ‡", "‡ The load generator was late in some runs", "Generator and machine")
 	if !regexp.MustCompile(`(?m)^  a +[0-9.]+ µs +[0-9.]+ µs +[0-9.]+ µs +14.0 % +2.00 %$`).MatchString(got) {
 		t.Errorf("no line with hiccup, started late and steal:\n%s", got)
 	}
@@ -195,8 +192,8 @@ func TestResponseOfALateGeneratorIsNotCompared(t *testing.T) {
 	}
 }
 
-// A delay below what the study would have shown does not count against it.
-func TestSmallControlIsNotMissed(t *testing.T) {
+// Failing to detect a delay below the minimum detectable effect does not invalidate a verdict.
+func TestControl_SmallDelayDoesNotAffectVerdict(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(1001*time.Microsecond, 999*time.Microsecond))
 	s.cells = append(s.cells, syntheticCell{name: "a-delayed", label: "a", service: always(1010*time.Microsecond, 990*time.Microsecond)})
 	s.comparisons = []result.Comparison{{Kind: result.Control, A: "a", B: "a-delayed", InjectedNs: 1000}}
@@ -208,12 +205,12 @@ func TestSmallControlIsNotMissed(t *testing.T) {
 	wantText(t, text(t, r, false), "Control: a delay of 1.00 µs", "too small to detect")
 }
 
-// A delay whose interval excludes 1 is never called too small: it is found, or shown
-// without being clear of the noise floor.
-func TestControlThatShowsIsNotTooSmall(t *testing.T) {
+// A control whose confidence interval excludes 1 is never reported as too small. It is either
+// detected or reported as overlapping the noise floor.
+func TestControl_SignificantDelayIsNotTooSmall(t *testing.T) {
 	for _, test := range []struct {
 		name  string
-		again func(int, float64) time.Duration // the base run again
+		again func(int, float64) time.Duration // latencies of the A/A twin
 		want  string
 	}{
 		{"quiet", always(1010*time.Microsecond, 990*time.Microsecond), "The delay was detected"},
@@ -228,7 +225,7 @@ func TestControlThatShowsIsNotTooSmall(t *testing.T) {
 			{Kind: result.Control, A: "a", B: "a-delayed", InjectedNs: 100_000},
 		}
 		s.primary = []string{"append.service.p50"}
-		r := s.load(t) // it compares no two configurations, and once left its control out for that
+		r := s.load(t)
 		checks := checkNotes(r.Analysis)
 		if len(checks) != 1 || !strings.Contains(checks[0], test.want) || !strings.Contains(r.conclusionText(), "Control: ") {
 			t.Errorf("%s: %q, want one control that is %q, among the conclusions", test.name, checks, test.want)
@@ -236,8 +233,8 @@ func TestControlThatShowsIsNotTooSmall(t *testing.T) {
 	}
 }
 
-// Goal: each metric that a study may name as primary is judged, also one that no table has.
-func TestPrimaryMetricsOfNoTableAreJudged(t *testing.T) {
+// Every metric that a study can declare as primary gets a verdict, even if no table shows it.
+func TestVerdict_CoversMetricsOutsideTheTables(t *testing.T) {
 	s := two(8, always(time.Millisecond), always(2*time.Millisecond))
 	s.primary = []string{"append.cpu", "append.service.p90", "hiccup.p99"}
 	s.end = func(cell string, block int, e *result.End) bool {

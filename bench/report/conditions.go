@@ -15,14 +15,14 @@ import (
 	"commitlab/bench/report/chart"
 )
 
-// fact is one line of the conditions.
+// fact is a name and a value, such as one line of the Conditions section.
 type fact struct{ Name, Value string }
 
-// repeatWith is the fact that is a command.
+// repeatWith is the name of the fact that holds the command for repeating the study.
 const repeatWith = "repeat with"
 
-// conditions describes what the figures were measured on and with, as the first run has it.
-// Conditions in which other runs differ are listed apart.
+// conditions describes the machine, software and settings of the first run. If other runs differ,
+// hostTable lists the differences.
 func (r *Report) conditions() []fact {
 	var facts []fact
 	add := func(name string, parts ...string) {
@@ -40,10 +40,10 @@ func (r *Report) conditions() []fact {
 	add("machine", h.CPUModel, plural(h.CPUs, "CPU"), host.Size(h.MemoryBytes)+" of memory", h.Virtualisation)
 	met := r.cgroupUsage()
 	if n := h.Cgroup.CPUs; n > 0 {
-		add("CPU quota", fmt.Sprintf("%.3g CPUs, of the control group", n), met.throttling())
+		add("CPU quota", fmt.Sprintf("%.3g CPUs (cgroup limit)", n), met.throttling())
 	}
 	if n := h.Cgroup.MemoryBytes; n > 0 {
-		add("memory limit", host.Size(n)+", of the control group", "reached "+plural(int(met.hits), "time"))
+		add("memory limit", host.Size(n)+" (cgroup limit)", "reached "+plural(int(met.hits), "time"))
 	}
 	if h.Cgroup.MemoryBytes > 0 || met.hits > 0 || met.shortOfMemory() {
 		add("memory pressure", met.memoryPressure())
@@ -59,13 +59,13 @@ func (r *Report) conditions() []fact {
 		add("commit", commitText(h.Revision, h.Modified))
 	}
 	for _, s := range r.Studies {
-		add("study", s.Name, "started "+s.Start.Format(time.RFC3339), fmt.Sprintf("seed %d", s.Seed), plural(s.Blocks, "block"), "order of the cells drawn anew for each block")
+		add("study", s.Name, "started "+s.Start.Format(time.RFC3339), fmt.Sprintf("seed %d", s.Seed), plural(s.Blocks, "block"), "configurations in random order within each block")
 	}
 	if len(r.Studies) == 0 {
 		add("run", "started "+m.Start.Format(time.RFC3339), fmt.Sprintf("seed %d", m.Seed))
 	}
 	add("each run", cmp.Or(prefixed("warm-up ", nonZero(time.Duration(m.WarmupNs))), "no warm-up"), prefixed("measured ", nonZero(time.Duration(m.DurationNs))))
-	add("processors", m.Placement)
+	add("CPU placement", m.Placement)
 	add("own time", ownTimeSource(first)...)
 	for _, g := range r.groups {
 		add("load of "+g.Scenario, g.parameters()...)
@@ -97,19 +97,19 @@ func (r *Report) conditions() []fact {
 	return mergeEqual(facts)
 }
 
-// commitText names the commit that a program was built from.
+// commitText describes the commit that a program was built from.
 func commitText(revision string, modified bool) string {
 	switch {
 	case revision == "":
-		return "commit not known"
+		return "unknown commit"
 	case modified:
-		return revision + " with changes that are not committed"
+		return revision + " with uncommitted changes"
 	}
 	return revision
 }
 
-// accounting states where own times come from, what they cost and how far they are off,
-// or why there are none.
+// ownTimeSource describes how own time was measured, with its overhead and error bound, or explains
+// why it is unavailable.
 func ownTimeSource(r *compare.Run) []string {
 	if r.Manifest.End == nil || r.Manifest.End.Accounting == nil {
 		return []string{"not available: the run did not record it"}
@@ -120,14 +120,14 @@ func ownTimeSource(r *compare.Run) []string {
 	}
 	return []string{
 		"from " + strings.Join(a.Sources, ", "),
-		fmt.Sprintf("%s operations of %s and more looked into", chart.Count(int64(a.Inspected)), chart.Duration(float64(a.SlowAfterNs))),
-		fmt.Sprintf("costs %s ns per operation", chart.Significant(a.CostNs, 2)),
-		prefixed("may be off by ", nonZero(time.Duration(a.ErrorNs))),
+		fmt.Sprintf("%s operations of at least %s were inspected", chart.Count(int64(a.Inspected)), chart.Duration(float64(a.SlowAfterNs))),
+		fmt.Sprintf("overhead %s ns per operation", chart.Significant(a.CostNs, 2)),
+		prefixed("error up to ", nonZero(time.Duration(a.ErrorNs))),
 	}
 }
 
-// once joins facts of one kind and value, such as the durability of several
-// configurations, into one.
+// mergeEqual combines facts of the same kind and value into one line, such as the durability of
+// several configurations.
 func mergeEqual(facts []fact) []fact {
 	var out []fact
 	for _, f := range facts {
@@ -145,8 +145,8 @@ func mergeEqual(facts []fact) []fact {
 	return out
 }
 
-// targets states what the cell's runs measured where that was not this program:
-// one text, or one for each that was met.
+// peerVersions describes the external program that a cell measured, with one entry for each
+// distinct combination of store, runtime and flags.
 func peerVersions(c *compare.Cell) []string {
 	var all []string
 	for _, r := range c.Runs {
@@ -162,8 +162,8 @@ func peerVersions(c *compare.Cell) []string {
 	return all
 }
 
-// parameters lists the scenario's parameters that are set, in words. The workers are in
-// the heading, and the bytes of a log follow from the rate and the time.
+// parameters formats the scenario parameters that are set. It omits the number of writers, which is
+// in the heading, and the log size, which follows from the rate and duration.
 func (g *group) parameters() []string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(g.Parameters)) {
@@ -176,7 +176,8 @@ func (g *group) parameters() []string {
 	return out
 }
 
-// parameter writes a parameter of a scenario in words. A value that is empty was not set.
+// parameter formats a scenario parameter for display. An empty value means that the parameter is
+// not set.
 func parameter(name, value string) string {
 	if n, err := strconv.ParseInt(value, 10, 64); err == nil && name == "prefaultBytes" {
 		value = host.Size(n)
@@ -188,7 +189,7 @@ func parameter(name, value string) string {
 	return words + " " + value
 }
 
-// camel matches the letters that begin a word within a name.
+// camel matches the capital letters that start the words of a camel-case name.
 var camel = regexp.MustCompile("[A-Z]")
 
 func (r *Report) firstRun() *compare.Run {
@@ -216,10 +217,10 @@ func nonZero(d time.Duration) string {
 	return d.String()
 }
 
-// slice states how long a thread runs on, if the system did.
+// slice describes the scheduler's time slice, or returns "" if it is unknown.
 func slice(ns int64) string {
 	if ns == 0 {
 		return ""
 	}
-	return "slices of " + time.Duration(ns).String()
+	return "scheduler time slice " + time.Duration(ns).String()
 }

@@ -12,7 +12,7 @@ import (
 	"commitlab/bench/stat"
 )
 
-// factDifferences lists each fact that is not the same on all hosts.
+// factDifferences lists the hardware properties and settings that differ between the hosts.
 func factDifferences(hosts []host.Facts) []compare.Difference {
 	values := map[string][]string{}
 	for i, h := range hosts[1:] {
@@ -30,7 +30,7 @@ func factDifferences(hosts []host.Facts) []compare.Difference {
 	return out
 }
 
-// differenceTable writes differences with one column per set.
+// differenceTable builds a table with one row per differing setting.
 func differenceTable(id, title, caption, head string, columns []string, ds []compare.Difference) table {
 	t := table{ID: id, Title: title, Caption: caption, Columns: append([]string{head}, columns...), Prose: true}
 	for _, d := range ds {
@@ -50,9 +50,9 @@ func (g *group) optionsTable() table {
 	for _, c := range g.Cells {
 		labels = append(labels, c.Label)
 	}
-	caption := "Engine options as resolved; all others are equal."
+	caption := "Resolved engine options. All options not listed are equal."
 	if slices.ContainsFunc(g.Cells, (*compare.Cell).IsPeer) {
-		caption = "Options as resolved; all others are equal, or the other program has none of the name."
+		caption = "Resolved options. Options not listed are equal, or exist in only one of the programs."
 	}
 	return differenceTable("options", "Options that differ", caption, "option", labels, g.Options)
 }

@@ -10,10 +10,10 @@ import (
 	"commitlab/bench/result"
 )
 
-// aroundTable compares the primary operation before, during and after events beside it.
+// eventTable compares the latency of the main operation before, during and after background events.
 func (g *group) eventTable() table {
 	t := table{
-		ID: "around", Title: "Around rolls and steps of taking files down",
+		ID: "around", Title: "Latency around file rolls and deletion steps",
 		Columns: []string{"configuration, event", "count during", "p99 before", "p99 during", "p99 after", "max during"},
 	}
 	for _, c := range g.Cells {
@@ -27,7 +27,7 @@ func (g *group) eventTable() table {
 		if len(events) == 0 {
 			continue
 		}
-		t.Caption = fmt.Sprintf("Service time of %s that overlapped an event (during), or else came within %s before or after one.", g.Primary, chart.Duration(eventMarginNs(c)))
+		t.Caption = fmt.Sprintf("Service time of %s operations that overlapped an event (during), or that ran within %s before or after one.", g.Primary, chart.Duration(eventMarginNs(c)))
 		t.Rows = append(t.Rows, row{Kind: value, Colour: g.styles[c.Label], Label: c.Label, Cells: make([]string, len(t.Columns)-1)})
 		slices.SortFunc(events, compareEvents)
 		for _, event := range events {
@@ -43,7 +43,8 @@ func (g *group) eventTable() table {
 	return t
 }
 
-// margin is for how long after an event operations are compared, in nanoseconds.
+// eventMarginNs returns how long before or after an event an operation is still attributed to it,
+// in nanoseconds.
 func eventMarginNs(c *compare.Cell) float64 {
 	for _, r := range c.ShownRuns() {
 		if end := r.Manifest.End; end != nil && end.Disturbed != nil {

@@ -12,29 +12,28 @@ import (
 	"commitlab/bench/result"
 )
 
-// Format is a way to hand the figures to other programs.
+// Format is an export format.
 type Format string
 
-// The formats of Export. Each marks the runs that do not count.
+// Export supports these formats. Each of them marks excluded runs.
 const (
-	HGRM  Format = "hgrm"  // HdrHistogram percentile distribution, for its plotter
-	CSV   Format = "csv"   // RFC 4180, a row per run and one for all of them
-	JSON  Format = "json"  // commitlab.report/1, all figures and comparisons
-	Bench Format = "bench" // Go benchmark format, a line per run, for benchstat
+	HGRM  Format = "hgrm"  // HdrHistogram percentile distribution
+	CSV   Format = "csv"   // RFC 4180, one row per run and one for the merged runs
+	JSON  Format = "json"  // commitlab.report/1, with all values and comparisons
+	Bench Format = "bench" // Go benchmark format for benchstat, one line per run
 )
 
-// Unit is the unit of latencies in the formats that leave a choice.
+// Unit is the unit of latencies in the HGRM and CSV formats.
 type Unit string
 
-// The units.
+// Export supports these units.
 const (
 	Nanoseconds  Unit = "ns"
 	Microseconds Unit = "us"
 	Milliseconds Unit = "ms"
 )
 
-// nanos returns how many nanoseconds the unit is; the zero Unit is
-// Microseconds.
+// nanos returns the length of the unit in nanoseconds. The zero Unit means Microseconds.
 func (u Unit) nanos() (float64, error) {
 	switch u {
 	case Nanoseconds:
@@ -44,10 +43,10 @@ func (u Unit) nanos() (float64, error) {
 	case Milliseconds:
 		return 1e6, nil
 	}
-	return 0, fmt.Errorf("unit %q: want ns, us or ms", u)
+	return 0, fmt.Errorf("unknown unit %q; use ns, us or ms", u)
 }
 
-// name is the unit as headers write it.
+// name returns the unit as it appears in headers.
 func (u Unit) name() string {
 	if u == "" {
 		return string(Microseconds)
@@ -58,17 +57,17 @@ func (u Unit) name() string {
 // ExportOptions selects and scales what is exported. The zero value exports
 // everything in microseconds.
 type ExportOptions struct {
-	Unit   Unit   // of HGRM and CSV; JSON and Bench name their units themselves
-	Config string // only the cells of this configuration or label
-	Tag    string // only this distribution, for example "append.service"
+	Unit   Unit   // applies to HGRM and CSV; JSON and Bench have fixed units
+	Config string // if set, export only this configuration or label
+	Tag    string // if set, export only this distribution, such as "append.service"
 }
 
 func (o ExportOptions) wants(c *compare.Cell, tag string) bool {
 	return (o.Config == "" || o.Config == c.Config || o.Config == c.Label) && (o.Tag == "" || o.Tag == tag)
 }
 
-// Export writes the figures in a format for other programs. A selection that
-// nothing matches is an error.
+// Export writes the results in a format for other programs. It returns an error if the options
+// select no data.
 func (r *Report) Export(w io.Writer, f Format, o ExportOptions) error {
 	scale, err := o.Unit.nanos()
 	if err != nil {
@@ -76,11 +75,11 @@ func (r *Report) Export(w io.Writer, f Format, o ExportOptions) error {
 	}
 	selected := r.distributions(o)
 	switch everything := o.Config == "" && o.Tag == ""; {
-	case len(selected) > 0, everything && f == JSON: // which also has the reason why there are none
+	case len(selected) > 0, everything && f == JSON: // JSON also states why there is no data
 	case everything:
 		return errors.New("export: the result has no latencies")
 	default:
-		return fmt.Errorf("export: no latencies of configuration %q and tag %q; there are %s", o.Config, o.Tag, strings.Join(r.choices(), ", "))
+		return fmt.Errorf("export: no latencies match configuration %q and tag %q; available are %s", o.Config, o.Tag, strings.Join(r.choices(), ", "))
 	}
 	switch f {
 	case HGRM:
@@ -92,10 +91,10 @@ func (r *Report) Export(w io.Writer, f Format, o ExportOptions) error {
 	case Bench:
 		return r.exportBench(w, o)
 	}
-	return fmt.Errorf("format %q: want hgrm, csv, json or bench", f)
+	return fmt.Errorf("unknown format %q; use hgrm, csv, json or bench", f)
 }
 
-// distribution is the merged latencies of one tag of a cell.
+// distribution is the merged latency distribution of one tag in one cell.
 type distribution struct {
 	*hist.Dist
 	group *group
@@ -103,8 +102,8 @@ type distribution struct {
 	tag   string
 }
 
-// distributions returns what o selects, in the order of the tables, the hiccup meter's
-// last.
+// distributions returns the distributions that o selects, in table order, with each cell's hiccup
+// distribution last.
 func (r *Report) distributions(o ExportOptions) []distribution {
 	var out []distribution
 	for _, g := range r.groups {
@@ -119,8 +118,8 @@ func (r *Report) distributions(o ExportOptions) []distribution {
 	return out
 }
 
-// Uncounted returns an error with the reasons if o selects runs and none of them counts: an
-// export then has figures to look at, or none.
+// CheckValid returns an error if o selects at least one run and all selected runs are excluded. The
+// error lists the reasons for the exclusions.
 func (r *Report) CheckValid(o ExportOptions) error {
 	var why []string
 	for _, g := range r.groups {
@@ -140,10 +139,10 @@ func (r *Report) CheckValid(o ExportOptions) error {
 		return nil
 	}
 	slices.Sort(why)
-	return fmt.Errorf("none of %s counts: %s", plural(len(why), "run"), strings.Join(slices.Compact(why), "; "))
+	return fmt.Errorf("no valid run among %s: %s", plural(len(why), "run"), strings.Join(slices.Compact(why), "; "))
 }
 
-// choices lists what ExportOptions can select.
+// choices lists the configuration labels and tags that ExportOptions can select.
 func (r *Report) choices() []string {
 	var out []string
 	for _, g := range r.groups {

@@ -15,18 +15,18 @@ import (
 	"commitlab/bench/result"
 )
 
-// exportBench writes each run that counts as one line of the Go benchmark format, so that
-// benchstat sees as many samples as there were runs, under the names and units of go test
-// ./bench:
+// exportBench writes each valid run as one line of the Go benchmark format, so that benchstat sees
+// one sample per run. Names and units match those of go test ./bench:
 //
 //	BenchmarkAppend/config=tuned/pace=200000/workers=1-2 1000000 902 ns/op 3070 p99.9-ns/op …
 //
-// ns/op is the mean service time of the operation that the scenario is about; others have
-// their name in front (lookup-p99.9-ns/op), and other times theirs (p99.9-own-ns/op). Whatever
-// else distinguishes runs is a further key; see Group.keys.
+// The unit ns/op is the mean service time of the scenario's main operation. The units of other
+// operations start with the operation's name (lookup-p99.9-ns/op), and those of other kinds of
+// latency contain the kind (p99.9-own-ns/op). Further parameters become keys in the benchmark name;
+// see group.keys.
 //
-// Note: benchstat puts results into one table only where all keys of their files are equal.
-// The commit is what is compared, and stands in a comment, as do the runs that do not count.
+// The commit is written as a comment, because benchstat compares results only if all their
+// file-level keys are equal. Excluded runs are also written as comments.
 func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 	out := benchfmt.NewWriter(w)
 	higher := benchfmt.UnitMetadata{UnitMetadataKey: benchfmt.UnitMetadataKey{Unit: "ops/s", Key: "better"}, OrigUnit: "ops/s", Value: "higher"}
@@ -48,7 +48,7 @@ func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 			for _, run := range c.Runs {
 				name := g.benchName(c)
 				if run.Excluded != "" {
-					comment("not counted: Benchmark%s, %s: %s", name, run.Name(), run.Excluded)
+					comment("excluded: Benchmark%s, %s: %s", name, run.Name(), run.Excluded)
 					continue
 				}
 				if revision := revisionText(run.Manifest.Host); revision != commit {
@@ -73,7 +73,7 @@ func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 	return errors.Join(errs...)
 }
 
-// operations returns the operations of the group, the primary one first.
+// operations returns the operations of the group, with the main operation first.
 func (g *group) operations() []string {
 	var ops []string
 	for _, tag := range g.Tags() {
@@ -84,7 +84,7 @@ func (g *group) operations() []string {
 	return ops
 }
 
-// benchName names the benchmark of a cell, without its number of processors.
+// benchName returns the benchmark name of a cell, without the GOMAXPROCS suffix.
 func (g *group) benchName(c *compare.Cell) string {
 	name := fmt.Sprintf("%s/config=%s/pace=%s/workers=%d", camelCase(g.Scenario), keyValue(c.Label), keyValue(g.Pace), g.Workers)
 	for _, k := range g.keys() {
@@ -93,10 +93,10 @@ func (g *group) benchName(c *compare.Cell) string {
 	return name
 }
 
-// benchOp is an operation as it is recorded, and what its units begin with.
+// benchOp holds the recorded name of an operation and the prefix of its benchmark units.
 type benchOp struct{ recorded, prefix string }
 
-// benchOp names an operation in units, unless it is the one that the scenario is about.
+// benchOp returns the benchOp for an operation. The scenario's main operation has no prefix.
 func (g *group) benchOp(op, recorded string) benchOp {
 	if op == g.Primary {
 		return benchOp{recorded, ""}
@@ -104,7 +104,7 @@ func (g *group) benchOp(op, recorded string) benchOp {
 	return benchOp{recorded, op + "-"}
 }
 
-// bench is one line: the times of the operations, and how many there were per second.
+// benchLine returns the benchmark line of one run, with its latencies and achieved rate.
 func benchLine(r *compare.Run, c *compare.Cell, name string, ops []benchOp, achieved float64, o ExportOptions) *benchfmt.Result {
 	h := r.Manifest.Host
 	if h.GOMAXPROCS > 1 {
@@ -142,13 +142,13 @@ func benchLine(r *compare.Run, c *compare.Cell, name string, ops []benchOp, achi
 	return res
 }
 
-// revisionText is the commit that measured.
+// revisionText returns the commit of the program that made the measurement, or "unknown".
 func revisionText(h host.Facts) string {
 	switch {
 	case h.Revision == "":
 		return "unknown"
 	case h.Modified:
-		return h.Revision + " with changes"
+		return h.Revision + " with uncommitted changes"
 	}
 	return h.Revision
 }
@@ -171,7 +171,7 @@ func camelCase(scenario string) string {
 	return b.String()
 }
 
-// keyValue makes s a value of a benchmark name: no spaces, no slashes.
+// keyValue replaces spaces and slashes, which a value in a benchmark name must not contain.
 func keyValue(s string) string {
 	return strings.Map(func(c rune) rune {
 		if unicode.IsSpace(c) || c == '/' {
@@ -181,5 +181,5 @@ func keyValue(s string) string {
 	}, s)
 }
 
-// oneLine makes s fit for a comment, which ends with its line.
+// oneLine collapses all white space in s, so that s fits in a one-line comment.
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }

@@ -11,13 +11,12 @@ import (
 	"commitlab/bench/hist"
 )
 
-// exportCSV writes one row per run and distribution, and one with block "all"
-// for the merged runs, quoted by RFC 4180. Numbers have a point and no grouping whatever the
-// locale; a figure that does not exist is an empty field.
+// exportCSV writes one row per run and distribution, plus a row with the block "all" for the merged
+// runs. Fields are quoted as in RFC 4180. Numbers use a decimal point and no digit grouping,
+// regardless of the locale. A missing value is an empty field.
 //
-// Note: lines end with LF alone. With CR LF, which the RFC has, the csv package
-// would change the line ends inside of fields as well, and other values would
-// be read than were written.
+// Lines end with LF instead of the RFC's CRLF. In CRLF mode, package csv also converts line endings
+// inside fields, which would change their values.
 func exportCSV(w io.Writer, all []distribution, unit string, scale float64) error {
 	header := []string{"scenario", "pace", "workers", "pressure", "parameters", "config", "operation", "kind", "block", "status", "counted", "offered_per_s", "achieved_per_s", "count", "over_range"}
 	for _, s := range compare.Statistics {
@@ -54,7 +53,7 @@ func exportCSV(w io.Writer, all []distribution, unit string, scale float64) erro
 	return csv.NewWriter(w).WriteAll(records)
 }
 
-// number writes the shortest text that parses to v again, "" for NaN.
+// number formats v with the fewest digits that preserve its value. It returns "" for NaN.
 func number(v float64) string {
 	if math.IsNaN(v) {
 		return ""

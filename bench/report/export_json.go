@@ -17,8 +17,7 @@ const (
 	trendSchema  = "commitlab.trend/1"
 )
 
-// object is a JSON object; encoding/json sorts its names. A figure that does not exist
-// is null.
+// object is a JSON object, which encoding/json writes with sorted keys.
 type object = map[string]any
 
 func (r *Report) exportJSON(w io.Writer, o ExportOptions) error {
@@ -36,7 +35,7 @@ func encode(w io.Writer, o object) error {
 	return encoder.Encode(o)
 }
 
-// objects converts each element; the list is never null.
+// objects converts each element to a JSON object. An empty list is encoded as [] instead of null.
 func objects[T any](all []T, convert func(T) object) []object {
 	out := []object{}
 	for _, v := range all {
@@ -60,7 +59,8 @@ func ratioJSON(p *compare.Comparison) object {
 		estimate = p.Ratio
 	}
 	low, high := p.Interval()
-	shown := map[compare.TargetOutcome]any{compare.TargetMet: true, compare.TargetMissed: false}[p.Target()] // null: nothing is wanted, or there is no conclusion
+	// The field is null if there is no target or no conclusion.
+	shown := map[compare.TargetOutcome]any{compare.TargetMet: true, compare.TargetMissed: false}[p.Target()]
 	return object{
 		"name": p.Asked.Name, "of": p.Asked.Of, "to": p.Asked.To, "plus_ns": p.Asked.PlusNs, "plus_bytes": p.Asked.PlusBytes,
 		"at_least": bound(p.Asked.AtLeast), "at_most": bound(p.Asked.AtMost), "note": p.Asked.Note,
@@ -69,7 +69,7 @@ func ratioJSON(p *compare.Comparison) object {
 	}
 }
 
-// bound returns nil for 0, which stands for no bound.
+// bound returns v, or nil if v is 0, which means that there is no bound.
 func bound(v float64) any {
 	if v == 0 {
 		return nil
@@ -102,11 +102,11 @@ func cellJSON(c *compare.Cell, o ExportOptions) object {
 		if !o.wants(c, tag) {
 			continue
 		}
-		figures := object{"count": d.Count(), "over_range": d.Extremes.OverRange}
+		values := object{"count": d.Count(), "over_range": d.Extremes.OverRange}
 		for i, v := range compare.Percentiles(d) {
-			figures[compare.Statistics[i].Name] = null(v)
+			values[compare.Statistics[i].Name] = null(v)
 		}
-		latencies[tag] = figures
+		latencies[tag] = values
 	}
 	t := c.Throughput()
 	return object{
@@ -125,18 +125,18 @@ func cellJSON(c *compare.Cell, o ExportOptions) object {
 
 func comparisonJSON(p *compare.Comparison) object {
 	low, high := p.Interval()
-	chance, adjusted := math.NaN(), math.NaN()
+	pValue, adjusted := math.NaN(), math.NaN()
 	if p.Enough {
-		chance, adjusted = p.P, p.Adjusted
+		pValue, adjusted = p.P, p.Adjusted
 	}
 	return object{
 		"kind": p.Kind, "injected_ns": p.InjectedNs, "primary": p.Primary, "metric": p.OfMetric.String(),
 		"base": p.To.Label, "other": p.Of.Label, "paired": p.Paired, "runs": p.SampleSize(), "needed": p.Needed, "enough": p.Enough,
-		"ratio": p.Ratio, "low": null(low), "high": null(high), "p": null(chance), "p_adjusted": null(adjusted), "block_ratios": p.BlockRatios(),
+		"ratio": p.Ratio, "low": null(low), "high": null(high), "p": null(pValue), "p_adjusted": null(adjusted), "block_ratios": p.BlockRatios(),
 	}
 }
 
-// nullRange returns nil where there is no range.
+// nullRange returns the two bounds as an array, or nil if either is not a finite number.
 func nullRange(low, high float64) any {
 	if null(low) == nil || null(high) == nil {
 		return nil
@@ -144,7 +144,7 @@ func nullRange(low, high float64) any {
 	return [2]float64{low, high}
 }
 
-// null returns nil for what JSON has no number for.
+// null returns v, or nil if v is NaN or infinite, which JSON cannot represent.
 func null(v float64) any {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return nil

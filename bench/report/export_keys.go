@@ -9,13 +9,13 @@ import (
 	"commitlab/bench/compare"
 )
 
-// usual are the parameters of a workload that nobody asked for, by name.
+// defaultParameters holds the default values of the workload parameters, which exports omit.
 var defaultParameters = map[string]string{"body": "1024", "topics": "1", "queues": "1", "keysPerMessage": "1"}
 
-// keys are what distinguishes the group from others of the same scenario, pace and workers, in
-// this report or in another one: the pressure, the parameters of its workload that are not the
-// usual ones, and others where a group of this report has all else in common. One operation of
-// destroy is its whole byte budget, which is therefore always a key.
+// keys returns the parameters that identify the group in an export, in addition to its scenario,
+// pace and workers. They are the pressure, the workload parameters with non-default values, and any
+// other parameters needed to distinguish groups within this report. For the destroy scenario they
+// always include maxBytes, because it is the size of one operation.
 func (g *group) keys() []fact {
 	var keys []fact
 	for _, name := range slices.Sorted(maps.Keys(g.Parameters)) {
@@ -36,10 +36,11 @@ func (g *group) keys() []fact {
 	return keys
 }
 
-// benchKey is all that distinguishes the group in an export.
+// benchKey returns a string that combines everything that identifies the group in an export.
 func (g *group) benchKey() string { return fmt.Sprint(g.Scenario, g.Pace, g.Workers, g.keys()) }
 
-// apart returns the parameters by which groups differ that have the same key.
+// distinguishingParameters returns, for each group, the names of the parameters that vary among the
+// groups with the same key.
 func distinguishingParameters(groups []*group, key func(*group) string) map[*group][]string {
 	alike := map[string][]*group{}
 	for _, g := range groups {

@@ -46,9 +46,8 @@ func records(t *testing.T, text string) (header []string, rows []map[string]stri
 	return all[0], rows
 }
 
-// B-145 (rabbitmq/rabbitmq-perf-test PR 73): the header named one unit and the values
-// were in another.
-func TestB145_HeaderAndValuesChangeUnitTogether(t *testing.T) {
+// In rabbitmq/rabbitmq-perf-test#73, the header stated one unit and the values used another.
+func TestExport_HeaderMatchesUnitOfValues(t *testing.T) {
 	r := two(1, always(3*time.Millisecond), always(time.Millisecond)).load(t)
 	for unit, want := range map[Unit]float64{Nanoseconds: 3e6, Microseconds: 3e3, Milliseconds: 3} {
 		header, rows := records(t, export(t, r, CSV, ExportOptions{Unit: unit, Config: "a", Tag: "append.service"}))
@@ -64,8 +63,8 @@ func TestB145_HeaderAndValuesChangeUnitTogether(t *testing.T) {
 	}
 }
 
-// B-147 (dfarrell07/wcbench#58): commas of a locale or of a label broke rows.
-func TestB147_RowsParseToTheSameValues(t *testing.T) {
+// In dfarrell07/wcbench#58, commas from the locale or from a label broke CSV rows.
+func TestExport_CSVRoundTrips(t *testing.T) {
 	t.Setenv("LANG", "de_DE.UTF-8")
 	t.Setenv("TZ", "America/Sao_Paulo")
 	s := two(1, always(1234567*time.Nanosecond), always(time.Millisecond))
@@ -81,9 +80,9 @@ func TestB147_RowsParseToTheSameValues(t *testing.T) {
 	}
 }
 
-// B-130 (redis/memtier_benchmark#271): seconds in which nothing ended broke the JSON
-// and gave minima of 9.2e15.
-func TestB130_EmptySecondsAreNoFigures(t *testing.T) {
+// In redis/memtier_benchmark#271, seconds without a completed operation produced invalid JSON and
+// minimums of 9.2e15.
+func TestExport_HandlesEmptyIntervals(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	s.ticks = 5
 	s.count = func(_, tick int) int {
@@ -105,9 +104,9 @@ func TestB130_EmptySecondsAreNoFigures(t *testing.T) {
 	}
 }
 
-// B-117 (HdrHistogram/hdrhistogram-go#60): a histogram without values gave percentiles.
-// What has no value is null, not 0.
-func TestB117_NoOperationsAreNullAndEmpty(t *testing.T) {
+// The percentiles of an empty histogram are exported as null, not as 0
+// (HdrHistogram/hdrhistogram-go#60).
+func TestExport_WritesNullForEmptyHistogram(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	s.count = func(int, int) int { return 0 }
 	r := s.load(t)
@@ -121,20 +120,20 @@ func TestB117_NoOperationsAreNullAndEmpty(t *testing.T) {
 	if err := json.Unmarshal([]byte(export(t, r, JSON, ExportOptions{})), &got); err != nil {
 		t.Fatal(err)
 	}
-	figures := got.Groups[0].Cells[0].LatencyNs["append.service"]
-	if figures["count"] == nil || *figures["count"] != 0 {
-		t.Errorf("count %v, want 0", figures["count"])
+	values := got.Groups[0].Cells[0].LatencyNs["append.service"]
+	if values["count"] == nil || *values["count"] != 0 {
+		t.Errorf("count %v, want 0", values["count"])
 	}
 	_, rows := records(t, export(t, r, CSV, ExportOptions{Config: "a", Tag: "append.service"}))
 	for _, s := range compare.Statistics {
-		v, there := figures[s.Name]
+		v, there := values[s.Name]
 		if !there || v != nil || rows[0][s.Name+"_us"] != "" {
 			t.Errorf("%s: JSON %v (there: %v), CSV %q; want null and an empty field", s.Name, v, there, rows[0][s.Name+"_us"])
 		}
 	}
 }
 
-func TestBenchLinesAreReadByBenchfmt(t *testing.T) {
+func TestExport_BenchIsReadableByBenchfmt(t *testing.T) {
 	r := two(6, always(time.Millisecond), always(2*time.Millisecond)).load(t)
 	reader := benchfmt.NewReader(strings.NewReader(export(t, r, Bench, ExportOptions{})), "export")
 	count := map[string]int{}
@@ -158,9 +157,9 @@ func TestBenchLinesAreReadByBenchfmt(t *testing.T) {
 	}
 }
 
-// golang/go#42371: benchstat put results of two commits into two tables and compared
-// nothing.
-func TestBenchstatComparesTwoCommits(t *testing.T) {
+// In golang/go#42371, benchstat put the results of two commits in separate tables and did not
+// compare them.
+func TestExport_BenchstatComparesTwoCommits(t *testing.T) {
 	args := []string{"tool", "benchstat"}
 	for name, took := range map[string]time.Duration{"after": time.Millisecond, "before": 2 * time.Millisecond} {
 		s := two(6, always(took), nil)
@@ -181,22 +180,23 @@ func TestBenchstatComparesTwoCommits(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if got := strings.Count(string(out), "vs base"); got != 1+len(compare.Statistics)+1 { // ns/op, ops/s
+	// There is one table per percentile, plus one for ns/op and one for ops/s.
+	if got := strings.Count(string(out), "vs base"); got != 1+len(compare.Statistics)+1 {
 		t.Errorf("%d tables compare, want one per unit:\n%s", got, out)
 	}
 	wantText(t, string(out), "Append/config=a/pace=1000/workers=1-2", "(p=0.002 n=6)")
 }
 
-// Runs of other sizes, topics, pressure or names shared their keys, and benchstat pooled
-// them.
-func TestKeysCarryWhatDiffers(t *testing.T) {
+// Runs that differ in message size, topics, pressure or name need different keys, or benchstat
+// would pool them.
+func TestExport_KeysDistinguishGroups(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	s.cells = slices.Repeat(s.cells[:1], 7)
 	for i, name := range []string{"usual", "again", "large", "many", "pressed", "less", "more"} {
 		s.cells[i].name = name
 	}
 	s.cells[2].load, s.cells[3].load, s.cells[4].under = `,"body":"65536"`, `,"topics":50`, "cpu-hog=1"
-	s.cells[3].volume = 1 // which the topics distinguish already
+	s.cells[3].volume = 1 // needs no key, because the topics already differ
 	s.cells[5].load, s.cells[5].volume, s.cells[6].load, s.cells[6].volume = `,"tags":2`, 8, `,"tags":2`, 9
 	r := s.load(t)
 	bench := export(t, r, Bench, ExportOptions{})
@@ -218,9 +218,8 @@ func TestKeysCarryWhatDiffers(t *testing.T) {
 	}
 }
 
-// What does not count is marked in each format, and an export without anything else is an
-// error.
-func TestExportsMarkRunsThatDoNotCount(t *testing.T) {
+// Every export format marks excluded runs, and CheckValid fails if all runs are excluded.
+func TestExport_MarksExcludedRuns(t *testing.T) {
 	s := two(2, always(time.Millisecond), always(time.Millisecond))
 	s.end = func(cell string, block int, e *result.End) bool {
 		e.Status, e.Reason = result.Invalid, "the generator\nstood still"
@@ -228,21 +227,22 @@ func TestExportsMarkRunsThatDoNotCount(t *testing.T) {
 	}
 	r := s.load(t)
 	for format, want := range map[Format]string{
-		Bench: "\n# not counted: BenchmarkAppend/config=a/pace=1000/workers=1, block 2: invalid: the generator stood still\n",
-		CSV:   ",a,append,service,2,invalid,false,", HGRM: "\n#[not counted: block 2: invalid: the generator stood still]\n", JSON: `"compared": false`,
+		Bench: "\n# excluded: BenchmarkAppend/config=a/pace=1000/workers=1, block 2: invalid: the generator stood still\n",
+		CSV:   ",a,append,service,2,invalid,false,", HGRM: "\n#[excluded: block 2: invalid: the generator stood still]\n", JSON: `"compared": false`,
 	} {
 		wantText(t, export(t, r, format, ExportOptions{}), want)
 	}
-	if err := r.CheckValid(ExportOptions{}); err == nil || !strings.Contains(err.Error(), "none of 4 runs counts: invalid") {
-		t.Errorf("error %v, want none counts", err)
+	if err := r.CheckValid(ExportOptions{}); err == nil || !strings.Contains(err.Error(), "no valid run among 4 runs: invalid") {
+		t.Errorf("error %v, want one that reports no valid run", err)
 	}
 	if err := errors.Join(quickSix(t).CheckValid(ExportOptions{}), quickSix(t).CheckValid(ExportOptions{Config: "none"})); err != nil {
-		t.Errorf("of runs that count: %v", err)
+		t.Errorf("with valid runs: %v", err)
 	}
 }
 
-// RediSearch/RediSearchBenchmark#18: what took longer than a histogram holds was cut to that.
-func TestExportsOfValuesOutOfRange(t *testing.T) {
+// In RediSearch/RediSearchBenchmark#18, latencies above the histogram's range were silently
+// clamped.
+func TestExport_ReportsValuesAboveHistogramRange(t *testing.T) {
 	s := two(1, func(_ int, u float64) time.Duration {
 		if u < 0.5 {
 			return 500 * time.Second
@@ -259,10 +259,10 @@ func TestExportsOfValuesOutOfRange(t *testing.T) {
 		t.Errorf("mean %g ns, want %g", mean, want)
 	}
 	wantText(t, export(t, r, HGRM, ExportOptions{Tag: "append.service"}),
-		"config = a b, runs = 1, unit = us]\n#[", " of the values are above the 100 s of a histogram and are shown as that; the largest is 500 s]\n")
+		"config = a b, runs = 1, unit = us]\n#[", " values exceed the histogram limit of 100 s and are shown as that limit; the maximum is 500 s]\n")
 }
 
-func TestExportOfNothingIsAnError(t *testing.T) {
+func TestExport_RejectsInvalidSelection(t *testing.T) {
 	r := two(1, always(time.Millisecond), always(time.Millisecond)).load(t)
 	for _, c := range []struct {
 		format Format

@@ -16,28 +16,28 @@ import (
 	"commitlab/bench/result"
 )
 
-// epoch is when every synthetic study starts.
+// epoch is the start time of every synthetic study.
 var epoch = time.Date(2026, 3, 14, 9, 26, 53, 0, time.UTC)
 
-// synthetic describes a study to be written: what each cell's operations cost,
-// as a function of a random number in [0,1).
+// synthetic describes a study whose result files a test generates. Each cell computes its latencies
+// from a random number in [0,1).
 type synthetic struct {
 	name        string
 	root        string // parent directory; defaults to a temporary one
 	blocks      int
 	ticks       int
 	perTick     int
-	count       func(block, tick int) int // instead of perTick
+	count       func(block, tick int) int // if set, overrides perTick
 	closed      bool
-	steps       int // stages of the schedule, equally long; 0 for none
+	steps       int // number of equally long schedule stages, or 0
 	cells       []syntheticCell
 	comparisons []result.Comparison
 	host        func(cell string, block int) host.Facts
 	end         func(cell string, block int, e *result.End) (ended bool)
 	profiles    func(cell string) []string
 	primary     []string
-	gap         time.Duration // between the starts of two runs
-	shard       result.Shard  // of which the blocks are written; zero for all
+	gap         time.Duration // time between the starts of consecutive runs
+	shard       result.Shard  // shard to write; zero for the whole study
 }
 
 type syntheticCell struct {
@@ -45,12 +45,13 @@ type syntheticCell struct {
 	label   string
 	options string
 	service func(block int, u float64) time.Duration
-	load    string // further parameters of the workload, as JSON: `,"topics":50`
-	volume  int    // maxBytes of the scenario
-	under   string // pressure
+	load    string // additional workload parameters as JSON, such as `,"topics":50`
+	volume  int    // the scenario's maxBytes parameter
+	under   string // background pressure
 }
 
-// quick is a study like the default one: a slow tail, a warm one, a short one.
+// quick returns a study that resembles the default one. Its three configurations have a long, a
+// medium and a short latency tail.
 func quick(blocks int) synthetic {
 	return synthetic{
 		name: "quick", blocks: blocks, ticks: 10, perTick: 2000,
@@ -65,7 +66,7 @@ func quick(blocks int) synthetic {
 	}
 }
 
-// tail is a body around the median and a share of slow operations.
+// tail returns latencies that lie near the median, except for the given share of slow operations.
 func tail(median time.Duration, share float64, slow time.Duration) func(int, float64) time.Duration {
 	return func(block int, u float64) time.Duration {
 		if u < share {
@@ -75,12 +76,12 @@ func tail(median time.Duration, share float64, slow time.Duration) func(int, flo
 	}
 }
 
-// always is a cell whose every operation takes as long as is given for its block.
+// always returns constant latencies. Successive blocks cycle through the durations in d.
 func always(d ...time.Duration) func(int, float64) time.Duration {
 	return func(block int, _ float64) time.Duration { return d[(block-1)%len(d)] }
 }
 
-// two is a study of two cells, a and b.
+// two returns a study with two cells, named a and b.
 func two(blocks int, a, b func(int, float64) time.Duration) synthetic {
 	return synthetic{
 		name: "two", blocks: blocks, ticks: 2, perTick: 100,
@@ -204,7 +205,7 @@ func (s synthetic) writeRun(t testing.TB, w *result.Writer, c syntheticCell, blo
 	if !s.closed {
 		e.OfferedPerSecond, e.Due = &rate, done
 	}
-	for i := range s.steps { // each with the same tail as the whole
+	for i := range s.steps { // every stage has the same tail analysis as the whole run
 		length := int64(window) / int64(s.steps)
 		e.Stages = append(e.Stages, result.Stage{
 			Name: fmt.Sprintf("step%d", i+1), FromNs: int64(i) * length, ToNs: int64(i+1) * length,
@@ -226,7 +227,8 @@ func (s synthetic) writeRun(t testing.TB, w *result.Writer, c syntheticCell, blo
 	}
 }
 
-// syntheticSystem has all that a machine can show, in its widest words.
+// syntheticSystem returns system statistics with every field set, using values that produce the
+// longest labels.
 func syntheticSystem(tick int) *result.System {
 	n := int64(tick + 1)
 	all := result.Cached{Cached: n * 123 << 20, Dirty: n * 12 << 20, Writeback: n << 20, Evicted: n * 111 << 20}
@@ -236,7 +238,7 @@ func syntheticSystem(tick int) *result.System {
 	}
 }
 
-// load writes the study and loads it, with a fixed path in its place.
+// load writes and loads the study, and replaces its source path with a fixed one.
 func (s synthetic) load(t testing.TB) *Report {
 	t.Helper()
 	r, err := Load(s.write(t))

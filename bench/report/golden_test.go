@@ -11,11 +11,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
-// TestGolden compares each rendering of one study with a stored one. After a wanted change:
-// go test -run Golden -update, and look at the difference.
-func TestGolden(t *testing.T) {
+// Each output format of one study must match its golden file. After an intended change, run go test
+// -run Golden -update and review the diff.
+func TestReport_MatchesGoldenFiles(t *testing.T) {
 	r := quickSix(t)
 	for name, write := range map[string]func(io.Writer) error{
 		"quick.txt":  func(w io.Writer) error { return r.Text(w, true) },

@@ -19,7 +19,7 @@ var pageText string
 //go:embed page.css
 var pageCSS string
 
-// Style is the style sheet of the page, for others that look like it.
+// Style returns the report's style sheet, for use by other pages such as the live view.
 func Style() template.CSS { return template.CSS(chart.CSS + pageCSS) }
 
 //go:embed compare.js
@@ -27,9 +27,9 @@ var compareJS string
 
 var page = template.Must(template.New("page").Parse(pageText))
 
-// HTML writes the report as one file that needs nothing else: no font, no image and no
-// script from elsewhere. It holds the same tables as Text and the charts that text cannot
-// have, and can be read without running scripts.
+// HTML writes the report as a single page that loads no external fonts, images or scripts. The page
+// contains the same tables as the text report, plus charts, and is readable without JavaScript. The
+// result files must still exist, because the charts over time are drawn from them.
 func (r *Report) HTML(w io.Writer) error {
 	p := pageData{
 		Title: r.title(), CSS: Style(), Script: template.JS(compareJS), Notes: checkNotes(r.Analysis),
@@ -75,17 +75,17 @@ func (r *Report) WriteHTML(path string) error {
 	return writeOutput(path, b.Bytes())
 }
 
-// pageData is what the template shows, in the order of the page.
+// pageData is the input of the page template, in page order.
 type pageData struct {
 	Title         string
 	CSS           template.CSS
 	Dates         []string
 	Definitions   []string
 	Verdicts      []summary
-	Notes         []string   // what the verdicts rest on
-	First         *pageChart // of the first group, which does not show it again
+	Notes         []string   // notes on controls and the noise floor
+	First         *pageChart // first chart of the first group, moved to the top of the page
 	Script        template.JS
-	Distributions []chartGroup // for the script
+	Distributions []chartGroup // input of the interactive chart
 	Tables        []table
 	Groups        []*pageGroup
 	Conditions    []fact
@@ -93,36 +93,36 @@ type pageData struct {
 	Limits        []string
 }
 
-// pageGroup is one group on the page.
+// pageGroup is the part of the HTML page that shows one group.
 type pageGroup struct {
 	ID, Heading string
-	Short       string // for the contents
+	Short       string // name in the navigation bar
 	Parts       []pagePart
 }
 
-// pagePart is a table with the charts that stand before it.
+// pagePart is a table together with the charts that precede it.
 type pagePart struct {
 	table
-	Operation   string // heads the charts, "" without any
+	Operation   string // heading of the charts, or "" if there are none
 	Percentiles *pageChart
 	Ratios      []template.HTML
-	Times       []template.HTML // latency over time of one run of each configuration
-	Open        bool            // shown without being asked for
+	Times       []template.HTML // latency over time, one run per configuration
+	Open        bool            // whether the table is expanded initially
 }
 
-// pageFigure is panels side by side, with what they have in common.
+// pageChart is a row of percentile charts with a shared legend and caption.
 type pageChart struct {
 	Heading string
-	Legend  []row  // the configurations in their styles
-	Kinds   []fact // what the panels show, in words
-	Floor   string // the configuration whose noise floor is drawn, "" for none
+	Legend  []row  // label and style of each configuration
+	Kinds   []fact // definition of the latency in each panel
+	Floor   string // configuration whose noise floor is drawn, or ""
 	Panels  []template.HTML
 }
 
 func (s section) page(number int) (*pageGroup, error) {
 	out := &pageGroup{ID: fmt.Sprintf("group-%d", number+1), Heading: s.Heading}
 	drawn := map[string]bool{"": true}
-	first := "" // the tag that the last figures are about
+	first := "" // title of the first panel of the most recent chart
 	for _, t := range s.Tables {
 		p := pagePart{table: t}
 		if !drawn[t.op] {
@@ -149,7 +149,7 @@ func (s section) page(number int) (*pageGroup, error) {
 	return out, nil
 }
 
-// figure draws the latencies of an operation by percentile; nil without any.
+// chart draws the latency percentiles of an operation. It returns nil if there is no data.
 func (s section) chart(op string) *pageChart {
 	f := &pageChart{Heading: s.Heading}
 	for _, c := range s.Cells {
@@ -172,7 +172,8 @@ func (s section) chart(op string) *pageChart {
 	return f
 }
 
-// lead takes the first figure out of the group, for the head of the page.
+// lead removes the first percentile chart from the group and returns it, for display at the top of
+// the page.
 func (g *pageGroup) lead() *pageChart {
 	for i := range g.Parts {
 		if f := g.Parts[i].Percentiles; f != nil {

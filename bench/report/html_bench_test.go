@@ -16,13 +16,14 @@ import (
 	"commitlab/bench/result"
 )
 
-// A page of 100 configurations is to take less than 3 MiB and 2 s, and that of an hour with ten
-// operations less than 5 s and 200 MiB of memory; each by itself, since memory adds up:
+// BenchmarkPage measures the generation of large HTML pages. A page with 100 configurations should
+// take less than 3 MiB and 2 s. A page for a one-hour run with ten operations should take less than
+// 5 s and 200 MiB of memory. Run each case separately, because the memory metric is cumulative:
 //
 //	go test ./bench/report -run '^$' -bench Page/cells=100
 func BenchmarkPage(b *testing.B) {
 	hundred := synthetic{name: "cells", blocks: 1, ticks: 1, perTick: 100, end: unended}
-	for i := range 100 { // 25 loads of four configurations
+	for i := range 100 { // 25 loads with four configurations each
 		hundred.cells = append(hundred.cells, syntheticCell{
 			name: fmt.Sprintf("cell%d", i), label: fmt.Sprintf("configuration%d", i%4),
 			service: tail(time.Microsecond, 0.1, time.Millisecond), load: fmt.Sprintf(`,"topics":%d`, i/4+1),
@@ -63,11 +64,11 @@ func BenchmarkPage(b *testing.B) {
 	}
 }
 
-// unended leaves a run without an end, whose files have no sums.
+// unended leaves a run unfinished, so that its files have no checksums.
 func unended(string, int, *result.End) bool { return false }
 
-// stretch repeats the only interval of a run, for that many operations. Encoding a histogram
-// for each would take minutes.
+// stretch lengthens a run by copying its only interval for the given numbers of ticks and
+// operations. Encoding a new histogram for each would take minutes.
 func stretch(b *testing.B, run string, ticks, operations int) {
 	b.Helper()
 	must := func(err error) {

@@ -10,11 +10,11 @@ import (
 	"commitlab/bench/result"
 )
 
-// latencyTable shows one operation and kind for all configurations.
+// latencyTable shows the percentiles of one latency distribution for all configurations.
 func (g *group) latencyTable(tag string) table {
 	op, kind := compare.SplitTag(tag)
 	t := table{
-		ID: "latency-" + op + "-" + string(kind), Title: op + " " + string(kind) + " time", Caption: "Time " + explain(kind) + ".",
+		ID: "latency-" + op + "-" + string(kind), Title: op + " " + string(kind) + " time", Caption: "The time " + explain(kind) + ".",
 		Columns: latencyColumns(), op: op,
 	}
 	for i, s := range compare.Statistics {
@@ -35,7 +35,7 @@ func (g *group) latencyTable(tag string) table {
 		}
 		t.Rows = append(t.Rows, r)
 		if c.NoValidRuns {
-			t.Notes = append(t.Notes, fmt.Sprintf("%s has no run that counts (%s): its figures are shown and not compared.", c.Label, c.State()))
+			t.Notes = append(t.Notes, fmt.Sprintf("%s has no valid run (%s); its values are shown but not compared.", c.Label, c.State()))
 		}
 		if s, ok := spreadRow(c, tag); ok {
 			t.Rows = append(t.Rows, s)
@@ -43,7 +43,7 @@ func (g *group) latencyTable(tag string) table {
 		t.Rows = append(t.Rows, stageLatencyRows(c, tag, fewSamples)...)
 		t.Rows = append(t.Rows, g.ratioRows(c, tag)...)
 		if d := c.Latency[tag]; d != nil && d.Extremes.OverRange > 0 {
-			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s operations took longer than the %s that a histogram holds; their exact maximum is shown.",
+			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s operations exceeded the histogram limit of %s; the maximum shown is still exact.",
 				c.Label, chart.Count(d.Extremes.OverRange), chart.Duration(hist.HighestNs)))
 		}
 	}
@@ -66,27 +66,27 @@ func latencyColumns() []string {
 	return columns
 }
 
-// unjudgedMark marks response times with runs in which the generator was late.
+// lateMark marks response times that include runs in which the load generator was late.
 const (
 	lateMark = " ‡"
-	lateNote = "‡ Not judged in all runs, and compared only in blocks where it is: "
+	lateNote = "‡ The load generator was late in some runs. Response times are compared only in blocks where it kept to its schedule. Worst case: "
 )
 
-// primaryMark marks what the conclusions are about.
+// primaryMark marks the column of a primary metric.
 const (
 	primaryMark = "*"
-	primaryNote = "* Primary metric of the study: the conclusions are about it."
+	primaryNote = "* Primary metric of the study; the conclusions are based on it."
 )
 
 func (g *group) isPrimary(m result.Metric) bool { return slices.Contains(g.PrimaryMetrics, m) }
 
 const (
 	fewSamplesMark = "†"
-	fewSamplesNote = "† Too few independent samples: slow operations came in clusters, or there were few. What is shown did happen; the next study may find another value."
+	fewSamplesNote = "† Too few independent samples: slow operations were rare or came in clusters. The value was measured, but a repeat of the study may give a different one."
 )
 
-// latencyRow is the merged percentiles of a cell. A percentile that stands on
-// too few independent samples is marked.
+// latencyRow returns the merged percentiles of a cell. It marks each percentile that has too few
+// independent samples and adds its name to fewSamples.
 func latencyRow(c *compare.Cell, tag string, fewSamples map[string]bool) row {
 	r := row{Kind: value, Label: c.Label}
 	for i, v := range compare.Percentiles(c.Latency[tag]) {
@@ -113,7 +113,7 @@ func spreadRow(c *compare.Cell, tag string) (row, bool) {
 	return r, true
 }
 
-// ratioRows are the comparison with the first configuration.
+// ratioRows returns the rows that compare a cell with its base configuration.
 func (g *group) ratioRows(c *compare.Cell, tag string) []row {
 	first, enough := (*compare.Comparison)(nil), false
 	ratios := g.ratioCells(c, tag, func(p *compare.Comparison) string {
@@ -126,13 +126,14 @@ func (g *group) ratioRows(c *compare.Cell, tag string) []row {
 	rows := []row{{Kind: ratio, Label: "ratio to " + first.To.Label, Cells: ratios}}
 	if enough {
 		rows = append(rows,
-			row{Kind: interval, Label: "95 % interval", Cells: g.ratioCells(c, tag, func(p *compare.Comparison) string { return ratioRange(p.Interval()) })},
+			row{Kind: interval, Label: "95 % CI", Cells: g.ratioCells(c, tag, func(p *compare.Comparison) string { return ratioRange(p.Interval()) })},
 			row{Kind: interval, Label: "p (adjusted)", Cells: g.ratioCells(c, tag, pValueText)})
 	}
 	return rows
 }
 
-// ratioCells writes the comparison of a cell with its base by each statistic of a tag.
+// ratioCells formats, for each percentile of a tag, the comparison of a cell with its base
+// configuration.
 func (g *group) ratioCells(of *compare.Cell, tag string, write func(*compare.Comparison) string) []string {
 	var cells []string
 	for _, s := range compare.Statistics {
@@ -145,7 +146,8 @@ func (g *group) ratioCells(of *compare.Cell, tag string, write func(*compare.Com
 	return cells
 }
 
-// chance writes p and, in brackets, p corrected for the number of comparisons, which counts.
+// pValueText formats the p-value, followed in parentheses by the adjusted p-value that decides
+// significance.
 func pValueText(p *compare.Comparison) string {
 	if !p.Enough {
 		return chart.NoData
@@ -153,7 +155,7 @@ func pValueText(p *compare.Comparison) string {
 	return fmt.Sprintf("%s (%s)", chart.Significant(p.P, 2), chart.Significant(p.Adjusted, 2))
 }
 
-// noiseRows show the study's checks: the noise floor and the controls.
+// noiseRows returns one row for each A/A pair and control.
 func (g *group) noiseRows(tag string) []row {
 	var rows []row
 	for i := range g.Checks {
@@ -172,7 +174,8 @@ func (g *group) noiseRows(tag string) []row {
 	return rows
 }
 
-// comparisonNotes state what the ratios of the group may be taken for.
+// comparisonNotes returns warnings about ratios that are missing, unpaired or based on too few
+// runs.
 func (g *group) comparisonNotes() []string {
 	notes := slices.Clone(g.NotCompared)
 	var few *compare.Comparison
@@ -191,10 +194,10 @@ func (g *group) comparisonNotes() []string {
 		if unpaired {
 			what = "runs"
 		}
-		notes = append(notes, fmt.Sprintf("Ratios: not enough %s (%d of %d) to tell a difference from chance; they are shown without interval and are no finding.", what, few.SampleSize(), few.Needed))
+		notes = append(notes, fmt.Sprintf("There are not enough %s (%d of %d) to distinguish a difference from chance. Ratios are shown without a confidence interval and support no conclusion.", what, few.SampleSize(), few.Needed))
 	}
 	if unpaired {
-		notes = append(notes, "Unpaired: the runs have no blocks in common, so that whatever changed on the machine between them is part of the ratio.")
+		notes = append(notes, "Unpaired: the runs have no blocks in common, so the ratios include any change on the machine between the runs.")
 	}
 	return notes
 }

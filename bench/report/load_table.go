@@ -10,14 +10,14 @@ import (
 	"commitlab/bench/result"
 )
 
-// loadColumns is how many figures a row of the load table has.
+// loadColumns is the number of value columns in the load table.
 const loadColumns = 9
 
-// loadTable shows what each configuration was asked for and did.
+// loadTable shows the offered and achieved load of each configuration.
 func (g *group) loadTable() table {
 	t := table{
 		ID: "load", Title: "Load",
-		Caption: "Rates are operations by measured time of the runs that count.",
+		Caption: "Rates are operations per second over the measurement windows of the valid runs.",
 		Columns: []string{"configuration", "offered/s", "achieved/s", "due", "done", "late", "never sent", "errors", "blocks", "state"},
 	}
 	for _, c := range g.Cells {
@@ -42,12 +42,12 @@ func (g *group) loadTable() table {
 			t.Notes = append(t.Notes, note)
 		}
 		if l.Errors > 0 {
-			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s operations failed; their latencies are not in the tables.", c.Label, chart.Count(int64(l.Errors))))
+			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s operations failed; the tables do not include their latencies.", c.Label, chart.Count(int64(l.Errors))))
 		}
 		if !g.Closed && l.AchievedPerSecond < 0.99*l.OfferedPerSecond {
-			rest := late + " operations ended after the window."
+			rest := late + " operations finished after the measurement window."
 			if l.NeverSent > 0 {
-				rest = "what was due but not done waits without end and is in no percentile."
+				rest = "scheduled operations that never ran are not included in any percentile."
 			}
 			t.Notes = append(t.Notes, fmt.Sprintf("WARNING: %s achieved %s of the offered rate; %s", c.Label, percent(l.AchievedPerSecond/l.OfferedPerSecond), rest))
 		}
@@ -55,12 +55,13 @@ func (g *group) loadTable() table {
 	t.Notes = append(t.Notes, markNotes(t.Rows)...)
 	t.Notes = append(t.Notes, g.comparisonNotes()...)
 	if g.Closed {
-		t.Notes = append(t.Notes, "Closed loop: each worker starts its next operation when the last one ends. It measures capacity and service time; there are no due times, so nothing is offered and there is no response time.")
+		t.Notes = append(t.Notes, "Closed loop: each worker starts its next operation as soon as the previous one ends. This measures capacity and service time. There is no schedule, so there is no offered rate and no response time.")
 	}
 	return t
 }
 
-// settledNote warns of runs whose window began before they were steady, "" if there are none.
+// settledNote returns a warning if measurement began before a run of the cell reached a steady
+// state, and otherwise "".
 func settledNote(c *compare.Cell) string {
 	n, longest := 0, time.Duration(0)
 	for _, r := range c.ShownRuns() {
@@ -72,21 +73,21 @@ func settledNote(c *compare.Cell) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf("WARNING: %s: the window of %s began before it was steady, which is in all figures; repeat with a warm-up of %s.", c.Label, plural(n, "run"), longest)
+	return fmt.Sprintf("WARNING: %s: in %s, measurement began before a steady state was reached, which affects all values; repeat with a warm-up of %s.", c.Label, plural(n, "run"), longest)
 }
 
-// driftNote warns of runs that never became steady, "" if there are none.
+// driftNote returns a warning if a run of the cell never reached a steady state, and otherwise "".
 func driftNote(c *compare.Cell) string {
 	drifting := slices.DeleteFunc(slices.Clone(c.ShownRuns()), func(r *compare.Run) bool { return !r.Manifest.End.Drifted() })
 	if len(drifting) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("WARNING: %s was not steady in %d of %s (%s: %s); its figures depend on the length of the window.",
+	return fmt.Sprintf("WARNING: %s was not steady in %d of %s (%s: %s); its results depend on the length of the measurement.",
 		c.Label, len(drifting), plural(len(c.ShownRuns()), "run"), drifting[0].Name(), drifting[0].Manifest.End.Steadiness)
 }
 
-// rateRows compare the capacity in closed loop. In open loop the rate is what
-// was asked for and no result.
+// rateRows compares the achieved rate of a closed loop with that of the base configuration. It
+// returns nil for an open loop, where the rate is an input.
 func (g *group) rateRows(c *compare.Cell) []row {
 	p := g.Comparison(c, g.RateMetric())
 	if p == nil || !g.Closed {
@@ -98,7 +99,7 @@ func (g *group) rateRows(c *compare.Cell) []row {
 	if p.Enough {
 		cells = slices.Clone(cells)
 		cells[1] = ratioRange(p.Interval())
-		rows = append(rows, row{Kind: interval, Label: "95 % interval", Cells: cells})
+		rows = append(rows, row{Kind: interval, Label: "95 % CI", Cells: cells})
 	}
 	return rows
 }

@@ -8,8 +8,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// A run that drifted showed only in the table of runs.
-func TestDriftIsNamedOncePerConfiguration(t *testing.T) {
+// Drift must be reported in the load table, and not only in the table of individual runs.
+func TestText_WarnsOfDriftOncePerConfiguration(t *testing.T) {
 	s := two(4, always(time.Millisecond), always(time.Millisecond))
 	s.end = func(cell string, block int, e *result.End) bool {
 		e.Steadiness = map[string][]string{
@@ -25,8 +25,8 @@ func TestDriftIsNamedOncePerConfiguration(t *testing.T) {
 	}
 }
 
-// A run with --warmup 0s looked like any other.
-func TestNoWarmupIsShown(t *testing.T) {
+// A run with --warmup 0s must be distinguishable from a run with a warm-up.
+func TestText_ShowsMissingWarmup(t *testing.T) {
 	r := two(1, always(time.Millisecond), always(time.Millisecond)).load(t)
 	wantText(t, text(t, r, false), "warm-up 1s, measured 200ms")
 	r.firstRun().Manifest.WarmupNs = 0

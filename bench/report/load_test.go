@@ -16,9 +16,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// B-126 (sourcegraph/sourcegraph-public-snapshot PR 9840): percentiles of parts were
-// averaged: 1000 values of 10 ms and 10 of 2 s gave a p95 of 1005 ms.
-func TestB126_PercentilesComeFromMergedHistograms(t *testing.T) {
+// Percentiles must not be averaged. In sourcegraph/sourcegraph-public-snapshot#9840, 1000 values of
+// 10 ms and 10 values of 2 s gave a p95 of 1005 ms.
+func TestLoad_TakesPercentilesFromMergedHistograms(t *testing.T) {
 	s := two(2, always(10*time.Millisecond, 2*time.Second), always(time.Millisecond))
 	s.ticks = 1
 	s.count = func(block, _ int) int { return map[int]int{1: 1000, 2: 10}[block] }
@@ -30,9 +30,9 @@ func TestB126_PercentilesComeFromMergedHistograms(t *testing.T) {
 	}
 }
 
-// B-110 (tsenart/vegeta#210): two runs twenty minutes apart were merged into one of
-// nine operations per second: the pause between them was counted in.
-func TestB110_PausesBetweenRunsAreInNoRate(t *testing.T) {
+// In tsenart/vegeta#210, merging two runs that were twenty minutes apart gave a far too low rate,
+// because the pause between them was included.
+func TestThroughput_ExcludesPausesBetweenRuns(t *testing.T) {
 	s := two(2, always(time.Millisecond), always(time.Millisecond))
 	s.ticks, s.perTick, s.gap = 10, 10, 20*time.Minute
 	got := s.load(t).Groups[0].Cells[0].Throughput()
@@ -41,9 +41,8 @@ func TestB110_PausesBetweenRunsAreInNoRate(t *testing.T) {
 	}
 }
 
-// B-111 (tsenart/vegeta#132): the report of a long run read it whole and ran out of
-// memory.
-func TestB111_LongRunsAreStreamed(t *testing.T) {
+// In tsenart/vegeta#132, reporting on a long run read all its data at once and ran out of memory.
+func TestLoad_StreamsLongRuns(t *testing.T) {
 	s := two(1, tail(time.Microsecond, 0.01, time.Millisecond), always(time.Millisecond))
 	s.cells = s.cells[:1]
 	s.ticks, s.perTick, s.closed = 300, 20, true
@@ -62,20 +61,20 @@ func TestB111_LongRunsAreStreamed(t *testing.T) {
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	cell := r.Groups[0].Cells[0]
-	// One histogram per tag; 300 intervals would be 60 MiB.
+	// The report keeps one histogram per tag. Keeping all 300 intervals would take 60 MiB.
 	if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 32<<20 {
 		t.Errorf("the report keeps %d MiB", grown>>20)
 	}
 	got := cell.Latency["append.service"]
 	if got.Count() != want.Count() || math.Abs(compare.Percentile(got, 50)/compare.Percentile(want, 50)-1) > 0.01 {
-		t.Errorf("%d values, p50 %v; like values in few intervals: %d, %v", got.Count(), compare.Percentile(got, 50), want.Count(), compare.Percentile(want, 50))
+		t.Errorf("got %d values with p50 %v; the same values in fewer intervals give %d and %v", got.Count(), compare.Percentile(got, 50), want.Count(), compare.Percentile(want, 50))
 	}
 	runtime.KeepAlive(r)
 }
 
-// B-100 (juicedata/juicefs PR 6147): the environment was not recorded: runs with and
-// without huge pages were set side by side.
-func TestB100_DifferingSettingsAreListed(t *testing.T) {
+// In juicedata/juicefs#6147, runs with and without huge pages were compared because the environment
+// was not recorded.
+func TestText_ListsDifferingHostSettings(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	s.host = func(cell string, block int) host.Facts {
 		f := testHost(cell, block)
@@ -91,20 +90,19 @@ func TestB100_DifferingSettingsAreListed(t *testing.T) {
 	wantText(t, text(t, r, false), "DIFFERING CONDITIONS", "thp", "a block 1", "b block 1")
 }
 
-// B-140 (golang/go#33250): profiling moves latencies: such runs are shown and never
-// compared.
-func TestB140_ProfiledRunsDoNotCount(t *testing.T) {
+// Profiling changes latencies, so profiled runs are shown but never compared (golang/go#33250).
+func TestLoad_ExcludesProfiledRuns(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(2*time.Millisecond))
 	s.profiles = func(cell string) []string { return map[string][]string{"b": {"wall"}}[cell] }
 	r := s.load(t)
 	if n := len(r.Groups[0].Comparisons); n != 0 {
 		t.Errorf("%d comparisons with profiled runs, want none", n)
 	}
-	wantText(t, text(t, r, false), "b has no run that counts (profiled)", "profiled: wall ran along")
+	wantText(t, text(t, r, false), "b has no valid run (profiled)", "profiling enabled (wall)")
 }
 
-// B-141 (PragmaticFlow/NBomber#606): an interrupted run lost everything.
-func TestB141_InterruptedRunsAreShownAndMarked(t *testing.T) {
+// In PragmaticFlow/NBomber#606, an interrupted run lost all its results.
+func TestText_ShowsAndMarksInterruptedRuns(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(2*time.Millisecond))
 	s.end = func(cell string, _ int, e *result.End) bool { return cell != "b" }
 	r := s.load(t)
@@ -114,7 +112,7 @@ func TestB141_InterruptedRunsAreShownAndMarked(t *testing.T) {
 	wantText(t, text(t, r, false), "interrupted: the run is unfinished", "2.00 ms")
 }
 
-func TestInvalidRunsAreMarkedAndLeftOut(t *testing.T) {
+func TestLoad_ExcludesInvalidRuns(t *testing.T) {
 	s := two(3, always(time.Millisecond), always(2*time.Millisecond, 9*time.Millisecond, 2*time.Millisecond))
 	s.end = func(cell string, block int, e *result.End) bool {
 		if cell == "b" && block == 2 {
@@ -124,22 +122,22 @@ func TestInvalidRunsAreMarkedAndLeftOut(t *testing.T) {
 	}
 	r := s.load(t)
 	if got := compare.Percentile(r.Groups[0].Cells[1].Latency["append.service"], 100); got != 2e6 {
-		t.Errorf("max %v holds the invalid run, want 2 ms", got)
+		t.Errorf("max %v includes the invalid run, want 2 ms", got)
 	}
 	if n := of(t, r, "append.service", "p50").N; n != 2 {
-		t.Errorf("%d blocks compared, want the 2 that are whole", n)
+		t.Errorf("%d blocks compared, want the 2 without an invalid run", n)
 	}
-	wantText(t, text(t, r, false), "2 of 3", "1 INVALID", "Not counted: b block 2: invalid: generator: slip")
+	wantText(t, text(t, r, false), "2 of 3", "1 INVALID", "Excluded: b block 2: invalid: generator: slip")
 }
 
-// Most damage leaves a log that can be read, with other figures in it.
-func TestDamagedRunIsNamedAndTheOthersAreShown(t *testing.T) {
-	for what, damage := range map[string]func(log, other []byte) []byte{
-		"no interval":    func(log, _ []byte) []byte { return append(log, "Tag=x,not,an,interval\n"...) },
-		"emptied":        func(_, _ []byte) []byte { return nil },
-		"cut at a line":  func(log, _ []byte) []byte { return log[:bytes.LastIndexByte(log[:len(log)-1], '\n')+1] },
-		"doubled":        func(log, _ []byte) []byte { return append(log, log...) },
-		"of another run": func(_, other []byte) []byte { return other },
+// Most kinds of corruption leave a latency log that still parses but contains wrong values.
+func TestReport_ListsCorruptRunAndShowsTheOthers(t *testing.T) {
+	for what, corrupt := range map[string]func(log, other []byte) []byte{
+		"no interval":         func(log, _ []byte) []byte { return append(log, "Tag=x,not,an,interval\n"...) },
+		"emptied":             func(_, _ []byte) []byte { return nil },
+		"truncated at a line": func(log, _ []byte) []byte { return log[:bytes.LastIndexByte(log[:len(log)-1], '\n')+1] },
+		"doubled":             func(log, _ []byte) []byte { return append(log, log...) },
+		"of another run":      func(_, other []byte) []byte { return other },
 	} {
 		dir := two(2, always(time.Millisecond), always(2*time.Millisecond)).write(t)
 		path := filepath.Join(dir, "runs", "b", "002", result.LatencyFile)
@@ -148,7 +146,7 @@ func TestDamagedRunIsNamedAndTheOthersAreShown(t *testing.T) {
 		if err := errors.Join(err, otherErr); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, damage(log, other), 0o644); err != nil {
+		if err := os.WriteFile(path, corrupt(log, other), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		r, err := Load(dir)
@@ -156,27 +154,27 @@ func TestDamagedRunIsNamedAndTheOthersAreShown(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r.Corruption == nil || !strings.Contains(r.Corruption.Error(), path) {
-			t.Errorf("%s: Damage is %v, want an error that names %s", what, r.Corruption, path)
+			t.Errorf("%s: Corruption is %v, want an error that contains %s", what, r.Corruption, path)
 		}
-		wantText(t, text(t, r, false), "Problems", "latency.hlog", "Not counted: b block 2: damaged")
+		wantText(t, text(t, r, false), "Problems", "latency.hlog", "Excluded: b block 2: corrupt")
 		if csv := export(t, r, CSV, ExportOptions{}); what != "emptied" && !strings.Contains(csv, ",2,corrupt,") {
-			t.Errorf("%s: no row of the CSV is damaged:\n%s", what, csv)
+			t.Errorf("%s: no row of the CSV is marked corrupt:\n%s", what, csv)
 		}
 		var page strings.Builder
-		if err := r.HTML(&page); err != nil || !strings.Contains(page.String(), "b block 2: damaged") {
+		if err := r.HTML(&page); err != nil || !strings.Contains(page.String(), "b block 2: corrupt") {
 			t.Errorf("%s: the page does not name the run; error %v", what, err)
 		}
-		for format, want := range map[Format]string{JSON: `"damaged: `, HGRM: "not counted: block 2: damaged", Bench: ", block 2: damaged"} {
+		for format, want := range map[Format]string{JSON: `"corrupt: `, HGRM: "excluded: block 2: corrupt", Bench: ", block 2: corrupt"} {
 			if !strings.Contains(export(t, r, format, ExportOptions{}), want) {
-				t.Errorf("%s: %s lacks %q", what, format, want)
+				t.Errorf("%s: %s does not contain %q", what, format, want)
 			}
 		}
 	}
 }
 
-// apache/rocketmq-docker#93: a report from a container that was short of memory had only
-// the memory of the machine in it.
-func TestReportNamesTheLimitsOfTheControlGroup(t *testing.T) {
+// In apache/rocketmq-docker#93, a report from a container that was short of memory showed only the
+// host's memory.
+func TestText_ShowsCgroupLimits(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	s.host = func(cell string, block int) host.Facts {
 		f := testHost(cell, block)
@@ -188,13 +186,13 @@ func TestReportNamesTheLimitsOfTheControlGroup(t *testing.T) {
 		return true
 	}
 	got := text(t, s.load(t), false)
-	wantText(t, got, "0.5 CPUs, of the control group", "1 GiB, of the control group", "reached its memory limit 12908 times")
+	wantText(t, got, "0.5 CPUs (cgroup limit)", "1 GiB (cgroup limit)", "reached its memory limit 12908 times")
 	if strings.Contains(got, "Nothing here was measured under memory pressure") {
-		t.Errorf("the report denies the pressure:\n%s", got)
+		t.Errorf("the report claims that there was no memory pressure:\n%s", got)
 	}
 }
 
-func TestResultNamedTwiceCountsOnce(t *testing.T) {
+func TestLoad_IgnoresDuplicatePaths(t *testing.T) {
 	dir := two(2, always(time.Millisecond), always(2*time.Millisecond)).write(t)
 	link := filepath.Join(t.TempDir(), "link")
 	if err := os.Symlink(dir, link); err != nil {
@@ -209,7 +207,7 @@ func TestResultNamedTwiceCountsOnce(t *testing.T) {
 	}
 }
 
-func TestConfigurationWithoutARunIsListed(t *testing.T) {
+func TestText_ListsConfigurationWithoutRuns(t *testing.T) {
 	dir := two(1, always(time.Millisecond), always(2*time.Millisecond)).write(t)
 	if err := os.RemoveAll(filepath.Join(dir, "runs", "b")); err != nil {
 		t.Fatal(err)
@@ -221,7 +219,7 @@ func TestConfigurationWithoutARunIsListed(t *testing.T) {
 	wantText(t, text(t, r, false), "Problems", "b has no run")
 }
 
-func TestPathsThatAreNoResult(t *testing.T) {
+func TestLoad_RejectsPathsThatAreNotResults(t *testing.T) {
 	empty := t.TempDir()
 	file := filepath.Join(empty, "notes.txt")
 	if err := os.WriteFile(file, nil, 0o644); err != nil {
@@ -231,8 +229,8 @@ func TestPathsThatAreNoResult(t *testing.T) {
 	for _, c := range []struct{ name, path, want string }{
 		{"nothing there", filepath.Join(empty, "none"), "no such file"},
 		{"another directory", empty, "study.json (a study) or manifest.json (a run)"},
-		{"another file", file, "it is a file; want the directory"},
-		{"the directory above a study", filepath.Dir(study), "results in it: " + study},
+		{"another file", file, "this is a file; expected the directory"},
+		{"the directory above a study", filepath.Dir(study), "these subdirectories are results: " + study},
 	} {
 		_, err := Load(c.path)
 		if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), c.path) {
@@ -240,11 +238,11 @@ func TestPathsThatAreNoResult(t *testing.T) {
 		}
 	}
 	if _, err := Load(); err == nil {
-		t.Error("no path at all is no error")
+		t.Error("Load without paths returned no error")
 	}
 }
 
-func TestOneRunOfAStudyCanBeReadByItself(t *testing.T) {
+func TestLoad_ReadsOneRunOfAStudy(t *testing.T) {
 	study := two(2, always(time.Millisecond), always(time.Millisecond)).write(t)
 	for _, path := range []string{filepath.Join(study, "runs", "a", "001"), filepath.Join(study, "runs", "a", "001", result.ManifestFile)} {
 		r, err := Load(path)
@@ -257,8 +255,8 @@ func TestOneRunOfAStudyCanBeReadByItself(t *testing.T) {
 	}
 }
 
-// Runs of one study that are named one by one share its blocks.
-func TestRunsNamedOneByOneKeepTheirBlocks(t *testing.T) {
+// Runs of one study are still paired by block when their directories are given individually.
+func TestLoad_PairsRunsGivenIndividually(t *testing.T) {
 	study := two(1, always(time.Millisecond), always(2*time.Millisecond)).write(t)
 	r, err := Load(filepath.Join(study, "runs", "a", "001"), filepath.Join(study, "runs", "b", "001"))
 	if err != nil {
@@ -269,8 +267,8 @@ func TestRunsNamedOneByOneKeepTheirBlocks(t *testing.T) {
 	}
 }
 
-// Runs that belong to no study have no blocks, whatever number they carry.
-func TestRunsOfNoStudyAreNotPaired(t *testing.T) {
+// Standalone runs are never paired, even if their block numbers are equal.
+func TestLoad_DoesNotPairStandaloneRuns(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(2*time.Millisecond))
 	s.host = testHost
 	var paths []string
@@ -295,8 +293,8 @@ func TestRunsOfNoStudyAreNotPaired(t *testing.T) {
 	wantText(t, text(t, r, true), "Report on 2 runs", "not enough runs (1 of 6)", "Unpaired:", "a run only-a", "×2.00")
 }
 
-// A study that was cut looked whole: each configuration had "1 of 1" block.
-func TestACutStudyShowsHowManyBlocksItWants(t *testing.T) {
+// An incomplete study must not look complete by showing "1 of 1" blocks.
+func TestText_ShowsPlannedBlocksOfIncompleteStudy(t *testing.T) {
 	dir := two(3, always(time.Millisecond), always(time.Millisecond)).write(t)
 	later, err := filepath.Glob(filepath.Join(dir, "runs", "*", "00[23]"))
 	if err != nil || len(later) != 4 {
@@ -311,11 +309,11 @@ func TestACutStudyShowsHowManyBlocksItWants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantText(t, text(t, r, false), "  1 of 3     ok\n", "the study two has runs of 1 of its 3 blocks; loadgen study goes on with it")
+	wantText(t, text(t, r, false), "  1 of 3     ok\n", "study two has runs for only 1 of its 3 blocks")
 }
 
-// A window whose beginning was still warm-up counted as steady.
-func TestWarmupInTheWindowIsReported(t *testing.T) {
+// A run whose measurement began before it reached a steady state must produce a warning.
+func TestText_WarnsOfTooShortWarmup(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	s.end = func(cell string, _ int, e *result.End) bool {
 		if cell == "b" {
@@ -324,8 +322,8 @@ func TestWarmupInTheWindowIsReported(t *testing.T) {
 		return true
 	}
 	got := text(t, s.load(t), false)
-	wantText(t, got, "WARNING: b: the window of 1 run began before it was steady, which is in all figures; repeat with a warm-up of 3.5s.")
+	wantText(t, got, "WARNING: b: in 1 run, measurement began before a steady state was reached, which affects all values; repeat with a warm-up of 3.5s.")
 	if strings.Contains(got, "WARNING: a") {
-		t.Error("a warning of a run that was steady")
+		t.Error("a steady run produced a warning")
 	}
 }

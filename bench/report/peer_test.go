@@ -8,9 +8,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// besideEngine is a study of two configurations of another program and two of
-// this one.
-func besideEngine() synthetic {
+// withPeer returns a study with two configurations of an external program and two of the engine.
+func withPeer() synthetic {
 	same := always(time.Microsecond)
 	return synthetic{
 		name: "beside", blocks: 2, ticks: 5, perTick: 100,
@@ -29,11 +28,11 @@ func besideEngine() synthetic {
 	}
 }
 
-// Columns of two programs have few options in common; what only one of them has is
-// a difference where it differs among its own configurations.
-func TestOptionsOfAnotherProgramAreComparedAmongThemselves(t *testing.T) {
+// The engine and an external program share few options. An option that only one of them has is
+// listed only if it varies among that program's configurations.
+func TestOptions_AreComparedWithinEachProgram(t *testing.T) {
 	var names []string
-	for _, d := range besideEngine().load(t).Groups[0].Options {
+	for _, d := range withPeer().load(t).Groups[0].Options {
 		names = append(names, d.Name)
 	}
 	if got, want := strings.Join(names, " "), "allocate store.warm"; got != want {
@@ -41,26 +40,25 @@ func TestOptionsOfAnotherProgramAreComparedAmongThemselves(t *testing.T) {
 	}
 }
 
-func TestReportSaysWhatAPeerIs(t *testing.T) {
-	got := text(t, besideEngine().load(t), false)
-	wantText(t, got, "java-warm is  ", "RocketMQ V4_9_8 on a virtual machine 17 with -Xmx2g", "A peer is another program on another runtime")
+func TestText_DescribesExternalProgram(t *testing.T) {
+	got := text(t, withPeer().load(t), false)
+	wantText(t, got, "java-warm is  ", "RocketMQ V4_9_8 on a virtual machine 17 with -Xmx2g", "An external program (a peer) generates its load")
 	if n := strings.Count(got, "\n  java is "); n != 1 {
-		t.Errorf("what java is, is said %d times", n)
+		t.Errorf("the external program is described %d times, want once", n)
 	}
-	if strings.Contains(text(t, quickSix(t), false), "A peer is") {
-		t.Error("a report without a peer speaks of one")
+	if strings.Contains(text(t, quickSix(t), false), "An external program") {
+		t.Error("a report without an external program mentions one")
 	}
 }
 
-// A run that this machine could not make is listed with what is missing, and is in
-// no figure.
-func TestUnavailableRunIsListed(t *testing.T) {
-	s := besideEngine()
+// A run that this machine does not support is excluded, and the report gives the reason.
+func TestText_ListsUnavailableRun(t *testing.T) {
+	s := withPeer()
 	s.end = func(cell string, _ int, e *result.End) bool {
 		if cell == "java" {
 			*e = result.End{Status: result.Unavailable, Reason: "peer unavailable: no java on the PATH"}
 		}
 		return true
 	}
-	wantText(t, text(t, s.load(t), false), "0 of 2  unavailable", "Not counted: java block 1, java block 2: unavailable: peer unavailable: no java on the PATH.")
+	wantText(t, text(t, s.load(t), false), "0 of 2  unavailable", "Excluded: java block 1, java block 2: unavailable: peer unavailable: no java on the PATH.")
 }

@@ -19,11 +19,12 @@ import (
 	"commitlab/bench/result"
 )
 
-var long = flag.Bool("long", false, "run the tests of the whole pipeline at their full size")
+var long = flag.Bool("long", false, "run the end-to-end pipeline tests at full size, which is too slow for go test ./...")
 
-// Goal: a difference that is claimed is real. Method: 200 studies in which nothing differs are
-// drawn operation by operation, on a machine whose speed changes between blocks and runs.
-func TestPipelineClaimsNoDifferenceInAAStudies(t *testing.T) {
+// At most 5 % of studies without a real difference may report one. The test generates 200 such
+// studies (with -long) operation by operation, writes their result files and loads them. The
+// simulated machine's speed varies between blocks and between runs.
+func TestPipeline_RarelyReportsAFalseDifference(t *testing.T) {
 	const blocks = 8
 	studies, claiming := 2, 0
 	if *long {
@@ -31,7 +32,7 @@ func TestPipelineClaimsNoDifferenceInAAStudies(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(3, 3))
 	for i := range studies {
-		t.Run(fmt.Sprint(i), func(t *testing.T) { // its end removes the files
+		t.Run(fmt.Sprint(i), func(t *testing.T) { // the subtest's cleanup removes the files
 			s := synthetic{
 				name: "same", blocks: blocks, ticks: 1, perTick: 2000, closed: true,
 				primary:     []string{"append.service.p50", "append.service.p99"},
@@ -66,10 +67,9 @@ func TestPipelineClaimsNoDifferenceInAAStudies(t *testing.T) {
 	}
 }
 
-// RickStrahl/WestWindWebSurge#76: a long run was killed for its memory before its end was written.
-//
-// Goal: writing, judging and reporting a day of 1 s ticks holds at most 64 MiB at a time.
-func TestPipelineOfADayIsBounded(t *testing.T) {
+// Writing, evaluating and reporting a day-long run with 1 s intervals must each use at most 64 MiB.
+// In RickStrahl/WestWindWebSurge#76, a long run ran out of memory before its results were written.
+func TestPipeline_DayLongRunUsesBoundedMemory(t *testing.T) {
 	length := 10 * time.Minute
 	if *long {
 		length = 24 * time.Hour
@@ -116,13 +116,13 @@ func TestPipelineOfADayIsBounded(t *testing.T) {
 		must(r.Text(io.Discard, true))
 		must(r.HTML(io.Discard))
 		if c := r.Groups[0].Cells[0]; c.NoValidRuns || c.Latency["append.service"].Count() != int64(done) || c.Runs[0].Manifest.End.Steadiness != "steady" {
-			t.Errorf("the run is %+v, want it to count, steady and with %d operations", c.Runs[0], done)
+			t.Errorf("the run is %+v, want it valid, steady and with %d operations", c.Runs[0], done)
 		}
 	})
 }
 
-// bounded fails the test if the live heap, as the collections during f find it, grows by more
-// than 64 MiB.
+// bounded fails the test if the live heap, as measured by garbage collections during f, grows by
+// more than 64 MiB.
 func bounded(t *testing.T, what string, f func()) {
 	t.Helper()
 	live := func() int64 {

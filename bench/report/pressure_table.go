@@ -2,12 +2,12 @@ package report
 
 import "strings"
 
-// pressureTable shows what was really done beside the load, in all runs or in the first of
-// each configuration.
+// pressureTable shows the background pressure that was actually applied. It lists every run if all
+// is true, and otherwise the first run of each configuration.
 func (g *group) pressureTable(all bool) table {
 	t := table{
-		ID: "pressure", Title: "Pressure", Caption: "What was done beside the load on purpose, and what came of it.",
-		Columns: []string{"run", "asked for", "done"}, Prose: true,
+		ID: "pressure", Title: "Pressure", Caption: "Background pressure that was applied on purpose during the measurement.",
+		Columns: []string{"run", "requested", "applied"}, Prose: true,
 	}
 	for _, c := range g.Cells {
 		for _, r := range c.Runs {

@@ -15,25 +15,22 @@ import (
 	"commitlab/bench/result"
 )
 
-// profileOperations is the number of operations that the values of a scaled profile
-// are the cost of. The values of a profile are whole numbers, so that the cost of one
-// operation would be rounded away; of a million operations, 1 ms is 1 ns per
-// operation, and 1 MB is 1 byte.
+// profileOperations is the number of operations that a profile is scaled to. Profile values are
+// integers, so the cost of a single operation would be lost to rounding. With a million operations,
+// 1 ms corresponds to 1 ns per operation and 1 MB to 1 byte per operation.
 const profileOperations = 1e6
 
-// Profile reads a profile of a run and scales its values to the cost of
-// profileOperations operations, so that profiles of runs of different length and
-// load can be subtracted. Its sample types keep their names and units; its comments,
-// which pprof shows above every view, state the scale and the run under the given
-// name, A or B.
+// Profile reads a profile of a run and scales it to the cost of one million operations, so that
+// profiles of runs with different lengths and loads can be subtracted. Sample types keep their
+// names and units. The profile's comments, which pprof shows above every view, state the scale and
+// describe the run under the given name, such as "A".
 //
-// The path is the directory of a profiled run, or of the run that was repeated with
-// profilers. The kind is as in the file names ("cpu", "wall", "heap", "mutex",
-// "block"). The operations are those of the part of the window that the profile
-// covers: profilers take a moment to start.
+// The path is the directory of a profiled run, or of a run that was repeated with profiling. The
+// kind is "cpu", "wall", "heap", "mutex" or "block". Profilers take a moment to start, so only the
+// operations in the time that the profile covers are counted.
 //
-// A run without a profile of the kind is an error that states how to take one; so is
-// a run that never ended, since the number of its operations is unknown.
+// If the run has no profile of that kind, the error explains how to record one. A run that did not
+// finish is also an error, because its number of operations is unknown.
 func Profile(name, path, kind string) (*profile.Profile, error) {
 	run, file, err := findProfile(path, kind)
 	if err != nil {
@@ -45,36 +42,37 @@ func Profile(name, path, kind string) (*profile.Profile, error) {
 	}
 	m := run.Manifest
 	if m.End == nil || m.End.AchievedPerSecond == nil || m.End.WindowNs <= 0 {
-		return nil, fmt.Errorf("profile %s: the number of operations is unknown, because the run did not end (%s): there is no cost per operation; show the raw profile with go tool pprof %s",
+		return nil, fmt.Errorf("profile %s: cannot compute the cost per operation because the run did not finish (%s); view the raw profile with go tool pprof %s",
 			file, m.Status(), file)
 	}
-	// Done counts what was due in the window. The profile saw what ended in it.
+	// End.Done counts the operations that were scheduled in the measurement window, but the profile
+	// covers those that finished in it. The achieved rate gives the latter.
 	covered := time.Duration(m.End.WindowNs)
 	if own := time.Duration(p.DurationNanos); own > 0 {
 		covered = min(covered, own)
 	}
 	operations := *m.End.AchievedPerSecond * covered.Seconds()
 	if operations < 1 {
-		return nil, fmt.Errorf("profile %s: no operation ended while it was taken: there is no cost per operation", file)
+		return nil, fmt.Errorf("profile %s: cannot compute the cost per operation because no operation finished while the profile was recorded", file)
 	}
 	p.Scale(profileOperations / operations)
-	p.DurationNanos = 0 // pprof would print the samples as a share of it
-	// Note: pprof does not show comments that begin with '#'.
+	p.DurationNanos = 0 // otherwise pprof prints the samples as a share of the duration
+	// pprof hides comments that start with '#'.
 	p.Comments = []string{
-		"Values: cost of 1,000,000 operations; 1 ms is 1 ns per operation, 1 MB is 1 byte",
+		"Values are per 1,000,000 operations: 1 ms means 1 ns per operation, 1 MB means 1 byte",
 		fmt.Sprintf("%s: %s, %s, pace %s, %.0f operations in %v", name, m.Config, m.Scenario, m.Pace, operations, covered),
 	}
 	return p, nil
 }
 
-// findProfile finds the run that a path leads to and its profile of a kind.
+// findProfile returns the profiled run at path and the file name of its profile of the given kind.
 func findProfile(path, kind string) (*result.Run, string, error) {
 	dir, err := compare.Open(path)
 	if err != nil {
 		return nil, "", err
 	}
 	if dir.Study != nil {
-		return nil, "", fmt.Errorf("result %s: it is a study, which is measured without profilers; profile one configuration by itself: loadgen run --scenario SCENARIO --config CONFIG --profile %s", path, kind)
+		return nil, "", fmt.Errorf("result %s is a study, and studies are not profiled; profile one configuration with: loadgen run --scenario SCENARIO --config CONFIG --profile %s", path, kind)
 	}
 	run, err := result.OpenRun(dir.Path)
 	if err != nil {
@@ -92,20 +90,21 @@ func findProfile(path, kind string) (*result.Run, string, error) {
 	return run, file, err
 }
 
-// notProfiled states why a run has no profile of a kind and how to take one.
+// notProfiled returns an error that explains why a run has no profile of the given kind and how to
+// record one.
 func notProfiled(m result.Manifest, kind string) error {
 	if m.End != nil && len(m.End.Target) > 0 {
-		return fmt.Errorf("no %s profile: %s was measured in a process of its own, which is not profiled", kind, m.Config)
+		return fmt.Errorf("no %s profile: %s ran in a separate process, which is not profiled", kind, m.Config)
 	}
 	words := m.Command
 	if m.Study != "" || len(words) == 0 {
 		words = []string{"loadgen", "run", "--scenario", m.Scenario, "--config", m.Config}
 	}
-	there := "no profiles in it"
+	there := "the run has no profiles"
 	if len(m.Profiles) > 0 {
-		there = fmt.Sprintf("no %s profile in it, only %s", kind, strings.Join(m.Profiles, ", "))
+		there = fmt.Sprintf("the run has no %s profile, only %s", kind, strings.Join(m.Profiles, ", "))
 	}
-	return fmt.Errorf("%s; take it with: %s --profile %s", there, Quote(words), kind)
+	return fmt.Errorf("%s; record one with: %s --profile %s", there, Quote(words), kind)
 }
 
 func readProfile(path string) (*profile.Profile, error) {
@@ -113,7 +112,7 @@ func readProfile(path string) (*profile.Profile, error) {
 	if err != nil {
 		return nil, fmt.Errorf("profile: %w", err)
 	}
-	defer f.Close() // it was only read
+	defer f.Close()
 	p, err := profile.Parse(f)
 	if err != nil {
 		return nil, fmt.Errorf("profile %s: %w", path, err)

@@ -15,8 +15,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// writeProfiled writes a run with a CPU profile that found perSecond samples of 10 ms
-// a second in the function f. A rate of 0 makes a run that never ended.
+// writeProfiled writes a run whose CPU profile has perSecond samples of 10 ms per second, all in a
+// function named f. A rate of 0 produces a run that did not finish.
 func writeProfiled(t *testing.T, dir string, length time.Duration, rate float64, perSecond int64) {
 	t.Helper()
 	w, err := result.CreateRun(dir, result.Manifest{
@@ -53,9 +53,9 @@ func writeProfiled(t *testing.T, dir string, length time.Duration, rate float64,
 	}
 }
 
-// B-139 (google/pprof PR 369): the difference of a 30 s and a 60 s profile of the same
-// load was half of the longer one. The cost per operation of both is the same.
-func TestB139_ProfilesOfUnlikeLengthHaveTheSameCost(t *testing.T) {
+// Profiles of 30 s and 60 s under the same load must show the same cost per operation. Without
+// scaling, their difference is half of the longer profile (google/pprof#369).
+func TestProfile_IsIndependentOfRunLength(t *testing.T) {
 	for _, c := range []struct {
 		length time.Duration
 		rate   float64
@@ -76,9 +76,9 @@ func TestB139_ProfilesOfUnlikeLengthHaveTheSameCost(t *testing.T) {
 	}
 }
 
-// Of a window of 60 s whose first half the profiler missed, half of the operations
-// belong to the profile.
-func TestProfileCountsTheOperationsThatItCovers(t *testing.T) {
+// If the profiler missed the first half of a 60 s measurement, only half of the operations belong
+// to the profile.
+func TestProfile_CountsOnlyCoveredOperations(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	writeProfiled(t, dir, 60*time.Second, 10_000, 50)
 	file := filepath.Join(dir, "append-tuned.cpu.pprof")
@@ -103,7 +103,7 @@ func TestProfileCountsTheOperationsThatItCovers(t *testing.T) {
 	}
 }
 
-func TestProfiledRepetitionIsFoundBelowItsRun(t *testing.T) {
+func TestProfile_FindsProfiledRepetition(t *testing.T) {
 	dir := two(1, always(1000), always(1000)).write(t)
 	run := filepath.Join(dir, "runs", "a", "001")
 	writeProfiled(t, filepath.Join(run, result.ProfiledDir), time.Second, 10_000, 50)
@@ -112,41 +112,41 @@ func TestProfiledRepetitionIsFoundBelowItsRun(t *testing.T) {
 	}
 }
 
-func TestWithoutProfileTheErrorStatesHowToTakeIt(t *testing.T) {
+func TestProfile_ExplainsHowToRecordMissingProfile(t *testing.T) {
 	study := two(1, always(1000), always(1000)).write(t)
 	run := filepath.Join(study, "runs", "a", "001")
-	profiled, endless, damaged := filepath.Join(t.TempDir(), "run"), filepath.Join(t.TempDir(), "run"), filepath.Join(t.TempDir(), "run")
+	profiled, endless, corrupt := filepath.Join(t.TempDir(), "run"), filepath.Join(t.TempDir(), "run"), filepath.Join(t.TempDir(), "run")
 	writeProfiled(t, profiled, time.Second, 10_000, 50)
 	writeProfiled(t, endless, time.Second, 0, 50)
-	writeProfiled(t, damaged, time.Second, 10_000, 50)
-	if err := os.WriteFile(filepath.Join(damaged, "append-tuned.cpu.pprof"), []byte("no profile"), 0o666); err != nil {
+	writeProfiled(t, corrupt, time.Second, 10_000, 50)
+	if err := os.WriteFile(filepath.Join(corrupt, "append-tuned.cpu.pprof"), []byte("no profile"), 0o666); err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{
-		study:    "it is a study, which is measured without profilers",
-		run:      "no profiles in it; take it with: loadgen run --scenario append --config a --profile wall",
-		profiled: "no wall profile in it, only cpu; take it with: loadgen run --config tuned --profile wall",
-		endless:  "no wall profile in it, only cpu",
-		damaged:  "no wall profile in it, only cpu",
+		study:    "studies are not profiled",
+		run:      "no profiles; record one with: loadgen run --scenario append --config a --profile wall",
+		profiled: "no wall profile, only cpu; record one with: loadgen run --config tuned --profile wall",
+		endless:  "no wall profile, only cpu",
+		corrupt:  "no wall profile, only cpu",
 	} {
 		if _, err := Profile("A", path, "wall"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want one with %q", err, want)
 		}
 	}
-	if _, err := Profile("A", endless, "cpu"); err == nil || !strings.Contains(err.Error(), "did not end") {
-		t.Errorf("run without an end: %v", err)
+	if _, err := Profile("A", endless, "cpu"); err == nil || !strings.Contains(err.Error(), "did not finish") {
+		t.Errorf("unfinished run: %v", err)
 	}
-	if _, err := Profile("A", damaged, "cpu"); err == nil || !strings.Contains(err.Error(), filepath.Join(damaged, "append-tuned.cpu.pprof")) {
-		t.Errorf("damaged profile: %v", err)
+	if _, err := Profile("A", corrupt, "cpu"); err == nil || !strings.Contains(err.Error(), filepath.Join(corrupt, "append-tuned.cpu.pprof")) {
+		t.Errorf("corrupt profile: %v", err)
 	}
 	if _, err := Profile("A", filepath.Join(study, "none"), "cpu"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("no such directory: %v", err)
 	}
 }
 
-func TestPeerIsNotProfiled(t *testing.T) {
+func TestProfile_RejectsExternalPrograms(t *testing.T) {
 	m := result.Manifest{Config: "rocketmq-java", End: &result.End{Target: map[string]string{"store": "RocketMQ"}}}
-	if err := notProfiled(m, "cpu"); !strings.Contains(err.Error(), "rocketmq-java was measured in a process of its own") {
+	if err := notProfiled(m, "cpu"); !strings.Contains(err.Error(), "rocketmq-java ran in a separate process") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Quote writes a command so that a shell reads it back.
+// Quote joins words into a command line, quoting them as a POSIX shell requires.
 func Quote(words []string) string {
 	var quoted []string
 	for _, w := range words {
@@ -22,8 +22,8 @@ func needsQuotes(r rune) bool {
 	return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=./:,@%", r)
 }
 
-// withoutPaths leaves of each absolute path in a command its last element: where the
-// program lay on the machine helps nobody to repeat it.
+// withoutPaths replaces each absolute path in a command with its base name, because paths on the
+// original machine are of no use for repeating the command elsewhere.
 func withoutPaths(command []string) []string {
 	out := slices.Clone(command)
 	for i, word := range out {

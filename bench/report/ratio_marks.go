@@ -10,16 +10,17 @@ import (
 	"commitlab/bench/result"
 )
 
-// The marks of ratios that were compared and did not show a difference.
+// These marks follow a ratio whose difference from 1 is not significant.
 const (
 	equalMark = " ~"
-	equalNote = "~ No difference was shown. One of the size in brackets would have been."
+	equalNote = "~ No significant difference. The value in parentheses is the minimum detectable effect."
 	openMark  = " ?"
-	openNote  = "? The interval alone is clear of 1. Among so many comparisons that may be chance: adjusted p is above 0.05."
+	openNote  = "? The confidence interval excludes 1, but with this many comparisons that may be chance: the adjusted p-value is above 0.05."
 )
 
-// mark is empty where there were too few runs, or a difference was shown. Beside "~" stands the
-// smallest one that would have been: never less than the estimate, which did not show either.
+// ratioMark returns the mark for a ratio that is not significant, or "" if it is significant or has
+// too few runs. The mark "~" is followed by the minimum detectable effect, which is never less than
+// the distance from the estimate to either end of its confidence interval.
 func ratioMark(p *compare.Comparison) string {
 	switch {
 	case !p.Enough || p.Differs():
@@ -30,7 +31,7 @@ func ratioMark(p *compare.Comparison) string {
 	return equalMark + " (≥" + effectText(max(p.Detectable, p.High/p.Ratio, p.Ratio/p.Low)) + ")"
 }
 
-// markNotes explains the marks of ratios that stand in the rows.
+// markNotes returns the explanation of each ratio mark that appears in the rows.
 func markNotes(rows []row) []string {
 	var notes []string
 	for _, m := range [][2]string{{equalMark, equalNote}, {openMark, openNote}} {
@@ -43,7 +44,7 @@ func markNotes(rows []row) []string {
 	return notes
 }
 
-// label names what a check compares, for the head of its row.
+// checkLabel returns the row label of an A/A pair or a control.
 func checkLabel(p *compare.Comparison) string {
 	if p.Kind == result.AA {
 		return "noise floor (A/A " + p.To.Label + ")"

@@ -9,7 +9,7 @@ import (
 	"commitlab/bench/stat"
 )
 
-// wanted states in words what a study wants of a ratio, NoData for nothing.
+// targetText formats the target range of a requested ratio, or returns chart.NoData if it has none.
 func targetText(p *compare.Comparison) string {
 	least := "at least " + chart.Significant(p.Asked.AtLeast, 3)
 	most := "at most " + chart.Significant(p.Asked.AtMost, 3)
@@ -24,12 +24,12 @@ func targetText(p *compare.Comparison) string {
 	return chart.NoData
 }
 
-// ratioTable shows the ratios that the studies ask for.
+// ratioTable shows the ratios that the study files request.
 func (r *Report) ratioTable() table {
 	t := table{
 		ID: "ratios", Title: "Ratios",
-		Caption: "What the study sets out to show: a figure divided by another of the same block, or by a time that is wanted. Both figures are medians of the blocks; the ratio is estimated block by block, and may differ from theirs. Shown: yes or no if all of the interval is on one side.",
-		Columns: []string{"ratio", "figure", "divided by", "ratio", "95 % interval", "blocks, min–max", "wanted", "shown"},
+		Caption: "Ratios requested by the study file. Each divides a value by another value from the same block, or by a constant. The two values shown are medians over the blocks. The ratio is estimated block by block, so it can differ from their quotient. \"Target met\" is yes or no only if the whole confidence interval is inside or outside the target.",
+		Columns: []string{"ratio", "value", "divided by", "ratio", "95 % CI", "blocks, min–max", "target", "target met"},
 	}
 	for _, p := range r.Ratios {
 		estimate, interval, spread := chart.NoData, chart.NoData, "none"
@@ -50,7 +50,7 @@ func (r *Report) ratioTable() table {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s", p.Asked.Name, p.Asked.Note))
 		}
 		for _, cell := range p.WithoutValidRuns {
-			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s has no run that counts: its figures are shown and prove nothing.", p.Asked.Name, cell))
+			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s has no valid run; its values are shown but support no conclusion.", p.Asked.Name, cell))
 		}
 	}
 	return t

@@ -12,8 +12,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// asking writes a study of appends that take 1 µs and of rebuilds that take 1.6 µs a
-// message, a little more in each block, with the ratio of the two and others.
+// asking writes a study that requests several ratios. Its appends take 1 µs, and its rebuilds take
+// about 1.6 µs per message, slightly more in each block.
 func asking(t *testing.T, blocks int, change func(cell string, m *result.Manifest, e *result.End)) string {
 	t.Helper()
 	metric := func(cell, metric string) result.CellMetric { return result.CellMetric{Cell: cell, Metric: metric} }
@@ -25,7 +25,7 @@ func asking(t *testing.T, blocks int, change func(cell string, m *result.Manifes
 		{Name: "rates", Of: metric("append.tuned", "append.rate"), To: metric("rebuild.tuned", "rebuild.rate"), AtMost: 2},
 		{Name: "to a time", Of: metric("append.tuned", "append.service.p50"), PlusNs: 2000, AtMost: 1},
 		{Name: "to more", Of: metric("append.tuned", "append.service.p50"), To: metric("append.tuned", "hiccup.p99"), PlusNs: 1500, AtMost: 1},
-		{Name: "processor", Of: metric("append.tuned", "append.cpu"), To: metric("rebuild.tuned", "rebuild.cpu")},
+		{Name: "CPU", Of: metric("append.tuned", "append.cpu"), To: metric("rebuild.tuned", "rebuild.cpu")},
 		{Name: "to a size", Of: metric("append.tuned", "append.memory"), PlusBytes: 64 << 20},
 		{Name: "never", Of: metric("append.tuned", "roll.service.p99"), To: metric("append.tuned", "hiccup.p99")},
 	}}
@@ -55,7 +55,7 @@ func asking(t *testing.T, blocks int, change func(cell string, m *result.Manifes
 			}
 			e := result.End{Status: result.OK, WindowNs: int64(time.Second), AchievedPerSecond: &rate, Done: 100,
 				Cost: &result.Cost{CPUNs: map[string]float64{"workers": 500, "rest": 250}, MemoryBytes: 16 << 20}}
-			if scenario == "rebuild" { // the services are in the whole
+			if scenario == "rebuild" { // the process total includes the services
 				e.Cost.CPUNs = map[string]float64{"process": 500, result.RoleFlush: 250}
 			}
 			if change != nil {
@@ -76,7 +76,7 @@ func asking(t *testing.T, blocks int, change func(cell string, m *result.Manifes
 	return dir.Path
 }
 
-// ratioLines returns the words of each row of the table of ratios, by its label.
+// ratioLines returns the rows of the ratio table keyed by label, and the whole text report.
 func ratioLines(t *testing.T, path string) (rows map[string]string, text string) {
 	t.Helper()
 	r, err := Load(path)
@@ -102,9 +102,9 @@ func ratioLines(t *testing.T, path string) (rows map[string]string, text string)
 	return rows, text
 }
 
-// Goal: what a study sets out to show of different scenarios is in its report, with
-// both figures, and the verdict follows from the interval alone.
-func TestReportShowsWhatAStudyAsksFor(t *testing.T) {
+// The report shows each requested ratio with both values, even across scenarios. Whether the target
+// is met depends only on the confidence interval.
+func TestRatioTable_ShowsRequestedRatios(t *testing.T) {
 	rows, text := ratioLines(t, asking(t, 6, nil))
 	for name, want := range map[string]string{
 		"rebuild, half of append": "1.00 µs 1.63 µs ×0.614 0.607–0.622 6, 0.607–0.622 at least 0.500 yes",
@@ -114,7 +114,7 @@ func TestReportShowsWhatAStudyAsksFor(t *testing.T) {
 		"rates":                   "1,000,000/s 4.00/s ×250000 250000–250000 6, 250000–250000 at most 2.00 no",
 		"to a time":               "900 ns 2.00 µs ×0.450 0.450–0.450 6, 0.450–0.450 at most 1.00 yes",
 		"to more":                 "900 ns 1.80 µs ×0.500 0.500–0.500 6, 0.500–0.500 at most 1.00 yes",
-		"processor":               "750 ns 500 ns ×1.50 1.50–1.50 6, 1.50–1.50 – –",
+		"CPU":                     "750 ns 500 ns ×1.50 1.50–1.50 6, 1.50–1.50 – –",
 		"to a size":               "16 MiB 64 MiB ×0.250 0.250–0.250 6, 0.250–0.250 – –",
 		"never":                   "– – – – none – –",
 	} {
@@ -131,8 +131,8 @@ func TestReportShowsWhatAStudyAsksFor(t *testing.T) {
 	}
 }
 
-// Goal: nothing is concluded from runs that do not count, nor from too few.
-func TestRatiosOfWhatDoesNotCountProveNothing(t *testing.T) {
+// A ratio that is based on excluded runs or on too few blocks gets no conclusion.
+func TestRatioTable_NeedsEnoughValidRuns(t *testing.T) {
 	rows, text := ratioLines(t, asking(t, 6, func(cell string, _ *result.Manifest, e *result.End) {
 		if cell == "rebuild.tuned" {
 			e.Status, e.Reason = result.Invalid, "it stood still"
@@ -141,7 +141,7 @@ func TestRatiosOfWhatDoesNotCountProveNothing(t *testing.T) {
 	if want := "1.00 µs 1.63 µs ×0.614 0.607–0.622 6, 0.607–0.622 at least 0.500 –"; rows["rebuild, half of append"] != want {
 		t.Errorf("ratio is %q, want %q", rows["rebuild, half of append"], want)
 	}
-	wantText(t, text, "rebuild, half of append: rebuild.tuned has no run that counts: its figures are shown and prove nothing.")
+	wantText(t, text, "rebuild, half of append: rebuild.tuned has no valid run")
 
 	rows, _ = ratioLines(t, asking(t, 2, nil))
 	if want := "1.00 µs 1.61 µs ×0.620 – 2, 0.619–0.622 at least 0.500 –"; rows["rebuild, half of append"] != want {
@@ -149,7 +149,7 @@ func TestRatiosOfWhatDoesNotCountProveNothing(t *testing.T) {
 	}
 }
 
-func TestRatiosAreExported(t *testing.T) {
+func TestExport_IncludesRequestedRatios(t *testing.T) {
 	r, err := Load(asking(t, 6, nil))
 	if err != nil {
 		t.Fatal(err)
@@ -182,16 +182,15 @@ func TestRatiosAreExported(t *testing.T) {
 		"rebuild, half of append append.period 6 true true", "rebuild, as append append.period 6 true false",
 		"rebuild, at most append.period 6 true null", "to the machine append.service.p99 6 true null",
 		"rates append.rate 6 true false", "to a time append.service.p50 6 true true", "to more append.service.p50 6 true true",
-		"processor append.cpu 6 true null", "to a size append.memory 6 true null", "never roll.service.p99 0 false null",
+		"CPU append.cpu 6 true null", "to a size append.memory 6 true null", "never roll.service.p99 0 false null",
 	}
 	if strings.Join(lines, "\n") != strings.Join(want, "\n") {
 		t.Errorf("exported are\n%s\nwant\n%s", strings.Join(lines, "\n"), strings.Join(want, "\n"))
 	}
 }
 
-// Two results that were not run together have no common blocks, and a study that
-// asks for nothing has no table.
-func TestNoRatiosWhereNoneAreAskedFor(t *testing.T) {
+// There is no ratio table for unpaired results, or for a study that requests no ratios.
+func TestRatioTable_IsOmittedWithoutRatios(t *testing.T) {
 	path := asking(t, 2, nil)
 	compared, err := loadUnpaired(path, path)
 	if err != nil {

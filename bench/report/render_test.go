@@ -22,16 +22,16 @@ func pageOf(t *testing.T, r *Report) string {
 	return b.String()
 }
 
-// B-103 (giltene/wrk2#54): a latency far above the service time could not be
-// understood, since only one of the two was shown, under a label for both.
-func TestB103_ServiceAndResponseStandSideBySide(t *testing.T) {
+// In giltene/wrk2#54, a latency far above the service time could not be explained, because only one
+// of the two was shown.
+func TestText_ShowsServiceAndResponseTime(t *testing.T) {
 	s := two(1, always(time.Second), always(time.Second))
 	s.end = overloaded
 	got := text(t, s.load(t), false)
-	wantText(t, got, "append service time\n", "append response time\n", "from the start of the operation to its end", "from the time the operation was due to its end, waiting included")
+	wantText(t, got, "append service time\n", "append response time\n", "from the start of the operation to its end", "from the operation's scheduled start to its end, including any wait before it started")
 }
 
-// overloaded is a run that did 30 of the 150 operations that were due.
+// overloaded makes a run complete only 30 of its 150 scheduled operations.
 func overloaded(_ string, _ int, e *result.End) bool {
 	offered, achieved := 5.0, 1.0
 	e.OfferedPerSecond, e.AchievedPerSecond = &offered, &achieved
@@ -39,19 +39,19 @@ func overloaded(_ string, _ int, e *result.End) bool {
 	return true
 }
 
-// B-104 (grafana/k6#2837): the tool fell short of the rate and the run looked fine.
-func TestB104_WhatWasDueButNotDoneIsListed(t *testing.T) {
+// In grafana/k6#2837, the tool did not reach the requested rate, yet the run looked fine.
+func TestText_WarnsOfOperationsThatNeverRan(t *testing.T) {
 	s := two(1, always(time.Second), always(time.Second))
 	s.end = overloaded
 	got := text(t, s.load(t), false)
-	wantText(t, got, "WARNING: a achieved 20.0 % of the offered rate; what was due but not done")
+	wantText(t, got, "WARNING: a achieved 20.0 % of the offered rate; scheduled operations that never ran")
 	fields := regexp.MustCompile(`(?m)^  a +5.00 +1.00 +150 +30 +2 +120 +0 `)
 	if !fields.MatchString(got) {
 		t.Errorf("no line with offered 5, achieved 1, due 150, done 30, late 2, never sent 120:\n%s", got)
 	}
 }
 
-func TestLateOperationsAreNotCalledUndone(t *testing.T) {
+func TestText_DistinguishesLateFromUnsentOperations(t *testing.T) {
 	s := two(1, always(time.Second), always(time.Second))
 	s.end = func(_ string, _ int, e *result.End) bool {
 		offered, achieved := 10.0, 9.0
@@ -59,11 +59,11 @@ func TestLateOperationsAreNotCalledUndone(t *testing.T) {
 		e.Due, e.Done, e.Late, e.NeverSent = 100, 100, 10, 0
 		return true
 	}
-	wantText(t, text(t, s.load(t), false), "a achieved 90.0 % of the offered rate; 10 operations ended after the window.")
+	wantText(t, text(t, s.load(t), false), "a achieved 90.0 % of the offered rate; 10 operations finished after the measurement window.")
 }
 
-// B-117 (HdrHistogram/hdrhistogram-go#60): a histogram without values gave percentiles.
-func TestB117_NoOperationsAreADash(t *testing.T) {
+// The percentiles of an empty histogram are shown as dashes (HdrHistogram/hdrhistogram-go#60).
+func TestText_ShowsDashesForEmptyHistogram(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	s.count = func(int, int) int { return 0 }
 	got := text(t, s.load(t), false)
@@ -75,12 +75,12 @@ func TestB117_NoOperationsAreADash(t *testing.T) {
 	}
 }
 
-func TestClosedLoopHasNoResponseTime(t *testing.T) {
+func TestReport_ClosedLoopHasNoResponseTime(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(2*time.Millisecond))
 	s.closed = true
 	r := s.load(t)
 	got := text(t, r, false)
-	wantText(t, got, "Closed loop: each worker starts its next operation", "closed loop, as fast as it goes")
+	wantText(t, got, "Closed loop: each worker starts its next operation", "closed loop at maximum rate")
 	for _, where := range []string{got, pageOf(t, r)} {
 		if strings.Contains(where, "response time\n") || strings.Contains(where, "append response") {
 			t.Error("a closed loop shows a response time")
@@ -88,43 +88,43 @@ func TestClosedLoopHasNoResponseTime(t *testing.T) {
 	}
 }
 
-// B-143 (forcedotcom/cli#274): progress bars filled log files with control characters.
-func TestB143_TextHasNoControlCharacters(t *testing.T) {
+// In forcedotcom/cli#274, progress bars filled log files with control characters.
+func TestText_HasNoControlCharacters(t *testing.T) {
 	got := text(t, two(1, always(time.Millisecond), always(time.Millisecond)).load(t), true)
 	if i := strings.IndexFunc(got, func(c rune) bool { return c < ' ' && c != '\n' }); i >= 0 {
 		t.Errorf("control character %q in the text", got[i])
 	}
 }
 
-func TestFewSamplesAreMarked(t *testing.T) {
+func TestText_MarksPercentilesWithFewSamples(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	got := text(t, s.load(t), false)
 	wantText(t, got, "1.00 ms†", "† Too few independent samples")
 }
 
-func TestPageNeedsNothingElse(t *testing.T) {
+func TestHTML_IsSelfContained(t *testing.T) {
 	page := pageOf(t, quick(2).load(t))
-	page = strings.ReplaceAll(page, `href="#`, "") // within the page
+	page = strings.ReplaceAll(page, `href="#`, "") // links within the page are allowed
 	for _, outside := range []string{"<link", "<img", "src=", "url(", "@import", "href="} {
 		if strings.Contains(page, outside) {
 			t.Errorf("the page contains %q", outside)
 		}
 	}
 	if n := strings.Count(strings.ReplaceAll(page, "http://www.w3.org/2000/svg", ""), "://"); n != 0 {
-		t.Errorf("the page names %d addresses", n)
+		t.Errorf("the page contains %d URLs", n)
 	}
 	if !strings.Contains(page, "prefers-color-scheme: dark") {
 		t.Error("the page has no dark colours")
 	}
 }
 
-func TestFiguresAreXMLWithTitleAndDescription(t *testing.T) {
+func TestHTML_ChartsAreValidAndAccessible(t *testing.T) {
 	page := pageOf(t, quickSix(t))
-	figures := regexp.MustCompile(`(?s)<svg class="chart.*?</svg>`).FindAllString(page, -1)
-	if len(figures) != 7 { // service and response time by percentile and as ratios, three runs over time
-		t.Errorf("%d figures, want 7", len(figures))
+	charts := regexp.MustCompile(`(?s)<svg class="chart.*?</svg>`).FindAllString(page, -1)
+	if len(charts) != 7 { // two percentile charts, two ratio charts and three timelines
+		t.Errorf("%d charts, want 7", len(charts))
 	}
-	for _, f := range figures {
+	for _, f := range charts {
 		d := xml.NewDecoder(strings.NewReader(f))
 		for {
 			_, err := d.Token()
@@ -136,17 +136,16 @@ func TestFiguresAreXMLWithTitleAndDescription(t *testing.T) {
 			}
 		}
 		if !strings.Contains(f, `role="img"`) || !regexp.MustCompile(`<title>[^<]+</title><desc>[^<]+</desc>`).MatchString(f) {
-			t.Errorf("a figure without role, title or description: %.200s", f)
+			t.Errorf("a chart has no role, title or description: %.200s", f)
 		}
 		if strings.Contains(f, "NaN") || strings.Contains(f, "Inf") {
-			t.Errorf("a figure with a position that is no number: %.200s", f)
+			t.Errorf("a chart has a coordinate that is not a number: %.200s", f)
 		}
 	}
 }
 
-// The page and the text cannot disagree: every figure of the one is in the
-// other.
-func TestPageShowsTheFiguresOfTheText(t *testing.T) {
+// Every table cell of the text report also appears on the HTML page.
+func TestHTML_ShowsSameValuesAsText(t *testing.T) {
 	r := quickSix(t)
 	page := html.UnescapeString(pageOf(t, r))
 	for _, s := range r.sections(true) {
@@ -162,12 +161,12 @@ func TestPageShowsTheFiguresOfTheText(t *testing.T) {
 	}
 }
 
-func TestNamesAreEscapedInThePage(t *testing.T) {
+func TestHTML_EscapesNames(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(2*time.Millisecond))
 	s.cells[1].label = `<b>&"x"`
 	page := pageOf(t, s.load(t))
 	if strings.Contains(page, "<b>&") {
-		t.Error("a configuration's name is markup in the page")
+		t.Error("a configuration name is not escaped in the page")
 	}
 	if !strings.Contains(page, "&lt;b&gt;&amp;") {
 		t.Error("the configuration's name is missing")

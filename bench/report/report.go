@@ -60,20 +60,20 @@ func (r *Report) headingOf(g *compare.Group) string {
 	return ""
 }
 
-// heading names a group in words: the scenario, the load, the pressure, and of the
-// scenario's parameters those in which groups like it differ.
+// heading returns the title of a group: its scenario, load, pressure and number of workers, plus
+// the parameters that distinguish it from similar groups.
 func (g *group) heading() string {
 	parts := []string{g.shortHeading(), plural(g.Workers, "worker")}
 	for _, name := range g.headingParameters {
 		if name == "maxBytes" && !g.Closed && len(g.headingParameters) > 1 {
-			continue // it follows from the others
+			continue // it follows from the other parameters
 		}
 		parts = append(parts, parameter(name[strings.LastIndexByte(name, '.')+1:], g.Parameters[name]))
 	}
 	return strings.Join(parts, ", ")
 }
 
-// shortHeading names a group by scenario, load and pressure.
+// shortHeading returns the scenario, load and pressure of a group.
 func (g *group) shortHeading() string {
 	text := g.Scenario + ", " + paceText(g.Pace, g.Closed)
 	if g.Pressure != "" {

@@ -12,49 +12,50 @@ import (
 	"commitlab/bench/result"
 )
 
-// declaredTable is a table that is data: a row per configuration and a column per
-// figure. It is shown where any configuration has the first figure, or with byAny any figure.
+// resourceTable defines a table with one row per configuration and one column per value. The table
+// is shown if any configuration has a value in the first column or, if byAny is set, in any column.
 type resourceTable struct {
 	id, title, caption string
-	// unknown names an end value that states why the figures marked so do not exist.
+	// unknown names a field of the end-of-run record. If that field is set, it explains why the
+	// columns marked as measured have no value.
 	unknown string
 	columns []column
 	byAny   bool
 }
 
-// column is a figure of the runs of a configuration that count. It is one of
+// column defines one column of a resourceTable. Its source takes one of three forms:
 //
-//	a metric       append.inside.service.p99.99, of the merged runs
-//	count TAG      the number of operations of a tag
-//	end NAME       a value of the end of each run, by its dotted name in JSON
+//	METRIC      a percentile of the merged runs, such as append.inside.service.p99
+//	count TAG   the number of operations recorded under a tag
+//	end NAME    a field of each run's end-of-run record, by its dotted JSON name
 //
-// "{op}" stands for the operation that the group is about.
+// "{op}" is replaced by the group's main operation.
 type column struct {
-	head, figure string
-	over         merge // of an end value: how runs are put together
+	head, source string
+	over         merge // how an end-of-run field is combined across runs
 	unit         unit
-	measured     bool // does not exist where the table's unknown has a text
+	measured     bool // has no value if the table's unknown field is set
 }
 
 type merge int
 
 const (
-	sum  merge = iota
-	most       // the largest
+	sum merge = iota
+	largest
 	average
 )
 
-// unit is how a figure is written.
+// unit formats a value with its unit.
 type unit func(float64) string
 
 func bytesOf(v float64) string { return host.Size(uint64(v)) }
 func countOf(v float64) string { return chart.Count(int64(v)) }
 
-// declared lists the tables about what went on beside the operations, in their order.
+// resourceTables defines the tables about resource use and background activity, in display order.
 var resourceTables = []resourceTable{
 	{
 		id: "machine", title: "Generator and machine",
-		caption: "What does not depend on how fast a configuration was. Started late: share of the schedule that the generator was late for. Lag: how long after it was due and its worker was free an operation started. Hiccup: how late a thread woke up that only sleeps. Steal: processor time that the host took. Throttled: time without the quota of the control group. Hiccup and lag are of all runs together, the others means.",
+		caption: "These values describe the load generator and the machine, not the configuration. Hiccup is the wake-up delay of an idle thread. \"Started late\" is the share of the schedule for which the generator was late. Lag is the delay before an operation started although it was due and its worker was free. Steal is CPU time taken by the hypervisor. Throttled is time lost to the cgroup's CPU quota. Hiccup and lag are percentiles over all runs; the other values are means.",
 		columns: []column{
 			{"hiccup p99", "hiccup.p99", sum, chart.Duration, false},
 			{"hiccup p99.9", "hiccup.p99.9", sum, chart.Duration, false},
@@ -67,8 +68,8 @@ var resourceTables = []resourceTable{
 		},
 	},
 	{
-		id: "cpu", title: "Processor time per operation", byAny: true,
-		caption: "Of workers (operations and generator), of the store's services by role, of the collector's threads of a Java virtual machine (gc), and of the rest (the runtime, the lab). A target that does not report its services has services in place of their roles, and workers without threads of their own leave the whole process. Means of the runs.",
+		id: "cpu", title: "CPU time per operation", byAny: true,
+		caption: "Mean CPU time of the workers (operations and load generation), of each background service of the store, of JVM garbage collection (gc), and of everything else (rest). \"Services\" is the total for a store that does not report its services separately. \"Process\" is the whole process, used when the workers have no dedicated threads.",
 		columns: []column{
 			{"workers", "end cost.cpu_ns.workers", average, chart.Duration, false},
 			{"flush", "end cost.cpu_ns.flush", average, chart.Duration, false},
@@ -83,21 +84,21 @@ var resourceTables = []resourceTable{
 	},
 	{
 		id: "cost", title: "Cost",
-		caption: "Page faults, and bytes to be written to the device, per operation; the latter, and bytes that the files take at the end, per byte stored. The kernel counts a page as a whole each time it becomes dirty, and pages of files may be large: with synchronous puts the device gets less. Means of the runs.",
+		caption: "Page faults and dirtied bytes are means per operation. Dirtied bytes and final size on disk are also shown per byte stored. The kernel counts a whole page, which can be a huge page, each time it becomes dirty, so with synchronous puts the device receives fewer bytes than shown.",
 		columns: []column{
 			{"operations", "end cost.operations", sum, countOf, false},
 			{"minor faults", "end cost.minor_faults", average, chart.PerSecond, false},
 			{"major faults", "end cost.major_faults", average, chart.PerSecond, false},
-			{"to the device", "end cost.device_bytes", average, bytesOf, false},
-			{"device per byte", "end cost.device_bytes_per_stored_byte", average, chart.PerSecond, false},
+			{"dirtied", "end cost.device_bytes", average, bytesOf, false},
+			{"dirtied per byte", "end cost.device_bytes_per_stored_byte", average, chart.PerSecond, false},
 			{"on disk per byte", "end cost.disk_bytes_per_stored_byte", average, chart.PerSecond, false},
-			{"collections", "end cost.gcs", sum, countOf, false},
+			{"GC cycles", "end cost.gcs", sum, countOf, false},
 			{"GC pauses", "end cost.gc_pause_ns", sum, chart.Duration, false},
 		},
 	},
 	{
 		id: "io", title: "Device and page cache",
-		caption: "Per operation: bytes that the block device really wrote, for any process, and bytes read from it for this one. At the end: how much of the log was in the page cache, and how much the kernel had evicted. Means of the runs.",
+		caption: "\"Written\" is the bytes per operation that the block device wrote for all processes, and \"read\" is the bytes per operation that this process read from it. The other columns show how much of the commit log was in the page cache or had been evicted at the end. All values are means over the runs.",
 		columns: []column{
 			{"written", "end cost.io.written_bytes", average, bytesOf, false},
 			{"read", "end cost.io.read_bytes", average, bytesOf, false},
@@ -106,8 +107,8 @@ var resourceTables = []resourceTable{
 		},
 	},
 	{
-		id: "bystanders", title: "Inside and outside of disturbances",
-		caption: "Service time of operations that overlapped the taking down of a file, or came within the margin after it (inside), and of all others.",
+		id: "bystanders", title: "Latency during and outside file deletion",
+		caption: "Service time of operations that overlapped the deletion of a file or closely followed it (inside), and of all other operations (outside).",
 		columns: []column{
 			{"inside", "count {op}.inside.service", sum, countOf, false},
 			{"inside p50", "{op}.inside.service.p50", sum, chart.Duration, false}, {"inside p99", "{op}.inside.service.p99", sum, chart.Duration, false},
@@ -116,12 +117,12 @@ var resourceTables = []resourceTable{
 			{"outside p50", "{op}.outside.service.p50", sum, chart.Duration, false}, {"outside p99", "{op}.outside.service.p99", sum, chart.Duration, false},
 			{"outside p99.99", "{op}.outside.service.p99.99", sum, chart.Duration, false},
 			{"disturbances", "end disturbed.count", sum, countOf, false}, {"time disturbed", "end disturbed.time_ns", sum, chart.Duration, false},
-			{"known too late", "end disturbed.unsorted_ns", sum, chart.Duration, false}, {"not sorted", "end disturbed.lost", sum, countOf, false},
+			{"reported too late", "end disturbed.unsorted_ns", sum, chart.Duration, false}, {"unclassified", "end disturbed.lost", sum, countOf, false},
 		},
 	},
 	{
-		id: "destruction", title: "Taking files down",
-		caption: "Time from the first attempt to take a file down until nothing of it is left.",
+		id: "destruction", title: "File deletion time",
+		caption: "Time from the first attempt to delete a file until all its resources were released.",
 		columns: []column{
 			{"files", "count destroy.total.service", sum, countOf, false},
 			{"total p50", "destroy.total.service.p50", sum, chart.Duration, false},
@@ -130,21 +131,21 @@ var resourceTables = []resourceTable{
 		},
 	},
 	{
-		id: "cold", title: "How cold the log was",
-		caption: "Its pages were dropped from the page cache before each round, in which one record is read of each block. That stands for a memory that is smaller than the log; it is no limit of memory.",
+		id: "cold", title: "Page cache state of the commit log",
+		caption: "Each round reads one record from every block of the commit log, after dropping the log from the page cache. This simulates a log that is larger than memory; no memory limit is applied.",
 		unknown: "counters.cache.unknown",
 		columns: []column{
-			{"log", "end counters.cache.logBytes", most, bytesOf, false},
-			{"reads in a round", "end counters.cache.blocks", most, countOf, false},
+			{"log", "end counters.cache.logBytes", largest, bytesOf, false},
+			{"reads per round", "end counters.cache.blocks", largest, countOf, false},
 			{"rounds", "end counters.cache.rounds", sum, countOf, false},
-			{"cached when filled", "end counters.cache.filledBytes", most, bytesOf, true},
-			{"after a round, most", "end counters.cache.roundBytes", most, bytesOf, true},
-			{"once dropped, most", "end counters.cache.leftBytes", most, bytesOf, true},
+			{"cached after fill", "end counters.cache.filledBytes", largest, bytesOf, true},
+			{"max after round", "end counters.cache.roundBytes", largest, bytesOf, true},
+			{"max after drop", "end counters.cache.leftBytes", largest, bytesOf, true},
 		},
 	},
 }
 
-// declaredTables evaluates the declared tables that have anything to show.
+// resourceTables returns the resource tables for which the group has data.
 func (g *group) resourceTables() []table {
 	var tables []table
 	for _, d := range resourceTables {
@@ -163,7 +164,7 @@ func (g *group) resourceTable(d resourceTable) (t table, ok bool) {
 	for _, c := range g.Cells {
 		unknown := endText(c, d.unknown)
 		if unknown != "" {
-			t.Notes = append(t.Notes, fmt.Sprintf("%s: figures are missing: %s.", c.Label, unknown))
+			t.Notes = append(t.Notes, fmt.Sprintf("%s: some values are missing: %s.", c.Label, unknown))
 		}
 		r := row{Kind: value, Colour: g.styles[c.Label], Label: c.Label}
 		for j, col := range d.columns {
@@ -180,7 +181,7 @@ func (g *group) resourceTable(d resourceTable) (t table, ok bool) {
 	return t, ok
 }
 
-// endText returns a text of the end of the first shown run that has one.
+// endText returns the first non-empty value of an end-of-run field among the cell's runs.
 func endText(c *compare.Cell, name string) string {
 	for _, r := range c.ShownRuns() {
 		if s := r.EndValues[name]; s != "" {
@@ -190,19 +191,19 @@ func endText(c *compare.Cell, name string) string {
 	return ""
 }
 
-// declaredFigure evaluates a column, NaN where there is no such figure.
+// columnValue returns a cell's value for a column, or NaN if there is none.
 func columnValue(c *compare.Cell, primary string, col column) float64 {
-	figure := strings.ReplaceAll(col.figure, "{op}", primary)
-	if tag, ok := strings.CutPrefix(figure, "count "); ok {
+	source := strings.ReplaceAll(col.source, "{op}", primary)
+	if tag, ok := strings.CutPrefix(source, "count "); ok {
 		if n := c.Latency[tag].Count(); n > 0 {
 			return float64(n)
 		}
 		return math.NaN()
 	}
-	if name, ok := strings.CutPrefix(figure, "end "); ok {
+	if name, ok := strings.CutPrefix(source, "end "); ok {
 		return endValue(c, name, col.over)
 	}
-	m, err := result.ParseMetric(figure)
+	m, err := result.ParseMetric(source)
 	if err != nil {
 		return math.NaN()
 	}
@@ -214,17 +215,18 @@ func columnValue(c *compare.Cell, primary string, col column) float64 {
 	return math.NaN()
 }
 
-// endFigure puts together a value of the ends of the shown runs.
+// endValue combines an end-of-run field across the cell's runs. It returns NaN if no run has the
+// field.
 func endValue(c *compare.Cell, name string, over merge) float64 {
 	total, n := math.NaN(), 0.0
 	for _, r := range c.ShownRuns() {
 		v, err := strconv.ParseFloat(r.EndValues[name], 64)
 		switch {
-		case err != nil: // this run has none
+		case err != nil: // this run does not have the field
 			continue
 		case n == 0:
 			total = v
-		case over == most:
+		case over == largest:
 			total = max(total, v)
 		default:
 			total += v

@@ -12,9 +12,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// Goal: a report shows how cold a log was that was read from the disk, or that
-// nobody knows.
-func TestReportTellsHowColdALogWas(t *testing.T) {
+// For a scenario that reads from disk, the report shows how much of the log was cached, or why that
+// is unknown.
+func TestText_ShowsPageCacheState(t *testing.T) {
 	cold := func(unknown string) string {
 		rounds := 0
 		_, text := ratioLines(t, asking(t, 2, func(cell string, _ *result.Manifest, e *result.End) {
@@ -24,17 +24,17 @@ func TestReportTellsHowColdALogWas(t *testing.T) {
 					rounds, rounds<<20, unknown)
 			}
 		}))
-		if strings.Count(text, "How cold the log was") != 1 {
-			t.Error("want one table of it: the other scenario tells nothing of its log")
+		if strings.Count(text, "Page cache state of the commit log") != 1 {
+			t.Error("want exactly one page cache table, because the other scenario records no cache counters")
 		}
 		return strings.Join(strings.Fields(text), " ")
 	}
 	wantText(t, cold(""), "tuned 2 GiB 8,192 3 1 GiB 2 MiB 0 B")
-	wantText(t, cold("cachestat is missing"), "tuned 2 GiB 8,192 3 tuned: figures are missing: cachestat is missing.")
+	wantText(t, cold("cachestat is missing"), "tuned 2 GiB 8,192 3 tuned: some values are missing: cachestat is missing.")
 }
 
-// destroying writes a study of retention: in each of six blocks appends to a log
-// that keeps all, and to two that take files down, one of them with harm.
+// destroying writes a retention study with six blocks and three configurations. One keeps all
+// files, and two delete files. In one of these two, deletion slows down the appends.
 func destroying(t *testing.T, pressure string) string {
 	t.Helper()
 	study := result.Study{Name: "destroying", Start: epoch, Seed: 1, Blocks: 6, Host: testHost("", 0)}
@@ -95,7 +95,7 @@ func reportText(t *testing.T, path string) string {
 	if err := r.HTML(&page); err != nil {
 		t.Fatal(err)
 	}
-	for _, title := range []string{"Inside and outside of disturbances", "Taking files down"} {
+	for _, title := range []string{"Latency during and outside file deletion", "File deletion time"} {
 		if !strings.Contains(page.String(), title) {
 			t.Errorf("the page has no table %q", title)
 		}
@@ -103,9 +103,9 @@ func reportText(t *testing.T, path string) string {
 	return text(t, r, false)
 }
 
-// Goal: operations beside the taking down of files stand apart from the others, and
-// how long a destruction takes is beside them.
-func TestReportShowsWhatTakingFilesDownCosts(t *testing.T) {
+// The report separates operations that overlap a file deletion from the others, and shows how long
+// deletion takes.
+func TestReport_ShowsCostOfFileDeletion(t *testing.T) {
 	text := reportText(t, destroying(t, ""))
 	for _, want := range []string{
 		`(?m)^  kept +– +– +– +– +300 +8.25 µs +8.48 µs +8.48 µs +–`,
@@ -120,7 +120,7 @@ func TestReportShowsWhatTakingFilesDownCosts(t *testing.T) {
 	}
 	for _, no := range []string{"append.inside service time", "append.during", "destroy.replace", "Pressure"} {
 		if strings.Contains(text, no) {
-			t.Errorf("the report says %q: parts have no tables of their own, and what did not occur has none", no)
+			t.Errorf("the report contains %q, but subsets of an operation and operations that never occurred must have no table", no)
 		}
 	}
 	if t.Failed() {
@@ -128,16 +128,16 @@ func TestReportShowsWhatTakingFilesDownCosts(t *testing.T) {
 	}
 }
 
-// Goal: what went on beside the load is in the heading, in a table, and no reader
-// sees that there was nothing.
-func TestReportTellsPressure(t *testing.T) {
+// Background pressure appears in the heading and in a table, and the report does not claim that
+// there was none.
+func TestReport_ShowsBackgroundPressure(t *testing.T) {
 	text := reportText(t, destroying(t, "cpu-hog=1"))
-	for _, want := range []string{"under cpu-hog=1", "cpu-hog 1", "1 process computed; it was slow", "what the table of pressure says"} {
+	for _, want := range []string{"under cpu-hog=1", "cpu-hog 1", "1 process computed; it was slow", "what the Pressure table lists"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the report does not say %q", want)
 		}
 	}
 	if strings.Contains(text, "Nothing here was measured under memory pressure") {
-		t.Error("the report denies the pressure")
+		t.Error("the report claims that there was no pressure")
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// runsTable lists each run by itself with its warnings, or, unless all is set, only why
-// runs do not count.
+// runsTable lists every run and its warnings. If all is false, the table only explains which runs
+// were excluded.
 func (g *group) runsTable(all bool) table {
 	tag := result.Tag(g.Primary, result.Response)
 	if g.Closed {
@@ -20,10 +20,10 @@ func (g *group) runsTable(all bool) table {
 	_, kind := compare.SplitTag(tag)
 	t := table{ID: "runs", Title: "Runs", Columns: []string{"run", "order", "started", "achieved/s", "p50", "p99.9", "max", "hiccup p99.9", "steadiness", "state"}}
 	if all {
-		t.Caption = fmt.Sprintf("Percentiles are of the %s time of %s.", kind, g.Primary)
+		t.Caption = fmt.Sprintf("Percentiles refer to the %s time of %s.", kind, g.Primary)
 	}
 	var reasons, warnings []string
-	runs := map[string][]string{} // by reason
+	runs := map[string][]string{} // names of excluded runs, keyed by reason
 	for _, c := range g.Cells {
 		for _, r := range c.Runs {
 			name := c.Label + " " + r.Name()
@@ -44,12 +44,12 @@ func (g *group) runsTable(all bool) table {
 		}
 	}
 	for _, reason := range reasons {
-		t.Notes = append(t.Notes, fmt.Sprintf("Not counted: %s: %s.", strings.Join(runs[reason], ", "), reason))
+		t.Notes = append(t.Notes, fmt.Sprintf("Excluded: %s: %s.", strings.Join(runs[reason], ", "), reason))
 	}
 	if all {
 		t.Notes = append(t.Notes, warnings...)
 	} else if len(warnings) > 0 {
-		t.Notes = append(t.Notes, fmt.Sprintf("%s of single runs: report RESULT --runs lists them.", plural(len(warnings), "warning")))
+		t.Notes = append(t.Notes, fmt.Sprintf("Individual runs produced %s; to list them, run: report RESULT --runs", plural(len(warnings), "warning")))
 	}
 	return t
 }

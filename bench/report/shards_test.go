@@ -12,9 +12,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// Goal: shards of a study, one of them from a machine of half the speed, conclude what the
-// whole study would; what is no shard of it is refused.
-func TestShardsMakeOneStudy(t *testing.T) {
+// The shards of a study give the same conclusion as the whole study, even if one shard ran on a
+// machine of half the speed. Results that are not shards of the same study are rejected.
+func TestLoad_JoinsShards(t *testing.T) {
 	s := two(6, always(time.Millisecond), always(2*time.Millisecond))
 	s.primary = []string{"append.service.p50"}
 	var shards []string
@@ -52,7 +52,7 @@ func TestShardsMakeOneStudy(t *testing.T) {
 		t.Errorf("problems %q, error %v, want one about the third shard", r.Problems, err)
 	}
 	run := filepath.Join(two(1, always(time.Millisecond), always(time.Millisecond)).write(t), "runs", "a", "001")
-	if _, err := compare.NewGate([]string{"append.service.p50<=+50%"}, shards[0], run); err == nil || !strings.Contains(err.Error(), run+" is no shard") {
+	if _, err := compare.NewGate([]string{"append.service.p50<=+50%"}, shards[0], run); err == nil || !strings.Contains(err.Error(), run+" is not a shard") {
 		t.Errorf("gate of a shard and a run: error %v, want one that names the run", err)
 	}
 	s.shard.Number, s.blocks = 2, 7

@@ -12,10 +12,10 @@ import (
 	"commitlab/bench/result"
 )
 
-// slowestListed is how many operations of a configuration are listed.
+// slowestListed is the number of slow operations listed per configuration.
 const slowestListed = 5
 
-// slowOperation is an outlier and the name of its run.
+// slowOperation is a recorded outlier together with the name of its run.
 type slowOperation struct {
 	result.Outlier
 	run string
@@ -23,13 +23,13 @@ type slowOperation struct {
 
 func (o slowOperation) serviceNs() int64 { return o.EndNs - o.StartNs }
 
-// slowestTable lists the outliers of each configuration that have the longest service times.
-//
-// Note: Load does not read them, because a day can leave millions that no other table needs.
+// slowestTable lists each configuration's recorded outliers with the longest service times. It
+// reads them from the result files on demand, because a day-long run can record millions and no
+// other table needs them.
 func (g *group) slowestTable() table {
 	t := table{
 		Title:   "Slowest recorded operations",
-		Caption: "These are from " + result.OutliersFile + ", which keeps only the first slow operations of each interval. The start is counted from that of the window.",
+		Caption: "Taken from " + result.OutliersFile + ", which keeps only the first few slow operations of each interval. Start times are relative to the start of the measurement.",
 		Columns: []string{"run", "start", "service", "own", "cause"},
 	}
 	for _, c := range g.Cells {
@@ -50,8 +50,8 @@ func (g *group) slowestTable() table {
 	return t
 }
 
-// slowest returns the slowest outliers of the runs that the cell shows, and the first error
-// in reading them. An archived run has no file of outliers, which is no error.
+// slowestOperations returns the slowest outliers of a cell and the first error in reading them. A
+// missing outlier file is not an error, because archived runs have none.
 func slowestOperations(c *compare.Cell) (slowest []slowOperation, first error) {
 	for _, r := range c.ShownRuns() {
 		name := r.Name()

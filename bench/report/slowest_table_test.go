@@ -11,8 +11,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// Only tests read outliers.jsonl.
-func TestSlowestOperationsAreListedWithTheRuns(t *testing.T) {
+func TestText_ListsSlowestOperationsWithRuns(t *testing.T) {
 	r := two(2, always(time.Millisecond), always(time.Millisecond)).load(t)
 	runs := r.Groups[0].Cells[1].Runs
 	var lines string
@@ -22,7 +21,8 @@ func TestSlowestOperationsAreListedWithTheRuns(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(runs[1].Dir, result.OutliersFile), []byte(lines), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(filepath.Join(runs[0].Dir, result.OutliersFile)); err != nil { // as in an archive
+	// Archived runs have no outlier file.
+	if err := os.Remove(filepath.Join(runs[0].Dir, result.OutliersFile)); err != nil {
 		t.Fatal(err)
 	}
 	_, got, _ := strings.Cut(text(t, r, true), "Slowest recorded operations")

@@ -10,15 +10,15 @@ import (
 	"commitlab/bench/result"
 )
 
-// label names the stage and its place in the window.
+// stageLabel returns the name of a stage and its time range within the measurement.
 func stageLabel(s *compare.Stage) string {
 	round := func(ns int64) time.Duration { return time.Duration(ns).Round(time.Millisecond) }
 	return fmt.Sprintf("%s, %s–%s", s.Name, round(s.FromNs), round(s.ToNs))
 }
 
-const stageNote = "Rows such as step1, ramp1 or burst1 are of the operations due in that stage of the schedule, the gaps between bursts included. Achieved are those that ended before it did."
+const stageNote = "Rows such as step1, ramp1 or burst1 cover the operations scheduled in that stage of the load, including the gaps between bursts. Only operations that finished within the stage count as achieved."
 
-// stageLoadRows are what was offered and achieved in each stage, as wide as the load table.
+// stageLoadRows returns one row of the load table for each stage of the schedule.
 func stageLoadRows(c *compare.Cell) []row {
 	op := compare.StagedOp(c.Latency)
 	var rows []row
@@ -33,7 +33,8 @@ func stageLoadRows(c *compare.Cell) []row {
 	return rows
 }
 
-// stageLatencyRows are the percentiles of a tag in each stage, marked as in latencyRow.
+// stageLatencyRows returns the percentiles of a tag for each stage of the schedule, formatted by
+// latencyRow.
 func stageLatencyRows(c *compare.Cell, tag string, fewSamples map[string]bool) []row {
 	op, kind := compare.SplitTag(tag)
 	var rows []row

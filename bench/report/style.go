@@ -6,14 +6,15 @@ import (
 	"commitlab/bench/report/chart"
 )
 
-// known are the configurations that most studies have, in the order of their styles.
+// fixedStyles lists the configurations that appear in most studies. The index of each one selects
+// its color and line style.
 var fixedStyles = []string{
 	"rocketmq", "rocketmq-warm", "tuned",
 	"rocketmq-transient", "rocketmq-java", "rocketmq-java-warm", "rocketmq-java-transient",
 }
 
-// Classes returns the style of each configuration by its label: one that is known has the same
-// everywhere, and another the first that is free.
+// Classes assigns a CSS class, which sets color and line style, to each configuration label. Common
+// configurations get the same class in every report. Others get the first unused class.
 func Classes(labels []string) map[string]string {
 	styles := slices.Clone(fixedStyles)
 	for i, name := range styles {

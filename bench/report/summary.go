@@ -6,20 +6,20 @@ import (
 	"commitlab/bench/compare"
 )
 
-// verdicts are the conclusions of one group as sentences, for the head of the page.
+// summary lists the conclusions of one group as sentences, for the top of the HTML page.
 type summary struct {
-	ID      string // of the group on the page
+	ID      string // HTML id of the group's section
 	Heading string
 	Lines   []summaryLine
-	More    int // conclusions that are left to the table
+	More    int // number of conclusions that appear only in the table
 }
 
-// verdictLine is a conclusion in words. Mark is its class: better, worse, same or open.
+// summaryLine is one conclusion as a sentence. Mark is its CSS class: better, worse, same or open.
 type summaryLine struct {
 	Mark, Colour, Configuration, Claim, Details string
 }
 
-// mostVerdicts is how many sentences a group gets: what is beyond it nobody reads.
+// maxSummaryLines limits the number of sentences per group, to keep the summary short.
 const maxSummaryLines = 8
 
 func (r *Report) summary(g *group) summary {

@@ -10,22 +10,22 @@ import (
 	"commitlab/bench/report/chart"
 )
 
-// table is one table of the report. Text and HTML both write the same tables,
-// so that neither can show a figure that the other does not.
+// table is one table of a report. Text and HTML are rendered from the same tables, so they always
+// show the same numbers.
 type table struct {
 	ID      string
 	Title   string
 	Caption string
-	Columns []string // the first heads the row labels
+	Columns []string // the first entry is the heading of the row labels
 	Rows    []row
 	Notes   []string
-	Prose   bool // cells are words and not figures
+	Prose   bool // the cells contain text rather than numbers
 
-	op string // the operation whose charts stand before the table on the page
+	op string // operation whose charts precede the table on the HTML page
 }
 
-// withoutEmptyColumns leaves out the columns in which no row has anything, unless all
-// are so.
+// withoutEmptyColumns removes the columns that contain no data, unless that would remove all of
+// them.
 func (t table) withoutEmptyColumns() table {
 	empty := func(i int) bool {
 		return !slices.ContainsFunc(t.Rows, func(r row) bool { return r.Cells[i] != "" && r.Cells[i] != chart.NoData })
@@ -53,7 +53,7 @@ func (t table) withoutEmptyColumns() table {
 	return t
 }
 
-// markdown writes the table for a comment of a pull request.
+// markdown writes the table in Markdown, for a pull request comment.
 func (t table) markdown(w io.Writer) {
 	line := func(cells ...string) { fmt.Fprintf(w, "| %s |\n", strings.Join(cells, " | ")) }
 	fmt.Fprintf(w, "### %s\n\n", t.Title)
@@ -75,17 +75,17 @@ func (t table) markdown(w io.Writer) {
 	}
 }
 
-// writeTable writes a table in a format, and returns the error of the writer.
+// writeTable calls format with a buffered writer and returns the first write error.
 func writeTable(w io.Writer, format func(io.Writer)) error {
 	b := bufio.NewWriter(w)
 	format(b)
 	return b.Flush()
 }
 
-// row is one line of a table. Kind is the kind of figure that it holds.
+// row is one row of a table.
 type row struct {
 	Kind   rowKind
-	Colour string // style of the configuration that it is about, "" for none
+	Colour string // CSS class of the row's configuration, or ""
 	Label  string
 	Cells  []string
 }
@@ -93,9 +93,9 @@ type row struct {
 type rowKind string
 
 const (
-	value    rowKind = "value"    // a configuration's own figures
-	spread   rowKind = "spread"   // below it: its range over the blocks, its stages and causes
-	ratio    rowKind = "ratio"    // to the first configuration
-	interval rowKind = "interval" // of the ratio
-	noise    rowKind = "noise"    // what the machine or the method itself does
+	value    rowKind = "value"    // the values of a configuration
+	spread   rowKind = "spread"   // detail of a configuration: range over blocks, stage or cause
+	ratio    rowKind = "ratio"    // ratio to the base configuration
+	interval rowKind = "interval" // confidence interval or p-value of the ratio
+	noise    rowKind = "noise"    // noise floor or control
 )

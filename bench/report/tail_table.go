@@ -8,12 +8,12 @@ import (
 	"commitlab/bench/result"
 )
 
-// tailTable shows where the time beyond p99.9 went, cause by cause.
+// tailTable breaks down the time of operations slower than p99.9 by cause.
 func (g *group) tailTable() table {
 	t := table{
-		ID: "tail", Title: "Where the tail comes from",
-		Caption: fmt.Sprintf("Operations of %s beyond the p99.9 of their run's service time. Share: part of the time beyond it. Base rate: share of ordinary operations that met the same; a cause that they meet as often is a coincidence.", g.repeated()),
-		Columns: []string{"configuration, cause", "operations", "share of time", "base rate", "p99.9, highest"},
+		ID: "tail", Title: "Causes of tail latency",
+		Caption: fmt.Sprintf("%s operations whose service time exceeded the p99.9 of their run. \"Share of time\" is each cause's part of the time above that threshold. \"Base rate\" is how often ordinary operations met the same condition; a cause that is equally common there is a coincidence.", g.repeated()),
+		Columns: []string{"configuration, cause", "operations", "share of time", "base rate", "highest p99.9"},
 	}
 	for _, c := range g.Cells {
 		tail := c.Tail()
@@ -27,14 +27,15 @@ func (g *group) tailTable() table {
 			}
 		}
 		if tail.Lost > 0 {
-			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s slow operations left no record, since there were too many at once; the causes are of the others.", c.Label, chart.Count(int64(tail.Lost))))
+			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s slow operations were not recorded because too many occurred at once; the causes shown cover only the recorded ones.", c.Label, chart.Count(int64(tail.Lost))))
 		}
 	}
 	return t
 }
 
-// repeated is the operation that the workers repeat, whose tails are known: the one with an
-// own time. A study may be about another, such as how long its messages take to be found.
+// repeated returns the operation that the workers repeat, which is the only one with own times and
+// tail causes. The scenario's main operation may be a different one, such as the wait until a
+// message is readable.
 func (g *group) repeated() string {
 	for _, tag := range g.Tags() {
 		if op, kind := compare.SplitTag(tag); kind == result.Own {
@@ -44,8 +45,8 @@ func (g *group) repeated() string {
 	return g.Primary
 }
 
-// tailRows completes head, the row of a tail as a whole, and adds a row for each cause, whose
-// label begins with of.
+// tailRows fills in head with the totals of a tail analysis, and appends one row per cause. The
+// label of each such row starts with the prefix of.
 func tailRows(head row, of string, tail *result.Tail) []row {
 	head.Cells = []string{chart.Count(tail.Count), percent(1), chart.NoData, chart.Duration(float64(tail.ThresholdNs))}
 	rows := []row{head}

@@ -10,9 +10,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// The causes of slow operations of several runs are put together by their time and
-// their samples, and what a run costs stands beside its figures.
-func TestTailAndCostOfSeveralRuns(t *testing.T) {
+// The tail causes of several runs are weighted by their time and samples, and the report shows the
+// cost per operation.
+func TestText_MergesTailAndCostOfRuns(t *testing.T) {
 	s := two(2, always(time.Millisecond), always(2*time.Millisecond))
 	s.end = func(_ string, block int, e *result.End) bool {
 		faults, bytes, amplified, base := 0.25, 2048.0, 1.5, 0.01*float64(block)
@@ -21,7 +21,7 @@ func TestTailAndCostOfSeveralRuns(t *testing.T) {
 			ThresholdNs: 1_000_000 * int64(block), Count: 10, TimeNs: 1000 * int64(block), Lost: 3, Sampled: 100,
 			Classes: []result.TailClass{{Cause: result.Preempted, Count: 4, Share: 0.4, Base: &base}},
 		}
-		if block == 2 { // twice the time beyond its threshold
+		if block == 2 { // this run spends twice as much time above its threshold
 			e.Tail.Classes = append(e.Tail.Classes, result.TailClass{Cause: result.Unexplained, Count: 6, Share: 0.6})
 		}
 		return true
@@ -38,10 +38,10 @@ func TestTailAndCostOfSeveralRuns(t *testing.T) {
 			t.Errorf("no line %s:\n%s", want, got)
 		}
 	}
-	wantText(t, got, "a: 6 slow operations left no record")
+	wantText(t, got, "a: 6 slow operations were not recorded")
 }
 
-func TestProcessorTimeIsShownWithoutRoles(t *testing.T) {
+func TestText_ShowsCPUTimeOfWholeProcess(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	s.end = func(_ string, _ int, e *result.End) bool {
 		e.Cost = &result.Cost{Operations: 500, CPUNs: map[string]float64{"process": 987}}
@@ -50,9 +50,9 @@ func TestProcessorTimeIsShownWithoutRoles(t *testing.T) {
 	wantText(t, text(t, s.load(t), false), "987 ns")
 }
 
-func TestTailNamesTheOperationThatWorkersRepeat(t *testing.T) {
+func TestTailTable_NamesTheWorkersOperation(t *testing.T) {
 	d := new(hist.Dist)
 	d.Record(1, 1)
 	g := group{Group: &compare.Group{Primary: "readable", Cells: []*compare.Cell{{Latency: map[string]*hist.Dist{"readable.service": d, "follow.own": d}}}}}
-	wantText(t, g.tailTable().Caption, "Operations of follow beyond")
+	wantText(t, g.tailTable().Caption, "follow operations whose")
 }

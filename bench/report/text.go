@@ -10,15 +10,14 @@ import (
 	"commitlab/bench/compare"
 )
 
-// Text writes the comparison as plain text: no escape sequences, no carriage
-// returns, no line of more than 80 columns. With runs it lists each run by itself too, and
-// reads the slowest operations from the files of the runs.
+// Text writes the report as plain text without control sequences, wrapped at 80 columns. If runs is
+// true, it also lists each run and the slowest operations, which it reads from the result files.
 func (r *Report) Text(w io.Writer, runs bool) error {
 	_, err := io.WriteString(w, r.text(runs, lineWidth))
 	return err
 }
 
-// text is the report with its tables in lines of width columns, and each paragraph in one.
+// text returns the text report wrapped at width columns.
 func (r *Report) text(runs bool, width int) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s\n", r.title())
@@ -59,14 +58,14 @@ func (r *Report) text(runs bool, width int) string {
 			fmt.Fprintf(b, "  %s\n", strings.ReplaceAll(p, "\n", "\n  "))
 		}
 	}
-	fmt.Fprintf(b, "\nWhat the numbers do not say\n")
+	fmt.Fprintf(b, "\nLimitations of these results\n")
 	for _, s := range r.caveats() {
 		fmt.Fprintf(b, "  - %s\n", s)
 	}
 	return body + command + wrap(b.String(), width)
 }
 
-// title names the report by its study.
+// title returns the title of the report, which normally names the study.
 func (r *Report) title() string {
 	switch {
 	case r.Unpaired:
@@ -83,15 +82,15 @@ func (r *Report) title() string {
 	return "Study " + strings.Join(names, " and ")
 }
 
-// section is one group as it is shown.
+// section is a group together with its heading and tables.
 type section struct {
 	*group
 	Heading string
 	Tables  []table
 }
 
-// sections returns the groups with their tables. A caption or note that stands at an
-// earlier table of the report is left out, so that each is read once.
+// sections returns one section per group. A caption or note that already appeared in an earlier
+// table is omitted.
 func (r *Report) sections(runs bool) []section {
 	shown := map[string]bool{"": true}
 	again := func(text string) bool {
@@ -114,7 +113,7 @@ func (r *Report) sections(runs bool) []section {
 	return out
 }
 
-// tables returns those that stand before the groups, without the conclusions.
+// tables returns the report-wide tables that appear between the conclusions and the groups.
 func (r *Report) tables() []table {
 	var out []table
 	if t := r.hostTable(); len(t.Rows) > 0 {
@@ -126,7 +125,7 @@ func (r *Report) tables() []table {
 	return out
 }
 
-// tables returns the tables of a group in the order in which they are read.
+// tables returns the tables of a group in display order.
 func (g *group) tables(runs bool) []table {
 	tables := []table{g.loadTable()}
 	for _, tag := range g.Tags() {
@@ -141,8 +140,8 @@ func (g *group) tables(runs bool) []table {
 	return slices.DeleteFunc(tables, func(t table) bool { return len(t.Rows) == 0 && len(t.Notes) == 0 })
 }
 
-// Tabulate writes a table of words whose columns have these heads, in lines of at most 80
-// columns. The first column is repeated where the others have no room beside it.
+// Tabulate writes a text table that fits 80 columns. Columns that do not fit continue below, where
+// the first column is repeated.
 func Tabulate(w io.Writer, title string, heads []string, rows [][]string) {
 	t := table{Title: title, Columns: heads}
 	for _, r := range rows {
@@ -166,13 +165,12 @@ func writeSentences(w io.Writer, t table, sentence func(row) string) error {
 	return err
 }
 
-// labelWidth is how many columns the labels of a table take, at most, where the others want
-// room: those of the longest option.
+// labelWidth limits the width of the label column when a table is too wide. It is the length of the
+// longest option name.
 const labelWidth = 35
 
-// text writes the table in columns: words to the left, figures to the right. Columns that
-// have no room beside the others follow below them, with the labels again. A text that is
-// too long for its column goes on below; a figure is never that long.
+// text writes the table with prose aligned left and numbers aligned right. Columns that do not fit
+// continue below, with the row labels repeated. Text that is too long for its column is wrapped.
 func (t table) text(w io.Writer, width int) {
 	fmt.Fprintf(w, "\n%s\n", t.Title)
 	if t.Caption != "" {
@@ -196,12 +194,13 @@ func (t table) text(w io.Writer, width int) {
 	}
 }
 
-// part writes some of the columns, and the labels before them.
+// part writes the row labels and the columns in the range [from, to).
 func (t table) part(w io.Writer, widths []int, from, to int) {
 	if strings.Join(t.Columns, "") != "" {
 		t.line(w, t.Columns[0], "", t.Columns[from:to], widths[0], widths[from:to])
 	}
-	rows := slices.DeleteFunc(slices.Clone(t.Rows), func(r row) bool { // a label alone is not repeated
+	// Omit rows with no cells in this part.
+	rows := slices.DeleteFunc(slices.Clone(t.Rows), func(r row) bool {
 		return from > 1 && r.Kind != value && strings.Join(r.Cells[from-1:to-1], "") == ""
 	})
 	for i, r := range rows {
@@ -212,7 +211,7 @@ func (t table) part(w io.Writer, widths []int, from, to int) {
 	}
 }
 
-// indent stands before the label.
+// indent returns the spaces that precede the row's label.
 func (r row) indent() string {
 	if r.Kind == value {
 		return ""
@@ -220,8 +219,8 @@ func (r row) indent() string {
 	return "  "
 }
 
-// widths are what the columns need, or, if they have no room in a line of width columns,
-// at most what there is beside the labels.
+// widths returns the width of each column. If the table is wider than width, each column is limited
+// so that it fits on a line next to the row labels.
 func (t table) widths(width int) []int {
 	widths := make([]int, len(t.Columns))
 	for i, c := range t.Columns {
@@ -247,7 +246,7 @@ func (t table) widths(width int) []int {
 	return widths
 }
 
-// line writes a row, in as many lines as its longest text takes.
+// line writes one row, using several lines if a cell must be wrapped.
 func (t table) line(w io.Writer, label, indent string, cells []string, first int, widths []int) {
 	labels := wrapLines(label, first-len(indent))
 	if slices.ContainsFunc(labels, func(s string) bool { return columns(indent+s) > first }) {

@@ -10,7 +10,7 @@ import (
 	"commitlab/bench/stat"
 )
 
-// wide returns the lines of a text that have more than 80 columns.
+// wide returns the lines of text that are wider than 80 columns.
 func wide(text string) (lines []string) {
 	for line := range strings.Lines(text) {
 		if columns(strings.TrimSuffix(line, "\n")) > 80 {
@@ -20,7 +20,7 @@ func wide(text string) (lines []string) {
 	return lines
 }
 
-func TestTextHasAtMost80Columns(t *testing.T) {
+func TestText_Fits80Columns(t *testing.T) {
 	s := quick(6)
 	s.blocks, s.name = 7, "a-study-with-a-name-"+strings.Repeat("that-goes-on-", 6)
 	s.steps, s.ticks, s.perTick = 2, 2, 20
@@ -39,22 +39,22 @@ func TestTextHasAtMost80Columns(t *testing.T) {
 	}
 }
 
-// The columns that have no room stand below the others, each once and each whole.
-func TestTableWithoutRoomIsStacked(t *testing.T) {
-	figure := strings.Repeat("1", 35)
+// Columns that do not fit continue below the others, and no column is split or repeated.
+func TestTable_StacksColumnsThatDoNotFit(t *testing.T) {
+	number := strings.Repeat("1", 35)
 	var b strings.Builder
 	table{Title: "T", Columns: []string{"row", "first", "second", "third"}, Rows: []row{
-		{Kind: value, Label: "a", Cells: []string{figure, "2", figure}}, {Kind: ratio, Label: "b", Cells: []string{"4", "5", "6"}},
+		{Kind: value, Label: "a", Cells: []string{number, "2", number}}, {Kind: ratio, Label: "b", Cells: []string{"4", "5", "6"}},
 	}}.text(&b, 80)
 	blank := strings.Repeat(" ", 30)
 	want := `
 T
   row  ` + blank + `first  second
-  a    ` + figure + `       2
+  a    ` + number + `       2
     b  ` + blank + `    4       5
 
   row  ` + blank + `third
-  a    ` + figure + `
+  a    ` + number + `
     b  ` + blank + `    6
 `
 	if b.String() != want {
@@ -62,8 +62,9 @@ T
 	}
 }
 
-// The mark below an error far to the right in a study file made loadgen panic.
-func TestDeepIndentationIsNoPanic(t *testing.T) {
+// An error marker far to the right in a study file produces a deeply indented line, which must not
+// cause a panic.
+func TestWrap_HandlesDeepIndentation(t *testing.T) {
 	for indent := 70; indent < 90; indent++ {
 		if got := Wrap(strings.Repeat(" ", indent) + "^ a mark below\n"); strings.Join(strings.Fields(got), "") != "^amarkbelow" {
 			t.Errorf("with %d spaces: got %q", indent, got)

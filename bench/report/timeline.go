@@ -14,37 +14,40 @@ import (
 	"commitlab/bench/result"
 )
 
-// Timeline is a run in columns of equal length: how long its operations took, and what was
-// counted meanwhile. An archived run is one column, which is nothing to draw.
+// Timeline divides a run into time columns of equal length and records the latencies and counters
+// of each column. An archived run has only one column, which is too few to draw. A Timeline is not
+// safe for concurrent use.
 type Timeline struct {
-	tag     string // what the latencies are of
+	tag     string // tag of the latencies that are drawn
 	start   time.Time
 	tick    time.Duration
-	width   time.Duration // of a column: some ticks
+	width   time.Duration // length of a column, a multiple of tick
 	cpus    int
 	columns []timeColumn
-	// events holds by name the longest of each column; zero without any.
+	// events holds, for each event name, the longest event in each column. At is negative for a
+	// column without an event.
 	events map[string][]chart.Event
 }
 
-// moment is one column.
+// timeColumn holds the measurements of one column of a Timeline.
 type timeColumn struct {
 	levels     chart.Levels
 	operations int64
-	seconds    float64 // that the intervals in it cover
-	hiccupNs   int64   // the longest
-	unflushed  int64   // bytes at its end
-	syncs      int64   // these and the next are cumulative
+	seconds    float64 // total length of the intervals in the column
+	hiccupNs   int64   // longest hiccup
+	unflushed  int64   // bytes, at the end of the column
+	syncs      int64   // syncs, rolls and destroyed are cumulative
 	rolls      int64
 	destroyed  int64
-	system     result.System // sums, and what was held at its end
+	system     result.System // counters are summed; gauges hold their last value
 }
 
-// mostColumns bounds what a run of any length takes, in memory and on the page.
+// maxColumns limits the size of a timeline in memory and on the page, however long the run is.
 const maxColumns = 80
 
-// NewTimeline returns the timeline of a run whose primary operation is given, with intervals of
-// length tick in a window of length window, on a machine of that many processors.
+// NewTimeline returns an empty timeline for the service time of the operation named primary. The
+// run reports intervals of length tick during a measurement window of the given length, on a
+// machine with the given number of CPUs.
 func NewTimeline(primary string, tick, window time.Duration, cpus int) *Timeline {
 	tick = max(tick, 1)
 	ticks := max(1, (window+tick-1)/tick)
@@ -56,7 +59,7 @@ func NewTimeline(primary string, tick, window time.Duration, cpus int) *Timeline
 	}
 }
 
-// Tick adds an interval of a run that is on.
+// Tick adds one interval of a run that is in progress.
 func (t *Timeline) Tick(i result.Tick) {
 	t.record(i.Start, i.To-i.From, i.Ops[0].Service.Cells())
 	c := t.at(i.Start)
@@ -69,14 +72,15 @@ func (t *Timeline) Tick(i result.Tick) {
 	t.system(c, i.System, i.Marks)
 }
 
-// add counts one interval of the log.
+// add adds one interval from the latency log.
 func (t *Timeline) add(i result.Interval) {
 	if i.Tag == t.tag {
 		t.record(i.Start, i.Length(), i.Cells.All())
 	}
 }
 
-// record takes the operations of an interval, as pairs of a latency and how many had it.
+// record adds the operations of one interval. The sequence cells yields a latency in nanoseconds
+// and the number of operations with that latency.
 func (t *Timeline) record(start time.Time, length time.Duration, cells iter.Seq2[int64, int64]) {
 	if len(t.columns) == 0 {
 		t.start = start
@@ -89,7 +93,8 @@ func (t *Timeline) record(start time.Time, length time.Duration, cells iter.Seq2
 	}
 }
 
-// at returns the column of an interval. Its start may be off by a little.
+// at returns the column for the interval with the given start time, which may deviate by up to half
+// a tick.
 func (t *Timeline) at(start time.Time) *timeColumn {
 	i := min(max(0, int((start.Sub(t.start)+t.tick/2)/t.width)), maxColumns-1)
 	for len(t.columns) <= i {
@@ -98,7 +103,7 @@ func (t *Timeline) at(start time.Time) *timeColumn {
 	return &t.columns[i]
 }
 
-// storeCounters is what a timeline shows of the counters of this engine's runs.
+// storeCounters holds the engine counters that a timeline displays.
 type storeCounters struct {
 	CommitLog struct {
 		AppendedOffset, FlushedOffset, Syncs, Rolls, RetiredFiles int64
@@ -127,7 +132,7 @@ func readTimeline(r *result.Run) (*Timeline, error) {
 	return t, nil
 }
 
-// system takes what a tick has beside the operations and the counters of the target.
+// system adds the system statistics and the events of one interval to column c.
 func (t *Timeline) system(c *timeColumn, s *result.System, marks map[string][]result.Mark) {
 	if s != nil {
 		c.addSystem(*s)
@@ -137,16 +142,16 @@ func (t *Timeline) system(c *timeColumn, s *result.System, marks map[string][]re
 	}
 }
 
-// count takes what the target had counted at the end of an interval.
+// count records the store's counters at the end of an interval.
 func (m *timeColumn) count(counters json.RawMessage) {
 	var s storeCounters
-	if json.Unmarshal(counters, &s) == nil { // another program counts other things
+	if json.Unmarshal(counters, &s) == nil { // an external program has different counters
 		m.unflushed = s.CommitLog.AppendedOffset - s.CommitLog.FlushedOffset
 		m.syncs, m.rolls, m.destroyed = s.CommitLog.Syncs, s.CommitLog.Rolls, s.CommitLog.RetiredFiles
 	}
 }
 
-// addSystem adds an interval to the column.
+// addSystem adds the system statistics of one interval to the column.
 func (c *timeColumn) addSystem(s result.System) {
 	s.MinorFaults += c.system.MinorFaults
 	s.MajorFaults += c.system.MajorFaults
@@ -157,7 +162,7 @@ func (c *timeColumn) addSystem(s result.System) {
 	c.system = s
 }
 
-// mark keeps the longest event of each column.
+// mark records events of one type, keeping only the longest event in each column.
 func (t *Timeline) mark(name string, marks []result.Mark) {
 	for _, m := range marks {
 		at := time.Duration(max(0, m[0])) * time.Microsecond
@@ -172,7 +177,7 @@ func (t *Timeline) mark(name string, marks []result.Mark) {
 	}
 }
 
-// strips returns the events by name.
+// strips returns one chart strip for each type of event.
 func (t *Timeline) strips() []chart.Strip {
 	var out []chart.Strip
 	for name, events := range t.events {
@@ -183,8 +188,8 @@ func (t *Timeline) strips() []chart.Strip {
 	return out
 }
 
-// compareEvents orders names of events: steps of taking a file down behind the others, as a
-// file meets them.
+// compareEvents orders event names for display. The steps of deleting a file come last, in the
+// order in which they happen.
 func compareEvents(a, b string) int {
 	order := []string{
 		"roll", result.SyncInProgress, result.Overtaken, result.GarbageCollection,
@@ -193,8 +198,8 @@ func compareEvents(a, b string) int {
 	return cmp.Or(cmp.Compare(slices.Index(order, a), slices.Index(order, b)), strings.Compare(a, b))
 }
 
-// Figure draws the timeline of a configuration in a style of chart.Class, "" where there are
-// fewer columns than asked for.
+// Chart draws the timeline as SVG in the given style (see chart.Class). It returns "" if the
+// timeline has fewer than fewest columns.
 func (t *Timeline) Chart(title, class string, fewest int) string {
 	if len(t.columns) < fewest {
 		return ""
@@ -202,7 +207,7 @@ func (t *Timeline) Chart(title, class string, fewest int) string {
 	f := chart.Heat{Title: title, Class: class, Seconds: t.width.Seconds() * float64(len(t.columns)), Strips: t.strips()}
 	shown := &t.columns[0]
 	for i := range t.columns {
-		if t.columns[i].seconds > 0 { // a late tick covers the columns behind it too
+		if t.columns[i].seconds > 0 { // a delayed interval also covers the following columns
 			shown = &t.columns[i]
 		}
 		f.Columns = append(f.Columns, shown.levels)
@@ -211,8 +216,8 @@ func (t *Timeline) Chart(title, class string, fewest int) string {
 	return f.SVG()
 }
 
-// values evaluates a figure of each column. A column without an interval repeats the one
-// before, and the first has none before it: what the warm-up counted is not shown.
+// values calls value for each column and its predecessor. A column without an interval repeats the
+// previous one. The first column is its own predecessor, so counts from the warm-up are not shown.
 func (t *Timeline) values(value func(c, before *timeColumn) float64) []float64 {
 	var out []float64
 	before := &t.columns[0]
@@ -227,32 +232,34 @@ func (t *Timeline) values(value func(c, before *timeColumn) float64) []float64 {
 	return out
 }
 
-// storeLanes are what the store did. What has a strip of its own is not counted again.
+// storeLanes returns the chart lanes for the store's activity. It omits counters whose events
+// already have a strip.
 func (t *Timeline) storeLanes() []chart.Lane {
 	var lanes []chart.Lane
 	lane := func(name string, write unit, value func(c, before *timeColumn) float64) {
 		lanes = append(lanes, chart.Lane{Name: name, Write: write, Values: t.values(value)})
 	}
 	lane("operations per second", chart.PerSecond, func(c, _ *timeColumn) float64 { return float64(c.operations) / math.Max(c.seconds, 1e-9) })
-	lane("longest hiccup of the machine", chart.Duration, func(c, _ *timeColumn) float64 { return float64(c.hiccupNs) })
+	lane("longest hiccup", chart.Duration, func(c, _ *timeColumn) float64 { return float64(c.hiccupNs) })
 	lane("bytes not yet on disk", bytesOf, func(c, _ *timeColumn) float64 { return float64(c.unflushed) })
-	lane("syncs of the log", countOf, func(c, before *timeColumn) float64 { return float64(c.syncs - before.syncs) })
+	lane("commit log syncs", countOf, func(c, before *timeColumn) float64 { return float64(c.syncs - before.syncs) })
 	if t.events["roll"] == nil {
 		lane("new log files", countOf, func(c, before *timeColumn) float64 { return float64(c.rolls - before.rolls) })
 	}
 	if t.events["destroy.total"] == nil {
-		lane("log files destroyed", countOf, func(c, before *timeColumn) float64 { return float64(c.destroyed - before.destroyed) })
+		lane("log files deleted", countOf, func(c, before *timeColumn) float64 { return float64(c.destroyed - before.destroyed) })
 	}
 	return lanes
 }
 
-// systemLanes are what the process, its files and the machine did.
+// systemLanes returns the chart lanes for page faults, the page cache and system-wide pressure.
 func (t *Timeline) systemLanes() []chart.Lane {
 	var lanes []chart.Lane
 	lane := func(name string, write unit, value func(*result.System) int64) {
 		lanes = append(lanes, chart.Lane{Name: name, Write: write, Values: t.values(func(c, _ *timeColumn) float64 { return float64(value(&c.system)) })})
 	}
-	// share is of the time of each column; a reading may be a little later than its end.
+	// share adds a lane that shows a time as a fraction of the column's length. The fraction is
+	// capped at 1, because a reading may be taken slightly after the column ends.
 	share := func(name string, ns func(*result.System) int64) {
 		lanes = append(lanes, chart.Lane{Name: name, Write: percent, Values: t.values(func(c, _ *timeColumn) float64 {
 			return math.Min(1, float64(ns(&c.system))/1e9/math.Max(c.seconds, 1e-9))
@@ -263,15 +270,15 @@ func (t *Timeline) systemLanes() []chart.Lane {
 	for _, part := range []string{"log", "queues", "index"} {
 		lane(part+" in the page cache", bytesOf, func(s *result.System) int64 { return s.Cache[part].Cached })
 		whole := &lanes[len(lanes)-1]
-		whole.Parted, whole.Part = "dirty", t.values(func(c, _ *timeColumn) float64 { return float64(c.system.Cache[part].Dirty) })
-		lane(part+" being written", bytesOf, func(s *result.System) int64 { return s.Cache[part].Writeback })
+		whole.PartName, whole.Part = "dirty", t.values(func(c, _ *timeColumn) float64 { return float64(c.system.Cache[part].Dirty) })
+		lane(part+" under writeback", bytesOf, func(s *result.System) int64 { return s.Cache[part].Writeback })
 		lane(part+" evicted", bytesOf, func(s *result.System) int64 { return s.Cache[part].Evicted })
 	}
-	lane("dirty pages of the machine", bytesOf, func(s *result.System) int64 { return s.DirtyBytes })
-	lane("the machine is writing", bytesOf, func(s *result.System) int64 { return s.WritebackBytes })
+	lane("system-wide dirty pages", bytesOf, func(s *result.System) int64 { return s.DirtyBytes })
+	lane("system-wide writeback", bytesOf, func(s *result.System) int64 { return s.WritebackBytes })
 	share("tasks waited for a CPU", func(s *result.System) int64 { return s.CPUWaitNs })
 	share("tasks waited for memory", func(s *result.System) int64 { return s.MemoryWaitNs })
 	share("tasks waited for a disk", func(s *result.System) int64 { return s.IOWaitNs })
-	share("taken by the host", func(s *result.System) int64 { return s.StealNs / int64(t.cpus) })
+	share("CPU steal time", func(s *result.System) int64 { return s.StealNs / int64(t.cpus) })
 	return lanes
 }

@@ -12,7 +12,7 @@ import (
 	"commitlab/bench/result"
 )
 
-func TestTimelineOfALongRunHasFewColumnsWithAllOperations(t *testing.T) {
+func TestTimeline_LimitsColumnsAndKeepsAllOperations(t *testing.T) {
 	const ticks = 250
 	line := NewTimeline("append", time.Second, ticks*time.Second, 2)
 	var d hist.Dist
@@ -39,9 +39,9 @@ func TestTimelineOfALongRunHasFewColumnsWithAllOperations(t *testing.T) {
 	}
 }
 
-// A page of 100 configurations stays below 3 MiB only if what it draws over time of one of
-// them, with everything that can be counted, takes less than 30 KiB.
-func TestTimelineIsSmallOnThePage(t *testing.T) {
+// A page with 100 configurations stays below 3 MiB only if each timeline, with all its lanes, takes
+// less than 30 KiB.
+func TestTimeline_ChartIsSmall(t *testing.T) {
 	line := NewTimeline("append", time.Second, maxColumns*time.Second, 2)
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range maxColumns {
@@ -56,6 +56,6 @@ func TestTimelineIsSmallOnThePage(t *testing.T) {
 		}
 	}
 	if n := len(line.Chart("a", "c0", 8)); n > 25<<10 {
-		t.Errorf("the figure takes %d bytes, want at most 25 KiB", n)
+		t.Errorf("the chart takes %d bytes, want at most 25 KiB", n)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// The A/A twin of the first of two results stood among its configurations.
-func TestTwinsOfTwoResultsAreNoConfigurations(t *testing.T) {
+// In an unpaired comparison, the A/A twins of both results must not be listed as configurations.
+func TestLoadUnpaired_HidesAATwins(t *testing.T) {
 	s := two(1, always(time.Millisecond), always(time.Millisecond))
 	s.cells[1].label, s.cells[1].name = "a", "a+aa"
 	s.comparisons = []result.Comparison{{Kind: result.AA, A: "a", B: "a+aa"}}
@@ -25,7 +25,7 @@ func TestTwinsOfTwoResultsAreNoConfigurations(t *testing.T) {
 	}
 }
 
-// one is a study of one configuration.
+// one returns a study with a single configuration.
 func one(config string, took time.Duration) synthetic {
 	s := two(1, always(took), nil)
 	s.cells = s.cells[:1]
@@ -42,18 +42,18 @@ func compared(t *testing.T, a, b synthetic) string {
 	return text(t, r, false)
 }
 
-// Two results of one configuration each were shown side by side, without ratio and reason.
-func TestCompareOfTwoConfigurationsHasARatioOrAReason(t *testing.T) {
+// An unpaired comparison shows either a ratio or the reason why there is none.
+func TestLoadUnpaired_GivesARatioOrAReason(t *testing.T) {
 	rocketmq, tuned := one("rocketmq", 2*time.Millisecond), one("tuned", time.Millisecond)
 	wantText(t, compared(t, rocketmq, tuned), "ratio to A: rocketmq   ×0.500")
 
 	tuned.perTick = 200
 	wantText(t, compared(t, rocketmq, tuned),
-		"Not compared: result B has no run under the same load: rate is 1000 here and 2000 there.",
-		"Not compared: result A has no run under the same load: rate is 2000 here and 1000 there.")
+		"Not compared: result B has no run under the same load: rate is 2000 instead of 1000.",
+		"Not compared: result A has no run under the same load: rate is 1000 instead of 2000.")
 
 	several := two(1, always(time.Millisecond), always(time.Millisecond))
-	wantText(t, compared(t, several, rocketmq), "B: rocketmq is not compared: the other result has no configuration of this name")
+	wantText(t, compared(t, several, rocketmq), "B: rocketmq is not compared: the other result has no configuration with this name")
 }
 
 // Zipped runs are read without extracting them, and a study that is also given through a symbolic

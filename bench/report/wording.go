@@ -12,7 +12,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// metricText writes a metric in words: append own p99.99.
+// metricText returns the display name of a metric, such as "append own p99.99".
 func metricText(m result.Metric) string {
 	if m.Op == "" {
 		return result.HiccupTag + " " + m.Statistic
@@ -34,18 +34,18 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// tagText names a distribution: append own time.
+// tagText returns the display name of a distribution, such as "append own time".
 func tagText(tag string) string {
 	op, kind := compare.SplitTag(tag)
 	if kind == "" {
-		return "hiccup: how late a thread wakes up that only sleeps"
+		return "hiccup: wake-up delay of an idle thread"
 	}
 	return fmt.Sprintf("%s %s time", op, kind)
 }
 
 func percent(part float64) string { return chart.Significant(100*part, 3) + " %" }
 
-// figureText writes a figure in the unit of its metric.
+// valueText formats a value in the unit of its metric.
 func valueText(m result.Metric, v float64) string {
 	if m.Kind == result.Rate && !math.IsNaN(v) {
 		return chart.PerSecond(v) + "/s"
@@ -63,26 +63,26 @@ func ratioRange(low, high float64) string {
 	return chart.Significant(low, 3) + "–" + chart.Significant(high, 3)
 }
 
-// explain describes in words what a kind of latency measures.
+// explain defines a kind of latency with a phrase that completes "the time ...".
 func explain(k result.Kind) string {
 	switch k {
 	case result.Service:
 		return "from the start of the operation to its end"
 	case result.Own:
-		return "of the operation without the time in which its thread was ready and did not run, or the host had taken the processor"
+		return "that an operation takes, excluding any time that its thread waited for a CPU or was paused by the hypervisor"
 	case result.Sojourn:
-		return "from due to completion in a first-in-first-out server with these own times and a generator that is never late"
+		return "from an operation's scheduled start to its end, computed for a first-in, first-out queue with the measured own times and a load generator that is never late"
 	case result.Response:
-		return "from the time the operation was due to its end, waiting included"
+		return "from the operation's scheduled start to its end, including any wait before it started"
 	default:
 		return ""
 	}
 }
 
-// paceText describes in words how operations came.
+// paceText describes the arrival rate of operations for a heading.
 func paceText(pace string, closed bool) string {
 	if closed {
-		return "closed loop, as fast as it goes"
+		return "closed loop at maximum rate"
 	}
 	if rate, err := strconv.ParseFloat(pace, 64); err == nil {
 		return chart.PerSecond(rate) + " per second"

@@ -6,29 +6,29 @@ import (
 	"slices"
 )
 
-// ChangePoint is where a series goes on at another level.
+// ChangePoint is a position at which a series shifts to a different level.
 type ChangePoint struct {
-	At    int     // index of the first value of the new level
-	Ratio float64 // median of the new level by that of the old one
-	P     float64 // chance of so clear a division of a series without a change
+	At    int     // index of the first value at the new level
+	Ratio float64 // median of the new level divided by that of the previous level
+	P     float64 // p-value of the permutation test
 }
 
 const (
-	shortestLevel = 2 // values; of one alone there is no spread
+	shortestLevel = 2 // values; a single value has no spread
 	reorderings   = 999
 )
 
-// ChangePoints finds where the level of a series of positive values changes, by E-divisive
-// means: the series is divided where the two parts differ most, and the parts are divided in
-// turn, as long as at most a share alpha of random orders of the same values can be divided
-// so clearly. Levels that differ by less than a factor of 1+least are joined again, the most
-// similar ones first. The same series has the same change points in every call.
+// ChangePoints finds the level shifts in a series of positive values with the E-divisive means
+// method. It splits the series where the two parts differ most, and continues recursively while a
+// permutation test finds the split significant at level alpha. Adjacent levels that differ by less
+// than a factor of 1+least are then merged, starting with the most similar. The result is
+// deterministic. ChangePoints panics if a value is not positive.
 //
-// With 0.01 for alpha, 10 values are the fewest that can show one.
+// With an alpha of 0.01, at least 10 values are needed to find a change point.
 func ChangePoints(x []float64, alpha, least float64) []ChangePoint {
 	d, _ := logs(x)
 	if len(d) != len(x) {
-		panic("stat: ChangePoints of values that are not positive")
+		panic("stat: ChangePoints requires positive values")
 	}
 	found := divide(d, 0, alpha)
 	for {
@@ -54,9 +54,10 @@ func ChangePoints(x []float64, alpha, least float64) []ChangePoint {
 	}
 }
 
-// SmallestChange returns the smallest change half way through a series without one that
-// ChangePoints would find in nine of ten repetitions at a level of 0.01, as a ratio above 1;
-// NaN of fewer than 10 values. Its constant is from a simulation.
+// SmallestChange returns the minimum detectable effect for a series that has no change point, as a
+// ratio above 1. ChangePoints, with an alpha of 0.01, would detect a shift of this size in the
+// middle of the series nine times out of ten. The result is NaN for fewer than 10 values. The
+// formula was calibrated by simulation.
 func SmallestChange(x []float64) float64 {
 	d, _ := logs(x)
 	if len(d) < 10 {
@@ -72,11 +73,12 @@ func SmallestChange(x []float64) float64 {
 	return math.Exp(smallestShift * 2 * deviation / math.Sqrt(n))
 }
 
-const smallestShift = 7 // standard errors of the difference between two halves
+const smallestShift = 7 // in standard errors of the difference between the two halves
 
 func size(c ChangePoint) float64 { return math.Abs(math.Log(c.Ratio)) }
 
-// divide returns the change points of d, which begins at index first of the series, in order.
+// divide returns the change points of d in order. The slice d starts at index first of the whole
+// series.
 func divide(d []float64, first int, alpha float64) []ChangePoint {
 	sums := make([]float64, (len(d)+1)*(len(d)+1))
 	at, seen := division(d, sums)
@@ -85,10 +87,11 @@ func divide(d []float64, first int, alpha float64) []ChangePoint {
 	}
 	rng := rand.New(rand.NewPCG(1, uint64(len(d))))
 	other := slices.Clone(d)
-	hits := 1 // what was seen is one of the orders
+	hits := 1 // the observed order counts as one permutation
 	for range reorderings {
 		rng.Shuffle(len(other), func(i, j int) { other[i], other[j] = other[j], other[i] })
-		if _, q := division(other, sums); q >= seen*(1-1e-9) { // equal sums differ by rounding
+		// Allow for rounding errors in equal sums.
+		if _, q := division(other, sums); q >= seen*(1-1e-9) {
 			hits++
 		}
 		if float64(hits) > alpha*(reorderings+1) {
@@ -99,17 +102,17 @@ func divide(d []float64, first int, alpha float64) []ChangePoint {
 	return append(found, divide(d[at:], first+at, alpha)...)
 }
 
-// division returns the place at which d changes most: where the m values x before it and
-// some n values y from there on have the greatest divergence
+// division returns the index at which d changes most, and the divergence Q at that index. It
+// maximizes Q between the m values x before the index and any n values y that start at the index:
 //
 //	Q = mn/(m+n) · (2·mean |x−y| − mean |x−x'| − mean |y−y'|)
 //
-// The y need not reach to the end, so that a change that was taken back is found, too. at is
-// 0 if d is too short. sums has room for (len(d)+1)² values.
+// The values y need not extend to the end of d, so a change that was later reverted is also found.
+// The index is 0 if d is too short. The scratch slice sums must hold (len(d)+1)² values.
 func division(d []float64, sums []float64) (at int, most float64) {
 	width := len(d) + 1
 	clear(sums[:width])
-	for i, x := range d { // sums[i*width+j] is that of all distances between d[:i] and d[:j]
+	for i, x := range d { // sums[i*width+j] is the sum of all distances between d[:i] and d[:j]
 		row, above := sums[(i+1)*width:][:width], sums[i*width:][:width]
 		row[0] = 0
 		sum := 0.0

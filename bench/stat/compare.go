@@ -4,54 +4,54 @@ import (
 	"math"
 )
 
-// MinRuns is the least number of blocks (or of runs on each side) from which
-// anything is concluded: with 6 blocks the smallest possible p is 2/2^6 = 0.031.
+// MinRuns is the minimum number of blocks, or of runs on each side, for drawing a conclusion. With
+// 6 blocks the smallest possible p-value is 2/2^6 = 0.031.
 const MinRuns = 6
 
-// Comparison is how B differs from A. Where N is 0 there was nothing to
-// compare, and Ratio, Low and High are 1, 0 and +Inf: nothing is known.
+// Comparison describes how configuration B differs from configuration A. If there was nothing to
+// compare, Ratio is 1, Low is 0 and High is +Inf.
 type Comparison struct {
-	// Paired is how the runs were matched: block by block, or not at all.
+	// Paired reports whether the runs were matched block by block.
 	Paired bool
-	// N counts the blocks of a paired comparison; NA and NB the runs of each
-	// side of any.
+	// N is the number of blocks in a paired comparison. NA and NB are the numbers of runs on each
+	// side, in both paired and unpaired comparisons.
 	N, NA, NB int
-	// Dropped counts blocks (or runs) left out because a value was missing, zero
-	// or negative, which has no ratio.
+	// Dropped is the number of blocks or runs that were omitted because a value was missing, zero
+	// or negative.
 	Dropped int
 
-	// Ratio estimates b/a: 1.10 is 10 % more. [Low, High] holds the true ratio
-	// with probability Confidence, which is at least the one asked for if Enough
-	// and whatever few runs can give if not.
+	// Ratio estimates b/a, so 1.10 means that B is 10 % higher. [Low, High] is the confidence
+	// interval at the level Confidence. That level is at least the requested one if Enough is true,
+	// and otherwise the highest that the few runs allow.
 	Ratio, Low, High float64
 	Confidence       float64
 
-	// P is the chance of a difference at least as large if there were none,
-	// two-sided. PExact reports that it was counted, not sampled.
+	// P is the two-sided p-value. PExact reports whether it was computed exactly rather than by
+	// sampling.
 	P      float64
 	PExact bool
 
-	// Enough reports that the runs could have shown a difference. If not, no
-	// conclusion may be drawn, whatever the figures, and Needed is how many
-	// blocks (or runs on each side) it takes.
+	// Enough reports whether there are enough runs to detect a difference. If it is false, no
+	// conclusion may be drawn from the other fields. Needed is the required number of blocks, or of
+	// runs on each side.
 	Enough bool
 	Needed int
 }
 
-// Significant reports whether a difference was shown at level alpha, given the p
-// value to judge by: c.P, or c.P adjusted for several comparisons.
+// Significant reports whether there are enough runs and p is at most alpha. The caller passes
+// either c.P or a p-value that was adjusted for multiple comparisons.
 func (c Comparison) Significant(p, alpha float64) bool { return c.Enough && p <= alpha }
 
-// nothing is the comparison without runs.
+// nothing returns the comparison for input without any usable runs.
 func nothing(paired bool, dropped, needed int) Comparison {
 	return Comparison{Paired: paired, Dropped: dropped, Ratio: 1, Low: 0, High: math.Inf(1), P: 1, PExact: true, Needed: needed}
 }
 
-// LogRatios returns ln(b[i]/a[i]) for every i at which both values are positive
-// and finite, and how many it left out. The slices must be of one length.
+// LogRatios returns ln(b[i]/a[i]) for every i at which both values are positive and finite, and the
+// number of pairs that it omitted. It panics if the slices differ in length.
 func LogRatios(a, b []float64) (d []float64, dropped int) {
 	if len(a) != len(b) {
-		panic("stat: LogRatios of slices of different length")
+		panic("stat: LogRatios requires slices of equal length")
 	}
 	for i := range a {
 		if positive(a[i]) && positive(b[i]) {
@@ -65,8 +65,8 @@ func LogRatios(a, b []float64) (d []float64, dropped int) {
 
 func positive(x float64) bool { return x > 0 && !math.IsInf(x, 1) }
 
-// Paired compares a[i] with b[i], the values of block i, at the given
-// confidence (0.95).
+// Paired compares two configurations whose values a[i] and b[i] come from the same block. The
+// confidence level is a fraction, such as 0.95.
 func Paired(a, b []float64, confidence float64) Comparison {
 	d, dropped := LogRatios(a, b)
 	needed := max(MinRuns, BlocksNeeded(1-confidence, 1))
@@ -81,8 +81,8 @@ func Paired(a, b []float64, confidence float64) Comparison {
 	return c
 }
 
-// Unpaired compares runs that were not made side by side. Whatever changed
-// between the two sets of runs is in the difference too.
+// Unpaired compares two sets of runs that were not made in common blocks. The result includes the
+// effect of anything else that changed between the two sets.
 func Unpaired(a, b []float64, confidence float64) Comparison {
 	la, droppedA := logs(a)
 	lb, droppedB := logs(b)
@@ -111,9 +111,8 @@ func logs(x []float64) (l []float64, dropped int) {
 	return l, dropped
 }
 
-// BlocksNeeded returns the least number of blocks with which a paired
-// comparison can reach p <= alpha when it is one of m judged together under
-// Holm's correction: 2/2^n <= alpha/m.
+// BlocksNeeded returns the minimum number of blocks with which one of m paired comparisons can be
+// significant at level alpha under Holm's correction. This is the smallest n with 2/2^n <= alpha/m.
 func BlocksNeeded(alpha float64, m int) int {
 	n := 1
 	for math.Ldexp(2, -n) > alpha/float64(max(m, 1)) && n < 1000 {
@@ -122,8 +121,8 @@ func BlocksNeeded(alpha float64, m int) int {
 	return n
 }
 
-// RunsNeeded returns the least number of runs on each side with which an
-// unpaired comparison can reach p <= alpha: 2/C(2n,n) <= alpha.
+// RunsNeeded returns the minimum number of runs on each side with which an unpaired comparison can
+// be significant at level alpha. This is the smallest n with 2/C(2n,n) <= alpha.
 func RunsNeeded(alpha float64) int {
 	n, p := 1, 1.0
 	for p > alpha && n < 1000 {

@@ -10,11 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The expected numbers in this package's tests were computed by enumeration in
-// another language (all sign vectors, all subsets, all permutations; intervals
-// by testing each candidate), not by the code under test. The first data set is
-// Hollander and Wolfe's depression scores, the second their membrane
-// permeability, for which textbooks print the same.
+// The expected values in this package's tests were computed independently, by exhaustive
+// enumeration in another language. The first data set is Hollander and Wolfe's depression scores
+// and the second is their membrane permeability data; textbooks give the same results for both.
 var (
 	before = []float64{1.83, .50, 1.62, 2.48, 1.68, 1.88, 1.55, 3.06, 1.30}
 	after  = []float64{.878, .647, .598, 2.05, 1.06, 1.29, 1.06, 3.14, 1.29}
@@ -30,7 +28,7 @@ func near(t *testing.T, what string, got, want float64) {
 	}
 }
 
-func TestPairedComparisonOfKnownData(t *testing.T) {
+func TestPaired_MatchesReferenceValues(t *testing.T) {
 	c := Paired(before, after, 0.95)
 	near(t, "ratio", c.Ratio, 0.7221865267479606)
 	near(t, "low", c.Low, 0.5032792387132409)
@@ -42,7 +40,7 @@ func TestPairedComparisonOfKnownData(t *testing.T) {
 	}
 }
 
-func TestSignedRankIntervalOfKnownData(t *testing.T) {
+func TestSignedRankInterval_MatchesReferenceValues(t *testing.T) {
 	d := make([]float64, len(before))
 	for i := range d {
 		d[i] = after[i] - before[i]
@@ -55,7 +53,7 @@ func TestSignedRankIntervalOfKnownData(t *testing.T) {
 	near(t, "p", p, 0.02734375)
 }
 
-func TestRankSumOfKnownData(t *testing.T) {
+func TestRankSum_MatchesReferenceValues(t *testing.T) {
 	near(t, "p", RankSum(atTerm, earlier), 0.2544122544122544)
 	near(t, "p, sides swapped", RankSum(earlier, atTerm), 0.2544122544122544)
 	near(t, "p with ties", RankSum([]float64{1, 2, 2, 3, 3, 5}, []float64{2, 3, 4, 5, 5, 6}), 0.13852813852813853)
@@ -65,7 +63,7 @@ func TestRankSumOfKnownData(t *testing.T) {
 	near(t, "high", high, 0.15)
 }
 
-func TestTooFewBlocksShowTheRangeAndNoConclusion(t *testing.T) {
+func TestPaired_TooFewBlocksGiveNoConclusion(t *testing.T) {
 	c := Paired([]float64{100, 100, 100}, []float64{110, 120, 130}, 0.95)
 	near(t, "low", c.Low, 1.1)
 	near(t, "high", c.High, 1.3)
@@ -76,17 +74,16 @@ func TestTooFewBlocksShowTheRangeAndNoConclusion(t *testing.T) {
 	}
 }
 
-// B-132 (golang/go#19634): identical repeats have no variance, and the tool then reported
-// that there is no difference.
-func TestB132_IdenticalRepeatsAreAClearDifference(t *testing.T) {
+// Identical repeats have no variance, which made benchstat report no difference (golang/go#19634).
+func TestComparison_DetectsDifferenceWithoutVariance(t *testing.T) {
 	before, after := []float64{115, 114, 115, 115, 115}, []float64{78.8, 78.8, 78.8, 78.8, 78.8}
 	c := Unpaired(before, after, 0.95)
 	near(t, "change", 100*(c.Ratio-1), 100*(78.8/115-1))
 	near(t, "p", c.P, 0.007936507936507936)
 	if c.High >= 1 {
-		t.Errorf("interval [%g, %g] holds 1, want all below", c.Low, c.High)
+		t.Errorf("interval [%g, %g] is not entirely below 1", c.Low, c.High)
 	}
-	// The house rule asks for one more run than the test itself would need.
+	// MinRuns requires one more run than the statistical test itself needs.
 	c = Unpaired(append(before, 115), append(after, 78.8), 0.95)
 	if !c.Significant(c.P, 0.05) {
 		t.Errorf("six identical repeats: p %g, enough %v; want significant", c.P, c.Enough)
@@ -97,8 +94,8 @@ func TestB132_IdenticalRepeatsAreAClearDifference(t *testing.T) {
 	}
 }
 
-// B-133 (golang/go#23471): one run against one run looked like a statement.
-func TestB133_OneRunIsNotEnough(t *testing.T) {
+// A comparison of one run with one run must not look like a finding (golang/go#23471).
+func TestComparison_OneRunIsNotEnough(t *testing.T) {
 	for name, c := range map[string]Comparison{
 		"paired":   Paired([]float64{2.20}, []float64{1.54}, 0.95),
 		"unpaired": Unpaired([]float64{2.20}, []float64{1.54}, 0.95),
@@ -111,17 +108,17 @@ func TestB133_OneRunIsNotEnough(t *testing.T) {
 	}
 }
 
-func TestComparisonsOfNothing(t *testing.T) {
+func TestComparison_HandlesUnusableInput(t *testing.T) {
 	nan := math.NaN()
 	for name, c := range map[string]Comparison{
-		"no blocks":        Paired(nil, nil, 0.95),
-		"no usable block":  Paired([]float64{0, 1, nan, 1, -1}, []float64{1, 0, 1, math.Inf(1), 1}, 0.95),
-		"no runs":          Unpaired(nil, nil, 0.95),
-		"no runs of one":   Unpaired([]float64{1, 2}, nil, 0.95),
-		"no usable of one": Unpaired([]float64{1, 2}, []float64{nan, 0}, 0.95),
+		"no blocks":                 Paired(nil, nil, 0.95),
+		"no usable block":           Paired([]float64{0, 1, nan, 1, -1}, []float64{1, 0, 1, math.Inf(1), 1}, 0.95),
+		"no runs":                   Unpaired(nil, nil, 0.95),
+		"no runs on one side":       Unpaired([]float64{1, 2}, nil, 0.95),
+		"no usable run on one side": Unpaired([]float64{1, 2}, []float64{nan, 0}, 0.95),
 	} {
 		if c.N != 0 || c.Ratio != 1 || c.Low != 0 || !math.IsInf(c.High, 1) || c.P != 1 || c.Enough || c.Needed != MinRuns {
-			t.Errorf("%s: %+v; want nothing known", name, c)
+			t.Errorf("%s: got %+v, want an uninformative comparison", name, c)
 		}
 	}
 	if c := Paired([]float64{0, 1, nan}, []float64{1, 0, 1}, 0.95); c.Dropped != 3 {
@@ -129,7 +126,7 @@ func TestComparisonsOfNothing(t *testing.T) {
 	}
 }
 
-func TestEqualRunsDoNotDiffer(t *testing.T) {
+func TestComparison_EqualRunsDoNotDiffer(t *testing.T) {
 	same := []float64{5, 5, 5, 5, 5, 5, 5, 5}
 	for name, c := range map[string]Comparison{"paired": Paired(same, same, 0.95), "unpaired": Unpaired(same, same, 0.95)} {
 		if c.Ratio != 1 || c.Low != 1 || c.High != 1 || c.P != 1 || !c.Enough || c.Significant(c.P, 0.05) {
@@ -138,7 +135,7 @@ func TestEqualRunsDoNotDiffer(t *testing.T) {
 	}
 }
 
-func TestBlocksNeededReachSignificance(t *testing.T) {
+func TestBlocksNeeded_SufficesForSignificance(t *testing.T) {
 	for _, c := range []struct{ m, want int }{{1, 6}, {2, 7}, {3, 7}, {4, 8}, {10, 9}} {
 		if got := BlocksNeeded(0.05, c.m); got != c.want {
 			t.Errorf("BlocksNeeded(0.05, %d) = %d, want %d", c.m, got, c.want)
@@ -162,8 +159,8 @@ func TestBlocksNeededReachSignificance(t *testing.T) {
 	})
 }
 
-// Swapping A and B turns the ratio over and changes nothing else.
-func TestComparisonIsSymmetric(t *testing.T) {
+// Swapping A and B inverts the ratio and changes nothing else.
+func TestComparison_IsSymmetric(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 12).Draw(t, "n")
 		value := rapid.Float64Range(1, 1000)
@@ -184,10 +181,10 @@ func TestComparisonIsSymmetric(t *testing.T) {
 	})
 }
 
-// Against the plain definition: all sign vectors, each summed anew.
-func TestSignFlipIsTheShareOfSignVectors(t *testing.T) {
+// The expected value comes from the definition, by summing every sign vector separately.
+func TestSignFlip_MatchesEnumeration(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		// Small whole numbers, so that ties are frequent and sums exact.
+		// Small integers make ties frequent and sums exact.
 		d := rapid.SliceOfN(rapid.Map(rapid.IntRange(-5, 5), func(i int) float64 { return float64(i) }), 1, 10).Draw(t, "d")
 		sum := func(flip uint) (s float64) {
 			for i, x := range d {
@@ -211,7 +208,7 @@ func TestSignFlipIsTheShareOfSignVectors(t *testing.T) {
 	})
 }
 
-func TestSignFlipOfManyIsSampledAndRepeatable(t *testing.T) {
+func TestSignFlip_SamplesLargeInputDeterministically(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	d := make([]float64, 40)
 	for i := range d {
@@ -219,7 +216,7 @@ func TestSignFlipOfManyIsSampledAndRepeatable(t *testing.T) {
 	}
 	p, exact := SignFlip(d)
 	again, _ := SignFlip(d)
-	// The mean of n signed values is nearly normal, with the variance sum(d²).
+	// The sum of n values with random signs is approximately normal, with variance sum(d²).
 	var sum, squares float64
 	for _, x := range d {
 		sum, squares = sum+x, squares+x*x
@@ -230,16 +227,16 @@ func TestSignFlipOfManyIsSampledAndRepeatable(t *testing.T) {
 	}
 }
 
-// The interval must hold the true centre as often as its level promises, whatever the
-// distribution; 4,000 draws would show a deviation of two points.
-func TestIntervalCoversAsOftenAsItSays(t *testing.T) {
+// The interval must contain the true center as often as its confidence level states, for any
+// distribution. With 4,000 draws, the test detects a deviation of two percentage points.
+func TestInterval_HasStatedCoverage(t *testing.T) {
 	const centre, draws = 0.4, 4000
 	rng := rand.New(rand.NewPCG(3, 3))
 	held, confidence := 0, 0.0
 	for range draws {
 		d := make([]float64, 8)
 		for i := range d {
-			// Symmetric, with heavy tails.
+			// This distribution is symmetric and has heavy tails.
 			d[i] = centre + math.Tan(math.Pi*(rng.Float64()-0.5))
 		}
 		_, low, high, got := SignedRankInterval(d, 0.95)
@@ -249,11 +246,11 @@ func TestIntervalCoversAsOftenAsItSays(t *testing.T) {
 		}
 	}
 	if share := float64(held) / draws; math.Abs(share-confidence) > 0.015 || confidence < 0.95 {
-		t.Errorf("held the centre in %.3f of the draws, says %.3f", share, confidence)
+		t.Errorf("the interval contained the center in %.3f of the draws, but its stated level is %.3f", share, confidence)
 	}
 }
 
-func TestDistributionsAreThoseOfTheDefinitions(t *testing.T) {
+func TestDistributions_MatchDefinitions(t *testing.T) {
 	const n = 8
 	want := make([]float64, n*(n+1)/2+1)
 	for set := range uint(1) << n {
@@ -288,7 +285,7 @@ func TestDistributionsAreThoseOfTheDefinitions(t *testing.T) {
 	}
 }
 
-func TestArgumentsAreNotChanged(t *testing.T) {
+func TestFunctions_DoNotModifyArguments(t *testing.T) {
 	a, b := slices.Clone(atTerm), slices.Clone(atTerm)
 	slices.Reverse(b)
 	wantA, wantB := slices.Clone(a), slices.Clone(b)
@@ -301,12 +298,12 @@ func TestArgumentsAreNotChanged(t *testing.T) {
 	}
 }
 
-func TestMedianTakesAnyOrder(t *testing.T) {
+func TestMedian_AcceptsUnsortedInput(t *testing.T) {
 	odd := []float64{5, 1, 3}
 	near(t, "of three", Median(odd), 3)
 	near(t, "of four", Median([]float64{8, 1, 3, 5}), 4)
 	near(t, "of one", Median([]float64{7}), 7)
 	if odd[0] != 5 || !math.IsNaN(Median(nil)) {
-		t.Errorf("the argument is now %v, the median of nothing %g; want no change and NaN", odd, Median(nil))
+		t.Errorf("the argument is now %v and the median of no values is %g; want no change and NaN", odd, Median(nil))
 	}
 }

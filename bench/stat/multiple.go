@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// Holm adjusts the p values of hypotheses that are judged together: rejecting
-// those with an adjusted value of at most alpha keeps the chance of even one
-// false rejection below alpha. The result is in the order of p.
+// Holm adjusts the p-values of a family of hypotheses with Holm's method. Rejecting the hypotheses
+// whose adjusted value is at most alpha keeps the probability of any false rejection at or below
+// alpha. The result has the same order as p.
 func Holm(p []float64) []float64 {
 	order := ascending(p)
 	adjusted := make([]float64, len(p))
@@ -19,15 +19,16 @@ func Holm(p []float64) []float64 {
 	return adjusted
 }
 
-// BenjaminiHochberg adjusts p values so that, of the hypotheses rejected at an
-// adjusted value of at most alpha, a share of alpha is expected to be false.
-// The result is in the order of p.
+// BenjaminiHochberg adjusts p-values to control the false discovery rate. Among the hypotheses
+// whose adjusted value is at most alpha, the expected fraction of false rejections is at most
+// alpha. The result has the same order as p.
 func BenjaminiHochberg(p []float64) []float64 {
 	order := ascending(p)
 	adjusted := make([]float64, len(p))
 	lowest := 1.0
 	for i, at := range slices.Backward(order) {
-		lowest = math.Min(lowest, p[at]*(float64(len(p))/float64(i+1))) // a factor of 1 or more, so never below p
+		// The factor is at least 1, so rounding cannot make the result less than p.
+		lowest = math.Min(lowest, p[at]*(float64(len(p))/float64(i+1)))
 		adjusted[at] = lowest
 	}
 	return adjusted

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestAdjustedPValues(t *testing.T) {
+func TestAdjustment_MatchesReferenceValues(t *testing.T) {
 	p := []float64{0.01, 0.04, 0.03, 0.005, 0.2}
 	for i, want := range []float64{0.04, 0.09, 0.09, 0.025, 0.2} {
 		near(t, "Holm", Holm(p)[i], want)
@@ -15,22 +15,22 @@ func TestAdjustedPValues(t *testing.T) {
 		near(t, "Benjamini–Hochberg", BenjaminiHochberg(p)[i], want)
 	}
 	if len(Holm(nil)) != 0 || len(BenjaminiHochberg(nil)) != 0 {
-		t.Error("adjusting nothing gave something")
+		t.Error("adjusting an empty list returned values")
 	}
 }
 
-// Found by the test below: multiplied by three and divided by three again, a p value
-// had lost its last bit.
-func TestAdjustmentDoesNotRoundBelow(t *testing.T) {
+// Multiplying a p-value by three and then dividing it by three must not lower it by a rounding
+// error.
+func TestAdjustment_NeverRoundsDown(t *testing.T) {
 	p := []float64{0.5, 0.5, 0.7500000000000007}
 	if got := BenjaminiHochberg(p); got[2] < p[2] {
 		t.Errorf("%g became %g", p[2], got[2])
 	}
 }
 
-// An adjusted value is never below the raw one nor above 1, and the order of
-// the hypotheses stays.
-func TestAdjustmentKeepsOrder(t *testing.T) {
+// An adjusted p-value is never below the raw value or above 1, and adjustment preserves the order
+// of the p-values.
+func TestAdjustment_PreservesOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := rapid.SliceOfN(rapid.Float64Range(0, 1), 1, 20).Draw(t, "p")
 		for name, q := range map[string][]float64{"Holm": Holm(p), "BH": BenjaminiHochberg(p)} {

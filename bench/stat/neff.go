@@ -2,29 +2,26 @@ package stat
 
 import "math"
 
-// MinBatches is the least number of batches from which clustering can be
-// judged. The variance of fewer is nearly arbitrary.
+// MinBatches is the minimum number of batches for estimating how strongly values cluster. The
+// variance of fewer batches is too unreliable.
 const MinBatches = 5
 
-// SamplesNeeded returns how many independent values an estimate of percentile
-// p (0 to 100) takes: 4.4 of them are then expected above it, and the chance
-// that none of them is, so that the estimate holds nothing about that tail, is
-// 1.2 %. That is 440 values for p99, 4,400 for p99.9, 44,000 for p99.99.
+// SamplesNeeded returns the number of independent samples needed to estimate percentile p (0 to
+// 100): 440 for p99, 4,400 for p99.9 and 44,000 for p99.99. With that many samples, 4.4 are
+// expected above the percentile, and the probability that none is above it is 1.2 %.
 func SamplesNeeded(p float64) float64 {
-	// Rounded, since 100-99.9 is not 0.1.
+	// The result is rounded because 100-99.9 is not exactly 0.1 in floating point.
 	return math.Round(440 / math.Max(100-p, 0))
 }
 
-// EffectiveHits returns how many independent values are worth as much as the
-// given ones for estimating the share of hits (values above a threshold).
-// hits[i] of the sizes[i] values of batch i, consecutive in time, were hits.
+// EffectiveHits returns the effective sample size for estimating the fraction of values above a
+// threshold (hits), given that hits may cluster in time. The values are divided into consecutive
+// batches, and hits[i] of the sizes[i] values in batch i are hits.
 //
-// The method is that of batch means on the hit indicator: the variance of the
-// batches' shares, divided by the variance that independent values would have
-// (Pearson's dispersion), is the factor by which the values are worth less. A
-// factor below 1 counts as 1. It is false when fewer than MinBatches batches
-// have values. When no value or every value is a hit, the batches do not
-// differ, and the values count in full.
+// It uses the method of batch means. The total number of values is divided by Pearson's dispersion,
+// which is the variance of the hit fraction across batches relative to the variance for independent
+// values. A dispersion below 1 is treated as 1. If no value or every value is a hit, the total is
+// returned unchanged. The result ok is false if fewer than MinBatches batches contain values.
 func EffectiveHits(hits, sizes []int64) (n float64, ok bool) {
 	var total, hit float64
 	batches := 0

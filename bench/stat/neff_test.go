@@ -5,13 +5,13 @@ import (
 	"testing"
 )
 
-func TestSamplesNeeded(t *testing.T) {
+func TestSamplesNeeded_GrowsWithPercentile(t *testing.T) {
 	for p, want := range map[float64]float64{50: 9, 90: 44, 99: 440, 99.9: 4400, 99.99: 44000} {
 		near(t, "SamplesNeeded", SamplesNeeded(p), want)
 	}
 }
 
-func TestIndependentHitsCountInFull(t *testing.T) {
+func TestEffectiveHits_CountsIndependentHitsFully(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	hits, sizes := make([]int64, 30), make([]int64, 30)
 	for i := range hits {
@@ -28,8 +28,8 @@ func TestIndependentHitsCountInFull(t *testing.T) {
 	}
 }
 
-// One stall that makes 100 operations slow is one event, not 100.
-func TestHitsInClumpsCountAsClumps(t *testing.T) {
+// One stall that slows down 100 operations counts as one event, not 100.
+func TestEffectiveHits_CountsAClusterOnce(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	const clump = 100
 	hits, sizes := make([]int64, 30), make([]int64, 30)
@@ -47,15 +47,15 @@ func TestHitsInClumpsCountAsClumps(t *testing.T) {
 	}
 }
 
-func TestBatchesMayDifferInSize(t *testing.T) {
-	// The share is the same in every batch: nothing clusters.
+func TestEffectiveHits_AcceptsUnequalBatches(t *testing.T) {
+	// Every batch has the same fraction of hits, so there is no clustering.
 	n, ok := EffectiveHits([]int64{1, 10, 100, 5, 2}, []int64{100, 1000, 10000, 500, 200})
 	if near(t, "n_eff", n, 11800); !ok {
-		t.Error("five batches are too few, want enough")
+		t.Error("five batches were rejected as too few")
 	}
 }
 
-func TestTooFewBatchesKnowNothing(t *testing.T) {
+func TestEffectiveHits_NeedsEnoughBatches(t *testing.T) {
 	for name, sizes := range map[string][]int64{"none": {}, "four": {9, 9, 9, 9}, "four with values": {9, 0, 9, 0, 9, 9, 0}} {
 		if n, ok := EffectiveHits(make([]int64, len(sizes)), sizes); ok {
 			t.Errorf("%s: n_eff = %g, want unknown", name, n)
@@ -63,7 +63,7 @@ func TestTooFewBatchesKnowNothing(t *testing.T) {
 	}
 }
 
-func TestNoHitsCountInFull(t *testing.T) {
+func TestEffectiveHits_ReturnsTotalWithoutHits(t *testing.T) {
 	sizes := []int64{10, 10, 10, 10, 10}
 	for name, hits := range map[string][]int64{"none": {0, 0, 0, 0, 0}, "all": sizes} {
 		if n, ok := EffectiveHits(hits, sizes); !ok || n != 50 {

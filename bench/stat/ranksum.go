@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// RankSum returns the two-sided p value of the Mann–Whitney test that a and b
-// come from one distribution. It is exact, with ties too: the share of all ways
-// to deal the pooled values to the two sides whose rank sum is at least as far
-// from the middle. It is 1 when a side is empty.
+// RankSum returns the two-sided p-value of the Mann–Whitney test of the hypothesis that a and b
+// come from the same distribution. The value is exact even with ties: it is the fraction of all
+// assignments of the pooled values to the two sides whose rank sum is at least as extreme as the
+// observed one. It is 1 if either side is empty.
 func RankSum(a, b []float64) float64 {
 	if len(a) == 0 || len(b) == 0 {
 		return 1
 	}
-	// The smaller side makes the smaller table, and the answer is the same.
+	// The test is symmetric, and using the smaller side as a keeps the table small.
 	if len(b) < len(a) {
 		a, b = b, a
 	}
@@ -36,8 +36,8 @@ func dealSums(ranks []int, k int) []float64 {
 	for _, r := range ranks {
 		most += r
 	}
-	// ways[j][s] counts how j of the ranks seen so far make the sum s, halved
-	// with every rank so that it stays finite.
+	// ways[j][s] is the number of ways to choose j of the ranks so far with the sum s. It is halved
+	// for each rank to prevent overflow.
 	ways := make([][]float64, k+1)
 	for j := range ways {
 		ways[j] = make([]float64, most+1)
@@ -66,8 +66,8 @@ func dealSums(ranks []int, k int) []float64 {
 
 func abs(x int) int { return max(x, -x) }
 
-// doubledRanks returns twice the ranks of all values (equal values share the
-// mean of their ranks, so that only twice it is whole) and the sum of those of a.
+// doubledRanks returns twice the rank of every value in a and b, and the sum of the doubled ranks
+// of a. Tied values share their mean rank, and doubling keeps that an integer.
 func doubledRanks(a, b []float64) (ranks []int, sumA int) {
 	type value struct {
 		x   float64
@@ -106,10 +106,10 @@ func doubledRanks(a, b []float64) (ranks []int, sumA int) {
 	return ranks, sumA
 }
 
-// RankSumInterval returns the Hodges–Lehmann estimate of how far b is shifted
-// from a (the median of all differences b[j]-a[i]) and the interval of shifts
-// that the Mann–Whitney test does not reject. got is as in SignedRankInterval;
-// ties make it larger than stated, never smaller.
+// RankSumInterval returns the Hodges–Lehmann estimate of the shift from a to b, which is the median
+// of all differences b[j]-a[i], and the confidence interval of the Mann–Whitney test. The result
+// got is the achieved confidence level. With ties, the true level can be higher than got, but never
+// lower.
 func RankSumInterval(a, b []float64, confidence float64) (shift, low, high, got float64) {
 	if len(a) == 0 || len(b) == 0 {
 		return 0, math.Inf(-1), math.Inf(1), 0
@@ -136,13 +136,13 @@ func rankSumDistribution(na, nb int) []float64 {
 	return dealSums(ranks, na)[least:][:na*nb+1]
 }
 
-// medianSorted returns the median of sorted values, of which there must be one.
+// medianSorted returns the median of a sorted, non-empty slice.
 func medianSorted(x []float64) float64 {
 	n := len(x)
 	return x[(n-1)/2]/2 + x[n/2]/2
 }
 
-// Median returns the median of values in any order, NaN without any.
+// Median returns the median of x, which need not be sorted, or NaN if x is empty.
 func Median(x []float64) float64 {
 	if len(x) == 0 {
 		return math.NaN()

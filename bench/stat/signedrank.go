@@ -7,13 +7,11 @@ import (
 	"slices"
 )
 
-// SignedRankInterval returns the Hodges–Lehmann estimate of the centre of d
-// (the median of the means of all pairs) and the exact interval of values that
-// the Wilcoxon signed-rank test does not reject at the given confidence. got is
-// the probability with which the interval holds the true centre: at least the
-// one asked for, or, if so few differences cannot give it, what they can (their
-// whole range then). Of no differences nothing is known: the interval is
-// everything, with probability 0.
+// SignedRankInterval returns the Hodges–Lehmann estimate of the center of d, which is the median of
+// all pairwise means, and the exact confidence interval of the Wilcoxon signed-rank test. The
+// result got is the achieved confidence level. It is at least the requested level unless d is too
+// short, in which case the interval is the whole range of d. If d is empty, the interval is
+// unbounded and got is 0.
 func SignedRankInterval(d []float64, confidence float64) (estimate, low, high, got float64) {
 	n := len(d)
 	if n == 0 {
@@ -30,9 +28,9 @@ func SignedRankInterval(d []float64, confidence float64) (estimate, low, high, g
 	return medianSorted(walsh), walsh[k], walsh[len(walsh)-1-k], got
 }
 
-// orderStatistic returns how many of the sorted candidates to leave out at each
-// end so that the rest still has the confidence asked for. The distribution is
-// that of the test's statistic; it is symmetric.
+// orderStatistic returns how many sorted candidates can be dropped from each end of an interval
+// while keeping the requested confidence level, and the level achieved. The argument distribution
+// is the symmetric distribution of the test statistic.
 func orderStatistic(distribution []float64, confidence float64) (k int, got float64) {
 	tail := distribution[0] // P(statistic <= k)
 	for k+1 < len(distribution)/2 && 1-2*(tail+distribution[k+1]) >= confidence {
@@ -42,8 +40,8 @@ func orderStatistic(distribution []float64, confidence float64) (k int, got floa
 	return k, math.Max(0, 1-2*tail)
 }
 
-// signedRankDistribution returns the probabilities of the sums 0 to n(n+1)/2 of
-// the positive ranks of n differences with random signs.
+// signedRankDistribution returns the probability of each sum of positive ranks, from 0 to n(n+1)/2,
+// for n differences with random signs.
 func signedRankDistribution(n int) []float64 {
 	p := make([]float64, n*(n+1)/2+1)
 	p[0] = 1
@@ -59,18 +57,17 @@ func signedRankDistribution(n int) []float64 {
 }
 
 const (
-	exactFlips   = 20 // up to here all 2^n sign vectors are visited
+	exactFlips   = 20 // largest n for which all 2^n sign vectors are enumerated
 	sampledFlips = 200_000
 )
 
-// SignFlip returns the two-sided p value of the mean of d under the hypothesis
-// that each difference could as well have had the other sign. Up to 20
-// differences it is exact: the share of all 2^n sign vectors whose mean is at
-// least as far from 0. Beyond, the share is taken among 200,000 random vectors,
-// the same ones in every call.
+// SignFlip returns the two-sided p-value for the mean of d, under the hypothesis that each
+// difference is equally likely to be positive or negative. For up to 20 differences the value is
+// exact: it is the fraction of all 2^n sign vectors whose mean is at least as far from 0. For more
+// differences it is estimated from 200,000 random vectors with a fixed seed.
 //
-// The test and SignedRankInterval weigh an extreme block differently, so close
-// to the border one can say yes and the other no.
+// This test and SignedRankInterval weight extreme blocks differently, so they can disagree in
+// borderline cases.
 func SignFlip(d []float64) (p float64, exact bool) {
 	var sum, size float64
 	for _, x := range d {
@@ -80,11 +77,12 @@ func SignFlip(d []float64) (p float64, exact bool) {
 	if size == 0 {
 		return 1, true
 	}
-	// Sums of the same terms in another order differ by rounding. They must
-	// count as equal.
+	// The tolerance makes sums count as equal if they differ only because their terms were added in
+	// a different order.
 	limit := math.Abs(sum) - 1e-9*size
 	if len(d) <= exactFlips {
-		// Gray code: each vector differs from the one before in one sign.
+		// The vectors are enumerated in Gray code order, so each differs from the previous one in a
+		// single sign.
 		signs := make([]float64, len(d))
 		for i := range signs {
 			signs[i] = 1
@@ -103,7 +101,7 @@ func SignFlip(d []float64) (p float64, exact bool) {
 		}
 	}
 	rng := rand.New(rand.NewPCG(1, uint64(len(d))))
-	hits := 1 // what was seen is one of the vectors
+	hits := 1 // the observed signs count as one vector
 	for range sampledFlips {
 		var s float64
 		var coins uint64

@@ -12,16 +12,16 @@ import (
 	"commitlab/bench/host"
 )
 
-// job is one of GitHub Actions, or of GitLab CI.
+// job is a job definition for GitHub Actions or GitLab CI.
 type job struct {
 	Steps  []struct{ Run string }
 	Script []string
 }
 
-// Goal: the jobs under scripts/ci work. Method: their commands run as they stand, in a
-// repository of their own, with this program as report. go only links it, and loadgen
-// leaves a result that was written here.
-func TestJobsOfCIRunAsTheyStand(t *testing.T) {
+// The commands of the CI jobs in scripts/ci run unchanged in a temporary repository. The test
+// binary acts as report, a stub for go links to the binaries, and a stub for loadgen copies a
+// prepared result.
+func TestCIJobs_RunUnchanged(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("git is missing")
 	}
@@ -55,7 +55,7 @@ func TestJobsOfCIRunAsTheyStand(t *testing.T) {
 		}
 		for host, commands := range map[string][]string{"GitHub": steps, "GitLab": {strings.Join(gitlab[name].Script, "\n")}} {
 			t.Run(host+" "+name, func(t *testing.T) {
-				t.Parallel() // they wait for the disk
+				t.Parallel() // the subtests mostly wait for the disk
 				root := t.TempDir()
 				repository, bin := filepath.Join(root, "repository"), filepath.Join(root, "bin")
 				for path, text := range map[string]string{
@@ -85,7 +85,7 @@ func TestJobsOfCIRunAsTheyStand(t *testing.T) {
 						t.Fatalf("%v\n%s\n%s", err, c, output.String())
 					}
 				}
-				markdown, _ := os.ReadFile(summary) // GitLab has none
+				markdown, _ := os.ReadFile(summary) // GitLab writes no summary file
 				if !strings.Contains(output.String()+string(markdown), want) {
 					t.Errorf("no %q in\n%s%s", want, output.String(), markdown)
 				}

@@ -1,21 +1,23 @@
-// Report reads results that loadgen left behind and shows them: as text, as a
-// page, or in the formats of other tools.
+// Report displays the benchmark results that loadgen has written, as text, as an HTML page, or in
+// the formats of other tools.
 //
-//	report RESULT...                       the comparison as text
-//	report html RESULT... -o FILE          one self-contained page
-//	report export --format csv RESULT...   hgrm, csv, json or bench
-//	report compare A B                     two results that were not run together
-//	report gate BASE NEW --budget …        whether a change costs more than it may
-//	report trend RESULT...                 where a study that is run again and again changed
-//	report archive STUDY DIR               a copy small enough to be committed
-//	report profile A [B]                   by function where profiled runs spend, or differ
+//	report RESULT...                       print the report as text
+//	report html RESULT... -o FILE          write a self-contained HTML page
+//	report export --format csv RESULT...   export as hgrm, csv, json or bench
+//	report compare A B                     compare two results that were not run together
+//	report gate BASE NEW --budget …        check a change against performance budgets
+//	report trend RESULT...                 find changes across repeated results of a study
+//	report archive STUDY DIR               write a copy that is small enough to commit
+//	report profile A [B]                   show a run's profile, or the difference of two
 //
-// A RESULT is the directory of a study or of a run; profiles are of runs. The report goes
-// to stdout, errors go to stderr. The exit code is 0, 2 for a wrong command line, or 1 if a
-// result could not be read, or is damaged (the report is then of the others), or if none of
-// the runs that were exported counts. Of gate it is 0 if every budget is kept, 1 only for a
-// regression, 2 for a wrong command line, 3 if more blocks are needed, and 4 if the results
-// cannot be compared or read.
+// A RESULT is the directory of a study or of a run. Only runs have profiles. The report is written
+// to standard output and errors to standard error.
+//
+// The exit code is 0 on success and 2 for an invalid command line. It is 1 if a result cannot be
+// read, if a run is corrupt (the other runs are still reported), or if no exported run is valid.
+//
+// The exit code of gate is 0 if every budget is met, 1 for a regression, 2 for an invalid command
+// line, 3 if more blocks are needed, and 4 if the results cannot be read or compared.
 package main
 
 import (

@@ -14,7 +14,7 @@ import (
 	"github.com/google/pprof/profile"
 )
 
-// profileCommand passes what follows to showProfiles.
+// profileCommand passes all its arguments to the pprof driver.
 type profileCommand struct {
 	Args []string `arg:"" optional:"" passthrough:"" help:"[--kind cpu|wall|heap|mutex|block] A [B] [pprof flags]"`
 }
@@ -36,21 +36,21 @@ func (c *profileCommand) Run(stdout io.Writer) error {
 
 const profileUsage = `Usage: report profile [--kind cpu|wall|heap|mutex|block] A [B] [pprof flags]
 
-A and B are directories of runs made with loadgen run --profile. With B, what B
-costs more than A is shown (-diff_base). All values are the cost of 1,000,000
-operations. Without pprof flags: -top. With -http :0, a page with flame graphs.
+A and B are directories of runs recorded with loadgen run --profile. If B is
+given, the output is B minus A (as with -diff_base). All values are scaled to
+1,000,000 operations. The default view is -top; use -http :0 for flame graphs.
 
 `
 
-// profileFlags parses the command line for pprof and gives it the profiles. pprof
-// defines its flags, calls Parse once, and then fetches each source that Parse
-// returned, and each of the flag diff_base.
+// profileFlags implements pprof's flag set and profile fetcher. pprof defines its flags, calls
+// Parse once, and then fetches each source that Parse returned and each source in the diff_base
+// flag.
 type profileFlags struct {
 	*flag.FlagSet
 	args     []string
 	diffBase []*string
-	profiles map[string]*profile.Profile // by the names that pprof knows: A, B
-	err      error                       // of Parse, which cannot return one
+	profiles map[string]*profile.Profile // keyed by source name, "A" or "B"
+	err      error                       // set by Parse, which cannot return an error
 }
 
 // StringList defines a flag that holds one value.
@@ -62,14 +62,14 @@ func (f *profileFlags) StringList(name, value, usage string) *[]*string {
 	return &[]*string{f.String(name, value, usage)}
 }
 
-// ExtraUsage returns nothing: what there is to add is in profileUsage.
+// ExtraUsage returns "", because profileUsage already holds the additional help.
 func (f *profileFlags) ExtraUsage() string { return "" }
 
-// AddExtraUsage does nothing: no plugin has usage of its own.
+// AddExtraUsage does nothing, because no pprof plugin adds help text.
 func (f *profileFlags) AddExtraUsage(string) {}
 
-// Parse reads the flags, which may stand before, between and behind the runs, and
-// loads the profiles.
+// Parse parses the flags, which may appear before, between or after the run directories, and loads
+// the profiles.
 func (f *profileFlags) Parse(func()) []string {
 	kind := f.String("kind", "cpu", "Kind of profile: cpu, wall, heap, mutex or block")
 	f.Usage = func() {
@@ -80,7 +80,7 @@ func (f *profileFlags) Parse(func()) []string {
 		})
 	}
 	quiet := f.Output()
-	f.SetOutput(io.Discard) // an error of the command line is returned and not printed here
+	f.SetOutput(io.Discard) // parse errors are returned, not printed
 	var runs []string
 	for rest := f.args; len(rest) > 0; {
 		if err := f.FlagSet.Parse(rest); err != nil {
@@ -104,15 +104,15 @@ func (f *profileFlags) Parse(func()) []string {
 	return f.sources()
 }
 
-// load reads the profiles of one run or two.
+// load reads the profiles of one or two runs.
 func (f *profileFlags) load(kind string, runs []string) error {
 	if len(runs) != 1 && len(runs) != 2 {
-		return usageError{fmt.Errorf("report profile: got %d runs, want one, or two to compare", len(runs))}
+		return usageError{fmt.Errorf("report profile: got %d runs; specify one run, or two to compare", len(runs))}
 	}
 	switch kind {
 	case "cpu", "wall", "heap", "mutex", "block":
 	default:
-		return usageError{fmt.Errorf("report profile: --kind %q: want cpu, wall, heap, mutex or block", kind)}
+		return usageError{fmt.Errorf("report profile: unknown --kind %q; use cpu, wall, heap, mutex or block", kind)}
 	}
 	f.profiles = map[string]*profile.Profile{}
 	for i, run := range runs {
@@ -126,11 +126,12 @@ func (f *profileFlags) load(kind string, runs []string) error {
 	return nil
 }
 
-// sources sets the defaults and returns what pprof is to fetch beside diff_base.
+// sources applies the default flags and returns the name of the profile to display. With two runs,
+// it sets diff_base to the first.
 func (f *profileFlags) sources() []string {
 	asked := false
 	f.Visit(func(g *flag.Flag) { asked = asked || g.Name != "kind" })
-	defaults := map[string]string{"symbolize": "none"} // the lab's profiles have their symbols
+	defaults := map[string]string{"symbolize": "none"} // loadgen's profiles already contain symbols
 	if !asked {
 		defaults["top"] = "true"
 	}
@@ -146,11 +147,12 @@ func (f *profileFlags) sources() []string {
 	return []string{"B"}
 }
 
-// Fetch gives pprof a profile by its name; an empty address marks it as local.
+// Fetch returns the profile with the given name. The empty source URL tells pprof that the profile
+// is local.
 func (f *profileFlags) Fetch(name string, _, _ time.Duration) (*profile.Profile, string, error) {
 	p, ok := f.profiles[name]
 	if !ok {
-		return nil, "", fmt.Errorf("profile %q: want A or B", name)
+		return nil, "", fmt.Errorf("unknown profile %q; expected A or B", name)
 	}
 	return p, "", nil
 }

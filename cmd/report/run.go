@@ -10,67 +10,67 @@ import (
 	"commitlab/bench/report"
 )
 
-// commandLine is what kong parses. Text is the command when none is named.
+// commandLine declares the commands and flags for kong. Text is the default command.
 type commandLine struct {
 	commandline.Flags
 
-	Text    textCommand    `cmd:"" default:"withargs" help:"Print the comparison as text (the default)."`
-	HTML    htmlCommand    `cmd:"" name:"html" help:"Write one self-contained page."`
-	Export  exportCommand  `cmd:"" help:"Print the figures for other programs."`
+	Text    textCommand    `cmd:"" default:"withargs" help:"Print the report as text (the default)."`
+	HTML    htmlCommand    `cmd:"" name:"html" help:"Write the report as a self-contained HTML page."`
+	Export  exportCommand  `cmd:"" help:"Export the results in a format for other programs."`
 	Compare compareCommand `cmd:"" help:"Compare two results that were not run together (unpaired)."`
-	Gate    gateCommand    `cmd:"" help:"Decide whether a change costs more than a budget; the exit code is the outcome."`
-	Trend   trendCommand   `cmd:"" help:"Show where the figures of a study that was run again and again changed."`
-	Archive archiveCommand `cmd:"" help:"Write a copy that is small enough to be committed."`
-	Profile profileCommand `cmd:"" passthrough:"" help:"Show where a profiled run spends, or where two differ, with pprof."`
+	Gate    gateCommand    `cmd:"" help:"Check a change against performance budgets. Exit code: 0 pass, 1 regression, 3 inconclusive, 4 not comparable."`
+	Trend   trendCommand   `cmd:"" help:"Find where metrics changed across repeated results of one study."`
+	Archive archiveCommand `cmd:"" help:"Write a compact copy of a study that is small enough to commit."`
+	Profile profileCommand `cmd:"" passthrough:"" help:"Show the profile of a run, or the difference between two runs, with pprof."`
 }
 
 type textCommand struct {
 	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of studies or runs."`
-	Runs    bool     `help:"List each run by itself too."`
+	Runs    bool     `help:"Also list the individual runs."`
 }
 
 type htmlCommand struct {
 	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of studies or runs."`
-	Output  string   `short:"o" required:"" placeholder:"FILE" help:"Where the page goes; - is stdout."`
+	Output  string   `short:"o" required:"" placeholder:"FILE" help:"Output file, or - for standard output."`
 }
 
 type exportCommand struct {
 	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of studies or runs."`
-	Format  string   `required:"" enum:"hgrm,csv,json,bench" help:"hgrm (HdrHistogram), csv, json or bench (benchstat)."`
+	Format  string   `required:"" enum:"hgrm,csv,json,bench" help:"Output format: hgrm (HdrHistogram), csv, json or bench (benchstat)."`
 	Unit    string   `default:"us" enum:"ns,us,ms" help:"Unit of latencies in hgrm and csv: ns, us or ms."`
-	Config  string   `placeholder:"NAME" help:"Only this configuration."`
-	Tag     string   `placeholder:"OP.KIND" help:"Only this distribution, for example append.service."`
+	Config  string   `placeholder:"NAME" help:"Export only this configuration."`
+	Tag     string   `placeholder:"OP.KIND" help:"Export only this latency distribution, for example append.service."`
 }
 
 type compareCommand struct {
-	A    string `arg:"" predictor:"dir" help:"Directory of a study or run: the base."`
-	B    string `arg:"" predictor:"dir" help:"Directory of a study or run: what is compared with it."`
-	Runs bool   `help:"List each run by itself too."`
+	A    string `arg:"" predictor:"dir" help:"Directory of the base study or run."`
+	B    string `arg:"" predictor:"dir" help:"Directory of the study or run to compare with the base."`
+	Runs bool   `help:"Also list the individual runs."`
 }
 
 type archiveCommand struct {
 	Study string `arg:"" predictor:"dir" help:"Directory of a study."`
-	Dir   string `arg:"" help:"Where the copy goes; it must not exist."`
+	Dir   string `arg:"" help:"Destination directory, which must not exist yet."`
 }
 
 type gateCommand struct {
-	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of two studies, the base first (unpaired), or of one that ran both, also in shards."`
-	Budget  []string `required:"" sep:"none" placeholder:"METRIC<=+N%" help:"How much worse a metric may be: append.own.p99<=+5% or append.rate>=-5%. May be repeated."`
-	Format  string   `default:"text" enum:"text,json,markdown" help:"text, json or markdown."`
+	Results []string `arg:"" name:"result" predictor:"dir" help:"Either one study (or its shards) that ran both configurations, or a base study followed by a new study (unpaired)."`
+	Budget  []string `required:"" sep:"none" placeholder:"METRIC<=+N%" help:"How much worse a metric may become, such as append.own.p99<=+5% or append.rate>=-5%. May be repeated."`
+	Format  string   `default:"text" enum:"text,json,markdown" help:"Output format: text, json or markdown."`
 }
 
 type trendCommand struct {
 	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of studies, in any order."`
-	Metric  []string `placeholder:"METRIC" help:"What to follow, such as append.own.p50; without it, the primary metrics of the studies. May be repeated."`
-	Format  string   `default:"text" enum:"text,html,json,markdown" help:"text, html, json or markdown."`
+	Metric  []string `placeholder:"METRIC" help:"Metric to track, such as append.own.p50. May be repeated. The default is the primary metrics of the studies."`
+	Format  string   `default:"text" enum:"text,html,json,markdown" help:"Output format: text, html, json or markdown."`
 }
 
-// usageError is a wrong command line.
+// usageError indicates an invalid command line.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// outcomeError is the outcome of a gate that does not pass.
+// outcomeError carries the outcome of a gate that did not pass.
 type outcomeError struct {
 	outcome compare.Outcome
 	error
@@ -78,7 +78,7 @@ type outcomeError struct {
 
 func (e outcomeError) Error() string { return string(e.outcome) + ": " + e.error.Error() }
 
-// exitCode is the code of what run returned.
+// exitCode returns the process exit code for an error returned by run.
 func exitCode(err error) int {
 	var gate outcomeError
 	switch {
@@ -92,11 +92,10 @@ func exitCode(err error) int {
 	return 1
 }
 
-// run is the whole program: it parses args, writes the report to stdout and
-// returns what went wrong.
+// run parses args, executes the selected command and writes its output to stdout.
 func run(args []string, stdout, stderr io.Writer) error {
 	parsed, err := commandline.Program{
-		Name: "report", Description: "Show results that loadgen left behind.", Commands: &commandLine{}, Stdout: stdout, Stderr: stderr,
+		Name: "report", Description: "Display and compare the benchmark results that loadgen has written.", Commands: &commandLine{}, Stdout: stdout, Stderr: stderr,
 	}.Parse(args)
 	if err != nil {
 		return usageError{err}
@@ -108,7 +107,7 @@ func run(args []string, stdout, stderr io.Writer) error {
 	return parsed.Run()
 }
 
-// Run prints the comparison.
+// Run prints the text report.
 func (c *textCommand) Run(stdout io.Writer) error {
 	r, err := report.Load(c.Results...)
 	if err != nil {
@@ -127,8 +126,7 @@ func (c *compareCommand) Run(stdout io.Writer) error {
 	return errors.Join(r.Text(stdout, c.Runs), corruptionError(r))
 }
 
-// Run prints the outcome of each budget, and returns that of all as an error unless they
-// are kept.
+// Run prints the outcome of each budget. It returns an outcomeError unless all budgets are met.
 func (c *gateCommand) Run(stdout io.Writer) error {
 	g, err := compare.NewGate(c.Budget, c.Results...)
 	switch {
@@ -143,7 +141,7 @@ func (c *gateCommand) Run(stdout io.Writer) error {
 	if err := write(stdout, g); err != nil || g.Outcome == compare.GatePass {
 		return err
 	}
-	return outcomeError{g.Outcome, errors.New("the gate does not pass")}
+	return outcomeError{g.Outcome, errors.New("the gate did not pass")}
 }
 
 // Run prints the trend.
@@ -158,7 +156,7 @@ func (c *trendCommand) Run(stdout io.Writer) error {
 	return write(stdout, t)
 }
 
-// Run writes the copy.
+// Run writes the compact copy of the study.
 func (c *archiveCommand) Run() error {
 	dir, err := compare.Open(c.Study)
 	if err != nil {
@@ -177,7 +175,7 @@ func (c *exportCommand) Run(stdout io.Writer) error {
 	return errors.Join(r.Export(stdout, report.Format(c.Format), o), corruptionError(r), r.CheckValid(o))
 }
 
-// Run writes the page.
+// Run writes the HTML report.
 func (c *htmlCommand) Run(stdout io.Writer) error {
 	r, err := report.Load(c.Results...)
 	if err != nil {
@@ -189,10 +187,11 @@ func (c *htmlCommand) Run(stdout io.Writer) error {
 	return errors.Join(r.WriteHTML(c.Output), corruptionError(r))
 }
 
-// damage is the error of a report that was written without some of its runs.
+// corruptionError returns an error if corrupt runs were excluded from the report, and otherwise
+// nil.
 func corruptionError(r *report.Report) error {
 	if r.Corruption == nil {
 		return nil
 	}
-	return fmt.Errorf("damaged runs are in no figure that is compared: %w", r.Corruption)
+	return fmt.Errorf("corrupt runs were excluded from the comparison: %w", r.Corruption)
 }

@@ -20,7 +20,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// study writes a study of one cell and one run, and returns its directory.
+// study writes a study with one cell and one run, and returns its directory.
 func study(t *testing.T) string {
 	t.Helper()
 	dir, err := writeStudy(t.TempDir(), host.Facts{}, 3000)
@@ -30,13 +30,14 @@ func study(t *testing.T) string {
 	return dir
 }
 
-// writeStudy writes a study of one cell below root, with a block for each time that an
-// append took, and returns its directory.
+// writeStudy writes a study with one cell under root and returns its directory. Each value of
+// tookNs is the append latency of one block.
 func writeStudy(root string, h host.Facts, tookNs ...int64) (string, error) {
 	return writeCells(root, h, []string{"tuned"}, []string{"append"}, tookNs...)
 }
 
-// writeCells writes a study of several configurations whose operations all took the same.
+// writeCells is like writeStudy, but writes several configurations and operations, all with the
+// same latencies.
 func writeCells(root string, h host.Facts, configs, ops []string, tookNs ...int64) (string, error) {
 	start := time.Date(2026, 3, 14, 9, 26, 53, 0, time.UTC)
 	plan := result.Study{Name: "small", Start: start, Blocks: len(tookNs), Host: h}
@@ -74,10 +75,11 @@ func writeCells(root string, h host.Facts, configs, ops []string, tookNs ...int6
 	return dir.Path, nil
 }
 
-// runOf is the one run of study.
+// runOf returns the directory of the only run in a study that the function study wrote.
 func runOf(dir string) string { return filepath.Join(dir, "runs", "append-tuned", "001") }
 
-// output runs the program and wants it to succeed without a word on stderr.
+// output runs the command and returns its standard output. The command must succeed and write
+// nothing to standard error.
 func output(t *testing.T, args ...string) string {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
@@ -90,7 +92,7 @@ func output(t *testing.T, args ...string) string {
 	return stdout.String()
 }
 
-func TestTextIsTheDefault(t *testing.T) {
+func TestRun_DefaultsToText(t *testing.T) {
 	dir := study(t)
 	got := output(t, dir)
 	if !strings.Contains(got, "Study small") || !strings.Contains(got, "append service time") || !strings.Contains(got, "3.00 µs") {
@@ -104,7 +106,7 @@ func TestTextIsTheDefault(t *testing.T) {
 	}
 }
 
-func TestTextHasAtMost80Columns(t *testing.T) {
+func TestText_Fits80Columns(t *testing.T) {
 	dir := study(t)
 	for _, args := range [][]string{
 		{dir, "--runs"}, {"compare", dir, dir}, {"--help"}, {"text", "--help"}, {"html", "--help"}, {"export", "--help"},
@@ -123,8 +125,9 @@ func TestTextHasAtMost80Columns(t *testing.T) {
 	}
 }
 
-// Each command but profile, which passes its words on to pprof, completes the results it takes.
-func TestShellsCompleteResults(t *testing.T) {
+// Shell completion offers result directories for every command except profile, whose arguments
+// belong to pprof.
+func TestCompletion_OffersResultDirectories(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	if err := os.Mkdir("nightly", 0o777); err != nil {
@@ -138,7 +141,7 @@ func TestShellsCompleteResults(t *testing.T) {
 	}
 }
 
-func TestHTMLGoesToTheFile(t *testing.T) {
+func TestHTML_WritesOutputFile(t *testing.T) {
 	dir := study(t)
 	path := filepath.Join(t.TempDir(), "page.html")
 	if got := output(t, "html", dir, "-o", path); got != "" {
@@ -149,11 +152,11 @@ func TestHTMLGoesToTheFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.HasPrefix(page, []byte("<!DOCTYPE html>")) || output(t, "html", dir, "-o", "-") != string(page) {
-		t.Error("the file is no page, or not the one that goes to stdout")
+		t.Error("the file is not HTML, or differs from the page written to stdout")
 	}
 }
 
-func TestExportFormats(t *testing.T) {
+func TestExport_WritesEachFormat(t *testing.T) {
 	dir := study(t)
 	for format, start := range map[string]string{
 		"hgrm": "#[append", "csv": "scenario,", "bench": "Unit ops/s", "json": "{",
@@ -170,14 +173,14 @@ func TestExportFormats(t *testing.T) {
 	}
 }
 
-func TestCompareSaysUnpaired(t *testing.T) {
+func TestCompare_IsLabeledUnpaired(t *testing.T) {
 	if got := output(t, "compare", study(t), study(t)); !strings.Contains(got, "unpaired") || !strings.Contains(got, "B: tuned") {
 		t.Errorf("no unpaired comparison:\n%s", got)
 	}
 }
 
-// profiled writes a run with a CPU profile that found 100 samples a second in the
-// function, at 10,000 operations a second, and returns its directory.
+// profiled writes a run at 10,000 operations per second and returns its directory. The run's CPU
+// profile has 100 samples per second in the given function.
 func profiled(t *testing.T, function string, length time.Duration) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "run")
@@ -212,8 +215,8 @@ func profiled(t *testing.T, function string, length time.Duration) string {
 	return dir
 }
 
-// top runs report profile with pprof's -top and returns what it wrote. pprof keeps
-// its settings for the life of the process, the focus of an earlier call too.
+// top runs report profile -top and returns the output. It resets -focus, because pprof keeps its
+// settings for the life of the process.
 func top(t *testing.T, args ...string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "top.txt")
@@ -228,7 +231,7 @@ func top(t *testing.T, args ...string) string {
 	return string(text)
 }
 
-func TestProfileOfOneRunAndOfTwo(t *testing.T) {
+func TestProfile_ShowsOneRunOrDifference(t *testing.T) {
 	a, b := profiled(t, "old.copy", 30*time.Second), profiled(t, "new.copy", 60*time.Second)
 	if got := top(t, a); !regexp.MustCompile(`(?m)^ +100s +100% .* old.copy$`).MatchString(got) || !strings.Contains(got, "1,000,000 operations") {
 		t.Errorf("no line of 100 µs per operation, that is 100 s per million:\n%s", got)
@@ -244,7 +247,7 @@ func TestProfileOfOneRunAndOfTwo(t *testing.T) {
 	}
 }
 
-func TestDamagedRunIsAnErrorBehindTheReport(t *testing.T) {
+func TestRun_PrintsReportAndFailsOnCorruptRun(t *testing.T) {
 	dir := study(t)
 	if err := os.Truncate(filepath.Join(runOf(dir), result.LatencyFile), 0); err != nil {
 		t.Fatal(err)
@@ -259,8 +262,7 @@ func TestDamagedRunIsAnErrorBehindTheReport(t *testing.T) {
 	}
 }
 
-// Issue 16.11: an export of runs none of which counts ended with exit code 0.
-func TestExportWithoutARunThatCountsFails(t *testing.T) {
+func TestExport_FailsWithoutValidRun(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	w, err := result.CreateRun(dir, result.Manifest{Scenario: "append", Config: "tuned", Primary: "append", Pace: "1000", Workers: 1})
 	if err != nil {
@@ -274,14 +276,14 @@ func TestExportWithoutARunThatCountsFails(t *testing.T) {
 	}
 	for _, format := range []string{"hgrm", "csv", "json", "bench"} {
 		err := run([]string{"export", "--format", format, dir}, io.Discard, io.Discard)
-		if exitCode(err) != 1 || !strings.Contains(err.Error(), "counts: failed: on purpose") {
+		if exitCode(err) != 1 || !strings.Contains(err.Error(), "no valid run among 1 run: failed: on purpose") {
 			t.Errorf("%s: exit code is %d, want 1 with the reason: %v", format, exitCode(err), err)
 		}
 	}
 }
 
-// Issue 16.18: a lone run whose log is empty is named as damaged in JSON too.
-func TestExportOfAnEmptiedRunNamesTheDamage(t *testing.T) {
+// The JSON export reports corruption even if the only run has an empty latency log.
+func TestExport_ReportsEmptyLogAsCorrupt(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	w, err := result.CreateRun(dir, result.Manifest{Scenario: "append", Config: "tuned", Primary: "append", Pace: "1000", Workers: 1})
 	if err != nil {
@@ -291,21 +293,21 @@ func TestExportOfAnEmptiedRunNamesTheDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	if err := run([]string{"export", "--format", "json", dir}, &out, io.Discard); exitCode(err) != 1 || !strings.Contains(out.String(), "damaged") {
-		t.Errorf("error %v, want exit code 1 and the damage in:\n%s", err, &out)
+	if err := run([]string{"export", "--format", "json", dir}, &out, io.Discard); exitCode(err) != 1 || !strings.Contains(out.String(), "corrupt") {
+		t.Errorf("error %v, want exit code 1 and the corruption reported in:\n%s", err, &out)
 	}
 }
 
-func TestHelpIsNoError(t *testing.T) {
+func TestHelp_ListsCommandsAndFlags(t *testing.T) {
 	if got := output(t, "--help"); !strings.Contains(got, "export") || !strings.Contains(got, "compare") {
-		t.Errorf("help lacks commands:\n%s", got)
+		t.Errorf("the help does not list all commands:\n%s", got)
 	}
 	if got := output(t, "profile", "--help"); !strings.Contains(got, "-http") || !strings.Contains(got, "--kind") {
-		t.Errorf("help of profile lacks flags:\n%s", got)
+		t.Errorf("the help of profile does not list all flags:\n%s", got)
 	}
 }
 
-func TestErrors(t *testing.T) {
+func TestRun_ReportsErrors(t *testing.T) {
 	dir := study(t)
 	for _, c := range []struct {
 		name  string

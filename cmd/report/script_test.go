@@ -29,7 +29,7 @@ func TestScripts(t *testing.T) {
 			ts.Check(err)
 			ts.Check(os.Rename(dir, ts.MkAbs(args[0])))
 		},
-		// exits CODE ARGS... runs report and wants that exit code.
+		// The script command "exits CODE ARGS..." runs report and checks its exit code.
 		"exits": func(ts *testscript.TestScript, _ bool, args []string) {
 			err := ts.Exec("report", args[1:]...)
 			var exit *exec.ExitError

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// canvas collects the elements of one <svg>. Pixels are written with one
-// decimal: finer than any screen, and stable between machines.
+// canvas collects the elements of one <svg> element. Coordinates are rounded to one decimal, which
+// is finer than any screen and gives the same output on every machine.
 type canvas struct {
 	b strings.Builder
 }
 
-// anchor is the point of a text that lies at its position.
+// anchor is an SVG text-anchor value, which aligns a text relative to its position.
 type anchor string
 
 const (
@@ -22,8 +22,8 @@ const (
 	end    anchor = "end"
 )
 
-// newCanvas opens a figure. title is its name for those who cannot see it,
-// description is what it shows, in words.
+// newCanvas starts a chart. Screen readers present the title and the description in place of the
+// drawing.
 func newCanvas(class, title, description string, width, height float64) *canvas {
 	c := new(canvas)
 	fmt.Fprintf(&c.b, `<svg class="chart %s" role="img" viewBox="0 0 %s %s" xmlns="http://www.w3.org/2000/svg">`,
@@ -32,7 +32,7 @@ func newCanvas(class, title, description string, width, height float64) *canvas 
 	return c
 }
 
-// close ends the figure and returns its text.
+// close finishes the chart and returns its SVG markup.
 func (c *canvas) close() string {
 	c.b.WriteString("</svg>\n")
 	return c.b.String()
@@ -50,7 +50,7 @@ func (c *canvas) rect(class string, x, y, width, height float64) {
 	fmt.Fprintf(&c.b, `<rect class="%s" x="%s" y="%s" width="%s" height="%s"/>`+"\n", class, px(x), px(y), px(width), px(height))
 }
 
-// dot is a round marker; a tip, if any, appears under the pointer.
+// dot draws a round marker with an optional tooltip.
 func (c *canvas) dot(class string, x, y, radius float64, tip string) {
 	fmt.Fprintf(&c.b, `<circle class="%s" cx="%s" cy="%s" r="%s"`, class, px(x), px(y), px(radius))
 	if tip == "" {
@@ -60,7 +60,7 @@ func (c *canvas) dot(class string, x, y, radius float64, tip string) {
 	fmt.Fprintf(&c.b, "><title>%s</title></circle>\n", html.EscapeString(tip))
 }
 
-// diamond is a marker for an estimate.
+// diamond draws the marker for an estimate.
 func (c *canvas) diamond(class string, x, y, radius float64, tip string) {
 	fmt.Fprintf(&c.b, `<path class="%s" d="M%s %sl%s %sl%s %sl%s %sz"><title>%s</title></path>`+"\n", class,
 		px(x-radius), px(y), px(radius), px(-radius), px(radius), px(radius), px(-radius), px(radius), html.EscapeString(tip))
@@ -69,7 +69,7 @@ func (c *canvas) diamond(class string, x, y, radius float64, tip string) {
 // point is a position in pixels.
 type point struct{ x, y float64 }
 
-// polyline draws one open path through the points. Fewer than two draw nothing.
+// polyline draws an open path through the points. It draws nothing for fewer than two points.
 func (c *canvas) polyline(class string, ps []point) {
 	if len(ps) < 2 {
 		return
@@ -77,7 +77,7 @@ func (c *canvas) polyline(class string, ps []point) {
 	fmt.Fprintf(&c.b, `<path class="%s" d="%s"/>`+"\n", class, path(ps))
 }
 
-// area fills the space between an upper and a lower path of the same x values.
+// area fills the region between an upper and a lower path that have the same x coordinates.
 func (c *canvas) area(class string, upper, lower []point) {
 	if len(upper) < 2 {
 		return
@@ -116,9 +116,9 @@ func px(v float64) string {
 	return s
 }
 
-// spreadLabels moves labels that would overlap apart, keeping their order:
-// ys are the wished positions from top to bottom, gap the least distance, and
-// no label goes below bottom.
+// spreadLabels moves overlapping labels apart without changing their order. The slice ys holds the
+// preferred positions from top to bottom. The returned positions are at least gap apart, and none
+// is below bottom.
 func spreadLabels(ys []float64, gap, bottom float64) []float64 {
 	out := append([]float64(nil), ys...)
 	for i := 1; i < len(out); i++ {

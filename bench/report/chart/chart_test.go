@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-func TestDuration(t *testing.T) {
+func TestDuration_UsesThreeDigitsAndAUnit(t *testing.T) {
 	for _, c := range []struct {
 		ns   float64
 		want string
@@ -27,7 +27,7 @@ func TestDuration(t *testing.T) {
 	}
 }
 
-func TestDurationRangeNamesASharedUnitOnce(t *testing.T) {
+func TestDurationRange_PrintsSharedUnitOnce(t *testing.T) {
 	for _, c := range []struct {
 		low, high float64
 		want      string
@@ -40,7 +40,7 @@ func TestDurationRangeNamesASharedUnitOnce(t *testing.T) {
 	}
 }
 
-func TestRatesCountsAndRatios(t *testing.T) {
+func TestFormat_RatesCountsAndRatios(t *testing.T) {
 	for got, want := range map[string]string{
 		Count(0): "0", Count(999): "999", Count(1000): "1,000", Count(-1234567): "-1,234,567",
 		PerSecond(199998.4): "199,998", PerSecond(1): "1.00", PerSecond(math.NaN()): NoData,
@@ -53,7 +53,7 @@ func TestRatesCountsAndRatios(t *testing.T) {
 	}
 }
 
-func TestScaleIsLogarithmicAndClamps(t *testing.T) {
+func TestScale_IsLogarithmicAndClamps(t *testing.T) {
 	s := logScale{1, 1000, 0, 300}
 	for v, want := range map[float64]float64{1: 0, 10: 100, 100: 200, 1000: 300, 0: 0, 5000: 300} {
 		if got := s.at(v); math.Abs(got-want) > 1e-9 {
@@ -62,7 +62,7 @@ func TestScaleIsLogarithmicAndClamps(t *testing.T) {
 	}
 }
 
-func TestTicksLabelPowersOfTenOrAllOfThemInANarrowScale(t *testing.T) {
+func TestTicks_LabelPowersOfTenUnlessScaleIsNarrow(t *testing.T) {
 	labelled := func(low, high float64) (out []float64) {
 		for _, t := range (logScale{low, high, 0, 1}).ticks() {
 			if t.major {
@@ -79,7 +79,7 @@ func TestTicksLabelPowersOfTenOrAllOfThemInANarrowScale(t *testing.T) {
 	}
 }
 
-func TestAxisHoldsAllValuesAndADecadeAtLeast(t *testing.T) {
+func TestAxis_CoversAllValuesAndOneDecade(t *testing.T) {
 	for _, e := range []extent{{1000, 1000}, {650, 3.07e6}, {999, 1001}, {1, 1e11}, {2.0001, 19.99}} {
 		low, high := e.rounded()
 		if low > e.min || high < e.max || high/low < 9.9 {
@@ -88,7 +88,7 @@ func TestAxisHoldsAllValuesAndADecadeAtLeast(t *testing.T) {
 	}
 }
 
-func TestLabelsAreSpreadInTheirOrder(t *testing.T) {
+func TestSpreadLabels_KeepsOrder(t *testing.T) {
 	got := spreadLabels([]float64{10, 12, 13, 98, 99}, 10, 100)
 	for i := 1; i < len(got); i++ {
 		if got[i]-got[i-1] < 10-1e-9 {
@@ -96,20 +96,20 @@ func TestLabelsAreSpreadInTheirOrder(t *testing.T) {
 		}
 	}
 	if got[len(got)-1] > 100 {
-		t.Errorf("the last label lies below the figure: %v", got)
+		t.Errorf("the last label lies below the chart: %v", got)
 	}
 }
 
-// figures is one of each kind, with names that are markup if not escaped and
-// values that are no number where data can be missing.
-func figures() map[string]string {
+// charts returns one chart of each type. The names contain markup that must be escaped, and
+// optional values are NaN.
+func charts() map[string]string {
 	nan := math.NaN()
 	return map[string]string{
 		"percentiles": Percentiles{Title: "<a> & b", Curves: []Curve{
 			{Name: `"x"`, Class: "c0", Points: []CurvePoint{{1, 900, 800, 1000}, {10, 1000, nan, nan}, {1000, 5e5, nan, nan}}},
 		}, Floor: []CurvePoint{{1, 900, 850, 950}, {10, 1000, 900, 1100}}}.SVG(),
 		"heat": Heat{Title: "<a>", Class: "c0", Seconds: 3, Columns: heat(20, 1e6, 2e10), Lanes: []Lane{
-			{Name: "<b>", Values: []float64{0, 2, 1}, Write: Duration, Part: []float64{0, 1, 0}, Parted: "<c>"},
+			{Name: "<b>", Values: []float64{0, 2, 1}, Write: Duration, Part: []float64{0, 1, 0}, PartName: "<c>"},
 			{Name: "zeros", Values: []float64{0, 0, 0}, Write: Duration},
 		}, Strips: []Strip{{"<i>", []Event{{2.9, 0.5}, {9, 0}}}, {"rolls", []Event{{1, 0}}}}}.SVG(),
 		"ratios": Ratios{Title: "ratios", Base: "<a>", Noise: map[string]Interval{"p50": {0.97, 1.03}}, Rows: []RatioRow{
@@ -119,7 +119,7 @@ func figures() map[string]string {
 	}
 }
 
-// heat is one column per latency, each of one operation.
+// heat returns a heat map with one column per latency and one operation in each column.
 func heat(ns ...int64) []Levels {
 	columns := make([]Levels, len(ns))
 	for i, v := range ns {
@@ -128,8 +128,8 @@ func heat(ns ...int64) []Levels {
 	return columns
 }
 
-func TestFiguresAreWellFormedAndInside(t *testing.T) {
-	for name, svg := range figures() {
+func TestSVG_IsWellFormedAndWithinBounds(t *testing.T) {
+	for name, svg := range charts() {
 		d := xml.NewDecoder(strings.NewReader(svg))
 		for {
 			_, err := d.Token()
@@ -141,7 +141,7 @@ func TestFiguresAreWellFormedAndInside(t *testing.T) {
 			}
 		}
 		if strings.Contains(svg, "NaN") || strings.Contains(svg, "Inf") {
-			t.Errorf("%s has a position that is no number:\n%s", name, svg)
+			t.Errorf("%s has a coordinate that is not a number:\n%s", name, svg)
 		}
 		box := regexp.MustCompile(`viewBox="0 0 ([0-9.]+) ([0-9.]+)"`).FindStringSubmatch(svg)
 		for i, axis := range []string{"x", "y"} {
@@ -158,7 +158,7 @@ func TestFiguresAreWellFormedAndInside(t *testing.T) {
 	}
 }
 
-func TestFiguresWithoutDataAreEmpty(t *testing.T) {
+func TestSVG_IsEmptyWithoutData(t *testing.T) {
 	for name, svg := range map[string]string{
 		"percentiles": Percentiles{Title: "t", Curves: []Curve{{Name: "a"}}}.SVG(),
 		"ratios":      Ratios{Title: "t"}.SVG(),
@@ -170,7 +170,7 @@ func TestFiguresWithoutDataAreEmpty(t *testing.T) {
 	}
 }
 
-func TestEveryColourIsDefinedForLightAndDark(t *testing.T) {
+func TestCSS_DefinesLightAndDarkColors(t *testing.T) {
 	for i := range Colours {
 		name := "--c" + strconv.Itoa(i) + ":"
 		if n := strings.Count(CSS, name); n != 2 {

@@ -1,20 +1,15 @@
-// Package chart draws the figures of a report as SVG text: latency by
-// percentile, and ratios between configurations.
+// Package chart draws the charts of a report as SVG: latency by percentile, ratios between
+// configurations, heat maps of latency over time, and trends. It also formats durations, rates and
+// ratios.
 //
-//	values in nanoseconds ──► scale (log) ──► canvas (paths, text) ──► one <svg> element
+// Every function is deterministic, so a report can be compared with a stored copy. Charts contain
+// no colors. Their elements have classes, to which [CSS] assigns colors for light and dark themes.
+// A chart must therefore be embedded in a page that includes CSS, and cannot be used as an <img>.
 //
-// Every function is pure: the same input gives the same bytes, so that a
-// report can be compared with a stored one. A figure carries no colour of its
-// own; elements have classes and [CSS] gives these their colours, once for
-// light and once for dark surroundings. Figures therefore belong inside a page
-// that holds CSS, not into an <img>.
+// Each chart has role="img", a title and a description. Markers have tooltips with their exact
+// values, which work without JavaScript. The tables of the report repeat the numbers in the
+// percentile and ratio charts.
 //
-// Each figure has role="img" with a title and a description, and its markers
-// have titles of their own, which browsers show under the pointer: the exact
-// figures are reachable without a script. A figure is never the only place
-// of a number; the tables of the page hold them all.
-//
-// Note: gonum.org/v1/plot writes colours and font metrics into its SVG, which
-// can follow neither a dark page nor the reader's font; two fixed kinds of
-// figure need less than its general machinery.
+// The package does not use gonum.org/v1/plot, because that library writes fixed colors and font
+// metrics into its SVG, which then cannot adapt to a dark theme or to the reader's font.
 package chart

@@ -6,44 +6,47 @@ import (
 	"strings"
 )
 
-// Levels counts operations by latency, levelsPerDecade of them from 10 ns on.
+// Levels is a coarse latency histogram with five logarithmic buckets per power of ten, starting at
+// 10 ns.
 type Levels [levelsPerDecade * 10]uint32
 
 const levelsPerDecade = 5
 
-// Add counts n operations that took ns.
+// Add records n operations that each took ns nanoseconds.
 func (l *Levels) Add(ns, n int64) {
 	i := int(levelsPerDecade * math.Log10(math.Max(float64(ns)/10, 1)))
 	l[min(i, len(l)-1)] += uint32(n)
 }
 
-// Heat is a figure of latency by time: the darker a place, the more operations. Below it
-// stands, on the same clock, what was counted.
+// Heat is a heat map of latency over time, in which stronger color means more operations. Events
+// and counters are drawn below it on the same time axis.
 type Heat struct {
 	Title   string
 	Class   string
-	Seconds float64 // that all columns cover
+	Seconds float64 // total duration of all columns
 	Columns []Levels
 	Strips  []Strip
 	Lanes   []Lane
 }
 
-// Strip is single events, each at its place in time and as high as it was long.
+// Strip is a row of individual events on the time axis. The height of each mark shows the event's
+// duration.
 type Strip struct {
 	Name   string
 	Events []Event
 }
 
-// Event is when something began and how long it took, in seconds.
+// Event holds the start time and duration of an event, in seconds.
 type Event struct{ At, Length float64 }
 
-// Lane is one value per column, drawn as bars. A lane of zeros is left out.
+// Lane is a bar chart with one value per column of the heat map. A lane in which all values are
+// zero is not drawn.
 type Lane struct {
-	Name   string
-	Values []float64
-	Write  func(float64) string
-	Part   []float64 // of Values, drawn darker; nil for none
-	Parted string    // what the part is
+	Name     string
+	Values   []float64
+	Write    func(float64) string
+	Part     []float64 // optional portion of each value, drawn darker
+	PartName string    // name of that portion
 }
 
 const (
@@ -51,11 +54,11 @@ const (
 	heatRow     = 8.0
 	laneHeight  = 24.0
 	stripHeight = 12.0
-	laneGap     = 24.0 // holds the name of a lane or strip
-	shades      = 5    // classes h0 to h4
+	laneGap     = 24.0 // space for the name of a lane or strip
+	shades      = 5    // CSS classes h0 to h4
 )
 
-// SVG draws the figure. Without any operation it is the empty string.
+// SVG returns the chart as SVG markup, or "" if it has no operations.
 func (f Heat) SVG() string {
 	first, last, most := len(Levels{}), -1, uint32(0)
 	for _, column := range f.Columns {
@@ -83,7 +86,7 @@ func (f Heat) SVG() string {
 
 	c := newCanvas("heat "+f.Class, f.Title, f.describe(), heatWidth, floor+44)
 	c.text("heading "+f.Class, 0, 14, start, f.Title)
-	c.text("axis", 0, 33, start, "latency, logarithmic; more colour, more operations")
+	c.text("axis", 0, 33, start, "latency (log scale); stronger color means more operations")
 	for level := first; level <= last; level += levelsPerDecade {
 		at := bottom - heatRow*float64(level-first)
 		c.line("grid", left, at, right, at)
@@ -105,9 +108,9 @@ func (f Heat) SVG() string {
 	return c.close()
 }
 
-// cells draws one path per shade. A cell is a stroke as thick as its row is high, and cells
-// of one shade side by side are one stroke. Columns and levels are the units of the path: with
-// places in pixels a page of many configurations would be twice as large.
+// cells draws the heat map with one path per shade. Each cell is a stroke as thick as its row, and
+// adjacent cells of the same shade share a stroke. Path coordinates are column and level indexes,
+// because pixel coordinates would double the size of a page with many configurations.
 func (f Heat) cells(c *canvas, first int, most uint32, left, bottom, width float64) {
 	shade := func(column, level int) int {
 		n := f.Columns[column][level]
@@ -137,7 +140,7 @@ func (f Heat) cells(c *canvas, first int, most uint32, left, bottom, width float
 	}
 }
 
-// title names the strip with its longest event, if its events have a length.
+// title returns the name of the strip and, if its events have a duration, the longest one.
 func (s Strip) title() string {
 	if longest := s.longest(); longest > 0 {
 		return s.Name + ", up to " + Duration(1e9*longest)
@@ -158,7 +161,7 @@ func (s Strip) draw(c *canvas, left, right, bottom, seconds float64) {
 	c.text("axis", left, bottom-stripHeight-6, start, s.title())
 	var events strings.Builder
 	longest := s.longest()
-	const half = 0.5 // pixels are the units of the path across
+	const half = 0.5 // horizontal unit of the path, in pixels
 	most := (right - left) / half
 	for _, e := range s.Events {
 		height := stripHeight
@@ -181,11 +184,11 @@ func most(values []float64) float64 {
 	return most
 }
 
-// title names the lane with its largest value, and that of its part.
+// title returns the name of the lane with its largest value and the largest value of Part.
 func (l Lane) title() string {
 	s := l.Name + ", up to " + l.Write(l.most())
 	if part := most(l.Part); part > 0 {
-		s += "; " + l.Parted + " " + l.Write(part)
+		s += "; " + l.PartName + " " + l.Write(part)
 	}
 	return s
 }
@@ -193,7 +196,8 @@ func (l Lane) title() string {
 func (l Lane) draw(c *canvas, left, right, bottom, width float64) {
 	c.line("grid", left, bottom, right, bottom)
 	c.text("axis", left, bottom-laneHeight-6, start, l.title())
-	// A row of bars is one outline, a column wide and a pixel high in its units.
+	// All bars form a single outline, whose units are one column horizontally and one pixel
+	// vertically.
 	bars := func(class string, values []float64) {
 		var path strings.Builder
 		height, same := 0, 0
@@ -222,7 +226,7 @@ func (l Lane) draw(c *canvas, left, right, bottom, width float64) {
 }
 
 func (f Heat) describe() string {
-	s := fmt.Sprintf("Latency by time over %s seconds.", Significant(f.Seconds, 2))
+	s := fmt.Sprintf("Latency over time, for %s seconds.", Significant(f.Seconds, 2))
 	for _, strip := range f.Strips {
 		s += fmt.Sprintf(" %s.", strip.title())
 	}

@@ -6,37 +6,36 @@ import (
 	"sort"
 )
 
-// CurvePoint is one point of a distribution: Nanos is the latency that a share
-// of 1-1/Tail of the operations did not exceed (Tail 1000 is p99.9). Low and
-// High are the smallest and largest value of single blocks there, NaN where
-// the blocks are too short to have one.
+// CurvePoint is one point of a percentile curve. Nanos is the latency that one in Tail operations
+// exceeded, so a Tail of 1000 is p99.9. Low and High are the range of the per-block values, or NaN
+// if the blocks have too few operations for this percentile.
 type CurvePoint struct {
 	Tail, Nanos, Low, High float64
 }
 
-// Curve is the distribution of one configuration, points by rising Tail. The
-// last point is the largest value.
+// Curve is the latency distribution of one configuration. Its points are in ascending order of
+// Tail, and the last point is the maximum.
 type Curve struct {
 	Name   string
-	Class  string // "c0" … "c7": its colour and line style
+	Class  string // color and line style; see [Class]
 	Points []CurvePoint
 }
 
-// Percentiles is a figure of latency by percentile: the tail stretched to the
-// right by its own logarithm, as HdrHistogram's plots do, latency upwards.
+// Percentiles is a chart of latency by percentile. As in HdrHistogram plots, the horizontal axis is
+// logarithmic so that the tail is expanded.
 type Percentiles struct {
 	Title  string
 	Curves []Curve
-	// Floor is what one of the curves differs from itself by when it is measured twice: a
-	// band from Low to High behind the curves.
+	// Floor is the noise floor: the difference between two measurements of one configuration. It is
+	// drawn in the background as a band from Low to High.
 	Floor []CurvePoint
-	// Min and Max bound the latency axis in nanoseconds, so that figures side by
-	// side can share it; zero takes the range of the curves.
+	// Min and Max set the range of the latency axis in nanoseconds, so that adjacent charts can
+	// share it. If they are zero, the axis fits the curves.
 	Min, Max float64
 }
 
-// Extent returns the smallest and largest latency of the curves, and false
-// when there is none above zero.
+// Extent returns the smallest and largest latency of the curves. The result ok is false if no
+// latency is greater than zero.
 func (f Percentiles) Extent() (low, high float64, ok bool) {
 	e := newExtent()
 	for _, c := range f.Curves {
@@ -52,16 +51,16 @@ func (f Percentiles) Extent() (low, high float64, ok bool) {
 const (
 	percentilesWidth  = 560.0
 	percentilesHeight = 320.0
-	labelGap          = 17.0 // between lines of text, which are larger on a narrow screen
+	labelGap          = 17.0 // line spacing, allowing for the larger font on narrow screens
 )
 
-// marked are the percentiles that get a marker and an axis label.
+// marked lists the percentiles that get a marker and an axis label.
 var marked = []struct {
 	tail  float64
 	label string
 }{{2, "50"}, {10, "90"}, {100, "99"}, {1e3, "99.9"}, {1e4, "99.99"}, {1e5, "99.999"}, {1e6, "99.9999"}, {1e7, "99.99999"}}
 
-// SVG draws the figure. Without any value it is the empty string.
+// SVG returns the chart as SVG markup, or "" if it has no values.
 func (f Percentiles) SVG() string {
 	low, high, ok := f.Extent()
 	if !ok {
@@ -82,7 +81,7 @@ func (f Percentiles) SVG() string {
 
 	c := newCanvas("percentiles", f.Title, f.describe(), percentilesWidth, percentilesHeight)
 	c.text("heading", 0, 14, start, f.Title)
-	c.text("axis", 0, 33, start, "latency, logarithmic")
+	c.text("axis", 0, 33, start, "latency (log scale)")
 	latencyAxis(c, y, x.from, x.upTo)
 	for _, m := range marked {
 		if m.tail > tail {
@@ -92,7 +91,7 @@ func (f Percentiles) SVG() string {
 		c.line("grid minor", at, y.from, at, y.upTo)
 		c.text("tick", at, y.from+16, middle, m.label)
 	}
-	c.text("axis", (x.from+x.upTo)/2, percentilesHeight-8, middle, "percentile of the operations, %")
+	c.text("axis", (x.from+x.upTo)/2, percentilesHeight-8, middle, "percentile")
 	drawBand(c, "noise", f.Floor, x, y)
 	for _, curve := range f.Curves {
 		drawBand(c, "band "+curve.Class, curve.Points, x, y)
@@ -104,7 +103,7 @@ func (f Percentiles) SVG() string {
 	return c.close()
 }
 
-// latencyAxis draws the horizontal grid with its labels at the left.
+// latencyAxis draws the horizontal grid lines and their labels.
 func latencyAxis(c *canvas, y logScale, left, right float64) {
 	for _, t := range y.ticks() {
 		at := y.at(t.value)
@@ -117,7 +116,7 @@ func latencyAxis(c *canvas, y logScale, left, right float64) {
 	}
 }
 
-// axisLabel writes round values without the digits that Duration would keep.
+// axisLabel formats a round duration without the trailing zeros that Duration would print.
 func axisLabel(ns float64) string {
 	u := unitFor(ns)
 	return Significant(ns/u.nanos, 1) + " " + u.name
@@ -150,7 +149,8 @@ func drawCurve(c *canvas, curve Curve, x, y logScale) {
 	}
 }
 
-// at interpolates the latency at a tail inside the curve.
+// at interpolates the latency at the given tail position. The result ok is false past the end of
+// the curve.
 func (c Curve) at(tail float64) (ns float64, ok bool) {
 	i := sort.Search(len(c.Points), func(i int) bool { return c.Points[i].Tail >= tail*0.9999 })
 	if i == len(c.Points) {
@@ -165,7 +165,7 @@ func (c Curve) at(tail float64) (ns float64, ok bool) {
 	return p.Nanos + part*(q.Nanos-p.Nanos), true
 }
 
-// labelEnds writes the largest value of each curve beside its end.
+// labelEnds labels the end of each curve with its maximum.
 func (f Percentiles) labelEnds(c *canvas, x, y logScale) {
 	type label struct {
 		curve Curve
@@ -178,13 +178,13 @@ func (f Percentiles) labelEnds(c *canvas, x, y logScale) {
 		}
 	}
 	sort.SliceStable(labels, func(i, j int) bool { return labels[i].last.Nanos > labels[j].last.Nanos })
-	wished := make([]float64, len(labels))
+	preferred := make([]float64, len(labels))
 	for i, l := range labels {
-		wished[i] = y.at(l.last.Nanos)
+		preferred[i] = y.at(l.last.Nanos)
 	}
-	for i, at := range spreadLabels(wished, labelGap, y.from) {
+	for i, at := range spreadLabels(preferred, labelGap, y.from) {
 		l := labels[i]
-		c.dot("marker "+l.curve.Class, x.at(l.last.Tail), wished[i], 3.4, l.curve.Name+" max "+Duration(l.last.Nanos))
+		c.dot("marker "+l.curve.Class, x.at(l.last.Tail), preferred[i], 3.4, l.curve.Name+" max "+Duration(l.last.Nanos))
 		c.text("end "+l.curve.Class, x.upTo+8, at+4, start, Duration(l.last.Nanos))
 	}
 }
@@ -193,7 +193,7 @@ func (f Percentiles) describe() string {
 	s := "Latency by percentile, both axes logarithmic."
 	for _, c := range f.Curves {
 		if n := len(c.Points); n > 0 {
-			s += fmt.Sprintf(" %s ends at %s.", c.Name, Duration(c.Points[n-1].Nanos))
+			s += fmt.Sprintf(" The maximum of %s is %s.", c.Name, Duration(c.Points[n-1].Nanos))
 		}
 	}
 	return s

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// NoData stands wherever there is no value to show. It is never a number.
+// NoData is displayed in place of a missing value.
 const NoData = "–"
 
-// unit is one step of the duration ladder.
+// unit is a unit of time and its length in nanoseconds.
 type unit struct {
 	nanos float64
 	name  string
@@ -17,8 +17,8 @@ type unit struct {
 
 var units = []unit{{1, "ns"}, {1e3, "µs"}, {1e6, "ms"}, {1e9, "s"}}
 
-// unitFor picks the unit in which ns reads as 1 to 999. The value is rounded
-// to three digits first, so that 999.9 ns is 1.00 µs and not 1000 ns.
+// unitFor returns the unit in which ns has a value from 1 to 999 after rounding to three digits.
+// For example, 999.9 ns is shown as 1.00 µs and not as 1000 ns.
 func unitFor(ns float64) unit {
 	best := units[0]
 	for _, u := range units[1:] {
@@ -29,8 +29,8 @@ func unitFor(ns float64) unit {
 	return best
 }
 
-// Duration writes ns nanoseconds with three significant digits and a unit:
-// 812 ns, 3.07 µs, 12.4 ms, 100 s. NaN and negative values are [NoData].
+// Duration formats ns nanoseconds with three significant digits and a unit, such as "812 ns" or
+// "3.07 µs". It returns [NoData] for NaN and negative values.
 func Duration(ns float64) string {
 	if math.IsNaN(ns) || ns < 0 {
 		return NoData
@@ -39,7 +39,8 @@ func Duration(ns float64) string {
 	return durationDigits(ns, u) + " " + u.name
 }
 
-// DurationRange writes low to high, with the unit once where both share it.
+// DurationRange formats a range of nanoseconds. If both ends have the same unit, it appears only
+// once.
 func DurationRange(low, high float64) string {
 	if math.IsNaN(low) || math.IsNaN(high) {
 		return NoData
@@ -58,8 +59,8 @@ func durationDigits(ns float64, u unit) string {
 	return Significant(ns/u.nanos, 3)
 }
 
-// Significant writes v with n significant digits and never with an exponent.
-// Digits before the point are kept even when there are more than n of them.
+// Significant formats v with n significant digits and no exponent. All digits before the decimal
+// point are kept, even if there are more than n.
 func Significant(v float64, n int) string {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return NoData
@@ -75,7 +76,7 @@ func Significant(v float64, n int) string {
 	return strconv.FormatFloat(v, 'f', max(decimals, 0), 64)
 }
 
-// Ratio writes a ratio with its sign of multiplication: ×0.0047, ×1.02, ×21.4.
+// Ratio formats a ratio for a table or chart, such as "×0.00470" or "×21.4".
 func Ratio(r float64) string {
 	if math.IsNaN(r) || math.IsInf(r, 0) {
 		return NoData
@@ -83,7 +84,7 @@ func Ratio(r float64) string {
 	return "×" + Significant(r, 3)
 }
 
-// Count writes an integer with a comma between groups of three digits.
+// Count formats an integer with commas as thousands separators.
 func Count(n int64) string {
 	digits := strconv.FormatInt(n, 10)
 	sign := ""
@@ -101,7 +102,7 @@ func Count(n int64) string {
 	return b.String()
 }
 
-// PerSecond writes a rate. From 100 on the fraction is dropped.
+// PerSecond formats a rate, without a unit. Rates of 100 or more are rounded to an integer.
 func PerSecond(r float64) string {
 	switch {
 	case math.IsNaN(r) || math.IsInf(r, 0):

@@ -5,26 +5,25 @@ import (
 	"math"
 )
 
-// RatioRow compares one configuration with the first by one statistic. Values
-// are ratios: 1 is equal, below 1 is less latency.
+// RatioRow compares one configuration with the base configuration at one percentile. A ratio below
+// 1 means lower latency.
 type RatioRow struct {
-	Name      string // the configuration
-	Statistic string // p50, p99, …
-	Primary   bool   // marked: conclusions are about it
+	Name      string // label of the configuration
+	Statistic string // such as "p50" or "p99"
+	Primary   bool   // whether to mark the row as a primary metric
 	Class     string
 	Estimate  float64
-	Low, High float64   // interval, NaN without one
+	Low, High float64   // confidence interval, or NaN
 	Blocks    []float64 // the ratio of each block
 }
 
-// Ratios is a figure of ratios with their intervals on one logarithmic axis.
+// Ratios is a chart of ratios and their confidence intervals on a logarithmic axis.
 type Ratios struct {
 	Title string
-	Base  string // name of the configuration that is 1
+	Base  string // name of the base configuration
 	Rows  []RatioRow
-	// Noise holds, by statistic, the interval of what the same configuration
-	// differed from itself by, where that was measured. It is drawn as a band
-	// behind the rows of the statistic.
+	// Noise holds the noise floor of each percentile for which it was measured, keyed by Statistic.
+	// It is drawn as a background band in the rows of that percentile.
 	Noise map[string]Interval
 }
 
@@ -33,11 +32,11 @@ type Interval struct{ Low, High float64 }
 
 const (
 	ratiosWidth = 560.0
-	ratiosRow   = 38.0 // a line of text, and the marks below it
-	ratiosGap   = 12.0 // between the rows of two statistics
+	ratiosRow   = 38.0 // height of a line of text plus the markers below it
+	ratiosGap   = 12.0 // space between the rows of different percentiles
 )
 
-// SVG draws the figure. Without rows it is the empty string.
+// SVG returns the chart as SVG markup, or "" if it has no rows.
 func (f Ratios) SVG() string {
 	e := newExtent()
 	e.add(1)
@@ -70,8 +69,8 @@ func (f Ratios) SVG() string {
 		c.text("tick", at, bottom+16, middle, "×"+Significant(t.value, 1))
 	}
 	c.line("one", x.at(1), top-8, x.at(1), bottom)
-	c.text("axis", 0, 33, start, "less latency is further left; the line is "+f.Base)
-	c.text("axis", (x.from+x.upTo)/2, bottom+36, middle, "ratio, logarithmic")
+	c.text("axis", 0, 33, start, "left is faster; the vertical line marks "+f.Base)
+	c.text("axis", (x.from+x.upTo)/2, bottom+36, middle, "ratio (log scale)")
 	for i, r := range f.Rows {
 		if n, ok := f.Noise[r.Statistic]; ok {
 			c.rect("noise", x.at(n.Low), ys[i], x.at(n.High)-x.at(n.Low), ratiosRow)
@@ -108,17 +107,17 @@ func (f Ratios) drawRow(c *canvas, i int, r RatioRow, x logScale, top float64) {
 	for _, b := range r.Blocks {
 		c.dot("block "+r.Class, x.at(b), y, 3, "")
 	}
-	says := Ratio(r.Estimate)
+	label := Ratio(r.Estimate)
 	if !math.IsNaN(r.Low) && !math.IsNaN(r.High) {
 		c.line("interval "+r.Class, x.at(r.Low), y, x.at(r.High), y)
-		says += fmt.Sprintf("  (%s–%s)", Significant(r.Low, 3), Significant(r.High, 3))
+		label += fmt.Sprintf("  (%s–%s)", Significant(r.Low, 3), Significant(r.High, 3))
 	}
-	c.diamond("estimate "+r.Class, x.at(r.Estimate), y, 5.5, fmt.Sprintf("%s %s %s", r.Name, r.Statistic, says))
-	c.text("value", ratiosWidth, text, end, says)
+	c.diamond("estimate "+r.Class, x.at(r.Estimate), y, 5.5, fmt.Sprintf("%s %s %s", r.Name, r.Statistic, label))
+	c.text("value", ratiosWidth, text, end, label)
 }
 
 func (f Ratios) describe() string {
-	s := fmt.Sprintf("Ratio to %s on a logarithmic axis; left of 1 is less latency.", f.Base)
+	s := fmt.Sprintf("Latency relative to %s on a logarithmic axis; ratios below 1 mean lower latency.", f.Base)
 	for _, r := range f.Rows {
 		s += fmt.Sprintf(" %s %s %s.", r.Name, r.Statistic, Ratio(r.Estimate))
 	}

@@ -2,30 +2,30 @@ package chart
 
 import "math"
 
-// logScale maps values to pixels by their logarithm. A pixel interval may run
-// backwards, as a vertical axis does.
+// logScale maps values to pixel positions logarithmically. The positions may decrease as the values
+// increase, as on a vertical axis.
 type logScale struct {
-	min, max   float64 // values, both above zero, min < max
-	from, upTo float64 // pixels of min and max
+	min, max   float64 // range of values; 0 < min < max
+	from, upTo float64 // pixel positions of min and max
 }
 
-// at returns the pixel of v; values outside are clamped to the ends, so that a
-// zero (below any logarithm) lies on the axis and not at minus infinity.
+// at returns the pixel position of v. Values outside the scale are clamped, so that zero lies on
+// the axis instead of at minus infinity.
 func (s logScale) at(v float64) float64 {
 	v = math.Min(math.Max(v, s.min), s.max)
 	part := math.Log(v/s.min) / math.Log(s.max/s.min)
 	return s.from + part*(s.upTo-s.from)
 }
 
-// tick is one mark of an axis; minor ones are drawn fainter and unlabelled.
+// tick is a mark on an axis. Minor ticks are fainter and have no label.
 type tick struct {
 	value float64
 	major bool
 }
 
-// ticks returns the powers of ten inside the scale as major ticks, and their
-// multiples by 2 and 5 as minor ones. A scale that spans less than one and a
-// half decades has too few powers of ten to read from: there all are major.
+// ticks returns the powers of ten within the scale as major ticks, and their multiples of 2 and 5
+// as minor ticks. If the scale spans less than 1.5 decades, all ticks are major, because there
+// would otherwise be too few labels.
 func (s logScale) ticks() []tick {
 	narrow := math.Log10(s.max/s.min) < 1.5
 	var out []tick
@@ -40,7 +40,7 @@ func (s logScale) ticks() []tick {
 	return out
 }
 
-// extent collects the range of the positive, finite values it is shown.
+// extent tracks the range of the positive, finite values that are added to it.
 type extent struct{ min, max float64 }
 
 func newExtent() extent { return extent{math.Inf(1), math.Inf(-1)} }
@@ -53,8 +53,8 @@ func (e *extent) add(v float64) {
 
 func (e extent) empty() bool { return e.min > e.max }
 
-// rounded widens the extent outwards to 1, 2 or 5 times a power of ten, and to
-// at least a factor of ten between the ends.
+// rounded widens the extent to 1, 2 or 5 times a power of ten at each end, and so that it spans at
+// least a factor of ten.
 func (e extent) rounded() (low, high float64) {
 	low, high = roundDown(e.min), roundUp(e.max)
 	for high/low < 9.99 {

@@ -2,14 +2,15 @@ package chart
 
 import "fmt"
 
-// Series is a figure of one value per result, in order, with the levels between changes.
+// Series is a trend chart. It shows one value per result in chronological order, and the median
+// between change points.
 type Series struct {
 	Title   string
 	Class   string
 	Values  []float64
-	Names   []string  // of each value, shown under the pointer
-	Changes []int     // indexes of the first values of new levels
-	Levels  []float64 // one more than changes
+	Names   []string  // tooltip of each value
+	Changes []int     // index of the first value after each change point
+	Levels  []float64 // median of each segment; one more entry than Changes
 }
 
 const (
@@ -17,7 +18,7 @@ const (
 	seriesHeight = 170.0
 )
 
-// SVG draws the figure. Without values it is the empty string.
+// SVG returns the chart as SVG markup, or "" if it has no values.
 func (f Series) SVG() string {
 	e := newExtent()
 	for _, v := range f.Values {
@@ -28,7 +29,7 @@ func (f Series) SVG() string {
 	}
 	y := logScale{e.min / 1.1, e.max * 1.1, seriesHeight - 10, 30}
 	x := func(i float64) float64 { return 20 + (seriesWidth-70)*(i+0.5)/float64(len(f.Values)) }
-	c := newCanvas("series "+f.Class, f.Title, fmt.Sprintf("%d values, %d changes of level.", len(f.Values), len(f.Changes)), seriesWidth, seriesHeight)
+	c := newCanvas("series "+f.Class, f.Title, fmt.Sprintf("Trend of %d values with %d change points.", len(f.Values), len(f.Changes)), seriesWidth, seriesHeight)
 	c.text("heading", 0, 14, start, f.Title)
 	from := 0
 	for i, level := range f.Levels {

@@ -5,17 +5,18 @@ import (
 	"fmt"
 )
 
-// CSS is the style sheet the figures need, for the <style> element of the page
-// that holds them. It defines the colours of the classes c0 to c7 as custom
-// properties for light and dark surroundings, which tables may use as well.
+// CSS is the style sheet that a page must include to display the charts. It defines the colors of
+// the classes c0 to c7 as custom properties for light and dark themes, which tables can use too.
 //
 //go:embed chart.css
 var CSS string
 
-// Colours is the number of classes c0, c1, … that CSS gives a colour and a line style to.
+// Colours is the number of classes (c0, c1 and so on) for which CSS defines a color and a line
+// style.
 const Colours = 8
 
-// Class is the i-th style. Beyond Colours they come again, with thinner lines.
+// Class returns the CSS class of the i-th style. After Colours styles, the colors repeat with
+// thinner lines.
 func Class(i int) string {
 	if i < Colours {
 		return fmt.Sprintf("c%d", i)

@@ -1,6 +1,6 @@
-// Package pagetest shows pages to a real browser and measures the boxes of all texts: none may
-// overlap another or be cut, and there may be no error and no request to elsewhere. Tests that
-// use it run only with a browser:
+// Package pagetest checks HTML pages in a real browser. A page fails if any text overlaps other
+// text or is clipped, if a script error occurs, or if the page requests an external resource. Tests
+// that use this package run only if a browser is specified:
 //
 //	go test ./bench/report ./bench/live -run Browser -browser chromium
 package pagetest
@@ -19,22 +19,22 @@ import (
 )
 
 var (
-	browser     = flag.String("browser", "", "a Chromium to measure the page in")
-	screenshots = flag.String("screenshots", "", "a directory that keeps what the browser showed")
+	browser     = flag.String("browser", "", "Chromium executable in which to check the pages")
+	screenshots = flag.String("screenshots", "", "directory in which to save screenshots")
 )
 
 //go:embed measure.js
 var measureJS string
 
-// Browser is a Chromium that is driven through its debugging pipe: JSON messages that end
-// with a zero byte.
+// Browser controls a Chromium process through its debugging pipe, which carries NUL-terminated JSON
+// messages.
 type Browser struct {
 	to      *os.File
 	from    *bufio.Reader
 	session string
 	id      int
 	url     string
-	events  []message // since the last call of Open
+	events  []message // events received since the last call to Open
 }
 
 type message struct {
@@ -46,11 +46,11 @@ type message struct {
 	Error     json.RawMessage `json:"error,omitempty"`
 }
 
-// Start starts the browser that -browser names, or skips the test.
+// Start launches the browser given by the -browser flag. It skips the test if the flag is not set.
 func Start(t *testing.T) *Browser {
 	t.Helper()
 	if *browser == "" {
-		t.Skip("no browser named, the page is not measured: go test ./bench/report ./bench/live -run Browser -browser chromium")
+		t.Skip("no browser specified; to check the pages, run: go test ./bench/report ./bench/live -run Browser -browser chromium")
 	}
 	in, to, err := os.Pipe()
 	if err != nil {
@@ -62,10 +62,10 @@ func Start(t *testing.T) *Browser {
 	}
 	args := []string{"--headless", "--remote-debugging-pipe", "--disable-gpu", "--no-first-run", "--disable-background-networking", "--user-data-dir=" + t.TempDir()}
 	if os.Geteuid() == 0 {
-		args = append(args, "--no-sandbox") // it does not start as root otherwise
+		args = append(args, "--no-sandbox") // Chromium's sandbox does not work as root
 	}
 	command := exec.Command(*browser, args...)
-	command.ExtraFiles = []*os.File{in, out} // 3 and 4, where it expects them
+	command.ExtraFiles = []*os.File{in, out} // Chromium expects the pipe on descriptors 3 and 4
 	if err := command.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -128,12 +128,13 @@ func (b *Browser) next(t *testing.T) (m message) {
 		err = json.Unmarshal(text[:len(text)-1], &m)
 	}
 	if err != nil {
-		t.Fatalf("the browser does not answer: %v", err)
+		t.Fatalf("cannot read from the browser: %v", err)
 	}
 	return m
 }
 
-// Open shows a page in a window of a width, in the colour scheme light or dark.
+// Open loads a page in a window of the given width in pixels. The color scheme is "light" or
+// "dark".
 func (b *Browser) Open(t *testing.T, url string, width int, scheme string) {
 	t.Helper()
 	b.call(t, "Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": false}, nil)
@@ -147,13 +148,14 @@ func (b *Browser) Open(t *testing.T, url string, width int, scheme string) {
 	}
 }
 
-// Await waits until an expression is true in the page.
+// Await waits until a JavaScript expression evaluates to true in the page.
 func (b *Browser) Await(t *testing.T, expression string) {
 	t.Helper()
 	b.call(t, "Runtime.evaluate", map[string]any{"awaitPromise": true, "expression": "new Promise(done => { const look = () => (" + expression + ") ? done() : setTimeout(look, 10); look() })"}, nil)
 }
 
-// Check reports what is wrong with the page that is open.
+// Check reports each layout problem, script error and external request of the open page as a test
+// error.
 func (b *Browser) Check(t *testing.T) {
 	t.Helper()
 	if *screenshots != "" {
@@ -172,7 +174,7 @@ func (b *Browser) Check(t *testing.T) {
 	}
 	b.call(t, "Runtime.evaluate", map[string]any{"expression": measureJS, "returnByValue": true}, &found)
 	if len(found.Result.Value) == 0 || found.Result.Value[0] != "measured" {
-		t.Fatalf("the page was not measured: %v", found)
+		t.Fatalf("the layout check did not run: %v", found)
 	}
 	for _, fault := range found.Result.Value[1:] {
 		t.Error(fault)
@@ -184,7 +186,7 @@ func (b *Browser) Check(t *testing.T) {
 		case "Network.requestWillBeSent":
 			var sent struct{ Request struct{ URL string } }
 			if err := json.Unmarshal(e.Params, &sent); err != nil || !strings.HasPrefix(sent.Request.URL, b.url) {
-				t.Errorf("a request to elsewhere: %s", e.Params)
+				t.Errorf("the page requested an external resource: %s", e.Params)
 			}
 		}
 	}

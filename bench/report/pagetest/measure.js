@@ -1,5 +1,5 @@
-// Returns "measured" and what is wrong with the page: texts that overlap or are cut, and a
-// comparison that does not answer.
+// Returns "measured", followed by a message for each problem on the page: overlapping or clipped
+// text, or an interactive chart that does not respond.
 (() => {
   const faults = new Set()
   const short = text => JSON.stringify(text.trim().slice(0, 40))
@@ -9,7 +9,7 @@
     const out = [], walker = document.createTreeWalker(root, NodeFilter.SHOW_TEXT)
     while (walker.nextNode()) {
       const node = walker.currentNode, parent = node.parentElement
-      // tables and the contents scroll; what is folded has boxes too; options, titles and scripts are not drawn in place
+      // Skip hidden text, text in scrolling containers, and elements that are not drawn in place.
       if (!node.data.trim() || !parent.checkVisibility() || parent.closest(".scroll, nav, select, title, desc, script, style")) continue
       const range = document.createRange()
       range.selectNodeContents(node)
@@ -23,11 +23,11 @@
   const all = texts(document.body)
   for (const { text, box, parent } of all) {
     const frame = (parent.closest("figure") || document.body).getBoundingClientRect()
-    if (box.left < frame.left - 1 || box.right > frame.right + 1) faults.add(`${short(text)} is cut at ${innerWidth}`)
+    if (box.left < frame.left - 1 || box.right > frame.right + 1) faults.add(`${short(text)} is clipped at width ${innerWidth}`)
   }
   all.sort((a, b) => a.box.top - b.box.top)
   all.forEach((a, i) => {
-    // the boxes of a font are higher than its letters
+    // Allow some vertical overlap, because a text box is taller than its letters.
     for (let j = i + 1; j < all.length && all[j].box.top < a.box.bottom - 0.3 * a.box.height; j++) {
       const b = all[j], across = Math.min(a.box.right, b.box.right) - Math.max(a.box.left, b.box.left)
       if (across > 1) faults.add(`${short(a.text)} and ${short(b.text)} overlap`)
@@ -39,7 +39,7 @@
     view.value = option.value
     view.dispatchEvent(new Event("change"))
     if (!document.querySelector("#compare-figure polyline")) faults.add(`no line is drawn as ${option.text}`)
-    if (!location.hash.includes("view=" + option.value)) faults.add(`the address does not keep ${option.text}`)
+    if (!location.hash.includes("view=" + option.value)) faults.add(`the URL does not record ${option.text}`)
   }
   return ["measured", ...faults]
 })()
