@@ -238,8 +238,11 @@ func TestPage_RendersInBrowser(t *testing.T) {
 			v.Begin("append.tuned", 1, 1)
 			v.Tick(tick(0))
 			v.Ended(result.OK, "")
-			v.Close()
+			// These are the two steps of Close. The server stops only after the page has its last
+			// update, which a slow browser may request after the grace period of Close.
+			close(v.closing)
 			b.Await(t, `"last" in document.querySelector("main").dataset`)
+			v.stopServer()
 			t.Run(fmt.Sprintf("after-%d-%s", width, scheme), b.Check)
 		}
 	}

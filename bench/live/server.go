@@ -89,6 +89,10 @@ func (v *View) Close() {
 		return
 	}
 	close(v.closing)
+	v.stopServer()
+}
+
+func (v *View) stopServer() {
 	ctx, cancel := context.WithTimeout(context.Background(), longestClose)
 	defer cancel()
 	if v.server.Shutdown(ctx) != nil {

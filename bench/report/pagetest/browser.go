@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 var (
@@ -148,10 +149,18 @@ func (b *Browser) Open(t *testing.T, url string, width int, scheme string) {
 	}
 }
 
-// Await waits until a JavaScript expression evaluates to true in the page.
+// Await waits until a JavaScript expression evaluates to true in the page. It fails the test after
+// a minute.
 func (b *Browser) Await(t *testing.T, expression string) {
 	t.Helper()
-	b.call(t, "Runtime.evaluate", map[string]any{"awaitPromise": true, "expression": "new Promise(done => { const look = () => (" + expression + ") ? done() : setTimeout(look, 10); look() })"}, nil)
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+		var answer struct{ Result struct{ Value bool } }
+		b.call(t, "Runtime.evaluate", map[string]any{"expression": expression}, &answer)
+		if answer.Result.Value {
+			return
+		}
+	}
+	t.Fatalf("timed out waiting for %s", expression)
 }
 
 // Check reports each layout problem, script error and external request of the open page as a test
