@@ -175,7 +175,7 @@ func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			eachDeletedPack(t, shutDown[:1], func(t *testing.T, p *peerPack) {
 				o.Logger = discard
-				s, err := engine.Open(p.dir, p.script.Head.Options(o))
+				s, err := engine.Open(p.dir, p.script.Header.Options(o))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -69,7 +69,7 @@ func (p *peerPack) open(t *testing.T) *engine.Store {
 	if err := storedir.Layout(p.dir).SaveDelayOffsets(delivered, 1, 1); err != nil {
 		t.Fatal(err)
 	}
-	s, err := engine.Open(p.dir, p.script.Head.Options(engine.Options{
+	s, err := engine.Open(p.dir, p.script.Header.Options(engine.Options{
 		TransientBufferBytes: 1 << 20,
 		Logger:               discard,
 	}))
@@ -92,7 +92,7 @@ func TestPeerPacks(t *testing.T) {
 			p.verify(t, audit.Recoverable)
 			s := p.open(t)
 			got := p.check(t, s)
-			if n, err := interop.CheckAcknowledged(p.script, bytes.NewReader(p.results), strings.NewReader(got)); err != nil || n < p.script.Head.Operations {
+			if n, err := interop.CheckAcknowledged(p.script, bytes.NewReader(p.results), strings.NewReader(got)); err != nil || n < p.script.Header.Operations {
 				t.Errorf("%d of the messages that RocketMQ acknowledged are there: %v", n, err)
 			}
 			more := interop.Generate(interop.Spec{Seed: 8, Operations: 50})
@@ -114,10 +114,10 @@ func TestPeerPacks(t *testing.T) {
 func (p *peerPack) check(t *testing.T, s *engine.Store) (got string) {
 	t.Helper()
 	var text strings.Builder
-	if err := interop.WriteAnswers(s, p.release, &text); err != nil {
+	if err := interop.WriteDump(s, p.release, &text); err != nil {
 		t.Fatal(err)
 	}
-	c, err := interop.CompareAnswers(bytes.NewReader(p.answers), strings.NewReader(text.String()), p.release)
+	c, err := interop.CompareDumps(bytes.NewReader(p.answers), strings.NewReader(text.String()), p.release)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,14 +64,14 @@ same() {
   rm -rf copy.go copy.java
   cp -a store copy.go
   cp -a store copy.java
-  "$interop" answers --release "$g" "${puts[0]}" copy.go > answers.go 2> log || fail "go cannot read the store" log
-  timeout 180 "$peer" "$g" read --dir "$PWD/copy.java" --script "${puts[0]}" > answers.java 2> log || fail "java cannot read the store" log
-  "$interop" compare --release "$g" answers.java answers.go > log 2>&1 || fail "answers differ" log
+  "$interop" dump --release "$g" "${puts[0]}" copy.go > dump.go 2> log || fail "go cannot read the store" log
+  timeout 180 "$peer" "$g" read --dir "$PWD/copy.java" --script "${puts[0]}" > dump.java 2> log || fail "java cannot read the store" log
+  "$interop" compare --release "$g" dump.java dump.go > log 2>&1 || fail "the dumps differ" log
   local lines untimed held=0 n script
   lines=$(sed -n '1s/ .*//p' log)
   untimed=$(sed -n '2p' log)
   for script in "${puts[@]}"; do
-    "$interop" acknowledged "$script" "$script.results" answers.go > log 2>&1 || fail "an acknowledged message is lost or changed" log
+    "$interop" acknowledged "$script" "$script.results" dump.go > log 2>&1 || fail "an acknowledged message is lost or changed" log
     n=$(sed 's/ .*//' log)
     held=$((held + n))
   done
@@ -146,8 +146,8 @@ repaired() {
   rm -rf copy.go
   cp -a store copy.go
   "$loadgen" store repair copy.go > log 2>&1 || fail "repair failed" log
-  "$interop" answers --release "$g" "${puts[0]}" copy.go > answers.go 2> log || fail "go cannot read the store after a repair" log
-  "$interop" compare --release "$g" answers.java answers.go > log 2>&1 || fail "answers differ after a repair" log
+  "$interop" dump --release "$g" "${puts[0]}" copy.go > dump.go 2> log || fail "go cannot read the store after a repair" log
+  "$interop" compare --release "$g" dump.java dump.go > log 2>&1 || fail "the dumps differ after a repair" log
   log_step "go and java agree after a repair"
 }
 

@@ -11,16 +11,18 @@ import (
 	"commitlab/engine/message"
 )
 
-// ErrLost: a store acknowledged a message but does not have it as it was put.
-var ErrLost = errors.New("acknowledged message lost or changed")
+// errLost means that a message the store acknowledged is missing or differs from what was put.
+var errLost = errors.New("acknowledged message lost or changed")
 
-// CheckAcknowledged compares answers with what was put before: for every result that
-// Apply or RocketMQ's side wrote, each message of the operation must be among the
-// records, at its place, with every field and the body checksum of the script. It
-// returns the number of messages; the error wraps ErrLost and names the first message
-// that is missing or differs.
-func CheckAcknowledged(s *Script, results, answers io.Reader) (messages int, err error) {
-	records, err := readRecords(answers)
+// CheckAcknowledged checks that a dump of a store contains every acknowledged message of script s.
+// results holds the JSON lines of type Result that this engine or RocketMQ printed while it ran the
+// script. Each message must be at its acknowledged offset, with the fields and body checksum that
+// the script specifies.
+//
+// CheckAcknowledged returns the number of messages checked. The error identifies the first message
+// that is missing or different.
+func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err error) {
+	records, err := readRecords(dump)
 	if err != nil {
 		return 0, err
 	}
@@ -29,20 +31,20 @@ func CheckAcknowledged(s *Script, results, answers io.Reader) (messages int, err
 		if err := d.Decode(&r); err == io.EOF {
 			return messages, nil
 		} else if err != nil {
-			return messages, fmt.Errorf("decode the result behind %d messages: %w", messages, err)
+			return messages, fmt.Errorf("decode the put result after %d messages: %w", messages, err)
 		}
 		if r.Number < 0 || r.Number >= len(s.Operations) || r.Status != "PUT_OK" {
-			return messages, fmt.Errorf("result of operation %d: status %s, want PUT_OK and one of the %d operations of the script", r.Number, r.Status, len(s.Operations))
+			return messages, fmt.Errorf("invalid result for operation %d: status is %s; want PUT_OK and an operation number below %d", r.Number, r.Status, len(s.Operations))
 		}
 		for i, at := 0, r.Offset; i < len(s.Operations[r.Number].Messages); i++ {
 			got, ok := records[at]
 			if !ok {
-				return messages, fmt.Errorf("%w: message %d of operation %d: no record at offset %d", ErrLost, i, r.Number, at)
+				return messages, fmt.Errorf("%w: message %d of operation %d: no record at offset %d", errLost, i, r.Number, at)
 			}
 			have, haveErr := json.Marshal(got)
 			want, wantErr := json.Marshal(expected(&s.Operations[r.Number].Messages[i], got))
-			if fields, err := differing(have, want), errors.Join(haveErr, wantErr); len(fields) > 0 || err != nil {
-				return messages, fmt.Errorf("%w: message %d of operation %d, record at offset %d: %q differ: have %s, want %s (%v)", ErrLost, i, r.Number, at, fields, have, want, err)
+			if fields, err := differingFields(have, want), errors.Join(haveErr, wantErr); len(fields) > 0 || err != nil {
+				return messages, fmt.Errorf("%w: message %d of operation %d, record at offset %d: fields %q differ: got %s, want %s (%v)", errLost, i, r.Number, at, fields, have, want, err)
 			}
 			at += int64(got.Size)
 			messages++
@@ -50,14 +52,14 @@ func CheckAcknowledged(s *Script, results, answers io.Reader) (messages int, err
 	}
 }
 
-// readRecords returns the records of a text of answers by their offsets.
-func readRecords(answers io.Reader) (map[int64]recordLine, error) {
+// readRecords returns the commit log records listed in a dump, keyed by log offset.
+func readRecords(dump io.Reader) (map[int64]recordLine, error) {
 	records := make(map[int64]recordLine)
-	s := newScanner(answers)
+	s := newScanner(dump)
 	for s.Scan() {
 		var line recordLine
 		if err := json.Unmarshal(s.Bytes(), &line); err != nil {
-			return nil, fmt.Errorf("decode answers: %w", err)
+			return nil, fmt.Errorf("decode the store dump: %w", err)
 		}
 		if line.Kind == "record" {
 			records[line.Offset] = line
@@ -66,13 +68,14 @@ func readRecords(answers io.Reader) (map[int64]recordLine, error) {
 	return records, s.Err()
 }
 
-// highestLevel is that of the usual table of delays.
+// highestLevel is the number of delay levels in RocketMQ's default configuration.
 const highestLevel = 18
 
-// expected returns the record of a message, with what the store assigns from the one
-// that is there. A delayed message waits in the queue of its level.
+// expected returns the record that a store should have written for message m. Fields that the store
+// assigns, such as offsets and the store time, are copied from got. A delayed message is expected
+// in the schedule topic, in the queue for its delay level.
 func expected(m *Message, got recordLine) recordLine {
-	e, want := m.Encode(), got
+	e, want := m.encode(), got
 	want.Topic, want.QueueID, want.Flag, want.SysFlag = m.Topic, m.QueueID, m.Flag, m.SysFlag
 	want.BornMs, want.BornHost, want.StoreHost = m.BornMs, m.BornHost, m.StoreHost
 	want.ReconsumeTimes, want.PreparedOffset = m.ReconsumeTimes, m.PreparedOffset
@@ -86,7 +89,7 @@ func expected(m *Message, got recordLine) recordLine {
 	if _, light := want.Properties[message.PropertyLightQueues]; light {
 		want.Properties[message.PropertyLightOffsets] = got.Properties[message.PropertyLightOffsets]
 	}
-	if crc, ok := got.Properties[message.PropertyRecordCRC]; ok { // a store with appendCRC adds it
+	if crc, ok := got.Properties[message.PropertyRecordCRC]; ok { // added if appendCRC is enabled
 		want.Properties[message.PropertyRecordCRC] = crc
 	}
 	level, err := strconv.Atoi(want.Properties[message.PropertyDelay])

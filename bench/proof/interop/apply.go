@@ -7,11 +7,11 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Result is the outcome of an operation: the offset of its first message, and how
-// many bytes and messages were written. RocketMQ's side writes the same line; Status
-// is the name of its PutMessageStatus.
+// A Result is the outcome of one put or batch in a script: the offsets of its first message, and
+// the number of bytes and messages written. The Java program prints the same JSON. Status is the
+// name of a RocketMQ PutMessageStatus.
 type Result struct {
-	Kind        string `json:"kind"` // put
+	Kind        string `json:"kind"` // always "put"
 	Number      int    `json:"n"`
 	Status      string `json:"status"`
 	Offset      int64  `json:"offset"`
@@ -20,9 +20,8 @@ type Result struct {
 	Messages    int    `json:"messages"`
 }
 
-// Options returns the options of a store that holds the script: the sizes and the table
-// of delays of the head, everything else as in o.
-func (h Head) Options(o engine.Options) engine.Options {
+// Options returns a copy of o with the file sizes and delay levels from the script header.
+func (h Header) Options(o engine.Options) engine.Options {
 	o.CommitLogFileBytes, o.ConsumeQueueFileBytes = h.CommitLogFileBytes, h.ConsumeQueueFileBytes
 	o.IndexSlots, o.IndexItems, o.DelayLevels = h.IndexSlots, h.IndexItems, h.DelayLevels
 	if h.ConsumeQueueExtFileBytes > 0 {
@@ -31,11 +30,11 @@ func (h Head) Options(o engine.Options) engine.Options {
 	return o
 }
 
-// Apply puts the operations that a release can store into a store, in order, and
-// calls each with every result. The first refusal is an error: no operation of a
-// script should be refused.
+// Apply runs the script's operations on store in order, skipping those that RocketMQ release r does
+// not support. It calls each with the result of every put or batch. A script contains only valid
+// operations, so Apply stops at the first error.
 func (s *Script) Apply(store *engine.Store, r Release, each func(Result) error) error {
-	for _, o := range s.For(r) {
+	for _, o := range s.supportedBy(r) {
 		if o.Kind == "delete" {
 			if err := store.DeleteTopic(o.Topic); err != nil {
 				return fmt.Errorf("operation %d: %w", o.Number, err)
@@ -44,7 +43,7 @@ func (s *Script) Apply(store *engine.Store, r Release, each func(Result) error) 
 		}
 		result, err := o.apply(store)
 		if err != nil {
-			return fmt.Errorf("put operation %d, a %s to %s/%d: %w", o.Number, o.Kind, o.Messages[0].Topic, o.Messages[0].QueueID, err)
+			return fmt.Errorf("operation %d (%s to queue %s/%d): %w", o.Number, o.Kind, o.Messages[0].Topic, o.Messages[0].QueueID, err)
 		}
 		if err := each(result); err != nil {
 			return err
@@ -56,7 +55,7 @@ func (s *Script) Apply(store *engine.Store, r Release, each func(Result) error) 
 func (o *Operation) apply(s *engine.Store) (Result, error) {
 	var batch []message.Message
 	for i := range o.Messages {
-		batch = append(batch, *o.Messages[i].Encode())
+		batch = append(batch, *o.Messages[i].encode())
 	}
 	var puts []engine.PutResult
 	var err error

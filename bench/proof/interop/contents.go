@@ -12,18 +12,19 @@ import (
 	"commitlab/engine/message"
 )
 
-// contents are the records and units of one store, read from its files.
+// contents holds the commit log records and consume queue entries of one store, read directly from
+// its files.
 type contents struct {
 	dir     string
 	records []record
 	blanks  []record
-	at      map[int64]int // physical offset: index in records
+	at      map[int64]int // maps a physical offset to an index in records
 	queues  map[string][]queueEntry
 }
 
-// A record with its place and its bytes.
+// A record is a decoded commit log record together with its log offset and raw bytes.
 type record struct {
-	message.Record // zero for a blank
+	message.Record // zero for a blank record
 	offset         int64
 	bytes          []byte
 }
@@ -36,10 +37,10 @@ func readContents(dir string) (*contents, error) {
 	return c, c.readQueues(enginetest.Layout(dir).ConsumeQueue())
 }
 
-// readFiles returns the bytes of the files in a folder, which are named by their offsets
-// and must adjoin, and the first offset.
-func readFiles(folder string) (all []byte, base int64, err error) {
-	entries, err := os.ReadDir(folder) // sorted by name, and all names are of one length
+// readFiles concatenates the files of a commit log or consume queue directory and returns the bytes
+// and the offset of the first file. Each file must be named by its offset, without gaps.
+func readFiles(dir string) (all []byte, base int64, err error) {
+	entries, err := os.ReadDir(dir) // in offset order, because all names have the same length
 	if err != nil {
 		return nil, 0, err
 	}
@@ -49,9 +50,9 @@ func readFiles(folder string) (all []byte, base int64, err error) {
 			base = offset
 		}
 		if err != nil || len(e.Name()) != 20 || offset != base+int64(len(all)) {
-			return nil, 0, fmt.Errorf("read %s: %q is no file of the store with offset %d", folder, e.Name(), base+int64(len(all)))
+			return nil, 0, fmt.Errorf("read %s: found %q, want a file named by the 20-digit offset %d", dir, e.Name(), base+int64(len(all)))
 		}
-		b, err := os.ReadFile(filepath.Join(folder, e.Name()))
+		b, err := os.ReadFile(filepath.Join(dir, e.Name()))
 		if err != nil {
 			return nil, 0, err
 		}
@@ -60,9 +61,10 @@ func readFiles(folder string) (all []byte, base int64, err error) {
 	return all, base, nil
 }
 
-// readLog cuts the log into records and blanks, up to where zeros begin.
-func (c *contents) readLog(folder string) error {
-	b, base, err := readFiles(folder)
+// readLog splits the commit log into message records and blank records. It stops where only zeros
+// remain.
+func (c *contents) readLog(dir string) error {
+	b, base, err := readFiles(dir)
 	if err != nil {
 		return err
 	}
@@ -76,7 +78,7 @@ func (c *contents) readLog(folder string) error {
 			r.Record, err = message.Decode(b[at : at+max(size, 0)])
 		}
 		if err != nil || size <= 0 {
-			return fmt.Errorf("%s: record of %d bytes at offset %d: %v", folder, size, r.offset, err)
+			return fmt.Errorf("%s: invalid record of %d bytes at offset %d: %v", dir, size, r.offset, err)
 		}
 		r.bytes = b[at : at+size]
 		if magic == message.MagicBlank {
@@ -92,18 +94,18 @@ func (c *contents) readLog(folder string) error {
 
 func allZero(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) }
 
-// readQueues reads the units of all queues that have any.
+// readQueues reads the entries of every nonempty consume queue.
 func (c *contents) readQueues(root string) error {
-	folders, err := filepath.Glob(filepath.Join(root, "*", "*"))
+	dirs, err := filepath.Glob(filepath.Join(root, "*", "*"))
 	if err != nil {
 		return err
 	}
-	for _, folder := range folders {
-		b, _, err := readFiles(folder)
+	for _, dir := range dirs {
+		b, _, err := readFiles(dir)
 		if err != nil {
 			return err
 		}
-		name, err := filepath.Rel(root, folder)
+		name, err := filepath.Rel(root, dir)
 		if err != nil {
 			return err
 		}
@@ -111,7 +113,7 @@ func (c *contents) readQueues(root string) error {
 			c.queues[name] = append(c.queues[name], decodeEntry(b))
 		}
 		if !allZero(b) {
-			return fmt.Errorf("%s: units behind the end of the queue", folder)
+			return fmt.Errorf("%s: found nonzero bytes after the last queue entry", dir)
 		}
 	}
 	return nil

@@ -1,59 +1,54 @@
-// Package interop proves that this store and RocketMQ's are interchangeable: either
-// opens, reads and continues the directory that the other one wrote. The command
-// cmd/interop runs its parts here, bench/peer/rocketmq runs their counterparts on
-// RocketMQ's own store, and scripts/interop.sh compares what both did.
+// Package interop tests that this engine and RocketMQ can each open, read and append to a store
+// directory that the other wrote. The command in cmd/interop drives this engine,
+// bench/peer/rocketmq drives RocketMQ's store, and scripts/interop.sh runs both and compares their
+// output.
 //
-//	Script    what is put into a store: messages of every kind, the same for both
-//	Answers   everything that a store answers about its content, line by line
-//	Bytes     the records and units of two directories, byte by byte
+// # Scripts
 //
-// # Script
-//
-// JSON lines. The head has the sizes of the store's files, so that a small script
-// fills several files of each kind, and may have another table of delays than the script
-// before it; every other line is one call of the store:
+// A script lists the operations to run on a store, as JSON lines. The first line is a header with
+// the delay levels and the file sizes, which are small so that a short script fills several files
+// of each kind. Every other line is one call to the store:
 //
 //	{"kind":"script","seed":1,"operations":400,"commitLogFileBytes":65536,…}
 //	{"kind":"put","n":0,"since":"v4","messages":[{"topic":"AaTopic","queueId":1,…}]}
 //	{"kind":"batch","n":1,"since":"v4","messages":[{…},{…},{…}]}
 //
-// A script has all that a producer decides, clocks and hosts included; a body is
-// given by its length and a seed. What the store decides (offsets, store times) is
-// not in it. Operations that only RocketMQ 5 can store are marked "since":"v5" and
-// left out for 4.x. A script avoids what either implementation does wrong on purpose
-// of nobody: records larger than a file, topics whose length byte overflows, delays
-// that expire while a store is read.
+// A script specifies every field that a producer sets, including timestamps and hosts. A body is
+// given by its length and a seed. Offsets and store times are left to the store. Operations marked
+// "since":"v5" need RocketMQ 5 and are skipped for 4.x. Scripts avoid cases that cannot be compared
+// reliably: records larger than a file, topic names that overflow their length field, and delays
+// that expire while a store is being read.
 //
-// # Answers
+// # Dumps
 //
-//	{"kind":"log",…}      first and last offset
-//	{"kind":"record",…}   every record, by physical offset: all fields, SHA-256 of its bytes
-//	{"kind":"queue",…}    first and next offset of a queue; then for this queue
-//	{"kind":"message",…}    every unit with the record that it points at
-//	{"kind":"get",…}        the result of a Get at its bounds and beyond
-//	{"kind":"time",…}       queue offsets by store time, around the first, a middle and the last
-//	{"kind":"key",…}      for every topic and key: the records found by it
+// A dump lists everything that a store returns through its read API, as JSON lines. (The test
+// fixtures in engine/testdata keep their dump in a file named "answers".)
 //
-// Queues are ordered by topic and id, keys by topic and key, each compared by bytes.
-// Queues that never had a message are left out: RocketMQ lists them by chance. Lines
-// of kind time are written for release 5 only, which has both bounds; 4.x returns the
-// nearer neighbour. Queries by key drop messages with another key of the same hash, as
-// a client of RocketMQ does.
+//	{"kind":"log",…}      offset range of the commit log
+//	{"kind":"record",…}   one per record, in log order: all fields and a SHA-256 of the bytes
+//	{"kind":"queue",…}    offset range of a queue, followed by these lines for that queue:
+//	{"kind":"message",…}    one per queue entry, with the record that it points to
+//	{"kind":"get",…}        result of a read at or just outside either end of the queue
+//	{"kind":"time",…}       result of a search near the first, middle or last store time
+//	{"kind":"key",…}      one per topic and key: the records that an index query returns
 //
-// # Bytes
+// Queues are sorted by topic and ID, and keys by topic and key, in byte order. Queues that never
+// held a message are omitted, because RocketMQ does not list them consistently. Lines of kind
+// "time" are written only for RocketMQ 5, which returns a lower and an upper bound; 4.x returns the
+// nearest message instead. Key queries discard hash collisions, as RocketMQ's client does.
 //
-// Two directories that were written from the same script and closed in order differ
-// only in what a script cannot fix, which is counted:
+// # Byte comparison
 //
-//	store timestamp          the clock of the store
-//	properties of a delayed  rebuilt from a map, which has no order: the order differs, a
-//	  message, or of one in  property without value is dropped, the last separator is
-//	  light queues           there or not
-//	physical offset, place   follow a record before that has another size
-//	  of a blank
-//	tags code of a delayed   its delivery time, counted from the store's clock
-//	  message
+// Two stores that ran the same script and shut down cleanly must have identical commit logs and
+// consume queues, with these exceptions, which [CompareBytes] counts:
 //
-// The files are read without opening a store and without trust in what is compared:
-// records are cut out by their sizes, and differences are searched for in the bytes.
+//	store timestamps   Each store reads its own clock.
+//	properties         Those of delayed messages and of messages in light queues are re-encoded
+//	                   from a map, which changes their order and may drop empty values and the
+//	                   last separator.
+//	physical offsets   Records and blank records shift if an earlier record differs in size.
+//	tags codes         For a delayed message, the tags code is the delivery time.
+//
+// The comparison reads the files directly, without opening either store, so that it does not depend
+// on the code under test.
 package interop

@@ -10,60 +10,59 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Spec is what a script is generated from. The zero value of a field but Seed
-// means its default.
+// A Spec holds the parameters for Generate. A zero field selects the default.
 type Spec struct {
-	Seed               uint64
-	Operations         int   // default 400
-	CommitLogFileBytes int64 // default 64 KiB
-	// NoRewritten leaves out messages whose properties a store writes anew, delayed ones and
-	// those for light queues: where that takes another number of bytes all that follows
-	// lies elsewhere.
+	Seed       uint64
+	Operations int // default 400
+	// NoRewritten omits delayed messages and messages for light queues. A store re-encodes their
+	// properties, which can change the record size and shift all later offsets.
 	NoRewritten bool
-	Extension   bool   // queues have extensions
-	DelayLevels string // see Head
+	Extension   bool   // enable consume queue extension files
+	DelayLevels string // see Header.DelayLevels
 }
 
-// The other sizes are fixed: small enough that every script of some hundred
-// operations fills several files of each kind.
+// File sizes for generated scripts. They are small enough that a few hundred operations fill
+// several files of each kind.
 const (
+	logFileBytes   = 64 << 10
 	queueFileBytes = 100 * 20
 	extFileBytes   = 30*20 + 7
 	indexSlots     = 100
 	indexItems     = 400
 )
 
-// firstBornMs is when the first message of every script was born: 2026-01-01.
+// firstBornMs is the born timestamp of the first message in every script: 2026-01-01 in Unix
+// milliseconds.
 const firstBornMs = 1767225600000
 
-// Generate makes the script of a spec.
+// Generate returns a pseudo-random script with every kind of message. The same spec always gives
+// the same script.
 func Generate(spec Spec) *Script {
 	if spec.Operations == 0 {
 		spec.Operations = 400
 	}
-	if spec.CommitLogFileBytes == 0 {
-		spec.CommitLogFileBytes = 64 << 10
-	}
-	p := &Script{Head: Head{
-		Kind: "script", Seed: spec.Seed, Operations: spec.Operations, CommitLogFileBytes: spec.CommitLogFileBytes,
+	p := &Script{Header: Header{
+		Kind: "script", Seed: spec.Seed, Operations: spec.Operations, CommitLogFileBytes: logFileBytes,
 		ConsumeQueueFileBytes: queueFileBytes, IndexSlots: indexSlots, IndexItems: indexItems, DelayLevels: spec.DelayLevels,
 	}}
 	if spec.Extension {
-		p.Head.ConsumeQueueExtFileBytes = extFileBytes
+		p.Header.ConsumeQueueExtFileBytes = extFileBytes
 	}
-	g := generator{spec: spec, dice: stream(spec.Seed)}
+	g := generator{spec: spec, rng: splitMix64(spec.Seed)}
 	for n := range spec.Operations {
 		p.Operations = append(p.Operations, g.operation(n))
 	}
 	return p
 }
 
-// Steps makes a script that fills and deletes topics, in log files of 16 KiB. The step
-// TOPIC/QUEUES/COUNT puts COUNT messages of 300 bytes to the first QUEUES queues of a topic in
-// turn; with TOPIC+LIGHT in place of TOPIC they also go to a light queue. The step delete/TOPIC
-// deletes a topic. Errors wrap ErrScript.
+// Steps returns a script that fills and deletes topics, using commit log files of 16 KiB. Each step
+// has one of these forms:
+//
+//	TOPIC/QUEUES/COUNT        put COUNT 300-byte messages, round-robin over QUEUES queues
+//	TOPIC+LIGHT/QUEUES/COUNT  the same, and also add the messages to the light queue LIGHT
+//	delete/TOPIC              delete the topic
 func Steps(steps ...string) (*Script, error) {
-	p := &Script{Head: Head{
+	p := &Script{Header: Header{
 		Kind: "script", CommitLogFileBytes: 16 << 10,
 		ConsumeQueueFileBytes: queueFileBytes, IndexSlots: indexSlots, IndexItems: indexItems,
 	}}
@@ -80,7 +79,7 @@ func Steps(steps ...string) (*Script, error) {
 		topic, numbers, _ := strings.Cut(step, "/")
 		var queues, count int
 		if _, err := fmt.Sscanf(numbers, "%d/%d", &queues, &count); err != nil || queues < 1 {
-			return nil, fmt.Errorf("%w: step %q, want TOPIC/QUEUES/COUNT or delete/TOPIC", ErrScript, step)
+			return nil, fmt.Errorf("%w: step %q, want TOPIC/QUEUES/COUNT or delete/TOPIC", errInvalidScript, step)
 		}
 		topic, light, _ := strings.Cut(topic, "+")
 		for i := range count {
@@ -94,31 +93,32 @@ func Steps(steps ...string) (*Script, error) {
 			add(Operation{Kind: "put", Messages: []Message{m}})
 		}
 	}
-	p.Head.Operations = len(p.Operations)
+	p.Header.Operations = len(p.Operations)
 	return p, nil
 }
 
-// generator makes operations one after the other.
+// A generator produces the pseudo-random operations of a script.
 type generator struct {
 	spec Spec
-	dice stream
-	n    int // of the operation
+	rng  splitMix64
+	n    int // number of the current operation
 }
 
-// below draws a number in [0, n).
-func (g *generator) below(n int) int { return int(g.dice.next() >> 33 % uint64(n)) }
+// intN returns a pseudo-random number in [0, n).
+func (g *generator) intN(n int) int { return int(g.rng.next() >> 33 % uint64(n)) }
 
-// percent draws true with a probability of n percent.
-func (g *generator) percent(n int) bool { return g.below(100) < n }
+// percent returns true with a probability of n percent.
+func (g *generator) percent(n int) bool { return g.intN(100) < n }
 
-// pick draws one of a list.
-func pick[T any](g *generator, list ...T) T { return list[g.below(len(list))] }
+// pick returns a pseudo-random element of list.
+func pick[T any](g *generator, list ...T) T { return list[g.intN(len(list))] }
 
 func (g *generator) operation(n int) Operation {
 	g.n = n
 	o := Operation{Kind: "put", Number: n, Since: V4}
-	// The kinds that a small script must not miss come at fixed places as well.
-	switch roll := g.below(100); {
+	// Each special kind of message also occurs at a fixed position in every 50 operations, so that
+	// short scripts contain all kinds.
+	switch roll := g.intN(100); {
 	case n%50 == 7 || roll < 8:
 		o.Kind = "batch"
 		o.Messages = g.batch()
@@ -135,7 +135,8 @@ func (g *generator) operation(n int) Operation {
 		o.Messages = []Message{m}
 	case n%50 == 26 || roll < 24:
 		m := g.message()
-		// RocketMQ 4.9 drops this one where it adds the offsets in light queues.
+		// RocketMQ 4.9 drops the WAIT property when it adds light queue offsets to a message, so
+		// omit it.
 		waits := func(p [2]string) bool { return p[0] == message.PropertyWait }
 		if m.Properties = slices.DeleteFunc(m.Properties, waits); !g.spec.NoRewritten {
 			m.add(message.PropertyLightQueues, pick(g, "%LMQ%one", "%LMQ%two,%LMQ%one", "%LMQ%二"))
@@ -155,57 +156,56 @@ func (g *generator) operation(n int) Operation {
 	return o
 }
 
-// message makes a plain message.
+// message returns a random message that is neither delayed nor part of a transaction.
 func (g *generator) message() Message {
 	m := Message{
-		Topic: pick(g, "AaTopic", "BBTopic", "订单"), QueueID: int32(g.below(2)),
+		Topic: pick(g, "AaTopic", "BBTopic", "订单"), QueueID: int32(g.intN(2)),
 		BornMs: firstBornMs + int64(g.n), BornHost: g.host(25), StoreHost: g.host(10),
-		BodySeed: int64(g.dice.next() >> 1), BodyBytes: g.bodyBytes(), Properties: [][2]string{},
+		BodySeed: int64(g.rng.next() >> 1), BodyBytes: g.bodyBytes(), Properties: [][2]string{},
 	}
 	if g.percent(30) {
-		m.Flag = int32(g.dice.next())
+		m.Flag = int32(g.rng.next())
 	}
 	if g.percent(10) {
-		m.ReconsumeTimes = int32(g.below(16))
+		m.ReconsumeTimes = int32(g.intN(16))
 	}
-	if g.percent(3) { // stored as it is; no store looks inside
+	if g.percent(3) { // only the flags are set, because stores never decompress bodies
 		m.SysFlag |= message.FlagCompressed | pick[int32](g, 0, 0x100, 0x200, 0x300)
 	}
-	g.describe(&m)
+	g.addProperties(&m)
 	return m
 }
 
 func (g *generator) bodyBytes() int {
-	switch roll := g.below(100); {
+	switch roll := g.intN(100); {
 	case roll < 3:
 		return 0
 	case roll < 6:
 		return 1
 	case roll < 8:
-		return int(g.spec.CommitLogFileBytes)/8 + g.below(int(g.spec.CommitLogFileBytes)/8)
+		return logFileBytes/8 + g.intN(logFileBytes/8)
 	default:
-		return 16 + g.below(400)
+		return 16 + g.intN(400)
 	}
 }
 
-// host draws an address, with a probability of v6 percent an IPv6 one.
+// host returns a random address, which is IPv6 with a probability of v6 percent.
 func (g *generator) host(v6 int) Host {
-	port := uint16(1024 + g.below(60000))
+	port := uint16(1024 + g.intN(60000))
 	if g.percent(v6) {
-		return Host(netip.AddrPortFrom(netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: byte(1 + g.below(200))}), port))
+		return Host(netip.AddrPortFrom(netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: byte(1 + g.intN(200))}), port))
 	}
-	return Host(netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(g.below(200)), byte(1 + g.below(200))}), port))
+	return Host(netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(g.intN(200)), byte(1 + g.intN(200))}), port))
 }
 
-// describe gives a message its properties: a unique key, keys, tags and others,
-// each of them or not.
-func (g *generator) describe(m *Message) {
-	unique := fmt.Sprintf("%016X%016X", g.spec.Seed, g.dice.next())
+// addProperties gives m a random selection of properties: a unique key, keys, tags and others.
+func (g *generator) addProperties(m *Message) {
+	unique := fmt.Sprintf("%016X%016X", g.spec.Seed, g.rng.next())
 	if g.percent(80) {
 		m.add(message.PropertyUniqueKey, unique)
 	}
-	word := func() string { return "key-" + strconv.Itoa(g.below(40)) }
-	switch roll := g.below(100); {
+	word := func() string { return "key-" + strconv.Itoa(g.intN(40)) }
+	switch roll := g.intN(100); {
 	case roll < 40:
 		m.add(message.PropertyKeys, word())
 	case roll < 50:
@@ -220,14 +220,14 @@ func (g *generator) describe(m *Message) {
 	case roll < 68:
 		m.add(message.PropertyKeys, unique)
 	}
-	switch roll := g.below(100); {
+	switch roll := g.intN(100); {
 	case roll < 50:
 		m.add(message.PropertyTags, pick(g, "TagA", "TagB", "标签", "🏷"))
 	case roll < 55:
 		m.add(message.PropertyTags, "TagA||TagB")
 		m.SysFlag |= message.FlagMultiTags
 	case roll < 60:
-		m.add(message.PropertyTags, "") // what no reader sees
+		m.add(message.PropertyTags, "") // readers ignore an empty value
 	}
 	if g.percent(3) {
 		m.add(message.PropertyWait, pick(g, "true", "false"))
@@ -242,9 +242,10 @@ func (m *Message) add(name, value string) {
 	m.Properties = append(m.Properties, [2]string{name, value})
 }
 
-// batch makes messages that share what a batch shares.
+// batch returns random messages that form a valid batch: they have the same topic, queue, hosts,
+// born timestamp and reconsume count.
 func (g *generator) batch() []Message {
-	list := make([]Message, 2+g.below(5))
+	list := make([]Message, 2+g.intN(5))
 	for i := range list {
 		list[i] = g.message()
 		if i > 0 {
@@ -257,8 +258,8 @@ func (g *generator) batch() []Message {
 	return list
 }
 
-// transaction makes a message of a transaction, as a broker stores it: prepared
-// under the half topic, the other two under the real one.
+// transaction returns a transactional message as a broker would store it. A prepared message goes
+// to the half-message topic, and a commit or rollback to the real topic.
 func (g *generator) transaction(t message.Transaction) Message {
 	m := g.message()
 	m.SysFlag |= int32(t)
@@ -269,7 +270,7 @@ func (g *generator) transaction(t message.Transaction) Message {
 		m.add(message.PropertyRealQueue, strconv.Itoa(int(m.QueueID)))
 		m.Topic, m.QueueID = message.HalfTopic, 0
 	} else {
-		m.PreparedOffset = int64(g.below(1 << 20))
+		m.PreparedOffset = int64(g.intN(1 << 20))
 	}
 	return m
 }

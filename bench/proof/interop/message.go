@@ -9,7 +9,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Message is what a producer decides. Times are epoch milliseconds.
+// A Message holds the fields of a message that a producer sets. Times are Unix milliseconds.
 type Message struct {
 	Topic          string      `json:"topic"`
 	QueueID        int32       `json:"queueId"`
@@ -20,23 +20,23 @@ type Message struct {
 	StoreHost      Host        `json:"storeHost"`
 	ReconsumeTimes int32       `json:"reconsumeTimes"`
 	PreparedOffset int64       `json:"preparedOffset"`
-	Properties     [][2]string `json:"properties"` // name and value, in stored order
-	OpenEnded      bool        `json:"openEnded"`  // the last separator is left out
+	Properties     [][2]string `json:"properties"` // name-value pairs, in stored order
+	OpenEnded      bool        `json:"openEnded"`  // omit the separator after the last property
 	BodyBytes      int         `json:"bodyBytes"`
 	BodySeed       int64       `json:"bodySeed"`
 }
 
-// A Host is an address with its port, as text "0a000001:10911": all bytes of the
-// address in hexadecimal, so that an IPv6 address has one form.
+// A Host is an IP address and port. Its text form, such as "0a000001:10911", gives every byte of
+// the address in hexadecimal, so that Go and Java format IPv6 addresses identically.
 type Host netip.AddrPort
 
-// MarshalText writes the text form.
+// MarshalText implements encoding.TextMarshaler.
 func (h Host) MarshalText() ([]byte, error) {
 	a := netip.AddrPort(h)
 	return fmt.Appendf(nil, "%x:%d", a.Addr().AsSlice(), a.Port()), nil
 }
 
-// UnmarshalText reads the text form.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (h *Host) UnmarshalText(text []byte) error {
 	address, port, _ := strings.Cut(string(text), ":")
 	var raw []byte
@@ -53,8 +53,8 @@ func (h *Host) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Encode returns the message as the store takes it. Its body is made anew.
-func (m *Message) Encode() *message.Message {
+// encode converts m to the engine's message type and generates its body.
+func (m *Message) encode() *message.Message {
 	var properties message.Properties
 	for _, pair := range m.Properties {
 		properties = append(properties, pair[0]+"\x01"+pair[1]+"\x02"...)
@@ -66,15 +66,15 @@ func (m *Message) Encode() *message.Message {
 		Topic: m.Topic, QueueID: m.QueueID, Flag: m.Flag, SysFlag: m.SysFlag,
 		BornTimestamp: m.BornMs, BornHost: netip.AddrPort(m.BornHost), StoreHost: netip.AddrPort(m.StoreHost),
 		ReconsumeTimes: m.ReconsumeTimes, PreparedOffset: m.PreparedOffset,
-		Properties: properties, Body: Body(m.BodyBytes, m.BodySeed),
+		Properties: properties, Body: generateBody(m.BodyBytes, m.BodySeed),
 	}
 }
 
-// Body makes n letters: each step of a SplitMix64 stream from seed gives eight,
-// its lowest byte first.
-func Body(n int, seed int64) []byte {
+// generateBody returns a message body of n lowercase letters. Each value of a SplitMix64 generator
+// started from seed gives eight letters, lowest byte first.
+func generateBody(n int, seed int64) []byte {
 	body := make([]byte, n)
-	s := stream(seed)
+	s := splitMix64(seed)
 	var bits uint64
 	for i := range body {
 		if i%8 == 0 {
@@ -86,10 +86,10 @@ func Body(n int, seed int64) []byte {
 	return body
 }
 
-// A stream is a SplitMix64 generator (Steele, Lea, Flood 2014).
-type stream uint64
+// splitMix64 is the SplitMix64 pseudo-random number generator (Steele, Lea and Flood, 2014).
+type splitMix64 uint64
 
-func (s *stream) next() uint64 {
+func (s *splitMix64) next() uint64 {
 	*s += 0x9E3779B97F4A7C15
 	z := uint64(*s)
 	z = (z ^ z>>30) * 0xBF58476D1CE4E5B9

@@ -13,8 +13,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// A script is a function of its spec, and its lines are all that there is of it.
-func TestScriptIsItsLines(t *testing.T) {
+func TestScript_IsDeterministicAndRoundTrips(t *testing.T) {
 	text := func(seed uint64) string {
 		var b bytes.Buffer
 		if err := Generate(Spec{Seed: seed}).Write(&b); err != nil {
@@ -23,27 +22,27 @@ func TestScriptIsItsLines(t *testing.T) {
 		return b.String()
 	}
 	if text(1) != text(1) {
-		t.Error("the same seed gives two scripts")
+		t.Error("the same seed produced different scripts")
 	}
 	if text(1) == text(2) {
-		t.Error("two seeds give the same script")
+		t.Error("different seeds produced the same script")
 	}
 	script, err := Read(strings.NewReader(text(1)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(script, Generate(Spec{Seed: 1})) {
-		t.Error("what was read is not what was written")
+		t.Error("the script changed after being written and read back")
 	}
 }
 
-// Small scripts already hold every kind of message; which seed does not matter.
-func TestScriptHoldsEveryKind(t *testing.T) {
+// A script of the default length contains every kind of message, whatever the seed.
+func TestGenerate_IncludesEveryKindOfMessage(t *testing.T) {
 	kinds := map[string]func(o Operation, m Message) bool{
 		"batch":          func(o Operation, m Message) bool { return o.Kind == "batch" },
-		"prepared":       func(_ Operation, m Message) bool { return of(m) == message.TransactionPrepared },
-		"commit":         func(_ Operation, m Message) bool { return of(m) == message.TransactionCommit },
-		"rollback":       func(_ Operation, m Message) bool { return of(m) == message.TransactionRollback },
+		"prepared":       func(_ Operation, m Message) bool { return transactionOf(m) == message.TransactionPrepared },
+		"commit":         func(_ Operation, m Message) bool { return transactionOf(m) == message.TransactionCommit },
+		"rollback":       func(_ Operation, m Message) bool { return transactionOf(m) == message.TransactionRollback },
 		"delayed":        func(_ Operation, m Message) bool { return m.value(message.PropertyDelay) != "" },
 		"topic 127":      func(_ Operation, m Message) bool { return len(m.Topic) == 127 },
 		"topic over 127": func(o Operation, m Message) bool { return len(m.Topic) > 127 && o.Since == V5 },
@@ -53,8 +52,8 @@ func TestScriptHoldsEveryKind(t *testing.T) {
 		"empty tag": func(_ Operation, m Message) bool {
 			return slices.Contains(m.Properties, [2]string{message.PropertyTags, ""})
 		},
-		"IPv6 born":  func(_ Operation, m Message) bool { return strings.Contains(text(m.BornHost), "20010db8") },
-		"IPv6 store": func(_ Operation, m Message) bool { return strings.Contains(text(m.StoreHost), "20010db8") },
+		"IPv6 born":  func(_ Operation, m Message) bool { return strings.Contains(hostText(m.BornHost), "20010db8") },
+		"IPv6 store": func(_ Operation, m Message) bool { return strings.Contains(hostText(m.StoreHost), "20010db8") },
 		"open ended": func(_ Operation, m Message) bool { return m.OpenEnded },
 		"compressed": func(_ Operation, m Message) bool { return m.SysFlag&message.FlagCompressed != 0 },
 		"no wait":    func(_ Operation, m Message) bool { return m.value(message.PropertyWait) == "false" },
@@ -74,12 +73,12 @@ func TestScriptHoldsEveryKind(t *testing.T) {
 			}
 		}
 		if len(missing) > 0 {
-			t.Errorf("seed %d: no message is one of %v", seed, missing)
+			t.Errorf("seed %d: the script has no message of these kinds: %v", seed, missing)
 		}
 	}
 }
 
-func of(m Message) message.Transaction { return message.TransactionOf(m.SysFlag) }
+func transactionOf(m Message) message.Transaction { return message.TransactionOf(m.SysFlag) }
 
 func (m *Message) value(name string) (value string) {
 	for _, pair := range m.Properties {
@@ -90,15 +89,16 @@ func (m *Message) value(name string) (value string) {
 	return value
 }
 
-func text(h Host) string { b, _ := h.MarshalText(); return string(b) }
+func hostText(h Host) string { b, _ := h.MarshalText(); return string(b) }
 
-// Every message of a script is stored, and found again with the body it should have.
-func TestScriptIsStored(t *testing.T) {
+// Every operation of a script is accepted, and its first message can be read back with the expected
+// body.
+func TestApply_StoresEveryOperation(t *testing.T) {
 	for _, release := range []Release{V4, V5} {
 		script := Generate(Spec{Seed: 3, Operations: 300})
 		dir := t.TempDir()
 		s := open(t, dir, script)
-		operations := script.For(release)
+		operations := script.supportedBy(release)
 		n := 0
 		err := script.Apply(s, release, func(r Result) error {
 			o := operations[n]
@@ -109,8 +109,8 @@ func TestScriptIsStored(t *testing.T) {
 			}
 			defer view.Release()
 			m := o.Messages[0]
-			if r.Number != o.Number || r.Messages != len(o.Messages) || !bytes.Equal(view.Body, Body(m.BodyBytes, m.BodySeed)) {
-				return fmt.Errorf("operation %d: %+v with a body of %d bytes, want %d", o.Number, r, len(view.Body), m.BodyBytes)
+			if r.Number != o.Number || r.Messages != len(o.Messages) || !bytes.Equal(view.Body, generateBody(m.BodyBytes, m.BodySeed)) {
+				return fmt.Errorf("operation %d: got result %+v and a body of %d bytes, want %d bytes", o.Number, r, len(view.Body), m.BodyBytes)
 			}
 			return nil
 		})
@@ -121,12 +121,12 @@ func TestScriptIsStored(t *testing.T) {
 			t.Errorf("%s: %d results for %d operations", release, n, len(operations))
 		}
 		if files, _ := filepath.Glob(filepath.Join(dir, "commitlog", "*")); len(files) < 3 {
-			t.Errorf("%s: the script fills %d files of the log, want several", release, len(files))
+			t.Errorf("%s: the script fills %d commit log files, want at least 3", release, len(files))
 		}
 	}
 }
 
-func TestScriptRefusesWhatIsNone(t *testing.T) {
+func TestRead_RejectsInvalidScripts(t *testing.T) {
 	good := `{"kind":"script","seed":1,"operations":1}` + "\n"
 	for name, text := range map[string]string{
 		"nothing":   "",
@@ -135,10 +135,10 @@ func TestScriptRefusesWhatIsNone(t *testing.T) {
 		"release":   good + `{"kind":"put","n":0,"since":"v3","messages":[{}]}`,
 		"host":      good + `{"kind":"put","n":0,"since":"v4","messages":[{"bornHost":"0a:1"}]}`,
 		"empty":     good + `{"kind":"batch","n":0,"since":"v4","messages":[]}`,
-		"cut short": good,
+		"truncated": good,
 	} {
-		if _, err := Read(strings.NewReader(text)); !errors.Is(err, ErrScript) {
-			t.Errorf("%s: %v, want ErrScript", name, err)
+		if _, err := Read(strings.NewReader(text)); !errors.Is(err, errInvalidScript) {
+			t.Errorf("%s: got error %v, want errInvalidScript", name, err)
 		}
 	}
 }

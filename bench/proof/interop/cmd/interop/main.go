@@ -1,16 +1,16 @@
-// Interop is this store's side of the proof against RocketMQ; scripts/interop.sh runs
-// it, package bench/proof/interop describes its files.
+// Interop drives this engine in the compatibility tests against RocketMQ, which scripts/interop.sh
+// runs. Package bench/proof/interop documents the script and dump formats.
 //
-//	interop generate                          prints a script
-//	interop steps STEP…                       prints a script that fills and deletes topics
-//	interop apply SCRIPT DIR                  puts a script into a store, prints the results
-//	interop answers SCRIPT DIR                opens a store and prints all its answers
-//	interop acknowledged SCRIPT RESULTS ANSWERS   checks answers against acknowledged puts
-//	interop compare A B                       compares two files of answers
-//	interop bytes DIR DIR                     compares two stores of one script byte by byte
+//	interop generate                          print a script with every kind of message
+//	interop steps STEP…                       print a script that fills and deletes topics
+//	interop apply SCRIPT DIR                  run a script on a store and print the results
+//	interop dump SCRIPT DIR                   open a store and print its contents
+//	interop acknowledged SCRIPT RESULTS DUMP  check that a dump has every acknowledged message
+//	interop compare A B                       compare two dumps
+//	interop bytes DIR DIR                     compare two stores byte by byte
 //
-// Exit codes: 0 done; 1 a difference was found, or something failed; 2 the command line is
-// wrong.
+// The exit code is 0 on success, 1 if a difference was found or an error occurred, and 2 for an
+// invalid command line.
 package main
 
 import (
@@ -28,13 +28,13 @@ import (
 )
 
 type commandLine struct {
-	Generate     generate     `cmd:"" help:"Print a script: messages of every kind."`
+	Generate     generate     `cmd:"" help:"Print a script that puts every kind of message."`
 	Steps        steps        `cmd:"" help:"Print a script that fills and deletes topics."`
-	Apply        apply        `cmd:"" help:"Put a script into a store, new or old, and print the results."`
-	Answers      answers      `cmd:"" help:"Open a store and print all its answers. Opening recovers, so the directory changes."`
-	Acknowledged acknowledged `cmd:"" help:"Check answers against a script and the results of its puts."`
-	Compare      compare      `cmd:"" help:"Compare two files of answers."`
-	Bytes        storeBytes   `cmd:"" help:"Compare the records and units of two stores of the same script."`
+	Apply        apply        `cmd:"" help:"Run a script on a new or existing store and print the result of each put."`
+	Dump         dump         `cmd:"" help:"Open a store and print its contents as JSON lines. Opening runs recovery, which modifies the directory."`
+	Acknowledged acknowledged `cmd:"" help:"Check that a store dump contains every message that was acknowledged when a script ran."`
+	Compare      compare      `cmd:"" help:"Compare two store dumps line by line."`
+	Bytes        storeBytes   `cmd:"" help:"Compare the commit logs and consume queues of two stores that ran the same script, byte by byte."`
 }
 
 func main() {
@@ -51,22 +51,22 @@ func main() {
 
 type generate struct {
 	Seed        uint64 `default:"1"`
-	Operations  int    `default:"400" help:"Puts and batches."`
-	Extension   bool   `help:"Queues have extensions: RocketMQ's enableConsumeQueueExt."`
-	DelayLevels string `help:"Table of delays, RocketMQ's messageDelayLevel; the usual one if not given."`
-	NoRewritten bool   `help:"Leave delayed messages, and those for light queues, out: each store writes their properties in its own way."`
+	Operations  int    `default:"400" help:"Number of puts and batches in the script."`
+	Extension   bool   `help:"Enable consume queue extension files (RocketMQ's enableConsumeQueueExt)."`
+	DelayLevels string `help:"Delay levels, in the format of RocketMQ's messageDelayLevel. Default: RocketMQ's 18 levels."`
+	NoRewritten bool   `help:"Omit delayed messages and messages for light queues, whose properties each store encodes differently."`
 }
 
-// Run prints the script.
+// Run writes the generated script to standard output.
 func (c *generate) Run() error {
 	return interop.Generate(interop.Spec{Seed: c.Seed, Operations: c.Operations, NoRewritten: c.NoRewritten, Extension: c.Extension, DelayLevels: c.DelayLevels}).Write(os.Stdout)
 }
 
 type steps struct {
-	Steps []string `arg:"" help:"TOPIC/QUEUES/COUNT puts messages to the queues in turn; delete/TOPIC deletes a topic."`
+	Steps []string `arg:"" help:"TOPIC/QUEUES/COUNT puts COUNT messages, round-robin over QUEUES queues. delete/TOPIC deletes a topic."`
 }
 
-// Run prints the script.
+// Run writes the generated script to standard output.
 func (c *steps) Run() error {
 	script, err := interop.Steps(c.Steps...)
 	if err != nil {
@@ -75,7 +75,8 @@ func (c *steps) Run() error {
 	return script.Write(os.Stdout)
 }
 
-// A scriptFile is a script, whose head has the file sizes of the store.
+// scriptFile is the command-line argument for a script. The script's header also supplies the file
+// sizes of the store.
 type scriptFile struct {
 	Script *os.File `arg:""`
 }
@@ -88,15 +89,15 @@ func (f scriptFile) read() (*interop.Script, error) {
 	return s, nil
 }
 
-// A storeDir is a store and the release of RocketMQ that shares it.
+// storeDir holds the command-line arguments of the subcommands that open a store.
 type storeDir struct {
 	scriptFile `embed:""`
 	Dir        string          `arg:"" help:"Directory of the store."`
-	Release    interop.Release `default:"v5" enum:"v4,v5" help:"Generation of RocketMQ that must be able to read it."`
+	Release    interop.Release `default:"v5" enum:"v4,v5" help:"RocketMQ release that the store must be compatible with."`
 	Recycle    bool            `help:"Open the store with destroy=recycle."`
 }
 
-// open runs use on the store and closes it.
+// open reads the script, opens the store, calls use, and closes the store.
 func (d storeDir) open(use func(*interop.Script, *engine.Store) error) error {
 	script, err := d.read()
 	if err != nil {
@@ -106,7 +107,7 @@ func (d storeDir) open(use func(*interop.Script, *engine.Store) error) error {
 	if d.Recycle {
 		o.Destroy = "recycle"
 	}
-	s, err := engine.Open(d.Dir, script.Head.Options(o))
+	s, err := engine.Open(d.Dir, script.Header.Options(o))
 	if err != nil {
 		return err
 	}
@@ -115,10 +116,10 @@ func (d storeDir) open(use func(*interop.Script, *engine.Store) error) error {
 
 type apply struct {
 	storeDir `embed:""`
-	End      string `default:"close" enum:"close,kill" help:"close the store, or kill this process right after the last put."`
+	End      string `default:"close" enum:"close,kill" help:"How to finish: close shuts the store down cleanly; kill sends this process SIGKILL after the last put."`
 }
 
-// Run prints the result of each operation.
+// Run applies the script to the store and prints the result of each put.
 func (c *apply) Run() error {
 	return c.open(func(script *interop.Script, s *engine.Store) error {
 		out := bufio.NewWriter(os.Stdout)
@@ -134,54 +135,56 @@ func (c *apply) Run() error {
 	})
 }
 
-type answers struct {
+type dump struct {
 	storeDir `embed:""`
 }
 
-// Run prints the answers.
-func (c *answers) Run() error {
-	return c.open(func(_ *interop.Script, s *engine.Store) error { return interop.WriteAnswers(s, c.Release, os.Stdout) })
+// Run writes a dump of the store to standard output.
+func (c *dump) Run() error {
+	return c.open(func(_ *interop.Script, s *engine.Store) error { return interop.WriteDump(s, c.Release, os.Stdout) })
 }
 
 type acknowledged struct {
 	scriptFile `embed:""`
-	Results    *os.File `arg:"" help:"What apply, or RocketMQ's side, printed for the script."`
-	Answers    *os.File `arg:"" help:"What answers, or RocketMQ's side, printed afterwards."`
+	Results    *os.File `arg:"" help:"File with the put results that 'interop apply' or the Java program printed for the script."`
+	Dump       *os.File `arg:"" help:"File with a dump of the store, taken after the script ran."`
 }
 
-// Run prints the number of messages that are there as they were put.
+// Run checks the acknowledged messages and prints their number. scripts/interop.sh parses the
+// number at the start of the line.
 func (c *acknowledged) Run() error {
 	script, err := c.read()
 	if err != nil {
 		return err
 	}
-	n, err := interop.CheckAcknowledged(script, bufio.NewReader(c.Results), c.Answers)
+	n, err := interop.CheckAcknowledged(script, bufio.NewReader(c.Results), c.Dump)
 	if err != nil {
 		return err
 	}
-	fmt.Printf("%d messages are there as they were put\n", n)
+	fmt.Printf("%d acknowledged messages are intact\n", n)
 	return nil
 }
 
 type compare struct {
-	A, B    *os.File        `arg:"" help:"What answers, or RocketMQ's side, printed."`
-	Release interop.Release `default:"v5" enum:"v4,v5" help:"For v4, units of delayed messages without a delivery time are accepted: 4.9 writes them when it recovers."`
+	A, B    *os.File        `arg:"" help:"File with a store dump from 'interop dump' or the Java program."`
+	Release interop.Release `default:"v5" enum:"v4,v5" help:"RocketMQ release. With v4, queue entries of delayed messages may have no delivery time, because RocketMQ 4.9 omits it during crash recovery."`
 }
 
-// Run prints how many lines are the same.
+// Run compares two dumps and prints the number of matching lines. scripts/interop.sh parses the
+// number at the start of the first line and repeats the second line.
 func (c *compare) Run() error {
-	result, err := interop.CompareAnswers(c.A, c.B, c.Release)
+	result, err := interop.CompareDumps(c.A, c.B, c.Release)
 	switch {
 	case err != nil:
 		return err
 	case result.First != nil:
 		return errors.New(result.First.String(c.A.Name(), c.B.Name()))
 	case result.Lines == 0:
-		return fmt.Errorf("compare %s and %s: both are empty", c.A.Name(), c.B.Name())
+		return fmt.Errorf("compare %s and %s: both dumps are empty", c.A.Name(), c.B.Name())
 	}
-	fmt.Printf("%d lines are the same\n", result.Lines)
+	fmt.Printf("%d lines match\n", result.Lines)
 	if result.Untimed > 0 {
-		fmt.Printf("%d units of delayed messages have no delivery time on one side\n", result.Untimed)
+		fmt.Printf("%d queue entries of delayed messages have a delivery time in only one dump\n", result.Untimed)
 	}
 	return nil
 }
@@ -190,14 +193,15 @@ type storeBytes struct {
 	A, B string `arg:"" help:"Directory of a store."`
 }
 
-// Run prints the differences that a script cannot prevent; any other one is an error.
+// Run compares two stores byte by byte and prints the expected differences. Any other difference is
+// an error.
 func (c *storeBytes) Run() error {
 	result, err := interop.CompareBytes(c.A, c.B)
 	if err != nil {
 		return err
 	}
 	if result.Records == 0 {
-		return fmt.Errorf("compare %s and %s: no records", c.A, c.B)
+		return fmt.Errorf("compare %s and %s: both commit logs are empty", c.A, c.B)
 	}
 	fmt.Print(result)
 	return nil

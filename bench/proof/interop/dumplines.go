@@ -1,7 +1,8 @@
 package interop
 
-// The lines. Fields stand in the order in which they are written; offsets and
-// sizes are bytes, times epoch milliseconds.
+// These types are the JSON lines of a store dump. Dumps are compared as text, so the field order
+// must match the Java program's. Log offsets and sizes are in bytes, and times are Unix
+// milliseconds.
 type (
 	logLine struct {
 		Kind string `json:"kind"`
@@ -31,21 +32,21 @@ type (
 		SHA256         string            `json:"sha256"`
 	}
 
-	// queueHead begins each line about a queue.
-	queueHead struct {
+	// queueHeader holds the leading fields of every dump line that describes a queue.
+	queueHeader struct {
 		Kind    string `json:"kind"`
 		Topic   string `json:"topic"`
 		QueueID int32  `json:"queueId"`
 	}
 
 	queueLine struct {
-		queueHead
+		queueHeader
 		Min int64 `json:"min"`
 		Max int64 `json:"max"`
 	}
 
 	messageLine struct {
-		queueHead
+		queueHeader
 		At       int64  `json:"at"`
 		Offset   int64  `json:"offset"`
 		Size     int32  `json:"size"`
@@ -54,14 +55,14 @@ type (
 	}
 
 	getLine struct {
-		queueHead
+		queueHeader
 		At     int64  `json:"at"`
 		Status string `json:"status"`
 		Next   int64  `json:"next"`
 	}
 
 	timeLine struct {
-		queueHead
+		queueHeader
 		Ms    int64 `json:"ms"`
 		Lower int64 `json:"lower"`
 		Upper int64 `json:"upper"`

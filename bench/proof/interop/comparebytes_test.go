@@ -8,30 +8,30 @@ import (
 	"testing"
 )
 
-func TestStoresOfOneScriptAreIdentical(t *testing.T) {
+func TestCompareBytes_AcceptsStoresFromSameScript(t *testing.T) {
 	script := Generate(Spec{Seed: 9, Operations: 300})
-	one, _ := written(t, script)
-	other, _ := written(t, script)
+	one, _ := writeStore(t, script)
+	other, _ := writeStore(t, script)
 	r, err := CompareBytes(one, other)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if r.Records < 300 || r.Blanks < 2 || r.Queues < 6 || r.Entries < 200 || r.DelayedTagsCodes == 0 {
-		t.Errorf("%+v: want all of the script, and delayed messages", r)
+		t.Errorf("got %+v, want the whole script to be compared, including delayed messages", r)
 	}
-	if r.RewrittenProperties+r.Sizes+r.PhysicalOffsets+r.BlankPlaces > 0 {
-		t.Errorf("%+v: want nothing but clocks to differ", r)
+	if r.RewrittenProperties+r.Sizes+r.PhysicalOffsets+r.BlankOffsets > 0 {
+		t.Errorf("got %+v, want only timestamps to differ", r)
 	}
-	if text := r.String(); !strings.Contains(text, "store timestamp") || strings.Contains(text, "place of a blank") {
-		t.Errorf("got %q, want what differs and nothing else", text)
+	if text := r.String(); !strings.Contains(text, "store timestamp") || strings.Contains(text, "offset of a blank record") {
+		t.Errorf("got summary %q, want it to list only the differences that occurred", text)
 	}
 }
 
-// One byte that is not as it was is found, wherever it is.
-func TestOneByteIsFound(t *testing.T) {
+// A single flipped bit is detected in message records, blank records and queue entries.
+func TestCompareBytes_DetectsFlippedBit(t *testing.T) {
 	script := Generate(Spec{Seed: 9, Operations: 300, NoRewritten: true})
-	whole, _ := written(t, script)
-	c, err := readContents(whole)
+	original, _ := writeStore(t, script)
+	c, err := readContents(original)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,9 +47,9 @@ func TestOneByteIsFound(t *testing.T) {
 		"blank filler": {"commitlog/00000000000000000000", 64<<10 - 1},
 		"tags code":    {"consumequeue/AaTopic/0/00000000000000000000", 19},
 		"offset":       {"consumequeue/AaTopic/0/00000000000000000000", 20 + 6},
-		"unit size":    {"consumequeue/AaTopic/0/00000000000000000000", 20 + 11},
+		"entry size":   {"consumequeue/AaTopic/0/00000000000000000000", 20 + 11},
 	} {
-		other, _ := written(t, script)
+		other, _ := writeStore(t, script)
 		path := filepath.Join(other, filepath.FromSlash(c.file))
 		b, err := os.ReadFile(path)
 		if err != nil {
@@ -59,8 +59,8 @@ func TestOneByteIsFound(t *testing.T) {
 		if err := os.WriteFile(path, b, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := CompareBytes(whole, other); !errors.Is(err, ErrDiffers) {
-			t.Errorf("%s: %v, want ErrDiffers", name, err)
+		if _, err := CompareBytes(original, other); !errors.Is(err, errDiffers) {
+			t.Errorf("%s: got error %v, want errDiffers", name, err)
 		}
 	}
 }

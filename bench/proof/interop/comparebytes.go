@@ -1,0 +1,208 @@
+package interop
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"commitlab/engine/message"
+)
+
+// errDiffers means that two stores differ in bytes that the script fully determines.
+var errDiffers = errors.New("the stores differ")
+
+// A BytesComparison is the result of CompareBytes. It counts the items compared and the expected
+// differences, which are those in values that a script does not control.
+type BytesComparison struct {
+	Records, Blanks, Queues, Entries int
+
+	StoreTimestamps     int // records with different store times
+	RewrittenProperties int // records with equal properties that are encoded differently
+	Sizes               int // records whose size differs because of that encoding
+	PhysicalOffsets     int // records and queue entries shifted by an earlier size difference
+	BlankOffsets        int // blank records shifted by an earlier size difference
+	DelayedTagsCodes    int // queue entries with different delivery times
+}
+
+// CompareBytes compares the commit logs and consume queues of two store directories that were
+// written from the same script. It returns an error that shows both sides of the first unexpected
+// difference.
+func CompareBytes(a, b string) (BytesComparison, error) {
+	left, errA := readContents(a)
+	right, errB := readContents(b)
+	if err := errors.Join(errA, errB); err != nil {
+		return BytesComparison{}, err
+	}
+	c := comparison{a: left, b: right}
+	for _, compare := range []func() error{c.log, c.blanks, c.queues} {
+		if err := compare(); err != nil {
+			return c.BytesComparison, err
+		}
+	}
+	return c.BytesComparison, nil
+}
+
+// A comparison holds the state of one call to CompareBytes.
+type comparison struct {
+	BytesComparison
+	a, b *contents
+}
+
+func (c *comparison) log() error {
+	if len(c.a.records) != len(c.b.records) {
+		return fmt.Errorf("%w: %d records in %s, %d in %s", errDiffers, len(c.a.records), c.a.dir, len(c.b.records), c.b.dir)
+	}
+	for i := range c.a.records {
+		c.Records++
+		x, y := &c.a.records[i], &c.b.records[i]
+		if err := c.record(x, y); err != nil {
+			return fmt.Errorf("record %d, at offset %d in %s and %d in %s: %w", i, x.offset, c.a.dir, y.offset, c.b.dir, err)
+		}
+	}
+	return nil
+}
+
+// blanks compares the blank records that pad the ends of commit log files. Their offsets may differ
+// only if some message records differ in size.
+func (c *comparison) blanks() error {
+	c.Blanks = len(c.a.blanks)
+	if len(c.a.blanks) != len(c.b.blanks) && c.Sizes == 0 {
+		return fmt.Errorf("%w: %d blank records in %s, %d in %s", errDiffers, len(c.a.blanks), c.a.dir, len(c.b.blanks), c.b.dir)
+	}
+	for i := range min(len(c.a.blanks), len(c.b.blanks)) {
+		x, y := &c.a.blanks[i], &c.b.blanks[i]
+		switch {
+		case x.offset != y.offset && c.Sizes > 0:
+			c.BlankOffsets++
+		case x.offset != y.offset:
+			return fmt.Errorf("blank record %d: %w: offsets %d and %d", i, errDiffers, x.offset, y.offset)
+		case !bytes.Equal(x.bytes, y.bytes):
+			return fmt.Errorf("blank record at offset %d: %w: % x and % x", x.offset, errDiffers, x.bytes[:message.BlankBytes], y.bytes[:message.BlankBytes])
+		}
+	}
+	return nil
+}
+
+// Byte positions of fields in a commit log record. Package message documents the layout.
+const (
+	physicalOffsetAt = 28
+	bornHostAt       = 48
+)
+
+// masked returns a copy of the record's bytes without the fields that may differ between stores. It
+// zeroes the store timestamp, and the physical offset if that is correct. If properties is true, it
+// also drops the properties and zeroes the record size.
+func (r *record) masked(properties bool) []byte {
+	b := bytes.Clone(r.bytes)
+	storeTimestampAt := bornHostAt + 4 + 4
+	if r.SysFlag&message.FlagBornHostV6 != 0 {
+		storeTimestampAt = bornHostAt + 16 + 4
+	}
+	clear(b[storeTimestampAt:][:8])
+	if r.PhysicalOffset == r.offset {
+		clear(b[physicalOffsetAt:][:8])
+	}
+	if properties {
+		clear(b[:4])
+		b = b[:len(b)-len(r.Properties)-2]
+	}
+	return b
+}
+
+// record compares two commit log records. The encoding of their properties may differ only for
+// delayed messages and messages in light queues. Their physical offsets may differ only if an
+// earlier pair of records differed in size.
+func (c *comparison) record(x, y *record) error {
+	_, light := x.Properties.Get(message.PropertyLightQueues)
+	rewritten := (light || string(x.Topic) == message.ScheduleTopic) && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
+	a, b := x.masked(rewritten), y.masked(rewritten)
+	if !bytes.Equal(a, b) || x.PhysicalOffset != y.PhysicalOffset && c.Sizes == 0 {
+		at := 0
+		for at < min(len(a), len(b))-1 && a[at] == b[at] {
+			at++
+		}
+		return fmt.Errorf("%w starting at byte %d of the record (physical offsets %d and %d): % .32x and % .32x", errDiffers, at, x.PhysicalOffset, y.PhysicalOffset, a[at:], b[at:])
+	}
+	count := func(n *int, differs bool) {
+		if differs {
+			*n++
+		}
+	}
+	count(&c.StoreTimestamps, x.StoreTimestamp != y.StoreTimestamp)
+	count(&c.PhysicalOffsets, x.PhysicalOffset != y.PhysicalOffset)
+	count(&c.RewrittenProperties, !bytes.Equal(x.Properties, y.Properties))
+	count(&c.Sizes, x.Size != y.Size)
+	return nil
+}
+
+func (c *comparison) queues() error {
+	names := slices.Sorted(maps.Keys(c.a.queues))
+	if others := slices.Sorted(maps.Keys(c.b.queues)); !slices.Equal(names, others) {
+		return fmt.Errorf("%w: queues %q in %s, %q in %s", errDiffers, names, c.a.dir, others, c.b.dir)
+	}
+	for _, name := range names {
+		c.Queues++
+		x, y := c.a.queues[name], c.b.queues[name]
+		if len(x) != len(y) {
+			return fmt.Errorf("queue %s: %w: %d entries in %s, %d in %s", name, errDiffers, len(x), c.a.dir, len(y), c.b.dir)
+		}
+		for i := range x {
+			c.Entries++
+			if err := c.entry(x[i], y[i]); err != nil {
+				return fmt.Errorf("entry %d of queue %s: %w", i, name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// entry compares the two stores' queue entries at one queue offset. Each must point to the same
+// message in its own commit log.
+func (c *comparison) entry(x, y queueEntry) error {
+	i, okX := c.a.at[x.PhysicalOffset]
+	j, okY := c.b.at[y.PhysicalOffset]
+	if !okX || !okY || i != j {
+		return fmt.Errorf("%w: one entry points to offset %d (record %d), the other to offset %d (record %d)", errDiffers, x.PhysicalOffset, i, y.PhysicalOffset, j)
+	}
+	left, right := &c.a.records[i], &c.b.records[j]
+	if int(x.Size) != left.Size || int(y.Size) != right.Size {
+		return fmt.Errorf("%w: the entries give sizes %d and %d for records of %d and %d bytes", errDiffers, x.Size, y.Size, left.Size, right.Size)
+	}
+	if x.PhysicalOffset != y.PhysicalOffset {
+		c.PhysicalOffsets++
+	}
+	if x.TagsCode == y.TagsCode {
+		return nil
+	}
+	delay, other := x.TagsCode-left.StoreTimestamp, y.TagsCode-right.StoreTimestamp
+	if string(left.Topic) != message.ScheduleTopic || delay != other {
+		return fmt.Errorf("%w: tags codes %#x and %#x", errDiffers, uint64(x.TagsCode), uint64(y.TagsCode))
+	}
+	c.DelayedTagsCodes++
+	return nil
+}
+
+// String returns a summary of the items compared, followed by one line per kind of expected
+// difference.
+func (r BytesComparison) String() string {
+	s := fmt.Sprintf("%d records, %d blank records and %d entries in %d queues are identical, apart from these expected differences:\n",
+		r.Records, r.Blanks, r.Entries, r.Queues)
+	for _, l := range []struct {
+		count     int
+		what, why string
+	}{
+		{r.StoreTimestamps, "store timestamp", "each store reads its own clock"},
+		{r.RewrittenProperties, "encoding of properties", "re-encoded from a map, which changes order, empty values and the last separator"},
+		{r.Sizes, "record size", "the re-encoded properties differ in length"},
+		{r.PhysicalOffsets, "physical offset", "an earlier record differs in size"},
+		{r.BlankOffsets, "offset of a blank record", "an earlier record differs in size"},
+		{r.DelayedTagsCodes, "tags code of delayed messages", "it holds the delivery time, which depends on the store's clock"},
+	} {
+		if l.count > 0 {
+			s += fmt.Sprintf("  %6d  %-31s %s\n", l.count, l.what, l.why)
+		}
+	}
+	return s
+}
