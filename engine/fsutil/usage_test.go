@@ -98,7 +98,8 @@ func TestAllocated_CountsBlocksAndSkipsHoles(t *testing.T) {
 	if _, err := f.Write(make([]byte, 1<<20)); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(f.Truncate(1<<30), f.Sync()); err != nil { // blocks are allocated at write-back
+	// Blocks are allocated at write-back.
+	if err := errors.Join(f.Truncate(1<<30), f.Sync()); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := Allocated(dir); err != nil || got < 1<<20 || got > 2<<20 {

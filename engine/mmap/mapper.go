@@ -78,9 +78,9 @@ type Region interface {
 	// a page, for example because the file has a hole and the disk is full.
 	Populate(off, n int64, m PopulateMode) error
 
-	// Lock locks the pages of [off,off+n) in memory with mlock. The kernel still writes locked pages
-	// back, and the next write to such a page still causes a minor fault. The error includes the
-	// value of RLIMIT_MEMLOCK, which is the usual cause of failure.
+	// Lock locks the pages of [off,off+n) in memory with mlock. The kernel still writes locked
+	// pages back, and the next write to such a page still causes a minor fault. The error includes
+	// the value of RLIMIT_MEMLOCK, which is the usual cause of failure.
 	Lock(off, n int64) error
 
 	// Unlock unlocks pages locked by Lock. Unmap and ReplaceWithZeros also unlock them.

@@ -47,7 +47,8 @@ func TestGroup_GivesEachWaiterItsFullTimeout(t *testing.T) {
 		const timeout = 5 * time.Second
 		g := new(group)
 		var members sync.WaitGroup
-		for _, want := range []error{ErrFlushTimeout, ErrFlushTimeout, nil} { // they join after 0, 3 and 6 s
+		// The members join after 0, 3 and 6 s.
+		for _, want := range []error{ErrFlushTimeout, ErrFlushTimeout, nil} {
 			members.Go(func() {
 				start := time.Now()
 				err := g.join(timeout).wait(timeout)

@@ -49,7 +49,8 @@ func TestQueueMap_AllocatesOnlyForNewQueues(t *testing.T) {
 			}
 		}
 	}
-	if n := testing.AllocsPerRun(10, all); n != 0 || len(m.all) != 1000 { // the first call does not count
+	// The first call does not count.
+	if n := testing.AllocsPerRun(10, all); n != 0 || len(m.all) != 1000 {
 		t.Errorf("%v allocations, %d queues", n, len(m.all))
 	}
 }

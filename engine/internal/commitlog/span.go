@@ -48,7 +48,8 @@ func (r *Run) Add(rec *message.Record, light bool) {
 	}
 	for place := range rec.LightPositions() {
 		one := Span{Next: place.QueueOffset + 1}
-		if message.UsesLightQueues(rec.Topic) { // otherwise the offset may be that of an earlier put
+		// In other records, the light queue offset may come from an earlier put.
+		if message.UsesLightQueues(rec.Topic) {
 			one.From, one.To, one.FromZero = rec.PhysicalOffset, r.To, place.QueueOffset == 0
 		}
 		span := r.Queues.OfBytes(place.Topic, place.QueueID)

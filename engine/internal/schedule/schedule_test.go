@@ -107,7 +107,8 @@ func TestNew_ClampsOffsetsToTheQueue(t *testing.T) {
 		first:   map[int]int64{1: 1},
 		entries: map[int][]Entry{1: {{10, 2000}, {11, 2000}}, 2: {{20, 2000}}},
 	}
-	s := New(fakeStore, levels, map[int]int64{1: 0, 2: 77}, nil) // deleted by retention; log was truncated
+	// Retention deleted the saved entry of level 1, and truncation that of level 2.
+	s := New(fakeStore, levels, map[int]int64{1: 0, 2: 77}, nil)
 	step(t, s, at(3000), 1)
 	if want := []int64{11}; !slices.Equal(fakeStore.delivered, want) {
 		t.Fatalf("delivered %v, want %v", fakeStore.delivered, want)

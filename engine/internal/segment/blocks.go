@@ -31,7 +31,8 @@ func (f *File) AllocateTo(end int64) error {
 }
 
 func (f *File) reserveBlocks(end int64) error {
-	if err := f.CheckLength(); err != nil { // fallocate would re-extend a truncated file and hide the loss
+	// Check first, because fallocate would extend a truncated file and hide the loss.
+	if err := f.CheckLength(); err != nil {
 		return err
 	}
 	to := f.opt.blocks(end + min(end, maxAheadBytes))

@@ -20,7 +20,8 @@ func (f *File) withFile(do func(*os.File) error) error { return f.withFileAs(os.
 // withFileAs is like withFile, but opens the file with the given flags if it must be opened.
 func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 	if file := f.file.Load(); file != nil {
-		if err := do(file); !errors.Is(err, os.ErrClosed) { // the descriptor may just have been closed
+		// If closeDescriptor ran concurrently, fall through and reopen the file.
+		if err := do(file); !errors.Is(err, os.ErrClosed) {
 			return err
 		}
 	}

@@ -25,7 +25,8 @@ const Never = time.Duration(math.MaxInt64)
 func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error) {
 	e := &f.teardown
 	e.mu.Lock()
-	if first := e.begin(now); first && e.state == unnamed || e.state == serving { // unnamed if readers still hold it after Shutdown
+	// The state is unnamed if readers still hold the file after Shutdown.
+	if first := e.begin(now); first && e.state == unnamed || e.state == serving {
 		e.state = retired
 	} else if now.Sub(e.destroyedAt) >= grace {
 		e.overdue = true

@@ -121,7 +121,8 @@ func TestDestroy_NeverUnmapsAHeldFile(t *testing.T) {
 			t.Error("the view is not marked as revoked")
 		}
 		var sum int
-		for _, b := range views[i].Bytes() { // must not fault; the simulated mapping may show old bytes or zeros
+		// Reading must not fault. The simulated mapping may show old bytes or zeros.
+		for _, b := range views[i].Bytes() {
 			sum += int(b)
 		}
 		if sum != 0 && sum != 7000 {

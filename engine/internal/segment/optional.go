@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// OptionalCalls records the outcomes of system calls that improve performance but are not required, such
-// as mlock, madvise and fallocate. It logs a warning the first time that each call fails and only
-// counts later failures. The zero value records outcomes without logging.
+// OptionalCalls records the outcomes of system calls that improve performance but are not required,
+// such as mlock, madvise and fallocate. It logs a warning the first time that each call fails and
+// only counts later failures. The zero value records outcomes without logging.
 type OptionalCalls struct {
 	logger *slog.Logger
 

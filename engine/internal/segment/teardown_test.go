@@ -55,8 +55,9 @@ func TestTeardown_IsSafeAndTerminates(t *testing.T) {
 func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 	for _, c := range []struct {
 		name, script, states string
-		left                 string // directories that still contain the file at the end: log, recycle
-		failed               bool   // the last Destroy returns an error
+		// left lists the directories that still contain the file at the end: log, recycle.
+		left   string
+		failed bool // the last Destroy returns an error
 	}{
 		{"no reader", "destroy destroy", "closed closed", "", false},
 		{"the name cannot be removed", "fail:remove destroy destroy", "retired closed", "", false},

@@ -129,7 +129,8 @@ func (f *follower) Step(time.Time) (int, error) {
 func TestLoop_PollsAfterWork(t *testing.T) {
 	f := &follower{}
 	New(f, Options{Interval: 8 * time.Microsecond, Nap: time.Microsecond}).work()
-	if f.steps != 9 { // 3; 4 and 5 after naps of 1 and 2 µs; 6; 7, 8 and 9 after naps of 1, 2 and 4 µs
+	// Steps 4 and 5 follow naps of 1 and 2 µs; steps 7, 8 and 9 follow naps of 1, 2 and 4 µs.
+	if f.steps != 9 {
 		t.Errorf("%d steps, want 9", f.steps)
 	}
 	if New(f, Options{Interval: 8 * time.Microsecond, Nap: time.Microsecond}).work(); f.steps != 10 {
