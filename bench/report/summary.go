@@ -1,8 +1,6 @@
 package report
 
 import (
-	"strings"
-
 	"commitlab/bench/compare"
 )
 
@@ -39,7 +37,7 @@ func (r *Report) summary(g *group) summary {
 // summaryLine turns a conclusion into a sentence, followed by the values that support it.
 func (g *group) summaryLine(c compare.Conclusion) summaryLine {
 	out := summaryLine{Colour: g.styles[c.Configuration], Configuration: c.Configuration}
-	details := []string{strings.TrimSpace(metricText(c.Metric) + " " + measuredText(c.Comparison))}
+	details := []string{joinNonEmpty([]string{metricText(c.Metric), measuredText(c.Comparison)}, ", ")}
 	switch c.Verdict {
 	case compare.Better:
 		out.Mark, out.Claim = "better", "is better than "+c.Base
