@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// With RocketMQ's duplicationEnable readers see messages up to the confirm offset, which is in
-// the checkpoint. Goal: that holds across a clean end, a kill and a lost queue, under each
-// rule of recovery; the messages beyond have their places in log and queue, and are found once
-// they are confirmed, or when the option is off again.
-func TestReadersSeeWhatIsConfirmed(t *testing.T) {
+// As with RocketMQ's duplicationEnable, readers see messages only up to the confirm offset, which
+// is saved in the checkpoint. This holds after a clean shutdown, a kill and a lost queue, under
+// every recovery rule. Unconfirmed messages keep their log and queue offsets, and become visible
+// when they are confirmed or the option is turned off.
+func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst, RecoverRocketMQ, RecoverRocketMQ5} {
 		for _, end := range []string{"closed", "killed", "queues lost"} {
 			t.Run(string(rule)+" "+end, func(t *testing.T) {
@@ -45,7 +45,7 @@ func TestReadersSeeWhatIsConfirmed(t *testing.T) {
 				}
 				putSome()
 				s.Confirm(all[2].End())
-				s.Confirm(all[0].End()) // takes nothing back
+				s.Confirm(all[0].End()) // a lower offset has no effect
 				check(3)
 				dir := string(s.dir)
 				if end == "killed" {
@@ -78,8 +78,9 @@ func TestReadersSeeWhatIsConfirmed(t *testing.T) {
 	}
 }
 
-// A copy may end within a message. That one waits, and is no error.
-func TestAMessageThatIsConfirmedInPartWaits(t *testing.T) {
+// A replica may end in the middle of a message. That message stays unconfirmed, which is not an
+// error.
+func TestConfirm_HidesAPartlyConfirmedMessage(t *testing.T) {
 	o := small(Options{Replicated: true})
 	s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
 	first, second := put(t, s, newMessage("t", 0, "first")), put(t, s, newMessage("t", 0, "second"))
@@ -102,9 +103,9 @@ func TestAMessageThatIsConfirmedInPartWaits(t *testing.T) {
 	}
 }
 
-// A start after an orderly end verifies the last files of the log only. Goal: what waits in
-// those before them gets its place in the queue all the same.
-func TestMessagesOfManyFilesAreFoundOnceConfirmed(t *testing.T) {
+// After a clean shutdown Open verifies only the last log files. Unconfirmed messages in earlier
+// files must still reach their queues once they are confirmed.
+func TestConfirm_DispatchesMessagesOfOlderFiles(t *testing.T) {
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverRocketMQ, RecoverRocketMQ5} {
 		o := small(Options{Replicated: true, CommitLogFileBytes: fileBytes, RecoverFrom: rule})
 		s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
@@ -117,7 +118,7 @@ func TestMessagesOfManyFilesAreFoundOnceConfirmed(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		s = openUnaudited(t, string(s.dir), o, "its audit would have to confirm")
+		s = openUnaudited(t, string(s.dir), o, "the audit does not confirm messages")
 		s.Confirm(last.End())
 		dispatched(t, s)
 		if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
@@ -127,13 +128,13 @@ func TestMessagesOfManyFilesAreFoundOnceConfirmed(t *testing.T) {
 	}
 }
 
-// While messages from before the start wait to be confirmed, a queue that cannot be written
-// holds up no other, and one that lost units gets them back.
-func TestQueuesAreSetAsideWhileMessagesWait(t *testing.T) {
+// While messages from before Open are unconfirmed, a queue that cannot be written blocks no other
+// queue, and a queue with lost entries is repaired.
+func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
 	o := small(Options{Replicated: true})
 	s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
 	var want []string
-	for i := range 150 { // a file holds 100
+	for i := range 150 { // a queue file holds 100 entries
 		want = append(want, body(i))
 		s.Confirm(put(t, s, newMessage("t", 0, body(i))).End())
 	}
@@ -142,10 +143,10 @@ func TestQueuesAreSetAsideWhileMessagesWait(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	remove(t, s.dir.Index()) // so that the log is dispatched from its begin, but not into queues
+	remove(t, s.dir.Index()) // forces dispatch from the start of the log, for the index only
 	loseEntries(t, string(s.dir), "t", 20, 10)
-	s = openUnaudited(t, string(s.dir), o, "its audit would have to confirm")
-	eventually(t, "the lost units are restored", func() bool {
+	s = openUnaudited(t, string(s.dir), o, "the audit does not confirm messages")
+	eventually(t, "the lost entries are restored", func() bool {
 		r, err := tryGet(s, "t", 0, 20, 10, nil)
 		r.Release()
 		return err == nil
@@ -161,7 +162,7 @@ func TestQueuesAreSetAsideWhileMessagesWait(t *testing.T) {
 	eventually(t, "the other queue has its message", func() bool { return len(bodies(t, s, "free", 0)) == 1 })
 	stopService(s, "dispatch")
 	remove(t, obstacle)
-	if _, err := s.dispatch.Step(time.Now().Add(time.Second)); err != nil { // when the retry is due
+	if _, err := s.dispatch.Step(time.Now().Add(time.Second)); err != nil { // a time at which the retry is due
 		t.Fatal(err)
 	}
 	eventually(t, "the queue has its message", func() bool { return len(bodies(t, s, "blocked", 0)) == 1 })

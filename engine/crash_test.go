@@ -17,8 +17,8 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// afterPowerCut opens what a power cut now would leave of s and returns it. The
-// checkpoint is the worst that can be: it knows of everything durable.
+// afterPowerCut simulates a power cut on s and opens the remaining files. It uses the least
+// favorable checkpoint, which covers everything that is durable.
 func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	t.Helper()
 	clone := filepath.Join(scratch(t), "clone")
@@ -26,8 +26,8 @@ func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	if err := m.CrashClone(string(s.dir), clone, rng); err != nil {
 		t.Fatal(err)
 	}
-	if marked(string(s.dir)) && !marked(clone) {
-		t.Error("the power cut took the marker of recycled files: RocketMQ would replay their old records")
+	if hasRecycleMarker(string(s.dir)) && !hasRecycleMarker(clone) {
+		t.Error("the recycle marker was lost in the power cut, so RocketMQ would replay old records")
 	}
 	file, c, err := storedir.Layout(clone).OpenCheckpoint()
 	if err == nil {
@@ -46,8 +46,7 @@ func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	return again
 }
 
-// mustKeep demands that got begins with the first durable records of put and
-// holds nothing that was not put.
+// mustKeep checks that got is a prefix of put and has at least durable records.
 func mustKeep(t testing.TB, got, put []stored, durable int) {
 	t.Helper()
 	if len(got) < durable {
@@ -62,11 +61,10 @@ func mustKeep(t testing.TB, got, put []stored, durable int) {
 	}
 }
 
-// Goal: with flush sync what was acknowledged survives a power cut; what was
-// not is there whole or not at all, and never something else. Method: puts that
-// wait mixed with puts that do not, a power cut that keeps any subset of the
-// sectors, lengths and names that were not synced.
-func TestPowerCutKeepsAcknowledgedMessages(t *testing.T) {
+// With FlushSync, every acknowledged message survives a power cut. Any other message is either
+// intact or absent. The test mixes waiting and non-waiting puts, and the power cut keeps a random
+// subset of the unsynced sectors, file lengths and file names.
+func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, crc := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s appendCRC=%v", path, crc), func(t *testing.T) {
@@ -87,7 +85,7 @@ func TestPowerCutKeepsAcknowledgedMessages(t *testing.T) {
 						if wait {
 							msg.Properties = nil
 						}
-						if rng.IntN(2) == 0 { // long enough to fill sectors of their own
+						if rng.IntN(2) == 0 { // long enough to fill whole sectors
 							msg.Properties = append(msg.Properties, "KEYS\x01"+strings.Repeat("k", 1200)+"\x02"...)
 						}
 						r := asStored(msg, put(t, s, msg))
@@ -117,9 +115,9 @@ func TestPowerCutKeepsAcknowledgedMessages(t *testing.T) {
 	}
 }
 
-// The same with many writers and everything in the background, and a power cut
-// in the middle of it.
-func TestPowerCutUnderLoadKeepsAcknowledgedMessages(t *testing.T) {
+// Acknowledged messages also survive a power cut while many writers and all background services are
+// running.
+func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
@@ -170,16 +168,16 @@ func TestPowerCutUnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 					delete(want, r.offset)
 				}
 				if len(want) > 0 {
-					t.Errorf("%d durable messages are gone", len(want))
+					t.Errorf("%d durable messages were lost", len(want))
 				}
 			})
 		}
 	}
 }
 
-// With flush async, the power cut takes only what is behind the last sync, and
-// the store opens whatever is left of that.
-func TestPowerCutTakesOnlyTheUnsyncedWindow(t *testing.T) {
+// With FlushAsync, a power cut loses only messages put after the last sync, and the store opens
+// whatever remains of them.
+func TestPowerCut_LosesOnlyUnsyncedMessages(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			for seed := range uint64(cases(25)) {
@@ -210,9 +208,9 @@ func TestPowerCutTakesOnlyTheUnsyncedWindow(t *testing.T) {
 				}
 				again := afterPowerCut(t, m, s, rng)
 				mustKeep(t, scan(t, again), all, durable)
-				// What follows must be as good as in a new store.
+				// The recovered store must accept messages like a new one.
 				if p := put(t, again, newMessage("t", 0, "next")); p.QueueOffset < int64(durable) {
-					t.Fatalf("queue offset %d is given twice", p.QueueOffset)
+					t.Fatalf("queue offset %d was assigned twice", p.QueueOffset)
 				}
 				again.Close()
 				s.Close()
@@ -221,12 +219,10 @@ func TestPowerCutTakesOnlyTheUnsyncedWindow(t *testing.T) {
 	}
 }
 
-// Goal: there is no moment, from creation to Close and in recovery itself, at
-// which a power cut loses an acknowledged message or leaves a directory that
-// does not open. Method: one script is run again and again, and the power goes
-// off at the first, second, third … call that reaches the disk; what is left is
-// opened, and there the power goes off in the same way.
-func TestPowerCutAtEveryCall(t *testing.T) {
+// A power cut at any moment from creation to Close, or during recovery, loses no acknowledged
+// message and leaves a directory that opens. The test repeats one script and cuts the power at the
+// first, second, third and every later disk call. It then interrupts the recovery in the same way.
+func TestPowerCut_IsSafeAtEveryDiskCall(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			cut := 1
@@ -239,8 +235,8 @@ func TestPowerCutAtEveryCall(t *testing.T) {
 	}
 }
 
-// powerCutAt runs the script with the power off from one call on, and reports
-// whether the script came that far.
+// powerCutAt runs the script with the power off from the given disk call onward, and reports
+// whether the script reached that call.
 func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 	t.Helper()
 	m := newSeam()
@@ -263,7 +259,7 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 	if err == nil {
 		for i := range 18 {
 			msg := unwaited("t", 0, text(body(i), 800+i*333%1500))
-			wait := i%7 == 1 // between them several files fill up unsynced
+			wait := i%7 == 1 // several files fill up unsynced between waiting puts
 			if wait {
 				msg.Properties = nil
 			}
@@ -279,7 +275,7 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 			durable = len(all)
 		}
 	}
-	// Two more power cuts, while what is left is opened and closed.
+	// Cut the power twice more, while the remaining files are opened and closed.
 	rng := rand.New(rand.NewPCG(uint64(cut), 7))
 	for range 3 {
 		m.SetRule(nil)
@@ -288,7 +284,7 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 			t.Fatal(err)
 		}
 		dir = clone
-		m = newSeam() // names that were there before it are durable
+		m = newSeam() // existing file names count as durable
 		o = m.options(o)
 		m.powerOffAt(1 + rng.IntN(8))
 		if s, err := Open(dir, o); err == nil {
@@ -308,19 +304,19 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 	return off.Load()
 }
 
-// childDir lets the test binary know that it is the child of TestKilledProcess…
+// childDir is the environment variable that passes a store directory to a child test process.
 const childDir = "ENGINE_TEST_CHILD_DIR"
 
-// Goal: what a process had acknowledged when it was killed is there. Method: a
-// child puts from several goroutines and prints each acknowledged message.
-func TestKilledProcessLosesNothingAcknowledged(t *testing.T) {
+// Every message that a process acknowledged before it was killed is in the store. A child process
+// puts from several goroutines and prints each acknowledged message.
+func TestKill_KeepsAcknowledgedMessages(t *testing.T) {
 	if dir := os.Getenv(childDir); dir != "" {
 		putUntilKilled(dir, os.Getenv("ENGINE_TEST_CHILD_PATH"))
 	}
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			dir := scratch(t)
-			child := exec.Command(os.Args[0], "-test.run=^TestKilledProcessLosesNothingAcknowledged$")
+			child := exec.Command(os.Args[0], "-test.run=^TestKill_KeepsAcknowledgedMessages$")
 			child.Env = append(os.Environ(), childDir+"="+dir, "ENGINE_TEST_CHILD_PATH="+string(path))
 			out, err := child.StdoutPipe()
 			if err != nil {
@@ -335,14 +331,14 @@ func TestKilledProcessLosesNothingAcknowledged(t *testing.T) {
 				offset, body, ok := strings.Cut(lines.Text(), " ")
 				n, err := strconv.ParseInt(offset, 10, 64)
 				if !ok || err != nil {
-					t.Fatalf("the child says %q", lines.Text())
+					t.Fatalf("unexpected output from the child: %q", lines.Text())
 				}
 				if acknowledged[n] = body; len(acknowledged) == 300 {
-					child.Process.Kill() // what is in the pipe still counts
+					child.Process.Kill() // lines still in the pipe are acknowledgements too
 				}
 			}
 			if err := child.Wait(); err == nil {
-				t.Fatal("the child ended by itself")
+				t.Fatal("the child exited before it was killed")
 			}
 			if len(acknowledged) < 300 {
 				t.Fatalf("the child acknowledged only %d messages", len(acknowledged))

@@ -21,14 +21,14 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// delayedMessage is a message of a delay level.
+// delayedMessage returns a message with the given delay level.
 func delayedMessage(topic string, queueID int32, level int, body string) *message.Message {
 	m := newMessage(topic, queueID, body)
 	m.Properties = message.Properties("DELAY\x01" + strconv.Itoa(level) + "\x02KEYS\x01" + "k" + "\x02")
 	return m
 }
 
-// openByHand opens a store whose delayed messages are delivered by deliverAt only.
+// openByHand opens a store whose delayed messages are delivered only by deliverAt.
 func openByHand(t testing.TB, dir string, o Options) *Store {
 	t.Helper()
 	o.DisableDispatch = false
@@ -37,8 +37,7 @@ func openByHand(t testing.TB, dir string, o Options) *Store {
 	return s
 }
 
-// deliverAt does what the service of delayed messages does at a time, until there
-// is nothing more to do, and returns the number of messages.
+// deliverAt delivers all delayed messages that are due at the given time and returns their number.
 func deliverAt(t testing.TB, s *Store, ms int64) (n int) {
 	t.Helper()
 	dispatched(t, s)
@@ -72,7 +71,7 @@ func bodies(t testing.TB, s *Store, topic string, id int32) (all []string) {
 	return all
 }
 
-func TestDelayedMessageWaitsAndArrivesAsItWasPut(t *testing.T) {
+func TestDelay_DeliversTheMessageUnchangedWhenDue(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 1h"})
 	m := delayedMessage("t", 3, 2, "late")
 	m.Flag, m.ReconsumeTimes = 7, 2
@@ -90,7 +89,7 @@ func TestDelayedMessageWaitsAndArrivesAsItWasPut(t *testing.T) {
 	}
 	v.Release()
 	if u, ok := s.queues.Get(message.ScheduleTopic, 1).Read(0); !ok || u.TagsCode != due {
-		t.Fatalf("its unit is %+v, %v; want the due time %d", u, ok, due)
+		t.Fatalf("its queue entry is %+v, %v; want the due time %d", u, ok, due)
 	}
 	if n := deliverAt(t, s, due); n != 1 {
 		t.Fatalf("%d messages delivered when one was due", n)
@@ -108,12 +107,12 @@ func TestDelayedMessageWaitsAndArrivesAsItWasPut(t *testing.T) {
 		t.Error("not found by key under both topics")
 	}
 	if n := deliverAt(t, s, due+time.Hour.Milliseconds()); n != 0 {
-		t.Errorf("delivered once more")
+		t.Errorf("the message was delivered twice")
 	}
 	checkDerived(t, s)
 }
 
-func TestDelayLevels(t *testing.T) {
+func TestDelay_ValidatesAndClampsLevels(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 1m"})
 	for level, want := range map[string]string{
 		"1": "SCHEDULE_TOPIC_XXXX/0", "2": "SCHEDULE_TOPIC_XXXX/1", "3": "SCHEDULE_TOPIC_XXXX/1", "1000": "SCHEDULE_TOPIC_XXXX/1",
@@ -154,8 +153,8 @@ func TestDelayLevels(t *testing.T) {
 	}
 }
 
-// Goal: a clock set back does not keep a message for longer than the delay of its level.
-func TestDelayedMessageWhenTheClockWasSetBack(t *testing.T) {
+// Setting the clock back does not delay a message for longer than the delay of its level.
+func TestDelay_IsBoundedWhenTheClockIsSetBack(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	p := put(t, s, delayedMessage("t", 0, 1, "late"))
 	if n := deliverAt(t, s, p.StoreTimestampMs-2*time.Minute.Milliseconds()); n != 1 {
@@ -163,12 +162,11 @@ func TestDelayedMessageWhenTheClockWasSetBack(t *testing.T) {
 	}
 }
 
-// Goal: every delayed message arrives once, in the order of its level, across
-// restarts and kills at any moment. Method: random steps; a kill goes on with a
-// copy of the directory, where the saved progress may be old or missing. With some seeds
-// each start has another table of delays; then only the levels that stay the same keep
-// the order.
-func TestDelayedMessagesArriveOnceAcrossRestartsAndKills(t *testing.T) {
+// Every delayed message arrives exactly once, in order within its level, across restarts and kills.
+// The test takes random steps. After a kill it continues with a copy of the directory, in which the
+// saved progress may be stale or missing. Some seeds change the delay table at each Open, and then
+// only unchanged levels keep their order.
+func TestDelay_DeliversOnceAcrossRestartsAndKills(t *testing.T) {
 	const levels, hour = 3, int64(3_600_000)
 	for seed := range uint64(cases(12)) {
 		rng := rand.New(rand.NewPCG(seed, 6))
@@ -195,7 +193,7 @@ func TestDelayedMessagesArriveOnceAcrossRestartsAndKills(t *testing.T) {
 				put1[level] = append(put1[level], b)
 			case 4: // some levels become due
 				deliverAt(t, s, clock+int64(1+rng.IntN(3))*hour+time.Minute.Milliseconds())
-			case 5: // a part of what is due, as if killed in between
+			case 5: // deliver only some due messages, as if killed midway
 				dispatched(t, s)
 				s.delivery.Step(time.UnixMilli(clock + 2*hour))
 			case 6:
@@ -242,10 +240,9 @@ func TestDelayedMessagesArriveOnceAcrossRestartsAndKills(t *testing.T) {
 	}
 }
 
-// Goal: a power cut takes neither an acknowledged delayed message nor its delivery,
-// whatever it leaves of the files. Method: sync flush on simulated disks; the cut
-// comes between deliveries, and the saved progress is durable as always.
-func TestDelayedMessagesSurviveAPowerCut(t *testing.T) {
+// A power cut loses neither an acknowledged delayed message nor its delivery. The test uses a
+// simulated disk and cuts the power between deliveries. The saved progress is always durable.
+func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 	for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 		for seed := range uint64(8) {
 			rng := rand.New(rand.NewPCG(seed, 7))
@@ -257,7 +254,7 @@ func TestDelayedMessagesSurviveAPowerCut(t *testing.T) {
 				want = append(want, body(i))
 				put(t, s, delayedMessage("t", 0, 1, body(i)))
 			}
-			if err := s.Flush(); err != nil { // async: acknowledged long ago
+			if err := s.Flush(); err != nil { // with FlushAsync, simulates messages that were put long ago
 				t.Fatal(err)
 			}
 			due := time.Now().UnixMilli() + 2*time.Hour.Milliseconds()
@@ -274,7 +271,7 @@ func TestDelayedMessagesSurviveAPowerCut(t *testing.T) {
 					}
 				}
 			}
-			stopService(s, "dispatch") // nobody writes while the power goes off
+			stopService(s, "dispatch") // nothing may write during the power cut
 			clone := scratch(t) + "/clone"
 			if err := m.CrashClone(string(s.dir), clone, rng); err != nil {
 				t.Fatal(err)
@@ -291,8 +288,8 @@ func TestDelayedMessagesSurviveAPowerCut(t *testing.T) {
 	}
 }
 
-// longestPause measures how long this process was kept from running, at most,
-// until stop is called.
+// longestPause measures the longest time for which this process was not scheduled, until stop is
+// called.
 func longestPause() (stop func() time.Duration) {
 	end, result := make(chan struct{}), make(chan time.Duration)
 	go func() {
@@ -310,11 +307,10 @@ func longestPause() (stop func() time.Duration) {
 	return func() time.Duration { close(end); return <-result }
 }
 
-// Goal: each message is delivered by the first step at or after the time it is due, and by
-// none before.
-func TestEachDelayedMessageIsDeliveredWhenItIsDue(t *testing.T) {
+// Each message is delivered by the first step at or after its due time, and never earlier.
+func TestDelay_DeliversInTheFirstStepAfterTheDueTime(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 2s", Clock: ClockExact})
-	dues := make(map[int64]int) // messages by when they are due
+	dues := make(map[int64]int) // number of messages by due time
 	first, last := int64(1<<62), int64(0)
 	for i := range 60 {
 		level := i % 2
@@ -333,10 +329,10 @@ func TestEachDelayedMessageIsDeliveredWhenItIsDue(t *testing.T) {
 	}
 }
 
-// Goal: a delayed message is there within 100 ms after it is due, never before,
-// and the messages of a level arrive in order; across a restart as well. Judged is
-// the quickest, less what the machine kept the whole process from running.
-func TestDelayedMessagesArriveInTime(t *testing.T) {
+// Delayed messages arrive in order within a level and never early, also across a restart. The
+// fastest one must arrive within 100 ms of its due time, not counting time in which the process was
+// not scheduled.
+func TestDelay_DeliversOnTime(t *testing.T) {
 	stop := longestPause()
 	o := small(Options{DelayLevels: "1s 2s", Clock: ClockExact})
 	s := openStore(t, scratch(t), o)
@@ -384,9 +380,9 @@ func TestDelayedMessagesArriveInTime(t *testing.T) {
 	}
 }
 
-// Goal: what cannot be delivered is passed over with a warning, and the level goes
-// on. Method: messages put to the schedule topic by hand.
-func TestDelayedMessageWithoutADestination(t *testing.T) {
+// A message that cannot be delivered is skipped with a warning, and its level continues. The test
+// puts such messages directly to the schedule topic.
+func TestDelay_SkipsAMessageWithoutADestination(t *testing.T) {
 	var w warnings
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h", Logger: w.logger()})
 	for _, properties := range []string{
@@ -413,16 +409,16 @@ func TestDelayedMessageWithoutADestination(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// apache/rocketmq#4226, #8948: a delayed message was accepted, and its delivery refused for its
-// size, again and again. Limits bind a message when it is put; what was accepted is
-// delivered, also where the limits have changed since, and the longest by one byte too.
-func TestAcceptedDelayedMessagesAreDeliveredWhateverTheLimits(t *testing.T) {
-	const longest = 120 // bytes of topic
+// In apache/rocketmq#4226 and #8948 a delayed message was accepted, but its delivery failed forever
+// because of its size. Here size limits apply only at Put. An accepted message is delivered even if
+// it had the maximum size or the limits have changed since.
+func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
+	const longest = 120 // topic length in bytes
 	for name, c := range map[string]struct {
 		file       int64
 		topic      string
 		body       int // bytes
-		properties int // more bytes
+		properties int // additional bytes
 		change     func(*Options)
 	}{
 		"smaller bodies":       {2 << 20, "t", 512 << 10, 0, func(o *Options) { o.MaxBodyBytes = 256 << 10 }},
@@ -437,7 +433,7 @@ func TestAcceptedDelayedMessagesAreDeliveredWhateverTheLimits(t *testing.T) {
 			o := Options{DelayLevels: "1h", CommitLogFileBytes: c.file}
 			s := openByHand(t, scratch(t), o)
 			var want []string
-			for more := 1; c.file > 1<<20 && more < 4 || c.file < 1<<20; more++ { // up to the first that is refused
+			for more := 1; c.file > 1<<20 && more < 4 || c.file < 1<<20; more++ { // grow until a put is rejected
 				m := delayedMessage(c.topic, 0, 1, "")
 				m.Body = []byte(text(strconv.Itoa(more), c.body))
 				m.Properties, _ = m.Properties.Set("more", strings.Repeat("p", c.properties+more))
@@ -474,22 +470,22 @@ func TestAcceptedDelayedMessagesAreDeliveredWhateverTheLimits(t *testing.T) {
 	}
 }
 
-// apache/rocketmq#5646, #6390: a message with an exact time of delivery was found at once by a
-// store without a timer. It is refused, as RocketMQ 5 does without its timer wheel.
-func TestExactTimeOfDeliveryIsRefused(t *testing.T) {
+// In apache/rocketmq#5646 and #6390 a store without a timer delivered timer messages immediately.
+// Here Put rejects them, as RocketMQ 5 does when its timer wheel is disabled.
+func TestPut_RejectsTimerMessages(t *testing.T) {
 	var w warnings
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 1m", Logger: w.logger()})
 	for _, c := range []struct {
 		topic, properties string
 		prepared          bool
-		want              string // topic, if it is stored
+		want              string // topic under which the message is stored, if accepted
 	}{
 		{topic: "t", properties: "TAGS\x01a\x02TIMER_DELIVER_MS\x011798127730681\x02"},
 		{topic: "t", properties: "TIMER_DELAY_SEC\x0110\x02"},
 		{topic: "t", properties: "DELAY\x010\x02TIMER_DELAY_MS\x0110\x02"},
 		{topic: "t", properties: "TIMER_DELAY_MS\x0110\x02DELAY\x012\x02", want: message.ScheduleTopic},
 		{topic: "t", properties: "TIMER_DELAY_MS\x01\x02", want: "t"},
-		{topic: "t", properties: "TIMER_DELAY_MS\x0110\x02TIMER_OUT_MS\x0110\x02", want: "t"}, // delivered
+		{topic: "t", properties: "TIMER_DELAY_MS\x0110\x02TIMER_OUT_MS\x0110\x02", want: "t"}, // already delivered by the timer
 		{topic: "t", properties: "TIMER_DELAY_MS\x0110\x02", prepared: true, want: "t"},
 		{topic: message.TimerTopic, properties: "TIMER_DELAY_MS\x0110\x02", want: message.TimerTopic},
 	} {
@@ -520,15 +516,14 @@ func TestExactTimeOfDeliveryIsRefused(t *testing.T) {
 	}
 	openByHand(t, string(s.dir), Options{DelayLevels: "1s 1m", Logger: w.logger()})
 	if w.count("timer messages", message.TimerTopic, "messages=1") != 1 {
-		t.Errorf("no warning of what waits for a timer:\n%s", w.String())
+		t.Errorf("no warning about pending timer messages:\n%s", w.String())
 	}
 }
 
-// Goal: messages that wait when the table of delays changes are delivered at the time
-// stored with them, and hold up none that are put later. alibaba/rocketmq#412: those of a
-// level that the table no longer had waited for ever. Method: the progress may be saved or
-// lost, and Open may have to dispatch the log again.
-func TestDelayedMessagesKeepTheirTimeWhenTheLevelsChange(t *testing.T) {
+// When the delay table changes, pending messages keep their stored due times and do not block later
+// messages. In alibaba/rocketmq#412 the messages of a removed level were never delivered. The test
+// covers saved and lost progress, and an Open that dispatches the log again.
+func TestDelay_KeepsDueTimesWhenLevelsChange(t *testing.T) {
 	const minute, hour = int64(60_000), int64(3_600_000)
 	for i := range 4 {
 		killed, extension := i%2 == 1, i/2 == 1
@@ -587,12 +582,12 @@ func TestDelayedMessagesKeepTheirTimeWhenTheLevelsChange(t *testing.T) {
 	}
 }
 
-// A delay queue that was cut is mended, and its sound units keep their times of delivery,
-// though the table of delays has changed.
-func TestMendedDelayQueueKeepsTimes(t *testing.T) {
+// When a truncated delay queue is repaired, its valid entries keep their due times, even if the
+// delay table has changed.
+func TestDelay_KeepsDueTimesInARepairedQueue(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	var last PutResult
-	for i := range 150 { // a file holds 100
+	for i := range 150 { // a queue file holds 100 entries
 		last = put(t, s, delayedMessage("t", 0, 1, body(i)))
 	}
 	if err := s.Close(); err != nil {
@@ -605,16 +600,16 @@ func TestMendedDelayQueueKeepsTimes(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.dispatch.QuarantineQueue(message.ScheduleTopic, 0, errors.New("cut"))
-	eventually(t, "the queue is mended", func() bool { return s.Snapshot().Quarantined == nil })
+	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
 	if u, ok := s.queues.Get(message.ScheduleTopic, 0).Read(149); !ok || u.TagsCode != last.StoreTimestampMs+time.Hour.Milliseconds() {
 		t.Errorf("the last message of the old table is due %d ms after it was stored (%v), want an hour", u.TagsCode-last.StoreTimestampMs, ok)
 	}
 }
 
-// A queue of which a full file was cut is mended when somebody reads there, a consumer or the
-// delivery of delayed messages: no put or sync goes to that file any more.
-func TestReadersFindACutQueue(t *testing.T) {
-	for _, perFile := range []int64{100, 1000} { // less than a page, and some pages
+// No put or sync touches a full queue file, so its truncation is detected by the next read, whether
+// by a consumer or by delayed delivery. That read triggers the repair.
+func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
+	for _, perFile := range []int64{100, 1000} { // less than a page, and several pages
 		s := openByHand(t, scratch(t), Options{DelayLevels: "1h", ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes})
 		n := int(perFile) * 3 / 2
 		for i := range n {
@@ -631,8 +626,8 @@ func TestReadersFindACutQueue(t *testing.T) {
 			}
 		}
 		due, arrived := time.Now().Add(2*time.Hour).UnixMilli(), 0
-		eventually(t, "all are delivered", func() bool { arrived += deliverAt(t, s, due); return arrived == n })
-		eventually(t, "what was cut is read", func() bool {
+		eventually(t, "all messages are delivered", func() bool { arrived += deliverAt(t, s, due); return arrived == n })
+		eventually(t, "the truncated entries are readable again", func() bool {
 			r, err := tryGet(s, "read", 0, perFile-1, 1, nil)
 			defer r.Release()
 			return err == nil && len(r.Messages) == 1
@@ -640,10 +635,10 @@ func TestReadersFindACutQueue(t *testing.T) {
 	}
 }
 
-// apache/rocketmq#3449: each delivery waited for the disk, and with synchronous flush a
-// burst of delayed messages came seconds late. Messages that are due together share syncs,
-// and are readable, which here means durable, when the step ends.
-func TestDelayedMessagesDueTogetherShareSyncs(t *testing.T) {
+// In apache/rocketmq#3449 each delivery waited for its own sync, so a burst of delayed messages
+// arrived seconds late. Here messages that are due together share syncs, and are durable and
+// readable when the step ends.
+func TestDelay_SharesSyncsBetweenDeliveries(t *testing.T) {
 	const messages = 1000
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h 2h", Flush: FlushSync, FlushInterval: never, CommitLogFileBytes: 1 << 20})
 	for i := range messages {
@@ -666,10 +661,10 @@ func TestDelayedMessagesDueTogetherShareSyncs(t *testing.T) {
 	}
 }
 
-// Goal: a place of the queue whose message is lost holds up none behind it. Method: a
-// damaged record is skipped, and the queue built anew.
-func TestDelayedMessagesBehindALostOneArrive(t *testing.T) {
-	s := openUnaudited(t, scratch(t), small(Options{DelayLevels: "1h"}), "its log is damaged")
+// A queue entry whose message is lost does not block later delayed messages. The test skips a
+// corrupt record and rebuilds the queue.
+func TestDelay_ContinuesAfterALostMessage(t *testing.T) {
+	s := openUnaudited(t, scratch(t), small(Options{DelayLevels: "1h"}), "its log is corrupt")
 	var lost PutResult
 	for i := range 5 {
 		if p := put(t, s, delayedMessage("t", 0, 1, body(i))); i == 2 {
@@ -683,7 +678,7 @@ func TestDelayedMessagesBehindALostOneArrive(t *testing.T) {
 	if err := os.RemoveAll(s.dir.ConsumeQueue()); err != nil {
 		t.Fatal(err)
 	}
-	s = openUnaudited(t, string(s.dir), small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip}), "its log is damaged")
+	s = openUnaudited(t, string(s.dir), small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip}), "its log is corrupt")
 	stopService(s, "schedule")
 	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 	if got, want := bodies(t, s, "t", 0), []string{body(0), body(1), body(3), body(4)}; !slices.Equal(got, want) {
@@ -691,9 +686,9 @@ func TestDelayedMessagesBehindALostOneArrive(t *testing.T) {
 	}
 }
 
-// Goal: a start on a full disk leaves a lost delay queue to be built later, and nothing is
-// delivered again then: neither what the saved progress has, nor what only the log has.
-func TestDelayedMessagesArriveOnceThoughTheirQueueIsBuiltLate(t *testing.T) {
+// On a full disk, Open defers the rebuild of a lost delay queue. The later rebuild delivers no
+// message twice, whether its delivery is in the saved progress or only in the log.
+func TestDelay_DeliversOnceAfterADeferredRebuild(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h", disk: disk, mapper: disk})
 	var want []string
@@ -729,10 +724,10 @@ func TestDelayedMessagesArriveOnceThoughTheirQueueIsBuiltLate(t *testing.T) {
 	}
 }
 
-// RocketMQ 4.9.8, killed, recovers before it has read its table of delays: units of
-// delayed messages then hold 0, or the hash of tags, instead of the time of
-// delivery, and it delivers two hours early. Here the record has the time.
-func TestDelayedMessageWhoseEntryHasNoTime(t *testing.T) {
+// After a kill, RocketMQ 4.9.8 recovers before it has read its delay table. The queue entries of
+// delayed messages then hold 0 or a tag hash instead of the due time, and it delivers them two
+// hours early. This store takes the due time from the record.
+func TestDelay_UsesTheRecordIfTheEntryHasNoDueTime(t *testing.T) {
 	dir := scratch(t)
 	s := openByHand(t, dir, Options{DelayLevels: "1s 2h"})
 	p := put(t, s, delayedMessage("t", 0, 2, "late"))
@@ -740,7 +735,7 @@ func TestDelayedMessageWhoseEntryHasNoTime(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	takeTime(t, s, 2)
+	clearDueTime(t, s, 2)
 	auditClosed(t, s)
 
 	s = openByHand(t, dir, Options{DelayLevels: "1s 2h"})
@@ -753,8 +748,9 @@ func TestDelayedMessageWhoseEntryHasNoTime(t *testing.T) {
 	}
 }
 
-// takeTime takes the time of delivery from the first unit of a level. The store is closed.
-func takeTime(t *testing.T, s *Store, level int) {
+// clearDueTime removes the due time from the first queue entry of a level. The store must be
+// closed.
+func clearDueTime(t *testing.T, s *Store, level int) {
 	t.Helper()
 	path := filepath.Join(s.dir.ConsumeQueue(), message.ScheduleTopic, strconv.Itoa(level-1), segment.FileName(0))
 	b, err := os.ReadFile(path)
@@ -769,9 +765,9 @@ func takeTime(t *testing.T, s *Store, level int) {
 	}
 }
 
-// A store that RocketMQ has closed is dispatched again as a whole. Seen: behind a unit without
-// a time, all that waited in the level got the times of the table that was now in force.
-func TestDelayedMessagesBehindAEntryWithoutATimeKeepTheirs(t *testing.T) {
+// A store that RocketMQ closed is dispatched again in full. After an entry without a due time, all
+// pending messages of the level used to get new due times from the current delay table.
+func TestDelay_KeepsDueTimesAfterAnEntryWithoutOne(t *testing.T) {
 	dir := scratch(t)
 	s := openByHand(t, dir, Options{DelayLevels: "2h"})
 	put(t, s, delayedMessage("t", 0, 1, "first"))
@@ -779,7 +775,7 @@ func TestDelayedMessagesBehindAEntryWithoutATimeKeepTheirs(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	takeTime(t, s, 1)
+	clearDueTime(t, s, 1)
 	if err := os.Remove(filepath.Join(dir, "checkpoint")); err != nil {
 		t.Fatal(err)
 	}
@@ -789,12 +785,12 @@ func TestDelayedMessagesBehindAEntryWithoutATimeKeepTheirs(t *testing.T) {
 	}
 }
 
-// A process that is killed while it restores a queue leaves zeros in place of units. Goal:
-// nobody else reads the queue of a delay level, so its delivery has it restored.
-func TestDelayedMessagesArriveThoughTheirEntriesAreZeros(t *testing.T) {
+// A process that is killed while it repairs a queue leaves zeroed entries. Only delayed delivery
+// reads the queue of a delay level, so it must trigger the repair.
+func TestDelay_RestoresZeroedEntries(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	var want []string
-	for i := range 150 { // a file holds 100
+	for i := range 150 { // a queue file holds 100 entries
 		want = append(want, body(i))
 		put(t, s, delayedMessage("t", 0, 1, body(i)))
 	}
@@ -805,14 +801,14 @@ func TestDelayedMessagesArriveThoughTheirEntriesAreZeros(t *testing.T) {
 	loseEntries(t, string(s.dir), message.ScheduleTopic, 20, 10)
 	s = openByHand(t, string(s.dir), Options{DelayLevels: "1h"})
 	due := time.Now().Add(2 * time.Hour).UnixMilli()
-	eventually(t, "all are delivered", func() bool { return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) == len(want) })
+	eventually(t, "all messages are delivered", func() bool { return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) == len(want) })
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
 		t.Errorf("arrived %q, want %q", got, want)
 	}
 	checkDerived(t, s)
 }
 
-// loseEntries leaves zeros in place of n units of a closed store, in the first file of queue 0.
+// loseEntries zeroes n entries in the first file of queue 0 of a closed store.
 func loseEntries(t *testing.T, dir, topic string, from, n int64) {
 	t.Helper()
 	f, err := os.OpenFile(filepath.Join(storedir.Layout(dir).ConsumeQueue(), topic, "0", segment.FileName(0)), os.O_WRONLY, 0)
@@ -824,13 +820,13 @@ func loseEntries(t *testing.T, dir, topic string, from, n int64) {
 	}
 }
 
-// The same after a kill, when the saved progress is behind the deliveries and the queue behind
-// the log. Goal: nothing arrives twice, and the next message has a place of its own.
-func TestDelayedMessagesArriveOnceThoughTheirEntriesAreZeros(t *testing.T) {
+// This test zeroes entries after a kill, when the saved progress lags the deliveries and the queue
+// lags the log. No message arrives twice, and the next message gets a new queue offset.
+func TestDelay_DeliversOnceWithZeroedEntriesAfterAKill(t *testing.T) {
 	s := openUnaudited(t, scratch(t), small(Options{DelayLevels: "1h"}), "its dispatcher is stopped")
 	stopService(s, "schedule")
 	due := time.Now().Add(2 * time.Hour).UnixMilli()
-	deliverAt(t, s, due) // the progress is saved again after 10 s
+	deliverAt(t, s, due) // the next progress save is 10 s away
 	var want []string
 	putNext := func(s *Store) {
 		want = append(want, body(len(want)))
@@ -847,7 +843,7 @@ func TestDelayedMessagesArriveOnceThoughTheirEntriesAreZeros(t *testing.T) {
 	if err := s.queueFlush.SyncAll(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the checkpoint has it", func() bool { return readCheckpoint(t, string(s.dir)).Positions.QueuesDurable >= s.log.Appended() })
+	eventually(t, "the checkpoint is saved", func() bool { return readCheckpoint(t, string(s.dir)).Positions.QueuesDurable >= s.log.Appended() })
 	stopService(s, "dispatch")
 	for range 5 {
 		putNext(s)
@@ -856,7 +852,7 @@ func TestDelayedMessagesArriveOnceThoughTheirEntriesAreZeros(t *testing.T) {
 	loseEntries(t, dir, message.ScheduleTopic, 20, 10)
 	s = openByHand(t, dir, Options{DelayLevels: "1h"})
 	putNext(s)
-	eventually(t, "all are delivered", func() bool { return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) >= len(want) })
+	eventually(t, "all messages are delivered", func() bool { return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) >= len(want) })
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
 		t.Errorf("arrived %q, want %q", got, want)
 	}

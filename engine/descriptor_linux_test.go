@@ -10,14 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Files of the log that were not dispatched yet held all descriptors of the process, and
-// the dispatcher, for want of one, could not go on: for ever. A log of many more files than
-// there are descriptors is written, dispatched, and opened again.
-func TestALongLogLeavesDescriptorsForDispatch(t *testing.T) {
+// Undispatched log files used to hold all file descriptors of the process, which blocked the
+// dispatcher forever. The test writes, dispatches and reopens a log with many more files than
+// available descriptors.
+func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	open, err := os.ReadDir("/proc/self/fd")
 	var before unix.Rlimit
 	if err != nil || unix.Getrlimit(unix.RLIMIT_NOFILE, &before) != nil {
-		t.Skip("the descriptors of the process are not known")
+		t.Skip("cannot count the open file descriptors")
 	}
 	limit := before
 	limit.Cur = uint64(len(open) + 60)
@@ -38,8 +38,8 @@ func TestALongLogLeavesDescriptorsForDispatch(t *testing.T) {
 	}
 	unblock()
 	dispatched(t, s)
-	if aside := s.Snapshot().Quarantined; aside != nil {
-		t.Errorf("set aside: %v", aside)
+	if quarantined := s.Snapshot().Quarantined; quarantined != nil {
+		t.Errorf("quarantined: %v", quarantined)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

@@ -25,12 +25,12 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// namespaceVariable lets the test binary know that it is the child of inNamespace.
+// namespaceVariable is the environment variable that marks the child process of inNamespace.
 const namespaceVariable = "ENGINE_TEST_NAMESPACE"
 
-// inNamespace runs the test again in a process that is root of a new user and
-// mount namespace: free to mount and, unlike real root, bound by RLIMIT_MEMLOCK.
-// It reports true in that process and, having seen it succeed, false in this one.
+// inNamespace runs the test again as root of a new user and mount namespace. That process may mount
+// file systems but, unlike real root, is bound by RLIMIT_MEMLOCK. inNamespace returns true in the
+// child, and false in the parent after the child has passed.
 func inNamespace(t *testing.T) bool {
 	t.Helper()
 	if os.Getenv(namespaceVariable) != "" {
@@ -60,7 +60,7 @@ func inNamespace(t *testing.T) bool {
 	return false
 }
 
-// mountMemory mounts a file system of its own that holds size.
+// mountMemory mounts a tmpfs of the given size and returns its directory.
 func mountMemory(t *testing.T, size string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -71,8 +71,7 @@ func mountMemory(t *testing.T, size string) (dir string) {
 	return dir
 }
 
-// fill takes all the space that is left, but for keep bytes, and returns the
-// file that takes it.
+// fill creates a file that takes all free space except keep bytes, and returns its path.
 func fill(t *testing.T, dir string, keep int64) (path string) {
 	t.Helper()
 	path = filepath.Join(dir, "filler")
@@ -97,11 +96,10 @@ func fill(t *testing.T, dir string, keep int64) (path string) {
 	return path
 }
 
-// B-56 (apache/rocketmq#9693), B-67 (golang/go#36109), B-70 (Tencent/BqLog#67): on a
-// full disk the process died of a bus error, or waited for space that nobody would
-// free. A file system of 8 MiB fills while messages are put: each further put reports
-// that the disk is full, reads go on, and when space returns puts work again.
-func TestB56_B67_B70_FullDiskIsAnErrorAndHeals(t *testing.T) {
+// On a full disk, other stores died of SIGBUS or waited forever for space (apache/rocketmq#9693,
+// golang/go#36109, Tencent/BqLog#67). The test fills an 8 MiB file system while it puts messages.
+// Further puts return ErrDiskFull, reads continue, and puts succeed again once space is freed.
+func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -126,13 +124,13 @@ func TestB56_B67_B70_FullDiskIsAnErrorAndHeals(t *testing.T) {
 					t.Fatal(err)
 				}
 				all := []stored{asStored(first, p)}
-				// Filling takes all space for a moment: no file may be made then.
+				// fill briefly takes all space, so no log file may be created at that moment.
 				eventually(t, "the next file is prepared", func() bool { return o.DisablePreallocate || s.Snapshot().CommitLog.Prepared })
 				fillerPath := fill(t, dir, 5<<19)
 
 				for i := 0; err == nil; i++ {
 					if i > 3000 {
-						t.Fatal("3000 messages of 10 kB fit 8 MiB")
+						t.Fatal("3000 messages of 10 kB did not fill the 8 MiB disk")
 					}
 					m := newMessage("t", 0, text(body(i), 10_000))
 					var p PutResult
@@ -185,14 +183,13 @@ func TestB56_B67_B70_FullDiskIsAnErrorAndHeals(t *testing.T) {
 	}
 }
 
-// B-94 (prometheus/prometheus#10015): a store did not start on a full disk, so that nothing
-// could free it.
+// In prometheus/prometheus#10015 a store could not start on a full disk, so it could not free any
+// space.
 //
-// Goal: with no space, or a little, a store opens for reading and cleaning, also after a kill
-// and without its queues and index; the messages that it then takes have places of their
-// own; and when space returns all is there. Method: a file system of 16 MiB, full but for
-// some KiB.
-func TestB94_AStoreOpensOnAFullDisk(t *testing.T) {
+// Here a store opens for reading and cleaning with little or no free space, even after a kill and
+// without its queues and index. New messages get unused offsets, and all messages are available
+// once space is freed. The test uses a 16 MiB file system with a few KiB free.
+func TestFullDisk_DoesNotPreventOpen(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -201,7 +198,7 @@ func TestB94_AStoreOpensOnAFullDisk(t *testing.T) {
 		for _, bare := range []bool{false, true} {
 			for _, keep := range []int64{0, 4 << 10, 12 << 10, 32 << 10} {
 				t.Run(fmt.Sprintf("killed=%v bare=%v free=%d", killed, bare, keep), func(t *testing.T) {
-					from, all, _ := damaged(t, o, killed)
+					from, all, _ := corruptStore(t, o, killed)
 					dir := filepath.Join(mountMemory(t, "16m"), "store")
 					if err := os.CopyFS(dir, os.DirFS(from)); err != nil {
 						t.Fatal(err)
@@ -245,9 +242,10 @@ func TestB94_AStoreOpensOnAFullDisk(t *testing.T) {
 	}
 }
 
-// The log has room on a full disk, and a checkpoint that was lost has none. Goal: what is
-// stored durably is not refused: its producer would put it again.
-func TestAPutThatTheCheckpointHasNoRoomForIsAcknowledged(t *testing.T) {
+// On a full disk the current log file may have room while a lost checkpoint file cannot be
+// recreated. A durably stored message must still be acknowledged, or its producer would send it
+// again.
+func TestFullDisk_AcknowledgesAPutWithoutACheckpoint(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -265,9 +263,9 @@ func TestAPutThatTheCheckpointHasNoRoomForIsAcknowledged(t *testing.T) {
 	remove(t, fillerPath)
 }
 
-// With onCorruption=skip a store opens on a full disk although its log is damaged, or lacks a file;
-// the range that it skips is remembered when there is space.
-func TestDamageIsSkippedOnAFullDisk(t *testing.T) {
+// With CorruptionSkip, a store opens on a full disk even if its log is corrupt or a file is
+// missing. The skipped range is saved once there is space.
+func TestFullDisk_AllowsSkippingCorruption(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -281,7 +279,7 @@ func TestDamageIsSkippedOnAFullDisk(t *testing.T) {
 				if missing {
 					lost = nil
 				}
-				from, all, ranges := damaged(t, o, killed, lost...)
+				from, all, ranges := corruptStore(t, o, killed, lost...)
 				if missing {
 					remove(t, filepath.Join(storedir.Layout(from).CommitLog(), segment.FileName(fileBytes)))
 					ranges = commitlog.Ranges{{From: fileBytes, To: 2 * fileBytes}}
@@ -296,7 +294,7 @@ func TestDamageIsSkippedOnAFullDisk(t *testing.T) {
 					t.Fatal(err)
 				}
 				fillerPath := fill(t, filepath.Dir(dir), 0)
-				s := openUnaudited(t, dir, o, "its log is damaged")
+				s := openUnaudited(t, dir, o, "its log is corrupt")
 				checkSkipped(t, s, all, lost)
 				remove(t, fillerPath)
 				dispatched(t, s)
@@ -304,7 +302,7 @@ func TestDamageIsSkippedOnAFullDisk(t *testing.T) {
 					t.Fatal(err)
 				}
 				o.OnCorruption = CorruptionReject
-				s = openUnaudited(t, dir, o, "its log is damaged")
+				s = openUnaudited(t, dir, o, "its log is corrupt")
 				if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, ranges) {
 					t.Errorf("the next start has %v skipped, want %v", r.Skipped, ranges)
 				}
@@ -314,9 +312,9 @@ func TestDamageIsSkippedOnAFullDisk(t *testing.T) {
 	}
 }
 
-// Messages that a store takes on a full disk, before it has built its light queues again, get
-// offsets there behind those that the log has given.
-func TestLightQueuesAreNumberedOnAFullDisk(t *testing.T) {
+// Messages that are put on a full disk, before the light queues are rebuilt, get light queue
+// offsets after those already assigned in the log.
+func TestFullDisk_KeepsLightQueueOffsets(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -339,10 +337,10 @@ func TestLightQueuesAreNumberedOnAFullDisk(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// B-56 (apache/rocketmq#9693) at the end of a sparse file: what finds no block is the
-// blank record. The next file, already made, must not be left behind: no later roll
-// could make it.
-func TestB56_BlankRecordWithoutABlockIsAnErrorAndHeals(t *testing.T) {
+// This is apache/rocketmq#9693 at the end of a sparse file, where no block can be allocated for the
+// blank record. The next file, which is already created, must not be orphaned, or every later roll
+// would fail to create it.
+func TestFullDisk_FailsTheRollUntilSpaceIsFreed(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -371,10 +369,10 @@ func TestB56_BlankRecordWithoutABlockIsAnErrorAndHeals(t *testing.T) {
 	audit(t, s)
 }
 
-// B-70 (Tencent/BqLog#67): writers on a full disk are answered each time, none waits.
-// Those who come back every 10 ms find nobody who has tried on meanwhile: not more
-// attempts to make a file than puts, no goroutine more, and the processor idle.
-func TestB70_ManyWritersOnAFullDiskAreAllAnswered(t *testing.T) {
+// On a full disk every put returns instead of waiting for space (Tencent/BqLog#67). The writers
+// retry every 10 ms, and the store does not retry in between: it makes at most one attempt per put
+// to create a file, starts no goroutines, and uses almost no CPU.
+func TestFullDisk_BlocksNoWriter(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -420,13 +418,13 @@ func TestB70_ManyWritersOnAFullDiskAreAllAnswered(t *testing.T) {
 	idle, used, began, made := runtime.NumGoroutine(), processorTime(t), time.Now(), allocations.Load()
 	most := refusals(puts, 10*time.Millisecond)
 	if limit := int64(idle + 2*writers); most > limit {
-		t.Errorf("%d goroutines beside %d writers, %d without", most, writers, idle)
+		t.Errorf("%d goroutines with %d writers, %d without", most, writers, idle)
 	}
 	if n := allocations.Load() - made; n > writers*puts {
-		t.Errorf("%d attempts to make a file in %d puts", n, writers*puts)
+		t.Errorf("%d attempts to create a file in %d puts", n, writers*puts)
 	}
 	if used, passed := processorTime(t)-used, time.Since(began); used > passed/2 {
-		t.Errorf("%v of a processor were used in %v of refusals", used, passed)
+		t.Errorf("used %v of CPU time in %v of rejected puts", used, passed)
 	}
 	if err := os.Remove(fillerPath); err != nil {
 		t.Fatal(err)
@@ -434,19 +432,18 @@ func TestB70_ManyWritersOnAFullDiskAreAllAnswered(t *testing.T) {
 	audit(t, s)
 }
 
-// B-76 (e2b-dev/infra PR 3385): one page under a mapping that could not be read killed
-// the process. A log file is truncated by another process: reads and appends there are errors, all
-// else goes on.
-func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
+// In e2b-dev/infra PR 3385 one unreadable page of a mapping killed the process. If another process
+// truncates a log file, reads and appends in that file fail, and everything else continues.
+func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				const size = 64 << 10
 				s := openUnaudited(t, scratch(t), logOnly(Options{
 					CommitLogFileBytes: size, SyncPath: path, Flush: flush, FlushInterval: never, CommitInterval: never,
-				}), "its files are cut while it is open")
+				}), "its files are truncated while it is open")
 				var all []stored
-				for i := range 70 { // 32 of them to a file
+				for i := range 70 { // 32 messages per file
 					m := newMessage("t", 0, text(body(i), 1900))
 					all = append(all, asStored(m, put(t, s, m)))
 				}
@@ -466,7 +463,7 @@ func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
 					v, err := s.At(r.offset)
 					switch {
 					case err == nil && lost:
-						t.Errorf("record at %d of file %d was read, though it is cut off", pos, file)
+						t.Errorf("record at %d of file %d was read although it is truncated", pos, file)
 					case err != nil && !lost:
 						t.Errorf("record at %d of file %d: %v", pos, file, err)
 					}
@@ -474,7 +471,7 @@ func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
 						v.Release()
 					}
 				}
-				// The tail is another file: appends go on there, until it is cut too.
+				// The active file is unaffected, so appends succeed until it is truncated too.
 				put(t, s, newMessage("t", 0, "the tail is whole"))
 				tail := s.log.Appended()/size*size + size/2
 				for s.log.Appended() < tail {
@@ -489,15 +486,15 @@ func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
 					if _, err := s.Put(newMessage("t", 0, text("behind the cut", 1900))); err != nil {
 						refused++
 						if !strings.Contains(err.Error(), "truncated by another process") && !errors.Is(err, ErrSyncFailed) {
-							t.Errorf("put into the cut tail: %v", err)
+							t.Errorf("put into the truncated file: %v", err)
 						}
 					}
 				}
 				if pooled := path == SyncPwrite && flush == FlushAsync; !pooled && refused != 5 {
-					t.Errorf("%d of 5 puts into the cut tail were refused", refused)
+					t.Errorf("%d of 5 puts into the truncated file were rejected", refused)
 				}
 				if err := s.Flush(); err == nil && path == SyncPwrite {
-					t.Error("flush of a cut tail: no error")
+					t.Error("flush of a truncated file succeeded, want an error")
 				}
 				if got := read(t, s, all[0].offset); got != all[0] {
 					t.Errorf("first record: got %+v", got)
@@ -507,10 +504,10 @@ func TestB76_FileCutFromOutsideIsAnError(t *testing.T) {
 	}
 }
 
-// B-59 (mxsm/rocketmq-rust PR 4039): a lock that failed was reported without cause. The
-// store goes on unlocked, with one warning that names errno and limit, and reports that in
-// its snapshot.
-func TestB59_LockBeyondTheLimitIsOneWarning(t *testing.T) {
+// In mxsm/rocketmq-rust PR 4039 a failed mlock was reported without its cause. Here the store
+// continues unlocked, logs one warning with the errno and the limit, and reports the failure in its
+// snapshot.
+func TestMemoryLock_WarnsOnceAboveTheLimit(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -529,17 +526,16 @@ func TestB59_LockBeyondTheLimitIsOneWarning(t *testing.T) {
 	}
 	snap := s.Snapshot()
 	if got := snap.SystemCalls["mlock"]; !strings.HasPrefix(got, "failed: ") || !strings.Contains(got, "RLIMIT_MEMLOCK 65536") {
-		t.Errorf("snapshot says %q", got)
+		t.Errorf("the snapshot reports %q", got)
 	}
 	if got := snap.SystemCallFailures["mlock"]; got < 5 {
-		t.Errorf("%d failures counted, want one a file", got)
+		t.Errorf("%d failures counted, want one per file", got)
 	}
 }
 
-// B-58 (apache/rocketmq#6209): pages were locked and never unlocked. Whatever the way
-// of appending, not more than the tail and the file prepared after it is locked, and
-// the transient buffers, if there are any.
-func TestB58_OnlyTailAndNextFileStayLocked(t *testing.T) {
+// In apache/rocketmq#6209 pages were locked and never unlocked. In every append mode, only the
+// active file, the preallocated next file and any transient buffers stay locked.
+func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 	const size = 64 << 10
 	for _, o := range []Options{
 		{Flush: FlushAsync}, {DisablePreallocate: true, Flush: FlushAsync}, {Flush: FlushSync}, {DisablePreallocate: true, Flush: FlushSync},
@@ -559,7 +555,7 @@ func TestB58_OnlyTailAndNextFileStayLocked(t *testing.T) {
 				if path == SyncPwrite {
 					most += int64(s.opt.TransientBuffers) * s.opt.TransientBufferBytes
 				}
-				// Files that were rolled are unlocked in the background.
+				// Full files are unlocked in the background.
 				eventually(t, fmt.Sprintf("at most %d bytes are locked", most), func() bool { return lockedBytes(t)-before <= most })
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
@@ -572,7 +568,7 @@ func TestB58_OnlyTailAndNextFileStayLocked(t *testing.T) {
 	}
 }
 
-// lockedBytes is VmLck of this process.
+// lockedBytes returns the amount of locked memory of this process (VmLck).
 func lockedBytes(t *testing.T) int64 {
 	t.Helper()
 	b, err := os.ReadFile("/proc/self/status")

@@ -15,7 +15,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// extended are options with an extension of few units to a file.
+// extended returns options with small consume queue extension files.
 func extended(on bool) Options {
 	o := small(Options{})
 	o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = on, 50*20+4
@@ -54,15 +54,15 @@ func byTag(t testing.TB, s *Store, filter Filter) (bodies []string) {
 	return bodies
 }
 
-// unitsOnly passes messages by the tags code alone.
-type unitsOnly struct{ TagFilter }
+// entriesOnly is a filter that matches by tags code alone, without checking the record.
+type entriesOnly struct{ TagFilter }
 
-func (unitsOnly) MatchRecord(*message.Record) bool { return true }
+func (entriesOnly) MatchRecord(*message.Record) bool { return true }
 
-// With the extension on, the tags code of a unit is an address there, and readers get
-// the real one. It does not matter when the extension was on or off, lost, or lost with its
-// queue: no address leads to another message.
-func TestExtensionOfAQueue(t *testing.T) {
+// With the extension enabled, a queue entry stores an extension address in place of its tags code,
+// and readers still get the real tags code. No address may point to another message, even if the
+// extension was toggled, lost, or lost together with its queue.
+func TestExtension_SurvivesOptionChangesAndLoss(t *testing.T) {
 	lose := func(names ...string) func(dir string) error {
 		return func(dir string) (err error) {
 			for _, name := range names {
@@ -72,9 +72,9 @@ func TestExtensionOfAQueue(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		second  bool // the option while the second part is put
-		between func(dir string) error
-		lacks   bool // extension units of the first part
+		second     bool // whether the extension is enabled while the second part is put
+		between    func(dir string) error
+		incomplete bool // the extension entries of the first part are missing
 	}{
 		"on":             {true, lose(), false},
 		"off between":    {false, lose(), false},
@@ -92,11 +92,11 @@ func TestExtensionOfAQueue(t *testing.T) {
 				if got := byTag(t, s, Tags("1")); !slices.Equal(got, want) {
 					t.Fatalf("part %d: %d messages with the tag, want %d", part, len(got), len(want))
 				}
-				if got := byTag(t, s, unitsOnly{Tags("1")}); on && !c.lacks && !slices.Equal(got, want) {
+				if got := byTag(t, s, entriesOnly{Tags("1")}); on && !c.incomplete && !slices.Equal(got, want) {
 					t.Fatalf("part %d: %d messages by tags code alone, want %d", part, len(got), len(want))
 				}
 				if part == 2 {
-					break // it is audited
+					break // leave the store open for the audit
 				}
 				if err := errors.Join(s.Close(), c.between(dir)); err != nil {
 					t.Fatal(err)
@@ -106,44 +106,44 @@ func TestExtensionOfAQueue(t *testing.T) {
 	}
 }
 
-// bitFilter passes messages whose bit map has bit 0.
+// bitFilter matches messages whose bit map has bit 0 set.
 type bitFilter struct{}
 
 func (bitFilter) MatchBitMap(bits []byte) bool         { return bits[0]&1 != 0 }
 func (bitFilter) MatchEntry(int64) bool                { return true }
 func (bitFilter) MatchRecord(rec *message.Record) bool { return true }
 
-// A broker of RocketMQ writes bit maps of the subscriptions that a message matches; a filter
-// may go by them.
-func TestFilterByBitMap(t *testing.T) {
+// A RocketMQ broker writes a bit map of the subscriptions that each message matches. A filter can
+// use these bit maps.
+func TestExtension_FiltersByBitMap(t *testing.T) {
 	dir := t.TempDir()
 	s := openStore(t, dir, extended(true))
 	tagged(t, s, 0, 40)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// The same extension as a broker writes it: 21 bytes a unit.
+	// Rewrite the extension as a broker would write it, with 21 bytes per entry.
 	path := filepath.Join(dir, "consumequeue_ext/topic/0/00000000000000000000")
 	old, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	units := filepath.Join(dir, "consumequeue/topic/0/00000000000000000000")
-	queue, err := os.ReadFile(units)
+	queueFile := filepath.Join(dir, "consumequeue/topic/0/00000000000000000000")
+	queue, err := os.ReadFile(queueFile)
 	if err != nil {
 		t.Fatal(err)
 	}
 	mapped := make([]byte, 0, len(old))
 	for i := range 40 {
-		unit := consumequeue.DecodeEntry(queue[i*20:])
-		unit.TagsCode += int64(i)
-		consumequeue.EncodeEntry(queue[i*20:], unit)
+		e := consumequeue.DecodeEntry(queue[i*20:])
+		e.TagsCode += int64(i)
+		consumequeue.EncodeEntry(queue[i*20:], e)
 		b := slices.Clone(old[i*20 : i*20+20])
 		b[1], b[19] = 21, 1
 		mapped = append(append(mapped, b...), byte(i%2))
 	}
 	mapped = append(mapped, make([]byte, len(old)-len(mapped))...)
-	if err := errors.Join(os.WriteFile(path, mapped, 0o644), os.WriteFile(units, queue, 0o644)); err != nil {
+	if err := errors.Join(os.WriteFile(path, mapped, 0o644), os.WriteFile(queueFile, queue, 0o644)); err != nil {
 		t.Fatal(err)
 	}
 	s = openStore(t, dir, extended(true))
@@ -153,9 +153,9 @@ func TestFilterByBitMap(t *testing.T) {
 	}
 }
 
-// The extension goes with the units that lead to it: its files with those of its queue, and
-// all of it with its topic.
-func TestExtensionIsDeletedWithItsQueue(t *testing.T) {
+// Extension files are deleted with the queue files that point to them, and the whole extension is
+// deleted with its topic.
+func TestExtension_IsDeletedWithItsQueue(t *testing.T) {
 	dir, o := t.TempDir(), extended(true)
 	o.MaxLogBytes = 2 * o.CommitLogFileBytes
 	s := openStore(t, dir, o)
@@ -175,9 +175,9 @@ func TestExtensionIsDeletedWithItsQueue(t *testing.T) {
 	}
 }
 
-// Whatever a power cut leaves of an extension, no filter misses a message for it: what is
-// lost there is looked up in the record, and no address leads to the unit of another message.
-func TestPowerCutHidesNoMessageOfAnExtension(t *testing.T) {
+// After a power cut, a filter misses no message, whatever remains of the extension. Lost values are
+// read from the record, and no address points to the extension entry of another message.
+func TestPowerCut_HidesNoMessageFromAnExtensionFilter(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 15))
 		m := newSeam()
@@ -192,7 +192,7 @@ func TestPowerCutHidesNoMessageOfAnExtension(t *testing.T) {
 		if err := errors.Join(m.CrashClone(string(s.dir), clone, rng), s.Close()); err != nil {
 			t.Fatal(err)
 		}
-		for range 2 { // the second time after a clean end
+		for range 2 { // the second round follows a clean shutdown
 			again := openStore(t, clone, extended(true))
 			tagged(t, again, 1000, 60)
 			var want []string
@@ -212,13 +212,13 @@ func TestPowerCutHidesNoMessageOfAnExtension(t *testing.T) {
 }
 
 // Readers open and read an extension while the dispatcher writes it.
-func TestExtensionIsReadWhileItIsWritten(t *testing.T) {
+func TestExtension_IsReadableWhileWritten(t *testing.T) {
 	s := openStore(t, scratch(t), newSeam().options(extended(true)))
 	var reading sync.WaitGroup
 	for range 2 {
 		reading.Go(func() {
 			for offset := int64(0); offset < 300; {
-				r, err := tryGet(s, "topic", 0, offset, 20, unitsOnly{Tags("1")})
+				r, err := tryGet(s, "topic", 0, offset, 20, entriesOnly{Tags("1")})
 				if err != nil {
 					t.Errorf("get at %d: %v", offset, err)
 					return
@@ -238,10 +238,10 @@ func TestExtensionIsReadWhileItIsWritten(t *testing.T) {
 	reading.Wait()
 }
 
-// A power cut may take the lower half of an address in the last unit of a queue, which then
-// leads to the first unit of the extension. Goal: it does so no more when the store was opened
-// without the extension meanwhile, which cannot be compared then.
-func TestATornAddressIsNotKeptWhileTheExtensionIsOff(t *testing.T) {
+// A power cut may zero the lower half of the address in the last queue entry, which then points to
+// the first extension entry. Open must drop that address even while the extension is disabled and
+// cannot be compared.
+func TestExtension_DropsATornAddressWhileDisabled(t *testing.T) {
 	dir, o := t.TempDir(), extended(true)
 	o.RecoverFrom = RecoverFirst
 	s := openStore(t, dir, o)
@@ -265,6 +265,6 @@ func TestATornAddressIsNotKeptWhileTheExtensionIsOff(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		o.RecoverFrom = RecoverDurable // what was compared then is not again
+		o.RecoverFrom = RecoverDurable // entries that were verified before are not verified again
 	}
 }

@@ -37,7 +37,7 @@ func TestFollow_YieldsEveryMessageOnceAndInOrder(t *testing.T) {
 }
 
 func TestFollow_SkipsDeletedMessages(t *testing.T) {
-	s, _ := retiring(t, Options{}, 4)
+	s, _ := storeForRetention(t, Options{}, 4)
 	put(t, s, newMessage("t", 0, "last")) // so that the queue is not empty
 	dispatched(t, s)
 	pass(t, s, at(4, 4))

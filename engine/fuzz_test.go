@@ -45,30 +45,30 @@ type fuzzRun struct {
 	have []int // numbers of records that the opened store has as they were put
 	// odd reports that a harmed record is taken for sound. Bits in the name of the
 	// property that holds its checksum do that: then there is none.
-	odd bool
+	undetected bool
 	// whole is the number of the first record, of those in files that are left,
 	// with which something is wrong, or with the end of the file before it.
-	whole int
+	intactPrefix int
 }
 
-func newFuzzRun(t *testing.T, w *fuzzStore, way byte, harm []byte) *fuzzRun {
+func newFuzzRun(t *testing.T, w *fuzzStore, way byte, mutations []byte) *fuzzRun {
 	state := w.closed
 	if way&1 != 0 {
 		state = w.killed
 	}
-	u := &fuzzRun{fuzzStore: w, mutation: mutate(state, harm), opt: w.opt, dir: filepath.Join(scratch(t), "store")}
+	u := &fuzzRun{fuzzStore: w, mutation: mutate(state, mutations), opt: w.opt, dir: filepath.Join(scratch(t), "store")}
 	u.opt.OnCorruption = []CorruptionPolicy{CorruptionReject, CorruptionSkip, CorruptionTruncate}[way>>1%3]
 	u.opt.RecoverFrom = RecoverFirst // files that another rule trusts are not looked at
 	u.opt.RecoveryWorkers = 1 + int(way>>4%3)
 	u.files.write(t, u.dir)
-	u.whole = u.firstHarm()
+	u.intactPrefix = u.firstModified()
 	return u
 }
 
 // firstHarm returns what whole is.
-func (u *fuzzRun) firstHarm() int {
+func (u *fuzzRun) firstModified() int {
 	i := slices.IndexFunc(u.records, func(r stored) bool { return u.files.inLog(r.offset, 1) != nil })
-	for i = max(i, 0); i < len(u.records) && !u.harmed(i); i++ {
+	for i = max(i, 0); i < len(u.records) && !u.modified(i); i++ {
 		end := u.records[i].offset + int64(u.records[i].size)
 		if i+1 < len(u.records) && u.records[i+1].offset != end && !bytes.Equal(u.files.inLog(end, 8), u.closed.inLog(end, 8)) {
 			return i + 1
@@ -80,14 +80,14 @@ func (u *fuzzRun) firstHarm() int {
 func (u *fuzzRun) run(t *testing.T) {
 	s, err := Open(u.dir, u.opt)
 	if err != nil {
-		u.refused(t, err)
+		u.checkRejected(t, err)
 		return
 	}
 	defer s.Close()
 	u.checkRecords(t, s)
 	u.checkQueues(t, s)
 	u.checkKeys(t, s)
-	derived := !u.odd && !u.touched("consumequeue", "index", "checkpoint", "abort")
+	derived := !u.undetected && !u.touched("consumequeue", "index", "checkpoint", "abort")
 	if derived && len(s.log.Skipped()) == 0 {
 		checkDerived(t, s)
 	}
@@ -118,7 +118,7 @@ func (u *fuzzRun) run(t *testing.T) {
 
 // checkAgreement compares verify with Open on another copy of the files.
 func (u *fuzzRun) checkAgreement(t *testing.T) {
-	if u.odd {
+	if u.undetected {
 		return // neither can detect what no checksum covers
 	}
 	if u.touched("commitlog") && u.touched("checkpoint") && u.touched("consumequeue") {
@@ -132,7 +132,7 @@ func (u *fuzzRun) checkAgreement(t *testing.T) {
 	checkAgreement(t, dir, u.opt, func(s *Store) bool {
 		for i, r := range u.records {
 			// Missing first files have expired, for all that the directory shows.
-			if r.offset >= s.log.Min() && u.durable(i) && !stands(s, r.offset) {
+			if r.offset >= s.log.Min() && u.durable(i) && !hasRecordAt(s, r.offset) {
 				return false
 			}
 		}
@@ -141,7 +141,7 @@ func (u *fuzzRun) checkAgreement(t *testing.T) {
 }
 
 // harmed reports whether bytes of a record are not as they were.
-func (u *fuzzRun) harmed(i int) bool {
+func (u *fuzzRun) modified(i int) bool {
 	return !bytes.Equal(u.files.inLog(u.records[i].offset, int64(u.records[i].size)), u.raw[i])
 }
 
@@ -149,10 +149,10 @@ func (u *fuzzRun) harmed(i int) bool {
 func (u *fuzzRun) durable(i int) bool { return u.clean() || u.times[i] < u.durableMs() }
 
 // refused checks a store that was not opened.
-func (u *fuzzRun) refused(t *testing.T, err error) {
-	var damage *CorruptionError
+func (u *fuzzRun) checkRejected(t *testing.T, err error) {
+	var corruption *CorruptionError
 	onlyBytes := !u.touched("config") && len(u.names) == 0
-	if onlyBytes && (u.opt.OnCorruption != CorruptionReject || !u.bytes["commitlog"] || !errors.As(err, &damage)) {
+	if onlyBytes && (u.opt.OnCorruption != CorruptionReject || !u.bytes["commitlog"] || !errors.As(err, &corruption)) {
 		t.Fatalf("open with damage %s: %v; but all files are there, whole", u.opt.OnCorruption, err)
 	}
 	after := readFiles(t, u.dir)
@@ -168,8 +168,8 @@ func (u *fuzzRun) refused(t *testing.T, err error) {
 
 // mustStay reports whether a record may not be lost: it was not harmed, and
 // nothing before it was, or it is known to have been durable.
-func (u *fuzzRun) mustStay(i int) bool {
-	return !u.harmed(i) && (i < u.whole || u.opt.OnCorruption != CorruptionTruncate && u.durable(i))
+func (u *fuzzRun) mustSurvive(i int) bool {
+	return !u.modified(i) && (i < u.intactPrefix || u.opt.OnCorruption != CorruptionTruncate && u.durable(i))
 }
 
 // mustHave demands a record as it was put.
@@ -186,7 +186,7 @@ func (u *fuzzRun) mustHave(t *testing.T, s *Store, i int) {
 }
 
 // stands reports whether the store has a record at an offset.
-func stands(s *Store, offset int64) bool {
+func hasRecordAt(s *Store, offset int64) bool {
 	v, err := s.At(offset)
 	if err == nil {
 		v.Release()
@@ -208,11 +208,11 @@ func (u *fuzzRun) checkRecords(t *testing.T, s *Store) {
 			}
 			v.Release()
 		}
-		if u.harmed(i) {
-			u.odd = u.odd || stands(s, r.offset)
+		if u.modified(i) {
+			u.undetected = u.undetected || hasRecordAt(s, r.offset)
 			continue
 		}
-		if stands(s, r.offset) || u.mustStay(i) {
+		if hasRecordAt(s, r.offset) || u.mustSurvive(i) {
 			u.mustHave(t, s, i)
 			u.have = append(u.have, i)
 		}

@@ -42,7 +42,7 @@ func span(from, to int64) (all []int64) {
 	return all
 }
 
-func TestGetSaysWhatItFoundAndWhereToGoOn(t *testing.T) {
+func TestGet_ReportsStatusAndNextOffset(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}))
 	for i := range 25 {
 		put(t, s, newMessage("t", 1, body(i)))
@@ -80,7 +80,7 @@ func TestGetSaysWhatItFoundAndWhereToGoOn(t *testing.T) {
 
 // Goal: the limits hold, whatever the size of the messages, and never stop a
 // reader: one message always comes.
-func TestGetLimits(t *testing.T) {
+func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 	const records, bodyBytes = 30, 400
 	open := func(o Options) *Store {
 		o.DisableDispatch = false
@@ -119,7 +119,7 @@ func TestGetLimits(t *testing.T) {
 
 // Goal: a filter passes what has the tag and nothing that only shares its hash,
 // and a reader gets past what it does not pass.
-func TestGetWithTags(t *testing.T) {
+func TestGet_FiltersByTag(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
 	s.reads.filterEntries = 10
 	tags := []string{"Aa", "BB", "", "other"} // the first two have the same hash
@@ -171,7 +171,7 @@ func TestGetWithTags(t *testing.T) {
 // B-17 (alibaba/rocketmq#164): a reader in a hole of the log, left by records that are
 // gone while their units are still there, made no progress and filled the log with
 // errors.
-func TestB17_ReaderGetsPastAHole(t *testing.T) {
+func TestGet_SkipsDeletedRecords(t *testing.T) {
 	var w warnings
 	s := openUnaudited(t, scratch(t), small(Options{
 		Logger:                w.logger(),
@@ -220,7 +220,7 @@ func TestB17_ReaderGetsPastAHole(t *testing.T) {
 
 // B-13 (apache/rocketmq#8753): the minimum of a queue stayed where it was when all of
 // its records were gone.
-func TestB13_QueueWithoutAnyRecordStartsAtItsEnd(t *testing.T) {
+func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 100 << 10}))
 	last := make(map[queue]int64) // queue offset of the first record in the last file
 	for topic := 1; topic <= 3; topic++ {
@@ -275,7 +275,7 @@ func TestB13_QueueWithoutAnyRecordStartsAtItsEnd(t *testing.T) {
 
 // Goal: reading costs no memory. Method: allocations of the calls that reuse what
 // the caller has.
-func TestReadsDoNotAllocate(t *testing.T) {
+func TestReads_DoNotAllocate(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}))
 	for i := range 90 {
 		m := keyedMessage("topic", fmt.Sprintf("U%d", i), "hot other", body(i))
@@ -336,7 +336,7 @@ func TestReadsDoNotAllocate(t *testing.T) {
 // Found by FuzzOpen: in a store that was closed in order nothing compares queue
 // files with the log, and a reader of a queue whose file was exchanged got the
 // messages of the other queue.
-func TestGetNeverAnswersWithAnotherQueuesMessages(t *testing.T) {
+func TestGet_NeverReturnsMessagesOfAnotherQueue(t *testing.T) {
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	for i := range 20 {
@@ -351,8 +351,8 @@ func TestGetNeverAnswersWithAnotherQueuesMessages(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	aside := filepath.Join(t.TempDir(), "aside")
-	if err := errors.Join(copyFile(files[0], aside), copyFile(files[1], files[0]), copyFile(aside, files[1])); err != nil {
+	temp := filepath.Join(t.TempDir(), "aside")
+	if err := errors.Join(copyFile(files[0], temp), copyFile(files[1], files[0]), copyFile(temp, files[1])); err != nil {
 		t.Fatal(err)
 	}
 	s = openUnaudited(t, string(s.dir), o, "its queues point at records of other queues")

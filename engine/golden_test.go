@@ -70,7 +70,7 @@ var goldenNames = []string{
 	"v4.9.4-clean", "v4.9.4-clean-damaged-tail", "v4.9.4-expired", "v4.9.4-killed", "v4.9.4-killed-damaged-middle",
 }
 
-func TestGoldenStores(t *testing.T) {
+func TestGoldenStores_MatchRocketMQ(t *testing.T) {
 	for _, name := range goldenNames {
 		t.Run(name, func(t *testing.T) {
 			g := unpackGolden(t, name)

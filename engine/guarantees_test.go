@@ -171,7 +171,7 @@ func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 			dir, records := written(t, logOnly(Options{}), false, newMessage("t", 0, text("first", 5000)))
 			o := Options{}
 			o.CommitLogFileBytes = int64(records[0].size) + free
-			cutFile(t, filepath.Join(dir, "commitlog", segment.FileName(0)), o.CommitLogFileBytes)
+			truncateFile(t, filepath.Join(dir, "commitlog", segment.FileName(0)), o.CommitLogFileBytes)
 			s := openUnaudited(t, dir, small(o), "the harness expects a blank record; package audit checks it below")
 			if pos := put(t, s, newMessage("t", 0, "second")); pos.PhysicalOffset != o.CommitLogFileBytes {
 				t.Errorf("put at offset %d, want %d", pos.PhysicalOffset, o.CommitLogFileBytes)
@@ -181,7 +181,7 @@ func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 				t.Fatal(err)
 			}
 			verified(t, s)
-			forget(t, s)
+			removeQueuesAndIndex(t, s)
 			s = openUnaudited(t, dir, small(o), "as above")
 			if got := bodies(t, s, "t", 0); len(got) != 2 {
 				t.Errorf("%d messages after a rebuild, want 2", len(got))
@@ -192,7 +192,7 @@ func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 
 // The cleaner visits the queues only after a batch of files, and in batches of its own.
 func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
-	s, all := retiring(t, Options{}, 4)
+	s, all := storeForRetention(t, Options{}, 4)
 	s.cleaner.passAt = time.Time{}
 	if _, err := s.cleaner.Step(at(4, 4)); err != nil || s.log.Min() == 0 {
 		t.Fatalf("no file was deleted: %v", err)

@@ -31,7 +31,7 @@ func fiveFiles() (messages []*message.Message) {
 
 // mustRefuse demands that the store is not opened, that the error holds all the
 // words, and that the directory is unchanged.
-func mustRefuse(t testing.TB, dir string, o Options, words ...string) (err error) {
+func mustReject(t testing.TB, dir string, o Options, words ...string) (err error) {
 	t.Helper()
 	dirtest.Unchanged(t, dir, func() {
 		var s *Store
@@ -50,7 +50,7 @@ func mustRefuse(t testing.TB, dir string, o Options, words ...string) (err error
 
 // B-27 (apache/rocketmq#6904): a kill between creation and sizing left an empty last
 // file, and the store refused to start. In the middle an empty file is damage.
-func TestB27_EmptyLastFileIsRemovedEmptyMiddleRefused(t *testing.T) {
+func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	empty := func(dir string, index int64) string {
 		path := filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(index*fileBytes))
@@ -76,19 +76,19 @@ func TestB27_EmptyLastFileIsRemovedEmptyMiddleRefused(t *testing.T) {
 	})
 	t.Run("middle", func(t *testing.T) {
 		dir, _ := written(t, o, true, fiveFiles()...)
-		mustRefuse(t, dir, o, empty(dir, 2), "0 bytes", "expected 4096")
+		mustReject(t, dir, o, empty(dir, 2), "0 bytes", "expected 4096")
 	})
 	t.Run("middle and last", func(t *testing.T) {
 		dir, _ := written(t, o, false, fiveFiles()...)
 		path := empty(dir, 2)
 		empty(dir, 5)
-		mustRefuse(t, dir, o, path)
+		mustReject(t, dir, o, path)
 	})
 }
 
 // B-28 (apache/rocketmq#3257): an unrelated file in the log directory blocked the start
 // with a cryptic message.
-func TestB28_ForeignFilesAreIgnoredWithOneWarningEach(t *testing.T) {
+func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, want := written(t, o, false, fiveFiles()...)
 	log := storedir.Layout(dir).CommitLog()
@@ -127,7 +127,7 @@ func TestB28_ForeignFilesAreIgnoredWithOneWarningEach(t *testing.T) {
 
 // B-28 (apache/rocketmq#3257): a file with a valid name and another size was reported
 // with a length alone. The error names the file, its size and the expected size.
-func TestB28_WrongSizedFileIsNamedWithBothSizes(t *testing.T) {
+func TestOpen_ReportsBothSizesOfAWrongSizedFile(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, index := range []int64{0, 2, 4} {
 		dir, _ := written(t, o, false, fiveFiles()...)
@@ -135,15 +135,15 @@ func TestB28_WrongSizedFileIsNamedWithBothSizes(t *testing.T) {
 		if err := os.Truncate(path, 1234); err != nil {
 			t.Fatal(err)
 		}
-		mustRefuse(t, dir, o, path, "1234", "4096")
+		mustReject(t, dir, o, path, "1234", "4096")
 	}
 	dir, _ := written(t, o, false, fiveFiles()...)
-	mustRefuse(t, dir, logOnly(Options{CommitLogFileBytes: 2 * fileBytes}), segment.FileName(0), "4096", "8192")
+	mustReject(t, dir, logOnly(Options{CommitLogFileBytes: 2 * fileBytes}), segment.FileName(0), "4096", "8192")
 }
 
 // goesOn demands that exactly want is in the store, and that ten more messages
 // are put behind it, without a gap in offsets and queue offsets.
-func goesOn(t *testing.T, dir string, o Options, want []stored) {
+func checkContinues(t *testing.T, dir string, o Options, want []stored) {
 	t.Helper()
 	s := openStore(t, dir, o)
 	if got := scan(t, s); !slices.Equal(got, want) {
@@ -171,7 +171,7 @@ func goesOn(t *testing.T, dir string, o Options, want []stored) {
 // B-33 (apache/rocketmq#467): a bad record at the tail was passed over instead of cut,
 // and a message put behind it was lost. A record that was not yet durable is cut; one
 // that was is damage, and the log is cut only where the option allows it.
-func TestB33_BadTailRecordIsCut(t *testing.T) {
+func TestOpen_TruncatesAnInvalidLastRecord(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{true, false} {
 		for _, durable := range []bool{true, false} {
@@ -183,10 +183,10 @@ func TestB33_BadTailRecordIsCut(t *testing.T) {
 				if !durable {
 					forgetDurable(t, dir)
 				} else {
-					mustRefuse(t, dir, o, fmt.Sprintf("offset %d", last.offset), fmt.Sprintf("durable up to log offset %d", last.offset+int64(last.size)))
+					mustReject(t, dir, o, fmt.Sprintf("offset %d", last.offset), fmt.Sprintf("durable up to log offset %d", last.offset+int64(last.size)))
 					o.OnCorruption = CorruptionTruncate
 				}
-				goesOn(t, dir, o, records[:len(records)-1])
+				checkContinues(t, dir, o, records[:len(records)-1])
 			})
 		}
 	}
@@ -194,7 +194,7 @@ func TestB33_BadTailRecordIsCut(t *testing.T) {
 
 // B-37 (apache/rocketmq#10017): a whole, valid record that had come into the free tail
 // from elsewhere was replayed. A record knows its own place.
-func TestB37_RecordFromElsewhereIsNotRevived(t *testing.T) {
+func TestOpen_IgnoresARecordAtTheWrongOffset(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
 	var stale []byte
@@ -202,12 +202,12 @@ func TestB37_RecordFromElsewhereIsNotRevived(t *testing.T) {
 	last := records[len(records)-1]
 	end := last.offset + int64(last.size)
 	patch(t, dir, fileBytes, end, func(b []byte) { copy(b, stale) })
-	goesOn(t, dir, o, records)
+	checkContinues(t, dir, o, records)
 }
 
 // H7: the bytes behind a cut stayed, and a later crash could end just before an
 // old record and revive it.
-func TestH07_StaleTailIsErased(t *testing.T) {
+func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
 	cut := records[12] // of the last file the first record; 13 follows it
@@ -226,7 +226,7 @@ func TestH07_StaleTailIsErased(t *testing.T) {
 
 // B-84 (etcd-io/etcd#5230): half of a last record was zeros, and the store did not
 // start. Whichever sector is missing, the log is cut at that record.
-func TestB84_TornLastRecordIsCut(t *testing.T) {
+func TestOpen_TruncatesATornLastRecord(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for name, last := range map[string]*message.Message{
 		"body":       newMessage("t", 0, text("torn", 600)),
@@ -282,7 +282,7 @@ func overhead(t *testing.T, topic string) int {
 // B-86 (nats-io/nats-server#7549), B-99 (dgraph-io/badger#613): one flipped bit in an
 // old file silently took all later files with it, or the start failed with a bare
 // "invalid argument". The start is refused, and the message names the place.
-func TestB86_B99_H08_DamageInTheMiddleIsRefusedAndNamed(t *testing.T) {
+func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{false, true} {
 		for _, index := range []int{0, 4, 6, 12} {
@@ -291,17 +291,17 @@ func TestB86_B99_H08_DamageInTheMiddleIsRefusedAndNamed(t *testing.T) {
 				bad := records[index]
 				patch(t, dir, fileBytes, bad.offset+300, func(b []byte) { b[0] ^= 0x04 })
 				file := segment.FileName(bad.offset / fileBytes * fileBytes)
-				err := mustRefuse(t, dir, o, file, fmt.Sprintf("byte %d", bad.offset%fileBytes), fmt.Sprintf("offset %d", bad.offset))
-				var damage *CorruptionError
-				if !errors.As(err, &damage) {
+				err := mustReject(t, dir, o, file, fmt.Sprintf("byte %d", bad.offset%fileBytes), fmt.Sprintf("offset %d", bad.offset))
+				var corruption *CorruptionError
+				if !errors.As(err, &corruption) {
 					t.Fatalf("got %v, want a CorruptionError", err)
 				}
-				if damage.Offset != bad.offset || damage.NextValid != records[index+1].offset || damage.Position != bad.offset%fileBytes {
-					t.Errorf("got %+v, want damage at %d and a sound record at %d", damage, bad.offset, records[index+1].offset)
+				if corruption.Offset != bad.offset || corruption.NextValid != records[index+1].offset || corruption.Position != bad.offset%fileBytes {
+					t.Errorf("got %+v, want damage at %d and a sound record at %d", corruption, bad.offset, records[index+1].offset)
 				}
 				// Repaired, all is there.
 				patch(t, dir, fileBytes, bad.offset+300, func(b []byte) { b[0] ^= 0x04 })
-				goesOn(t, dir, o, records)
+				checkContinues(t, dir, o, records)
 			})
 		}
 	}
@@ -310,7 +310,7 @@ func TestB86_B99_H08_DamageInTheMiddleIsRefusedAndNamed(t *testing.T) {
 // B-86 (nats-io/nats-server#7549): one flipped bit lost all later records. Damage of a
 // length, or of a blank record, is refused with its place like any other, for nothing
 // behind it can be found by stepping.
-func TestB86_DamagedLengthOrBlankIsRefusedToo(t *testing.T) {
+func TestOpen_RejectsACorruptLengthOrBlankRecord(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, false, fiveFiles()...)
 	for name, at := range map[string]int64{
@@ -324,8 +324,8 @@ func TestB86_DamagedLengthOrBlankIsRefusedToo(t *testing.T) {
 				was = binary.BigEndian.Uint32(b)
 				binary.BigEndian.PutUint32(b, was^0x01000001)
 			})
-			var damage *CorruptionError
-			if err := mustRefuse(t, dir, o, segment.FileName(fileBytes)); !errors.As(err, &damage) {
+			var corruption *CorruptionError
+			if err := mustReject(t, dir, o, segment.FileName(fileBytes)); !errors.As(err, &corruption) {
 				t.Errorf("got %v, want a CorruptionError", err)
 			}
 			patch(t, dir, fileBytes, at, func(b []byte) { binary.BigEndian.PutUint32(b, was) })
@@ -335,7 +335,7 @@ func TestB86_DamagedLengthOrBlankIsRefusedToo(t *testing.T) {
 
 // B-97 (dgraph-io/dgraph#1185): two processes on one directory spoilt it. The lock
 // comes first (H1): the second one has changed nothing when it gives up.
-func TestB97_H01_SecondOpenIsRefusedAndHarmless(t *testing.T) {
+func TestOpen_RejectsALockedDirectory(t *testing.T) {
 	if dir := os.Getenv(childDir); dir != "" {
 		openInChild(t, dir)
 		return
@@ -352,11 +352,11 @@ func TestB97_H01_SecondOpenIsRefusedAndHarmless(t *testing.T) {
 	}
 	for _, path := range []string{dir, link, dir + "/."} {
 		var locked *LockedError
-		if err := mustRefuse(t, path, o, filepath.Base(path)); !errors.As(err, &locked) {
+		if err := mustReject(t, path, o, filepath.Base(path)); !errors.As(err, &locked) {
 			t.Errorf("%s: got %v, want a LockedError", path, err)
 		}
 	}
-	child := exec.Command(os.Args[0], "-test.run=^TestB97_H01_SecondOpenIsRefusedAndHarmless$", "-test.v")
+	child := exec.Command(os.Args[0], "-test.run=^TestOpen_RejectsALockedDirectory$", "-test.v")
 	child.Env = append(os.Environ(), childDir+"="+dir)
 	output, err := child.CombinedOutput()
 	if err != nil || !strings.Contains(string(output), fmt.Sprintf("refused by holder %d", os.Getpid())) {
@@ -381,18 +381,18 @@ func openInChild(t *testing.T, dir string) {
 
 // B-98 (Graylog2/graylog2-server#1449): a lock file left by a crash blocked the start.
 // The lock is the system's; the file only carries it.
-func TestB98_LeftOverLockFileDoesNotBlock(t *testing.T) {
+func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()...)
 	if err := os.WriteFile(storedir.Layout(dir).Lock(), []byte("4711"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	goesOn(t, dir, o, records)
+	checkContinues(t, dir, o, records)
 }
 
 // B-29 (apache/rocketmq#8859): preallocation made one file twice. Two creators of one
 // file: one wins, the other gets an error, and the winner's file is whole.
-func TestB29_FileIsCreatedOnce(t *testing.T) {
+func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 	dir := scratch(t)
 	s := openStore(t, dir, logOnly(Options{DisablePreallocate: true}))
 	path := filepath.Join(s.dir.CommitLog(), segment.FileName(0))
@@ -424,7 +424,7 @@ func TestB29_FileIsCreatedOnce(t *testing.T) {
 
 // Without checksums a start takes a record by its lengths and its place, as RocketMQ does
 // with checkCRCOnRecover off.
-func TestStartWithoutChecksumsTakesADamagedBody(t *testing.T) {
+func TestOpen_AcceptsACorruptBodyWithoutChecksums(t *testing.T) {
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	last := put(t, s, newMessage("t", 0, "body"))
@@ -444,8 +444,8 @@ func TestStartWithoutChecksumsTakesADamagedBody(t *testing.T) {
 	}
 	flip()
 	defer flip() // the audit at the end demands a sound store
-	var damage *CorruptionError
-	if _, err := Open(string(s.dir), o); !errors.As(err, &damage) || damage.Offset != last.PhysicalOffset {
+	var corruption *CorruptionError
+	if _, err := Open(string(s.dir), o); !errors.As(err, &corruption) || corruption.Offset != last.PhysicalOffset {
 		t.Errorf("with checksums: %v, want the damage at %d", err, last.PhysicalOffset)
 	}
 	o.DisableRecoverCRC = true

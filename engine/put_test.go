@@ -13,7 +13,7 @@ import (
 
 // H9: a record larger than a file wasted two files, was reported as stored, and
 // lost.
-func TestH09_RecordLargerThanAFileIsRefused(t *testing.T) {
+func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{}))
 	put(t, s, newMessage("t", 0, "first"))
 	before := s.Snapshot().CommitLog
@@ -43,7 +43,7 @@ func TestH09_RecordLargerThanAFileIsRefused(t *testing.T) {
 
 // A batch that fits a file but no transient buffer is refused as such: it could
 // never be appended.
-func TestBatchLargerThanATransientBufferIsRefused(t *testing.T) {
+func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{SyncPath: "pwrite", CommitLogFileBytes: 1 << 20, TransientBufferBytes: 70_000, MaxBodyBytes: 1000}))
 	batch := make([]message.Message, 100)
 	for i := range batch {
@@ -60,7 +60,7 @@ func TestBatchLargerThanATransientBufferIsRefused(t *testing.T) {
 // H22: a topic that is counted in characters but stored with a byte length was
 // acknowledged and ended the next recovery. Every topic that is accepted is
 // there after a restart, and what follows it too.
-func TestH22_EveryAcceptedTopicSurvivesARestart(t *testing.T) {
+func TestPut_AcceptsOnlyTopicsThatSurviveARestart(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{}))
 	accepted := 0
 	for _, topic := range []string{
@@ -89,7 +89,7 @@ func TestH22_EveryAcceptedTopicSurvivesARestart(t *testing.T) {
 	}
 }
 
-func TestRefusedMessagesLeaveNoTrace(t *testing.T) {
+func TestPut_RejectionChangesNothing(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{MaxBodyBytes: 1000}))
 	ok := newMessage("t", 0, "x")
 	other := newMessage("u", 0, "x")
@@ -127,7 +127,7 @@ func TestRefusedMessagesLeaveNoTrace(t *testing.T) {
 }
 
 // Prepared and rolled back messages are in the log but in no queue.
-func TestTransactionsUseQueueOffsetsAsTheFormatSays(t *testing.T) {
+func TestPut_AssignsQueueOffsetsByTransactionState(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{}))
 	for _, c := range []struct {
 		flag message.Transaction
@@ -149,7 +149,7 @@ func TestTransactionsUseQueueOffsetsAsTheFormatSays(t *testing.T) {
 	}
 }
 
-func TestHostsOfBothFamiliesRoundTrip(t *testing.T) {
+func TestPut_StoresIPv4AndIPv6Hosts(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{}))
 	for _, born := range []string{"1.2.3.4:5", "[2001:db8::1]:65535"} {
 		for _, store := range []string{"10.0.0.1:10911", "[::1]:1"} {
@@ -171,7 +171,7 @@ func TestHostsOfBothFamiliesRoundTrip(t *testing.T) {
 
 // A put that must wait longer for its sync than it may returns an error, and its result
 // is valid: the message is there.
-func TestFlushTimeoutLeavesTheMessageStored(t *testing.T) {
+func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
 	m := newSeam()
 	s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: "msync", SyncFlushTimeout: 20 * time.Millisecond}))
 	release := make(chan struct{})
@@ -196,7 +196,7 @@ func TestFlushTimeoutLeavesTheMessageStored(t *testing.T) {
 	put(t, s, newMessage("t", 0, "next"))
 }
 
-func TestClosedStoreRefusesEverythingInOrder(t *testing.T) {
+func TestClosedStore_RejectsCallsAndKeepsHeldViews(t *testing.T) {
 	for _, path := range syncPaths {
 		s := openStore(t, scratch(t), logOnly(Options{SyncPath: path}))
 		p := put(t, s, newMessage("t", 0, "x"))

@@ -94,7 +94,7 @@ func queryAll(t testing.TB, s *Store, topic, key string) []int64 {
 }
 
 // An answer has how far the index is, and no more messages than the store allows.
-func TestQueryIsBoundedAndDatesTheIndex(t *testing.T) {
+func TestQuery_CapsTheLimitAndReportsIndexProgress(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{MaxQueryMessages: 3}))
 	if r, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 10}); err != nil || r.IndexLastUpdateMs != 0 || r.IndexLastUpdateOffset != -1 {
 		t.Errorf("without messages: %+v, %v", r, err)
@@ -113,7 +113,7 @@ func TestQueryIsBoundedAndDatesTheIndex(t *testing.T) {
 
 // B-01 (apache/rocketmq#3613): a query for a key that nobody stored gave another
 // topic's message, whose "topic#key" has the same hash.
-func TestB01_EqualHashesAreNotEqualKeys(t *testing.T) {
+func TestQuery_DistinguishesKeysWithEqualHashes(t *testing.T) {
 	for _, text := range [][2]string{{"AaTopic", "BB"}, {"BBTopic", "BB"}} {
 		if got, want := message.KeyHash(text[0], text[1]), message.KeyHash("AaTopic", "Aa"); got != want {
 			t.Fatalf("hash of %v is %d, that of AaTopic#Aa %d", text, got, want)
@@ -151,7 +151,7 @@ func colliding(n int) (keys []string) {
 
 // Goal: a limit counts answers, not candidates. Method: 40 keys of one hash, three
 // messages each, over several index files.
-func TestQueryAmongCollidingKeysFindsExactlyItsOwn(t *testing.T) {
+func TestQuery_CountsOnlyMatchesTowardsTheLimit(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 7, IndexItems: 50}))
 	keys := colliding(40)
 	want := make(map[string][]int64) // newest first
@@ -180,7 +180,7 @@ func TestQueryAmongCollidingKeysFindsExactlyItsOwn(t *testing.T) {
 
 // B-03 (mxsm/rocketmq-rust#10428), H28: a message whose keys repeat a word, or whose
 // unique key is one of its keys, came once for each repetition.
-func TestB03_EachMessageAtMostOnceInAnAnswer(t *testing.T) {
+func TestQuery_ReturnsEachMessageOnce(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 3, IndexItems: 4}))
 	a := put(t, s, keyedMessage("t", "", "k k k", "a"))
 	b := put(t, s, keyedMessage("t", "u", "v u", "b"))
@@ -198,7 +198,7 @@ func TestB03_EachMessageAtMostOnceInAnAnswer(t *testing.T) {
 
 // B-04 (apache/rocketmq#10831): the absolute value of the smallest hash is negative,
 // which led to a slot outside of the file.
-func TestB04_SmallestHashAndKeysBeyondASCII(t *testing.T) {
+func TestQuery_HandlesTheSmallestHashAndNonASCIIKeys(t *testing.T) {
 	if h := message.StringHash("TopicA#hiuckti"); h != math.MinInt32 {
 		t.Fatalf("hash is %d", h)
 	}
@@ -215,7 +215,7 @@ func TestB04_SmallestHashAndKeysBeyondASCII(t *testing.T) {
 
 // restamped closes a store and opens it again with other store times, by physical
 // offset, and with queues and index built anew.
-func restamped(t testing.TB, s *Store, times map[int64]int64) *Store {
+func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 	t.Helper()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -228,7 +228,7 @@ func restamped(t testing.TB, s *Store, times map[int64]int64) *Store {
 			}
 		})
 	}
-	forget(t, s)
+	removeQueuesAndIndex(t, s)
 	again := openStore(t, string(s.dir), s.opt)
 	for offset, ms := range times {
 		v, err := again.At(offset)
@@ -241,7 +241,7 @@ func restamped(t testing.TB, s *Store, times map[int64]int64) *Store {
 }
 
 // forget removes the derived files of a closed store.
-func forget(t testing.TB, s *Store) {
+func removeQueuesAndIndex(t testing.TB, s *Store) {
 	t.Helper()
 	if err := errors.Join(os.RemoveAll(s.dir.ConsumeQueue()), os.RemoveAll(s.dir.Index())); err != nil {
 		t.Fatal(err)
@@ -250,13 +250,13 @@ func forget(t testing.TB, s *Store) {
 
 // B-05 (apache/rocketmq#5174): the index has whole seconds, rounded down, and a begin
 // time in milliseconds hid a message that lies behind it.
-func TestB05_RangeIsExactToTheMillisecond(t *testing.T) {
+func TestQuery_RangeIsExactToTheMillisecond(t *testing.T) {
 	const T = 1_700_000_000_000
 	s := openStore(t, scratch(t), small(Options{}))
 	a := put(t, s, keyedMessage("t", "", "k", "a")).PhysicalOffset
 	b := put(t, s, keyedMessage("t", "", "k", "b")).PhysicalOffset
 	dispatched(t, s)
-	s = restamped(t, s, map[int64]int64{a: T, b: T + 1999})
+	s = reopenWithTimes(t, s, map[int64]int64{a: T, b: T + 1999})
 	for _, c := range []struct {
 		begin, end int64
 		want       []int64
@@ -283,7 +283,7 @@ func TestB05_RangeIsExactToTheMillisecond(t *testing.T) {
 
 // Goal: no range hides a message because the clock was set back while the index
 // was written, even across files.
-func TestQueryRangeWhenTheClockWasSetBack(t *testing.T) {
+func TestQuery_RangeIsExactAfterTheClockWasSetBack(t *testing.T) {
 	const T = 1_700_000_000_000
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 2, IndexItems: 5}))
 	steps := []int64{0, 5000, 9000, 2000, 2500, 12_000, 1, 3000, 100_000, 4000, -7000}
@@ -292,7 +292,7 @@ func TestQueryRangeWhenTheClockWasSetBack(t *testing.T) {
 		times[put(t, s, keyedMessage("t", "", "k", body(i))).PhysicalOffset] = T + steps[i]
 	}
 	dispatched(t, s)
-	s = restamped(t, s, times)
+	s = reopenWithTimes(t, s, times)
 	for _, begin := range steps {
 		for _, end := range steps {
 			var want []int64
@@ -311,7 +311,7 @@ func TestQueryRangeWhenTheClockWasSetBack(t *testing.T) {
 
 // B-08 (apache/rocketmq PR 8018): damaged links between items of the index sent a
 // lookup round for ever.
-func TestB08_DamagedLinksEndTheWalk(t *testing.T) {
+func TestQuery_StopsAtACorruptLink(t *testing.T) {
 	var w warnings
 	s := openStore(t, scratch(t), small(Options{Logger: w.logger(), IndexSlots: 1, IndexItems: 40}))
 	for i := range 20 {
@@ -356,7 +356,7 @@ func TestB08_DamagedLinksEndTheWalk(t *testing.T) {
 
 // B-65 (apache/rocketmq#1141): an index file holds one entry less than its size suggests,
 // so that the last of as many keys was lost. It goes to the next file.
-func TestB65_AsManyKeysAsAFileHasItems(t *testing.T) {
+func TestIndex_RollsWithoutLosingAKey(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 100, IndexItems: 400}))
 	for i := range 400 {
 		put(t, s, keyedMessage("t", "", fmt.Sprintf("key-%d", i), body(i)))
@@ -375,7 +375,7 @@ func TestB65_AsManyKeysAsAFileHasItems(t *testing.T) {
 
 // Goal: what a transaction state means for queue and index. A prepared message is
 // found by key only, a rolled back one not at all.
-func TestTransactionsInQueueAndIndex(t *testing.T) {
+func TestDispatch_FollowsTheTransactionState(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
 	want := map[message.Transaction]struct{ queued, indexed bool }{
 		message.TransactionNone: {true, true}, message.TransactionPrepared: {false, true},
@@ -404,7 +404,7 @@ func TestTransactionsInQueueAndIndex(t *testing.T) {
 
 // Goal: an answer never lacks a message because the store is closing or does not
 // build what is needed for it: then it is an error.
-func TestReadsOfAStoreThatCannotAnswer(t *testing.T) {
+func TestReads_FailWhenClosedOrNotDispatched(t *testing.T) {
 	reads := func(s *Store) map[string]error {
 		_, get := tryGet(s, "t", 0, 0, 1, nil)
 		_, query := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 1})
@@ -436,7 +436,7 @@ func TestReadsOfAStoreThatCannotAnswer(t *testing.T) {
 
 // With indexTags the index has what RocketMQ 5.4 searches tags by, and searches by
 // key, also for the word that makes such an entry, find what they found without.
-func TestIndexTags(t *testing.T) {
+func TestIndexTags_DoesNotAffectKeyQueries(t *testing.T) {
 	for _, setting := range []bool{false, true} {
 		s := openStore(t, scratch(t), small(Options{IndexTags: setting}))
 		m := keyedMessage("t", "", "k", "body")
@@ -465,9 +465,9 @@ func TestIndexTags(t *testing.T) {
 
 // Found by FuzzOpen: items copied over others made a message be found twice, and a
 // file in the place of another one hid what that had.
-func TestDamagedIndexAnswersWithEachMessageOnce(t *testing.T) {
+func TestQuery_ReturnsNoDuplicatesFromACorruptIndex(t *testing.T) {
 	o := small(Options{IndexSlots: 1, IndexItems: 12})
-	for name, harm := range map[string]struct {
+	for name, change := range map[string]struct {
 		do   func(files []string) error
 		lost bool // keys may not be found
 	}{
@@ -498,13 +498,13 @@ func TestDamagedIndexAnswersWithEachMessageOnce(t *testing.T) {
 			for _, name := range names(t, s.dir.Index()) {
 				files = append(files, filepath.Join(s.dir.Index(), name))
 			}
-			if err := harm.do(files); err != nil {
+			if err := change.do(files); err != nil {
 				t.Fatal(err)
 			}
 			s = openUnaudited(t, string(s.dir), o, "its index is damaged")
 			found := queryAll(t, s, "t", "k")
 			slices.Sort(found)
-			if once := slices.Compact(slices.Clone(found)); len(once) != len(found) || !harm.lost && len(found) != 40 {
+			if once := slices.Compact(slices.Clone(found)); len(once) != len(found) || !change.lost && len(found) != 40 {
 				t.Errorf("found %d messages, %d of them once", len(found), len(once))
 			}
 		})

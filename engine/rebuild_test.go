@@ -74,7 +74,7 @@ func sameFiles(t testing.TB, live, rebuilt map[string][]byte) {
 // B-87 (nats-io/nats-server#4842): an index rebuilt from the log differed from the one
 // written live, for large messages. Queues and index must come out the same byte for
 // byte, whatever part of them is lost, after a clean stop and after a kill.
-func TestB87_RebuiltFilesEqualTheOriginals(t *testing.T) {
+func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		o     Options
 		n     int
@@ -142,7 +142,7 @@ func TestB87_RebuiltFilesEqualTheOriginals(t *testing.T) {
 // meanwhile have places of their own. On a full disk, which concerns all queues, the rebuild
 // ends. Either way it goes on when the obstacle is gone, and it does not matter whether another
 // goroutine has read far ahead.
-func TestRebuildGoesOnWithoutAQueueThatFails(t *testing.T) {
+func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	o := small(Options{disk: disk, mapper: disk, RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000})
 	var messages []*message.Message
@@ -151,24 +151,24 @@ func TestRebuildGoesOnWithoutAQueueThatFails(t *testing.T) {
 	}
 	dir, _ := written(t, o, true, messages...)
 	queues := storedir.Layout(dir).ConsumeQueue()
-	for round, sick := range []string{"topic1", lightA, ""} {
+	for round, failing := range []string{"topic1", lightA, ""} {
 		for workers := range 2 {
 			o.RecoveryWorkers = 1 + workers
-			obstacle := filepath.Join(queues, sick)
+			obstacle := filepath.Join(queues, failing)
 			remove(t, queues)
-			if sick == "" {
+			if failing == "" {
 				disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
 			} else if err := errors.Join(os.Mkdir(queues, 0o755), os.WriteFile(obstacle, nil, 0o644)); err != nil {
 				t.Fatal(err)
 			}
 			s := openStore(t, dir, o)
-			if why := s.Snapshot().Quarantined[sick+"/0"]; sick != "" && !strings.Contains(why, obstacle) {
-				t.Errorf("%d workers: %s is set aside because of %q, want %s", o.RecoveryWorkers, sick, why, obstacle)
+			if why := s.Snapshot().Quarantined[failing+"/0"]; failing != "" && !strings.Contains(why, obstacle) {
+				t.Errorf("%d workers: %s is set aside because of %q, want %s", o.RecoveryWorkers, failing, why, obstacle)
 			}
 			if p := put(t, s, lightMessage("topic1", 0, "new", lightA)); p.QueueOffset != int64(700+2*round+workers) {
-				t.Errorf("%d workers, %s: the next message of topic1 is number %d", o.RecoveryWorkers, sick, p.QueueOffset)
+				t.Errorf("%d workers, %s: the next message of topic1 is number %d", o.RecoveryWorkers, failing, p.QueueOffset)
 			}
-			if disk.SetRule(nil); sick != "" {
+			if disk.SetRule(nil); failing != "" {
 				remove(t, obstacle)
 			}
 			if err := s.Close(); err != nil {
@@ -177,7 +177,7 @@ func TestRebuildGoesOnWithoutAQueueThatFails(t *testing.T) {
 			s = openStore(t, dir, o)
 			checkDerived(t, s)
 			if _, next := s.QueueBounds(lightA, 0); next != int64(2001+2*round+workers) {
-				t.Errorf("%d workers, %s: the light queue ends at %d", o.RecoveryWorkers, sick, next)
+				t.Errorf("%d workers, %s: the light queue ends at %d", o.RecoveryWorkers, failing, next)
 			}
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
@@ -188,7 +188,7 @@ func TestRebuildGoesOnWithoutAQueueThatFails(t *testing.T) {
 
 // The keys of the first record of the log lie in two index files. When the first file was
 // lost, the second one seemed to begin where the log does.
-func TestKeysOfALostFirstIndexFileAreFoundAgain(t *testing.T) {
+func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
 	for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
 		t.Run(string(path), func(t *testing.T) {
 			o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys fit
@@ -211,7 +211,7 @@ func TestKeysOfALostFirstIndexFileAreFoundAgain(t *testing.T) {
 
 // The keys of the last record that has any lie in two index files, the second with nothing
 // else. When that one was lost after an orderly end, the index seemed to reach as far as ever.
-func TestKeysOfALostIndexFileAreFoundAgain(t *testing.T) {
+func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 	for name, lose := range map[string]func(path string) error{
 		"removed":     os.Remove,
 		"cut":         func(path string) error { return os.Truncate(path, 50) },
@@ -243,7 +243,7 @@ func TestKeysOfALostIndexFileAreFoundAgain(t *testing.T) {
 // The power goes when the index is on disk and the last record of the log is not. Where the
 // index was cut an item lay in two sectors, so it went as well: a key of the record before,
 // which was not dispatched again.
-func TestKeysInFrontOfALostRecordAreKept(t *testing.T) {
+func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
 	put(t, s, keyedMessage("t", "1", strings.Repeat("key ", 20), "body")) // the last item begins at byte 500
@@ -267,21 +267,21 @@ func TestKeysInFrontOfALostRecordAreKept(t *testing.T) {
 
 // An index file is lost behind damage of the log: the search for its keys ended there. In a
 // skipped record it found a key that no index file has, and every start built the index again.
-func TestKeysOfALostIndexFileBehindDamageAreFoundAgain(t *testing.T) {
+func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 	o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys fit
 	o.OnCorruption = CorruptionSkip
-	for name, harm := range map[string]func(b []byte){
+	for name, change := range map[string]func(b []byte){
 		"no record":  func(b []byte) { clear(b[:16]) },
 		"wrong body": func(b []byte) { b[200] ^= 0x40 },
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir, all, _ := damaged(t, o, false)
-			patch(t, dir, o.CommitLogFileBytes, all[8].offset, harm)
+			dir, all, _ := corruptStore(t, o, false)
+			patch(t, dir, o.CommitLogFileBytes, all[8].offset, change)
 			w := &warnings{}
 			o.Logger = w.logger()
 			remove(t, storedir.Layout(dir).Index())
 			for range 3 { // the first start skips the damage
-				s := openUnaudited(t, dir, o, "its log is damaged")
+				s := openUnaudited(t, dir, o, "its log is corrupt")
 				checkDerived(t, s)
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
@@ -292,7 +292,7 @@ func TestKeysOfALostIndexFileBehindDamageAreFoundAgain(t *testing.T) {
 			}
 			files := names(t, storedir.Layout(dir).Index())
 			remove(t, filepath.Join(storedir.Layout(dir).Index(), files[2]))
-			checkDerived(t, openUnaudited(t, dir, o, "its log is damaged"))
+			checkDerived(t, openUnaudited(t, dir, o, "its log is corrupt"))
 		})
 	}
 }
@@ -301,7 +301,7 @@ func TestKeysOfALostIndexFileBehindDamageAreFoundAgain(t *testing.T) {
 // the index with some keys of the record before. The next start used no queues, or no index, and
 // closed in order: afterwards other records had the places, and the store could not be opened
 // with an index any more.
-func TestQueuesAndIndexThatAreUnusedAfterAPowerCutAreCutToo(t *testing.T) {
+func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
 	for i := range 15 {
@@ -352,7 +352,7 @@ func TestQueuesAndIndexThatAreUnusedAfterAPowerCutAreCutToo(t *testing.T) {
 
 // The index was lost while the store ran. Files built anew end at the same times as those
 // before, so a checkpoint that still had such a time made a start after a power cut trust them.
-func TestCheckpointForgetsTheTimeOfALostIndex(t *testing.T) {
+func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 10, IndexItems: 5}))
 	for i := range 10 {
 		put(t, s, keyedMessage("t", fmt.Sprint(i), "a b", "body"))
@@ -369,7 +369,7 @@ func TestCheckpointForgetsTheTimeOfALostIndex(t *testing.T) {
 	}
 }
 
-func TestDispatchSwitchedOnLaterBuildsWhatIsMissing(t *testing.T) {
+func TestRebuild_RunsWhenDispatchIsEnabledLater(t *testing.T) {
 	o := small(Options{IndexSlots: 10, IndexItems: 20})
 	s := openStore(t, scratch(t), o)
 	part := func(dispatch, index bool) {
@@ -394,7 +394,7 @@ func TestDispatchSwitchedOnLaterBuildsWhatIsMissing(t *testing.T) {
 
 // B-07 (apache/rocketmq#3868): after a kill the newest index file was thrown away
 // whole, but only the last part of the log was indexed again.
-func TestB07_H19_EveryKeyOnceAfterAKill(t *testing.T) {
+func TestKill_LeavesEveryKeyIndexedOnce(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 100, IndexItems: 400, CommitLogFileBytes: 16 << 10}))
 	for i := range 300 {
 		put(t, s, keyedMessage("t", "", fmt.Sprint("key", i), text(body(i), 120)))
@@ -417,7 +417,7 @@ func TestB07_H19_EveryKeyOnceAfterAKill(t *testing.T) {
 
 // B-15 (apache/rocketmq#10108): a last queue file that exists but holds no entry gave a
 // negative position.
-func TestB15_LastQueueFileWithoutAnEntry(t *testing.T) {
+func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}))
 	var tail PutResult
 	for i := range 12 {
@@ -449,7 +449,7 @@ func TestB15_LastQueueFileWithoutAnEntry(t *testing.T) {
 // that messages at the end of the one before, not dispatched when the process died,
 // were in no queue. The checkpoint is of a moment at which the log was durable up to
 // file 3 and the queue within file 2; there is no index that would ask for more.
-func TestB31_UndispatchedMessagesOfTwoFiles(t *testing.T) {
+func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 	const size = 16 << 10
 	s := openStore(t, scratch(t), small(Options{
 		DisableIndex:              true,
@@ -497,7 +497,7 @@ func TestB31_UndispatchedMessagesOfTwoFiles(t *testing.T) {
 
 // B-34 (apache/rocketmq#495): after two crashes queue entries led to records of other
 // places.
-func TestB34_QueuesAfterTwoTruncations(t *testing.T) {
+func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: 8 << 10, ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 30})
 	dir := scratch(t)
 	for round := range 2 {
@@ -536,7 +536,7 @@ func TestB34_QueuesAfterTwoTruncations(t *testing.T) {
 // B-40 (apache/rocketmq#678): the checkpoint had the newest time of the queues in
 // memory, so that after a power cut recovery did not go back to what their files had
 // lost.
-func TestB40_H17_QueuesThatWereNeverSynced(t *testing.T) {
+func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 	m := newSeam()
 	s := openUnaudited(t, scratch(t), m.options(Options{ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes}), "its queues are never synced")
 	m.SetRule(func(op mmaptest.Op, path string) error {
@@ -569,7 +569,7 @@ func TestB40_H17_QueuesThatWereNeverSynced(t *testing.T) {
 // Goal: whatever a power cut leaves of queues and index, they agree with the log
 // afterwards. Method: cuts at any moment, keeping any subset of the sectors and
 // names that were not synced.
-func TestPowerCutLeavesQueuesAndIndexThatFollowTheLog(t *testing.T) {
+func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 	for seed := range uint64(30) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		m := newSeam()
@@ -609,7 +609,7 @@ func TestPowerCutLeavesQueuesAndIndexThatFollowTheLog(t *testing.T) {
 
 // Goal: a queue or index that cannot take a record now delays it and loses nothing;
 // a store closed like that reports it and builds the rest when it is opened again.
-func TestH25_DispatchGoesOnWhenTheDiskDoes(t *testing.T) {
+func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 	full := errors.New("no space left, says the test")
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {
@@ -636,7 +636,7 @@ func TestH25_DispatchGoesOnWhenTheDiskDoes(t *testing.T) {
 				t.Fatalf("dispatched up to %d of %d though there was no room", at, end)
 			}
 			m.SetRule(nil)
-			eventually(t, "dispatch of the rest", func() bool { return done() == s.log.Appended() })
+			eventually(t, "dispatch of the remaining records", func() bool { return done() == s.log.Appended() })
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -660,12 +660,12 @@ func TestH25_DispatchGoesOnWhenTheDiskDoes(t *testing.T) {
 // A start by RocketMQ's rules leaves out messages that only the log has. On a full disk it
 // failed; now the queues are completed when there is space, and the next message has the place
 // that the log has given it.
-func TestPartialQueuesAreCompletedAfterAFullDisk(t *testing.T) {
+func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
 	for _, rule := range []RecoveryStart{RecoverRocketMQ, RecoverRocketMQ5} {
 		for _, killed := range []bool{false, true} {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 			o := small(Options{disk: disk, mapper: disk, CommitLogFileBytes: fileBytes, RecoverFrom: rule})
-			dir, all, _ := damaged(t, o, killed)
+			dir, all, _ := corruptStore(t, o, killed)
 			remove(t, storedir.Layout(dir).ConsumeQueue())
 			disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
 			s := openUnaudited(t, dir, o, "its queues lack messages")
@@ -689,11 +689,11 @@ func TestPartialQueuesAreCompletedAfterAFullDisk(t *testing.T) {
 
 // Goal: the same where the log has nothing more for the queues, which only have to be moved on;
 // also if the disk has space for that after the next start only, by whatever rule.
-func TestAPartialQueueIsMovedOnAfterAFullDisk(t *testing.T) {
+func TestPartialQueue_IsAdvancedAfterAFullDisk(t *testing.T) {
 	for _, healed := range []bool{false, true} {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 		o := small(Options{disk: disk, mapper: disk, CommitLogFileBytes: fileBytes, RecoverFrom: RecoverRocketMQ})
-		dir, _, _ := damaged(t, o, false)
+		dir, _, _ := corruptStore(t, o, false)
 		remove(t, filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0")) // the last message is in the other
 		disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
 		s := openUnaudited(t, dir, o, "a queue lacks messages")
@@ -714,9 +714,9 @@ func TestAPartialQueueIsMovedOnAfterAFullDisk(t *testing.T) {
 
 // Goal: the same where a message that is not confirmed keeps the queues from being moved on
 // until the store is closed.
-func TestAPartialQueueIsNotTrustedBeforeItIsMovedOn(t *testing.T) {
+func TestPartialQueue_IsNotTrustedUntilAdvanced(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes})
-	dir, all, _ := damaged(t, o, false)
+	dir, all, _ := corruptStore(t, o, false)
 	o.Replicated, o.RecoverFrom = true, RecoverRocketMQ
 	for _, lost := range []bool{false, true} {
 		if lost {

@@ -26,7 +26,7 @@ func recycling(o Options) Options {
 
 // recycled puts until the tail and the files before it are all used again. It
 // returns what was put by offset.
-func recycled(t testing.TB, s *Store, next func(i int) string) (all map[int64]string) {
+func putUntilRecycled(t testing.TB, s *Store, next func(i int) string) (all map[int64]string) {
 	t.Helper()
 	all = make(map[int64]string)
 	for i := 0; s.recycler.Used() < 6; i++ {
@@ -59,7 +59,7 @@ func checkBodies(t testing.TB, s *Store, all map[int64]string, want int64) {
 }
 
 // oldBytes reports whether records of a former life stand behind the end of the log.
-func oldBytes(t testing.TB, s *Store) bool {
+func hasStaleRecords(t testing.TB, s *Store) bool {
 	t.Helper()
 	states := s.log.FileStates()
 	tail := states[len(states)-1]
@@ -72,7 +72,7 @@ func oldBytes(t testing.TB, s *Store) bool {
 
 // marked reports whether a log has the file for which RocketMQ refuses it. RocketMQ 5 would delete
 // an empty one.
-func marked(dir string) bool {
+func hasRecycleMarker(dir string) bool {
 	info, err := os.Stat(filepath.Join(storedir.Layout(dir).CommitLog(), segment.RecycleMarker))
 	return err == nil && info.Size() > 0
 }
@@ -81,16 +81,16 @@ func marked(dir string) bool {
 // records and were replayed. All records are of one size here, so that behind the end
 // of the log stands a row of older ones, each sound, in place and of the same queue.
 // Killed or closed, the log ends where it ended.
-func TestB37_OldRecordsOfARecycledFileStayDead(t *testing.T) {
+func TestRecycle_NeverReplaysOldRecords(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				o := small(recycling(Options{CommitLogFileBytes: 16 << 10, SyncPath: path, Flush: flush}))
 				s := openStore(t, scratch(t), o)
-				all := recycled(t, s, func(i int) string { return fmt.Sprintf("%08d %s", i, strings.Repeat("x", 300)) })
+				all := putUntilRecycled(t, s, func(i int) string { return fmt.Sprintf("%08d %s", i, strings.Repeat("x", 300)) })
 				for i := 0; ; i++ {
 					dispatched(t, s)
-					if oldBytes(t, s) {
+					if hasStaleRecords(t, s) {
 						break
 					}
 					if i == 200 {
@@ -102,7 +102,7 @@ func TestB37_OldRecordsOfARecycledFileStayDead(t *testing.T) {
 				end := s.log.Appended()
 				o.MaxLogBytes = 1 << 40 // what is scanned has to stay
 				left := kill(t, s)
-				if !marked(left) {
+				if !hasRecycleMarker(left) {
 					t.Error("RocketMQ would load the killed store, and replay its old records")
 				}
 				killed := openStore(t, left, o)
@@ -120,13 +120,13 @@ func TestB37_OldRecordsOfARecycledFileStayDead(t *testing.T) {
 						t.Fatalf("%s: the log ends at %d, want %d", name, got, end)
 					}
 					checkBodies(t, again, all, 0)
-					if oldBytes(t, again) {
+					if hasStaleRecords(t, again) {
 						t.Errorf("%s: old records still stand behind the end", name)
 					}
 					if err := again.Close(); err != nil {
 						t.Fatal(err)
 					}
-					if marked(string(again.dir)) {
+					if hasRecycleMarker(string(again.dir)) {
 						t.Errorf("%s: RocketMQ would refuse the store after it was closed", name)
 					}
 					verified(t, again)
@@ -139,7 +139,7 @@ func TestB37_OldRecordsOfARecycledFileStayDead(t *testing.T) {
 // Goal: a power cut that leaves any subset of the unsynced sectors never makes a
 // record of old and new bytes, in a file that is used again too. Method: bodies and
 // properties of all sizes over old ones of all sizes.
-func TestPowerCutInARecycledFile(t *testing.T) {
+func TestPowerCut_MixesNoOldBytesIntoARecycledFile(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
@@ -152,7 +152,7 @@ func TestPowerCutInARecycledFile(t *testing.T) {
 						Flush:           flush, SyncPath: path, CommitLogFileBytes: 8192, FlushInterval: time.Millisecond, FlushLeastPages: 1, CommitInterval: time.Millisecond,
 						Populate: "none",
 					})))
-					all := recycled(t, s, func(i int) string { return text(body(i), rng.IntN(1500)) })
+					all := putUntilRecycled(t, s, func(i int) string { return text(body(i), rng.IntN(1500)) })
 					if err := s.Flush(); err != nil {
 						t.Fatal(err)
 					}
@@ -189,7 +189,7 @@ func TestPowerCutInARecycledFile(t *testing.T) {
 // no checksum over all of it, for one of old and new bytes, and cut the log there.
 // Method: the first Open loses the disk at each of its calls in turn; a killed process
 // of whose log nothing is known to be durable went before it.
-func TestFailedOpenLeavesNoDoubtAboutRecords(t *testing.T) {
+func TestRecycle_FailedOpenLosesNoRecords(t *testing.T) {
 	var messages []*message.Message
 	for i := range 60 {
 		messages = append(messages, newMessage("t", 0, text(body(i), 700)))
@@ -223,9 +223,9 @@ func TestFailedOpenLeavesNoDoubtAboutRecords(t *testing.T) {
 		}
 	}
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst})
-	dir, _, _ := damaged(t, o, false, 8)
-	var damage *CorruptionError
-	if _, err := Open(dir, recycling(o)); !errors.As(err, &damage) {
+	dir, _, _ := corruptStore(t, o, false, 8)
+	var corruption *CorruptionError
+	if _, err := Open(dir, recycling(o)); !errors.As(err, &corruption) {
 		t.Errorf("open of a damaged log: %v", err)
 	}
 	if _, err := os.Stat(storedir.Layout(dir).Recycle()); !errors.Is(err, os.ErrNotExist) {
@@ -235,7 +235,7 @@ func TestFailedOpenLeavesNoDoubtAboutRecords(t *testing.T) {
 
 // A reader that holds a file which is to be recycled keeps its bytes: the file is
 // used again only when nobody can see it any more.
-func TestRecycledFileWaitsForItsReaders(t *testing.T) {
+func TestRecycle_WaitsForReaders(t *testing.T) {
 	const size = 16 << 10
 	for _, force := range []bool{false, true} {
 		o := small(recycling(Options{DisableDispatch: true, CommitLogFileBytes: size, CleanInterval: 5 * time.Millisecond}))
@@ -248,7 +248,7 @@ func TestRecycledFileWaitsForItsReaders(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all := recycled(t, s, func(i int) string { return text(body(i), 300) })
+		all := putUntilRecycled(t, s, func(i int) string { return text(body(i), 300) })
 		if force {
 			eventually(t, "the view is revoked", view.Revoked)
 			for _, b := range view.Bytes() {
@@ -273,13 +273,13 @@ func TestRecycledFileWaitsForItsReaders(t *testing.T) {
 }
 
 // A copy of a crashed store may lack the recycle directory, which is often empty.
-func TestMarkerAloneEndsRecycling(t *testing.T) {
+func TestRecycle_RecoversWithOnlyTheMarker(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: 16 << 10})
 	dir := kill(t, openStore(t, scratch(t), recycling(o)))
-	if err := os.RemoveAll(storedir.Layout(dir).Recycle()); err != nil || !marked(dir) {
+	if err := os.RemoveAll(storedir.Layout(dir).Recycle()); err != nil || !hasRecycleMarker(dir) {
 		t.Fatalf("no store with only a marker: %v", err)
 	}
-	if openStore(t, dir, o); marked(dir) {
+	if openStore(t, dir, o); hasRecycleMarker(dir) {
 		t.Error("the marker is still there after recovery")
 	}
 }

@@ -105,7 +105,7 @@ func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
 		t.Error("a message has a Release method")
 	}
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
-		s, _ := retiring(t, Options{}, 2)
+		s, _ := storeForRetention(t, Options{}, 2)
 		careless, other := read(s), read(s)
 		careless.release()
 		wantNoBytes(t, *careless.message)
@@ -128,7 +128,7 @@ func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
 }
 
 func TestResult_ReuseReleasesOnlyThePreviousMessages(t *testing.T) {
-	s, all := retiring(t, Options{}, 3)
+	s, all := storeForRetention(t, Options{}, 3)
 	second := all[slices.IndexFunc(all, func(p PutResult) bool { return p.PhysicalOffset >= s.opt.CommitLogFileBytes })]
 	id := int32(slices.Index(all, second) % 2)
 	var r GetResult
@@ -157,7 +157,7 @@ func TestResult_ReuseReleasesOnlyThePreviousMessages(t *testing.T) {
 }
 
 func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
-	s, _ := retiring(t, Options{}, 2)
+	s, _ := storeForRetention(t, Options{}, 2)
 	for _, releaseFirst := range []bool{false, true} {
 		var a GetResult
 		if err := s.Get(&a, "t", 0, 0, 1, nil); err != nil {
@@ -181,7 +181,7 @@ func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
 // The heap mapper lets the race detector see the bytes of the log.
 func TestRelease_IsSafeConcurrently(t *testing.T) {
 	heap := mmaptest.NewHeap()
-	s, _ := retiring(t, Options{mapper: heap, disk: heap}, 2)
+	s, _ := storeForRetention(t, Options{mapper: heap, disk: heap}, 2)
 	var other, r GetResult
 	mustGet := func(r *GetResult) {
 		if err := s.Get(r, "t", 0, 0, 5, nil); err != nil || string(r.Messages[0].Body) != firstBody {
@@ -216,7 +216,7 @@ func TestRelease_IsSafeConcurrently(t *testing.T) {
 
 func TestCopyAndRelease_MessagesOutliveTheirFile(t *testing.T) {
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
-		s, _ := retiring(t, Options{}, 2)
+		s, _ := storeForRetention(t, Options{}, 2)
 		r := read(s)
 		want := string(r.message.Bytes())
 		m, err := r.copyAndRelease()
@@ -236,7 +236,7 @@ func TestCopyAndRelease_MessagesOutliveTheirFile(t *testing.T) {
 
 func TestCopyAndRelease_ReportsRevokedFile(t *testing.T) {
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
-		s, _ := retiring(t, Options{DestroyForceAfter: time.Second}, 2)
+		s, _ := storeForRetention(t, Options{DestroyForceAfter: time.Second}, 2)
 		r := read(s)
 		now := deleteOldFiles(t, s).Add(2 * time.Second)
 		pass(t, s, now)
@@ -249,9 +249,9 @@ func TestCopyAndRelease_ReportsRevokedFile(t *testing.T) {
 
 func TestCopyAndRelease_ReportsFault(t *testing.T) {
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
-		s, _ := retiring(t, Options{}, 2)
+		s, _ := storeForRetention(t, Options{}, 2)
 		r := read(s)
-		restore := cutFile(t, filepath.Join(s.dir.CommitLog(), segment.FileName(0)), 0)
+		restore := truncateFile(t, filepath.Join(s.dir.CommitLog(), segment.FileName(0)), 0)
 		defer restore()
 		if m, err := r.copyAndRelease(); !errors.Is(err, ErrUnreadable) || m.Bytes() != nil {
 			t.Errorf("copy: %d bytes, %v; want none and ErrUnreadable", len(m.Bytes()), err)
@@ -260,7 +260,7 @@ func TestCopyAndRelease_ReportsFault(t *testing.T) {
 }
 
 func TestReads_RejectLimitBelowOne(t *testing.T) {
-	s, _ := retiring(t, Options{}, 2)
+	s, _ := storeForRetention(t, Options{}, 2)
 	for _, limit := range []int{0, -5} {
 		if r, err := tryGet(s, "t", 0, 3, limit, nil); !errors.Is(err, ErrInvalidArgument) || len(r.Messages) > 0 || r.Next != 3 {
 			t.Errorf("get with limit %d: %d messages, next offset %d, %v", limit, len(r.Messages), r.Next, err)

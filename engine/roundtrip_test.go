@@ -49,7 +49,7 @@ func variants() map[string]Options {
 
 // Goal: whatever the options, what is put comes back, in order, through rolls
 // and after Close and Open. The audit at the end does most of the checking.
-func TestRoundTripUnderEveryOption(t *testing.T) {
+func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 	for name, o := range variants() {
 		t.Run(name, func(t *testing.T) {
 			s := openStore(t, scratch(t), logOnly(o))
@@ -95,7 +95,7 @@ func TestRoundTripUnderEveryOption(t *testing.T) {
 	}
 }
 
-func TestOpenedWithOtherOptionsTheLogGoesOn(t *testing.T) {
+func TestOpen_ContinuesTheLogWithOtherOptions(t *testing.T) {
 	dir := scratch(t)
 	const each = 10
 	for i, name := range []string{"default", "rocketmq", "flush=sync syncPath=pwrite appendLock=spin", "appendCRC=on", "allocate=zerofill", "default"} {

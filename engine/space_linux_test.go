@@ -31,7 +31,7 @@ func usedBytes(t testing.TB, dir string) (bytes int64) {
 
 // apache/rocketmq#5092: each queue took 6 MB of the disk, 300 of them with one message
 // 1.7 GB. A queue takes what it holds, open and closed, and so does the index.
-func TestQueuesAndIndexTakeWhatTheyHold(t *testing.T) {
+func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 	o := small(Options{})
 	o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 0, 0, 0 // the defaults
 	s := openUnaudited(t, t.TempDir(), o, "its index files are as large as by default")
@@ -73,7 +73,7 @@ func TestQueuesAndIndexTakeWhatTheyHold(t *testing.T) {
 
 // Blocks that follow the writer are an error on a full disk and never a fault: queues and
 // index go on where they stopped when space returns, and lack nothing.
-func TestQueuesAndIndexGoOnAfterAFullDisk(t *testing.T) {
+func TestQueuesAndIndex_ResumeAfterAFullDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -18,7 +18,7 @@ import (
 // H35: readers went on behind a message that could not be read for a moment, and
 // never saw it. Method: a file is cut from outside and made long again, so that
 // messages of it cannot be read and then can.
-func TestH35_FailedReadLosesNoMessage(t *testing.T) {
+func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	const size = 64 << 10
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
@@ -33,7 +33,7 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 			if err := s.Flush(); err != nil {
 				t.Fatal(err)
 			}
-			restore := cutFile(t, filepath.Join(storedir.Layout(s.dir).CommitLog(), segment.FileName(size)), size/2)
+			restore := truncateFile(t, filepath.Join(storedir.Layout(s.dir).CommitLog(), segment.FileName(size)), size/2)
 			var seen, failed int
 			for at := int64(0); at < n; {
 				r, err := tryGet(s, "t", 0, at, n, nil)
@@ -73,7 +73,7 @@ func TestH35_FailedReadLosesNoMessage(t *testing.T) {
 
 // H35, for delayed messages: one whose record cannot be read when it is due is
 // delivered later, and those behind it wait.
-func TestH35_FailedReadLosesNoDelayedMessage(t *testing.T) {
+func TestDelay_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	const size = 64 << 10
 	s := openUnaudited(t, scratch(t), small(Options{CommitLogFileBytes: size}), "parts of its files cannot be read")
 	d := newDelivery(s.newDelayQueues(), storedir.DelayOffsets{}, nil)
@@ -87,7 +87,7 @@ func TestH35_FailedReadLosesNoDelayedMessage(t *testing.T) {
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	restore := cutFile(t, filepath.Join(storedir.Layout(s.dir).CommitLog(), segment.FileName(size)), size/2)
+	restore := truncateFile(t, filepath.Join(storedir.Layout(s.dir).CommitLog(), segment.FileName(size)), size/2)
 	due := time.Now().Add(24 * time.Hour)
 	deliver := func() error {
 		for {
@@ -110,7 +110,7 @@ func TestH35_FailedReadLosesNoDelayedMessage(t *testing.T) {
 }
 
 // cutFile cuts the file at a size, and returns what puts back what it had behind.
-func cutFile(t *testing.T, path string, at int64) (restore func()) {
+func truncateFile(t *testing.T, path string, at int64) (restore func()) {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

@@ -33,7 +33,7 @@ func within(t testing.TB, done <-chan error) (err error) {
 	return err
 }
 
-func TestWaitReturnsWhenTheMessageCanBeRead(t *testing.T) {
+func TestWait_ReturnsWhenTheMessageIsReadable(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		t.Run(string(flush), func(t *testing.T) {
 			s := openStore(t, scratch(t), small(Options{Flush: flush}))
@@ -64,12 +64,12 @@ func TestWaitReturnsWhenTheMessageCanBeRead(t *testing.T) {
 	}
 }
 
-func TestWaitEndsWithContextOrStore(t *testing.T) {
+func TestWait_EndsOnCancelOrClose(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 0, "body"))
 	reason := errors.New("no more patience")
 	ctx, cancel := context.WithCancelCause(t.Context())
-	for i := range 100 { // none of these must leave anything behind
+	for i := range 100 { // cancelled waits must not leak
 		cancelled := waitFor(t, s, ctx, fmt.Sprint("unknown", i), 0, 0)
 		defer func() {
 			if err := within(t, cancelled); !errors.Is(err, reason) {
@@ -93,7 +93,7 @@ func TestWaitEndsWithContextOrStore(t *testing.T) {
 
 // Goal: no wake-up is lost. Method: readers follow queues by Wait and Get while
 // writers put; every reader must see every message once, in order.
-func TestTailReadersSeeEveryMessageOnce(t *testing.T) {
+func TestWait_LosesNoWakeUp(t *testing.T) {
 	const queues, readersEach, messages = 2, 3, 300
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
 		o.DisableDispatch = false
@@ -141,17 +141,17 @@ func TestTailReadersSeeEveryMessageOnce(t *testing.T) {
 
 // Goal: a listener can read the messages of which it is notified, is notified in order and up
 // to the last, and is not notified of what Open dispatches.
-func TestReadableTellsHowFarDispatchIs(t *testing.T) {
-	var told []int64
+func TestDispatch_NotifiesTheListenerInOrder(t *testing.T) {
+	var notified []int64
 	var s *Store
 	o := small(Options{})
 	o.OnDispatched = func(offset int64) {
 		if s == nil {
 			t.Errorf("told of %d while the store was opened", offset)
-		} else if at := s.Dispatched(); offset > at || len(told) > 0 && offset <= told[len(told)-1] {
-			t.Errorf("told of %d after %d, dispatched is up to %d", offset, told, at)
+		} else if at := s.Dispatched(); offset > at || len(notified) > 0 && offset <= notified[len(notified)-1] {
+			t.Errorf("told of %d after %d, dispatched is up to %d", offset, notified, at)
 		}
-		told = append(told, offset)
+		notified = append(notified, offset)
 	}
 	dir := scratch(t)
 	opened := openStore(t, dir, o)
@@ -164,8 +164,8 @@ func TestReadableTellsHowFarDispatchIs(t *testing.T) {
 	if err := s.Close(); err != nil { // ends the dispatcher
 		t.Fatal(err)
 	}
-	if len(told) == 0 || told[len(told)-1] != end {
-		t.Errorf("told of %d, the log ends at %d", told, end)
+	if len(notified) == 0 || notified[len(notified)-1] != end {
+		t.Errorf("told of %d, the log ends at %d", notified, end)
 	}
 	for _, derived := range []string{opened.dir.ConsumeQueue(), opened.dir.Index()} {
 		if err := os.RemoveAll(derived); err != nil {

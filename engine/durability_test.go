@@ -21,10 +21,10 @@ var syncPaths = []SyncPath{SyncMsync, SyncFdatasync, SyncPwrite}
 
 func isSync(op mmaptest.Op) bool { return op == mmaptest.OpSync || op == mmaptest.OpSyncData }
 
-// B-82 (etcd-io/etcd#6368): a new file vanished in a power cut, because its directory
-// was not synced. Each file has its blocks, its length and its name on disk before the
-// first message in it is acknowledged; so has the directory of the log.
-func TestB82_NewFileIsDurableBeforeTheFirstAcknowledgement(t *testing.T) {
+// In etcd-io/etcd#6368 a new file vanished in a power cut because its directory was not synced. The
+// blocks, length and name of a log file, and the name of the log directory, must be durable before
+// the file's first message is acknowledged.
+func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, preallocate := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s preallocate=%v", path, preallocate), func(t *testing.T) {
@@ -70,10 +70,10 @@ func TestB82_NewFileIsDurableBeforeTheFirstAcknowledgement(t *testing.T) {
 	}
 }
 
-// B-09 (apache/rocketmq#4463): the clean stop skipped a sync that the checkpoint and
-// the missing abort marker then vouched for. Order at Close: log, checkpoint, marker,
-// lock.
-func TestB09_CloseSyncsBeforeItVouches(t *testing.T) {
+// In apache/rocketmq#4463 a clean shutdown skipped a sync, although the checkpoint and the removed
+// abort marker claimed that the data was durable. Close must sync the log, save the checkpoint,
+// remove the marker and release the lock, in that order.
+func TestClose_SyncsTheLogBeforeTheCheckpoint(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
@@ -90,13 +90,13 @@ func TestB09_CloseSyncsBeforeItVouches(t *testing.T) {
 				}
 				syncs.Add(1)
 				if here, err := s.dir.AbortMarker().Present(); err != nil || !here {
-					t.Errorf("log synced with the abort marker gone (%v)", err)
+					t.Errorf("the log was synced after the abort marker was removed (%v)", err)
 				}
 				if now := readCheckpoint(t, dir); now != before {
 					t.Errorf("log synced after the checkpoint was saved: %+v", now)
 				}
 				if _, err := Open(dir, s.opt); err == nil {
-					t.Error("log synced with the lock given back")
+					t.Error("the log was synced after the lock was released")
 				}
 				return nil
 			})
@@ -116,20 +116,20 @@ func TestB09_CloseSyncsBeforeItVouches(t *testing.T) {
 			}
 			again := openStore(t, clone, logOnly(Options{}))
 			if n := len(scan(t, again)); n != 10 {
-				t.Errorf("after a power cut behind Close: %d records, want 10", n)
+				t.Errorf("power cut after Close: %d records, want 10", n)
 			}
 		})
 	}
 }
 
-// B-60 (apache/rocketmq#2706): a failed sync was logged and the sender got OK.
-// Everybody whose record the sync was for gets the error, and the flushed position
-// stays.
-func TestB60_FailedSyncFailsItsWholeGroup(t *testing.T) {
+// In apache/rocketmq#2706 a failed sync was only logged, and the producer was told that the put
+// succeeded. Here every put that waits for the sync gets the error, and the flushed offset does not
+// advance.
+func TestFailedSync_FailsEveryWaitingPut(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
-			s := openUnaudited(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path}), "a sync failed, so it cannot close in order")
+			s := openUnaudited(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path}), "a sync failed, so it cannot shut down cleanly")
 			put(t, s, newMessage("t", 0, "good"))
 			flushed := s.log.Flushed()
 
@@ -165,22 +165,22 @@ func TestB60_FailedSyncFailsItsWholeGroup(t *testing.T) {
 				t.Errorf("close: got %v, want ErrSyncFailed", err)
 			}
 			if here, err := s.dir.AbortMarker().Present(); err != nil || !here {
-				t.Errorf("abort marker is gone after a close that lost data (%v)", err)
+				t.Errorf("the abort marker was removed by a Close that lost data (%v)", err)
 			}
 		})
 	}
 }
 
-// B-88 (wiredtiger/wiredtiger PR 4072): the sync after a failed one returned OK, though the
-// system had dropped the pages. After a failure nothing is accepted and nothing is
-// called durable.
-func TestB88_NoSyncAfterAFailedOneIsBelieved(t *testing.T) {
+// In wiredtiger/wiredtiger PR 4072 a sync succeeded after a failed one, although the kernel had
+// dropped the dirty pages. After a failed sync this store accepts no messages and reports nothing
+// more as durable.
+func TestFailedSync_IsPermanent(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				m := newSeam()
 				dir := scratch(t)
-				s := openUnaudited(t, dir, m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushInterval: never}), "a sync failed, so it cannot close in order")
+				s := openUnaudited(t, dir, m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushInterval: never}), "a sync failed, so it cannot shut down cleanly")
 				var acknowledged []stored
 				for i := range 5 {
 					msg := newMessage("t", 0, body(i))
@@ -228,47 +228,46 @@ func TestB88_NoSyncAfterAFailedOneIsBelieved(t *testing.T) {
 	}
 }
 
-// B-88 (wiredtiger/wiredtiger PR 4072) at the end of life: the failed sync is the one
-// of Close itself, and a second one there would succeed.
-func TestB88_FailedSyncInCloseIsNotRetried(t *testing.T) {
+// If the sync in Close fails, Close must not retry it, because a second sync would falsely succeed
+// (wiredtiger/wiredtiger PR 4072).
+func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		t.Run(string(flush), func(t *testing.T) {
 			m := newSeam()
-			s := openUnaudited(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: flush, FlushInterval: never}), "a sync failed, so it cannot close in order")
+			s := openUnaudited(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: flush, FlushInterval: never}), "a sync failed, so it cannot shut down cleanly")
 			put(t, s, unwaited("t", 0, "lost"))
 			m.Fail(syscall.EIO, 1, mmaptest.OpSync, mmaptest.OpSyncData)
 			if err := s.Close(); !errors.Is(err, ErrSyncFailed) {
 				t.Errorf("close: got %v, want ErrSyncFailed", err)
 			}
 			if here, err := s.dir.AbortMarker().Present(); err != nil || !here {
-				t.Errorf("abort marker is gone after a close that lost data (%v)", err)
+				t.Errorf("the abort marker was removed by a Close that lost data (%v)", err)
 			}
 		})
 	}
 }
 
-// B-61 (apache/rocketmq#3408): the first message of a new file was reported as not
-// synced, though it was, since the sync looked at one file only.
-func TestB61_MessageThatRollsIsAcknowledged(t *testing.T) {
+// In apache/rocketmq#3408 the first message of a new file was wrongly reported as not synced,
+// because the flush checked only one file.
+func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
 	for _, path := range syncPaths {
 		s := openStore(t, scratch(t), newSeam().options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, CommitLogFileBytes: 4096, SyncFlushTimeout: time.Minute}))
 		for i := range 150 {
-			put(t, s, newMessage("t", 0, text(body(i), 2500))) // one to a file
+			put(t, s, newMessage("t", 0, text(body(i), 2500))) // one message per file
 			if s.log.Flushed() < s.log.Appended() {
 				t.Fatalf("message %d: acknowledged at flushed %d, appended %d", i, s.log.Flushed(), s.log.Appended())
 			}
 		}
 		if rolls := s.Snapshot().CommitLog.Rolls; rolls != 150 {
-			t.Errorf("rolls: got %d, want one a message", rolls)
+			t.Errorf("rolls: got %d, want one per message", rolls)
 		}
 	}
 }
 
-// B-62 (apache/rocketmq#574): a put that raced with the shutdown was acknowledged and
-// lost.
-func TestB62_PutThatRacesWithCloseIsRefusedOrKept(t *testing.T) {
+// In apache/rocketmq#574 a put that raced with shutdown was acknowledged and then lost.
+func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 	const writers = 8
-	for round := range cases(192) { // each 12 have all options
+	for round := range cases(192) { // every 12 rounds cover all option combinations
 		o := newSeam().options(Options{DisableDispatch: true, SyncPath: syncPaths[round%3], AppendLock: []AppendLock{LockMutex, LockSpin}[round/3%2]})
 		if round%2 == 0 {
 			o.Flush = FlushSync
@@ -296,7 +295,7 @@ func TestB62_PutThatRacesWithCloseIsRefusedOrKept(t *testing.T) {
 					mu.Lock()
 					acknowledged[p.PhysicalOffset] = asStored(msg, p)
 					mu.Unlock()
-					runtime.Gosched() // a writer that spins for the lock is to get it
+					runtime.Gosched() // let a spinning writer take the lock
 				}
 			})
 		}
@@ -325,25 +324,24 @@ func TestB62_PutThatRacesWithCloseIsRefusedOrKept(t *testing.T) {
 	}
 }
 
-// With flush sync, messages that do not ask to wait must become durable all the same,
-// and must not fill the transient buffers for ever (B-41, apache/rocketmq#7233: a mode
-// in which the marker of what is durable never moved).
-func TestB41_UnwaitedMessagesBecomeDurableUnderSyncFlush(t *testing.T) {
+// With FlushSync, messages that do not wait must still become durable and must not occupy the
+// transient buffers forever. In apache/rocketmq#7233 the durable position never advanced in one
+// flush mode.
+func TestFlushSync_FlushesMessagesThatDoNotWait(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			s := openStore(t, scratch(t), logOnly(Options{Flush: FlushSync, SyncPath: path, FlushThoroughInterval: 20 * time.Millisecond}))
-			const n = 200 // more than all transient buffers hold
+			const n = 200 // more than all transient buffers can hold
 			for i := range n {
 				put(t, s, unwaited("t", 0, text(body(i), 1000)))
 			}
-			eventually(t, "all is durable", func() bool { return s.log.Flushed() == s.log.Appended() })
+			eventually(t, "all messages are durable", func() bool { return s.log.Flushed() == s.log.Appended() })
 		})
 	}
 }
 
-// The abort marker and the lock are there while the store is open, the marker
-// alone after a crash.
-func TestAbortMarkerIsThereWhileOpen(t *testing.T) {
+// The abort marker exists while the store is open, and Close removes it.
+func TestAbortMarker_ExistsWhileTheStoreIsOpen(t *testing.T) {
 	dir := scratch(t)
 	s := openStore(t, dir, logOnly(Options{}))
 	if here, err := storedir.Layout(dir).AbortMarker().Present(); err != nil || !here {
@@ -360,10 +358,9 @@ func TestAbortMarkerIsThereWhileOpen(t *testing.T) {
 	}
 }
 
-// B-10 (apache/rocketmq#7539): when mapping failed, each retry left another big file
-// until the disk was full. Puts fail meanwhile, no file is left, and puts work once
-// mapping does.
-func TestB10_StoreThatCannotMapLeavesNoFilesAndHeals(t *testing.T) {
+// In apache/rocketmq#7539 each retry after a failed mmap left another large file, until the disk
+// was full. Here puts fail without leaving files, and succeed again once mmap works.
+func TestPut_LeavesNoFilesWhenMappingFails(t *testing.T) {
 	for _, preallocate := range []bool{true, false} {
 		m := newSeam()
 		m.Fail(syscall.ENOMEM, 1<<30, mmaptest.OpMap)

@@ -18,10 +18,9 @@ import (
 
 var coldReads = []ColdRead{ColdPopulate, ColdFault, ColdPread}
 
-// Goal: a record is the same however it is read: shorter and longer than what
-// is read before its size is known, at the start and the end of files, cached
-// or not.
-func TestColdRecordsAreWhatWasPut(t *testing.T) {
+// A cold read returns the record unchanged, whether it is shorter or longer than the initial read,
+// at the start or end of a file, and cached or not.
+func TestColdRead_ReturnsWhatWasPut(t *testing.T) {
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: 64 << 10, ColdRead: how, ColdAfterBytes: 1}))
@@ -53,9 +52,9 @@ func TestColdRecordsAreWhatWasPut(t *testing.T) {
 	}
 }
 
-// B-76 (e2b-dev/infra PR 3385), for the cold paths: a page that the disk cannot give is
-// an error of that read alone. The log file is cut from outside.
-func TestB76_ColdReadOfACutFileIsAnError(t *testing.T) {
+// If the disk cannot supply a page, only that cold read fails (e2b-dev/infra PR 3385). The test
+// truncates the log file externally.
+func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			const size = 64 << 10
@@ -85,17 +84,17 @@ func TestB76_ColdReadOfACutFileIsAnError(t *testing.T) {
 				v.Release()
 			}
 			if lost == 0 || lost == len(all) {
-				t.Fatalf("%d of %d records were cut off; the test shows nothing", lost, len(all))
+				t.Fatalf("%d of %d records were truncated, so the test proves nothing", lost, len(all))
 			}
 		})
 	}
 }
 
-// A reading counts what a store asks of its mappings, and can be a system that
-// cannot populate.
+// A reading is a mapper that counts the calls made on its mappings. It can simulate a system that
+// does not support Populate.
 type reading struct {
 	populates, preads atomic.Int64
-	refuse            error // of Populate; immutable
+	refuse            error // returned by Populate; immutable
 }
 
 type readingRegion struct {
@@ -123,13 +122,11 @@ func (r *readingRegion) ReadAt(p []byte, off int64) (int, error) {
 	return r.Region.ReadAt(p, off)
 }
 
-// B-77 (couchbase/moss#31): a page fault kept its processor from other goroutines, so
-// cold readers stalled everybody.
-//
-// Goal: coldAfterBytes decides, and a system call, during which the scheduler has the
-// processor back, is made for cold records only: one, or two for a record that ends in
+// In couchbase/moss#31 a page fault kept other goroutines off the CPU, so cold readers stalled the
+// whole process. A system call lets the Go scheduler run other goroutines instead. The store makes
+// one only for records that are cold according to ColdAfterBytes, or two if the record ends in
 // another page.
-func TestB77_OnlyRecordsFarBehindTheEndAreCold(t *testing.T) {
+func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 	for how, calls := range map[ColdRead]func(*reading) int64{
 		ColdPopulate: func(r *reading) int64 { return r.populates.Load() },
 		ColdFault:    func(r *reading) int64 { return r.populates.Load() + r.preads.Load() },
@@ -138,7 +135,7 @@ func TestB77_OnlyRecordsFarBehindTheEndAreCold(t *testing.T) {
 		t.Run(string(how), func(t *testing.T) {
 			var counted reading
 			o := logOnly(Options{mapper: &counted, ColdRead: how, ColdAfterBytes: 10_000})
-			o.Populate = PopulateNone // the window's calls would be counted too
+			o.Populate = PopulateNone // otherwise populating ahead of the writer would be counted too
 			s := openStore(t, scratch(t), o)
 			short := put(t, s, newMessage("t", 0, "short"))
 			long := put(t, s, newMessage("t", 0, text("long", 5000)))
@@ -165,9 +162,9 @@ func TestB77_OnlyRecordsFarBehindTheEndAreCold(t *testing.T) {
 	}
 }
 
-// Goal: on a system without MADV_POPULATE_READ cold records are read all the
-// same, with one warning, and the snapshot shows it.
-func TestColdReadsWorkWithoutPopulate(t *testing.T) {
+// Without MADV_POPULATE_READ, cold records are still readable. The store logs one warning and
+// reports the failure in its snapshot.
+func TestColdRead_WorksWithoutPopulate(t *testing.T) {
 	var log warnings
 	o := logOnly(Options{ColdAfterBytes: 1})
 	o.mapper, o.Logger = &reading{refuse: errors.ErrUnsupported}, log.logger()
@@ -182,13 +179,12 @@ func TestColdReadsWorkWithoutPopulate(t *testing.T) {
 		t.Errorf("%d warnings, want 1:\n%s", n, log.String())
 	}
 	if got := s.Snapshot().SystemCalls["populate cold record"]; !strings.HasPrefix(got, "failed: ") {
-		t.Errorf("snapshot says %q", got)
+		t.Errorf("the snapshot reports %q", got)
 	}
 }
 
-// Goal: a copy is the caller's: it outlives the store, and giving it back twice
-// harms nobody.
-func TestCopiedRecordNeedsNoMapping(t *testing.T) {
+// A copied record belongs to the caller. It outlives the store and can safely be released twice.
+func TestColdRead_CopyOutlivesTheStore(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{ColdRead: ColdPread, ColdAfterBytes: 1}))
 	p := put(t, s, newMessage("t", 0, text("kept", 5000)))
 	v, err := s.At(p.PhysicalOffset)
@@ -208,7 +204,7 @@ func TestCopiedRecordNeedsNoMapping(t *testing.T) {
 	}
 }
 
-func TestColdReadsInPlaceDoNotAllocate(t *testing.T) {
+func TestColdRead_InPlaceDoesNotAllocate(t *testing.T) {
 	for _, how := range []ColdRead{ColdPopulate, ColdFault} {
 		s := openStore(t, scratch(t), logOnly(Options{ColdRead: how, ColdAfterBytes: 1}))
 		p := put(t, s, newMessage("t", 0, text("long", 5000)))
@@ -224,15 +220,14 @@ func TestColdReadsInPlaceDoNotAllocate(t *testing.T) {
 	}
 }
 
-// Goal: no data race and no wrong byte when records are read cold beside
-// writers and syncs. Method: the heap mapper, whose memory the race detector
-// watches.
-func TestColdReadsBesideWriters(t *testing.T) {
+// Cold reads that run concurrently with puts and syncs cause no data race and return correct bytes.
+// The heap mapper makes the log's memory visible to the race detector.
+func TestColdRead_IsSafeWithConcurrentWriters(t *testing.T) {
 	for _, how := range coldReads {
 		for _, path := range syncPaths {
 			t.Run(string(how)+" "+string(path), func(t *testing.T) {
 				s := openStore(t, scratch(t), newSeam().options(Options{DisableDispatch: true, ColdRead: how, ColdAfterBytes: 1, SyncPath: path}))
-				last := new(atomic.Int64) // offset of some record
+				last := new(atomic.Int64) // offset of a recently put record
 				var writing, reading sync.WaitGroup
 				stop := make(chan struct{})
 				for w := range 2 {
@@ -274,9 +269,8 @@ func TestColdReadsBesideWriters(t *testing.T) {
 	}
 }
 
-// Goal: after EvictLog the next reads come from the disk. Method: cachestat
-// before and after.
-func TestEvictLogEmptiesThePageCache(t *testing.T) {
+// After EvictLog, reads come from the disk. The test calls cachestat before and after.
+func TestEvictLog_EmptiesThePageCache(t *testing.T) {
 	s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: 256 << 10}))
 	for i := range 200 {
 		put(t, s, newMessage("t", 0, text(body(i), 3000)))
@@ -296,7 +290,7 @@ func TestEvictLogEmptiesThePageCache(t *testing.T) {
 		t.Fatal(err)
 	}
 	if after.CachedPages == before.CachedPages {
-		t.Skip("the file system of the temporary directory keeps its pages, as one in memory does")
+		t.Skip("the file system of the temporary directory cannot evict pages; it is probably in memory")
 	}
 	if before.CachedPages < 150 || after.CachedPages > before.CachedPages/4 {
 		t.Errorf("%d pages cached before, %d after", before.CachedPages, after.CachedPages)

@@ -41,7 +41,7 @@ const lightA, lightB = "%LMQ%a", "%LMQ%b"
 
 // A message is in its own queue and in each light queue that it names, also after these
 // queues were lost, and the next one follows there (apache/rocketmq#3666).
-func TestLightQueuesHoldMessagesOfOtherTopics(t *testing.T) {
+func TestLightQueue_HoldsMessagesOfOtherTopics(t *testing.T) {
 	for dispatch, crc := range map[bool]bool{true: false, false: true} { // dispatch, when the later half is put
 		t.Run(fmt.Sprintf("dispatch=%v appendCRC=%v", dispatch, crc), func(t *testing.T) {
 			dir, o := t.TempDir(), small(Options{AppendCRC: crc})
@@ -81,7 +81,7 @@ func TestLightQueuesHoldMessagesOfOtherTopics(t *testing.T) {
 // A message that a consumer of one light queue sends back waits under a retry topic, or
 // the schedule topic, with its properties. None of its light queues gets it again
 // (apache/rocketmq#6473), and no queue offset is spent on it (apache/rocketmq#8693).
-func TestRetriedMessageDoesNotReturnToLightQueues(t *testing.T) {
+func TestLightQueue_IgnoresRetriedMessages(t *testing.T) {
 	s := openStore(t, t.TempDir(), small(Options{}))
 	put(t, s, lightMessage("topic", 0, "1", lightA, lightB))
 	view, err := s.At(0)
@@ -107,7 +107,7 @@ func TestRetriedMessageDoesNotReturnToLightQueues(t *testing.T) {
 }
 
 // A delayed message comes to its light queues when it is due, once (apache/rocketmq#6779).
-func TestDelayedMessageInLightQueues(t *testing.T) {
+func TestLightQueue_ReceivesADelayedMessageOnce(t *testing.T) {
 	o := small(Options{DelayLevels: "0s"})
 	s := openStore(t, t.TempDir(), o)
 	m := lightMessage("topic", 0, "due", lightA)
@@ -126,7 +126,7 @@ func TestDelayedMessageInLightQueues(t *testing.T) {
 
 // A light queue is deleted like a topic, and keeps its messages when their own topic is
 // deleted, also after the queues were lost.
-func TestDeletedTopicsAndLightQueues(t *testing.T) {
+func TestLightQueue_IsDeletedIndependentlyOfTopics(t *testing.T) {
 	dir, o := t.TempDir(), small(Options{})
 	s := openStore(t, dir, o)
 	put(t, s, lightMessage("topic", 0, "1", lightA, lightB))
@@ -152,22 +152,22 @@ func TestDeletedTopicsAndLightQueues(t *testing.T) {
 // RocketMQ 5.1 to 5.3 gave offsets of light queues to messages that got no unit there, and
 // put the next units before their offsets (apache/rocketmq#8693). Such a queue is read as
 // it is, and what it lacks follows.
-func TestLightQueueWithEntriesBeforeTheirOffsets(t *testing.T) {
+func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
 	dir, o := t.TempDir(), small(Options{DisableDispatch: true})
 	s := openUnaudited(t, dir, o, "its queues are made by hand")
-	var units []consumequeue.Entry
+	var entries []consumequeue.Entry
 	for i := range int64(9) {
 		p := put(t, s, lightMessage("topic", 0, body(int(i)), lightA))
 		if i%3 == 0 {
 			s.log.RaiseQueueOffset(lightA, 0, i/3+i+2) // one is skipped
 		}
-		units = append(units, consumequeue.Entry{PhysicalOffset: p.PhysicalOffset, Size: p.Size, TagsCode: int64(message.StringHash("T"))})
+		entries = append(entries, consumequeue.Entry{PhysicalOffset: p.PhysicalOffset, Size: p.Size, TagsCode: int64(message.StringHash("T"))})
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	content := make([]byte, o.ConsumeQueueFileBytes)
-	for i, u := range units[:7] {
+	for i, u := range entries[:7] {
 		consumequeue.EncodeEntry(content[i*consumequeue.EntryBytes:], u)
 	}
 	queue := filepath.Join(dir, "consumequeue", lightA, "0")
@@ -185,7 +185,7 @@ func TestLightQueueWithEntriesBeforeTheirOffsets(t *testing.T) {
 }
 
 // A message is in each light queue once, however often it names it.
-func TestLightQueueNamedTwice(t *testing.T) {
+func TestLightQueue_IgnoresARepeatedName(t *testing.T) {
 	s := openStore(t, t.TempDir(), small(Options{}))
 	for i := range 2 {
 		put(t, s, lightMessage("topic", 0, body(i), lightA, lightB, lightA))
@@ -198,7 +198,7 @@ func TestLightQueueNamedTwice(t *testing.T) {
 
 // A name that cannot be that of a light queue is refused when it is put, and ignored where
 // the log has it: it keeps no other message from its queue.
-func TestBadNamesOfLightQueues(t *testing.T) {
+func TestLightQueue_RejectsInvalidNames(t *testing.T) {
 	s := openStore(t, t.TempDir(), small(Options{}))
 	for _, name := range []string{"topic", "%LMQ%a/b", "", "%LMQ%" + strings.Repeat("x", 251)} {
 		if _, err := s.Put(lightMessage("topic", 0, "x", lightA, name)); !errors.Is(err, ErrIllegalMessage) {
@@ -214,7 +214,7 @@ func TestBadNamesOfLightQueues(t *testing.T) {
 // A start by RocketMQ's rules leaves a light queue without what it has lost at its end. Goal: the
 // next message has the place there that the log has given it, also if it is dispatched at once
 // with one that waited to be confirmed when the store was opened.
-func TestAPartialLightQueueGoesOnAtItsPlace(t *testing.T) {
+func TestLightQueue_KeepsItsOffsetsAfterPartialRecovery(t *testing.T) {
 	o := small(Options{})
 	s := openUnaudited(t, scratch(t), o, "it is opened again")
 	for i := range 5 {

@@ -22,7 +22,7 @@ import (
 
 // H1: a second process loaded the directory before it tried the lock, and took the
 // file away that the first one had prepared.
-func TestH01_PreparedFileSurvivesASecondOpen(t *testing.T) {
+func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir := scratch(t)
 	s := openStore(t, dir, o)
@@ -30,7 +30,7 @@ func TestH01_PreparedFileSurvivesASecondOpen(t *testing.T) {
 	eventually(t, "the next file", func() bool { return len(names(t, s.dir.CommitLog())) == 2 })
 	for range 3 {
 		var locked *LockedError
-		if err := mustRefuse(t, dir, o); !errors.As(err, &locked) {
+		if err := mustReject(t, dir, o); !errors.As(err, &locked) {
 			t.Errorf("got %v, want a LockedError", err)
 		}
 	}
@@ -44,7 +44,7 @@ func TestH01_PreparedFileSurvivesASecondOpen(t *testing.T) {
 
 // H5: with the log gone its queues went, but the index stayed: old entries led to
 // new records, and new ones were not entered below the old end.
-func TestH05_NothingPointsIntoALogThatIsGone(t *testing.T) {
+func TestOpen_ClearsQueuesAndIndexOfALostLog(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("killed=%v", killed), func(t *testing.T) {
 			o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 8})
@@ -66,7 +66,7 @@ func TestH05_NothingPointsIntoALogThatIsGone(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			mustRefuse(t, dir, o, log, "all commit log files are missing") // perhaps its disk is not mounted
+			mustReject(t, dir, o, log, "all commit log files are missing") // perhaps its disk is not mounted
 			o.OnCorruption = CorruptionTruncate
 			s = openStore(t, dir, o)
 			if first, next := s.QueueBounds("t", 0); first != next {
@@ -92,7 +92,7 @@ func TestH05_NothingPointsIntoALogThatIsGone(t *testing.T) {
 // H6: after a clean stop only records behind the greatest end that any queue knew
 // were dispatched, so that a lost queue stayed lost while another was ahead, and
 // the first missing record, which begins exactly there, was passed over.
-func TestH06_EveryQueueGetsWhatItLacks(t *testing.T) {
+func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
 	// drop removes the last unit of a queue, of which one file is left.
 	drop := func(t *testing.T, dir, queue string) {
 		path := filepath.Join(dir, "consumequeue", queue, segment.FileName(0))
@@ -147,7 +147,7 @@ func TestH06_EveryQueueGetsWhatItLacks(t *testing.T) {
 // H11: a file that recovery could not remove was forgotten all the same, and came
 // back with the next start, possibly behind a gap. Until it is gone the store does
 // not open; nothing is lost meanwhile.
-func TestH11_FilesThatCannotBeRemovedAreNotForgotten(t *testing.T) {
+func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes, DisablePreallocate: true})
 	dir, records := written(t, o, true, fiveFiles()...)
 	cut := records[4] // in the second file
@@ -183,13 +183,13 @@ func TestH11_FilesThatCannotBeRemovedAreNotForgotten(t *testing.T) {
 			t.Fatalf("files %v are left, want %v", got, want)
 		}
 	}
-	goesOn(t, dir, o, records[:4])
+	checkContinues(t, dir, o, records[:4])
 }
 
 // B-09 (apache/rocketmq#4463): the half full index file was not synced by a clean stop,
 // while checkpoint and missing abort marker claimed that all is well. With H17 in mind:
 // what vouches for queues and index comes after them, and nothing is built again.
-func TestB09_IndexAndQueuesAreDurableBeforeTheMarkerGoes(t *testing.T) {
+func TestClose_SyncsQueuesAndIndexBeforeRemovingTheAbortMarker(t *testing.T) {
 	m := newSeam()
 	dir := scratch(t)
 	s := openStore(t, dir, m.options(Options{FlushIntervalConsumeQueue: never, FlushConsumeQueueThoroughInterval: never}))
@@ -239,7 +239,7 @@ func TestB09_IndexAndQueuesAreDurableBeforeTheMarkerGoes(t *testing.T) {
 // H8: one bad record ended recovery, and everything behind it was destroyed, later
 // files too. Skipped, it costs itself alone, in the log, by queue and by key; the
 // next start knows of it.
-func TestH08_ABadRecordCostsOnlyItself(t *testing.T) {
+func TestOnCorruption_SkipLosesOnlyTheCorruptRecord(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("killed=%v", killed), func(t *testing.T) {
 			o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 20})
@@ -257,25 +257,25 @@ func TestH08_ABadRecordCostsOnlyItself(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			for _, damage := range []CorruptionPolicy{CorruptionSkip, CorruptionReject} {
-				o.OnCorruption = damage
-				s := openUnaudited(t, dir, o, "its log is damaged")
+			for _, policy := range []CorruptionPolicy{CorruptionSkip, CorruptionReject} {
+				o.OnCorruption = policy
+				s := openUnaudited(t, dir, o, "its log is corrupt")
 				if n := len(s.Snapshot().Recovery.Skipped); n != len(bad) {
-					t.Errorf("%s: %d ranges are skipped, want %d", damage, n, len(bad))
+					t.Errorf("%s: %d ranges are skipped, want %d", policy, n, len(bad))
 				}
 				for i, r := range records {
 					want := 1
 					if bad[i] {
 						want = 0
 					}
-					if got := stands(s, r.offset); got == bad[i] {
-						t.Errorf("%s: record %d stands: %v", damage, i, got)
+					if got := hasRecordAt(s, r.offset); got == bad[i] {
+						t.Errorf("%s: record %d stands: %v", policy, i, got)
 					}
 					if _, at := get(t, s, "t", 0, int64(i), 1, nil); !bad[i] && !slices.Equal(at, []int64{int64(i)}) {
-						t.Errorf("%s: queue offset %d gives %v", damage, i, at)
+						t.Errorf("%s: queue offset %d gives %v", policy, i, at)
 					}
 					if found := queryAll(t, s, "t", fmt.Sprint("key", i)); len(found) != want {
-						t.Errorf("%s: key %d is found %d times, want %d", damage, i, len(found), want)
+						t.Errorf("%s: key %d is found %d times, want %d", policy, i, len(found), want)
 					}
 				}
 				if err := s.Close(); err != nil {

@@ -15,19 +15,19 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// B-63 (apache/rocketmq#4890): a search by time failed with several messages of one
-// millisecond and where they lie in two queue files.
-func TestB63_ByTimeWithSeveralMessagesOfOneTime(t *testing.T) {
+// In apache/rocketmq#4890 a search by time failed when several messages had the same store time and
+// spanned two queue files.
+func TestOffsetByTime_HandlesEqualStoreTimes(t *testing.T) {
 	const t1, t2, t3 = 1_700_000_000_001, 1_700_000_000_002, 1_700_000_000_003
 	for _, perFile := range []int64{1, 2, 3, 4, 100} {
-		t.Run(fmt.Sprintf("units per file=%d", perFile), func(t *testing.T) {
+		t.Run(fmt.Sprintf("entries per file=%d", perFile), func(t *testing.T) {
 			s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes}))
 			times := make(map[int64]int64)
 			for i, ms := range []int64{t1, t1, t1, t3, t3} {
 				times[put(t, s, newMessage("t", 0, body(i))).PhysicalOffset] = ms
 			}
 			dispatched(t, s)
-			s = restamped(t, s, times)
+			s = reopenWithTimes(t, s, times)
 			for _, c := range []struct{ ms, lower, upper int64 }{
 				{0, 0, 0}, {t1 - 1, 0, 0}, {t1, 0, 2}, {t2, 3, 2}, {t3, 3, 4}, {t3 + 1, 5, 4}, {1 << 62, 5, 4},
 			} {
@@ -41,7 +41,7 @@ func TestB63_ByTimeWithSeveralMessagesOfOneTime(t *testing.T) {
 	}
 }
 
-func TestByTimeOfAQueueWithoutMessages(t *testing.T) {
+func TestOffsetByTime_ReturnsZeroForAnUnknownQueue(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 1, "body"))
 	dispatched(t, s)
@@ -52,13 +52,13 @@ func TestByTimeOfAQueueWithoutMessages(t *testing.T) {
 		t.Errorf("unknown queue: [%d, %d), want [0, 0)", first, next)
 	}
 	if n := len(s.queues.All()); n != 1 {
-		t.Errorf("looking at unknown queues made them: there are %d, want 1", n)
+		t.Errorf("searching unknown queues created them: got %d queues, want 1", n)
 	}
 }
 
-// stamped returns a store with one message for each store time, alternating over some queues of
-// the topic t.
-func stamped(t testing.TB, queues int, storeMs []int64) *Store {
+// storeWithTimes returns a store with one message for each store time. The messages alternate
+// between the queues of topic t.
+func storeWithTimes(t testing.TB, queues int, storeMs []int64) *Store {
 	t.Helper()
 	s := openStore(t, scratch(t), small(Options{}))
 	times := make(map[int64]int64)
@@ -66,19 +66,19 @@ func stamped(t testing.TB, queues int, storeMs []int64) *Store {
 		times[put(t, s, newMessage("t", int32(i%queues), text(body(i), 300))).PhysicalOffset] = ms
 	}
 	dispatched(t, s)
-	return restamped(t, s, times)
+	return reopenWithTimes(t, s, times)
 }
 
 const epochMs = 1_700_000_000_000
 
-// One message per second, and the clock is set back by 30 s after the 60th. A plain bisection
-// answered 81 for the time of message 51, so that a consumer skipped 30 messages.
+// The test stores one message per second and sets the clock back by 30 s after the 60th. A plain
+// binary search returned 81 for the time of message 51, so a consumer skipped 30 messages.
 func TestOffsetByTime_SkipsNothingAfterTheClockWasSetBack(t *testing.T) {
 	var times []int64
 	for i := range int64(100) {
 		times = append(times, epochMs+1000*(i-i/60*30))
 	}
-	s := stamped(t, 1, times)
+	s := storeWithTimes(t, 1, times)
 	for _, state := range []string{"dispatched", "reopened", "list of steps corrupt"} {
 		if got, err := s.OffsetByTime("t", 0, times[51], Lower); got != 51 || err != nil {
 			t.Errorf("%s: got %d, %v; want 51", state, got, err)
@@ -101,10 +101,10 @@ func TestOffsetByTime_SkipsNothingAfterTheClockWasSetBack(t *testing.T) {
 	}
 }
 
-func TestOffsetByTime_AgreesWithAWalkForTimesInAnyOrder(t *testing.T) {
+func TestOffsetByTime_MatchesALinearScanForUnorderedTimes(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		times := rapid.SliceOfN(rapid.Int64Range(epochMs, epochMs+9), 1, 40).Draw(rt, "times")
-		s := stamped(t, 2, times)
+		s := storeWithTimes(t, 2, times)
 		defer s.Close()
 		var queued []int64
 		for pair := range slices.Chunk(times, 2) {
@@ -129,10 +129,10 @@ func TestOffsetByTime_AgreesWithAWalkForTimesInAnyOrder(t *testing.T) {
 	})
 }
 
-// The clock is set back while the store is closed: its newest records then lie in the future.
+// If the clock is set back while the store is closed, its newest records have future store times.
 func TestOffsetByTime_SeesAClockStepBetweenTwoStarts(t *testing.T) {
 	const future = 1 << 42
-	s := stamped(t, 1, []int64{future, future + 1, future + 2})
+	s := storeWithTimes(t, 1, []int64{future, future + 1, future + 2})
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -151,9 +151,9 @@ func TestOffsetByTime_FailsIfACandidateCannotBeRead(t *testing.T) {
 	for i := range int64(100) {
 		times = append(times, epochMs+i)
 	}
-	s := stamped(t, 1, times)
+	s := storeWithTimes(t, 1, times)
 	const wanted = 55 // in the second file of the log
-	restore := cutFile(t, filepath.Join(s.dir.CommitLog(), segment.FileName(s.opt.CommitLogFileBytes)), 0)
+	restore := truncateFile(t, filepath.Join(s.dir.CommitLog(), segment.FileName(s.opt.CommitLogFileBytes)), 0)
 	if got, err := s.OffsetByTime("t", 0, times[wanted], Lower); !errors.Is(err, ErrUnreadable) {
 		t.Errorf("got %d, %v; want ErrUnreadable", got, err)
 	}

@@ -54,18 +54,18 @@ type readModel struct {
 const readModelLevels = "1h 2h"
 
 func readVariants() map[string]Options {
-	units := func(n int64) int64 { return n * consumequeue.EntryBytes }
+	entryBytes := func(n int64) int64 { return n * consumequeue.EntryBytes }
 	all := map[string]Options{
 		"default":          {},
-		"a file for each":  {CommitLogFileBytes: 4096, ConsumeQueueFileBytes: units(1), IndexSlots: 1, IndexItems: 2},
-		"few per file":     {CommitLogFileBytes: 4096, Flush: FlushSync, ConsumeQueueFileBytes: units(3), IndexSlots: 3, IndexItems: 5},
-		"transient, sync":  {CommitLogFileBytes: 4096, Flush: FlushSync, SyncPath: SyncPwrite, ConsumeQueueFileBytes: units(2), IndexSlots: 2, IndexItems: 4},
-		"transient, async": {ConsumeQueueFileBytes: units(7), IndexSlots: 10, IndexItems: 30, SyncPath: SyncPwrite},
-		"without index":    {DisableIndex: true, ConsumeQueueFileBytes: units(4), SyncPath: SyncFdatasync},
-		"tight limits":     {ConsumeQueueFileBytes: units(5), IndexSlots: 1, IndexItems: 10},
+		"a file for each":  {CommitLogFileBytes: 4096, ConsumeQueueFileBytes: entryBytes(1), IndexSlots: 1, IndexItems: 2},
+		"few per file":     {CommitLogFileBytes: 4096, Flush: FlushSync, ConsumeQueueFileBytes: entryBytes(3), IndexSlots: 3, IndexItems: 5},
+		"transient, sync":  {CommitLogFileBytes: 4096, Flush: FlushSync, SyncPath: SyncPwrite, ConsumeQueueFileBytes: entryBytes(2), IndexSlots: 2, IndexItems: 4},
+		"transient, async": {ConsumeQueueFileBytes: entryBytes(7), IndexSlots: 10, IndexItems: 30, SyncPath: SyncPwrite},
+		"without index":    {DisableIndex: true, ConsumeQueueFileBytes: entryBytes(4), SyncPath: SyncFdatasync},
+		"tight limits":     {ConsumeQueueFileBytes: entryBytes(5), IndexSlots: 1, IndexItems: 10},
 		"tight, cold, spinning": {
 			ColdAfterBytes: 1000, AppendLock: LockSpin, Clock: ClockExact, AppendCRC: true,
-			ConsumeQueueFileBytes: units(6),
+			ConsumeQueueFileBytes: entryBytes(6),
 			IndexSlots:            4, IndexItems: 7,
 		},
 	}
@@ -76,7 +76,7 @@ func readVariants() map[string]Options {
 	return all
 }
 
-func TestStoreFindsMessagesAsMapsDo(t *testing.T) {
+func TestModel_ReadsMatchMapsAndLists(t *testing.T) {
 	all := readVariants()
 	names := slices.Sorted(maps.Keys(all))
 	root := scratch(t)
@@ -151,7 +151,7 @@ func (m *readModel) message(rt *rapid.T) (*message.Message, entry) {
 }
 
 // took notes a record.
-func (m *readModel) took(e entry, msg *message.Message, p PutResult) {
+func (m *readModel) record(e entry, msg *message.Message, p PutResult) {
 	e.stored, e.storeMs = asStored(msg, p), p.StoreTimestampMs
 	e.properties = "" // the store may add to them
 	m.log = append(m.log, e)
@@ -167,7 +167,7 @@ func (m *readModel) put(rt *rapid.T) {
 	if err != nil {
 		rt.Fatalf("put: %v", err)
 	}
-	m.took(e, msg, p)
+	m.record(e, msg, p)
 }
 
 func (m *readModel) putBatch(rt *rapid.T) {
@@ -183,7 +183,7 @@ func (m *readModel) putBatch(rt *rapid.T) {
 		rt.Fatalf("put batch: %v", err)
 	}
 	for i := range batch {
-		m.took(entries[i], &batch[i], results[i])
+		m.record(entries[i], &batch[i], results[i])
 	}
 }
 
@@ -197,7 +197,7 @@ func (m *readModel) putDelayed(rt *rapid.T) {
 	}
 	waits := *msg
 	waits.Topic, waits.QueueID = message.ScheduleTopic, int32(e.level-1)
-	m.took(e, &waits, p)
+	m.record(e, &waits, p)
 	m.waiting = append(m.waiting, m.log[len(m.log)-1])
 }
 

@@ -20,8 +20,9 @@ func verifyBefore(t testing.TB, dir string, o Options) *auditor.Report {
 	return r
 }
 
-// checkAgreement tests the property in the comment of package audit on a directory, which it
-// changes. intact reports whether an opened store has all durable records.
+// checkAgreement checks that the audit of dir predicts what Open does, as the documentation of
+// package audit promises. It modifies dir. intact reports whether the opened store has all durable
+// records.
 func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) bool) auditor.Severity {
 	t.Helper()
 	r := verifyBefore(t, dir, o)
@@ -48,21 +49,22 @@ func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) b
 	return r.Severity
 }
 
-func TestVerifyAgreesWithOpen_OnGoldenStores(t *testing.T) {
+func TestVerify_AgreesWithOpenOnGoldenStores(t *testing.T) {
 	for _, name := range goldenNames {
 		t.Run(name, func(t *testing.T) {
 			g := unpackGolden(t, name)
 			g.deliver(t, g.dir)
-			// The records are those that RocketMQ kept. A corrupt one was durable, too, and is lost.
+			// g.records lists the records that RocketMQ kept. A corrupt record was durable too, and
+			// is lost.
 			corrupt := strings.Contains(name, "damaged")
 			checkAgreement(t, g.dir, g.options(), func(s *Store) bool {
-				return !corrupt && !slices.ContainsFunc(g.records, func(r goldenRecord) bool { return !stands(s, r.PhysOffset) })
+				return !corrupt && !slices.ContainsFunc(g.records, func(r goldenRecord) bool { return !hasRecordAt(s, r.PhysOffset) })
 			})
 		})
 	}
 }
 
-func TestVerifyAgreesWithOpen_OnStoresOfABroker(t *testing.T) {
+func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
 	packs, err := filepath.Glob(filepath.Join("testdata", "rocketmq-broker", "*.tar.gz"))
 	if err != nil || len(packs) == 0 {
 		t.Fatalf("packs %v, %v", packs, err)
@@ -83,8 +85,9 @@ func TestVerifyAgreesWithOpen_OnStoresOfABroker(t *testing.T) {
 	}
 }
 
-// What a crash leaves needs no operator, and the same bytes below the durable offset do.
-func TestVerifyAgreesWithOpen_OnATornTail(t *testing.T) {
+// A torn record after the durable offset is normal after a crash and needs no operator. The same
+// bytes before the durable offset are corruption.
+func TestVerify_AgreesWithOpenOnATornTail(t *testing.T) {
 	for durable, want := range map[bool]auditor.Severity{false: auditor.Recoverable, true: auditor.Fatal} {
 		o := small(Options{})
 		dir, records := written(t, o, true, keyedMessage("t", "", "a", body(0)), keyedMessage("t", "", "b", text("torn", 900)))
@@ -93,7 +96,7 @@ func TestVerifyAgreesWithOpen_OnATornTail(t *testing.T) {
 			forgetDurable(t, dir)
 		}
 		got := checkAgreement(t, dir, o, func(s *Store) bool {
-			return stands(s, records[0].offset) && (!durable || stands(s, records[1].offset))
+			return hasRecordAt(s, records[0].offset) && (!durable || hasRecordAt(s, records[1].offset))
 		})
 		if got != want {
 			t.Errorf("durable %v: severity %q, want %q", durable, got, want)

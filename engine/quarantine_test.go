@@ -14,15 +14,15 @@ import (
 	"commitlab/engine/message"
 )
 
-// indexTroubles are accidents of the index of an open store, and how each heals.
-var indexTroubles = map[string]struct{ begin, heal func(dir string) error }{
-	"directory replaced by a file": { // atomically, since the store creates a directory that is missing
+// indexFailures lists ways to break the index of an open store, and how to undo each.
+var indexFailures = map[string]struct{ begin, heal func(dir string) error }{
+	"directory replaced by a file": { // swapped atomically, because the store recreates a missing directory
 		func(dir string) error {
-			return errors.Join(os.WriteFile(away(dir), nil, 0o644), exchange(dir, away(dir)))
+			return errors.Join(os.WriteFile(hiddenPath(dir), nil, 0o644), exchange(dir, hiddenPath(dir)))
 		},
-		func(dir string) error { return errors.Join(exchange(dir, away(dir)), os.Remove(away(dir))) },
+		func(dir string) error { return errors.Join(exchange(dir, hiddenPath(dir)), os.Remove(hiddenPath(dir))) },
 	},
-	"live file cut": {
+	"active file truncated": {
 		func(dir string) error {
 			files, err := filepath.Glob(filepath.Join(dir, "*"))
 			return errors.Join(err, os.Truncate(files[len(files)-1], 100))
@@ -31,12 +31,12 @@ var indexTroubles = map[string]struct{ begin, heal func(dir string) error }{
 	},
 }
 
-// apache/rocketmq#8041: trouble of the index stopped the dispatch of all messages. It
-// costs key queries alone, is logged once, and Close and Open work; the index has all
-// keys again when the trouble is over, or after the next Open.
-func TestTroubleOfTheIndexCostsKeyQueriesAlone(t *testing.T) {
+// In apache/rocketmq#8041 an index failure stopped the dispatch of all messages. Here it affects
+// only key queries and is logged once, and Close and Open still work. The index has all keys again
+// once the failure is over, or after the next Open.
+func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
 	const messages = 900
-	for name, trouble := range indexTroubles {
+	for name, failure := range indexFailures {
 		for _, reopened := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s reopened=%v", name, reopened), func(t *testing.T) {
 				var log warnings
@@ -52,7 +52,7 @@ func TestTroubleOfTheIndexCostsKeyQueriesAlone(t *testing.T) {
 					dispatched(t, s)
 				}
 				putSome()
-				if err := trouble.begin(s.dir.Index()); err != nil {
+				if err := failure.begin(s.dir.Index()); err != nil {
 					t.Fatal(err)
 				}
 				putSome()
@@ -70,7 +70,7 @@ func TestTroubleOfTheIndexCostsKeyQueriesAlone(t *testing.T) {
 					}
 					s = openStore(t, string(s.dir), o)
 				}
-				if err := trouble.heal(s.dir.Index()); err != nil {
+				if err := failure.heal(s.dir.Index()); err != nil {
 					t.Fatal(err)
 				}
 				putSome()
@@ -85,28 +85,28 @@ func TestTroubleOfTheIndexCostsKeyQueriesAlone(t *testing.T) {
 	}
 }
 
-// apache/rocketmq#8041, of a consume queue, a light one too: its file is cut from outside, or
-// the place of its directory taken. All other queues go on, it loses no message, and has all
-// of them when the trouble is over.
-func TestTroubleOfOneQueueHoldsUpNoOther(t *testing.T) {
-	for _, sick := range []string{"sick", "%LMQ%sick"} {
-		t.Run(sick, func(t *testing.T) { troubleOfOneQueue(t, sick) })
+// This is apache/rocketmq#8041 for a consume queue or a light queue: its file is truncated
+// externally, or its directory is replaced by a file. All other queues continue, and the failed
+// queue has all its messages once the failure is over.
+func TestQuarantine_FailedQueueDoesNotBlockOthers(t *testing.T) {
+	for _, failing := range []string{"sick", "%LMQ%sick"} {
+		t.Run(failing, func(t *testing.T) { testFailedQueue(t, failing) })
 	}
 }
 
-func troubleOfOneQueue(t *testing.T, sick string) {
+func testFailedQueue(t *testing.T, failing string) {
 	s := openStore(t, t.TempDir(), small(Options{}))
-	dir := filepath.Join(s.dir.ConsumeQueue(), sick)
+	dir := filepath.Join(s.dir.ConsumeQueue(), failing)
 	const n = 250
 	puts := 0
 	putBoth := func() {
 		t.Helper()
 		for range n {
-			if sick == "sick" {
-				put(t, s, newMessage(sick, 0, body(puts)))
+			if failing == "sick" {
+				put(t, s, newMessage(failing, 0, body(puts)))
 				put(t, s, newMessage("well", 0, body(puts)))
 			} else {
-				put(t, s, lightMessage("well", 0, body(puts), sick))
+				put(t, s, lightMessage("well", 0, body(puts), failing))
 			}
 			puts++
 		}
@@ -122,23 +122,23 @@ func troubleOfOneQueue(t *testing.T, sick string) {
 	}
 	putBoth()
 	eventually(t, "the other queue has all messages", ends("well", n))
-	if s.Dispatched() >= s.log.Committed() || s.Snapshot().Quarantined[sick+"/0"] == "" {
-		t.Errorf("dispatched %d of %d, set aside %v; want the queue to be named", s.Dispatched(), s.log.Committed(), s.Snapshot().Quarantined)
+	if s.Dispatched() >= s.log.Committed() || s.Snapshot().Quarantined[failing+"/0"] == "" {
+		t.Errorf("dispatched %d of %d, quarantined %v; want the failed queue to be listed", s.Dispatched(), s.log.Committed(), s.Snapshot().Quarantined)
 	}
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the queue is repaired", ends(sick, n))
+	eventually(t, "the queue is repaired", ends(failing, n))
 
-	for _, file := range []int64{0, 2} { // one that is full, and the last one
+	for _, file := range []int64{0, 2} { // a full file and the last file
 		if err := os.Truncate(filepath.Join(dir, "0", segment.FileName(file*s.opt.ConsumeQueueFileBytes)), 30); err != nil {
 			t.Fatal(err)
 		}
 	}
 	putBoth()
-	eventually(t, "both queues end where they should", func() bool { return ends("well", 2*n)() && ends(sick, 2*n)() })
+	eventually(t, "both queues reach their expected ends", func() bool { return ends("well", 2*n)() && ends(failing, 2*n)() })
 	for next := int64(0); next < 2*n; {
-		r, err := tryGet(s, sick, 0, next, 32, nil)
+		r, err := tryGet(s, failing, 0, next, 32, nil)
 		if err != nil && !errors.Is(err, ErrUnreadable) {
 			t.Fatal(err)
 		}
@@ -151,7 +151,7 @@ func troubleOfOneQueue(t *testing.T, sick string) {
 	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
 	checkDerived(t, s)
 
-	for _, file := range []int64{4, 2} { // while it is closed; the last one first
+	for _, file := range []int64{4, 2} { // while the store is closed; the last file first
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -163,12 +163,12 @@ func troubleOfOneQueue(t *testing.T, sick string) {
 	}
 }
 
-// A queue whose directory was removed goes on with its next file.
-func TestAQueueGoesOnWithoutItsDirectory(t *testing.T) {
+// A queue whose directory was removed continues with its next file.
+func TestQueue_ContinuesAfterItsDirectoryIsRemoved(t *testing.T) {
 	s := openUnaudited(t, t.TempDir(), small(Options{}), "the first files of a queue are lost")
 	fill := func(end int64) {
 		t.Helper()
-		for range 150 { // a file holds 100
+		for range 150 { // a queue file holds 100 entries
 			put(t, s, newMessage("t", 0, "x"))
 		}
 		eventually(t, "dispatch", func() bool { _, max := s.QueueBounds("t", 0); return max == end })
@@ -183,10 +183,10 @@ func TestAQueueGoesOnWithoutItsDirectory(t *testing.T) {
 	}
 }
 
-// apache/rocketmq#8041, as its operators saw it: puts went on for hours while nothing was
-// dispatched. The lag is in the snapshot and a warning has it; beyond maxDispatchLag puts
-// are refused until the queues have followed.
-func TestPutsAreRefusedBeyondTheLagOfDispatch(t *testing.T) {
+// In apache/rocketmq#8041 puts succeeded for hours while nothing was dispatched. Here the dispatch
+// lag appears in the snapshot and in a warning. Above MaxDispatchLag, puts are rejected until the
+// dispatcher has caught up.
+func TestPut_IsRejectedAboveMaxDispatchLag(t *testing.T) {
 	var log warnings
 	blocked := make(chan struct{})
 	unblock := sync.OnceFunc(func() { close(blocked) })
@@ -196,22 +196,22 @@ func TestPutsAreRefusedBeyondTheLagOfDispatch(t *testing.T) {
 	s := openStore(t, t.TempDir(), o)
 	stopService(s, "lag-watch")
 	first := put(t, s, newMessage("t", 0, "dispatched, and the last one for long"))
-	eventually(t, "dispatch stands still", func() bool { return s.dispatch.Offset() > 0 })
-	for range 300 { // more than a file, so that a blank record is in the way
+	eventually(t, "dispatch to stall", func() bool { return s.dispatch.Offset() > 0 })
+	for range 300 { // more than one log file, so that the lag includes a blank record
 		put(t, s, newMessage("t", 0, "waits"))
 	}
-	look := func(after time.Duration) {
+	check := func(after time.Duration) {
 		if _, err := s.lagWatch.Step(time.Now().Add(after)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	look(0)
+	check(0)
 	if lag := s.Snapshot().Lag; lag.Messages != 300 || lag.Bytes != s.log.Committed()-first.End() || lag.Ms == 0 {
 		t.Errorf("lag %+v, want 300 messages from offset %d to %d", lag, first.End(), s.log.Committed())
 	}
 	put(t, s, newMessage("t", 0, "accepted"))
 	for range 2 {
-		look(2 * time.Minute)
+		check(2 * time.Minute)
 		if _, err := s.Put(newMessage("t", 0, "too late")); !errors.Is(err, ErrDispatchBehind) {
 			t.Errorf("put: %v, want ErrDispatchBehind", err)
 		}
@@ -220,16 +220,16 @@ func TestPutsAreRefusedBeyondTheLagOfDispatch(t *testing.T) {
 		t.Errorf("%d warnings with the lag, want 1:\n%s", n, log.String())
 	}
 	unblock()
-	eventually(t, "dispatch of the rest", func() bool { return s.Snapshot().Lag == Lag{} })
-	look(2 * time.Minute)
+	eventually(t, "dispatch of the remaining records", func() bool { return s.Snapshot().Lag == Lag{} })
+	check(2 * time.Minute)
 	put(t, s, newMessage("t", 0, "accepted again"))
 }
 
-// Goal: a unit that is lost together with its record holds up no reader and no delayed message,
-// and the lost units around it come back. Method: units 20 to 29 are zeros, and the first, one
-// in the middle and the last of their records are damaged. Either the Open that skips the
-// records meets the zeros, or a reader does, later.
-func TestReadersPassAEntryThatIsLostWithItsRecord(t *testing.T) {
+// A queue entry that is lost together with its record blocks neither readers nor delayed messages,
+// and the lost entries around it are restored. The test zeroes entries 20 to 29 and corrupts the
+// records of the first, a middle and the last one. The zeros are found either by the Open that
+// skips the records or later by a reader.
+func TestGet_SkipsAnEntryLostWithItsRecord(t *testing.T) {
 	for topic, create := range map[string]func(body string) *message.Message{
 		"t":                   func(body string) *message.Message { return newMessage("t", 0, body) },
 		"%LMQ%t":              func(body string) *message.Message { return lightMessage("t", 0, body, "%LMQ%t") },
@@ -240,7 +240,7 @@ func TestReadersPassAEntryThatIsLostWithItsRecord(t *testing.T) {
 				t.Parallel()
 				o := small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst})
 				var messages []*message.Message
-				for i := range 150 { // a file holds 100
+				for i := range 150 { // a queue file holds 100 entries
 					messages = append(messages, create(body(i)))
 				}
 				dir, records := written(t, o, false, messages...)
@@ -253,24 +253,24 @@ func TestReadersPassAEntryThatIsLostWithItsRecord(t *testing.T) {
 					}
 				}
 				if finder == "reader" {
-					if err := openUnaudited(t, dir, o, "its log is damaged").Close(); err != nil {
+					if err := openUnaudited(t, dir, o, "its log is corrupt").Close(); err != nil {
 						t.Fatal(err)
 					}
 					o.RecoverFrom = RecoverDurable
 				}
 				loseEntries(t, dir, topic, 20, 10)
-				s := openUnaudited(t, dir, o, "its log is damaged")
+				s := openUnaudited(t, dir, o, "its log is corrupt")
 				if topic == message.ScheduleTopic {
 					stopService(s, "schedule")
-					eventually(t, "all are delivered", func() bool {
+					eventually(t, "all messages are delivered", func() bool {
 						deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 						return slices.Equal(bodies(t, s, "t", 0), want)
 					})
 				} else if finder == "reader" {
 					if _, err := tryGet(s, topic, 0, 20, 1, nil); !errors.Is(err, ErrUnreadable) {
-						t.Fatalf("get at the lost unit: %v, want ErrUnreadable", err)
+						t.Fatalf("get at the lost entry: %v, want ErrUnreadable", err)
 					}
-					eventually(t, "the queue is mended", func() bool { return s.Snapshot().Quarantined == nil })
+					eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
 				}
 				if got := bodies(t, s, topic, 0); !slices.Equal(got, want) {
 					t.Errorf("readers see %q, want %q", got, want)
@@ -280,5 +280,6 @@ func TestReadersPassAEntryThatIsLostWithItsRecord(t *testing.T) {
 	}
 }
 
-// away is a place for a directory of a store, hidden so that Open accepts it.
-func away(dir string) string { return filepath.Join(filepath.Dir(dir), ".away") }
+// hiddenPath returns a temporary name for a store subdirectory. The name starts with a dot, so that
+// Open accepts it.
+func hiddenPath(dir string) string { return filepath.Join(filepath.Dir(dir), ".away") }

@@ -22,7 +22,7 @@ import (
 var long = flag.Bool("long", false, "run tests of endurance for a minute each, and all random cases")
 
 // endurance is how long such a test runs.
-func endurance() time.Duration {
+func stressDuration() time.Duration {
 	if *long {
 		return time.Minute
 	}
@@ -61,7 +61,7 @@ func queueBodies(t testing.TB, s *Store, topic string, id int32) (first int64, b
 // A deleted topic is empty, also after the store was closed or killed and opened
 // again, though the log still has its records; what is put to it later is all that
 // it has, and its queue offsets go on.
-func TestDeletedTopicStaysDeleted(t *testing.T) {
+func TestDeleteTopic_SurvivesRestartsAndKills(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, again := range []string{"open", "closed", "killed"} {
 			t.Run(string(flush)+" "+again, func(t *testing.T) {
@@ -117,7 +117,7 @@ func TestDeletedTopicStaysDeleted(t *testing.T) {
 	}
 }
 
-func TestDeleteTopicWithoutOneOrWithoutDispatch(t *testing.T) {
+func TestDeleteTopic_HandlesUnknownTopicsAndDisabledDispatch(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{}))
 	if err := s.DeleteTopic("t"); !errors.Is(err, ErrNoDispatch) {
 		t.Errorf("without dispatch: %v", err)
@@ -138,7 +138,7 @@ func TestDeleteTopicWithoutOneOrWithoutDispatch(t *testing.T) {
 }
 
 // A crash in the middle of a deletion leaves queue files behind; Open finishes it.
-func TestInterruptedDeletionIsFinishedByOpen(t *testing.T) {
+func TestDeleteTopic_IsFinishedByOpenAfterACrash(t *testing.T) {
 	seam := newSeam()
 	s := openUnaudited(t, scratch(t), seam.options(Options{}), "its disk refuses to remove files")
 	for i := range 50 {
@@ -166,7 +166,7 @@ func TestInterruptedDeletionIsFinishedByOpen(t *testing.T) {
 }
 
 // What is remembered of a deleted topic goes with its last record.
-func TestDeletedTopicIsForgottenWithItsRecords(t *testing.T) {
+func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 	const size = 16 << 10
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: size, MaxLogBytes: 2 * size, DeleteFileInterval: time.Millisecond, CleanInterval: 10 * time.Millisecond}))
 	put(t, s, newMessage("gone", 0, "x"))
@@ -188,7 +188,7 @@ func TestDeletedTopicIsForgottenWithItsRecords(t *testing.T) {
 // A deletion does not apply to what is put after a power cut took the end of the log:
 // the log offsets below it are then given again. Method: the list of deleted topics,
 // which is durable, joins a log from before the last messages, which are not.
-func TestDeletionEndsWithTheLogThatAPowerCutLeft(t *testing.T) {
+func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	put(t, s, newMessage("gone", 0, body(0)))
@@ -222,7 +222,7 @@ func TestDeletionEndsWithTheLogThatAPowerCutLeft(t *testing.T) {
 
 // With every deletion, of a topic that never was too, all later Opens read the whole
 // log. They read no more than without, and the queue offsets go on all the same.
-func TestOpenAfterADeletionReadsNoMore(t *testing.T) {
+func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprint("killed=", killed), func(t *testing.T) {
 			o := small(Options{FlushIntervalConsumeQueue: 10 * time.Millisecond, FlushConsumeQueueThoroughInterval: never})
@@ -281,7 +281,7 @@ func TestOpenAfterADeletionReadsNoMore(t *testing.T) {
 
 // The queue offsets that are remembered with a deletion are those of its place in the
 // log, whatever is put meanwhile: a crash may leave any part of what follows.
-func TestDeletionRemembersTheOffsetsOfItsPlace(t *testing.T) {
+func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}))
 	const puts = 40 // of each writer, beside each deletion
 	var remembered []storedir.DeletedTopic
@@ -328,7 +328,7 @@ func TestDeletionRemembersTheOffsetsOfItsPlace(t *testing.T) {
 // H30: RocketMQ gives the queue offsets of a deleted topic a second time. Where a log
 // has both, what is put next got an offset behind the older ones, which no queue took:
 // dispatch stood still there. It follows the newer ones.
-func TestH30_OffsetsGoOnBehindThoseGivenTwice(t *testing.T) {
+func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 	var messages []*message.Message
 	for i := range 5 {
 		messages = append(messages, newMessage("t", 0, body(i)))
@@ -370,7 +370,7 @@ func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 
 // Recovery by the rules of RocketMQ moves queues on over messages that it does not look
 // for, and made those of deleted topics anew to do so.
-func TestGivingUpEntriesMakesNoQueueOfADeletedTopic(t *testing.T) {
+func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
 	for _, rule := range []RecoveryStart{RecoverRocketMQ, RecoverRocketMQ5} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s killed=%v", rule, killed), func(t *testing.T) {

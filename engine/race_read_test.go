@@ -13,7 +13,7 @@ import (
 // Goal: no data race and no wrong answer with writers, readers of every kind and
 // Close side by side, while log, queues and index roll. Method: the heap mapper,
 // whose memory the race detector watches; every reader checks what it reads.
-func TestReadersBesideWritersDispatchAndClose(t *testing.T) {
+func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite", AppendLock: LockSpin}} {
 		o.DisableDispatch, o.DelayLevels = false, "0s 1h"
 		o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 7*consumequeue.EntryBytes, 5, 30

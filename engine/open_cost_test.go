@@ -18,7 +18,7 @@ import (
 // B-41 (apache/rocketmq#7233): in one flush mode the time of the log in the checkpoint
 // never moved, so that each start read the log from its first file. Whatever the mode,
 // a start after a kill reads only what was not known to be durable.
-func TestB41_StartAfterAKillReadsFromTheCheckpointOn(t *testing.T) {
+func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
@@ -83,7 +83,7 @@ func processorTime(t testing.TB) time.Duration {
 // kill. Two hundred times the queues cost far less than two hundred times as much
 // (BenchmarkOpen measures how much in real time), and a closed store reads the last files
 // of its log, however many there are. Compared is processor time.
-func TestB44_StartCostsLittlePerQueue(t *testing.T) {
+func TestOpen_CostsLittlePerQueue(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: 64 << 10, ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes})
 	const few, many, most = 10, 2000, 100
 	took := make(map[int][2]time.Duration) // the shortest of three, closed and killed

@@ -55,7 +55,7 @@ func verify(t testing.TB, dir string) *audits.Report {
 func mustBeUnsupported(t *testing.T, dir string, o Options, feature storedir.Feature, pattern string) {
 	t.Helper()
 	var got *UnsupportedError
-	if err := mustRefuse(t, dir, o); !errors.As(err, &got) {
+	if err := mustReject(t, dir, o); !errors.As(err, &got) {
 		t.Fatalf("got %v, want %s", err, feature)
 	}
 	if match, _ := filepath.Match(pattern, strings.TrimPrefix(got.Path, dir+"/")); got.Feature != feature || !match {
@@ -238,7 +238,7 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 			o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 16384, 300_000, 77, 400
 			o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = true, 8192
 			set(&o)
-			if err := mustRefuse(t, dir, o, dir+"/"); !errors.Is(err, ErrOption) {
+			if err := mustReject(t, dir, o, dir+"/"); !errors.Is(err, ErrOption) {
 				t.Errorf("got %v, want a bad option", err)
 			}
 		})
@@ -247,7 +247,7 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 
 // The directory has nothing that Open would create, and something that it would remove.
 func TestOpen_RejectionChangesNothing(t *testing.T) {
-	for name, harm := range map[string]func(t *testing.T, dir string, o *Options){
+	for name, change := range map[string]func(t *testing.T, dir string, o *Options){
 		"bad option":  func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
 		"other size":  func(t *testing.T, dir string, o *Options) { o.CommitLogFileBytes *= 2; o.TransientBufferBytes *= 2 },
 		"unsupported": func(t *testing.T, dir string, o *Options) { create(t, dir, "future", "data") },
@@ -278,8 +278,8 @@ func TestOpen_RejectionChangesNothing(t *testing.T) {
 			remove(t, filepath.Join(dir, "checkpoint"))
 			create(t, dir, "recycle/"+firstFile, "left by a killed process")
 			o.DisableDispatch, o.Destroy = false, DestroyRecycle
-			harm(t, dir, &o)
-			mustRefuse(t, dir, o)
+			change(t, dir, &o)
+			mustReject(t, dir, o)
 		})
 	}
 	t.Run("missing log directory", func(t *testing.T) {
@@ -288,7 +288,7 @@ func TestOpen_RejectionChangesNothing(t *testing.T) {
 		if err := os.RemoveAll(filepath.Join(dir, "commitlog")); err != nil {
 			t.Fatal(err)
 		}
-		mustRefuse(t, dir, o)
+		mustReject(t, dir, o)
 	})
 }
 
@@ -323,7 +323,7 @@ func TestOpen_FollowsSymbolicLinks(t *testing.T) {
 			if err := os.RemoveAll(target); err != nil { // as if its disk were not mounted
 				t.Fatal(err)
 			}
-			mustRefuse(t, dir, o, paths[0], target)
+			mustReject(t, dir, o, paths[0], target)
 			if r, err := audits.Verify(context.Background(), dir, audits.Options{}); err == nil && r.Clean() {
 				t.Error("verify: clean with a broken link")
 			}
@@ -368,7 +368,7 @@ func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	create(t, dir, "config/delayOffset.json", "{")
-	mustRefuse(t, dir, o, "delayOffset.json")
+	mustReject(t, dir, o, "delayOffset.json")
 }
 
 // After a crash Open truncates queues and index even if the options do not use them.
@@ -380,7 +380,7 @@ func TestOpen_RejectsUnusedFilesBeforeItChangesAnything(t *testing.T) {
 			create(t, dir, path, string(make([]byte, 100_001))) // no valid size
 			o := o
 			o.DisableDispatch = true
-			mustRefuse(t, dir, o, path)
+			mustReject(t, dir, o, path)
 		})
 	}
 }

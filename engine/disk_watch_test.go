@@ -16,7 +16,7 @@ type fakeDisk struct {
 	mu      sync.Mutex
 	percent int   // guarded by mu
 	err     error // guarded by mu
-	looks   int   // guarded by mu
+	checks  int   // guarded by mu
 }
 
 func (d *fakeDisk) set(percent int, err error) {
@@ -28,18 +28,18 @@ func (d *fakeDisk) set(percent int, err error) {
 func (d *fakeDisk) usage(string) (fsutil.DiskUsage, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.looks++
+	d.checks++
 	free := uint64(1000 - 10*d.percent)
 	return fsutil.DiskUsage{Total: 1000, Free: free, Available: free}, d.err
 }
 
 // looked returns when the disk was looked at n times more.
-func (d *fakeDisk) looked(t testing.TB, n int) {
+func (d *fakeDisk) waitForChecks(t testing.TB, n int) {
 	t.Helper()
 	count := func() int {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		return d.looks
+		return d.checks
 	}
 	enough := count() + n
 	eventually(t, "looks at the disk", func() bool { return count() >= enough })
@@ -48,7 +48,7 @@ func (d *fakeDisk) looked(t testing.TB, n int) {
 var errNoDisk = errors.New("no such disk")
 
 // The refusal sets in above one limit and ends at the other.
-func TestDiskWatchRefusesAndHeals(t *testing.T) {
+func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 	disk := &fakeDisk{}
 	d := newDiskWatch(Options{diskUsage: disk.usage, DiskWarningPercent: 90, DiskCleanForciblyPercent: 85}, "/log")
 	for i, c := range []struct {
@@ -78,7 +78,7 @@ func TestDiskWatchRefusesAndHeals(t *testing.T) {
 // ever full. What cannot be measured hides no disk that is too full. A refusal named the
 // last one that was, or one that had healed while another could not be measured. It
 // names the fullest of those that are in the way.
-func TestRefusalNamesTheDiskThatIsFull(t *testing.T) {
+func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 	percents := make(map[string]int) // by path; -1 cannot be measured
 	d := newDiskWatch(Options{
 		DiskWarningPercent: 90, DiskCleanForciblyPercent: 85,
@@ -110,7 +110,7 @@ func TestRefusalNamesTheDiskThatIsFull(t *testing.T) {
 // B-52 (apache/rocketmq#4707): two limits hid behind one another, and the one that was
 // set changed nothing. What holds is logged at the start, and a refusal names the limit
 // it comes from.
-func TestB52_EffectiveLimitsAreLogged(t *testing.T) {
+func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 	disk := &fakeDisk{percent: 92}
 	log := &lines{}
 	o := logOnly(Options{DiskMaxUsedPercent: 99, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, diskUsage: disk.usage})
@@ -134,7 +134,7 @@ func TestB52_EffectiveLimitsAreLogged(t *testing.T) {
 // B-50 (alibaba/rocketmq#331): the store stayed unwritable when there was space again.
 // B-51 (apache/rocketmq#2067): a disk that cannot be measured was taken for a full one.
 // Puts of all kinds are refused and accepted again, with nothing but the disk changing.
-func TestB50_B51_RefusalHealsAndUnknownIsNoMeasurement(t *testing.T) {
+func TestDiskWatch_RecoversAndIgnoresFailedMeasurements(t *testing.T) {
 	disk := &fakeDisk{err: errNoDisk}
 	log := &warnings{}
 	const size = 16 << 10
@@ -153,7 +153,7 @@ func TestB50_B51_RefusalHealsAndUnknownIsNoMeasurement(t *testing.T) {
 		put(t, s, newMessage("t", 0, text(body(i), 500)))
 	}
 	dispatched(t, s)
-	disk.looked(t, 20)
+	disk.waitForChecks(t, 20)
 	if s.log.Min() != 0 {
 		t.Error("files were deleted, though nothing is known of the disk")
 	}

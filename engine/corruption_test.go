@@ -43,13 +43,13 @@ func allFiles(t testing.TB, dir string) map[string]string {
 // so loses every message behind it; by default nothing is opened, and with skip all
 // are there but the damaged one. A damaged tail of a store of RocketMQ is cut by each
 // policy: nothing shows that it was durable.
-func TestGoldenStoresWithDamage(t *testing.T) {
-	for _, c := range []struct{ damaged, whole string }{
+func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
+	for _, c := range []struct{ corruptStore, whole string }{
 		{"killed-damaged-middle", "killed"}, {"v4.9.4-killed-damaged-middle", "v4.9.4-killed"},
 		{"clean-damaged-tail", ""}, {"v4.9.4-clean-damaged-tail", ""},
 	} {
-		t.Run(c.damaged, func(t *testing.T) {
-			g := unpackGolden(t, c.damaged)
+		t.Run(c.corruptStore, func(t *testing.T) {
+			g := unpackGolden(t, c.corruptStore)
 			cut := g.meta.MaxPhyOffset // where RocketMQ has cut the log
 			o := g.options()
 			o.OnCorruption = CorruptionReject
@@ -63,8 +63,8 @@ func TestGoldenStoresWithDamage(t *testing.T) {
 				return
 			}
 			before := allFiles(t, g.dir)
-			var damage *CorruptionError
-			if _, err := Open(g.dir, o); !errors.As(err, &damage) || damage.Offset != cut || damage.NextValid <= cut {
+			var corruption *CorruptionError
+			if _, err := Open(g.dir, o); !errors.As(err, &corruption) || corruption.Offset != cut || corruption.NextValid <= cut {
 				t.Fatalf("refuse: got %v, want a CorruptionError at %d", err, cut)
 			}
 			if after := allFiles(t, g.dir); !maps.Equal(before, after) {
@@ -74,7 +74,7 @@ func TestGoldenStoresWithDamage(t *testing.T) {
 			whole.deliver(t, g.dir)
 			o.OnCorruption = CorruptionSkip
 			s := openUnaudited(t, g.dir, o, "its log is damaged")
-			lost := commitlog.Range{From: damage.Offset, To: damage.NextValid}
+			lost := commitlog.Range{From: corruption.Offset, To: corruption.NextValid}
 			if r := s.Snapshot().Recovery; r.NewlySkipped != 1 || !slices.Equal(r.Skipped, commitlog.Ranges{lost}) {
 				t.Errorf("skip: recovery says %+v, want the range %v", r, lost)
 			}
@@ -104,7 +104,7 @@ func TestGoldenStoresWithDamage(t *testing.T) {
 }
 
 // damaged is a store with a damaged record in the middle, and what it had.
-func damaged(t *testing.T, o Options, killed bool, lost ...int) (dir string, all []stored, ranges commitlog.Ranges) {
+func corruptStore(t *testing.T, o Options, killed bool, lost ...int) (dir string, all []stored, ranges commitlog.Ranges) {
 	t.Helper()
 	s := openUnaudited(t, scratch(t), o, "it is audited here, before its log is damaged")
 	for i := range 40 {
@@ -137,7 +137,7 @@ func damaged(t *testing.T, o Options, killed bool, lost ...int) (dir string, all
 // knows the range, whatever its policy. Method: a record within a file, the last and
 // the first of files, two in a row, and the last of all; with queues and index kept,
 // and built anew.
-func TestB86_SkippedDamageIsPassedByAllReaders(t *testing.T) {
+func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst, IndexSlots: 10, IndexItems: 30})
 	for name, lost := range map[string][]int{
 		"within a file": {8}, "last of a file": {5}, "first of a file": {6}, "two in a row": {8, 9}, "the last of all": {39}, "the first of all": {0},
@@ -145,8 +145,8 @@ func TestB86_SkippedDamageIsPassedByAllReaders(t *testing.T) {
 		for _, killed := range []bool{false, true} {
 			for _, rebuild := range []bool{false, true} {
 				t.Run(fmt.Sprintf("%s killed=%v rebuild=%v", name, killed, rebuild), func(t *testing.T) {
-					dir, all, ranges := damaged(t, o, killed, lost...)
-					mustRefuse(t, dir, o, fmt.Sprintf("offset %d", all[lost[0]].offset))
+					dir, all, ranges := corruptStore(t, o, killed, lost...)
+					mustReject(t, dir, o, fmt.Sprintf("offset %d", all[lost[0]].offset))
 					if rebuild {
 						if err := errors.Join(os.RemoveAll(storedir.Layout(dir).ConsumeQueue()), os.RemoveAll(storedir.Layout(dir).Index())); err != nil {
 							t.Fatal(err)
@@ -241,17 +241,17 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 // A log file that is missing between others was refused whatever the option onCorruption. It is
 // damage like any other: refused with its name, passed by all readers with skip, and the
 // end of the log with truncate.
-func TestAMissingLogFileIsDamage(t *testing.T) {
+func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 30})
 	for name, files := range map[string][]int64{"the second": {1}, "two in a row": {2, 3}, "the last but one": {5}} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s killed=%v", name, killed), func(t *testing.T) {
-				dir, all, _ := damaged(t, o, killed)
+				dir, all, _ := corruptStore(t, o, killed)
 				gap := commitlog.Range{From: files[0] * fileBytes, To: (files[len(files)-1] + 1) * fileBytes}
 				for _, n := range files {
 					remove(t, filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(n*fileBytes)))
 				}
-				mustRefuse(t, dir, o, segment.FileName(gap.From), "the file is missing")
+				mustReject(t, dir, o, segment.FileName(gap.From), "the file is missing")
 				var lost []int
 				for i, r := range all {
 					if gap.Contains(r.offset) {
@@ -295,9 +295,9 @@ func TestAMissingLogFileIsDamage(t *testing.T) {
 
 // Damage in files that a start trusts is met when it is read: the records behind
 // are there all the same.
-func TestDamageInATrustedFileIsMetByReaders(t *testing.T) {
+func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes})
-	dir, all, _ := damaged(t, o, false, 2)
+	dir, all, _ := corruptStore(t, o, false, 2)
 	s := openUnaudited(t, dir, o, "its log is damaged")
 	if r := s.Snapshot().Recovery; r.FilesScanned != recovery.NormalFiles || r.StartOffset <= all[2].offset {
 		t.Errorf("%d files were read from %d on, want the last %d", r.FilesScanned, r.StartOffset, recovery.NormalFiles)
@@ -311,7 +311,7 @@ func TestDamageInATrustedFileIsMetByReaders(t *testing.T) {
 
 // A killed store noted with each sync how far it was durable: damage before that is
 // refused though no checkpoint was saved since, and what lies behind is cut.
-func TestDurableRecordsAreNeverCutSilently(t *testing.T) {
+func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
 	o := logOnly(Options{Flush: FlushSync, CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	s := openStore(t, scratch(t), o)
 	var all []stored
@@ -329,7 +329,7 @@ func TestDurableRecordsAreNeverCutSilently(t *testing.T) {
 		dir := kill(t, s)
 		patch(t, dir, fileBytes, all[c.record].offset+200, func(b []byte) { b[0] ^= 1 })
 		if c.refused {
-			mustRefuse(t, dir, o, fmt.Sprintf("offset %d", all[c.record].offset))
+			mustReject(t, dir, o, fmt.Sprintf("offset %d", all[c.record].offset))
 			continue
 		}
 		again := openStore(t, dir, o)
@@ -342,7 +342,7 @@ func TestDurableRecordsAreNeverCutSilently(t *testing.T) {
 // The wall clock was set back before a crash: the records from then on have times
 // that are long durable, though they are not, and a torn one among them was taken for
 // damage, so that the store did not open.
-func TestClockSetBackBeforeACrashIsNoDamage(t *testing.T) {
+func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	for _, known := range []bool{true, false} {
 		s := openStore(t, scratch(t), o)
@@ -392,7 +392,7 @@ func TestClockSetBackBeforeACrashIsNoDamage(t *testing.T) {
 // part of it and the store was closed in order, whole old records follow the end of
 // the log, at their own places; that is no damage. Nor is the filler of a file that
 // 4.3.2 closed, which is old bytes too.
-func TestOldRecordsBehindTheEndOfARocketMQStoreAreNoDamage(t *testing.T) {
+func TestOpen_IgnoresStaleRecordsLeftByRocketMQ(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all := written(t, o, false, fiveFiles()[:14]...)
 	// The tail as it was, with two records of 1000 bytes in the last file.
@@ -432,11 +432,11 @@ func TestOldRecordsBehindTheEndOfARocketMQStoreAreNoDamage(t *testing.T) {
 		t.Fatal("no whole old record stands behind the end")
 	}
 	forgetDurable(t, dir) // RocketMQ notes no positions
-	goesOnDispatching(t, dir, o, records)
+	checkContinuesWithQueues(t, dir, o, records)
 }
 
 // goesOnDispatching is goesOn for a store with queues.
-func goesOnDispatching(t *testing.T, dir string, o Options, want []stored) {
+func checkContinuesWithQueues(t *testing.T, dir string, o Options, want []stored) {
 	t.Helper()
 	s := openStore(t, dir, o)
 	if got := scan(t, s); !slices.Equal(got, want) {
@@ -450,7 +450,7 @@ func goesOnDispatching(t *testing.T, dir string, o Options, want []stored) {
 
 // A lost queue directory, a queue without its last units and an index without some of its
 // files are noticed whichever files of the log are trusted, and completed.
-func TestWhatIsMissingIsBuiltFromTrustedFiles(t *testing.T) {
+func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes, ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 12})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){
 		"nothing": func(*testing.T, storedir.Layout) {},
@@ -482,7 +482,7 @@ func TestWhatIsMissingIsBuiltFromTrustedFiles(t *testing.T) {
 	} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s killed=%v", name, killed), func(t *testing.T) {
-				dir, all, _ := damaged(t, o, killed)
+				dir, all, _ := corruptStore(t, o, killed)
 				lose(t, storedir.Layout(dir))
 				s := openStore(t, dir, o)
 				checkDerived(t, s)

@@ -14,7 +14,7 @@ import (
 // Goal: no data race and no wrong byte with writers, readers, flushes, snapshots
 // and Close side by side. Method: the heap mapper, whose memory the race
 // detector watches; every reader checks what it reads. The audit checks the end.
-func TestWritersReadersFlushAndCloseSideBySide(t *testing.T) {
+func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, o := range []Options{
 			{SyncPath: path}, {SyncPath: path, AppendLock: LockSpin, Clock: ClockExact}, {SyncPath: path, Flush: FlushSync},
@@ -24,7 +24,7 @@ func TestWritersReadersFlushAndCloseSideBySide(t *testing.T) {
 				o.DisableDispatch = true
 				s := openStore(t, scratch(t), newSeam().options(o))
 				const writers, each = 4, 60
-				var last atomic.Int64 // offset of some record
+				var last atomic.Int64 // offset of a recently put record
 				var writing, reading sync.WaitGroup
 				stop := make(chan struct{})
 				for w := range writers {

@@ -9,7 +9,7 @@ import (
 // B-95 (m3db/m3#960): with many mapped files a start or an unmap failed with 'out of
 // memory', and nothing had warned that the limit was near. A start warns once, with
 // need and limit, from where on four fifths of the limit are needed.
-func TestB95_NearTheMapCountLimitAStartWarns(t *testing.T) {
+func TestOpen_WarnsNearTheMappingLimit(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: 4 << 10, IndexSlots: 10, IndexItems: 30})
 	dir := scratch(t)
 	s := openStore(t, dir, o)

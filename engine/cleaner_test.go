@@ -15,9 +15,9 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// A log that must not be larger than so many bytes loses its oldest files while it
-// is written, whatever their age, and what points to them goes too.
-func TestLogIsKeptToASize(t *testing.T) {
+// With MaxLogBytes, the oldest log files are deleted during writing regardless of their age,
+// together with the queue and index files that point to them.
+func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
 	const size = 16 << 10
 	for _, way := range []DestroyMode{DestroyInline, DestroyBackground, DestroyBlocking, DestroyRecycle} {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
@@ -39,19 +39,20 @@ func TestLogIsKeptToASize(t *testing.T) {
 					}
 				}
 				if !recycled() {
-					t.Error("no file was used again")
+					t.Error("no file was recycled")
 				}
 			})
 		}
 	}
 }
 
-// retiring returns a store with some files, whose cleaning only the test does.
-func retiring(t testing.TB, o Options, files int64) (s *Store, all []PutResult) {
+// storeForRetention returns a store with the given number of log files. Its cleaner is stopped, so
+// only the test deletes files.
+func storeForRetention(t testing.TB, o Options, files int64) (s *Store, all []PutResult) {
 	t.Helper()
 	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 	s = openStore(t, scratch(t), small(o))
-	stopService(s, "clean") // its first pass may come late, when there is something to delete
+	stopService(s, "clean") // a late first pass could delete files during the test
 	for i := 0; s.log.End() < files*s.opt.CommitLogFileBytes; i++ {
 		m := newMessage("t", int32(i%2), text(body(i), 500))
 		m.Properties = message.Properties(fmt.Sprintf("KEYS\x01k%d\x02", i))
@@ -65,14 +66,14 @@ func retiring(t testing.TB, o Options, files int64) (s *Store, all []PutResult) 
 	return s, all
 }
 
-// expire returns when all that was put before is older than FileReserved: 1.
+// expire waits until all messages put so far are older than the smallest FileReserved.
 func expire(t testing.TB) {
 	t.Helper()
 	put := time.Now()
-	eventually(t, "the clock moves on", func() bool { return time.Since(put) > 3*time.Millisecond })
+	eventually(t, "the clock advances", func() bool { return time.Since(put) > 3*time.Millisecond })
 }
 
-// pass makes one cleaning pass as of now and returns how many files went.
+// pass runs one cleaning pass at the given time and returns the number of deleted files.
 func pass(t testing.TB, s *Store, now time.Time) (files int64) {
 	t.Helper()
 	c := s.cleaner
@@ -91,27 +92,28 @@ func pass(t testing.TB, s *Store, now time.Time) (files int64) {
 	return s.log.Snapshot().RetiredFiles - before
 }
 
-// at returns the next time at which it is so many o'clock, days from now.
+// at returns the next time with the given hour that is at least the given number of days away.
 func at(days, hour int) time.Time {
 	now := time.Now()
 	return time.Date(now.Year(), now.Month(), now.Day()+days, hour, 30, 0, 0, time.Local)
 }
 
-// In the hour of deletion expired files go, ten in a pass, and what points to them
-// follows by whole files; the last of each stays, and all that is left can be read.
-func TestExpiredFilesGoInTheirHourByBatches(t *testing.T) {
-	s, all := retiring(t, Options{ConsumeQueueFileBytes: 20 * 20, IndexSlots: 10, IndexItems: 40}, 16)
+// During the deletion hour, each pass deletes ten expired log files, followed by the queue and
+// index files that point to them. The last file of each kind is kept, and all remaining messages
+// are readable.
+func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
+	s, all := storeForRetention(t, Options{ConsumeQueueFileBytes: 20 * 20, IndexSlots: 10, IndexItems: 40}, 16)
 	queue := s.queues.Get("t", 0).Dir()
 	queueFiles, indexFiles := len(names(t, queue)), len(names(t, s.dir.Index()))
 	if n := pass(t, s, at(2, 4)); n != 0 {
-		t.Errorf("%d files went after two days", n)
+		t.Errorf("%d files were deleted after two days, want none", n)
 	}
 	if n := pass(t, s, at(4, 5)); n != 0 {
-		t.Errorf("%d files went at another hour", n)
+		t.Errorf("%d files were deleted outside the deletion hour", n)
 	}
 	for i, want := range []int64{10, 5, 0} {
 		if n := pass(t, s, at(4, 4)); n != want {
-			t.Errorf("pass %d: %d files went, want %d", i, n, want)
+			t.Errorf("pass %d: %d files were deleted, want %d", i, n, want)
 		}
 	}
 	if s.log.Min() != 15*s.opt.CommitLogFileBytes {
@@ -146,12 +148,13 @@ func TestExpiredFilesGoInTheirHourByBatches(t *testing.T) {
 	verified(t, s)
 }
 
-// B-92 (conduktor.io/blog/kafka-retention-policies-when-messages-disappear): data outlives
-// its retention where the file that is written is never deleted. So it is here: the last
-// file stays, also by hand and by force, and goes after the next roll.
-func TestB92_TheFileThatIsWrittenStays(t *testing.T) {
+// The active log file is never deleted, not even by DeleteExpired or by force, so its data can
+// outlive the retention period
+// (conduktor.io/blog/kafka-retention-policies-when-messages-disappear). The file is deleted after
+// the next roll.
+func TestRetention_KeepsTheActiveFile(t *testing.T) {
 	disk := &fakeDisk{percent: 99}
-	s, _ := retiring(t, Options{
+	s, _ := storeForRetention(t, Options{
 		DisableDispatch: true,
 		FileReserved:    time.Millisecond, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 99,
 		diskUsage: disk.usage,
@@ -160,10 +163,10 @@ func TestB92_TheFileThatIsWrittenStays(t *testing.T) {
 		t.Errorf("%d files went", n)
 	}
 	if d, err := s.DeleteExpired(); d.Files != 0 || err != nil {
-		t.Errorf("by hand: %+v, %v", d, err)
+		t.Errorf("DeleteExpired: %+v, %v", d, err)
 	}
 	if got := scan(t, s); len(got) == 0 || got[0].offset != 0 {
-		t.Error("the first message is gone")
+		t.Error("the first message was deleted")
 	}
 	for s.log.End() < 2*s.opt.CommitLogFileBytes {
 		put(t, s, newMessage("t", 0, text("roll", 500)))
@@ -172,17 +175,17 @@ func TestB92_TheFileThatIsWrittenStays(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := pass(t, s, at(4, 4)); n != 1 {
-		t.Errorf("after the roll %d files went, want 1", n)
+		t.Errorf("after the roll %d files were deleted, want 1", n)
 	}
 }
 
-// A topic whose queues could not be removed made every deletion by hand fail, and every
+// A deleted topic whose queues could not be removed used to make DeleteExpired fail, and made every
 // pass clean all queues again.
-func TestFailedDeletionOfATopicSpoilsNoCleaning(t *testing.T) {
+func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	disk := newSeam()
 	o := Options{FileReserved: time.Millisecond}
 	o.mapper, o.disk = disk, disk
-	s, _ := retiring(t, o, 8)
+	s, _ := storeForRetention(t, o, 8)
 	put(t, s, newMessage("gone", 0, "x"))
 	dispatched(t, s)
 	disk.SetRule(func(op mmaptest.Op, path string) error {
@@ -207,7 +210,7 @@ func TestFailedDeletionOfATopicSpoilsNoCleaning(t *testing.T) {
 		return err
 	}
 	if err := step(); !errors.Is(err, os.ErrPermission) {
-		t.Errorf("a pass says %v, want what kept the topic", err)
+		t.Errorf("the pass returned %v, want the error that prevented the topic's removal", err)
 	}
 	c.mu.Lock()
 	if c.minAt != s.log.Min() || c.minAt == 0 {
@@ -219,14 +222,14 @@ func TestFailedDeletionOfATopicSpoilsNoCleaning(t *testing.T) {
 		t.Errorf("a pass says %v", err)
 	}
 	if got := names(t, s.dir.ConsumeQueue()); fmt.Sprint(got) != "[t]" {
-		t.Errorf("there are queues of %v, want of t", got)
+		t.Errorf("topics with queues: %v, want only t", got)
 	}
 }
 
-// By hand expired files go at any hour, in up to twenty batches; what has not
-// expired stays.
-func TestDeletionByHand(t *testing.T) {
-	s, _ := retiring(t, Options{FileReserved: time.Millisecond}, 50)
+// DeleteExpired deletes up to twenty batches of expired files at any hour. It keeps unexpired
+// files.
+func TestDeleteExpired_RunsAtAnyHour(t *testing.T) {
+	s, _ := storeForRetention(t, Options{FileReserved: time.Millisecond}, 50)
 	setBatch(s, 2)
 	expire(t)
 	d, err := s.DeleteExpired()
@@ -237,9 +240,9 @@ func TestDeletionByHand(t *testing.T) {
 		t.Errorf("again: %+v, %v; want the other 9", d, err)
 	}
 	if first, _ := s.QueueBounds("t", 0); first == 0 {
-		t.Error("the queue still begins with what is gone")
+		t.Error("the queue still starts at a deleted message")
 	}
-	young, _ := retiring(t, Options{DisableDispatch: true}, 5)
+	young, _ := storeForRetention(t, Options{DisableDispatch: true}, 5)
 	if d, err := young.DeleteExpired(); err != nil || d.Files != 0 {
 		t.Errorf("young files: %+v, %v", d, err)
 	}
@@ -251,13 +254,13 @@ func TestDeletionByHand(t *testing.T) {
 	}
 }
 
-// A file that is off the log is deleted, even if the system does not take its mapping
-// back: it counts, is logged, and those behind it go too.
-func TestRetirementOutlivesAFailedUnmap(t *testing.T) {
+// A file that was removed from the log is deleted even if munmap fails. It is counted, the failure
+// is logged, and later files are deleted too.
+func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
 	disk, log := newSeam(), &lines{}
 	o := Options{DisableDispatch: true, FileReserved: time.Millisecond, Destroy: DestroyInline}
 	o.mapper, o.disk, o.Logger = disk, disk, log.logger()
-	s, _ := retiring(t, o, 5)
+	s, _ := storeForRetention(t, o, 5)
 	expire(t)
 	errUnmap := errors.New("no such mapping")
 	disk.Fail(errUnmap, 1, mmaptest.OpUnmap)
@@ -266,22 +269,22 @@ func TestRetirementOutlivesAFailedUnmap(t *testing.T) {
 		t.Errorf("deleted %+v, %v; want %+v", d, err, want)
 	}
 	if said, warned := log.count("commit log file deleted", "expired"), log.count("level=WARN", errUnmap.Error()); said != 4 || warned != 1 {
-		t.Errorf("%d files were said, %d warnings; want 4 and 1:\n%s", said, warned, log)
+		t.Errorf("%d deletions and %d warnings were logged, want 4 and 1:\n%s", said, warned, log)
 	}
 }
 
-// B-53 (apache/rocketmq#4549): at high usage young, unread data was deleted without
-// bounds. By force goes only what must: the oldest first, no more once the disk is
-// empty enough, nothing if it is not wanted, and each file is logged with the reason.
-func TestB53_ForcedDeletionIsBoundedAndLogged(t *testing.T) {
+// In apache/rocketmq#4549 high disk usage caused unbounded deletion of recent, unread data. Here
+// forced deletion starts with the oldest file, stops once usage is low enough, can be disabled, and
+// logs each file with the reason.
+func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	disk := &fakeDisk{percent: 88}
 	log := &lines{}
 	o := Options{DisableDispatch: true, diskUsage: disk.usage, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, Destroy: DestroyInline}
 	o.Logger = log.logger()
-	s, _ := retiring(t, o, 16)
+	s, _ := storeForRetention(t, o, 16)
 	now := time.Now()
 	s.cleaner.mu.Lock()
-	s.cleaner.passAt, s.cleaner.nextAt = now, now // its own first pass may be just over
+	s.cleaner.passAt, s.cleaner.nextAt = now, now // the cleaner's own first pass may have just finished
 	s.cleaner.mu.Unlock()
 	for i := range 3 {
 		if _, err := s.cleaner.Step(now); err != nil {
@@ -300,30 +303,30 @@ func TestB53_ForcedDeletionIsBoundedAndLogged(t *testing.T) {
 		now = now.Add(time.Second)
 	}
 	if got := s.Snapshot(); got.CommitLog.RetiredFiles != 3 || got.Retention.ForcedFiles != 3 {
-		t.Errorf("%d files went, %d by force; want 3", got.CommitLog.RetiredFiles, got.Retention.ForcedFiles)
+		t.Errorf("%d files were deleted, %d of them by force; want 3", got.CommitLog.RetiredFiles, got.Retention.ForcedFiles)
 	}
 	if n := log.count("deleted by force", "88 % full", "diskCleanForciblyPercent is 85", "level=WARN"); n != 3 {
-		t.Errorf("said %d times, want 3:\n%s", n, log)
+		t.Errorf("logged %d times, want 3:\n%s", n, log)
 	}
 	disk.set(99, nil)
-	for i, want := range []int64{10, 2, 0} { // of the other 12; by force, too, a pass deletes a batch at most
+	for i, want := range []int64{10, 2, 0} { // 12 files remain, and even a forced pass deletes one batch at most
 		now = now.Add(time.Hour)
 		if n := pass(t, s, now); n != want {
-			t.Errorf("pass %d at 99 %%: %d files went, want %d", i, n, want)
+			t.Errorf("pass %d at 99 %% disk usage: %d files were deleted, want %d", i, n, want)
 		}
 	}
 	o.DisableCleanFileForcibly = true
 	disk.set(89, nil)
-	s, _ = retiring(t, o, 12)
+	s, _ = storeForRetention(t, o, 12)
 	if n := pass(t, s, time.Now()); n != 0 {
-		t.Errorf("not by force: %d files went", n)
+		t.Errorf("with forced deletion disabled, %d files were deleted", n)
 	}
 }
 
-// apache/rocketmq#9006: delayed messages that waited for longer than files are kept were
-// deleted without a word. Their files stay until they are delivered; where the disk is too
-// full, or by option, they go with a warning, and are counted.
-func TestDelayedMessagesThatWaitAreKeptOrMissed(t *testing.T) {
+// In apache/rocketmq#9006 delayed messages were silently deleted if their delay exceeded the
+// retention period. Here their files are kept until delivery. If the disk is too full or an option
+// allows it, they are deleted with a warning and counted as lost.
+func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 	for name, c := range map[string]struct {
 		retention Options
 		percent   int
@@ -346,7 +349,7 @@ func TestDelayedMessagesThatWaitAreKeptOrMissed(t *testing.T) {
 			stopService(s, "clean")
 			stopService(s, "schedule")
 			put(t, s, delayedMessage("t", 0, 2, "two hours"))
-			first := put(t, s, delayedMessage("t", 0, 1, "an hour")) // to be due
+			first := put(t, s, delayedMessage("t", 0, 1, "an hour")) // not due yet
 			for i := 0; s.log.End() < 5*s.opt.CommitLogFileBytes; i++ {
 				put(t, s, newMessage("other", 0, text(body(i), 500)))
 			}
@@ -363,33 +366,33 @@ func TestDelayedMessagesThatWaitAreKeptOrMissed(t *testing.T) {
 			}
 			kept := s.Snapshot().Retention.KeptFiles
 			if n := w.count("kept past their retention", "messages=2", "firstDue="+due); (n == 1) != (c.lost == 0) || (kept == 4) != (c.lost == 0) {
-				t.Errorf("%d files are kept, and %d warnings name them:\n%s", kept, n, w.String())
+				t.Errorf("%d files are kept, and %d warnings report them:\n%s", kept, n, w.String())
 			}
 			disk.set(80, nil)
 			if n := deliverAt(t, s, time.Now().Add(3*time.Hour).UnixMilli()); c.lost == 0 && n != 2 {
 				t.Errorf("%d messages delivered, want 2", n)
 			}
 			if w.count("cannot be delivered") > 0 {
-				t.Errorf("what was deleted is named again:\n%s", w.String())
+				t.Errorf("the deleted messages were reported again:\n%s", w.String())
 			}
 			if c.lost == 0 && (pass(t, s, time.Now()) == 0 || s.Snapshot().Retention.KeptFiles > 0) {
-				t.Error("their files stay when they are delivered")
+				t.Error("the files were kept after their delayed messages were delivered")
 			}
 		})
 	}
 }
 
-// A disk that fills up while nothing can be deleted is reported before puts are refused:
-// once, and again after it was emptier.
-func TestFillingDiskWithNothingToDeleteIsReported(t *testing.T) {
+// If the disk fills up and no file can be deleted, a warning is logged before puts are rejected. It
+// is repeated only after usage has fallen and risen again.
+func TestRetention_WarnsWhenNothingCanBeDeleted(t *testing.T) {
 	disk, log := &fakeDisk{percent: 75}, &lines{}
 	o := Options{DisableDispatch: true, diskUsage: disk.usage, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}
 	o.Logger = log.logger()
-	s, _ := retiring(t, o, 3)
+	s, _ := storeForRetention(t, o, 3)
 	for i, c := range []struct{ percent, reports int }{{75, 0}, {80, 1}, {84, 1}, {70, 1}, {76, 2}} {
 		disk.set(c.percent, nil)
 		if n := pass(t, s, time.Now().Add(time.Duration(i)*time.Hour)); n != 0 {
-			t.Fatalf("at %d %%: %d files went", c.percent, n)
+			t.Fatalf("at %d %% disk usage, %d files were deleted", c.percent, n)
 		}
 		if n := log.count("the disk is filling up", "diskMaxUsedPercent=75", "level=WARN"); n != c.reports {
 			t.Errorf("at %d %%: reported %d times, want %d:\n%s", c.percent, n, c.reports, log)
@@ -397,8 +400,8 @@ func TestFillingDiskWithNothingToDeleteIsReported(t *testing.T) {
 	}
 }
 
-// The files of thousands of queues do not go in one burst.
-func TestQueueFilesGoByBatchesWithPauses(t *testing.T) {
+// The expired files of thousands of queues are deleted in batches, not in one burst.
+func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 	o := Options{ConsumeQueueFileBytes: 20, CleanInterval: never, DeleteFileInterval: 100 * time.Millisecond}
 	s := openStore(t, scratch(t), small(o))
 	stopService(s, "clean")
@@ -419,7 +422,7 @@ func TestQueueFilesGoByBatchesWithPauses(t *testing.T) {
 	pass(t, s, now)
 	for _, e := range s.queues.All() {
 		if first, _ := s.QueueBounds(e.Topic, e.ID); first == 0 {
-			t.Errorf("queue %d still begins with a message that is gone", e.ID)
+			t.Errorf("queue %d still starts at a deleted message", e.ID)
 		}
 	}
 	for i, want := range []int{10, 20, 25, 25} {
@@ -427,7 +430,7 @@ func TestQueueFilesGoByBatchesWithPauses(t *testing.T) {
 			t.Fatalf("after %d pauses %d queues have lost files, want %d", i, got, want)
 		}
 		now = now.Add(time.Second)
-		for range 2 { // the second is within the pause
+		for range 2 { // the second call falls within the pause
 			if _, err := s.cleaner.Step(now); err != nil {
 				t.Fatal(err)
 			}
@@ -435,13 +438,13 @@ func TestQueueFilesGoByBatchesWithPauses(t *testing.T) {
 	}
 	expire(t)
 	if _, err := s.DeleteExpired(); err != nil || len(s.cleaner.pending.queues) > 0 {
-		t.Errorf("by hand: %v, %d queues are left", err, len(s.cleaner.pending.queues))
+		t.Errorf("DeleteExpired: %v, %d queues are left", err, len(s.cleaner.pending.queues))
 	}
 }
 
-// The first pass may wait, as it does in RocketMQ.
-func TestFirstPassWaitsForItsTime(t *testing.T) {
-	s, _ := retiring(t, Options{DisableDispatch: true, FileReserved: time.Millisecond, DeleteWhen: "0;1;2;3;4;5;6;7;8;9;10;11;12;13;14;15;16;17;18;19;20;21;22;23", CleanDelay: time.Minute}, 3)
+// The first cleaning pass can be delayed, as in RocketMQ.
+func TestRetention_DelaysTheFirstPass(t *testing.T) {
+	s, _ := storeForRetention(t, Options{DisableDispatch: true, FileReserved: time.Millisecond, DeleteWhen: "0;1;2;3;4;5;6;7;8;9;10;11;12;13;14;15;16;17;18;19;20;21;22;23", CleanDelay: time.Minute}, 3)
 	expire(t)
 	for _, c := range []struct {
 		after time.Duration
@@ -453,10 +456,9 @@ func TestFirstPassWaitsForItsTime(t *testing.T) {
 	}
 }
 
-// B-49 (apache/rocketmq#1400): the disk was looked at by the task that also deletes
-// slowly, so a full disk was noticed too late. While one file is being removed for as
-// long as the test lasts, puts are refused all the same.
-func TestB49_SlowDeletionDoesNotDelayTheDiskWatch(t *testing.T) {
+// In apache/rocketmq#1400 one task both checked disk usage and slowly deleted files, so a full disk
+// was noticed too late. Here puts are rejected even while the removal of a file hangs.
+func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	disk := &fakeDisk{percent: 80}
 	seam := newSeam()
 	const size = 16 << 10
@@ -497,12 +499,10 @@ func TestB49_SlowDeletionDoesNotDelayTheDiskWatch(t *testing.T) {
 	close(goOn)
 }
 
-// B-55 (alibaba/rocketmq#368): senders timed out every day at the hour in which all
-// expired files were deleted in a row. One goes at a time, with a pause behind each,
-// and after a batch the next pass is waited for. (The lab
-// measures how long puts take meanwhile.)
-func TestB55_FilesGoOneAtATimeWithPauses(t *testing.T) {
-	s, _ := retiring(t, Options{DisableDispatch: true}, 30)
+// In alibaba/rocketmq#368 producers timed out every day when all expired files were deleted in a
+// row. Here the cleaner pauses after each file and waits for the next pass after each batch.
+func TestRetention_PausesBetweenFiles(t *testing.T) {
+	s, _ := storeForRetention(t, Options{DisableDispatch: true}, 30)
 	c := s.cleaner
 	c.mu.Lock()
 	c.interval, c.pause = 10*time.Second, 100*time.Millisecond
@@ -520,24 +520,23 @@ func TestB55_FilesGoOneAtATimeWithPauses(t *testing.T) {
 		case 1:
 			went = append(went, passed)
 		default:
-			t.Fatalf("after %v %d files went at once", passed, n)
+			t.Fatalf("after %v, %d files were deleted at once", passed, n)
 		}
 	}
 	for i, passed := range went {
 		if want := time.Duration(i/10)*10*time.Second + time.Duration(i%10)*100*time.Millisecond; passed != want {
-			t.Errorf("file %d went after %v, want %v", i, passed, want)
+			t.Errorf("file %d was deleted after %v, want %v", i, passed, want)
 		}
 	}
 	if len(went) != 29 {
-		t.Errorf("%d files went, want 29", len(went))
+		t.Errorf("%d files were deleted, want 29", len(went))
 	}
 }
 
-// B-22 (apache/rocketmq#7283): after a failed deletion the log still began with a file
-// that nobody could read. It begins with the first one that is there, and what is below
-// is not found. H15: deletion stopped there for two minutes; it is tried again after
-// the time, and the files behind it go then.
-func TestB22_H15_LogBeginsWithTheFirstAvailableFile(t *testing.T) {
+// In apache/rocketmq#7283 the log still started at an unreadable file after a failed deletion. Here
+// it starts at the first available file, and earlier offsets are not found. The deletion is retried
+// after an interval, and the following files are deleted then.
+func TestRetention_RetriesAFailedDeletion(t *testing.T) {
 	const size = 16 << 10
 	seam := newSeam()
 	o := seam.options(Options{CommitLogFileBytes: size, CleanInterval: never, DeleteFileInterval: time.Millisecond})
@@ -558,23 +557,23 @@ func TestB22_H15_LogBeginsWithTheFirstAvailableFile(t *testing.T) {
 	s.cleaner.passAt = now
 	s.cleaner.mu.Unlock()
 	if _, err := s.cleaner.Step(now); !errors.Is(err, os.ErrPermission) {
-		t.Fatalf("a name cannot be removed: %v", err)
+		t.Fatalf("with a file that cannot be removed: %v", err)
 	}
 	if s.log.Min() != size {
 		t.Errorf("the log begins at %d, want %d", s.log.Min(), size)
 	}
 	if _, err := s.At(all[0].PhysicalOffset); !errors.Is(err, ErrNotFound) {
-		t.Errorf("read below the log: %v", err)
+		t.Errorf("read before the start of the log: %v", err)
 	}
 	if r, err := tryGet(s, "t", 0, 0, 10, nil); err != nil || r.Status != OffsetTooSmall || r.Next <= 0 {
-		t.Errorf("get below the log: %+v, %v", r, err)
+		t.Errorf("get before the start of the log: %+v, %v", r, err)
 	}
 	seam.SetRule(nil)
 	if n := pass(t, s, now.Add(time.Second)); n != 0 {
-		t.Errorf("%d files went before the time to try again", n)
+		t.Errorf("%d files were deleted before the retry was due", n)
 	}
 	if n := pass(t, s, now.Add(10*time.Minute)); n < 3 {
-		t.Errorf("%d files went, though the first can be removed again", n)
+		t.Errorf("%d files were deleted once the first file could be removed again", n)
 	}
 	checkNames(t, s)
 	if err := s.Close(); err != nil {
@@ -583,8 +582,7 @@ func TestB22_H15_LogBeginsWithTheFirstAvailableFile(t *testing.T) {
 	verified(t, s)
 }
 
-// checkNames demands that the log's directory holds the files from Min on, without
-// a gap.
+// checkNames checks that the log directory holds every file from Min onward, without a gap.
 func checkNames(t testing.TB, s *Store) {
 	t.Helper()
 	base := s.log.Min()
@@ -596,11 +594,11 @@ func checkNames(t testing.TB, s *Store) {
 	}
 }
 
-// B-19 (alibaba/rocketmq PR 300) for the log: a file that a reader held was never
-// deleted afterwards and kept those behind it from going. B-66 (apache/rocketmq#9371):
-// data went before the lower bound had moved past it.
-func TestB19_B66_HeldFileNeitherStaysNorBlocks(t *testing.T) {
-	s, all := retiring(t, Options{DestroyForceAfter: time.Second}, 6)
+// In alibaba/rocketmq PR 300 a file that a reader held was never deleted afterwards and blocked the
+// deletion of later files. In apache/rocketmq#9371 data was deleted before the minimum offset had
+// moved past it.
+func TestRetention_IsNotBlockedByAHeldFile(t *testing.T) {
+	s, all := storeForRetention(t, Options{DestroyForceAfter: time.Second}, 6)
 	held, err := s.At(0)
 	if err != nil {
 		t.Fatal(err)
@@ -608,7 +606,7 @@ func TestB19_B66_HeldFileNeitherStaysNorBlocks(t *testing.T) {
 	want := string(held.Body)
 	now := at(4, 4)
 	if n := pass(t, s, now); n != 5 {
-		t.Fatalf("%d files went, want all but the last", n)
+		t.Fatalf("%d files were deleted, want all but the last", n)
 	}
 	checkNames(t, s)
 	if got := s.Snapshot().Retention.HeldFiles; got != 1 {
@@ -626,25 +624,25 @@ func TestB19_B66_HeldFileNeitherStaysNorBlocks(t *testing.T) {
 		r.Release()
 	}
 	if _, err := s.At(all[1].PhysicalOffset); !errors.Is(err, ErrNotFound) {
-		t.Errorf("read of what is gone: %v", err)
+		t.Errorf("read of a deleted record: %v", err)
 	}
 	pass(t, s, now.Add(2*time.Second))
 	if !held.Revoked() || len(held.Bytes()) == 0 || held.Bytes()[0] != 0 {
-		t.Errorf("after the time: revoked %v", held.Revoked())
+		t.Errorf("after the grace period: revoked %v", held.Revoked())
 	}
 	held.Release()
-	eventually(t, "all is taken down", func() bool {
+	eventually(t, "all deleted files are unmapped", func() bool {
 		pass(t, s, now.Add(3*time.Second))
 		r := s.Snapshot().Retention
 		return r.HeldFiles == 0 && r.ReaperBacklog == 0
 	})
 }
 
-// With destroy blocking a held file is in the way, as in RocketMQ: its name and its bytes
-// stay until its reader leaves or has had its time, and nothing behind it goes.
-func TestBlockingDestructionWaitsForReaders(t *testing.T) {
+// With DestroyBlocking, a file that a reader holds blocks deletion, as in RocketMQ. The file and
+// all later files are kept until the reader releases it or the grace period expires.
+func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 	for _, patient := range []bool{true, false} {
-		s, all := retiring(t, Options{DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}, 6)
+		s, all := storeForRetention(t, Options{DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}, 6)
 		held, err := s.At(0)
 		if err != nil {
 			t.Fatal(err)
@@ -652,7 +650,7 @@ func TestBlockingDestructionWaitsForReaders(t *testing.T) {
 		want, now := string(held.Body), at(4, 4)
 		for range 2 {
 			if n := pass(t, s, now); n != 0 || names(t, s.dir.CommitLog())[0] != segment.FileName(0) {
-				t.Fatalf("%d files went, left are %v", n, names(t, s.dir.CommitLog()))
+				t.Fatalf("%d files were deleted; remaining files: %v", n, names(t, s.dir.CommitLog()))
 			}
 			now = now.Add(10 * time.Second)
 		}
@@ -668,10 +666,10 @@ func TestBlockingDestructionWaitsForReaders(t *testing.T) {
 			now = now.Add(2 * time.Minute)
 		}
 		if n := pass(t, s, now); n != 5 {
-			t.Errorf("then %d files went, want all but the last", n)
+			t.Errorf("%d more files were deleted, want all but the last", n)
 		}
 		if held.Revoked() == patient {
-			t.Errorf("the reader that left by itself (%v) was revoked, or the other not", patient)
+			t.Errorf("reader released in time: %v; want it revoked only if it did not", patient)
 		}
 		held.Release()
 		if r := s.Snapshot().Retention; r.ReaperBacklog != 0 {
@@ -681,11 +679,11 @@ func TestBlockingDestructionWaitsForReaders(t *testing.T) {
 	}
 }
 
-// A store was closed while readers held up its first file, which the queues no longer point to.
-// The file stayed, and with it messages that no queue had.
-func TestCloseDeletesTheFileThatReadersHoldUp(t *testing.T) {
+// If a store was closed while readers held its first log file, the file used to stay on disk,
+// although the queues no longer pointed to its messages.
+func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
 	o := Options{ConsumeQueueFileBytes: 20, DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}
-	s, _ := retiring(t, o, 6)
+	s, _ := storeForRetention(t, o, 6)
 	held, err := s.At(0)
 	if err != nil {
 		t.Fatal(err)
@@ -697,13 +695,13 @@ func TestCloseDeletesTheFileThatReadersHoldUp(t *testing.T) {
 	}
 	verified(t, s)
 	if first := names(t, s.dir.CommitLog())[0]; first == segment.FileName(0) {
-		t.Errorf("the file that was deleted is still there")
+		t.Errorf("the deleted file is still on disk")
 	}
 }
 
-// Delayed messages in a file that cannot go at once, since readers hold it, are missed from
-// then on, and named then.
-func TestDelayedMessagesOfAHeldFileAreNamed(t *testing.T) {
+// If readers delay the deletion of a file, its delayed messages are already unreachable and are
+// reported as lost immediately.
+func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 	var w warnings
 	o := Options{DelayLevels: "1h", Logger: w.logger(), FileReserved: time.Millisecond, DisableKeepDelayed: true, Destroy: DestroyBlocking}
 	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
@@ -725,7 +723,7 @@ func TestDelayedMessagesOfAHeldFileAreNamed(t *testing.T) {
 			held.Release()
 		}
 		if n := pass(t, s, now); n != files {
-			t.Errorf("%d files went, want %d", n, files)
+			t.Errorf("%d files were deleted, want %d", n, files)
 		}
 		if lost := s.Snapshot().Retention.LostDelayed; lost != 1 || w.count("the messages are lost", "messages=1") != 1 {
 			t.Errorf("%d delayed messages are lost, want 1:\n%s", lost, w.String())
@@ -734,9 +732,9 @@ func TestDelayedMessagesOfAHeldFileAreNamed(t *testing.T) {
 	}
 }
 
-// B-13 (apache/rocketmq#8753): when all log files behind a queue were gone its minimum
-// stayed where it was.
-func TestB13_ExpiredQueueIsEmpty(t *testing.T) {
+// In apache/rocketmq#8753 the minimum offset of a queue did not advance when all its log files had
+// been deleted.
+func TestRetention_LeavesAnExpiredQueueEmpty(t *testing.T) {
 	const size = 100 << 10
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: size, CleanInterval: never, DeleteFileInterval: time.Millisecond}))
 	for topic := range 3 {
@@ -767,9 +765,8 @@ func TestB13_ExpiredQueueIsEmpty(t *testing.T) {
 	}
 }
 
-// Deletion never reaches what is not dispatched or not durable, however small the
-// log may be.
-func TestDeletionWaitsForDispatchAndDisk(t *testing.T) {
+// Records are never deleted before they are dispatched and durable, however small MaxLogBytes is.
+func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
 	const size = 16 << 10
 	seam := newSeam()
 	s := openStore(t, scratch(t), seam.options(Options{

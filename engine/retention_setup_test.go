@@ -32,7 +32,7 @@ func aged(t testing.TB, o Options) (dir string) {
 // A clock that was years ahead when the store was opened made all files go. What has
 // expired only by the time that the store was not open stays for an hour, unless the
 // disk is so full that Open might fail.
-func TestClockAtOpenHasToLast(t *testing.T) {
+func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	disk := &fakeDisk{percent: 80}
 	o := logOnly(Options{
 		diskUsage:                disk.usage,

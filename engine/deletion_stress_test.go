@@ -15,7 +15,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// A steps counts the steps of destruction.
+// A steps counts the steps taken to destroy deleted files.
 type steps struct {
 	mu    sync.Mutex
 	count map[string]int // guarded by mu
@@ -36,7 +36,7 @@ func (s *steps) of(names ...string) (n int) {
 	return n
 }
 
-// mapped is how many mappings of this process are of files below dir.
+// mapped returns the number of mappings that this process has of files below dir.
 func mapped(t testing.TB, dir string) (n int) {
 	t.Helper()
 	b, err := os.ReadFile("/proc/self/maps")
@@ -51,16 +51,15 @@ func mapped(t testing.TB, dir string) (n int) {
 	return n
 }
 
-// B-23 (apache/rocketmq#2094), B-24 (apache/rocketmq#8405), B-73 (golang/go#33047): a
-// mapping was removed under those who read it, or under the dispatcher, when files were
-// deleted by force or a topic was deleted and made again.
+// In apache/rocketmq#2094, apache/rocketmq#8405 and golang/go#33047 a file was unmapped while a
+// reader or the dispatcher used it, after forced deletion or after a topic was deleted and
+// recreated.
 //
-// Goal: whatever is deleted under whomever, nobody faults and nobody sees a byte that
-// is not of his message, and in the end nothing is left. Method: writers at full speed
-// into a log of a few small files; readers that hold messages for longer than deletion
-// waits; a topic deleted and made anew every 50 ms. On the heap the race detector sees
-// all of it.
-func TestB23_B24_B73_DeletionUnderReadersAndDispatch(t *testing.T) {
+// Deletion must never cause a fault, show a reader another message's bytes, or leak a mapping.
+// Writers fill a log of a few small files at full speed, readers hold messages beyond the grace
+// period, and a topic is deleted and recreated every 50 ms. The heap mapper makes all accesses
+// visible to the race detector.
+func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 	for _, way := range []DestroyMode{DestroyInline, DestroyBackground, DestroyBlocking, DestroyRecycle} {
 		for _, memory := range []string{"heap", "os"} {
 			t.Run(string(way)+" "+memory, func(t *testing.T) {
@@ -83,7 +82,7 @@ func TestB23_B24_B73_DeletionUnderReadersAndDispatch(t *testing.T) {
 				}
 				s := openUnaudited(t, scratch(t), o, "its cleaner deletes files that the audit reads")
 				w := &churn{t: t, s: s, stop: make(chan struct{})}
-				w.run(endurance(), func() bool { return taken.of(segment.StepReplace) > 0 })
+				w.run(stressDuration(), func() bool { return taken.of(segment.StepReplace) > 0 })
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
@@ -91,10 +90,10 @@ func TestB23_B24_B73_DeletionUnderReadersAndDispatch(t *testing.T) {
 					t.Errorf("%d mappings of the store are left", n)
 				}
 				if began, ended := taken.of(segment.StepUnlink, segment.StepRecycle), taken.of(segment.StepTotal); began != ended || ended == 0 {
-					t.Errorf("%d files were deleted, %d are gone: %v", began, ended, taken.count)
+					t.Errorf("%d files were deleted, %d were destroyed: %v", began, ended, taken.count)
 				}
 				if taken.of(segment.StepReplace) == 0 {
-					t.Error("no file was taken by force: the test tests too little")
+					t.Error("no file was revoked from a reader, so the test proves too little")
 				}
 				verified(t, s)
 			})
@@ -102,7 +101,7 @@ func TestB23_B24_B73_DeletionUnderReadersAndDispatch(t *testing.T) {
 	}
 }
 
-// A churn is what goes on in the test above.
+// A churn is a concurrent workload of puts, reads and topic deletions.
 type churn struct {
 	t    *testing.T
 	s    *Store
@@ -110,7 +109,7 @@ type churn struct {
 	all  sync.WaitGroup
 }
 
-// run lets it go on for some time, and until it has been worth while.
+// run runs the workload for at least the given duration, and until enough returns true.
 func (c *churn) run(long time.Duration, enough func() bool) {
 	for i := range 2 {
 		c.all.Go(func() { c.write(i) })
@@ -137,7 +136,7 @@ func (c *churn) stopped() bool {
 	}
 }
 
-// payload is a body whose every byte shows which message it is of.
+// payload returns a body that repeats the message number n throughout.
 func payload(n uint64) []byte { return bytes.Repeat([]byte(fmt.Sprintf("%016x", n)), 20) }
 
 func (c *churn) write(writer int) {
@@ -162,14 +161,14 @@ func (c *churn) delete() {
 	}
 }
 
-// read gets messages of all ages, looks at them, and holds some.
+// read gets messages of all ages, checks them, and holds some of them.
 func (c *churn) read(seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 9))
 	var held []GetResult
 	defer func() {
 		for i := range held {
 			held[i].Release()
-			held[i].Release() // a late one does nothing
+			held[i].Release() // releasing a revoked result does nothing
 		}
 	}()
 	for !c.stopped() {
@@ -184,7 +183,7 @@ func (c *churn) read(seed uint64) {
 			c.t.Errorf("get: %v", err)
 			return
 		}
-		c.look(&r)
+		c.checkBodies(&r)
 		if len(held) < 200 && len(r.Messages) > 0 && rng.IntN(12) == 0 {
 			held = append(held, r)
 		} else {
@@ -192,7 +191,7 @@ func (c *churn) read(seed uint64) {
 		}
 		if len(held) == 200 || rng.IntN(500) == 0 {
 			for i := range held {
-				c.look(&held[i])
+				c.checkBodies(&held[i])
 			}
 		}
 		if len(held) == 200 && held[0].Revoked() {
@@ -204,8 +203,8 @@ func (c *churn) read(seed uint64) {
 	}
 }
 
-// look checks that each body is all of one message, or zeros if its file was revoked.
-func (c *churn) look(r *GetResult) {
+// checkBodies checks that each body belongs to one message, or is zeros if its file was revoked.
+func (c *churn) checkBodies(r *GetResult) {
 	for _, m := range r.Messages {
 		for word := range slices.Chunk(m.Body, 16) {
 			if same := bytes.Equal(word, m.Body[:16]); (!same || word[0] == 0) && !r.Revoked() {

@@ -14,7 +14,7 @@ import (
 	"commitlab/engine/internal/service"
 )
 
-// percentUsed is how full the disk of dir is.
+// percentUsed returns the usage of the file system that holds dir.
 func percentUsed(t testing.TB, dir string) int {
 	t.Helper()
 	usage, err := fsutil.Usage(dir)
@@ -28,9 +28,9 @@ func percentUsed(t testing.TB, dir string) int {
 	return int(ratio*100 + 0.5)
 }
 
-// fillTo makes the disk of dir so full, with a file that grows, and returns the file. The
-// cleaner of s waits meanwhile: it could otherwise delete as fast as the file grows, and have
-// nothing left to delete in the end.
+// fillTo grows a file until the file system of dir reaches the given usage, and returns its path.
+// It pauses the cleaner of s, which could otherwise delete files as fast as this one grows and run
+// out of files to delete.
 func fillTo(t testing.TB, s *Store, dir string, percent int) (path string) {
 	t.Helper()
 	s.cleaner.mu.Lock()
@@ -49,10 +49,10 @@ func fillTo(t testing.TB, s *Store, dir string, percent int) (path string) {
 	return path
 }
 
-// Goal: on a real file system of 64 MiB files are reclaimed, deleted by force and
-// puts refused at the ratios that are set, and all of it heals; the file that is
-// written is never touched, and what has not expired only goes by force.
-func TestThresholdsOnARealDisk(t *testing.T) {
+// On a real 64 MiB file system, reclaiming, forced deletion and rejection of puts each start at
+// their configured usage and stop when space is freed. The active log file is never deleted, and
+// unexpired files are deleted only by force.
+func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -78,29 +78,29 @@ func TestThresholdsOnARealDisk(t *testing.T) {
 				put(t, s, newMessage("t", int32(i%4), text(body(i), 10_000)))
 			}
 			dispatched(t, s)
-			quiet := func() { looked(t, s) }
+			quiet := func() { runCleaningSteps(t, s) }
 
-			fillTo(t, s, dir, 83) // reclaiming finds nothing that has expired
+			fillTo(t, s, dir, 83) // above the reclaim threshold, but no file has expired
 			if quiet(); s.log.Min() != 0 {
-				t.Fatalf("at %d %% files went that had not expired", percentUsed(t, dir))
+				t.Fatalf("at %d %% disk usage, unexpired files were deleted", percentUsed(t, dir))
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
 
 			filler := fillTo(t, s, dir, 88)
-			eventually(t, "the disk is at the forcing limit", func() bool { return percentUsed(t, dir) <= 85 })
+			eventually(t, "disk usage falls to the threshold for forced deletion", func() bool { return percentUsed(t, dir) <= 85 })
 			quiet()
 			after := s.Snapshot()
 			if got := log.count("deleted by force", "diskCleanForciblyPercent is 85"); after.Retention.ForcedFiles == 0 || int64(got) != after.Retention.ForcedFiles {
-				t.Errorf("%d files went by force, %d were said", after.Retention.ForcedFiles, got)
+				t.Errorf("%d files were deleted by force, but %d were logged", after.Retention.ForcedFiles, got)
 			}
 			if used := percentUsed(t, dir); used < 80 {
-				t.Errorf("the disk is down to %d %%: more went than had to", used)
+				t.Errorf("disk usage fell to %d %%: more files were deleted than necessary", used)
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
 
 			tail := s.log.End() - size
-			eventually(t, "only the file that is written is left", func() bool {
-				fillTo(t, s, dir, 97) // again and again, as fast as files go
+			eventually(t, "only the active log file is left", func() bool {
+				fillTo(t, s, dir, 97) // refill the disk as fast as files are deleted
 				return s.log.Min() == s.log.End()-size
 			})
 			fillTo(t, s, dir, 92)
@@ -109,10 +109,10 @@ func TestThresholdsOnARealDisk(t *testing.T) {
 				return errors.Is(err, ErrDiskFull)
 			})
 			if s.log.End() < tail+size {
-				t.Errorf("the file that is written is gone: the log ends at %d", s.log.End())
+				t.Errorf("the active log file was deleted: the log ends at %d", s.log.End())
 			}
 			if got := scan(t, s); len(got) == 0 {
-				t.Error("nothing is left in the file that is written")
+				t.Error("the active log file has no records left")
 			}
 			if err := os.Remove(filler); err != nil {
 				t.Fatal(err)
@@ -130,9 +130,9 @@ func TestThresholdsOnARealDisk(t *testing.T) {
 	}
 }
 
-// Expired files go above the reclaiming limit, at any hour, and no longer once the
-// disk is below.
-func TestReclaimingOnARealDisk(t *testing.T) {
+// Above the reclaim threshold, expired files are deleted at any hour, until disk usage is below the
+// threshold again.
+func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -156,20 +156,20 @@ func TestReclaimingOnARealDisk(t *testing.T) {
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if looked(t, s); s.log.Min() != 0 {
-		t.Fatalf("at %d %% files went, not in their hour", percentUsed(t, dir))
+	if runCleaningSteps(t, s); s.log.Min() != 0 {
+		t.Fatalf("at %d %% disk usage, files were deleted outside the deletion hour", percentUsed(t, dir))
 	}
 	fillTo(t, s, dir, 80)
-	eventually(t, "the disk is at its limit", func() bool { return percentUsed(t, dir) <= 75 })
-	looked(t, s)
+	eventually(t, "disk usage falls to the reclaim threshold", func() bool { return percentUsed(t, dir) <= 75 })
+	runCleaningSteps(t, s)
 	if used := percentUsed(t, dir); used < 72 || s.Snapshot().Retention.ForcedFiles != 0 {
-		t.Errorf("the disk is at %d %%, %d files went by force", used, s.Snapshot().Retention.ForcedFiles)
+		t.Errorf("disk usage is %d %%, and %d files were deleted by force", used, s.Snapshot().Retention.ForcedFiles)
 	}
 }
 
-// B-94 (prometheus/prometheus#10015): a store whose disk was full of expired data wrote
-// before it cleaned when it was started, and so was never started again.
-func TestB94_FullDiskOfExpiredDataOpens(t *testing.T) {
+// In prometheus/prometheus#10015 a store whose disk was full of expired data could never start
+// again, because it wrote before it deleted.
+func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -194,16 +194,15 @@ func TestB94_FullDiskOfExpiredDataOpens(t *testing.T) {
 		o.FileReserved, o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = time.Millisecond, 75, 85, 100
 		again := openStore(t, string(s.dir), o)
 		if again.log.Min() == 0 {
-			t.Errorf("killed %v: nothing went", killed)
+			t.Errorf("killed %v: no file was deleted", killed)
 		}
 		put(t, again, newMessage("t", 0, "writable"))
 		dispatched(t, again)
 	}
 }
 
-// After deletion by force the space of a held file is there at once, not when its
-// reader is done.
-func TestForcedSpaceIsFreeAtOnce(t *testing.T) {
+// Forced deletion frees the space of a file immediately, even if a reader still holds the file.
+func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -232,8 +231,8 @@ func TestForcedSpaceIsFreeAtOnce(t *testing.T) {
 	}
 }
 
-// looked returns when the disk watch and the cleaner have stepped ten times more.
-func looked(t testing.TB, s *Store) {
+// runCleaningSteps runs ten steps of the disk watch and the cleaner.
+func runCleaningSteps(t testing.TB, s *Store) {
 	t.Helper()
 	for range 10 {
 		for _, svc := range []service.Service{s.disk, s.cleaner} {

@@ -82,7 +82,7 @@ func (p *peerPack) open(t *testing.T) *engine.Store {
 
 // Goal: what RocketMQ wrote is read here as RocketMQ reads it, after an orderly end
 // and after a kill, and a store that is continued here is in order.
-func TestPeerPacks(t *testing.T) {
+func TestPeerPacks_MatchRocketMQ(t *testing.T) {
 	for _, name := range []string{"v4.9.8-clean", "v4.9.8-killed", "v5.5.1-clean", "v5.5.1-killed"} {
 		t.Run(name, func(t *testing.T) {
 			p := unpackPeer(t, name)

@@ -25,7 +25,7 @@ type model struct {
 	flushed int   // records known to be durable
 }
 
-func TestStoreIsAList(t *testing.T) {
+func TestModel_LogMatchesAList(t *testing.T) {
 	all := variants()
 	var names []string
 	for name := range all {
@@ -79,14 +79,14 @@ func (m *model) put(rt *rapid.T) {
 	if err != nil {
 		rt.Fatalf("put: %v", err)
 	}
-	m.took(rt, msg, p)
+	m.record(rt, msg, p)
 	if v, _ := msg.Properties.Get(message.PropertyWait); m.store.writer.durable && string(v) != "false" {
 		m.flushed = len(m.records)
 	}
 }
 
 // took notes a message and compares what it was given with what it must be.
-func (m *model) took(rt *rapid.T, msg *message.Message, p PutResult) {
+func (m *model) record(rt *rapid.T, msg *message.Message, p PutResult) {
 	r := asStored(msg, p)
 	if r.offset < m.end {
 		rt.Fatalf("record at %d overlaps the log up to %d", r.offset, m.end)
@@ -119,7 +119,7 @@ func (m *model) putBatch(rt *rapid.T) {
 		rt.Fatalf("put batch: %v", err)
 	}
 	for i := range batch {
-		m.took(rt, &batch[i], results[i])
+		m.record(rt, &batch[i], results[i])
 	}
 }
 

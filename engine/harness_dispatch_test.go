@@ -17,35 +17,32 @@ import (
 	"commitlab/engine/message"
 )
 
-// checkDerived demands of a store that has dispatched all of its log that
-//   - every queued record has its unit, at its place, and every live unit its
-//     record, so that queue offset, physical offset, size and tags code agree,
-//   - Min is the first unit whose record the log still has, Max the next offset,
-//   - every index file is sound by itself, and each key of each record is entered
-//     exactly once per mention.
-//
-// It runs on a store that is open and at rest.
+// checkDerived checks the queues and index of an open, idle store that has dispatched its whole
+// log:
+//   - Every queued record has a matching queue entry, and every live entry has its record.
+//   - Min is the first entry whose record is still in the log, and Max is the next offset.
+//   - Every index file is valid, and has one item for each occurrence of a key in a record.
 func checkDerived(t testing.TB, s *Store) {
 	t.Helper()
 	if at, end := s.dispatch.Offset(), s.log.Committed(); at != end {
 		t.Fatalf("dispatched up to %d of %d", at, end)
 	}
 	type placed struct {
-		at   int64
-		unit consumequeue.Entry
+		at         int64
+		queueEntry consumequeue.Entry
 	}
-	units := make(map[queue][]placed)
+	entries := make(map[queue][]placed)
 	items := make(map[index.Item]int) // hash and physical offset only
 	eachRecord(t, s, func(v *View) {
 		topic := string(v.Topic)
 		transaction := message.TransactionOf(v.SysFlag)
 		if transaction.Queued() {
-			unit := consumequeue.Entry{PhysicalOffset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: v.TagsCode(s.delays)}
+			queueEntry := consumequeue.Entry{PhysicalOffset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: v.TagsCode(s.delays)}
 			q := queue{topic, v.QueueID}
-			units[q] = append(units[q], placed{v.QueueOffset, unit})
+			entries[q] = append(entries[q], placed{v.QueueOffset, queueEntry})
 			for place := range v.LightPositions() {
 				q := queue{string(place.Topic), place.QueueID}
-				units[q] = append(units[q], placed{place.QueueOffset, unit})
+				entries[q] = append(entries[q], placed{place.QueueOffset, queueEntry})
 			}
 		}
 		if transaction.Indexed() {
@@ -62,8 +59,8 @@ func checkDerived(t testing.TB, s *Store) {
 		}
 	})
 	for _, q := range s.queues.All() {
-		want := units[queue{q.Topic, q.ID}]
-		delete(units, queue{q.Topic, q.ID})
+		want := entries[queue{q.Topic, q.ID}]
+		delete(entries, queue{q.Topic, q.ID})
 		if len(want) == 0 {
 			if q.Min() != q.Max() {
 				t.Errorf("queue %s is [%d, %d), but the log has none of its records", q.Dir(), q.Min(), q.Max())
@@ -74,13 +71,13 @@ func checkDerived(t testing.TB, s *Store) {
 			t.Errorf("queue %s is [%d, %d), the log has [%d, %d)", q.Dir(), q.Min(), q.Max(), first, next)
 		}
 		for _, w := range want {
-			if u, ok := q.Read(w.at); !ok || u != w.unit {
-				t.Errorf("queue %s at %d: %+v, %v; the log has %+v", q.Dir(), w.at, u, ok, w.unit)
+			if u, ok := q.Read(w.at); !ok || u != w.queueEntry {
+				t.Errorf("queue %s at %d: %+v, %v; the log has %+v", q.Dir(), w.at, u, ok, w.queueEntry)
 				break
 			}
 		}
 	}
-	for q := range units {
+	for q := range entries {
 		t.Errorf("queue %v is missing", q)
 	}
 	if s.index != nil {
@@ -88,8 +85,7 @@ func checkDerived(t testing.TB, s *Store) {
 	}
 }
 
-// auditClosed demands that the independent audit finds nothing wrong with the
-// directory of a store that was closed.
+// auditClosed checks that package audit finds no fault in the directory of a closed store.
 func auditClosed(t testing.TB, s *Store) {
 	t.Helper()
 	o := auditor.Options{}
@@ -137,8 +133,8 @@ func eachRecord(t testing.TB, s *Store, f func(v *View)) {
 	}
 }
 
-// checkIndex demands that the index holds what items counts, and else only what
-// lies before the log.
+// checkIndex checks that the index holds exactly the given items, apart from items that point
+// before the start of the log.
 func checkIndex(t testing.TB, s *Store, items map[index.Item]int) {
 	t.Helper()
 	layout := index.Layout{Slots: s.opt.IndexSlots, Items: s.opt.IndexItems}
@@ -155,7 +151,7 @@ func checkIndex(t testing.TB, s *Store, items map[index.Item]int) {
 			}
 			key := index.Item{Hash: item.Hash, Physical: item.Physical}
 			if items[key]--; items[key] < 0 {
-				t.Errorf("index file %s, item %d: %+v is no key of that record, or once too often", name, n, item)
+				t.Errorf("index file %s, item %d: %+v is a duplicate or not a key of that record", name, n, item)
 			}
 		}
 	}
@@ -164,11 +160,11 @@ func checkIndex(t testing.TB, s *Store, items map[index.Item]int) {
 		missing += max(n, 0)
 	}
 	if missing > 0 {
-		t.Errorf("index lacks %d keys", missing)
+		t.Errorf("the index is missing %d keys", missing)
 	}
 }
 
-// dispatched waits until a store has dispatched all that was put.
+// dispatched waits until s has dispatched every message that was put.
 func dispatched(t testing.TB, s *Store) {
 	t.Helper()
 	if err := s.Flush(); err != nil {
@@ -177,9 +173,9 @@ func dispatched(t testing.TB, s *Store) {
 	eventually(t, "dispatch of all records", func() bool { return s.Dispatched() >= s.log.Appended() })
 }
 
-// eventually waits until a condition holds, and fails the test if it does not come
-// true in any time that a slow machine may need. It counts its own turns, so that
-// a process which was stopped for long has as many left as before.
+// eventually waits until a condition holds, and fails the test after a timeout that is generous
+// even for a slow machine. It counts polls rather than elapsed time, so a suspended process does
+// not time out.
 func eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	for range 30_000 {
@@ -191,8 +187,8 @@ func eventually(t testing.TB, what string, holds func() bool) {
 	t.Fatalf("timed out waiting for: %s", what)
 }
 
-// derivedFiles returns the content of all queue and index files of a store
-// directory. Index files, which are named by the time, are numbered.
+// derivedFiles returns the contents of all queue and index files in a store directory. Index files
+// are keyed by number, because their names are timestamps.
 func derivedFiles(t testing.TB, dir storedir.Layout) map[string][]byte {
 	t.Helper()
 	files := make(map[string][]byte)
