@@ -12,7 +12,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// A checker compares a store that was opened again with the ledger.
+// A checker compares a reopened store with the ledger of records that it must hold.
 type checker struct {
 	*violations
 	content *content
@@ -21,51 +21,52 @@ type checker struct {
 	counts  *Checks
 }
 
-// Checks counts what was compared.
+// Checks counts the verifications that a torture run performed.
 type Checks struct {
-	Records int64 `json:"records"` // read at their offset, each byte compared
-	ByQueue int64 `json:"byQueue"` // read by topic, queue and queue offset
+	Records int64 `json:"records"` // records read by log offset and compared byte for byte
+	ByQueue int64 `json:"byQueue"` // messages read by topic, queue and queue offset
 	ByTag   int64 `json:"byTag"`
 	ByKey   int64 `json:"byKey"` // queries by key or unique key
 	Audits  int64 `json:"audits"`
 }
 
-// errSmallLimit: nothing is wrong with the store, but not all of it can be checked.
-var errSmallLimit = errors.New("the limit of the log is less than a round writes")
+// errSmallLimit means that retention deleted records before they could be checked. It indicates a
+// bad Options.MaxLogBytes, not a defect in the store.
+var errSmallLimit = errors.New("the commit log size limit is smaller than the data written in one round")
 
-// logBegin enters into the ledger where the log begins: where it did, or, if its size is
-// limited, later, but not by more than the limit asks for. If the limit let
-// the store delete records that were not checked yet, it returns errSmallLimit.
-func (c *checker) logBegin(maxLogBytes int64) error {
+// checkLogStart checks the start offset of the commit log and records it in the ledger. The offset
+// may advance only if maxLogBytes is set, and only as far as that limit requires. If retention
+// deleted records that have not been checked yet, checkLogStart returns errSmallLimit.
+func (c *checker) checkLogStart(maxLogBytes int64) error {
 	log := c.store.Snapshot().CommitLog
 	first := log.MinOffset
 	switch fileBytes := c.store.Options().CommitLogFileBytes; {
 	case first < c.ledger.Min || first%fileBytes != 0:
-		c.add("the log begins at offset %d, where it began at %d before", first, c.ledger.Min)
+		c.add("the commit log starts at offset %d, want a file boundary at or after its previous start, %d", first, c.ledger.Min)
 	case first > c.ledger.Min && maxLogBytes == 0:
-		c.add("the log begins at offset %d, want %d", first, c.ledger.Min)
+		c.add("the commit log starts at offset %d, want %d", first, c.ledger.Min)
 	case first > c.ledger.Min && log.AppendedOffset-first < maxLogBytes/2:
-		c.add("the log has been cut down to [%d, %d), maxLogBytes is %d", first, log.AppendedOffset, maxLogBytes)
+		c.add("retention deleted too much: the commit log covers only [%d, %d), but maxLogBytes is %d", first, log.AppendedOffset, maxLogBytes)
 	case first > max(c.ledger.Min, c.ledger.end()):
-		return fmt.Errorf("%w: records from offset %d to %d were deleted before they were checked; use a greater one than %d bytes",
+		return fmt.Errorf("%w: records from offset %d to %d were deleted before they were checked; use a limit above %d bytes",
 			errSmallLimit, c.ledger.end(), first, maxLogBytes)
 	}
 	c.ledger.Min = first
 	return nil
 }
 
-// deliveryPatience is how long delayed messages may take beyond their delay.
-const deliveryPatience = 20 * time.Second
+// deliveryTimeout is how long a check waits for the store to deliver all delayed messages.
+const deliveryTimeout = 20 * time.Second
 
-// quiesce waits until nothing more is appended by the store itself: every delayed
-// message was delivered. It returns the records that follow those of the ledger.
-func (c *checker) quiesce(ctx context.Context) (records []stored, err error) {
-	deadline := time.Now().Add(deliveryPatience)
+// waitForDeliveries waits until the store has delivered every delayed message and therefore appends
+// nothing more. It returns the records that are not yet in the ledger.
+func (c *checker) waitForDeliveries(ctx context.Context) (records []storedRecord, err error) {
+	deadline := time.Now().Add(deliveryTimeout)
 	for next := c.ledger.end(); ; time.Sleep(5 * time.Millisecond) {
-		if err := c.settle(ctx, deadline); err != nil {
+		if err := c.waitForDispatch(ctx, deadline); err != nil {
 			return records, err
 		}
-		var more []stored
+		var more []storedRecord
 		if more, next, err = c.walk(next); err != nil {
 			return records, err
 		}
@@ -79,20 +80,21 @@ func (c *checker) quiesce(ctx context.Context) (records []stored, err error) {
 				delete(undelivered, r.Source)
 			}
 		}
-		if len(undelivered) == 0 { // the last one may have been delivered after settle
-			return records, c.settle(ctx, deadline)
+		if len(undelivered) == 0 { // Wait again, because the last delivery may not have been dispatched yet.
+			return records, c.waitForDispatch(ctx, deadline)
 		}
 		if time.Now().After(deadline) {
 			for offset := range undelivered {
-				c.add("the delayed message at offset %d was not delivered in %v", offset, deliveryPatience)
+				c.add("the delayed message at log offset %d was not delivered within %v", offset, deliveryTimeout)
 			}
 			return records, nil
 		}
 	}
 }
 
-// settle waits until all that was appended can be read by queue and key.
-func (c *checker) settle(ctx context.Context, deadline time.Time) error {
+// waitForDispatch flushes the store and waits until every appended message can be read by queue and
+// by key.
+func (c *checker) waitForDispatch(ctx context.Context, deadline time.Time) error {
 	if err := c.store.Flush(); err != nil {
 		return fmt.Errorf("flush: %w", err)
 	}
@@ -104,21 +106,21 @@ func (c *checker) settle(ctx context.Context, deadline time.Time) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case time.Now().After(deadline):
-			return fmt.Errorf("dispatch stands at offset %d, the log ends at %d", at, end)
+			return fmt.Errorf("dispatch is stuck at log offset %d, but the commit log ends at %d", at, end)
 		}
 		time.Sleep(time.Millisecond)
 	}
 }
 
-// walk reads every record from an offset to the end of the log and compares each
-// byte with what was put. It returns where the log goes on.
-func (c *checker) walk(from int64) (records []stored, next int64, err error) {
+// walk reads every record from the given offset to the end of the commit log and compares it with
+// the message that was put. It returns the records and the offset at which to continue.
+func (c *checker) walk(from int64) (records []storedRecord, next int64, err error) {
 	log := c.store.Snapshot().CommitLog
 	if err := log.CheckWatermarks(); err != nil {
 		c.add("%v", err)
 	}
 	if log.MinOffset != c.ledger.Min {
-		c.add("the log begins at offset %d, want %d", log.MinOffset, c.ledger.Min)
+		c.add("the commit log starts at offset %d, want %d", log.MinOffset, c.ledger.Min)
 	}
 	fileBytes := c.store.Options().CommitLogFileBytes
 	for at := from; at < log.CommittedOffset; {
@@ -128,59 +130,60 @@ func (c *checker) walk(from int64) (records []stored, next int64, err error) {
 			records = append(records, r)
 			at = r.end()
 		case errors.Is(err, engine.ErrNotFound) && at%fileBytes != 0 && nextFile <= log.CommittedOffset:
-			at = nextFile // behind a blank record
+			at = nextFile // skip the blank record that pads the file
 		default:
-			return records, at, fmt.Errorf("walk: no record at offset %d of [%d, %d): %w", at, log.MinOffset, log.CommittedOffset, err)
+			return records, at, fmt.Errorf("cannot read a record at offset %d of the commit log [%d, %d): %w", at, log.MinOffset, log.CommittedOffset, err)
 		}
 	}
 	return records, log.CommittedOffset, nil
 }
 
-// read reads and checks the record at an offset. The error is that of the store.
-func (c *checker) read(offset int64) (stored, error) {
+// read reads the record at a log offset and adds a violation if it differs from the message that
+// was put. It returns an error only if the store cannot read the record.
+func (c *checker) read(offset int64) (storedRecord, error) {
 	view, err := c.store.At(offset)
 	if err != nil {
-		return stored{}, err
+		return storedRecord{}, err
 	}
 	defer view.Release()
 	c.counts.Records++
 	r, err := c.content.identify(&view.Record)
 	if err != nil {
-		c.add("offset %d: %v", offset, err)
+		c.add("record at log offset %d: %v", offset, err)
 	}
 	return r, nil
 }
 
-// again reads a record of the ledger once more, and looks it up by its keys. One that was
-// deleted must not be found.
-func (c *checker) again(i int) {
+// recheck reads record i of the ledger again and looks it up by its keys. If retention has deleted
+// the record, the read must fail with ErrNotFound.
+func (c *checker) recheck(i int) {
 	want := c.ledger.Records[i]
 	got, err := c.read(want.Offset)
 	switch {
 	case want.Offset < c.ledger.Min:
 		if !errors.Is(err, engine.ErrNotFound) {
-			c.add("%v was deleted with the log up to %d, but reading its offset %d returns %v", want.ID, c.ledger.Min, want.Offset, err)
+			c.add("%v was deleted (the commit log starts at %d), but reading its offset %d returned %v, want ErrNotFound", want.ID, c.ledger.Min, want.Offset, err)
 		}
 		return
 	case err != nil:
 		c.add("%v: %v", want.ID, err)
 	case got != want:
-		c.add("offset %d: have %+v; had %+v", want.Offset, got, want)
+		c.add("the record at log offset %d changed: got %+v, want %+v", want.Offset, got, want)
 	}
 	c.byKey(want)
 }
 
-// byQueue reads the units of all queues: those of the ledger's records from the given
-// one on, and of each queue some before it.
+// byQueue checks the entries of every consume queue. It reads the entries for all ledger records
+// starting at index from, and a random sample of older entries.
 func (c *checker) byQueue(from int, rng *rand.Rand) {
-	live := c.ledger.live()
+	live := c.ledger.firstLive()
 	for queue, indexes := range c.ledger.queues {
 		oldest, _ := slices.BinarySearch(indexes, live)
 		first, _ := slices.BinarySearch(indexes, max(from, live))
-		c.units(queue, indexes, oldest, first, len(indexes))
+		c.checkEntries(queue, indexes, oldest, first, len(indexes))
 		if first > oldest {
 			begin := oldest + rng.IntN(first-oldest)
-			c.units(queue, indexes, oldest, begin, min(first, begin+sampledEntries))
+			c.checkEntries(queue, indexes, oldest, begin, min(first, begin+sampledEntries))
 		}
 		if queue.Topic != message.ScheduleTopic {
 			c.byTag(queue, indexes, first)
@@ -188,17 +191,18 @@ func (c *checker) byQueue(from int, rng *rand.Rand) {
 	}
 }
 
-// sampledEntries of each queue that were checked before are checked again.
+// sampledEntries is the number of older entries per queue that each check reads again.
 const sampledEntries = 20
 
-// units demands that a queue has exactly the messages of the ledger from the
-// oldest on, and returns those of a range of queue offsets one after the other.
-func (c *checker) units(queue engine.QueueName, indexes []int, oldest, begin, end int) {
+// checkEntries reads the queue offsets [begin, end) of a queue and checks that they return the
+// ledger's records in order. It also checks that the queue's offset range is [oldest,
+// len(indexes)).
+func (c *checker) checkEntries(queue engine.QueueName, indexes []int, oldest, begin, end int) {
 	for at := begin; at < end; {
 		var result engine.GetResult
 		err := c.store.Get(&result, queue.Topic, queue.ID, int64(at), end-at, nil)
 		if err != nil || result.Status != engine.Found || result.Min != int64(oldest) || result.Max != int64(len(indexes)) {
-			c.add("queue %v at %d: %v, offsets %d to %d, %v; want %d to %d", queue, at, result.Status, result.Min, result.Max, err, oldest, len(indexes))
+			c.add("read of queue %v at offset %d returned status %v, offset range %d to %d, error %v; want range %d to %d", queue, at, result.Status, result.Min, result.Max, err, oldest, len(indexes))
 			result.Release()
 			return
 		}
@@ -206,20 +210,20 @@ func (c *checker) units(queue engine.QueueName, indexes []int, oldest, begin, en
 			view := &result.Messages[i]
 			want := c.ledger.Records[indexes[at]]
 			if view.PhysicalOffset != want.Offset || view.QueueOffset != int64(at) {
-				c.add("queue %v at %d: the record at offset %d with queue offset %d, want the one at %d", queue, at, view.PhysicalOffset, view.QueueOffset, want.Offset)
+				c.add("queue %v at offset %d returned the record at log offset %d with queue offset %d, want the record at log offset %d", queue, at, view.PhysicalOffset, view.QueueOffset, want.Offset)
 			}
 			c.counts.ByQueue++
 			at++
 		}
 		if result.Next != int64(at) {
-			c.add("queue %v: goes on at %d, want %d", queue, result.Next, at)
+			c.add("read of queue %v returned next offset %d, want %d", queue, result.Next, at)
 		}
 		result.Release()
 	}
 }
 
-// byTag demands that a filter by a tag passes exactly the messages of a queue that have it,
-// from a queue offset on.
+// byTag reads a queue from offset begin with a tag filter, and checks that it returns exactly the
+// messages with that tag.
 func (c *checker) byTag(queue engine.QueueName, indexes []int, begin int) {
 	tag := fmt.Sprintf("tag-%d", (int(queue.ID)+begin)%tags)
 	var want, got []int64
@@ -237,41 +241,42 @@ func (c *checker) byTag(queue engine.QueueName, indexes []int, begin int) {
 		}
 		result.Release()
 		if err != nil || result.Next <= at {
-			c.add("queue %v at %d by tag: %v, goes on at %d: %v", queue, at, result.Status, result.Next, err)
+			c.add("read of queue %v at offset %d with a tag filter failed or made no progress: status %v, next offset %d, error %v", queue, at, result.Status, result.Next, err)
 			return
 		}
 		at = result.Next
 	}
 	c.counts.ByTag += int64(len(got))
 	if !slices.Equal(got, want) {
-		c.add("queue %v from %d on: tag %s passes the records at %v, want %v", queue, begin, tag, got, want)
+		c.add("read of queue %v from offset %d with tag %s returned the records at log offsets %v, want %v", queue, begin, tag, got, want)
 	}
 }
 
-// byKey demands that a message is found under each of its keys: alone under its
-// unique key, once under those it shares.
-func (c *checker) byKey(want stored) {
+// byKey checks that a query by the message's unique key returns only that message, and that a query
+// by each shared key returns it exactly once.
+func (c *checker) byKey(want storedRecord) {
 	properties := c.content.message(want.ID).Properties
 	unique, _ := properties.Get(message.PropertyUniqueKey)
 	if offsets := c.query(want, string(unique), 0, want.StoreMs+1); len(offsets) != 1 || offsets[0] != want.Offset {
-		c.add("%v at offset %d: the query by its unique key returns %v", want.ID, want.Offset, offsets)
+		c.add("%v at log offset %d: a query by its unique key returned the offsets %v, want only this message", want.ID, want.Offset, offsets)
 	}
 	for key := range properties.Keys() {
 		offsets := c.query(want, string(key), want.StoreMs, want.StoreMs)
 		others := slices.DeleteFunc(slices.Clone(offsets), func(offset int64) bool { return offset == want.Offset })
 		if times := len(offsets) - len(others); times != 1 {
-			c.add("%v at offset %d: the query by its key %s returns it %d times", want.ID, want.Offset, key, times)
+			c.add("%v at log offset %d: a query by its key %s returned it %d times, want once", want.ID, want.Offset, key, times)
 		}
 	}
 }
 
-// manyAnswers is above the number of messages of a topic that share a key.
-const manyAnswers = 100_000
+// queryLimit exceeds the number of messages in a topic that share a key, so that key queries return
+// all matches.
+const queryLimit = 100_000
 
-func (c *checker) query(want stored, key string, beginMs, endMs int64) (offsets []int64) {
+func (c *checker) query(want storedRecord, key string, beginMs, endMs int64) (offsets []int64) {
 	var found engine.QueryResult
 	defer found.Release()
-	err := c.store.Query(&found, engine.Query{Topic: want.Queue.Topic, Key: key, Limit: manyAnswers, BeginMs: beginMs, EndMs: endMs})
+	err := c.store.Query(&found, engine.Query{Topic: want.Queue.Topic, Key: key, Limit: queryLimit, BeginMs: beginMs, EndMs: endMs})
 	c.counts.ByKey++
 	if err != nil {
 		c.add("%v: query by key %s: %v", want.ID, key, err)

@@ -19,42 +19,44 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// A spec is what a child is to do: one line of JSON on its standard input, which then
-// stays open for as long as the child may live.
-type spec struct {
-	Round  int    `json:"round"`
-	Number int    `json:"number"` // of the life in its round, from 0
-	Set    string `json:"set"`
-	Life   Life   `json:"life"`
-	Seed   uint64 `json:"seed"`
-	// MaxLogBytes is that of the run.
-	MaxLogBytes int64  `json:"maxLogBytes,omitempty"`
-	Image       image  `json:"image"` // with the store itself
-	Clone       string `json:"clone"` // where a power cut leaves the store
-	// Record: the page cache may be lost in a later life, so what is synced goes into the image.
+// A childSpec holds the instructions for a child process. The parent sends it as one line of JSON
+// on standard input, and keeps that pipe open for as long as the child may run.
+type childSpec struct {
+	Round       int     `json:"round"`
+	Number      int     `json:"number"` // index of the session in its round, from 0
+	Set         string  `json:"set"`
+	Session     Session `json:"session"`
+	Seed        uint64  `json:"seed"`
+	MaxLogBytes int64   `json:"maxLogBytes,omitempty"`
+	Image       image   `json:"image"` // includes the path of the store
+	Clone       string  `json:"clone"` // directory for the files that survive a power failure
+	// Record makes the child copy synced data into the image, because a later session may lose the
+	// page cache.
 	Record bool  `json:"record,omitempty"`
 	Fault  Fault `json:"fault,omitempty"`
-	// Command replaces all of the above. The child does not watch its standard input then.
+	// Command, if set, makes the child run a maintenance command. The child then ignores the other
+	// fields and does not exit when standard input closes.
 	Command *commandSpec `json:"command,omitempty"`
 }
 
-// Child is the program of the process that lives and dies: it reads a spec from in and
-// writes events to out. When in ends, so does the process. It returns when the life ends
-// otherwise than by a signal or a power cut, with an error only if it could not start.
+// Child is the main function of the child process that Run crashes. It reads its instructions from
+// in and writes events to out. It exits the process when in is closed or the planned crash occurs,
+// and returns otherwise. The error is non-nil if the session could not start or a maintenance
+// command failed.
 func Child(in io.Reader, out io.Writer) error {
-	var s spec
+	var s childSpec
 	if err := json.NewDecoder(in).Decode(&s); err != nil {
-		return fmt.Errorf("torture child: read the spec: %w", err)
+		return fmt.Errorf("torture child: read instructions from the parent process: %w", err)
 	}
 	if s.Command != nil {
 		_, err := s.Command.execute(context.Background())
 		return err
 	}
 	go func() {
-		_, _ = io.Copy(io.Discard, in) // with whatever error: it has ended
+		_, _ = io.Copy(io.Discard, in) // returns when the parent closes the pipe or the read fails
 		os.Exit(1)
 	}()
-	options, err := optionsOf(s.Set, s.Seed, s.MaxLogBytes, s.Life.Limits)
+	options, err := optionsOf(s.Set, s.Seed, s.MaxLogBytes, s.Session.Overrides)
 	if err != nil {
 		return err
 	}
@@ -62,37 +64,38 @@ func Child(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	c := &child{spec: s, reporter: newReporter(out), options: options, content: content}
-	c.due, c.enough, c.ended = make(chan struct{}), make(chan struct{}), make(chan struct{})
-	if err := c.attach(); err != nil {
+	c := &child{childSpec: s, reporter: newReporter(out), options: options, content: content}
+	c.crashDue, c.moreAcked, c.ended = make(chan struct{}), make(chan struct{}), make(chan struct{})
+	if err := c.setUpDisk(); err != nil {
 		return fmt.Errorf("torture child: %w", err)
 	}
-	c.live()
+	c.runSession()
 	return nil
 }
 
-// A child is one life of the store, as the process that lives it sees it.
+// A child holds the state of a child process during its session.
 type child struct {
-	spec
+	childSpec
 	*reporter
 	options engine.Options
 	content *content
-	faults  *mmaptest.Faults // between the store and its disk
-	heap    *mmaptest.Heap   // nil where the page cache survives
-	noRoom  atomic.Int64     // calls that a full disk refused
+	faults  *mmaptest.Faults // injects faults into the store's disk calls
+	heap    *mmaptest.Heap   // simulated disk; nil if the page cache survives the session
+	noSpace atomic.Int64     // disk calls that failed with ENOSPC
 
-	acks    atomic.Int64
-	due     chan struct{} // closed when enough puts are acknowledged for the death to be due; see Life.Acks
-	enough  chan struct{} // closed when Life.More further puts are acknowledged
-	stopped atomic.Bool   // no writer begins another put
-	writers sync.WaitGroup
-	ended   chan struct{} // closed when all writers have ended
+	acks      atomic.Int64
+	crashDue  chan struct{} // closed after Session.Acks acknowledged puts, to trigger the crash
+	moreAcked chan struct{} // closed after Session.MoreAcks further acknowledged puts
+	stopped   atomic.Bool   // tells the writers not to start another put
+	writers   sync.WaitGroup
+	ended     chan struct{} // closed when all writers have returned
 }
 
-// attach puts between store and disk what the death needs.
-func (c *child) attach() error {
+// setUpDisk routes the store's disk calls through a fault injector. Depending on the session, the
+// calls then reach a simulated disk, a recorder of synced data, or the operating system.
+func (c *child) setUpDisk() error {
 	switch {
-	case !c.Life.keepsCache():
+	case !c.Session.keepsCache():
 		c.heap = mmaptest.NewHeap()
 		c.heap.LoseNames = true
 		if err := c.Image.load(c.heap); err != nil {
@@ -113,86 +116,88 @@ func (c *child) attach() error {
 	return nil
 }
 
-// setRule sets the rule for calls to the disk. With FaultLie the syncs of mappings that it
-// passes do nothing and report success.
+// setRule installs the fault rule for disk calls. With faultLie on a simulated disk, syncs that the
+// rule allows are skipped but report success.
 func (c *child) setRule(r mmaptest.Rule) {
 	c.faults.SetRule(func(op mmaptest.Op, path string) error {
-		if err := r(op, path); err != nil || c.Fault != FaultLie || c.heap == nil || !isSync(op) {
+		if err := r(op, path); err != nil || c.Fault != faultLie || c.heap == nil || !isSync(op) {
 			return err
 		}
 		return mmaptest.ErrSkip
 	})
 }
 
-// live opens the store, writes until the death is due, and dies. It returns only from a
-// life that ends with Close, or when something is wrong.
-func (c *child) live() {
-	if c.Life.InOpen {
-		c.arm()
+// runSession opens the store, puts messages until the crash is triggered, and waits for the crash.
+// It returns only if the session ends with a clean shutdown or the store fails to open or close.
+func (c *child) runSession() {
+	if c.Session.InOpen {
+		c.triggerCrash()
 	}
 	s, err := engine.Open(c.Image.Store, c.options)
 	if err != nil {
-		c.wrong("open: %v", err)
+		c.violation("cannot open the store: %v", err)
 		return
 	}
-	c.report(event{What: opened, Committed: s.Snapshot().Recovery.EndOffset, NoRoom: c.noRoom.Load()})
-	if c.Life.InOpen && c.Life.Death == DiskFull {
-		c.fillDisk(c.Life.Refused)
+	c.report(event{Kind: opened, Committed: s.Snapshot().Recovery.EndOffset, NoSpace: c.noSpace.Load()})
+	if c.Session.InOpen && c.Session.Ending == endDiskFull {
+		c.fillDisk(c.Session.NoSpaceCalls)
 	}
 	go c.watch(s)
 	c.startWriters(s)
 	select {
-	case <-c.due:
+	case <-c.crashDue:
 	case <-c.ended:
 	}
-	closes := c.Life.Death == Close || c.Life.InClose
+	closes := c.Session.Ending == endClose || c.Session.InClose
 	if closes {
 		c.stopped.Store(true)
 		<-c.ended
 	}
-	if !c.Life.InOpen {
-		c.arm()
+	if !c.Session.InOpen {
+		c.triggerCrash()
 	}
 	if closes {
 		if err := s.Close(); err != nil {
-			c.wrong("close: %v", err)
+			c.violation("cannot close the store: %v", err)
 			return
 		}
-		c.report(event{What: closed})
+		c.report(event{Kind: closed})
 	}
-	if c.Life.Death != Close {
+	if c.Session.Ending != endClose {
 		select {}
 	}
 }
 
-// patience bounds the wait for a disaster that needs calls which do not come.
-const patience = 2 * time.Second
+// faultTimeout is how long a child waits for the disk call at which a fault is planned. If the
+// store makes too few calls, the child crashes after this time anyway.
+const faultTimeout = 2 * time.Second
 
-// arm lets the disaster begin, which ends the process.
-func (c *child) arm() {
+// triggerCrash installs the session's fault and starts a goroutine that ends the process once the
+// fault has occurred.
+func (c *child) triggerCrash() {
 	var happened <-chan struct{}
-	within, next := patience, c.cutPower
-	switch c.Life.Death {
-	case Close:
+	within, next := faultTimeout, c.failPower
+	switch c.Session.Ending {
+	case endClose:
 		return
-	case Kill:
-		within, next = time.Duration(c.Life.DelayUs)*time.Microsecond, c.kill
-	case DiskFull:
-		refused := c.Life.Refused
-		if c.Life.InOpen {
-			refused = math.MaxInt // until it is open
+	case endKill:
+		within, next = time.Duration(c.Session.DelayUs)*time.Microsecond, c.kill
+	case endDiskFull:
+		calls := c.Session.NoSpaceCalls
+		if c.Session.InOpen {
+			calls = math.MaxInt // keep the disk full until Open returns
 		}
-		c.fillDisk(refused)
-		happened, within, next = c.enough, lifeTimeout, c.kill
-	case SyncFail:
-		c.setRule(syncFails(c.Life.Calls))
+		c.fillDisk(calls)
+		happened, within, next = c.moreAcked, sessionTimeout, c.kill
+	case endSyncFail:
+		c.setRule(syncFails(c.Session.Calls))
 		happened = c.ended
-		if c.Life.KeepCache {
+		if c.Session.KeepCache {
 			next = c.kill
 		}
-	case Power:
+	case endPower:
 		var rule mmaptest.Rule
-		rule, happened = powerOff(c.Life.Calls)
+		rule, happened = powerOff(c.Session.Calls)
 		c.setRule(rule)
 	}
 	go func() {
@@ -204,68 +209,69 @@ func (c *child) arm() {
 	}()
 }
 
-// fillDisk leaves no room for the next refused files.
-func (c *child) fillDisk(refused int) {
+// fillDisk makes the given number of upcoming disk calls that need space fail with ENOSPC.
+func (c *child) fillDisk(calls int) {
 	sparse := c.options.Allocate == engine.AllocateSparse && c.options.SyncPath == engine.SyncPwrite
-	c.setRule(diskFull(refused, sparse, &c.noRoom))
+	c.setRule(diskFull(calls, sparse, &c.noSpace))
 }
 
-// kill ends the process and leaves the page cache.
+// kill ends the process with SIGKILL, which preserves the page cache.
 func (c *child) kill() {
-	c.report(event{What: dying})
+	c.report(event{Kind: dying})
 	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 }
 
-// settleTime lets goroutines that were under way when the power went off finish:
-// what they store to memory meanwhile may reach the disk in part. It is also long enough
-// for the last watermarks to be reported.
+// settleTime is the pause between a simulated power failure and the copy of the surviving files.
+// Running goroutines can finish their memory writes, some of which may reach the disk, and the
+// final committed and flushed offsets are reported.
 const settleTime = 20 * time.Millisecond
 
-// cutPower writes what a power cut leaves and ends the process. No call to the disk gets
-// through any more.
-func (c *child) cutPower() {
+// failPower simulates a power failure. It blocks all further disk calls, writes the surviving files
+// to the clone directory, and exits the process.
+func (c *child) failPower() {
 	rule, _ := powerOff(1)
 	c.setRule(rule)
 	c.stopped.Store(true)
 	time.Sleep(settleTime)
 	var rng *rand.Rand
-	if !c.Life.Tidy {
-		rng = rand.New(rand.NewPCG(c.Life.Seed, 1))
+	if !c.Session.SyncedOnly {
+		rng = rand.New(rand.NewPCG(c.Session.Seed, 1))
 	}
 	if err := c.heap.CrashClone(c.Image.Store, c.Clone, rng); err != nil {
-		c.wrong("power cut: %v", err)
+		c.violation("cannot simulate the power failure: %v", err)
 		os.Exit(1)
 	}
-	c.report(event{What: cloned})
+	c.report(event{Kind: cloned})
 	os.Exit(0)
 }
 
-// watchInterval is how often the watermarks are read.
+// watchInterval is how often a child polls the committed and flushed offsets of the commit log.
 const watchInterval = time.Millisecond
 
-// watch reports the watermarks as they move.
+// watch reports each change of the commit log's committed and flushed offsets to the parent.
 func (c *child) watch(s *engine.Store) {
 	var last event
 	for range time.Tick(watchInterval) {
 		log := s.Snapshot().CommitLog
 		if err := log.CheckWatermarks(); err != nil {
-			c.wrong("%v", err)
+			c.violation("%v", err)
 		}
-		if now := (event{What: watermark, Committed: log.CommittedOffset, Flushed: log.FlushedOffset}); now.Committed != last.Committed || now.Flushed != last.Flushed {
+		if now := (event{Kind: watermark, Committed: log.CommittedOffset, Flushed: log.FlushedOffset}); now.Committed != last.Committed || now.Flushed != last.Flushed {
 			c.report(now)
 			last = now
 		}
 	}
 }
 
-// acknowledged counts puts.
-func (c *child) acknowledged(n int) {
+// countAcks adds n acknowledged puts to the session's total and signals when the total reaches a
+// planned threshold.
+func (c *child) countAcks(n int) {
 	after := int(c.acks.Add(int64(n)))
 	reached := func(limit int) bool { return after >= limit && after-n < limit }
-	if reached(c.Life.Acks) {
-		close(c.due)
+	if reached(c.Session.Acks) {
+		close(c.crashDue)
 	}
-	if reached(c.Life.Acks + c.Life.More) {
-		close(c.enough)
+	if reached(c.Session.Acks + c.Session.MoreAcks) {
+		close(c.moreAcked)
 	}
 }

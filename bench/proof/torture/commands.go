@@ -21,7 +21,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// The commands, which take turns.
+// The maintenance commands that a run with Options.Commands kills, one per round in rotation.
 const (
 	repair        = "repair"
 	deleteExpired = "delete-expired"
@@ -30,19 +30,21 @@ const (
 
 var commands = []string{deleteTopic, repair, deleteExpired}
 
-// A commandSpec tells a child which command to run and when to kill itself.
+// A commandSpec tells a child process which maintenance command to run and when to kill itself.
 type commandSpec struct {
 	Name  string `json:"name"`
 	Store string `json:"store"`
-	// Call is the call to the disk at which the process is killed, from 1. With InSwap only the
-	// calls after the commit point of a repair count.
+	// Call selects the disk call at which the process is killed, counting from 1. If InSwap is set,
+	// only calls after the commit point of a repair are counted.
 	Call   int64 `json:"call,omitempty"`
 	InSwap bool  `json:"inSwap,omitempty"`
-	// After is when the process is killed if Call is 0, which also reaches the places between calls.
+	// After, if positive, kills the process after this delay instead. Unlike Call, it can interrupt
+	// the command between two disk calls.
 	After time.Duration `json:"after,omitempty"`
 }
 
-// execute runs the command and returns how many calls to the disk count for Call.
+// execute runs the maintenance command, killing the process at the point that c specifies. If the
+// command completes, execute returns the number of disk calls counted.
 func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	kill := func() {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
@@ -68,16 +70,16 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	case deleteExpired:
 		_, err = store.DeleteExpired(ctx)
 	case deleteTopic:
-		_, err = store.DeleteTopic(ctx, doomedTopic)
+		_, err = store.DeleteTopic(ctx, topicToDelete)
 	}
 	return calls.Load(), err
 }
 
-// runCommands is Run with Options.Commands.
+// runCommands implements Run when Options.Commands is set.
 func runCommands(ctx context.Context, o Options) (*Summary, error) {
 	const name = "commands"
 	if entries, _ := os.ReadDir(o.Dir); len(entries) > 1 || len(entries) == 1 && entries[0].Name() != name {
-		return nil, fmt.Errorf("%w: %s is not empty, and not of an earlier run that killed commands", ErrDirectory, o.Dir)
+		return nil, fmt.Errorf("%w: %s must be empty or hold an earlier run with --commands", ErrDirectory, o.Dir)
 	}
 	from := max(o.From, 1)
 	s := &Summary{Schema: Schema, Dir: o.Dir, Seed: o.Seed, From: from, Next: from, Kills: make(map[string]int), Violations: []Violation{}}
@@ -94,14 +96,14 @@ func runCommands(ctx context.Context, o Options) (*Summary, error) {
 			return s, fmt.Errorf("round %d: %w", round.Number, err)
 		}
 		if s.Rounds++; len(v) > 0 {
-			return s, r.violated(v, round)
+			return s, r.recordViolation(v, round)
 		}
 	}
 	return s, nil
 }
 
-// commandRound writes a store, kills a command on it and checks the result. Then it repeats the
-// command, which must reach the new state.
+// commandRound writes a new store, kills a maintenance command running on it, and checks the store.
+// If the command did not take effect, it is run again and must then succeed.
 func (r *run) commandRound(ctx context.Context, v *violations, round Round) error {
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
 	layout := enginetest.Layout(r.dir.store())
@@ -114,7 +116,8 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 	}
 	r.summary.Acked += int64(len(store.messages))
 
-	// A rehearsal on the copy measures the command, so that the kill can fall anywhere in it.
+	// Run the command on a copy first to measure its duration and count its disk calls, so that the
+	// kill can be placed anywhere within it.
 	mode := round.Number / len(commands) % 3
 	c := commandSpec{Name: round.Command, Store: r.dir.clone(), InSwap: round.Command == repair && mode == 0}
 	began := time.Now()
@@ -123,7 +126,7 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 		return ctx.Err()
 	}
 	if err != nil || calls == 0 {
-		v.add("%s without a kill: %d calls to the disk, error %v", c.Name, calls, err)
+		v.add("uninterrupted trial run of %s failed: %d disk calls, error %v", c.Name, calls, err)
 		return nil
 	}
 	if c.Store = r.dir.store(); mode == 2 {
@@ -131,17 +134,17 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 	} else {
 		c.Call = 1 + rng.Int64N(calls)
 	}
-	before := footprintOf(layout)
+	before := dirStateOf(layout)
 	killed, err := r.runCommandChild(ctx, v, c)
 	if err != nil || len(*v) > 0 {
 		return err
 	}
-	phase := "not killed: finished first"
+	phase := "finished before the kill"
 	if killed {
-		phase = footprintOf(layout).phase(c.Name, before, footprintOf(enginetest.Layout(r.dir.clone())))
+		phase = dirStateOf(layout).phase(c.Name, before, dirStateOf(enginetest.Layout(r.dir.clone())))
 	}
-	r.summary.Kills[c.Name+", "+phase]++
-	if r.Fault == FaultSwap && layout.StagingCommitted() {
+	r.summary.Kills[c.Name+": "+phase]++
+	if r.Fault == faultSwap && layout.StagingCommitted() {
 		if err := os.RemoveAll(string(layout.Staging())); err != nil {
 			return err
 		}
@@ -150,21 +153,22 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 	done, err := store.check(ctx, v, &r.summary.Checks)
 	if err == nil && !done && killed && len(*v) == 0 {
 		if _, err := (commandSpec{Name: c.Name, Store: c.Store}).execute(ctx); err != nil && ctx.Err() == nil {
-			v.add("%s after the kill: %v", c.Name, err)
+			v.add("%s failed when run again after the kill: %v", c.Name, err)
 		}
 		done, err = store.check(ctx, v, &r.summary.Checks)
 	}
 	if err == nil && !done {
-		v.add("%s did not reach the new state (kill: %s)", c.Name, phase)
+		v.add("%s did not produce the expected final state (%s)", c.Name, phase)
 	}
 	return err
 }
 
-// runCommandChild runs a command in a child and reports whether the child was killed.
+// runCommandChild runs a maintenance command in a child process and reports whether the process was
+// killed before it finished.
 func (r *run) runCommandChild(ctx context.Context, v *violations, c commandSpec) (killed bool, err error) {
-	limited, cancel := context.WithTimeout(ctx, lifeTimeout)
+	limited, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
-	input, err := json.Marshal(spec{Command: &c})
+	input, err := json.Marshal(childSpec{Command: &c})
 	if err != nil {
 		return false, err
 	}
@@ -179,20 +183,21 @@ func (r *run) runCommandChild(ctx context.Context, v *violations, c commandSpec)
 	}
 	killed = limited.Err() == nil && cmd.ProcessState.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL
 	if err != nil && !killed {
-		v.add("%s ended with %v: %s", c.Name, errors.Join(err, limited.Err()), output)
+		v.add("the child process running %s failed: %v: %s", c.Name, errors.Join(err, limited.Err()), output)
 	}
 	return killed, nil
 }
 
-// A footprint is what the names in a store directory show of the progress of a command.
-type footprint struct {
+// A dirState summarizes the entries of a store directory, which show how far a maintenance command
+// has progressed.
+type dirState struct {
 	open, staging, committed bool
-	inodes                   []uint64 // of the directories that a repair replaces
-	files                    int      // of the log and the queues
+	inodes                   []uint64 // inodes of the directories that a repair replaces
+	files                    int      // number of commit log and consume queue files
 }
 
-func footprintOf(l enginetest.Layout) footprint {
-	f := footprint{open: exists(l.Abort()), staging: exists(string(l.Staging())), committed: l.StagingCommitted()}
+func dirStateOf(l enginetest.Layout) dirState {
+	f := dirState{open: exists(l.Abort()), staging: exists(string(l.Staging())), committed: l.StagingCommitted()}
 	for _, dir := range []string{l.ConsumeQueueExt(), l.ConsumeQueue(), l.Index()} {
 		if exists(dir) {
 			f.inodes = append(f.inodes, fsutil.Inode(dir))
@@ -205,8 +210,9 @@ func footprintOf(l enginetest.Layout) footprint {
 	return f
 }
 
-// phase names where a command was killed, given the footprints before it and after a complete run.
-func (f footprint) phase(command string, before, complete footprint) string {
+// phase describes the stage at which a maintenance command was killed. It compares the directory
+// with its state before the command and after a complete run.
+func (f dirState) phase(command string, before, complete dirState) string {
 	old := 0
 	for _, inode := range f.inodes {
 		if slices.Contains(before.inodes, inode) {
@@ -215,21 +221,21 @@ func (f footprint) phase(command string, before, complete footprint) string {
 	}
 	switch {
 	case f.committed && old == len(f.inodes):
-		return "committed, nothing swapped yet"
+		return "killed after the commit point, before the directory swap"
 	case f.committed && old > 0:
-		return "committed, partly swapped"
+		return "killed during the directory swap"
 	case f.committed:
-		return "committed, all swapped"
+		return "killed right after the directory swap"
 	case old == 0:
-		return "cleaning up after the swap"
+		return "killed during the final cleanup"
 	case f.staging:
-		return "building"
+		return "killed while rebuilding the queues and index"
 	case command != repair && f.files == complete.files:
-		return "after the last deletion"
+		return "killed after the last file was deleted"
 	case f.files < before.files:
-		return "between deletions"
+		return "killed between file deletions"
 	case f.open:
-		return "opened, nothing deleted yet"
+		return "killed after opening the store, before deleting files"
 	}
-	return "examining"
+	return "killed while inspecting the store"
 }

@@ -2,18 +2,18 @@ package torture
 
 import "testing"
 
-// Nine rounds kill each command in each of the three ways.
-func TestCommands_LeaveTheOldOrTheNewStateWhenKilled(t *testing.T) {
+// Nine rounds cover each of the three maintenance commands with each of the three kill modes.
+func TestCommands_LeaveOldOrNewStateWhenKilled(t *testing.T) {
 	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: 9, Commands: true})
 	mustPass(t, r)
-	if r.Kills["repair, committed, partly swapped"] == 0 {
-		t.Errorf("no kill fell into the swap: %v", r.Kills)
+	if r.Kills["repair: killed during the directory swap"] == 0 {
+		t.Errorf("no repair was killed during its directory swap: %v", r.Kills)
 	}
 }
 
-func TestCommands_ReportASwapThatIsNotAtomic(t *testing.T) {
-	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: 1, Commands: true, Fault: FaultSwap})
+func TestCommands_DetectNonAtomicSwap(t *testing.T) {
+	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: 1, Commands: true, Fault: faultSwap})
 	if len(r.Violations) == 0 {
-		t.Errorf("no violation:\n%s", text(t, r))
+		t.Errorf("the injected fault was not reported:\n%s", text(t, r))
 	}
 }

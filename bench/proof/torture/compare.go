@@ -8,15 +8,16 @@ import (
 	"commitlab/engine"
 )
 
-// violations are what is wrong, one text each.
+// violations collects one description for each failed check.
 type violations []string
 
 func (v *violations) add(format string, args ...any) { *v = append(*v, fmt.Sprintf(format, args...)) }
 
-// maxListed keeps one fault from filling pages.
+// maxListed limits the number of violations reported for a round, because one defect can cause
+// thousands.
 const maxListed = 20
 
-// listed returns the first violations and the number of the others.
+// listed returns the first maxListed violations, followed by a count of the rest.
 func (v violations) listed() []string {
 	if more := len(v) - maxListed; more > 0 {
 		return append(slices.Clone(v[:maxListed]), fmt.Sprintf("and %d more", more))
@@ -24,99 +25,103 @@ func (v violations) listed() []string {
 	return v
 }
 
-// A loss is what a life cost: acknowledged messages that are gone, as they may be.
+// A loss measures the acknowledged messages that did not survive the end of a session. Losing
+// messages that were not yet synced is allowed.
 type loss struct {
 	messages int
-	bytes    int64 // of the log, from the first lost message to the end of the last
-	allowed  int64 // bytes that it could have cost
+	bytes    int64 // commit log bytes from the first lost message to the end of the last
+	allowed  int64 // commit log bytes that the session was allowed to lose
 }
 
-// compare compares the records that follow those of the ledger, in the order of the log,
-// with what the lives of a round, if any, have put. It returns what each life cost.
-func compare(v *violations, l *ledger, records []stored, lives []*history) (losses []loss) {
-	forms := make(map[form]stored)
+// compare checks the records appended since the last check, given in log order, against the puts
+// that the round's sessions reported. It adds any violations to v and returns the loss of each
+// session.
+func compare(v *violations, l *ledger, records []storedRecord, sessions []*history) (losses []loss) {
+	byID := make(map[recordID]storedRecord)
 	next := make(map[engine.QueueName]int64)
 	for _, r := range records {
-		f := form{r.ID, r.Kind}
-		if i, ok := l.forms[f]; ok {
-			v.add("%v is at offset %d, and again at %d", r.ID, l.Records[i].Offset, r.Offset)
-		} else if first, ok := forms[f]; ok {
-			v.add("%v is at offset %d, and again at %d", r.ID, first.Offset, r.Offset)
+		f := recordID{r.ID, r.Kind}
+		if i, ok := l.byID[f]; ok {
+			v.add("%v is stored twice, at log offsets %d and %d", r.ID, l.Records[i].Offset, r.Offset)
+		} else if first, ok := byID[f]; ok {
+			v.add("%v is stored twice, at log offsets %d and %d", r.ID, first.Offset, r.Offset)
 		}
-		forms[f] = r
+		byID[f] = r
 
-		if round, number := lifeOf(r.ID.Worker); number >= len(lives) || round != lives[number].Round {
-			v.add("%v of round %d is at offset %d, where it was not before", r.ID, round, r.Offset)
-		} else if last, ok := lives[number].puts[r.ID]; !ok {
-			v.add("%v is at offset %d, but was not sent", r.ID, r.Offset)
+		if round, number := sessionOf(r.ID.Worker); number >= len(sessions) || round != sessions[number].Round {
+			v.add("%v from round %d appeared at log offset %d in a different round", r.ID, round, r.Offset)
+		} else if last, ok := sessions[number].puts[r.ID]; !ok {
+			v.add("%v is stored at log offset %d, but was never put", r.ID, r.Offset)
 		} else if last == rejected || last == tooLarge {
-			v.add("%v is at offset %d, but its put returned that nothing was stored", r.ID, r.Offset)
+			v.add("%v is stored at log offset %d, but its put was rejected", r.ID, r.Offset)
 		}
 		if r.Kind == delivered {
-			if source, ok := forms[form{r.ID, waiting}]; !ok || source.Offset != r.Source {
-				v.add("%v at offset %d was delivered from offset %d, where it does not wait", r.ID, r.Offset, r.Source)
-			} else if early := dueMs(source, lives) - r.StoreMs; early > clockLagMs {
-				v.add("%v at offset %d was delivered %d ms early", r.ID, r.Offset, early)
+			if source, ok := byID[recordID{r.ID, waiting}]; !ok || source.Offset != r.Source {
+				v.add("%v at log offset %d was delivered from log offset %d, which does not hold that delayed message", r.ID, r.Offset, r.Source)
+			} else if early := dueMs(source, sessions) - r.StoreMs; early > clockLagMs {
+				v.add("%v at log offset %d was delivered %d ms early", r.ID, r.Offset, early)
 			}
 		}
 		if _, ok := next[r.Queue]; !ok {
 			next[r.Queue] = int64(len(l.queues[r.Queue]))
 		}
 		if want := next[r.Queue]; r.QueueOffset != want {
-			v.add("%v at offset %d has offset %d in queue %v, want %d", r.ID, r.Offset, r.QueueOffset, r.Queue, want)
+			v.add("%v at log offset %d has queue offset %d in queue %v, want %d", r.ID, r.Offset, r.QueueOffset, r.Queue, want)
 		}
 		next[r.Queue] = r.QueueOffset + 1
 	}
-	for i, h := range lives {
-		losses = append(losses, compareAcks(v, h, h.requiredAfter(lives[i+1:]), forms))
+	for i, h := range sessions {
+		losses = append(losses, compareAcks(v, h, h.requiredAfter(sessions[i+1:]), byID))
 	}
 	return losses
 }
 
-// clockLagMs is by how much the clock of store times may lag. Delays differ by seconds.
+// clockLagMs is the tolerance for early delivery of a delayed message, because the clock for store
+// timestamps may lag. It is well below the one-second steps between delay levels.
 const clockLagMs = 500
 
-// dueMs is the time before which a delayed message must not be delivered. It is that of the
-// table of delays under which the message got into its queue: of its own life for sure if
-// that was closed in order, and no queue was built again since.
-func dueMs(waits stored, lives []*history) int64 {
-	_, number := lifeOf(waits.ID.Worker)
-	if number >= len(lives) || !lives[number].closed || slices.ContainsFunc(lives[number+1:], func(h *history) bool { return h.Life.Removal != "" }) {
+// dueMs returns the earliest time, in Unix milliseconds, at which a delayed message may be
+// delivered. That time depends on the delay levels in effect when its queue entry was written.
+// Those levels are known only if the message's session shut down cleanly and no files were rebuilt
+// afterwards. Otherwise dueMs returns 0.
+func dueMs(waits storedRecord, sessions []*history) int64 {
+	_, number := sessionOf(waits.ID.Worker)
+	if number >= len(sessions) || !sessions[number].closed || slices.ContainsFunc(sessions[number+1:], func(h *history) bool { return h.Session.FileLoss != "" }) {
 		return 0
 	}
-	return waits.StoreMs + lives[number].Life.Limits.delayMs(int(waits.Queue.ID)+1)
+	return waits.StoreMs + sessions[number].Session.Overrides.delayMs(int(waits.Queue.ID)+1)
 }
 
-// compareAcks demands that the acknowledged messages of a life are where they were
-// acknowledged, up to some offset that does not lie before the one required.
-func compareAcks(v *violations, h *history, required int64, forms map[form]stored) (cost loss) {
+// compareAcks checks that the acknowledged messages of a session are stored at their acknowledged
+// positions. Messages may be missing only at the end, and only past the log offset required.
+func compareAcks(v *violations, h *history, required int64, byID map[recordID]storedRecord) (lost loss) {
 	end := h.ackedEnd()
-	cost.allowed = max(0, end-required)
+	lost.allowed = max(0, end-required)
 	slices.SortFunc(h.acks, func(a, b put) int { return cmp.Compare(a.Offset, b.Offset) })
-	var gone *put // the first
+	var firstLost *put
 	for i := range h.acks {
 		a := &h.acks[i]
-		r, ok := forms[form{a.ID, plain}]
+		r, ok := byID[recordID{a.ID, plain}]
 		if !ok {
-			r, ok = forms[form{a.ID, waiting}]
+			r, ok = byID[recordID{a.ID, waiting}]
 		}
 		switch {
 		case ok && r.Offset != a.Offset:
-			v.add("%v was acknowledged at offset %d and is at %d", a.ID, a.Offset, r.Offset)
+			v.add("%v was acknowledged at log offset %d, but is stored at %d", a.ID, a.Offset, r.Offset)
 		case ok && (r.Size != a.Size || r.QueueOffset != a.QueueOffset):
-			v.add("%v at offset %d has %d bytes and queue offset %d; acknowledged were %d and %d", a.ID, a.Offset, r.Size, r.QueueOffset, a.Size, a.QueueOffset)
-		case ok && gone != nil:
-			v.add("%v at offset %d is there, but %v before it at %d is not", a.ID, a.Offset, gone.ID, gone.Offset)
+			v.add("%v at log offset %d has size %d and queue offset %d, but was acknowledged with %d and %d", a.ID, a.Offset, r.Size, r.QueueOffset, a.Size, a.QueueOffset)
+		case ok && firstLost != nil:
+			v.add("%v at log offset %d survived, but the earlier %v at log offset %d is missing", a.ID, a.Offset, firstLost.ID, firstLost.Offset)
 		case !ok:
-			if gone == nil {
-				gone = a
-				cost.bytes = end - a.Offset
+			if firstLost == nil {
+				firstLost = a
+				lost.bytes = end - a.Offset
 			}
-			cost.messages++
+			lost.messages++
 			if a.end() <= required {
-				v.add("%v is lost: acknowledged at offset %d with %d bytes, and all up to %d had to survive", a.ID, a.Offset, a.Size, required)
+				v.add("%v is lost: acknowledged at log offset %d with %d bytes, and everything up to offset %d had to survive", a.ID, a.Offset, a.Size, required)
 			}
 		}
 	}
-	return cost
+	return lost
 }

@@ -12,23 +12,26 @@ import (
 	"commitlab/engine/message"
 )
 
-// An ID names a message: every byte of it follows from the seed and these two.
-type ID struct {
+// A messageID identifies a generated message. Together with the seed of the run, it determines
+// every byte of the message.
+type messageID struct {
 	Worker   uint32
 	Sequence uint64
 }
 
-func (id ID) String() string { return fmt.Sprintf("message %d of worker %d", id.Sequence, id.Worker) }
+func (id messageID) String() string {
+	return fmt.Sprintf("message %d of worker %d", id.Sequence, id.Worker)
+}
 
-// Every message has a unique key, one or two keys that others share, and a tag.
+// Every generated message has a unique key, a tag, and one or two keys shared with other messages.
 const (
 	topics, queues, tags = 4, 3, 5
 	sharedKeys           = 3000
-	firstLongTopic       = "topic-2" // from here on names need the longer record format, which only those of retries may
+	firstLongTopic       = "topic-2" // firstLongTopic and the topics after it are given long names, which need the version 2 record format. Only retry topics may have such names.
 	longTopicBytes       = 150
 )
 
-// content generates the messages of a run. Immutable, safe for concurrent use.
+// content generates the messages of a run. It is immutable and safe for concurrent use.
 type content struct {
 	seed uint64
 	work *workload.Workload
@@ -45,19 +48,19 @@ func newContent(seed uint64) (*content, error) {
 	return &content{seed: seed, work: work}, err
 }
 
-// traits are what is special about a message.
+// traits are the optional features of a generated message.
 type traits struct {
-	delay  int  // level, 0: none
-	noWait bool // its put does not wait for the disk
-	long   bool // its properties fill sectors of their own
+	delay  int  // delay level, or 0 if not delayed
+	noWait bool // the put does not wait for a sync
+	long   bool // the properties span whole disk sectors
 }
 
-func (c *content) traits(id ID) (t traits) {
+func (c *content) traits(id messageID) (t traits) {
 	h := rand.NewPCG(c.seed^uint64(id.Worker)<<32, id.Sequence).Uint64()
-	round, _ := lifeOf(id.Worker)
+	round, _ := sessionOf(id.Worker)
 	if h%32 == 0 {
 		t.delay = 1
-		if delaysTakeTime(c.seed, round) {
+		if hasRealDelays(c.seed, round) {
 			t.delay = 1 + int(h>>8%2)
 		}
 	}
@@ -66,12 +69,12 @@ func (c *content) traits(id ID) (t traits) {
 	return t
 }
 
-// longProperty is longer than two sectors: a power cut may take one out of its middle,
-// where no checksum of the body covers it.
+// longProperty is a message property longer than two disk sectors. A power failure can lose a
+// sector in its middle, which the body checksum does not cover.
 var longProperty = "padding\x01" + strings.Repeat("p", 1200) + "\x02"
 
-// message generates a message. Its bytes belong to the caller.
-func (c *content) message(id ID) *message.Message {
+// message generates the message with the given ID. The caller owns the result.
+func (c *content) message(id messageID) *message.Message {
 	m := c.work.Generator(int(id.Worker)).At(id.Sequence)
 	if m.Topic >= firstLongTopic {
 		m.Topic = (message.RetryTopicPrefix + m.Topic + strings.Repeat("v", longTopicBytes))[:longTopicBytes]
@@ -89,40 +92,41 @@ func (c *content) message(id ID) *message.Message {
 	return m
 }
 
-// kind is what a record is to its message.
+// A kind distinguishes the record of an ordinary message from the two records of a delayed message.
 type kind byte
 
 const (
-	plain     kind = 'p' // the message as it was put
-	waiting   kind = 'w' // a delayed message in the schedule topic
-	delivered kind = 'd' // a delayed message as put again
+	plain     kind = 'p' // a message without a delay
+	waiting   kind = 'w' // a delayed message waiting in the schedule topic
+	delivered kind = 'd' // a delayed message after delivery to its real topic
 )
 
-// A stored is one record of the store.
-type stored struct {
-	ID          ID
+// A storedRecord describes one record found in the commit log.
+type storedRecord struct {
+	ID          messageID
 	Kind        kind
 	Queue       engine.QueueName
 	Offset      int64
 	Size        int64
 	QueueOffset int64
 	StoreMs     int64
-	Source      int64 // delivered: offset of the record in the schedule topic
+	Source      int64 // if delivered, the log offset of the record in the schedule topic
 }
 
-func (r stored) end() int64 { return r.Offset + r.Size }
+func (r storedRecord) end() int64 { return r.Offset + r.Size }
 
-// identify describes a record. The error names what is in it that was not put.
-func (c *content) identify(rec *message.Record) (stored, error) {
-	r := stored{
+// identify finds the generated message that a commit log record holds. It returns an error if the
+// record's queue, body or properties differ from that message.
+func (c *content) identify(rec *message.Record) (storedRecord, error) {
+	r := storedRecord{
 		Kind: plain, Queue: engine.QueueName{Topic: string(rec.Topic), ID: rec.QueueID}, Offset: rec.PhysicalOffset, Size: int64(rec.Size),
 		QueueOffset: rec.QueueOffset, StoreMs: rec.StoreTimestamp, Source: rec.PreparedOffset,
 	}
 	worker, sequence, ok := c.work.Identify(rec.Body)
 	if !ok {
-		return r, fmt.Errorf("no message has this body of %d bytes", len(rec.Body))
+		return r, fmt.Errorf("the record's body (%d bytes) matches no generated message", len(rec.Body))
 	}
-	r.ID = ID{uint32(worker), sequence}
+	r.ID = messageID{uint32(worker), sequence}
 	m := c.message(r.ID)
 	queue := engine.QueueName{Topic: m.Topic, ID: m.QueueID}
 	if t := c.traits(r.ID); t.delay > 0 {
@@ -134,16 +138,16 @@ func (c *content) identify(rec *message.Record) (stored, error) {
 	added, ok := bytes.CutPrefix(rec.Properties, m.Properties)
 	switch {
 	case r.Queue != queue:
-		return r, fmt.Errorf("%v is in queue %v, was put into %v", r.ID, r.Queue, queue)
+		return r, fmt.Errorf("%v is in queue %v, but was put to queue %v", r.ID, r.Queue, queue)
 	case !bytes.Equal(rec.Body, m.Body):
-		return r, fmt.Errorf("%v has another body than was put", r.ID)
+		return r, fmt.Errorf("%v has a different body from the one that was put", r.ID)
 	case !ok:
-		return r, fmt.Errorf("%v has properties %q, was put with %q", r.ID, rec.Properties, m.Properties)
+		return r, fmt.Errorf("%v has properties %q, but was put with %q", r.ID, rec.Properties, m.Properties)
 	}
 	for name := range message.Properties(added).All() {
 		n := string(name)
 		if n != message.PropertyRecordCRC && (r.Kind == plain || n != message.PropertyRealTopic && n != message.PropertyRealQueue) {
-			return r, fmt.Errorf("%v has a property %s that it was not put with", r.ID, n)
+			return r, fmt.Errorf("%v has the unexpected property %s", r.ID, n)
 		}
 	}
 	return r, nil

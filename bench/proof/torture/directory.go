@@ -9,33 +9,34 @@ import (
 	"strconv"
 )
 
-// A directory holds the files of a run; see the package comment.
+// A directory is the working directory of a torture run. The package comment lists its contents.
 type directory string
 
 func (d directory) store() string { return filepath.Join(string(d), "store") }
 func (d directory) clone() string { return filepath.Join(string(d), "clone") }
 
-// image is that of the store in the round under way.
+// image returns the durable image of the store for the current round.
 func (d directory) image() image {
 	return image{Store: d.store(), Dir: filepath.Join(string(d), "image")}
 }
 
-// before has store and ledger as they were before a round.
+// before returns the path of the snapshot of the store and ledger taken before the given round.
 func (d directory) before(round int) string {
 	return filepath.Join(string(d), "before-"+strconv.Itoa(round))
 }
 
-// violation is the store as it was when a check failed.
+// violation returns the path where the store is kept if the given round fails its check.
 func (d directory) violation(round int) string {
 	return filepath.Join(string(d), "violation-"+strconv.Itoa(round))
 }
 
-// ErrDirectory: a run cannot start in a directory as asked.
+// ErrDirectory is returned by Run if the working directory cannot be created, holds unrelated
+// files, or holds a run that does not match the requested seed or round.
 var ErrDirectory = errors.New("cannot start in this directory")
 
-// start prepares the directory for a round, 0 for the next one, and returns its number and
-// the ledger before it: the next round, the last one again, or any in an empty directory. In
-// case of ErrDirectory nothing was changed.
+// start prepares the directory for the given round and returns the round number and the ledger to
+// start from. Round 0 means the next round. An existing run can continue or repeat its last round,
+// and an empty directory can start at any round. If the error is ErrDirectory, nothing was changed.
 func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 	if err := os.MkdirAll(string(d), 0o755); err != nil {
 		return 0, nil, fmt.Errorf("%w: %w", ErrDirectory, err)
@@ -46,7 +47,7 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 	}
 	if len(entries) == 0 {
 		round, l := max(round, 1), newLedger(seed)
-		return round, l, errors.Join(os.Mkdir(d.store(), 0o755), d.keep(round, l))
+		return round, l, errors.Join(os.Mkdir(d.store(), 0o755), d.saveSnapshot(round, l))
 	}
 	last := 0
 	for _, e := range entries {
@@ -59,7 +60,7 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 		round = last
 	}
 	if last == 0 || !exists(d.before(round)) {
-		return 0, nil, fmt.Errorf("%w: start round %d in %s: it is not empty and has no before-%d of an earlier run", ErrDirectory, round, d, round)
+		return 0, nil, fmt.Errorf("%w: round %d needs %s to be empty or to hold the snapshot before-%d from an earlier run", ErrDirectory, round, d, round)
 	}
 	l, err := readLedger(filepath.Join(d.before(round), "ledger"))
 	switch {
@@ -71,9 +72,9 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 	return round, l, errors.Join(os.RemoveAll(d.before(round+1)), copyTree(filepath.Join(d.before(round), "store"), d.store()))
 }
 
-// keep copies the store before a round, with the ledger, so that it can be repeated. Of
-// other rounds only the one before is kept.
-func (d directory) keep(round int, l *ledger) error {
+// saveSnapshot copies the store and the ledger before a round, so that the round can be repeated.
+// Only this snapshot and the previous one are kept.
+func (d directory) saveSnapshot(round int, l *ledger) error {
 	partial := string(d.before(round)) + ".partial"
 	err := errors.Join(os.RemoveAll(partial), os.RemoveAll(d.before(round)), os.RemoveAll(d.before(round-2)), os.Mkdir(partial, 0o755))
 	if err != nil {
@@ -85,13 +86,14 @@ func (d directory) keep(round int, l *ledger) error {
 	return os.Rename(partial, d.before(round))
 }
 
-// swap replaces the store by what a power cut left. All of that is durable.
-func (d directory) swap() error {
+// replaceWithClone replaces the store with the files that survived a power failure. It deletes the
+// image, because all of those files are durable.
+func (d directory) replaceWithClone() error {
 	return errors.Join(os.RemoveAll(d.store()), os.RemoveAll(d.image().Dir), os.Rename(d.clone(), d.store()))
 }
 
-// setAside keeps the store in which a check failed.
-func (d directory) setAside(round int) error {
+// keepFailedStore moves a store that failed its check to the directory violation-ROUND.
+func (d directory) keepFailedStore(round int) error {
 	err := errors.Join(os.RemoveAll(d.violation(round)), os.Rename(d.store(), d.violation(round)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("torture: %w", err)
@@ -99,7 +101,7 @@ func (d directory) setAside(round int) error {
 	return nil
 }
 
-// copyTree replaces to by a copy of from.
+// copyTree replaces the directory named to with a recursive copy of the directory named from.
 func copyTree(from, to string) error {
 	if err := errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(from))); err != nil {
 		return fmt.Errorf("torture: copy %s to %s: %w", from, to, err)

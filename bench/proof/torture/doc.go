@@ -1,86 +1,81 @@
-// Package torture kills stores and checks what they left. It answers one question: is
-// anything that a store acknowledged ever lost, stored twice, found in the wrong place, or
-// joined by something that was not put?
+// Package torture crashes a store repeatedly and checks its contents after each recovery. It
+// detects acknowledged messages that are lost, duplicated, moved or changed, and stored messages
+// that were never put.
 //
-//	     round R of seed S                             a process of its own
-//	┌──────────────────────────────────┐   spec   ┌──────────────────────────────┐
-//	│ option set, one to three lives,  │ ───────► │ open, put known messages,    │
-//	│ how each of them ends            │ ◄─────── │ report what was put and acked│
-//	└──────────────────────────────────┘  events  └──────────────┬───────────────┘
-//	     ▲                                                       ▼ dies
-//	     │ next round, same directory                     what it left on disk
-//	     │                                                       │
-//	┌────┴─────────────────────────────┐          ┌──────────────▼───────────────┐
-//	│ ledger: what the store holds     │ ◄─────── │ open again, walk, compare,   │
-//	│ from now on, for ever            │          │ read by queue and key, audit │
-//	└──────────────────────────────────┘          └──────────────────────────────┘
+// A run consists of rounds, all on the same store directory. A round picks one set of engine
+// options and runs one to three sessions. A session is a child process that opens the store, puts
+// generated messages, reports each put to the parent, and then crashes or shuts down. After the
+// last session of a round, the parent opens the store, reads the new records by offset, queue, tag
+// and key, compares them with the reports, and audits the files. Records that pass are added to the
+// ledger, the list of records that the store must hold in all later rounds.
 //
-// # Deaths
+// # How a session ends
 //
-//	kill    SIGKILL: the page cache stays, memory of the process goes
-//	power   the machine goes off at some call to the disk: of what was not synced
-//	        any sectors, file lengths and names may be there, or none (package mmaptest)
-//	full    the disk has no room for some files, then has it again; then kill
-//	sync    a sync fails; nothing more may be accepted; then kill or power
-//	close   no death: the store is closed in order
+//	kill    The process receives SIGKILL. Its memory is lost, but the page cache survives.
+//	power   Power fails at a random disk call (simulated by package mmaptest). Any sector, file
+//	        length or directory entry that was not synced may or may not survive.
+//	full    The disk is full for a while and then has space again. Then the process is killed.
+//	sync    A sync fails, after which the store must reject all puts. Then the process is killed
+//	        or power fails.
+//	close   The store shuts down cleanly.
 //
-// Kill and power also strike while the store opens or closes. A round of several
-// lives checks only after the last, so that recovery is interrupted as well.
+// Kills and power failures can also occur while the store opens or closes. A round with several
+// sessions is checked only after the last one, so recovery itself is interrupted too.
 //
-// What a killed process left in the page cache is not on the disk: if the power goes
-// off in the next life, only what one of the two has synced is sure to survive. So
-// what a process syncs is recorded while it lives (image.go).
+// Data that a killed process left in the page cache is not yet on disk. If power fails in the next
+// session, only data that either process synced is certain to survive. The earlier session
+// therefore records its syncs in an image of the durable data.
 //
 // # Disturbances
 //
-// Between and within rounds, each time before a process opens the store:
+// Before a process opens the store, the run may also:
 //
-//	limits   maxBodyBytes, appendCRC and delayLevels change; what is put beyond the limit must be
-//	         refused, what was accepted and still waits must be delivered, and not early
-//	full     the disk is full from the start on, when queues or index have to be built again
-//	removal  an index or queue file, all of the index, or a queue is removed, or a file is cut
+//   - change maxBodyBytes, appendCRC and delayLevels. The store must reject puts over the new size
+//     limit, and must still deliver the delayed messages it accepted earlier, but not early.
+//   - fill the disk, so that there is no space to rebuild consume queues or the index.
+//   - delete or truncate an index or consume queue file, or delete a whole queue or the index.
 //
-// Delayed messages are due all the time, also when a process dies. The summary has how often
-// each of these has taken effect (disturb.go).
+// Delayed messages become due throughout a run, including at the moment of a crash. The summary
+// reports how often each disturbance took effect.
 //
-// # What must be there
+// # Which messages must survive
 //
-//	            page cache stays                      power goes off
-//	flush sync  every put that waited                 every put that waited
-//	async       all; with transient buffers what      what was flushed when the
-//	            was committed to the page cache       power went off
+//	flush   if the page cache survives           if power fails
+//	sync    every put that waited for its sync   every put that waited for its sync
+//	async   every put; with transient buffers,   every put that had been flushed
+//	        those committed to the page cache
 //
-// All acknowledged messages of a life up to some log offset are there, none behind
-// it; the offset must not lie before what the table demands. What lies behind is
-// the window that this death could cost: the summary has its greatest size.
-// What a later life of the round has recovered must survive that one's death as well.
-// A put that failed without having stored anything must not be found, nor may a
-// message that was lost once come back.
+// The acknowledged messages of a session must survive up to some log offset, without gaps, and that
+// offset must cover at least the messages in the table. The later messages may be lost, and the
+// summary reports how many were. Messages that a later session of the round recovered must also
+// survive that session's crash. A put that failed without storing anything must not appear in the
+// store, and a lost message must not reappear.
 //
-// With a limit on the size of the log its oldest files are deleted while children
-// live, recycled ones among them; then nothing but these may be gone.
+// If the size of the commit log is limited, the store deletes or recycles its oldest files during
+// the sessions. Only the messages in those files may disappear.
 //
-// # Commands
+// # Maintenance commands
 //
-// With Options.Commands a round writes a new store (fixture.go) and kills repair, delete-expired or
-// delete-topic on it (commands.go): at a random call to the disk, after a random time, or within
-// the swap of a repair. The next Open must find the old state or the new one, with every message
-// that is not expired or deleted, and repeating the command must reach the new state. These rounds
-// are independent of each other and use DIR/commands.
+// With Options.Commands, each round writes a new store and kills the repair, delete-expired or
+// delete-topic command while it runs on that store. The kill occurs at a random disk call, after a
+// random delay, or while a repair swaps in its rebuilt directories. The next Open must find either
+// the old or the new state, with every message that was not expired or deleted, and running the
+// command again must produce the new state. These rounds are independent of each other and use
+// DIR/commands.
 //
-// # Repeating
+// # Repeating a round
 //
-// A round is a pure function of seed and number; when exactly a process dies in it
-// depends on the machine as well. The directory keeps the store as it was before
-// the last round, so that a round with a violation can be run again:
+// The plan of a round depends only on the seed and the round number, although the exact moment of a
+// crash also depends on the machine. The working directory keeps a snapshot from before the last
+// round, so that a round with a violation can be repeated:
 //
-//	DIR/store        the store
-//	DIR/before-R     store and ledger as they were before the last round, and the next one
-//	DIR/violation-R  the store in which something was wrong
-//	DIR/image, clone of the round under way: what is durable of the store of a killed
-//	                 process, and what a power cut leaves
+//	DIR/store         the store
+//	DIR/before-R      the store and the ledger before round R, for the last and the next round
+//	DIR/violation-R   the store in which round R found a violation
+//	DIR/image         the durable data of a killed session in the current round
+//	DIR/clone         the files that survived a power failure in the current round
 //
 // # Concurrency
 //
-// Run works in one goroutine; beside it there is at most one child process.
+// Run executes its rounds sequentially, with at most one child process at a time.
 package torture

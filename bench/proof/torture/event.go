@@ -7,37 +7,38 @@ import (
 	"sync"
 )
 
-// A what names an event. That of a put is also the last known state of its message.
-type what string
+// An eventKind is the type of an event that a child process reports. The latest event for a message
+// also serves as the state of its put.
+type eventKind string
 
-// What a child reports.
 const (
-	sending   what = "sending"   // about to be put; if the child dies it may be there or not
-	acked     what = "acked"     // the put was acknowledged
-	maybe     what = "maybe"     // the put failed, but may have stored the message
-	rejected  what = "rejected"  // the put failed without storing anything
-	tooLarge  what = "tooLarge"  // rejected, since a body is beyond the limit
-	opened    what = "opened"    // recovered, with the log up to Committed
-	watermark what = "watermark" // Committed or Flushed has moved
-	closed    what = "closed"    // the store was closed without error
-	cloned    what = "cloned"    // the power is off, the clone is written
-	dying     what = "dying"     // about to kill itself
-	wrong     what = "wrong"     // Text: something happened that must not happen
+	sending   eventKind = "sending"   // the put is about to start; after a crash it may or may not be stored
+	acked     eventKind = "acked"     // the put was acknowledged
+	uncertain eventKind = "uncertain" // the put failed, but the message may have been stored
+	rejected  eventKind = "rejected"  // the put failed without storing anything
+	tooLarge  eventKind = "tooLarge"  // the put was rejected because a body exceeds maxBodyBytes
+	opened    eventKind = "opened"    // recovery finished, and the commit log ends at Committed
+	watermark eventKind = "watermark" // the committed or flushed log offset advanced
+	closed    eventKind = "closed"    // the store was closed without error
+	cloned    eventKind = "cloned"    // power failed, and the surviving files are in the clone directory
+	dying     eventKind = "dying"     // the process is about to kill itself
+	violation eventKind = "violation" // the child detected a violation, described in Text
 )
 
 // An event is one line of JSON on a child's standard output.
 type event struct {
-	What      what   `json:"what"`
-	Puts      []put  `json:"puts,omitempty"`
-	Committed int64  `json:"committed,omitempty"`
-	Flushed   int64  `json:"flushed,omitempty"`
-	NoRoom    int64  `json:"noRoom,omitempty"` // opened: calls that a full disk refused by then
-	Text      string `json:"text,omitempty"`
+	Kind      eventKind `json:"kind"`
+	Puts      []put     `json:"puts,omitempty"`
+	Committed int64     `json:"committed,omitempty"`
+	Flushed   int64     `json:"flushed,omitempty"`
+	NoSpace   int64     `json:"noSpace,omitempty"` // disk calls that failed with ENOSPC during Open
+	Text      string    `json:"text,omitempty"`
 }
 
-// A put is a message that was put; without its place unless it was acknowledged.
+// A put identifies a message in an event. Its offsets and size are set only if the put was
+// acknowledged.
 type put struct {
-	ID          ID
+	ID          messageID
 	Offset      int64 `json:",omitempty"`
 	QueueOffset int64 `json:",omitempty"`
 	Size        int64 `json:",omitempty"`
@@ -45,8 +46,8 @@ type put struct {
 
 func (p put) end() int64 { return p.Offset + p.Size }
 
-// A reporter writes events, each with one write to a pipe: a child that dies leaves all of
-// it or nothing. Safe for concurrent use.
+// A reporter sends events to the parent process. Each event is a single write to a pipe, so a crash
+// does not leave a partial event. It is safe for concurrent use.
 type reporter struct {
 	mu  sync.Mutex
 	out *json.Encoder // guarded by mu
@@ -54,14 +55,14 @@ type reporter struct {
 
 func newReporter(w io.Writer) *reporter { return &reporter{out: json.NewEncoder(w)} }
 
-// report writes an event. An error means that nobody reads any more; then the child is about
-// to be ended through its standard input.
+// report sends one event. It ignores write errors, which mean that the parent has stopped reading.
+// The child then exits when its standard input closes.
 func (r *reporter) report(e event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	_ = r.out.Encode(e)
 }
 
-func (r *reporter) wrong(format string, args ...any) {
-	r.report(event{What: wrong, Text: fmt.Sprintf(format, args...)})
+func (r *reporter) violation(format string, args ...any) {
+	r.report(event{Kind: violation, Text: fmt.Sprintf(format, args...)})
 }

@@ -20,18 +20,19 @@ import (
 )
 
 const (
-	doomedTopic      = "doomed" // the topic that delete-topic deletes
+	topicToDelete    = "doomed"
 	fixtureFileBytes = 16 << 10
 	fixtureRetention = time.Hour
-	storeTimeAt      = 56 // position of the store time in a record with IPv4 hosts
+	storeTimeAt      = 56 // byte position of the store timestamp in a record with IPv4 hosts
 )
 
-// A fixture is a store on which a command is killed, and what was acknowledged in it. The first
-// half of its messages has expired; one topic has no others.
+// A fixture is a store on which a maintenance command is killed, together with the list of its
+// acknowledged messages. The older half of the messages has expired, including all messages of one
+// topic.
 type fixture struct {
 	dir, command string
 	messages     []fixtureMessage
-	keepFrom     int64           // log offset of the first file that has not expired
+	keepFrom     int64           // log offset of the first unexpired commit log file
 	delivery     map[int64]int64 // delivery times of the delayed messages, by log offset
 }
 
@@ -42,7 +43,8 @@ type fixtureMessage struct {
 	key  string
 }
 
-// operatorOptions are all that a command knows of a fixture: neither its sizes nor its delays.
+// operatorOptions returns the options with which maintenance commands open a fixture. They
+// deliberately omit the fixture's file sizes and delay levels, which an operator may not know.
 func operatorOptions() engine.Options {
 	o := enginetest.Manual(engine.Options{Logger: slog.New(slog.DiscardHandler)})
 	o.FileReserved, o.DisablePreallocate = fixtureRetention, true
@@ -50,17 +52,18 @@ func operatorOptions() engine.Options {
 	return o
 }
 
-// writeFixture replaces dir by a random store. For a repair it corrupts a queue and the index.
+// writeFixture replaces dir with a new store of random messages. If the command is repair, it also
+// corrupts one queue entry and one index item.
 func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	f := &fixture{dir: dir, command: command}
 	o := operatorOptions()
 	o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.ConsumeQueueExtFileBytes, o.IndexSlots, o.IndexItems = fixtureFileBytes, 400, 1000, 50, 150
 	o.DelayLevels, o.AppendCRC, o.DisableDispatch = "1h 2h", false, true
 	o.ConsumeQueueExt = rng.IntN(2) == 1
-	if err := errors.Join(os.RemoveAll(dir), f.put(o, rng, "old", "kept", doomedTopic)); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), f.put(o, rng, "old", "kept", topicToDelete)); err != nil {
 		return nil, err
 	}
-	for _, m := range f.messages { // before they are dispatched, so that queues and index agree
+	for _, m := range f.messages { // Backdate the messages before they are dispatched, so that the queues and the index get the same store times.
 		expired := binary.BigEndian.AppendUint64(nil, uint64(time.Now().Add(-2*fixtureRetention).UnixMilli()))
 		f.keepFrom = m.PhysicalOffset - m.PhysicalOffset%fixtureFileBytes
 		if err := overwrite(filepath.Join(dir, "commitlog", fileName(f.keepFrom)), m.PhysicalOffset-f.keepFrom+storeTimeAt, expired); err != nil {
@@ -68,7 +71,7 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 		}
 	}
 	o.DisableDispatch = false
-	err := f.put(o, rng, "kept", doomedTopic, message.ScheduleTopic)
+	err := f.put(o, rng, "kept", topicToDelete, message.ScheduleTopic)
 	if err == nil {
 		f.delivery, err = audit.DeliveryTimes(dir)
 	}
@@ -79,13 +82,14 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Open notices neither: the tags code of a queue entry, and the hash of an index item.
+	// Corrupt the tags code of a queue entry and the hash of an index item. Open detects neither.
 	return f, errors.Join(
 		overwrite(filepath.Join(dir, "consumequeue", "kept", "0", fileName(0)), 12, []byte("\x00corrupt")),
-		overwrite(files[0], int64(40+4*o.IndexSlots+2*20), []byte("\x00bad"))) // header, slots, two items
+		overwrite(files[0], int64(40+4*o.IndexSlots+2*20), []byte("\x00bad"))) // after the header, the slots and two items
 }
 
-// put appends messages to two queues of each topic. Those for the schedule topic are delayed.
+// put opens the store and appends messages to two queues of each topic. Messages for the schedule
+// topic are put as delayed messages.
 func (f *fixture) put(o engine.Options, rng *rand.Rand, topics ...string) error {
 	s, err := engine.Open(f.dir, o)
 	if err != nil {
@@ -117,9 +121,9 @@ func overwrite(path string, at int64, b []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// check opens the store and reports whether it has the new state. Unless it has that or the old
-// one, there is a violation. For delete-expired, every state with some of the oldest files deleted
-// counts as old.
+// check opens the store and reports whether the maintenance command has taken full effect. A store
+// that is in neither the old nor the new state is a violation. For delete-expired, a store with
+// only some of the expired files deleted counts as the old state.
 func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (done bool, err error) {
 	o := operatorOptions()
 	if exists(enginetest.Layout(f.dir).ConsumeQueueExt()) {
@@ -127,20 +131,20 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 	}
 	s, err := engine.Open(f.dir, o)
 	if err != nil {
-		v.add("open: %v", err)
+		v.add("cannot open the store: %v", err)
 		return false, nil
 	}
 	logMin := s.Snapshot().CommitLog.MinOffset
-	deleted := !slices.ContainsFunc(s.Queues(), func(q engine.QueueName) bool { return q.Topic == doomedTopic })
+	deleted := !slices.ContainsFunc(s.Queues(), func(q engine.QueueName) bool { return q.Topic == topicToDelete })
 	if logMin > f.keepFrom || logMin > 0 && f.command != deleteExpired || deleted && f.command != deleteTopic {
-		v.add("the log begins at %d, unexpired files at %d; topic %s deleted: %t", logMin, f.keepFrom, doomedTopic, deleted)
+		v.add("the command deleted too much: the commit log starts at offset %d, unexpired files start at %d, topic %s deleted: %t", logMin, f.keepFrom, topicToDelete, deleted)
 	}
 	unindexed := f.read(v, counts, s, logMin, deleted)
 	if err := s.Close(); err != nil {
-		v.add("close: %v", err)
+		v.add("cannot close the store: %v", err)
 	}
 	if staging := string(enginetest.Layout(f.dir).Staging()); exists(staging) {
-		v.add("%s is still there after Open", staging)
+		v.add("the staging directory %s still exists after Open", staging)
 	}
 	delivery, err := audit.DeliveryTimes(f.dir)
 	if err != nil {
@@ -148,7 +152,7 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 	}
 	for offset, want := range f.delivery {
 		if delivery[offset] != want {
-			v.add("the delayed message at offset %d is due at %d, want %d", offset, delivery[offset], want)
+			v.add("the delayed message at log offset %d has delivery time %d, want %d", offset, delivery[offset], want)
 		}
 	}
 	report, err := audit.Verify(ctx, f.dir, audit.Options{})
@@ -160,20 +164,21 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 		return slices.ContainsFunc(report.Faults, func(f audit.Fault) bool { return f.Part == part })
 	}
 	if f.command == repair && corrupt(audit.ConsumeQueue) && corrupt(audit.Index) && unindexed == 1 {
-		return false, nil // as writeFixture left it
+		return false, nil // the corruption from writeFixture is unchanged
 	}
 	if !report.Clean() || unindexed > 0 {
-		v.add("neither the old state nor the new one: %d messages not found by key; audit: %v", unindexed, report.Faults)
+		v.add("the store is in neither the old nor the new state: %d messages not found by key; audit faults: %v", unindexed, report.Faults)
 	}
 	return f.command == repair || deleted || logMin == f.keepFrom, nil
 }
 
-// read demands every message from logMin on in its queue, and the next offset of every queue. It
-// returns how many messages are not found by key.
+// read checks that every message from log offset logMin on can be read from its queue, and that
+// every queue has the expected next offset. It returns the number of messages that a query by key
+// does not find.
 func (f *fixture) read(v *violations, counts *Checks, s *engine.Store, logMin int64, deleted bool) (unindexed int) {
 	next := make(map[engine.QueueName]int64)
 	for _, m := range f.messages {
-		if deleted && m.Topic == doomedTopic {
+		if deleted && m.Topic == topicToDelete {
 			continue
 		}
 		if next[m.QueueName] = m.QueueOffset + 1; m.PhysicalOffset < logMin {
@@ -182,7 +187,7 @@ func (f *fixture) read(v *violations, counts *Checks, s *engine.Store, logMin in
 		var got engine.GetResult
 		err := s.Get(&got, m.Topic, m.ID, m.QueueOffset, 1, nil)
 		if err != nil || len(got.Messages) != 1 || got.Messages[0].PhysicalOffset != m.PhysicalOffset || !bytes.Equal(got.Messages[0].Body, m.body) {
-			v.add("queue %v has lost message %d: %v, %v", m.QueueName, m.QueueOffset, got.Status, err)
+			v.add("queue %v does not return the expected message at queue offset %d: status %v, error %v", m.QueueName, m.QueueOffset, got.Status, err)
 		}
 		got.Release()
 		var found engine.QueryResult

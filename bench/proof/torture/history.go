@@ -1,29 +1,29 @@
 package torture
 
-// A history is what a child has reported of its life.
+// A history accumulates the events that one child process reported during its session.
 type history struct {
-	spec
-	async   bool // puts do not wait for the disk
+	childSpec
+	async   bool // puts do not wait for a sync
 	buffers bool // appends go to transient buffers first
 
-	puts               map[ID]what // the last event of each message
+	puts               map[messageID]eventKind // latest event for each message
 	acks               []put
-	waited             int64 // log offset behind the last acknowledged put that waited for the disk
-	committed, flushed int64 // the last watermarks
-	recovered          int64 // where the log ended when the store was open; -1 if it never was
-	noRoom             int64 // calls that a full disk refused by then
+	waited             int64 // end offset of the last acknowledged put that waited for a sync
+	committed, flushed int64 // last reported committed and flushed log offsets
+	recovered          int64 // end of the commit log after recovery, or -1 if Open never finished
+	noSpace            int64 // disk calls that failed with ENOSPC during Open
 
-	removed               int  // files that were removed or cut before it
-	closed, cloned, dying bool // these events have occurred
+	removed               int  // files deleted or truncated before the session
+	closed, cloned, dying bool // whether these events were reported
 }
 
-// add adds an event.
+// add updates the history with one event from the child process.
 func (h *history) add(e event, c *content) {
-	switch e.What {
-	case sending, acked, maybe, rejected, tooLarge:
+	switch e.Kind {
+	case sending, acked, uncertain, rejected, tooLarge:
 		for _, p := range e.Puts {
-			h.puts[p.ID] = e.What
-			if e.What != acked {
+			h.puts[p.ID] = e.Kind
+			if e.Kind != acked {
 				continue
 			}
 			h.acks = append(h.acks, p)
@@ -32,7 +32,7 @@ func (h *history) add(e event, c *content) {
 			}
 		}
 	case opened:
-		h.recovered, h.committed, h.flushed, h.noRoom = e.Committed, e.Committed, e.Committed, e.NoRoom
+		h.recovered, h.committed, h.flushed, h.noSpace = e.Committed, e.Committed, e.Committed, e.NoSpace
 	case watermark:
 		h.committed, h.flushed = max(h.committed, e.Committed), max(h.flushed, e.Flushed)
 	case closed:
@@ -44,7 +44,7 @@ func (h *history) add(e event, c *content) {
 	}
 }
 
-// ackedEnd is the log offset behind the last acknowledged message.
+// ackedEnd returns the log offset just past the last acknowledged message.
 func (h *history) ackedEnd() (end int64) {
 	for _, p := range h.acks {
 		end = max(end, p.end())
@@ -52,7 +52,7 @@ func (h *history) ackedEnd() (end int64) {
 	return end
 }
 
-// durable is the log offset up to which every acknowledged message is on disk.
+// durable returns the log offset up to which every acknowledged message is known to be on disk.
 func (h *history) durable() int64 {
 	if h.closed {
 		return h.ackedEnd()
@@ -60,11 +60,11 @@ func (h *history) durable() int64 {
 	return max(h.waited, h.flushed)
 }
 
-// required is the log offset up to which every acknowledged message must be there after
-// the end of this life.
+// required returns the log offset up to which every acknowledged message must survive the end of
+// this session.
 func (h *history) required() int64 {
 	switch {
-	case !h.Life.keepsCache():
+	case !h.Session.keepsCache():
 		return h.durable()
 	case h.buffers && !h.closed:
 		return max(h.waited, h.committed)
@@ -72,15 +72,16 @@ func (h *history) required() int64 {
 	return h.ackedEnd()
 }
 
-// requiredAfter is required after later lives as well. What one of them has recovered
-// survives for good; if the power goes off before, pages that this one left may be lost.
+// requiredAfter is like required, but accounts for the later sessions of the round. Messages that a
+// later session recovered must survive permanently. If power fails before any recovery completes,
+// data that this session left only in the page cache may be lost.
 func (h *history) requiredAfter(later []*history) int64 {
 	required := h.required()
 	for _, next := range later {
 		if next.recovered >= 0 {
 			return max(required, next.recovered)
 		}
-		if !next.Life.keepsCache() {
+		if !next.Session.keepsCache() {
 			required = min(required, h.durable())
 		}
 	}

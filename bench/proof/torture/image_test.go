@@ -11,10 +11,10 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// Goal: what a killed process left in the page cache counts as lost when the power
-// goes off in the next life, unless one of the two has synced it. Method: a process
-// that records is played, then a power cut of a heap that has loaded its image.
-func TestAnImageHasWhatWasSyncedAndNoMore(t *testing.T) {
+// Data that a killed process left in the page cache is lost in a later power failure, unless either
+// process synced it. The test writes files through a recorder, loads the image into a simulated
+// disk, and then simulates the power failure.
+func TestImage_HoldsOnlySyncedData(t *testing.T) {
 	root := t.TempDir()
 	i := directory(root).image()
 	const size = 4 * mmaptest.SectorBytes
@@ -38,7 +38,7 @@ func TestAnImageHasWhatWasSyncedAndNoMore(t *testing.T) {
 	}
 
 	r := &recorder{image: i}
-	play := func(name string, act func(f *os.File, region mmap.Region) error) {
+	withMapping := func(name string, act func(f *os.File, region mmap.Region) error) {
 		t.Helper()
 		f, err := os.OpenFile(filepath.Join(i.Store, name), os.O_RDWR|os.O_CREATE, 0o644)
 		if err != nil {
@@ -56,33 +56,33 @@ func TestAnImageHasWhatWasSyncedAndNoMore(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	play(old, func(_ *os.File, region mmap.Region) error {
+	withMapping(old, func(_ *os.File, region mmap.Region) error {
 		copy(region.Bytes()[100:], "synced")
 		copy(region.Bytes()[1000:], "cached")
 		return region.SyncData(100, 6)
 	})
-	play(fresh, func(f *os.File, region mmap.Region) error {
+	withMapping(fresh, func(f *os.File, region mmap.Region) error {
 		err := errors.Join(r.SyncFile(f), r.SyncDir(filepath.Dir(f.Name())))
 		copy(region.Bytes()[1000:], "cached")
 		return err
 	})
-	play(moved, func(f *os.File, region mmap.Region) error {
+	withMapping(moved, func(f *os.File, region mmap.Region) error {
 		to := filepath.Join(i.Store, movedTo)
 		err := errors.Join(r.SyncFile(f), r.Rename(f.Name(), to), r.SyncDir(filepath.Dir(to)))
-		copy(region.Bytes(), "synced") // under its old name
+		copy(region.Bytes(), "synced") // the mapping was created under the old name
 		return errors.Join(err, region.Sync(0, 6))
 	})
-	play(removed, func(f *os.File, region mmap.Region) error {
+	withMapping(removed, func(f *os.File, region mmap.Region) error {
 		copy(region.Bytes(), "synced")
 		return errors.Join(region.Sync(0, 6), r.SyncDir(filepath.Dir(f.Name())), r.Remove(f.Name()))
 	})
-	play(removed, func(*os.File, mmap.Region) error { return nil }) // again, and nothing of it is synced
-	play(unnamed, func(f *os.File, region mmap.Region) error {
+	withMapping(removed, func(*os.File, mmap.Region) error { return nil }) // recreate the file without syncing it
+	withMapping(unnamed, func(f *os.File, region mmap.Region) error {
 		copy(region.Bytes(), "synced")
 		return region.Sync(0, 6)
 	})
 
-	cut := func(h *mmaptest.Heap, name string) []byte {
+	afterPowerFailure := func(h *mmaptest.Heap, name string) []byte {
 		t.Helper()
 		clone := filepath.Join(t.TempDir(), "clone")
 		if err := h.CrashClone(i.Store, clone, nil); err != nil {
@@ -101,25 +101,25 @@ func TestAnImageHasWhatWasSyncedAndNoMore(t *testing.T) {
 	}
 	want := bytes.Repeat([]byte{'o'}, size)
 	copy(want[100:], "synced")
-	if got := cut(h, old); !bytes.Equal(got, want) {
-		t.Errorf("%s is %q", old, got)
+	if got := afterPowerFailure(h, old); !bytes.Equal(got, want) {
+		t.Errorf("after the power failure, %s has the wrong contents %q", old, got)
 	}
-	if got := cut(h, fresh); !bytes.Equal(got, make([]byte, size)) {
-		t.Errorf("%s is %q", fresh, got)
+	if got := afterPowerFailure(h, fresh); !bytes.Equal(got, make([]byte, size)) {
+		t.Errorf("after the power failure, %s has the wrong contents %q", fresh, got)
 	}
-	if got := cut(h, movedTo); !bytes.HasPrefix(got, []byte("synced\x00")) {
-		t.Errorf("%s is %q", movedTo, got)
+	if got := afterPowerFailure(h, movedTo); !bytes.HasPrefix(got, []byte("synced\x00")) {
+		t.Errorf("after the power failure, %s has the wrong contents %q", movedTo, got)
 	}
 	for _, name := range []string{unnamed, removed} {
-		if got := cut(h, name); got != nil {
-			t.Errorf("%s is there, though its directory was not synced: %q", name, got)
+		if got := afterPowerFailure(h, name); got != nil {
+			t.Errorf("%s survived although its directory was not synced: %q", name, got)
 		}
 	}
-	if got := cut(h, "checkpoint"); string(got) != "in the root" {
-		t.Errorf("checkpoint is %q", got)
+	if got := afterPowerFailure(h, "checkpoint"); string(got) != "in the root" {
+		t.Errorf("after the power failure, the checkpoint has the wrong contents %q", got)
 	}
 
-	// The next process finds it all, and syncs it.
+	// The next process sees the unsynced data in the page cache and syncs it.
 	f, err := os.OpenFile(filepath.Join(i.Store, old), os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -131,21 +131,21 @@ func TestAnImageHasWhatWasSyncedAndNoMore(t *testing.T) {
 	}
 	copy(want[1000:], "cached")
 	if !bytes.Equal(region.Bytes(), want) {
-		t.Errorf("the page cache has %q", region.Bytes())
+		t.Errorf("the page cache has the wrong contents %q", region.Bytes())
 	}
 	if err := errors.Join(region.Sync(0, size), h.SyncDir(filepath.Join(i.Store, "index"))); err != nil {
 		t.Fatal(err)
 	}
-	if got := cut(h, old); !bytes.Equal(got, want) {
-		t.Errorf("%s is %q after it was synced", old, got)
+	if got := afterPowerFailure(h, old); !bytes.Equal(got, want) {
+		t.Errorf("%s has the wrong contents %q after it was synced", old, got)
 	}
-	if got := cut(h, unnamed); !bytes.HasPrefix(got, []byte("synced\x00")) {
-		t.Errorf("%s is %q after its directory was synced", unnamed, got)
+	if got := afterPowerFailure(h, unnamed); !bytes.HasPrefix(got, []byte("synced\x00")) {
+		t.Errorf("%s has the wrong contents %q after its directory was synced", unnamed, got)
 	}
 }
 
-// Goal: when all of the store is durable the image reports so without a copy.
-func TestAnImageWithoutChangesIsTheStore(t *testing.T) {
+// If no image directory exists, the whole store is treated as durable.
+func TestImage_TreatsStoreAsDurableByDefault(t *testing.T) {
 	root := t.TempDir()
 	i := directory(root).image()
 	path := filepath.Join(i.Store, "commitlog", "file")

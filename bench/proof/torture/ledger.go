@@ -11,28 +11,29 @@ import (
 	"commitlab/engine"
 )
 
-// A form is a message in one of the forms that it may be stored in, once each.
-type form struct {
-	ID
+// A recordID identifies a record by its message and kind. The commit log may contain each recordID
+// at most once.
+type recordID struct {
+	id   messageID
 	kind kind
 }
 
-// A ledger is what the store holds. It only grows: a record that a check has passed stays,
-// until retention deletes it.
+// A ledger lists every record that has passed a check. The store must keep these records in all
+// later rounds, until retention deletes their commit log file.
 type ledger struct {
 	Seed    uint64
-	Records []stored // in the order of the log
-	Min     int64    // log offset at which the log begins now
+	Records []storedRecord // in commit log order
+	Min     int64          // current start offset of the commit log
 
-	forms  map[form]int               // index in Records
-	queues map[engine.QueueName][]int // index in Records of each message, by queue offset
+	byID   map[recordID]int           // position in Records
+	queues map[engine.QueueName][]int // positions in Records, indexed by queue offset
 }
 
 func newLedger(seed uint64) *ledger {
-	return &ledger{Seed: seed, forms: make(map[form]int), queues: make(map[engine.QueueName][]int)}
+	return &ledger{Seed: seed, byID: make(map[recordID]int), queues: make(map[engine.QueueName][]int)}
 }
 
-// end is the log offset behind the last record.
+// end returns the log offset just past the last record in the ledger.
 func (l *ledger) end() int64 {
 	if len(l.Records) == 0 {
 		return 0
@@ -40,22 +41,22 @@ func (l *ledger) end() int64 {
 	return l.Records[len(l.Records)-1].end()
 }
 
-// live is the index of the first record that has not been deleted with its file.
-func (l *ledger) live() int {
-	first, _ := slices.BinarySearchFunc(l.Records, l.Min, func(r stored, min int64) int { return cmp.Compare(r.Offset, min) })
+// firstLive returns the index of the first record that retention has not deleted.
+func (l *ledger) firstLive() int {
+	first, _ := slices.BinarySearchFunc(l.Records, l.Min, func(r storedRecord, min int64) int { return cmp.Compare(r.Offset, min) })
 	return first
 }
 
-// add adds the records of a round that passed.
-func (l *ledger) add(records []stored) {
+// add appends the records of a round that passed its check.
+func (l *ledger) add(records []storedRecord) {
 	for _, r := range records {
-		l.forms[form{r.ID, r.Kind}] = len(l.Records)
+		l.byID[recordID{r.ID, r.Kind}] = len(l.Records)
 		l.queues[r.Queue] = append(l.queues[r.Queue], len(l.Records))
 		l.Records = append(l.Records, r)
 	}
 }
 
-// readLedger reads what write wrote.
+// readLedger loads a ledger from a file created by ledger.write.
 func readLedger(path string) (*ledger, error) {
 	f, err := os.Open(path)
 	if err != nil {

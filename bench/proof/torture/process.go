@@ -12,20 +12,21 @@ import (
 	"time"
 )
 
-// lifeTimeout bounds a life: a child that lives longer hangs.
-const lifeTimeout = 2 * time.Minute
+// sessionTimeout is the time after which a child process is considered hung.
+const sessionTimeout = 2 * time.Minute
 
-// stackTime is how long a child that hangs gets to print its goroutines, of which the last
-// maxStacks bytes are shown.
+// A hung child process gets stackTime to print its goroutine stacks after SIGQUIT. Only the last
+// maxStacks bytes of that output are reported.
 const (
 	stackTime = 5 * time.Second
 	maxStacks = 16 << 10
 )
 
-// runChild runs the child of a history to its end and adds what it reports. The error means
-// that it could not be run; what is wrong with its life is a violation.
+// runChild runs the child process for session h until it ends, and records its events in h. It
+// returns an error if the process could not be run. Misbehaviour of the store or the process is
+// added to v instead.
 func runChild(ctx context.Context, v *violations, h *history, c *content, command func(context.Context) *exec.Cmd) error {
-	limited, cancel := context.WithTimeout(ctx, lifeTimeout)
+	limited, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
 	cmd := command(limited)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }
@@ -44,12 +45,12 @@ func runChild(ctx context.Context, v *violations, h *history, c *content, comman
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	err = json.NewEncoder(stdin).Encode(h.spec)
+	err = json.NewEncoder(stdin).Encode(h.childSpec)
 	for events := json.NewDecoder(stdout); err == nil; {
 		var e event
-		if err = events.Decode(&e); err == nil && e.What == wrong {
+		if err = events.Decode(&e); err == nil && e.Kind == violation {
 			v.add("%s", e.Text)
-			cancel() // nothing else can be learned from it
+			cancel() // stop the child at its first violation
 		} else if err == nil {
 			h.add(e, c)
 		}
@@ -67,22 +68,23 @@ func runChild(ctx context.Context, v *violations, h *history, c *content, comman
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		return fmt.Errorf("torture: talk to a child: %w: %s", err, text)
+		return fmt.Errorf("torture: communicate with the child process: %w: %s", err, text)
 	case len(*v) > 0:
 	case !inTime:
-		v.add("the process did not end within %v: %s", lifeTimeout, text)
-	case !h.endedAsDrawn(cmd.ProcessState.Sys().(syscall.WaitStatus)):
-		v.add("the process ended with %v, want: %s: %s", ended, h.Life, text)
+		v.add("the child process did not end within %v: %s", sessionTimeout, text)
+	case !h.endedAsPlanned(cmd.ProcessState.Sys().(syscall.WaitStatus)):
+		v.add("the child process ended unexpectedly (%v); the plan was %q; stderr: %s", ended, h.Session, text)
 	}
 	return nil
 }
 
-// endedAsDrawn reports whether the process ended as its life was to end.
-func (h *history) endedAsDrawn(s syscall.WaitStatus) bool {
+// endedAsPlanned reports whether the exit status and events of the child process match the planned
+// ending of its session.
+func (h *history) endedAsPlanned(s syscall.WaitStatus) bool {
 	switch {
-	case h.Life.Death == Close:
+	case h.Session.Ending == endClose:
 		return s.Exited() && s.ExitStatus() == 0 && h.closed
-	case h.Life.keepsCache():
+	case h.Session.keepsCache():
 		return s.Signaled() && s.Signal() == syscall.SIGKILL && h.dying
 	default:
 		return s.Exited() && s.ExitStatus() == 0 && h.cloned

@@ -7,170 +7,186 @@ import (
 	"strings"
 )
 
-// A Death is how a life ends.
-type Death string
+// An Ending is the way in which a child process ends: "kill", "power", "full", "sync" or "close".
+// The package comment describes each.
+type Ending string
 
-// The deaths; see the package comment.
 const (
-	Kill     Death = "kill"
-	Power    Death = "power"
-	DiskFull Death = "full"
-	SyncFail Death = "sync"
-	Close    Death = "close"
+	endKill     Ending = "kill"
+	endPower    Ending = "power"
+	endDiskFull Ending = "full"
+	endSyncFail Ending = "sync"
+	endClose    Ending = "close"
 )
 
-// deaths take turns as the first of a round. Their number and that of the option
-// sets have no common divisor, so that every set meets every death.
-var deaths = []Death{Kill, Power, DiskFull, SyncFail, Close}
+// endings are used in rotation for the first session of each round. Their count is coprime to the
+// number of option sets, so every combination of the two occurs.
+var endings = []Ending{endKill, endPower, endDiskFull, endSyncFail, endClose}
 
-// A Life is one process that opens the store: what it is to do and how it ends.
-type Life struct {
-	Death   Death `json:"death"`
-	Writers int   `json:"writers"`
-	// PauseUs is how many microseconds a writer rests after each put.
+// endingNames describes the endings in progress output and in the text summary.
+var endingNames = map[Ending]string{
+	endKill:     "kill",
+	endPower:    "power failure",
+	endDiskFull: "full disk",
+	endSyncFail: "failed sync",
+	endClose:    "clean shutdown",
+}
+
+// A Session is the plan for one child process: how it writes to the store and how it ends.
+type Session struct {
+	Ending  Ending `json:"ending"`
+	Writers int    `json:"writers"`
+	// PauseUs is the time in microseconds that a writer sleeps after each put.
 	PauseUs int `json:"pauseUs,omitempty"`
-	// Acks is the number of acknowledged puts at which the process is to die. With InOpen it is to
-	// die when the store begins to open, with InClose when the store closes after these puts.
+	// Acks is the number of acknowledged puts after which the crash is triggered. If InOpen is set,
+	// the crash is triggered when the store starts to open instead. If InClose is set, it is
+	// triggered when the store starts to close after that many puts.
 	Acks    int  `json:"acks"`
 	InOpen  bool `json:"inOpen,omitempty"`
 	InClose bool `json:"inClose,omitempty"`
-	// DelayUs is how many microseconds after it was due a kill comes.
+	// DelayUs is the time in microseconds between the crash trigger and the kill signal.
 	DelayUs int `json:"delayUs,omitempty"`
-	// Calls: power goes off, or a sync fails, at this call to the disk after it
-	// was due. The first is 1.
+	// Calls selects the disk call at which power fails or a sync fails, counting from 1 after the
+	// crash is triggered.
 	Calls int `json:"calls,omitempty"`
-	// Refused files find no room on a full disk. Then More puts have to succeed.
-	Refused int `json:"refused,omitempty"`
-	More    int `json:"more,omitempty"`
-	// KeepCache: after a failed sync the process is killed; otherwise the power
-	// goes off as well.
+	// NoSpaceCalls is the number of disk calls that fail with ENOSPC while the disk is full. The
+	// process is killed after MoreAcks further puts have been acknowledged.
+	NoSpaceCalls int `json:"noSpaceCalls,omitempty"`
+	MoreAcks     int `json:"moreAcks,omitempty"`
+	// KeepCache selects what follows a failed sync: a kill if true, which preserves the page cache,
+	// or a power failure if false.
 	KeepCache bool `json:"keepCache,omitempty"`
-	// Tidy: the power cut leaves exactly what was synced. Otherwise Seed decides
-	// what else is there.
-	Tidy bool   `json:"tidy,omitempty"`
-	Seed uint64 `json:"seed,omitempty"`
+	// SyncedOnly makes a power failure discard all unsynced data. Otherwise Seed selects a random
+	// part of the unsynced data that survives.
+	SyncedOnly bool   `json:"syncedOnly,omitempty"`
+	Seed       uint64 `json:"seed,omitempty"`
 
-	Limits Limits `json:"limits"`
-	// Removal happens before the process opens the store.
-	Removal Removal `json:"removal,omitempty"`
+	Overrides Overrides `json:"overrides"`
+	// FileLoss, if not empty, is applied to the store before the process opens it.
+	FileLoss FileLoss `json:"fileLoss,omitempty"`
 }
 
-// keepsCache reports whether the page cache survives the end of the life.
-func (l Life) keepsCache() bool {
-	return l.Death != Power && (l.Death != SyncFail || l.KeepCache)
+// keepsCache reports whether the page cache survives the end of the session.
+func (s Session) keepsCache() bool {
+	return s.Ending != endPower && (s.Ending != endSyncFail || s.KeepCache)
 }
 
-// A Round is what happens between two checks.
+// A Round is the plan for the child processes that run between two checks of the store.
 type Round struct {
-	Number int    `json:"round"`
-	Set    string `json:"set"`
-	Lives  []Life `json:"lives"`
-	Check  Limits `json:"check"` // of the store when it is checked
-	// Command is the command that the round kills, in place of Set, Lives and Check.
+	Number   int       `json:"round"`
+	Set      string    `json:"set"`
+	Sessions []Session `json:"sessions"`
+	Check    Overrides `json:"check"` // options used when the store is opened for the check
+	// Command names the maintenance command that the round kills. If it is set, Set, Sessions and
+	// Check are unused.
 	Command string `json:"command,omitempty"`
 }
 
-// drawRound draws round number, from 1, of a seed. acks bounds the puts of a life
-// before its death is due.
-func drawRound(seed uint64, number, acks int) Round {
+// planRound returns the plan of the given round, which depends only on the arguments. Round numbers
+// start at 1. acks is the maximum number of puts in a session before its crash is triggered.
+func planRound(seed uint64, number, acks int) Round {
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
-	r := Round{Number: number, Set: sets[number%len(sets)].name}
-	lives := 1
+	r := Round{Number: number, Set: optionSets[number%len(optionSets)].name}
+	sessions := 1
 	switch n := rng.IntN(8); {
 	case n == 0:
-		lives = 3
+		sessions = 3
 	case n <= 2:
-		lives = 2
+		sessions = 2
 	}
-	for i := range lives {
-		death := deaths[number%len(deaths)]
+	for i := range sessions {
+		ending := endings[number%len(endings)]
 		if i > 0 {
-			death = deaths[rng.IntN(2)] // kill or power: recovery is interrupted
+			ending = endings[rng.IntN(2)] // kill or power failure, to interrupt recovery
 		}
-		r.Lives = append(r.Lives, drawLife(rng, death, acks, delaysTakeTime(seed, number)))
+		r.Sessions = append(r.Sessions, planSession(rng, ending, acks, hasRealDelays(seed, number)))
 	}
-	r.Check = drawLimits(rng, delaysTakeTime(seed, number), false)
+	r.Check = randomOverrides(rng, hasRealDelays(seed, number), false)
 	return r
 }
 
-// drawLife draws a life. slow: it has messages whose delays take time.
-func drawLife(rng *rand.Rand, death Death, acks int, slow bool) Life {
-	l := Life{
-		Death: death, Writers: 1 + rng.IntN(maxWriters), Acks: scaled(rng, acks),
-		Tidy: rng.IntN(4) == 0, Seed: rng.Uint64(), KeepCache: rng.IntN(2) == 0,
-		Refused: 1 + rng.IntN(12), More: 100 + rng.IntN(300), Calls: scaled(rng, 40), DelayUs: scaled(rng, 3_000),
+// planSession returns a random session with the given ending. If slow is true, its delayed messages
+// may have nonzero delays.
+func planSession(rng *rand.Rand, ending Ending, acks int, slow bool) Session {
+	s := Session{
+		Ending: ending, Writers: 1 + rng.IntN(maxWriters), Acks: logUniform(rng, acks),
+		SyncedOnly: rng.IntN(4) == 0, Seed: rng.Uint64(), KeepCache: rng.IntN(2) == 0,
+		NoSpaceCalls: 1 + rng.IntN(12), MoreAcks: 100 + rng.IntN(300), Calls: logUniform(rng, 40), DelayUs: logUniform(rng, 3_000),
 	}
 	switch rng.IntN(6) {
-	case 0, 1: // as fast as it goes
-	case 2: // long enough for checkpoints
-		l.PauseUs = min((1000+rng.IntN(1500))*1000*l.Writers/l.Acks, 50_000)
+	case 0, 1: // no pause between puts
+	case 2: // slow enough for the store to write checkpoints
+		s.PauseUs = min((1000+rng.IntN(1500))*1000*s.Writers/s.Acks, 50_000)
 	default:
-		l.PauseUs = scaled(rng, 400)
+		s.PauseUs = logUniform(rng, 400)
 	}
 	when := rng.IntN(8)
-	l.InOpen = when == 0 && (death == Kill || death == Power) || when < 4 && death == DiskFull
-	l.InClose = when == 1 && (death == Kill || death == Power)
-	if l.InOpen {
-		l.DelayUs = scaled(rng, 30_000)
+	s.InOpen = when == 0 && (ending == endKill || ending == endPower) || when < 4 && ending == endDiskFull
+	s.InClose = when == 1 && (ending == endKill || ending == endPower)
+	if s.InOpen {
+		s.DelayUs = logUniform(rng, 30_000)
 	}
-	l.Limits = drawLimits(rng, slow, true)
-	if rng.IntN(3) == 0 || l.InOpen && death == DiskFull { // so that the start needs room
-		l.Removal = removals[rng.IntN(len(removals))]
+	s.Overrides = randomOverrides(rng, slow, true)
+	if rng.IntN(3) == 0 || s.InOpen && ending == endDiskFull { // rebuilding needs disk space
+		s.FileLoss = fileLosses[rng.IntN(len(fileLosses))]
 	}
-	return l
+	return s
 }
 
-// scaled draws 1 to most such that each order of magnitude is as likely.
-func scaled(rng *rand.Rand, most int) int {
-	return int(math.Exp(rng.Float64() * math.Log(float64(most))))
+// logUniform returns a random number between 1 and limit, with each order of magnitude equally
+// likely.
+func logUniform(rng *rand.Rand, limit int) int {
+	return int(math.Exp(rng.Float64() * math.Log(float64(limit))))
 }
 
-// String is the option set and how the lives end.
+// String describes the round for progress output: its option set and how each session ends.
 func (r Round) String() string {
 	if r.Command != "" {
 		return r.Command
 	}
-	var lives []string
-	for _, l := range r.Lives {
-		lives = append(lives, l.String())
+	var sessions []string
+	for _, s := range r.Sessions {
+		sessions = append(sessions, s.String())
 	}
-	return r.Set + ": " + strings.Join(lives, ", then ")
+	return r.Set + ": " + strings.Join(sessions, ", then ")
 }
 
-func (l Life) String() string {
-	text, load := string(l.Death), fmt.Sprintf(" after %d puts of %d writers", l.Acks, l.Writers)
-	if l.Removal != "" {
-		text = string(l.Removal) + ", " + text
+// String describes how and when the session ends.
+func (s Session) String() string {
+	text := endingNames[s.Ending]
+	if s.Ending == endSyncFail && !s.KeepCache {
+		text += " and power failure"
+	}
+	if s.FileLoss != "" {
+		text = string(s.FileLoss) + ", " + text
 	}
 	switch {
-	case l.InOpen && l.Death == DiskFull:
-		return text + " from the start on, until" + strings.TrimPrefix(load, " after")
-	case l.InOpen:
-		return text + " while it opens"
-	case l.InClose:
-		text += " while it closes"
-	case l.Death == SyncFail && !l.KeepCache:
-		return text + load + " and power"
+	case s.InOpen:
+		return text + " while opening the store"
+	case s.InClose:
+		text += " while closing the store"
 	}
-	return text + load
+	return fmt.Sprintf("%s after %d puts by %d writers", text, s.Acks, s.Writers)
 }
 
-// Numbers of workers: no two writers of any round put the same message.
+// Every writer in a run has a unique worker number, so no two writers put the same message.
 const (
-	maxWriters      = 4
-	workersPerLife  = 8
-	workersPerRound = 4 * workersPerLife
+	maxWriters        = 4
+	workersPerSession = 8
+	workersPerRound   = 4 * workersPerSession
 )
 
-// MaxRound is the last round whose writers have numbers of their own.
+// MaxRound is the highest supported round number. Beyond it, the 32-bit numbers that identify
+// writers would overflow.
 const MaxRound = math.MaxUint32 / workersPerRound
 
-// workerOf numbers a writer. Lives and writers count from 0, rounds from 1.
-func workerOf(round, life, writer int) uint32 {
-	return uint32(round*workersPerRound + life*workersPerLife + writer)
+// workerOf returns the unique worker number of a writer. Sessions and writers are numbered from 0,
+// and rounds from 1.
+func workerOf(round, session, writer int) uint32 {
+	return uint32(round*workersPerRound + session*workersPerSession + writer)
 }
 
-// lifeOf is the inverse of workerOf, without the writer.
-func lifeOf(worker uint32) (round, life int) {
-	return int(worker / workersPerRound), int(worker % workersPerRound / workersPerLife)
+// sessionOf returns the round and session to which a worker number belongs.
+func sessionOf(worker uint32) (round, session int) {
+	return int(worker / workersPerRound), int(worker % workersPerRound / workersPerSession)
 }

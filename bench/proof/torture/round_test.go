@@ -5,12 +5,13 @@ import (
 	"testing"
 )
 
-// Goal: a round can be repeated: it depends on seed and number only.
-func TestARoundIsAFunctionOfSeedAndNumber(t *testing.T) {
+// A failed round can be repeated only if its plan depends on nothing but the seed and the round
+// number.
+func TestPlanRound_IsDeterministic(t *testing.T) {
 	for n := 1; n < 50; n++ {
-		a, b, other := drawRound(7, n, 400), drawRound(7, n, 400), drawRound(8, n, 400)
+		a, b, other := planRound(7, n, 400), planRound(7, n, 400), planRound(8, n, 400)
 		if !reflect.DeepEqual(a, b) {
-			t.Errorf("round %d: %v and %v", n, a, b)
+			t.Errorf("round %d has two different plans for one seed: %v and %v", n, a, b)
 		}
 		if reflect.DeepEqual(a, other) {
 			t.Errorf("round %d is the same for another seed: %v", n, a)
@@ -18,22 +19,23 @@ func TestARoundIsAFunctionOfSeedAndNumber(t *testing.T) {
 	}
 }
 
-// Goal: every option set meets every death, and 200 rounds have every variation.
-func TestEverySetMeetsEveryDeath(t *testing.T) {
+// In 200 rounds, every option set is combined with every ending, and every variation of a session
+// occurs several times.
+func TestPlanRound_CoversAllCombinations(t *testing.T) {
 	type pair struct {
-		set   string
-		death Death
+		optionSet string
+		ending    Ending
 	}
 	pairs := make(map[pair]int)
-	var inOpen, inClose, more, keepCache, tidy, fullStart, smallLimit, otherCRC, otherTable int
-	removed := make(map[Removal]int)
+	var inOpen, inClose, more, keepCache, syncedOnly, fullStart, smallLimit, otherCRC, otherTable int
+	removed := make(map[FileLoss]int)
 	for n := 1; n <= 200; n++ {
-		r := drawRound(1, n, 400)
-		pairs[pair{r.Set, r.Lives[0].Death}]++
-		if len(r.Lives) > 1 {
+		r := planRound(1, n, 400)
+		pairs[pair{r.Set, r.Sessions[0].Ending}]++
+		if len(r.Sessions) > 1 {
 			more++
 		}
-		for _, l := range r.Lives {
+		for _, l := range r.Sessions {
 			if l.Acks < 1 || l.Acks > 400 || l.Writers < 1 || l.Writers > maxWriters || l.Calls < 1 {
 				t.Errorf("round %d: %+v", n, l)
 			}
@@ -43,56 +45,56 @@ func TestEverySetMeetsEveryDeath(t *testing.T) {
 			if l.InClose {
 				inClose++
 			}
-			if l.InOpen && l.Death == DiskFull {
+			if l.InOpen && l.Ending == endDiskFull {
 				fullStart++
 			}
-			if l.Limits.MaxBodyBytes == smallBody {
+			if l.Overrides.MaxBodyBytes == smallBody {
 				smallLimit++
 			}
-			if l.Limits.OtherCRC != r.Check.OtherCRC {
+			if l.Overrides.InvertCRC != r.Check.InvertCRC {
 				otherCRC++
 			}
-			if l.Limits.DelayLevels != r.Check.DelayLevels {
+			if l.Overrides.DelayLevels != r.Check.DelayLevels {
 				otherTable++
 			}
-			removed[l.Removal]++
-			if l.Death == SyncFail && l.KeepCache {
+			removed[l.FileLoss]++
+			if l.Ending == endSyncFail && l.KeepCache {
 				keepCache++
 			}
-			if l.Death == Power && l.Tidy {
-				tidy++
+			if l.Ending == endPower && l.SyncedOnly {
+				syncedOnly++
 			}
 		}
 	}
-	if want := len(sets) * len(deaths); len(pairs) != want {
-		t.Errorf("%d pairs of option set and death, want %d", len(pairs), want)
+	if want := len(optionSets) * len(endings); len(pairs) != want {
+		t.Errorf("got %d combinations of option set and ending, want %d", len(pairs), want)
 	}
 	for p, n := range pairs {
 		if n != 5 {
-			t.Errorf("%v: %d times, want 5", p, n)
+			t.Errorf("combination %v occurred %d times, want 5", p, n)
 		}
 	}
-	for name, n := range map[string]int{"in open": inOpen, "in close": inClose, "several lives": more, "keeps the cache": keepCache, "tidy": tidy,
-		"full at the start": fullStart, "small limit": smallLimit, "other CRC": otherCRC, "other delays": otherTable} {
+	for name, n := range map[string]int{"in open": inOpen, "in close": inClose, "several sessions": more, "keeps the cache": keepCache, "synced data only": syncedOnly,
+		"disk full during open": fullStart, "small limit": smallLimit, "other CRC": otherCRC, "other delays": otherTable} {
 		if n < 5 {
-			t.Errorf("%s: %d times only", name, n)
+			t.Errorf("%s occurred %d times, want at least 5", name, n)
 		}
 	}
-	for _, r := range removals {
+	for _, r := range fileLosses {
 		if removed[r] < 5 {
-			t.Errorf("%s: %d times only", r, removed[r])
+			t.Errorf("%s occurred %d times, want at least 5", r, removed[r])
 		}
 	}
 }
 
-func TestWorkersTellTheirLife(t *testing.T) {
+func TestWorkerOf_IsUniqueAndReversible(t *testing.T) {
 	seen := make(map[uint32]bool)
 	for round := 1; round < 20; round++ {
-		for life := range 3 {
+		for session := range 3 {
 			for writer := range maxWriters {
-				worker := workerOf(round, life, writer)
-				if r, l := lifeOf(worker); r != round || l != life || seen[worker] {
-					t.Errorf("worker %d of round %d, life %d: round %d, life %d; known already: %v", worker, round, life, r, l, seen[worker])
+				worker := workerOf(round, session, writer)
+				if r, l := sessionOf(worker); r != round || l != session || seen[worker] {
+					t.Errorf("worker %d of round %d, session %d maps back to round %d, session %d; duplicate: %v", worker, round, session, r, l, seen[worker])
 				}
 				seen[worker] = true
 			}
@@ -100,11 +102,11 @@ func TestWorkersTellTheirLife(t *testing.T) {
 	}
 }
 
-// Goal: the option sets are what they are called, and usable.
-func TestOptionSetsCoverTheFlushModes(t *testing.T) {
+// The option sets are valid and cover every combination of flush mode and sync path.
+func TestOptionSets_CoverAllFlushModes(t *testing.T) {
 	modes := make(map[[2]string]bool)
-	for _, s := range sets {
-		o, err := optionsOf(s.name, 11, 0, Limits{})
+	for _, s := range optionSets {
+		o, err := optionsOf(s.name, 11, 0, Overrides{})
 		if err == nil {
 			o, err = o.Resolve()
 		}
@@ -113,10 +115,10 @@ func TestOptionSetsCoverTheFlushModes(t *testing.T) {
 		}
 		modes[[2]string{string(o.Flush), string(o.SyncPath)}] = true
 	}
-	if len(sets) < 6 || len(modes) != 6 {
-		t.Errorf("%d option sets with %d flush modes, want 6 at least, and all 6", len(sets), len(modes))
+	if len(optionSets) < 6 || len(modes) != 6 {
+		t.Errorf("got %d option sets with %d combinations of flush mode and sync path, want all 6 combinations", len(optionSets), len(modes))
 	}
-	if _, err := optionsOf("none", 1, 0, Limits{}); err == nil {
-		t.Error("an option set that is not there was found")
+	if _, err := optionsOf("none", 1, 0, Overrides{}); err == nil {
+		t.Error("optionsOf accepted an unknown option set")
 	}
 }

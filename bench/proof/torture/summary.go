@@ -9,124 +9,197 @@ import (
 	"text/tabwriter"
 )
 
-// Schema is the version of the JSON form of a Summary.
-const Schema = "commitlab/torture/2"
+// Schema identifies the version of the JSON encoding of a Summary.
+const Schema = "commitlab/torture/3"
 
-// A Summary sums up a run.
+// A Summary holds the results of a torture run.
 type Summary struct {
 	Schema  string  `json:"schema"`
 	Dir     string  `json:"dir"`
 	Seed    uint64  `json:"seed"`
-	From    int     `json:"from"`   // the first round
-	Rounds  int     `json:"rounds"` // finished, those with a violation as well
-	Next    int     `json:"next"`   // the round to go on with
+	From    int     `json:"from"`   // number of the first round
+	Rounds  int     `json:"rounds"` // completed rounds, including one with a violation
+	Next    int     `json:"next"`   // round at which to resume
 	Seconds float64 `json:"seconds"`
 
-	Lives     map[Death]int   `json:"lives"`
-	Acked     int64           `json:"acked"`
-	Refused   map[Death]int64 `json:"refused"`   // puts, as they should be: on a full disk, at or after a failed sync
-	Stored    int             `json:"stored"`    // records in the store at the end
-	LogBytes  int64           `json:"logBytes"`  // of the log at the end
-	Deleted   int             `json:"deleted"`   // records that went with old files
-	Delivered int             `json:"delivered"` // delayed messages
-	Checks    Checks          `json:"checks"`
-	// Disturbances are how often each disturbance has taken effect, by name.
+	Sessions   map[Ending]int   `json:"sessions"`
+	Acked      int64            `json:"acked"`
+	FailedPuts map[Ending]int64 `json:"failedPuts"` // puts that failed on a full disk or a failed sync
+	Stored     int              `json:"stored"`     // records in the store at the end
+	LogBytes   int64            `json:"logBytes"`   // final size of the commit log
+	Deleted    int              `json:"deleted"`    // records deleted by retention
+	Delivered  int              `json:"delivered"`  // delayed messages delivered
+	Checks     Checks           `json:"checks"`
+	// Disturbances counts how often each disturbance, such as a deleted index file, took effect.
 	Disturbances map[string]int `json:"disturbances"`
-	// Kills counts the rounds of Options.Commands by command and by where the kill fell.
+	// Kills counts the rounds of a run with Options.Commands, by maintenance command and by the
+	// stage at which it was killed.
 	Kills map[string]int `json:"kills,omitempty"`
-	// Windows are what deaths cost, by option set and by what they left.
-	Windows    []Window    `json:"windows"`
+	// Losses reports the allowed losses of unsynced messages, by option set and by whether the page
+	// cache survived.
+	Losses     []LossStats `json:"losses"`
 	Violations []Violation `json:"violations"`
 }
 
-// A Window is what the deaths of one kind cost with one option set.
-type Window struct {
-	Set   string `json:"set"`
-	Left  string `json:"left"` // "pages": the page cache survived; "disk": only what was synced
-	Lives int    `json:"lives"`
-	Acked int    `json:"acked"`
-	Lost  int    `json:"lost"` // acknowledged messages, all lives together
-	// Most is the greatest loss of one life, Allowed the most that one was allowed.
-	MostMessages int   `json:"mostMessages"`
-	MostBytes    int64 `json:"mostBytes"`
+// A LossStats totals the acknowledged but unsynced messages that were lost in sessions with the
+// same option set and the same fate of the page cache.
+type LossStats struct {
+	Set       string `json:"set"`
+	CacheKept bool   `json:"cacheKept"` // whether the page cache survived
+	Sessions  int    `json:"sessions"`
+	Acked     int    `json:"acked"`
+	Lost      int    `json:"lost"` // acknowledged messages lost in all these sessions
+	// MaxMessages and MaxBytes are the largest loss in one session. AllowedBytes is the largest
+	// loss that the flush mode would have allowed in one session.
+	MaxMessages  int   `json:"maxMessages"`
+	MaxBytes     int64 `json:"maxBytes"`
 	AllowedBytes int64 `json:"allowedBytes"`
 }
 
-// A Violation is a round in which something was wrong.
+// A Violation describes a round that failed its checks.
 type Violation struct {
 	Round Round    `json:"round"`
 	Texts []string `json:"texts"`
-	Store string   `json:"store"` // directory of the store as it was then
+	Store string   `json:"store"` // directory where the failed store is kept
 }
 
-// count enters a life and what it cost.
-func (s *Summary) count(h *history, cost loss) {
-	s.Lives[h.Life.Death]++
+// count adds one session and its lost messages to the summary.
+func (s *Summary) count(h *history, lost loss) {
+	s.Sessions[h.Session.Ending]++
 	s.Acked += int64(len(h.acks))
 	for _, last := range h.puts {
-		if last == maybe || last == rejected {
-			s.Refused[h.Life.Death]++
+		if last == uncertain || last == rejected {
+			s.FailedPuts[h.Session.Ending]++
 		}
 	}
-	left := "pages"
-	if !h.Life.keepsCache() {
-		left = "disk"
-	}
-	i := slices.IndexFunc(s.Windows, func(w Window) bool { return w.Set == h.Set && w.Left == left })
+	kept := h.Session.keepsCache()
+	i := slices.IndexFunc(s.Losses, func(w LossStats) bool { return w.Set == h.Set && w.CacheKept == kept })
 	if i < 0 {
-		i = len(s.Windows)
-		s.Windows = append(s.Windows, Window{Set: h.Set, Left: left})
+		i = len(s.Losses)
+		s.Losses = append(s.Losses, LossStats{Set: h.Set, CacheKept: kept})
 	}
-	w := &s.Windows[i]
-	w.Lives++
+	w := &s.Losses[i]
+	w.Sessions++
 	w.Acked += len(h.acks)
-	w.Lost += cost.messages
-	w.MostMessages = max(w.MostMessages, cost.messages)
-	w.MostBytes = max(w.MostBytes, cost.bytes)
-	w.AllowedBytes = max(w.AllowedBytes, cost.allowed)
+	w.Lost += lost.messages
+	w.MaxMessages = max(w.MaxMessages, lost.messages)
+	w.MaxBytes = max(w.MaxBytes, lost.bytes)
+	w.AllowedBytes = max(w.AllowedBytes, lost.allowed)
 }
 
-// Text writes the summary for people.
+// countDisturbances adds the disturbances that took effect in a round to the summary. records are
+// the round's new records. Those at or past the log offset end are delayed messages that were
+// delivered during the check.
+func (s *Summary) countDisturbances(round Round, sessions []*history, records []storedRecord, end int64) {
+	for _, h := range sessions {
+		if h.removed > 0 {
+			s.Disturbances[string(h.Session.FileLoss)]++
+		}
+		if h.noSpace > 0 {
+			s.Disturbances["disk full while opening the store"]++
+		}
+		for _, last := range h.puts {
+			if last == tooLarge {
+				s.Disturbances["put rejected for exceeding maxBodyBytes"]++
+			}
+		}
+	}
+	stoppedMs, waits := int64(0), make(map[int64]storedRecord)
+	for _, r := range records {
+		if r.Kind == waiting {
+			waits[r.Offset] = r
+		}
+		if r.Offset < end {
+			stoppedMs = r.StoreMs
+			continue
+		}
+		w := waits[r.Source]
+		_, number := sessionOf(r.ID.Worker)
+		before, now, level := sessions[number].Session.Overrides, round.Check, int(w.Queue.ID)+1
+		for name, is := range map[string]bool{
+			"was due before the exit": w.StoreMs+before.delayMs(level) <= stoppedMs,
+			"delayLevels had changed":            before.delayMs(level) != now.delayMs(level),
+			"appendCRC had changed":              before.InvertCRC != now.InvertCRC,
+			"exceeds new maxBodyBytes":   w.Size > now.MaxBodyBytes+int64(len(longProperty))+1000, // 1000 bytes cover the record's other fields
+		} {
+			if is {
+				s.Disturbances["delayed message delivered after restart: "+name]++
+			}
+		}
+	}
+}
+
+// Text writes the summary in human-readable form.
 func (s *Summary) Text(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(w, "Ran rounds %d to %d with seed %d in %.0f s.\n\n", s.From, s.From+s.Rounds-1, s.Seed, s.Seconds)
 	if s.Kills != nil {
 		s.writeKills(w)
 	} else {
-		s.writeLives(w)
+		s.writeSessions(w)
 	}
 	for _, v := range s.Violations {
-		fmt.Fprintf(w, "\nVIOLATION in round %d (%s); store kept in %s\n  %s\n", v.Round.Number, v.Round, v.Store, strings.Join(v.Texts, "\n  "))
+		fmt.Fprintf(w, "\nVIOLATION in round %d (%s). The store is kept in %s\n  %s\n", v.Round.Number, v.Round, v.Store, strings.Join(v.Texts, "\n  "))
 	}
 	if len(s.Violations) == 0 {
-		fmt.Fprintln(w, "\nno violation")
+		fmt.Fprintln(w, "\nPassed: no violations found.")
 	}
 	return w.Flush()
 }
 
 func (s *Summary) writeKills(w io.Writer) {
-	fmt.Fprintf(w, "seed %d, rounds %d to %d in %.0f s; %d messages acknowledged\n", s.Seed, s.From, s.From+s.Rounds-1, s.Seconds, s.Acked)
-	fmt.Fprintf(w, "checked: %d messages by queue, %d by key, %d audits\n\nWhere the commands were killed:\n", s.Checks.ByQueue, s.Checks.ByKey, s.Checks.Audits)
-	for _, place := range slices.Sorted(maps.Keys(s.Kills)) {
-		fmt.Fprintf(w, "%s\t%d\n", place, s.Kills[place])
+	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
+	fmt.Fprintf(w, "Reads verified:\t%d by queue, %d by key\n", s.Checks.ByQueue, s.Checks.ByKey)
+	fmt.Fprintf(w, "Audits of all files:\t%d\n", s.Checks.Audits)
+	writeCounts(w, "Rounds by command and outcome:", s.Kills)
+}
+
+func (s *Summary) writeSessions(w io.Writer) {
+	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
+	fmt.Fprintf(w, "Delayed messages delivered:\t%d\n", s.Delivered)
+	fmt.Fprintf(w, "Expected put errors:\t%d on a full disk, %d after a failed sync\n",
+		s.FailedPuts[endDiskFull], s.FailedPuts[endSyncFail])
+	fmt.Fprintf(w, "Final commit log:\t%d records, %d bytes\n", s.Stored, s.LogBytes)
+	fmt.Fprintf(w, "Deleted by retention:\t%d records\n", s.Deleted)
+	fmt.Fprintf(w, "Compared byte for byte:\t%d records\n", s.Checks.Records)
+	fmt.Fprintf(w, "Reads verified:\t%d by queue, %d by tag, %d by key\n",
+		s.Checks.ByQueue, s.Checks.ByTag, s.Checks.ByKey)
+	fmt.Fprintf(w, "Audits of all files:\t%d\n", s.Checks.Audits)
+
+	exits := make(map[string]int)
+	for ending, n := range s.Sessions {
+		exits[endingNames[ending]] = n
+	}
+	writeCounts(w, "Exits of the store process, by cause:", exits)
+	writeCounts(w, "Other conditions tested (number of times):", s.Disturbances)
+
+	fmt.Fprint(w, lossHeader)
+	for _, l := range s.Losses {
+		cache := "lost"
+		if l.CacheKept {
+			cache = "kept"
+		}
+		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\n",
+			l.Set, cache, l.Sessions, l.Acked, l.Lost, l.MaxMessages, l.MaxBytes, l.AllowedBytes)
 	}
 }
 
-func (s *Summary) writeLives(w io.Writer) {
-	var ends []string
-	for _, d := range slices.Sorted(maps.Keys(s.Lives)) {
-		ends = append(ends, fmt.Sprintf("%s %d", d, s.Lives[d]))
+const lossHeader = `
+A crash may lose messages that were acknowledged but not yet synced. This is
+not a violation. With synchronous flush (the sync-* option sets), it applies
+only to messages put with WAIT=false. The table counts these messages; "max"
+is the largest value for a single exit of the store process.
+
+	page				max	max bytes	max bytes
+option set	cache	exits	acked	lost	lost	lost	at risk
+`
+
+// writeCounts writes a titled list of counters, sorted by name. It writes nothing if there are none.
+func writeCounts(w io.Writer, title string, counts map[string]int) {
+	if len(counts) > 0 {
+		fmt.Fprintf(w, "\n%s\n", title)
 	}
-	fmt.Fprintf(w, "seed %d, rounds %d to %d in %.0f s; ends: %s\n", s.Seed, s.From, s.From+s.Rounds-1, s.Seconds, strings.Join(ends, ", "))
-	fmt.Fprintf(w, "messages: %d acknowledged; %d records stored in %d bytes of log, %d deleted with old files; %d delayed messages delivered\n", s.Acked, s.Stored, s.LogBytes, s.Deleted, s.Delivered)
-	fmt.Fprintf(w, "refused as they should be: %d puts on a full disk, %d at or after a failed sync\n", s.Refused[DiskFull], s.Refused[SyncFail])
-	fmt.Fprintf(w, "checked: %d records byte for byte, %d by queue, %d by tag, %d queries by key, %d audits\n", s.Checks.Records, s.Checks.ByQueue, s.Checks.ByTag, s.Checks.ByKey, s.Checks.Audits)
-	for _, name := range slices.Sorted(maps.Keys(s.Disturbances)) {
-		fmt.Fprintf(w, "%s: %d\n", name, s.Disturbances[name])
-	}
-	fmt.Fprintln(w, "\nLost, as they may be: messages acknowledged before their sync; with sync-… only those with the property WAIT=false.")
-	fmt.Fprintln(w, "Left by an end: the page cache (pages), or only the disk. Most: messages and bytes in one end, and the bytes that were allowed then.")
-	fmt.Fprintln(w, "option set\tleft\tends\tacked\tlost\tmost\tbytes\tallowed")
-	for _, e := range s.Windows {
-		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\n", e.Set, e.Left, e.Lives, e.Acked, e.Lost, e.MostMessages, e.MostBytes, e.AllowedBytes)
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		fmt.Fprintf(w, "%8d  %s\n", counts[name], name)
 	}
 }

@@ -15,42 +15,43 @@ import (
 	"commitlab/engine/audit"
 )
 
-// Options of a run.
+// Options configures a torture run.
 type Options struct {
 	Dir      string
 	Seed     uint64
-	From     int           // first round; 0: the next one in Dir
-	Rounds   int           // how many, at least 1
-	Duration time.Duration // after it no further round begins; 0: no limit
-	Acks     int           // puts of a life before its death is due, at most
-	// MaxLogBytes: while children live, the oldest files of a larger log are deleted.
-	// It must be more than a round writes. 0: nothing is deleted.
+	From     int           // number of the first round; 0 resumes after the last round in Dir
+	Rounds   int           // number of rounds, at least 1
+	Duration time.Duration // no new round starts after this time; 0 means no limit
+	Acks     int           // maximum number of acknowledged puts before a session's crash is triggered
+	// MaxLogBytes is the commit log size above which the store deletes its oldest files. It must
+	// exceed the amount of data written in one round. Zero means that nothing is deleted.
 	MaxLogBytes int64
-	// Commands kills repair, delete-expired and delete-topic instead of a store that is written.
-	// Acks and MaxLogBytes are then not used.
+	// Commands makes the run kill the maintenance commands repair, delete-expired and delete-topic
+	// instead of a running store. Acks and MaxLogBytes are then ignored.
 	Commands bool
-	// Command returns the command of a child, with this context: a program that calls Child
-	// with its standard input and output.
+	// Command returns the command for a child process, bound to the given context. The program must
+	// call Child with its standard input and output.
 	Command func(context.Context) *exec.Cmd
-	// Progress, if not nil, is called when a round begins.
+	// Progress, if not nil, is called at the start of each round with the number of completed
+	// rounds.
 	Progress func(done int, r Round)
-	// Fault is one that the run must report; for tests of the run itself.
+	// Fault injects a defect that the run must detect. It exists to test the checks themselves.
 	Fault Fault
 }
 
-// A Fault is a defect that is put in on purpose, to prove that a run reports it.
+// A Fault is a defect that is injected on purpose to show that a torture run detects it. The values
+// are "lie", "drop" and "swap", or empty for no fault.
 type Fault string
 
-// The faults.
 const (
-	FaultLie  Fault = "lie"  // syncs before a power cut do nothing and report success
-	FaultDrop Fault = "drop" // the last message that had to survive is wiped out of the log
-	FaultSwap Fault = "swap" // with Commands: the swap of a killed repair is not completed
+	faultLie  Fault = "lie"  // syncs before a power failure report success but do nothing
+	faultDrop Fault = "drop" // the last message that must survive is erased from the commit log
+	faultSwap Fault = "swap" // with Options.Commands, a killed repair never completes its swap
 )
 
-// Run tortures the store in a directory round by round. It stops at the first
-// violation, which is in the summary and no error. The summary is of use, as far as
-// it goes, when the error is that of ctx.
+// Run crashes and checks the store in o.Dir for the requested number of rounds. It stops at the
+// first round with a violation, which is reported in the summary and not as an error. If ctx is
+// canceled, Run returns the context's error and a summary of the completed rounds.
 func Run(ctx context.Context, o Options) (*Summary, error) {
 	if o.Commands {
 		return runCommands(ctx, o)
@@ -66,15 +67,15 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	}
 	s := &Summary{
 		Schema: Schema, Dir: o.Dir, Seed: o.Seed, From: from, Next: from,
-		Lives: make(map[Death]int), Refused: make(map[Death]int64), Disturbances: make(map[string]int), Violations: []Violation{},
+		Sessions: make(map[Ending]int), FailedPuts: make(map[Ending]int64), Disturbances: make(map[string]int), Violations: []Violation{},
 	}
 	r := &run{Options: o, dir: dir, content: content, ledger: ledger, summary: s}
 	start := time.Now()
 	err = r.rounds(ctx, start)
 	s.Seconds = time.Since(start).Seconds()
-	s.Deleted = ledger.live()
+	s.Deleted = ledger.firstLive()
 	s.Stored, s.LogBytes = len(ledger.Records)-s.Deleted, ledger.end()-ledger.Min
-	for f := range ledger.forms {
+	for f := range ledger.byID {
 		if f.kind == delivered {
 			s.Delivered++
 		}
@@ -82,7 +83,7 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	return s, err
 }
 
-// A run is in progress.
+// A run holds the state of one call to Run.
 type run struct {
 	Options
 	dir     directory
@@ -91,11 +92,11 @@ type run struct {
 	summary *Summary
 }
 
-// rounds runs the rounds and then checks all that the store holds.
+// rounds runs all rounds and then checks the entire store against the ledger.
 func (r *run) rounds(ctx context.Context, start time.Time) error {
 	var last Round
 	for n := 0; n < r.Rounds && (n == 0 || r.Duration == 0 || time.Since(start) < r.Duration); n++ {
-		last = drawRound(r.Seed, r.summary.Next, r.Acks)
+		last = planRound(r.Seed, r.summary.Next, r.Acks)
 		if r.Progress != nil {
 			r.Progress(n, last)
 		}
@@ -105,7 +106,7 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 		}
 		r.summary.Rounds++
 		if len(v) > 0 {
-			return r.violated(v, last)
+			return r.recordViolation(v, last)
 		}
 		r.summary.Next++
 	}
@@ -113,16 +114,16 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 	if err := r.check(ctx, &v, last, nil); err != nil || len(v) == 0 {
 		return err
 	}
-	return r.violated(v, last)
+	return r.recordViolation(v, last)
 }
 
-// violated sets the store aside.
-func (r *run) violated(v violations, round Round) error {
+// recordViolation adds a failed round to the summary and keeps its store for inspection.
+func (r *run) recordViolation(v violations, round Round) error {
 	r.summary.Violations = append(r.summary.Violations, Violation{Round: round, Texts: v.listed(), Store: r.dir.violation(round.Number)})
-	return r.dir.setAside(round.Number)
+	return r.dir.keepFailedStore(round.Number)
 }
 
-// round runs the lives of a round and checks what they left.
+// round runs the sessions of one round and then checks the store.
 func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	options, err := optionsOf(round.Set, r.Seed, 0, round.Check)
 	if err != nil {
@@ -131,106 +132,109 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	if err := os.RemoveAll(r.dir.image().Dir); err != nil {
 		return err
 	}
-	var lives []*history
-	for i, life := range round.Lives {
+	var sessions []*history
+	for i, session := range round.Sessions {
 		h := &history{
-			spec: spec{
-				Round: round.Number, Number: i, Set: round.Set, Life: life, Seed: r.Seed, MaxLogBytes: r.MaxLogBytes,
-				Image: r.dir.image(), Clone: r.dir.clone(), Record: life.keepsCache() && i < len(round.Lives)-1, Fault: r.Fault,
+			childSpec: childSpec{
+				Round: round.Number, Number: i, Set: round.Set, Session: session, Seed: r.Seed, MaxLogBytes: r.MaxLogBytes,
+				Image: r.dir.image(), Clone: r.dir.clone(), Record: session.keepsCache() && i < len(round.Sessions)-1, Fault: r.Fault,
 			},
-			puts: make(map[ID]what), recovered: -1,
+			puts: make(map[messageID]eventKind), recovered: -1,
 			async: options.Flush == engine.FlushAsync, buffers: options.SyncPath == engine.SyncPwrite,
 		}
-		if life.Removal != "" {
-			if h.removed, err = r.dir.image().remove(life.Removal, rand.New(rand.NewPCG(life.Seed, 2))); err != nil {
+		if session.FileLoss != "" {
+			if h.removed, err = r.dir.image().loseFiles(session.FileLoss, rand.New(rand.NewPCG(session.Seed, 2))); err != nil {
 				return err
 			}
 		}
 		err := errors.Join(os.RemoveAll(h.Clone), runChild(ctx, v, h, r.content, r.Command))
 		if err == nil && h.cloned {
-			err = r.dir.swap()
+			err = r.dir.replaceWithClone()
 		}
 		if err != nil || len(*v) > 0 {
 			return err
 		}
-		lives = append(lives, h)
+		sessions = append(sessions, h)
 	}
-	if r.Fault == FaultDrop {
-		if err := drop(r.dir.store(), lives, options.CommitLogFileBytes); err != nil {
+	if r.Fault == faultDrop {
+		if err := dropLastRequired(r.dir.store(), sessions, options.CommitLogFileBytes); err != nil {
 			return err
 		}
 	}
-	if err := r.check(ctx, v, round, lives); err != nil || len(*v) > 0 {
+	if err := r.check(ctx, v, round, sessions); err != nil || len(*v) > 0 {
 		return err
 	}
-	return r.dir.keep(round.Number+1, r.ledger)
+	return r.dir.saveSnapshot(round.Number+1, r.ledger)
 }
 
-// sampledRecords of earlier rounds are checked after each round.
+// sampledRecords is the number of records from earlier rounds that are checked again after each
+// round.
 const sampledRecords = 300
 
-// check opens the store and compares it with what a round has put: its records, and some of
-// earlier ones. Without lives it compares all that the ledger has.
-func (r *run) check(ctx context.Context, v *violations, round Round, lives []*history) error {
+// check opens the store and verifies the records written by the given sessions, plus a sample of
+// older records. If there are no sessions, it verifies every record in the ledger.
+func (r *run) check(ctx context.Context, v *violations, round Round, sessions []*history) error {
 	options, err := optionsOf(round.Set, r.Seed, 0, round.Check)
 	if err != nil {
 		return err
 	}
 	return r.open(ctx, v, options, func(c *checker) error {
-		if err := c.logBegin(r.MaxLogBytes); err != nil {
+		if err := c.checkLogStart(r.MaxLogBytes); err != nil {
 			return err
 		}
 		end := c.store.Snapshot().Recovery.EndOffset
-		records, err := c.quiesce(ctx)
+		records, err := c.waitForDeliveries(ctx)
 		if err != nil {
 			return err
 		}
-		for i, cost := range compare(v, r.ledger, records, lives) {
-			r.summary.count(lives[i], cost)
+		for i, lost := range compare(v, r.ledger, records, sessions) {
+			r.summary.count(sessions[i], lost)
 		}
 		if len(*v) > 0 {
 			return nil
 		}
-		r.summary.disturbed(round, lives, records, end)
+		r.summary.countDisturbances(round, sessions, records, end)
 		first := len(r.ledger.Records)
 		r.ledger.add(records)
-		if len(lives) == 0 {
+		if len(sessions) == 0 {
 			first = 0
 		}
 		rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
 		c.byQueue(first, rng)
 		for i := first; i < len(r.ledger.Records) && ctx.Err() == nil; i++ {
-			c.again(i)
+			c.recheck(i)
 		}
 		for range min(first, sampledRecords) {
-			c.again(rng.IntN(first))
+			c.recheck(rng.IntN(first))
 		}
 		return ctx.Err()
 	})
 }
 
-// checkTimeout bounds a check, which takes seconds: a store that hangs fails it.
+// checkTimeout limits the time for checking a store, so that a hung store fails the run. A check
+// normally takes seconds.
 const checkTimeout = 10 * time.Minute
 
-// open opens the store for a check, closes and audits it. Errors of the store are
-// violations.
+// open calls openAndCheck with a time limit. On timeout, the error includes the stacks of all
+// goroutines.
 func (r *run) open(ctx context.Context, v *violations, o engine.Options, check func(*checker) error) error {
 	done := make(chan error, 1)
-	go func() { done <- r.opened(ctx, v, o, check) }()
+	go func() { done <- r.openAndCheck(ctx, v, o, check) }()
 	select {
 	case err := <-done:
 		return err
 	case <-time.After(checkTimeout):
 		stacks := make([]byte, 64<<10)
-		return fmt.Errorf("check %s: no end within %v: %s", r.dir.store(), checkTimeout, stacks[:runtime.Stack(stacks, true)])
+		return fmt.Errorf("check of store %s did not finish within %v; goroutine stacks: %s", r.dir.store(), checkTimeout, stacks[:runtime.Stack(stacks, true)])
 	}
 }
 
-// opened is open without a limit of time.
-func (r *run) opened(ctx context.Context, v *violations, o engine.Options, check func(*checker) error) error {
+// openAndCheck opens the store, calls check, closes the store and audits its files. Errors from the
+// store are recorded as violations.
+func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options, check func(*checker) error) error {
 	s, err := engine.Open(r.dir.store(), o)
 	if err != nil {
-		v.add("open: %v", err)
+		v.add("cannot open the store: %v", err)
 		return nil
 	}
 	err = check(&checker{violations: v, content: r.content, store: s, ledger: r.ledger, counts: &r.summary.Checks})
@@ -259,11 +263,11 @@ func (r *run) opened(ctx context.Context, v *violations, o engine.Options, check
 	return nil
 }
 
-// drop wipes the last message that had to survive out of the log, and what follows
-// it in its file.
-func drop(store string, lives []*history, fileBytes int64) error {
+// dropLastRequired zeroes a commit log file, starting at the last message that must survive. It
+// implements faultDrop.
+func dropLastRequired(store string, sessions []*history, fileBytes int64) error {
 	last := int64(-1)
-	for _, h := range lives {
+	for _, h := range sessions {
 		for _, a := range h.acks {
 			if a.end() <= h.required() {
 				last = max(last, a.Offset)

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// asChild makes the test binary a child of the run that a test does.
+// asChild is the environment variable that makes the test binary act as the child process.
 const asChild = "TORTURE_TEST_CHILD"
 
 func TestMain(m *testing.M) {
@@ -27,18 +27,18 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// childCommand starts the test binary as a child. What a power cut leaves of bytes
-// that are just being stored is a race by nature, so races are not reported there.
+// childCommand runs the test binary as the child process. It disables race reports, because a
+// simulated power failure deliberately copies memory while the store is writing to it.
 func childCommand(ctx context.Context) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, os.Args[0])
 	cmd.Env = append(os.Environ(), asChild+"=1", "GORACE=report_bugs=0")
 	return cmd
 }
 
-// memoryDir is where Linux keeps files in memory.
+// memoryDir is the memory-backed file system on Linux.
 const memoryDir = "/dev/shm"
 
-// scratch is a fresh directory in memory where the system offers that, else on disk.
+// scratch returns a new temporary directory, in memory if possible and otherwise on disk.
 func scratch(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp(memoryDir, "torture")
@@ -49,7 +49,7 @@ func scratch(t *testing.T) string {
 	return dir
 }
 
-// torture runs and fails the test on an error, which is not a violation.
+// torture calls Run and fails the test if it returns an error. Violations are left to the caller.
 func torture(t *testing.T, o Options) *Summary {
 	t.Helper()
 	o.Command = childCommand
@@ -63,7 +63,7 @@ func torture(t *testing.T, o Options) *Summary {
 	return r
 }
 
-// mustPass demands that nothing was found.
+// mustPass fails the test if the run found a violation.
 func mustPass(t *testing.T, r *Summary) {
 	t.Helper()
 	if len(r.Violations) > 0 {
@@ -80,65 +80,66 @@ func text(t *testing.T, r *Summary) string {
 	return b.String()
 }
 
-// Goal: over all option sets and deaths nothing that was acknowledged is lost, and
-// nothing is found that is wrong. Method: a tenth of what `loadgen torture
-// --rounds 200` does; the figures show that it was not idle.
-func TestStoresSurviveTwentyRounds(t *testing.T) {
+// Twenty rounds cover every option set and every ending. The counters in the summary must show that
+// the run really exercised the store.
+func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 	t.Parallel()
 	const rounds = 20
 	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: rounds})
 	mustPass(t, r)
 	t.Log(text(t, r))
-	for _, d := range deaths {
-		if r.Lives[d] < rounds/len(deaths) {
-			t.Errorf("death %s: %d times, want %d at least", d, r.Lives[d], rounds/len(deaths))
+	for _, d := range endings {
+		if r.Sessions[d] < rounds/len(endings) {
+			t.Errorf("ending %s occurred %d times, want at least %d", d, r.Sessions[d], rounds/len(endings))
 		}
 	}
-	for _, s := range sets {
-		if !slices.ContainsFunc(r.Windows, func(w Window) bool { return w.Set == s.name && w.Lives > 0 }) {
+	for _, s := range optionSets {
+		if !slices.ContainsFunc(r.Losses, func(w LossStats) bool { return w.Set == s.name && w.Sessions > 0 }) {
 			t.Errorf("option set %s was not used", s.name)
 		}
 	}
 	for name, n := range map[string]int64{
 		"acknowledged": r.Acked, "records read": r.Checks.Records - int64(r.Stored), "found by queue": r.Checks.ByQueue - int64(r.Stored),
 		"queries by key": r.Checks.ByKey - int64(r.Stored), "found by tag": r.Checks.ByTag, "audits": r.Checks.Audits - rounds,
-		// Space may return before a put needs some: that depends on what else the machine does.
-		"refused on a full disk": r.Refused[DiskFull] + int64(r.Disturbances["disk full while the store opened"]), "refused after a failed sync": r.Refused[SyncFail], "delayed": int64(r.Delivered),
+		// Depending on machine load, the disk may have space again before any put needs it, so also
+		// count a full disk during Open.
+		"failed on a full disk": r.FailedPuts[endDiskFull] + int64(r.Disturbances["disk full while opening the store"]), "failed after a failed sync": r.FailedPuts[endSyncFail], "delayed": int64(r.Delivered),
 	} {
 		if n < 1 {
-			t.Errorf("%s: too few by %d", name, 1-n)
+			t.Errorf("counter %q is too low by %d", name, 1-n)
 		}
 	}
 	if len(r.Disturbances) < 6 {
-		t.Errorf("disturbances: %v, want more kinds", r.Disturbances)
+		t.Errorf("got disturbances %v, want at least 6 kinds", r.Disturbances)
 	}
-	for _, w := range r.Windows {
-		if strings.HasPrefix(w.Set, "async-") && !strings.Contains(w.Set, "transient") && w.Left == "pages" && w.Lost > 0 {
+	for _, w := range r.Losses {
+		if strings.HasPrefix(w.Set, "async-") && !strings.Contains(w.Set, "transient") && w.CacheKept && w.Lost > 0 {
 			t.Errorf("%s lost %d messages though the page cache survived", w.Set, w.Lost)
 		}
 	}
 }
 
-// Goal: the run finds what it is for. Method: a fault is put into a round that
-// would pass; the same round passes without it, from the same store.
-func TestFaultsAreFound(t *testing.T) {
+// A round with an injected fault must report a violation, and the same round must pass without the
+// fault.
+func TestRun_DetectsInjectedFaults(t *testing.T) {
 	for _, c := range []struct {
 		fault Fault
-		round int // sync-pwrite with power, sync-fdatasync with kill, sync-msync-crc closed in order
-	}{{FaultLie, 1}, {FaultDrop, 5}, {FaultDrop, 19}} {
+		round int // The rounds are sync-pwrite with a power failure, sync-fdatasync with a kill, and sync-msync-crc with a clean shutdown.
+	}{{faultLie, 1}, {faultDrop, 5}, {faultDrop, 19}} {
 		t.Run(fmt.Sprintf("%s in round %d", c.fault, c.round), func(t *testing.T) {
 			t.Parallel()
 			dir := scratch(t)
 			o := Options{Dir: dir, Seed: 1, From: c.round, Rounds: 3, Fault: c.fault}
 			found := torture(t, o)
 			if len(found.Violations) != 1 || found.Rounds != 1 || found.Next != c.round {
-				t.Fatalf("violations not found, or no end made of it: %s", text(t, found))
+				t.Fatalf("want the run to stop with a violation in its first round, got: %s", text(t, found))
 			}
 			v := found.Violations[0]
-			// The store may notice by itself: its checkpoint knows what was durable.
+			// Open may detect the loss itself, because the checkpoint records how much of the log
+			// was durable.
 			text := strings.Join(v.Texts, "\n")
-			if lost, refused := "is lost: acknowledged at offset", "but the log was durable up to"; !strings.Contains(text, lost) && !strings.Contains(text, refused) {
-				t.Errorf("found %q, want %q or %q", v.Texts, lost, refused)
+			if lost, detected := "is lost: acknowledged at log offset", "but the log was durable up to"; !strings.Contains(text, lost) && !strings.Contains(text, detected) {
+				t.Errorf("got violations %q, want one with %q or %q", v.Texts, lost, detected)
 			}
 			if _, err := os.Stat(filepath.Join(v.Store, "commitlog")); err != nil {
 				t.Errorf("the store was not kept: %v", err)
@@ -149,19 +150,19 @@ func TestFaultsAreFound(t *testing.T) {
 	}
 }
 
-// Goal: with a limit on the size of the log its oldest files go, in all ways of
-// taking files down, and nothing else.
-func TestOldFilesGoAndNothingElse(t *testing.T) {
+// With a limit on the commit log size, every destroy mode deletes the oldest files and nothing
+// else.
+func TestRun_RetentionDeletesOnlyOldestFiles(t *testing.T) {
 	t.Parallel()
 	r := torture(t, Options{Dir: scratch(t), Seed: 3, Rounds: 12, MaxLogBytes: 2 << 20})
 	mustPass(t, r)
 	if r.Deleted == 0 || r.Stored == 0 || r.LogBytes > 4<<20 {
-		t.Errorf("%d records deleted, %d left in %d bytes", r.Deleted, r.Stored, r.LogBytes)
+		t.Errorf("%d records deleted and %d kept in %d bytes; want some of each, in at most 4 MiB", r.Deleted, r.Stored, r.LogBytes)
 	}
 }
 
-// Goal: a run goes on where it stood, or repeats its last round, and nothing else.
-func TestARunGoesOn(t *testing.T) {
+// An existing run can resume or repeat its last round. Any other start is rejected.
+func TestRun_ResumesOrRepeatsLastRound(t *testing.T) {
 	t.Parallel()
 	dir := scratch(t)
 	o := Options{Dir: dir, Seed: 3, Rounds: 2, Acks: 20}
@@ -169,19 +170,19 @@ func TestARunGoesOn(t *testing.T) {
 	second := torture(t, o)
 	mustPass(t, second)
 	if second.From != 3 || second.Next != 5 {
-		t.Errorf("went on from round %d up to %d, want 3 up to 5", second.From, second.Next)
+		t.Errorf("resumed at round %d with next round %d, want 3 and 5", second.From, second.Next)
 	}
 	o.From, o.Rounds = 4, 1
 	again := torture(t, o)
 	mustPass(t, again)
 	if again.From != 4 || again.Stored == 0 {
-		t.Errorf("repeated round %d, want 4, with %d records", again.From, again.Stored)
+		t.Errorf("repeated round %d with %d records, want round 4 with some records", again.From, again.Stored)
 	}
 	for name, bad := range map[string]Options{
 		"round before the last": {Dir: dir, Seed: 3, From: 2, Rounds: 1},
-		"round to come":         {Dir: dir, Seed: 3, From: 9, Rounds: 1},
+		"future round":          {Dir: dir, Seed: 3, From: 9, Rounds: 1},
 		"other seed":            {Dir: dir, Seed: 4, Rounds: 1},
-		"foreign directory":     {Dir: filepath.Join(dir, "store"), Seed: 3, Rounds: 1},
+		"unrelated directory":   {Dir: filepath.Join(dir, "store"), Seed: 3, Rounds: 1},
 	} {
 		bad.Command = childCommand
 		if _, err := Run(t.Context(), bad); !errors.Is(err, ErrDirectory) {
@@ -190,12 +191,12 @@ func TestARunGoesOn(t *testing.T) {
 	}
 	o.From = 0
 	if r := torture(t, o); r.From != 5 || len(r.Violations) > 0 {
-		t.Errorf("what was refused left traces: %s", text(t, r))
+		t.Errorf("the rejected runs changed the directory: %s", text(t, r))
 	}
 }
 
-// Goal: what is interrupted in the middle of a round goes on with this round.
-func TestAnInterruptedRunGoesOn(t *testing.T) {
+// A run that is interrupted during a round resumes with that round.
+func TestRun_ResumesInterruptedRound(t *testing.T) {
 	t.Parallel()
 	dir := scratch(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -207,22 +208,21 @@ func TestAnInterruptedRunGoesOn(t *testing.T) {
 	}
 	r, err := Run(ctx, o)
 	if !errors.Is(err, context.Canceled) || r == nil {
-		t.Fatalf("got %v and %v, want the report and %v", r, err, context.Canceled)
+		t.Fatalf("got summary %v and error %v, want a summary and %v", r, err, context.Canceled)
 	}
 	o.Progress, o.Rounds = nil, 1
 	next := torture(t, o)
 	mustPass(t, next)
 	if next.From != r.Next {
-		t.Errorf("went on from round %d, want %d", next.From, r.Next)
+		t.Errorf("resumed at round %d, want %d", next.From, r.Next)
 	}
 }
 
-// A run ends in time.
-func TestNoRoundBeginsAfterTheDuration(t *testing.T) {
+func TestRun_StartsNoRoundAfterDuration(t *testing.T) {
 	t.Parallel()
 	r := torture(t, Options{Dir: scratch(t), Seed: 5, Rounds: 1000, Acks: 5, Duration: time.Millisecond})
 	mustPass(t, r)
 	if r.Rounds != 1 {
-		t.Errorf("%d rounds, want the one that began in time", r.Rounds)
+		t.Errorf("ran %d rounds, want only the first", r.Rounds)
 	}
 }

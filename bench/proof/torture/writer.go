@@ -9,9 +9,9 @@ import (
 	"commitlab/engine/message"
 )
 
-// startWriters starts the writers, which put messages until they are stopped.
+// startWriters starts the writer goroutines, which put messages until they are stopped.
 func (c *child) startWriters(s *engine.Store) {
-	for i := range c.Life.Writers {
+	for i := range c.Session.Writers {
 		w := &writer{child: c, store: s, worker: workerOf(c.Round, c.Number, i), used: make(map[uint64]bool)}
 		c.writers.Go(w.run)
 	}
@@ -21,27 +21,29 @@ func (c *child) startWriters(s *engine.Store) {
 	}()
 }
 
-// A writer puts the messages of one worker in order, but for those that join an
-// earlier one in a batch.
+// A writer puts the messages of one worker in sequence order, except that it may send later
+// messages early as part of a batch.
 type writer struct {
 	*child
-	store   *engine.Store
-	worker  uint32
-	next    uint64
-	used    map[uint64]bool // sequences from next on that were in a batch
-	refused int             // puts since a sync failed
+	store        *engine.Store
+	worker       uint32
+	next         uint64
+	used         map[uint64]bool // upcoming sequence numbers that were already sent in a batch
+	syncFailures int             // puts rejected because a sync failed
 }
 
-// refusedPuts are tried after a sync failed: none may be accepted.
-const refusedPuts = 3
+// putsAfterSyncFailure is the number of further puts that a writer attempts after a failed sync.
+// The store must reject all of them.
+const putsAfterSyncFailure = 3
 
-// run puts until stopped, or until the store accepts no more.
+// run puts messages until the writer is stopped or the store keeps rejecting puts after a failed
+// sync.
 func (w *writer) run() {
-	for !w.stopped.Load() && w.refused <= refusedPuts {
+	for !w.stopped.Load() && w.syncFailures <= putsAfterSyncFailure {
 		for ; w.used[w.next]; w.next++ {
 			delete(w.used, w.next)
 		}
-		id := ID{w.worker, w.next}
+		id := messageID{w.worker, w.next}
 		w.next++
 		if id.Sequence%9 == 4 && w.content.traits(id).delay == 0 {
 			w.putBatch(id)
@@ -51,26 +53,26 @@ func (w *writer) run() {
 	}
 }
 
-func (w *writer) put(id ID) {
+func (w *writer) put(id messageID) {
 	puts := []put{{ID: id}}
-	w.report(event{What: sending, Puts: puts})
+	w.report(event{Kind: sending, Puts: puts})
 	r, err := w.store.Put(w.content.message(id))
 	w.finished(puts, []engine.PutResult{r}, err)
 }
 
-// A batch has the messages of one queue among the next lookAhead, with at most maxBatchBytes
-// of bodies, so that it fits the smallest file.
+// A batch collects the messages for one queue from the next lookAhead sequence numbers. Its bodies
+// total at most maxBatchBytes, so that it fits in the smallest commit log file.
 const (
 	lookAhead     = 40
 	maxBatchBytes = 40 << 10
 )
 
-// putBatch puts a message with later ones of the same queue.
-func (w *writer) putBatch(first ID) {
+// putBatch puts the given message in one batch with upcoming messages for the same queue.
+func (w *writer) putBatch(first messageID) {
 	m := w.content.message(first)
 	batch, puts, bytes := []message.Message{*m}, []put{{ID: first}}, len(m.Body)
 	for sequence := w.next; sequence < first.Sequence+lookAhead; sequence++ {
-		id := ID{w.worker, sequence}
+		id := messageID{w.worker, sequence}
 		if w.used[sequence] || w.content.traits(id).delay != 0 {
 			continue
 		}
@@ -80,61 +82,63 @@ func (w *writer) putBatch(first ID) {
 			w.used[sequence] = true
 		}
 	}
-	w.report(event{What: sending, Puts: puts})
+	w.report(event{Kind: sending, Puts: puts})
 	results, err := w.store.PutBatch(batch)
 	w.finished(puts, results, err)
 }
 
-// finished reports the outcome of a put, and a violation if there must be no such outcome.
+// finished reports the outcome of a put or batch to the parent, and reports a violation if the
+// session does not allow that outcome.
 func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
-	e := event{What: rejected, Puts: puts}
+	e := event{Kind: rejected, Puts: puts}
 	if len(results) > 0 && results[0].Size > 0 {
-		e.What = maybe
+		e.Kind = uncertain
 	}
 	if err == nil {
-		e.What = acked
+		e.Kind = acked
 		for i, r := range results {
 			puts[i].Offset, puts[i].QueueOffset, puts[i].Size = r.PhysicalOffset, r.QueueOffset, int64(r.Size)
 		}
 	}
 	large := w.tooLarge(puts)
-	if large && e.What == rejected {
-		e.What = tooLarge
+	if large && e.Kind == rejected {
+		e.Kind = tooLarge
 	}
 	w.report(e)
 	switch {
 	case large && errors.Is(err, engine.ErrIllegalMessage):
 	case large && err == nil:
-		w.wrong("%v was accepted with a body beyond maxBodyBytes %d", puts[0].ID, w.Life.Limits.MaxBodyBytes)
-	case err == nil && w.refused > 0:
-		w.wrong("%v was accepted after a put had failed because of a failed sync", puts[0].ID)
+		w.violation("%v was accepted although its body exceeds maxBodyBytes (%d)", puts[0].ID, w.Session.Overrides.MaxBodyBytes)
+	case err == nil && w.syncFailures > 0:
+		w.violation("%v was accepted after an earlier put had reported a failed sync", puts[0].ID)
 	case err == nil:
-		w.acknowledged(len(puts))
+		w.countAcks(len(puts))
 		w.pause()
-	case errors.Is(err, engine.ErrSyncFailed) && w.Life.Death == SyncFail:
-		w.refused++
-	case errors.Is(err, engine.ErrDiskFull) && w.Life.Death == DiskFull:
+	case errors.Is(err, engine.ErrSyncFailed) && w.Session.Ending == endSyncFail:
+		w.syncFailures++
+	case errors.Is(err, engine.ErrDiskFull) && w.Session.Ending == endDiskFull:
 		time.Sleep(shortPause)
 	default:
-		w.wrong("put of %v: %v", puts[0].ID, err)
+		w.violation("unexpected error from the put of %v: %v", puts[0].ID, err)
 		w.stopped.Store(true)
 	}
 }
 
-// tooLarge reports whether a put has a body beyond the limit.
+// tooLarge reports whether any of the messages has a body larger than the session's maxBodyBytes.
 func (w *writer) tooLarge(puts []put) bool {
-	limit := w.Life.Limits.MaxBodyBytes
+	limit := w.Session.Overrides.MaxBodyBytes
 	return limit < largeBody && slices.ContainsFunc(puts, func(p put) bool { return int64(len(w.content.message(p.ID).Body)) > limit })
 }
 
-// shortPause is that of a writer that was refused, or whose death is due.
+// shortPause is how long a writer sleeps after finding the disk full. It is also the minimum pause
+// between puts once the crash has been triggered.
 const shortPause = 200 * time.Microsecond
 
-// pause keeps the pace. Once the death is due, what it waits for may take long, and
-// the store is not to grow by much meanwhile.
+// pause sleeps between two puts. Writers slow down once the crash has been triggered, so that the
+// store does not grow much if the fault takes long to occur.
 func (w *writer) pause() {
-	pause := time.Duration(w.Life.PauseUs) * time.Microsecond
-	if w.acks.Load() >= int64(w.Life.Acks) {
+	pause := time.Duration(w.Session.PauseUs) * time.Microsecond
+	if w.acks.Load() >= int64(w.Session.Acks) {
 		pause = max(pause, shortPause)
 	}
 	time.Sleep(pause)

@@ -9,16 +9,16 @@ import (
 	"commitlab/engine"
 )
 
-// A set is a named set of engine options.
-type set struct {
+// An optionSet is a named combination of engine options.
+type optionSet struct {
 	name    string
-	destroy engine.DestroyMode // used where old files are deleted
+	destroy engine.DestroyMode // how the store disposes of expired commit log files
 	options engine.Options
 }
 
-// sets are the option sets, one for each round in turn: every flush mode, and
-// every way in which files are created and filled. Queues have extensions in some.
-var sets = []set{
+// optionSets are used in rotation, one per round. Together they cover every flush mode and every
+// way to create and fill a file, with and without consume queue extension files.
+var optionSets = []optionSet{
 	{"async-msync", engine.DestroyBackground, engine.Options{
 		Flush: engine.FlushAsync, SyncPath: engine.SyncMsync,
 		ConsumeQueueExt: true,
@@ -49,37 +49,38 @@ var sets = []set{
 	}},
 }
 
-// optionsOf returns the options of a set. The sizes of files are the seed's,
-// because a directory keeps them: small, so that files roll all the time. With
-// maxLogBytes old files are deleted, in the way of the set.
-func optionsOf(name string, seed uint64, maxLogBytes int64, l Limits) (engine.Options, error) {
-	for _, s := range sets {
+// optionsOf returns the engine options for the named option set. File sizes are small, so that the
+// store rolls over to new files often. They depend only on the seed, because they cannot change
+// once the store exists. If maxLogBytes is positive, the store deletes its oldest commit log files
+// above that size.
+func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine.Options, error) {
+	for _, s := range optionSets {
 		if s.name != name {
 			continue
 		}
 		o := s.options
 		o.CommitLogFileBytes = LargestFileBytes / 4 << (seed % 3)
 		l.apply(&o)
-		o.ConsumeQueueFileBytes = 20 * int64(100+seed%50) // bytes of a unit
+		o.ConsumeQueueFileBytes = 20 * int64(100+seed%50) // a queue entry takes 20 bytes
 		o.ConsumeQueueExtFileBytes = 3000 + int64(seed%50)
 		o.IndexSlots, o.IndexItems = 500, 2000+int(seed%1000)
 		o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval = 5*time.Millisecond, 2, 50*time.Millisecond
 		o.CommitInterval = 5 * time.Millisecond
 		o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = 20*time.Millisecond, 100*time.Millisecond
 		o.TransientBuffers, o.TransientBufferBytes = 6, o.CommitLogFileBytes
-		// A process that stands still for a while on a busy machine is no fault.
+		// Use long timeouts, so that a process stalled on a busy machine does not fail the run.
 		o.PageCacheBusyTimeout, o.SyncFlushTimeout = time.Minute, time.Minute
 		o.MaxLogBytes, o.Destroy = maxLogBytes, s.destroy
 		o.CleanInterval, o.DeleteFileInterval = 20*time.Millisecond, time.Millisecond
-		// Nothing is deleted because the disk is full.
+		// Never delete files because of disk usage.
 		o.DisableCleanFileForcibly = true
 		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
-		// What the store warns of is expected here; what it does is checked.
+		// Discard the store's log output, because warnings are expected after crashes.
 		o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))
 		return o, nil
 	}
-	return engine.Options{}, fmt.Errorf("torture: no option set %q", name)
+	return engine.Options{}, fmt.Errorf("torture: unknown option set %q", name)
 }
 
-// LargestFileBytes is the largest size that a seed gives to the files of the log.
+// LargestFileBytes is the largest commit log file size that a torture run uses, for any seed.
 const LargestFileBytes = 256 << 10

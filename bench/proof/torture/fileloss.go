@@ -1,0 +1,85 @@
+package torture
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// A FileLoss is the deletion or truncation of index or consume queue files before a process opens
+// the store. The store must rebuild them from the commit log.
+type FileLoss string
+
+// The kinds of file loss. The affected file or queue is chosen at random.
+const (
+	indexDeleted       FileLoss = "index deleted"
+	indexFileDeleted   FileLoss = "index file deleted"
+	indexFileTruncated FileLoss = "index file truncated"
+	queueDeleted       FileLoss = "queue deleted"
+	queueFileDeleted   FileLoss = "queue file deleted"
+	queueFileTruncated FileLoss = "queue file truncated"
+)
+
+var fileLosses = []FileLoss{indexDeleted, indexFileDeleted, indexFileTruncated, queueDeleted, queueFileDeleted, queueFileTruncated}
+
+// loseFiles applies a file loss to the store and its image. It returns the number of files
+// affected, which is zero if the store has no files of that kind.
+func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
+	dir := "consumequeue"
+	if strings.HasPrefix(string(r), "index") {
+		dir = "index"
+	}
+	var all []string
+	err = filepath.WalkDir(filepath.Join(i.Store, dir), func(path string, e fs.DirEntry, err error) error {
+		if err == nil && e.Type().IsRegular() {
+			all = append(all, path)
+		}
+		return err
+	})
+	if errors.Is(err, fs.ErrNotExist) || len(all) == 0 {
+		return 0, nil
+	}
+	one := all[rng.IntN(len(all))]
+	for _, path := range all {
+		whole := r == indexDeleted || r == queueDeleted && filepath.Dir(path) == filepath.Dir(one)
+		if err != nil || path != one && !whole {
+			continue
+		}
+		files++
+		if r == indexFileTruncated || r == queueFileTruncated {
+			err = i.truncate(path, rng)
+		} else {
+			err = (&recorder{image: i}).Remove(path)
+		}
+	}
+	if err != nil {
+		return 0, fmt.Errorf("torture: %s: %w", r, err)
+	}
+	return files, nil
+}
+
+// truncate shortens a store file, and its copy in the image, to a random length.
+func (i image) truncate(path string, rng *rand.Rand) error {
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	size := rng.Int64N(max(info.Size(), 1))
+	durable, err := i.content(f)
+	if err = errors.Join(err, f.Truncate(size)); err != nil {
+		return err
+	}
+	if info, err := os.Stat(durable); err == nil && info.Size() > size {
+		return os.Truncate(durable, size)
+	}
+	return nil
+}

@@ -1,0 +1,133 @@
+package torture
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"commitlab/engine/enginetest"
+	"commitlab/engine/mmap"
+)
+
+// A recorder forwards disk calls to the operating system and copies the data they make durable into
+// an image before they return. The image therefore contains everything that the store has reported
+// as synced, in an acknowledgement or in its checkpoint.
+type recorder struct {
+	enginetest.OSDisk
+	image image
+	mu    sync.Mutex // serializes writes to the image
+}
+
+// Map implements mmap.Mapper.
+func (r *recorder) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
+	content, err := r.image.content(f)
+	if err != nil {
+		return nil, err
+	}
+	region, err := mmap.OS.Map(f, length, p)
+	if err != nil {
+		return nil, err
+	}
+	return &recordedRegion{Region: region, recorder: r, content: content}, nil
+}
+
+// SyncFile implements enginetest.Disk.
+func (r *recorder) SyncFile(f *os.File) error { return r.recordFile(f, r.OSDisk.SyncFile(f)) }
+
+// ZeroFill implements enginetest.Disk.
+func (r *recorder) ZeroFill(f *os.File, size int64) error {
+	return r.recordFile(f, r.OSDisk.ZeroFill(f, size))
+}
+
+// recordFile copies the whole file f into the image, unless err shows that its sync failed.
+func (r *recorder) recordFile(f *os.File, err error) error {
+	if err != nil {
+		return err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	durable, err := r.image.content(f)
+	bytes, readErr := io.ReadAll(io.NewSectionReader(f, 0, info.Size()))
+	return errors.Join(err, readErr, r.record(durable, bytes, 0, info.Size()))
+}
+
+// SyncDir implements enginetest.Disk.
+func (r *recorder) SyncDir(dir string) error {
+	if err := r.OSDisk.SyncDir(dir); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if !e.IsDir() {
+			err = errors.Join(err, writeFile(r.image.marker(filepath.Join(dir, e.Name())), nil))
+		}
+	}
+	return err
+}
+
+// Rename implements enginetest.Disk. Like Remove, it does not model the old name reappearing after
+// a power failure, because the next session's simulated disk only knows files that exist.
+func (r *recorder) Rename(from, to string) error {
+	if err := r.OSDisk.Rename(from, to); err != nil {
+		return err
+	}
+	return os.RemoveAll(r.image.marker(from))
+}
+
+// Remove implements enginetest.Disk.
+func (r *recorder) Remove(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	durable, err := r.image.content(f)
+	if err = errors.Join(err, f.Close(), r.OSDisk.Remove(path)); err != nil {
+		return err
+	}
+	return errors.Join(os.RemoveAll(r.image.marker(path)), os.RemoveAll(durable)) // the inode may be reused
+}
+
+// record writes p at offset off of the image file named content, and sets that file's size.
+func (r *recorder) record(content string, p []byte, off, size int64) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f, err := os.OpenFile(content, os.O_WRONLY|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt(p, off)
+	return errors.Join(err, f.Truncate(size), f.Close())
+}
+
+// A recordedRegion is a memory mapping that copies exactly the synced range into the image after
+// each successful sync.
+type recordedRegion struct {
+	mmap.Region
+	recorder *recorder
+	content  string
+}
+
+func (r *recordedRegion) Sync(off, n int64) error {
+	return r.synced(off, n, r.Region.Sync(off, n))
+}
+
+func (r *recordedRegion) SyncData(off, n int64) error {
+	return r.synced(off, n, r.Region.SyncData(off, n))
+}
+
+func (r *recordedRegion) synced(off, n int64, err error) error {
+	if err != nil {
+		return err
+	}
+	all := r.Bytes()
+	return r.recorder.record(r.content, all[off:off+n], off, int64(len(all)))
+}
+
+var (
+	_ mmap.Mapper     = (*recorder)(nil)
+	_ enginetest.Disk = (*recorder)(nil)
+)
