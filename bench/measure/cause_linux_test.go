@@ -112,7 +112,7 @@ func TestCause_HeldLockIsBlockedOnLock(t *testing.T) {
 	}()
 	wantCause(t, result.BlockedLock, 100, &caused{
 		prepare: func() { take <- struct{}{}; <-taken },
-		op:      func() { started.Store(true); lock.Lock(); lock.Unlock() },
+		op:      func() { started.Store(true); lock.Lock(); defer lock.Unlock() },
 	})
 }
 

@@ -117,7 +117,7 @@ func (p Plan) Resolve() (Plan, error) {
 	}
 	for _, name := range p.Bystanders {
 		if !slices.Contains(names, name) {
-			problems = append(problems, fmt.Errorf("Bystanders lists %q, which is not one of the operations %q", name, names))
+			problems = append(problems, fmt.Errorf("the plan's Bystanders field lists %q, which is not one of the operations %q", name, names))
 		}
 	}
 	if p.Margin < 0 {

@@ -164,7 +164,7 @@ func contend() {
 	var done sync.WaitGroup
 	mu.Lock()
 	for range 4 {
-		done.Go(func() { mu.Lock(); mu.Unlock() })
+		done.Go(func() { mu.Lock(); defer mu.Unlock() })
 	}
 	time.Sleep(20 * time.Millisecond)
 	mu.Unlock()

@@ -148,7 +148,7 @@ func TestReport_OmitsLocalPaths(t *testing.T) {
 			}
 		}
 		if !strings.Contains(html.UnescapeString(got), "loadgen study 'my study.yaml'") {
-			t.Error(fmt.Sprintf("the %s does not show the command for repeating the study", name))
+			t.Errorf("the %s does not show the command for repeating the study", name)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func followTails(s *engine.Store, w workload.Spec) *tailReaders {
 	for _, topic := range w.TopicNames() {
 		for id := range int32(w.Queues) {
 			t.readers.Go(func() {
-				if err := t.follow(ctx, topic, id); err != nil && ctx.Err() == nil {
+				if err := t.follow(ctx, topic, id); ctx.Err() == nil {
 					t.failure.set(fmt.Errorf("tail reader: %w", err))
 				}
 			})

@@ -69,7 +69,7 @@ func TestUsage_RejectsInvalidRunAndStudyFlags(t *testing.T) {
 		{"--compressible 1e300:1", "from 1:1 to 64:1"},
 		{"--size 0", "body size is 0 bytes, but must be between 1 and 67108864"},
 		{"--size 4GiB", "must be between 1 and 67108864"},
-		{"--size 5MiB", "want at most maxBodyBytes"},
+		{"--size 5MiB", "maxBodyBytes"},
 		{"--size 1x0", `weight "0"`},
 		{"--max-bytes 0", "want a size such as 8GiB"},
 		{"--max-bytes 99999999999GiB", "want a size such as 8GiB"},

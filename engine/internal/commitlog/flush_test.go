@@ -22,11 +22,11 @@ func TestAsyncFlush_WaitsForPagesOrTime(t *testing.T) {
 		}
 		return n
 	}
-	p := mustAppend(t, l, 3*pageBytes)
+	mustAppend(t, l, 3*pageBytes)
 	if n := step(time.Second); n != 0 || l.Flushed() != 0 {
 		t.Errorf("three pages, a second: flushed %d", l.Flushed())
 	}
-	p = mustAppend(t, l, 10)
+	p := mustAppend(t, l, 10)
 	if n := step(10 * time.Second); int64(n) != p.End() || l.Flushed() != p.End() {
 		t.Errorf("after the thorough interval: %d, flushed %d, want %d", n, l.Flushed(), p.End())
 	}
