@@ -104,7 +104,7 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 				return s.log.Min() == s.log.End()-size
 			})
 			fillTo(t, s, dir, 92)
-			eventually(t, "puts are refused", func() bool {
+			eventually(t, "puts are rejected", func() bool {
 				_, err := s.Put(newMessage("t", 0, "x"))
 				return errors.Is(err, ErrDiskFull)
 			})

@@ -160,7 +160,7 @@ func TestRetention_KeepsTheActiveFile(t *testing.T) {
 		diskUsage: disk.usage,
 	}, 1)
 	if n := pass(t, s, at(4, 4)); n != 0 {
-		t.Errorf("%d files went", n)
+		t.Errorf("%d files were deleted", n)
 	}
 	if d, err := s.DeleteExpired(); d.Files != 0 || err != nil {
 		t.Errorf("DeleteExpired: %+v, %v", d, err)
@@ -219,7 +219,7 @@ func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	c.mu.Unlock()
 	disk.SetRule(nil)
 	if err := step(); err != nil {
-		t.Errorf("a pass says %v", err)
+		t.Errorf("the pass returned %v", err)
 	}
 	if got := names(t, s.dir.ConsumeQueue()); fmt.Sprint(got) != "[t]" {
 		t.Errorf("topics with queues: %v, want only t", got)
@@ -487,7 +487,7 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	}
 	<-removing
 	disk.set(92, nil)
-	eventually(t, "puts are refused", func() bool {
+	eventually(t, "puts are rejected", func() bool {
 		_, err := s.Put(newMessage("t", 0, "x"))
 		return errors.Is(err, ErrDiskFull)
 	})

@@ -20,8 +20,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// allFiles is every file below dir with its content. The lock is left out: its
-// holder's number stands in it.
+// allFiles returns the contents of every file below dir, except the lock file, which holds a
+// process ID.
 func allFiles(t testing.TB, dir string) map[string]string {
 	t.Helper()
 	all := make(map[string]string)
@@ -39,10 +39,10 @@ func allFiles(t testing.TB, dir string) map[string]string {
 	return all
 }
 
-// The golden stores with damage, by policy. RocketMQ cuts the log at the damage and
-// so loses every message behind it; by default nothing is opened, and with skip all
-// are there but the damaged one. A damaged tail of a store of RocketMQ is cut by each
-// policy: nothing shows that it was durable.
+// This test opens the corrupt golden stores under each policy. RocketMQ truncates the log at the
+// corruption and loses all later messages. Here Open fails by default, and CorruptionSkip keeps
+// every message except the corrupt one. Every policy truncates a corrupt tail of a RocketMQ store,
+// because nothing shows that it was durable.
 func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 	for _, c := range []struct{ corruptStore, whole string }{
 		{"killed-damaged-middle", "killed"}, {"v4.9.4-killed-damaged-middle", "v4.9.4-killed"},
@@ -50,11 +50,11 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 	} {
 		t.Run(c.corruptStore, func(t *testing.T) {
 			g := unpackGolden(t, c.corruptStore)
-			cut := g.meta.MaxPhyOffset // where RocketMQ has cut the log
+			cut := g.meta.MaxPhyOffset // where RocketMQ truncated the log
 			o := g.options()
 			o.OnCorruption = CorruptionReject
 			if c.whole == "" {
-				g.deliver(t, g.dir) // so that no delayed message comes into the log while it is checked
+				g.deliver(t, g.dir) // keeps delayed messages from being appended during the check
 				s := openStore(t, g.dir, o)
 				if end := s.log.Appended(); end != cut {
 					t.Errorf("log ends at %d, want %d", end, cut)
@@ -65,18 +65,18 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 			before := allFiles(t, g.dir)
 			var corruption *CorruptionError
 			if _, err := Open(g.dir, o); !errors.As(err, &corruption) || corruption.Offset != cut || corruption.NextValid <= cut {
-				t.Fatalf("refuse: got %v, want a CorruptionError at %d", err, cut)
+				t.Fatalf("reject: got %v, want a CorruptionError at %d", err, cut)
 			}
 			if after := allFiles(t, g.dir); !maps.Equal(before, after) {
-				t.Error("refuse: something was changed")
+				t.Error("reject: the directory was modified")
 			}
 			whole := unpackGolden(t, c.whole)
 			whole.deliver(t, g.dir)
 			o.OnCorruption = CorruptionSkip
-			s := openUnaudited(t, g.dir, o, "its log is damaged")
+			s := openUnaudited(t, g.dir, o, "its log is corrupt")
 			lost := commitlog.Range{From: corruption.Offset, To: corruption.NextValid}
 			if r := s.Snapshot().Recovery; r.NewlySkipped != 1 || !slices.Equal(r.Skipped, commitlog.Ranges{lost}) {
-				t.Errorf("skip: recovery says %+v, want the range %v", r, lost)
+				t.Errorf("skip: recovery reports %+v, want the range %v", r, lost)
 			}
 			if end := s.log.Appended(); end != whole.meta.MaxPhyOffset {
 				t.Errorf("skip: log ends at %d, want %d", end, whole.meta.MaxPhyOffset)
@@ -88,7 +88,7 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 				case lost.Contains(r.PhysOffset):
 					missing++
 					if !errors.Is(err, ErrNotFound) || !strings.Contains(err.Error(), "corrupt range") {
-						t.Errorf("skip: record at %d: %v, want a refusal that names the range", r.PhysOffset, err)
+						t.Errorf("skip: record at %d: %v, want an error that reports the range", r.PhysOffset, err)
 					}
 				case err != nil:
 					t.Errorf("skip: record at %d: %v", r.PhysOffset, err)
@@ -103,10 +103,11 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 	}
 }
 
-// damaged is a store with a damaged record in the middle, and what it had.
+// corruptStore returns a store directory in which the records numbered in lost are corrupt, along
+// with all original records and the corrupt ranges.
 func corruptStore(t *testing.T, o Options, killed bool, lost ...int) (dir string, all []stored, ranges commitlog.Ranges) {
 	t.Helper()
-	s := openUnaudited(t, scratch(t), o, "it is audited here, before its log is damaged")
+	s := openUnaudited(t, scratch(t), o, "it is audited here, before its log is corrupted")
 	for i := range 40 {
 		m := keyedMessage("t", "", fmt.Sprint("key", i), text(body(i), 500))
 		m.QueueID = int32(i % 2)
@@ -129,14 +130,11 @@ func corruptStore(t *testing.T, o Options, killed bool, lost ...int) (dir string
 	return dir, all, ranges
 }
 
-// B-86 (nats-io/nats-server#7549): one flipped bit in the middle lost thousands of
-// records behind it.
+// In nats-io/nats-server#7549 one flipped bit lost thousands of later records.
 //
-// Goal: with skip a store goes on behind damage: every sound record is found by offset,
-// queue and key, readers pass the hole, new messages have new places, and the next Open
-// knows the range, whatever its policy. Method: a record within a file, the last and
-// the first of files, two in a row, and the last of all; with queues and index kept,
-// and built anew.
+// With CorruptionSkip, every valid record is still found by offset, queue and key. Readers skip the
+// gap, new messages get new offsets, and the next Open knows the range under any policy. Each case
+// runs both with the existing queues and index and with rebuilt ones.
 func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst, IndexSlots: 10, IndexItems: 30})
 	for name, lost := range map[string][]int{
@@ -157,10 +155,10 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 					skip.OnCorruption, skip.Logger = CorruptionSkip, w.logger()
 					s := openStore(t, dir, skip)
 					if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, ranges) || r.NewlySkipped == 0 || r.NewlySkipped > len(lost) {
-						t.Errorf("recovery says %+v, want %v skipped", r, ranges)
+						t.Errorf("recovery reports %+v, want %v skipped", r, ranges)
 					}
 					if n := w.count("the commit log is corrupt", fmt.Sprint("offset=", all[lost[0]].offset)); n != 1 {
-						t.Errorf("%d warnings name the damage, want 1:\n%s", n, w)
+						t.Errorf("%d warnings report the corruption, want 1:\n%s", n, w)
 					}
 					for round := range 2 {
 						checkSkipped(t, s, all, lost)
@@ -175,9 +173,9 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 							t.Fatal(err)
 						}
 						auditClosed(t, s)
-						s = openUnaudited(t, dir, o, "its log is damaged") // the policy is refuse
+						s = openUnaudited(t, dir, o, "its log is corrupt") // the default policy, CorruptionReject
 						if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, ranges) || r.NewlySkipped != 0 {
-							t.Errorf("round %d: recovery says %+v, want %v known", round, r, ranges)
+							t.Errorf("round %d: recovery reports %+v, want the known ranges %v", round, r, ranges)
 						}
 					}
 					checkSkipped(t, s, all, lost)
@@ -187,7 +185,7 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 	}
 }
 
-// checkSkipped demands that all records but the lost ones are found in each way.
+// checkSkipped checks that all records except the lost ones are found by offset, queue and key.
 func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 	t.Helper()
 	byQueue := make(map[queue][]int64)
@@ -210,7 +208,7 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 			}
 			byQueue[r.queue] = append(byQueue[r.queue], r.offset)
 			if seen[r.queue][r.queueOffset] {
-				t.Errorf("queue offset %d of %v was given twice", r.queueOffset, r.queue)
+				t.Errorf("queue offset %d of %v was assigned twice", r.queueOffset, r.queue)
 			}
 			seen[r.queue][r.queueOffset] = true
 		}
@@ -238,9 +236,8 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 	}
 }
 
-// A log file that is missing between others was refused whatever the option onCorruption. It is
-// damage like any other: refused with its name, passed by all readers with skip, and the
-// end of the log with truncate.
+// A log file that is missing between others counts as corruption. By default Open fails and reports
+// the file, CorruptionSkip skips it, and CorruptionTruncate ends the log there.
 func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 30})
 	for name, files := range map[string][]int64{"the second": {1}, "two in a row": {2, 3}, "the last but one": {5}} {
@@ -272,10 +269,10 @@ func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 				checkDerived(t, s)
 
 				o.OnCorruption = CorruptionSkip
-				s = openUnaudited(t, dir, o, "its log is damaged")
+				s = openUnaudited(t, dir, o, "its log is corrupt")
 				for range 2 {
 					if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, commitlog.Ranges{gap}) {
-						t.Errorf("skip: recovery says %+v, want %v skipped", r, gap)
+						t.Errorf("skip: recovery reports %+v, want %v skipped", r, gap)
 					}
 					checkSkipped(t, s, all, lost)
 					all = append(all, asStored(keyedMessage("t", "", fmt.Sprint("key", len(all)), "next"), put(t, s, keyedMessage("t", "", fmt.Sprint("key", len(all)), "next"))))
@@ -286,31 +283,31 @@ func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 					}
 					auditClosed(t, s)
 					o.OnCorruption = CorruptionReject
-					s = openUnaudited(t, dir, o, "its log is damaged")
+					s = openUnaudited(t, dir, o, "its log is corrupt")
 				}
 			})
 		}
 	}
 }
 
-// Damage in files that a start trusts is met when it is read: the records behind
-// are there all the same.
+// Corruption in a file that Open does not verify is detected when the record is read. Later records
+// stay readable.
 func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all, _ := corruptStore(t, o, false, 2)
-	s := openUnaudited(t, dir, o, "its log is damaged")
+	s := openUnaudited(t, dir, o, "its log is corrupt")
 	if r := s.Snapshot().Recovery; r.FilesScanned != recovery.NormalFiles || r.StartOffset <= all[2].offset {
 		t.Errorf("%d files were read from %d on, want the last %d", r.FilesScanned, r.StartOffset, recovery.NormalFiles)
 	}
 	for i, r := range all {
 		if i != 2 && read(t, s, r.offset) != r {
-			t.Errorf("record %d is another", i)
+			t.Errorf("record %d differs from what was put", i)
 		}
 	}
 }
 
-// A killed store noted with each sync how far it was durable: damage before that is
-// refused though no checkpoint was saved since, and what lies behind is cut.
+// The store records its durable offset at each sync. After a kill, corruption before that offset
+// makes Open fail even without a newer checkpoint, and corruption after it is truncated.
 func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
 	o := logOnly(Options{Flush: FlushSync, CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	s := openStore(t, scratch(t), o)
@@ -334,14 +331,14 @@ func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
 		}
 		again := openStore(t, dir, o)
 		if end := again.log.Appended(); end != all[c.record].offset {
-			t.Errorf("record %d: log ends at %d, want it cut at %d", c.record, end, all[c.record].offset)
+			t.Errorf("record %d: log ends at %d, want it truncated at %d", c.record, end, all[c.record].offset)
 		}
 	}
 }
 
-// The wall clock was set back before a crash: the records from then on have times
-// that are long durable, though they are not, and a torn one among them was taken for
-// damage, so that the store did not open.
+// If the wall clock is set back before a crash, later records have store times that look durable
+// although they are not. A torn record among them used to be mistaken for corruption, and the store
+// did not open.
 func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	for _, known := range []bool{true, false} {
@@ -374,7 +371,7 @@ func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
 			})
 		}
 		patch(t, dir, fileBytes, all[4].offset+200, func(b []byte) { b[0] ^= 1 })
-		if !known { // as RocketMQ leaves it: only the times
+		if !known { // RocketMQ records only times, not offsets
 			f, c, err := storedir.Layout(dir).OpenCheckpoint()
 			c.CommitLogMs, c.Positions = time.Now().UnixMilli(), storedir.Positions{}
 			if err := errors.Join(err, f.Save(c), f.Close()); err != nil {
@@ -388,25 +385,25 @@ func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
 	}
 }
 
-// RocketMQ leaves standing what it cuts off. Once new records were written over a
-// part of it and the store was closed in order, whole old records follow the end of
-// the log, at their own places; that is no damage. Nor is the filler of a file that
-// 4.3.2 closed, which is old bytes too.
+// RocketMQ does not erase the records that it truncates. If new records overwrite some of them
+// before a clean shutdown, intact old records with valid offsets follow the end of the log. This is
+// not corruption, and neither are the stale bytes in the padding of a file that RocketMQ 4.3.2
+// closed.
 func TestOpen_IgnoresStaleRecordsLeftByRocketMQ(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all := written(t, o, false, fiveFiles()[:14]...)
-	// The tail as it was, with two records of 1000 bytes in the last file.
+	// The original tail has two records of 1000 bytes in the last file.
 	last := segment.FileName(all[12].offset / fileBytes * fileBytes)
 	path := filepath.Join(storedir.Layout(dir).CommitLog(), last)
 	old, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	// It is cut at the first of them, and a shorter record takes its place.
+	// Truncate the log at the first of them and write a shorter record in its place.
 	patch(t, dir, fileBytes, all[12].offset, func(b []byte) { clear(b) })
 	forgetDurable(t, dir)
 	s := openStore(t, dir, o)
-	expire(t) // as RocketMQ took longer, too
+	expire(t) // lets the clock advance, as it would in RocketMQ
 	m := newMessage("t", 0, text("new", 300))
 	records := append(all[:12:12], asStored(m, put(t, s, m)))
 	if err := s.Close(); err != nil {
@@ -429,13 +426,13 @@ func TestOpen_IgnoresStaleRecordsLeftByRocketMQ(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Contains(b[end%fileBytes:], []byte(all[13].body)) {
-		t.Fatal("no whole old record stands behind the end")
+		t.Fatal("no intact old record follows the end of the log")
 	}
-	forgetDurable(t, dir) // RocketMQ notes no positions
+	forgetDurable(t, dir) // RocketMQ does not record durable offsets
 	checkContinuesWithQueues(t, dir, o, records)
 }
 
-// goesOnDispatching is goesOn for a store with queues.
+// checkContinuesWithQueues is like checkContinues, for a store with dispatch enabled.
 func checkContinuesWithQueues(t *testing.T, dir string, o Options, want []stored) {
 	t.Helper()
 	s := openStore(t, dir, o)
@@ -448,8 +445,8 @@ func checkContinuesWithQueues(t *testing.T, dir string, o Options, want []stored
 	checkDerived(t, s)
 }
 
-// A lost queue directory, a queue without its last units and an index without some of its
-// files are noticed whichever files of the log are trusted, and completed.
+// Open detects and rebuilds a lost queue directory, lost queue entries and lost index files, even
+// if it does not need to verify the log files that they point to.
 func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes, ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 12})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){

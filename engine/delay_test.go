@@ -133,7 +133,7 @@ func TestDelay_ValidatesAndClampsLevels(t *testing.T) {
 		}
 		r := read(t, s, p.PhysicalOffset)
 		if got := fmt.Sprintf("%s/%d", r.topic, r.id); got != want {
-			t.Errorf("level %q went to %s, want %s", level, got, want)
+			t.Errorf("level %q was stored under %s, want %s", level, got, want)
 		}
 		if level == "1000" {
 			v, err := s.At(p.PhysicalOffset)
@@ -505,7 +505,7 @@ func TestPut_RejectsTimerMessages(t *testing.T) {
 		if err != nil {
 			t.Errorf("%q: %v", c.properties, err)
 		} else if r := read(t, s, p.PhysicalOffset); r.topic != c.want {
-			t.Errorf("%q went to %s, want %s", c.properties, r.topic, c.want)
+			t.Errorf("%q was stored under %s, want %s", c.properties, r.topic, c.want)
 		}
 	}
 	if n := deliverAt(t, s, time.Now().Add(time.Hour).UnixMilli()); n != 1 {

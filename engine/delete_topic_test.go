@@ -17,11 +17,10 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// long lets tests of endurance run for the time that the reports they stem from
-// speak of.
-var long = flag.Bool("long", false, "run tests of endurance for a minute each, and all random cases")
+// long makes the stress tests run for a minute each and enables all random cases.
+var long = flag.Bool("long", false, "run each stress test for a minute, and run all random cases")
 
-// endurance is how long such a test runs.
+// stressDuration returns how long a stress test runs.
 func stressDuration() time.Duration {
 	if *long {
 		return time.Minute
@@ -29,7 +28,7 @@ func stressDuration() time.Duration {
 	return 200 * time.Millisecond
 }
 
-// cases is how many of the n random cases of a test run: all of them with -long.
+// cases returns how many of a test's n random cases to run: all with -long, otherwise a quarter.
 func cases(n int) int {
 	if *long {
 		return n
@@ -58,9 +57,8 @@ func queueBodies(t testing.TB, s *Store, topic string, id int32) (first int64, b
 	return first, bodies
 }
 
-// A deleted topic is empty, also after the store was closed or killed and opened
-// again, though the log still has its records; what is put to it later is all that
-// it has, and its queue offsets go on.
+// A deleted topic stays empty after a restart or a kill, although the log still has its records. It
+// holds only messages put later, and its queue offsets continue.
 func TestDeleteTopic_SurvivesRestartsAndKills(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, again := range []string{"open", "closed", "killed"} {
@@ -71,7 +69,7 @@ func TestDeleteTopic_SurvivesRestartsAndKills(t *testing.T) {
 					put(t, s, newMessage("gone", int32(i%2), text(body(i), 300)))
 					put(t, s, newMessage("kept", 0, text(body(i), 300)))
 				}
-				if flush == FlushSync { // else some of it is still to be dispatched
+				if flush == FlushSync { // otherwise some messages are still undispatched
 					dispatched(t, s)
 				}
 				if err := s.DeleteTopic("gone"); err != nil {
@@ -102,7 +100,7 @@ func TestDeleteTopic_SurvivesRestartsAndKills(t *testing.T) {
 					dispatched(t, s)
 					first, bodies := queueBodies(t, s, "gone", 0)
 					if want := fmt.Sprint([]string{body(0), body(1), body(2), body(3), body(4)}); first != 60 || fmt.Sprint(bodies) != want {
-						t.Errorf("topic has from %d on %v", first, bodies)
+						t.Errorf("from offset %d the topic has %v", first, bodies)
 					}
 					if _, next := s.QueueBounds("gone", 1); next != 0 {
 						t.Errorf("the other queue is back, with %d messages", next)
@@ -137,10 +135,10 @@ func TestDeleteTopic_HandlesUnknownTopicsAndDisabledDispatch(t *testing.T) {
 	}
 }
 
-// A crash in the middle of a deletion leaves queue files behind; Open finishes it.
+// Open removes the queue files left by a crash during a topic deletion.
 func TestDeleteTopic_IsFinishedByOpenAfterACrash(t *testing.T) {
 	seam := newSeam()
-	s := openUnaudited(t, scratch(t), seam.options(Options{}), "its disk refuses to remove files")
+	s := openUnaudited(t, scratch(t), seam.options(Options{}), "its disk fails to remove files")
 	for i := range 50 {
 		put(t, s, newMessage("gone", int32(i%4), body(i)))
 	}
@@ -165,7 +163,7 @@ func TestDeleteTopic_IsFinishedByOpenAfterACrash(t *testing.T) {
 	}
 }
 
-// What is remembered of a deleted topic goes with its last record.
+// The record of a topic's deletion is dropped when the topic's last log record expires.
 func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 	const size = 16 << 10
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: size, MaxLogBytes: 2 * size, DeleteFileInterval: time.Millisecond, CleanInterval: 10 * time.Millisecond}))
@@ -174,7 +172,7 @@ func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := s.dir.LoadDeletedTopics(); err != nil || got["gone"].Before == 0 || got["gone"].Before > s.log.Flushed() {
-		t.Fatalf("remembered: %v, %v; the log is durable up to %d", got, err, s.log.Flushed())
+		t.Fatalf("recorded deletions: %v, %v; the log is durable up to %d", got, err, s.log.Flushed())
 	}
 	for i := range 200 {
 		put(t, s, newMessage("other", 0, text(body(i), 500)))
@@ -185,9 +183,9 @@ func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 	})
 }
 
-// A deletion does not apply to what is put after a power cut took the end of the log:
-// the log offsets below it are then given again. Method: the list of deleted topics,
-// which is durable, joins a log from before the last messages, which are not.
+// If a power cut loses the end of the log, offsets before a recorded deletion are assigned again,
+// and the deletion must not apply to those new messages. The test combines the durable list of
+// deleted topics with an older copy of the log.
 func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
@@ -207,21 +205,21 @@ func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again := openUnaudited(t, dir, o, "a power cut took records in the middle of a topic's queue offsets")
+	again := openUnaudited(t, dir, o, "a power cut left a gap in a topic's queue offsets")
 	if p := put(t, again, newMessage("gone", 0, "after")); p.PhysicalOffset >= deleted["gone"].Before {
-		t.Fatalf("put at %d, want a place below %d", p.PhysicalOffset, deleted["gone"].Before)
+		t.Fatalf("put at %d, want an offset below %d", p.PhysicalOffset, deleted["gone"].Before)
 	}
 	for range 2 {
 		dispatched(t, again)
 		if _, bodies := queueBodies(t, again, "gone", 0); fmt.Sprint(bodies) != "[after]" {
 			t.Errorf("the topic has %v, want what was put after the power cut", bodies)
 		}
-		again = openUnaudited(t, kill(t, again), o, "a power cut took records in the middle of a topic's queue offsets")
+		again = openUnaudited(t, kill(t, again), o, "a power cut left a gap in a topic's queue offsets")
 	}
 }
 
-// With every deletion, of a topic that never was too, all later Opens read the whole
-// log. They read no more than without, and the queue offsets go on all the same.
+// After any deletion, even of an unknown topic, every later Open used to read the whole log. Now it
+// reads no more than without the deletion, and the queue offsets still continue.
 func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprint("killed=", killed), func(t *testing.T) {
@@ -242,14 +240,14 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, err := s.dir.LoadDeletedTopics(); err != nil || len(got) != 0 {
-				t.Errorf("of an unknown topic is remembered %v, %v", got, err)
+				t.Errorf("the deletion of an unknown topic was recorded: %v, %v", got, err)
 			}
 			if err := s.DeleteTopic("gone"); err != nil {
 				t.Fatal(err)
 			}
 			dir := string(s.dir)
 			if killed {
-				eventually(t, "the checkpoint is of the queues that are left", func() bool {
+				eventually(t, "the checkpoint covers the remaining queues", func() bool {
 					p, end := checkpointNow(t, s).Positions, s.log.Appended()
 					return p.QueuesDurable == end && p.DelaysSaved == end && p.QueuesSum == s.queues.Sum(end)
 				})
@@ -264,12 +262,12 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 			}
 			for id := range int32(2) {
 				if p := put(t, s, newMessage("gone", id, "after")); p.QueueOffset != 30 {
-					t.Errorf("queue %d goes on with %d, want 30", id, p.QueueOffset)
+					t.Errorf("queue %d continues at %d, want 30", id, p.QueueOffset)
 				}
 			}
 			dispatched(t, s)
 			if first, bodies := queueBodies(t, s, "gone", 0); first != 30 || fmt.Sprint(bodies) != "[after]" {
-				t.Errorf("topic has from %d on %v", first, bodies)
+				t.Errorf("from offset %d the topic has %v", first, bodies)
 			}
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
@@ -279,11 +277,11 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 	}
 }
 
-// The queue offsets that are remembered with a deletion are those of its place in the
-// log, whatever is put meanwhile: a crash may leave any part of what follows.
+// The queue offsets recorded with a deletion match its position in the log, despite concurrent
+// puts. This matters because a crash may keep any part of the later records.
 func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}))
-	const puts = 40 // of each writer, beside each deletion
+	const puts = 40 // per writer, concurrently with each deletion
 	var remembered []storedir.DeletedTopic
 	for range 200 {
 		var writers sync.WaitGroup
@@ -320,14 +318,14 @@ func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 			}
 		}
 		if !maps.Equal(deletion.Next, want) {
-			t.Errorf("at log offset %d the next queue offsets are %v, remembered %v", deletion.Before, want, deletion.Next)
+			t.Errorf("at log offset %d the next queue offsets are %v, but %v were recorded", deletion.Before, want, deletion.Next)
 		}
 	}
 }
 
-// H30: RocketMQ gives the queue offsets of a deleted topic a second time. Where a log
-// has both, what is put next got an offset behind the older ones, which no queue took:
-// dispatch stood still there. It follows the newer ones.
+// RocketMQ reuses the queue offsets of a deleted topic. With both sequences in the log, the next
+// message used to continue the older one, which no queue accepted, so dispatch stalled. It must
+// continue the newer sequence.
 func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 	var messages []*message.Message
 	for i := range 5 {
@@ -335,7 +333,7 @@ func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 	}
 	o := small(Options{})
 	dir, records := written(t, o, false, messages...)
-	const queueOffsetAt = 20 // in a record
+	const queueOffsetAt = 20 // byte position within a record
 	for i, r := range records[3:] {
 		patch(t, dir, o.CommitLogFileBytes, r.offset+queueOffsetAt, func(b []byte) { binary.BigEndian.PutUint64(b, uint64(i)) })
 	}
@@ -343,7 +341,7 @@ func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 		t.Fatal(err)
 	}
 	forgetDurable(t, dir) // as RocketMQ does
-	s := openUnaudited(t, dir, o, "its records have queue offsets that were given twice")
+	s := openUnaudited(t, dir, o, "its records have queue offsets that were assigned twice")
 	if p := put(t, s, newMessage("t", 0, "next")); p.QueueOffset != 2 {
 		t.Errorf("queue offset %d, want 2", p.QueueOffset)
 	}
@@ -368,8 +366,8 @@ func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 	})
 }
 
-// Recovery by the rules of RocketMQ moves queues on over messages that it does not look
-// for, and made those of deleted topics anew to do so.
+// RecoverRocketMQ advances queues past messages that it does not dispatch. It used to recreate the
+// queues of deleted topics in order to advance them.
 func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
 	for _, rule := range []RecoveryStart{RecoverRocketMQ, RecoverRocketMQ5} {
 		for _, killed := range []bool{false, true} {
@@ -393,14 +391,14 @@ func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
 				}
 				s = openStore(t, dir, o)
 				if got := names(t, s.dir.ConsumeQueue()); fmt.Sprint(got) != "[kept]" {
-					t.Errorf("there are queues of %v, want of kept", got)
+					t.Errorf("topics with queues: %v, want only kept", got)
 				}
 				if p := put(t, s, newMessage("gone", 1, "after")); p.QueueOffset != 3 {
 					t.Errorf("queue offset %d, want 3", p.QueueOffset)
 				}
 				dispatched(t, s)
 				if first, bodies := queueBodies(t, s, "gone", 1); first != 3 || fmt.Sprint(bodies) != "[after]" {
-					t.Errorf("the topic has from %d on %v", first, bodies)
+					t.Errorf("from offset %d the topic has %v", first, bodies)
 				}
 			})
 		}

@@ -11,7 +11,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// A fakeDisk is as full as the test sets it.
+// A fakeDisk reports the disk usage that the test sets.
 type fakeDisk struct {
 	mu      sync.Mutex
 	percent int   // guarded by mu
@@ -33,7 +33,7 @@ func (d *fakeDisk) usage(string) (fsutil.DiskUsage, error) {
 	return fsutil.DiskUsage{Total: 1000, Free: free, Available: free}, d.err
 }
 
-// looked returns when the disk was looked at n times more.
+// waitForChecks waits until disk usage has been checked n more times.
 func (d *fakeDisk) waitForChecks(t testing.TB, n int) {
 	t.Helper()
 	count := func() int {
@@ -42,12 +42,12 @@ func (d *fakeDisk) waitForChecks(t testing.TB, n int) {
 		return d.checks
 	}
 	enough := count() + n
-	eventually(t, "looks at the disk", func() bool { return count() >= enough })
+	eventually(t, "disk usage checks", func() bool { return count() >= enough })
 }
 
 var errNoDisk = errors.New("no such disk")
 
-// The refusal sets in above one limit and ends at the other.
+// Puts are rejected above the upper threshold and accepted again at the lower one.
 func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 	disk := &fakeDisk{}
 	d := newDiskWatch(Options{diskUsage: disk.usage, DiskWarningPercent: 90, DiskCleanForciblyPercent: 85}, "/log")
@@ -57,7 +57,7 @@ func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 		refuses bool
 	}{
 		{84, nil, false}, {86, nil, false}, {90, nil, false}, {91, nil, true}, {90, nil, true}, {86, nil, true},
-		{0, errNoDisk, true}, // as before: nothing is known
+		{0, errNoDisk, true}, // a failed measurement keeps the previous state
 		{85, nil, false}, {90, nil, false},
 		{0, errNoDisk, false},
 		{100, nil, true}, {12, nil, false},
@@ -65,21 +65,20 @@ func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 		disk.set(c.percent, c.err)
 		_, err := d.Step(time.Time{})
 		if !errors.Is(err, c.err) {
-			t.Errorf("%d: step says %v, want %v", i, err, c.err)
+			t.Errorf("%d: step returned %v, want %v", i, err, c.err)
 		}
 		refusal := d.check()
 		if (refusal != nil) != c.refuses || refusal != nil && !errors.Is(refusal, ErrDiskFull) {
-			t.Errorf("%d: at %d %%: %v, want refusal %v", i, c.percent, refusal, c.refuses)
+			t.Errorf("%d: at %d %%: %v, want rejection %v", i, c.percent, refusal, c.refuses)
 		}
 	}
 }
 
-// H23: of several log directories a missing one made the least ratio -1, and no disk was
-// ever full. What cannot be measured hides no disk that is too full. A refusal named the
-// last one that was, or one that had healed while another could not be measured. It
-// names the fullest of those that are in the way.
+// In RocketMQ one missing log directory makes the minimum usage -1, so no disk ever counts as full.
+// Here a disk that cannot be measured does not hide a full one, and the error reports the fullest
+// disk that blocks puts.
 func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
-	percents := make(map[string]int) // by path; -1 cannot be measured
+	percents := make(map[string]int) // usage by path; -1 if it cannot be measured
 	d := newDiskWatch(Options{
 		DiskWarningPercent: 90, DiskCleanForciblyPercent: 85,
 		diskUsage: func(path string) (fsutil.DiskUsage, error) {
@@ -92,7 +91,7 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 	}, "/log", "/queue")
 	for i, c := range []struct {
 		log, queue int
-		named      string // "": puts are accepted
+		named      string // text expected in the error; empty if puts are accepted
 	}{
 		{97, 91, "/log is 97 %"}, {97, 86, "/log is 97 %"}, {86, 95, "/queue is 95 %"}, {80, 95, "/queue is 95 %"},
 		{96, 92, "/log is 96 %"}, {92, 96, "/queue is 96 %"}, {-1, 50, "/log is 92 %"}, {-1, -1, "/log is 92 %"}, {85, -1, ""}, {89, 91, "/queue is 91 %"},
@@ -107,9 +106,8 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 	}
 }
 
-// B-52 (apache/rocketmq#4707): two limits hid behind one another, and the one that was
-// set changed nothing. What holds is logged at the start, and a refusal names the limit
-// it comes from.
+// In apache/rocketmq#4707 one threshold overrode another, so setting it had no effect. Here Open
+// logs the effective thresholds, and a rejected put reports the threshold that caused it.
 func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 	disk := &fakeDisk{percent: 92}
 	log := &lines{}
@@ -120,20 +118,20 @@ func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 		t.Errorf("at the start: %s", log)
 	}
 	var err error
-	eventually(t, "puts are refused", func() bool {
+	eventually(t, "puts are rejected", func() bool {
 		_, err = s.Put(newMessage("t", 0, "x"))
 		return err != nil
 	})
 	for _, want := range []string{"92 % full", "diskWarningPercent (90)", s.dir.CommitLog()} {
 		if !errors.Is(err, ErrDiskFull) || !strings.Contains(err.Error(), want) {
-			t.Errorf("put says %q, want ErrDiskFull and %q", err, want)
+			t.Errorf("put returned %q, want ErrDiskFull and %q", err, want)
 		}
 	}
 }
 
-// B-50 (alibaba/rocketmq#331): the store stayed unwritable when there was space again.
-// B-51 (apache/rocketmq#2067): a disk that cannot be measured was taken for a full one.
-// Puts of all kinds are refused and accepted again, with nothing but the disk changing.
+// In alibaba/rocketmq#331 the store stayed read-only after space was freed. In apache/rocketmq#2067
+// a disk that could not be measured counted as full. Here all kinds of put are rejected and
+// accepted again based on measured disk usage alone.
 func TestDiskWatch_RecoversAndIgnoresFailedMeasurements(t *testing.T) {
 	disk := &fakeDisk{err: errNoDisk}
 	log := &warnings{}
@@ -158,11 +156,11 @@ func TestDiskWatch_RecoversAndIgnoresFailedMeasurements(t *testing.T) {
 		t.Error("files were deleted, though nothing is known of the disk")
 	}
 	if n := log.count("measure disk usage", errNoDisk.Error()); n != 1 {
-		t.Errorf("said %d times, want once:\n%s", n, log)
+		t.Errorf("logged %d times, want once:\n%s", n, log)
 	}
 	for range 3 {
 		disk.set(95, nil)
-		eventually(t, "puts are refused", func() bool {
+		eventually(t, "puts are rejected", func() bool {
 			_, err := s.Put(newMessage("t", 0, "x"))
 			return errors.Is(err, ErrDiskFull)
 		})

@@ -16,10 +16,10 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// files are the contents of a directory by their paths within it.
+// files maps the relative paths in a directory to the file contents.
 type files map[string][]byte
 
-// readFiles reads a store directory, but for its lock.
+// readFiles reads all files of a store directory except the lock file.
 func readFiles(t testing.TB, dir string) files {
 	t.Helper()
 	all := make(files)
@@ -39,7 +39,7 @@ func readFiles(t testing.TB, dir string) files {
 	return all
 }
 
-// write makes a directory of the files.
+// write writes the files to dir.
 func (f files) write(t testing.TB, dir string) {
 	t.Helper()
 	for name, content := range f {
@@ -50,8 +50,8 @@ func (f files) write(t testing.TB, dir string) {
 	}
 }
 
-// inLog returns n bytes of the commit log, nil unless they lie in one file of the
-// right size.
+// inLog returns n bytes of the commit log, or nil unless they lie within one file of the correct
+// size.
 func (f files) inLog(offset, n int64) []byte {
 	b := f[filepath.Join("commitlog", segment.FileName(offset/fileBytes*fileBytes))]
 	if at := offset % fileBytes; len(b) == fileBytes && at+n <= fileBytes {
@@ -60,15 +60,14 @@ func (f files) inLog(offset, n int64) []byte {
 	return nil
 }
 
-// A mutation does harm to the files of a store, as a sequence of fuzzed bytes directs:
+// A mutation modifies the files of a store and records what it changed. Each step is described by
+// six bytes of fuzz input:
 //
-//	kind, file, a (2), b (2)
-//
-// It keeps account of what it did.
+//	kind, file, a (2 bytes), b (2 bytes)
 type mutation struct {
 	files files
-	// bytes and names tell which part of the store (the first element of a path)
-	// has changed bytes, and which has files of other names or lengths.
+	// Both maps are keyed by the first element of a path. bytes marks the parts of the store with
+	// changed contents, and names marks those with changed file names or lengths.
 	bytes, names map[string]bool
 }
 
@@ -93,13 +92,13 @@ func mutate(original files, input []byte) mutation {
 	return m
 }
 
-// words are numbers at which decoders go wrong.
+// words are boundary values that tend to break decoders.
 var words = []uint64{
 	0, 1, 1<<32 - 1, 1 << 31, 1<<31 - 1, 1<<64 - 1, 1 << 63, 1<<63 - 1, fileBytes, fileBytes + 1, fileBytes - 8, 0x7FFF, 0xFFFF,
 	0xDAA320A7, 0xDAA320AB, 0xCBD43194,
 }
 
-// foreign are names that may turn up in any directory of a store.
+// foreign lists unrelated file names that may appear in any store directory.
 var foreign = []string{
 	"notes.txt", ".DS_Store", segment.FileName(0) + ".bak", segment.FileName(1 << 40), segment.FileName(fileBytes), "20991231235959999",
 	"00000000000000000000000001", "-0000000000000000001", "abort", "0",
@@ -111,7 +110,7 @@ func (m *mutation) apply(kind byte, file, a, b int) {
 	other := names[b%len(names)]
 	content := m.files[name]
 	part := func(path string) string { return strings.Split(path, string(filepath.Separator))[0] }
-	changed := func(n int) (span []byte) { // n bytes from a on, or what there is
+	changed := func(n int) (span []byte) { // up to n bytes, starting at a
 		m.bytes[part(name)] = true
 		from := a % max(len(content), 1)
 		return content[min(from, len(content)):min(from+n, len(content))]
@@ -122,36 +121,36 @@ func (m *mutation) apply(kind byte, file, a, b int) {
 		}
 	}
 	switch kind % 14 {
-	case 0: // some bits of a byte
+	case 0: // flip bits in one byte
 		for i := range changed(1) {
 			content[a%len(content)+i] ^= byte(b) | 1
 		}
-	case 1: // cut short
+	case 1: // truncate the file
 		move(name)
 		m.files[name] = content[:min(a, len(content))]
-	case 2: // zeros
+	case 2: // zero a range
 		clear(changed(b))
 	case 3:
 		move(name)
 		delete(m.files, name)
-	case 4: // exchanged
+	case 4: // swap two files
 		if len(m.files[other]) != len(content) {
 			move(name, other)
 		}
 		m.bytes[part(name)], m.bytes[part(other)] = true, true
 		m.files[name], m.files[other] = m.files[other], content
-	case 5: // one in the place of the other
+	case 5: // replace one file with another
 		if len(m.files[other]) != len(content) {
 			move(other)
 		}
 		m.bytes[part(other)] = true
 		m.files[other] = bytes.Clone(content)
-	case 6: // under another name
+	case 6: // rename the file
 		to := filepath.Join(filepath.Dir(name), foreign[b%len(foreign)])
 		move(name, to)
 		delete(m.files, name)
 		m.files[to] = content
-	case 7: // once more under another name
+	case 7: // copy the file to another name
 		to := filepath.Join(filepath.Dir(name), foreign[b%len(foreign)])
 		move(to)
 		m.files[to] = bytes.Clone(content[:min(a, len(content))])
@@ -163,32 +162,32 @@ func (m *mutation) apply(kind byte, file, a, b int) {
 		if span := changed(8); len(span) == 8 {
 			binary.BigEndian.PutUint64(span, words[b%len(words)])
 		}
-	case 10: // bytes from elsewhere
+	case 10: // copy bytes from elsewhere
 		source := m.files[names[b>>8%len(names)]]
 		copy(changed(64+b%1000), source[b%max(len(source), 1)%max(len(source), 1):])
-	case 11: // longer
+	case 11: // extend the file
 		move(name)
 		m.files[name] = append(content, make([]byte, a%8192)...)
-	case 12: // a whole directory
+	case 12: // remove a whole directory
 		for _, n := range names {
 			if filepath.Dir(n) == filepath.Dir(name) && filepath.Dir(n) != "." {
 				move(n)
 				delete(m.files, n)
 			}
 		}
-	case 13: // a record moved by some bytes
+	case 13: // shift a record by a few bytes
 		span := changed(800)
 		copy(span, span[min(b%40, len(span)):])
 	}
 }
 
-// clean reports whether the store was closed in order, by its own files.
+// clean reports whether the files indicate a clean shutdown.
 func (m *mutation) clean() bool {
 	_, there := m.files["abort"]
 	return !there
 }
 
-// durableMs is the log's time in the checkpoint.
+// durableMs returns the commit log timestamp in the checkpoint.
 func (m *mutation) durableMs() int64 {
 	if b := m.files["checkpoint"]; len(b) >= 40 {
 		return int64(binary.BigEndian.Uint64(b))
@@ -196,18 +195,18 @@ func (m *mutation) durableMs() int64 {
 	return 0
 }
 
-// touched reports whether anything changed in one of the parts.
+// touched reports whether any of the given parts of the store was changed.
 func (m *mutation) touched(parts ...string) bool {
 	return slices.ContainsFunc(parts, func(p string) bool { return m.bytes[p] || m.names[p] })
 }
 
-// fuzzStore is a small store in two states, with what was put to it.
+// A fuzzStore holds the files of a small store, both closed and killed, and its records.
 type fuzzStore struct {
 	opt            Options
 	killed, closed files
 	records        []stored
 	times          []int64  // store times of the records
-	raw            [][]byte // their bytes
+	raw            [][]byte // encoded records
 }
 
 // newFuzzStore writes a store of several log, queue and index files, with records

@@ -13,17 +13,15 @@ import (
 	"commitlab/engine/message"
 )
 
-// Goal: whatever happened to a store directory while nobody had it open,
-//   - Open returns a store or an error, and a refusal changes nothing,
-//   - what a store answers are records that stand in the log, in their places, of
-//     the topic, queue and key asked for, each once,
-//   - a durable record that was not harmed is not lost, unless the option onCorruption is truncate
-//     and it lies behind something that was,
-//   - the store takes messages, closes, and opens again with all of this,
-//   - package audit predicts what Open does; see checkAgreement.
+// FuzzOpen checks that after any modification of a closed store directory:
+//   - Open returns a store, or returns an error and changes nothing.
+//   - Reads return only records that are in the log and match the request, each one once.
+//   - No unmodified durable record is lost, unless CorruptionTruncate drops it after corruption.
+//   - The store accepts messages, closes, and reopens with the same properties.
+//   - Package audit predicts what Open does; see checkAgreement.
 //
-// Method: a store that is known record by record is harmed as the input directs; see
-// mutation. The first byte chooses the state of the store and how it is opened.
+// The first input byte selects the state of a known store and how it is opened. The remaining bytes
+// describe the modifications; see mutation.
 func FuzzOpen(f *testing.F) {
 	w := newFuzzStore(f)
 	f.Fuzz(func(t *testing.T, input []byte) {
@@ -36,18 +34,18 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// fuzzRun is one store with its harm.
+// A fuzzRun is one store and the mutations applied to it.
 type fuzzRun struct {
 	*fuzzStore
 	mutation
 	opt  Options
 	dir  string
-	have []int // numbers of records that the opened store has as they were put
-	// odd reports that a harmed record is taken for sound. Bits in the name of the
-	// property that holds its checksum do that: then there is none.
+	have []int // indexes of the records that the opened store has intact
+	// undetected reports whether the store accepts a modified record as valid. This happens if the
+	// name of its checksum property is modified, because the record then has no checksum.
 	undetected bool
-	// whole is the number of the first record, of those in files that are left,
-	// with which something is wrong, or with the end of the file before it.
+	// intactPrefix is the index of the first record in the remaining files that is modified or
+	// follows a modified end of file.
 	intactPrefix int
 }
 
@@ -58,14 +56,14 @@ func newFuzzRun(t *testing.T, w *fuzzStore, way byte, mutations []byte) *fuzzRun
 	}
 	u := &fuzzRun{fuzzStore: w, mutation: mutate(state, mutations), opt: w.opt, dir: filepath.Join(scratch(t), "store")}
 	u.opt.OnCorruption = []CorruptionPolicy{CorruptionReject, CorruptionSkip, CorruptionTruncate}[way>>1%3]
-	u.opt.RecoverFrom = RecoverFirst // files that another rule trusts are not looked at
+	u.opt.RecoverFrom = RecoverFirst // other rules would not verify the files that they trust
 	u.opt.RecoveryWorkers = 1 + int(way>>4%3)
 	u.files.write(t, u.dir)
 	u.intactPrefix = u.firstModified()
 	return u
 }
 
-// firstHarm returns what whole is.
+// firstModified computes the value of intactPrefix.
 func (u *fuzzRun) firstModified() int {
 	i := slices.IndexFunc(u.records, func(r stored) bool { return u.files.inLog(r.offset, 1) != nil })
 	for i = max(i, 0); i < len(u.records) && !u.modified(i); i++ {
@@ -116,13 +114,13 @@ func (u *fuzzRun) run(t *testing.T) {
 	}
 }
 
-// checkAgreement compares verify with Open on another copy of the files.
+// checkAgreement compares the audit with Open on another copy of the files.
 func (u *fuzzRun) checkAgreement(t *testing.T) {
 	if u.undetected {
 		return // neither can detect what no checksum covers
 	}
 	if u.touched("commitlog") && u.touched("checkpoint") && u.touched("consumequeue") {
-		return // nothing may be left that shows where the log ended
+		return // the evidence of where the log ended may be lost
 	}
 	dir := filepath.Join(scratch(t), "store")
 	u.files.write(t, dir)
@@ -131,7 +129,7 @@ func (u *fuzzRun) checkAgreement(t *testing.T) {
 	}
 	checkAgreement(t, dir, u.opt, func(s *Store) bool {
 		for i, r := range u.records {
-			// Missing first files have expired, for all that the directory shows.
+			// Missing files at the start of the log cannot be distinguished from expired ones.
 			if r.offset >= s.log.Min() && u.durable(i) && !hasRecordAt(s, r.offset) {
 				return false
 			}
@@ -140,7 +138,7 @@ func (u *fuzzRun) checkAgreement(t *testing.T) {
 	})
 }
 
-// harmed reports whether bytes of a record are not as they were.
+// modified reports whether any byte of record i was changed.
 func (u *fuzzRun) modified(i int) bool {
 	return !bytes.Equal(u.files.inLog(u.records[i].offset, int64(u.records[i].size)), u.raw[i])
 }
@@ -148,31 +146,31 @@ func (u *fuzzRun) modified(i int) bool {
 // durable reports whether the store knows that a record was durable.
 func (u *fuzzRun) durable(i int) bool { return u.clean() || u.times[i] < u.durableMs() }
 
-// refused checks a store that was not opened.
+// checkRejected checks the error and the directory after Open has failed.
 func (u *fuzzRun) checkRejected(t *testing.T, err error) {
 	var corruption *CorruptionError
 	onlyBytes := !u.touched("config") && len(u.names) == 0
 	if onlyBytes && (u.opt.OnCorruption != CorruptionReject || !u.bytes["commitlog"] || !errors.As(err, &corruption)) {
-		t.Fatalf("open with damage %s: %v; but all files are there, whole", u.opt.OnCorruption, err)
+		t.Fatalf("open with onCorruption=%s: %v; but no file is missing or has the wrong size", u.opt.OnCorruption, err)
 	}
 	after := readFiles(t, u.dir)
 	for name, content := range after {
 		if before, there := u.files[name]; !there || !bytes.Equal(before, content) {
-			t.Errorf("refused (%v), but %s was changed", err, name)
+			t.Errorf("Open failed (%v), but %s was changed", err, name)
 		}
 	}
 	if len(after) != len(u.files) {
-		t.Errorf("refused (%v), but there are %d files instead of %d", err, len(after), len(u.files))
+		t.Errorf("Open failed (%v), but there are %d files instead of %d", err, len(after), len(u.files))
 	}
 }
 
-// mustStay reports whether a record may not be lost: it was not harmed, and
-// nothing before it was, or it is known to have been durable.
+// mustSurvive reports whether record i must not be lost. That requires that it is unmodified, and
+// that it is either known to be durable or not preceded by any modification.
 func (u *fuzzRun) mustSurvive(i int) bool {
 	return !u.modified(i) && (i < u.intactPrefix || u.opt.OnCorruption != CorruptionTruncate && u.durable(i))
 }
 
-// mustHave demands a record as it was put.
+// mustHave checks that the store has record i exactly as it was put.
 func (u *fuzzRun) mustHave(t *testing.T, s *Store, i int) {
 	t.Helper()
 	v, err := s.At(u.records[i].offset)
@@ -181,11 +179,11 @@ func (u *fuzzRun) mustHave(t *testing.T, s *Store, i int) {
 	}
 	defer v.Release()
 	if !bytes.Equal(v.Bytes(), u.raw[i]) {
-		t.Fatalf("record %d at %d is another one", i, u.records[i].offset)
+		t.Fatalf("record %d at %d differs from what was put", i, u.records[i].offset)
 	}
 }
 
-// stands reports whether the store has a record at an offset.
+// hasRecordAt reports whether the store has a record at the given offset.
 func hasRecordAt(s *Store, offset int64) bool {
 	v, err := s.At(offset)
 	if err == nil {
@@ -194,7 +192,7 @@ func hasRecordAt(s *Store, offset int64) bool {
 	return err == nil
 }
 
-// checkRecords looks at the places of all records and beside them.
+// checkRecords reads at the offset of every record and at nearby offsets.
 func (u *fuzzRun) checkRecords(t *testing.T, s *Store) {
 	for i, r := range u.records {
 		for _, offset := range []int64{r.offset, r.offset + 1, r.offset - 7} {
@@ -204,7 +202,7 @@ func (u *fuzzRun) checkRecords(t *testing.T, s *Store) {
 			}
 			inPlace := bytes.Equal(v.Bytes(), u.files.inLog(offset, int64(v.Size)))
 			if known := slices.ContainsFunc(u.records, func(r stored) bool { return r.body == string(v.Body) }); !inPlace && !known {
-				t.Errorf("at %d: %+v was never there", offset, v.Record)
+				t.Errorf("at %d: got %+v, which was never put", offset, v.Record)
 			}
 			v.Release()
 		}
@@ -244,7 +242,7 @@ func (u *fuzzRun) checkQueues(t *testing.T, s *Store) {
 	}
 }
 
-// checkKeys asks for the keys of all records.
+// checkKeys queries the keys of all records.
 func (u *fuzzRun) checkKeys(t *testing.T, s *Store) {
 	for _, r := range u.records {
 		for key := range message.Properties(r.properties).Keys() {
@@ -257,7 +255,7 @@ func (u *fuzzRun) checkKeys(t *testing.T, s *Store) {
 	}
 }
 
-// checkFound demands that records are found by queue and by key.
+// checkFound checks that the intact records are found by queue and by key.
 func (u *fuzzRun) checkFound(t *testing.T, s *Store) {
 	for _, i := range u.have {
 		v, err := s.At(u.records[i].offset)
@@ -281,7 +279,7 @@ func (u *fuzzRun) checkFound(t *testing.T, s *Store) {
 	}
 }
 
-// putMore puts messages to queues old and new and demands that they are found.
+// putMore puts messages to existing and new queues and checks that they are found.
 func (u *fuzzRun) putMore(t *testing.T, s *Store) (all []stored) {
 	for i, topic := range []string{"t", "t", "主题-é😀", "new"} {
 		m := keyedMessage(topic, "", fmt.Sprint("more", i), text(body(100+i), 900))

@@ -14,13 +14,13 @@ import (
 	"commitlab/engine/message"
 )
 
-// tryGet is Get into a new result.
+// tryGet calls Get with a new result.
 func tryGet(s *Store, topic string, id int32, offset int64, limit int, f Filter) (r GetResult, err error) {
 	err = s.Get(&r, topic, id, offset, limit, f)
 	return r, err
 }
 
-// get returns an answer of Get and the queue offsets in it.
+// get calls Get and returns the result and the queue offsets of its messages.
 func get(t testing.TB, s *Store, topic string, id int32, offset int64, limit int, f Filter) (r GetResult, at []int64) {
 	t.Helper()
 	r, err := tryGet(s, topic, id, offset, limit, f)
@@ -34,7 +34,7 @@ func get(t testing.TB, s *Store, topic string, id int32, offset int64, limit int
 	return r, at
 }
 
-// span is the integers of [from, to).
+// span returns the integers in [from, to).
 func span(from, to int64) (all []int64) {
 	for ; from < to; from++ {
 		all = append(all, from)
@@ -78,8 +78,8 @@ func TestGet_ReportsStatusAndNextOffset(t *testing.T) {
 	}
 }
 
-// Goal: the limits hold, whatever the size of the messages, and never stop a
-// reader: one message always comes.
+// Get respects its count and size limits for any message size, but always returns at least one
+// message so that a reader can make progress.
 func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 	const records, bodyBytes = 30, 400
 	open := func(o Options) *Store {
@@ -93,7 +93,7 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 	}
 	const recordBytes = 91 + bodyBytes + 1 // "t" is one byte
 	for name, c := range map[string]struct {
-		cold   int64 // option coldAfterBytes
+		cold   int64 // Options.ColdAfterBytes
 		change func(l *readLimits)
 		want   int
 	}{
@@ -117,8 +117,8 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 	}
 }
 
-// Goal: a filter passes what has the tag and nothing that only shares its hash,
-// and a reader gets past what it does not pass.
+// A tag filter matches messages with the tag, but not those whose tag only has the same hash. The
+// reader advances past messages that do not match.
 func TestGet_FiltersByTag(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
 	s.reads.filterEntries = 10
@@ -135,7 +135,7 @@ func TestGet_FiltersByTag(t *testing.T) {
 		for offset := int64(0); offset < 40; {
 			r, found := get(t, s, "t", 0, offset, 3, f)
 			if r.Next <= offset {
-				t.Fatalf("at %d: %v, go on at %d: no progress", offset, r.Status, r.Next)
+				t.Fatalf("at %d: %v, next offset %d: no progress", offset, r.Status, r.Next)
 			}
 			if want := map[bool]GetStatus{true: Found, false: NoMatchedMessage}[len(found) > 0]; r.Status != want {
 				t.Fatalf("at %d: %v with %d messages", offset, r.Status, len(found))
@@ -164,13 +164,12 @@ func TestGet_FiltersByTag(t *testing.T) {
 		}
 	}
 	if r, _ := get(t, s, "t", 0, 0, 3, Tags("missing")); r.Next != 10 {
-		t.Errorf("looked at units up to %d, want 10 as the option says", r.Next)
+		t.Errorf("scanned entries up to %d, want the configured limit of 10", r.Next)
 	}
 }
 
-// B-17 (alibaba/rocketmq#164): a reader in a hole of the log, left by records that are
-// gone while their units are still there, made no progress and filled the log with
-// errors.
+// In alibaba/rocketmq#164 a reader whose queue entries pointed to deleted records made no progress
+// and logged errors endlessly.
 func TestGet_SkipsDeletedRecords(t *testing.T) {
 	var w warnings
 	s := openUnaudited(t, scratch(t), small(Options{
@@ -183,7 +182,7 @@ func TestGet_SkipsDeletedRecords(t *testing.T) {
 		records = append(records, put(t, s, newMessage("t", 0, body(i))))
 	}
 	dispatched(t, s)
-	for _, r := range records[:600] { // as if the file had gone under the reader
+	for _, r := range records[:600] { // as if the file had been deleted during the read
 		path := filepath.Join(s.dir.CommitLog(), segment.FileName(r.PhysicalOffset/s.opt.CommitLogFileBytes*s.opt.CommitLogFileBytes))
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
 		if err != nil {
@@ -200,7 +199,7 @@ func TestGet_SkipsDeletedRecords(t *testing.T) {
 	for offset := int64(0); offset < 1000; calls++ {
 		r, at := get(t, s, "t", 0, offset, 32, nil)
 		if r.Next <= offset {
-			t.Fatalf("at %d: %v, go on at %d: no progress", offset, r.Status, r.Next)
+			t.Fatalf("at %d: %v, next offset %d: no progress", offset, r.Status, r.Next)
 		}
 		if r.Status == MessageWasRemoving {
 			removed++
@@ -211,15 +210,15 @@ func TestGet_SkipsDeletedRecords(t *testing.T) {
 		t.Errorf("got %d messages, want 600 to 999", len(got))
 	}
 	if calls > 20 || removed == 0 {
-		t.Errorf("%d calls, %d of them said that messages were removed", calls, removed)
+		t.Errorf("%d calls, %d of which reported removed messages", calls, removed)
 	}
 	if n := w.count(); n > 1 {
 		t.Errorf("%d lines logged:\n%s", n, w.String())
 	}
 }
 
-// B-13 (apache/rocketmq#8753): the minimum of a queue stayed where it was when all of
-// its records were gone.
+// In apache/rocketmq#8753 the minimum offset of a queue did not advance when all its records had
+// been deleted.
 func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 100 << 10}))
 	last := make(map[queue]int64) // queue offset of the first record in the last file
@@ -261,9 +260,9 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 				t.Errorf("get %s/%d at its minimum: %v, found %v", name, id, r.Status, at)
 			}
 			if r, _ := get(t, s, name, id, 0, 1, nil); r.Status != OffsetTooSmall || r.Next != want {
-				t.Errorf("get %s/%d at 0: %v, go on at %d; want %d", name, id, r.Status, r.Next, want)
+				t.Errorf("get %s/%d at 0: %v, next offset %d; want %d", name, id, r.Status, r.Next, want)
 			}
-			// The queue goes on where it was.
+			// The queue continues at its previous offset.
 			if p := put(t, s, newMessage(name, id, "more")); p.QueueOffset != 250 {
 				t.Errorf("put to %s/%d: queue offset %d, want 250", name, id, p.QueueOffset)
 			}
@@ -273,8 +272,7 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// Goal: reading costs no memory. Method: allocations of the calls that reuse what
-// the caller has.
+// Reads that reuse the caller's result allocate no memory.
 func TestReads_DoNotAllocate(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}))
 	for i := range 90 {
@@ -333,9 +331,8 @@ func TestReads_DoNotAllocate(t *testing.T) {
 	}
 }
 
-// Found by FuzzOpen: in a store that was closed in order nothing compares queue
-// files with the log, and a reader of a queue whose file was exchanged got the
-// messages of the other queue.
+// Found by FuzzOpen. After a clean shutdown Open does not compare queue files with the log, so a
+// reader of a queue whose file was swapped got the messages of the other queue.
 func TestGet_NeverReturnsMessagesOfAnotherQueue(t *testing.T) {
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
@@ -358,7 +355,7 @@ func TestGet_NeverReturnsMessagesOfAnotherQueue(t *testing.T) {
 	s = openUnaudited(t, string(s.dir), o, "its queues point at records of other queues")
 	for id := range int32(2) {
 		if r, at := get(t, s, "t", id, 0, 32, nil); r.Status != MessageWasRemoving || len(at) > 0 || r.Next != 10 {
-			t.Errorf("queue %d: %v, messages %v, next %d; want none, and the way past them", id, r.Status, at, r.Next)
+			t.Errorf("queue %d: %v, messages %v, next %d; want no messages and a next offset past them", id, r.Status, at, r.Next)
 		}
 		p := put(t, s, newMessage("t", id, "next"))
 		dispatched(t, s)

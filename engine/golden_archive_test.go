@@ -14,11 +14,11 @@ import (
 	"testing"
 )
 
-// A golden store, unpacked, with what RocketMQ answered.
+// A golden is an unpacked golden store together with RocketMQ's recorded answers.
 type golden struct {
 	dir     string
 	meta    goldenMeta
-	records []goldenRecord // of queues and of none, in the order of the log
+	records []goldenRecord // all records in log order, queued or not
 	queues  []goldenQueue
 	gets    []goldenGet
 	byTimes []goldenByTime
@@ -51,7 +51,7 @@ type goldenRecord struct {
 	Properties     map[string]string `json:"properties"`
 }
 
-// has is what it means that a record has a key.
+// has reports whether the record has the given key.
 func (r *goldenRecord) has(key string) bool {
 	return key != "" && (r.Properties["UNIQ_KEY"] == key || slices.Contains(strings.Split(r.Properties["KEYS"], " "), key))
 }

@@ -15,13 +15,12 @@ import (
 	"commitlab/engine/message"
 )
 
-// The golden stores were written by RocketMQ itself, which also recorded what it
-// answers about them. Goal: opened here they give the same answers, except where
-// those are wrong. Method: what the answers should be is derived from the records
-// that RocketMQ listed, without any code of this store, and both are compared with
-// that. Each way in which RocketMQ differs is named and counted.
+// RocketMQ wrote the golden stores and recorded its own answers to reads from them. This store must
+// give the same answers, except where RocketMQ's are wrong. The tests derive the correct answers
+// from the records that RocketMQ listed, without using this store's code, and compare both stores
+// with them. Each known RocketMQ deviation is named and counted.
 
-// options are those that the store was written with.
+// options returns the options with which the store was written.
 func (g *golden) options() Options {
 	return small(Options{
 		CommitLogFileBytes:    g.meta.CommitLogFileSize,
@@ -31,15 +30,15 @@ func (g *golden) options() Options {
 	})
 }
 
-// open opens the store. Its delayed messages count as delivered: they were due
-// long ago, or will be two hours after they were made.
+// open opens the store with its delayed messages marked as delivered, so that the result does not
+// depend on the current time.
 func (g *golden) open(t testing.TB) *Store {
 	t.Helper()
 	g.deliver(t, g.dir)
 	return openStore(t, g.dir, g.options())
 }
 
-// deliver makes the delayed messages of g count as delivered in a directory.
+// deliver marks the delayed messages of g as delivered in dir.
 func (g *golden) deliver(t testing.TB, dir string) {
 	t.Helper()
 	delivered := storedir.DelayOffsets{}
@@ -63,8 +62,8 @@ func (g *golden) in(topic string, id int32) (records []goldenRecord) {
 	return records
 }
 
-// goldenNames are the archives. Some have a damaged tail, or damage in the middle,
-// where RocketMQ cuts the log; so do we, with onCorruption=truncate.
+// goldenNames lists the archives. Some are corrupt at the tail or in the middle. RocketMQ truncates
+// the log there, and so does this store with CorruptionTruncate.
 var goldenNames = []string{
 	"clean", "clean-damaged-tail", "expired", "killed", "killed-damaged-middle",
 	"v4.9.4-clean", "v4.9.4-clean-damaged-tail", "v4.9.4-expired", "v4.9.4-killed", "v4.9.4-killed-damaged-middle",
@@ -84,7 +83,7 @@ func TestGoldenStores_MatchRocketMQ(t *testing.T) {
 			if t.Failed() {
 				return
 			}
-			// Once more without the derived files: they follow from the log.
+			// Check again after the queues and index are rebuilt from the log.
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -102,7 +101,7 @@ func TestGoldenStores_MatchRocketMQ(t *testing.T) {
 	}
 }
 
-// checkLog compares every record, by its bytes.
+// checkLog compares every record byte for byte.
 func (g *golden) checkLog(t *testing.T, s *Store) {
 	if first, end := s.log.Min(), s.log.Appended(); first != g.meta.MinPhyOffset || end != g.meta.MaxPhyOffset {
 		t.Errorf("log is [%d, %d), want [%d, %d)", first, end, g.meta.MinPhyOffset, g.meta.MaxPhyOffset)
@@ -127,11 +126,11 @@ func (g *golden) checkLog(t *testing.T, s *Store) {
 	}
 }
 
-// checkQueues compares the bounds of every queue and each of its units.
+// checkQueues compares the bounds and the entries of every queue.
 //
-// Exception B-13 (apache/rocketmq#8753): RocketMQ 4 leaves the minimum of a queue where
-// it was when all of its records are gone, which shows as a unit without a record.
-// Rebuilt from the log such a queue cannot be known at all.
+// Known deviation (apache/rocketmq#8753): RocketMQ 4 does not advance the minimum of a queue whose
+// records are all deleted, so it lists an entry without a record. Such a queue cannot be rebuilt
+// from the log.
 func (g *golden) checkQueues(t *testing.T, s *Store, rebuilt bool) {
 	for _, want := range g.queues {
 		name := fmt.Sprintf("%s/%d", want.Topic, want.QueueID)
@@ -160,13 +159,12 @@ func (g *golden) checkQueues(t *testing.T, s *Store, rebuilt bool) {
 	}
 }
 
-// checkGets compares the answers of getMessage.
+// checkGets compares Get with RocketMQ's getMessage. There are two known deviations.
 //
-// Exceptions:
-//   - RocketMQ 4 sends a reader that is far ahead to 0 if that is the minimum, which
-//     reads everything again; RocketMQ 5 to the maximum.
-//   - B-13 (apache/rocketmq#8753), as for the bounds: a queue without any record left is read as removed
-//     messages, one by one, where here the offset is too small.
+// RocketMQ 4 sends a reader that is far past the end back to offset 0 if that is the minimum,
+// whereas RocketMQ 5 sends it to the maximum. For a queue with no records left, RocketMQ reports
+// removed messages one by one (apache/rocketmq#8753), whereas this store reports that the offset is
+// too small.
 func (g *golden) checkGets(t *testing.T, s *Store) {
 	exceptions := make(map[string]int)
 	for _, want := range g.gets {
@@ -200,11 +198,11 @@ func (g *golden) checkGets(t *testing.T, s *Store) {
 	t.Logf("%d answers, where RocketMQ differs: %v", len(g.gets), exceptions)
 }
 
-// checkByTime compares with the rule of OffsetByTime, over the records.
+// checkByTime compares OffsetByTime with the offset computed from the records.
 //
-// Exceptions: for a time between two units RocketMQ 4 gives the nearer one, and it
-// picks the file by the time of its last change, so that it may miss a unit of
-// just the time that was asked for. Where it hits one, both must agree.
+// Known deviations: for a time between two entries, RocketMQ 4 returns the nearer one. It also
+// selects the file by modification time, so it may miss an entry with exactly the requested time.
+// Where it finds such an entry, both stores must agree.
 func (g *golden) checkByTime(t *testing.T, s *Store) {
 	hits, wrongFile := 0, 0
 	for _, q := range g.byTimes {
@@ -231,26 +229,26 @@ func (g *golden) checkByTime(t *testing.T, s *Store) {
 		case hit:
 			hits++
 			if q.Offset < lower || q.Offset > upper {
-				t.Errorf("%s/%d at %d: RocketMQ says %d, we say %d to %d", q.Topic, q.QueueID, q.Timestamp, q.Offset, lower, upper)
+				t.Errorf("%s/%d at %d: RocketMQ returns %d, this store %d to %d", q.Topic, q.QueueID, q.Timestamp, q.Offset, lower, upper)
 			}
 		case exists:
 			wrongFile++
 		}
 	}
 	if hits == 0 {
-		t.Error("RocketMQ never hit the time that was asked for")
+		t.Error("RocketMQ never found an entry with exactly the requested time")
 	}
 	t.Logf("%d answers, %d of an exact time, where RocketMQ differs: wrong file %d", len(g.byTimes), hits, wrongFile)
 }
 
-// checkQueries compares the answers of queryMessage. Every answer here is exact.
-// RocketMQ's may have, and each difference must be one of these:
-//   - "hash" (B-01, apache/rocketmq#3613): a record with another topic or key of the same hash;
-//   - "repeat" (B-03, mxsm/rocketmq-rust#10428): a record several times, once for each repetition of the key;
-//   - "late" (B-05, apache/rocketmq#5174): a record outside of the range, because the index has whole
-//     seconds, and wrong ones for the first item of a file (H18);
-//   - "early" (B-05): a record inside of the range is missing for the same reason;
-//   - "limit": records are missing because wrong ones and repetitions were counted.
+// checkQueries compares Query with RocketMQ's queryMessage. Query must be exact, and each deviation
+// of RocketMQ must be one of these:
+//   - "hash": a record whose topic and key only have the same hash (apache/rocketmq#3613).
+//   - "repeat": a record once per repetition of its key (mxsm/rocketmq-rust#10428).
+//   - "late": a record outside the time range, because the index stores whole seconds, and a
+//     wrong time for the first item of a file (apache/rocketmq#5174).
+//   - "early": a record inside the range is missing for the same reason.
+//   - "limit": records are missing because wrong and repeated ones counted towards the limit.
 func (g *golden) checkQueries(t *testing.T, s *Store) {
 	record := make(map[int64]*goldenRecord)
 	for i := range g.records {
@@ -303,14 +301,14 @@ func (g *golden) checkQueries(t *testing.T, s *Store) {
 			case q.Begin > 0 || q.End < math.MaxInt64:
 				reasons["early"] = true
 			default:
-				t.Errorf("query %s: RocketMQ lacks %d without any reason", name, offset)
+				t.Errorf("query %s: RocketMQ omits %d for no known reason", name, offset)
 			}
 		}
 		slices.Sort(got)
 		if slices.Equal(got, q.MessageOffsets) {
 			same++
 		} else if len(reasons) == 0 {
-			t.Errorf("query %s: RocketMQ says %v, we say %v", name, q.MessageOffsets, got)
+			t.Errorf("query %s: RocketMQ returns %v, this store %v", name, q.MessageOffsets, got)
 		}
 		if len(reasons) > 0 {
 			exceptions[strings.Join(slices.Sorted(maps.Keys(reasons)), "+")]++

@@ -83,8 +83,8 @@ func TestPut_SurvivesAKillOnceCommitted(t *testing.T) {
 	read(t, openStore(t, kill(t, s), logOnly(Options{})), pos.PhysicalOffset)
 }
 
-// A reader that sees a message in its queue must also find it by key. The test stops the
-// dispatcher while it creates the first index file, and looks at the queue.
+// A reader that sees a message in its queue must also find it by key. The test pauses the
+// dispatcher while it creates the first index file, and checks the queue.
 func TestWait_ReturnsOnlyWhenTheKeyIsIndexed(t *testing.T) {
 	heap := newSeam()
 	s := openStore(t, scratch(t), heap.options(Options{}))

@@ -8,15 +8,16 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// A seam is the Heap under a store. Its rule may watch, wait, or refuse calls.
+// A seam is a simulated disk for a store, backed by a Heap. Its rule can observe, delay or fail
+// calls.
 type seam struct{ *mmaptest.Heap }
 
 func newSeam() *seam { return &seam{mmaptest.NewHeap()} }
 
 var errPowerOff = errors.New("the power is off")
 
-// powerOffAt lets the first n-1 calls to the disk pass and refuses all that follow; off
-// reports whether there were that many.
+// powerOffAt lets the first n-1 disk calls succeed and fails all later ones. off reports whether
+// call n was reached.
 func (s *seam) powerOffAt(n int) (off *atomic.Bool) {
 	off = new(atomic.Bool)
 	var calls atomic.Int64
@@ -30,7 +31,7 @@ func (s *seam) powerOffAt(n int) (off *atomic.Bool) {
 	return off
 }
 
-// options are o on this seam.
+// options returns o changed to use this simulated disk.
 func (s *seam) options(o Options) Options {
 	o.mapper, o.disk = s, s
 	return small(o)

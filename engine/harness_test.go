@@ -42,13 +42,13 @@ func logOnly(o Options) Options {
 	return small(o)
 }
 
-// small fills in what keeps a test store small and quick: files that roll after
-// a few records, short background intervals, no log output.
+// small fills in options that keep a test store small and fast: files that roll after a few
+// records, short background intervals, and no log output.
 func small(o Options) Options {
 	if o.ConsumeQueueFileBytes == 0 {
 		o.ConsumeQueueFileBytes = 100 * consumequeue.EntryBytes
 	}
-	if o.ConsumeQueueExtFileBytes == 0 { // copies have no holes: 48 MiB for each queue
+	if o.ConsumeQueueExtFileBytes == 0 { // the default would cost 48 MiB per queue, as copies are not sparse
 		o.ConsumeQueueExtFileBytes = 64 << 10
 	}
 	if o.IndexSlots == 0 {
@@ -66,7 +66,7 @@ func small(o Options) Options {
 	if o.CommitInterval == 0 {
 		o.CommitInterval = 5 * time.Millisecond
 	}
-	if o.DiskMaxUsedPercent == 0 { // whatever the disk of the test machine holds
+	if o.DiskMaxUsedPercent == 0 { // ignore how full the test machine's disk is
 		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
 	}
 	if o.Logger == nil {
@@ -75,8 +75,8 @@ func small(o Options) Options {
 	return o
 }
 
-// scratch is a fresh directory in memory where the system offers that, else on
-// disk. For tests whose power cuts are simulated, real syncs would only take time.
+// scratch returns a new directory, in memory if the system supports that and otherwise on disk.
+// Real syncs would only slow down tests that simulate power cuts.
 func scratch(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp(memoryDir, "engine")
@@ -87,7 +87,7 @@ func scratch(t testing.TB) string {
 	return dir
 }
 
-// memoryDir is where Linux keeps files in memory.
+// memoryDir is the in-memory file system on Linux.
 const memoryDir = "/dev/shm"
 
 // openStore opens a store that is closed and audited when the test ends; see audit. The
@@ -103,11 +103,11 @@ func openStore(t testing.TB, dir string, o Options) *Store {
 	return s
 }
 
-// newest is the store that was opened last in each directory.
+// newest maps each directory to the store that was last opened in it.
 var newest sync.Map
 
-// openUnaudited opens a store that is closed but not audited when the test ends; the
-// reason is what the test leaves that an audit does not accept.
+// openUnaudited opens a store that is closed but not audited when the test ends. reason explains
+// why the audit does not apply.
 func openUnaudited(t testing.TB, dir string, o Options, reason string) *Store {
 	t.Helper()
 	if reason == "" {
@@ -122,16 +122,15 @@ func openUnaudited(t testing.TB, dir string, o Options, reason string) *Store {
 	return s
 }
 
-// audit demands of a store, closed or not, that
-//   - its watermarks are in order and every record from Min to Committed is at its
-//     place, with contiguous offsets in each queue,
-//   - Close makes everything durable and removes the abort marker,
-//   - the directory has no stray file, and the log all its files,
-//   - a copy of it, opened again, has the same records and continues the queue offsets,
-//   - after that, and once everything is dispatched, package audit finds no fault in log,
-//     queues and index of the copy.
+// audit checks an open or closed store:
+//   - Its watermarks are ordered, and every record from Min to Committed is at its own offset,
+//     with contiguous offsets in each queue.
+//   - Close makes everything durable and removes the abort marker.
+//   - The directory has no stray file, and no log file is missing.
+//   - A reopened copy has the same records and continues the queue offsets.
+//   - Package audit finds no fault in that copy once everything is dispatched.
 //
-// If the test opened another store in the directory later, only that one is audited.
+// If the test later opened another store in the same directory, only that store is audited.
 func audit(t testing.TB, s *Store) {
 	t.Helper()
 	if last, _ := newest.Load(string(s.dir)); t.Failed() || last != s {
@@ -160,7 +159,7 @@ func audit(t testing.TB, s *Store) {
 
 	o := s.opt
 	o.DisableDispatch, o.mapper, o.disk = false, nil, nil
-	o.diskUsage = (&fakeDisk{percent: 10}).usage // the audit puts messages, also after a test of full disks
+	o.diskUsage = (&fakeDisk{percent: 10}).usage // the audit puts messages, even after a full-disk test
 	o.OnDispatched, o.Logger = nil, slog.New(slog.NewTextHandler(io.Discard, nil))
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100 // as in small
 	dir := filepath.Join(scratch(t), "copy")
@@ -174,10 +173,10 @@ func audit(t testing.TB, s *Store) {
 	}
 	defer again.Close()
 	after := scan(t, again)
-	if got := again.log.Appended(); got < end { // more where delayed messages were due
+	if got := again.log.Appended(); got < end { // greater if delayed messages were delivered
 		t.Errorf("audit: end of the log: got %d, want %d", got, end)
 	}
-	if len(after) > 0 { // the copy may delete expired files, too, at any time
+	if len(after) > 0 { // the copy may also delete expired files at any time
 		before = slices.DeleteFunc(before, func(r stored) bool { return r.offset < after[0].offset })
 	}
 	if len(after) < len(before) || !slices.Equal(before, after[:len(before)]) {
@@ -208,7 +207,7 @@ func audit(t testing.TB, s *Store) {
 	verified(t, again)
 }
 
-// checkFiles demands that a closed store has left no stray file.
+// checkFiles checks that a closed store has left no stray file.
 func checkFiles(t testing.TB, s *Store, end int64) {
 	t.Helper()
 	known := []string{"checkpoint", "commitlog", "config", "consumequeue", "consumequeue_ext", "index", "lock"}
@@ -223,17 +222,17 @@ func checkFiles(t testing.TB, s *Store, end int64) {
 		want = append(want, segment.FileName(base))
 	}
 	got := slices.DeleteFunc(names(t, s.dir.CommitLog()), func(name string) bool {
-		return len(name) != 20 // foreign entries are the test's own
+		return len(name) != 20 // other names were created by the test
 	})
 	if n := len(got); n == len(want)+1 && got[n-1] == segment.FileName(end) {
-		got = got[:n-1] // a tail that nothing was put into yet
+		got = got[:n-1] // an empty last file
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("audit: log files %v, want %v", got, want)
 	}
 }
 
-// names lists a directory in order.
+// names returns the sorted entries of a directory.
 func names(t testing.TB, dir string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -252,18 +251,18 @@ type queue struct {
 	id    int32
 }
 
-// stored is what a scan sees of a record.
+// stored holds the fields of a record that scan compares.
 type stored struct {
 	queue
 	offset, queueOffset int64
 	size                int32
 	body, properties    string
-	queued              bool // not of a prepared or rolled back transaction
+	queued              bool // false for prepared and rolled-back transactions
 }
 
-// scan reads every record from Min to Committed and checks it: as bytes with
-// message.Check, through At, and against its neighbours in its queue. Where the store
-// deletes a file meanwhile it goes on behind that.
+// scan reads every record from Min to Committed. It validates each with message.Check, through At,
+// and against its neighbours in its queue. If the store deletes a file meanwhile, scan continues
+// after that file.
 func scan(t testing.TB, s *Store) []stored {
 	t.Helper()
 	if err := s.Snapshot().CommitLog.CheckWatermarks(); err != nil {
@@ -301,7 +300,7 @@ func scan(t testing.TB, s *Store) []stored {
 		r := storedAs(&view)
 		view.Release()
 		if int(r.size) != size {
-			t.Fatalf("scan: at %d: size %d, At says %d", offset, size, r.size)
+			t.Fatalf("scan: at %d: size %d, but At returns %d", offset, size, r.size)
 		}
 		if r.queued {
 			if want, seen := next[r.queue]; seen && r.queueOffset != want {
@@ -346,19 +345,19 @@ func newMessage(topic string, queueID int32, body string) *message.Message {
 	}
 }
 
-// unwaited is a message whose Put does not wait for durability.
+// unwaited returns a message whose Put does not wait for durability.
 func unwaited(topic string, queueID int32, body string) *message.Message {
 	m := newMessage(topic, queueID, body)
 	m.Properties = message.Properties("WAIT\x01false\x02")
 	return m
 }
 
-// text is a body of n bytes that names where it came from.
+// text returns a body of n bytes that contains label.
 func text(label string, n int) string {
 	return (label + ":" + strings.Repeat("abcdefghijklmnopqrstuvwxyz", n/26+1))[:max(n, len(label)+1)]
 }
 
-// put stores a message and fails the test if that does not work.
+// put stores a message and fails the test on error.
 func put(t testing.TB, s *Store, m *message.Message) PutResult {
 	t.Helper()
 	pos, err := s.Put(m)
@@ -368,7 +367,7 @@ func put(t testing.TB, s *Store, m *message.Message) PutResult {
 	return pos
 }
 
-// asStored is what a scan must see of a message that was put.
+// asStored returns what scan must report for a message that was put.
 func asStored(m *message.Message, p PutResult) stored {
 	return stored{
 		queue: queue{m.Topic, m.QueueID}, offset: p.PhysicalOffset, queueOffset: p.QueueOffset,
@@ -377,10 +376,9 @@ func asStored(m *message.Message, p PutResult) stored {
 	}
 }
 
-// kill takes a copy of the directory of an open store, as another process would
-// find it had this one been killed, and marks it as not closed in order. A copy
-// during which the cleaner took a file shows no moment of the store (that of the log may
-// be half erased already) and is made again.
+// kill copies the directory of an open store as it would be if the process were killed, and marks
+// the copy as an unclean shutdown. If the cleaner deletes a file during the copy, the copy is
+// inconsistent and kill starts over.
 func kill(t testing.TB, s *Store) (dir string) {
 	t.Helper()
 	for range 100 {
@@ -397,12 +395,12 @@ func kill(t testing.TB, s *Store) (dir string) {
 		}
 		return dir
 	}
-	t.Fatal("the store lost a file during each copy")
+	t.Fatal("the store deleted a file during every attempt to copy it")
 	return ""
 }
 
-// written opens a store, puts the messages, closes it and returns where they
-// are. With killed the copy that kill makes is returned instead.
+// written opens a store, puts the messages and closes it. It returns the directory and the records.
+// If killed is set, the directory is a copy made by kill.
 func written(t testing.TB, o Options, killed bool, messages ...*message.Message) (dir string, records []stored) {
 	t.Helper()
 	dir = scratch(t)
@@ -421,11 +419,11 @@ func written(t testing.TB, o Options, killed bool, messages ...*message.Message)
 	return dir, records
 }
 
-// saveCheckpoint returns when the checkpoint on disk covers all records of s.
+// saveCheckpoint waits until the checkpoint on disk covers all records of s.
 func saveCheckpoint(t testing.TB, s *Store) {
 	t.Helper()
 	now := time.Now().UnixMilli()
-	eventually(t, "the checkpoint covers all", func() bool {
+	eventually(t, "the checkpoint covers all records", func() bool {
 		if err := s.Flush(); err != nil {
 			t.Fatal(err)
 		}
@@ -433,8 +431,8 @@ func saveCheckpoint(t testing.TB, s *Store) {
 	})
 }
 
-// forgetDurable takes from a directory what its store had noted about what was
-// durable, so that its log may end anywhere, as after a crash before the next sync.
+// forgetDurable removes the record of what is durable from a store directory, so that the log may
+// end anywhere, as after a crash before the next sync.
 func forgetDurable(t testing.TB, dir string) {
 	t.Helper()
 	f, _, err := storedir.Layout(dir).OpenCheckpoint()
@@ -443,8 +441,7 @@ func forgetDurable(t testing.TB, dir string) {
 	}
 }
 
-// checkpointNow has the checkpoint saved now, not after up to a second, and returns the one
-// on disk.
+// checkpointNow saves the checkpoint immediately and returns it as read from disk.
 func checkpointNow(t testing.TB, s *Store) storedir.Checkpoint {
 	t.Helper()
 	for _, d := range s.services {
@@ -467,7 +464,7 @@ func readCheckpoint(t testing.TB, dir string) storedir.Checkpoint {
 	return c
 }
 
-// patch changes one log file of a store that is not open.
+// patch modifies one log file of a closed store.
 func patch(t testing.TB, dir string, fileBytes, offset int64, change func(b []byte)) {
 	t.Helper()
 	path := filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(offset/fileBytes*fileBytes))
@@ -481,12 +478,12 @@ func patch(t testing.TB, dir string, fileBytes, offset int64, change func(b []by
 	}
 }
 
-// lines is as warnings, with what is only worth knowing.
+// lines is like warnings, but also captures informational messages.
 type lines struct{ warnings }
 
 func (l *lines) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
 
-// warnings is a logger whose text can be read.
+// warnings captures the warnings that a store logs.
 type warnings struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -508,7 +505,7 @@ func (w *warnings) String() string {
 	return w.buf.String()
 }
 
-// count is how many lines contain all of the words.
+// count returns the number of lines that contain all the given words.
 func (w *warnings) count(words ...string) (n int) {
 	for line := range strings.Lines(w.String()) {
 		all := true
@@ -522,11 +519,10 @@ func (w *warnings) count(words ...string) (n int) {
 	return n
 }
 
-// body numbers the messages of a test.
+// body returns the body of the i-th test message.
 func body(i int) string { return fmt.Sprintf("message %d", i) }
 
-// verified demands that the independent audit finds nothing wrong with a store that
-// was closed.
+// verified checks that package audit finds no fault in a closed store.
 func verified(t testing.TB, s *Store) {
 	t.Helper()
 	report, err := audits.Verify(context.Background(), string(s.dir), audits.Options{IndexSlots: s.opt.IndexSlots, IndexItems: s.opt.IndexItems})
@@ -545,7 +541,7 @@ func setBatch(s *Store, files int) {
 	s.cleaner.policy.Batch = files
 }
 
-// stopService ends one service of a store; those that are left work on.
+// stopService stops one background service of a store. The others keep running.
 func stopService(s *Store, name string) {
 	for _, d := range s.services {
 		if d.on && d.loop != nil && d.loop.Name() == name {

@@ -15,10 +15,12 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// The queues of the deleted packs when RocketMQ stopped; see bench/peer/rocketmq/pack.sh.
+// These are the queue bounds of the archives with deleted topics when RocketMQ stopped; see
+// bench/peer/rocketmq/pack.sh.
 const (
 	liveQueues = "fewer/0:[0,2) kept/0:[0,4) recreated/0:[0,3) twice/0:[0,1)"
-	// With the topic that was only deleted, where nothing distinguishes it from a lost one.
+	// These bounds include the deleted topic, for cases in which it cannot be distinguished from a
+	// lost one.
 	liveAndDeleted = "deleted/0:[0,5) deleted/1:[0,5) " + liveQueues
 )
 
@@ -32,7 +34,7 @@ func queueBounds(s *engine.Store) string {
 	return strings.Join(all, " ")
 }
 
-// verify demands that the audit finds no fault other than those of one severity.
+// verify checks that the audit finds no faults other than those of the allowed severity.
 func (p *peerPack) verify(t *testing.T, allowed audit.Severity) {
 	t.Helper()
 	r, err := audit.Verify(t.Context(), p.dir, audit.Options{})
@@ -64,7 +66,7 @@ func (p *peerPack) remove(t *testing.T, name string) {
 	}
 }
 
-// list writes the table of topics of a broker.
+// list writes a broker's topic table with the given topics.
 func (p *peerPack) list(t *testing.T, topics ...string) {
 	t.Helper()
 	var table []string
@@ -131,7 +133,7 @@ func (p *peerPack) repair(t *testing.T) {
 	}
 }
 
-// No record is lost if a lost queue is taken for a deleted topic.
+// No record is lost if a lost queue is mistaken for a deleted topic.
 func TestPeerDeletedTopics_CanBeRestored(t *testing.T) {
 	p := unpackPeer(t, "v5.5.1-deleted")
 	p.repair(t)
@@ -188,7 +190,8 @@ func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 	}
 }
 
-// After a kill, or if all queues are lost, a missing queue proves nothing by itself.
+// After a kill, or if all queues are lost, a missing queue does not prove that its topic was
+// deleted.
 func TestPeerDeletedTopics_WithoutCleanQueuesNeedTheTopicTable(t *testing.T) {
 	for _, listed := range []bool{false, true} {
 		t.Run(fmt.Sprint("listed=", listed), func(t *testing.T) {
@@ -224,8 +227,8 @@ func TestPeerLostQueues_AreRebuilt(t *testing.T) {
 	})
 }
 
-// apache/rocketmq#8350: RocketMQ up to 5.3.0 ends a record for a light queue with 20 bytes that it
-// never writes. They are not a sector that a power cut has lost.
+// RocketMQ up to 5.3.0 ends a light queue record with 20 bytes that it never writes
+// (apache/rocketmq#8350). They must not be mistaken for a sector lost in a power cut.
 func TestPeerPaddedRecords_AreNotTorn(t *testing.T) {
 	p := unpackPeer(t, "v5.3.0-padded-killed")
 	p.verify(t, audit.Recoverable)

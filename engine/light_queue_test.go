@@ -13,7 +13,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// lightMessage names light queues.
+// lightMessage returns a message that is also addressed to the given light queues.
 func lightMessage(topic string, id int32, body string, light ...string) *message.Message {
 	m := newMessage(topic, id, body)
 	m.Properties = message.Properties("TAGS\x01T\x02" + message.PropertyLightQueues + "\x01" + strings.Join(light, ",") + "\x02")
@@ -39,10 +39,10 @@ func lightBodies(t testing.TB, s *Store, topic string) (bodies []string) {
 
 const lightA, lightB = "%LMQ%a", "%LMQ%b"
 
-// A message is in its own queue and in each light queue that it names, also after these
-// queues were lost, and the next one follows there (apache/rocketmq#3666).
+// A message appears in its own queue and in each light queue that it lists, even after those queues
+// are rebuilt, and later messages follow it there (apache/rocketmq#3666).
 func TestLightQueue_HoldsMessagesOfOtherTopics(t *testing.T) {
-	for dispatch, crc := range map[bool]bool{true: false, false: true} { // dispatch, when the later half is put
+	for dispatch, crc := range map[bool]bool{true: false, false: true} { // whether dispatch is on for the second half
 		t.Run(fmt.Sprintf("dispatch=%v appendCRC=%v", dispatch, crc), func(t *testing.T) {
 			dir, o := t.TempDir(), small(Options{AppendCRC: crc})
 			var want []string
@@ -78,9 +78,9 @@ func TestLightQueue_HoldsMessagesOfOtherTopics(t *testing.T) {
 	}
 }
 
-// A message that a consumer of one light queue sends back waits under a retry topic, or
-// the schedule topic, with its properties. None of its light queues gets it again
-// (apache/rocketmq#6473), and no queue offset is spent on it (apache/rocketmq#8693).
+// A message that a light queue consumer sends back for retry is stored with its properties under a
+// retry topic or the schedule topic. It is not added to its light queues again
+// (apache/rocketmq#6473) and uses none of their offsets (apache/rocketmq#8693).
 func TestLightQueue_IgnoresRetriedMessages(t *testing.T) {
 	s := openStore(t, t.TempDir(), small(Options{}))
 	put(t, s, lightMessage("topic", 0, "1", lightA, lightB))
@@ -106,7 +106,7 @@ func TestLightQueue_IgnoresRetriedMessages(t *testing.T) {
 	}
 }
 
-// A delayed message comes to its light queues when it is due, once (apache/rocketmq#6779).
+// A delayed message is added to its light queues once, when it is due (apache/rocketmq#6779).
 func TestLightQueue_ReceivesADelayedMessageOnce(t *testing.T) {
 	o := small(Options{DelayLevels: "0s"})
 	s := openStore(t, t.TempDir(), o)
@@ -124,8 +124,8 @@ func TestLightQueue_ReceivesADelayedMessageOnce(t *testing.T) {
 	}
 }
 
-// A light queue is deleted like a topic, and keeps its messages when their own topic is
-// deleted, also after the queues were lost.
+// A light queue is deleted like a topic. It keeps its messages when their own topic is deleted,
+// even after a rebuild.
 func TestLightQueue_IsDeletedIndependentlyOfTopics(t *testing.T) {
 	dir, o := t.TempDir(), small(Options{})
 	s := openStore(t, dir, o)
@@ -149,9 +149,9 @@ func TestLightQueue_IsDeletedIndependentlyOfTopics(t *testing.T) {
 	}
 }
 
-// RocketMQ 5.1 to 5.3 gave offsets of light queues to messages that got no unit there, and
-// put the next units before their offsets (apache/rocketmq#8693). Such a queue is read as
-// it is, and what it lacks follows.
+// RocketMQ 5.1 to 5.3 assigned light queue offsets to messages that got no entry, so later entries
+// lie before their assigned offsets (apache/rocketmq#8693). Such a queue is read as it is, and its
+// missing entries are appended.
 func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
 	dir, o := t.TempDir(), small(Options{DisableDispatch: true})
 	s := openUnaudited(t, dir, o, "its queues are made by hand")
@@ -159,7 +159,7 @@ func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
 	for i := range int64(9) {
 		p := put(t, s, lightMessage("topic", 0, body(int(i)), lightA))
 		if i%3 == 0 {
-			s.log.RaiseQueueOffset(lightA, 0, i/3+i+2) // one is skipped
+			s.log.RaiseQueueOffset(lightA, 0, i/3+i+2) // skips one offset
 		}
 		entries = append(entries, consumequeue.Entry{PhysicalOffset: p.PhysicalOffset, Size: p.Size, TagsCode: int64(message.StringHash("T"))})
 	}
@@ -184,7 +184,7 @@ func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
 	}
 }
 
-// A message is in each light queue once, however often it names it.
+// A message that lists a light queue several times is added to it once.
 func TestLightQueue_IgnoresARepeatedName(t *testing.T) {
 	s := openStore(t, t.TempDir(), small(Options{}))
 	for i := range 2 {
@@ -196,8 +196,8 @@ func TestLightQueue_IgnoresARepeatedName(t *testing.T) {
 	}
 }
 
-// A name that cannot be that of a light queue is refused when it is put, and ignored where
-// the log has it: it keeps no other message from its queue.
+// Put rejects an invalid light queue name. If the log already contains one, dispatch ignores it and
+// continues with other messages.
 func TestLightQueue_RejectsInvalidNames(t *testing.T) {
 	s := openStore(t, t.TempDir(), small(Options{}))
 	for _, name := range []string{"topic", "%LMQ%a/b", "", "%LMQ%" + strings.Repeat("x", 251)} {
@@ -211,9 +211,9 @@ func TestLightQueue_RejectsInvalidNames(t *testing.T) {
 	put(t, s, lightMessage("topic", 0, "names none"))
 }
 
-// A start by RocketMQ's rules leaves a light queue without what it has lost at its end. Goal: the
-// next message has the place there that the log has given it, also if it is dispatched at once
-// with one that waited to be confirmed when the store was opened.
+// RecoverRocketMQ does not restore entries lost from the end of a light queue. The next message
+// must still get the light queue offset recorded in the log, even if it is dispatched together with
+// a message that was unconfirmed at Open.
 func TestLightQueue_KeepsItsOffsetsAfterPartialRecovery(t *testing.T) {
 	o := small(Options{})
 	s := openUnaudited(t, scratch(t), o, "it is opened again")
@@ -230,11 +230,11 @@ func TestLightQueue_KeepsItsOffsetsAfterPartialRecovery(t *testing.T) {
 		t.Fatal(err)
 	}
 	loseEntries(t, string(s.dir), lightA, 3, 2)
-	s = openUnaudited(t, string(s.dir), o, "a light queue lacks messages")
+	s = openUnaudited(t, string(s.dir), o, "a light queue is missing messages")
 	p := put(t, s, lightMessage("t", 0, "new", lightA))
 	s.Confirm(p.End())
 	dispatched(t, s)
 	if u, ok := s.queues.Get(lightA, 0).Read(5); !ok || u.PhysicalOffset != p.PhysicalOffset {
-		t.Errorf("at its place 5 is the message at %d (%v), want %d", u.PhysicalOffset, ok, p.PhysicalOffset)
+		t.Errorf("light queue offset 5 points to the message at %d (%v), want %d", u.PhysicalOffset, ok, p.PhysicalOffset)
 	}
 }

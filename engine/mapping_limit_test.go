@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// B-95 (m3db/m3#960): with many mapped files a start or an unmap failed with 'out of
-// memory', and nothing had warned that the limit was near. A start warns once, with
-// need and limit, from where on four fifths of the limit are needed.
+// In m3db/m3#960 too many mapped files made a start or an unmap fail with "out of memory", without
+// any prior warning. Open logs one warning, with the required count and the limit, if the store
+// needs at least four fifths of the limit.
 func TestOpen_WarnsNearTheMappingLimit(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: 4 << 10, IndexSlots: 10, IndexItems: 30})
 	dir := scratch(t)
@@ -32,7 +32,7 @@ func TestOpen_WarnsNearTheMappingLimit(t *testing.T) {
 		t.Errorf("%d files of the index, want %d", n.Index, want)
 	}
 	need := n.Total()
-	least := (need*100 + mappingWarningPercent - 1) / mappingWarningPercent // of the limits at which nothing is logged
+	least := (need*100 + mappingWarningPercent - 1) / mappingWarningPercent // the smallest limit that causes no warning
 	for _, c := range []struct {
 		name     string
 		limit    int

@@ -12,8 +12,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// Goal: the store is a list. Method: random calls on a store of small files and
-// on a slice; after each, the store must return what the slice holds.
+// A model compares the store with a slice of records. The test makes the same random calls on both,
+// and after each call the store must return what the slice holds.
 type model struct {
 	dir   string
 	opt   Options
@@ -21,7 +21,7 @@ type model struct {
 
 	records []stored
 	next    map[queue]int64
-	end     int64 // no smaller than the end of the last record
+	end     int64 // at or after the end of the last record
 	flushed int   // records known to be durable
 }
 
@@ -60,7 +60,7 @@ func (m *model) open(rt *rapid.T) {
 	m.store = s
 }
 
-// pooled reports that appends go to transient buffers first.
+// pooled reports whether appends go through transient buffers.
 func (m *model) pooled() bool { return m.store.opt.SyncPath == SyncPwrite }
 
 func (m *model) message(rt *rapid.T, topic string, id int32) *message.Message {
@@ -85,7 +85,7 @@ func (m *model) put(rt *rapid.T) {
 	}
 }
 
-// took notes a message and compares what it was given with what it must be.
+// record adds a message to the model and checks the offsets that the store assigned to it.
 func (m *model) record(rt *rapid.T, msg *message.Message, p PutResult) {
 	r := asStored(msg, p)
 	if r.offset < m.end {
@@ -100,7 +100,7 @@ func (m *model) record(rt *rapid.T, msg *message.Message, p PutResult) {
 	m.next[r.queue]++
 	m.end = p.End()
 	if m.opt.AppendCRC {
-		r.properties = "" // the store adds to them
+		r.properties = "" // the store may add properties
 	}
 	m.records = append(m.records, r)
 }
@@ -113,7 +113,7 @@ func (m *model) putBatch(rt *rapid.T) {
 	}
 	results, err := m.store.PutBatch(batch)
 	if errors.Is(err, ErrRecordTooLarge) && m.opt.CommitLogFileBytes < 16<<10 {
-		return // together they fit no file; nothing may have been stored
+		return // the batch is larger than a file, so nothing must be stored
 	}
 	if err != nil {
 		rt.Fatalf("put batch: %v", err)
@@ -203,8 +203,8 @@ func (m *model) reopen(rt *rapid.T) {
 	m.flushed = len(m.records)
 }
 
-// crash goes on with a copy of the directory, as after a kill. What is still in
-// transient buffers is lost then, but only from the end.
+// crash continues with a copy of the directory, as after a kill. Records still in transient buffers
+// are lost, but only from the end of the log.
 func (m *model) crash(rt *rapid.T) {
 	dir := m.dir + "x"
 	if err := os.CopyFS(dir, os.DirFS(m.dir)); err != nil {
@@ -218,7 +218,7 @@ func (m *model) crash(rt *rapid.T) {
 	m.open(rt)
 	got := m.scan(rt)
 	if !slices.Equal(got, m.records[:min(len(got), len(m.records))]) {
-		rt.Fatalf("after a kill: %d records that are not the first of %d", len(got), len(m.records))
+		rt.Fatalf("after a kill: the %d records are not a prefix of the %d that were put", len(got), len(m.records))
 	}
 	if len(got) < m.flushed || !pooled && len(got) < len(m.records) {
 		rt.Fatalf("after a kill: %d records, %d were put, %d flushed", len(got), len(m.records), m.flushed)
@@ -235,7 +235,7 @@ func (m *model) scan(rt *rapid.T) (all []stored) {
 	limit := m.store.log.Committed()
 	for offset := int64(0); offset < limit; {
 		v, err := m.store.At(offset)
-		if err != nil { // the blank record, or the test at the end sees that something is missing
+		if err != nil { // a blank record; the final check detects any missing record
 			offset = (offset/m.opt.CommitLogFileBytes + 1) * m.opt.CommitLogFileBytes
 			continue
 		}

@@ -19,21 +19,20 @@ import (
 	"commitlab/engine/message"
 )
 
-// Goal: messages are found by queue, key and time exactly as maps and lists of them
-// say. Method: random calls on a store whose files roll every few records, and on
-// lists; every answer is compared, and the files are audited when the store was
-// opened again. Delayed messages are delivered by hand, so that the order is known.
+// These tests compare reads by queue, key and time with a model made of maps and lists. They make
+// random calls on a store whose files roll every few records, compare every result, and audit the
+// files after each reopen. The test itself delivers delayed messages, so that their order is known.
 
-// entry is one record of the log as the model knows it.
+// An entry is the model's copy of one log record.
 type entry struct {
 	stored
 	storeMs     int64
 	unique, tag string
 	keys        []string
 	transaction message.Transaction
-	level       int   // of a delayed message, 0 for others
-	home        queue // of a delayed message: where it is to go
-	arrived     bool  // delivered: a record of home, not of the schedule topic
+	level       int   // delay level, or 0 if not delayed
+	home        queue // destination of a delayed message
+	arrived     bool  // true for the delivered copy of a delayed message
 }
 
 func (e *entry) has(key string) bool {
@@ -48,7 +47,7 @@ type readModel struct {
 
 	log     []entry
 	flushed int     // entries known to survive a kill
-	waiting []entry // delayed and not delivered, in the order of the log
+	waiting []entry // undelivered delayed messages, in log order
 }
 
 const readModelLevels = "1h 2h"
@@ -102,7 +101,7 @@ func TestModel_ReadsMatchMapsAndLists(t *testing.T) {
 	})
 }
 
-// fatal turns the model's checks into those of the harness.
+// fatal redirects the failures of harness checks to rapid.
 type fatal struct {
 	testing.TB
 	rt *rapid.T
@@ -130,7 +129,7 @@ func (m *readModel) settle(rt *rapid.T) {
 }
 
 var (
-	readTopics = []string{"AaTopic", "BBTopic"} // of equal hash, as are the keys
+	readTopics = []string{"AaTopic", "BBTopic"} // equal hashes, like the keys
 	readKeys   = []string{"Aa", "BB", "k", "hot"}
 	readTags   = []string{"", "Aa", "BB", "tag"}
 )
@@ -150,10 +149,10 @@ func (m *readModel) message(rt *rapid.T) (*message.Message, entry) {
 	return msg, e
 }
 
-// took notes a record.
+// record adds a record to the model.
 func (m *readModel) record(e entry, msg *message.Message, p PutResult) {
 	e.stored, e.storeMs = asStored(msg, p), p.StoreTimestampMs
-	e.properties = "" // the store may add to them
+	e.properties = "" // the store may add properties
 	m.log = append(m.log, e)
 }
 
@@ -201,7 +200,7 @@ func (m *readModel) putDelayed(rt *rapid.T) {
 	m.waiting = append(m.waiting, m.log[len(m.log)-1])
 }
 
-// deliver lets the delayed messages of level 1, or all, become due.
+// deliver delivers the delayed messages of level 1 or of all levels.
 func (m *readModel) deliver(rt *rapid.T) {
 	m.settle(rt)
 	most := rapid.IntRange(1, 2).Draw(rt, "highest level due")
@@ -237,7 +236,7 @@ func (m *readModel) deliver(rt *rapid.T) {
 	m.flushed = len(m.log)
 }
 
-// readLog calls f for every record with its number.
+// readLog calls f with the index and view of every record.
 func (m *readModel) readLog(rt *rapid.T, f func(i int, v *View)) {
 	i := 0
 	eachRecord(fatal{rt: rt}, m.store, func(v *View) { f(i, v); i++ })
@@ -270,7 +269,7 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 	m.settle(rt)
 	q := m.queue(rt)
 	if filter != nil && q.topic == message.ScheduleTopic {
-		return // its units have times in place of tags
+		return // its entries hold due times instead of tags codes
 	}
 	list := m.in(q)
 	next := int64(len(list))
@@ -387,7 +386,7 @@ func (m *readModel) wait(rt *rapid.T) {
 	next := int64(len(m.in(q)))
 	if next > 0 {
 		if !m.store.writer.durable && m.store.opt.SyncPath == SyncPwrite {
-			m.settle(rt) // else only after the commit interval
+			m.settle(rt) // otherwise Wait would take one commit interval
 		}
 		if err := m.store.Wait(context.Background(), q.topic, q.id, next-1); err != nil {
 			rt.Fatalf("wait for the last message: %v", err)
@@ -410,8 +409,8 @@ func (m *readModel) reopen(rt *rapid.T) {
 	checkDerived(fatal{rt: rt}, m.store)
 }
 
-// kill goes on with a copy of the directory. What was in transient buffers is lost,
-// but only from the end; and a delivery that was lost is due again.
+// kill continues with a copy of the directory. Records still in transient buffers are lost, but
+// only from the end of the log, and a lost delivery becomes due again.
 func (m *readModel) kill(rt *rapid.T) {
 	dir := m.dir + "x"
 	if err := os.CopyFS(dir, os.DirFS(m.dir)); err != nil {
@@ -449,7 +448,7 @@ func (m *readModel) kill(rt *rapid.T) {
 	checkDerived(fatal{rt: rt}, m.store)
 }
 
-// verify compares all queues with the lists.
+// verify compares all queues with the model.
 func (m *readModel) verify(rt *rapid.T) {
 	m.settle(rt)
 	for _, topic := range readTopics {

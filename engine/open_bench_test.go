@@ -8,9 +8,9 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// BenchmarkOpen is the real time of a start with 50 log files of 64 KiB, on the disk
-// of the temporary directory, with few queues and with many. It is warm. The store was
-// closed in order, or killed before anything was put to it.
+// BenchmarkOpen measures the elapsed time of Open with 50 cached log files of 64 KiB, with few and
+// with many queues. The store was either shut down cleanly or killed before any new message was
+// put.
 func BenchmarkOpen(b *testing.B) {
 	o := small(Options{CommitLogFileBytes: 64 << 10, ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes})
 	for _, queues := range []int{10, 5000} {

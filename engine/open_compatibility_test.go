@@ -26,7 +26,7 @@ func brokerStore(t testing.TB, name string) string {
 	return filepath.Join(dirtest.Unpack(t, filepath.Join("testdata", "rocketmq-broker", name+".tar.gz")), name, "store")
 }
 
-// unsized are options that leave the file sizes to Open, and with which it deletes nothing.
+// unsized returns options that let Open detect the file sizes and that delete nothing.
 func unsized() Options {
 	o := Options{manual: true, Logger: slog.New(slog.DiscardHandler)}
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
@@ -50,8 +50,8 @@ func verify(t testing.TB, dir string) *audits.Report {
 	return report
 }
 
-// mustBeUnsupported demands that Open rejects dir for a feature, with a path below dir that
-// matches a pattern, and that Verify reports the same.
+// mustBeUnsupported checks that Open rejects dir because of feature, with a path below dir that
+// matches pattern, and that Verify reports the same.
 func mustBeUnsupported(t *testing.T, dir string, o Options, feature storedir.Feature, pattern string) {
 	t.Helper()
 	var got *UnsupportedError
@@ -99,7 +99,7 @@ var firstFile = segment.FileName(0)
 func TestOpen_RejectsUnsupportedFeaturesOfABroker(t *testing.T) {
 	for _, c := range []struct {
 		pack    string
-		remove  []string // other evidence, so that the one in path is tested
+		remove  []string // other signs of the feature, removed so that only path is tested
 		feature storedir.Feature
 		path    string
 	}{
@@ -220,7 +220,7 @@ func TestOpen_DetectsFileSizes(t *testing.T) {
 	}
 }
 
-// apache/rocketmq#1560.
+// See apache/rocketmq#1560.
 func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 	dir := brokerStore(t, "other-sizes")
 	remove(t, filepath.Join(dir, "timerwheel")) // large, and of no interest here
@@ -245,7 +245,7 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 	}
 }
 
-// The directory has nothing that Open would create, and something that it would remove.
+// The directory is missing files that Open would create, and has a file that Open would remove.
 func TestOpen_RejectionChangesNothing(t *testing.T) {
 	for name, change := range map[string]func(t *testing.T, dir string, o *Options){
 		"bad option":  func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
@@ -377,7 +377,7 @@ func TestOpen_RejectsUnusedFilesBeforeItChangesAnything(t *testing.T) {
 	for name, path := range map[string]string{"queue": "consumequeue/z/0/" + firstFile, "index": "index/20990101000000000"} {
 		t.Run(name, func(t *testing.T) {
 			dir, _ := written(t, o, true, newMessage("t", 0, "body"))
-			create(t, dir, path, string(make([]byte, 100_001))) // no valid size
+			create(t, dir, path, string(make([]byte, 100_001))) // an invalid file size
 			o := o
 			o.DisableDispatch = true
 			mustReject(t, dir, o, path)

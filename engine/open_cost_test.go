@@ -13,11 +13,11 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// How long a start takes: what recovery reads and what it costs per queue.
+// These tests cover the cost of Open: how much of the log it reads and what each queue adds.
 
-// B-41 (apache/rocketmq#7233): in one flush mode the time of the log in the checkpoint
-// never moved, so that each start read the log from its first file. Whatever the mode,
-// a start after a kill reads only what was not known to be durable.
+// In apache/rocketmq#7233 the log time in the checkpoint never advanced in one flush mode, so every
+// start read the whole log. In every mode, Open after a kill reads only the files that were not
+// known to be durable.
 func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
@@ -31,7 +31,7 @@ func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 					put(t, s, unwaited("t", 0, text("x", 700)))
 				}
 				end := s.log.Appended()
-				eventually(t, "a checkpoint that has all of it", func() bool {
+				eventually(t, "a checkpoint that covers the whole log", func() bool {
 					p := checkpointNow(t, s).Positions
 					return min(p.LogDurable, p.Indexed, p.DelaysSaved) >= end-fileBytes && p.QueuesDurable >= end-2*fileBytes
 				})
@@ -47,8 +47,8 @@ func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 	}
 }
 
-// manyQueues writes 50 log files with messages of so many queues, at least one of
-// each, below dir. It returns the directory as Close leaves it and as a kill does.
+// manyQueues writes 50 log files below dir, with at least one message for each queue. It returns
+// one directory as left by Close and one as left by a kill.
 func manyQueues(t testing.TB, dir string, queues int, o Options) (closed, killed string) {
 	t.Helper()
 	closed, killed = filepath.Join(dir, "closed"), filepath.Join(dir, "killed")
@@ -68,8 +68,8 @@ func manyQueues(t testing.TB, dir string, queues int, o Options) (closed, killed
 	return closed, killed
 }
 
-// processorTime is what the process has used so far, user and system. Unlike real
-// time it does not grow with what else the machine does.
+// processorTime returns the user and system CPU time of this process. Unlike elapsed time, it does
+// not depend on other load on the machine.
 func processorTime(t testing.TB) time.Duration {
 	t.Helper()
 	var used syscall.Rusage
@@ -79,14 +79,13 @@ func processorTime(t testing.TB) time.Duration {
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
 
-// B-44 (apache/rocketmq#472): a start took minutes with many queues, and hours after a
-// kill. Two hundred times the queues cost far less than two hundred times as much
-// (BenchmarkOpen measures how much in real time), and a closed store reads the last files
-// of its log, however many there are. Compared is processor time.
+// In apache/rocketmq#472 a start took minutes with many queues, and hours after a kill. Here 200
+// times as many queues must cost far less than 200 times the CPU time, and Open reads only the last
+// log files after a clean shutdown. BenchmarkOpen measures the elapsed time.
 func TestOpen_CostsLittlePerQueue(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: 64 << 10, ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes})
 	const few, many, most = 10, 2000, 100
-	took := make(map[int][2]time.Duration) // the shortest of three, closed and killed
+	took := make(map[int][2]time.Duration) // fastest of three runs, closed and killed
 	for _, queues := range []int{few, many} {
 		closed, killed := manyQueues(t, scratch(t), queues, o)
 		var shortest [2]time.Duration

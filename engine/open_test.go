@@ -21,7 +21,7 @@ import (
 // fileBytes is the size of a log file in the tests of recovery.
 const fileBytes = 4096
 
-// fiveFiles are messages of which three fill a file of fileBytes.
+// fiveFiles returns messages that fill five log files of fileBytes, three per file.
 func fiveFiles() (messages []*message.Message) {
 	for i := range 15 {
 		messages = append(messages, newMessage("t", int32(i%2), text(body(i), 1000)))
@@ -29,8 +29,8 @@ func fiveFiles() (messages []*message.Message) {
 	return messages
 }
 
-// mustRefuse demands that the store is not opened, that the error holds all the
-// words, and that the directory is unchanged.
+// mustReject checks that Open fails with an error that contains all the given words, and that the
+// directory is unchanged.
 func mustReject(t testing.TB, dir string, o Options, words ...string) (err error) {
 	t.Helper()
 	dirtest.Unchanged(t, dir, func() {
@@ -42,14 +42,15 @@ func mustReject(t testing.TB, dir string, o Options, words ...string) (err error
 	})
 	for _, word := range words {
 		if !strings.Contains(err.Error(), word) {
-			t.Errorf("error does not say %q: %v", word, err)
+			t.Errorf("error does not contain %q: %v", word, err)
 		}
 	}
 	return err
 }
 
-// B-27 (apache/rocketmq#6904): a kill between creation and sizing left an empty last
-// file, and the store refused to start. In the middle an empty file is damage.
+// In apache/rocketmq#6904 a kill between creating and sizing a file left an empty last file, and
+// the store could not start. Here Open removes an empty last file, but treats an empty file in the
+// middle as corruption.
 func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	empty := func(dir string, index int64) string {
@@ -71,7 +72,7 @@ func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 			t.Errorf("%d records, want %d", len(got), len(want))
 		}
 		if n := log.count(path); n != 1 {
-			t.Errorf("%d warnings name the file, want 1:\n%s", n, log)
+			t.Errorf("%d warnings mention the file, want 1:\n%s", n, log)
 		}
 	})
 	t.Run("middle", func(t *testing.T) {
@@ -86,8 +87,8 @@ func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 	})
 }
 
-// B-28 (apache/rocketmq#3257): an unrelated file in the log directory blocked the start
-// with a cryptic message.
+// In apache/rocketmq#3257 an unrelated file in the log directory prevented the start, with a
+// cryptic message.
 func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, want := written(t, o, false, fiveFiles()...)
@@ -120,13 +121,13 @@ func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
 	}
 	for _, name := range foreign {
 		if _, err := os.Stat(filepath.Join(log, name)); err != nil {
-			t.Errorf("%s is gone: %v", name, err)
+			t.Errorf("%s was deleted: %v", name, err)
 		}
 	}
 }
 
-// B-28 (apache/rocketmq#3257): a file with a valid name and another size was reported
-// with a length alone. The error names the file, its size and the expected size.
+// In apache/rocketmq#3257 the error for a file of the wrong size gave only a length. Here it
+// reports the file, its size and the expected size.
 func TestOpen_ReportsBothSizesOfAWrongSizedFile(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, index := range []int64{0, 2, 4} {
@@ -141,8 +142,8 @@ func TestOpen_ReportsBothSizesOfAWrongSizedFile(t *testing.T) {
 	mustReject(t, dir, logOnly(Options{CommitLogFileBytes: 2 * fileBytes}), segment.FileName(0), "4096", "8192")
 }
 
-// goesOn demands that exactly want is in the store, and that ten more messages
-// are put behind it, without a gap in offsets and queue offsets.
+// checkContinues checks that the store holds exactly want, and that ten more messages are appended
+// without a gap in log or queue offsets.
 func checkContinues(t *testing.T, dir string, o Options, want []stored) {
 	t.Helper()
 	s := openStore(t, dir, o)
@@ -168,9 +169,9 @@ func checkContinues(t *testing.T, dir string, o Options, want []stored) {
 	}
 }
 
-// B-33 (apache/rocketmq#467): a bad record at the tail was passed over instead of cut,
-// and a message put behind it was lost. A record that was not yet durable is cut; one
-// that was is damage, and the log is cut only where the option allows it.
+// In apache/rocketmq#467 an invalid last record was skipped instead of truncated, and the next
+// message was lost. Open truncates such a record if it was not yet durable. Otherwise it is
+// corruption, and is truncated only if OnCorruption allows it.
 func TestOpen_TruncatesAnInvalidLastRecord(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{true, false} {
@@ -192,8 +193,8 @@ func TestOpen_TruncatesAnInvalidLastRecord(t *testing.T) {
 	}
 }
 
-// B-37 (apache/rocketmq#10017): a whole, valid record that had come into the free tail
-// from elsewhere was replayed. A record knows its own place.
+// In apache/rocketmq#10017 a valid record that had been copied into the unused end of a file was
+// replayed. Open detects this because each record stores its own offset.
 func TestOpen_IgnoresARecordAtTheWrongOffset(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
@@ -205,27 +206,27 @@ func TestOpen_IgnoresARecordAtTheWrongOffset(t *testing.T) {
 	checkContinues(t, dir, o, records)
 }
 
-// H7: the bytes behind a cut stayed, and a later crash could end just before an
-// old record and revive it.
+// RocketMQ does not erase truncated bytes, so a later crash can leave the end of the log just
+// before an old record and revive it.
 func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
-	cut := records[12] // of the last file the first record; 13 follows it
+	cut := records[12] // the first record of the last file; record 13 follows it
 	patch(t, dir, fileBytes, cut.offset+300, func(b []byte) { b[0] ^= 1 })
-	// As if the checkpoint had not come that far: the end is torn, not damaged.
+	// Make the record not durable, so that it counts as a torn write and not as corruption.
 	forgetDurable(t, dir)
 	s := openStore(t, dir, o)
 	if p := put(t, s, newMessage("t", 0, text("as long as the one before", 1000))); p.PhysicalOffset != cut.offset || p.Size != cut.size {
-		t.Fatalf("new record at %d (%d bytes), want the place of the cut one", p.PhysicalOffset, p.Size)
+		t.Fatalf("new record at %d (%d bytes), want the offset of the truncated one", p.PhysicalOffset, p.Size)
 	}
 	again := openStore(t, kill(t, s), o)
 	if n := len(scan(t, again)); n != 13 {
-		t.Errorf("%d records, want 13: the old one behind must not come back", n)
+		t.Errorf("%d records, want 13: the stale record must not reappear", n)
 	}
 }
 
-// B-84 (etcd-io/etcd#5230): half of a last record was zeros, and the store did not
-// start. Whichever sector is missing, the log is cut at that record.
+// In etcd-io/etcd#5230 half of the last record was zeros, and the store could not start. Open
+// truncates the log at that record, whichever sector is missing.
 func TestOpen_TruncatesATornLastRecord(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for name, last := range map[string]*message.Message{
@@ -269,7 +270,7 @@ func TestOpen_TruncatesATornLastRecord(t *testing.T) {
 	}
 }
 
-// overhead is what a record of that topic needs beside its body.
+// overhead returns the size of a record of the given topic, excluding its body.
 func overhead(t *testing.T, topic string) int {
 	t.Helper()
 	plan, err := message.Prepare(newMessage(topic, 0, ""), message.Limits{})
@@ -279,9 +280,9 @@ func overhead(t *testing.T, topic string) int {
 	return plan.Size
 }
 
-// B-86 (nats-io/nats-server#7549), B-99 (dgraph-io/badger#613): one flipped bit in an
-// old file silently took all later files with it, or the start failed with a bare
-// "invalid argument". The start is refused, and the message names the place.
+// One flipped bit in an old file silently dropped all later files (nats-io/nats-server#7549) or
+// failed the start with only "invalid argument" (dgraph-io/badger#613). Here Open fails with an
+// error that locates the corruption.
 func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{false, true} {
@@ -297,9 +298,9 @@ func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
 					t.Fatalf("got %v, want a CorruptionError", err)
 				}
 				if corruption.Offset != bad.offset || corruption.NextValid != records[index+1].offset || corruption.Position != bad.offset%fileBytes {
-					t.Errorf("got %+v, want damage at %d and a sound record at %d", corruption, bad.offset, records[index+1].offset)
+					t.Errorf("got %+v, want corruption at %d and a valid record at %d", corruption, bad.offset, records[index+1].offset)
 				}
-				// Repaired, all is there.
+				// Once the bit is restored, all records are present.
 				patch(t, dir, fileBytes, bad.offset+300, func(b []byte) { b[0] ^= 0x04 })
 				checkContinues(t, dir, o, records)
 			})
@@ -307,9 +308,8 @@ func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
 	}
 }
 
-// B-86 (nats-io/nats-server#7549): one flipped bit lost all later records. Damage of a
-// length, or of a blank record, is refused with its place like any other, for nothing
-// behind it can be found by stepping.
+// A corrupt length or blank record hides where the next record starts (nats-io/nats-server#7549).
+// Open rejects and locates it like any other corruption.
 func TestOpen_RejectsACorruptLengthOrBlankRecord(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, false, fiveFiles()...)
@@ -333,14 +333,14 @@ func TestOpen_RejectsACorruptLengthOrBlankRecord(t *testing.T) {
 	}
 }
 
-// B-97 (dgraph-io/dgraph#1185): two processes on one directory spoilt it. The lock
-// comes first (H1): the second one has changed nothing when it gives up.
+// In dgraph-io/dgraph#1185 two processes corrupted a shared directory. Open takes the lock first,
+// so the second process fails without changing anything.
 func TestOpen_RejectsALockedDirectory(t *testing.T) {
 	if dir := os.Getenv(childDir); dir != "" {
 		openInChild(t, dir)
 		return
 	}
-	o := logOnly(Options{CommitLogFileBytes: fileBytes, DisablePreallocate: true}) // the first one must leave its directory alone
+	o := logOnly(Options{CommitLogFileBytes: fileBytes, DisablePreallocate: true}) // the first store must not change the directory either
 	dir := scratch(t)
 	s := openStore(t, dir, o)
 	for _, m := range fiveFiles() {
@@ -359,13 +359,13 @@ func TestOpen_RejectsALockedDirectory(t *testing.T) {
 	child := exec.Command(os.Args[0], "-test.run=^TestOpen_RejectsALockedDirectory$", "-test.v")
 	child.Env = append(os.Environ(), childDir+"="+dir)
 	output, err := child.CombinedOutput()
-	if err != nil || !strings.Contains(string(output), fmt.Sprintf("refused by holder %d", os.Getpid())) {
+	if err != nil || !strings.Contains(string(output), fmt.Sprintf("locked by process %d", os.Getpid())) {
 		t.Errorf("second process: %v\n%s", err, output)
 	}
 	put(t, s, newMessage("t", 0, "unharmed"))
 }
 
-// openInChild is the other process of TestB97_H01.
+// openInChild is the second process of TestOpen_RejectsALockedDirectory.
 func openInChild(t *testing.T, dir string) {
 	s, err := Open(dir, logOnly(Options{CommitLogFileBytes: fileBytes}))
 	if err == nil {
@@ -376,11 +376,11 @@ func openInChild(t *testing.T, dir string) {
 	if !errors.As(err, &locked) || !strings.Contains(err.Error(), dir) {
 		t.Fatalf("got %v, want a LockedError that names %s", err, dir)
 	}
-	t.Logf("refused by holder %d", locked.HolderPID)
+	t.Logf("locked by process %d", locked.HolderPID)
 }
 
-// B-98 (Graylog2/graylog2-server#1449): a lock file left by a crash blocked the start.
-// The lock is the system's; the file only carries it.
+// In Graylog2/graylog2-server#1449 a lock file left by a crash prevented the start. Here the kernel
+// holds the lock, so the mere existence of the file means nothing.
 func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()...)
@@ -390,8 +390,8 @@ func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
 	checkContinues(t, dir, o, records)
 }
 
-// B-29 (apache/rocketmq#8859): preallocation made one file twice. Two creators of one
-// file: one wins, the other gets an error, and the winner's file is whole.
+// In apache/rocketmq#8859 preallocation created the same file twice. Of two concurrent creators,
+// one succeeds with an intact file and the other gets an error.
 func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 	dir := scratch(t)
 	s := openStore(t, dir, logOnly(Options{DisablePreallocate: true}))
@@ -413,7 +413,7 @@ func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 		t.Fatalf("two creators of one file: %v and %v, want one to win", a, b)
 	}
 	if err := errors.Join(a, b); !errors.Is(err, os.ErrExist) || !strings.Contains(err.Error(), path) {
-		t.Errorf("the other was told %v", err)
+		t.Errorf("the other creator got %v", err)
 	}
 	f := <-files
 	if info, err := os.Stat(path); err != nil || info.Size() != f.Size() {
@@ -422,8 +422,8 @@ func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 	f.Shutdown()
 }
 
-// Without checksums a start takes a record by its lengths and its place, as RocketMQ does
-// with checkCRCOnRecover off.
+// With checksum verification off, Open checks only the lengths and the offset of a record, as
+// RocketMQ does with checkCRCOnRecover=false.
 func TestOpen_AcceptsACorruptBodyWithoutChecksums(t *testing.T) {
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
@@ -443,10 +443,10 @@ func TestOpen_AcceptsACorruptBodyWithoutChecksums(t *testing.T) {
 		}
 	}
 	flip()
-	defer flip() // the audit at the end demands a sound store
+	defer flip() // the final audit needs a valid store
 	var corruption *CorruptionError
 	if _, err := Open(string(s.dir), o); !errors.As(err, &corruption) || corruption.Offset != last.PhysicalOffset {
-		t.Errorf("with checksums: %v, want the damage at %d", err, last.PhysicalOffset)
+		t.Errorf("with checksums: %v, want corruption at %d", err, last.PhysicalOffset)
 	}
 	o.DisableRecoverCRC = true
 	s, err := Open(string(s.dir), o)
@@ -454,7 +454,7 @@ func TestOpen_AcceptsACorruptBodyWithoutChecksums(t *testing.T) {
 		t.Fatal(err)
 	}
 	if end := s.log.Appended(); end != last.PhysicalOffset+int64(last.Size) {
-		t.Errorf("without checksums the log ends at %d, want it whole", end)
+		t.Errorf("without checksums the log ends at %d, want no truncation", end)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

@@ -100,7 +100,7 @@ func TestResolve_ReportsEveryInvalidOption(t *testing.T) {
 			t.Errorf("%q is missing in:\n%v", text, err)
 		}
 	}
-	// 500 is 500 ns. Its author meant milliseconds.
+	// A bare 500 is 500 ns, although its author probably meant milliseconds.
 	for _, o := range []Options{{Flush: "never"}, {FlushInterval: 500}, {TransientBuffers: 1}, {DiskMaxUsedPercent: 101}} {
 		if _, err := Open(t.TempDir(), o); !errors.Is(err, ErrOption) {
 			t.Errorf("open: got %v, want ErrOption", err)

@@ -20,10 +20,10 @@ import (
 
 var discard = slog.New(slog.DiscardHandler)
 
-// A peerPack is a store that the published RocketMQ wrote, with what was put into it
-// and what it answered; see testdata/rocketmq-peer.
+// A peerPack is a store written by a RocketMQ release, together with the messages put and
+// RocketMQ's answers to reads; see testdata/rocketmq-peer.
 type peerPack struct {
-	dir              string // of the store
+	dir              string // store directory
 	release          interop.Release
 	script           *interop.Script
 	results, answers []byte
@@ -48,8 +48,8 @@ func unpackPeer(t *testing.T, name string) *peerPack {
 	return p
 }
 
-// open opens the store. Its delayed messages count as delivered: they were due two
-// hours after the pack was made.
+// open opens the store with its delayed messages marked as delivered. They were due two hours after
+// the archive was made.
 func (p *peerPack) open(t *testing.T) *engine.Store {
 	t.Helper()
 	delivered := storedir.DelayOffsets{}
@@ -80,8 +80,8 @@ func (p *peerPack) open(t *testing.T) *engine.Store {
 	return s
 }
 
-// Goal: what RocketMQ wrote is read here as RocketMQ reads it, after an orderly end
-// and after a kill, and a store that is continued here is in order.
+// This store reads RocketMQ's files as RocketMQ does, after a clean shutdown and after a kill, and
+// the files stay valid when it appends to them.
 func TestPeerPacks_MatchRocketMQ(t *testing.T) {
 	for _, name := range []string{"v4.9.8-clean", "v4.9.8-killed", "v5.5.1-clean", "v5.5.1-killed"} {
 		t.Run(name, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestPeerPacks_MatchRocketMQ(t *testing.T) {
 	}
 }
 
-// check compares what the store answers with what RocketMQ did.
+// check compares the store's answers with those that RocketMQ recorded.
 func (p *peerPack) check(t *testing.T, s *engine.Store) (got string) {
 	t.Helper()
 	var text strings.Builder

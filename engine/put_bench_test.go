@@ -7,7 +7,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// benchMessage is a message with a 1 KiB body, a key and a tag.
+// benchMessage returns a message with a 1 KiB body, a key and a tag.
 func benchMessage() *message.Message {
 	body := make([]byte, 1024)
 	for i := range body {

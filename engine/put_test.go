@@ -11,8 +11,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// H9: a record larger than a file wasted two files, was reported as stored, and
-// lost.
+// In RocketMQ a record larger than a file wastes two files, is reported as stored, and is lost.
 func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{}))
 	put(t, s, newMessage("t", 0, "first"))
@@ -29,7 +28,7 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 	}
 	after := s.Snapshot().CommitLog
 	if before.AppendedOffset != after.AppendedOffset || before.Files != after.Files {
-		t.Errorf("refused records moved the log from %d to %d", before.AppendedOffset, after.AppendedOffset)
+		t.Errorf("rejected records moved the end of the log from %d to %d", before.AppendedOffset, after.AppendedOffset)
 	}
 	m := newMessage("t", 0, text("the largest", largest))
 	p := put(t, s, m)
@@ -37,12 +36,12 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 		t.Errorf("largest record: got %+v, want the second of its queue, in the second file", p)
 	}
 	if got := read(t, s, p.PhysicalOffset); got != asStored(m, p) {
-		t.Error("largest record reads otherwise")
+		t.Error("the largest record differs from what was put")
 	}
 }
 
-// A batch that fits a file but no transient buffer is refused as such: it could
-// never be appended.
+// A batch that fits a file but not a transient buffer can never be appended, so it is rejected as
+// too large.
 func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{SyncPath: "pwrite", CommitLogFileBytes: 1 << 20, TransientBufferBytes: 70_000, MaxBodyBytes: 1000}))
 	batch := make([]message.Message, 100)
@@ -57,9 +56,9 @@ func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
 	}
 }
 
-// H22: a topic that is counted in characters but stored with a byte length was
-// acknowledged and ended the next recovery. Every topic that is accepted is
-// there after a restart, and what follows it too.
+// RocketMQ validates a topic's length in characters but stores it in bytes, so an acknowledged
+// message can end the next recovery. Here every accepted topic, and all later messages, survive a
+// restart.
 func TestPut_AcceptsOnlyTopicsThatSurviveARestart(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{}))
 	accepted := 0
@@ -77,7 +76,7 @@ func TestPut_AcceptsOnlyTopicsThatSurviveARestart(t *testing.T) {
 		}
 		accepted++
 		if got := read(t, s, p.PhysicalOffset); got != asStored(m, p) {
-			t.Errorf("topic of %d bytes reads otherwise", len(topic))
+			t.Errorf("topic of %d bytes differs from what was put", len(topic))
 		}
 	}
 	if accepted != 6 {
@@ -119,7 +118,7 @@ func TestPut_RejectionChangesNothing(t *testing.T) {
 		}
 	}
 	if got := s.log.Appended(); got != 0 {
-		t.Errorf("refused messages moved the log to %d", got)
+		t.Errorf("rejected messages moved the end of the log to %d", got)
 	}
 	if p := put(t, s, ok); p.QueueOffset != 0 || p.PhysicalOffset != 0 {
 		t.Errorf("first message: got %+v", p)
@@ -164,13 +163,13 @@ func TestPut_StoresIPv4AndIPv6Hosts(t *testing.T) {
 				t.Errorf("got %v, %v, stored at %d, want %v, %v, %d", v.BornHost, v.StoreHost, v.StoreTimestamp, m.BornHost, m.StoreHost, p.StoreTimestampMs)
 			}
 			v.Release()
-			v.Release() // does nothing
+			v.Release() // a second Release does nothing
 		}
 	}
 }
 
-// A put that must wait longer for its sync than it may returns an error, and its result
-// is valid: the message is there.
+// A put whose sync exceeds the flush timeout returns an error together with a valid result, because
+// the message is stored.
 func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
 	m := newSeam()
 	s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: "msync", SyncFlushTimeout: 20 * time.Millisecond}))
@@ -225,8 +224,7 @@ func TestClosedStore_RejectsCallsAndKeepsHeldViews(t *testing.T) {
 		if snap := s.Snapshot(); snap.CommitLog.AppendedOffset != p.End() {
 			t.Errorf("snapshot: %+v", snap.CommitLog)
 		}
-		// B-73 (golang/go#33047): bytes handed out were read after the mapping was
-		// gone.
+		// In golang/go#33047 bytes were read after their mapping had been unmapped.
 		if string(held.Body) != "x" || held.Revoked() {
 			t.Errorf("view held across Close reads %q", held.Body)
 		}

@@ -31,7 +31,7 @@ func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := calls(heap, mmaptest.OpUnmap, s.dir.Index()); n != 1 {
-		t.Errorf("%d index files were unmapped by Close, want the one that cursors have let go", n)
+		t.Errorf("Close unmapped %d index files, want 1, which no cursor should still hold", n)
 	}
 	if len(views) != len(keys) {
 		t.Fatalf("%d answers, want %d", len(views), len(keys))
@@ -42,14 +42,14 @@ func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 			t.Errorf("answer %d: record at %d with body %q in %d bytes", i, v.PhysicalOffset, v.Body, len(v.Bytes()))
 		}
 	}
-	before := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()) // a file that was prepared
+	before := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()) // the preallocated file
 	found.Release()
 	if n := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()); n != before+1 {
-		t.Errorf("%d log files unmapped after the last view, want one: a view of what was passed over is held", n-before)
+		t.Errorf("%d log files unmapped after the last release, want 1: a skipped candidate is still held", n-before)
 	}
 }
 
-// calls is how many calls of a kind there were for files in dir.
+// calls returns the number of calls of kind op on files in dir.
 func calls(heap *mmaptest.Heap, op mmaptest.Op, dir string) (n int) {
 	for _, e := range heap.Trace() {
 		if e.Op == op && filepath.Dir(e.Path) == dir {

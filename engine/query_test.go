@@ -13,7 +13,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// keyedMessage is a message with a unique key, if that is not empty, and keys.
+// keyedMessage returns a message with the given keys and, unless it is empty, unique key.
 func keyedMessage(topic, unique, keys, body string) *message.Message {
 	m := newMessage(topic, 0, body)
 	if unique != "" {
@@ -25,13 +25,13 @@ func keyedMessage(topic, unique, keys, body string) *message.Message {
 	return m
 }
 
-// tryQuery is Query into a new result.
+// tryQuery calls Query with a new result.
 func tryQuery(s *Store, queries ...Query) (r QueryResult, err error) {
 	err = s.Query(&r, queries...)
 	return r, err
 }
 
-// query returns the physical offsets of an answer, after a look at each message.
+// query runs one query, checks each message found, and returns their physical offsets.
 func query(t testing.TB, s *Store, topic, key string, limit int, beginMs, endMs int64) (offsets []int64) {
 	t.Helper()
 	found, err := tryQuery(s, Query{Topic: topic, Key: key, Limit: limit, BeginMs: beginMs, EndMs: endMs})
@@ -49,8 +49,8 @@ func query(t testing.TB, s *Store, topic, key string, limit int, beginMs, endMs 
 	return offsets
 }
 
-// Goal: each query of a batch has the answer of a single one, in index files that are full or
-// not, among colliding and missing keys, and in more queries than go at once.
+// Each query in a batch returns the same messages as it does alone. The test covers full and
+// partial index files, colliding and missing keys, and more queries than are processed at once.
 func TestQuery_SeveralQueriesMatchSingleOnes(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 7, IndexItems: 20}))
 	keys := colliding(3)
@@ -93,7 +93,8 @@ func queryAll(t testing.TB, s *Store, topic, key string) []int64 {
 	return query(t, s, topic, key, math.MaxInt, 0, math.MaxInt64)
 }
 
-// An answer has how far the index is, and no more messages than the store allows.
+// A query result reports how far the log is indexed, and has no more messages than the store's
+// limit.
 func TestQuery_CapsTheLimitAndReportsIndexProgress(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{MaxQueryMessages: 3}))
 	if r, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 10}); err != nil || r.IndexLastUpdateMs != 0 || r.IndexLastUpdateOffset != -1 {
@@ -111,8 +112,8 @@ func TestQuery_CapsTheLimitAndReportsIndexProgress(t *testing.T) {
 	r.Release()
 }
 
-// B-01 (apache/rocketmq#3613): a query for a key that nobody stored gave another
-// topic's message, whose "topic#key" has the same hash.
+// In apache/rocketmq#3613 a query for an unused key returned a message of another topic, whose
+// "topic#key" had the same hash.
 func TestQuery_DistinguishesKeysWithEqualHashes(t *testing.T) {
 	for _, text := range [][2]string{{"AaTopic", "BB"}, {"BBTopic", "BB"}} {
 		if got, want := message.KeyHash(text[0], text[1]), message.KeyHash("AaTopic", "Aa"); got != want {
@@ -149,8 +150,8 @@ func colliding(n int) (keys []string) {
 	return keys
 }
 
-// Goal: a limit counts answers, not candidates. Method: 40 keys of one hash, three
-// messages each, over several index files.
+// The limit counts matching messages, not candidates with the same hash. The test spreads 40
+// colliding keys, with three messages each, over several index files.
 func TestQuery_CountsOnlyMatchesTowardsTheLimit(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 7, IndexItems: 50}))
 	keys := colliding(40)
@@ -178,13 +179,13 @@ func TestQuery_CountsOnlyMatchesTowardsTheLimit(t *testing.T) {
 	}
 }
 
-// B-03 (mxsm/rocketmq-rust#10428), H28: a message whose keys repeat a word, or whose
-// unique key is one of its keys, came once for each repetition.
+// In mxsm/rocketmq-rust#10428 a message was returned several times if its keys repeated a word or
+// included its unique key.
 func TestQuery_ReturnsEachMessageOnce(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 3, IndexItems: 4}))
 	a := put(t, s, keyedMessage("t", "", "k k k", "a"))
 	b := put(t, s, keyedMessage("t", "u", "v u", "b"))
-	c := put(t, s, keyedMessage("t", "", "k  other k", "c")) // an empty piece in between
+	c := put(t, s, keyedMessage("t", "", "k  other k", "c")) // the double space makes an empty key
 	dispatched(t, s)
 	for key, want := range map[string][]int64{
 		"k": {c.PhysicalOffset, a.PhysicalOffset}, "u": {b.PhysicalOffset}, "v": {b.PhysicalOffset}, "other": {c.PhysicalOffset}, "": nil,
@@ -196,8 +197,8 @@ func TestQuery_ReturnsEachMessageOnce(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// B-04 (apache/rocketmq#10831): the absolute value of the smallest hash is negative,
-// which led to a slot outside of the file.
+// In apache/rocketmq#10831 the absolute value of the smallest hash was negative, which gave a slot
+// outside the file.
 func TestQuery_HandlesTheSmallestHashAndNonASCIIKeys(t *testing.T) {
 	if h := message.StringHash("TopicA#hiuckti"); h != math.MinInt32 {
 		t.Fatalf("hash is %d", h)
@@ -213,8 +214,8 @@ func TestQuery_HandlesTheSmallestHashAndNonASCIIKeys(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// restamped closes a store and opens it again with other store times, by physical
-// offset, and with queues and index built anew.
+// reopenWithTimes closes s, overwrites the store times of the records at the given physical
+// offsets, and reopens it with rebuilt queues and index.
 func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 	t.Helper()
 	if err := s.Close(); err != nil {
@@ -222,7 +223,7 @@ func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 	}
 	for offset, ms := range times {
 		patch(t, string(s.dir), s.opt.CommitLogFileBytes, offset, func(b []byte) {
-			const storeTimestampAt = 56 // with hosts of IPv4; no checksum covers it
+			const storeTimestampAt = 56 // with IPv4 hosts; no checksum covers this field
 			for i := range 8 {
 				b[storeTimestampAt+i] = byte(ms >> (56 - 8*i))
 			}
@@ -240,7 +241,7 @@ func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 	return again
 }
 
-// forget removes the derived files of a closed store.
+// removeQueuesAndIndex removes the consume queues and the index of a closed store.
 func removeQueuesAndIndex(t testing.TB, s *Store) {
 	t.Helper()
 	if err := errors.Join(os.RemoveAll(s.dir.ConsumeQueue()), os.RemoveAll(s.dir.Index())); err != nil {
@@ -248,8 +249,8 @@ func removeQueuesAndIndex(t testing.TB, s *Store) {
 	}
 }
 
-// B-05 (apache/rocketmq#5174): the index has whole seconds, rounded down, and a begin
-// time in milliseconds hid a message that lies behind it.
+// In apache/rocketmq#5174 a query missed a message just after its begin time, because the index
+// rounds times down to whole seconds.
 func TestQuery_RangeIsExactToTheMillisecond(t *testing.T) {
 	const T = 1_700_000_000_000
 	s := openStore(t, scratch(t), small(Options{}))
@@ -264,7 +265,7 @@ func TestQuery_RangeIsExactToTheMillisecond(t *testing.T) {
 		{T + 1500, T + 2500, []int64{b}},
 		{T + 1999, T + 1999, []int64{b}},
 		{T + 1999, math.MaxInt64, []int64{b}},
-		{T + 1999, 0, []int64{b}}, // zero is no bound
+		{T + 1999, 0, []int64{b}}, // zero means no bound
 		{0, T, []int64{a}},
 		{0, 0, []int64{b, a}},
 		{T + 2000, T + 2500, nil},
@@ -281,8 +282,8 @@ func TestQuery_RangeIsExactToTheMillisecond(t *testing.T) {
 	}
 }
 
-// Goal: no range hides a message because the clock was set back while the index
-// was written, even across files.
+// A query by time range misses no message if the clock was set back while the index was written,
+// even across index files.
 func TestQuery_RangeIsExactAfterTheClockWasSetBack(t *testing.T) {
 	const T = 1_700_000_000_000
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 2, IndexItems: 5}))
@@ -309,8 +310,7 @@ func TestQuery_RangeIsExactAfterTheClockWasSetBack(t *testing.T) {
 	}
 }
 
-// B-08 (apache/rocketmq PR 8018): damaged links between items of the index sent a
-// lookup round for ever.
+// In apache/rocketmq PR 8018 corrupt links between index items made a lookup loop forever.
 func TestQuery_StopsAtACorruptLink(t *testing.T) {
 	var w warnings
 	s := openStore(t, scratch(t), small(Options{Logger: w.logger(), IndexSlots: 1, IndexItems: 40}))
@@ -340,7 +340,7 @@ func TestQuery_StopsAtACorruptLink(t *testing.T) {
 	if layout.Item(b, 5).Previous != 9 || layout.Item(b, 9).Previous != 5 {
 		t.Fatal("the wrong bytes were changed")
 	}
-	s = openUnaudited(t, string(s.dir), s.opt, "its index is damaged")
+	s = openUnaudited(t, string(s.dir), s.opt, "its index is corrupt")
 	for range 100 {
 		if got := queryAll(t, s, "t", "missing"); got != nil {
 			t.Errorf("got %v for a key that was never put", got)
@@ -354,8 +354,8 @@ func TestQuery_StopsAtACorruptLink(t *testing.T) {
 	}
 }
 
-// B-65 (apache/rocketmq#1141): an index file holds one entry less than its size suggests,
-// so that the last of as many keys was lost. It goes to the next file.
+// An index file holds one item less than its size suggests, and in apache/rocketmq#1141 the last
+// key was lost. Here that key goes to the next file.
 func TestIndex_RollsWithoutLosingAKey(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 100, IndexItems: 400}))
 	for i := range 400 {
@@ -373,8 +373,8 @@ func TestIndex_RollsWithoutLosingAKey(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// Goal: what a transaction state means for queue and index. A prepared message is
-// found by key only, a rolled back one not at all.
+// The transaction state decides where a message is dispatched. A prepared message is found only by
+// key, and a rolled-back message is not found at all.
 func TestDispatch_FollowsTheTransactionState(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
 	want := map[message.Transaction]struct{ queued, indexed bool }{
@@ -402,8 +402,8 @@ func TestDispatch_FollowsTheTransactionState(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// Goal: an answer never lacks a message because the store is closing or does not
-// build what is needed for it: then it is an error.
+// A read returns an error, not an incomplete result, if the store is closing or the queue or index
+// that it needs is disabled.
 func TestReads_FailWhenClosedOrNotDispatched(t *testing.T) {
 	reads := func(s *Store) map[string]error {
 		_, get := tryGet(s, "t", 0, 0, 1, nil)
@@ -434,8 +434,8 @@ func TestReads_FailWhenClosedOrNotDispatched(t *testing.T) {
 	}
 }
 
-// With indexTags the index has what RocketMQ 5.4 searches tags by, and searches by
-// key, also for the word that makes such an entry, find what they found without.
+// With IndexTags the index has the items that RocketMQ 5.4 uses to search by tag. Key queries
+// return the same results as without it, even for a key that looks like such an item.
 func TestIndexTags_DoesNotAffectKeyQueries(t *testing.T) {
 	for _, setting := range []bool{false, true} {
 		s := openStore(t, scratch(t), small(Options{IndexTags: setting}))
@@ -463,13 +463,13 @@ func TestIndexTags_DoesNotAffectKeyQueries(t *testing.T) {
 	}
 }
 
-// Found by FuzzOpen: items copied over others made a message be found twice, and a
-// file in the place of another one hid what that had.
+// Found by FuzzOpen. Index items copied over others made a query return a message twice, and an
+// index file copied over another hid the keys of the overwritten file.
 func TestQuery_ReturnsNoDuplicatesFromACorruptIndex(t *testing.T) {
 	o := small(Options{IndexSlots: 1, IndexItems: 12})
 	for name, change := range map[string]struct {
 		do   func(files []string) error
-		lost bool // keys may not be found
+		lost bool // whether some keys may be missing
 	}{
 		"items of the same file": {lost: true, do: func(files []string) error {
 			b, err := os.ReadFile(files[1])
@@ -477,7 +477,7 @@ func TestQuery_ReturnsNoDuplicatesFromACorruptIndex(t *testing.T) {
 				return err
 			}
 			layout := index.Layout{Slots: o.IndexSlots, Items: o.IndexItems}
-			item := func(n int) []byte { return b[40+4*layout.Slots+20*n:][:16] } // all but the link
+			item := func(n int) []byte { return b[40+4*layout.Slots+20*n:][:16] } // the item without its link
 			copy(item(4), item(7))
 			return os.WriteFile(files[1], b, 0o644)
 		}},
@@ -501,7 +501,7 @@ func TestQuery_ReturnsNoDuplicatesFromACorruptIndex(t *testing.T) {
 			if err := change.do(files); err != nil {
 				t.Fatal(err)
 			}
-			s = openUnaudited(t, string(s.dir), o, "its index is damaged")
+			s = openUnaudited(t, string(s.dir), o, "its index is corrupt")
 			found := queryAll(t, s, "t", "k")
 			slices.Sort(found)
 			if once := slices.Compact(slices.Clone(found)); len(once) != len(found) || !change.lost && len(found) != 40 {

@@ -10,9 +10,8 @@ import (
 	"commitlab/engine/internal/consumequeue"
 )
 
-// Goal: no data race and no wrong answer with writers, readers of every kind and
-// Close side by side, while log, queues and index roll. Method: the heap mapper,
-// whose memory the race detector watches; every reader checks what it reads.
+// Concurrent puts, reads of every kind and Close cause no data race and no wrong result while log,
+// queue and index files roll. The heap mapper makes their memory visible to the race detector.
 func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite", AppendLock: LockSpin}} {
 		o.DisableDispatch, o.DelayLevels = false, "0s 1h"
@@ -52,7 +51,7 @@ func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 		var result [2]GetResult
 		for id := range 2 {
 			at := int64(0)
-			reader(func(int) error { // reads its queue to the end, again and again
+			reader(func(int) error { // repeatedly reads its queue to the end
 				r := &result[id]
 				if err := s.Get(r, "t", int32(id), at, 5, nil); err != nil {
 					return err
@@ -93,7 +92,7 @@ func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 			return err
 		})
 		writing.Wait()
-		for id := range int32(2) { // the delayed ones arrive too
+		for id := range int32(2) { // wait for the delayed messages too
 			if err := s.Wait(t.Context(), "t", id, messages-1); err != nil {
 				t.Fatal(err)
 			}

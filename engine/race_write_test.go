@@ -11,9 +11,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// Goal: no data race and no wrong byte with writers, readers, flushes, snapshots
-// and Close side by side. Method: the heap mapper, whose memory the race
-// detector watches; every reader checks what it reads. The audit checks the end.
+// Concurrent puts, reads, flushes, snapshots and Close cause no data race and return correct bytes.
+// The heap mapper makes the log's memory visible to the race detector.
 func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, o := range []Options{

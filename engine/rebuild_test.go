@@ -23,8 +23,8 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// putAllKinds puts n messages of all kinds: tags, keys, transactions, batches, delayed
-// ones, several topics and queues. Bodies are of the given sizes in turn.
+// putAllKinds puts n messages to several topics and queues, with tags, keys, transactions, batches
+// and delays. The bodies cycle through the given sizes.
 func putAllKinds(t testing.TB, s *Store, n int, sizes ...int) {
 	t.Helper()
 	for i := range n {
@@ -54,7 +54,7 @@ func putAllKinds(t testing.TB, s *Store, n int, sizes ...int) {
 	}
 }
 
-// sameFiles demands that rebuilt holds what live does, byte for byte.
+// sameFiles checks that the rebuilt files equal the live files byte for byte.
 func sameFiles(t testing.TB, live, rebuilt map[string][]byte) {
 	t.Helper()
 	if a, b := slices.Sorted(maps.Keys(live)), slices.Sorted(maps.Keys(rebuilt)); !slices.Equal(a, b) {
@@ -71,21 +71,21 @@ func sameFiles(t testing.TB, live, rebuilt map[string][]byte) {
 	}
 }
 
-// B-87 (nats-io/nats-server#4842): an index rebuilt from the log differed from the one
-// written live, for large messages. Queues and index must come out the same byte for
-// byte, whatever part of them is lost, after a clean stop and after a kill.
+// In nats-io/nats-server#4842 a rebuilt index differed from the original for large messages.
+// Rebuilt queues and index must be identical to the originals, whichever part was lost, after a
+// clean shutdown and after a kill.
 func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		o     Options
 		n     int
 		sizes []int
 	}{
-		"1 B":                  {Options{}, 200, []int{1}},
-		"64 KiB":               {Options{CommitLogFileBytes: 1 << 20}, 60, []int{64 << 10}},
-		"1 MiB":                {Options{CommitLogFileBytes: 4 << 20}, 12, []int{1 << 20}},
-		"maximum":              {Options{CommitLogFileBytes: 9 << 20}, 8, []int{message.DefaultMaxBodyBytes}},
-		"mixed":                {Options{CommitLogFileBytes: 2 << 20}, 20, []int{1, 64 << 10, 0, 1 << 20, 300}},
-		"a file for each unit": {Options{ConsumeQueueFileBytes: consumequeue.EntryBytes, IndexSlots: 1, IndexItems: 2}, 30, []int{100}},
+		"1 B":                   {Options{}, 200, []int{1}},
+		"64 KiB":                {Options{CommitLogFileBytes: 1 << 20}, 60, []int{64 << 10}},
+		"1 MiB":                 {Options{CommitLogFileBytes: 4 << 20}, 12, []int{1 << 20}},
+		"maximum":               {Options{CommitLogFileBytes: 9 << 20}, 8, []int{message.DefaultMaxBodyBytes}},
+		"mixed":                 {Options{CommitLogFileBytes: 2 << 20}, 20, []int{1, 64 << 10, 0, 1 << 20, 300}},
+		"a file for each entry": {Options{ConsumeQueueFileBytes: consumequeue.EntryBytes, IndexSlots: 1, IndexItems: 2}, 30, []int{100}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := c.o
@@ -137,11 +137,10 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 	}
 }
 
-// apache/rocketmq#8041, at the start: one queue that could not be built again kept the store from
-// opening. It is set aside and named, all else is built, and messages that are put to it
-// meanwhile have places of their own. On a full disk, which concerns all queues, the rebuild
-// ends. Either way it goes on when the obstacle is gone, and it does not matter whether another
-// goroutine has read far ahead.
+// A queue that cannot be rebuilt must not prevent Open (apache/rocketmq#8041). It is quarantined
+// and reported, everything else is rebuilt, and new messages for it get unused offsets. A full disk
+// affects all queues, so it stops the rebuild. In both cases the rebuild resumes once the cause is
+// removed, with or without a read-ahead goroutine.
 func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	o := small(Options{disk: disk, mapper: disk, RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000})
@@ -163,7 +162,7 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 			}
 			s := openStore(t, dir, o)
 			if why := s.Snapshot().Quarantined[failing+"/0"]; failing != "" && !strings.Contains(why, obstacle) {
-				t.Errorf("%d workers: %s is set aside because of %q, want %s", o.RecoveryWorkers, failing, why, obstacle)
+				t.Errorf("%d workers: %s is quarantined because of %q, want %s", o.RecoveryWorkers, failing, why, obstacle)
 			}
 			if p := put(t, s, lightMessage("topic1", 0, "new", lightA)); p.QueueOffset != int64(700+2*round+workers) {
 				t.Errorf("%d workers, %s: the next message of topic1 is number %d", o.RecoveryWorkers, failing, p.QueueOffset)
@@ -186,12 +185,12 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 	}
 }
 
-// The keys of the first record of the log lie in two index files. When the first file was
-// lost, the second one seemed to begin where the log does.
+// The keys of the first log record span two index files. When the first file was lost, the index
+// used to look complete, because the second file also starts at that record.
 func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
 	for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
 		t.Run(string(path), func(t *testing.T) {
-			o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys fit
+			o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys per index file
 			o.SyncPath = path
 			s := openStore(t, scratch(t), o)
 			put(t, s, keyedMessage("t", "1", "2 3 4 5 6", "body"))
@@ -209,8 +208,8 @@ func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
 	}
 }
 
-// The keys of the last record that has any lie in two index files, the second with nothing
-// else. When that one was lost after an orderly end, the index seemed to reach as far as ever.
+// The keys of the last keyed record span two index files, and the second has no other keys. When
+// that file was lost after a clean shutdown, the index used to look complete.
 func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 	for name, lose := range map[string]func(path string) error{
 		"removed":     os.Remove,
@@ -218,7 +217,7 @@ func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 		"overwritten": func(path string) error { return os.WriteFile(path, make([]byte, 40+10*4+5*20), 0o644) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys fit
+			o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys per index file
 			s := openStore(t, scratch(t), o)
 			for _, key := range []string{"a", "b"} {
 				put(t, s, keyedMessage("t", key+"1", key+"2 "+key+"3", "body"))
@@ -240,9 +239,9 @@ func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 	}
 }
 
-// The power goes when the index is on disk and the last record of the log is not. Where the
-// index was cut an item lay in two sectors, so it went as well: a key of the record before,
-// which was not dispatched again.
+// A power cut leaves the index on disk but loses the last log record. The index item just before
+// the truncation point spans two sectors. It used to be dropped too, although it belongs to the
+// previous record, which was not dispatched again.
 func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
@@ -265,10 +264,11 @@ func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 	checkDerived(t, openStore(t, dir, o))
 }
 
-// An index file is lost behind damage of the log: the search for its keys ended there. In a
-// skipped record it found a key that no index file has, and every start built the index again.
+// An index file is lost whose records follow a corrupt range of the log. The search for its keys
+// used to stop at the corruption. It also found unindexed keys in skipped records, so every Open
+// rebuilt the index.
 func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
-	o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys fit
+	o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys per index file
 	o.OnCorruption = CorruptionSkip
 	for name, change := range map[string]func(b []byte){
 		"no record":  func(b []byte) { clear(b[:16]) },
@@ -280,7 +280,7 @@ func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 			w := &warnings{}
 			o.Logger = w.logger()
 			remove(t, storedir.Layout(dir).Index())
-			for range 3 { // the first start skips the damage
+			for range 3 { // the first Open skips the corruption
 				s := openUnaudited(t, dir, o, "its log is corrupt")
 				checkDerived(t, s)
 				if err := s.Close(); err != nil {
@@ -288,7 +288,7 @@ func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 				}
 			}
 			if n := w.count("index file is missing"); n != 0 {
-				t.Errorf("%d starts missed an index file, but all are there:\n%s", n, w)
+				t.Errorf("%d starts reported a missing index file, but none is missing:\n%s", n, w)
 			}
 			files := names(t, storedir.Layout(dir).Index())
 			remove(t, filepath.Join(storedir.Layout(dir).Index(), files[2]))
@@ -297,10 +297,10 @@ func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 	}
 }
 
-// The power cut took the last records of the log, but not their units and keys, or a sector of
-// the index with some keys of the record before. The next start used no queues, or no index, and
-// closed in order: afterwards other records had the places, and the store could not be opened
-// with an index any more.
+// A power cut loses the last log records but not their queue entries and keys, or loses an index
+// sector with keys of the previous record. The store is then opened with queues or index disabled
+// and shut down cleanly. Open must still truncate them. Otherwise new records reuse the offsets,
+// and the store can no longer be opened with an index.
 func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
@@ -350,8 +350,8 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 	}
 }
 
-// The index was lost while the store ran. Files built anew end at the same times as those
-// before, so a checkpoint that still had such a time made a start after a power cut trust them.
+// When the index is lost while the store runs, the rebuilt files have the same end times as the old
+// ones. If the checkpoint kept the old time, Open would wrongly trust them after a power cut.
 func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 10, IndexItems: 5}))
 	for i := range 10 {
@@ -392,8 +392,8 @@ func TestRebuild_RunsWhenDispatchIsEnabledLater(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// B-07 (apache/rocketmq#3868): after a kill the newest index file was thrown away
-// whole, but only the last part of the log was indexed again.
+// In apache/rocketmq#3868 the newest index file was discarded after a kill, but only the last part
+// of the log was indexed again.
 func TestKill_LeavesEveryKeyIndexedOnce(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 100, IndexItems: 400, CommitLogFileBytes: 16 << 10}))
 	for i := range 300 {
@@ -415,8 +415,7 @@ func TestKill_LeavesEveryKeyIndexedOnce(t *testing.T) {
 	checkDerived(t, again)
 }
 
-// B-15 (apache/rocketmq#10108): a last queue file that exists but holds no entry gave a
-// negative position.
+// In apache/rocketmq#10108 an empty last queue file led to a negative position.
 func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}))
 	var tail PutResult
@@ -445,10 +444,10 @@ func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
 	checkDerived(t, again)
 }
 
-// B-31 (apache/rocketmq#1434): recovery dispatched only from the newest log file on, so
-// that messages at the end of the one before, not dispatched when the process died,
-// were in no queue. The checkpoint is of a moment at which the log was durable up to
-// file 3 and the queue within file 2; there is no index that would ask for more.
+// In apache/rocketmq#1434 recovery dispatched only from the newest log file, so undispatched
+// messages in the previous file reached no queue. In this test the checkpoint has the log durable
+// up to file 3 and the queue up to the middle of file 2. The index is disabled, so that it cannot
+// cause an earlier start.
 func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 	const size = 16 << 10
 	s := openStore(t, scratch(t), small(Options{
@@ -471,7 +470,7 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 	}
 	fillUpTo(3 * size)
 	end, all := s.log.Appended(), q.Max()
-	eventually(t, "a checkpoint that says so", func() bool {
+	eventually(t, "a checkpoint with these positions", func() bool {
 		p := readCheckpoint(t, string(s.dir)).Positions
 		return p.LogDurable == end && p.QueuesDurable == durable && p.DelaysSaved >= durable
 	})
@@ -495,8 +494,7 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 	checkDerived(t, again)
 }
 
-// B-34 (apache/rocketmq#495): after two crashes queue entries led to records of other
-// places.
+// In apache/rocketmq#495 queue entries pointed to the wrong records after two crashes.
 func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: 8 << 10, ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 30})
 	dir := scratch(t)
@@ -517,7 +515,7 @@ func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 		forgetDurable(t, dir)
 		s = openStore(t, dir, o)
 		if end := s.log.Appended(); end != cut {
-			t.Fatalf("log ends at %d, was cut at %d", end, cut)
+			t.Fatalf("log ends at %d, but was truncated at %d", end, cut)
 		}
 		checkDerived(t, s)
 		for i := range 50 {
@@ -533,9 +531,8 @@ func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 	}
 }
 
-// B-40 (apache/rocketmq#678): the checkpoint had the newest time of the queues in
-// memory, so that after a power cut recovery did not go back to what their files had
-// lost.
+// In apache/rocketmq#678 the checkpoint held the time of unsynced queue entries, so recovery after
+// a power cut did not restore the entries that were lost.
 func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 	m := newSeam()
 	s := openUnaudited(t, scratch(t), m.options(Options{ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes}), "its queues are never synced")
@@ -551,7 +548,7 @@ func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 	dispatched(t, s)
 	saveCheckpoint(t, s)
 	if c := readCheckpoint(t, string(s.dir)); c.ConsumeQueueMs > 0 {
-		t.Errorf("the checkpoint says that queues are durable up to %d", c.ConsumeQueueMs)
+		t.Errorf("the checkpoint claims that queues are durable up to %d", c.ConsumeQueueMs)
 	}
 	clone := filepath.Join(scratch(t), "clone")
 	if err := m.CrashClone(string(s.dir), clone, nil); err != nil {
@@ -566,9 +563,8 @@ func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 	checkDerived(t, again)
 }
 
-// Goal: whatever a power cut leaves of queues and index, they agree with the log
-// afterwards. Method: cuts at any moment, keeping any subset of the sectors and
-// names that were not synced.
+// After a power cut at any moment, the recovered queues and index agree with the log. Each power
+// cut keeps a random subset of the unsynced sectors and file names.
 func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 	for seed := range uint64(30) {
 		rng := rand.New(rand.NewPCG(seed, 3))
@@ -584,7 +580,7 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 		last := rng.IntN(4)
 		for round := range last + 1 {
 			putAllKinds(t, s, 1+rng.IntN(60), 20, 300)
-			if round == rng.IntN(last+1) || round == last { // from then on nothing is dispatched any more
+			if round == rng.IntN(last+1) || round == last { // nothing is dispatched after this round
 				stopService(s, "dispatch")
 			}
 		}
@@ -607,10 +603,10 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 	}
 }
 
-// Goal: a queue or index that cannot take a record now delays it and loses nothing;
-// a store closed like that reports it and builds the rest when it is opened again.
+// If a queue or the index cannot be written, dispatch is delayed and nothing is lost. Close reports
+// the lag, and the next Open dispatches the remaining records.
 func TestDispatch_ResumesAfterADiskError(t *testing.T) {
-	full := errors.New("no space left, says the test")
+	full := errors.New("injected lack of space")
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {
 			m := newSeam()
@@ -648,7 +644,7 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 				t.Fatalf("close: got %v, want ErrDispatchBehind for a queue only", err)
 			}
 			if left, err := s.dir.AbortMarker().Present(); err != nil || !left {
-				t.Errorf("abort marker: %v, %v; want it left", left, err)
+				t.Errorf("abort marker: %v, %v; want it to be kept", left, err)
 			}
 			o.mapper, o.disk = nil, nil
 			s = openStore(t, string(s.dir), o)
@@ -657,9 +653,9 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 	}
 }
 
-// A start by RocketMQ's rules leaves out messages that only the log has. On a full disk it
-// failed; now the queues are completed when there is space, and the next message has the place
-// that the log has given it.
+// RecoverRocketMQ does not dispatch messages that are missing from the queues, and used to fail on
+// a full disk. Now the queues are completed once there is space, and the next message gets the
+// queue offset that follows from the log.
 func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
 	for _, rule := range []RecoveryStart{RecoverRocketMQ, RecoverRocketMQ5} {
 		for _, killed := range []bool{false, true} {
@@ -668,7 +664,7 @@ func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
 			dir, all, _ := corruptStore(t, o, killed)
 			remove(t, storedir.Layout(dir).ConsumeQueue())
 			disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
-			s := openUnaudited(t, dir, o, "its queues lack messages")
+			s := openUnaudited(t, dir, o, "its queues are missing messages")
 			if got := read(t, s, all[0].offset); got != all[0] || s.queues.MaxPhysical() > 0 {
 				t.Errorf("on a full disk: got %+v, and queues up to %d", got, s.queues.MaxPhysical())
 			}
@@ -687,33 +683,34 @@ func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
 	}
 }
 
-// Goal: the same where the log has nothing more for the queues, which only have to be moved on;
-// also if the disk has space for that after the next start only, by whatever rule.
+// If the log has no more records for a partial queue, the queue only has to be advanced to its next
+// offset. That must also happen if the disk has space only after the next Open, under any recovery
+// rule.
 func TestPartialQueue_IsAdvancedAfterAFullDisk(t *testing.T) {
 	for _, healed := range []bool{false, true} {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 		o := small(Options{disk: disk, mapper: disk, CommitLogFileBytes: fileBytes, RecoverFrom: RecoverRocketMQ})
 		dir, _, _ := corruptStore(t, o, false)
-		remove(t, filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0")) // the last message is in the other
+		remove(t, filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0")) // the last message is in the other queue
 		disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
-		s := openUnaudited(t, dir, o, "a queue lacks messages")
+		s := openUnaudited(t, dir, o, "a queue is missing messages")
 		if healed {
 			disk.SetRule(nil)
 		}
 		if err := s.Close(); (err == nil) != healed {
-			t.Errorf("disk healed %v: close: %v", healed, err)
+			t.Errorf("space freed %v: close: %v", healed, err)
 		}
 		disk.SetRule(nil)
 		o.RecoverFrom = RecoverDurable
-		s = openUnaudited(t, dir, o, "a queue lacks messages")
+		s = openUnaudited(t, dir, o, "a queue is missing messages")
 		if p := put(t, s, newMessage("t", 0, "next")); p.QueueOffset != 20 {
-			t.Errorf("disk healed %v: the next message is number %d, want 20", healed, p.QueueOffset)
+			t.Errorf("space freed %v: the next message has queue offset %d, want 20", healed, p.QueueOffset)
 		}
 	}
 }
 
-// Goal: the same where a message that is not confirmed keeps the queues from being moved on
-// until the store is closed.
+// An unconfirmed message can keep a partial queue from being advanced until Close. The next Open
+// must not trust that queue.
 func TestPartialQueue_IsNotTrustedUntilAdvanced(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all, _ := corruptStore(t, o, false)

@@ -16,12 +16,10 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// What the store of RocketMQ does wrong around opening and closing, and what is
-// right. Other hazards are tested where the behaviour lives; their numbers are in
-// the names of the tests or in the comments above them.
+// These tests cover faults that RocketMQ's store has when it opens and closes.
 
-// H1: a second process loaded the directory before it tried the lock, and took the
-// file away that the first one had prepared.
+// In RocketMQ a second process loads the directory before it tries the lock, and deletes the file
+// that the first process has preallocated.
 func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir := scratch(t)
@@ -34,7 +32,7 @@ func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
 			t.Errorf("got %v, want a LockedError", err)
 		}
 	}
-	for _, m := range fiveFiles() { // into the prepared file, and on
+	for _, m := range fiveFiles() { // fills the preallocated file and later ones
 		put(t, s, m)
 	}
 	if n := len(scan(t, s)); n != 16 {
@@ -42,8 +40,8 @@ func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
 	}
 }
 
-// H5: with the log gone its queues went, but the index stayed: old entries led to
-// new records, and new ones were not entered below the old end.
+// When the log is lost, RocketMQ deletes the queues but keeps the index. Old index items then point
+// to new records, and new records before the old end of the log are not indexed.
 func TestOpen_ClearsQueuesAndIndexOfALostLog(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("killed=%v", killed), func(t *testing.T) {
@@ -66,13 +64,13 @@ func TestOpen_ClearsQueuesAndIndexOfALostLog(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			mustReject(t, dir, o, log, "all commit log files are missing") // perhaps its disk is not mounted
+			mustReject(t, dir, o, log, "all commit log files are missing") // its disk may just be unmounted
 			o.OnCorruption = CorruptionTruncate
 			s = openStore(t, dir, o)
 			if first, next := s.QueueBounds("t", 0); first != next {
 				t.Errorf("queue is [%d, %d) without a log", first, next)
 			}
-			for i := range 20 { // the same places
+			for i := range 20 { // reuses the old log offsets
 				p := put(t, s, keyedMessage("t", "", fmt.Sprint("new", i), text(body(i), 500)))
 				dispatched(t, s)
 				if got := queryAll(t, s, "t", fmt.Sprint("new", i)); !slices.Equal(got, []int64{p.PhysicalOffset}) {
@@ -89,11 +87,11 @@ func TestOpen_ClearsQueuesAndIndexOfALostLog(t *testing.T) {
 	}
 }
 
-// H6: after a clean stop only records behind the greatest end that any queue knew
-// were dispatched, so that a lost queue stayed lost while another was ahead, and
-// the first missing record, which begins exactly there, was passed over.
+// After a clean shutdown RocketMQ dispatches only records past the highest offset that any queue
+// knows. A lost queue therefore stays lost while another is ahead, and the record at exactly that
+// offset is skipped.
 func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
-	// drop removes the last unit of a queue, of which one file is left.
+	// drop removes the last entry of a queue that has one file left.
 	drop := func(t *testing.T, dir, queue string) {
 		path := filepath.Join(dir, "consumequeue", queue, segment.FileName(0))
 		b, err := os.ReadFile(path)
@@ -125,7 +123,7 @@ func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
 			o := small(Options{CommitLogFileBytes: fileBytes})
 			s := openStore(t, scratch(t), o)
 			for _, m := range fiveFiles() {
-				m.QueueID = (m.QueueID + 1) % 2 // the last one goes to queue 1
+				m.QueueID = (m.QueueID + 1) % 2 // the last message goes to queue 1
 				put(t, s, m)
 			}
 			dispatched(t, s)
@@ -144,22 +142,21 @@ func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
 	}
 }
 
-// H11: a file that recovery could not remove was forgotten all the same, and came
-// back with the next start, possibly behind a gap. Until it is gone the store does
-// not open; nothing is lost meanwhile.
+// RocketMQ forgets a file that recovery could not remove, and the file reappears at the next start,
+// possibly after a gap. Here Open fails until the file is removed, and nothing is lost.
 func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes, DisablePreallocate: true})
 	dir, records := written(t, o, true, fiveFiles()...)
 	cut := records[4] // in the second file
 	patch(t, dir, fileBytes, cut.offset+300, func(b []byte) { b[0] ^= 1 })
-	for _, r := range records[5:] { // nor does a record follow, so that this is the torn end
+	for _, r := range records[5:] { // erase all later records, so that this is a torn tail
 		patch(t, dir, fileBytes, r.offset, func(b []byte) { clear(b[:8]) })
 	}
 	forgetDurable(t, dir)
 	m := newSeam()
 	log := storedir.Layout(dir).CommitLog()
-	refused := errors.New("the name stays, says the test")
-	for left := int64(5); left > 2; left-- { // one file goes with each attempt but the first
+	refused := errors.New("injected failure to remove a file")
+	for left := int64(5); left > 2; left-- { // each attempt but the first removes one file
 		removed := int64(0)
 		m.SetRule(func(op mmaptest.Op, path string) error {
 			if op == mmaptest.OpRemove && strings.HasPrefix(path, log) {
@@ -173,7 +170,7 @@ func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 			if err == nil {
 				s.Close()
 			}
-			t.Fatalf("open: got %v, want the refusal", err)
+			t.Fatalf("open: got %v, want the injected error", err)
 		}
 		var want []string
 		for i := range left {
@@ -186,9 +183,9 @@ func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 	checkContinues(t, dir, o, records[:4])
 }
 
-// B-09 (apache/rocketmq#4463): the half full index file was not synced by a clean stop,
-// while checkpoint and missing abort marker claimed that all is well. With H17 in mind:
-// what vouches for queues and index comes after them, and nothing is built again.
+// In apache/rocketmq#4463 a clean shutdown did not sync the last index file, although the
+// checkpoint and the removed abort marker claimed that it was durable. Close must sync queues and
+// index first, so that the next Open rebuilds nothing.
 func TestClose_SyncsQueuesAndIndexBeforeRemovingTheAbortMarker(t *testing.T) {
 	m := newSeam()
 	dir := scratch(t)
@@ -206,10 +203,10 @@ func TestClose_SyncsQueuesAndIndexBeforeRemovingTheAbortMarker(t *testing.T) {
 		part := filepath.Base(filepath.Dir(path))
 		synced[part]++
 		if here, err := s.dir.AbortMarker().Present(); err != nil || !here {
-			t.Errorf("%s synced with the abort marker gone (%v)", part, err)
+			t.Errorf("%s was synced after the abort marker was removed (%v)", part, err)
 		}
 		if part == "index" && readCheckpoint(t, dir).IndexMs != before {
-			t.Error("index synced after the checkpoint vouched for it")
+			t.Error("the index was synced after the checkpoint declared it durable")
 		}
 		return nil
 	})
@@ -236,9 +233,9 @@ func TestClose_SyncsQueuesAndIndexBeforeRemovingTheAbortMarker(t *testing.T) {
 	checkDerived(t, again)
 }
 
-// H8: one bad record ended recovery, and everything behind it was destroyed, later
-// files too. Skipped, it costs itself alone, in the log, by queue and by key; the
-// next start knows of it.
+// In RocketMQ one corrupt record ends recovery and destroys all later records and files. With
+// CorruptionSkip only that record is lost from the log, queue and index, and the next Open knows
+// the skipped range.
 func TestOnCorruption_SkipLosesOnlyTheCorruptRecord(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("killed=%v", killed), func(t *testing.T) {
@@ -248,11 +245,11 @@ func TestOnCorruption_SkipLosesOnlyTheCorruptRecord(t *testing.T) {
 				messages = append(messages, keyedMessage("t", "", fmt.Sprint("key", i), text(body(i), 900)))
 			}
 			dir, records := written(t, o, killed, messages...)
-			bad := map[int]bool{9: true, 13: true} // of the last three files, which a start verifies
+			bad := map[int]bool{9: true, 13: true} // in the last three files, which Open verifies
 			for i := range bad {
 				patch(t, dir, fileBytes, records[i].offset+300, func(b []byte) { b[0] ^= 0x04 })
 			}
-			if killed { // as if nothing was known of queues and index
+			if killed { // as if the checkpoint did not cover queues and index
 				if err := errors.Join(os.RemoveAll(filepath.Join(dir, "consumequeue")), os.RemoveAll(filepath.Join(dir, "index"))); err != nil {
 					t.Fatal(err)
 				}
@@ -269,7 +266,7 @@ func TestOnCorruption_SkipLosesOnlyTheCorruptRecord(t *testing.T) {
 						want = 0
 					}
 					if got := hasRecordAt(s, r.offset); got == bad[i] {
-						t.Errorf("%s: record %d stands: %v", policy, i, got)
+						t.Errorf("%s: record %d is present: %v", policy, i, got)
 					}
 					if _, at := get(t, s, "t", 0, int64(i), 1, nil); !bad[i] && !slices.Equal(at, []int64{int64(i)}) {
 						t.Errorf("%s: queue offset %d gives %v", policy, i, at)

@@ -16,7 +16,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// recycling is options of a store that uses its files again and again.
+// recycling returns options for a store that recycles its log files.
 func recycling(o Options) Options {
 	o.Destroy = DestroyRecycle
 	o.MaxLogBytes = 3 * o.CommitLogFileBytes
@@ -24,14 +24,14 @@ func recycling(o Options) Options {
 	return o
 }
 
-// recycled puts until the tail and the files before it are all used again. It
-// returns what was put by offset.
+// putUntilRecycled puts messages until every log file is a recycled one. It returns the bodies by
+// offset.
 func putUntilRecycled(t testing.TB, s *Store, next func(i int) string) (all map[int64]string) {
 	t.Helper()
 	all = make(map[int64]string)
 	for i := 0; s.recycler.Used() < 6; i++ {
 		if i == 20_000 {
-			t.Fatalf("only %d files were used again", s.recycler.Used())
+			t.Fatalf("only %d files were recycled", s.recycler.Used())
 		}
 		m := newMessage("t", int32(i%2), next(i))
 		all[put(t, s, m).PhysicalOffset] = string(m.Body)
@@ -42,23 +42,23 @@ func putUntilRecycled(t testing.TB, s *Store, next func(i int) string) (all map[
 	return all
 }
 
-// checkBodies demands that all records of s have the body that was put at their
-// place, and that the last of them is not before want.
+// checkBodies checks that every record of s has the body that was put at its offset, and that the
+// last record is at or after want.
 func checkBodies(t testing.TB, s *Store, all map[int64]string, want int64) {
 	t.Helper()
 	last := int64(-1)
 	for _, r := range scan(t, s) {
 		if body, ok := all[r.offset]; !ok || body != r.body {
-			t.Fatalf("at %d stands %.40q, put was %.40q", r.offset, r.body, body)
+			t.Fatalf("at %d: got %.40q, want %.40q", r.offset, r.body, body)
 		}
 		last = r.offset
 	}
 	if last < want {
-		t.Errorf("the last record is at %d, that at %d was durable", last, want)
+		t.Errorf("the last record is at %d, but the record at %d was durable", last, want)
 	}
 }
 
-// oldBytes reports whether records of a former life stand behind the end of the log.
+// hasStaleRecords reports whether records from a file's previous use follow the end of the log.
 func hasStaleRecords(t testing.TB, s *Store) bool {
 	t.Helper()
 	states := s.log.FileStates()
@@ -70,17 +70,16 @@ func hasStaleRecords(t testing.TB, s *Store) bool {
 	return strings.Contains(string(b[s.log.Appended()-tail.Base:]), "xxxx")
 }
 
-// marked reports whether a log has the file for which RocketMQ refuses it. RocketMQ 5 would delete
-// an empty one.
+// hasRecycleMarker reports whether the log has the marker file that makes RocketMQ reject it. The
+// marker must not be empty, or RocketMQ 5 would delete it.
 func hasRecycleMarker(dir string) bool {
 	info, err := os.Stat(filepath.Join(storedir.Layout(dir).CommitLog(), segment.RecycleMarker))
 	return err == nil && info.Size() > 0
 }
 
-// B-37 (apache/rocketmq#10017): old bytes in a file that is used again passed for
-// records and were replayed. All records are of one size here, so that behind the end
-// of the log stands a row of older ones, each sound, in place and of the same queue.
-// Killed or closed, the log ends where it ended.
+// In apache/rocketmq#10017 old bytes in a reused file were replayed as records. All records in this
+// test have the same size, so valid, aligned old records of the same queue follow the end of the
+// log. After a kill or Close, the end of the log must not move.
 func TestRecycle_NeverReplaysOldRecords(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
@@ -94,13 +93,13 @@ func TestRecycle_NeverReplaysOldRecords(t *testing.T) {
 						break
 					}
 					if i == 200 {
-						t.Fatal("nothing old stands behind the end")
+						t.Fatal("no stale record follows the end of the log")
 					}
 					m := newMessage("t", 0, fmt.Sprintf("%08d %s", i, strings.Repeat("y", 300)))
 					all[put(t, s, m).PhysicalOffset] = string(m.Body)
 				}
 				end := s.log.Appended()
-				o.MaxLogBytes = 1 << 40 // what is scanned has to stay
+				o.MaxLogBytes = 1 << 40 // no file may be deleted during the scan
 				left := kill(t, s)
 				if !hasRecycleMarker(left) {
 					t.Error("RocketMQ would load the killed store, and replay its old records")
@@ -111,7 +110,7 @@ func TestRecycle_NeverReplaysOldRecords(t *testing.T) {
 				}
 				for _, name := range names(t, string(s.dir)) {
 					if name == "recycle" {
-						t.Error("the recycle directory is left behind")
+						t.Error("the recycle directory was not removed")
 					}
 				}
 				verified(t, s)
@@ -121,13 +120,13 @@ func TestRecycle_NeverReplaysOldRecords(t *testing.T) {
 					}
 					checkBodies(t, again, all, 0)
 					if hasStaleRecords(t, again) {
-						t.Errorf("%s: old records still stand behind the end", name)
+						t.Errorf("%s: stale records still follow the end of the log", name)
 					}
 					if err := again.Close(); err != nil {
 						t.Fatal(err)
 					}
 					if hasRecycleMarker(string(again.dir)) {
-						t.Errorf("%s: RocketMQ would refuse the store after it was closed", name)
+						t.Errorf("%s: RocketMQ would reject the store after it was closed", name)
 					}
 					verified(t, again)
 				}
@@ -136,9 +135,8 @@ func TestRecycle_NeverReplaysOldRecords(t *testing.T) {
 	}
 }
 
-// Goal: a power cut that leaves any subset of the unsynced sectors never makes a
-// record of old and new bytes, in a file that is used again too. Method: bodies and
-// properties of all sizes over old ones of all sizes.
+// A power cut in a recycled file never yields a record that mixes old and new bytes, whichever
+// unsynced sectors survive. The test writes bodies and properties of many sizes over old ones.
 func TestPowerCut_MixesNoOldBytesIntoARecycledFile(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushSync, FlushAsync} {
@@ -157,12 +155,12 @@ func TestPowerCut_MixesNoOldBytesIntoARecycledFile(t *testing.T) {
 						t.Fatal(err)
 					}
 					durable := s.log.Appended()
-					for i := range 1 + rng.IntN(6) { // which nobody waits for
+					for i := range 1 + rng.IntN(6) { // puts that do not wait for a sync
 						msg := unwaited("t", int32(rng.IntN(2)), text(body(i), rng.IntN(900)))
 						msg.Properties = append(msg.Properties, "KEYS\x01"+strings.Repeat("k", rng.IntN(1500))+"\x02"...)
 						all[put(t, s, msg).PhysicalOffset] = string(msg.Body)
 					}
-					eventually(t, "nothing is on its way out", func() bool { return s.reaper.Backlog() == 0 })
+					eventually(t, "no deleted file is still pending", func() bool { return s.reaper.Backlog() == 0 })
 					again := afterPowerCut(t, m, s, rng)
 					if got := again.log.Appended(); got < durable {
 						t.Errorf("seed %d: the log ends at %d, durable was %d", seed, got, durable)
@@ -184,11 +182,10 @@ func TestPowerCut_MixesNoOldBytesIntoARecycledFile(t *testing.T) {
 	}
 }
 
-// An Open that failed left the recycle directory behind, though no file had been
-// used again: the next one took every record that was not known to be durable, and has
-// no checksum over all of it, for one of old and new bytes, and cut the log there.
-// Method: the first Open loses the disk at each of its calls in turn; a killed process
-// of whose log nothing is known to be durable went before it.
+// A failed Open used to leave the recycle directory although it had recycled no file. The next Open
+// then distrusted every record that was not known to be durable and had no full checksum, and
+// truncated the log there. The test starts from a killed store with nothing known to be durable,
+// and fails the first Open at each disk call in turn.
 func TestRecycle_FailedOpenLosesNoRecords(t *testing.T) {
 	var messages []*message.Message
 	for i := range 60 {
@@ -216,7 +213,7 @@ func TestRecycle_FailedOpenLosesNoRecords(t *testing.T) {
 		}
 		again := openStore(t, dir, logOnly(Options{}))
 		if got := scan(t, again); !slices.Equal(got, records) {
-			t.Fatalf("after an Open that failed at call %d the log has %d records, put were %d", failed+1, len(got), len(records))
+			t.Fatalf("after an Open that failed at call %d the log has %d records, want %d", failed+1, len(got), len(records))
 		}
 		if err := again.Close(); err != nil {
 			t.Fatal(err)
@@ -226,15 +223,15 @@ func TestRecycle_FailedOpenLosesNoRecords(t *testing.T) {
 	dir, _, _ := corruptStore(t, o, false, 8)
 	var corruption *CorruptionError
 	if _, err := Open(dir, recycling(o)); !errors.As(err, &corruption) {
-		t.Errorf("open of a damaged log: %v", err)
+		t.Errorf("open of a corrupt log: %v", err)
 	}
 	if _, err := os.Stat(storedir.Layout(dir).Recycle()); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("an Open that was refused leaves the recycle directory: %v", err)
+		t.Errorf("a failed Open left the recycle directory: %v", err)
 	}
 }
 
-// A reader that holds a file which is to be recycled keeps its bytes: the file is
-// used again only when nobody can see it any more.
+// A file is recycled only when no reader can see it any more, so a held message is never
+// overwritten.
 func TestRecycle_WaitsForReaders(t *testing.T) {
 	const size = 16 << 10
 	for _, force := range []bool{false, true} {
@@ -267,12 +264,12 @@ func TestRecycle_WaitsForReaders(t *testing.T) {
 			t.Fatal(err)
 		}
 		all[0] = string(first.Body)
-		eventually(t, "the log has its size", func() bool { return !s.cleaner.oversize() })
+		eventually(t, "the log is within its size limit", func() bool { return !s.cleaner.oversize() })
 		checkBodies(t, s, all, 0)
 	}
 }
 
-// A copy of a crashed store may lack the recycle directory, which is often empty.
+// A copy of a crashed store may be missing the recycle directory, which is often empty.
 func TestRecycle_RecoversWithOnlyTheMarker(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: 16 << 10})
 	dir := kill(t, openStore(t, scratch(t), recycling(o)))

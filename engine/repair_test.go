@@ -28,8 +28,8 @@ func noErrors(t *testing.T, errs ...error) {
 	}
 }
 
-// toRepair returns a closed store with 250 messages in each of the topics old and new, in this
-// order, and the end of its log.
+// toRepair returns a closed store and the end of its log. The store has 250 messages in topic
+// "old", followed by 250 in topic "new".
 func toRepair(t *testing.T) (f Offline, end int64) {
 	f = Offline{Dir: scratch(t), Options: small(Options{manual: true})}
 	s := openUnaudited(t, f.Dir, f.Options, "the test corrupts the store")
@@ -53,7 +53,7 @@ func corruptAt(t *testing.T, dir string, fileBytes, offset int64, b []byte) {
 	noErrors(t, err, f.Close())
 }
 
-// wantRepaired demands a clean audit and the next offsets of toRepair.
+// wantRepaired checks that the audit is clean and that both queues continue at offset 250.
 func wantRepaired(t *testing.T, f Offline) {
 	t.Helper()
 	if r, err := audits.Verify(t.Context(), f.Dir, audits.Options{}); err != nil || !r.Clean() {
@@ -67,8 +67,8 @@ func wantRepaired(t *testing.T, f Offline) {
 	}
 }
 
-// The disk fills up, or the caller cancels, at one call to the disk after another. The store has a
-// torn record and an empty last log file, which a failed repair must not touch either.
+// The test fills the disk, or cancels the context, at each disk call in turn. The store has a torn
+// record and an empty last log file, which a failed repair must not touch either.
 func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 	for _, failure := range []error{syscall.ENOSPC, context.Canceled} {
 		f, end := toRepair(t)
@@ -110,8 +110,9 @@ func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 	}
 }
 
-// Recovery alone ends the queue of topic old at the corrupt entry, and the log cannot tell where it
-// ended. In topic new it keeps a corrupt entry of an expired message, which the audit rejects.
+// Plain recovery would end the queue of topic "old" at the corrupt entry, and the log no longer
+// shows where that queue ended. In topic "new" it would keep a corrupt entry of an expired message,
+// which the audit rejects.
 func TestRepair_KeepsTheNextOffsetOfAnExpiredQueue(t *testing.T) {
 	f, _ := toRepair(t)
 	dir := storedir.Layout(f.Dir)

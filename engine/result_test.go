@@ -13,7 +13,8 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// A heldRead is a result of any kind that holds the first message of a store made by retiring.
+// A heldRead is a result of any kind that holds the first message of a store made by
+// storeForRetention.
 type heldRead struct {
 	message        *StoredMessage
 	release        func()
@@ -65,7 +66,7 @@ func forEachRead(t *testing.T, test func(t *testing.T, read func(*Store) heldRea
 	}
 }
 
-// firstBody is the body of the first message of a store made by retiring.
+// firstBody is the body of the first message of a store made by storeForRetention.
 var firstBody = text(body(0), 500)
 
 // deleteOldFiles deletes all log files but the last one and returns the time of that pass.
@@ -96,9 +97,9 @@ func wantNoBytes(t *testing.T, messages ...StoredMessage) {
 	}
 }
 
-// Releasing each message of a range loop and then the result used to panic, or to unmap the file
-// under another reader. Messages can no longer be released; the nearest form releases one copy of
-// the result for each message.
+// Releasing each message in a loop and then the result used to panic, or to unmap the file under
+// another reader. Messages no longer have a Release method, so the closest equivalent is to release
+// one copy of the result per message.
 func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
 	var m any = &StoredMessage{}
 	if _, ok := m.(interface{ Release() }); ok {
@@ -109,7 +110,7 @@ func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
 		careless, other := read(s), read(s)
 		careless.release()
 		wantNoBytes(t, *careless.message)
-		later := read(s) // may get the holder that careless had
+		later := read(s) // may reuse the holder that careless released
 		now := deleteOldFiles(t, s)
 		for range 10 {
 			careless.releaseCopy()
@@ -141,7 +142,7 @@ func TestResult_ReuseReleasesOnlyThePreviousMessages(t *testing.T) {
 	}
 	before.Release()
 	now := deleteOldFiles(t, s)
-	wantHeldFiles(t, s, now, 1) // the second file, not the first
+	wantHeldFiles(t, s, now, 1) // only the second file is still held
 	if m := r.Messages[0]; m.PhysicalOffset != second.PhysicalOffset || string(m.Topic) != "t" {
 		t.Errorf("message at %d of topic %q, want the one at %d", m.PhysicalOffset, m.Topic, second.PhysicalOffset)
 	}

@@ -12,7 +12,7 @@ import (
 
 const hour = time.Hour
 
-// aged is the directory of a closed store, its records stored four days ago.
+// aged returns the directory of a closed store whose records are four days old.
 func aged(t testing.TB, o Options) (dir string) {
 	t.Helper()
 	var messages []*message.Message
@@ -20,7 +20,7 @@ func aged(t testing.TB, o Options) (dir string) {
 		messages = append(messages, newMessage("t", 0, text(body(i), 500)))
 	}
 	dir, records := written(t, o, false, messages...)
-	const storeTimeAt = 56 // in a record
+	const storeTimeAt = 56 // byte position within a record
 	for _, r := range records {
 		patch(t, dir, o.CommitLogFileBytes, r.offset+storeTimeAt, func(b []byte) {
 			binary.BigEndian.PutUint64(b, uint64(time.Now().Add(-96*time.Hour).UnixMilli()))
@@ -29,9 +29,8 @@ func aged(t testing.TB, o Options) (dir string) {
 	return dir
 }
 
-// A clock that was years ahead when the store was opened made all files go. What has
-// expired only by the time that the store was not open stays for an hour, unless the
-// disk is so full that Open might fail.
+// A clock that was years ahead at Open used to make all files expire. Files that expired only while
+// the store was closed are now kept for an hour, unless the disk is so full that Open might fail.
 func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	disk := &fakeDisk{percent: 80}
 	o := logOnly(Options{
@@ -45,20 +44,20 @@ func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	})
 	s := openStore(t, aged(t, o), o)
 	if d, err := s.DeleteExpired(); err != nil || d.Files != 0 || s.log.Min() != 0 {
-		t.Errorf("after Open: %+v went by hand, %v; the log begins at %d", d, err, s.log.Min())
+		t.Errorf("after Open: DeleteExpired returned %+v, %v; the log begins at %d", d, err, s.log.Min())
 	}
 	now := time.Now()
 	if n := pass(t, s, now.Add(30*time.Minute)); n != 0 {
-		t.Errorf("half an hour later %d files went", n)
+		t.Errorf("after half an hour, %d files were deleted", n)
 	}
 	if n := pass(t, s, now.Add(61*time.Minute)); n < 4 || s.log.End()-s.log.Min() != o.CommitLogFileBytes {
-		t.Errorf("an hour later %d files went, the log has %d bytes", n, s.log.End()-s.log.Min())
+		t.Errorf("after an hour, %d files were deleted and the log has %d bytes", n, s.log.End()-s.log.Min())
 	}
 	disk.set(75, nil)
 	full := aged(t, o)
 	disk.set(88, nil)
 	if s := openStore(t, full, o); s.log.Min() == 0 {
-		t.Error("on a full disk nothing went")
+		t.Error("no file was deleted on a full disk")
 	}
 }
 

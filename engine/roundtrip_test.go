@@ -9,9 +9,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// variants is every value of every option that changes how records get into a
-// file and onto the disk, one option off its default at a time, and the
-// combinations that meet in one code path.
+// variants returns option sets that cover every way of writing and syncing records. Each differs
+// from the defaults in one option, or in a combination that shares a code path.
 func variants() map[string]Options {
 	all := map[string]Options{"default": {}}
 	for _, v := range []string{"fallocate", "zerofill", "sparse"} {
@@ -42,13 +41,13 @@ func variants() map[string]Options {
 	all["rocketmq"] = Options{Allocate: "sparse", Populate: "none", Clock: ClockExact}
 	all["rocketmq-warm"] = Options{Allocate: "sparse", Populate: "none", WarmUp: true, MemoryLock: true, Advise: "willneed"}
 	all["commitLogFileBytes=4096"] = Options{CommitLogFileBytes: 4096}
-	all["commitLogFileBytes=10001"] = Options{CommitLogFileBytes: 10_001} // no whole number of pages
+	all["commitLogFileBytes=10001"] = Options{CommitLogFileBytes: 10_001} // not a multiple of the page size
 	all["commitLogFileBytes=10001 syncPath=pwrite"] = Options{CommitLogFileBytes: 10_001, SyncPath: "pwrite"}
 	return all
 }
 
-// Goal: whatever the options, what is put comes back, in order, through rolls
-// and after Close and Open. The audit at the end does most of the checking.
+// With any options, messages are read back in order across rolls and after Close and Open. The
+// final audit does most of the checking.
 func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 	for name, o := range variants() {
 		t.Run(name, func(t *testing.T) {
@@ -71,9 +70,9 @@ func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 				want = append(want, asStored(&batch[i], results[i]))
 			}
 			if results[0].End() != results[1].PhysicalOffset {
-				t.Errorf("batch is not in one piece: %+v", results)
+				t.Errorf("batch is not contiguous: %+v", results)
 			}
-			if err := s.Flush(); err != nil { // with transient buffers: makes all readable
+			if err := s.Flush(); err != nil { // makes records in transient buffers readable
 				t.Fatal(err)
 			}
 			got := scan(t, s)

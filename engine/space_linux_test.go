@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// usedBytes is what the files and directories below dir take of the disk.
+// usedBytes returns the disk space allocated to the files and directories below dir.
 func usedBytes(t testing.TB, dir string) (bytes int64) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
@@ -29,8 +29,9 @@ func usedBytes(t testing.TB, dir string) (bytes int64) {
 	return bytes
 }
 
-// apache/rocketmq#5092: each queue took 6 MB of the disk, 300 of them with one message
-// 1.7 GB. A queue takes what it holds, open and closed, and so does the index.
+// In apache/rocketmq#5092 each queue used 6 MB of disk space, so 300 queues with one message each
+// used 1.7 GB. Here queues and index use space in proportion to their contents, whether the store
+// is open or closed.
 func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 	o := small(Options{})
 	o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 0, 0, 0 // the defaults
@@ -67,12 +68,12 @@ func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left := usedBytes(t, q.Dir()); grown <= before || left >= grown {
-		t.Errorf("an idle queue takes %d bytes, had %d and %d before that; want that it gives blocks back", left, grown, before)
+		t.Errorf("an idle queue uses %d bytes, previously %d and %d; want it to free blocks", left, grown, before)
 	}
 }
 
-// Blocks that follow the writer are an error on a full disk and never a fault: queues and
-// index go on where they stopped when space returns, and lack nothing.
+// When blocks are allocated on demand, a full disk causes an error and never SIGBUS. Queues and
+// index resume once space is freed, and lose nothing.
 func TestQueuesAndIndex_ResumeAfterAFullDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -88,7 +89,7 @@ func TestQueuesAndIndex_ResumeAfterAFullDisk(t *testing.T) {
 	for i := range 5000 {
 		put(t, s, keyedMessage(fmt.Sprint("t", i%3), "", fmt.Sprint("key-", i), body(i)))
 	}
-	eventually(t, "the queues are set aside", func() bool { return len(s.Snapshot().Quarantined) >= 3 })
+	eventually(t, "the queues are quarantined", func() bool { return len(s.Snapshot().Quarantined) >= 3 })
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}

@@ -15,9 +15,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// H35: readers went on behind a message that could not be read for a moment, and
-// never saw it. Method: a file is cut from outside and made long again, so that
-// messages of it cannot be read and then can.
+// Readers used to skip a message that was temporarily unreadable, and never saw it. The test
+// truncates a log file externally and then restores it.
 func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	const size = 64 << 10
 	for _, how := range coldReads {
@@ -44,7 +43,7 @@ func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 					if _, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: n}); !errors.Is(err, ErrUnreadable) {
 						t.Errorf("query: %v, want ErrUnreadable", err)
 					}
-					batch := []Query{{Topic: "t", Key: "0", Limit: n}, {Topic: "t", Key: "k", Limit: n}} // the first can be read
+					batch := []Query{{Topic: "t", Key: "0", Limit: n}, {Topic: "t", Key: "k", Limit: n}} // the first query can be answered
 					if found, err := tryQuery(s, batch...); !errors.Is(err, ErrUnreadable) || len(found.Messages) > 0 {
 						t.Errorf("batch: %v and %d messages, want ErrUnreadable and none", err, len(found.Messages))
 					}
@@ -71,13 +70,13 @@ func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	}
 }
 
-// H35, for delayed messages: one whose record cannot be read when it is due is
-// delivered later, and those behind it wait.
+// A delayed message whose record is unreadable when it is due is delivered later, and the following
+// messages wait for it.
 func TestDelay_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	const size = 64 << 10
 	s := openUnaudited(t, scratch(t), small(Options{CommitLogFileBytes: size}), "parts of its files cannot be read")
 	d := newDelivery(s.newDelayQueues(), storedir.DelayOffsets{}, nil)
-	level := len(s.delays) // the longest delay: the store's own service finds nothing due
+	level := len(s.delays) // the longest delay, so the background service finds nothing due
 	for i := range 40 {
 		m := newMessage("t", 0, text(body(i), 6000))
 		m.Properties, _ = m.Properties.Set(message.PropertyDelay, strconv.Itoa(level))
@@ -109,7 +108,7 @@ func TestDelay_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	}
 }
 
-// cutFile cuts the file at a size, and returns what puts back what it had behind.
+// truncateFile truncates a file to the given size and returns a function that restores it.
 func truncateFile(t *testing.T, path string, at int64) (restore func()) {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_RDWR, 0)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// waitFor starts a Wait and returns its result as a channel, once it is waiting.
+// waitFor calls Wait in a goroutine. Once that is blocked, it returns a channel for the result.
 func waitFor(t testing.TB, s *Store, ctx context.Context, topic string, id int32, offset int64) <-chan error {
 	t.Helper()
 	before, _ := s.waiters.Len()
@@ -19,7 +19,7 @@ func waitFor(t testing.TB, s *Store, ctx context.Context, topic string, id int32
 	return done
 }
 
-// within returns what arrives on done, and fails the test if nothing does.
+// within returns the error received from done, and fails the test on timeout.
 func within(t testing.TB, done <-chan error) (err error) {
 	t.Helper()
 	eventually(t, "a reader to be woken", func() bool {
@@ -67,7 +67,7 @@ func TestWait_ReturnsWhenTheMessageIsReadable(t *testing.T) {
 func TestWait_EndsOnCancelOrClose(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 0, "body"))
-	reason := errors.New("no more patience")
+	reason := errors.New("cancelled by the test")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	for i := range 100 { // cancelled waits must not leak
 		cancelled := waitFor(t, s, ctx, fmt.Sprint("unknown", i), 0, 0)
@@ -81,7 +81,7 @@ func TestWait_EndsOnCancelOrClose(t *testing.T) {
 	cancel(reason)
 	eventually(t, "readers gone", func() bool { readers, _ := s.waiters.Len(); return readers == 1 })
 	if _, n := s.waiters.Len(); n != 1 {
-		t.Errorf("%d queues are kept, one is waited for", n)
+		t.Errorf("%d queues have wait lists, want 1", n)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -91,13 +91,13 @@ func TestWait_EndsOnCancelOrClose(t *testing.T) {
 	}
 }
 
-// Goal: no wake-up is lost. Method: readers follow queues by Wait and Get while
-// writers put; every reader must see every message once, in order.
+// Readers follow their queues with Wait and Get while writers put. Every reader must see every
+// message once, in order.
 func TestWait_LosesNoWakeUp(t *testing.T) {
 	const queues, readersEach, messages = 2, 3, 300
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
 		o.DisableDispatch = false
-		m := newSeam() // memory that the race detector watches
+		m := newSeam() // makes the log's memory visible to the race detector
 		s := openStore(t, scratch(t), m.options(o))
 		var group sync.WaitGroup
 		for id := range int32(queues) {
@@ -139,17 +139,17 @@ func TestWait_LosesNoWakeUp(t *testing.T) {
 	}
 }
 
-// Goal: a listener can read the messages of which it is notified, is notified in order and up
-// to the last, and is not notified of what Open dispatches.
+// OnDispatched is called with increasing offsets up to the end of the log, and only for readable
+// messages. It is not called for records that Open dispatches.
 func TestDispatch_NotifiesTheListenerInOrder(t *testing.T) {
 	var notified []int64
 	var s *Store
 	o := small(Options{})
 	o.OnDispatched = func(offset int64) {
 		if s == nil {
-			t.Errorf("told of %d while the store was opened", offset)
+			t.Errorf("notified of %d during Open", offset)
 		} else if at := s.Dispatched(); offset > at || len(notified) > 0 && offset <= notified[len(notified)-1] {
-			t.Errorf("told of %d after %d, dispatched is up to %d", offset, notified, at)
+			t.Errorf("notified of %d after %d, but dispatched up to %d", offset, notified, at)
 		}
 		notified = append(notified, offset)
 	}
@@ -161,11 +161,11 @@ func TestDispatch_NotifiesTheListenerInOrder(t *testing.T) {
 	}
 	dispatched(t, s)
 	end := s.log.Appended()
-	if err := s.Close(); err != nil { // ends the dispatcher
+	if err := s.Close(); err != nil { // stops the dispatcher
 		t.Fatal(err)
 	}
 	if len(notified) == 0 || notified[len(notified)-1] != end {
-		t.Errorf("told of %d, the log ends at %d", notified, end)
+		t.Errorf("last notified of %d, but the log ends at %d", notified, end)
 	}
 	for _, derived := range []string{opened.dir.ConsumeQueue(), opened.dir.Index()} {
 		if err := os.RemoveAll(derived); err != nil {
