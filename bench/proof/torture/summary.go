@@ -117,10 +117,10 @@ func (s *Summary) countDisturbances(round Round, sessions []*history, records []
 		_, number := sessionOf(r.ID.Worker)
 		before, now, level := sessions[number].Session.Overrides, round.Check, int(w.Queue.ID)+1
 		for name, is := range map[string]bool{
-			"was due before the exit": w.StoreMs+before.delayMs(level) <= stoppedMs,
-			"delayLevels had changed":            before.delayMs(level) != now.delayMs(level),
-			"appendCRC had changed":              before.InvertCRC != now.InvertCRC,
-			"exceeds new maxBodyBytes":   w.Size > now.MaxBodyBytes+int64(len(longProperty))+1000, // 1000 bytes cover the record's other fields
+			"was due before the exit":  w.StoreMs+before.delayMs(level) <= stoppedMs,
+			"delayLevels had changed":  before.delayMs(level) != now.delayMs(level),
+			"appendCRC had changed":    before.InvertCRC != now.InvertCRC,
+			"exceeds new maxBodyBytes": w.Size > now.MaxBodyBytes+int64(len(longProperty))+1000, // 1000 bytes cover the record's other fields
 		} {
 			if is {
 				s.Disturbances["delayed message delivered after restart: "+name]++
