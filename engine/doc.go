@@ -24,11 +24,15 @@
 // need not be created. By default Put does not wait for the disk, so the message survives a crash of
 // the process but not necessarily a power cut. With Options{Flush: FlushSync} it survives both.
 //
+// A message's tag and keys are properties:
+//
+//	m.Properties, err = m.Properties.Set(message.PropertyKeys, "order-7") // or PropertyTags
+//
 // # Reading
 //
 // A background dispatcher adds each message to its queue and to the key index, usually within a
 // millisecond. [Store.Follow] waits for that. Before any other read of a message that was just put,
-// call [Store.Wait].
+// call [Store.Wait]. Messages that were stored before Open are readable when Open returns.
 //
 //   - [Store.Follow] iterates over a queue and waits for new messages. It returns copies.
 //   - [Store.Get] reads a batch from a queue, optionally filtered by tag.
@@ -43,6 +47,10 @@
 //
 // The store deletes whole log files by age, total size and disk usage, whether or not their messages
 // have been read. [Options] has these limits and the settings for mmap, madvise and mlock.
+//
+// The defaults suit a busy broker: each log file reserves 1 GiB of disk, and with FlushSync the first
+// put waits until that file is filled with zeros. For tests and small stores, set
+// Options.CommitLogFileBytes to something like 16 MiB. The store logs to Options.Logger.
 //
 // All methods of [Store] are safe for concurrent use. Only one process can have a directory open.
 // [Offline] repairs or cleans up a directory that is not open. DESIGN.md explains the implementation.

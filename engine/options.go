@@ -247,7 +247,7 @@ type Options struct {
 	mapCountLimit func() (int, error)
 }
 
-// FlushMode selects when a put returns.
+// FlushMode selects when a put returns: [FlushAsync] or [FlushSync].
 type FlushMode string
 
 const (
