@@ -10,15 +10,16 @@ import (
 )
 
 const (
-	// slowAfter is the service time above which an operation is inspected: the worker reads its
-	// thread's accounting and derives the operation's own time from it. For a shorter operation,
-	// own time equals service time.
+	// slowAfter is the duration above which an operation counts as slow. After a slow operation,
+	// the worker reads its thread's kernel counters to find out how long it waited for a CPU.
+	// Faster operations are assumed not to have waited.
 	slowAfter = 20 * time.Microsecond
-	// maxReadingAge is how old the last accounting reading may be when an operation starts. An
-	// older reading is refreshed first, which costs 0.35 µs once every 200 µs.
+	// maxReadingAge is the maximum age of a worker's snapshot of its thread's kernel counters when
+	// an operation starts. An older snapshot is refreshed first, which takes 0.35 µs.
 	maxReadingAge = 200 * time.Microsecond
-	// A worker that is waiting for a due time refreshes its accounting reading if the reading is
-	// older than idleRefreshAge and the due time is more than idleRefreshMargin away.
+	// A worker uses idle time to refresh the snapshot of its thread's kernel counters. It does so
+	// if the snapshot is older than idleRefreshAge and the next operation is more than
+	// idleRefreshMargin away.
 	idleRefreshAge    = maxReadingAge / 2
 	idleRefreshMargin = 3 * time.Microsecond
 	// readingError is the measurement error between the monotonic clock and the thread's CPU clock.
@@ -26,19 +27,18 @@ const (
 	readingError = 2 * time.Microsecond
 )
 
-// reading is a snapshot of the kernel's accounting for one thread, taken at one time on the run's
-// clock. All counters are totals since the thread started.
+// reading is a snapshot of the kernel's counters for one thread: CPU time, context switches, page
+// faults and time spent waiting for a CPU. All are totals since the thread started.
 type reading struct {
 	at                     time.Duration
 	cpu                    time.Duration
 	voluntary, involuntary int64 // context switches due to blocking and to preemption
 	minor, major           int64 // page faults
 	delay                  time.Duration
-	hasDelay               bool // whether the kernel reports the run delay
+	hasDelay               bool // whether the kernel reports time spent waiting for a CPU
 }
 
-// minus returns the difference between r and an earlier reading. In the result, the field at holds
-// the time between the two readings.
+// minus returns the change in each counter, and in the timestamp, since the earlier snapshot o.
 func (r reading) minus(o reading) reading {
 	return reading{
 		at: r.at - o.at, cpu: r.cpu - o.cpu,
@@ -48,13 +48,12 @@ func (r reading) minus(o reading) reading {
 	}
 }
 
-// ownTime returns an operation's own time: its service time minus the time that its thread lost to
-// preemption or to the hypervisor. d is the change in the thread's accounting over a period that
-// contains the operation and little else. The result never exceeds service.
+// ownTime returns an operation's own time, which is its duration minus the time lost to preemption
+// or to the hypervisor. d is the change in the thread's kernel counters across the operation. The
+// result never exceeds the duration.
 //
-// A thread without a voluntary context switch never blocked, so any time that is not CPU time was
-// lost. If the thread did block, CPU time cannot distinguish blocking from waiting for a CPU
-// afterwards. In that case only the run delay is subtracted, if the kernel reports it.
+// If the thread never blocked, all time that is not CPU time was lost. If it did block, only the
+// time spent waiting on the run queue is subtracted, provided that the kernel reports it.
 func ownTime(service time.Duration, d reading) time.Duration {
 	var lost time.Duration
 	switch {
@@ -69,12 +68,13 @@ func ownTime(service time.Duration, d reading) time.Duration {
 	return max(service-lost, 0)
 }
 
-// threadSource reads the kernel's accounting for the calling thread. Each worker has its own
-// threadSource, and the worker's goroutine must stay locked to one thread between two readings that
-// are compared.
+// threadSource reads the kernel's counters (CPU time, context switches, page faults) for the
+// calling thread. Each worker has its own. Two snapshots are comparable only if the goroutine
+// stayed locked to one thread between them.
 type threadSource interface {
-	// read returns a new reading. before is the previous reading, whose run delay is reused if the
-	// thread has had no context switch since.
+	// read returns a new snapshot of the thread's counters. If there has been no context switch
+	// since the previous snapshot, which the caller passes in, the run queue wait time is copied
+	// from it.
 	read(clock *pace.Clock, before reading) reading
 	close()
 }
@@ -82,23 +82,24 @@ type threadSource interface {
 // account tracks the CPU time, context switches and page faults of one worker's thread.
 type account struct {
 	clock    *pace.Clock
-	source   threadSource // nil if own time is not available
+	source   threadSource // nil if per-thread kernel counters are not used
 	last     reading
 	seen     time.Duration     // when the worker last read the clock
 	bind     func(worker bool) // Plan.Bind; may be nil
-	readings uint64            // readings taken for operations and not yet recorded
-	cost     time.Duration     // duration of one reading
+	readings uint64            // snapshots taken whose overhead is not yet recorded
+	cost     time.Duration     // time needed to take one snapshot
 
-	// spun is how long the worker has spun while waiting for due times, and stalls lists the gaps
-	// longer than readingError that it saw while spinning. Both are reset when they are recorded. A
-	// gap longer than slowAfter counts as a stall only if the thread's accounting shows neither a
-	// context switch nor steal time.
+	// spun is how long the worker has busy-waited for its next operation. stalls lists the
+	// unexpected gaps between consecutive clock reads during that wait, which indicate brief pauses
+	// of the machine. Gaps longer than slowAfter are left out if a context switch or steal time
+	// explains them. Both fields are reset once recorded.
 	spun   time.Duration
 	stalls []time.Duration
 	idle   bool // whether the worker has only spun since it last read the clock
 }
 
-// maxStalls is the maximum number of stalls that a worker keeps between two operations.
+// maxStalls is the maximum number of brief machine pauses that a worker remembers while it
+// busy-waits for its next operation.
 const maxStalls = 16
 
 // lock locks the goroutine to its OS thread. The kernel's accounting is per thread, so the
@@ -111,7 +112,8 @@ func (a *account) lock() {
 	}
 }
 
-// unlock undoes lock, so that the goroutine does not occupy a thread while it waits.
+// unlock releases the goroutine from its OS thread, so that it does not occupy the thread while it
+// waits.
 func (a *account) unlock() {
 	if a.bind != nil {
 		a.bind(false)
@@ -119,8 +121,8 @@ func (a *account) unlock() {
 	runtime.UnlockOSThread()
 }
 
-// open locks the calling goroutine to its thread until close is called, and measures how long it
-// takes to read the thread's accounting.
+// open locks the calling goroutine to its OS thread until the close method is called. It also
+// measures the overhead of reading the thread's kernel counters.
 func (a *account) open(source threadSource) {
 	a.lock()
 	a.source = source
@@ -145,10 +147,9 @@ func (a *account) read() {
 	a.readings++
 }
 
-// ready prepares the accounting for an operation that is about to start, and returns the
-// operation's start time. It takes a new reading if force is set, if the last reading is too old,
-// or if the worker has not read the clock recently. This keeps an earlier preemption from being
-// subtracted from the operation.
+// ready is called just before an operation and returns the operation's start time. It refreshes the
+// snapshot of the thread's kernel counters if the snapshot may be stale or the force argument is
+// true. Otherwise an earlier preemption could be attributed to this operation.
 func (a *account) ready(start time.Duration, force bool) time.Duration {
 	if a.source == nil {
 		return start
@@ -170,8 +171,8 @@ func (a *account) ready(start time.Duration, force bool) time.Duration {
 	return start
 }
 
-// waiting is called on each iteration while the worker spins. left is the time remaining until the
-// next operation is due.
+// waiting is called repeatedly while the worker busy-waits for its next operation. It keeps the
+// snapshot of the thread's kernel counters fresh. The left argument is the remaining wait.
 func (a *account) waiting(now, left time.Duration) {
 	before, gap := a.last, now-a.seen
 	renew := left > idleRefreshMargin && (gap > slowAfter || now-before.at > idleRefreshAge)
@@ -182,11 +183,12 @@ func (a *account) waiting(now, left time.Duration) {
 	a.seen, a.idle = now, !renew
 }
 
-// noteWait records the gap between two clock readings, provided that the worker only spun between
-// them. before is the accounting reading from before the gap.
+// noteWait records the time between two clock reads of a busy-waiting worker. A long gap is stored
+// as a brief pause of the machine. The before argument holds the thread's kernel counters from
+// before the gap.
 //
-// The last iteration of a spin is recorded too, because a stall that is longer than the interval
-// between two operations always ends in that iteration.
+// The final iteration of a wait must be recorded too, because a long pause always ends in that
+// iteration.
 func (a *account) noteWait(gap time.Duration, before *reading) {
 	if !a.idle {
 		return
@@ -204,9 +206,9 @@ func (a *account) noteWait(gap time.Duration, before *reading) {
 	}
 }
 
-// own returns the own time of the operation that has just ended. inspected reports whether the
-// operation was slow enough to be inspected, and d is the change in the thread's accounting. If
-// always is set, d is also filled in for a fast operation.
+// own returns the own time (duration excluding waits for a CPU) of the operation that has just
+// ended. For a slow operation it reads the thread's kernel counters, returns their change in d and
+// sets inspected. If the always argument is true, d is filled in for fast operations too.
 func (a *account) own(start, end time.Duration, always bool) (own time.Duration, d reading, inspected bool) {
 	a.seen, a.idle = end, false
 	service := end - start
@@ -223,7 +225,8 @@ func (a *account) own(start, end time.Duration, always bool) (own time.Duration,
 	return ownTime(service, d), d, true
 }
 
-// account describes how the run measured own times, or why it could not.
+// account describes how the benchmark run separated waits for a CPU from operation latency, or why
+// it could not.
 func (r *run) account() *result.Accounting {
 	switch {
 	case r.tally != nil && r.tally.Accounting != nil:

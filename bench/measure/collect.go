@@ -8,7 +8,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// progress holds the state of a run that only its controlling goroutine accesses.
+// progress holds the results accumulated so far in a benchmark run. Only the goroutine that called
+// Run accesses it.
 type progress struct {
 	sink      Sink      // may be nil
 	wallStart time.Time // wall-clock time at which the run's clock started
@@ -19,16 +20,16 @@ type progress struct {
 	drained   time.Duration // end of the run
 	cancelled bool
 	awaited   time.Duration   // how long the run waited for its last operations
-	hung      []time.Duration // time since each abandoned operation was due or started
-	left      uint64          // number of abandoned operations that belong to the window
+	hung      []time.Duration // age of each operation that never returned
+	left      uint64          // measured operations that never returned
 
-	tickOps    []opTotals // totals of the current interval; empty between ticks
+	tickOps    []opTotals // latencies of the current reporting interval
 	tickHiccup hist.Dist
 	sum        buffer // counters summed over all workers and intervals; no histograms
 	ops        []opTotals
 	hiccups    hist.Dist
 	drift      drift
-	counters   any // the target's counters at the last tick
+	counters   any // most recent counters of the system under test
 
 	machineStart, machineEnd Machine // at the start and end of the measured window
 	processStart, processEnd process
@@ -38,7 +39,7 @@ type progress struct {
 	concurrentEvents         concurrentEvents
 	collections              collections
 	throttledBefore          time.Duration
-	sampled                  sampled // system counters at the last tick
+	sampled                  sampled // system counters at the end of the last reporting interval
 	cache                    map[string]result.Cached
 	cacheAt                  time.Duration // when the page cache was last counted
 	storageStart, storageEnd Storage
@@ -53,9 +54,9 @@ func newProgress(sink Sink, ops int) progress {
 	}
 }
 
-// prefault allocates and touches the histograms that hold the run's totals, so that this does not
-// happen during the measured window. kinds lists the metrics that are recorded for the primary
-// operation in addition to service time.
+// prefault touches the memory of the result histograms in advance, so that they cause no page
+// faults during measurement. The kinds argument lists the latency metrics in use besides service
+// time.
 func (p *progress) prefault(kinds []int) {
 	for i := range p.ops {
 		for kind := range kindCount {
@@ -73,8 +74,8 @@ func (p *progress) prefault(kinds []int) {
 	}
 }
 
-// date converts a time on the run's clock to a timestamp, ignoring any later adjustment of the wall
-// clock.
+// date converts a time since the start of the benchmark run to a wall-clock timestamp. Adjustments
+// of the system clock during the run are ignored.
 func (p *progress) date(t time.Duration) time.Time { return p.wallStart.Add(t) }
 
 // noteWall tracks the largest jump of the wall clock relative to the monotonic clock.
@@ -86,16 +87,16 @@ func (p *progress) noteWall(wall time.Time, now time.Duration) {
 	}
 }
 
-// discardHiccups discards the hiccups recorded before the measured window.
+// discardHiccups discards the scheduling delays that were measured during the warm-up.
 func (r *run) discardHiccups() {
 	b := r.hiccup.exchange()
 	*b.ops[0][service] = hist.Counts{}
 	b.reset()
 }
 
-// collect gathers what all workers recorded since the last tick, passes it to the sink and adds it
-// to the run's totals. last is set for the final call after the drain, and that interval is omitted
-// if it has no operations.
+// collect ends a reporting interval. It gathers the workers' measurements, passes them to the sink
+// and adds them to the totals of the benchmark run. The last argument is true for the final
+// interval, which is omitted if it has no operations.
 func (r *run) collect(now time.Duration, last bool) {
 	failedBefore, endedBefore := r.sum.failed, r.sum.ended
 	var slow []result.Outlier
@@ -151,8 +152,9 @@ func (r *run) collect(now time.Duration, last bool) {
 	r.lastTick = now
 }
 
-// takeBuffer adds a worker's buffer to the current interval and to the run's totals, and then
-// empties the buffer. It returns slow with the buffer's outliers appended.
+// takeBuffer adds one worker's measurements to the current reporting interval and to the overall
+// totals, and empties the worker's buffer. It appends the worker's latency outliers to the given
+// slice and returns the result.
 func (r *run) takeBuffer(w *Worker, b *buffer, m *concurrentEvents, slow []result.Outlier) []result.Outlier {
 	for i := range b.ops {
 		r.tickOps[i].take(&b.ops[i])
@@ -232,7 +234,8 @@ func (r *run) makeTick(now time.Duration, failed uint64) result.Tick {
 	return t
 }
 
-// noteInterval passes the p99 latency and the throughput of one tick to the steady-state check.
+// noteInterval records the p99 latency and throughput of one reporting interval. They are used
+// later to check whether performance was stable.
 func (r *run) noteInterval(t result.Tick, ended uint64) {
 	typical := t.Ops[0].Response
 	if r.closed {

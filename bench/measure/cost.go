@@ -20,8 +20,8 @@ type process struct {
 	gcPause      time.Duration
 }
 
-// readCollections returns p with the number of garbage collections and their total pause time
-// filled in.
+// readCollections returns a copy of p that includes the current garbage collection count and total
+// pause time.
 func (p process) readCollections() process {
 	var gc debug.GCStats
 	debug.ReadGCStats(&gc)
@@ -29,8 +29,8 @@ func (p process) readCollections() process {
 	return p
 }
 
-// cost returns the resources used per operation during the measured window and the drain. It
-// returns nil if no operation completed or the operating system provides no usage data.
+// cost returns the average CPU time, page faults and I/O per measured operation. It returns nil if
+// no operation completed or the operating system provides no usage data.
 func (r *run) cost() *result.Cost {
 	n := r.sum.done + r.sum.late
 	if n == 0 || !r.processEnd.ok || !r.processStart.ok {
@@ -58,8 +58,8 @@ type device struct {
 	ok      bool  // false if the store is not on a block device
 }
 
-// LogFiles is the key in Plan.Files of the commit log directory. The device traffic and page cache
-// usage in result.IO refer to this directory.
+// LogFiles is the key under which Plan.Files holds the path of the commit log directory. Disk
+// traffic and page cache usage are reported for this directory.
 const LogFiles = "log"
 
 // io returns the device traffic per operation, given n operations. It returns nil if the operating
@@ -78,10 +78,10 @@ func (r *run) io(n float64) *result.IO {
 	return io
 }
 
-// Usage is the total of the resources that a process used during the measured window and the drain
-// of a benchmark run.
+// Usage holds the total resources that a process used during a benchmark run, excluding the
+// warm-up.
 type Usage struct {
-	CPUNs                    map[string]float64 // by role; see result.Cost
+	CPUNs                    map[string]float64 // CPU time by consumer, such as "workers"; see result.Cost
 	MinorFaults, MajorFaults int64
 	Written                  *int64 // bytes written to block devices; nil if unknown
 	Stored                   int64
@@ -118,9 +118,9 @@ func ratio(a, b int64) *float64 {
 	return &q
 }
 
-// cpuByRole splits the CPU time of the process into that of the workers, the target's background
-// services and everything else. If the workers' share is unknown, the total is reported under the
-// key "process".
+// cpuByRole splits the CPU time of the process among the load generator's workers, the store's
+// background services and everything else. If the workers' share is unknown, the total is reported
+// under the key "process".
 func (r *run) cpuByRole(all time.Duration) map[string]float64 {
 	roles := make(map[string]float64)
 	rest := all

@@ -12,23 +12,23 @@ import (
 	"commitlab/bench/result"
 )
 
-// EventSource is an optional interface for an Instance that performs timed work in its own
-// goroutines, outside Op.
+// EventSource is an optional interface for a benchmark target whose own background goroutines do
+// work that should be timed.
 type EventSource interface {
 	// Events returns the instance's event recorder. It must return the same value every time after
 	// Setup.
 	Events() *Events
 }
 
-// Events records operations that the target performs outside the workers, such as the steps of a
-// background job or the reads of a concurrent consumer. The run collects them at each tick and
-// reports them alongside the workers' operations.
+// Events records the duration of work that a benchmark target does in its own goroutines, such as a
+// background job or a consumer's reads. These durations are reported alongside those of the load
+// generator's operations.
 //
-// The names given to NewEvents must be listed in the plan, and workers must not pass them to
-// Observe. Operations that end before the measured window or after the drain are discarded.
+// Each event name must be listed in the Plan and must not also be used with Worker.Observe. Events
+// that end during the warm-up or after the benchmark run are discarded.
 //
 // All methods are safe for concurrent use. They take a mutex, so they suit a few thousand calls per
-// second and should not be called from Op.
+// second and should not be called from Instance.Op.
 type Events struct {
 	names []string // immutable
 
@@ -38,18 +38,20 @@ type Events struct {
 	split []int          // index of each name in Plan.Bystanders, or -1
 	taken eventSpans
 
-	disturbances map[string][]timeRange   // by cause, for tail classification
-	marks        map[string][]timeRange   // by name, for the timeline
-	cpu          map[string]time.Duration // by role
+	disturbances map[string][]timeRange   // background work that may explain slow operations, by cause
+	marks        map[string][]timeRange   // events to show on the timeline chart, by name
+	cpu          map[string]time.Duration // CPU time of each background service
 }
 
-// eventSpans holds the disturbances and operations that Events buffers for the sorter.
+// eventSpans buffers the start and end times of background work and of operations until they are
+// checked for overlap.
 type eventSpans struct {
 	disturbances []disturbance
 	bystanders   []span
 }
 
-// disturbance is a period of background work in the target that may have slowed operations down.
+// disturbance is a period of background work in the store, such as a file deletion, that may have
+// slowed operations down.
 type disturbance struct {
 	cause, name string
 	timeRange
@@ -84,12 +86,13 @@ func (e *Events) Record(name string, start time.Time, d time.Duration) {
 	}
 }
 
-// Disturb records background work that began at start, lasted d and may have slowed operations
-// down. Call it as soon as the work has ended. cause is result.DestroyStep, result.FileRoll,
-// result.SyncInProgress or result.Overtaken, and name is the label on the timeline.
+// Disturb reports background work that may have slowed operations down, given its start time and
+// duration. Call it as soon as the work has ended. The cause is result.DestroyStep,
+// result.FileRoll, result.SyncInProgress or result.Overtaken. The name labels the work on the
+// timeline chart.
 //
-// The operations in Plan.Bystanders are split by whether they overlapped a destroy step. Primary
-// operations are also compared before, during and after destroy steps and file rolls.
+// Latency is reported separately before, during and after file deletions and file rolls; see
+// Plan.Bystanders.
 func (e *Events) Disturb(cause, name string, start time.Time, d time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -113,7 +116,8 @@ func (e *Events) Mark(name string, start time.Time, d time.Duration) {
 	}
 }
 
-// mark implements Mark. The caller must hold mu, and recording must be active.
+// mark adds an event to the timeline and returns its time range. The caller must hold mu, and
+// recording must be active.
 func (e *Events) mark(name string, start time.Time, d time.Duration) timeRange {
 	from := e.clock.At(start)
 	i := timeRange{from, from + d}
@@ -121,8 +125,8 @@ func (e *Events) mark(name string, start time.Time, d time.Duration) timeRange {
 	return i
 }
 
-// AddCPUTime records CPU time used by a background service of the target. role is a key of
-// result.Cost.CPUNs.
+// AddCPUTime records CPU time used by a background service of the store. The role argument is the
+// name under which that time is reported in result.Cost.CPUNs.
 func (e *Events) AddCPUTime(role string, cpu time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -150,8 +154,8 @@ func (e *Events) close() {
 	e.clock = nil
 }
 
-// Start starts recording without a call to Run. It is for callers that drive operations themselves
-// with NewWorker.
+// Start starts recording events. It is needed only by callers that run their own benchmark loop
+// with NewWorker instead of calling Run.
 func (e *Events) Start() { e.open(pace.NewClock(), Plan{}) }
 
 // Observed stops the recording begun by Start and returns the recorded service times, in the order
@@ -167,8 +171,8 @@ func (e *Events) Observed() []result.OpTimes {
 	return all
 }
 
-// take moves the service times recorded since the last call to into, which is indexed like the
-// plan's operations.
+// take moves the event durations recorded since the last call into the given histograms, which are
+// in the order of the plan's operations.
 func (e *Events) take(plan Plan, into []opTotals) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -186,7 +190,8 @@ func (e *Events) places(plan Plan) []int {
 	return places
 }
 
-// takeSpans returns and clears the disturbances and operations buffered for the sorter.
+// takeSpans returns and clears the buffered start and end times of background work and of
+// operations.
 func (e *Events) takeSpans() eventSpans {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -195,8 +200,8 @@ func (e *Events) takeSpans() eventSpans {
 	return taken
 }
 
-// takeDisturbances returns and clears the recorded disturbances, keyed by cause, and the timeline
-// marks, keyed by name.
+// takeDisturbances returns and clears two sets of time ranges: background work that may explain
+// slow operations, keyed by cause, and timeline events, keyed by name.
 func (e *Events) takeDisturbances() (disturbances, marks map[string][]timeRange) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -205,7 +210,7 @@ func (e *Events) takeDisturbances() (disturbances, marks map[string][]timeRange)
 	return disturbances, marks
 }
 
-// cpuTimes returns the CPU time reported so far for each role.
+// cpuTimes returns the CPU time reported so far for each background service.
 func (e *Events) cpuTimes() map[string]time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -7,16 +7,17 @@ import (
 	"commitlab/bench/result"
 )
 
-// Tally holds the totals that a load generator in another process reports for one run. Together
-// with the run's ticks, it is enough to build an Outcome. Times are on that generator's clock,
-// which starts at zero when the schedule does.
+// Tally holds the totals that an external load generator, such as the Java one, reports for one
+// benchmark run. Tally.Outcome turns them into a result. Times are measured from the start of the
+// load, including the warm-up.
 type Tally struct {
 	Date    time.Time     // wall-clock time at which the generator's clock started
 	Opened  time.Duration // start of the measured window; negative if it never opened
 	End     time.Duration // end of the measured window
 	Drained time.Duration // end of the run
 
-	// These fields count the primary operations that belong to the measured window, as in Outcome.
+	// These fields count the measured operations by how they ended. See the fields of the same
+	// names in Outcome.
 	Done, Late, Failed, Unfinished uint64
 	// Ended is the number of operations that succeeded within the measured window, regardless of
 	// when they were due. Busy is the total time that workers spent in operations during the
@@ -24,12 +25,14 @@ type Tally struct {
 	Ended uint64
 	Busy  time.Duration
 
-	// Delays describes how late the generator started operations, and Accounting describes how it
-	// measured own time. Each is nil if it was not recorded. Without Delays, the fraction of late
-	// operations is estimated from the lag distribution, which gives an upper bound.
+	// Delays describes how late the load generator started operations. Accounting describes how it
+	// measured time spent waiting for a CPU. Each is nil if it was not recorded. If Delays is nil,
+	// an upper bound on the fraction of late operations is estimated from the histogram of start
+	// delays.
 	Delays     *Delays
 	Accounting *result.Accounting
-	// Tail and Cost have the same meaning as in Outcome, and are nil if they were not recorded.
+	// Tail breaks down the slowest operations by cause, and Cost is the resource usage per
+	// operation. Each is nil if it was not recorded.
 	Tail *result.Tail
 	Cost *result.Cost
 	// Steal and Throttled are the fractions of time lost to the hypervisor and to the cgroup's CPU
@@ -48,16 +51,16 @@ type Tally struct {
 // result.Load.
 type Delays struct {
 	Started uint64 // operations of the measured window that were started
-	// Held is the number of started operations that the generator delayed by at least the scheduled
-	// interval between two operations of one worker. The delay is measured from the moment at which
-	// the operation was due and its worker was free.
+	// Held counts the operations that the load generator started too late to sustain the requested
+	// rate. An operation counts if its start delay was at least the scheduled gap between two
+	// operations of one worker. Time in which the worker was still busy is not part of the delay.
 	Held uint64
 	Late time.Duration // total time in the window spent in delays longer than 20 µs
 }
 
-// Outcome builds the result of a run that another process measured, using the same rules for
-// totals, steadiness and validity as Run. plan is the plan that the process was given, and ticks
-// are all the intervals that it recorded.
+// Outcome builds the result of a benchmark run that an external load generator measured. It applies
+// the same rules as Run. The arguments are the plan given to that generator and all the reporting
+// intervals that it recorded.
 func (t Tally) Outcome(plan Plan, ticks []result.Tick) (Outcome, error) {
 	plan, err := plan.Resolve()
 	if err != nil {
@@ -85,8 +88,8 @@ func (t Tally) Outcome(plan Plan, ticks []result.Tick) (Outcome, error) {
 	return r.outcome(), nil
 }
 
-// addTick adds an interval that another process recorded. The interval that covers the drain is
-// excluded from the steady-state check.
+// addTick adds one reporting interval from an external load generator to the totals. An interval
+// that starts after the measured window is not used to check whether performance was stable.
 func (r *run) addTick(t result.Tick) {
 	for i, op := range t.Ops {
 		r.ops[i].addTimes(op)

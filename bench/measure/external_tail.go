@@ -7,20 +7,20 @@ import (
 	"commitlab/bench/result"
 )
 
-// InspectedOp holds the thread accounting for one operation that was measured by a load generator
-// in another process. All times are on that generator's clock.
+// InspectedOp holds the timing, context switches and page faults of one operation, as measured by
+// an external load generator. All times are on that generator's clock.
 type InspectedOp struct {
 	Start, End, Own                      time.Duration
 	Voluntary, Involuntary, Minor, Major int64
-	// Sampled is set if the operation was inspected as a periodic sample.
+	// Sampled is set if the operation was chosen by periodic sampling, regardless of its duration.
 	Sampled bool
 }
 
 // Pause is a period in which a garbage collector stopped the measured process.
 type Pause struct{ Start, End time.Duration }
 
-// during converts the garbage collection pauses of another process into the form used to classify
-// slow operations.
+// during wraps the garbage collection pauses of an external process in a concurrentEvents, so that
+// slow operations can be attributed to them.
 func during(pauses []Pause) *concurrentEvents {
 	m := &concurrentEvents{during: make(map[string][]timeRange)}
 	for _, p := range pauses {
@@ -39,9 +39,9 @@ func (l InspectedOp) op() *slowOp {
 // Cause returns the reason why the operation was slow, as one of result.Causes.
 func (l InspectedOp) Cause(pauses []Pause) string { return during(pauses).class(l.op()) }
 
-// TailOf breaks down the time of the slowest operations of another process by cause. lost is the
-// number of slow operations that could not be recorded, and service holds the service times of all
-// operations.
+// TailOf breaks down the tail latency measured by an external load generator by cause. The lost
+// argument is the number of slow operations that could not be recorded. The service argument is the
+// latency distribution of all operations.
 func TailOf(inspected []InspectedOp, pauses []Pause, lost uint64, service *hist.Dist) *result.Tail {
 	t, m := &tail{lost: lost}, during(pauses)
 	for _, l := range inspected {

@@ -6,20 +6,19 @@ import (
 	"time"
 )
 
-// Once the measured window is older than gcGracePeriod, each tick forces a garbage collection if
-// there are more than maxGarbage bytes of garbage, and returns the free memory to the operating
-// system. A one-second tick produces 150 to 300 KB of garbage.
+// After the first gcGracePeriod of measurement, the benchmark forces a garbage collection whenever
+// more than maxGarbage bytes of garbage have accumulated. It then returns the free memory to the
+// operating system. Reporting produces 150 to 300 KB of garbage per second.
 //
-// On its own, the runtime would wait until the heap had nearly doubled, although the heap consists
-// mostly of long-lived histograms. It would also retain its peak heap size, so the memory use of
-// the process would grow with every stall that is worse than all earlier ones.
+// This keeps the memory use of long benchmark runs flat. Otherwise the Go runtime would let the
+// heap nearly double before collecting, and would retain its peak size.
 const (
 	gcGracePeriod = 10 * time.Second
 	maxGarbage    = 4 << 20
 )
 
 // collectGarbage forces a garbage collection if too much garbage has accumulated. It is called
-// after each tick with the time since the measured window opened.
+// after each reporting interval. Its argument is the time since measurement began.
 func collectGarbage(measured time.Duration) {
 	if measured <= gcGracePeriod {
 		return
@@ -34,10 +33,11 @@ func collectGarbage(measured time.Duration) {
 // collections is a reusable 10 KB buffer for the runtime's garbage collection statistics.
 type collections struct{ debug.GCStats }
 
-// pauses returns one time range for each garbage collection that ended after oldest. Each range is
-// as long as the collection's two pauses together. oldest and now are times on the run's clock.
+// pauses returns the time ranges of the garbage collection pauses that ended after the given oldest
+// time. The two pauses of each collection are combined into one range. All times are relative to
+// the start of the benchmark run.
 //
-// The runtime reports wall-clock times. They are converted relative to the current wall-clock time,
+// The runtime reports wall-clock times. They are converted using the current wall-clock time,
 // because the system clock may have been adjusted since the run began.
 func (c *collections) pauses(oldest, now time.Duration) (all []timeRange) {
 	debug.ReadGCStats(&c.GCStats)

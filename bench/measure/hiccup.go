@@ -7,20 +7,21 @@ import (
 	"commitlab/bench/pace"
 )
 
-// hiccupPeriod is the interval at which the hiccup meter sleeps and checks how late it woke up.
+// hiccupPeriod is how often a background goroutine samples scheduling delay, by sleeping and
+// checking how late it wakes up.
 const hiccupPeriod = time.Millisecond
 
-// hiccupsKept is the maximum number of late wake-ups per tick that are kept to explain slow
-// operations.
+// hiccupsKept limits how many long scheduling delays are stored per reporting interval. They are
+// stored to explain slow operations that ran at the same time.
 const hiccupsKept = 1 << 10
 
-// meterHiccups measures scheduling noise until stop is closed. Once per hiccupPeriod it sleeps in
-// the kernel and records how late it woke up. If it oversleeps several periods, it records a value
-// for each of them, so a 50 ms hiccup produces fifty values. Wake-ups that are more than one period
-// late are also kept to explain slow operations.
+// meterHiccups measures the machine's scheduling delay until the stop channel is closed. Once per
+// hiccupPeriod (1 ms) it sleeps in the kernel and records how late it woke up. Every missed period
+// gets a sample, so a 50 ms delay produces fifty. Delays longer than one period are also stored to
+// explain slow operations.
 //
-// The wake-up time within each period is random. A wake-up interrupts a CPU for about 20 µs, so at
-// a constant operation rate a fixed time would hit either one operation in every period or none.
+// The wake-up time within each period is random. Each wake-up interrupts a CPU for about 20 µs, and
+// a fixed time could fall into step with a constant load and bias its latency.
 func meterHiccups(clock *pace.Clock, mode pace.Mode, rec *recorder, stop <-chan struct{}) {
 	waiter := pace.NewWaiter(clock, mode, 1, stop)
 	due := clock.Now()

@@ -10,15 +10,16 @@ import (
 // so far stay valid, the last call of Op is not counted, and the error text becomes Outcome.Reason.
 var ErrEnd = errors.New("the target ended the run early")
 
-// Instance is the target of a benchmark run. Run calls Setup once, then Op from every worker, then
-// Verify, and finally Close.
+// Instance is the system under test in a benchmark run. The Run function calls its Setup method
+// once, then Op repeatedly from every worker, then Verify, and finally Close.
 type Instance interface {
 	// Setup prepares the target and is not timed. If it fails, it must clean up after itself,
 	// because Close is not called.
 	Setup(ctx context.Context) error
-	// Op performs one primary operation. Workers call it concurrently, each from its own goroutine.
-	// Op must not retain w. If it returns an error, the operation is counted as failed and its
-	// latency is not recorded. The run ends after more than Plan.MaxErrors errors.
+	// Op performs the operation being benchmarked, once. Workers call it concurrently, each from
+	// its own goroutine. Op must not retain w. If it returns an error, the operation is counted as
+	// failed and its latency is not recorded. The benchmark run ends after more than Plan.MaxErrors
+	// errors.
 	Op(w *Worker) error
 	// Verify checks that the operations had the expected effect, and is not timed. It is called
 	// after the last Op has returned, unless the run failed or an Op never returned.
@@ -32,23 +33,23 @@ type Instance interface {
 // such as choosing a key. A random choice from a large set costs one or two cache misses, which is
 // as much as the fastest operations and must not count as the target's time.
 type Preparer interface {
-	// Prepare is called by the same worker before each Op, before the wait for the due time, and is
-	// not timed. w.N does not yet hold the number of the next operation, and the run may end before
-	// that operation starts. Prepare must not call Observe or Note.
+	// Prepare does the untimed setup for a worker's next operation. It is called before the worker
+	// waits for that operation's scheduled time, so w.N is not yet updated and the operation may
+	// never run. Prepare must not call w.Observe or w.Note.
 	Prepare(w *Worker)
 }
 
 // Finisher is an optional interface for an Instance whose operations have results that arrive after
 // Op returns.
 type Finisher interface {
-	// Finish records the results that have arrived since the worker's last Op, and reports whether
-	// all of them have now arrived. The worker calls it repeatedly during the drain until it
-	// returns true. It must not block.
+	// Finish records the asynchronous results that have arrived since the worker's last operation,
+	// and reports whether all have now arrived. At the end of the benchmark run, the worker polls
+	// it until it returns true. It must not block.
 	Finish(w *Worker) (done bool)
 }
 
-// CounterSource is an optional interface for an Instance with counters that should be sampled at
-// each tick.
+// CounterSource is an optional interface for a benchmark target that has its own counters. They are
+// sampled once per reporting interval.
 type CounterSource interface {
 	// Counters returns the current counters as a value that can be encoded as JSON. It is called
 	// concurrently with Op and must not block.
@@ -58,8 +59,9 @@ type CounterSource interface {
 // StorageSource is an optional interface for an Instance that can report how many bytes it has
 // stored.
 type StorageSource interface {
-	// Storage returns the current totals. It is called when the measured window opens, and again
-	// after the last operation unless an Op never returned.
+	// Storage returns how many bytes the target has stored so far. It is called when measurement
+	// starts and again after the last operation. The second call is skipped if an operation is
+	// hung.
 	Storage() Storage
 }
 

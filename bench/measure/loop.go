@@ -54,32 +54,33 @@ func (r *run) work(w *Worker) {
 	}
 }
 
-// advanceSojourn returns the time at which an operation would have ended if the load generator had
-// never been late and each operation had taken only its own time. Sojourn is this time minus the
-// due time.
+// advanceSojourn adds one operation to a simulated queue and returns its simulated end time. In the
+// simulation, the load generator is never late and no operation waits for a CPU. The latency in
+// this simulation is reported as "sojourn".
 func (w *Worker) advanceSojourn(due, own time.Duration) time.Duration {
 	w.sojournFree = max(due, w.sojournFree) + own
 	return w.sojournFree
 }
 
-// times holds the measurements of one operation. Points in time are on the run's clock.
+// times holds the measurements of one operation. Timestamps are relative to the start of the
+// benchmark run.
 type times struct {
 	due, start, end time.Duration
 	from            time.Duration // the later of the due time and the end of the previous operation
 	ideal           time.Duration // start time if the generator had never been late
 	own             time.Duration
-	left            time.Duration // ideal end time; see advanceSojourn
-	inspected       bool          // accounting was read because the operation was slow
-	sampled         bool          // accounting was read as a periodic sample
-	cold            bool          // see Worker.isCold
-	account         reading       // change in the thread's accounting
+	left            time.Duration // simulated end time; see advanceSojourn
+	inspected       bool          // the operation was slow, so thread counters were read
+	sampled         bool          // thread counters were read as a periodic sample
+	cold            bool          // probably slowed by cold CPU caches
+	account         reading       // change in the thread's kernel counters
 }
 
-// begin calls Prepare if the target has it, claims the worker's next operation and waits until the
-// operation may start. ok is false if there are no more operations.
+// begin prepares and claims the worker's next operation, and waits for its scheduled time. ok is
+// false if there are no more operations.
 //
-// The recorder's gate may still be gateRecording from the previous operation. It is set to gateIdle
-// before any step that can take long.
+// Before any step that can take long, begin marks the worker as idle. Otherwise the goroutine that
+// collects measurements would keep waiting for the worker to finish recording.
 func (r *run) begin(w *Worker) (due, start time.Duration, ok bool) {
 	if r.accounting && w.free-w.yielded > yieldEvery {
 		w.yield()
@@ -186,9 +187,9 @@ func (b *buffer) keepOutlier(w *Worker, t *times) {
 	})
 }
 
-// endsRun counts an operation that returned an error, and reports whether the run must end. The run
-// ends if the error is ErrEnd or if there have been more than Plan.MaxErrors errors, including
-// those during the warm-up.
+// endsRun counts an operation that returned an error, and reports whether the benchmark run must
+// stop. It must stop on ErrEnd, or after more than Plan.MaxErrors errors. Errors during the warm-up
+// count toward that limit.
 func (r *run) endsRun(w *Worker, b *buffer, err error) bool {
 	if !errors.Is(err, ErrEnd) {
 		if w.measuring {

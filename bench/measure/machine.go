@@ -12,7 +12,7 @@ type Machine struct {
 	steal, totalCPU time.Duration // steal time and total time, summed over all CPUs
 	quota
 	memoryWait   time.Duration
-	memoryWaitOf string // see result.Limits
+	memoryWaitOf string // scope of memoryWait: the cgroup or the whole machine
 	hasSteal     bool
 	hasThrottled bool
 }
@@ -23,9 +23,10 @@ type quota struct {
 	throttled                 time.Duration
 }
 
-// Shares compares m with an earlier snapshot. It returns steal time as a fraction of all CPU time,
-// and throttled time as a fraction of the elapsed time passed. A result is nil if the system does
-// not report that counter.
+// Shares returns the fractions of time lost to the hypervisor and to cgroup CPU throttling since an
+// earlier snapshot. Steal time is divided by the total time of all CPUs. Throttled time is divided
+// by the elapsed time, which the caller supplies. A result is nil if the system does not report
+// that counter.
 func (m Machine) Shares(before Machine, passed time.Duration) (steal, throttled *float64) {
 	if all := m.totalCPU - before.totalCPU; m.hasSteal && before.hasSteal && all > 0 {
 		share := float64(m.steal-before.steal) / float64(all)

@@ -42,9 +42,9 @@ func ReadMachine() Machine {
 	return m
 }
 
-// memoryWait returns the total time in which some task of the cgroup waited for memory. Only cgroup
-// v2 reports this. Otherwise memoryWait returns the value for the whole machine, and the result of
-// says which one it is.
+// memoryWait returns the total time in which at least one task was stalled waiting for memory
+// (PSI). It reads the value for the process's cgroup under cgroup v2, and for the whole machine
+// otherwise. The second result names the scope that was used.
 func memoryWait(root, machine string, groups []procfs.Cgroup) (wait time.Duration, of string) {
 	read := func(path string) bool {
 		text, _ := os.ReadFile(path) // if the file is missing, Sscanf fails

@@ -9,9 +9,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// End converts the outcome to the final section of a run's manifest. The caller fills in the
-// Pressure and Target fields. End returns an error if the target's counters cannot be encoded as
-// JSON.
+// End converts o to the final section of the manifest, the file that describes a benchmark run. It
+// leaves the Pressure and Target fields for the caller to fill in. It returns an error if the
+// target's counters cannot be encoded as JSON.
 func (o *Outcome) End() (result.End, error) {
 	e := result.End{
 		Status: o.Status, Reason: o.Reason,
@@ -45,14 +45,16 @@ func (o *Outcome) End() (result.End, error) {
 }
 
 const (
-	// shortfall is the fraction of the offered rate that a run must achieve to avoid a warning,
-	// even if the target is the bottleneck.
+	// shortfall is the minimum ratio of achieved to requested throughput. A benchmark run below it
+	// gets a warning, even if the store is the bottleneck.
 	shortfall = 0.99
-	// lagWarning is the p99 lag of the load generator above which a run gets a warning.
+	// lagWarning is the threshold for warning that the load generator started operations late. It
+	// applies to the p99 of the start delay.
 	lagWarning = 50 * time.Microsecond
 )
 
-// warnings returns the caveats about a run's results that its status does not convey.
+// warnings returns messages about problems that may affect a benchmark run's results without making
+// the run fail.
 func (o *Outcome) warnings() []string {
 	var w []string
 	add := func(format string, args ...any) { w = append(w, fmt.Sprintf(format, args...)) }
@@ -65,7 +67,7 @@ func (o *Outcome) warnings() []string {
 	}
 	if len(o.Ops) > 0 {
 		if p99, ok := o.Ops[0].Lag.Percentile(99); ok && time.Duration(p99) > lagWarning {
-			add("the load generator started operations late (p99 lag %s); the workers were busy %.0f %% of the time, on a machine with %d CPUs",
+			add("the load generator started operations late (p99 start delay %s); its workers were busy %.0f %% of the time, on a machine with %d CPUs",
 				time.Duration(p99).Round(10*time.Microsecond), 100*o.Busy, runtime.NumCPU())
 		}
 	}
@@ -74,7 +76,7 @@ func (o *Outcome) warnings() []string {
 			time.Duration(d.UnsortedNs), time.Duration(d.TimeNs))
 	}
 	if d := o.Disturbed; d != nil && d.Lost > 0 {
-		add("%d operations are missing from the comparison inside and outside file deletions, because too many completed at once", d.Lost)
+		add("the latency comparison with and without a concurrent file deletion omits %d operations, because the recording buffer was full", d.Lost)
 	}
 	if s := o.Steadiness.Settled; s > 0 {
 		add("the run was not steady during the first %s of the measured window, which affects all results; repeat it with a warm-up of %s",
@@ -86,8 +88,8 @@ func (o *Outcome) warnings() []string {
 	return w
 }
 
-// tooShort reports whether a closed loop's measured window ended before its first operation did.
-// Such a run has a latency but no throughput.
+// tooShort reports whether a closed-loop benchmark run was so short that no operation finished
+// during measurement. Such a run has latency results but no throughput.
 func (o *Outcome) tooShort() bool {
 	return o.Closed && o.Late > 0 && o.AchievedPerS == 0
 }

@@ -9,8 +9,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// Outcome is the result of a benchmark run. Its counts cover the operations that were due in the
-// measured window or, in a closed loop, started in it:
+// Outcome is the result of a benchmark run. Its counts cover the operations scheduled during the
+// measured window (in a closed loop, those started during it):
 //
 //	Due = Done + Late + Failed + Unfinished + NeverSent
 type Outcome struct {
@@ -19,48 +19,48 @@ type Outcome struct {
 	// returned an error. Invalid means that the generator could not produce the requested load.
 	Status result.Status
 	Reason string // why the status is not OK or the run ended early; otherwise empty
-	Closed bool   // whether the run was a closed loop, without response time, slip or lag
+	Closed bool   // whether operations ran back to back, without a schedule
 
 	Start   time.Time     // when the measured window opened; zero if it never did
 	Warmup  time.Duration // actual length of the warm-up
 	Window  time.Duration // actual length of the measured window; 0 if it never opened
-	Drained time.Duration // actual length of the drain after the window
+	Drained time.Duration // time spent finishing operations after the measured window
 
-	OfferedPerS  float64 // Due / Window; 0 in a closed loop
+	OfferedPerS  float64 // scheduled operations per second; 0 in a closed loop
 	AchievedPerS float64 // successful operations that ended in the window, per second
 
-	Due        uint64 // due in the window
+	Due        uint64 // scheduled to start during the measured window
 	Done       uint64 // succeeded within the window
-	Late       uint64 // succeeded during the drain
+	Late       uint64 // succeeded after the measured window
 	Failed     uint64 // returned an error
 	Unfinished uint64 // still running when the run ended
 	NeverSent  uint64 // due, but not started before the run ended
 
 	Ops []result.OpTimes // the primary operation, followed by those in Plan.Ops
-	// Bystanders holds two service time distributions for each operation in Plan.Bystanders: one
-	// inside disturbances and one outside. Disturbed summarizes the disturbances. Both are nil if
-	// the plan has no bystanders.
+	// Bystanders holds two latency distributions for each operation in Plan.Bystanders: with and
+	// without a concurrent file deletion. Disturbed gives the number and total duration of those
+	// deletions. Both are nil if Plan.Bystanders is empty.
 	Bystanders []result.OpTimes
 	Disturbed  *result.Disturbed
-	// Backlog is the distribution of how long each operation that was never sent had been due when
-	// the run ended. This is a lower bound on its response time, and is not included in the
-	// response time distribution.
+	// Backlog shows how overdue the unsent operations were when the benchmark run ended. Each value
+	// is a lower bound on that operation's response time. These values are not part of the response
+	// time distribution.
 	Backlog *hist.Dist
 	Hiccup  *hist.Dist // wake-up delays of a thread that only sleeps
 	// Busy is the fraction of the measured window that the workers spent in Op.
 	Busy float64
 
 	// Load describes how well the load generator kept to its schedule and how noisy the machine
-	// was. Accounting describes how own times were measured. Neither is nil.
+	// was. Accounting describes how waits for a CPU were measured. Neither is nil.
 	Load       *result.Load
 	Accounting *result.Accounting
-	Stages     []result.Stage // one per stage of the schedule; nil for a constant load
+	Stages     []result.Stage // one per load step or burst; nil for a constant load
 	// Tail breaks down the time of the slowest operations by cause. Cost is the CPU time, memory
 	// and I/O used per operation. Each is nil if it was not recorded.
 	Tail *result.Tail
 	Cost *result.Cost
 
-	Counters any // the target's counters at the last tick; nil if it has none
+	Counters any // final counters of the system under test; nil if it has none
 
 	Steadiness      Steadiness
 	OutliersDropped uint64
@@ -70,7 +70,8 @@ type Outcome struct {
 	WallStep time.Duration
 }
 
-// outcome builds the result of the run after all workers have returned or been abandoned.
+// outcome builds the result of the benchmark run. It is called once every worker has returned or
+// has been given up as hung.
 func (r *run) outcome() Outcome {
 	o := Outcome{
 		Status:          result.OK,
@@ -139,10 +140,9 @@ func (r *run) addWindow(o *Outcome) {
 	o.Stages = r.stageResults(end)
 }
 
-// backlog returns how long the unsent operations numbered [first, last) have been due. Operations
-// are claimed in order, so the unsent ones are always the last. If there are more than a few
-// million, it samples them evenly, so that an unrealistically high rate does not delay the end of
-// the run.
+// backlog returns the distribution of how overdue the unsent operations were at the end of the
+// benchmark run. Their sequence numbers are [first, last). If there are more than a few million, it
+// samples them evenly to save time.
 func (r *run) backlog(first, last uint64) *hist.Dist {
 	const maxSamples = 4 << 20
 	stride := (last-first)/maxSamples + 1
@@ -159,7 +159,7 @@ func (r *run) setStatus(o *Outcome) {
 	case r.hasFailed():
 		o.Status, o.Reason = result.Failed, r.failure.Error()
 	case r.hasEnded() && r.opened < 0:
-		o.Status, o.Reason = result.Failed, fmt.Sprintf("during the warm-up: %v", r.failure)
+		o.Status, o.Reason = result.Failed, fmt.Sprintf("the benchmark stopped during the warm-up: %v", r.failure)
 	case r.cancelled:
 		o.Status, o.Reason = result.Interrupted, fmt.Sprintf("interrupted after %v of a %v measured window", o.Window, r.plan.Duration)
 	default:

@@ -10,51 +10,52 @@ import (
 	"commitlab/bench/result"
 )
 
-// A bystander is an operation that runs while the target does background work that may slow it
-// down, such as an append while a file is being deleted. That background work is called a
-// disturbance. Each operation listed in Plan.Bystanders is recorded in one of two distributions,
-// depending on whether it overlapped a disturbance or the margin after it:
+// This file measures how file deletions affect the latency of concurrent operations, such as
+// appends. Each operation listed in Plan.Bystanders is recorded as "inside" if it overlapped a
+// deletion or a short margin after it, and as "outside" otherwise:
 //
-//	disturbance      ├──────────┤··margin··┤
+//	deletion         ├──────────┤··margin··┤
 //	operations    ├─┤  ├─┤    ├──────┤   ├─┤    ├─┤
 //	              out  inside   inside   inside  outside
 //
-// The target reports a disturbance only after it has ended (Events.Disturb), so operations are
-// classified with a delay of classifyDelay. If a disturbance lasts longer than that, the operations
-// at its start have already been counted as outside. The result reports how much time was affected.
+// The store reports a deletion only after it has ended (Events.Disturb), so operations are held for
+// classifyDelay before they are classified. If a deletion takes longer than that, the operations at
+// its start are wrongly counted as outside. The result reports how much time was affected.
 //
-// Primary operations are also grouped by whether they ran before, during or after each kind of
-// event, such as a file roll or a step in deleting a file (result.Phase).
+// The main operation's latency is also grouped into before, during and after each type of event,
+// such as a file roll (result.Phase).
 
-// span is the start and end time of one operation listed in Plan.Bystanders.
+// span is the start and end time of one operation, kept to check whether it overlapped a file
+// deletion.
 type span struct {
 	bystander  int // index in Plan.Bystanders
 	start, end time.Duration
 }
 
-// timeRange is a period on the run's clock, such as a GC pause or a file deletion.
+// timeRange is a period within a benchmark run, such as a GC pause or a file deletion.
 type timeRange struct{ start, end time.Duration }
 
 const (
 	sortPeriod = 20 * time.Millisecond
-	// classifyDelay is how long the sorter holds an operation before classifying it, so that the
-	// target has time to report any disturbance that overlapped the operation.
+	// classifyDelay is how long to wait before checking whether an operation overlapped a file
+	// deletion. The wait is needed because the store reports a deletion only after it has ended.
 	classifyDelay = time.Second
-	// spansKept is the number of operations that all workers together can buffer during one
-	// sortPeriod. Further operations are counted as lost.
+	// spansKept is the total number of operations that the workers can buffer for the check for
+	// overlap with file deletions. The buffers are emptied every sortPeriod. Operations that do not
+	// fit are counted as lost.
 	spansKept    = 1 << 16
 	minSpansKept = 1 << 10
-	// batchSpans is the fixed capacity of a batch of spans. If reused batches could grow, all of
-	// them would eventually reach the size of the largest burst in a long run.
+	// batchSpans is the number of operations that one batch holds. It is fixed because batches are
+	// reused: if they could grow, each would eventually be as large as the largest burst.
 	batchSpans = 1 << 8
-	// disturbancesKept is the number of past disturbances of each kind that the sorter keeps after
-	// all operations waiting for them are classified. They are needed for operations that are
-	// recorded late.
+	// disturbancesKept is how many old background events of each type, such as file deletions, are
+	// remembered. An operation that is recorded late can then still be checked for overlap with
+	// them.
 	disturbancesKept = 64
 )
 
-// sorter classifies the workers' operations by whether they overlapped a disturbance, such as a
-// file deletion. It runs in its own goroutine during the measured window.
+// sorter splits operation latencies into two groups: operations that overlapped a file deletion and
+// those that did not. It runs in its own goroutine during measurement.
 type sorter struct {
 	workers []*Worker // immutable, like all fields above mu
 	events  *Events   // nil if the target reports no events
@@ -65,22 +66,22 @@ type sorter struct {
 	mu              sync.Mutex  // guards all fields below
 	waiting         []batch     // oldest first
 	free            [][]span    // buffers available for new batches
-	windows         []timeRange // destroy steps plus their margins; sorted and disjoint
+	windows         []timeRange // file deletion steps plus a margin; sorted and disjoint
 	near            []timeRange // all events plus a margin on both sides; sorted and disjoint
 	eventPhases     []*eventPhases
 	classifiedUntil time.Duration  // operations that ended before this time are classified
-	tick, all       []overlapDists // per bystander: since the last tick, and in total
+	tick, all       []overlapDists // per operation type: current reporting interval, and total
 	unsorted        time.Duration
 	lost            uint64
 	past            pastWindows
 }
 
-// pastWindows holds the count and total length of the disturbances that the sorter has already
-// discarded.
+// pastWindows holds the count and total duration of old file deletion steps whose individual time
+// ranges have been discarded.
 type pastWindows struct {
 	count int
 	time  time.Duration
-	end   time.Duration // end of the latest disturbance
+	end   time.Duration // end of the latest deletion step
 }
 
 func (p *pastWindows) add(windows []timeRange) {
@@ -92,22 +93,23 @@ func (p *pastWindows) add(windows []timeRange) {
 	}
 }
 
-// batch holds some of the operations that the workers completed before the time until.
+// batch is a group of completed operations waiting to be checked for overlap with file deletions.
+// Its until field is the time at which they were collected.
 type batch struct {
 	until time.Duration
 	spans []span
 }
 
-// eventPhases holds the service times of primary operations before, during and after all events
-// with the same name.
+// eventPhases holds the latency of the benchmark's main operation before, during and after one type
+// of background event, such as a file roll.
 type eventPhases struct {
 	name   string
 	times  []timeRange // sorted and disjoint
 	phases [len(result.Phases)]hist.Dist
 }
 
-// overlapDists holds the service times of one kind of operation, split by whether each operation
-// overlapped a disturbance.
+// overlapDists holds two latency distributions for one type of operation: with and without a
+// concurrent file deletion.
 type overlapDists struct{ inside, outside hist.Dist }
 
 func newSorter(workers []*Worker, events *Events, plan Plan) *sorter {
@@ -122,7 +124,8 @@ func newSorter(workers []*Worker, events *Events, plan Plan) *sorter {
 	return s
 }
 
-// run periodically collects and classifies operations until stop is closed.
+// run periodically collects completed operations and checks them for overlap with file deletions,
+// until the stop channel is closed.
 func (s *sorter) run(now func() time.Duration, stop <-chan struct{}) {
 	ticker := time.NewTicker(sortPeriod)
 	defer ticker.Stop()
@@ -138,7 +141,8 @@ func (s *sorter) run(now func() time.Duration, stop <-chan struct{}) {
 	}
 }
 
-// gather collects the operations and disturbances recorded since the last call.
+// gather collects the operations and background events, such as file deletions, that were recorded
+// since the last call.
 func (s *sorter) gather(now time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -158,7 +162,8 @@ func (s *sorter) gather(now time.Duration) {
 	}
 }
 
-// beginBatch appends an empty batch to the waiting list. The caller must hold mu.
+// beginBatch appends an empty batch to the queue of operations awaiting classification. The caller
+// must hold mu.
 func (s *sorter) beginBatch(until time.Duration) {
 	b := batch{until: until}
 	if n := len(s.free); n > 0 {
@@ -170,8 +175,8 @@ func (s *sorter) beginBatch(until time.Duration) {
 	s.waiting = append(s.waiting, b)
 }
 
-// keep appends spans to the last batch, and starts new batches as each one fills up. The caller
-// must hold mu.
+// keep queues operations for classification, starting a new batch whenever the last one is full.
+// The caller must hold mu.
 func (s *sorter) keep(spans []span) {
 	for {
 		b := &s.waiting[len(s.waiting)-1]
@@ -184,7 +189,8 @@ func (s *sorter) keep(spans []span) {
 	}
 }
 
-// disturb records a disturbance that the target reported. The caller must hold mu.
+// disturb records the time range of a file deletion step or file roll that the store reported. The
+// caller must hold mu.
 func (s *sorter) disturb(d disturbance) {
 	if d.cause == result.DestroyStep {
 		if d.start < s.classifiedUntil {
@@ -223,8 +229,8 @@ func after(all []timeRange, t time.Duration) int {
 	return sort.Search(len(all), func(i int) bool { return all[i].end >= t })
 }
 
-// classify records each operation collected up to the given time as inside or outside a
-// disturbance.
+// classify processes the operations collected up to the given time. It records each latency in one
+// of two distributions, depending on whether the operation overlapped a file deletion.
 func (s *sorter) classify(until time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -254,7 +260,7 @@ func (s *sorter) classify(until time.Duration) {
 	s.forget()
 }
 
-// forget discards old disturbances that no remaining operation can overlap. The caller must hold
+// forget discards old background events that no pending operation can overlap. The caller must hold
 // mu.
 func (s *sorter) forget() {
 	old := func(all []timeRange) int { return max(after(all, s.classifiedUntil)-disturbancesKept, 0) }
@@ -271,8 +277,8 @@ func (op span) overlaps(all []timeRange) bool {
 	return i < len(all) && all[i].start <= op.end
 }
 
-// recordAround records, for each event name, whether op ran shortly before, during or shortly after
-// such an event.
+// recordAround records the latency of op as before, during or after each type of background event
+// that happened close to it.
 func (s *sorter) recordAround(op span) {
 	for _, e := range s.eventPhases {
 		next := after(e.times, op.start)
@@ -291,15 +297,16 @@ func (s *sorter) recordAround(op span) {
 	}
 }
 
-// finish classifies all remaining operations. It is called after the workers have stopped.
+// finish checks all remaining operations for overlap with file deletions. It is called after the
+// workers have stopped.
 func (s *sorter) finish(now time.Duration) {
 	s.gather(now)
 	s.classify(now)
 }
 
-// take returns the distributions of the operations classified since the last call. The
-// distributions before, during and after events are returned only for the last tick, because there
-// are many of them and each one takes time to write to the histogram log.
+// take returns the latencies classified since the last call, split by whether the operation
+// overlapped a file deletion. The final call also returns the distributions before, during and
+// after each type of event. Those are too many to write in every reporting interval.
 func (s *sorter) take(last bool) []result.OpTimes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -323,7 +330,8 @@ func (s *sorter) take(last bool) []result.OpTimes {
 	return ticks
 }
 
-// times returns copies of the inside and outside distributions, named after op.
+// times returns copies of both latency distributions (with and without a concurrent file deletion),
+// labeled with the given operation name.
 func (v *overlapDists) times(op string) []result.OpTimes {
 	return []result.OpTimes{
 		{Name: result.InsideOp(op), Service: v.inside.Clone()},
@@ -331,7 +339,8 @@ func (v *overlapDists) times(op string) []result.OpTimes {
 	}
 }
 
-// outcome adds the sorter's totals to o. Call finish and then take before calling it.
+// outcome stores in o the total latencies with and without a concurrent file deletion. The finish
+// and take methods must have been called first, in that order.
 func (s *sorter) outcome(o *Outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

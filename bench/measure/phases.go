@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// event is the reason why run.until stopped waiting.
+// event is the reason why a wait in the run.until method ended.
 type event int
 
 const (
@@ -17,8 +17,8 @@ const (
 	workersReturned              // every worker has returned
 )
 
-// until waits until time t on the run's clock or until one of the channels is closed. A nil channel
-// is ignored.
+// until blocks until the benchmark run's clock reaches t or one of the channels is closed. A nil
+// channel is ignored.
 func (r *run) until(t time.Duration, cancel, failed, workersDone <-chan struct{}) event {
 	timer := time.NewTimer(t - r.clock.Now())
 	defer timer.Stop()
@@ -35,7 +35,8 @@ func (r *run) until(t time.Duration, cancel, failed, workersDone <-chan struct{}
 	}
 }
 
-// warmUp waits until the measured window opens. It returns false if the run ended first.
+// warmUp waits for the warm-up to end. It returns false if the benchmark run failed or was
+// cancelled first.
 func (r *run) warmUp(ctx context.Context) bool {
 	windowStart := time.Duration(r.windowStart.Load())
 	known := windowStart != math.MaxInt64
@@ -60,7 +61,8 @@ func (r *run) warmUp(ctx context.Context) bool {
 	return true
 }
 
-// warmedOps returns the number of warm-up operations that a closed loop has completed.
+// warmedOps returns the number of warm-up operations completed so far in a closed-loop benchmark
+// run.
 func (r *run) warmedOps() uint64 {
 	sum := uint64(0)
 	for _, w := range r.workers {
@@ -69,7 +71,8 @@ func (r *run) warmedOps() uint64 {
 	return sum
 }
 
-// window waits until the measured window ends, and collects the measurements at each tick.
+// window runs the measurement phase of the benchmark. It collects the workers' measurements once
+// per reporting interval until the phase ends.
 func (r *run) window(ctx context.Context) {
 	closeWindow := r.openWindow()
 	defer closeWindow()
@@ -100,8 +103,8 @@ func (r *run) window(ctx context.Context) {
 	}
 }
 
-// openWindow starts the recorders and hooks that cover the measured window. It returns the function
-// to call when the window closes.
+// openWindow starts event recording and calls the Plan.Window hook when the warm-up ends. It
+// returns the function to call when measurement ends.
 func (r *run) openWindow() (closeWindow func()) {
 	r.discardHiccups()
 	if r.events != nil {
@@ -115,19 +118,20 @@ func (r *run) openWindow() (closeWindow func()) {
 	}
 	closed, err := r.plan.Window()
 	if err != nil {
-		r.fail(fmt.Errorf("start of the measured window: %w", err))
+		r.fail(fmt.Errorf("run the hook at the start of measurement: %w", err))
 		return func() {}
 	}
 	return func() {
 		if err := closed(); err != nil {
-			r.fail(fmt.Errorf("end of the measured window: %w", err))
+			r.fail(fmt.Errorf("run the hook at the end of measurement: %w", err))
 		}
 	}
 }
 
-// drain waits for the workers after the measured window. It first lets them work off their backlog,
-// unless the run was cancelled or failed, and then waits for the operations still in progress. Each
-// step has a time limit. Operations that have not returned by then are counted as unfinished.
+// drain waits for the workers after measurement ends. It first lets them run overdue operations,
+// unless the benchmark run was cancelled or failed. It then waits for the operations still in
+// progress. Each step has a time limit, after which the remaining operations are counted as
+// unfinished.
 func (r *run) drain(ctx context.Context) {
 	orderly := !r.cancelled && !isClosed(r.failed)
 	if orderly {

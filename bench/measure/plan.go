@@ -18,29 +18,33 @@ type Plan struct {
 	Ops     []string // names of other operations, recorded with Worker.Observe or Events
 	Workers int      // number of goroutines that call Op; default 1
 
-	// Bystanders lists operations, from Primary and Ops, whose service times are also split by
-	// whether they overlapped a disturbance reported through Events.Disturb. A disturbance is
-	// extended by Margin (default 1 ms) at its end. A worker must record such an operation with
-	// ObserveSpan rather than Observe.
+	// Bystanders names the operations whose latency is also reported separately with and without a
+	// concurrent file deletion (see Events.Disturb). Each name must appear in Primary or Ops.
+	// Workers must time these operations with ObserveSpan rather than Observe. Margin (default 1
+	// ms) is how long after a deletion an operation still counts as concurrent.
 	Bystanders []string
 	Margin     time.Duration
 
-	// Pacer is the schedule of due times. Nil or pace.Closed selects a closed loop.
+	// Pacer schedules the start time of each operation. With nil or pace.Closed, each worker runs
+	// its operations back to back (a closed loop).
 	Pacer pace.Pacer
 	// Wait selects how workers wait until an operation is due.
 	Wait pace.Mode
 
-	// The warm-up lasts at least Warmup, and at least until WarmupOps operations have been due or,
-	// in a closed loop, completed.
+	// Warmup is the minimum duration of the warm-up, and WarmupOps is its minimum number of
+	// operations. Scheduled operations are counted in an open loop, and completed ones in a closed
+	// loop.
 	Warmup    time.Duration
 	WarmupOps uint64
 	Duration  time.Duration // length of the measured window; required
-	// Drain is how long after the measured window the workers may still start operations that were
-	// due in it. The run then waits equally long, but at least 1 s, for operations in progress. A
-	// negative value disables the drain. The default is 5 s, and with the default the run waits up
-	// to twice the longest service time seen in the window if that is longer.
+	// Drain is how long the workers may keep starting overdue operations after measurement ends. A
+	// negative value allows none. The default is 5 s.
+	//
+	// Operations in progress then get the same time again to finish, but at least 1 s. If Drain is
+	// left at its default, they get up to twice the longest latency measured, if that is longer.
 	Drain time.Duration
-	// Tick is the length of each interval passed to the Sink. The default is DefaultTick(Duration).
+	// Tick is the length of a reporting interval, after which measurements are passed to the Sink.
+	// The default is DefaultTick(Duration).
 	Tick time.Duration
 
 	Seed uint64 // seed of the workers' random number generators
@@ -54,9 +58,9 @@ type Plan struct {
 	// the run.
 	MaxErrors uint64
 
-	// OutlierOver is the service or response time at or above which an operation is reported
-	// individually as an outlier. Zero disables outliers. OutlierLimit is the maximum number
-	// reported per worker and tick (default 64), and any further ones are only counted.
+	// OutlierOver is the latency at or above which an operation is logged individually. Zero
+	// disables this log. OutlierLimit is the maximum number logged per worker and reporting
+	// interval (default 64). Further outliers are only counted.
 	OutlierOver  time.Duration
 	OutlierLimit int
 
@@ -64,23 +68,23 @@ type Plan struct {
 	// is called after Setup and before the first Op. The function that it returns stops the load,
 	// and is called once after the last Op and before Verify.
 	Background func(ctx context.Context) (ended func() error, err error)
-	// Bind, if set, lets the caller pin workers to CPUs. A worker calls it with true after locking
-	// itself to a thread, and with false before unlocking. It is not called if own time is
-	// unavailable, because workers are then not locked to threads.
+	// Bind, if set, lets the caller pin workers to CPUs. A worker calls Bind(true) after locking
+	// itself to an OS thread, and Bind(false) before unlocking. Workers lock their threads only if
+	// per-thread kernel counters are in use, so otherwise Bind is never called.
 	Bind func(worker bool)
-	// Window, if set, is called when the measured window opens, for example to start a profile. The
-	// function that it returns is called when the window closes, before the drain.
+	// Window, if set, is called when the warm-up ends and measurement begins, for example to start
+	// a profile. The function that it returns is called when measurement ends.
 	Window func() (closed func() error, err error)
-	// Files maps each part of the store, such as "log", to its directory. The run reports the page
-	// cache usage of each part at every tick; see result.System.
+	// Files maps each part of the store, such as "log", to its directory. The page cache usage of
+	// each directory is included in every reporting interval.
 	Files map[string]string
 	// Wall returns the wall-clock time, which is used only for timestamps. The default is time.Now.
 	Wall func() time.Time
 
-	// threads returns a reader for the calling thread's accounting, or nil if there is none. The
-	// default comes from newThreads, and tests in virtual time substitute a fake.
+	// threads returns a reader for the calling thread's kernel counters, or nil if they are
+	// unavailable. Tests with a simulated clock substitute a fake.
 	threads     func() threadSource
-	noOwnReason string // why own time is unavailable if threads returns nil
+	noOwnReason string // explanation to report if the threads function returns nil
 
 	adaptiveDrain bool // whether Drain has its default value, which adapts to slow operations
 }
@@ -92,13 +96,13 @@ const (
 	maxTickLength       = time.Minute
 )
 
-// maxTicks is the maximum number of intervals in a measured window of up to 20 hours. The number is
-// limited because a report reads every interval.
+// maxTicks limits the number of reporting intervals in a benchmark run of up to 20 hours. The limit
+// exists because generating a report reads every interval.
 const maxTicks = 1200
 
-// DefaultTick returns the default interval length for a measured window. It is one twentieth of the
-// window, limited to between 100 ms and 1 s. For windows longer than 20 minutes it grows, up to one
-// minute, so that the number of intervals stays the same.
+// DefaultTick returns the default reporting interval for a measurement of the given duration. It is
+// one twentieth of the duration, clamped to between 100 ms and 1 s. For measurements longer than 20
+// minutes it grows, up to one minute, to limit the number of intervals.
 func DefaultTick(window time.Duration) time.Duration {
 	return min(max(window/20, 100*time.Millisecond), max(window/maxTicks, time.Second), maxTickLength)
 }
@@ -113,7 +117,7 @@ func (p Plan) Resolve() (Plan, error) {
 	names := append([]string{p.Primary}, p.Ops...)
 	slices.Sort(names)
 	if len(slices.Compact(names)) != len(p.Ops)+1 {
-		problems = append(problems, fmt.Errorf("operation names must be distinct, got %q and %q", p.Primary, p.Ops))
+		problems = append(problems, fmt.Errorf("operation names must be distinct, got primary operation %q and other operations %q", p.Primary, p.Ops))
 	}
 	for _, name := range p.Bystanders {
 		if !slices.Contains(names, name) {
@@ -121,7 +125,7 @@ func (p Plan) Resolve() (Plan, error) {
 		}
 	}
 	if p.Margin < 0 {
-		problems = append(problems, fmt.Errorf("margin must not be negative, got %v", p.Margin))
+		problems = append(problems, fmt.Errorf("the plan's Margin field must not be negative, got %v", p.Margin))
 	}
 	if p.Duration <= 0 {
 		problems = append(problems, fmt.Errorf("duration must be positive, got %v", p.Duration))
@@ -133,13 +137,13 @@ func (p Plan) Resolve() (Plan, error) {
 		problems = append(problems, fmt.Errorf("warm-up must not be negative, got %v", p.Warmup))
 	}
 	if p.Tick < 0 || p.Tick > maxTickLength {
-		problems = append(problems, fmt.Errorf("tick is %v, but must be positive and at most %v", p.Tick, maxTickLength))
+		problems = append(problems, fmt.Errorf("the reporting interval (tick) is %v, but must be positive and at most %v", p.Tick, maxTickLength))
 	}
 	if p.Inject < 0 {
 		problems = append(problems, fmt.Errorf("the injected delay must not be negative, got %v", p.Inject))
 	}
 	if p.OutlierOver < 0 || p.OutlierLimit < 0 {
-		problems = append(problems, fmt.Errorf("the outlier threshold and limit must not be negative, got %v and %d", p.OutlierOver, p.OutlierLimit))
+		problems = append(problems, fmt.Errorf("the outlier threshold (%v) and the outlier limit (%d) must not be negative", p.OutlierOver, p.OutlierLimit))
 	}
 	if len(problems) > 0 {
 		return p, fmt.Errorf("invalid benchmark plan: %w", errors.Join(problems...))

@@ -20,18 +20,19 @@ const (
 	lag
 	kindCount
 
-	// slow indexes the service times of inspected operations. When own time is available, the
-	// service histogram holds only fast operations and the own histogram only inspected ones. A
-	// fast operation has equal service and own times, so it is recorded only once.
+	// slow is the index of an extra histogram that holds the durations of slow operations. Fast
+	// operations are assumed not to wait for a CPU. To save time, they are recorded only in the
+	// service time histogram, and are copied to the own time (duration excluding CPU waits)
+	// distribution later.
 	slow      = kindCount
 	cellKinds = kindCount + 1
 )
 
-// series holds one worker's histograms for one kind of operation. Metrics that are not recorded are
-// nil, and operations recorded with Observe have only a service time.
+// series holds one worker's latency histograms for one type of operation, one per metric. The entry
+// of a metric that is not recorded is nil.
 type series [cellKinds]*hist.Counts
 
-// opTotals holds the merged latency distributions of one kind of operation.
+// opTotals holds the latency distributions of one type of operation, merged over all workers.
 type opTotals [kindCount]hist.Dist
 
 // times returns a copy of the distributions under the given operation name.
@@ -66,14 +67,15 @@ func (t *opTotals) addTimes(op result.OpTimes) {
 	}
 }
 
-// buffer holds everything that one worker records during one interval.
+// buffer holds everything that one worker records during one reporting interval.
 type buffer struct {
 	ops []series // indexed like Plan.names
-	// stages holds the primary operation's histograms for each stage of the schedule, and is empty
-	// for a constant load. Slip and lag are always recorded in ops.
+	// stages holds separate latency histograms for each step or burst of a varying load. It is
+	// empty for a constant load. Start delays are not split this way and are recorded in the ops
+	// field.
 	stages []stageBuffer
 
-	// These fields count the primary operations that belong to the measured window.
+	// These fields count the measured calls of Instance.Op by how they ended.
 	done   uint64 // succeeded within the window
 	late   uint64 // succeeded after the window
 	failed uint64 // returned an error
@@ -84,11 +86,11 @@ type buffer struct {
 	busy  time.Duration // time spent in Op
 
 	facts     generatorFacts // how late the generator started operations
-	inspected uint64         // number of inspected operations
-	takenOut  time.Duration  // their total service time minus their total own time
+	inspected uint64         // slow operations for which thread counters were read
+	takenOut  time.Duration  // total time that those operations waited for a CPU
 
 	accounted time.Duration // time spent reading the thread's accounting
-	hasDelay  bool          // whether the readings include the run delay
+	hasDelay  bool          // whether the kernel reports run queue wait time
 	workerCPU time.Duration // CPU time of the worker's thread
 
 	spun   time.Duration   // time spent spinning until due times
@@ -109,9 +111,10 @@ type rawOutlier struct {
 	noteCount int
 }
 
-// newBuffer allocates a service time histogram for each of ops operations, except for the indexes
-// in eventOps, which Events records instead. The primary operation also gets a histogram for each
-// metric in kinds.
+// newBuffer allocates one worker's histograms. The ops argument is the number of operation types,
+// each of which gets a service time histogram. The types listed in eventOps are skipped, because
+// Events records them. The first type also gets a histogram for each metric listed in the kinds
+// argument.
 func newBuffer(ops int, kinds []int, outliers int, eventOps ...int) *buffer {
 	b := &buffer{ops: make([]series, ops), outliers: make([]rawOutlier, 0, outliers)}
 	for i := range b.ops {
@@ -130,8 +133,9 @@ func (b *buffer) reset() {
 	*b = buffer{ops: b.ops, stages: b.stages, outliers: b.outliers[:0], slow: b.slow[:0], stalls: b.stalls[:0]}
 }
 
-// A recorder's gate tells the controlling goroutine what the worker is doing. While the worker is
-// in Op, the gate is positive and encodes the operation's due time.
+// These are the special values of recorder.gate, an atomic variable that tells the collecting
+// goroutine what a worker is doing. A positive value means that the worker is inside an operation,
+// and encodes that operation's scheduled start time.
 const (
 	gateIdle      = 0  // outside Op, not recording
 	gateRecording = -1 // the worker may write to the active buffer
@@ -139,12 +143,13 @@ const (
 
 func gateInside(due time.Duration) int64 { return int64(due) + 1 }
 
-// gateAbandoned returns the gate value for an operation that returned after the run had stopped
-// waiting for it.
+// gateAbandoned returns the worker state (recorder.gate) for an operation that returned after the
+// benchmark had stopped waiting for it. The value encodes the operation's scheduled start time.
 func gateAbandoned(due time.Duration) int64 { return -2 - int64(due) }
 
-// unfinished decodes a gate value. If the worker is still in an operation, or returned from it too
-// late to be recorded, unfinished returns that operation's due time and true.
+// unfinished decodes a worker's state (recorder.gate). It returns true if the worker is still in an
+// operation or returned from it too late to be recorded. In that case it also returns the
+// operation's scheduled start time.
 func unfinished(gate int64) (due time.Duration, ok bool) {
 	switch {
 	case gate > gateIdle:
@@ -170,14 +175,14 @@ type recorder struct {
 	active atomic.Pointer[buffer] // written by the controller only
 	spare  *buffer                // owned by the controller; empty between exchanges
 
-	// spans and spareSpans are a second double buffer, which passes the start and end times of
-	// operations to the sorter. They are nil if the plan has no bystanders.
+	// spans and spareSpans form a double buffer for the start and end times of operations, which
+	// are later checked for overlap with file deletions. They are nil if Plan.Bystanders is empty.
 	spans      atomic.Pointer[spanBuffer]
-	spareSpans *spanBuffer // owned by the sorter
+	spareSpans *spanBuffer // owned by the goroutine that checks for overlaps
 }
 
-// spanBuffer holds the start and end times of the operations in Plan.Bystanders that one worker
-// completed since the last exchange.
+// spanBuffer holds the start and end times of one worker's recent operations until they are checked
+// for overlap with file deletions.
 type spanBuffer struct {
 	spans []span // never grows past its capacity
 	lost  uint64 // operations that did not fit
@@ -195,14 +200,15 @@ func newSpanBuffer(capacity int) *spanBuffer {
 
 func (b *spanBuffer) reset() { b.spans, b.lost = b.spans[:0], 0 }
 
-// keepSpans allocates the recorder's span buffers, each with room for capacity operations.
+// keepSpans allocates the two buffers for operation start and end times, each with the given
+// capacity.
 func (r *recorder) keepSpans(capacity int) {
 	r.spareSpans = newSpanBuffer(capacity)
 	r.spans.Store(newSpanBuffer(capacity))
 }
 
-// span stores the start and end time of one operation. The worker must have set the gate to
-// gateRecording.
+// span stores the start and end time of one operation. The worker must first set r.gate to
+// gateRecording, so that the buffer is not read during the write.
 func (r *recorder) span(bystander int, start, end time.Duration) {
 	b := r.spans.Load()
 	if len(b.spans) == cap(b.spans) {
@@ -212,8 +218,8 @@ func (r *recorder) span(bystander int, start, end time.Duration) {
 	b.spans = append(b.spans, span{bystander, start, end})
 }
 
-// exchangeSpans swaps the span buffers and returns the one that the worker has filled. The caller
-// must empty it before the next call.
+// exchangeSpans swaps the two buffers of operation start and end times, and returns the one that
+// the worker has filled. The caller must empty it before the next call.
 func (r *recorder) exchangeSpans() *spanBuffer {
 	full := r.spans.Load()
 	r.spans.Store(r.spareSpans)
@@ -228,13 +234,15 @@ func newRecorder(ops int, kinds []int, outliers int, eventOps ...int) *recorder 
 	return r
 }
 
-// open returns the active buffer. The worker may write to it until it next changes the gate.
+// open marks the worker as recording and returns the active buffer. The worker may write to the
+// buffer until it stores another state in r.gate.
 func (r *recorder) open() *buffer {
 	r.gate.Store(gateRecording)
 	return r.active.Load()
 }
 
-// keepSlow allocates room in both buffers for capacity slow operations and as many stalls.
+// keepSlow preallocates the lists of slow operations and of brief machine pauses in both buffers,
+// each with the given capacity.
 func (r *recorder) keepSlow(capacity int) {
 	for _, b := range []*buffer{r.spare, r.active.Load()} {
 		b.slow, b.stalls = make([]slowOp, 0, capacity), make([]time.Duration, 0, capacity)
@@ -251,8 +259,8 @@ func (r *recorder) exchange() *buffer {
 	return full
 }
 
-// settled waits until the worker has finished recording, and returns the gate value. The wait is
-// long only if the worker was preempted while recording.
+// settled waits until the worker is not writing to its buffer, and returns the worker's state
+// (r.gate). The wait is long only if the worker was preempted during a write.
 func (r *recorder) settled() int64 {
 	for tries := 0; ; tries++ {
 		if gate := r.gate.Load(); gate != gateRecording {

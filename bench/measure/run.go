@@ -18,13 +18,12 @@ import (
 // Run benchmarks inst according to plan and streams the measurements to sink, which may be nil.
 //
 // Run returns the measurements so far even if it ends early. If ctx is cancelled, the status is
-// Interrupted and the error is nil. If Op, Verify, Close or the sink fails, the status is Failed
-// and Run returns that error.
+// Interrupted and the error is nil. If a method of inst or sink fails, the status is Failed and Run
+// returns that error.
 //
-// An Op that never returns does not block Run. The operation is counted as unfinished, its
-// goroutine is leaked, Verify is skipped and the run fails. After the measured window, Run waits at
-// most once each for the backlog, for operations in progress and for a Close that hangs with them;
-// see Plan.Drain. Setup, Verify and the sink have no time limit.
+// A hung operation does not block Run forever; see Plan.Drain for the time limits. The operation is
+// counted as unfinished, its goroutine is leaked, Verify is skipped and the run fails. The wait for
+// Close is then limited too. Setup, Verify and the sink have no time limit.
 func Run(ctx context.Context, inst Instance, plan Plan, sink Sink) (Outcome, error) {
 	plan, err := plan.Resolve()
 	if err != nil {
@@ -79,18 +78,19 @@ type run struct {
 	preparer Preparer // nil if the target is not a Preparer
 	plan     Plan
 	closed   bool
-	schedule []pace.Stage // stages within the window; nil for a constant load
+	schedule []pace.Stage // load steps or bursts; nil for a constant load
 	tally    *Tally       // set only if another process measured the run
-	// accounting reports whether own times can be measured.
+	// accounting reports whether per-thread kernel counters are used to measure how long operations
+	// wait for a CPU.
 	accounting bool
 	clock      *pace.Clock // due times are relative to this clock
 	workers    []*Worker
 	hiccup     *recorder
 	events     *Events // nil if the target reports no events
-	sorter     *sorter // nil if the plan has no bystanders
+	sorter     *sorter // nil if Plan.Bystanders is empty
 
 	running     sync.WaitGroup
-	helpers     sync.WaitGroup // the hiccup meter and the sorter
+	helpers     sync.WaitGroup // goroutines that measure scheduling delay and overlaps
 	workersDone chan struct{}  // closed when all workers have returned
 	stop        chan struct{}  // closed by halt to interrupt all waits
 
@@ -170,8 +170,9 @@ func newRun(inst Instance, plan Plan, sink Sink) *run {
 	return r
 }
 
-// plannedWindow returns the start and end of the measured window. For a closed loop with
-// Plan.WarmupOps they are not known in advance, and both results are MaxInt64.
+// plannedWindow returns the times at which measurement starts and ends. Both are MaxInt64 if a
+// closed loop must first complete Plan.WarmupOps operations, because the times are then not known
+// in advance.
 func (r *run) plannedWindow() (windowStart, end time.Duration) {
 	if r.closed && r.plan.WarmupOps > 0 {
 		return math.MaxInt64, math.MaxInt64
@@ -183,8 +184,8 @@ func (r *run) plannedWindow() (windowStart, end time.Duration) {
 	return windowStart, windowStart + r.plan.Duration
 }
 
-// kinds returns the latency metrics that are recorded for primary operations in addition to service
-// time. It also sets r.accounting.
+// kinds returns the latency metrics that this benchmark run records in addition to service time. It
+// also sets r.accounting if per-thread kernel counters are available.
 func (r *run) kinds() []int {
 	var kinds []int
 	if source := r.plan.threads(); source != nil {
@@ -201,8 +202,8 @@ func (r *run) kinds() []int {
 	return kinds
 }
 
-// sortBystanders creates the sorter and the workers' span buffers, which are needed for
-// Plan.Bystanders.
+// sortBystanders sets up the buffers and state needed to report latency separately with and without
+// a concurrent file deletion.
 func (r *run) sortBystanders() {
 	for _, w := range r.workers {
 		w.rec.keepSpans(max(spansKept/len(r.workers), minSpansKept))
@@ -213,8 +214,8 @@ func (r *run) sortBystanders() {
 	r.sorter = newSorter(r.workers, r.events, r.plan)
 }
 
-// setWindow publishes the measured window to the workers. It stores the end first, so that a worker
-// that sees the start also sees the end.
+// setWindow tells the workers when measurement starts and ends. It stores the end first, so that a
+// worker that sees the start also sees the end.
 func (r *run) setWindow(windowStart, end time.Duration) {
 	r.sendUntil.Store(int64(end))
 	if !r.closed {
@@ -253,8 +254,8 @@ func (r *run) halt() {
 	}
 }
 
-// control takes the run through warm-up, measured window and drain. It returns when all workers
-// have returned or been abandoned.
+// control drives a benchmark run through warm-up, measurement and the wait for outstanding
+// operations. It returns when every worker has returned or has been given up as hung.
 func (r *run) control(ctx context.Context) {
 	if r.warmUp(ctx) {
 		r.window(ctx)

@@ -8,18 +8,13 @@ import (
 	"commitlab/bench/pace"
 )
 
-// sequencer hands out the operations of a schedule to the workers, in order and exactly once each.
-// A worker claims an operation only when it is due, so a slow or stuck worker never holds back an
-// operation that a free worker could run. A free worker that waits for the next due time is called
-// a watcher.
+// sequencer hands out scheduled operations to the workers, in order and exactly once each. A worker
+// claims an operation only when its start time has come, so a stuck worker never holds back an
+// operation that a free worker could run.
 //
-//	free worker -+- next operation is due ----> claim it and run it
-//	             +- below the watcher limit --> wait for its due time, then claim it
-//	             +- otherwise ----------------> park until a watcher is needed
-//
-// If each worker claimed an operation first and then waited for it, many workers would sleep in the
-// kernel at once. Each of them would block a P until the Go scheduler noticed. With that design, 64
-// workers at 50,000 operations per second were late by a median of 1 ms.
+// Only a few free workers, called watchers, wait for the next start time. The others park on a
+// channel. If all of them slept in the kernel, each would block one of the Go scheduler's Ps. With
+// that design, 64 workers at 50,000 operations per second were late by a median of 1 ms.
 type sequencer struct {
 	pacer    pace.Pacer
 	watchers int32 // maximum number of workers waiting for a due time; immutable
@@ -40,8 +35,8 @@ func newSequencer(p pace.Pacer) *sequencer {
 	}
 }
 
-// claim waits until the next unclaimed operation is due and claims it for w. ok is false if no
-// operation is due before end, or if stop was closed.
+// claim waits for the scheduled time of the next operation and assigns the operation to worker w.
+// ok is false if the schedule has reached the given end time or the stop channel was closed.
 func (t *sequencer) claim(w *Worker, end *atomic.Int64, stop <-chan struct{}) (n uint64, due, start time.Duration, ok bool) {
 	for {
 		n = t.next.Load()
@@ -69,9 +64,9 @@ func (t *sequencer) claim(w *Worker, end *atomic.Int64, stop <-chan struct{}) (n
 	}
 }
 
-// await waits until the due time if fewer than the maximum number of workers are doing so, and then
-// returns with watched set. Otherwise it parks the worker until it is needed. ok is false if stop
-// was closed.
+// await makes a free worker wait. Only a limited number of workers wait for the next operation's
+// scheduled time, and for them the watched result is true. The others park until they are needed.
+// ok is false if the stop channel was closed.
 func (t *sequencer) await(w *Worker, due time.Duration, stop <-chan struct{}) (now time.Duration, watched, ok bool) {
 	if t.watching.Add(1) <= t.watchers {
 		now, ok = w.until(due)
@@ -93,8 +88,8 @@ func (t *sequencer) await(w *Worker, due time.Duration, stop <-chan struct{}) (n
 	}
 }
 
-// replaceWatcher wakes a parked worker if no worker is waiting for the next due time. It reports
-// whether it did so, in which case the caller must read the clock again.
+// replaceWatcher wakes a parked worker if no other worker is waiting to start the next operation.
+// It reports whether it woke one. Waking takes time, so the caller must then read the clock again.
 func (t *sequencer) replaceWatcher() bool {
 	if t.parked.Load() == 0 || t.watching.Load() > 0 {
 		return false

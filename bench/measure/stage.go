@@ -9,15 +9,15 @@ import (
 	"commitlab/bench/result"
 )
 
-// stageBuffer holds one worker's latency histograms, except slip and lag, for the operations due in
-// one stage of the schedule.
+// stageBuffer holds one worker's latency histograms for one stage of a varying load, such as one
+// rate step.
 type stageBuffer struct {
 	series
 	inTime uint64 // operations that succeeded before the stage ended
 }
 
-// keepStages allocates separate histograms for n stages of the schedule, for service time and the
-// metrics in kinds.
+// keepStages allocates separate latency histograms for each of the n stages (such as rate steps) of
+// a varying load. The kinds argument lists the metrics needed besides service time.
 func (r *recorder) keepStages(n int, kinds []int) {
 	for _, b := range []*buffer{r.spare, r.active.Load()} {
 		b.stages = make([]stageBuffer, n)
@@ -32,8 +32,9 @@ func (r *recorder) keepStages(n int, kinds []int) {
 	}
 }
 
-// stage returns the histograms of the stage in which an operation was due, and counts the operation
-// if it ended within that stage. It relies on a worker's due times never decreasing.
+// stage returns the histograms for the load stage, such as a rate step, in which an operation was
+// scheduled. It also counts the operation as on time if it ended within that stage. It assumes that
+// each worker runs its operations in schedule order.
 func (r *run) stage(w *Worker, b *buffer, t *times) *series {
 	for w.stage < len(r.schedule)-1 && t.due >= r.schedule[w.stage].To {
 		w.stage++
@@ -45,15 +46,16 @@ func (r *run) stage(w *Worker, b *buffer, t *times) *series {
 	return &s.series
 }
 
-// stageTotals holds the measurements of one stage of the schedule, merged over all workers.
+// stageTotals holds the measurements of one stage of a varying load, such as a rate step, merged
+// over all workers.
 type stageTotals struct {
-	tick    opTotals // totals of the current interval; empty between ticks
+	tick    opTotals // latencies of the current reporting interval
 	service hist.Dist
 	inTime  uint64
 	tail    tail
 }
 
-// takeStages adds a worker's per-stage measurements to the totals of each stage.
+// takeStages adds one worker's measurements to the totals of each load stage, such as a rate step.
 func (r *run) takeStages(b *buffer, m *concurrentEvents) {
 	for i := range b.stages {
 		r.stages[i].tick.take(&b.stages[i].series)
@@ -68,8 +70,8 @@ func (r *run) takeStages(b *buffer, m *concurrentEvents) {
 	}
 }
 
-// joinStages merges the current interval of every stage into the overall interval, and returns the
-// distributions of the individual stages.
+// joinStages adds the latencies of all load stages, such as rate steps, to the totals of the
+// current reporting interval. It also returns each stage's own distributions for that interval.
 func (r *run) joinStages() (byStage []result.OpTimes) {
 	for i := range r.stages {
 		s := &r.stages[i]
@@ -86,7 +88,8 @@ func (r *run) joinStages() (byStage []result.OpTimes) {
 	return byStage
 }
 
-// stageResults returns a summary of each stage that began before the measured window ended.
+// stageResults returns a summary of each load stage, such as a rate step, that began before
+// measurement ended.
 func (r *run) stageResults(end time.Duration) (all []result.Stage) {
 	for i, s := range r.schedule {
 		if s.From >= end {

@@ -19,8 +19,8 @@ type Steadiness struct {
 	// changes" if the schedule varies the rate on purpose.
 	Verdict   string
 	Intervals int // number of intervals that the verdict is based on
-	// Settled is the time at which the run became steady. It is 0 if the run was steady from the
-	// start or never became steady.
+	// Settled is how long after the start of measurement latency and throughput became stable. It
+	// is 0 if they were stable from the start or never became stable.
 	Settled   time.Duration
 	P99, Rate Trend
 }
@@ -40,29 +40,31 @@ const (
 	minDrift     = 0.05
 )
 
-// interval holds the p99 latency and the throughput of one tick, or the mean of several consecutive
-// ticks.
+// interval is one point in the time series of p99 latency and throughput. It covers one reporting
+// interval, or is the mean of several consecutive ones.
 type interval struct {
 	at   time.Duration // middle of the interval
 	p99  float64       // natural logarithm of nanoseconds
 	rate float64       // natural logarithm of operations per second
 }
 
-// drift holds the time series from which a run's steadiness is evaluated. To keep its memory
-// bounded, it averages adjacent intervals whenever it reaches maxIntervals.
+// drift holds the time series of p99 latency and throughput that is used to check whether a
+// benchmark run was stable. To bound its memory, it averages adjacent points whenever their number
+// reaches maxIntervals.
 type drift struct {
 	kept    []interval
-	merged  int      // ticks per interval, a power of two; 0 before the first tick
-	partial interval // sum of the ticks that do not yet fill an interval
-	ticks   int      // number of ticks in partial
-	all     int      // total number of ticks with operations
+	merged  int      // reporting intervals per point; a power of two, or 0 at first
+	partial interval // running sum for the next point
+	ticks   int      // reporting intervals summed so far for the next point
+	all     int      // total number of reporting intervals with operations
 }
 
 // maxIntervals limits the length of the time series, because the trend estimate examines every pair
 // of intervals. At this size, estimating both trends takes 0.1 s.
 const maxIntervals = 512
 
-// add appends one tick to the time series. Ticks without completed operations are ignored.
+// add appends the p99 latency and throughput of one reporting interval to the time series.
+// Intervals without completed operations are ignored.
 func (d *drift) add(at time.Duration, p99, rate float64) {
 	if p99 <= 0 || rate <= 0 {
 		return
@@ -89,8 +91,9 @@ func (d *drift) add(at time.Duration, p99, rate float64) {
 	d.merged *= 2
 }
 
-// steadiness evaluates whether the run was steady, unless the schedule varies the rate on purpose.
-// Burst schedules are evaluated, because all bursts are alike.
+// steadiness checks whether latency and throughput were stable during the benchmark run. The check
+// is skipped for stepped or ramped loads, which change on purpose. It does apply to bursts, because
+// all bursts are alike.
 func (r *run) steadiness() Steadiness {
 	_, bursts := r.plan.Pacer.(pace.Burst)
 	if !bursts && pace.Stages(r.plan.Pacer, r.opened, time.Duration(r.end.Load())) != nil {
@@ -99,10 +102,9 @@ func (r *run) steadiness() Steadiness {
 	return r.drift.evaluate()
 }
 
-// evaluate decides whether the run was steady. A metric is steady if the confidence interval of its
-// slope contains 0, or if the two halves of the window differ by less than 5 %. Both p99 latency
-// and throughput must be steady. If the run is steady only after its first intervals, the warm-up
-// was too short, and the verdict says when the run settled.
+// evaluate decides whether both p99 latency and throughput were stable over the benchmark run. A
+// metric is stable if its trend is not statistically significant, or if the two halves of the run
+// differ by less than 5 %. If the metrics became stable only after a while, the result says when.
 func (d *drift) evaluate() Steadiness {
 	s := steadiness(d.kept)
 	s.Intervals = d.all
@@ -116,10 +118,10 @@ func (d *drift) evaluate() Steadiness {
 	return s
 }
 
-// beginning returns the number of intervals that the run took to become steady, or 0 if it was
-// steady from the start or never became steady. It first searches for a change of level in the
-// first half of the run. If there is none and the run is not steady, it tries dropping up to a
-// third of the intervals from the start.
+// beginning returns how many initial points of the time series must be dropped for the rest to be
+// stable. It returns 0 if the series was stable from the start or never became stable. It first
+// looks for a step change in the first half. Failing that, it tries dropping up to a third of an
+// unstable series.
 func (d *drift) beginning(steady bool) int {
 	settles := func(first int) bool {
 		return first > 0 && len(d.kept)-first >= minIntervals && steadiness(d.kept[first:]).Verdict == "steady"
@@ -145,9 +147,9 @@ func (d *drift) series() (p99, rate []float64) {
 	return p99, rate
 }
 
-// change returns the index in the first half of y at which the level changes, or 0 if there is no
-// such point. It picks the point where the rank sums of the two sides differ most (Pettitt 1979),
-// and accepts it if it is significant at the 0.1 % level and the medians differ by at least 5 %.
+// change returns the index of a step change in the first half of the series y, or 0 if there is
+// none. It uses Pettitt's rank test (1979). A change is accepted if it is significant at the 0.1 %
+// level and the medians before and after it differ by at least 5 %.
 func change(y []float64) int {
 	n, at, maxZ := len(y), 0, 3.29
 	sum := 0 // sum of the signs of the differences between all pairs across the split
@@ -166,8 +168,8 @@ func change(y []float64) int {
 	return at
 }
 
-// steadiness estimates the latency and throughput trends over the given intervals and returns the
-// verdict.
+// steadiness estimates the trends of latency and throughput over the given time series, and decides
+// whether both are stable.
 func steadiness(all []interval) Steadiness {
 	var seconds, p99s, rates []float64
 	for _, i := range all {

@@ -48,8 +48,8 @@ func pageCache(parts map[string]string) map[string]result.Cached {
 	return all
 }
 
-// cacheCountPeriod is the minimum time between two counts of page cache usage. Counting is the most
-// expensive part of a tick, so shorter ticks reuse the previous count.
+// cacheCountPeriod is the minimum time between two measurements of page cache usage. The
+// measurement is expensive, so shorter reporting intervals reuse the previous value.
 const cacheCountPeriod = 500 * time.Millisecond
 
 // maxCountedFiles is the largest number of files in a directory tree for which page cache usage is
@@ -57,10 +57,12 @@ const cacheCountPeriod = 500 * time.Millisecond
 // larger tree is omitted rather than counted in part.
 const maxCountedFiles = 256
 
-// marksKept is the maximum number of timeline events with the same name in one interval.
+// marksKept limits how many events with the same name are stored per reporting interval for the
+// timeline chart.
 const marksKept = 32
 
-// marks returns the longest events of each name in the current tick, for the timeline.
+// marks returns the background events of the current reporting interval, grouped by name, for the
+// timeline chart. Only the longest events of each name are included.
 func (r *run) marks(m *concurrentEvents) map[string][]result.Mark {
 	marks := make(map[string][]result.Mark)
 	for name, all := range m.marks {

@@ -9,19 +9,21 @@ import (
 	"commitlab/bench/result"
 )
 
-// slowOp is an operation that is kept for the analysis of tail latency. It is a slow operation, a
-// periodic sample, or the first operation after a yield.
+// slowOp is an operation that is kept for the analysis of tail latency. Besides slow operations,
+// these include periodic samples and operations that probably ran with cold CPU caches.
 type slowOp struct {
 	times
 	roll bool
 }
 
 const (
-	// sampleEvery is the sampling interval for base rates: each worker inspects one in this many
-	// operations regardless of its duration. It must be a power of two.
+	// sampleEvery is the sampling period for a baseline: each worker reads its thread's kernel
+	// counters for one in this many operations, whether slow or not. The baseline shows how common
+	// each cause of slowness is among ordinary operations. The value must be a power of two.
 	sampleEvery = 4096
-	// slowKept is the number of slow operations that all workers together can keep per tick. Each
-	// worker's share is limited to between minSlowKept and maxSlowKept.
+	// slowKept is the total number of slow operations that can be stored per reporting interval. It
+	// is divided among the workers, and each worker's share is clamped to [minSlowKept,
+	// maxSlowKept].
 	slowKept    = 1 << 14
 	minSlowKept = 16
 	maxSlowKept = 1 << 10
@@ -44,16 +46,16 @@ func (b *buffer) keepSlow(w *Worker, t *times) {
 	}
 }
 
-// concurrentEvents holds the events that may explain slow operations, such as GC pauses and syncs.
-// It covers the current tick and eventHistory before it.
+// concurrentEvents holds recent events that may explain slow operations, such as GC pauses and
+// syncs. It covers the current reporting interval and the second before it (eventHistory).
 type concurrentEvents struct {
 	during    map[string][]timeRange // by cause
-	marks     map[string][]timeRange // by name; current tick only
+	marks     map[string][]timeRange // by name; current reporting interval only
 	throttled bool
 }
 
-// eventHistory is how long events from earlier ticks are kept, so that they can explain long
-// operations that end in the current tick.
+// eventHistory is how long events such as GC pauses are remembered from earlier reporting
+// intervals. They may explain a long operation that ends in the current interval.
 const eventHistory = time.Second
 
 // overlaps reports whether an event with the given cause overlapped op.
@@ -65,7 +67,8 @@ func (m *concurrentEvents) overlaps(cause string, op *slowOp) bool {
 
 type causeSet [len(result.Causes)]bool
 
-// causes reports which causes apply to op. The result is indexed like result.Causes.
+// causes reports which possible causes of slowness, such as preemption or a page fault, apply to
+// op. The result has one flag for each entry of result.Causes.
 func (m *concurrentEvents) causes(op *slowOp) causeSet {
 	a := &op.account
 	lost := op.end-op.start-op.own >= (op.end-op.start)/2
@@ -89,7 +92,8 @@ func (m *concurrentEvents) causes(op *slowOp) causeSet {
 	}
 }
 
-// class returns the first entry of result.Causes that applies to a slow operation.
+// class returns the cause to which a slow operation is attributed. If several apply, it picks the
+// one listed first in result.Causes.
 func (m *concurrentEvents) class(op *slowOp) string {
 	causes := m.causes(op)
 	return result.Causes[slices.Index(causes[:], true)]
@@ -98,12 +102,13 @@ func (m *concurrentEvents) class(op *slowOp) string {
 // classOf returns the index of cause in result.Causes.
 func classOf(cause string) int { return slices.Index(result.Causes[:], cause) }
 
-// rolled reports whether an operation's notes include a file roll.
+// rolled reports whether an operation noted that it rolled over to a new file.
 func rolled(notes []note) bool {
 	return slices.ContainsFunc(notes, func(n note) bool { return n.name == NoteRoll })
 }
 
-// tail accumulates the slow operations of a measured window by cause.
+// tail accumulates the latencies of a benchmark run's slow operations, grouped by the cause of
+// their slowness.
 type tail struct {
 	classes [len(result.Causes)]hist.Dist // service times, by cause
 	base    [len(result.Causes)]uint64    // number of samples to which each cause applied
@@ -114,7 +119,8 @@ type tail struct {
 	spun   time.Duration // total time that workers spent spinning
 }
 
-// addWaits adds the time that a worker spent spinning and the stalls that it saw during that time.
+// addWaits adds the time that a worker spent busy-waiting, and the brief machine pauses that it
+// observed meanwhile, to the totals.
 func (t *tail) addWaits(b *buffer) {
 	t.spun += b.spun
 	for _, d := range b.stalls {
@@ -122,10 +128,12 @@ func (t *tail) addWaits(b *buffer) {
 	}
 }
 
-// shortStalls estimates the fraction of tail time that is due to short stalls of the machine,
-// assuming that stalls hit operations at the same rate as they hit spinning workers. ns is the
-// total time by which operations with a service time in (from, to] exceeded threshold. Only stalls
-// in the same range are counted. All times are in nanoseconds.
+// shortStalls estimates the fraction of tail latency that is caused by brief pauses of the machine,
+// such as interrupts. It assumes that such pauses hit operations as often as they hit busy-waiting
+// workers.
+//
+// Only operations and pauses with a duration in (from, to] are considered. The ns argument is the
+// total time by which those operations exceeded the threshold. All times are in nanoseconds.
 func (t *tail) shortStalls(service *hist.Dist, threshold, from, to, ns int64) float64 {
 	if t.spun == 0 || ns == 0 {
 		return 0
@@ -154,8 +162,8 @@ func (t *tail) add(op *slowOp, m *concurrentEvents) {
 	}
 }
 
-// result breaks down the service time above p99.9 by cause. It returns nil if there were no
-// operations.
+// result attributes the latency above the 99.9th percentile to its causes. It returns nil if there
+// were no operations.
 func (t *tail) result(service *hist.Dist) *result.Tail {
 	threshold, ok := service.Percentile(99.9)
 	if !ok {
@@ -203,8 +211,8 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 	return r
 }
 
-// beyond considers the values of d in (from, to]. It returns how many of them exceed threshold, and
-// the total amount by which they exceed it.
+// beyond returns how many values of d exceed the threshold, and the sum of their excess over it.
+// Only values in the range (from, to] are counted.
 func beyond(d *hist.Dist, threshold, from, to int64) (count, ns int64) {
 	for upper, n := range d.Cells() {
 		if upper > max(threshold, from) && upper <= to {
@@ -215,8 +223,8 @@ func beyond(d *hist.Dist, threshold, from, to int64) (count, ns int64) {
 	return count, ns
 }
 
-// updateConcurrentEvents adds the events since the last tick to the run's event history, and drops
-// events that are too old.
+// updateConcurrentEvents refreshes the list of recent events that may explain slow operations, such
+// as GC pauses. It adds the events of the current reporting interval and drops old ones.
 func (r *run) updateConcurrentEvents(hiccups []slowOp, throttled time.Duration) *concurrentEvents {
 	m, oldest := &r.concurrentEvents, r.lastTick-eventHistory
 	if m.during == nil {

@@ -13,15 +13,15 @@ import (
 	"commitlab/bench/pace"
 )
 
-// thread reads a thread's accounting on Linux. It uses the thread's CPU clock,
-// getrusage(RUSAGE_THREAD) and the run delay in /proc/PID/task/TID/schedstat. Without
+// thread reads a Linux thread's CPU time, context switches, page faults and run queue wait time. It
+// uses the thread's CPU clock, getrusage(RUSAGE_THREAD) and /proc/PID/task/TID/schedstat. Without
 // CONFIG_SCHED_INFO, that file is missing or contains zeros.
 //
-// A worker can move to another thread while it waits, so all workers of a run share the open
-// schedstat files.
+// A worker can move to another thread while it waits, so all workers share the open schedstat
+// files.
 type thread struct {
 	files *schedstats
-	fills bool // false once the kernel is known not to report the run delay
+	fills bool // false once the kernel is known not to report run queue waits
 }
 
 // schedstats caches the open schedstat file of each thread, keyed by thread ID.
@@ -74,9 +74,9 @@ func (s *schedstats) drop(tid int) {
 	}
 }
 
-// read returns the calling thread's accounting. It uses raw system calls, which bypass the Go
-// scheduler and are safe here because none of them blocks. A reading takes about 0.35 µs, plus
-// about 1 µs if the run delay has to be read.
+// read returns a snapshot of the calling thread's kernel counters. It uses raw system calls, which
+// bypass the Go scheduler and are safe here because none of them blocks. It takes about 0.35 µs,
+// plus about 1 µs if it has to read the schedstat file.
 func (t *thread) read(clock *pace.Clock, before reading) reading {
 	var r reading
 	for range 3 { // retry if the thread was preempted between reading the two clocks

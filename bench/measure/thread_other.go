@@ -2,6 +2,6 @@
 
 package measure
 
-// newThreads returns a function that always returns nil, because own time can be measured only on
-// Linux.
+// newThreads returns a function that always returns nil, because per-thread kernel counters are
+// read only on Linux.
 func newThreads() func() threadSource { return func() threadSource { return nil } }

@@ -9,32 +9,34 @@ import (
 	"commitlab/bench/result"
 )
 
-// The validity of a run depends only on the load generator and the machine. A rule that considered
-// the target's performance would bias comparisons, by excluding a configuration's good runs or its
-// bad ones. The rules in this file therefore use only generatorFacts, and a test checks that
-// targets of different speeds get the same verdict.
+// Whether a benchmark run is valid depends only on the load generator and the machine, never on how
+// fast the store was. Excluding runs by the store's performance would bias comparisons. A test
+// checks that fast and slow stores get the same verdict.
 
 const (
 	// lateAfter is the start delay above which the load generator counts as late. It is longer than
 	// an interrupt or a cache miss, and shorter than a preemption.
 	lateAfter = 20 * time.Microsecond
-	// lateShare is the largest fraction of the schedule for which the load generator may be late if
-	// response times are to be compared. It is one tenth of the 1 % of operations above p99.
+	// lateShare is the largest fraction of the measurement time for which the load generator may be
+	// behind schedule. Above it, response times are not used in comparisons. The value, 0.1 %, is
+	// small enough to have little effect on p99.
 	lateShare = 0.001
-	// heldShare is the fraction of delayed operations at which a run becomes invalid. An operation
-	// counts as delayed if the generator held it back for at least the scheduled interval between
-	// two operations. Such a generator could not reach the rate even with an infinitely fast
-	// target. Occasional stalls do not trigger this rule, because the operations that queue up
-	// during a stall then start immediately. The rule cannot recognize stalls if the target
-	// completes only one operation between two of them.
+	// heldShare is the fraction of late starts at which a benchmark run becomes invalid. A start
+	// counts as late if the load generator delayed it by at least the scheduled gap between two
+	// operations. Such a generator could not reach the requested rate even with an infinitely fast
+	// store.
+	//
+	// Occasional stalls do not reach this limit, because the operations queued during a stall start
+	// without further delay. The exception is a store that completes only one operation between
+	// stalls.
 	heldShare = 0.9
-	// stalledShare is the fraction of the measured window for which the load generator must have
-	// been stalled for the run to be invalid. At that point it sends bursts at 20 times the
-	// requested rate instead of the requested load.
+	// stalledShare is a limit on load generator stalls: a benchmark run is invalid if the generator
+	// was stalled for this fraction of the measurement time. The load would then consist of bursts
+	// at 20 times the requested rate.
 	stalledShare = 0.95
-	// targetBusy applies when no operation of the measured window was started. If the workers spent
-	// at least this fraction of the window inside the target, the target was the bottleneck and the
-	// run is still valid.
+	// targetBusy decides whether a benchmark run that started none of its measured operations is
+	// valid. It is valid if the workers spent at least this fraction of the time in earlier
+	// operations, because the store was then the bottleneck rather than the load generator.
 	targetBusy = 0.9
 )
 
@@ -64,8 +66,8 @@ type delays struct {
 	lateUntil atomic.Int64  // end of the last counted delay, so that overlaps count once
 }
 
-// note adds one operation's delay to f. from is the earliest time at which the operation could have
-// started, start is when it did start, and end is the end of the measured window.
+// note adds one operation's start delay to the statistics in f. The three time arguments are the
+// earliest possible start, the actual start and the end of measurement.
 func (d *delays) note(f *generatorFacts, from, start, end time.Duration) {
 	f.started++
 	if start-from >= d.spacing {
@@ -111,8 +113,8 @@ func setResponseValidity(l *result.Load, late float64) {
 	}
 }
 
-// load evaluates how well the generator kept to its schedule, and adds the machine's steal time,
-// throttling and hiccups.
+// load reports how well the load generator kept to its schedule. It also reports the machine's
+// steal time, CPU throttling and scheduling delay.
 func (r *run) load(o *Outcome) *result.Load {
 	var l result.Load
 	if r.closed {

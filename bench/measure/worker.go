@@ -22,8 +22,8 @@ type note struct {
 	value int64
 }
 
-// Worker represents one goroutine that calls Op. Op may use the Worker that it receives only from
-// the calling goroutine, and only until it returns.
+// Worker represents one load generator goroutine and is passed to Instance.Op. That method may use
+// it only from the calling goroutine and must not retain it.
 type Worker struct {
 	ID   int        // numbered from 0
 	Rand *rand.Rand // seeded from Plan.Seed and ID
@@ -37,10 +37,11 @@ type Worker struct {
 	rec    *recorder
 	waiter *pace.Waiter
 	// ideallyFree is when the worker would have finished its last operation if the load generator
-	// had never been late. It is used to compute lag.
+	// had never been late. It is used to compute how much start delay the generator itself caused.
 	ideallyFree time.Duration
-	// sojournFree is like ideallyFree, but is computed from own times instead of service times. It
-	// is used to compute sojourn.
+	// sojournFree is when the worker would have finished its last operation if the load generator
+	// had never been late and no operation had waited for a CPU. The "sojourn" latency is computed
+	// from it.
 	sojournFree time.Duration
 	free        time.Duration // when the last operation actually ended
 	yielded     time.Duration // when the worker last yielded
@@ -49,17 +50,17 @@ type Worker struct {
 	operations  uint64        // operations completed
 	cpu         time.Duration // thread CPU time as of the last recorded operation
 	measuring   bool          // whether the current operation belongs to the window
-	stage       int           // index of the stage in which the last operation was due
-	inside      int64         // gate value while inside the current Op
+	stage       int           // index of the current load step or burst
+	inside      int64         // value of recorder.gate during the current operation
 	notes       [maxNotes]note
 	noteCount   int
 	warmed      atomic.Uint64 // warm-up operations completed in a closed loop
 	_           [64]byte      // padding against false sharing between workers
 }
 
-// NewWorker returns a worker for callers that drive operations themselves, such as a testing.B
-// loop. Set N and call Do or Timed for each operation, then call Observed. ops lists the names
-// other than primary that may be passed to Observe.
+// NewWorker returns a worker for callers that run their own benchmark loop, such as a testing.B
+// loop. For each operation, set Worker.N and call Worker.Do or Worker.Timed. Then get the results
+// from Worker.Observed. The ops argument lists any additional operation names for Worker.Observe.
 func NewWorker(id int, seed uint64, primary string, ops ...string) *Worker {
 	names := append([]string{primary}, ops...)
 	w := newWorker(id, seed, names, pace.NewClock(), newRecorder(len(names), nil, 0))
@@ -77,8 +78,8 @@ func newWorker(id int, seed uint64, names []string, clock *pace.Clock, rec *reco
 	}
 }
 
-// until waits for the due time. If the wait yields to other goroutines, the worker unlocks its
-// thread for the duration.
+// until waits until the given time. If the wait lets other goroutines run, the worker releases its
+// OS thread while it waits.
 func (w *Worker) until(due time.Duration) (now time.Duration, ok bool) {
 	if w.account.source == nil || !w.waiter.Yields() {
 		return w.waiter.Until(due)
@@ -92,9 +93,8 @@ func (w *Worker) until(due time.Duration) (now time.Duration, ok bool) {
 // which the scheduler preempts a goroutine.
 const yieldEvery = 5 * time.Millisecond
 
-// yield starts a new Go scheduler time slice between two operations. If the scheduler preempted the
-// worker during an operation instead, the thread would block and the wait would count as the
-// target's time.
+// yield calls the Go scheduler between two operations to get a fresh time slice. This avoids
+// preemption in the middle of an operation, which would be counted as latency of the store.
 func (w *Worker) yield() {
 	w.rec.gate.Store(gateIdle)
 	if w.account.bind != nil { // stay on this thread, which is pinned to dedicated CPUs
@@ -108,9 +108,9 @@ func (w *Worker) yield() {
 	w.yielded = w.clock.Now()
 }
 
-// isCold reports whether the operation that has just ended was probably slowed down by cold CPU
-// caches. That is the case if it was the first operation after a yield, started soon after the
-// yield, and took between readingError and slowAfter.
+// isCold reports whether the operation that has just ended was probably slowed by cold CPU caches.
+// A worker may move to another CPU when it yields to the Go scheduler. The first operation after a
+// yield therefore counts as cold if it started promptly and took 2 to 20 µs.
 func (w *Worker) isCold(start, end time.Duration) bool {
 	return w.yielded > w.free && start-w.yielded < maxReadingAge && end-start > readingError && end-start <= slowAfter
 }
@@ -119,9 +119,8 @@ func (w *Worker) isCold(start, end time.Duration) bool {
 // call takes about 35 ns.
 func (w *Worker) Now() time.Duration { return w.clock.Now() }
 
-// Observe records the duration of a named step within the current Op. It panics if the plan does
-// not list the name. Nothing is recorded unless the current operation belongs to the measured
-// window. Observe does not allocate.
+// Observe records the duration of a named step within the current operation. It panics if the Plan
+// does not list the name. It records nothing during the warm-up, and it does not allocate.
 func (w *Worker) Observe(op string, d time.Duration) {
 	if !w.measuring {
 		return
@@ -160,8 +159,8 @@ func (w *Worker) Note(name string, value int64) {
 	}
 }
 
-// Do runs one untimed operation: it calls Prepare if inst is a Preparer, and then Op. It is for
-// workers created by NewWorker.
+// Do runs one operation of inst without timing it, after calling its Prepare method if it has one.
+// Use it with workers created by NewWorker.
 func (w *Worker) Do(inst Instance) error {
 	w.prepare(inst)
 	return inst.Op(w)
@@ -173,7 +172,7 @@ func (w *Worker) prepare(inst Instance) {
 	}
 }
 
-// Timed is like Do, but also records the service time of Op under the primary operation's name.
+// Timed runs one operation of inst, as Worker.Do does, and records its duration.
 func (w *Worker) Timed(inst Instance) error {
 	w.noteCount = 0
 	w.prepare(inst)
