@@ -2,9 +2,8 @@ package hist
 
 import "iter"
 
-// Cells is a sparse histogram that lists only the non-empty cells, in ascending order. These are
-// typically a few hundred out of 28,000. The maximum is known only as the upper bound of the last
-// cell.
+// Cells is a sparse histogram that lists only the non-empty buckets (cells), in ascending order.
+// These are typically a few hundred out of 28,000. It does not store the exact maximum.
 type Cells []filledCell
 
 type filledCell struct {
@@ -15,7 +14,8 @@ type filledCell struct {
 // Count returns the number of recorded values.
 func (c Cells) Count() (sum int64) { return c.above(-1) }
 
-// Above returns the number of values greater than ns, not counting those in the same cell as ns.
+// Above returns the number of values greater than ns nanoseconds. Values in the same histogram
+// bucket as ns are not counted.
 func (c Cells) Above(ns int64) int64 { return c.above(cellOf(uint64(min(max(ns, 0), HighestNs)))) }
 
 func (c Cells) above(cell int) (sum int64) {
@@ -25,7 +25,7 @@ func (c Cells) above(cell int) (sum int64) {
 	return sum
 }
 
-// All yields the upper bound, in nanoseconds, and the count of each non-empty cell.
+// All yields the upper bound, in nanoseconds, and the count of each non-empty histogram bucket.
 func (c Cells) All() iter.Seq2[int64, int64] {
 	return func(yield func(int64, int64) bool) {
 		for _, e := range c {

@@ -9,9 +9,8 @@ const (
 	significantDigits = 3
 )
 
-// These constants reproduce the cell layout of hdrhistogram.New(lowestNs, HighestNs,
-// significantDigits). There are 2048 cells of width 1, followed by blocks of 1024 cells whose width
-// doubles with each block.
+// These constants reproduce HdrHistogram's bucket layout for this package's range and precision.
+// The first 2048 buckets are 1 ns wide. After that, the width doubles every 1024 buckets.
 const (
 	subBucketBits = 11
 	subBucketMask = 1<<subBucketBits - 1
@@ -21,11 +20,11 @@ const (
 )
 
 // Counts is a histogram that is optimized for recording on the hot path. Recording a value takes
-// 2.5 ns, compared with 9 ns in the hdrhistogram package, which has the same cell layout. Unlike
-// that package, Counts also counts values above the range and keeps the exact maximum.
+// 2.5 ns, compared with 9 ns in the hdrhistogram package. Unlike that package, Counts also counts
+// values above its range and keeps the exact maximum.
 //
-// Counts is not safe for concurrent use. Its cells are 32 bits wide, so it must be emptied with
-// Dist.Take before any cell reaches 2^32 values.
+// Counts is not safe for concurrent use. Its counters are 32 bits wide, so it must be emptied with
+// Dist.Take before any of them overflows.
 type Counts struct {
 	cell [cellCount]uint32
 	max  int64
@@ -45,13 +44,13 @@ func NewCounts() *Counts {
 	return c
 }
 
-// cellOf returns the index of the cell that holds v, which must be at most HighestNs.
+// cellOf returns the index of the histogram bucket that holds v, which must be at most HighestNs.
 func cellOf(v uint64) int {
 	shift := uint(bits.Len64(v|subBucketMask)) - subBucketBits
 	return int(shift<<halfBits) + int(v>>shift)
 }
 
-// upperEnd returns the largest value that falls into the given cell.
+// upperEnd returns the largest value that falls into the given histogram bucket.
 func upperEnd(cell int) int64 {
 	if cell <= subBucketMask {
 		return int64(cell)

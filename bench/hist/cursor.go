@@ -2,19 +2,20 @@ package hist
 
 import "encoding/binary"
 
-// A cursor iterates over the non-empty cells of a Dist in ascending order.
+// A cursor iterates over the non-empty buckets of a histogram in ascending order.
 type cursor struct {
 	filledCell // the current cell
 
-	// The remaining cells are in one of these fields, depending on whether the Dist is packed.
+	// Only one of these fields is used. It holds the buckets not yet visited, either as a plain
+	// array or in varint encoding.
 	all    []int64
 	packed []byte
 }
 
-// cursor returns a cursor that is positioned before the first cell.
+// cursor returns an iterator that is positioned before the histogram's first bucket.
 func (d *Dist) cursor() cursor { return cursor{filledCell{cell: -1}, d.cell, d.packed} }
 
-// next advances to the next non-empty cell and reports whether there is one.
+// next advances to the next non-empty bucket and reports whether there is one.
 func (c *cursor) next() bool {
 	for i, n := range c.all {
 		if n > 0 {
@@ -31,8 +32,8 @@ func (c *cursor) next() bool {
 	return true
 }
 
-// pack encodes each non-empty cell as two varints: its distance from the previous non-empty cell,
-// and its count. It allocates once.
+// pack encodes the histogram compactly. Each non-empty bucket becomes two varints: its distance
+// from the previous non-empty bucket, and its count. It allocates once.
 func (d *Dist) pack() []byte {
 	var scratch [2 * binary.MaxVarintLen64]byte
 	size := 0

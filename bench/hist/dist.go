@@ -29,7 +29,8 @@ func (e *Extremes) Add(o Extremes) {
 // Dist is a distribution of durations in nanoseconds. The zero value and a nil pointer are both
 // empty. A Dist must not be modified while another goroutine uses it.
 type Dist struct {
-	// Extremes is exact if every distribution that was merged into this one had exact extremes.
+	// Extremes holds the maximum and the out-of-range values. The maximum is exact unless data
+	// without an exact maximum was merged in.
 	Extremes Extremes
 
 	cell   []int64 // cellCount elements; nil until a value is added
@@ -45,7 +46,8 @@ func (d *Dist) Count() int64 {
 	return d.count
 }
 
-// Record records the duration ns, in nanoseconds, n times. A negative duration is recorded as zero.
+// Record adds n occurrences of a duration, given in nanoseconds. A negative duration is recorded as
+// zero.
 func (d *Dist) Record(ns, n int64) {
 	if n <= 0 {
 		return
@@ -62,8 +64,8 @@ func (d *Dist) Record(ns, n int64) {
 	d.count += n
 }
 
-// grow allocates the full array of cells if d does not have it yet, and unpacks any packed values
-// into it.
+// grow makes the histogram writable. It allocates the full array of buckets if necessary, and
+// expands any compactly stored values into it.
 func (d *Dist) grow() {
 	if d.cell != nil {
 		return
@@ -127,8 +129,8 @@ func (d *Dist) Reset() {
 	*d = Dist{cell: d.cell}
 }
 
-// Clone returns an independent copy of d, or nil if d is empty. The copy is packed into about two
-// bytes per non-empty cell, because a run keeps several copies of every interval in memory.
+// Clone returns an independent copy of d, or nil if d is empty. To save memory, the copy is stored
+// compactly, in about two bytes per non-empty bucket.
 func (d *Dist) Clone() *Dist {
 	if d.Count() == 0 {
 		return nil
@@ -136,8 +138,8 @@ func (d *Dist) Clone() *Dist {
 	return &Dist{Extremes: d.Extremes, packed: d.pack(), count: d.count}
 }
 
-// Histogram returns a copy of d as an hdrhistogram.Histogram. The copy does not include the
-// extremes.
+// Histogram returns a copy of d as an hdrhistogram.Histogram. The copy loses the exact maximum and
+// the count of out-of-range values.
 func (d *Dist) Histogram() *hdrhistogram.Histogram {
 	if d.Count() == 0 {
 		return hdrhistogram.New(lowestNs, HighestNs, significantDigits)
@@ -149,8 +151,9 @@ func (d *Dist) Histogram() *hdrhistogram.Histogram {
 	})
 }
 
-// Percentile returns the nearest-rank percentile in nanoseconds, rounded up to the end of its cell.
-// percent ranges from 0 to 100, so pass 99.9 rather than 0.999. ok is false if d is empty.
+// Percentile returns the nearest-rank percentile in nanoseconds, rounded up to the end of its
+// histogram bucket. The argument ranges from 0 to 100, so pass 99.9 rather than 0.999. ok is false
+// if d is empty.
 func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 	if d.Count() == 0 {
 		return 0, false
@@ -158,9 +161,9 @@ func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 	return d.Ascend()(percent), true
 }
 
-// Ascend returns a function that computes many percentiles in a single pass over the cells.
-// Successive calls must not ask for a lower percentile. d must not be empty, and must not change
-// while the function is in use.
+// Ascend returns a function for computing many percentiles in a single pass over the histogram. The
+// percentiles must be requested in ascending order. d must not be empty, and must not change while
+// the function is in use.
 func (d *Dist) Ascend() func(percent float64) (ns int64) {
 	c, seen := d.cursor(), int64(0) // number of values up to and including the current cell
 	return func(percent float64) int64 {
@@ -178,8 +181,8 @@ func (d *Dist) Ascend() func(percent float64) (ns int64) {
 	}
 }
 
-// Mean returns the mean in nanoseconds, using the midpoint of each cell. Values above the range
-// contribute their exact excess. ok is false if d is empty.
+// Mean returns the mean in nanoseconds, estimated from the midpoint of each histogram bucket.
+// Values above the histogram's range count with their real size. ok is false if d is empty.
 func (d *Dist) Mean() (ns float64, ok bool) {
 	if d.Count() == 0 {
 		return 0, false
@@ -195,8 +198,8 @@ func (d *Dist) Mean() (ns float64, ok bool) {
 	return sum / float64(d.count), true
 }
 
-// Cells yields the upper bound, in nanoseconds, and the count of each non-empty cell in ascending
-// order.
+// Cells yields the upper bound, in nanoseconds, and the count of each non-empty histogram bucket in
+// ascending order.
 func (d *Dist) Cells() iter.Seq2[int64, int64] {
 	return func(yield func(upper, n int64) bool) {
 		if d == nil {
@@ -210,7 +213,8 @@ func (d *Dist) Cells() iter.Seq2[int64, int64] {
 	}
 }
 
-// Above returns the number of values greater than ns, not counting those in the same cell as ns.
+// Above returns the number of values greater than ns nanoseconds. Values in the same histogram
+// bucket as ns are not counted.
 func (d *Dist) Above(ns int64) int64 {
 	if d.Count() == 0 || ns >= HighestNs {
 		return 0

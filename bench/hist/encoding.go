@@ -24,8 +24,8 @@ type Encoder struct {
 }
 
 // Encode returns the encoding of d, which may be nil. The result is valid until the next call. Each
-// cell must hold fewer than 2^55 values, because the format's integers match Go's varints only
-// below that limit.
+// bucket must hold fewer than 2^55 values, because HdrHistogram's varints match Go's only below
+// that limit.
 func (e *Encoder) Encode(d *Dist) []byte {
 	be := binary.BigEndian
 	b := append(e.plain[:0], make([]byte, plainHeader)...)
@@ -89,8 +89,8 @@ const (
 
 var errTruncated = errors.New("the encoded histogram is truncated or corrupt")
 
-// Decode decodes one histogram and returns its non-empty cells. The result is valid until the next
-// call.
+// Decode decodes one histogram and returns its non-empty buckets. The result is valid until the
+// next call.
 func (d *Decoder) Decode(encoded []byte) (Cells, error) {
 	var err error
 	if d.binary, err = base64.StdEncoding.AppendDecode(d.binary[:0], encoded); err != nil {
@@ -142,7 +142,7 @@ func (d *Decoder) read(b []byte) (Cells, error) {
 			n, cell = 0, cell-n-1
 		}
 		if cell < 0 || cell >= cellCount {
-			return nil, fmt.Errorf("the encoded histogram has more than the expected %d cells", cellCount)
+			return nil, fmt.Errorf("the encoded histogram has more than the expected %d buckets", cellCount)
 		}
 		if n > 0 {
 			d.cells = append(d.cells, filledCell{int(cell), n})

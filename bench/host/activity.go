@@ -25,12 +25,12 @@ type process struct {
 	cpu  time.Duration
 }
 
-// Recent describes the machine's activity between two snapshots.
+// Recent describes the machine's CPU, swap and disk activity between two snapshots.
 type Recent struct {
 	Others float64   // average number of CPUs used by other processes
 	PSI    *Pressure // stall times as percentages; nil without PSI support
-	// Throttled is the fraction of time in which the cgroup was throttled by its CPU quota. Since
-	// does not set it, so the caller must.
+	// Throttled is the fraction of time in which the cgroup was throttled by its CPU quota.
+	// Activity.Since leaves it zero, so the caller must fill it in.
 	Throttled float64
 
 	busiest       []string // descriptions of the busiest other processes
@@ -76,7 +76,8 @@ func (a Activity) Since(before Activity) Recent {
 	return r
 }
 
-// recent adds findings about the machine's current activity.
+// recent adds warnings about current activity that would distort a benchmark, such as busy
+// processes or swapping.
 func (c *findings) recent(r Recent) {
 	c.when(r.Others > 0.1, Warning, fmt.Sprintf("other processes are using %.1f CPUs: %s", r.Others, strings.Join(r.busiest, ", ")),
 		"they compete with the load generator and the store for CPU time and caches", "stop these processes, or wait until they finish")

@@ -117,8 +117,8 @@ func (c *cgroupReader) cpus(words []string) {
 }
 
 // memory records a cgroup's memory limit and how much of it is still available. The arguments are
-// the words of the cgroup's limit, usage and memory.stat files. Page cache counts as available,
-// because the kernel can reclaim it.
+// the contents of the cgroup's limit, usage and memory.stat files, split into fields. Page cache
+// counts as available, because the kernel can reclaim it.
 func (c *cgroupReader) memory(limit, used, stat []string, prefix string) {
 	n := number(limit)
 	if n == 0 {
@@ -151,8 +151,8 @@ func number(words []string) uint64 {
 	return n
 }
 
-// valueOf returns the number that follows name in a list of names and values, or 0 if name is
-// missing.
+// valueOf looks up a key in a list of alternating keys and numbers, such as the fields of
+// memory.stat. It returns 0 if the key is missing.
 func valueOf(words []string, name string) uint64 {
 	if i := slices.Index(words, name); i >= 0 && i+1 < len(words) {
 		return number(words[i+1 : i+2])

@@ -32,7 +32,7 @@ type Finding struct {
 	Fix string `json:"fix,omitempty"`
 }
 
-// fixedBy sets the finding's Fix command. It does nothing if f is nil.
+// fixedBy sets the shell command that corrects the reported condition. It does nothing if f is nil.
 func (f *Finding) fixedBy(command string) {
 	if f != nil {
 		f.Fix = command
@@ -42,13 +42,14 @@ func (f *Finding) fixedBy(command string) {
 const (
 	mib = 1 << 20
 	gib = 1 << 30
-	// fileBytes is RocketMQ's default commit log file size. Most checks compare limits with it.
+	// fileBytes is RocketMQ's default commit log file size. The checks use it to decide whether
+	// memory and disk limits are too small.
 	fileBytes = gib
 )
 
-// Check examines the machine, the store directory and the recent activity for conditions that would
-// distort a benchmark. It returns the findings with the most severe first. Unknown facts produce no
-// findings.
+// Check looks for conditions that would distort a benchmark in the machine's settings, the store
+// directory and recent activity. It returns them with the most severe first. Properties that could
+// not be read are skipped.
 func Check(f Facts, r Recent) []Finding {
 	f.PSI = r.PSI
 	c := findings{Facts: f}
@@ -64,7 +65,7 @@ func Check(f Facts, r Recent) []Finding {
 	return c.list
 }
 
-// findings holds the facts being checked and the findings so far.
+// findings holds the machine description being checked and the problems found so far.
 type findings struct {
 	Facts
 	list []Finding
@@ -74,7 +75,8 @@ func (c *findings) add(s Severity, what, why, advice string) {
 	c.list = append(c.list, Finding{Severity: s, What: what, Why: why, Advice: advice})
 }
 
-// when adds a finding and returns it if applies is true. Otherwise it returns nil.
+// when records a problem with the machine if the given condition is true, and returns the new
+// Finding. Otherwise it returns nil.
 func (c *findings) when(applies bool, s Severity, what, why, advice string) *Finding {
 	if !applies {
 		return nil
@@ -111,8 +113,8 @@ func (c *findings) cpu() {
 
 func (c *findings) contention() {
 	c.when(c.StealFraction > 0.01, Warning, fmt.Sprintf("the hypervisor has stolen %.1f %% of the busy CPU time since boot", 100*c.StealFraction),
-		"the hypervisor pauses this virtual machine at unpredictable times; the hiccup histogram shows for how long",
-		"use a dedicated machine, or repeat the runs in more blocks")
+		"the hypervisor pauses this virtual machine at unpredictable times; the histogram of scheduling delay (hiccup) shows for how long",
+		"use a dedicated machine, or repeat the benchmark more often (more blocks)")
 	if p := c.PSI; p == nil {
 		c.when(c.Load1 > 0.5*float64(max(1, c.CPUsOnline)), Warning, fmt.Sprintf("the load average is %.2f on %d CPUs", c.Load1, c.CPUsOnline),
 			"other processes are running on this machine and will affect the results",
@@ -212,7 +214,7 @@ func olderThan(release string, major, minor int) bool {
 
 func (c *findings) program() {
 	c.when(c.GOMAXPROCS == 1, Warning, "GOMAXPROCS is 1",
-		"with GOMAXPROCS=1, a single page fault stalls the load generator, the store and the hiccup meter together",
+		"with GOMAXPROCS=1, a single page fault stalls the load generator, the store and the measurement of scheduling delay together",
 		"unset GOMAXPROCS").fixedBy("unset GOMAXPROCS")
 	c.when(c.Modified, Note, "the program was built with uncommitted changes",
 		"the Git revision recorded in the results does not match the code that was measured",

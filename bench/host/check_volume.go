@@ -65,8 +65,8 @@ func (c *findings) volume() {
 	c.when(option(v.MountOptions, "dax"), Note, "the file system is mounted with dax", "mapped files bypass the page cache, so there is no cache to warm up and no writeback", "")
 }
 
-// maxReadAheadKiB is the largest read-ahead that produces no warning. Zero-filling this much memory
-// takes well under a millisecond.
+// maxReadAheadKiB is the largest disk read-ahead setting that produces no warning. A page fault may
+// zero-fill the whole read-ahead range, and at this size that takes well under a millisecond.
 const maxReadAheadKiB = 1024
 
 // durability adds findings about file system settings that change the cost or the guarantees of a

@@ -40,8 +40,9 @@ func Collect(dir string) Facts {
 	return f
 }
 
-// Memory returns the number of bytes that this process may use, which is the machine's memory or
-// the tightest cgroup limit, and how many of them are available without swapping.
+// Memory returns the total and the available memory of this process, in bytes. The total is the
+// machine's memory or the tightest cgroup limit. Available memory is the part that can be allocated
+// without swapping.
 func Memory() (total, available int64, err error) {
 	var f Facts
 	f.memory()
@@ -63,7 +64,7 @@ func MemoryLimitHits() uint64 {
 	return f.Cgroup.LimitHits
 }
 
-// unknown records that a fact could not be read, and why.
+// unknown records that a property of the machine could not be read, and why.
 func (f *Facts) unknown(what string, err error) {
 	f.Unknown = append(f.Unknown, fmt.Sprintf("%s: %v", what, err))
 }

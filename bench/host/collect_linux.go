@@ -52,7 +52,8 @@ type source struct {
 	procRoot, sysRoot string
 }
 
-// try reports whether err is nil. If it is not, try adds the error to Facts.Unknown.
+// try reports whether err is nil. Otherwise it adds the error to the list of machine properties
+// that could not be read (Facts.Unknown).
 func (s *source) try(what string, err error) bool {
 	if err != nil {
 		s.unknown(what, err)
@@ -173,8 +174,8 @@ func (s *source) waited() *Pressure {
 	return s.psi(func(l *procfs.PSILine) float64 { return float64(l.Total) })
 }
 
-// psi reads the pressure stall information in /proc/pressure and applies value to each line. It
-// returns nil if the kernel does not support PSI.
+// psi reads the pressure stall information in /proc/pressure, using the given function to extract a
+// number from each line. It returns nil if the kernel does not support PSI.
 func (s *source) psi(value func(*procfs.PSILine) float64) *Pressure {
 	var p Pressure
 	for _, r := range []struct {

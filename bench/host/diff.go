@@ -15,8 +15,8 @@ type Difference struct {
 	B    string `json:"b"`
 }
 
-// volatile lists the facts that Diff ignores because they differ between any two runs. Check
-// reports them if they are extreme.
+// volatile lists the machine properties that change constantly, such as free memory. They are
+// ignored when two machines are compared.
 var volatile = map[string]bool{
 	"available_bytes": true, "dir.available_bytes": true, "dir.path": true,
 	"clock_read_ns": true, "steal_fraction": true, "load_1min": true,

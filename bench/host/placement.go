@@ -64,9 +64,10 @@ type Placement struct{ Workers, Services CPUs }
 // fewer, the store's background services would get at most one CPU.
 const minPlacementCPUs = 4
 
-// Place chooses CPUs for the given number of workers. text is a CPU list, "none" or "". With "",
-// each worker gets one CPU, provided that the process may use at least four CPUs and the workers
-// need at most half of them. Place returns nil if the workers should not be pinned.
+// Place chooses the CPUs to which the load generator's workers are pinned. It returns nil if they
+// should not be pinned. The text argument is a CPU list, "none", or empty for automatic placement.
+// Automatic placement gives each worker one CPU, but only if there are at least four CPUs and the
+// workers need at most half of them.
 func Place(text string, workers int) (*Placement, error) {
 	if text == "none" {
 		return nil, nil
@@ -149,8 +150,9 @@ func nodes(dir string, set CPUs) string {
 // errPlacement is the prefix of errors from setting a thread's CPU affinity.
 var errPlacement = errors.New("pin threads to CPUs")
 
-// Bind pins the calling thread to the workers' CPUs if worker is true, and to the services' CPUs
-// otherwise. Call it only after Services.BindProcess has succeeded.
+// Bind pins the calling thread to the workers' CPUs if its argument is true, and to the remaining
+// CPUs otherwise. It ignores errors, so call p.Services.BindProcess first to check that pinning
+// works.
 func (p *Placement) Bind(worker bool) {
 	cpus := p.Services
 	if worker {

@@ -30,7 +30,7 @@ func (c CPUs) bind(thread int) error {
 		set.Set(cpu)
 	}
 	if err := unix.SchedSetaffinity(thread, &set); err != nil {
-		return fmt.Errorf("%w: thread %d, CPUs %s: %w", errPlacement, thread, c, err)
+		return fmt.Errorf("%w: cannot restrict thread %d to CPUs %s: %w", errPlacement, thread, c, err)
 	}
 	return nil
 }

@@ -89,7 +89,7 @@ func TestTally_ReportsHowTheRunEnded(t *testing.T) {
 		"cancelled":        {func(t *measure.Tally) { t.Cancelled, t.End = true, time.Second/2 }, result.Interrupted, "interrupted after 500ms of a 1s measured window"},
 		"failed":           {func(t *measure.Tally) { t.Failure = errors.New("no space") }, result.Failed, "no space"},
 		"budget used":      {func(t *measure.Tally) { t.Failure = fmt.Errorf("%w: full", measure.ErrEnd) }, result.OK, "stopped after 1s of a 1s measured window: " + measure.ErrEnd.Error() + ": full"},
-		"in the warm-up":   {func(t *measure.Tally) { t.Opened, t.Failure = -1, measure.ErrEnd }, result.Failed, "during the warm-up: " + measure.ErrEnd.Error()},
+		"in the warm-up":   {func(t *measure.Tally) { t.Opened, t.Failure = -1, measure.ErrEnd }, result.Failed, "the benchmark stopped during the warm-up: " + measure.ErrEnd.Error()},
 		"without a window": {func(t *measure.Tally) { t.Opened, t.Cancelled = -1, true }, result.Interrupted, "interrupted after 0s of a 1s measured window"},
 	} {
 		tally := window

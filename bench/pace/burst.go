@@ -12,8 +12,8 @@ type Burst struct {
 	period time.Duration // > 0
 }
 
-// NewBurst returns a schedule in which size operations are due at the start of every period. Both
-// arguments must be positive.
+// NewBurst returns a schedule that starts a burst of the given size at the beginning of every
+// period. Both arguments must be positive.
 func NewBurst(size uint64, period time.Duration) (Pacer, error) {
 	if size == 0 {
 		return nil, fmt.Errorf("the burst size must be at least 1")

@@ -19,8 +19,8 @@ func NewConstant(perSecond float64) (Pacer, error) {
 	return Constant{rate: perSecond}, nil
 }
 
-// Due returns the due time of operation n. It is computed directly from n, so rounding errors do
-// not accumulate.
+// Due returns the scheduled start time of operation n. It is computed directly from n, so rounding
+// errors do not accumulate.
 func (c Constant) Due(n uint64) time.Duration {
 	return duration(float64(n) / c.rate)
 }

@@ -2,18 +2,15 @@ package pace
 
 import "time"
 
-// Dither returns a schedule with the same rates as p that does not run in lockstep with the
-// kernel's timer interrupt. Only constant and step schedules are changed.
+// Dither adds a small, slowly varying delay to a constant or stepped schedule, so that operations
+// do not fall into step with the kernel's timer interrupt. Other schedules are returned unchanged.
 //
 // The timer interrupts each CPU every 1, 4 or 10 ms, and takes about 40 µs on a virtual machine. At
-// a round rate, a whole number of operations fits between two interrupts. Depending on when the run
-// starts, either every interrupt hits an operation or none does. At 200,000 operations per second,
-// that determines p99.9 and p99.99.
+// a round rate such as 200,000 per second, either every interrupt hits an operation or none does,
+// depending on when the benchmark starts. That would decide p99.9 and p99.99.
 //
-// Dither therefore delays each operation by at most 100 µs, and by less than the gap to the next
-// operation. The delay rises and falls about ten times per second. The gap between consecutive
-// operations changes by at most 0.2 %, and a window of whole periods contains as many operations as
-// before.
+// The delay is at most 100 µs and never reorders operations. The gap between consecutive operations
+// changes by at most 0.2 %, and the average rate stays the same.
 func Dither(p Pacer) Pacer {
 	switch p.(type) {
 	case Constant, step:
@@ -22,8 +19,8 @@ func Dither(p Pacer) Pacer {
 	return p
 }
 
-// dithered is a schedule with slightly delayed due times. Its String method returns the notation of
-// the original schedule.
+// dithered wraps a schedule and delays each operation slightly, so that operations do not fall into
+// step with timer interrupts. It prints as the original schedule.
 type dithered struct{ Pacer }
 
 const (

@@ -20,8 +20,7 @@ type Pacer interface {
 }
 
 // Closed is the schedule of a closed loop, in which each operation starts when the previous one
-// ends. It has no due times, so it measures service time and maximum throughput but not response
-// time.
+// ends. It measures the duration of operations and the maximum throughput, but not queueing delay.
 type Closed struct{}
 
 // Due always returns 0, because any operation may start immediately.
@@ -39,8 +38,8 @@ func IsClosed(p Pacer) bool {
 	return closed
 }
 
-// Count returns the number of operations that are due before t, which is the smallest n with Due(n)
-// >= t. It calls Due a few dozen times. p must not be a closed loop.
+// Count returns the number of operations that p schedules before time t. It uses binary search. p
+// must not be a closed loop.
 func Count(p Pacer, t time.Duration) uint64 {
 	const farthest = 1 << 52 // float64 still represents every integer up to here
 	limit := 1

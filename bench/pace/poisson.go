@@ -9,10 +9,9 @@ import (
 // poisson is a schedule with exponentially distributed gaps between operations, which models many
 // independent clients.
 //
-// Operations are grouped into periods of 65,536. The gaps of one period are generated from the seed
-// and scaled so that the period lasts exactly 65536/rate seconds. Later periods reuse the same gaps
-// from a different starting point. This keeps Due stateless: with fresh gaps for every operation,
-// Due(n) would have to sum all earlier gaps, or the workers would have to share a cursor.
+// A table of 65,536 random gaps is generated once and scaled to give exactly the requested mean
+// rate. The schedule goes through this table repeatedly, from a different starting point each time.
+// Any operation's start time can therefore be computed in constant time without shared state.
 type poisson struct {
 	rate   float64 // per second; > 0
 	seed   uint64
@@ -40,8 +39,8 @@ func newPoisson(perSecond float64, seed uint64) (Pacer, error) {
 	return poisson{rate: perSecond, seed: seed, prefix: prefix}, nil
 }
 
-// Due returns the due time of operation n: the length of all earlier periods plus the gaps before n
-// in its own period.
+// Due returns the scheduled start time of operation n, computed in constant time from the table of
+// random gaps.
 func (p poisson) Due(n uint64) time.Duration {
 	period, i := n/poissonPeriod, n%poissonPeriod
 	first := mix(p.seed^period) % poissonPeriod

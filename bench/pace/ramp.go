@@ -19,8 +19,8 @@ type ramp struct {
 	over     time.Duration // > 0
 }
 
-// newRamp returns a schedule whose rate changes linearly during the time over. The initial rate may
-// be 0, but the final rate must be positive.
+// newRamp returns a schedule whose rate changes linearly between two values during the given
+// duration. The initial rate may be 0, but the final rate must be positive.
 func newRamp(from, to float64, over time.Duration) (Pacer, error) {
 	if from != 0 {
 		if err := checkRate("the initial rate of the ramp", from); err != nil {
@@ -36,7 +36,8 @@ func newRamp(from, to float64, over time.Duration) (Pacer, error) {
 	return ramp{from: from, to: to, over: over}, nil
 }
 
-// Due returns the due time t of operation n, by solving from*t + (to-from)*t*t/(2*over) = n.
+// Due returns the scheduled start time of operation n. During the ramp, the number of operations
+// grows quadratically with time, so Due solves a quadratic equation.
 func (r ramp) Due(n uint64) time.Duration {
 	over := r.over.Seconds()
 	number := float64(n)

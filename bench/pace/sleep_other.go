@@ -4,5 +4,5 @@ package pace
 
 import "time"
 
-// kernelSleep falls back to Go's timers on systems other than Linux, so operations may start later.
+// kernelSleep falls back to Go's less precise timers on systems other than Linux.
 func kernelSleep(d time.Duration) { time.Sleep(d) }

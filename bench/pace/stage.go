@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// Stage is a part of a varying schedule that gets its own results: one step, one section of a ramp,
-// or a group of bursts.
+// Stage is a part of a varying load that is reported separately: one rate step, one section of a
+// ramp, or a group of bursts. An operation belongs to the stage that contains its scheduled start
+// time.
 //
-// An operation belongs to the stage in which it is due. A burst has no duration and the pause after
-// it has no operations, so the two form one stage. If there are more than ten bursts, consecutive
-// ones share a stage, because every worker needs separate histograms for each stage.
+// The stage of a burst includes the pause after it. If there are more than ten bursts, consecutive
+// ones share a stage, to limit the memory used for histograms.
 type Stage struct {
 	Name     string        // such as "step2", "ramp4" or "burst1-25"; numbered from 1
 	From, To time.Duration // on the schedule's clock, clipped to the range passed to Stages
@@ -20,10 +20,11 @@ type Stage struct {
 
 // staged is a schedule that consists of pieces, such as steps or bursts, which are numbered from 0.
 type staged interface {
-	// begin returns the start time of piece i, or the constant never if there is no such piece.
+	// begin returns the start time of the i-th step, ramp section or burst. It returns the maximum
+	// Duration if there is none.
 	begin(i int) time.Duration
-	// pieces returns the name for a piece, such as "step", and the maximum number of stages into
-	// which the pieces are grouped.
+	// pieces returns what the parts of this schedule are called, such as "step" or "burst", and the
+	// maximum number of groups in which to report them.
 	pieces() (kind string, maxStages int)
 }
 
@@ -67,8 +68,8 @@ func (s step) begin(i int) time.Duration {
 
 func (s step) pieces() (kind string, maxStages int) { return "step", len(s.rates) }
 
-// rampStretches is the number of equally long stages into which a ramp is divided. The constant
-// rate after the ramp is one more stage.
+// rampStretches is the number of equally long sections of a rate ramp that are reported separately.
+// The constant rate after the ramp is reported as one more section.
 const rampStretches = 4
 
 func (r ramp) begin(i int) time.Duration {

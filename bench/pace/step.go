@@ -14,8 +14,8 @@ type step struct {
 	hold  time.Duration // > 0
 }
 
-// newStep returns a schedule that runs at each rate for the time hold. At least one rate is
-// required.
+// newStep returns a schedule that runs at each of the given rates in turn, each for the same
+// duration. At least one rate is required.
 func newStep(hold time.Duration, rates ...float64) (Pacer, error) {
 	for i, rate := range rates {
 		if err := checkRate(fmt.Sprintf("step %d", i), rate); err != nil {
@@ -28,8 +28,8 @@ func newStep(hold time.Duration, rates ...float64) (Pacer, error) {
 	return step{rates: slices.Clone(rates), hold: hold}, nil
 }
 
-// Due returns the due time of operation n. If a step ends partway between two operations, the
-// remaining fraction carries over to the next step.
+// Due returns the scheduled start time of operation n. If the rate changes between two operations,
+// the rest of the gap is scaled to the new rate.
 func (s step) Due(n uint64) time.Duration {
 	hold := s.hold.Seconds()
 	left := float64(n)

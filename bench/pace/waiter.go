@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Mode selects how a Waiter waits for a due time.
+// Mode selects how a Waiter waits for an operation's scheduled start time.
 type Mode int
 
 const (
@@ -21,15 +21,18 @@ const (
 // time.Sleep(50 µs) returns 1.02 to 1.08 ms late, and time.Sleep(1 ms) 80 to 220 µs late.
 // nanosleep(2) returns 35 to 120 µs late, which includes the kernel's default timer slack of 50 µs.
 const (
-	// timerMargin is how long before the due time a Go timer is set to fire.
+	// timerMargin is how much earlier than the deadline a Go timer is set to fire, because such
+	// timers fire late.
 	timerMargin = 1500 * time.Microsecond
-	// kernelSleepMargin is how long before the due time a kernel sleep is set to end.
+	// kernelSleepMargin is how much earlier than the deadline a nanosleep is set to end, because it
+	// returns late.
 	kernelSleepMargin = 120 * time.Microsecond
 	// minKernelSleep is the shortest wait for which a system call is worthwhile.
 	minKernelSleep = 50 * time.Microsecond
 )
 
-// Waiter waits for due times on a Clock. It is not safe for concurrent use.
+// Waiter waits precisely until the scheduled start times of operations. It is not safe for
+// concurrent use.
 type Waiter struct {
 	clock *Clock
 	mode  Mode
@@ -37,14 +40,14 @@ type Waiter struct {
 	stop  <-chan struct{} // closed to interrupt long waits
 	timer *time.Timer     // reused, so that a wait allocates nothing
 
-	// Spinning, if set, is called on each iteration while Until spins. It receives the current time
-	// and the time left until the due time, and must return in much less than that.
+	// Spinning, if set, is called repeatedly while the Waiter busy-waits. It receives the current
+	// time and the remaining wait, and must return well before the wait is over.
 	Spinning func(now, left time.Duration)
 }
 
-// NewWaiter returns a Waiter for the given clock. Closing stop interrupts its waits. spinners is
-// the number of goroutines, including the caller, that may spin at the same time. If they could
-// occupy every CPU, the Waiter yields to other goroutines while it spins.
+// NewWaiter returns a Waiter for the given clock. Closing the stop channel interrupts its waits.
+// The spinners argument is the number of goroutines that may busy-wait at the same time. If they
+// could occupy every CPU, the Waiter yields to other goroutines while it busy-waits.
 func NewWaiter(clock *Clock, mode Mode, spinners int, stop <-chan struct{}) *Waiter {
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
@@ -61,9 +64,9 @@ func NewWaiter(clock *Clock, mode Mode, spinners int, stop <-chan struct{}) *Wai
 // should not be locked to its thread, because each yield would then cost two thread switches.
 func (w *Waiter) Yields() bool { return w.yield }
 
-// Until waits until due and returns the first clock reading at or after it. It returns immediately
-// if due has passed. ok is false if stop was closed first, but a wait shorter than two milliseconds
-// may ignore stop.
+// Until blocks until the given time and returns the current time. It returns immediately if that
+// time has passed. ok is false if the Waiter's stop channel was closed first. Waits shorter than 2
+// ms may not be interruptible.
 func (w *Waiter) Until(due time.Duration) (now time.Duration, ok bool) {
 	for {
 		now = w.clock.Now()
@@ -89,8 +92,8 @@ func (w *Waiter) Until(due time.Duration) (now time.Duration, ok bool) {
 	}
 }
 
-// Sleep sleeps once until due, without spinning, and returns the time at which it actually woke up.
-// ok is false if the sleep was interrupted because stop was closed.
+// Sleep sleeps until the given time without busy-waiting, and returns the time at which it actually
+// woke up. ok is false if the Waiter's stop channel was closed during the sleep.
 func (w *Waiter) Sleep(due time.Duration) (now time.Duration, ok bool) {
 	wait := due - w.clock.Now()
 	ok = true
@@ -104,7 +107,7 @@ func (w *Waiter) Sleep(due time.Duration) (now time.Duration, ok bool) {
 	return w.clock.Now(), ok
 }
 
-// sleep waits for d on a Go timer. It returns false if stop was closed first.
+// sleep waits for d on a Go timer. It returns false if the stop channel was closed first.
 func (w *Waiter) sleep(d time.Duration) bool {
 	w.timer.Reset(d)
 	select {

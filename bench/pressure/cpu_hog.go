@@ -51,7 +51,7 @@ func (p cpuHog) start(context.Context, Env) (running, error) {
 	return &p, nil
 }
 
-// hogOf returns a command that uses CPU time until the process with the PID owner exits.
+// hogOf returns a command that burns CPU time until the process with the given PID exits.
 func hogOf(owner int) *exec.Cmd {
 	return exec.Command("sh", "-c", hogProgram, "cpu-hog", strconv.Itoa(owner))
 }

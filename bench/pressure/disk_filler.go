@@ -43,7 +43,7 @@ func (p diskFiller) missing(env Env) string {
 	case need == 0:
 		return fmt.Sprintf("the disk is already more than %.0f %% full, so no space will be allocated", 100*p.ratio)
 	case need > room:
-		return fmt.Sprintf("reaching the requested disk usage needs %s, but only %s can be allocated without using the reserve", host.Size(need), host.Size(room))
+		return fmt.Sprintf("reaching the requested disk usage needs %s, but only %s can be allocated while keeping a reserve of free space", host.Size(need), host.Size(room))
 	}
 	return ""
 }

@@ -11,14 +11,16 @@ import (
 	"time"
 )
 
-// Holder is implemented by scenarios that let the held-readers pressure hold on to their records.
+// Holder is implemented by benchmark scenarios that support simulated slow readers, which keep a
+// record in use and so delay the deletion of its file.
 type Holder interface {
 	// Hold returns a record from the oldest file. The file stays mapped until the record is
 	// released. Hold is safe for concurrent use.
 	Hold() (Held, error)
 }
 
-// Held is a record that a reader is holding. The reader must call Release.
+// Held is a commit log record that a simulated slow reader is keeping in use. The reader must call
+// its Release method.
 type Held interface {
 	// Revoked reports whether the store has revoked access to the record while it was held.
 	Revoked() bool

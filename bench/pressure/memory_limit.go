@@ -55,7 +55,8 @@ func (p memoryLimit) start(ctx context.Context, env Env) (running, error) {
 // errNoCgroup means that the process cannot be moved into a memory cgroup.
 var errNoCgroup = errors.New("cannot create a memory cgroup")
 
-// ballast returns a ballast that leaves as much memory available as the limit would.
+// ballast returns a substitute for a cgroup memory limit: an allocation large enough to leave only
+// the limit's worth of memory available.
 func (p memoryLimit) ballast() (ballast, error) {
 	m, err := memory()
 	if err != nil {
@@ -64,8 +65,8 @@ func (p memoryLimit) ballast() (ballast, error) {
 	return ballast{bytes: max(m.available-p.bytes, 1)}, nil
 }
 
-// fallBack allocates ballast memory when the memory limit cannot be set, and adds the reason to the
-// report.
+// fallBack is used when a cgroup memory limit cannot be set. It allocates memory to create a
+// similar shortage, and adds the reason to the report.
 func (p memoryLimit) fallBack(ctx context.Context, env Env, why error) (running, error) {
 	b, err := p.ballast()
 	if err != nil {
@@ -78,8 +79,8 @@ func (p memoryLimit) fallBack(ctx context.Context, env Env, why error) (running,
 	return &fallback{r, fmt.Sprintf("could not set a memory limit (%v); allocated ballast memory instead, which also affects other processes", why)}, nil
 }
 
-// fallback is pressure that runs in place of the requested kind. Its report includes a note with
-// the reason.
+// fallback wraps a background load that runs as a substitute for the requested one. It adds the
+// reason for the substitution to the report.
 type fallback struct {
 	running
 	note string

@@ -8,15 +8,14 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Prefault touches the given number of bytes of free memory and then frees them again. It leaves
-// the memory reserve alone, and returns the number of bytes that it touched. If ctx is cancelled,
-// it stops early and returns the context's error.
+// Prefault touches the given amount of free memory and frees it again, so that a benchmark in a
+// virtual machine gets pages that the hypervisor has already backed. It always leaves some memory
+// untouched as a reserve, and returns the number of bytes touched. If ctx is cancelled, it stops
+// early and returns the context's error.
 //
-// A hypervisor with free page reporting reclaims the free memory of a virtual machine. Touching a
-// reclaimed page costs about ten times as much as touching a recently freed one, and the guest
-// counts this as the thread's CPU time. Results would then depend on what ran before. The kernel
-// reuses the most recently freed pages first, so after Prefault a run gets cheap pages for about
-// two seconds, until the hypervisor reclaims them again.
+// A hypervisor with free page reporting reclaims the guest's free memory. Touching a reclaimed page
+// costs about ten times as much as usual, so results would depend on what ran before. The effect of
+// Prefault lasts about two seconds, until the pages are reclaimed again.
 func Prefault(ctx context.Context, bytes int64) (touched int64, err error) {
 	m, err := memory()
 	if err != nil {

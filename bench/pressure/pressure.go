@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Kind describes one kind of pressure, such as a CPU hog, for parsing and for help texts.
+// Kind describes one type of background load, such as a CPU hog, for parsing and for help texts.
 type Kind struct {
 	Name    string
 	Example string // example of a valid argument
@@ -17,7 +17,7 @@ type Kind struct {
 	parse func(argument string) (source, error)
 }
 
-// Kinds lists all kinds of pressure in the order in which help texts show them.
+// Kinds lists all types of background load in the order in which help texts show them.
 var Kinds = []Kind{
 	{"held-readers", "8/2s", "readers that each hold a record in the oldest file for this long (default 2s)", parseHeldReaders},
 	{"page-writer", "200MB/s", "write to a separate file at this rate, and truncate it when it gets large", parsePageWriter},
@@ -29,7 +29,8 @@ var Kinds = []Kind{
 	{"cpu-hog", "1", "run this many processes that do nothing but use CPU time", parseCPUHog},
 }
 
-// Spec is one kind of pressure together with its parsed argument.
+// Spec is one requested background load together with its parsed argument, as in
+// "page-writer=200MB/s".
 type Spec struct {
 	Kind  string
 	Asked string // the argument as the user wrote it
@@ -37,39 +38,42 @@ type Spec struct {
 	source source
 }
 
-// source is a configured kind of pressure that can be started.
+// source is a configured background load that can be started.
 type source interface {
-	// missing explains why this pressure cannot be applied as requested, and what will happen
-	// instead. It returns "" if there is no obstacle.
+	// missing explains why this background load cannot be applied as requested, and what will
+	// happen instead. It returns "" if it can be applied.
 	missing(env Env) string
-	// start starts the pressure. Cancelling ctx aborts a slow start. The caller must stop a non-nil
-	// result even if start also returns an error.
+	// start starts the background load. Cancelling ctx aborts a slow start. The caller must stop a
+	// non-nil result even if an error is also returned.
 	start(ctx context.Context, env Env) (running, error)
 }
 
-// running is one kind of pressure that is currently being applied.
+// running is a background load that has been started.
 type running interface {
-	// stop ends the pressure, releases its resources and reports what it did. It is called once.
+	// stop ends the background load, releases its resources and reports what it did. It is called
+	// once.
 	stop() (Report, error)
 }
 
-// Env is the environment in which pressure is applied.
+// Env holds what a background load needs from the benchmark, such as a directory on the disk under
+// test.
 type Env struct {
 	// Dir is an existing directory on the disk under test.
 	Dir string
-	// Holder provides the records for held-readers. It is nil if the scenario has none.
+	// Holder provides the records that simulated slow readers keep in use. It is nil if the
+	// benchmark scenario does not support such readers.
 	Holder Holder
 }
 
-// Report describes what one kind of pressure actually did during a run.
+// Report describes what one background load actually did during a benchmark run.
 type Report struct {
 	Kind, Asked string
 	Did         string             // summary for people to read
-	Values      map[string]float64 // the same as numbers, with the unit in each key
+	Values      map[string]float64 // the summary's numbers, with the unit in each key
 	Notes       []string           // reasons for any deviation from the request
 }
 
-// Set is a list of kinds of pressure that are applied together. The zero value applies none.
+// Set is a list of background loads that run together. The zero value is an empty list.
 type Set []Spec
 
 // Parse parses a list such as "held-readers=8,page-writer=200MB/s". The empty string gives an empty
@@ -116,9 +120,9 @@ func (s Set) String() string {
 	return strings.Join(items, ",")
 }
 
-// Split separates the memory and dirty page limits, which must be applied before the store is set
-// up, from the other kinds. A cached page stays charged to the cgroup that first used it, so a
-// store filled before a memory limit is set would stay in memory regardless of its size.
+// Split separates the memory and dirty page limits from the other background loads, because the
+// limits must be applied before the store is set up. A cached page stays charged to the cgroup that
+// first used it, so data written earlier would escape the memory limit.
 func (s Set) Split() (limits, others Set) {
 	for _, spec := range s {
 		switch spec.source.(type) {
@@ -131,7 +135,7 @@ func (s Set) Split() (limits, others Set) {
 	return limits, others
 }
 
-// Missing returns one explanation for each kind of pressure that cannot be applied as requested on
+// Missing returns an explanation for each background load that cannot be applied as requested on
 // this machine or in this scenario. It does not start anything.
 func (s Set) Missing(env Env) []string {
 	var all []string

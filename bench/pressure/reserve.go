@@ -23,27 +23,27 @@ func memory() (m memoryState, err error) {
 	return m, err
 }
 
-// memoryReserve returns the amount of memory that pressure always leaves free: a tenth of the
-// total, but at least 1 GiB.
+// memoryReserve returns the amount of memory that background loads always leave free: a tenth of
+// the total, but at least 1 GiB.
 func memoryReserve(total int64) int64 { return max(total/10, gib) }
 
-// memoryRoom returns how many bytes of memory pressure may allocate, which is the available memory
-// minus the reserve.
+// memoryRoom returns how many bytes of memory a background load may allocate: the available memory
+// minus a safety reserve.
 func memoryRoom(available, total int64) int64 { return max(available-memoryReserve(total), 0) }
 
-// diskReserve returns the disk space that pressure always leaves free: 2 % of the disk, but at most
-// 1 GiB.
+// diskReserve returns the disk space that background loads always leave free: 2 % of the disk, but
+// at most 1 GiB.
 func diskReserve(u fsutil.DiskUsage) int64 {
 	return int64(min(u.Total/50, gib))
 }
 
-// diskRoom returns how many bytes of disk space pressure may allocate.
+// diskRoom returns how many bytes of disk space a background load may allocate.
 func diskRoom(u fsutil.DiskUsage) int64 {
 	return max(int64(u.Available)-diskReserve(u), 0)
 }
 
-// bytesToRatio returns how many bytes must be allocated for fsutil.DiskUsage.Ratio to reach ratio.
-// It returns 0 if the disk is already that full.
+// bytesToRatio returns how many bytes must be allocated to fill the disk to the given fraction. It
+// returns 0 if the disk is already that full.
 func bytesToRatio(u fsutil.DiskUsage, ratio float64) int64 {
 	used := float64(u.Total - u.Free)
 	usable := used + float64(u.Available)

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// Session represents a Set of pressure that is being applied. Call Stop to end it.
+// Session is a set of running background loads. Call its Stop method to end them.
 type Session struct {
 	stop func() ([]Report, error) // runs only once and caches its results
 }
 
-// Start starts every kind of pressure in the set, in order. If one fails to start, the others are
-// stopped again. The session ends when Stop is called or ctx is cancelled.
+// Start starts every background load in the set, in order. If one fails to start, the others are
+// stopped again. The loads run until Session.Stop is called or ctx is cancelled.
 func (s Set) Start(ctx context.Context, env Env) (*Session, error) {
 	var started []running
 	stop := func() ([]Report, error) {
@@ -46,11 +46,11 @@ func (s Set) Start(ctx context.Context, env Env) (*Session, error) {
 	return session, nil
 }
 
-// Stop ends all pressure, releases its resources and returns one report per kind, in the order of
-// the set. Later calls return the same results.
+// Stop ends all background loads, releases their resources and returns one report for each, in the
+// order in which they were started. Later calls return the same results.
 func (s *Session) Stop() ([]Report, error) { return s.stop() }
 
-// loop manages a group of goroutines that run until end is called.
+// loop manages a group of goroutines that run until its end method is called.
 type loop struct {
 	begun time.Time
 	ended chan struct{}
@@ -63,7 +63,7 @@ type loop struct {
 
 func newLoop() *loop { return &loop{begun: time.Now(), ended: make(chan struct{})} }
 
-// run starts f in a new goroutine that end waits for.
+// run starts f in a new goroutine. The end method waits for it to return.
 func (l *loop) run(f func()) { l.group.Go(f) }
 
 // pause waits for d. It returns false as soon as the loop has been told to end.

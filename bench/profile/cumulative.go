@@ -16,10 +16,9 @@ const (
 	blockRateNs   = 10_000
 )
 
-// SampleAllocations enables allocation sampling, which heap profiles need, if the program has
-// disabled it. A program may disable it to keep its memory use constant, because the runtime keeps
-// a record of every stack that it has sampled, and these records grow for hours before they reach 2
-// MiB.
+// SampleAllocations turns on the allocation sampling that heap profiles need, if the program has
+// turned it off. Programs turn it off to keep their memory use constant, because the runtime's
+// table of sampled stacks can grow for hours.
 func SampleAllocations() {
 	if runtime.MemProfileRate == 0 {
 		runtime.MemProfileRate = 512 << 10 // the runtime's default
@@ -44,8 +43,8 @@ func beginBlock(out io.Writer, w *window) (func() error, error) {
 }
 
 // beginDifference takes a snapshot of the named runtime profile. It returns a function that takes a
-// second snapshot and writes the difference to out. restore is called when profiling ends or fails
-// to start, and settle is called just before the second snapshot.
+// second snapshot and writes the difference to out. The restore callback runs when profiling ends
+// or fails to start. The settle callback runs just before the second snapshot.
 func (w *window) beginDifference(out io.Writer, name string, restore, settle func()) (func() error, error) {
 	first, err := snapshot(name)
 	if err != nil {

@@ -45,8 +45,8 @@ func beginWall(out io.Writer, w *window) (func() error, error) {
 	}, nil
 }
 
-// stopWall stops the wall-clock profiler and converts a panic into an error. fgprof v0.9.5 divides
-// by zero if the window was too short for a sample.
+// stopWall stops the wall-clock profiler and converts a panic into an error. fgprof v0.9.5 panics
+// with a division by zero if it is stopped before its first sample.
 func stopWall(stop func() error) (err error) {
 	defer func() {
 		if recover() != nil {
@@ -68,7 +68,7 @@ func beginTrace(out io.Writer, _ *window) (func() error, error) {
 
 func (w *window) length() time.Duration { return w.end.Sub(w.start) }
 
-// write adds the window's start time, length and label to a profile and writes the profile to out.
+// write adds the profiled time range and the name of the benchmark run to p, and writes p to out.
 func (w *window) write(out io.Writer, p *profile.Profile) error {
 	p.TimeNanos = w.start.UnixNano()
 	p.DurationNanos = w.length().Nanoseconds()

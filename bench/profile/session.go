@@ -98,8 +98,8 @@ func (s *session) discard() error {
 	return err
 }
 
-// Window returns a hook for measure.Plan.Window that starts the given profiles when the measured
-// window opens, and writes them to dir when it closes. dir must exist.
+// Window returns a hook for measure.Plan.Window. The hook starts the given profiles when
+// measurement begins and writes them to dir when it ends. The directory must exist.
 func Window(dir string, label Label, kinds []Kind) func() (closed func() error, err error) {
 	return func() (func() error, error) {
 		s, err := startSession(dir, label, kinds)

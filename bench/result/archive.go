@@ -10,11 +10,10 @@ import (
 	"strings"
 )
 
-// Archive copies a study to path, which must not exist, in a form small enough for version control.
-// Each run is merged into a single interval and its outliers are omitted. The copy produces the
-// same report as the original, because percentiles depend only on the whole run and the effective
-// sample sizes are saved in End.Samples. Archive fails if a run is unfinished or its files do not
-// match their checksums.
+// Archive writes a compact copy of a study's results, small enough for version control, to a new
+// directory at path. The copy has one histogram per metric and benchmark run instead of a time
+// series, and no log of slow operations. It still produces the same percentiles and statistics.
+// Archive fails if a benchmark run is unfinished or its files do not match their checksums.
 func (d *Dir) Archive(path string) error {
 	if d.Study == nil {
 		return fmt.Errorf("archive %s: only a study can be archived, and this directory holds a single run", d.Path)
@@ -64,8 +63,8 @@ func (r *Run) archive(to *Dir) error {
 	return errors.Join(w.Tick(r.asOneInterval(m)), w.End(end))
 }
 
-// asOneInterval returns the run as a single interval. Its length is the sum of the original
-// intervals, so rates are unchanged.
+// asOneInterval combines all reporting intervals of a benchmark run into one. Its length is the sum
+// of their lengths, so throughput is unchanged.
 func (r *Run) asOneInterval(m *Merged) Tick {
 	t := Tick{Start: r.Manifest.Start}
 	ops := map[string]*OpTimes{}

@@ -2,21 +2,24 @@ package result
 
 import "strings"
 
-// A bystander is an operation whose service times are also recorded in two groups, depending on
-// whether they overlapped a disturbance such as the deletion of a file. Each group has its own tag,
-// for example "append.inside.service" and "append.outside.service".
+// These suffixes split an operation's latencies into two groups: calls that overlapped a file
+// deletion (inside) and calls that did not (outside). They appear in histogram names such as
+// "append.inside.service".
 const (
 	insideSuffix  = ".inside"
 	outsideSuffix = ".outside"
 )
 
-// InsideOp returns the name under which calls of op that overlapped a disturbance are recorded.
+// InsideOp returns the name for the latencies of those calls of op that overlapped a file deletion,
+// such as "append.inside".
 func InsideOp(op string) string { return op + insideSuffix }
 
-// OutsideOp returns the name under which calls of op that overlapped no disturbance are recorded.
+// OutsideOp returns the name for the latencies of those calls of op that did not overlap a file
+// deletion, such as "append.outside".
 func OutsideOp(op string) string { return op + outsideSuffix }
 
-// BystanderOf parses a name returned by InsideOp or OutsideOp. For any other name, ok is false.
+// BystanderOf splits a name such as "append.inside" or "append.outside" into the operation and
+// whether it overlapped a file deletion. For any other name, ok is false.
 func BystanderOf(part string) (op string, inside, ok bool) {
 	if op, ok = strings.CutSuffix(part, insideSuffix); ok {
 		return op, true, true
@@ -29,22 +32,23 @@ func BystanderOf(part string) (op string, inside, ok bool) {
 // Disturbed.MarginNs before or after it.
 type Phase string
 
-// The phases, in chronological order. If several apply to an operation, During takes precedence
-// over After, and After over Before.
+// These constants say when an operation ran relative to a background event, such as a file roll. If
+// several apply, During takes precedence over After, and After over Before.
 const (
 	Before Phase = "before"
 	During Phase = "during"
 	After  Phase = "after"
 )
 
-// Phases lists the phases in chronological order.
+// Phases lists the possible timings of an operation relative to a background event, in
+// chronological order.
 var Phases = [...]Phase{Before, During, After}
 
-// AroundOp returns the name under which calls of op in one phase of an event are recorded, for
-// example "append.during/roll".
+// AroundOp returns the name for the latencies of op before, during or after a background event,
+// such as "append.during/roll".
 func AroundOp(op string, p Phase, event string) string { return op + "." + string(p) + "/" + event }
 
-// AroundOf parses a name returned by AroundOp.
+// AroundOf splits a name such as "append.during/roll" into operation, phase and event.
 func AroundOf(part string) (op string, p Phase, event string, ok bool) {
 	part, event, ok = strings.Cut(part, "/")
 	dot := strings.LastIndexByte(part, '.')
@@ -54,26 +58,29 @@ func AroundOf(part string) (op string, p Phase, event string, ok bool) {
 	return part[:dot], Phase(part[dot+1:]), event, true
 }
 
-// Disturbed describes the disturbances, such as file deletions, that occurred during a run.
+// Disturbed summarizes the file deletions that ran concurrently with the operations of a benchmark
+// run.
 type Disturbed struct {
-	// MarginNs is how long after a disturbance an operation still counts as overlapping it.
+	// MarginNs is how long after a file deletion an operation still counts as overlapping it.
 	MarginNs int64 `json:"margin_ns"`
-	Count    int   `json:"count"`   // overlapping disturbances count as one
+	Count    int   `json:"count"`   // overlapping deletion steps count as one
 	TimeNs   int64 `json:"time_ns"` // total duration, including margins
-	// UnsortedNs is the duration of disturbances that were reported too late, so the operations
-	// that overlapped them were counted as undisturbed. Lost is the number of operations that are
-	// in neither group.
+	// UnsortedNs is the amount of file deletion time that the store reported too late. Operations
+	// during that time were counted as not overlapping a deletion. Lost is the number of operations
+	// that were not checked for overlap because a buffer was full.
 	UnsortedNs int64  `json:"unsorted_ns,omitempty"`
 	Lost       uint64 `json:"lost,omitempty"`
 }
 
-// Bystander holds an operation's service times inside and outside of disturbances.
+// Bystander holds an operation's latency with a concurrent file deletion (Inside) and without one
+// (Outside).
 type Bystander struct {
 	Inside  LatencyStats `json:"inside_ns"`
 	Outside LatencyStats `json:"outside_ns"`
 }
 
-// groupBystanders moves the per-disturbance and per-phase entries of s.Ops to s.Bystander and
+// groupBystanders moves the latencies that are split by overlap with background work out of s.Ops.
+// Entries such as "append.inside" go to s.Bystander, and entries such as "append.during/roll" go to
 // s.Around.
 func (s *Summary) groupBystanders() {
 	for name, part := range s.Ops {

@@ -9,7 +9,8 @@ import (
 	"path/filepath"
 )
 
-// checksums returns the SHA-256 checksums of the run files in dir, keyed by file name.
+// checksums returns the SHA-256 checksums of a benchmark run's data files in dir, keyed by file
+// name.
 func checksums(dir string) (map[string]string, error) {
 	all := make(map[string]string)
 	for _, name := range []string{LatencyFile, CountersFile, OutliersFile} {

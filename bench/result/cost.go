@@ -1,15 +1,18 @@
 package result
 
-// Cost holds the resources that a run used during its measurement window and drain period, per
-// successful primary operation. A value that is not available is nil.
+// Cost holds the resources that a benchmark run used per successful operation, excluding the
+// warm-up. A value that is not available is nil.
 type Cost struct {
 	Operations uint64 `json:"operations"`
-	// CPUNs is the CPU time by role. The roles are "workers" (the operations and the load
-	// generator), the store's background services "flush", "populate", "dispatch" and "destroy",
-	// and "rest" (the Go runtime and everything else). If the store does not report its services
-	// separately, they are combined as "services". If workers have no dedicated threads, "process"
-	// holds the total in place of "workers" and "rest". A Java peer also reports "gc", the garbage
-	// collector's threads.
+	// CPUNs is the CPU time per operation, broken down by these keys:
+	//
+	//	workers    the load generator and the operations that it calls
+	//	flush, populate, dispatch, destroy
+	//	           the store's background services
+	//	services   all background services, if the store does not report them separately
+	//	gc         the garbage collector's threads (Java stores only)
+	//	rest       the Go runtime and everything else
+	//	process    the total, reported if the workers' share is unknown
 	CPUNs map[string]float64 `json:"cpu_ns"`
 	// MinorFaults and MajorFaults count the page faults of the whole process.
 	MinorFaults *float64 `json:"minor_faults"`
@@ -17,8 +20,9 @@ type Cost struct {
 	// DeviceBytes is write_bytes from /proc/self/io. The kernel adds the full size of a page,
 	// including a huge page, each time the page becomes dirty.
 	DeviceBytes *float64 `json:"device_bytes"`
-	// StoredBytes is the amount of data stored. DevicePerStored is DeviceBytes per stored byte.
-	// DiskPerStored is the disk space that the files use at the end of the run, per byte they hold.
+	// StoredBytes is the number of bytes stored per operation. DevicePerStored is the write
+	// amplification: DeviceBytes divided by StoredBytes. DiskPerStored is the space amplification:
+	// the disk space that the files use at the end, divided by the data that they hold.
 	StoredBytes     *float64 `json:"stored_bytes"`
 	DevicePerStored *float64 `json:"device_bytes_per_stored_byte"`
 	DiskPerStored   *float64 `json:"disk_bytes_per_stored_byte"`
@@ -28,7 +32,8 @@ type Cost struct {
 	// MemoryBytes is the resident anonymous memory of the process after the last operation,
 	// including the load generator's. It is 0 if unknown.
 	MemoryBytes int64 `json:"memory_bytes,omitempty"`
-	// IO is nil for peers, for baselines and for stores that are not on a block device.
+	// IO describes the disk traffic. It is nil for external stores, for baseline scenarios without
+	// a store, and for stores that are not on a block device.
 	IO *IO `json:"io,omitempty"`
 }
 
@@ -40,13 +45,15 @@ type IO struct {
 	WrittenBytes float64 `json:"written_bytes"`
 	// ReadBytes is the amount read from the device for this process, including read-ahead.
 	ReadBytes float64 `json:"read_bytes"`
-	// LogCachedBytes and LogEvictedBytes describe the whole log after the last operation; see
-	// Cached. They are nil if the kernel does not report them.
+	// LogCachedBytes is how much of the commit log was in the page cache after the last operation,
+	// and LogEvictedBytes is how much had been evicted. They are nil if the kernel does not report
+	// them.
 	LogCachedBytes  *int64 `json:"log_cached_bytes"`
 	LogEvictedBytes *int64 `json:"log_evicted_bytes"`
 }
 
-// size returns the value of the metric Written, Stored or Memory. If it is unknown, ok is false.
+// size returns the requested byte count: bytes written to disk per operation, bytes stored per
+// operation, or process memory. If the value is unknown, ok is false.
 func (c *Cost) size(kind Kind) (bytes float64, ok bool) {
 	switch {
 	case c == nil:

@@ -15,11 +15,13 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Dir is the result directory of a study or of a single run.
+// Dir is a directory of benchmark results. It holds either a single benchmark run or a study, which
+// is a set of repeated runs.
 type Dir struct {
 	// Path is the directory's path as the caller passed it.
 	Path string
-	// Study is nil if the directory holds a single run.
+	// Study is the plan of the study whose results are in the directory. It is nil if the directory
+	// holds a single benchmark run.
 	Study *Study
 
 	zipped *zippedRuns // nil unless the runs are in a zip archive
@@ -31,8 +33,8 @@ const runsDir = "runs"
 // file systems reject.
 const utcLayout = "20060102T150405Z"
 
-// CreateStudy creates the directory root/<utc>-<name> (see MakeDir) and writes study.json to it. It
-// sets s.Schema, and also s.Start if that is zero.
+// CreateStudy creates a result directory under root, named after the study and its start time, and
+// writes study.json to it. It fills in the schema version, and the start time if that is zero.
 func CreateStudy(root string, s Study) (*Dir, error) {
 	s.Schema = StudySchema
 	if s.Start.IsZero() {
@@ -43,10 +45,10 @@ func CreateStudy(root string, s Study) (*Dir, error) {
 	}
 	path, err := MakeDir(root, s.Start, s.Name)
 	if err != nil {
-		return nil, fmt.Errorf("create study: %w", err)
+		return nil, fmt.Errorf("create the study's result directory: %w", err)
 	}
 	if err := writeJSON(filepath.Join(path, StudyFile), &s); err != nil {
-		return nil, fmt.Errorf("create study: %w", err)
+		return nil, fmt.Errorf("create the study's result directory: %w", err)
 	}
 	return &Dir{Path: path, Study: &s}, nil
 }
@@ -67,14 +69,14 @@ func MakeDir(root string, start time.Time, name string) (string, error) {
 	}
 }
 
-// View creates a temporary study directory inside d, so that another loadgen binary can run some of
-// the study's cells. The view has its own study.json and shares the runs directory with d. The
-// caller must remove the view.
+// View creates a temporary study directory inside d, so that a different loadgen binary can run
+// some of the study's configurations. The new directory has its own study.json but stores its
+// results in d. The caller must remove it.
 func (d *Dir) View(s Study) (*Dir, error) {
 	s.Schema = StudySchema
 	path, err := os.MkdirTemp(d.Path, "view-")
 	if err != nil {
-		return nil, fmt.Errorf("create view of study: %w", err)
+		return nil, fmt.Errorf("create a temporary study directory for another loadgen binary: %w", err)
 	}
 	err = errors.Join(
 		s.Validate(),
@@ -83,13 +85,13 @@ func (d *Dir) View(s Study) (*Dir, error) {
 		writeJSON(filepath.Join(path, StudyFile), &s),
 	)
 	if err != nil {
-		return nil, fmt.Errorf("create view of study: %w", errors.Join(err, os.RemoveAll(path)))
+		return nil, fmt.Errorf("create a temporary study directory for another loadgen binary: %w", errors.Join(err, os.RemoveAll(path)))
 	}
 	return &Dir{Path: path, Study: &s}, nil
 }
 
-// Open opens the result directory of a study or of a single run, and fails for any other directory.
-// If the runs are in a ZipFile, the archive is loaded into memory.
+// Open opens the result directory of a study or of a single benchmark run, and fails for any other
+// directory. If the results are in runs.zip, that archive is loaded into memory.
 func Open(path string) (*Dir, error) {
 	var s Study
 	err := readJSON(nil, filepath.Join(path, StudyFile), &s)
@@ -116,22 +118,24 @@ func Open(path string) (*Dir, error) {
 	return &Dir{Path: path}, nil
 }
 
-// RunPath returns the directory of one run of the study.
+// RunPath returns the directory of one benchmark run, given its configuration (cell) and repetition
+// number (block).
 func (d *Dir) RunPath(cell string, block int) string {
 	return filepath.Join(d.Path, runsDir, cell, fmt.Sprintf("%03d", block))
 }
 
-// CreateRun creates the run identified by m.Cell and m.Block. An earlier attempt at the same run is
-// never overwritten: it is renamed to <block>~<n>, and Runs no longer returns it.
+// CreateRun creates the result directory for the benchmark run that m describes. An earlier attempt
+// at the same run is never overwritten. Its directory gets a suffix such as "~1" and is ignored
+// from then on.
 func (d *Dir) CreateRun(m Manifest) (*Writer, error) {
 	if d.Study == nil {
-		return nil, fmt.Errorf("create run in %s: not a study directory", d.Path)
+		return nil, fmt.Errorf("cannot add a benchmark run to %s: not a study directory", d.Path)
 	}
 	if err := checkName("cell", m.Cell); err != nil {
 		return nil, err
 	}
 	if m.Block < 1 {
-		return nil, fmt.Errorf("create run of cell %s: block number must be at least 1, got %d", m.Cell, m.Block)
+		return nil, fmt.Errorf("cannot create a benchmark run of configuration %s: the block number must be at least 1, got %d", m.Cell, m.Block)
 	}
 	path := d.RunPath(m.Cell, m.Block)
 	if err := supersede(path); err != nil {
@@ -151,24 +155,25 @@ func supersede(path string) error {
 			continue
 		}
 		if err := os.Rename(path, superseded); err != nil {
-			return fmt.Errorf("rename earlier attempt at the run: %w", err)
+			return fmt.Errorf("rename the directory of an earlier attempt at this benchmark run: %w", err)
 		}
 		return nil
 	}
 }
 
-// DroppedFile is the file in a study directory that lists dropped blocks, one JSON object per line.
+// DroppedFile is the name of the file that lists the blocks of benchmark runs excluded from a
+// study. It has one JSON object per line.
 const DroppedFile = "dropped.jsonl"
 
-// Dropped records that all runs of one block were excluded from a study, and why.
+// Dropped records why a block (one repetition of every configuration) was excluded from a study.
 type Dropped struct {
 	Block int       `json:"block"`
 	Why   string    `json:"why"`
 	Time  time.Time `json:"time"`
 }
 
-// DropBlock excludes a block from the study. It renames the block's runs so that Runs no longer
-// returns them, and appends the reason to DroppedFile.
+// DropBlock excludes a block (one repetition of every configuration) from the study. It renames the
+// block's result directories so that they are ignored, and appends the reason to dropped.jsonl.
 func (d *Dir) DropBlock(block int, why string) error {
 	var errs []error
 	for _, c := range d.Study.Cells {
@@ -180,12 +185,12 @@ func (d *Dir) DropBlock(block int, why string) error {
 	}
 	errs = append(errs, json.NewEncoder(f).Encode(Dropped{Block: block, Why: why, Time: time.Now()}), f.Close())
 	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("drop block %d of %s: %w", block, d.Path, err)
+		return fmt.Errorf("exclude block %d of benchmark runs from the study in %s: %w", block, d.Path, err)
 	}
 	return nil
 }
 
-// Dropped lists the blocks that were dropped.
+// Dropped returns the blocks of benchmark runs that were excluded from the study, with the reasons.
 func (d *Dir) Dropped() ([]Dropped, error) {
 	var all []Dropped
 	for line, err := range ReadLines[Dropped](filepath.Join(d.Path, DroppedFile)) {
@@ -200,8 +205,8 @@ func (d *Dir) Dropped() ([]Dropped, error) {
 	return all, nil
 }
 
-// Runs opens all runs, sorted by cell (in the study's order) and then by block. If some manifests
-// cannot be read, it returns the remaining runs together with the joined errors.
+// Runs opens all benchmark runs in the directory, ordered by configuration and then by repetition.
+// If some cannot be read, it returns the others together with an error.
 func (d *Dir) Runs() ([]*Run, error) {
 	if d.Study == nil {
 		r, err := OpenRun(d.Path)
@@ -230,7 +235,8 @@ func (d *Dir) Runs() ([]*Run, error) {
 	return runs, errors.Join(errs...)
 }
 
-// Superseded returns the directories of runs that were repeated or dropped.
+// Superseded returns the directories of benchmark runs that are ignored because they were run again
+// or excluded.
 func (d *Dir) Superseded() ([]string, error) {
 	if d.Study == nil {
 		return nil, nil
@@ -245,8 +251,9 @@ func (d *Dir) Superseded() ([]string, error) {
 	return paths, errors.Join(errs...)
 }
 
-// blocks returns the numbers of the blocks in which a cell was run, in ascending order, and the
-// directories of its superseded attempts.
+// blocks lists the results of one configuration (cell) of the study. It returns the repetition
+// numbers that exist, in ascending order, and the directories of attempts that were replaced or
+// excluded.
 func (d *Dir) blocks(cell string) (blocks []int, superseded []string, err error) {
 	path := filepath.Join(d.Path, runsDir, cell)
 	entries, err := d.zipped.readDir(path)

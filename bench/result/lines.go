@@ -14,12 +14,13 @@ import (
 	"commitlab/bench/hist"
 )
 
-// CountersLine is one line of counters.jsonl. It holds the counters at the end of one interval and
-// the values that the interval's histograms cannot represent.
+// CountersLine is one line of counters.jsonl and describes one reporting interval. It holds the
+// store's and the system's counters, and the exact latency maxima, which histograms cannot
+// represent.
 type CountersLine struct {
 	Start    time.Time                `json:"start"`
 	End      time.Time                `json:"end"`
-	Extremes map[string]hist.Extremes `json:"extremes,omitempty"` // by tag; empty tags are omitted
+	Extremes map[string]hist.Extremes `json:"extremes,omitempty"` // by histogram name; empty histograms are omitted
 	Counters json.RawMessage          `json:"counters,omitempty"`
 	System   *System                  `json:"system,omitempty"` // nil in older results
 	Marks    map[string][]Mark        `json:"marks,omitempty"`

@@ -6,18 +6,16 @@ package result
 type Load struct {
 	// LateAfterNs is the delay beyond which the load generator is considered late.
 	LateAfterNs int64 `json:"late_after_ns"`
-	// StartedLate is the fraction of the measurement window in which an operation was due and a
-	// worker was free, but nothing started for longer than LateAfterNs. At a constant rate this
-	// equals the fraction of operations that became due in those periods. It is nil in a closed
-	// loop.
+	// StartedLate is the fraction of the measurement time in which the load generator was behind
+	// schedule although a worker was free. Only delays longer than LateAfterNs count. It is nil for
+	// a closed loop, which has no schedule.
 	StartedLate *float64 `json:"started_late"`
-	// HeldBack is the fraction of operations that the load generator delayed by at least the
-	// scheduled interval between operations, although a worker was free. A value near 1 means that
-	// the generator could not have reached the rate even if operations took no time. It is nil in a
-	// closed loop.
+	// HeldBack is the fraction of operations that the load generator started late by at least the
+	// scheduled gap between operations, although a worker was free. A value near 1 means that the
+	// generator itself was too slow for the requested rate. It is nil for a closed loop.
 	HeldBack *float64 `json:"held_back"`
-	// HiccupP99Ns and HiccupP999Ns are percentiles of the wake-up delay of a thread that does
-	// nothing but sleep. They are nil if the thread never slept.
+	// HiccupP99Ns and HiccupP999Ns are percentiles of the machine's scheduling delay, measured as
+	// how late a sleeping thread wakes up. They are nil if there were no samples.
 	HiccupP99Ns  *int64 `json:"hiccup_p99_ns"`
 	HiccupP999Ns *int64 `json:"hiccup_p99.9_ns"`
 	// Steal is the fraction of the machine's CPU time that the hypervisor took, from /proc/stat.
@@ -27,17 +25,18 @@ type Load struct {
 	Throttled *float64 `json:"throttled"`
 	// Limits is the time lost to the CPU quota and to memory pressure. It is nil in older results.
 	Limits *Limits `json:"limits,omitempty"`
-	// Made reports whether the requested load was generated. If not, the run is Invalid.
+	// Made reports whether the load generator produced the requested load. If it did not, the
+	// benchmark run is invalid.
 	Made bool `json:"made"`
-	// ResponseComparable reports whether response time and slip can be compared with those of other
-	// runs. If not, ResponseWhy gives the reason. Service time, own time and sojourn are comparable
-	// either way.
+	// ResponseComparable reports whether the load generator was punctual enough for response times
+	// and start delays to be compared between benchmark runs. If it was not, ResponseWhy gives the
+	// reason. The other latency metrics are comparable either way.
 	ResponseComparable bool   `json:"response_judged"`
 	ResponseWhy        string `json:"response_why,omitempty"`
 }
 
-// Limits holds the kernel's counters of CPU throttling and memory pressure during the measurement
-// window. For a peer they cover the lifetime of its process. A counter that the system does not
+// Limits holds the kernel's counters of CPU throttling and memory pressure during a measurement.
+// For an external store, they cover the lifetime of its process. A counter that the system does not
 // provide is zero.
 type Limits struct {
 	// Periods is the number of elapsed CPU quota periods, ThrottledPeriods the number in which the
@@ -53,21 +52,24 @@ type Limits struct {
 	MemoryWaitOf string `json:"memory_wait_of,omitempty"`
 }
 
-// Accounting describes how own times were measured, and the overhead and accuracy of that
-// measurement. See the package comment of bench/measure.
+// Accounting describes how a benchmark run measured own time, which is an operation's duration
+// excluding waits for a CPU. It includes the overhead and accuracy of that measurement.
 type Accounting struct {
-	// Own reports whether own time and sojourn were recorded. If not, Why gives the reason.
+	// Own reports whether the latency metrics that exclude waits for a CPU (own time and sojourn)
+	// were recorded. If they were not, Why gives the reason.
 	Own     bool     `json:"own"`
 	Why     string   `json:"why,omitempty"`
 	Sources []string `json:"sources,omitempty"` // "thread CPU clock", "rusage", "run delay"
-	// SlowAfterNs is the service time at which an operation is inspected for the cause of its
-	// delay. Inspected is the number of operations that were inspected.
+	// SlowAfterNs is the duration above which an operation counts as slow, so that its thread's
+	// kernel counters are read to find the cause. Inspected is the number of such operations.
 	SlowAfterNs int64  `json:"slow_after_ns,omitempty"`
 	Inspected   uint64 `json:"looked_into"`
-	// TakenOutNs is the sum of all service times minus the sum of all own times.
+	// TakenOutNs is the total time that operations spent waiting for a CPU, because of preemption
+	// or the hypervisor.
 	TakenOutNs int64 `json:"taken_out_ns"`
-	// CostNs is the average overhead of the accounting per operation. ErrorNs is the maximum error
-	// of an own time, provided that every context switch was detected.
+	// CostNs is the average time per operation spent reading the thread's kernel counters. ErrorNs
+	// is the maximum error in an operation's measured wait for a CPU, provided that every context
+	// switch was detected.
 	CostNs  float64 `json:"cost_ns"`
 	ErrorNs int64   `json:"error_ns,omitempty"`
 }

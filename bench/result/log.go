@@ -11,7 +11,8 @@ import (
 	"commitlab/bench/hist"
 )
 
-// Interval is one line of a histogram log.
+// Interval is one line of an HdrHistogram log: the latencies of one metric during one reporting
+// interval.
 type Interval struct {
 	Tag        string // empty if the line has no tag
 	Start, End time.Time
@@ -21,20 +22,21 @@ type Interval struct {
 // Length returns the duration of the interval.
 func (i Interval) Length() time.Duration { return i.End.Sub(i.Start) }
 
-// ReadLog iterates over the intervals of a histogram log in file order. It also reads logs written
-// by other HdrHistogram tools, with a start time or a base time, if their histograms have the range
-// and precision of package hist. A line that cannot be parsed ends the sequence with an error,
-// which wraps ErrTorn if the line is an incomplete last line.
+// ReadLog iterates over the intervals of an HdrHistogram log in file order. It also reads logs from
+// other tools if their histograms have the same range and precision as package hist. A line that
+// cannot be parsed ends the sequence with an error. If it is an incomplete last line, the error
+// wraps ErrTorn.
 //
-// The log reader of the HdrHistogram library is not used, because it silently skips lines that it
-// cannot parse and truncates timestamps instead of rounding them (1.123 s is read as 1.122 s).
+// The HdrHistogram library's own reader is not used, because it silently skips bad lines and
+// truncates timestamps (1.123 s is read as 1.122 s).
 func ReadLog(path string) iter.Seq2[Interval, error] {
 	return readLog(nil, path, everyTag)
 }
 
 func everyTag(string) bool { return true }
 
-// readLog is like ReadLog, but decodes a histogram only if wanted returns true for its tag.
+// readLog is like ReadLog, but decodes only the histograms whose names the given filter function
+// accepts.
 func readLog(from *zippedRuns, path string, wanted func(tag string) bool) iter.Seq2[Interval, error] {
 	return func(yield func(Interval, error) bool) {
 		c := logReader{wanted: wanted}
@@ -106,11 +108,11 @@ func (c *logReader) interval(text []byte) (Interval, error) {
 	}
 	start, err := strconv.ParseFloat(string(f[0]), 64)
 	if err != nil {
-		return i, fmt.Errorf("interval start: %w", err)
+		return i, fmt.Errorf("parse the interval's start time: %w", err)
 	}
 	length, err := strconv.ParseFloat(string(f[1]), 64)
 	if err != nil {
-		return i, fmt.Errorf("interval length: %w", err)
+		return i, fmt.Errorf("parse the interval's length: %w", err)
 	}
 	if !c.hasBase {
 		// By HdrHistogram convention, a timestamp more than a year before the log's start time is
@@ -124,13 +126,13 @@ func (c *logReader) interval(text []byte) (Interval, error) {
 		i.Cells, err = c.decoder.Decode(f[3])
 	}
 	if err != nil {
-		return i, fmt.Errorf("interval payload: %w", err)
+		return i, fmt.Errorf("decode the interval's histogram: %w", err)
 	}
 	startMs := math.Round(1000 * (start + c.base))
 	endMs := math.Round(1000 * (start + c.base + length))
 	const maxMs = 1 << 53 // the limit of exact integers in a float64
 	if !(math.Abs(startMs) < maxMs && math.Abs(endMs) < maxMs) {
-		return i, fmt.Errorf("interval time %s+%s is out of range", f[0], f[1])
+		return i, fmt.Errorf("the interval's start time (%s) or length (%s) is out of range", f[0], f[1])
 	}
 	i.Start, i.End = time.UnixMilli(int64(startMs)), time.UnixMilli(int64(endMs))
 	return i, nil

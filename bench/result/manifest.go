@@ -23,10 +23,10 @@ const (
 	OutliersFile = "outliers.jsonl"
 )
 
-// Status says how a run ended.
+// Status says how a benchmark run ended.
 type Status string
 
-// The statuses of a run.
+// These are the ways in which a benchmark run can end.
 const (
 	OK          Status = "ok"
 	Interrupted Status = "interrupted" // stopped by a signal, or never finished
@@ -35,13 +35,15 @@ const (
 	Unavailable Status = "unavailable" // skipped because this machine cannot run the configuration
 )
 
-// Manifest describes one run, with everything needed to interpret and repeat it. It is written
-// without End when the run starts, and replaced atomically when the run ends.
+// Manifest describes one benchmark run, with everything needed to interpret and repeat it. It is
+// first written when the run starts. When the run ends, it is replaced atomically by a version that
+// includes the End field.
 type Manifest struct {
 	Schema string `json:"schema"`
 
-	// Study, Cell, Block and Position locate the run within its study. Block and Position (the
-	// run's place within its block) start at 1. Position is 0 for a run outside a study.
+	// These fields locate a benchmark run within its study. Cell names the configuration. Block is
+	// the repetition number, and Position is the run's place in the order of that repetition. Both
+	// start at 1. Position is 0 for a standalone run.
 	Study    string `json:"study"`
 	Cell     string `json:"cell"`
 	Block    int    `json:"block"`
@@ -62,8 +64,8 @@ type Manifest struct {
 	// Placement lists the CPUs assigned to the workers and to all other threads. It is empty if
 	// threads were not pinned.
 	Placement string `json:"placement,omitempty"`
-	// Profiles lists the kinds of profile recorded in this run. A profiled run is never compared
-	// with an unprofiled one.
+	// Profiles lists the profiles, such as "cpu", that were recorded during this benchmark run.
+	// Profiling adds overhead, so a profiled run is never compared with an unprofiled one.
 	Profiles []string `json:"profiles,omitempty"`
 	// Pressure is the background load that the user requested, for example
 	// "held-readers=8,page-writer=200MB/s".
@@ -78,8 +80,8 @@ type Manifest struct {
 	Host  host.Facts `json:"host"`
 	Start time.Time  `json:"start"` // wall clock, RFC 3339 with zone
 
-	// End is nil until the run has ended. If it is missing from a stored manifest, the run was
-	// interrupted, and the other files hold the measurements up to that point.
+	// End is nil until the benchmark run has ended. If a stored manifest has no End section, the
+	// run was interrupted, and the other files hold the measurements up to that point.
 	End *End `json:"end,omitempty"`
 	// Sums maps the names of the run's other files to their final SHA-256 checksums. See Run.Check.
 	Sums map[string]string `json:"sums,omitempty"`
@@ -95,10 +97,10 @@ type End struct {
 	OfferedPerSecond  *float64 `json:"offered_per_s"` // nil in a closed loop
 	AchievedPerSecond *float64 `json:"achieved_per_s"`
 
-	// Due is the number of operations scheduled in the measurement window, and equals Done +
-	// NeverSent + Errors. Late counts the operations in Done that finished after the window, during
-	// the drain period. NeverSent includes operations that were still running when the drain period
-	// ended. In a closed loop only Done and Errors are known.
+	// Due is the number of operations scheduled during the measurement. Each of them is counted in
+	// exactly one of Done (succeeded), Errors (failed) and NeverSent (never started or never
+	// returned). Late is the subset of Done that finished after the measurement ended. A closed
+	// loop sets only Done and Errors.
 	Due       uint64 `json:"due"`
 	Done      uint64 `json:"done"`
 	Late      uint64 `json:"late"`
@@ -106,20 +108,25 @@ type End struct {
 	Errors    uint64 `json:"errors"`
 
 	Steadiness string `json:"steadiness,omitempty"` // e.g. "steady" or "p99 rises 12 %"
-	// SettledNs is the time into the measurement window at which the run reached a steady state. It
-	// is 0 if the run was steady from the start or never became steady.
+	// SettledNs is how long after the start of measurement latency and throughput became stable. It
+	// is 0 if they were stable from the start or never became stable.
 	SettledNs int64 `json:"settled_ns,omitempty"`
-	// Extremes holds the exact maximum and the number of out-of-range values for each tag. Writer
-	// computes it from the intervals.
+	// Extremes holds the exact maximum and the number of out-of-range values of each latency
+	// histogram, keyed by histogram name. Writer.End fills it in.
 	Extremes map[string]hist.Extremes `json:"extremes,omitempty"`
-	// Samples holds the effective sample sizes of an archived run, by tag and percentile. It is nil
-	// for other runs, where they are computed from the intervals.
+	// Samples holds the effective sample size of each percentile, keyed by histogram name and
+	// percentile. It is set only in archived results, which no longer contain the time series
+	// needed to compute it.
 	Samples map[string]map[string]Samples `json:"samples,omitempty"`
-	// Stages lists the stages of the schedule within the measurement window, if it has any.
+	// Stages lists the steps, ramp sections or bursts of a varying load. It is empty for a constant
+	// load.
 	Stages []Stage `json:"stages,omitempty"`
-	// Disturbed describes the disturbances during the run. It is nil if there were none.
+	// Disturbed summarizes the file deletions that ran concurrently with the measured operations.
+	// It is nil if they were not tracked.
 	Disturbed *Disturbed `json:"disturbed,omitempty"`
-	// Load, Accounting, Tail and Cost are nil if they were not measured, as in older results.
+	// Load describes the load generator's punctuality, Accounting the measurement of waits for a
+	// CPU, Tail the causes of slow operations, and Cost the resource usage. Each is nil if it was
+	// not measured.
 	Load       *Load       `json:"load,omitempty"`
 	Accounting *Accounting `json:"accounting,omitempty"`
 	Tail       *Tail       `json:"tail,omitempty"`
@@ -130,8 +137,8 @@ type End struct {
 	// Pressure describes the background load that was actually applied. Manifest.Pressure holds the
 	// request.
 	Pressure []Pressure `json:"pressure,omitempty"`
-	// Target describes the external store that a peer run measured: its name and version, its
-	// runtime and the runtime's flags.
+	// Target describes the external store that was measured, such as RocketMQ: its name and
+	// version, its runtime and the runtime's flags.
 	Target map[string]string `json:"target,omitempty"`
 	// Counters is the last snapshot of the counters of the system under test.
 	Counters json.RawMessage `json:"counters,omitempty"`
@@ -144,7 +151,7 @@ func (e *End) Drifted() bool {
 	return e != nil && (strings.Contains(e.Steadiness, " rises ") || strings.Contains(e.Steadiness, " falls "))
 }
 
-// Status returns how the run ended. It returns Interrupted if the manifest has no End.
+// Status returns how the benchmark run ended. It returns Interrupted if no end was recorded.
 func (m *Manifest) Status() Status {
 	if m.End == nil {
 		return Interrupted
@@ -176,8 +183,9 @@ func readManifest(from *zippedRuns, dir string) (Manifest, error) {
 	return m, nil
 }
 
-// LongerWarmup suggests a warm-up time for a run that became steady only after the duration
-// settled. The suggestion includes a margin and is rounded up to half a second.
+// LongerWarmup suggests a new warm-up time for a benchmark run that was unstable at first. The
+// settled argument is how long into the measurement the instability lasted. The suggestion includes
+// a margin and is rounded up to a multiple of 0.5 s.
 func LongerWarmup(warmup, settled time.Duration) time.Duration {
 	const step = 500 * time.Millisecond
 	return (warmup + settled*5/4 + step - 1).Truncate(step)

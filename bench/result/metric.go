@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Metric identifies one measured value of a run. Its text form is one of:
+// Metric identifies one measured value of a benchmark run. Its text form is one of:
 //
 //	append.service.p99.9   a percentile, or max, of one of an operation's latencies
-//	hiccup.p99             a percentile, or max, of the hiccup meter
+//	hiccup.p99             a percentile, or max, of the machine's scheduling delay
 //	append.rate            achieved operations per second
 //	append.period          mean time between operations, the inverse of the rate
 //	append.cpu             CPU time of the whole process per operation
@@ -18,8 +18,8 @@ import (
 //
 // Times are in nanoseconds.
 type Metric struct {
-	Op        string // empty for the hiccup meter
-	Kind      Kind   // one of Kinds or a constant below; empty for the hiccup meter
+	Op        string // operation name; empty for scheduling delay ("hiccup")
+	Kind      Kind   // such as Service or Rate; empty for scheduling delay
 	Statistic string // "p50" to "p99.99", or "max"; empty unless the metric is a latency
 }
 
@@ -83,10 +83,9 @@ func (m Metric) quantity() string {
 	return "a time"
 }
 
-// Value returns the value of a metric in this run. If the run has no such value, for example
-// because the operation never occurred, ok is false. A run has only one rate, that of the operation
-// its workers repeat. The caller must make sure that a rate metric refers to that operation,
-// because the summary cannot check it.
+// Value returns the value of metric m in this benchmark run. ok is false if there is no such value,
+// for example because the operation never occurred. Throughput is known only for the run's main
+// operation, and is returned regardless of which operation m names.
 func (s *Summary) Value(m Metric) (value float64, ok bool) {
 	switch m.Kind {
 	case Rate, Period:

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// ProfiledDir is the subdirectory of a run that holds its repetition with profiling enabled. The
-// repetition is a separate run, and its latencies are never compared with those of other runs.
+// ProfiledDir is the subdirectory that holds a second execution of a benchmark run with profiling
+// enabled. Profiling adds overhead, so its latencies are never used in comparisons.
 const ProfiledDir = "profiled"
 
 // Profile returns the path of the run's profile of the given kind, such as "cpu". If there is no

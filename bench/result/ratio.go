@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// Ratio is a quotient that a study reports: one metric divided by another metric from the same
-// block, or by a fixed target value. The two metrics may belong to the same cell or to different
-// cells, and must both be times, rates or sizes.
+// Ratio defines a quotient for a study to report: one metric divided by another metric or by a
+// constant. The two metrics may come from different configurations, but are taken from the same
+// repetition. They must have the same unit.
 type Ratio struct {
 	Name string     `json:"name"` // shown in reports
 	Of   CellMetric `json:"of"`
-	To   CellMetric `json:"to"` // the divisor; empty if only Plus is used
+	To   CellMetric `json:"to"` // the divisor; empty if the divisor is a constant
 	// PlusNs (for times) or PlusBytes (for sizes) is added to the divisor.
 	PlusNs    int64 `json:"plus_ns,omitempty"`
 	PlusBytes int64 `json:"plus_bytes,omitempty"`
@@ -23,7 +23,7 @@ type Ratio struct {
 	Note string `json:"note,omitempty"`
 }
 
-// CellMetric identifies a metric in the runs of one cell.
+// CellMetric identifies one metric of one configuration (cell) of a study.
 type CellMetric struct {
 	Cell   string `json:"cell"`
 	Metric string `json:"metric"` // in the syntax of ParseMetric
@@ -49,8 +49,8 @@ func (r Ratio) Divisor() string {
 	return r.To.String() + " and " + plus
 }
 
-// validate checks that the ratio's cells exist, that its metrics are valid and have the same unit,
-// and that its bounds are consistent.
+// validate checks that the ratio refers to existing configurations, that its metrics are valid and
+// have the same unit, and that its bounds are consistent.
 func (r Ratio) validate(cells map[string]bool) error {
 	if r.Name == "" {
 		return fmt.Errorf("the ratio of %s to %s has no name", r.Of, r.To)

@@ -26,12 +26,13 @@ func OpenRun(dir string) (*Run, error) { return openRun(nil, dir) }
 func openRun(from *zippedRuns, dir string) (*Run, error) {
 	m, err := readManifest(from, dir)
 	if err != nil {
-		return nil, fmt.Errorf("open run: %w", err)
+		return nil, fmt.Errorf("open the results of a benchmark run: %w", err)
 	}
 	return &Run{Dir: dir, Manifest: m, zipped: from}, nil
 }
 
-// Intervals reads the latency log in file order; see ReadLog.
+// Intervals iterates over the histograms in the benchmark run's latency log, in file order. See
+// ReadLog for errors.
 func (r *Run) Intervals() iter.Seq2[Interval, error] {
 	return readLog(r.zipped, filepath.Join(r.Dir, LatencyFile), everyTag)
 }
@@ -48,22 +49,24 @@ func (r *Run) Outliers() iter.Seq2[Outlier, error] {
 	return readLines[Outlier](r.zipped, filepath.Join(r.Dir, OutliersFile))
 }
 
-// Merged holds the combined intervals of one or more runs, as one distribution per tag.
+// Merged holds the latencies of one or more benchmark runs, summed over all reporting intervals. It
+// has one distribution per histogram name (tag).
 type Merged struct {
 	Tags map[string]*hist.Dist
-	// Measured is the total duration of each tag's intervals, and Intervals is their number. Pauses
-	// between merged runs are excluded, so Rate is correct for any number of runs.
+	// Measured is the total measurement time of each histogram, and Intervals is the number of
+	// reporting intervals merged into it. Both are keyed by histogram name. Pauses between
+	// benchmark runs are not counted.
 	Measured  map[string]time.Duration
 	Intervals map[string]int
-	// OutOfOrder counts intervals that start earlier than the previous interval with the same tag.
-	// Such intervals are still merged.
+	// OutOfOrder counts the reporting intervals that start earlier than their predecessor in the
+	// log. They are still merged.
 	OutOfOrder int
 	// Torn reports that the last line of a file was incomplete and was skipped.
 	Torn bool
 }
 
-// Merge combines all intervals of the run into one distribution per tag. If the log is corrupt,
-// Merge returns an error together with the intervals that precede the corruption.
+// Merge sums the benchmark run's latency histograms over all reporting intervals. If the latency
+// log is corrupt, it returns an error together with the data that precedes the corruption.
 func (r *Run) Merge() (*Merged, error) { return r.MergeEach(func(Interval) {}) }
 
 // MergeEach is like Merge, but also calls visit for each interval.
@@ -110,8 +113,8 @@ func (r *Run) addExtremes(m *Merged) error {
 	return err
 }
 
-// Extremes returns the exact maximum and the number of out-of-range values for each tag. The result
-// torn reports that the last line of the counters file was incomplete.
+// Extremes returns the exact maximum and the number of out-of-range values of each latency
+// histogram. The second result is true if the last line of counters.jsonl was incomplete.
 func (r *Run) Extremes() (all map[string]hist.Extremes, torn bool, err error) {
 	if r.Manifest.End != nil {
 		return r.Manifest.End.Extremes, false, nil
@@ -135,7 +138,7 @@ func (r *Run) Extremes() (all map[string]hist.Extremes, torn bool, err error) {
 	return all, false, nil
 }
 
-// Rate returns the number of values recorded for tag per second of measured time. If no time was
+// Rate returns the number of values per second recorded in the named histogram. If no time was
 // measured, ok is false.
 func (m *Merged) Rate(tag string) (perSecond float64, ok bool) {
 	d, t := m.Tags[tag], m.Measured[tag]

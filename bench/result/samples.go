@@ -22,15 +22,15 @@ type Samples struct {
 	Enough bool    `json:"enough"`
 }
 
-// maxBatches limits the number of batches into which a run is divided to estimate the effective
-// sample size. Longer batches reveal clustering that spans several intervals, but the estimate
-// needs a minimum number of batches.
+// maxBatches limits the number of time slices (batches) into which a benchmark run is divided to
+// estimate its effective sample size. Fewer, longer slices detect slow operations that cluster over
+// longer periods, but too few make the estimate unreliable.
 const maxBatches = 30
 
-// samples estimates the effective sample size of each percentile. It rereads the log and counts,
-// per batch of intervals, the values that exceed the percentile of the whole run. Independent
-// values spread randomly over the batches. A single long stall puts all slow values into one batch,
-// where they carry no more information than one value.
+// samples estimates the effective sample size of each latency percentile. It divides the benchmark
+// run into time slices and counts the values above the percentile in each. If those values cluster
+// in a few slices, as after one long stall, they are not independent and the effective size is
+// smaller.
 func (r *Run) samples(m *Merged) (map[string]map[string]Samples, error) {
 	if e := r.Manifest.End; e != nil && e.Samples != nil {
 		return e.Samples, nil
@@ -63,7 +63,8 @@ func (r *Run) samples(m *Merged) (map[string]map[string]Samples, error) {
 	return all, nil
 }
 
-// countTails reads the latency log and adds each interval to the entry of counts for its tag.
+// countTails reads the latency log and counts the values above each percentile. It processes only
+// the histograms that have an entry in the given map.
 func (r *Run) countTails(counts map[string]*tailCounts) error {
 	for i, err := range readLog(r.zipped, filepath.Join(r.Dir, LatencyFile), func(tag string) bool { return counts[tag] != nil }) {
 		if errors.Is(err, ErrTorn) {
@@ -79,8 +80,8 @@ func (r *Run) countTails(counts map[string]*tailCounts) error {
 	return nil
 }
 
-// tailCounts counts how many values of one tag exceed each percentile, per batch of consecutive
-// intervals.
+// tailCounts counts how many values of one latency histogram exceed each percentile, separately for
+// each time slice (batch) of a benchmark run.
 type tailCounts struct {
 	perBatch int     // intervals per batch
 	seen     int     // intervals counted so far

@@ -16,7 +16,8 @@ const StudySchema = "commitlab.study/1"
 // StudyFile is the name of the file that describes a study and marks its result directory.
 const StudyFile = "study.json"
 
-// Study is the plan of a study as it was run, with all cells resolved and the run order randomized.
+// Study is the plan of a benchmark study: the configurations to measure, the randomized order of
+// their runs, and the comparisons to report.
 type Study struct {
 	Schema  string    `json:"schema"`
 	Name    string    `json:"name"`
@@ -26,27 +27,29 @@ type Study struct {
 	Cells   []Cell    `json:"cells"`
 	Order   []Slot    `json:"order"` // the planned order of runs
 	Command []string  `json:"command,omitempty"`
-	// Shard identifies the subset of blocks that Order contains. It is nil if Order has all blocks.
+	// Shard says which part of the study this machine runs, if the study is split across machines.
+	// Otherwise it is nil.
 	Shard *Shard `json:"shard,omitempty"`
 	// Program identifies the loadgen binary that planned the study. It is nil in older results.
 	Program *Binary `json:"program,omitempty"`
 
 	Comparisons []Comparison `json:"comparisons,omitempty"`
-	// Primary lists the metrics that the study was designed to test, such as "append.service.p99.9"
-	// or "append.rate". They are adjusted with Holm's correction. All other metrics are exploratory
-	// and use the Benjamini–Hochberg correction.
+	// Primary lists the metrics that the study was designed to test, such as
+	// "append.service.p99.9". Their p-values are adjusted with Holm's correction. All other metrics
+	// are exploratory and use the Benjamini–Hochberg correction.
 	Primary []string `json:"primary,omitempty"`
-	// Ratios are reported in addition to the comparisons. Unlike a comparison, a ratio may involve
-	// two different scenarios.
+	// Ratios lists quotients of two metrics to include in the report. Unlike a comparison, a ratio
+	// may involve two different scenarios.
 	Ratios []Ratio `json:"ratios,omitempty"`
 
-	// Spec is the resolved study file, kept so that the study can be repeated.
+	// Spec is the content of the study's YAML file with defaults filled in. It is kept so that the
+	// study can be repeated.
 	Spec json.RawMessage `json:"spec,omitempty"`
 	Host host.Facts      `json:"host"`
 }
 
-// Shard identifies one part of a study that is split across machines. A shard consists of whole
-// blocks, so differences between machines never affect a comparison.
+// Shard identifies one part of a study that is split across machines. Each machine runs whole
+// repetitions of all configurations, so differences between machines do not bias comparisons.
 type Shard struct {
 	Number int `json:"number"` // starts at 1
 	Of     int `json:"of"`
@@ -54,7 +57,8 @@ type Shard struct {
 
 func (s Shard) String() string { return fmt.Sprintf("%d/%d", s.Number, s.Of) }
 
-// Title returns the name of the study, followed by its shard if it has one.
+// Title returns the name of the study. If the study is split across machines, it appends the part,
+// as in "quick, shard 1/4".
 func (s *Study) Title() string {
 	if s.Shard == nil {
 		return s.Name
@@ -62,14 +66,15 @@ func (s *Study) Title() string {
 	return s.Name + ", shard " + s.Shard.String()
 }
 
-// Take restricts the study's run order to the blocks of one shard. Blocks are assigned to shards in
-// rotation.
+// Take restricts the study to the part (shard) that one machine runs. The repetitions (blocks) are
+// assigned to the machines round-robin.
 func (s *Study) Take(shard Shard) {
 	s.Shard = &shard
 	s.Order = slices.DeleteFunc(s.Order, func(slot Slot) bool { return (slot.Block-1)%shard.Of != shard.Number-1 })
 }
 
-// OwnBlocks returns the number of blocks in this shard, or all blocks if the study is not sharded.
+// OwnBlocks returns the number of repetitions (blocks) that this machine runs. That is all of them
+// unless the study is split across machines.
 func (s *Study) OwnBlocks() int {
 	if s.Shard == nil {
 		return s.Blocks
@@ -77,8 +82,8 @@ func (s *Study) OwnBlocks() int {
 	return (s.Blocks + s.Shard.Of - s.Shard.Number) / s.Shard.Of
 }
 
-// SamePlan reports whether s and o are the same study, with the same cells, settings, seed and
-// loadgen binary. They may be different shards of that study.
+// SamePlan reports whether s and o describe the same study, with the same configurations, settings,
+// seed and loadgen binary. They may be parts of it that ran on different machines.
 func (s Study) SamePlan(o Study) bool {
 	plan := func(s Study) string {
 		if s.Shard != nil {
@@ -94,9 +99,11 @@ func (s Study) SamePlan(o Study) bool {
 	return plan(s) == plan(o)
 }
 
-// Cell is one combination of scenario, configuration and load. It is run once in each block.
+// Cell is one configuration of a study: a combination of scenario, store options and load. It is
+// run once in each repetition (block).
 type Cell struct {
-	// Name is also the name of the cell's directory. It may contain letters, digits and ._=+- only.
+	// Name identifies the configuration and is used as the name of its result directory. It may
+	// contain only letters, digits and the characters ._=+-
 	Name     string `json:"name"`
 	Label    string `json:"label,omitempty"` // shown in reports; defaults to Name
 	Scenario string `json:"scenario"`
@@ -109,9 +116,9 @@ type Cell struct {
 
 	Spec    json.RawMessage `json:"spec,omitempty"`
 	Options json.RawMessage `json:"options,omitempty"`
-	// Binary identifies the loadgen binary that runs the cell, or is nil for the binary that
-	// planned the study. If it is set, Options holds only the values that differ from that binary's
-	// defaults.
+	// Binary identifies the loadgen binary that runs this configuration. Nil means the binary that
+	// planned the study. If Binary is set, Options holds only the values that differ from that
+	// binary's defaults.
 	Binary *Binary `json:"binary,omitempty"`
 }
 
@@ -123,7 +130,7 @@ type Binary struct {
 	Modified bool   `json:"modified,omitempty"` // built with uncommitted changes
 }
 
-// Cell returns the cell with the given name and reports whether it exists.
+// Cell returns the study configuration (cell) with the given name and reports whether it exists.
 func (s *Study) Cell(name string) (Cell, bool) {
 	i := slices.IndexFunc(s.Cells, func(c Cell) bool { return c.Name == name })
 	if i < 0 {
@@ -132,8 +139,9 @@ func (s *Study) Cell(name string) (Cell, bool) {
 	return s.Cells[i], true
 }
 
-// InjectedNs returns the artificial delay added to each operation of the named cell. It is 0 unless
-// the cell is a positive control.
+// InjectedNs returns the artificial delay added to each operation of the named configuration. It is
+// 0 unless the configuration is a positive control, which checks that the study can detect a known
+// slowdown.
 func (s *Study) InjectedNs(cell string) int64 {
 	for _, c := range s.Comparisons {
 		if c.Kind == Control && c.B == cell {
@@ -143,7 +151,8 @@ func (s *Study) InjectedNs(cell string) int64 {
 	return 0
 }
 
-// Slot is one scheduled run in a study's run order.
+// Slot is one entry in a study's run order. It says which configuration runs at which position of
+// which repetition (block).
 type Slot struct {
 	Block    int    `json:"block"`    // starts at 1
 	Position int    `json:"position"` // starts at 1
@@ -153,19 +162,21 @@ type Slot struct {
 // ComparisonKind is the purpose of a comparison.
 type ComparisonKind string
 
-// The kinds of comparison.
+// These constants give the purpose of comparing two configurations, A and B.
 const (
 	Claim   ComparisonKind = "claim"   // tests whether B differs from A
 	AA      ComparisonKind = "aa"      // A and B are identical; measures the noise floor
 	Control ComparisonKind = "control" // B has an injected delay that must be detected
 )
 
-// Comparison identifies two cells whose runs are compared block by block.
+// Comparison names two configurations of a study, A and B, whose results are compared within each
+// repetition.
 type Comparison struct {
 	Kind ComparisonKind `json:"kind"`
 	A    string         `json:"a"`
 	B    string         `json:"b"`
-	// InjectedNs is the artificial delay that a positive control adds to each operation of cell B.
+	// InjectedNs is the artificial delay added to each operation of configuration B, to check that
+	// the study can detect a known slowdown.
 	InjectedNs int64 `json:"injected_ns,omitempty"`
 }
 
@@ -180,7 +191,7 @@ func checkName(what, name string) error {
 }
 
 // Validate returns an error for the first inconsistency in the study: an invalid or duplicate name,
-// an invalid ratio, or a reference to an unknown cell.
+// an invalid ratio, or a reference to an unknown configuration.
 func (s *Study) Validate() error {
 	if err := checkName("study", s.Name); err != nil {
 		return err

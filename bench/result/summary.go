@@ -31,10 +31,11 @@ type Summary struct {
 	Errors            uint64   `json:"errors"`
 
 	Ops map[string]OpSummary `json:"ops"`
-	// Stages lists the stages of the schedule. Their latencies are in Ops; see StageOp.
+	// Stages lists the steps, ramp sections or bursts of a varying load. Their latencies are in the
+	// Ops field, under names such as "append/step2".
 	Stages []Stage `json:"stages,omitempty"`
-	// Bystander compares operations that overlapped a disturbance with those that did not.
-	// Disturbed describes the disturbances.
+	// Bystander holds each operation's latency with and without a concurrent file deletion.
+	// Disturbed gives the number and total duration of those deletions.
 	Bystander map[string]Bystander `json:"bystander,omitempty"`
 	Disturbed *Disturbed           `json:"disturbed,omitempty"`
 	// Around holds the service time of the primary operation before, during and after background
@@ -61,7 +62,8 @@ type OpSummary struct {
 	Lag      LatencyStats `json:"lag_ns"`
 }
 
-// Of returns the statistics of one kind of latency. It panics if k is not one of Kinds.
+// Of returns the statistics of the latency metric k, such as service time. It panics if k is not a
+// latency metric.
 func (o OpSummary) Of(k Kind) LatencyStats {
 	switch k {
 	case Service:
@@ -87,8 +89,8 @@ type LatencyStats struct {
 	P99   *int64 `json:"p99"`
 	P999  *int64 `json:"p99.9"`
 	P9999 *int64 `json:"p99.99"`
-	// Max is the exact largest value, and no percentile exceeds it. Other HdrHistogram tools show
-	// the upper bound of its histogram bucket instead.
+	// Max is the exact largest value, and no percentile exceeds it. Other HdrHistogram tools may
+	// show a slightly higher maximum, because they round up to the end of a bucket.
 	Max       *int64 `json:"max"`
 	Count     int64  `json:"count"`
 	OverRange int64  `json:"over_range"`
@@ -150,8 +152,8 @@ func (r *Run) Summary() (Summary, error) {
 	return r.Summarize(m)
 }
 
-// Summarize is like Summary for a caller that has already called Merge. It reads the latency log
-// once more to estimate the effective sample sizes.
+// Summarize computes the metrics of a benchmark run from histograms that the caller has already
+// obtained with Merge. It reads the latency log again to estimate the effective sample sizes.
 func (r *Run) Summarize(m *Merged) (Summary, error) {
 	samples, err := r.samples(m)
 	if err != nil {

@@ -1,7 +1,7 @@
 package result
 
-// System holds the counters of the machine and of the measuring process for one interval. Reports
-// plot them below the latencies. An unknown value is zero and is omitted from the file.
+// System holds the counters of the machine and of the benchmark process for one reporting interval.
+// An unknown value is zero and is omitted from the JSON.
 type System struct {
 	MinorFaults int64 `json:"minor_faults,omitempty"` // page faults of this process
 	MajorFaults int64 `json:"major_faults,omitempty"`

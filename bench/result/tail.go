@@ -5,7 +5,7 @@ package result
 const (
 	// Throttled means that the cgroup had exhausted its CPU quota.
 	Throttled = "throttled"
-	// Stolen means that the thread lost CPU time without a context switch.
+	// Stolen means that the hypervisor took the CPU: the thread lost time without a context switch.
 	Stolen = "stolen by the host"
 	// Preempted means that the thread was runnable but did not run.
 	Preempted = "preempted"
@@ -13,10 +13,10 @@ const (
 	FileRoll = "file roll"
 	// GarbageCollection means that the operation overlapped a garbage collector pause.
 	GarbageCollection = "garbage collection"
-	// DestroyStep means that the operation overlapped a step of deleting a file.
+	// DestroyStep means that the slow operation ran while the store was deleting a file.
 	DestroyStep = "destroy step in progress"
-	// Overtaken means that the writer had to create pages itself, because the background thread
-	// that populates them had not kept up.
+	// Overtaken means that the writer took page faults because the background thread that
+	// pre-faults commit log pages had fallen behind.
 	Overtaken = "populate window overtaken"
 	// BlockedDisk means that a page had to be read from disk or was locked.
 	BlockedDisk = "blocked on disk or page"
@@ -26,16 +26,18 @@ const (
 	BlockedLock = "blocked on a lock"
 	// MinorFaults means that the kernel mapped or zeroed pages for the operation.
 	MinorFaults = "minor faults"
-	// MachineHiccup means that the operation overlapped a late wake-up of the hiccup meter.
+	// MachineHiccup means that a sleeping probe thread woke up late during the slow operation,
+	// which suggests that the whole machine stalled.
 	MachineHiccup = "hiccup of the machine"
-	// AfterYield means that the delay was short and the operation was the first after its worker
-	// yielded, possibly on another CPU.
+	// AfterYield means that the operation probably ran with cold CPU caches, because its worker had
+	// just yielded to the Go scheduler and may have moved to another CPU.
 	AfterYield = "cold after a yield"
-	// ShortStall means that the thread ran throughout, and that an idle worker stalls equally
-	// often.
+	// ShortStall means that the delay is attributed to a brief pause of the machine, such as an
+	// interrupt. This is a statistical estimate, based on how often busy-waiting workers see such
+	// pauses.
 	ShortStall = "short stall of the machine"
-	// Unexplained means that the thread ran throughout, or that the operation was too short to be
-	// inspected.
+	// Unexplained means that no cause was found for the slow operation, or that it was too short
+	// for its thread's kernel counters to be read.
 	Unexplained = "unexplained"
 )
 
@@ -45,16 +47,17 @@ var Causes = [...]string{
 	BlockedDisk, SyncInProgress, BlockedLock, MinorFaults, MachineHiccup, AfterYield, ShortStall, Unexplained,
 }
 
-// Tail breaks down the slowest calls of a run's primary operation by cause.
+// Tail breaks down the slowest 0.1 % of a benchmark run's operations by cause.
 type Tail struct {
-	// ThresholdNs is the p99.9 of the service time. Count operations exceeded it, by a total of
-	// TimeNs. Lost is the number of slow operations that were not recorded because too many
-	// occurred at once. Classes does not include them.
+	// ThresholdNs is the 99.9th percentile of the service time. Count is the number of slower
+	// operations, and TimeNs is the total time by which they exceeded the threshold. Lost is the
+	// number of slow operations whose cause is unknown because a buffer was full.
 	ThresholdNs int64  `json:"threshold_ns"`
 	Count       int64  `json:"count"`
 	TimeNs      int64  `json:"time_ns"`
 	Lost        uint64 `json:"lost"`
-	// Sampled is the number of ordinary operations (one in 4,096) used to estimate the base rates.
+	// Sampled is the number of operations that were sampled regardless of their duration (one in
+	// 4,096). They show how common each cause is among ordinary operations.
 	Sampled uint64      `json:"sampled"`
 	Classes []TailClass `json:"classes"` // in the order of Causes; empty classes are omitted
 }
@@ -63,7 +66,8 @@ type Tail struct {
 type TailClass struct {
 	Cause string `json:"cause"`
 	Count int64  `json:"count"`
-	// Share is this class's fraction of the total time by which operations exceeded the threshold.
+	// Share is the fraction of tail latency attributed to this cause. Tail latency is the total
+	// time by which operations exceeded the 99.9th percentile.
 	Share float64 `json:"share"`
 	// Base is the fraction of sampled operations, slow or not, to which the same cause applied, or
 	// nil if there were no samples. A cause that is equally common among ordinary operations does

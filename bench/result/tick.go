@@ -8,26 +8,26 @@ import (
 	"commitlab/bench/hist"
 )
 
-// Kind says which of an operation's latencies a distribution measures.
+// Kind identifies a type of metric, such as service time or response time.
 type Kind string
 
-// The kinds of latency, which the package comment of bench/measure explains with a diagram. Every
-// run records Service. Own requires support from the kernel (see Accounting). The other kinds exist
-// only in an open loop, because a closed loop has no schedule.
+// These are the latency metrics of an operation. Service time is always recorded. Own time needs
+// per-thread kernel counters. The other metrics need scheduled start times, so a closed loop does
+// not have them. The package comment of bench/measure has a diagram.
 const (
 	Service  Kind = "service"  // actual start to end
 	Own      Kind = "own"      // service time minus the time spent waiting for a CPU
-	Sojourn  Kind = "sojourn"  // response time that the own times alone would produce
+	Sojourn  Kind = "sojourn"  // simulated response time without CPU waits or a late generator
 	Response Kind = "response" // scheduled start to end
 	Slip     Kind = "slip"     // scheduled start to actual start
-	Lag      Kind = "lag"      // the part of the slip during which a worker was free
+	Lag      Kind = "lag"      // the part of the start delay caused by the load generator
 )
 
-// Kinds lists the kinds in the order in which they are printed.
+// Kinds lists the latency metrics in the order in which they are printed.
 var Kinds = []Kind{Service, Own, Sojourn, Response, Slip, Lag}
 
-// HiccupTag is the tag of the hiccup meter's distribution. It is the only tag that does not belong
-// to an operation.
+// HiccupTag is the name of the histogram of scheduling delay, which is measured as how late a
+// sleeping thread wakes up. It is the only histogram that does not belong to an operation.
 const HiccupTag = "hiccup"
 
 // Tag returns the name of the distribution for one operation and kind of latency, for example
@@ -36,7 +36,7 @@ func Tag(op string, kind Kind) string { return op + "." + string(kind) }
 
 var tagPattern = regexp.MustCompile(`^[A-Za-z0-9_./=+-]{1,120}$`)
 
-// checkTag rejects tags that would make a line of the latency log unparsable.
+// checkTag rejects histogram names (tags) that would make a line of the latency log unparsable.
 func checkTag(tag string) error {
 	if !tagPattern.MatchString(tag) {
 		return fmt.Errorf("invalid tag %q: use 1 to 120 letters, digits or the characters _./=+-", tag)
@@ -51,10 +51,10 @@ type OpTimes struct {
 	Service, Own, Sojourn, Response, Slip, Lag *hist.Dist
 }
 
-// Of returns the distribution of kind k. It panics if k is not one of Kinds.
+// Of returns the distribution of the latency metric k. It panics if k is not a latency metric.
 func (t *OpTimes) Of(k Kind) *hist.Dist { return *t.field(k) }
 
-// Set replaces the distribution of kind k. It panics if k is not one of Kinds.
+// Set replaces the distribution of the latency metric k. It panics if k is not a latency metric.
 func (t *OpTimes) Set(k Kind, d *hist.Dist) { *t.field(k) = d }
 
 func (t *OpTimes) field(k Kind) **hist.Dist {
@@ -87,22 +87,22 @@ func (t *OpTimes) Add(o OpTimes) {
 	}
 }
 
-// Tick holds the measurements of one interval of a run, as produced by package measure. An
-// operation belongs to the interval in which it ended. The last interval also includes the
-// operations that ended during the drain period.
+// Tick holds the measurements of one reporting interval of a benchmark run, typically one second.
+// An operation belongs to the interval in which it ended. The last interval also includes
+// operations that ended after the measurement.
 //
-// Start and End are the moments at which the histograms were swapped. They are computed as the
-// run's start time plus elapsed monotonic time, so they never go backwards, even if the wall clock
-// does.
+// The Start and End timestamps are derived from the monotonic clock, so they never go backwards,
+// even if the wall clock does.
 type Tick struct {
 	Start, End time.Time
 	From, To   time.Duration // Start and End relative to the start of the measurement window
 	Ops        []OpTimes     // in the plan's order, starting with the primary operation
-	// Stages holds the primary operations again, grouped by the stage of the schedule in which they
-	// were due. See StageOp.
+	// Stages holds the main operation's latencies separately for each stage of a varying load, such
+	// as a rate step. The same operations are also counted in Ops.
 	Stages []OpTimes
-	// Bystanders holds service times again, grouped by their timing relative to disturbances. The
-	// names come from InsideOp and OutsideOp and, for the primary operation, from AroundOp.
+	// Bystanders holds latencies split by whether the operation overlapped background work, such as
+	// a file deletion. The entries have names such as "append.inside" and "append.during/roll". The
+	// same operations are also counted in Ops.
 	Bystanders []OpTimes
 	Failed     uint64 // primary operations that failed; excluded from all distributions
 	Hiccup     *hist.Dist
@@ -110,9 +110,9 @@ type Tick struct {
 	// as JSON and may be nil.
 	Counters any
 	System   *System // nil if the run was measured by another process
-	// Marks holds individual background events by name: "roll", file deletion steps such as
-	// "destroy.unlink", and the causes SyncInProgress, Overtaken and GarbageCollection. If there
-	// are many events, only the longest are kept.
+	// Marks holds the times of background events for the timeline chart, keyed by event name.
+	// Examples are file rolls, file deletion steps, syncs and GC pauses. If there are many events,
+	// only the longest are kept.
 	Marks map[string][]Mark
 }
 
@@ -126,8 +126,8 @@ type Outlier struct {
 	DueNs   *int64 `json:"due_ns,omitempty"` // nil in a closed loop
 	StartNs int64  `json:"start_ns"`
 	EndNs   int64  `json:"end_ns"`
-	// OwnNs is the operation's own time, and Cause is one of Causes. Both are unset if the thread's
-	// kernel statistics were not read.
+	// OwnNs is the operation's duration excluding waits for a CPU. Cause is the reason why it was
+	// slow, such as "preempted". Both are unset if the thread's kernel counters were not read.
 	OwnNs *int64 `json:"own_ns,omitempty"`
 	Cause string `json:"cause,omitempty"`
 	// These fields count the thread's context switches and page faults.

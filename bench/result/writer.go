@@ -17,9 +17,9 @@ import (
 	"commitlab/bench/hist"
 )
 
-// Writer writes the files of a run while the run is in progress. Each Tick is written out
-// immediately, so a killed process loses at most one interval. The files are synced only at the
-// end, to avoid disturbing the measurement. A Writer is safe for concurrent use.
+// Writer writes the result files of a benchmark run while the run is in progress. Each reporting
+// interval is written immediately, so a killed process loses at most one. The files are synced only
+// at the end, to avoid disturbing the measurement. A Writer is safe for concurrent use.
 type Writer struct {
 	dir string
 
@@ -35,8 +35,9 @@ type Writer struct {
 	ended    bool
 }
 
-// CreateRun creates dir, which must not already hold a run, and writes a manifest without End. It
-// sets m.Schema, and also m.Start if that is zero.
+// CreateRun creates the result directory of a benchmark run and writes the initial manifest to it.
+// The directory must not already hold results. CreateRun fills in the schema version, and the start
+// time if that is zero.
 func CreateRun(dir string, m Manifest) (*Writer, error) {
 	m.Schema = Schema
 	m.End = nil
@@ -44,7 +45,7 @@ func CreateRun(dir string, m Manifest) (*Writer, error) {
 		m.Start = time.Now()
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return nil, fmt.Errorf("create run: %w", err)
+		return nil, fmt.Errorf("create the result files of a benchmark run: %w", err)
 	}
 	w := &Writer{
 		dir:      dir,
@@ -56,27 +57,26 @@ func CreateRun(dir string, m Manifest) (*Writer, error) {
 	const flags = os.O_CREATE | os.O_EXCL | os.O_WRONLY
 	var err error
 	if w.latency, err = os.OpenFile(filepath.Join(dir, LatencyFile), flags, 0o666); err != nil {
-		return nil, fmt.Errorf("create run: %w", err)
+		return nil, fmt.Errorf("create the result files of a benchmark run: %w", err)
 	}
 	w.buf = bufio.NewWriterSize(w.latency, 64<<10)
 	if w.counters, err = createLines(filepath.Join(dir, CountersFile)); err != nil {
-		return nil, errors.Join(fmt.Errorf("create run: %w", err), w.latency.Close())
+		return nil, errors.Join(fmt.Errorf("create the result files of a benchmark run: %w", err), w.latency.Close())
 	}
 	if w.outliers, err = createLines(filepath.Join(dir, OutliersFile)); err != nil {
-		return nil, errors.Join(fmt.Errorf("create run: %w", err), w.latency.Close(), w.counters.close())
+		return nil, errors.Join(fmt.Errorf("create the result files of a benchmark run: %w", err), w.latency.Close(), w.counters.close())
 	}
 	if err := errors.Join(w.header(), writeJSON(filepath.Join(dir, ManifestFile), &m)); err != nil {
-		return nil, errors.Join(fmt.Errorf("create run: %w", err), w.close())
+		return nil, errors.Join(fmt.Errorf("create the result files of a benchmark run: %w", err), w.close())
 	}
 	return w, nil
 }
 
 // header writes the comment lines at the top of the latency log.
 //
-// The HdrHistogram library truncates the start time and the base time to whole seconds, and a
-// truncated base time would shift every interval. The log therefore has no base time, and its
-// intervals carry absolute times. The start time is only informational and is written with full
-// precision through OutputComment.
+// It omits the optional BaseTime line, because the HdrHistogram library truncates that time to
+// whole seconds, which would shift every interval. The intervals carry absolute times instead. The
+// StartTime line is formatted here to keep its milliseconds.
 func (w *Writer) header() error {
 	start, log := w.manifest.Start, hdrhistogram.NewHistogramLogWriter(w.buf)
 	return errors.Join(
@@ -92,16 +92,16 @@ func (w *Writer) header() error {
 // Dir returns the run's directory, in which callers may store additional files such as profiles.
 func (w *Writer) Dir() string { return w.dir }
 
-// Tick appends one interval to the run: one line per tag to the latency log, and one line of
-// counters. It does not retain t. A nil distribution is skipped unless its tag has appeared before,
-// in which case it is written with a count of 0 so that the log has no gaps.
+// Tick appends one reporting interval to the result files: one line per histogram to the latency
+// log, and one line of counters. It does not retain t. A nil histogram is skipped, unless it has
+// appeared before. In that case it is written as empty, so that the log has no gaps.
 //
 // Interval times have millisecond resolution, as the log format requires.
 func (w *Writer) Tick(t Tick) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ended {
-		return fmt.Errorf("write interval to %s: the run has already ended", w.dir)
+		return fmt.Errorf("cannot write a reporting interval to %s: the run has already ended", w.dir)
 	}
 	line := CountersLine{Start: t.Start, End: t.End, Extremes: make(map[string]hist.Extremes), System: t.System, Marks: t.Marks}
 	var errs []error
@@ -129,7 +129,7 @@ func (w *Writer) Tick(t Tick) error {
 	}
 	errs = append(errs, w.counters.write(&line), w.counters.flush(), w.outliers.flush())
 	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("write interval to %s: %w", w.dir, err)
+		return fmt.Errorf("write a reporting interval to %s: %w", w.dir, err)
 	}
 	return nil
 }
@@ -158,23 +158,24 @@ func (w *Writer) interval(tag string, t Tick, d *hist.Dist) error {
 	return nil
 }
 
-// Outlier records one slow operation. The record reaches the file with the next Tick.
+// Outlier records one slow operation. The record is buffered until the next reporting interval is
+// written.
 func (w *Writer) Outlier(o Outlier) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ended {
-		return fmt.Errorf("write outlier to %s: the run has already ended", w.dir)
+		return fmt.Errorf("cannot record a slow operation in %s: the run has already ended", w.dir)
 	}
 	return w.outliers.write(&o)
 }
 
-// End finishes the run. It closes the files and rewrites the manifest with e, after filling in
-// e.Extremes from the intervals. Calling End again returns an error.
+// End marks the benchmark run as finished. It closes the result files and adds e, with the exact
+// latency maxima filled in, to the manifest. A second call returns an error.
 func (w *Writer) End(e End) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ended {
-		return fmt.Errorf("end run in %s: the run has already ended", w.dir)
+		return fmt.Errorf("cannot finish the results in %s: the run has already ended", w.dir)
 	}
 	if e.Time.IsZero() {
 		e.Time = time.Now()
@@ -190,12 +191,13 @@ func (w *Writer) End(e End) error {
 		err = writeJSON(filepath.Join(w.dir, ManifestFile), &w.manifest)
 	}
 	if err != nil {
-		return fmt.Errorf("end run in %s: %w", w.dir, err)
+		return fmt.Errorf("finish writing the benchmark results in %s: %w", w.dir, err)
 	}
 	return nil
 }
 
-// Close closes the files without marking the run as finished. It does nothing after End.
+// Close closes the result files without marking the benchmark run as finished. It does nothing if
+// the End method has already been called.
 func (w *Writer) Close() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -18,11 +18,10 @@ const (
 	reorderings   = 999
 )
 
-// ChangePoints finds the level shifts in a series of positive values with the E-divisive means
-// method. It splits the series where the two parts differ most, and continues recursively while a
-// permutation test finds the split significant at level alpha. Adjacent levels that differ by less
-// than a factor of 1+least are then merged, starting with the most similar. The result is
-// deterministic. ChangePoints panics if a value is not positive.
+// ChangePoints finds the points at which a series of positive values shifts to a new level, using
+// the E-divisive means method. The alpha argument is the significance level. The least argument is
+// the smallest relative change to report, such as 0.05 for 5 %. The result is deterministic.
+// ChangePoints panics if a value is not positive.
 //
 // With an alpha of 0.01, at least 10 values are needed to find a change point.
 func ChangePoints(x []float64, alpha, least float64) []ChangePoint {
@@ -77,8 +76,9 @@ const smallestShift = 7 // in standard errors of the difference between the two 
 
 func size(c ChangePoint) float64 { return math.Abs(math.Log(c.Ratio)) }
 
-// divide returns the change points of d in order. The slice d starts at index first of the whole
-// series.
+// divide finds the change points of d by splitting it recursively, and returns them in order. The
+// argument named first is the position of d within the whole series, and is added to each returned
+// index.
 func divide(d []float64, first int, alpha float64) []ChangePoint {
 	sums := make([]float64, (len(d)+1)*(len(d)+1))
 	at, seen := division(d, sums)
@@ -102,13 +102,14 @@ func divide(d []float64, first int, alpha float64) []ChangePoint {
 	return append(found, divide(d[at:], first+at, alpha)...)
 }
 
-// division returns the index at which d changes most, and the divergence Q at that index. It
-// maximizes Q between the m values x before the index and any n values y that start at the index:
+// division finds the best point at which to split d into two levels. It returns that index and the
+// E-divisive statistic Q, which measures how much the two sides differ:
 //
 //	Q = mn/(m+n) · (2·mean |x−y| − mean |x−x'| − mean |y−y'|)
 //
-// The values y need not extend to the end of d, so a change that was later reverted is also found.
-// The index is 0 if d is too short. The scratch slice sums must hold (len(d)+1)² values.
+// Here x ranges over the m values before the index and y over the next n values. All n are tried,
+// so a change that was later reverted is also found. The index is 0 if d is too short. The scratch
+// slice must hold (len(d)+1)² values.
 func division(d []float64, sums []float64) (at int, most float64) {
 	width := len(d) + 1
 	clear(sums[:width])

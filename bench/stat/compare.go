@@ -4,25 +4,26 @@ import (
 	"math"
 )
 
-// MinRuns is the minimum number of blocks, or of runs on each side, for drawing a conclusion. With
-// 6 blocks the smallest possible p-value is 2/2^6 = 0.031.
+// MinRuns is the minimum number of benchmark runs per configuration for drawing a conclusion. With
+// 6 pairs of runs, the smallest possible p-value is 2/2^6 = 0.031.
 const MinRuns = 6
 
 // Comparison describes how configuration B differs from configuration A. If there was nothing to
 // compare, Ratio is 1, Low is 0 and High is +Inf.
 type Comparison struct {
-	// Paired reports whether the runs were matched block by block.
+	// Paired reports whether each run of configuration A was matched with a run of B from the same
+	// repetition.
 	Paired bool
-	// N is the number of blocks in a paired comparison. NA and NB are the numbers of runs on each
-	// side, in both paired and unpaired comparisons.
+	// N is the number of pairs of runs in a paired comparison. NA and NB are the numbers of runs of
+	// configurations A and B, in both paired and unpaired comparisons.
 	N, NA, NB int
-	// Dropped is the number of blocks or runs that were omitted because a value was missing, zero
-	// or negative.
+	// Dropped is the number of benchmark runs, or pairs of runs, that were omitted because a value
+	// was missing, zero or negative.
 	Dropped int
 
-	// Ratio estimates b/a, so 1.10 means that B is 10 % higher. [Low, High] is the confidence
-	// interval at the level Confidence. That level is at least the requested one if Enough is true,
-	// and otherwise the highest that the few runs allow.
+	// Ratio estimates B divided by A, so 1.10 means that B is 10 % higher. Low and High bound its
+	// confidence interval, and Confidence is the level achieved. With too few runs, that level can
+	// be lower than requested.
 	Ratio, Low, High float64
 	Confidence       float64
 
@@ -31,9 +32,9 @@ type Comparison struct {
 	P      float64
 	PExact bool
 
-	// Enough reports whether there are enough runs to detect a difference. If it is false, no
-	// conclusion may be drawn from the other fields. Needed is the required number of blocks, or of
-	// runs on each side.
+	// Enough reports whether there are enough benchmark runs to detect a difference. If it is
+	// false, no conclusion may be drawn from the other fields. Needed is the required number of
+	// runs per configuration.
 	Enough bool
 	Needed int
 }
@@ -65,8 +66,8 @@ func LogRatios(a, b []float64) (d []float64, dropped int) {
 
 func positive(x float64) bool { return x > 0 && !math.IsInf(x, 1) }
 
-// Paired compares two configurations whose values a[i] and b[i] come from the same block. The
-// confidence level is a fraction, such as 0.95.
+// Paired compares two configurations from paired measurements: a[i] and b[i] come from the same
+// repetition of a study. The confidence level is a fraction, such as 0.95.
 func Paired(a, b []float64, confidence float64) Comparison {
 	d, dropped := LogRatios(a, b)
 	needed := max(MinRuns, BlocksNeeded(1-confidence, 1))
@@ -81,8 +82,8 @@ func Paired(a, b []float64, confidence float64) Comparison {
 	return c
 }
 
-// Unpaired compares two sets of runs that were not made in common blocks. The result includes the
-// effect of anything else that changed between the two sets.
+// Unpaired compares two independent sets of benchmark runs. Because the runs were not interleaved,
+// the result includes the effect of anything else that changed between the two sets.
 func Unpaired(a, b []float64, confidence float64) Comparison {
 	la, droppedA := logs(a)
 	lb, droppedB := logs(b)
@@ -111,8 +112,8 @@ func logs(x []float64) (l []float64, dropped int) {
 	return l, dropped
 }
 
-// BlocksNeeded returns the minimum number of blocks with which one of m paired comparisons can be
-// significant at level alpha under Holm's correction. This is the smallest n with 2/2^n <= alpha/m.
+// BlocksNeeded returns how many pairs of benchmark runs are needed before a paired comparison can
+// be significant at level alpha. It allows for Holm's correction over m comparisons.
 func BlocksNeeded(alpha float64, m int) int {
 	n := 1
 	for math.Ldexp(2, -n) > alpha/float64(max(m, 1)) && n < 1000 {

@@ -2,8 +2,8 @@ package stat
 
 import "math"
 
-// MinBatches is the minimum number of batches for estimating how strongly values cluster. The
-// variance of fewer batches is too unreliable.
+// MinBatches is the minimum number of time slices (batches) needed to estimate how strongly slow
+// operations cluster in time. With fewer, the variance estimate is too unreliable.
 const MinBatches = 5
 
 // SamplesNeeded returns the number of independent samples needed to estimate percentile p (0 to
@@ -15,13 +15,13 @@ func SamplesNeeded(p float64) float64 {
 }
 
 // EffectiveHits returns the effective sample size for estimating the fraction of values above a
-// threshold (hits), given that hits may cluster in time. The values are divided into consecutive
-// batches, and hits[i] of the sizes[i] values in batch i are hits.
+// threshold, when such values may cluster in time. The data is given in consecutive batches:
+// sizes[i] is the number of values in batch i, and hits[i] is how many of them exceed the
+// threshold.
 //
-// It uses the method of batch means. The total number of values is divided by Pearson's dispersion,
-// which is the variance of the hit fraction across batches relative to the variance for independent
-// values. A dispersion below 1 is treated as 1. If no value or every value is a hit, the total is
-// returned unchanged. The result ok is false if fewer than MinBatches batches contain values.
+// It uses the method of batch means. The more the fraction varies between batches, the smaller the
+// result, which never exceeds the total number of values. ok is false if fewer than MinBatches
+// batches contain values.
 func EffectiveHits(hits, sizes []int64) (n float64, ok bool) {
 	var total, hit float64
 	batches := 0

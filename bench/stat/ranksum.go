@@ -106,10 +106,9 @@ func doubledRanks(a, b []float64) (ranks []int, sumA int) {
 	return ranks, sumA
 }
 
-// RankSumInterval returns the Hodges–Lehmann estimate of the shift from a to b, which is the median
-// of all differences b[j]-a[i], and the confidence interval of the Mann–Whitney test. The result
-// got is the achieved confidence level. With ties, the true level can be higher than got, but never
-// lower.
+// RankSumInterval estimates how much the values in b are shifted relative to those in a (the
+// Hodges–Lehmann estimate). It also returns the Mann–Whitney confidence interval and the confidence
+// level achieved. With ties, the true level may be higher than the one returned.
 func RankSumInterval(a, b []float64, confidence float64) (shift, low, high, got float64) {
 	if len(a) == 0 || len(b) == 0 {
 		return 0, math.Inf(-1), math.Inf(1), 0
@@ -125,8 +124,8 @@ func RankSumInterval(a, b []float64, confidence float64) (shift, low, high, got 
 	return medianSorted(differences), differences[k], differences[len(differences)-1-k], got
 }
 
-// rankSumDistribution returns the probabilities of U = 0..na*nb, the number of
-// pairs in which the value of b is the smaller, for samples without ties.
+// rankSumDistribution returns the null distribution of the Mann–Whitney U statistic for samples of
+// sizes na and nb without ties. The result is indexed by U.
 func rankSumDistribution(na, nb int) []float64 {
 	ranks := make([]int, na+nb)
 	for i := range ranks {

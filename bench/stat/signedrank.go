@@ -7,11 +7,10 @@ import (
 	"slices"
 )
 
-// SignedRankInterval returns the Hodges–Lehmann estimate of the center of d, which is the median of
-// all pairwise means, and the exact confidence interval of the Wilcoxon signed-rank test. The
-// result got is the achieved confidence level. It is at least the requested level unless d is too
-// short, in which case the interval is the whole range of d. If d is empty, the interval is
-// unbounded and got is 0.
+// SignedRankInterval returns the Hodges–Lehmann estimate of the center of d, its exact Wilcoxon
+// signed-rank confidence interval, and the confidence level achieved. If d is too short to reach
+// the requested level, the interval is the whole range of d. If d is empty, the interval is
+// unbounded and the level is 0.
 func SignedRankInterval(d []float64, confidence float64) (estimate, low, high, got float64) {
 	n := len(d)
 	if n == 0 {
@@ -28,9 +27,9 @@ func SignedRankInterval(d []float64, confidence float64) (estimate, low, high, g
 	return medianSorted(walsh), walsh[k], walsh[len(walsh)-1-k], got
 }
 
-// orderStatistic returns how many sorted candidates can be dropped from each end of an interval
-// while keeping the requested confidence level, and the level achieved. The argument distribution
-// is the symmetric distribution of the test statistic.
+// orderStatistic finds the bounds of a rank-based confidence interval, given the symmetric
+// distribution of the test statistic. It returns how many of the sorted estimates to trim from each
+// end, and the confidence level achieved.
 func orderStatistic(distribution []float64, confidence float64) (k int, got float64) {
 	tail := distribution[0] // P(statistic <= k)
 	for k+1 < len(distribution)/2 && 1-2*(tail+distribution[k+1]) >= confidence {
@@ -61,12 +60,11 @@ const (
 	sampledFlips = 200_000
 )
 
-// SignFlip returns the two-sided p-value for the mean of d, under the hypothesis that each
-// difference is equally likely to be positive or negative. For up to 20 differences the value is
-// exact: it is the fraction of all 2^n sign vectors whose mean is at least as far from 0. For more
-// differences it is estimated from 200,000 random vectors with a fixed seed.
+// SignFlip tests whether the paired differences d are centered on zero, and returns the two-sided
+// p-value of the sign-flip permutation test. The value is exact for up to 20 differences. For more,
+// it is estimated from 200,000 random sign assignments with a fixed seed.
 //
-// This test and SignedRankInterval weight extreme blocks differently, so they can disagree in
+// This test and SignedRankInterval weight extreme values differently, so they can disagree in
 // borderline cases.
 func SignFlip(d []float64) (p float64, exact bool) {
 	var sum, size float64

@@ -50,11 +50,11 @@ func (w *Workload) Generator(worker int) *Generator {
 	return g
 }
 
-// Sequence returns the sequence number of the message that Next will return.
+// Sequence returns the sequence number of the next message to be generated.
 func (g *Generator) Sequence() uint64 { return g.sequence }
 
 // Next returns the next message. The message and its byte slices belong to the generator, and are
-// valid until the next call of Next, At or Check.
+// overwritten by the next call of its Next, At or Check method.
 func (g *Generator) Next() *message.Message {
 	m := g.At(g.sequence)
 	g.sequence++
@@ -62,7 +62,7 @@ func (g *Generator) Next() *message.Message {
 }
 
 // At returns the message with the given sequence number, without advancing the generator. The
-// message is valid until the next call of Next, At or Check.
+// message is overwritten by the next call of the Next, At or Check method.
 func (g *Generator) At(sequence uint64) *message.Message {
 	w, m := g.workload, &g.message
 	d := &g.draw
@@ -77,8 +77,8 @@ func (g *Generator) At(sequence uint64) *message.Message {
 	return m
 }
 
-// fill writes a message body into the generator's buffer and returns it. A body that is shorter
-// than the header is a prefix of the header.
+// fill writes a message body into the generator's buffer and returns it. If the body is too small
+// for the full header, the header is truncated.
 func (g *Generator) fill(d *draw, sequence uint64) []byte {
 	binary.BigEndian.PutUint32(g.body[lengthOffset:], uint32(d.size))
 	binary.BigEndian.PutUint64(g.body[sequenceOffset:], sequence)
@@ -93,7 +93,7 @@ func (g *Generator) fill(d *draw, sequence uint64) []byte {
 
 // Check compares a stored message with the generated message that has the given sequence number.
 // The error identifies the field that differs and, for a body, the first differing byte. Check
-// overwrites the message that Next or At last returned.
+// overwrites any message that the generator returned earlier.
 func (g *Generator) Check(sequence uint64, topic []byte, queueID int32, body []byte) error {
 	want := g.At(sequence)
 	where := func() string { return fmt.Sprintf("message %d of worker %d", sequence, g.worker) }
@@ -115,9 +115,9 @@ func (g *Generator) Check(sequence uint64, topic []byte, queueID int32, body []b
 	return fmt.Errorf("%s: byte %d of %d in the body is %#02x, want %#02x", where(), at, len(body), body[at], want.Body[at])
 }
 
-// Identify extracts the worker and sequence number from a message body, so that Check can verify
-// the rest. ok is false if the body is too short, has a different seed, or does not have the length
-// given in its header.
+// Identify extracts the worker number and sequence number from a generated message body, so that
+// the expected message can be regenerated for comparison. ok is false if the body is too short, has
+// a different seed, or does not have the length given in its header.
 func (w *Workload) Identify(body []byte) (worker int, sequence uint64, ok bool) {
 	if len(body) < headBytes ||
 		binary.BigEndian.Uint64(body[seedOffset:]) != w.spec.Seed ||

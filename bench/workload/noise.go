@@ -11,7 +11,8 @@ import (
 // incompressible.
 type Ratio float64
 
-// maxRatio is the highest supported compression ratio. It leaves four random bytes in each span.
+// maxRatio is the highest supported compression ratio. At this ratio, only 4 of every 256 bytes of
+// a message body are random.
 const maxRatio = spanBytes / 4
 
 func (r Ratio) String() string { return strconv.FormatFloat(float64(r), 'g', -1, 64) + ":1" }
@@ -34,8 +35,8 @@ const (
 	// tableBytes is the size of each of the two random tables from which message bodies are
 	// generated. Both tables fit in the L2 cache, and together they give 4 GiB of combinations.
 	tableBytes = 1 << 16
-	// spanBytes is the size of one span of a compressible body. Each span consists of random bytes
-	// followed by zeros.
+	// spanBytes is the size of the chunks that make up a compressible message body. Each chunk
+	// consists of random bytes followed by zeros.
 	spanBytes = 256
 )
 
@@ -57,9 +58,9 @@ func newNoise(seed uint64, ratio Ratio) noise {
 	return noise{a: tables[:tableBytes], b: tables[tableBytes:], random: int(spanBytes / max(ratio, 1))}
 }
 
-// fill overwrites body with pseudo-random bytes. It XORs the two tables, starting in each at an
-// offset derived from hash. Two bodies can share a run of bytes only if their two offsets happen to
-// be the same distance apart.
+// fill overwrites a message body with pseudo-random bytes by XORing two precomputed random tables.
+// The starting offset in each table is derived from the hash argument, so different bodies rarely
+// share content.
 func (n *noise) fill(body []byte, hash uint64) {
 	places := mix(hash ^ 0xfe)
 	a, b := int(places%tableBytes), int(places>>32%tableBytes)
@@ -73,9 +74,9 @@ func (n *noise) fill(body []byte, hash uint64) {
 	}
 }
 
-// combine fills dst with the XOR of the two tables, starting at offsets a and b, and returns the
+// combine fills dst with the XOR of two random tables, starting at offsets a and b, and returns the
 // offsets at which to continue. Each time the first table wraps around, the second is shifted by
-// one byte, so that a long body does not repeat itself.
+// one byte, so that long output does not repeat itself.
 func (n *noise) combine(dst []byte, a, b int) (nextA, nextB int) {
 	for len(dst) > 0 {
 		done := subtle.XORBytes(dst, n.a[a:min(a+len(dst), tableBytes)], n.b[b:])

@@ -117,8 +117,8 @@ func (w *Workload) stream(worker int) uint64 {
 	return mix(w.spec.Seed ^ uint64(worker)*0x9e3779b97f4a7c15)
 }
 
-// draw computes the pseudo-random values of one message from its worker's seed and its sequence
-// number. Any change here or in stream changes the messages of every workload.
+// draw computes the size, topic, queue and tag of one message from its worker's seed and its
+// sequence number. Changing this function changes the messages of every workload.
 func (w *Workload) draw(d *draw, stream, sequence uint64) {
 	h := mix(stream + sequence)
 	d.hash, d.size, d.topic, d.queue, d.tag = h, w.size, 0, 0, 0
