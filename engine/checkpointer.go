@@ -16,15 +16,16 @@ import (
 // consume queues. After a crash, recovery must verify everything newer than the checkpoint.
 const checkpointInterval = time.Second
 
-// A checkpointer is the service that saves how much of the commit log, the consume queues and the
-// index is on disk. It saves store times, which RocketMQ reads, and log offsets. Recovery relies on
-// this data being present, so the checkpoint never runs ahead of the flushes.
+// A checkpointer is the service that writes the checkpoint file, which records how much of the
+// commit log, the consume queues and the index is on disk. It records this as store times, for
+// RocketMQ, and as log offsets. Recovery trusts the checkpoint, so it must never cover data that
+// has not been flushed.
 type checkpointer struct {
 	dir        storedir.Layout
 	replicated bool // also save the confirmed offset
 
-	// The checkpoint records the progress of these parts of the store. Open sets each field when it
-	// has created the part. All except log are nil if the options disable them.
+	// These are the parts of the store whose progress the checkpoint records. Open sets each field
+	// after creating the part. A field is nil if the options disable that part.
 	log        *commitlog.Log
 	dispatch   *dispatch.Dispatcher
 	queueFlush *consumequeue.Flusher
@@ -83,8 +84,8 @@ func (c *checkpointer) now() storedir.Checkpoint {
 	return next
 }
 
-// save writes a checkpoint to disk if it differs from the last one. A full disk is not an error
-// while the saved checkpoint is still empty, because an empty checkpoint claims nothing.
+// save writes a checkpoint to disk if it differs from the last one. It ignores a disk-full error if
+// no checkpoint has ever been saved, because recovery is safe without one.
 func (c *checkpointer) save(next storedir.Checkpoint) error {
 	if next == c.saved {
 		return nil
@@ -98,8 +99,9 @@ func (c *checkpointer) save(next storedir.Checkpoint) error {
 	return nil
 }
 
-// finish saves the skipped ranges, the clock steps and the checkpoint. It runs in every Step and
-// once more during Close.
+// finish saves the checkpoint. Before that it saves two lists that recovery also needs: the corrupt
+// log ranges to skip, and the log offsets at which the store time decreases. It is called by every
+// Step and once more during Close.
 func (c *checkpointer) finish() error {
 	switch err := saveSkipped(c.dir, nil, c.unsaved); {
 	case err == nil:

@@ -19,15 +19,13 @@ import (
 )
 
 // A cleaner is the service that deletes old files. It deletes the commit log files that the
-// retention policy selects, and then the index and consume queue files that point only to deleted
-// records. It always keeps the last file of the log, of the index and of each queue.
+// retention policy selects. It then deletes the index and consume queue files that point only to
+// deleted records. It always keeps the last file of the log, of the index and of each queue.
 //
-//	every interval:       plan ─► retire one file ─► pause ─► plan ─► …  (at most one batch)
-//	if the log shrank:    index files ─► a batch of queues ─► pause ─► a batch of queues ─► …
-//
-// The cleaner plans again before each file, so it stops as soon as the disk has enough space.
-// Retiring a file removes it from the log at once, and the reaper unmaps and closes it later. The
-// cleaner retires no more files while maxBacklog files are waiting for the reaper.
+// The cleaner pauses between files and evaluates the policy again before each one, so it stops as
+// soon as the disk has enough space. A deleted file leaves the log at once, and segment.Reaper
+// unmaps and closes it later. Deletion is suspended while maxBacklog files are waiting to be
+// unmapped.
 type cleaner struct {
 	log      *commitlog.Log
 	disk     *diskWatch
@@ -76,7 +74,7 @@ type cleanerSettings struct {
 // Name implements service.Service.
 func (c *cleaner) Name() string { return "clean" }
 
-// tick returns the interval at which Step must be called.
+// tick returns how often the service loop must call the cleaner's Step method.
 func (c *cleaner) tick() time.Duration { return min(c.interval, c.pause) }
 
 // retryDeleteInterval is the time between attempts to delete a file whose deletion has failed.
@@ -123,16 +121,17 @@ func (c *cleaner) oversize() bool {
 	return limit > 0 && c.log.End()-c.log.Min() > limit
 }
 
-// retire deletes the oldest commit log file if the retention policy selects it, and returns its
-// size, or 0 if nothing was deleted. It keeps a file that ends past the log offset limit, and
-// deletes nothing while the reaper is backlogged. The caller holds mu.
+// retire deletes the oldest commit log file if the retention policy selects it. It returns the size
+// of the file, or 0 if it deleted nothing. It keeps a file that ends past the log offset given by
+// limit. It also deletes nothing while too many deleted files are waiting to be unmapped. The
+// caller holds mu.
 func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, err error) {
 	if c.stopped {
 		return 0, ErrClosing
 	}
 	settled, stepped := c.clock.At(now, now.Sub(c.began))
 	if stepped {
-		c.logger.Warn("the system clock jumped forward; retention ignores the jump for an hour, in case the clock is set back", "now", now, "untilThen", settled)
+		c.logger.Warn("the system clock jumped forward; for one hour, retention computes file ages as if it had not, in case the jump is a mistake", "now", now, "untilThen", settled)
 	}
 	disks, _ := c.disk.measure() // the disk watch logs measurement errors
 	// On a full disk, free the space instead of keeping files for recycling.
@@ -202,8 +201,9 @@ func (c *cleaner) reportKept(present retention.State) {
 		"firstFile", kept[0].Path, "files", len(kept), "messages", messages, "firstDue", time.UnixMilli(dueMs), "reason", kept[0].Reason)
 }
 
-// reportLostDelayed counts and logs the undelivered delayed messages in a file that is about to be
-// deleted. They become unreadable even if removing the file takes longer.
+// reportLostDelayed counts and logs the undelivered delayed messages in a commit log file that is
+// about to be deleted. These messages count as lost from now on, even if the file is removed only
+// later.
 func (c *cleaner) reportLostDelayed(r retention.Deletion) {
 	lost, _, dueMs := waitingDelayed(c.delivery, r.Base, r.End)
 	if lost == 0 {
@@ -229,8 +229,8 @@ func (c *cleaner) warnFilling(disk retention.Disk) {
 	c.filling = filling
 }
 
-// startClock starts the clock that measures the age of files, from the newest of the given store
-// times. Store times in the future are ignored.
+// startClock initializes the clock that retention uses to compute the age of files. The clock
+// starts at the newest of the given store times, ignoring any that are in the future.
 func (c *cleaner) startClock(now time.Time, storeMs ...int64) {
 	var newestMs int64
 	for _, ms := range storeMs {
@@ -245,15 +245,16 @@ func (c *cleaner) startClock(now time.Time, storeMs ...int64) {
 	defer c.mu.Unlock()
 	newest := time.UnixMilli(newestMs)
 	if c.clock.Start(newest, now, now.Sub(c.began)) {
-		c.logger.Info("the store was idle or the system clock jumped forward; for an hour, retention does not add that time to the age of commit log files", "now", now, "untilThen", newest)
+		c.logger.Info("the store was idle or the system clock jumped forward since the last message; in case the clock is wrong, retention waits one hour before counting that time toward the age of files", "now", now, "untilThen", newest)
 	}
 }
 
-// makeRoom deletes expired files during Open while disk usage is above DiskMaxUsedPercent, because
-// the rest of recovery needs space to write. end is the log offset at which the recovered log will
-// end. Above DiskCleanForciblyPercent, makeRoom trusts the system clock without the usual delay,
-// since the store might not open otherwise. A failed deletion is only logged, as there may be
-// enough space anyway.
+// makeRoom frees disk space during Open, because recovery needs space to write. It deletes expired
+// files while disk usage is above DiskMaxUsedPercent. The end argument is the end offset of the
+// recovered log. A failed deletion is only logged.
+//
+// Retention normally waits an hour before it counts downtime toward the age of a file. Above
+// DiskCleanForciblyPercent makeRoom counts it at once, since the store might not open otherwise.
 func (c *cleaner) makeRoom(now time.Time, end int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -311,16 +312,17 @@ func (c *cleaner) finish(now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// pendingQueues lists the queues that may still have files pointing below first, the start of the
-// commit log.
+// pendingQueues lists the consume queues that the cleaner has yet to check for obsolete files. A
+// file is obsolete if all its entries point below the log offset in the first field.
 type pendingQueues struct {
 	queues []consumequeue.NamedQueue
 	first  int64
 	failed bool // a deletion failed, so the next pass checks all queues again
 }
 
-// cleanDerived deletes the index files that point only below first, the start of the commit log,
-// and begins to do the same for the consume queues. The caller holds mu.
+// cleanDerived deletes the index files whose records have all been deleted, and starts doing the
+// same for the consume queues. The argument named first is the start offset of the commit
+// log. The caller holds mu.
 func (c *cleaner) cleanDerived(first int64, now time.Time) (err error) {
 	if c.index != nil {
 		_, err = c.index.DeleteBefore(first, now, c.grace)
@@ -331,9 +333,9 @@ func (c *cleaner) cleanDerived(first int64, now time.Time) (err error) {
 	return errors.Join(err, c.cleanQueues(now))
 }
 
-// cleanQueues deletes obsolete files of the pending queues. It stops after deleting files from one
-// batch of queues, so that cleaning thousands of queues does not monopolize the disk. The caller
-// holds mu.
+// cleanQueues deletes consume queue files whose records have all been deleted. One call deletes
+// files from at most policy.Batch queues, so that cleaning thousands of queues does not monopolize
+// the disk. The caller holds mu.
 func (c *cleaner) cleanQueues(now time.Time) error {
 	b := &c.pending
 	if len(b.queues) == 0 || c.stopped {
@@ -360,9 +362,9 @@ func (c *cleaner) cleanQueues(now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// finishDeletions retries failed topic deletions and forgets deleted topics that have no records
-// left in the log. It is separate from finish, so that a topic that cannot be removed does not make
-// DeleteExpired fail. The caller holds mu.
+// finishDeletions retries failed topic deletions. It also forgets deleted topics that have no
+// records left in the log. DeleteExpired does not call it, so a topic that cannot be removed never
+// makes DeleteExpired fail. The caller holds mu.
 func (c *cleaner) finishDeletions(now time.Time) error {
 	if c.queues == nil || c.stopped {
 		return nil
@@ -370,8 +372,8 @@ func (c *cleaner) finishDeletions(now time.Time) error {
 	return errors.Join(c.queues.FinishDeletions(now), c.dispatch.PruneDeletions())
 }
 
-// deleteTopic deletes the queues of a topic. Holding mu keeps it from overlapping with a cleaning
-// step or following Close.
+// deleteTopic deletes the queues of a topic. It takes the cleaner's lock so that it never runs
+// during a retention step or after Close.
 func (c *cleaner) deleteTopic(topic string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -381,8 +383,8 @@ func (c *cleaner) deleteTopic(topic string) error {
 	return c.dispatch.DeleteTopic(topic)
 }
 
-// end waits for the current deletion and prevents all later ones, including manual ones. If the
-// deletion of a file was waiting for readers, end deletes the file now, because the queues and the
+// end stops the cleaner for good, after waiting for any deletion in progress. If a log file was
+// about to be deleted but readers still held it, end deletes it now, because the queues and the
 // index no longer point to it.
 func (c *cleaner) end() (err error) {
 	c.mu.Lock()
@@ -397,7 +399,8 @@ func (c *cleaner) end() (err error) {
 // manualBatches is the maximum number of batches of files that one DeleteExpired call deletes.
 const manualBatches = 20
 
-// deleteExpired implements Store.DeleteExpired. It stops pausing once closing is closed.
+// deleteExpired implements Store.DeleteExpired. Once the store begins to close, it no longer pauses
+// between commit log files.
 func (c *cleaner) deleteExpired(closing <-chan struct{}) (Deleted, error) {
 	var d Deleted
 	for range manualBatches * c.policy.Batch {

@@ -10,11 +10,14 @@ import (
 	"commitlab/engine/message"
 )
 
-// delayed returns the message to store for m, which has a delay level or, if timed is set, an exact
-// delivery time. The result is a copy in the schedule topic that carries its real topic and queue
-// in properties. A level past the end of the table is stored as the highest level. A message
-// without a level, or in an uncommitted transaction, is returned unchanged. As in RocketMQ, a level
-// takes precedence over an exact delivery time. An exact time without a level is rejected.
+// delayed redirects a delayed message to the schedule topic. It returns a copy of m whose
+// properties name the real topic and queue. A delay level that is too high is lowered to the
+// highest one. A message without a delay level, or in an uncommitted transaction, is returned
+// unchanged.
+//
+// The timed argument states that m also asks for an exact delivery time, which is not supported. As
+// in RocketMQ, a delay level takes precedence over that time. Without a level, such a message is
+// rejected.
 func (s *Store) delayed(m *message.Message, timed bool) (*message.Message, error) {
 	given := 0 // an empty property counts as absent
 	if value, ok := m.Properties.Get(message.PropertyDelay); ok {
@@ -53,9 +56,9 @@ func (s *Store) delayed(m *message.Message, timed bool) (*message.Message, error
 	return &d, nil
 }
 
-// waitingDelayed counts the undelivered delayed messages in the log range [from, to). It also
-// returns the log offset of the first one plus one, and the earliest time at which one is due.
-// delivery may be nil.
+// waitingDelayed returns the number of undelivered delayed messages in the log range [from, to),
+// and the earliest time at which one is due. The firstPlusOne result is 1 more than the log offset
+// of the first such message, so that 0 can mean none. The delivery argument may be nil.
 func waitingDelayed(delivery *schedule.Service, from, to int64) (n, firstPlusOne, dueMs int64) {
 	if delivery == nil {
 		return 0, 0, 0

@@ -30,10 +30,10 @@ type delayQueues struct {
 	last  PutResult // the most recently delivered message
 }
 
-// newDelivery returns the service that delivers delayed messages, starting at the saved progress.
-// The service skips messages that were delivered after that progress was saved: delivered lists
-// their log offsets by delay level, as recovery found them. It serves all configured levels, and
-// any higher level that has a queue.
+// newDelivery returns the service that delivers delayed messages. It serves all configured delay
+// levels, and any higher level that has a queue. Delivery resumes at the saved offsets. The
+// delivered argument lists, by level, the log offsets of later messages that recovery found to be
+// already delivered.
 func newDelivery(d *delayQueues, saved storedir.DelayOffsets, delivered map[int][]int64) *schedule.Service {
 	var levels []int
 	for i := range d.delays {
@@ -83,9 +83,9 @@ func (d *delayQueues) Entry(level int, offset int64) (schedule.Entry, bool) {
 // immediately, and Deliver skips it like a message that retention has deleted.
 var lostEntry = schedule.Entry{PhysicalOffset: -1}
 
-// isLost reports whether the queue entry at offset is a placeholder for a message that is not in
-// the log. If only the queue entry is missing, isLost has it restored from the log and returns
-// false.
+// isLost reports whether a delayed message is permanently lost, which is so if its queue entry is a
+// placeholder. If the entry is merely missing, isLost asks the dispatcher to rebuild it from the
+// log and returns false.
 func (d *delayQueues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 	entries, err := q.Entries(offset, 1)
 	if err != nil {
@@ -170,13 +170,12 @@ func (d *delayQueues) Deliver(level int, offset int64, u schedule.Entry) error {
 	return err
 }
 
-// putAgain puts a delayed message that is due. The message was accepted once, so the current body
-// size limit does not apply. putAgain does not wait for the disk; Sync does that once for all
-// messages of a Step.
+// putAgain writes a delayed message that is due to its destination queue. It does not wait for a
+// flush. It ignores the body size limit, because the message has already been accepted once.
 //
-// The new record can be larger than the original because of a longer topic, a checksum or light
-// queue offsets. If it is too large, putAgain first drops the properties that name the destination,
-// and then the light queues.
+// The new record can be larger than the original, for example because the topic name is longer. If
+// it is too large, putAgain drops the REAL_TOPIC and REAL_QID properties. If that is not enough, it
+// also drops the list of light message queues (LMQ).
 func (d *delayQueues) putAgain(m *message.Message) (pos PutResult, err error) {
 	limits := d.writer.limits
 	limits.MaxBodyBytes = math.MaxInt32
@@ -193,7 +192,7 @@ func (d *delayQueues) putAgain(m *message.Message) (pos PutResult, err error) {
 			break
 		}
 		if dispensable != nil && plan.Light {
-			d.logger.Warn("a delayed message is delivered without its light queues, because their offsets do not fit into the record", "topic", m.Topic, "queue", m.QueueID, "err", err)
+			d.logger.Warn("a delayed message is delivered to its main queue but not to its light message queues (LMQ), because the record would be too large with their offsets", "topic", m.Topic, "queue", m.QueueID, "err", err)
 		}
 	}
 	return pos, err

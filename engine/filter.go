@@ -54,8 +54,8 @@ func Tags(tags ...string) TagFilter {
 	return f
 }
 
-// MatchEntry implements [Filter]. It accepts the address of an extension entry that could not be
-// read, and leaves the decision to MatchRecord.
+// MatchEntry implements [Filter]. If the tag hash is unavailable because the queue's extension file
+// could not be read, it returns true and leaves the decision to MatchRecord.
 func (f TagFilter) MatchEntry(tagsCode int64) bool {
 	return consumequeue.IsExtAddress(tagsCode) || slices.Contains(f.codes, tagsCode)
 }

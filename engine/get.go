@@ -55,7 +55,7 @@ type readLimits struct {
 	cold          transfer // for messages more than ColdAfterBytes before the end of the log
 }
 
-// A transfer limits the number and the total size of the messages in a result.
+// A transfer is a limit on the number and total size of the messages that one Get call returns.
 type transfer struct {
 	messages int
 	bytes    int64
@@ -163,7 +163,7 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 			if r.Status == Found {
 				return nil
 			}
-			return fmt.Errorf("get from queue %s: message %d: %w", q.Dir(), at, err)
+			return fmt.Errorf("get from queue %s: read the message at queue offset %d: %w", q.Dir(), at, err)
 		}
 		if err != nil {
 			if len(r.Messages) == 0 {
@@ -182,8 +182,9 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 	return nil
 }
 
-// prefetch prefetches the parts of the first n records that Get decodes: the header, and the topic
-// and properties at the end. Their cache misses then overlap.
+// prefetch loads the first n records of a Get into the CPU cache, so that their cache misses
+// overlap. It loads only the parts that Get decodes: the header, and the topic and properties at
+// the end.
 func (s *Store) prefetch(entries *consumequeue.Entries, n int) {
 	const partBytes = 96
 	for i := range min(n, entries.Len()) {

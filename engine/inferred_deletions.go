@@ -7,9 +7,9 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// findDeletions infers which topics RocketMQ has deleted. If it finds a new deletion it returns all
-// deletions, and otherwise nil. Queues that still have entries for deleted records are marked to be
-// rebuilt. It changes no files.
+// findDeletions infers which topics RocketMQ has deleted. If it finds any that were not known, it
+// returns the full list of deleted topics. Otherwise it returns nil. It marks queues that still
+// have entries for deleted records to be rebuilt, but changes no files.
 func (o *opener) findDeletions() (all storedir.DeletedTopics, err error) {
 	s := o.store
 	queues := s.queues
@@ -52,9 +52,9 @@ func (o *opener) findDeletions() (all storedir.DeletedTopics, err error) {
 	return all, nil
 }
 
-// recordDeletions saves the result of findDeletions. It must run before the abort marker and the
-// checkpoint are written, because they overwrite the evidence. If the disk is full, the cleaner
-// saves the deletions later.
+// recordDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must run
+// before Open writes the abort marker and the checkpoint, because the inference depends on their
+// previous state. If the disk is full, the list is saved later by the cleaner.
 func (o *opener) recordDeletions(all storedir.DeletedTopics) error {
 	if all == nil {
 		return nil

@@ -34,8 +34,8 @@ func (r *logReader) orClosing(err error) error {
 	return err
 }
 
-// at reads the record at a log offset into m and returns a view of its bytes, which the caller must
-// release. likely is the expected size of the record in bytes, or 0 if it is unknown.
+// at reads the record at a log offset into m. It returns a view of the record's bytes, which the
+// caller must release. The likely argument is the expected record size in bytes, or 0 if unknown.
 func (r *logReader) at(m *StoredMessage, offset, likely int64) (segment.View, error) {
 	view, err := r.log.Record(&m.Record, offset, likely)
 	if err == nil {
@@ -49,8 +49,9 @@ func (r *logReader) at(m *StoredMessage, offset, likely int64) (segment.View, er
 	return segment.View{}, fmt.Errorf("read commit log: %w", classify(err))
 }
 
-// queued is like at, for the record that the queue entry at offset points to. If the record belongs
-// to another queue or queue offset, the entry is corrupt and the error is ErrNotFound.
+// queued reads the record at the log offset physical into m, and returns a view that the caller
+// must release. It checks that the record has the given topic, queue ID and queue offset. If not,
+// the queue entry that led to it is corrupt, and the error is ErrNotFound.
 func (r *logReader) queued(m *StoredMessage, physical int64, topic string, queueID int32, offset int64) (segment.View, error) {
 	view, err := r.at(m, physical, 0)
 	if err != nil {
@@ -65,7 +66,8 @@ func (r *logReader) queued(m *StoredMessage, physical int64, topic string, queue
 	return view, nil
 }
 
-// isLight reports whether a record lists the given queue as one of its light queues.
+// isLight reports whether a record lists the given queue as one of its light message queues
+// (RocketMQ's LMQ).
 func isLight(rec message.Record, topic string, queueID int32) bool {
 	for place := range rec.LightPositions() {
 		if place.QueueID == queueID && string(place.Topic) == topic {

@@ -45,7 +45,7 @@ func (w *logWriter) put(m *message.Message, plan *message.Plan) (PutResult, erro
 	return PutResult(pos), nil
 }
 
-// awaitDurable waits until the record at last, and every record before it, is on disk.
+// awaitDurable waits until the commit log is on disk up to the end of the given record.
 func (w *logWriter) awaitDurable(last PutResult) error {
 	if err := w.log.WaitDurable(last.End(), w.timeout); err != nil {
 		return fmt.Errorf("put at offset %d: %w", last.PhysicalOffset, classify(err))

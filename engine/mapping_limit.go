@@ -22,10 +22,10 @@ const programMappings = 256
 // Total returns the total number of mappings.
 func (n mappingNeed) Total() int { return n.Log + n.Queues + n.Index + n.Ahead + n.Program }
 
-// mappingNeed counts the files of the commit log, the consume queues and the index, and allows for
-// growth: the log may reach MaxLogBytes, and the log, the index and each queue create a new file
-// before an old one is deleted. A directory that cannot be listed counts as empty, because opening
-// it will report the error.
+// mappingNeed estimates how many memory mappings the store needs. It counts the files of the commit
+// log, the consume queues and the index. It adds room for the log to grow to MaxLogBytes, and for
+// new files that are created before old ones are deleted. A directory that cannot be listed counts
+// as empty.
 func (s *Store) mappingNeed() mappingNeed {
 	n := mappingNeed{Program: programMappings}
 	n.Log = countFiles(s.dir.CommitLog())

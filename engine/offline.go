@@ -98,7 +98,8 @@ type offlineJob struct {
 	deliveryTimes map[int64]int64 // read from the consume queues; keyed by log offset
 }
 
-// run locks the store directory, without writing to it, and calls do with the job.
+// run locks the store directory without writing to it, and calls the given function while it holds
+// the lock.
 func (f Offline) run(do func(*offlineJob) error) (err error) {
 	if err := audits.CheckStore(f.Dir); err != nil {
 		return err
@@ -135,8 +136,9 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 	return err
 }
 
-// use opens the store, calls change and closes the store. It calls check before anything is
-// written, and stops there if check fails or this is a dry run.
+// use opens the store, passes it to the change function and closes it. Before anything is written,
+// it calls the check function. If that returns an error, or if this is a dry run, the store is left
+// unchanged.
 func (j *offlineJob) use(ctx context.Context, check func(*opener) error, change func(*Store) error) error {
 	s, err := j.open(ctx, j.dir, j.Options, func(o *opener) error {
 		if err := check(o); err != nil || !j.DryRun {
@@ -155,8 +157,9 @@ func (j *offlineJob) use(ctx context.Context, check func(*opener) error, change 
 // errExamined stops an Open that was meant only to inspect the store, before its first write.
 var errExamined = errors.New("the store was inspected but not opened")
 
-// open opens the store, or its staging directory, under the job's lock. If check returns an error,
-// the directory is left unchanged.
+// open opens the store in dir, which may be a repair's staging directory, using the lock that the
+// job already holds. It calls the check function before the first write and stops if that returns
+// an error.
 func (j *offlineJob) open(ctx context.Context, dir storedir.Layout, o Options, check func(*opener) error) (*Store, error) {
 	return openLocked(string(dir), o, j.lock, &offlineOpen{job: j, ctx: ctx, staged: dir != j.dir, check: check})
 }
@@ -177,7 +180,7 @@ type offlineOpen struct {
 // isStaged reports whether the store is the staging directory of a repair.
 func (s *Store) isStaged() bool { return s.offline != nil && s.offline.staged }
 
-// A waitingRecord is a delayed message that is past the saved delivery progress.
+// A waitingRecord is a delayed message that the saved delivery progress shows as undelivered.
 type waitingRecord struct {
 	offset int64 // commit log offset
 	level  int
@@ -196,8 +199,9 @@ func (x *offlineOpen) visit(rec *message.Record) {
 	x.waiting = append(x.waiting, waitingRecord{rec.PhysicalOffset, level, rec.IsTagsCode(x.job.deliveryTimes[rec.PhysicalOffset])})
 }
 
-// approve decides whether an offline Open may continue. It is called after the log scan and before
-// the first write. inferred is the result of findDeletions.
+// approve decides whether Open may continue during an offline operation. It is called after the log
+// scan and before the first write. The inferred argument lists the deleted topics if Open has just
+// detected a deletion by RocketMQ, and is nil otherwise.
 func (x *offlineOpen) approve(o *opener, inferred storedir.DeletedTopics) error {
 	if x.deleted = inferred; inferred == nil && o.store.dispatch != nil {
 		x.deleted = o.store.dispatch.Deletions()
@@ -208,7 +212,7 @@ func (x *offlineOpen) approve(o *opener, inferred storedir.DeletedTopics) error 
 		return done || w.offset >= o.end.Offset
 	})
 	if i := slices.IndexFunc(x.waiting, func(w waitingRecord) bool { return !w.timed }); i >= 0 && x.job.Options.DelayLevels == "" {
-		return fmt.Errorf("%w: no queue entry has the delivery time of the delayed message at log offset %d", ErrDelayLevels, x.waiting[i].offset)
+		return fmt.Errorf("%w: the delivery time of the delayed message at log offset %d is unknown, because its queue entry is lost", ErrDelayLevels, x.waiting[i].offset)
 	}
 	if err := x.ctx.Err(); err != nil || x.check == nil {
 		return err

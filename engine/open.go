@@ -43,8 +43,8 @@ func Open(dir string, o Options) (*Store, error) {
 	return s, nil
 }
 
-// openLocked is Open for a caller that has already reserved the directory lock. Close releases the
-// lock, unless offline is non-nil.
+// openLocked opens a store like Open, for a caller that already holds the directory lock.
+// Store.Close releases the lock, except in an offline operation.
 func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpen) (*Store, error) {
 	opt, err := o.ResolveFor(dir)
 	if err != nil {
@@ -84,8 +84,9 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 	return s, nil
 }
 
-// connect creates the reader, the writer and the background jobs, and gives each one the parts of
-// the store that it uses. The log, the queues, the index and the dispatcher must be loaded.
+// connect creates the store's log reader, log writer and background jobs, and wires them to the
+// components that they use. The log, the queues, the index and the dispatcher must already be
+// loaded.
 func (s *Store) connect() {
 	o := &s.opt
 	s.lagWatch = &lagWatch{dispatch: s.dispatch, maxLag: o.MaxDispatchLag, logger: o.Logger}
@@ -115,8 +116,9 @@ func (s *Store) newDelayQueues() *delayQueues {
 	}
 }
 
-// prepareDelivery creates the service that delivers delayed messages, for the delay queues that
-// exist at this point of recovery.
+// prepareDelivery creates the service that delivers delayed messages. Recovery calls it again after
+// rebuilding the queues, because the service only knows the queues that existed when it was
+// created.
 func (o *opener) prepareDelivery() {
 	s := o.store
 	s.delivery = newDelivery(s.newDelayQueues(), o.delays, o.deliveries.Sources(o.end))

@@ -9,12 +9,13 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Options configure a store. The zero value of a field selects its default, and Options{} is the
-// configuration that benchmarks call "tuned". Sizes are in bytes. A duration must be at least one
-// millisecond. "RocketMQ:" gives the broker setting that an option models.
+// Options configure a store. The zero value of a field selects its default. The benchmarks call the
+// default configuration "tuned". Sizes are in bytes. A duration must be at least one millisecond.
+// In the field comments, "RocketMQ:" names the corresponding broker setting.
 //
-// Error messages, loadgen's --set flag and study files spell an option with a lower-case first
-// letter (flushInterval=500ms), and write DisableIndex as index=off.
+// In error messages, loadgen's --set flag and benchmark study files, option names start with a
+// lower-case letter, as in flushInterval=500ms. A field such as DisableIndex is written as
+// index=off.
 type Options struct {
 	// Commit log
 
@@ -84,8 +85,9 @@ type Options struct {
 	// Populate selects which pages are faulted in before the writer reaches them.
 	// Default: PopulateWindow, or PopulateNone with SyncPwrite.
 	Populate PopulateMode
-	// PopulateWindowBytes is how far ahead of the writer PopulateWindow faults pages in.
-	// Default: 1/16 of the file size or of the memory, whichever is less, within 16 to 64 MiB.
+	// PopulateWindowBytes is how far ahead of the writer pages are faulted in with PopulateWindow.
+	// The default is 1/16 of the smaller of the file size and the memory size, but at least 16 MiB
+	// and at most 64 MiB.
 	PopulateWindowBytes int64
 	// WarmUp writes one byte to every page of a new file. RocketMQ: warmMapedFileEnable, which
 	// also implies MemoryLock and AdviseWillNeed.
@@ -100,7 +102,8 @@ type Options struct {
 	// DisablePrefetch stops an append from prefetching the CPU cache lines that the next record
 	// will occupy. It has no effect with SyncPwrite.
 	DisablePrefetch bool
-	// ColdRead selects how cold records are read; see ColdAfterBytes. Default: ColdPopulate.
+	// ColdRead selects how to read records that are probably not in the page cache; see
+	// ColdAfterBytes. Default: ColdPopulate.
 	ColdRead ColdRead
 	// ColdAfterBytes is the distance from the end of the commit log beyond which a record is cold,
 	// that is, assumed not to be in the page cache. Default: 40% of the memory of the machine or
@@ -209,8 +212,9 @@ type Options struct {
 	// RecoverFrom selects the commit log file at which Open starts to verify the log and to check
 	// the consume queues and the index against it. Default: RecoverDurable.
 	RecoverFrom RecoveryStart
-	// DisableMessageIndexSafe makes RecoverRocketMQ and RecoverRocketMQ5 ignore how much of the
-	// index had been flushed, so keys can be lost in a crash. RocketMQ: messageIndexSafe.
+	// DisableMessageIndexSafe applies only if RecoverFrom is RecoverRocketMQ or RecoverRocketMQ5.
+	// Recovery then chooses its starting point without regard to how much of the index was flushed,
+	// so a crash can lose keys. RocketMQ: messageIndexSafe.
 	DisableMessageIndexSafe bool
 	// DisableRecoverCRC makes Open verify the lengths and offsets of records but not their
 	// checksums. A record torn by a crash may then remain in the log.
@@ -236,8 +240,9 @@ type Options struct {
 	// OnStep reports each iteration of a background service, from the goroutine of that service.
 	OnStep func(StepReport)
 
-	// manual turns off automatic deletion and the delivery of delayed messages, for Offline. File
-	// ages then follow the system clock, and a store last opened with Replicated keeps that option.
+	// manual is set for [Offline] operations. It turns off automatic file deletion and the delivery
+	// of delayed messages. File ages are computed directly from the system clock. The Replicated
+	// option is taken over from the last time the store was open.
 	manual bool
 
 	// Tests replace the operating system through these fields.
@@ -308,7 +313,7 @@ const (
 type PopulateMode string
 
 const (
-	// PopulateWindow keeps Options.PopulateWindowBytes ahead of the writer faulted in.
+	// PopulateWindow faults in the next Options.PopulateWindowBytes bytes ahead of the writer.
 	PopulateWindow PopulateMode = "window"
 	// PopulateFile faults in the whole file when it is created.
 	PopulateFile PopulateMode = "file"
@@ -358,10 +363,12 @@ const (
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
 	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.
 	DestroyBlocking DestroyMode = "blocking"
-	// DestroyRecycle reuses a deleted commit log file as a new one, or acts like DestroyBackground
-	// if enough files are waiting for reuse. After a crash in this mode, open and close the
-	// directory with this package before RocketMQ uses it: RocketMQ 4.5 and later reject it, and
-	// earlier releases read the old contents of a reused file as records.
+	// DestroyRecycle reuses a deleted commit log file as a new one. If enough files are already
+	// waiting for reuse, it acts like DestroyBackground.
+	//
+	// After a crash in this mode, open and close the directory with this package before RocketMQ
+	// uses it. Until then, RocketMQ 4.5 and later reject the directory, and earlier releases would
+	// read the old contents of a reused file as records.
 	DestroyRecycle DestroyMode = "recycle"
 )
 

@@ -79,8 +79,9 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	return err
 }
 
-// queryAtOnce runs several queries in lockstep: it prefetches all their index slots, then all their
-// index items, then all their records. first is the QueryIndex of queries[0].
+// queryAtOnce runs several key queries together, so that their CPU cache misses overlap. It
+// prefetches the index slots of all queries, then their index items, then their records. The
+// argument named first is the position of queries[0] among all queries of the call.
 func (s *Store) queryAtOnce(r *Result, queries []Query, first int) (err error) {
 	var cursors [queriesAtOnce]index.Cursor
 	for i := range queries {

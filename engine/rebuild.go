@@ -41,7 +41,8 @@ func (o *opener) derive() error {
 	return nil
 }
 
-// raiseQueueOffsets makes the log assign only queue offsets after those of the scanned records.
+// raiseQueueOffsets advances the next offset of each queue past the records that recovery found in
+// the log, so that no queue offset is assigned twice.
 func (o *opener) raiseQueueOffsets() {
 	for key, span := range o.end.Queues {
 		o.store.log.RaiseQueueOffset(key.Topic, key.ID, span.Next)
@@ -73,8 +74,8 @@ func (o *opener) rebuild() error {
 	return nil
 }
 
-// dispatched adds bytes to the progress of the rebuild. It returns an error if the rebuild is part
-// of a repair that has been canceled.
+// dispatched reports that the rebuild has processed the given number of additional bytes. It
+// returns an error if the rebuild belongs to an offline repair that has been canceled.
 func (o *opener) dispatched(bytes int64) error {
 	if o.meter.Add(bytes, false); o.store.isStaged() {
 		return o.store.offline.ctx.Err()

@@ -154,9 +154,9 @@ func (s *Store) load() error {
 	return nil
 }
 
-// claim makes the first changes to a directory that has passed inspection: it creates the missing
-// directories, the lock file and the checkpoint. Their names become durable when the abort marker
-// is set.
+// claim makes the first changes to a store directory, after Open has found it acceptable. It
+// creates any missing subdirectories, the lock file and the checkpoint file. Their directory
+// entries are synced later, when the abort marker is created.
 func (o *opener) claim() error {
 	s := o.store
 	if err := s.dir.Make(); err != nil {
@@ -273,7 +273,8 @@ func (o *opener) loadQueues() (*consumequeue.Table, error) {
 	return consumequeue.LoadTable(s.dir.ConsumeQueue(), options)
 }
 
-// loadIndex loads the index. If complete is set, the index also checks for missing files.
+// loadIndex loads the key index. If the complete argument is true, it also checks whether an index
+// file is missing.
 func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 	s := o.store
 	options := s.opt.index(s.optional, s.reaper, o.clean, o.saved.IndexMs, s.wakers.index.Wake)
@@ -287,8 +288,8 @@ func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 	return set, err
 }
 
-// scan verifies the commit log from the file where recovery starts, and finds the end of the log.
-// files is the total number of log files.
+// scan verifies the commit log, starting at the file chosen for recovery, and finds the end of the
+// log. The files argument is the total number of log files.
 func (o *opener) scan(files int) error {
 	s := o.store
 	h := commitlog.History{Dir: s.dir.CommitLog(), Clean: o.clean, Durable: -1, DurableMs: o.saved.CommitLogMs, Reused: o.reused, Skipped: o.skipped}

@@ -59,8 +59,8 @@ func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 	return r, nil
 }
 
-// finishRepair completes a repair that was killed after its commit point. The caller holds the
-// directory lock.
+// finishRepair completes an offline repair that was interrupted after its new files were complete
+// but before they were all in place. The caller holds the directory lock.
 func finishRepair(dir storedir.Layout) error {
 	if !dir.StagingCommitted() {
 		return nil
@@ -133,8 +133,9 @@ func (j *offlineJob) buildVerified(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// build opens the staged store, which checks its queues against the whole log, and then closes and
-// audits it.
+// build rebuilds the queues and the index in the repair's staging directory, by opening it as a
+// store and recovering from the first log file. It then closes that store and returns an audit
+// report for it.
 func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audits.Report, error) {
 	o := j.Options
 	o.RecoverFrom = RecoverFirst
@@ -151,8 +152,9 @@ func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audit
 	return audits.Verify(ctx, string(staging), audits.Options{IndexSlots: s.opt.IndexSlots, IndexItems: s.opt.IndexItems, LogEnd: &s.recovery.EndOffset})
 }
 
-// keepNextOffsets preserves the next offset of each queue in old whose messages have all expired.
-// Recovery drops the last entry of such a queue if an earlier entry is corrupt.
+// keepNextOffsets preserves, across a repair, the next offset of each queue whose messages have all
+// expired. It reads these offsets from the unrepaired store directory. Without this step, a corrupt
+// entry in such a queue would make the queue restart at a lower offset.
 func (s *Store) keepNextOffsets(old storedir.Layout) error {
 	entries, err := audits.LastExpired(string(old), s.log.Min())
 	if err != nil {

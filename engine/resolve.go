@@ -46,7 +46,7 @@ func (o Options) Resolve() (Options, error) {
 	return o, errors.Join(r.errs...)
 }
 
-// recordOverheadBytes is the most by which a record can exceed the size of its body.
+// recordOverheadBytes is an upper bound on the size of a record without its body.
 const recordOverheadBytes = 64 << 10
 
 func (o *Options) resolveLog(r *resolver) {
@@ -174,7 +174,7 @@ func (o Options) ResolveFor(dir string) (Options, error) {
 	r := &resolver{}
 	match := func(name string, set int64, found storedir.Size) {
 		if found.Value != 0 && found.Value != set {
-			r.reject(name, set, fmt.Sprintf("%d, as in %s, or 0 to use the size of the existing files", found.Value, found.Path))
+			r.reject(name, set, fmt.Sprintf("%d (to match the existing file %s), or 0 to detect the value from the existing files", found.Value, found.Path))
 		}
 	}
 	match("commitLogFileBytes", o.CommitLogFileBytes, found.CommitLog)
@@ -195,7 +195,8 @@ func (r *resolver) reject(name string, got any, expected string) {
 // maxDurationHours limits duration options to about 34 years, so that sums of them cannot overflow.
 const maxDurationHours = 300_000
 
-// duration replaces a zero duration with its default and checks the range of any other.
+// duration sets a zero duration option to its default. It reports an error if a non-zero value is
+// out of range.
 func (r *resolver) duration(name string, v *time.Duration, byDefault time.Duration) {
 	if *v == 0 {
 		*v = byDefault
@@ -211,7 +212,8 @@ func inRange[T int | int64](r *resolver, name string, v *T, byDefault, least, mo
 	}
 }
 
-// oneOf replaces an empty value with the first allowed value and checks that any other is allowed.
+// oneOf sets an empty option to its default, which is the first allowed value. It reports an error
+// if the option is not one of the allowed values.
 func oneOf[T ~string](r *resolver, name string, v *T, allowed ...T) {
 	if *v = cmp.Or(*v, allowed[0]); !slices.Contains(allowed, *v) {
 		names := make([]string, len(allowed))
@@ -252,8 +254,8 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 }
 
 // derivedFiles returns the file options shared by the consume queues and the index. Disk blocks are
-// reserved in small steps, so that a full disk causes an error rather than a fault and little space
-// is wasted. Pages are loaded one at a time, so that the writer never waits for read-ahead.
+// reserved shortly before they are written, so that a full disk causes an error instead of SIGBUS
+// and little space is wasted. Read-ahead is off while writing, so the writer never waits for it.
 func (o Options) derivedFiles(optional *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
 	return segment.Options{
 		Allocate: segment.Stepwise, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,

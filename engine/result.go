@@ -47,9 +47,9 @@ type Result struct {
 	Messages []StoredMessage
 
 	lease lease
-	// reusableBy is the Result that may reuse the array of Messages. Comparing addresses keeps two
-	// copies of a result from reading into the same array. It is nil while messages are held,
-	// because whichever copy releases them takes over the array.
+	// reusableBy points to the one Result that may reuse the backing array of Messages. This keeps
+	// two copies of a Result from reading into the same array. It is nil while the result holds
+	// messages, and is set by whichever copy releases them.
 	reusableBy *Result
 }
 
@@ -86,7 +86,8 @@ func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
 // before Release: if it returns false, the bytes that were read are intact.
 func (r *Result) Revoked() bool { return r.lease.revoked() }
 
-// free empties r and frees h, the holder of r's lease. The caller has already ended the lease.
+// free empties r and releases the mapped files that h holds for it. The caller must have obtained h
+// from r.lease.end.
 func (r *Result) free(h *holder) {
 	r.Messages, r.reusableBy = h.messages[:0], r
 	h.free()
@@ -101,8 +102,9 @@ func (r *Result) reset() {
 	r.Messages, r.lease, r.reusableBy = r.Messages[:0], lease{}, r
 }
 
-// next returns the slot for the next message, because a StoredMessage is too large to pass by value
-// on the hot path. The caller reads into the slot and then calls keep or discard.
+// next returns a pointer to the unused element after the end of r.Messages. The caller reads a
+// message directly into it, which avoids copying the large struct. It then calls the keep method or
+// the discard function.
 func (r *Result) next() *StoredMessage {
 	n := len(r.Messages)
 	grown := append(r.Messages, StoredMessage{})
@@ -116,7 +118,8 @@ func (r *Result) next() *StoredMessage {
 	return &grown[n]
 }
 
-// keep adds the message in the slot returned by next to r, and takes ownership of its view.
+// keep adds to r.Messages the message that the caller has just read into the element returned by
+// [Result.next]. It takes ownership of the view of that message's bytes.
 func (r *Result) keep(view segment.View) {
 	if r.lease.holder == nil {
 		r.lease, r.reusableBy = newLease(), nil
@@ -134,9 +137,9 @@ func discard(m *StoredMessage, view segment.View) {
 
 var errReleased = fmt.Errorf("copy messages: %w: the result was already released", ErrInvalidArgument)
 
-// A lease is the right to release the file references of one result. It may be copied freely. The
-// first copy that ends the lease advances the holder's generation, which permanently invalidates
-// all other copies.
+// A lease is the right to release the mapped files that one result refers to. A lease may be
+// copied, but only the first copy to be ended releases the files. Ending it increments the holder's
+// generation counter, which invalidates all other copies.
 type lease struct {
 	holder     *holder // nil if the result never held a message
 	generation uint64
@@ -158,8 +161,8 @@ func newLease() lease {
 	return lease{h, h.generation.Load()}
 }
 
-// end ends the lease. It returns the holder to exactly one caller, who must free it, and nil to all
-// others.
+// end invalidates the lease and all copies of it. The first caller receives the holder of the file
+// references and must free it. Later callers receive nil.
 func (l lease) end() *holder {
 	// Loading first saves an atomic write in the common case of reuse after Release.
 	if l.active() && l.holder.generation.CompareAndSwap(l.generation, l.generation+1) {

@@ -25,8 +25,9 @@ func (o Options) cleanerSettings() cleanerSettings {
 	}
 }
 
-// prepareRetention creates the reaper, the recycler and the disk watch. reused reports that the
-// store crashed while it was recycling files, so log files may contain stale data.
+// prepareRetention creates the components that unmap deleted files, recycle them and monitor disk
+// usage. The reused result reports that the store crashed with file recycling enabled, so log files
+// may contain stale data.
 func (s *Store) prepareRetention() (reused bool, err error) {
 	if reused, err = segment.WasRecycling(s.dir.Recycle(), s.dir.CommitLog()); err != nil {
 		return false, err

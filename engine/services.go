@@ -12,13 +12,13 @@ import (
 const (
 	// deliveryInterval is how often the store checks for delayed messages that are due.
 	deliveryInterval = 20 * time.Millisecond
-	// reaperNice lowers the scheduling priority of the reaper, which unmaps deleted files. No
-	// caller waits for that work.
+	// reaperNice is the nice value of the thread that unmaps deleted files. It can run at low
+	// priority because nothing waits for it.
 	reaperNice = 10
 )
 
-// wakers holds the wake-up handles of the services that other parts of the store wake. They are
-// created first, because those parts are constructed before the service loops.
+// wakers holds the handles through which other components wake three of the background services.
+// The handles are created separately, because those components are constructed before the services.
 type wakers struct{ reaper, index, checkpoint *service.Waker }
 
 func newWakers() wakers {

@@ -14,8 +14,9 @@ type StepReport struct {
 	Took    time.Duration
 	CPU     time.Duration // CPU time of the thread; 0 if the system does not report it
 	Worked  int           // amount of work done, in the service's own unit
-	// Overtaken is set by a service that should stay ahead of the writer. It is how far the writer
-	// has overtaken that service since its previous iteration.
+	// Overtaken is the amount of work that the service was too late for since its previous
+	// iteration, such as pages that the writer reached before they were prefaulted. It is 0 for
+	// services that do not work ahead of the writer.
 	Overtaken int64
 }
 

@@ -56,7 +56,7 @@ type Store struct {
 	closeErr  error
 }
 
-// release closes everything that load has opened, without flushing it.
+// release closes all files and components of the store that are open, without flushing them.
 func (s *Store) release() error {
 	var errs []error
 	if s.index != nil {

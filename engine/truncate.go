@@ -90,13 +90,15 @@ func truncateIndex(keys *index.Set, end int64) error {
 	return nil
 }
 
-// truncatesDisabled reports whether settle will call truncateDisabled.
+// truncatesDisabled reports whether recovery must truncate index or queue files that the options
+// currently disable. This is necessary if the index is disabled and the log may be truncated, after
+// a crash or because of corruption.
 func (o *opener) truncatesDisabled() bool {
 	return o.store.index == nil && (!o.clean || len(o.end.Corruptions) > 0)
 }
 
-// checkDisabled loads the files that truncateDisabled will need, so that any error occurs before
-// the directory is changed.
+// checkDisabled verifies that the disabled index and queue files can be loaded, if recovery will
+// have to truncate them. An error is thus reported before the directory is changed.
 func (o *opener) checkDisabled() error {
 	// A repair only reads the log.
 	if !o.truncatesDisabled() || o.store.offline != nil && o.store.queues == nil {
@@ -118,9 +120,11 @@ func (o *opener) checkDisabled() error {
 	return err
 }
 
-// truncateDisabled truncates an index, consume queues and topic deletions that exist on disk
-// although the options disable them. A later Open may enable them again. It would see a clean
-// shutdown, while new records occupy the offsets that the stale entries point to.
+// truncateDisabled truncates the index and the consume queues to the end of the log even though the
+// options disable them. It adjusts the list of deleted topics in the same way.
+//
+// A later Open may enable them again. It would trust their stale entries, which by then could point
+// at new records.
 func (o *opener) truncateDisabled(next *storedir.Checkpoint) error {
 	s, end := o.store, o.end.Offset
 	if mayExist(s.dir.Index()) {

@@ -125,11 +125,11 @@ func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 		lines int
 		first string
 	}{
-		{[]string{"--key", "key42"}, 1, "orders queue 2 at 10 "},
+		{[]string{"--key", "key42"}, 1, "topic=orders queue=2 queueOffset=10 "},
 		{[]string{"--key", "key43"}, 0, ""}, // belongs to the other topic
-		{[]string{"--offset", "70", "--queue", "2"}, 5, "orders queue 2 at 70 "},
-		{[]string{"--offset", "0", "--limit", "3"}, 3, "orders queue 0 at 0 "},
-		{[]string{"--time", fmt.Sprint(s.CommitLog.FirstStoreMs)}, 32, "orders queue 0 at 0 "},
+		{[]string{"--offset", "70", "--queue", "2"}, 5, "topic=orders queue=2 queueOffset=70 "},
+		{[]string{"--offset", "0", "--limit", "3"}, 3, "topic=orders queue=0 queueOffset=0 "},
+		{[]string{"--time", fmt.Sprint(s.CommitLog.FirstStoreMs)}, 32, "topic=orders queue=0 queueOffset=0 "},
 		{[]string{"--time", "2199-01-31T12:00:00Z"}, 0, ""},
 	} {
 		out := runStore(t, exitOK, append([]string{"query", dir, "--topic", "orders"}, c.args...)...)

@@ -52,7 +52,7 @@ type RecordLine struct {
 }
 
 func (l RecordLine) String() string {
-	return fmt.Sprintf("record %d size %d topic %s queue %d at %d stored %s body %d keys %q tags %q", l.Offset, l.Size, l.Topic, l.QueueID,
+	return fmt.Sprintf("record logOffset=%d size=%d topic=%s queue=%d queueOffset=%d stored=%s bodyBytes=%d keys=%q tags=%q", l.Offset, l.Size, l.Topic, l.QueueID,
 		l.QueueOffset, timeText(l.StoreMs), l.BodyBytes, l.Properties[message.PropertyKeys], l.Properties[message.PropertyTags])
 }
 
@@ -69,7 +69,7 @@ type EntryLine struct {
 }
 
 func (l EntryLine) String() string {
-	return fmt.Sprintf("entry %s %d at %d record %d size %d tags code %d", l.Topic, l.QueueID, l.QueueOffset, l.PhysicalOffset, l.Size, l.TagsCode)
+	return fmt.Sprintf("entry topic=%s queue=%d queueOffset=%d logOffset=%d size=%d tagsCode=%d", l.Topic, l.QueueID, l.QueueOffset, l.PhysicalOffset, l.Size, l.TagsCode)
 }
 
 // An IndexLine describes the header of one index file.
@@ -81,7 +81,7 @@ type IndexLine struct {
 }
 
 func (l IndexLine) String() string {
-	return fmt.Sprintf("index %s items %d slots used %d records %d to %d stored %s to %s", filepath.Base(l.File), max(l.Count-1, 0), l.UsedSlots,
+	return fmt.Sprintf("index file=%s items=%d usedSlots=%d firstLogOffset=%d lastLogOffset=%d firstStored=%s lastStored=%s", filepath.Base(l.File), max(l.Count-1, 0), l.UsedSlots,
 		l.BeginPhysical, l.EndPhysical, timeText(l.BeginMs), timeText(l.EndMs))
 }
 
@@ -92,7 +92,7 @@ type CheckpointLine struct {
 }
 
 func (l CheckpointLine) String() string {
-	return fmt.Sprintf("checkpoint commit log %s consume queues %s index %s", timeText(l.CommitLogMs), timeText(l.ConsumeQueueMs), timeText(l.IndexMs))
+	return fmt.Sprintf("checkpoint commitLogFlushed=%s consumeQueuesFlushed=%s indexFlushed=%s", timeText(l.CommitLogMs), timeText(l.ConsumeQueueMs), timeText(l.IndexMs))
 }
 
 // A FaultLine describes corruption that [Dump.Records] found in the commit log.
@@ -103,7 +103,7 @@ type FaultLine struct {
 
 func (l FaultLine) String() string { return "fault " + l.Fault.String() }
 
-// upTo wraps line so that it returns errLimit once Limit lines have been written.
+// upTo wraps an output function so that it returns errLimit once d.Limit lines have been written.
 func (d Dump) upTo(line func(fmt.Stringer) error) func(fmt.Stringer) error {
 	shown := 0
 	return func(s fmt.Stringer) error {
@@ -125,8 +125,9 @@ func ignoreLimit(err error) error {
 	return err
 }
 
-// Records calls line with a [RecordLine] for each record, in log order. It also reports up to 20
-// corrupt regions as a [FaultLine] each, except for regions that the store is known to skip.
+// Records lists the commit log in order, passing a [RecordLine] for each record to the line
+// function. It also passes a [FaultLine] for each of the first 20 corrupt regions, except for
+// regions that the store already skips.
 func (d Dump) Records(ctx context.Context, dir string, line func(fmt.Stringer) error) error {
 	r := newReport(dir)
 	l, err := newLogWalk(r, dir)
@@ -176,8 +177,8 @@ func recordLine(rec *message.Record) RecordLine {
 	}
 }
 
-// Entries calls line with an [EntryLine] for each non-empty consume queue entry, one queue after
-// another.
+// Entries lists the consume queues one after another, passing an [EntryLine] for each non-empty
+// entry to the line function.
 func (d Dump) Entries(ctx context.Context, dir string, line func(fmt.Stringer) error) error {
 	t, err := loadQueues(newReport(dir), dir)
 	if err != nil {
@@ -204,7 +205,7 @@ func (d Dump) Entries(ctx context.Context, dir string, line func(fmt.Stringer) e
 	return nil
 }
 
-// Index calls line with an [IndexLine] for each index file, in log order.
+// Index lists the index files in log order, passing an [IndexLine] for each to the line function.
 func (d Dump) Index(dir string, line func(fmt.Stringer) error) error {
 	files, err := listIndex(newReport(dir), dir)
 	show := d.upTo(line)
@@ -216,7 +217,7 @@ func (d Dump) Index(dir string, line func(fmt.Stringer) error) error {
 	return ignoreLimit(err)
 }
 
-// Checkpoint calls line with a [CheckpointLine] if the store has a checkpoint file.
+// Checkpoint passes a [CheckpointLine] to the line function if the store has a checkpoint file.
 func (Dump) Checkpoint(dir string, line func(fmt.Stringer) error) error {
 	c, err := storedir.Layout(dir).ReadCheckpoint()
 	if errors.Is(err, os.ErrNotExist) {

@@ -180,7 +180,7 @@ func TestVerify_LocatesInjectedFaults(t *testing.T) {
 		{"missing queue", func(p *planted) (string, int64) {
 			p.remove("consumequeue/topic/1")
 			return "consumequeue/topic/1", 0
-		}, "queue is missing", false},
+		}, "queue does not exist", false},
 		{"chain loop in the index", func(p *planted) (string, int64) {
 			p.put32(p.indexFile(), itemAt(40)+16, 40)
 			return p.indexFile(), 0
@@ -196,7 +196,7 @@ func TestVerify_LocatesInjectedFaults(t *testing.T) {
 		{"physical offset of an item, too high", func(p *planted) (string, int64) {
 			p.put64(p.indexFile(), itemAt(40)+4, 1<<40)
 			return p.indexFile(), itemAt(40)
-		}, "item 40: log offset 1099511627776 is out of order", false},
+		}, "item 40: the item points to log offset 1099511627776, which is out of order", false},
 		{"physical offset of an item, within a record", func(p *planted) (string, int64) {
 			p.put64(p.indexFile(), itemAt(42)+4, uint64(p.records[20].Offset)+1)
 			return p.indexFile(), itemAt(42)
@@ -370,7 +370,7 @@ func TestDump_HonorsFromAndLimit(t *testing.T) {
 		if len(records) != c.records || len(entries) != c.entries || len(files) != c.file {
 			t.Errorf("%+v: %d records, %d entries, %d index files; want %d, %d, %d", c.dump, len(records), len(entries), len(files), c.records, c.entries, c.file)
 		}
-		if len(records) > 0 && c.dump.From > 0 && !strings.Contains(records[0], fmt.Sprintf("record %d size", from)) {
+		if len(records) > 0 && c.dump.From > 0 && !strings.Contains(records[0], fmt.Sprintf("record logOffset=%d size", from)) {
 			t.Errorf("%+v: starts with %s", c.dump, records[0])
 		}
 	}

@@ -38,7 +38,7 @@ type numbered struct {
 
 func (f numbered) end() int64 { return f.base + f.size }
 
-// A chain is a list of numbered files, sorted by base offset.
+// A chain is a list of commit log or consume queue files, sorted by their starting offsets.
 type chain []numbered
 
 // at returns the index of the file that contains the given offset, or -1 if there is none.
@@ -46,8 +46,9 @@ func (c chain) at(offset int64) int {
 	return slices.IndexFunc(c, func(f numbered) bool { return offset >= f.base && offset < f.end() })
 }
 
-// listChain returns the numbered files in the directory dir under root, or none if dir does not
-// exist. It reports other directory entries as notes, and gaps or overlaps between files as faults.
+// listChain returns the commit log or consume queue files in root/dir, or none if that directory
+// does not exist. It adds a note to the report for any other directory entry, and a fault for each
+// gap or overlap between files.
 func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	entries, err := fsutil.ReadDir(filepath.Join(root, dir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -85,9 +86,10 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	return files, nil
 }
 
-// auditSizes reports the files that engine.Open would reject: files larger than size, smaller files
-// unless short is true, and files whose base offsets are not a multiple of size apart. An empty
-// last file is allowed, because a crash during file creation leaves one.
+// auditSizes reports a fault for each file whose size or offset engine.Open would reject. Each file
+// must have the given size, or may be smaller if the short argument is true. File offsets must be a
+// multiple of that size apart. An empty last file is allowed, because a crash during file creation
+// leaves one.
 func (c chain) auditSizes(r *Report, part Part, size int64, short bool) {
 	for i, f := range c {
 		switch {
@@ -95,7 +97,7 @@ func (c chain) auditSizes(r *Report, part Part, size int64, short bool) {
 		case f.size > size || f.size < size && !short:
 			r.fault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, size)
 		case i > 0 && size > 0 && ((f.base-c[0].base)%size != 0 || (f.base-c[i-1].base)/size > segment.MaxMissing+1):
-			r.fault(Fatal, part, f.name, 0, "the file's offset is too far from that of %s, or the distance is not a multiple of the file size, %d bytes", c[i-1].name, size)
+			r.fault(Fatal, part, f.name, 0, "the file's starting offset does not fit after the previous file, %s: the distance is too large or is not a multiple of the file size (%d bytes)", c[i-1].name, size)
 		}
 	}
 }
@@ -115,8 +117,8 @@ func (c chain) usualSize() (size int64) {
 	return size
 }
 
-// A window is a read buffer over a set of files. It opens and closes the file for each read, so
-// that thousands of windows hold no file descriptors.
+// A window is a read buffer that caches one part of one file at a time. It opens and closes the
+// file for each read, so that auditing thousands of queues does not exhaust file descriptors.
 type window struct {
 	chunk int64 // minimum read size in bytes
 	path  string
@@ -124,8 +126,8 @@ type window struct {
 	buf   []byte
 }
 
-// view returns n bytes of f starting at position at, or fewer at the end of the file. The bytes are
-// valid until the next call.
+// view returns n bytes of f from the given byte position, or fewer at the end of the file. The
+// bytes are valid until the next call.
 func (w *window) view(f numbered, at, n int64) ([]byte, error) {
 	n = min(n, f.size-at)
 	if w.path != f.path || at < w.from || at+n > w.from+int64(len(w.buf)) {
@@ -151,8 +153,8 @@ func (w *window) fill(f numbered, at, n int64) error {
 	return nil
 }
 
-// written returns the position of the first non-zero byte of f at or after position at, or the file
-// size if there is none.
+// written searches f, from the given byte position on, for a non-zero byte. It returns the position
+// of that byte, or the file size if there is none.
 func (w *window) written(f numbered, at int64) (int64, error) {
 	for at < f.size {
 		b, err := w.view(f, at, w.chunk)

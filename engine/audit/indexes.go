@@ -83,8 +83,8 @@ func loadIndex(r *Report, root string, layout index.Layout, l *logWalk) (*indexW
 	return &indexWalk{files: files, layout: layout, given: layout != index.Layout{}, exists: len(files) > 0, r: r, l: l}, nil
 }
 
-// unsynced reports whether files[0] was not yet durable when the store crashed. engine.Open checks
-// and repairs every item of such a file.
+// unsynced reports whether the index file being checked was not yet durable when the store crashed.
+// If so, engine.Open checks and repairs every item in it.
 func (w *indexWalk) unsynced() bool {
 	s := &w.r.State
 	if !s.Abort || len(w.files) == 0 {
@@ -154,7 +154,7 @@ func (w *indexWalk) peek() (it index.Item, number int, ok bool, err error) {
 		if it.Physical >= w.last && it.Physical <= end {
 			return it, w.next, true, nil
 		}
-		w.fault(it.Physical == 0, "log offset %d is out of order", it.Physical)
+		w.fault(it.Physical == 0, "the item points to log offset %d, which is out of order with the neighboring items", it.Physical)
 		w.skip()
 	}
 	return it, 0, false, nil
@@ -173,8 +173,8 @@ func (w *indexWalk) fault(crash bool, format string, args ...any) {
 	w.r.fault(derivedSeverity(crash && w.unsynced()), Index, w.files[0].name, position, "item %d: %s", w.next, fmt.Sprintf(format, args...))
 }
 
-// record checks the index items that precede a record's items, and then compares the record's items
-// with its keys.
+// record checks that the index has an item for each key of a record. It first checks any unmatched
+// items that point to earlier log offsets.
 func (w *indexWalk) record(rec *message.Record) error {
 	if !message.TransactionOf(rec.SysFlag).Indexed() {
 		return nil
@@ -239,8 +239,9 @@ func (w *indexWalk) pass(it index.Item) {
 	w.skip()
 }
 
-// before checks the remaining index items that point before the given log offset. None of these
-// items matches a record. With noLimit it checks all remaining items.
+// before checks the index items that point below the given log offset and were not matched with a
+// record. Such an item is a fault unless its record has expired or is in a skipped corrupt range.
+// Pass noLimit to check all remaining items.
 func (w *indexWalk) before(offset int64) error {
 	for {
 		it, _, ok, err := w.peek()
@@ -251,7 +252,7 @@ func (w *indexWalk) before(offset int64) error {
 		case it.Physical < w.r.CommitLog.Min:
 			w.r.Index.Expired++
 		case offset == noLimit && it.Physical >= w.r.CommitLog.End:
-			w.fault(true, "log offset %d is past the end of the log at %d", it.Physical, w.r.CommitLog.End)
+			w.fault(true, "the item points to log offset %d, but the log ends at offset %d", it.Physical, w.r.CommitLog.End)
 		default:
 			if _, ok := w.r.skipped(it.Physical); ok {
 				w.pass(it)

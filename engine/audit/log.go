@@ -15,8 +15,8 @@ const (
 	probeChunk = 4 << 10
 )
 
-// The position and the end of the physical offset field in a record. See the record format in
-// package message.
+// The byte range of the physical offset field within a record. See the record format in package
+// message.
 const (
 	physicalOffsetAt  = 28
 	physicalOffsetEnd = physicalOffsetAt + 8
@@ -37,7 +37,7 @@ type logWalk struct {
 	// record is valid only until visit returns.
 	visit func(rec *message.Record) error
 
-	// The remaining fields are the input of findEnd.
+	// The remaining fields collect what is needed to determine where the log ends; see findEnd.
 	history        commitlog.History
 	runs           map[int64][]commitlog.Run // keyed by the base offset of the file
 	firstFault     int64                     // log offset; noLimit if there is none
@@ -100,7 +100,7 @@ func (l *logWalk) run(ctx context.Context) error {
 			if err != nil || j == len(l.files) {
 				return err // only zeros remain, so the log ends here
 			}
-			l.fault(f, at, "the log has unwritten space at offset %d, but data follows at byte %d of %s", f.base+at, p, l.files[j].name)
+			l.fault(f, at, "the log has unwritten space at offset %d, but more data follows at byte %d of %s", f.base+at, p, l.files[j].name)
 			// The record may start up to three bytes earlier, because its size field has leading
 			// zeros.
 			i = j
@@ -126,8 +126,9 @@ func (l *logWalk) run(ctx context.Context) error {
 	return nil
 }
 
-// step reads the record or blank record at a position in f and returns the position after it. If
-// the record is invalid, next is where the search for the next record should start.
+// step reads the record or end-of-file padding at a position in f, and returns the position after
+// it. If the record is invalid, it returns the fault and the position from which to search for the
+// next record.
 func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckError, err error) {
 	left := f.size - at
 	head, err := l.src.view(f, at, message.BlankBytes)
@@ -163,7 +164,9 @@ func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckEr
 	return l.record(f, at, b)
 }
 
-// record does the work of step for bytes b that begin with a record's magic number.
+// record validates the record in b, which was read from the given position in f and has a valid
+// magic number. It passes a decodable record to l.visit. The results are the same as those of
+// logWalk.step.
 func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
 	o := message.CheckOptions{Position: true, PhysicalOffset: f.base + at}
 	_, _, bad := message.Check(b, o)
@@ -203,8 +206,8 @@ func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *mes
 	return next, fault, l.visit(&rec)
 }
 
-// at returns the record at a log offset, which is valid until the next call. If there is no record,
-// missing describes what was found instead.
+// at returns the record at a log offset. The record is valid until the next call. If there is none,
+// the string result describes what was found instead.
 func (l *logWalk) at(offset int64) (rec message.Record, missing string, err error) {
 	i := l.files.at(offset)
 	if i < 0 {
@@ -230,8 +233,8 @@ func (l *logWalk) at(offset int64) (rec message.Record, missing string, err erro
 	return rec, "", nil
 }
 
-// nextWritten finds the first non-zero byte at or after position at in file i, continuing into
-// later files. If there is none, the returned file index is len(l.files).
+// nextWritten searches the log for a non-zero byte, starting at the given position in file i. It
+// returns the file index and position of that byte. If there is none, the index is len(l.files).
 func (l *logWalk) nextWritten(i int, at int64) (file int, position int64, err error) {
 	for ; i < len(l.files); i, at = i+1, 0 {
 		p, err := l.src.written(l.files[i], at)
@@ -242,8 +245,8 @@ func (l *logWalk) nextWritten(i int, at int64) (file int, position int64, err er
 	return i, 0, nil
 }
 
-// resume returns the first position in f, at or after at, where a record or blank record appears to
-// start. It returns the file size if there is none.
+// resume searches f, from the given position on, for the next place where a record or end-of-file
+// padding appears to start. It returns the file size if there is none.
 func (l *logWalk) resume(f numbered, at int64) (int64, error) {
 	if isBoundary, err := l.boundary(f, at); err != nil || isBoundary {
 		return at, err

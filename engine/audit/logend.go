@@ -22,8 +22,8 @@ func (s *State) history(dir string) commitlog.History {
 	return h
 }
 
-// runAt returns the run of consecutive valid records that ends at the given position in f. It
-// starts a new run if there is none.
+// runAt returns the sequence of consecutive valid records that ends at the given position in f. If
+// none ends there, it starts a new, empty sequence.
 func (l *logWalk) runAt(f numbered, at int64) *commitlog.Run {
 	runs := l.runs[f.base]
 	if n := len(runs); n == 0 || runs[n-1].To != f.base+at {
@@ -33,8 +33,8 @@ func (l *logWalk) runAt(f numbered, at int64) *commitlog.Run {
 	return &runs[len(runs)-1]
 }
 
-// addToRun adds a valid record to the current run, or reports a fault if a power failure left the
-// record incomplete.
+// addToRun appends a record to the current sequence of consecutive valid records. It reports a
+// fault instead if a power failure left the record incomplete.
 func (l *logWalk) addToRun(f numbered, at int64, rec *message.Record, b []byte) {
 	end := at + int64(rec.Size)
 	if err := l.history.Torn(rec, b[:rec.Size], end); err != nil {

@@ -21,7 +21,8 @@ type Query struct {
 	Limit int // maximum number of messages; zero or less means no limit
 }
 
-// ByKey calls line with a [RecordLine] for each message that has the given key, newest first.
+// ByKey finds the messages that have the given key, newest first, and passes a [RecordLine] for
+// each to the line function.
 func (q Query) ByKey(ctx context.Context, dir, key string, line func(fmt.Stringer) error) error {
 	r := newReport(dir)
 	l, err := newLogWalk(r, dir)
@@ -75,15 +76,17 @@ func (q Query) ByKey(ctx context.Context, dir, key string, line func(fmt.Stringe
 	return nil
 }
 
-// ByOffset calls line with a [RecordLine] for each message in the queue with the given id, starting
-// at a queue offset.
+// ByOffset lists the messages of one queue, starting at a queue offset, and passes a [RecordLine]
+// for each to the line function.
 func (q Query) ByOffset(ctx context.Context, dir string, id int32, offset int64, line func(fmt.Stringer) error) error {
 	return q.from(ctx, dir, id, nil, line, func(at int64, _ *message.Record) bool { return at >= offset })
 }
 
 // ByTime is like [Query.ByOffset] but starts at the first message stored at or after ms, a Unix
-// time in milliseconds. It may start at a later message if the clock was set back while RocketMQ
-// wrote the log and engine.Open has not opened the directory since.
+// time in milliseconds.
+//
+// It may start too late if the system clock was set back while RocketMQ wrote the log. Opening the
+// store once with engine.Open fixes that, because it records where store times decrease.
 func (q Query) ByTime(ctx context.Context, dir string, id int32, ms int64, line func(fmt.Stringer) error) error {
 	steps, err := storedir.Layout(dir).LoadClockSteps()
 	if err != nil {
@@ -94,9 +97,9 @@ func (q Query) ByTime(ctx context.Context, dir string, id int32, ms int64, line 
 	})
 }
 
-// from lists the messages of a queue, starting with the first for which reached returns true. The
-// log offsets in steps divide the log into runs. Within a run, reached must be true for every
-// message after the first for which it is true.
+// from lists the messages of a queue, starting with the first one that satisfies the reached
+// function. It finds that message by binary search. The steps argument lists the log offsets at
+// which the store time decreases. Each part of the log between two of them is searched separately.
 func (q Query) from(ctx context.Context, dir string, id int32, steps []int64, line func(fmt.Stringer) error, reached func(offset int64, rec *message.Record) bool) error {
 	r := newReport(dir)
 	l, err := newLogWalk(r, dir)

@@ -79,8 +79,8 @@ type queueTable struct {
 	all    []*queue                    // sorted by topic and queue id
 	r      *Report
 	root   string
-	// pointsAt holds, for each queue, the log offset in the first entry that points past the end of
-	// the log.
+	// pointsAt is a set of log offsets at which a queue expects a record although the log has
+	// ended. Only the first such entry of each queue is included.
 	pointsAt map[int64]bool
 }
 
@@ -168,8 +168,8 @@ func subdirectories(r *Report, root, dir string) (names []string, err error) {
 	return names, nil
 }
 
-// record compares a record with its entry in its own consume queue and with its entries in light
-// queues.
+// record checks that a record has a matching entry in its consume queue, and in each light message
+// queue (RocketMQ's LMQ) that it lists.
 func (t *queueTable) record(rec *message.Record) error {
 	if !message.TransactionOf(rec.SysFlag).Queued() {
 		return nil
@@ -196,8 +196,9 @@ func (t *queueTable) record(rec *message.Record) error {
 	return nil
 }
 
-// find returns the queue offset of the entry that points at the log offset physical. It tries guess
-// first and then does a binary search. A nil queue has no entries.
+// find returns the queue offset of the entry that points to the given log offset. It first checks
+// the queue offset in the guess argument, and then does a binary search. A nil queue has no
+// entries.
 func (q *queue) find(physical, guess int64) (offset int64, found bool, err error) {
 	if q == nil {
 		return 0, false, nil
@@ -216,7 +217,8 @@ func (q *queue) find(physical, guess int64) (offset int64, found bool, err error
 	return offset, points(offset) == physical, err
 }
 
-// compare compares a record with the queue entry at one of its queue positions.
+// compare checks that the queue entry at pos matches the record, and reports a fault if it does
+// not.
 func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) error {
 	topic := string(pos.Topic)
 	if rec.PhysicalOffset < t.r.State.DeletedTopics[topic].BeforeIn(pos.QueueID) {
@@ -227,7 +229,7 @@ func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) err
 	q := t.byName[topic][pos.QueueID]
 	if q == nil {
 		dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(pos.QueueID)))
-		t.r.undispatched(rec, severity, ConsumeQueue, dir, 0, "the consume queue is missing; it should list the record at log offset %d at queue offset %d", rec.PhysicalOffset, pos.QueueOffset)
+		t.r.undispatched(rec, severity, ConsumeQueue, dir, 0, "the consume queue does not exist; it should have an entry for the record at log offset %d (queue offset %d)", rec.PhysicalOffset, pos.QueueOffset)
 		return nil
 	}
 	got, f, position, ok, err := q.read(pos.QueueOffset)
@@ -278,7 +280,7 @@ func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) err
 			return err
 		}
 		if ok && (!rec.IsTagsCode(x.TagsCode) && x.TagsCode != rec.TagsCode(nil) || x.StoreTimestampMs != rec.StoreTimestamp) {
-			fault("has an extension entry with tags code %d and store time %d, but its record has %d and %d", x.TagsCode, x.StoreTimestampMs, rec.TagsCode(nil), rec.StoreTimestamp)
+			fault("has an extension entry with tags code %d and store time %d, but its record has tags code %d and store time %d", x.TagsCode, x.StoreTimestampMs, rec.TagsCode(nil), rec.StoreTimestamp)
 		}
 	case !known:
 		sum.Untimed++
@@ -288,8 +290,9 @@ func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) err
 	return nil
 }
 
-// extension returns the entry at an address in a queue's extension files. A missing entry is not a
-// fault, because readers fall back to the record. The first one in each queue is noted.
+// extension returns the entry at an address in a queue's extension files (ConsumeQueueExt). A
+// missing entry is not a fault, because readers then use the record itself. The report gets one
+// note per queue about missing entries.
 func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtEntry, ok bool, err error) {
 	if !q.extListed {
 		dir := filepath.Join("consumequeue_ext", q.topic, strconv.Itoa(int(q.id)))

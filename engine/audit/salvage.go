@@ -8,10 +8,10 @@ import (
 // The functions in this file recover information that exists only in the consume queues and cannot
 // be rebuilt from the commit log. Unlike the engine, they read past corrupt entries.
 
-// DeliveryTimes returns the tags codes stored in the queues of delayed messages, keyed by the log
-// offset of the record. A code is a delivery time, as a Unix time in milliseconds, if
-// [message.Record.IsTagsCode] accepts it. Read the codes before rebuilding the queues to preserve
-// the delivery times.
+// DeliveryTimes reads the delivery times of delayed messages from their queue entries, so that they
+// can be preserved when the queues are rebuilt. The result maps the log offset of each record to a
+// Unix time in milliseconds. An entry may hold a tag hash instead, so check each value with
+// [message.Record.IsTagsCode].
 func DeliveryTimes(dir string) (map[int64]int64, error) {
 	t, err := loadQueues(newReport(dir), dir)
 	if err != nil {

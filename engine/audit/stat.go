@@ -132,8 +132,8 @@ func (q *queue) bounds(logMin int64) (first, next int64, err error) {
 	return first, next, err
 }
 
-// scanTail scans the log from the offset from, up to which records have been dispatched, to find
-// the end of the log and the lag of each queue.
+// scanTail scans the undispatched part of the commit log, which starts at the given offset. It
+// records the end of the log and the number of messages missing from each queue.
 func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 	l.r.CommitLog.End = from
 	i := l.files.at(from)

@@ -104,14 +104,14 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 		return nil, err
 	}
 	for _, d := range found {
-		again.note("RocketMQ deleted the records of %s/%d before offset %d: %s", d.Topic, d.ID, d.Before, d.Reason)
+		again.note("the records of queue %s/%d before log offset %d belong to a topic that RocketMQ deleted (evidence: %s)", d.Topic, d.ID, d.Before, d.Reason)
 	}
 	return again, nil
 }
 
-// audit checks the log, the queues and the index and adds the results to r, whose State must be
-// set. It returns the newly inferred topic deletions, and all deletions including those already in
-// State.
+// audit checks the log, the queues and the index and adds the results to r. The caller must have
+// set r.State. It returns the topic deletions that it newly inferred, and the full list of deleted
+// topics.
 func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) (found []recovery.Deletion, all storedir.DeletedTopics, err error) {
 	dir := r.Dir
 	l, err := newLogWalk(r, dir)
@@ -211,12 +211,12 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 // unsupported adds a fault for a RocketMQ feature that makes engine.Open reject the directory.
 func (r *Report) unsupported(u *storedir.UnsupportedError) {
 	name, _ := filepath.Rel(r.Dir, u.Path) // cannot fail, because Path begins with Dir
-	r.fault(Fatal, Root, name, 0, "the store cannot be opened, and these files were skipped, because this RocketMQ feature is not supported: %s", u.Feature)
+	r.fault(Fatal, Root, name, 0, "this path belongs to an unsupported RocketMQ feature, so it was not checked and the store cannot be opened: %s", u.Feature)
 }
 
-// undispatched adds a fault for a record that is missing from a consume queue or the index. It adds
-// none if the record is still waiting for replication to confirm it, or if its entry may be in the
-// skipped files of an unsupported feature.
+// undispatched adds a fault for a record that is missing from a consume queue or the index. There
+// are two exceptions: a record that replication has not confirmed yet, and a store whose queues are
+// in an unsupported format.
 func (r *Report) undispatched(rec *message.Record, s Severity, part Part, file string, position int64, format string, args ...any) {
 	for _, u := range r.State.Unsupported {
 		if part == ConsumeQueue && (u.Feature == storedir.BatchQueues || u.Feature == storedir.RocksDBQueues) {

@@ -13,12 +13,13 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// DeleteBefore advances Min as CorrectMin does, deletes the files that hold only expired entries,
-// oldest first, and returns the number of files deleted. It keeps the file with the last expired
-// entry, so that [Table.DiscardIncomplete] can distinguish expired files from lost ones.
+// DeleteBefore deletes the queue files whose entries all point below minPhysical, the start of the
+// commit log. It advances the queue's first offset and returns the number of files deleted. It
+// keeps the file with the last expired entry, so that recovery can tell expired files from lost
+// ones.
 //
-// A file that readers still hold is unlinked and counted. Its space is freed by the last Release,
-// or forcibly by Reap.
+// A file that readers still hold is unlinked and counted. Its space is freed when the last reader
+// releases it, or forcibly by Reap.
 func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err error) {
 	first, err := q.CorrectMin(minPhysical)
 	if err != nil {
@@ -39,8 +40,8 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 	return deleted, nil
 }
 
-// trim frees the disk blocks preallocated in the last file of a queue that has no live entries. It
-// keeps the expired entries, because both RocketMQ and load derive Max from them.
+// trim frees the unused disk blocks in the last file of a queue whose messages have all expired. It
+// keeps the expired entries, because the queue's next offset is derived from them after a restart.
 func (q *Queue) trim() error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -51,9 +52,9 @@ func (q *Queue) trim() error {
 	return last.Trim()
 }
 
-// Reap frees deleted files that readers have released and returns the number still held. A file
-// that is still held once force has elapsed since its deletion is freed anyway, which revokes the
-// readers' Entries.
+// Reap frees the deleted files that readers have released, and returns the number still held. The
+// force argument is how long readers may hold a deleted file. After that time the file is freed
+// anyway, and the readers see zeros.
 func (q *Queue) Reap(now time.Time, force time.Duration) (held int, err error) {
 	held, err = q.held.reap(now, force)
 	if x := q.ext.open.Load(); x != nil {
@@ -76,9 +77,9 @@ func (h *heldFiles) count() int {
 	return len(h.files)
 }
 
-// drop deletes f, the first file of list, and reports whether f is no longer in the list. If the
-// file cannot be unlinked, it stays first in the list, unreadable, so that no newer file is deleted
-// before it, and drop may be retried. After any other error there is nothing to retry.
+// drop deletes f, which must be the first file of list, and reports whether it was removed from the
+// list. If f cannot be unlinked, it stays in the list but is unreadable, and the call may be
+// retried. Newer files are not deleted in the meantime. Other errors need no retry.
 func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (off bool, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -10,16 +10,15 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// EndBelow returns the queue offset after the last entry whose record ends at or before a log
-// offset. The result does not depend on Min.
+// EndBelow returns the length that the queue had when the commit log ended at the given offset.
+// That is the queue offset after the last entry whose record ends at or before that log offset.
+// Expired entries count too.
 //
-// If there is no such entry, the result is 0, unless the queue's first file starts after offset 0.
-// Such entries may then have been in deleted files, and the result is the offset of the first
-// message. The result is also 0 if a required file is truncated or cannot be opened.
+// If there is no such entry, the result is normally 0. But if the queue's first file starts after
+// offset 0, earlier files are assumed to have been deleted, and the result is the offset of the
+// first message. A wrong assumption only makes the next recovery read more of the log.
 //
-// A queue that starts in a later file because its topic was deleted and created again looks like
-// one whose files were deleted. A Sum saved before the queue was created then no longer matches,
-// and the next recovery reads more of the log than necessary.
+// The result is also 0 if a required file is truncated or cannot be opened.
 func (q *Queue) EndBelow(physical int64) int64 {
 	files := q.files.Files()
 	last, e, ok := q.lastMessage(q.max.Load())
@@ -60,13 +59,11 @@ func (q *Queue) EndBelow(physical int64) int64 {
 	return q.firstMessage(first, last+1)
 }
 
-// Sum returns a digest of every queue's [Queue.EndBelow] for a log offset. Recovery compares it
-// with the saved value to detect missing queues or entries. The digest does not cover the contents
-// of the entries, and entries added for later records do not change it, except as noted at
-// EndBelow.
+// Sum returns a digest of the length that each queue had when the commit log ended at the given
+// offset; see [Queue.EndBelow]. Recovery compares it with the saved digest to detect missing queues
+// or entries. It does not cover the contents of the entries.
 //
-// It uses SHA-256 because, with a linear hash, the errors of two queues could cancel out in the
-// sum.
+// The digest is a sum of SHA-256 hashes. With a linear hash, errors in two queues could cancel out.
 func (t *Table) Sum(physical int64) uint64 {
 	var sum atomic.Uint64
 	eachParallel(t.All(), func(e *NamedQueue) error {

@@ -42,5 +42,6 @@ func (e *GapError) Error() string {
 	return fmt.Sprintf("put to consume queue %s: the next offset is %d, but the entry is for offset %d", e.Dir, e.Max, e.QueueOffset)
 }
 
-// ErrLost means that an entry between Min and Max reads as zeros, and must be rebuilt from the log.
+// ErrLost means that a queue entry that should exist reads as zeros. It must be rebuilt from the
+// commit log.
 var ErrLost = errors.New("queue entry is lost")

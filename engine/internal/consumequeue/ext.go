@@ -24,14 +24,15 @@ type extFiles struct {
 	held heldFiles
 }
 
-// openExtFiles opens the extension in dir, creating the directory if necessary. The options are
-// those of a queue, except that the file size may be any size that fits the largest entry.
+// openExtFiles opens a queue's extension files (RocketMQ's ConsumeQueueExt) in dir, creating the
+// directory if necessary. Unlike for a queue, the file size in the options need not be a multiple
+// of the entry size.
 //
-// openExtFiles scans the entries to find the end. A partly written entry ends its file, but entries
-// in later files are kept.
+// It scans the entries to find the end. A partly written entry hides the rest of its file, but not
+// the entries in later files.
 func openExtFiles(dir string, o Options) (*extFiles, error) {
 	if o.Files.FileBytes < extHeadBytes+extSpareBytes {
-		return nil, fmt.Errorf("consume queue extension files of %d bytes: expected at least %d", o.Files.FileBytes, extHeadBytes+extSpareBytes)
+		return nil, fmt.Errorf("the consume queue extension file size is %d bytes; it must be at least %d", o.Files.FileBytes, extHeadBytes+extSpareBytes)
 	}
 	if o.Files.Transient != nil || o.SyncPath == segment.SyncPwrite {
 		return nil, fmt.Errorf("consume queue extensions support neither pwrite nor transient buffers; the sync path is %q", o.SyncPath)
@@ -108,8 +109,8 @@ func (x *extFiles) truncate(end int64, erase bool) error {
 	return nil
 }
 
-// Put appends a copy of the extension entry and returns its address. After an error the extension
-// is unchanged, and the caller stores the real tags code in the queue instead.
+// Put appends a copy of an extension entry and returns its address, which the caller stores in the
+// queue entry in place of the tags code. After an error the files are unchanged.
 func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 	size := e.size()
 	if size > MaxExtEntryBytes || size > x.opt.Files.FileBytes-extSpareBytes {
@@ -124,7 +125,7 @@ func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 	}
 	offset := f.Base() + f.Wrote()
 	if offset > maxExtOffset {
-		return 0, fmt.Errorf("%w: extension %s is full", errInvalid, x.files.Dir())
+		return 0, fmt.Errorf("%w: the extension files in %s have reached their maximum total size", errInvalid, x.files.Dir())
 	}
 	if err := x.store(f, size, func(b []byte) { e.encode(b) }); err != nil {
 		return 0, err
@@ -133,8 +134,9 @@ func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 	return extAddress(offset), nil
 }
 
-// room returns a file with room for an entry of size bytes plus extSpareBytes. It creates the next
-// file before sealing the current one, so that a failure leaves the current file unchanged.
+// room returns an extension file with space for an entry of the given size and for the end-of-file
+// marker. If the current file is too full, it creates the next one before marking the current one
+// as finished. A failure thus leaves the current file unchanged.
 func (x *extFiles) room(size int64) (*segment.File, error) {
 	last := x.files.Last()
 	if last == nil {
@@ -157,7 +159,8 @@ func (x *extFiles) room(size int64) (*segment.File, error) {
 	return next, nil
 }
 
-// store reserves n bytes in f, calls encode to fill them, and makes them visible to readers.
+// store reserves n bytes in f, fills them by calling the encode function, and makes them visible to
+// readers.
 func (x *extFiles) store(f *segment.File, n int64, encode func([]byte)) error {
 	b, err := f.Reserve(n)
 	if err != nil {

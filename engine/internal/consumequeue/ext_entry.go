@@ -65,8 +65,8 @@ func (e *ExtEntry) encode(dst []byte) {
 }
 
 // extSizeAt returns the size of the extension entry at the start of b, or false if there is no
-// valid entry. left is the number of bytes from there to the end of the file, and may exceed
-// len(b).
+// valid entry. The left argument is the number of bytes from the start of b to the end of the file,
+// and may exceed len(b).
 func extSizeAt(b []byte, left int64) (size int64, ok bool) {
 	if len(b) < extHeadBytes {
 		return 0, false
@@ -79,9 +79,9 @@ func extSizeAt(b []byte, left int64) (size int64, ok bool) {
 // ExtOffset converts an extension address to a byte offset in the extension.
 func ExtOffset(address int64) int64 { return address - math.MinInt64 }
 
-// DecodeExt decodes the extension entry at the start of b and appends its filter to buf. left is
-// the number of bytes from there to the end of the file. It returns false if there is no valid
-// entry.
+// DecodeExt decodes the extension entry at the start of b and appends its filter bitmap to buf. It
+// returns false if there is no valid entry. The left argument is the number of bytes from the start
+// of b to the end of the file.
 func DecodeExt(b []byte, left int64, buf []byte) (e ExtEntry, ok bool) {
 	size, ok := extSizeAt(b, left)
 	if !ok {

@@ -54,14 +54,15 @@ func LoadTable(root string, o Options) (*Table, error) {
 	return t, nil
 }
 
-// DiscardIncomplete reports whether any queue has lost its oldest files, and marks such queues so
-// that Settle empties them for rebuilding. A queue has lost files if its first file starts after
-// offset 0 and begins with a message that is still in the log, which starts at minPhysical.
-// DeleteBefore never leaves a queue in that state.
+// DiscardIncomplete finds the queues that have lost their oldest files and reports whether there
+// are any. It marks them so that [Table.Settle] empties them for rebuilding. The minPhysical
+// argument is the start of the commit log.
 //
-// There is a rare false positive, for one offset in 300,000: a queue that was created with its
-// first message exactly at the start of a later file. Only the log could distinguish that case.
-// Every startup then reads the whole log and rebuilds the same queue until that message expires.
+// Retention always leaves an expired entry at the start of a queue. A queue has therefore lost
+// files if it starts after offset 0 with an unexpired message.
+//
+// A queue that was created with its first message exactly on a file boundary is a rare false
+// positive. It is rebuilt at every startup until that message expires.
 func (t *Table) DiscardIncomplete(minPhysical int64) (lost bool) {
 	for _, e := range t.All() {
 		files := e.files.Files()

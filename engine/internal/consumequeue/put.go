@@ -10,17 +10,17 @@ import (
 )
 
 // Put stores the entry for a queue offset. It does nothing if the entry already exists or its file
-// has been deleted. A queue that has no messages starts at the offset of its first Put. After an
-// error the queue is unchanged and the call may be retried; see [ConflictError] and [GapError].
+// has been deleted. An empty queue starts at the offset of its first Put. After an error the queue
+// is unchanged and the call may be retried; see [ConflictError] and [GapError].
 //
-// An existing entry with an extension address in place of the tags code is considered equal if it
-// points at the same record, because the caller does not know the address.
+// An existing entry may hold an extension file address instead of a tags code. It then counts as
+// the same entry if it points to the same record.
 func (q *Queue) Put(offset int64, e Entry) error { return q.put(offset, e, nil) }
 
 // put implements Put and, if ext is not nil, PutExtended.
 func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 	if !e.Valid() || e.IsPrefill() || offset < 0 || offset > maxQueueOffset {
-		return fmt.Errorf("%w: %+v at queue offset %d of %s", errInvalid, e, offset, q.dir)
+		return fmt.Errorf("%w: cannot put the entry %+v at queue offset %d in %s", errInvalid, e, offset, q.dir)
 	}
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -56,8 +56,8 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 // maxQueueOffset keeps byte positions in a queue from overflowing an int64.
 const maxQueueOffset = 1<<63/EntryBytes - 1<<32
 
-// compare returns a [ConflictError] unless the existing entry at offset matches the given entry
-// and, if ext is not nil, its extension entry matches ext.
+// compare checks that the existing entry at a queue offset equals e, and returns a [ConflictError]
+// if not. If ext is not nil, it also compares the entry's data in the extension files with ext.
 func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
 	have, err := q.at(offset)
 	switch {
@@ -80,9 +80,9 @@ func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
 	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: e}
 }
 
-// isTorn reports whether an extension address appears to have lost its low 32 bits in a power
-// failure. Such an address refers to the first extension entry, although an earlier queue entry
-// already has an extension address.
+// isTorn reports whether the extension file address in a queue entry was only half written before a
+// power failure. The sign is that its low 32 bits are zero. That is normal only for the first
+// address in a queue, so isTorn also looks for an earlier one.
 func (q *Queue) isTorn(offset, address int64) bool {
 	if uint32(address) != 0 {
 		return false
@@ -95,8 +95,8 @@ func (q *Queue) isTorn(offset, address int64) bool {
 	return false
 }
 
-// Skip writes pre-fill entries from Max up to offset, so that the next Put goes to offset. It can
-// skip at most as many entries as one file holds.
+// Skip fills the queue with placeholder entries up to the given queue offset, so that the next Put
+// is at that offset. One call can skip at most as many entries as one file holds.
 func (q *Queue) Skip(offset int64) error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -105,7 +105,7 @@ func (q *Queue) Skip(offset int64) error {
 	}
 	next := q.max.Load()
 	if perFile := q.opt.Files.FileBytes / EntryBytes; offset < next || offset-next > perFile || offset > maxQueueOffset {
-		return fmt.Errorf("%w: cannot skip to offset %d in %s: the queue ends at %d and can skip forward by at most %d", errInvalid, offset, q.dir, next, perFile)
+		return fmt.Errorf("%w: cannot skip to queue offset %d in %s: the queue ends at offset %d and can skip forward by at most %d entries", errInvalid, offset, q.dir, next, perFile)
 	}
 	for next < offset {
 		f, err := q.tail()
@@ -126,8 +126,9 @@ func (q *Queue) Skip(offset int64) error {
 	return nil
 }
 
-// Reset durably removes all entries and sets Min and Max to offset. Entries that readers hold stay
-// valid. Only recovery may pass an offset below Max, because readers must not see Max decrease.
+// Reset durably removes all entries and restarts the queue at the given offset. Entries that
+// readers hold stay valid. Only recovery may pass an offset below the current end, because readers
+// must never see a queue shrink.
 func (q *Queue) Reset(offset int64) error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -167,8 +168,8 @@ func (q *Queue) reset(offset int64) error {
 	return nil
 }
 
-// tail returns the file in which the entry at Max belongs. If necessary, it creates the file and
-// writes pre-fill entries up to Max. The rest of the file is zero.
+// tail returns the file in which the next entry belongs, creating it if necessary. If that entry is
+// not at the start of a new file, the positions before it are filled with placeholder entries.
 func (q *Queue) tail() (*segment.File, error) {
 	if err := q.erase(); err != nil {
 		return nil, err

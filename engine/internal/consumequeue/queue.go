@@ -46,8 +46,8 @@ type Queue struct {
 	opt   *Options       // immutable
 	files *segment.Queue // safe for concurrent use
 
-	// The first and last messages found by load, cached so that they can be read without opening a
-	// file. They do not change after load.
+	// These fields cache the first and last message that the queue had when it was loaded, so that
+	// they can be read without opening a file. They never change.
 	first, last   message
 	firstPhysical int64
 	discard       bool // set by Discard; makes settle empty the queue
@@ -57,8 +57,8 @@ type Queue struct {
 	unerased bool       // stale bytes may follow Max; guarded by putMu
 	eraseErr error      // first error from erase; guarded by putMu
 
-	// The bounds of the queue. They are written under putMu, except that CorrectMin also raises
-	// min.
+	// These fields are the bounds of the queue. They are written with putMu held, except that
+	// CorrectMin raises q.min without the lock.
 	min         atomic.Int64 // queue offset
 	max         atomic.Int64 // queue offset
 	maxPhysical atomic.Int64 // log offset
@@ -73,8 +73,8 @@ type Queue struct {
 	held heldFiles // deleted files that readers still hold
 }
 
-// load opens a queue and finds its end without changing any file. The queue is read-only until
-// settle is called.
+// load opens a queue and finds its end without changing any file. The queue is read-only until its
+// settle method is called.
 func load(dir string, o *Options) (*Queue, error) {
 	files, err := segment.OpenQueue(dir, &o.Files, o.Logger)
 	if err != nil {
@@ -91,14 +91,16 @@ func load(dir string, o *Options) (*Queue, error) {
 // Dir returns the queue's directory.
 func (q *Queue) Dir() string { return q.dir }
 
-// Min returns the queue offset of the first live entry, or Max if there is none.
+// Min returns the queue offset of the first unexpired entry. If there is none, it returns the same
+// offset as Max.
 func (q *Queue) Min() int64 { return q.min.Load() }
 
 // Max returns the queue offset that the next entry will have.
 func (q *Queue) Max() int64 { return q.max.Load() }
 
-// MaxPhysical returns the log offset after the record of the last entry, or 0 if the queue has no
-// entries. Put advances it before Max. Deleting expired files does not lower it.
+// MaxPhysical returns the log offset at which the queue's last record ends, or 0 if the queue has
+// no entries. Deleting expired files does not lower it. Put updates this value first and the result
+// of Max second.
 func (q *Queue) MaxPhysical() int64 { return q.maxPhysical.Load() }
 
 // FirstPhysical returns the log offset in the first entry that the queue had when it was loaded, or

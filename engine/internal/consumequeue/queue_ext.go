@@ -11,12 +11,12 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// An extension holds a queue's extension files, which are opened on first use and reopened after
-// the queue is truncated. Opening it discards the extension entries that the queue no longer refers
-// to.
+// An extension manages a queue's extension files (RocketMQ's ConsumeQueueExt). They are opened on
+// first use, and again after the queue is truncated. Opening them discards the entries that the
+// queue no longer refers to.
 //
-// If the extension fails, queue entries hold the real tags code, as in a queue without an
-// extension. A reader that cannot find an extension entry reads the record instead.
+// The files are optional. If they cannot be written, queue entries hold the tags code directly. If
+// they cannot be read, readers use the record itself.
 type extension struct {
 	open   atomic.Pointer[extFiles] // nil while not open
 	mu     sync.Mutex               // serializes opening and closing
@@ -65,9 +65,9 @@ func (q *Queue) openExt() (*extFiles, error) {
 	return x, nil
 }
 
-// closeExt closes the extension if it is open. If the queue is closed, it also prevents reopening.
-// Otherwise a late reader would reopen the extension, find no entries in the closed queue, and
-// truncate the whole extension.
+// closeExt closes the queue's extension files if they are open. If the queue itself is closed, it
+// also prevents them from being reopened. Reopening discards the extension entries that the queue
+// does not refer to, which for a closed queue would be all of them.
 func (q *Queue) closeExt() {
 	q.ext.mu.Lock()
 	defer q.ext.mu.Unlock()
@@ -134,9 +134,9 @@ func (q *Queue) destroyExt(now time.Time) error {
 	return errors.Join(x.Destroy(now), removeEmpty(filepath.Dir(x.files.Dir()), q.opt.Files.Disk))
 }
 
-// resume truncates the extension after the entry at address last, the highest address in the queue.
-// If that entry is lost, the extension continues in a new file after that address, so that no
-// address in the queue can ever refer to another message's entry.
+// resume prepares the extension files for appending, by removing all entries after the given
+// address. That address is the highest one that the queue refers to. If its entry is lost,
+// appending continues in a new file at a higher address, so that no address is ever used twice.
 func (x *extFiles) resume(last int64) error {
 	if _, ok := x.Get(last, nil); ok || !IsExtAddress(last) {
 		return x.TruncateAfter(last)

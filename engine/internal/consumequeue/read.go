@@ -82,8 +82,8 @@ func (q *Queue) Entries(from int64, limit int) (Entries, error) {
 	return q.span(from, from+min(end-from, int64(limit)))
 }
 
-// span returns a view of the entries in [from, to) that are in the same file as from. The range
-// must be below Max.
+// span returns a view of the entries at the queue offsets [from, to), or fewer if their file ends
+// earlier. The range must not extend past the end of the queue.
 func (q *Queue) span(from, to int64) (Entries, error) {
 	f := q.files.Find(from * EntryBytes)
 	if f == nil || !f.Available() {
@@ -136,7 +136,8 @@ func (e *Entries) Revoked() bool { return e.view.Revoked() }
 // be released as well; see [segment.View].
 func (e *Entries) Release() { e.view.Release() }
 
-// lastMessage returns the last valid entry below an offset that is not a pre-fill entry.
+// lastMessage returns the last entry before the given queue offset that refers to a message. It
+// skips invalid entries and placeholders.
 func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
 	if e, err := q.at(below - 1); below > 0 && err == nil && e.Valid() && !e.IsPrefill() {
 		return below - 1, e, true // fast path that touches only one page
@@ -163,8 +164,8 @@ func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
 	return 0, Entry{}, false
 }
 
-// firstMessage returns the offset of the first entry in [from, to) that is not a pre-fill entry, or
-// to if there is none.
+// firstMessage returns the first queue offset in [from, to) whose entry is not a placeholder. If
+// there is none, it returns the end of that range.
 func (q *Queue) firstMessage(from, to int64) int64 {
 	if e, err := q.at(from); from < to && err == nil && e.Valid() && !e.IsPrefill() {
 		return from

@@ -12,10 +12,9 @@ import (
 // recover finds the end of the queue without changing any file. It must not run concurrently with
 // other methods.
 //
-// It trusts the files known to be durable. After a clean shutdown those are all but the last used
-// file, and otherwise the files whose records lie below Options.Durable. It scans the remaining
-// files, in which a power failure may have lost any page. It opens and maps files only if pre-fill
-// entries hide the first or last message.
+// After a clean shutdown, it scans only the last file in use. After a crash, it scans every file
+// that may have entries for records at or past Options.Durable, because a power failure may have
+// lost any of their pages. It normally reads the files without mapping them.
 func (q *Queue) recover() error {
 	files := q.files.Files()
 	if len(files) == 0 {
@@ -77,9 +76,9 @@ func (q *Queue) recover() error {
 	return nil
 }
 
-// settle durably deletes the files after the end of the queue. Zeroing the rest of the last file is
-// left to erase. After an unclean shutdown, it marks the entries that may exist only in the page
-// cache as unsynced.
+// settle makes a loaded queue writable by durably deleting the files after its end. The rest of the
+// last file is zeroed later, by the erase method. After an unclean shutdown, settle also marks
+// entries that may exist only in the page cache as needing a sync.
 func (q *Queue) settle() error {
 	if q.discard {
 		return q.reset(0)
@@ -94,9 +93,9 @@ func (q *Queue) settle() error {
 	return nil
 }
 
-// erase durably zeroes the bytes after Max in the last file, where an unclean shutdown may have
-// left stale entries. It must run before the next entry is stored, or the stale entries would
-// appear to follow that entry. The caller must hold putMu.
+// erase durably zeroes the last file from the end of the queue on, because an unclean shutdown may
+// have left stale entries there. It must run before the next entry is stored, or the stale entries
+// could be mistaken for valid ones. The caller must hold putMu.
 func (q *Queue) erase() error {
 	last := q.files.Last()
 	if !q.unerased || last == nil {
@@ -114,7 +113,8 @@ func (q *Queue) erase() error {
 	return nil
 }
 
-// setBounds sets Max to end and recomputes MaxPhysical and Min from the remaining entries.
+// setBounds makes the queue end at the given queue offset. It recomputes the results of Min and
+// MaxPhysical from the remaining entries.
 func (q *Queue) setBounds(end int64) {
 	q.max.Store(end)
 	_, last, _ := q.lastMessage(end)

@@ -7,12 +7,12 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Repair prepares a queue for rebuilding after a failed Put. It recreates the directory and
-// restores the length of files that another process has truncated or removed, so that the lost
-// entries read as zeros. Max does not change.
+// Repair prepares a queue for rebuilding after another process has truncated or removed its files.
+// It recreates the directory and restores the files to full length, so that the lost entries read
+// as zeros. The queue's end offset does not change.
 //
-// Repair returns the log offset from which the caller must put the entries again, calling Replace
-// after each [ConflictError]. Until then, the lost entries cannot be read.
+// It returns the log offset from which the caller must dispatch records to the queue again. When
+// Put returns a [ConflictError], the caller overwrites that entry with Replace.
 func (q *Queue) Repair() (from int64, err error) {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -67,10 +67,10 @@ func (q *Queue) Replace(offset int64, e Entry) error {
 	return nil
 }
 
-// A Hole is a range [From, To) of queue offsets whose entries are invalid.
+// A Hole is a range [From, To) of queue offsets whose entries are lost or corrupt.
 type Hole struct{ From, To int64 }
 
-// Holes reads all entries between Min and Max and returns the holes among them, in order.
+// Holes reads all unexpired entries and returns the ranges of invalid ones, in order.
 func (q *Queue) Holes() (holes []Hole, err error) {
 	for at, end := q.min.Load(), q.max.Load(); at < end; {
 		entries, err := q.span(at, end)
@@ -92,9 +92,9 @@ func (q *Queue) Holes() (holes []Hole, err error) {
 	return holes, nil
 }
 
-// Fill replaces the entries of a hole that are still invalid with pre-fill entries, which readers
-// skip, and returns their number. The caller must first put the entries of all records in the log
-// again. Fill fails if a file has been truncated again in the meantime.
+// Fill writes placeholders, which readers skip, over the entries in h that are still invalid. It
+// returns the number written. The caller must first have restored every entry whose record is still
+// in the log. Fill fails if a file has been truncated again.
 func (q *Queue) Fill(h Hole) (filled int, err error) {
 	for offset := max(h.From, q.min.Load()); offset < h.To; offset++ {
 		e, err := q.at(offset)

@@ -14,9 +14,9 @@ import (
 type scanned struct {
 	end    int64 // byte offset in the queue after the last valid entry
 	logEnd int64 // log offset after the last entry's record
-	// first and last are the first and last messages that the scan found.
+	// These are the first and the last message that the scan found.
 	first, last message
-	// zeros reports that the rest of the file after end was read and is all zero.
+	// zeros reports that the file is known to contain only zeros after the last valid entry.
 	zeros bool
 }
 
@@ -29,8 +29,9 @@ type message struct {
 // ok reports whether m is a real message, as opposed to an invalid or pre-fill entry.
 func (m message) ok() bool { return m.entry.Valid() && !m.entry.IsPrefill() }
 
-// lastTrusted returns the index of the last file whose first entry is for a record below the log
-// offset durable, or 0 if there is none. All earlier files are completely durable.
+// lastTrusted returns the index of the file at which recovery must start scanning a queue. This is
+// the last file whose first entry is known to be durable, or 0 if there is none. An entry is
+// durable if its record ends at or before the log offset in the durable argument.
 func lastTrusted(files []*segment.File, durable int64) (int, error) {
 	for i := len(files) - 1; i > 0; i-- {
 		e, err := peekEntry(files[i])
@@ -128,7 +129,7 @@ func peekEntry(f *segment.File) (Entry, error) {
 func peek(f *segment.File, p []byte, pos int64) error {
 	n, err := f.Peek(p, pos)
 	if err != nil {
-		return fmt.Errorf("read at position %d, length %d, of %s: got %d bytes: %w", pos, len(p), f.Path(), n, err)
+		return fmt.Errorf("read consume queue entries (byte position %d, length %d) from %s: got %d bytes: %w", pos, len(p), f.Path(), n, err)
 	}
 	clear(p[n/EntryBytes*EntryBytes:])
 	return nil

@@ -20,20 +20,21 @@ const (
 type TimeSearch struct {
 	Ms    int64 // store time to search for, in Unix milliseconds
 	Bound Bound
-	// Runs are the log offsets, ascending, that split the log into runs in which store times
-	// never decrease. Without any, the whole log is one run.
+	// Runs lists, in ascending order, the log offsets at which the store time decreases. They
+	// divide the log into parts that are each sorted by store time and are searched separately.
 	Runs []int64
 	// StoreTime returns the store time of an entry's record. If the record no longer exists,
 	// it returns ErrNotFound and the entry is skipped. Any other error ends the search.
 	StoreTime func(Entry) (ms int64, err error)
 }
 
-// SearchByTime returns a queue offset in [Min, Max]. With Lower it is that of the first message
-// stored at the time or later, or Max if there is none. With Upper it is that of the last
-// message stored at the time or earlier, or Min if there is none.
+// SearchByTime returns the queue offset for the store time s.Ms. With the Lower bound, it finds the
+// first message stored at or after that time, or the end of the queue. With the Upper bound, it
+// finds the last message stored at or before that time, or the start of the queue.
 //
-// It reads about log2(n) records for each run. It fails if it meets an entry or a record that
-// cannot be read, because either could be the answer; for a lost entry the error is ErrLost.
+// It does one binary search for each part of the log that is sorted by store time. It fails if it
+// meets an unreadable entry or record, because that message could be the answer. For a lost entry
+// the error is ErrLost.
 func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
 	for i := range len(s.Runs) + 1 {
@@ -61,7 +62,8 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 	return hi, nil
 }
 
-// searchRun searches among the entries in [lo, hi) whose records lie in [from, to) of the log.
+// searchRun does a binary search by time over the queue offsets [lo, hi). It considers only records
+// in the log range [from, to), in which store times never decrease.
 func (q *Queue) searchRun(lo, hi, from, to int64, s *TimeSearch) (offset int64, found bool, err error) {
 	var lastInRun, firstInRun bool // whether each result of search lies in this run
 	last, first, err := q.search(lo, hi, func(e Entry) (bool, error) {
@@ -89,9 +91,9 @@ func (q *Queue) searchRun(lo, hi, from, to int64, s *TimeSearch) (offset int64, 
 	return first, firstInRun, err
 }
 
-// MinIn returns Min for a log that starts at minPhysical. The first call after the start of the log
-// has advanced runs CorrectMin. If that fails, MinIn returns the old Min and the next call tries
-// again.
+// MinIn returns the queue offset of the first unexpired entry, given that the commit log starts at
+// minPhysical. It calls CorrectMin if the start of the log has advanced. If that fails, it returns
+// the previous offset, and the next call tries again.
 func (q *Queue) MinIn(minPhysical int64) int64 {
 	if q.correctedFor.Load() >= minPhysical {
 		return q.min.Load()
@@ -100,8 +102,9 @@ func (q *Queue) MinIn(minPhysical int64) int64 {
 	return first
 }
 
-// CorrectMin moves Min past the entries whose records lie before minPhysical, the start of the
-// log, and returns it. Min never decreases. If an entry cannot be read, Min is unchanged.
+// CorrectMin advances the queue's first offset past the entries whose records have been deleted,
+// and returns the new offset. The minPhysical argument is the start of the commit log. The offset
+// never decreases, and is unchanged if an entry cannot be read.
 func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
 	first := hi
@@ -125,10 +128,11 @@ func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 	return q.min.Load(), nil
 }
 
-// search does a binary search of [lo, hi), in which the entries for which before returns true must
-// come first. It returns the offset of the last such entry, or -1, and the offset of the first
-// other entry, or hi. It skips pre-fill entries, deleted files, and entries for which before
-// returns ErrNotFound.
+// search does a binary search of the queue offsets [lo, hi), using the given predicate. All entries
+// for which the predicate is true must precede those for which it is false. The results are the
+// offset of the last true entry (or -1) and of the first false entry (or hi).
+//
+// It skips placeholders, deleted files, and entries for which the predicate returns ErrNotFound.
 func (q *Queue) search(lo, hi int64, before func(Entry) (bool, error)) (last, first int64, err error) {
 	last, first = -1, hi
 	for lo < hi {
@@ -148,8 +152,9 @@ func (q *Queue) search(lo, hi int64, before func(Entry) (bool, error)) (last, fi
 	return last, first, nil
 }
 
-// probe calls before for the first entry of [from, to) that search does not skip, and returns its
-// offset, or to if there is none.
+// probe is one step of a binary search. It applies the predicate to the first usable entry in
+// [from, to), and returns that entry's offset and the result. If no entry is usable, it returns the
+// end of the range.
 func (q *Queue) probe(from, to int64, before func(Entry) (bool, error)) (at int64, isBefore bool, err error) {
 	for at = from; at < to; at++ {
 		e, err := q.at(at)
@@ -166,11 +171,11 @@ func (q *Queue) probe(from, to int64, before func(Entry) (bool, error)) (at int6
 	return to, false, nil
 }
 
-// addressBounds returns the lowest and highest extension address in the live entries, so that the
-// extension can be trimmed at both ends. It fails if a file cannot be opened.
+// addressBounds returns the lowest and highest extension file address that the unexpired entries
+// refer to. Extension data outside that range can be deleted. It fails if a file cannot be opened.
 //
-// Addresses increase along the queue, but a power failure may have zeroed the low 32 bits of the
-// last one. The highest address is therefore the greater of the last two.
+// Addresses increase along the queue, but a power failure may have left the last one half written.
+// The greater of the last two is therefore taken as the highest.
 func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 	from, end := q.min.Load(), q.max.Load()
 	address := func(at int64) (code int64, ok bool) {

@@ -9,16 +9,17 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// pageBytes is the page size in which Sync counts leastPages, regardless of the system's page size.
+// pageBytes is the page size that Sync assumes when it counts dirty pages, whatever the system's
+// page size.
 const pageBytes = 4096
 
-// Sync syncs each file that is full or has at least leastPages dirty pages of 4096 bytes, and
-// returns the number of bytes made durable. If leastPages is 0, it makes all earlier entries
-// durable and erases any stale entries after them.
+// Sync syncs each file that is full or has at least leastPages dirty 4 KiB pages, and returns the
+// number of bytes made durable. If leastPages is 0, it syncs all entries and erases any stale data
+// after them.
 //
-// After a sync fails, every later call returns errSyncFailed, so that no checkpoint records the
-// queue as durable and the next startup rebuilds the entries. A missing directory or a file
-// truncated by another process is not permanent, and Sync may be retried.
+// A failed sync is permanent, and every later call returns errSyncFailed. No checkpoint then
+// records the queue as durable, so the next startup rebuilds its entries. The exceptions are a
+// missing directory and a file truncated by another process, after which Sync may be retried.
 func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 	q.syncMu.Lock()
 	defer q.syncMu.Unlock()
@@ -65,8 +66,9 @@ func isMissingDir(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }
 
-// finishErase runs the erase that loading deferred, unless a Put has already done so. Because erase
-// syncs the file, any failure of it is treated as a failed sync. The caller must hold syncMu.
+// finishErase zeroes the stale data that a crash may have left after the end of the queue, unless a
+// Put has already done so. Zeroing includes a sync, so a failure counts as a failed sync. The
+// caller must hold syncMu.
 func (q *Queue) finishErase() error {
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
@@ -91,7 +93,9 @@ func unsyncedFiles(list *segment.Queue) []*segment.File {
 	return files[i:]
 }
 
-// due reports whether to sync a file that is written up to end and durable up to flushed.
+// due reports whether a queue file should be synced now. That is so if it has unsynced data, and
+// either is full or has at least leastPages dirty pages. The flushed and end arguments are the
+// file's synced and written lengths.
 func due(flushed, end, size, leastPages int64) bool {
 	return end > flushed && (end == size || leastPages <= 0 || end/pageBytes-flushed/pageBytes >= leastPages)
 }

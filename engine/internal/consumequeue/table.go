@@ -162,8 +162,8 @@ func (t *Table) TruncateTo(physical int64) error {
 }
 
 // Sync calls [Queue.Sync] on all queues, even if some fail. It syncs them in parallel so that the
-// file system can combine their writes. It calls truncated, never concurrently, for each queue in
-// which another process has truncated a file; see [Queue.Repair].
+// file system can combine their writes. For each queue whose file another process has truncated, it
+// calls the given callback, never concurrently.
 func (t *Table) Sync(leastPages int, truncated func(e NamedQueue, err error)) (synced int64, err error) {
 	var sum atomic.Int64
 	var mu sync.Mutex // serializes the calls of truncated

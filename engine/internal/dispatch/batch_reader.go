@@ -18,7 +18,8 @@ type job struct {
 	light  bool                // also belongs in light queues
 	queue  *consumequeue.Queue // nil if the queue did not exist when the record was read
 	entry  consumequeue.Entry
-	// extended means that the queue also gets an extension entry. Light queues never get one.
+	// extended reports that an entry must also be written to the queue's extension file (RocketMQ's
+	// ConsumeQueueExt). It is never set for a light message queue (LMQ).
 	extended bool
 	keys     index.Record
 }
@@ -50,13 +51,14 @@ type batchReader struct {
 	indexTags bool
 	extended  bool // queues have extension files
 	delays    message.DelayLevels
-	// deliveryTimes, keyed by log offset, override the times computed from delays. The map is
-	// usually nil.
+	// deliveryTimes maps the log offsets of delayed messages to their delivery times. A time in
+	// this map overrides the one computed from the delay level. The map is usually nil.
 	deliveryTimes map[int64]int64
 	// queuesFrom is the log offset below which records are already in their queues.
 	queuesFrom int64
-	// indexFrom is the log offset below which records are already in the index, so their keys are
-	// not hashed in advance. If the index has lost them since, index.Set.Add hashes them.
+	// indexFrom is the log offset below which records are already in the index. The reader saves
+	// time by not hashing the keys of those records. If the hashes are needed after all,
+	// index.Set.Add computes them.
 	indexFrom int64
 
 	known commitlog.QueueMap[*consumequeue.Queue] // cache of queue lookups
@@ -67,9 +69,9 @@ const (
 	fetchAhead = 4  // how many records ahead of the decoder to prefetch
 )
 
-// read fills b with the records that start at the log offset from and end at or before limit. The
-// padding at the end of a file and a skipped corrupt range each produce a batch without jobs. If
-// the first record ends past limit, b.next equals from and b.err is nil.
+// read fills b with records from the log range [from, limit). The batch is empty, but still
+// advances b.next, if the range starts with end-of-file padding or with skipped corrupt data. If
+// the first record extends past limit, the batch does not advance and has no error.
 func (r *batchReader) read(b *batch, from, limit int64) {
 	b.jobs, b.from, b.next = nil, from, from
 	b.err = r.fill(b, limit)
@@ -122,8 +124,9 @@ func isBlank(data []byte) bool {
 	return err == nil && magic == message.MagicBlank
 }
 
-// decode decodes records from data into capacity, until capacity is full, data ends or a record is
-// invalid. In the last case it also returns the decoding error. The jobs point into data.
+// decode decodes consecutive records from data, using the slice named capacity as storage for the
+// result. It stops when that slice is full or the data ends. At an invalid record it returns the
+// jobs decoded so far and an error. The jobs point into data.
 func (r *batchReader) decode(data []byte, capacity []job) (jobs []job, err error) {
 	for n := range capacity {
 		if len(data) == 0 {
@@ -141,8 +144,9 @@ func (r *batchReader) decode(data []byte, capacity []job) (jobs []job, err error
 	return capacity, nil
 }
 
-// prefetchRecord prefetches the parts of a record that dispatch reads: the header, and the topic
-// and properties at the end. The position and size are guesses based on the current record.
+// prefetchRecord loads the start and the end of an upcoming record into the CPU cache. These hold
+// the header, topic and properties, which are all that dispatch reads. The record is not decoded
+// yet, so its position and size are the caller's estimates.
 func prefetchRecord(data []byte, at, size int) {
 	const part = 128
 	if at+size > len(data) {

@@ -10,9 +10,9 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// catchUp continues the current catch-up pass, or starts one if it is due, and returns the number
-// of records that it read. A pass replays the log into the quarantined queues and index. The caller
-// holds mu.
+// catchUp does the next part of a catch-up pass, and starts a pass if one is due. Such a pass
+// replays the commit log into the queues (and the index) that were quarantined after an error.
+// catchUp returns the number of records read. The caller holds mu.
 func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 	qt := d.quarantine
 	if len(qt.all) == 0 || qt.at < 0 && now.Before(qt.passAt) {
@@ -43,8 +43,8 @@ func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 	return worked
 }
 
-// beginPass repairs the files of the quarantined queues and index, and returns the log offset from
-// which the pass must replay records.
+// beginPass starts an attempt to restore the quarantined queues and index. It repairs their files
+// and returns the log offset from which records must be replayed into them.
 func (d *Dispatcher) beginPass() int64 {
 	first, from := d.log.Min(), d.at.Load()
 	for key, s := range d.quarantine.all {
@@ -66,8 +66,9 @@ func (d *Dispatcher) beginPass() int64 {
 	return from
 }
 
-// replay writes the records of a batch to the quarantined queues and index that are missing them,
-// and releases the batch's view. It returns an error if the batch does not advance in the log.
+// replay writes each record of a batch to any quarantined queue or index that is missing it. It
+// then releases the batch's mapped bytes. It returns an error if the batch is empty because the log
+// could not be read.
 func (d *Dispatcher) replay(b *batch) (err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
@@ -103,8 +104,8 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 	return nil
 }
 
-// fillAllHoles calls fillHoles at the end of a catch-up pass, for each queue that had lost entries
-// and did not fail in the pass.
+// fillAllHoles writes placeholders for the queue entries that are still missing after the commit
+// log has been replayed into the quarantined queues. It skips queues for which the replay failed.
 func (d *Dispatcher) fillAllHoles() {
 	for key, s := range d.quarantine.all {
 		if s.failing || len(s.holes) == 0 {
@@ -116,10 +117,12 @@ func (d *Dispatcher) fillAllHoles() {
 	}
 }
 
-// fillHoles writes placeholders for lost queue entries whose records are also lost (deleted, or
-// skipped as corrupt), so that readers can continue past them. This cannot be undone, so it
-// requires a pass over the whole log. A shorter pass starts at the offset in the entry before the
-// hole, and that entry may be corrupt too.
+// fillHoles writes placeholders for lost queue entries that cannot be rebuilt, so that readers can
+// continue past them. An entry cannot be rebuilt if its record was deleted or is corrupt.
+//
+// Writing a placeholder cannot be undone, so fillHoles returns an error unless the whole log has
+// been searched for the records. A partial search is not enough, because it takes its starting
+// point from a queue entry that may also be corrupt.
 func (d *Dispatcher) fillHoles(key commitlog.QueueKey, s *member) error {
 	queue := d.queues.Get(key.Topic, key.ID)
 	if queue == nil || queue.MaxPhysical() > d.at.Load() { // the records may not be dispatched yet
@@ -130,7 +133,7 @@ func (d *Dispatcher) fillHoles(key commitlog.QueueKey, s *member) error {
 		return err
 	}
 	if s.missingFrom > d.log.Min() {
-		return fmt.Errorf("no record for queue entry %d was found from commit log offset %d on; the next attempt searches the whole log", left[0].From, s.missingFrom)
+		return fmt.Errorf("cannot rebuild the queue entry at queue offset %d: its record was not found at or after commit log offset %d; the next attempt searches the whole log", left[0].From, s.missingFrom)
 	}
 	for _, hole := range s.holes {
 		filled, err := queue.Fill(hole)
@@ -146,8 +149,9 @@ func (d *Dispatcher) fillHoles(key commitlog.QueueKey, s *member) error {
 	return err
 }
 
-// repairHoles quarantines the queues that have lost entries and repairs them at once. Unless
-// everywhere is set, it only checks the first entry of each queue, whose record may have expired.
+// repairHoles finds the consume queues that have lost entries and repairs them before it returns.
+// If the everywhere argument is true, it checks all entries. Otherwise it checks a queue only if
+// its first entry is unreadable.
 func (d *Dispatcher) repairHoles(everywhere bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

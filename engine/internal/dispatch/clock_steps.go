@@ -8,13 +8,13 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// maxClockSteps limits the cost of a search by time in a log whose store times are unordered.
+// maxClockSteps is the maximum number of backward jumps in store time that are tracked. Each one
+// makes a search by time more expensive.
 const maxClockSteps = 1000
 
-// clockSteps lists the records that have an earlier store time than the record before them,
-// usually because the clock was set back. Between two steps store times never decrease, so a
-// search by time can bisect there. The dispatcher finds the steps and the checkpointer saves them.
-// A step that is listed needlessly is harmless. The type is safe for concurrent use.
+// clockSteps lists the places in the commit log where the store time decreases, usually because the
+// system clock was set back. A search by time needs the list, because binary search works only
+// between two such places. An unnecessary entry is harmless. The type is safe for concurrent use.
 type clockSteps struct {
 	dir    storedir.Layout
 	logger *slog.Logger
@@ -25,8 +25,9 @@ type clockSteps struct {
 	overflow bool    // guarded by mu; the maxClockSteps warning has been logged
 }
 
-// loadClockSteps reads the saved clock steps. If the file is unreadable, complete is false, and the
-// steps must be found again by dispatching the whole log.
+// loadClockSteps reads the saved list of log offsets at which the store time decreases. If the file
+// is unreadable, it returns complete=false. The caller must then dispatch the whole log to rebuild
+// the list.
 func loadClockSteps(dir storedir.Layout, logger *slog.Logger) (c *clockSteps, complete bool) {
 	offsets, err := dir.LoadClockSteps()
 	if err != nil {
@@ -35,15 +36,15 @@ func loadClockSteps(dir storedir.Layout, logger *slog.Logger) (c *clockSteps, co
 	return &clockSteps{dir: dir, logger: logger, offsets: offsets, unsaved: err != nil}, err == nil
 }
 
-// list returns the log offsets of the clock steps in ascending order. The caller must not modify
-// the slice.
+// list returns the log offsets at which the store time decreases, in ascending order. The caller
+// must not modify the slice.
 func (c *clockSteps) list() []int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.offsets
 }
 
-// add records a clock step at a log offset.
+// add notes that the record at a log offset has an earlier store time than the record before it.
 func (c *clockSteps) add(offset int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,8 +59,8 @@ func (c *clockSteps) add(offset int64) {
 	}
 }
 
-// save drops the clock steps at or before logMin, the start of the log, and writes the rest to
-// disk.
+// save writes the list to disk if it has changed. It first drops the offsets at or before logMin,
+// the start of the commit log.
 func (c *clockSteps) save(logMin int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,5 +79,5 @@ func (c *clockSteps) save(logMin int64) error {
 // earlier than that of the preceding record. The caller must not modify the slice.
 func (d *Dispatcher) ClockSteps() []int64 { return d.steps.list() }
 
-// SaveClockSteps makes the clock steps durable.
+// SaveClockSteps durably saves the list of log offsets at which the store time decreases.
 func (d *Dispatcher) SaveClockSteps() error { return d.steps.save(d.log.Min()) }

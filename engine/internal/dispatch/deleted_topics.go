@@ -9,7 +9,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// DeleteTopic saves the deletion of a topic and removes its queues. Dispatch pauses meanwhile.
+// DeleteTopic records on disk that a topic is deleted, and then removes its consume queues.
+// Dispatch is paused during the call.
 func (d *Dispatcher) DeleteTopic(topic string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -46,9 +47,10 @@ func (d *Dispatcher) PruneDeletions() error {
 	return d.saveDeletions(left)
 }
 
-// TruncateDeletions lowers the offsets of topic deletions to end, where recovery has truncated the
-// log, and saves and returns the result. A deletion may have been recorded at an offset that was
-// not durable yet. Without this step it would hide new records that are written at those offsets.
+// TruncateDeletions adjusts the list of deleted topics after recovery has truncated the commit log
+// to the offset end. Each deletion hides the topic's records below some log offset. If that offset
+// is past end, it would also hide new records, so it is lowered to end. The adjusted list is saved
+// and returned.
 func TruncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end int64) (storedir.DeletedTopics, error) {
 	lowered, changed := deleted.Clone(), false
 	for topic, deletion := range lowered {
@@ -73,14 +75,16 @@ func (d *Dispatcher) Deletions() storedir.DeletedTopics {
 	return d.deleted
 }
 
-// SetDeletions replaces the deleted topics. If the caller has not saved them, PruneDeletions does.
+// SetDeletions replaces the list of deleted topics. If the saved argument is false, the next call
+// to PruneDeletions writes the list to disk.
 func (d *Dispatcher) SetDeletions(deleted storedir.DeletedTopics, saved bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.deleted, d.unsaved = deleted, !saved
 }
 
-// saveDeletions saves and adopts a new list of deleted topics. The caller holds mu.
+// saveDeletions writes a new list of deleted topics to disk and then makes it the current list. The
+// caller holds mu.
 func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
 	if err := d.dir.SaveDeletedTopics(deleted); err != nil {
 		return err
@@ -89,9 +93,9 @@ func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
 	return nil
 }
 
-// RecoverDeletions applies TruncateDeletions for a log that ends at end. It then completes the
-// topic deletions that a crash interrupted, by removing the queues of every deleted topic that has
-// received no message since its deletion.
+// RecoverDeletions completes topic deletions that a crash interrupted. It removes the queues of
+// each deleted topic that has received no message since. Before that, it calls TruncateDeletions
+// with end, the end offset of the recovered log.
 func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
 	if d.deleted, err = TruncateDeletions(d.dir, d.deleted, end); err != nil {
 		return err

@@ -66,11 +66,12 @@ type Config struct {
 	// DurableOnly holds records back until they are flushed, so that readers never see a message
 	// that a power failure could remove.
 	DurableOnly bool
-	// Delays gives the delivery time of a delayed message, unless DeliveryTimes has a time for the
-	// log offset of its record.
+	// Delays holds the delay of each level, from which the delivery time of a delayed message is
+	// computed. DeliveryTimes overrides that time for individual messages, keyed by log offset.
 	Delays        message.DelayLevels
 	DeliveryTimes map[int64]int64
-	// OnDispatched, if not nil, is called with Offset after each batch that Step dispatches.
+	// OnDispatched, if not nil, is called after each batch that Step dispatches. Its argument is
+	// the log offset below which every record is in its consume queue.
 	OnDispatched func(offset int64)
 }
 
@@ -87,16 +88,16 @@ type Dispatcher struct {
 	logger       *slog.Logger
 	onDispatched func(offset int64) // may be nil
 	durableOnly  bool               // dispatch only flushed records
-	// recovering is set while the queues are rebuilt after a restart. A queue entry that differs
-	// from the log is then replaced instead of being reported as an error. If Rebuild stops early,
-	// because the disk is full or records are unconfirmed, Step continues in this mode up to
-	// recoveryEnd.
+	// recovering is true while the queues are being rebuilt after a restart. In this mode, a queue
+	// entry that disagrees with the log is replaced instead of causing an error. The mode lasts
+	// until dispatch reaches recoveryEnd, which may be after Open has returned.
 	recovering  bool
 	recoveryEnd int64 // log offset
-	// assigned is Plan.Assigned during recovery, and nil afterwards; see skipEntries.
+	// assigned holds the next offset of each queue according to the commit log. It is set only
+	// during a recovery that may leave queues incomplete; see Plan.Assigned.
 	assigned map[commitlog.QueueKey]commitlog.Span
-	// replaying is set during a catch-up pass. A queue entry that differs from the log is then
-	// overwritten, and the entries after it are kept.
+	// replaying is true while the log is being replayed into quarantined queues. In this mode, a
+	// queue entry that disagrees with the log is overwritten, and the entries after it are kept.
 	replaying      bool
 	entriesPerFile int64 // capacity of a consume queue file
 	quarantine     *quarantine
@@ -109,8 +110,8 @@ type Dispatcher struct {
 	unsaved bool                   // guarded by mu; deleted has changes that are not on disk
 	batch   *batch                 // guarded by mu; reused by each Step
 
-	// rebuilt is the number of records that Rebuild dispatched, and backlog the number that it left
-	// to Step. Neither changes after recovery.
+	// rebuilt is the number of records dispatched while the store was opening. backlog is the
+	// number still undispatched at the end of that time. Neither changes afterward.
 	rebuilt, backlog int64
 
 	confirmed atomic.Int64 // log offset; see Confirm
@@ -122,9 +123,9 @@ type Dispatcher struct {
 	deletions atomic.Int64 // number of topic deletions, including failed ones
 }
 
-// New returns a dispatcher and loads its saved state. It changes no file. If clockStepsLost is
-// true, the saved clock steps were unreadable, and the caller must rebuild from the start of the
-// log to find them again.
+// New returns a dispatcher and loads its saved state, without changing any file. The clockStepsLost
+// result reports that the saved list of backward jumps in store time was unreadable. The caller
+// must then dispatch the whole log to rebuild that list.
 func New(c Config) (d *Dispatcher, clockStepsLost bool, err error) {
 	d = &Dispatcher{
 		batchReader: batchReader{
@@ -145,15 +146,16 @@ func New(c Config) (d *Dispatcher, clockStepsLost bool, err error) {
 // Records returns the number of records dispatched so far, including those of Rebuild.
 func (d *Dispatcher) Records() int64 { return d.records.Load() }
 
-// Confirm allows the records that end at or before a log offset to be dispatched. The confirmed
-// offset never decreases.
+// Confirm allows records to be dispatched up to the given log offset. A replicated store uses it to
+// hide records until they are replicated. An offset lower than an earlier one is ignored.
 func (d *Dispatcher) Confirm(offset int64) {
 	for old := d.confirmed.Load(); offset > old && !d.confirmed.CompareAndSwap(old, offset); {
 		old = d.confirmed.Load()
 	}
 }
 
-// Confirmed returns the confirmed log offset, or math.MaxInt64 if the log is not replicated.
+// Confirmed returns the log offset up to which replication allows records to be dispatched. It
+// returns math.MaxInt64 if the log is not replicated.
 func (d *Dispatcher) Confirmed() int64 { return d.confirmed.Load() }
 
 // Name implements service.Service.
@@ -167,9 +169,9 @@ func (d *Dispatcher) limit() int64 {
 	return min(d.log.Committed(), d.confirmed.Load())
 }
 
-// Step dispatches the available records, up to stepBytes of them, and then works on the catch-up
-// pass if one is due. It returns the number of records processed. A skipped range or the padding at
-// the end of a file counts as one record.
+// Step dispatches new records, at most stepBytes bytes of them. It then continues the repair of any
+// quarantined queues. It returns the number of records processed, counting end-of-file padding or a
+// skipped corrupt range as one record.
 func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 	from, limit := d.at.Load(), d.limit()
 	if from >= limit && d.quarantine.count.Load() == 0 && !d.recovering {
@@ -198,8 +200,8 @@ func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 	return worked, nil
 }
 
-// store dispatches a batch and releases its view. It returns the number of records dispatched, and
-// any error from dispatching or from reading the batch.
+// store dispatches the records of a batch and then releases the batch's mapped bytes. It returns
+// the number of records dispatched, and any error from reading or dispatching them.
 func (d *Dispatcher) store(b *batch) (done int, err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
@@ -253,9 +255,11 @@ func (d *Dispatcher) dispatchAll(jobs []job) (done int, err error) {
 	return done, err
 }
 
-// Progress returns the log offset below which the consume queues are complete, with the store time
-// of the last dispatched record or an earlier one. During a partial rebuild it reports no progress,
-// because the next Open may use another recovery rule and add the entries that this one would skip.
+// Progress returns the log offset below which the consume queues are complete, and a store time no
+// later than that of the last dispatched record.
+//
+// While a recovery that may leave queues incomplete is in progress, it returns the start of the
+// log. If the store stops at that point, the next Open can still add the missing entries.
 func (d *Dispatcher) Progress() consumequeue.Dispatched {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -281,9 +285,9 @@ func (d *Dispatcher) Indexed() (below, last int64) {
 	return below, d.index.EndPhysical()
 }
 
-// Finish makes a last attempt to complete the quarantined queues and index at shutdown. It returns
-// an error that wraps ErrBehind if any confirmed record is not in its queue. An incomplete index is
-// not an error, because the next Open adds the missing keys.
+// Finish is called at shutdown and makes a last attempt to repair the quarantined queues and index.
+// It returns an error wrapping ErrBehind if a record that should be readable is still not in its
+// queue. An incomplete index is not an error, because the next Open adds the missing keys.
 func (d *Dispatcher) Finish() error {
 	_, _ = d.queues.Sync(0, d.QuarantineAfterSync) // detects truncated files
 	d.mu.Lock()
@@ -300,7 +304,7 @@ func (d *Dispatcher) Finish() error {
 	if d.batch.err == nil && d.batch.next == at { // the confirmed offset is inside a record
 		return nil
 	}
-	err := fmt.Errorf("%w: consume queues are complete up to commit log offset %d of %d", ErrBehind, at, end)
+	err := fmt.Errorf("%w: the consume queues are complete up to commit log offset %d, but should reach offset %d", ErrBehind, at, end)
 	for key, s := range d.quarantine.all {
 		if key != indexKey {
 			return errors.Join(err, s.reason)

@@ -43,7 +43,8 @@ func (d *Dispatcher) dispatch(job *job) error {
 	return nil
 }
 
-// dispatchLight adds a record to each of the light queues that are listed in its properties.
+// dispatchLight adds a record to each light message queue (RocketMQ's LMQ) that its properties
+// list.
 func (d *Dispatcher) dispatchLight(job *job) error {
 	for place := range job.record.LightPositions() {
 		if d.quarantine.has(place.Topic, place.QueueID) {
@@ -59,13 +60,12 @@ func (d *Dispatcher) dispatchLight(job *job) error {
 	return nil
 }
 
-// enqueueLight adds a record to one light queue.
+// enqueueLight adds a record to one light message queue (RocketMQ's LMQ).
 //
-// The record states its offset in that queue, but the offset is not reliable. RocketMQ sometimes
-// assigns an offset without writing an entry, and then appends the next entry at the end of the
-// queue, before its stated offset. A new entry is therefore always appended at the end. The stated
-// offset is used only for the first entry of a queue, and when a catch-up pass finds that position
-// empty.
+// A new entry is appended at the end of the queue, whatever queue offset the record states.
+// RocketMQ does the same, and sometimes assigns an offset without writing an entry, so stated
+// offsets can be too high. The stated offset is used in only two cases: for the first entry of a
+// queue, and to restore a lost entry.
 func (d *Dispatcher) enqueueLight(job *job, place message.QueuePosition) (err error) {
 	light := *job
 	light.extended = false
@@ -148,8 +148,9 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 	return rejection
 }
 
-// has reports whether u is a valid queue entry for the job's record. The entry of a delayed message
-// remains valid, with its original delivery time, after the delay levels have changed.
+// has reports whether u is a correct queue entry for the job's record. For a delayed message, the
+// entry may hold a different delivery time than the job, because the configured delays may have
+// changed since it was written.
 func (j *job) has(u consumequeue.Entry) bool {
 	code := u.TagsCode
 	if ext, ok := j.queue.Extended(code); ok && ext.StoreTimestampMs == j.record.StoreTimestamp {

@@ -8,12 +8,13 @@ import (
 	"commitlab/engine/internal/index"
 )
 
-// HasKeysBetween reports whether the log has keys between two adjacent index files, which means that an
-// index file between them is missing. from is the log offset of the last record in the earlier
-// file, to that of the first record in the later file, and first the hash of that file's first key.
+// HasKeysBetween detects a missing index file. It reports whether the commit log has keys that fall
+// between two neighboring index files and are in neither. The from argument is the log offset of
+// the earlier file's last record. The to and first arguments are the log offset and key hash of the
+// later file's first item.
 //
-// It examines a few thousand records at most. If that many have no keys, a file is unlikely to be
-// missing. Corruption that no earlier Open has skipped is assumed to hide keys.
+// It examines at most a few thousand records. If none of them has a key, a file is unlikely to be
+// missing. If it meets newly corrupt data, it assumes that the data held keys.
 func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, first int32) bool {
 	r := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
 	for at, left := max(from, log.Min()), 256; at < to && left > 0; left-- {

@@ -15,10 +15,11 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// retryInterval is the time between two catch-up passes over the quarantined queues and index.
+// retryInterval is the time between attempts to repair the quarantined queues and index.
 const retryInterval = time.Second
 
-// A member is a quarantined consume queue, or the quarantined index.
+// A member holds the state of one consume queue, or of the index, while it is quarantined because
+// of a write error or corruption.
 type member struct {
 	missingFrom int64 // log offset of the first record that may be missing
 	reason      error // the most recent failure
@@ -30,15 +31,16 @@ type member struct {
 // indexKey represents the index in the map of quarantined queues.
 var indexKey = commitlog.QueueKey{ID: -1}
 
-// A quarantine is the set of consume queues, and possibly the index, that could not be written. The
-// dispatcher skips them until a catch-up pass has made them complete.
+// A quarantine is the set of consume queues that could not be written. It can also contain the
+// index. The dispatcher skips each member until it has been repaired from the commit log.
 type quarantine struct {
 	logger *slog.Logger
 
 	mu  sync.Mutex
 	all map[commitlog.QueueKey]*member // writing needs mu and Dispatcher.mu, reading either
 
-	// The state of the catch-up pass is guarded by Dispatcher.mu.
+	// The next two fields schedule and track the replay of the log into the quarantined queues.
+	// They are guarded by Dispatcher.mu.
 	at     int64     // log offset that the pass has reached; -1 between passes
 	passAt time.Time // start time of the next pass
 
@@ -46,7 +48,8 @@ type quarantine struct {
 	// returns to 0 when no queue is quarantined.
 	missed atomic.Int64
 
-	// These summaries of the map can be read without a lock. The change method updates them.
+	// The next two fields summarize the quarantined set and can be read without a lock. They are
+	// updated by quarantine.change.
 	count    atomic.Int64 // number of members
 	complete atomic.Int64 // lowest log offset that a queue may be missing, or MaxInt64
 }
@@ -57,7 +60,8 @@ func newQuarantine(logger *slog.Logger) *quarantine {
 	return qt
 }
 
-// change calls f with mu held and then recomputes the count and complete fields.
+// change calls f, which modifies the quarantined set, with mu held. It then recomputes the summary
+// fields qt.count and qt.complete.
 func (qt *quarantine) change(f func()) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
@@ -116,7 +120,7 @@ func (qt *quarantine) reason(key commitlog.QueueKey) error {
 	return nil
 }
 
-// reasons implements Dispatcher.Quarantined.
+// reasons returns the error text for up to limit quarantined queues; see Dispatcher.Quarantined.
 func (qt *quarantine) reasons(limit int) map[string]string {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
@@ -140,8 +144,8 @@ func (qt *quarantine) reasons(limit int) map[string]string {
 	return reasons
 }
 
-// QuarantineQueue quarantines a queue in which a reader or a flush has found corruption. The next
-// catch-up pass repairs it from the log.
+// QuarantineQueue stops dispatch to a queue in which a reader or a flush has found corruption. The
+// dispatcher then repairs the queue from the commit log in the background.
 func (d *Dispatcher) QuarantineQueue(topic string, id int32, reason error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -156,7 +160,8 @@ func (d *Dispatcher) QuarantineIfTruncated(q *consumequeue.Queue, topic string, 
 	}
 }
 
-// anyActive reports whether any quarantined queue or index has not failed in the current pass.
+// anyActive reports whether the current repair attempt still has work to do, that is, whether some
+// quarantined queue or index has not failed during it.
 func (qt *quarantine) anyActive() bool {
 	for _, s := range qt.all {
 		if !s.failing {
@@ -166,8 +171,8 @@ func (qt *quarantine) anyActive() bool {
 	return false
 }
 
-// endPass ends a catch-up pass. Every queue or index that did not fail in the pass is now complete
-// and is released from quarantine.
+// endPass ends a repair attempt and schedules the next one. Each queue or index that did not fail
+// during the attempt is now complete and is released from quarantine.
 func (qt *quarantine) endPass(now time.Time) {
 	qt.change(func() {
 		qt.at, qt.passAt = -1, now.Add(retryInterval)
@@ -178,8 +183,8 @@ func (qt *quarantine) endPass(now time.Time) {
 	})
 }
 
-// QuarantineAfterSync is QuarantineQueue in the form of the callback that a sync of the queues
-// calls for a truncated file.
+// QuarantineAfterSync quarantines a queue whose file was found truncated during a sync. It is meant
+// to be passed as the callback of consumequeue.Table.Sync.
 func (d *Dispatcher) QuarantineAfterSync(q consumequeue.NamedQueue, reason error) {
 	d.QuarantineQueue(q.Topic, q.ID, reason)
 }

@@ -14,13 +14,15 @@ import (
 type Plan struct {
 	From       int64 // first record to dispatch
 	QueuesFrom int64 // earlier records are already in their queues and go only to the index
-	// StoreMs is the store time of the record before From, or 0 if it is unknown. It shows whether
-	// the first record is a clock step.
+	// StoreMs is the store time of the record just before the offset From, or 0 if unknown. It is
+	// needed to detect a backward jump in store time at the first dispatched record.
 	StoreMs int64
-	// Assigned, if not nil, means that the rebuild covers only part of what the queues are missing.
-	// It holds the next queue offsets according to the log. Each queue skips ahead to its offset.
+	// Assigned is set only if the rebuild may leave some queue entries missing. It holds the next
+	// offset of each queue according to the commit log. A queue that ends earlier is advanced to
+	// that offset.
 	Assigned map[commitlog.QueueKey]commitlog.Span
-	// Replicated limits dispatch to the records that end at or before Confirmed.
+	// If Replicated is true, only the records that end at or before the log offset Confirmed are
+	// dispatched.
 	Replicated bool
 	Confirmed  int64
 	// ReadAhead reads the log in a second goroutine.
@@ -29,9 +31,9 @@ type Plan struct {
 	Progress func(bytes int64) error
 }
 
-// Rebuild dispatches the records that the queues and the index may be missing after a restart, and
-// treats all of them as durable. Records that are not confirmed, or for which the disk has no
-// space, are left to Step.
+// Rebuild dispatches the records that the queues and the index may be missing after a restart. It
+// does not wait for them to be flushed. It stops early at a record that replication has not
+// confirmed, or when the disk is full. Step dispatches the rest later.
 func (d *Dispatcher) Rebuild(p Plan) error {
 	end := d.log.Committed()
 	d.at.Store(p.From)
@@ -132,7 +134,8 @@ func (r *rebuild) overlap() (err error) {
 	return err
 }
 
-// readAll reads batches from a log offset until it reaches r.end, a read fails or quit is closed.
+// readAll reads batches starting at the log offset from and sends them to r.full. It stops at
+// r.end, after a read error, or when r.quit is closed.
 func (r *rebuild) readAll(from int64) {
 	defer close(r.full)
 	for from < r.end {
@@ -168,25 +171,27 @@ func (r *rebuild) store(b *batch) error {
 	return err
 }
 
-// endRecovery leaves recovery mode once all records that were in the log at Open are dispatched. A
-// queue that cannot skip ahead to its assigned offset is quarantined. The caller holds mu or is
-// Rebuild.
+// endRecovery leaves recovery mode if all records that were in the log at Open have been
+// dispatched. It then calls skipEntries for the queues that may be incomplete, and quarantines any
+// for which that fails. Except during Rebuild, the caller must hold mu.
 func (d *Dispatcher) endRecovery() {
 	if !d.recovering || d.at.Load() < d.recoveryEnd {
 		return
 	}
 	for key, span := range d.assigned {
 		if err := d.skipEntries(key, span); err != nil {
-			d.quarantine.add(key, d.log.Min(), fmt.Errorf("skip missing queue entries: %w", err))
+			d.quarantine.add(key, d.log.Min(), fmt.Errorf("advance the consume queue past entries that were not recovered: %w", err))
 		}
 	}
 	d.queuesFrom, d.recovering, d.assigned = 0, false, nil
 }
 
-// skipEntries advances a queue that a partial rebuild left incomplete to the next queue offset that
-// the log has assigned, so that new messages get the right position. The skipped messages can no
-// longer be read through the queue. skipEntries leaves alone a quarantined queue, which a catch-up
-// pass completes, and a deleted topic without new messages, which has no queues.
+// skipEntries advances a queue that recovery left incomplete to its next offset according to the
+// commit log. This gives new messages the right position. The skipped messages can no longer be
+// read through the queue.
+//
+// It does nothing for a quarantined queue, which is repaired separately. It also does nothing if
+// the topic was deleted and has had no messages since.
 func (d *Dispatcher) skipEntries(key commitlog.QueueKey, span commitlog.Span) error {
 	if d.quarantine.all[key] != nil || span.To <= d.deleted[key.Topic].BeforeIn(key.ID) {
 		return nil

@@ -7,10 +7,12 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Resume ends recovery. It corrects the first offset of each queue and tells the log which queue
-// offsets to assign next. If the queues are still incomplete, the caller must also raise those
-// offsets past the records of the log. wholeLog means that Rebuild supplied every queue entry that
-// the log can supply, so any entries that are still missing are lost.
+// Resume is the last step of recovery. It corrects the first offset of each queue and tells the
+// commit log which queue offsets to assign next. If some records are still undispatched, the caller
+// must also advance those offsets past them.
+//
+// The wholeLog argument states that the queues already hold every entry that the log can supply.
+// Entries that are still missing are then treated as lost.
 func (d *Dispatcher) Resume(wholeLog bool) error {
 	if err := d.queues.CorrectMin(d.log.Min()); err != nil { // the next retention pass retries
 		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted", "err", err)
@@ -25,12 +27,12 @@ func (d *Dispatcher) Resume(wholeLog bool) error {
 	return nil
 }
 
-// resumeQueueOffsets tells the log which queue offsets to assign next: the end of each queue or,
-// for a deleted topic without new messages, the end that it had when it was deleted.
+// resumeQueueOffsets tells the commit log which offset to assign to the next message of each queue.
+// This is normally the end of the queue. A deleted topic without new messages continues from the
+// offsets that it had when it was deleted.
 //
-// These offsets cannot be taken from the records in the log. RocketMQ restarts the offsets of a
-// deleted topic at 0, while older records with higher offsets may still exist, and a queue rejects
-// an entry that would leave a gap.
+// The records in the log are not a reliable source for these offsets. RocketMQ restarts a deleted
+// topic at offset 0, while its old records with higher offsets may still be in the log.
 func (d *Dispatcher) resumeQueueOffsets() {
 	for _, e := range d.queues.All() {
 		d.log.RaiseQueueOffset(e.Topic, e.ID, e.Max())
@@ -44,9 +46,9 @@ func (d *Dispatcher) resumeQueueOffsets() {
 	}
 }
 
-// raiseLightOffsets makes the log assign only light queue offsets after those of the records that
-// are not dispatched yet. The recovery scan does not collect these offsets. It also counts the
-// undispatched records in d.backlog.
+// raiseLightOffsets prevents the reuse of offsets in light message queues (RocketMQ's LMQ). It
+// reads the undispatched records and advances each such queue's next offset past them, because the
+// recovery scan does not track these queues. It also counts those records in d.backlog.
 func (d *Dispatcher) raiseLightOffsets() (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for at := d.Offset(); at < d.recoveryEnd; at = d.batch.next {
@@ -70,9 +72,9 @@ func (d *Dispatcher) raiseLightOffsets() (err error) {
 	return nil
 }
 
-// RestoreExpired writes e, whose record has expired, as the last entry of a queue, so that the
-// queue keeps its next offset. It does nothing if the topic was deleted after that record, or if
-// the queue has later entries.
+// RestoreExpired keeps a rebuilt queue from losing its next offset when all of its records have
+// expired. It writes e, the queue's former last entry, at the given queue offset. It does nothing
+// if the queue has later entries, or if the topic was deleted after that entry was written.
 func (d *Dispatcher) RestoreExpired(topic string, id int32, offset int64, e consumequeue.Entry) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -17,7 +17,8 @@ type Waiters struct {
 	queues map[commitlog.QueueKey]*waiting // guarded by mu; only queues with readers
 }
 
-// waiting is the state that the waiting readers of one queue share until the next notify.
+// A waiting is shared by all readers that are blocked on one queue. It is discarded when they are
+// woken.
 type waiting struct {
 	ready   chan struct{} // closed by notify
 	readers int           // guarded by Waiters.mu
@@ -63,9 +64,9 @@ func (w *Waiters) leave(key commitlog.QueueKey, on *waiting) {
 	}
 }
 
-// Wait blocks until arrived returns true. It calls arrived at once, and again after each message
-// that is dispatched to the queue. It gives up and returns false when ctx is done or stop is
-// closed.
+// Wait blocks until the arrived function returns true. It calls that function once at the start,
+// and again whenever a message is dispatched to the queue. It returns false if ctx is done or the
+// stop channel is closed first.
 func (w *Waiters) Wait(ctx context.Context, stop <-chan struct{}, key commitlog.QueueKey, arrived func() bool) bool {
 	w.count.Add(1)
 	defer w.count.Add(-1)

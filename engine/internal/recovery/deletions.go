@@ -36,21 +36,22 @@ type Deletion struct {
 	Reason string // the evidence, as text for the operator
 }
 
-// FindDeletions returns the deletions that have not been recorded yet, sorted by queue, and a copy
-// of e.Known that includes them. A queue's records are considered deleted in these cases:
+// FindDeletions infers which queues RocketMQ has deleted. It returns the newly found deletions,
+// sorted by queue, and a copy of e.Known that includes them. Records of a queue count as deleted
+// under these rules:
 //
-//  1. They precede a restart of the queue's offsets at 0, and the queue does not have entries on
-//     both sides of the restart.
-//  2. The queue has no entries and was last written before another queue of the topic restarted,
-//     which means that the topic was created again with fewer queues.
-//  3. The queue has no entries for them, and the broker's topic table does not list the topic.
-//  4. The queue has no directory although RocketMQ was shut down cleanly, other topics have queues,
-//     and no topic table lists the topic.
+//  1. The queue's offsets restart at 0 after the records. The rule does not apply if the queue
+//     has entries from both before and after the restart.
+//  2. The queue has no entries, and another queue of the topic restarted after this one was
+//     last written. The topic was therefore created again with fewer queues.
+//  3. The queue has no entries for the records, and the broker's topic table omits the topic.
+//  4. The queue has no directory after a clean RocketMQ shutdown, although other topics have
+//     queues, and no topic table lists the topic.
 //
-// Rules 2 to 4 apply only if RocketMQ was the last writer, because this engine records its own
-// deletions. A run of RocketMQ that stores no message does not change the checkpoint and goes
-// unnoticed. Rules 2 and 4 do not apply if another queue shows that the topic existed continuously.
-// In all other cases a missing queue is considered lost and is rebuilt.
+// Rules 2 to 4 apply only if the checkpoint shows that RocketMQ was the last writer, because this
+// engine records its own deletions. (RocketMQ changes the checkpoint only if it stores a message.)
+// Rules 2 and 4 do not apply if another queue shows that the topic existed the whole time. Any
+// other missing queue is considered lost and is rebuilt.
 func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 	topics := make(map[string][]commitlog.QueueKey)
 	for key, span := range e.Log {
@@ -75,9 +76,9 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 	return found, all
 }
 
-// deletable reports whether deletions are inferred for a topic. System topics are excluded because
-// a broker never deletes them. Light queues are excluded if this engine was the last writer,
-// because the log scan then omits them.
+// deletable reports whether recovery may conclude that RocketMQ deleted a topic. It may not for a
+// system topic, which a broker never deletes. Nor may it for a light message queue (LMQ) if this
+// engine was the last writer, because the log scan then collects no data on those queues.
 func (e *Evidence) deletable(topic string) bool {
 	if strings.HasPrefix(topic, message.LightTopicPrefix) {
 		return !e.Saved.Positions.Known
@@ -97,7 +98,8 @@ type topicEvidence struct {
 	// deletion is the log range in which the topic was last deleted, as inferred from restarted
 	// queue offsets. It is zero if there was no deletion.
 	deletion commitlog.Range
-	// existed is the log offset since which the topic has existed, as shown by its queue entries.
+	// existed is the log offset of the oldest record in any of the topic's queues. The topic has
+	// existed at least since then.
 	existed int64
 }
 
@@ -127,7 +129,7 @@ func (e *Evidence) topic(keys []commitlog.QueueKey) topicEvidence {
 }
 
 // deleted applies the rules of FindDeletions to one queue. It returns the log offset below which
-// the queue's records are deleted, or 0.
+// the queue's records count as deleted, or 0 if none do.
 func (e *Evidence) deleted(key commitlog.QueueKey, t topicEvidence, anyQueue bool) (before int64, reason string) {
 	span := e.Log[key]
 	queue, exists := e.Queues[key]
@@ -142,7 +144,7 @@ func (e *Evidence) deleted(key commitlog.QueueKey, t topicEvidence, anyQueue boo
 		outlived := t.existed < span.To
 		switch {
 		case !outlived && span.To <= t.deletion.To && (span.From < t.deletion.From || !span.FromZero || removed):
-			return span.To, "the topic was created again without this queue"
+			return span.To, "the topic was deleted and then created again without this queue"
 		case unlisted && !exists:
 			return span.To, "the queue has no directory, and config/topics.json does not list the topic"
 		case unlisted && span.From < queue.From && queue.From < span.To:

@@ -15,8 +15,9 @@ type Deliveries struct {
 	done []delivered // unordered; guarded by mu
 }
 
-// A delivered records that the delayed message at the log offset source, in the schedule topic, was
-// delivered as the record at the log offset copy.
+// A delivered describes one completed delivery of a delayed message. The source field is the log
+// offset of the original in the schedule topic. The copy field is the log offset of the record
+// written to the destination topic.
 type delivered struct {
 	level        int
 	copy, source int64
@@ -33,8 +34,9 @@ func (d *Deliveries) Visit(rec *message.Record) {
 	d.done = append(d.done, delivered{level: level, copy: rec.PhysicalOffset, source: rec.PreparedOffset})
 }
 
-// Sources returns, for each delay level, the ascending log offsets of the delayed messages that
-// have been delivered. It ignores deliveries whose records are beyond end or in a skipped range.
+// Sources returns the log offsets of the delayed messages that have been delivered, in ascending
+// order for each delay level. A delivery does not count if its record is past the end of the
+// recovered log or in a skipped corrupt range.
 func (d *Deliveries) Sources(end End) map[int][]int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -51,9 +53,9 @@ func (d *Deliveries) Sources(end End) map[int][]int64 {
 	return sources
 }
 
-// deliveredFrom returns the delay level if rec is the delivered copy of a delayed message. Such a
-// copy keeps the properties of the original, except that the real topic may be omitted if it did
-// not fit.
+// deliveredFrom reports whether rec was written by the delivery of a delayed message, and returns
+// the delay level if so. Such a record keeps the properties of the original. Only the REAL_TOPIC
+// property may be missing, if there was no room for it.
 func deliveredFrom(rec *message.Record) (level int, ok bool) {
 	delay, ok := rec.Properties.Get(message.PropertyDelay)
 	if !ok || string(rec.Topic) == message.ScheduleTopic || !message.TransactionOf(rec.SysFlag).Queued() {

@@ -37,19 +37,19 @@ type End struct {
 var errNoFiles = errors.New("all commit log files are missing; check that their disk is mounted")
 
 // errMissingFiles is the reason reported if the durable offset lies beyond the last log file.
-var errMissingFiles = errors.New("the following commit log files are missing")
+var errMissingFiles = errors.New("the commit log files after this one are missing")
 
-// FindEnd decides from the scans of the last commit log files where the log ends and which ranges
-// are corrupt. Invalid bytes below the durable offset are corruption. Invalid bytes after it are a
-// torn tail, which is truncated.
+// FindEnd decides where the commit log ends and which ranges are corrupt, given scans of its last
+// files. Invalid bytes in the part of the log that is known to be durable are corruption. Invalid
+// bytes after that part are an incomplete write and are truncated.
 //
-// If RocketMQ wrote the log last, the durable offset is unknown, because the checkpoint's times lag
-// by seconds. Invalid bytes are then corruption if a valid record follows them, since that record
-// may have been durable. A following record that is older than the preceding ones is ignored,
-// because RocketMQ leaves truncated records in the file. A checkpoint without any time means that
-// nothing was ever synced.
+// If RocketMQ wrote the log last, the durable part is unknown, because its checkpoint lags by
+// seconds. Invalid bytes then count as corruption if a valid record follows them. There are two
+// exceptions. A record that is older than the preceding ones is ignored, because RocketMQ does not
+// erase truncated records. And after a crash, a checkpoint without timestamps shows that nothing
+// was ever durable.
 //
-// If the policy is to reject a corrupt log, FindEnd returns a [*commitlog.CorruptionError].
+// Under the Reject policy, FindEnd returns a [*commitlog.CorruptionError] for a corrupt log.
 func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (End, error) {
 	e := End{Queues: make(map[commitlog.QueueKey]commitlog.Span)}
 	if len(scans) == 0 && h.Durable <= 0 {
@@ -99,7 +99,8 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 	return e.finish(scans, h, policy)
 }
 
-// finish handles the bytes after the last run of valid records.
+// finish decides whether the bytes after the last valid record are corrupt, and applies the
+// corruption policy if they are.
 func (e End) finish(scans []commitlog.FileScan, h commitlog.History, policy string) (End, error) {
 	last := scans[len(scans)-1].End
 	if known, ok := h.Skipped.At(e.Offset); ok && known.Contains(e.Offset) {
@@ -119,7 +120,7 @@ func (e End) finish(scans []commitlog.FileScan, h commitlog.History, policy stri
 	return e, nil
 }
 
-// append extends the log by a run of valid records.
+// append advances the end of the log past r, a sequence of consecutive valid records.
 func (e *End) append(r positionedRun) {
 	if r.Records > 0 {
 		e.LatestMs = max(e.LatestMs, r.LatestMs)
@@ -130,15 +131,17 @@ func (e *End) append(r positionedRun) {
 	e.Offset = r.after
 }
 
-// skip marks the bytes from the current end up to a log offset as skipped.
+// skip adds the range from e.Offset to the given log offset to the skipped corrupt ranges, and
+// advances e.Offset past it.
 func (e *End) skip(to int64) {
 	e.Skipped = e.Skipped.Add(commitlog.Range{From: e.Offset, To: to})
 	e.Offset = to
 }
 
-// stale reports whether a run of records is left over from before the log was truncated. That is so
-// if its first record is older than a preceding record or reuses a queue offset. Reuse of offset 0
-// does not count, because the topic may have been deleted and created again.
+// stale reports whether r, a sequence of valid records, is left over from before an earlier
+// truncation of the log. It is if its first record is older than a preceding record, or reuses a
+// queue offset. Reuse of queue offset 0 does not count, because the topic may have been deleted and
+// created again.
 func (e *End) stale(r commitlog.Run) bool {
 	if r.Records == 0 {
 		return true // the run is only a blank record
@@ -146,8 +149,9 @@ func (e *End) stale(r commitlog.Run) bool {
 	return r.First.StoreMs < e.LatestMs || r.First.Queued && r.First.QueueOffset > 0 && r.First.QueueOffset < e.Queues[r.First.Queue].Next
 }
 
-// corruption describes the corrupt data at the current end of the log, or returns nil if the log
-// may validly end there. runs holds the runs of valid records after that offset.
+// corruption returns an error describing the corrupt data at e.Offset, or nil if the log may
+// legitimately end there. The runs argument holds the sequences of valid records found after that
+// offset.
 func (e *End) corruption(scans []commitlog.FileScan, runs []positionedRun, h commitlog.History) *commitlog.CorruptionError {
 	d := &commitlog.CorruptionError{Offset: e.Offset, NextValid: -1, Durable: h.Durable, Reason: errMissingFiles}
 	known := h.Durable >= 0
@@ -190,15 +194,16 @@ func isForeign(s commitlog.FileScan) bool {
 	return len(s.Runs) > 0 && errors.As(s.Runs[0].Reason, &bad) && (bad.Step == message.StepMagic || bad.Step == message.StepBounds)
 }
 
-// A positionedRun is a run of valid records together with the offset at which the log continues
-// after it.
+// A positionedRun is a sequence of consecutive valid records, together with the log offset at which
+// the next record is expected.
 type positionedRun struct {
 	commitlog.Run
 	after int64
 }
 
-// flatten returns the runs of all files in order. It omits unsealed runs without records, which
-// exist only to carry an error.
+// flatten returns the sequences of valid records from all scanned files, in log order. It omits an
+// empty sequence, which only reports a scan error, unless that sequence ends with end-of-file
+// padding.
 func flatten(scans []commitlog.FileScan) (runs []positionedRun) {
 	for _, s := range scans {
 		for _, r := range s.Runs {
@@ -213,7 +218,8 @@ func flatten(scans []commitlog.FileScan) (runs []positionedRun) {
 	return runs
 }
 
-// from returns the runs that begin at or after a log offset.
+// from drops the leading record sequences that begin before the given log offset, and returns the
+// rest.
 func from(runs []positionedRun, offset int64) []positionedRun {
 	for len(runs) > 0 && runs[0].From < offset {
 		runs = runs[1:]
@@ -221,8 +227,9 @@ func from(runs []positionedRun, offset int64) []positionedRun {
 	return runs
 }
 
-// Positions lowers the checkpoint's saved positions so that they remain true after recovery.
-// Recovery truncates the log at e.Offset and rebuilds the queues from the log offset queues.
+// Positions returns the checkpoint offsets p, lowered so that they claim nothing that recovery is
+// about to undo. Recovery truncates the log at e.Offset. The queues argument is the log offset from
+// which it rebuilds the consume queues.
 func (e End) Positions(p storedir.Positions, queues int64) storedir.Positions {
 	p.LogDurable = min(p.LogDurable, e.Offset)
 	p.DelaysSaved = min(p.DelaysSaved, e.Offset)

@@ -42,8 +42,8 @@ type Start struct {
 	File     int   // index of the first log file to verify
 	Dispatch int64 // log offset from which records are dispatched again
 	Queues   int64 // log offset from which records are added to the queues again
-	// Partial reports that the queues may still be missing entries after recovery, as they may
-	// under RocketMQ's rules.
+	// Partial reports that the queues may still be missing entries after recovery. This happens
+	// when the starting point is chosen the way RocketMQ chooses it.
 	Partial bool
 	Reason  string // why recovery starts here, as text for the operator
 }
@@ -52,8 +52,8 @@ type Start struct {
 // shutdown.
 const NormalFiles = 3
 
-// FindStart decides where recovery starts according to d.Rule. It never starts after a missing log
-// file, so that the loss is detected as corruption.
+// FindStart decides where in the commit log recovery starts, according to d.Rule. If an earlier log
+// file is missing, recovery starts there instead, so that the loss is reported as corruption.
 func FindStart(d Directory) Start {
 	start := d.start()
 	for i, h := range d.Heads[:start.File] {
@@ -65,12 +65,12 @@ func FindStart(d Directory) Start {
 	return start
 }
 
-// start applies d.Rule.
+// start chooses where in the commit log recovery begins, according to d.Rule.
 //
-// The default rule guarantees that the queues and the index are complete after recovery, by redoing
-// all work that is not known to be durable. It does not trust a checkpoint written by RocketMQ,
-// which advances the queue timestamp for every entry whether or not it was synced. Such a log is
-// read from its first file.
+// The default rule redoes all work that is not known to be durable, so the queues and the index end
+// up complete. If RocketMQ wrote the checkpoint, this means starting at the first log file.
+// RocketMQ's checkpoint cannot be trusted, because it also covers queue entries that were never
+// synced.
 func (d *Directory) start() Start {
 	if len(d.Heads) == 0 {
 		return Start{Reason: "the log is empty"}
@@ -79,12 +79,12 @@ func (d *Directory) start() Start {
 	start := Start{Dispatch: first, Queues: first}
 	switch {
 	case d.Rule == First:
-		start.Reason = "option recoverFrom is first"
+		start.Reason = "the recoverFrom option is set to \"first\""
 		return start
 	case d.Rule != Durable:
 		return d.startAsRocketMQ()
 	case !d.Saved.Positions.Known:
-		start.Reason = "the checkpoint has no durable offsets"
+		start.Reason = "the checkpoint does not record up to which offset the log is durable"
 		return start
 	case !d.Dispatch:
 		start.Reason = "dispatch is disabled, so the queue offsets must be read from the whole log"
@@ -143,14 +143,15 @@ func Clamp(first, offset, end int64) int64 { return min(max(offset, first), end)
 // checkpointMarginMs is the safety margin that RocketMQ subtracts from its checkpoint times.
 const checkpointMarginMs = 3000
 
-// startAsRocketMQ applies RocketMQ's rules, which select a log file by its first record.
+// startAsRocketMQ chooses the log file at which recovery starts, the way RocketMQ does.
 //
-// After a clean shutdown, RocketMQ 4 verifies the last three files, or more if all queues end
-// before them, and dispatches the records after the end of the queues. RocketMQ 5 starts with the
-// last file that begins before the end of the queues.
+// After a clean shutdown, RocketMQ 5 starts at the file that holds the last record in any consume
+// queue. RocketMQ 4 does the same, but verifies at least the last three files. Only the records
+// after that last queued one are dispatched.
 //
-// After a crash, both start with the last file that was begun before the log and the queues were
-// last synced, and dispatch all of it. With messageIndexSafe, the index must have been synced too.
+// After a crash, both versions start at the last file that was created before the log and the
+// queues were last synced, and dispatch the whole file. With messageIndexSafe, the file must also
+// predate the last sync of the index.
 func (d *Directory) startAsRocketMQ() Start {
 	last := len(d.Heads) - 1
 	c := &d.Saved
@@ -164,13 +165,13 @@ func (d *Directory) startAsRocketMQ() Start {
 	}
 	file := last
 	matches := func(h commitlog.Head) bool { return h.StoreMs != 0 && h.StoreMs <= limitMs && h.StoreMs <= indexMs }
-	reason := "this is the last log file begun before the checkpoint's times"
+	reason := "this is the last log file whose first record is older than the checkpoint's timestamps"
 	switch {
 	case d.Clean && d.Rule == RocketMQ:
 		file, reason = max(last-NormalFiles+1, 0), "RocketMQ 4 verifies at least the last three log files"
 		matches = func(h commitlog.Head) bool { return h.Base <= d.QueuesEnd }
 	case d.Clean:
-		reason = "this is the last log file begun before the end of the consume queues"
+		reason = "this log file contains the position up to which the consume queues are complete"
 		matches = func(h commitlog.Head) bool { return h.StoreMs != 0 && h.StoreMs <= indexMs && h.Base <= d.QueuesEnd }
 	}
 	for file > 0 && !matches(d.Heads[file]) {

@@ -27,8 +27,9 @@ const (
 	stepTime = time.Minute
 )
 
-// Start starts the clock for a store whose newest record has the store time newest. It reports
-// whether the time since then counts as a jump. See At for wall and elapsed.
+// Start initializes the clock when a store is opened. The newest argument is the store time of the
+// newest record. Start reports whether that time is so long ago that the gap is treated as a
+// forward jump of the wall clock. The other arguments are as for [Clock.At].
 func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (stepped bool) {
 	c.running, c.wall, c.elapsed, c.stepped = true, wall.Round(0), elapsed, elapsed
 	if idle := c.wall.Sub(newest); idle > stepTime {
@@ -37,9 +38,9 @@ func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (stepped bo
 	return c.ahead > 0
 }
 
-// At returns the time from which to compute ages, and whether the wall clock has jumped forward
-// since the last call. wall is the current wall clock time, and elapsed is a monotonic clock
-// reading with any fixed origin.
+// At returns the current time to use for computing file ages. It also reports whether the wall
+// clock has jumped forward since the last call. The wall argument is the wall clock time, and the
+// elapsed argument is a reading of a monotonic clock.
 func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, stepped bool) {
 	wall = wall.Round(0)
 	if c.running {

@@ -71,8 +71,8 @@ func (p Policy) Plan(s State) []Deletion {
 	return due
 }
 
-// decide reports whether file i is due to be deleted, and stores the reason in r. size is the size
-// of the commit log in bytes, not counting the files before i.
+// decide reports whether the log file s.Files[i] should be deleted now, and stores the reason in r.
+// The size argument is the size in bytes that the commit log has once the older files are deleted.
 func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
 	if r.DeletePending {
 		r.Reason = "an earlier attempt to delete the file failed or was blocked by readers"
@@ -83,7 +83,7 @@ func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
 		return false
 	}
 	if p.MaxLogBytes > 0 && size > p.MaxLogBytes {
-		r.Reason = fmt.Sprintf("the commit log has %d bytes, maxLogBytes is %d", size, p.MaxLogBytes)
+		r.Reason = fmt.Sprintf("the commit log has %d bytes, which exceeds maxLogBytes (%d)", size, p.MaxLogBytes)
 		return true
 	}
 	var newest time.Time
@@ -111,11 +111,15 @@ func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
 // implausible is how far in the future a store time must be for retention to ignore it.
 const implausible = 24 * time.Hour
 
-// newestRecord estimates the store time of the newest record in file i. It uses the first record of
-// the next file, which is the append that did not fit into file i. If that time is unreadable or in
-// the future, it tries the later files, and finally the modification time of file i. The result is
-// never earlier than the first record of file i or of an older file, which guards against a clock
-// that was set back. warning explains why a store time was ignored.
+// newestRecord estimates the store time of the newest record in files[i], without reading that
+// file.
+//
+// The estimate is the store time of the first record in the next file. If that time is unreadable
+// or in the future, later files are tried, and finally the modification time of files[i]. The
+// warning result then explains why.
+//
+// In case the clock was set back, the estimate is never earlier than the first record of this or
+// any older file.
 func newestRecord(files []commitlog.FileState, i int, now time.Time) (newest time.Time, warning string) {
 	latest := now.Add(implausible).UnixMilli()
 	found := int64(0)
@@ -125,7 +129,7 @@ func newestRecord(files []commitlog.FileState, i int, now time.Time) (newest tim
 			break
 		}
 		if warning == "" && f.FirstMs > latest {
-			warning = fmt.Sprintf("the first record of a later file was stored at %v, in the future", time.UnixMilli(f.FirstMs))
+			warning = fmt.Sprintf("the first record of a later file has the store time %v, which is in the future", time.UnixMilli(f.FirstMs))
 		}
 	}
 	if found == 0 {

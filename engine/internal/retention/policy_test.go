@@ -76,7 +76,7 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		"young, space is being freed":           {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99), Freeing: true}, 0, "", false},
 		"expired, space is being freed":         {defaults, State{Now: noon, Files: same(noon, 4, 99*hour), Disks: at(99), Freeing: true}, 3, "expired", false},
 		"disk unknown":                          {defaults, State{Now: noon, Files: same(noon, 4, 99*hour)}, 0, "", false},
-		"above the size limit":                  {with(func(p *Policy) { p.MaxLogBytes = 2 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 3, "maxLogBytes is 2000", false},
+		"above the size limit":                  {with(func(p *Policy) { p.MaxLogBytes = 2 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 3, "maxLogBytes (2000)", false},
 		"at the size limit":                     {with(func(p *Policy) { p.MaxLogBytes = 5 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 0, "", false},
 		"size limit of one byte":                {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0)}, 4, "maxLogBytes", false},
 		"not yet dispatched":                    {defaults, State{Now: four, Files: same(four, 4, 73*hour), Limit: 2*planFile - 1}, 1, "expired", false},

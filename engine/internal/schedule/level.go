@@ -17,31 +17,34 @@ type level struct {
 
 	mu   sync.Mutex
 	runs []run // in queue order, never empty; guarded by mu and written only by Step
-	// delivered lists the log offsets of messages past the saved queue offset that were delivered
-	// before the store was opened. skipDelivered has matched them against the queue up to the queue
-	// offset searched. Only Step uses these fields.
+	// delivered lists the commit log offsets of messages that were delivered before the store was
+	// opened, but that the saved progress still shows as waiting. searched is the queue offset up
+	// to which skipDelivered has looked for these messages. Only Step uses the two fields.
 	delivered []int64
 	searched  int64
 }
 
-// A run is a range of undelivered messages in a delay level's queue whose delivery times are in
-// ascending order. The last run of a level extends to the end of the queue.
+// A run is a range of consecutive undelivered messages in the queue of one delay level. Delivery
+// times never decrease within the range, so only its first message needs to be checked. A level
+// normally has a single range, which extends to the end of the queue.
 type run struct {
 	at, end int64 // queue offsets [at, end)
-	// ordered is the queue offset up to which split has verified that delivery times ascend, and
-	// dueMs is the delivery time of the last message verified.
+	// ordered is the queue offset up to which the delivery times are known to be in ascending
+	// order. dueMs is the delivery time of the message just before that offset.
 	ordered, dueMs int64
-	// storedMs caches the store time of the message at queue offset read, for storedInFuture.
+	// These two fields cache the store time of one message: read is its queue offset, and storedMs
+	// is the time.
 	read, storedMs int64
 }
 
 func newRun(at, end int64) run { return run{at: at, end: end, ordered: at, read: -1} }
 
-// openEnd is the end offset of a level's last run, which grows with the queue.
+// openEnd is an end offset that means "up to the end of the queue, however far it grows".
 const openEnd = math.MaxInt64
 
-// newLevel returns the state of a delay level. All messages before the queue offset saved have been
-// delivered, and so have the later ones whose log offsets are listed in delivered.
+// newLevel returns the delivery state of one delay level. The saved argument is the queue offset
+// before which all messages have been delivered. The delivered argument lists the commit log
+// offsets of later messages that have also been delivered.
 func newLevel(store Store, number int, saved int64, delivered []int64) *level {
 	first, next := store.Bounds(number)
 	at := min(max(saved, first), store.End(number))
@@ -50,9 +53,11 @@ func newLevel(store Store, number int, saved int64, delivered []int64) *level {
 	return l
 }
 
-// skipDelivered removes the messages listed in l.delivered from the runs, looking at the queue
-// offsets [first, next). It returns the queue offset up to which it could check. That is less than
-// next if the queue is missing entries that recovery or a rebuild has yet to restore.
+// skipDelivered marks the messages that were delivered before the store was opened, so that they
+// are not delivered again. It looks for them at the queue offsets [first, next).
+//
+// It returns the queue offset that it reached. It stops early at a missing queue entry, which
+// recovery or a rebuild has yet to restore.
 func (l *level) skipDelivered(first, next int64) (known int64) {
 	for l.searched = max(l.searched, first); l.searched < next && len(l.delivered) > 0; l.searched++ {
 		at := l.searched
@@ -91,8 +96,8 @@ func (l *level) outOfOrder() bool {
 	return false
 }
 
-// deliver delivers the level's due messages and returns their number. A failed delivery blocks the
-// later messages of the same run.
+// deliver delivers the due messages of one delay level and returns their number. If a delivery
+// fails, the messages that are queued behind that one wait for the next call.
 func (l *level) deliver(nowMs int64) (worked int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -113,8 +118,9 @@ func (l *level) deliver(nowMs int64) (worked int, err error) {
 // splitEntries is the maximum number of queue entries that one call to split examines.
 const splitEntries = 1 << 16
 
-// split divides run i at the first message whose delivery time is earlier than that of its
-// predecessor. That message starts a new run. Each message is examined only once.
+// split keeps the range of waiting messages l.runs[i] sorted by delivery time. If a message is due
+// earlier than the one before it, split divides the range in two at that message. The next argument
+// is the end offset of the queue.
 func (l *level) split(i int, next int64) {
 	r := &l.runs[i]
 	if r.ordered < r.at {
@@ -135,7 +141,8 @@ func (l *level) split(i int, next int64) {
 	}
 }
 
-// deliverRun delivers up to limit due messages of a run, stopping at the queue offset end.
+// deliverRun delivers messages from the start of the range r for as long as they are due. It stops
+// at the queue offset end or after limit messages, and returns the number delivered.
 func (l *level) deliverRun(r *run, end, nowMs int64, limit int) (worked int, err error) {
 	for ; worked < limit && r.at < end; worked++ {
 		e, ok := l.store.Entry(l.number, r.at)
@@ -150,13 +157,13 @@ func (l *level) deliverRun(r *run, end, nowMs int64, limit int) (worked int, err
 	return worked, nil
 }
 
-// setBack is the smallest backward clock step that causes waiting messages to be delivered
-// immediately. A smaller step just delays them by its size.
+// setBack is how far the system clock must be set back before waiting messages are delivered
+// immediately. After a smaller change they are merely late by that amount.
 const setBack = time.Minute
 
-// storedInFuture reports whether the first message of a run has a store time in the future, which
-// means that the clock was set back. Such a message is delivered immediately, because waiting for
-// its delivery time would exceed the delay of its level.
+// storedInFuture reports whether e, the first message in the range r, appears to have been stored
+// in the future. This happens when the system clock has been set back. The caller then delivers the
+// message at once, because it would otherwise wait longer than its delay.
 func (l *level) storedInFuture(r *run, e Entry, nowMs int64) bool {
 	if r.read != r.at {
 		r.read, r.storedMs = r.at, l.store.StoredMs(e)
@@ -187,9 +194,9 @@ func (l *level) waiting(from, to int64) Waiting {
 	return w
 }
 
-// search returns the first queue offset in [at, end) whose message is at or after the log offset
-// physical, or end if there is none. An entry whose message was lost is treated like the entry
-// before it.
+// search does a binary search of the queue offsets [at, end). It returns the first one whose
+// message has a commit log offset of at least physical, or end if there is none. The entry of a
+// lost message has no log offset, so the preceding entry is compared instead.
 func (l *level) search(at, end, physical int64) int64 {
 	return at + int64(sort.Search(int(max(end-at, 0)), func(i int) bool {
 		for ; i >= 0; i-- {

@@ -32,8 +32,7 @@ type Entry struct {
 
 // Store is the part of the message store that the delivery service uses. Delay levels start at 1.
 type Store interface {
-	// Bounds returns the first and the next queue offset of a level. They are equal if the queue is
-	// empty.
+	// Bounds returns the range [first, next) of queue offsets in a delay level's queue.
 	Bounds(level int) (first, next int64)
 	// End returns the queue offset after the last message of a level, including messages that have
 	// not been dispatched to the queue yet.
@@ -42,11 +41,12 @@ type Store interface {
 	Entry(level int, offset int64) (e Entry, ok bool)
 	// StoredMs returns the store time of an entry's message, or 0 if the message cannot be read.
 	StoredMs(e Entry) int64
-	// Deliver puts an entry's message under its real topic and queue, without waiting for a flush.
+	// Deliver writes a delayed message to its destination topic and queue, without waiting for a
+	// flush.
 	Deliver(level int, offset int64, e Entry) error
 	// Sync waits until all delivered messages are as durable as an acknowledged put.
 	Sync() error
-	// Save durably stores the delivery offset of each level.
+	// Save durably stores the queue offset of each delay level's first undelivered message.
 	Save(offsets map[int]int64, nowMs int64) error
 	// LogEnd returns a commit log offset that is past all messages delivered so far.
 	LogEnd() int64
@@ -71,14 +71,14 @@ type Service struct {
 	covered atomic.Pointer[Covered]
 }
 
-// Covered records that the saved delivery offsets account for all deliveries before LogOffset in
-// the commit log. Sum is the sum of the saved offsets of all levels; recovery uses it to detect an
-// outdated progress file.
+// Covered tells recovery where to start searching the commit log for deliveries of delayed
+// messages. All deliveries before LogOffset are already reflected in the progress file. Sum is the
+// sum of the queue offsets in that file, which lets recovery detect an older version of the file.
 type Covered struct{ LogOffset, Sum int64 }
 
-// New returns a service that delivers the messages of the given levels, starting at the saved queue
-// offsets, which are clamped to the bounds of each queue. delivered lists for each level, in
-// ascending order, the log offsets of messages past the saved offset that were already delivered.
+// New returns a service that delivers the delayed messages of the given delay levels. Each level
+// resumes at its queue offset in the saved map, clamped to the bounds of its queue. The delivered
+// map lists later messages that must not be delivered again, as ascending commit log offsets.
 func New(store Store, levels []int, saved map[int]int64, delivered map[int][]int64) *Service {
 	s := &Service{store: store, offsets: make(map[int]int64), saved: maps.Clone(saved)}
 	maps.Copy(s.offsets, saved)
@@ -90,8 +90,8 @@ func New(store Store, levels []int, saved map[int]int64, delivered map[int][]int
 	return s
 }
 
-// updateOffset copies a level's delivery offset to s.offsets. It adds no entry for a level that has
-// never had a message.
+// updateOffset records in s.offsets the queue offset of a delay level's first undelivered message.
+// A level that has never had a message is left out of the map.
 func (s *Service) updateOffset(l *level) {
 	if at := l.offset(); at != s.offsets[l.number] {
 		s.offsets[l.number] = at
@@ -129,8 +129,9 @@ func (s *Service) Finish() error {
 	return s.save(time.Now().UnixMilli())
 }
 
-// Covered returns the part of the commit log that the saved delivery offsets account for, as of the
-// last Step, or nil if that is unknown. It is safe for concurrent use.
+// Covered returns the commit log offset before which all deliveries are reflected in the saved
+// progress file, or nil if that is unknown. The result is updated by each Step. Covered is safe for
+// concurrent use.
 func (s *Service) Covered() *Covered { return s.covered.Load() }
 
 // Waiting summarizes the undelivered messages of one delay level.
@@ -152,8 +153,9 @@ func (s *Service) Waiting(from, to int64) (all []Waiting) {
 	return all
 }
 
-// cover advances Covered to the end of the commit log if the saved offsets account for every
-// delivery so far. It must not run concurrently with a delivery.
+// cover updates the value that the Covered method returns. If the saved progress file reflects
+// every delivery so far, the value moves to the end of the commit log. No delivery may be in
+// progress during the call.
 func (s *Service) cover() {
 	if !maps.Equal(s.offsets, s.saved) {
 		return

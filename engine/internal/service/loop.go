@@ -50,9 +50,8 @@ type Options struct {
 	// does not take CPU time from latency-sensitive work. It has no effect on platforms without
 	// thread priorities.
 	Nice int
-	// Before, if not nil, is called before each Step and may yield to other goroutines. Yielding
-	// inside Step would cost two thread switches, because the goroutine is locked to its thread
-	// there when OnStep is set.
+	// Before, if not nil, is called before each Step. It is the place to yield to other goroutines.
+	// Yielding inside Step is more expensive, because Step may run locked to its OS thread.
 	Before func()
 	// OnError receives each error that Step returns. The loop then pauses and ignores wake-ups, so
 	// that a persistent failure is not retried at full speed. If OnError is nil, an error causes a
@@ -70,16 +69,17 @@ type StepReport struct {
 	Took    time.Duration
 	CPU     time.Duration // CPU time of the thread; 0 if the platform does not report it
 	Worked  int
-	// Overtaken is how much Overtaken() of the service has grown since the previous Step. It is 0
-	// for a service without that method.
+	// Overtaken is the amount of work that the service was too late for since the previous Step,
+	// such as pages that the writer reached before they were prefaulted. It is 0 for a service that
+	// has no Overtaken method.
 	Overtaken int64
 }
 
 // An overtakable is a Service that must stay ahead of a writer, such as the service that prefaults
 // commit log pages.
 type overtakable interface {
-	// Overtaken returns the total amount of work that the writer reached before the service did, in
-	// a unit that the service chooses.
+	// Overtaken returns the total amount of work that the service was too late for, because the
+	// writer got there first. The service chooses the unit.
 	Overtaken() int64
 }
 
@@ -153,8 +153,8 @@ func (l *Loop) run() {
 	}
 }
 
-// work calls Step until the service is idle, polling if Nap is set, and returns the result of the
-// last step.
+// work calls Step repeatedly until the service has nothing to do. If Options.Nap is set, it keeps
+// polling for a short time before it gives up. It returns the result of the last step.
 func (l *Loop) work() (worked int) {
 	worked = l.step()
 	if l.opt.Timed {
@@ -193,10 +193,11 @@ func (l *Loop) stopping() bool {
 	}
 }
 
-// failed is the result of step when the service returned an error.
+// failed is the value that Loop.step returns when the service reports an error.
 const failed = -1
 
-// step calls Step once and returns the amount of work done, or failed.
+// step calls the service's Step method once. It returns the amount of work done, or the constant
+// failed after an error.
 func (l *Loop) step() int {
 	if l.opt.Before != nil {
 		l.opt.Before()

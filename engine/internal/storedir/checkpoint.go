@@ -91,8 +91,8 @@ func encode(b []byte, v any) {
 	}
 }
 
-// decodePage parses the contents of a checkpoint file. It returns zero Positions unless they are
-// intact and were saved together with the file's times.
+// decodePage parses the contents of a checkpoint file. The Positions field of the result is zero if
+// the saved offsets are corrupt, or if RocketMQ has updated the file since they were saved.
 func decodePage(path string, b []byte) (Checkpoint, error) {
 	if len(b) < leastBytes {
 		return Checkpoint{}, fmt.Errorf("checkpoint file %s has only %d bytes, expected %d", path, len(b), checkpointBytes)
@@ -130,11 +130,12 @@ type Checkpoint struct {
 	// ConfirmOffset is the log offset up to which readers of a replicated store may see messages.
 	// If the store is not replicated, the value is preserved unchanged.
 	ConfirmOffset int64 `json:"confirmOffset"`
-	// Replicated reports that the store last ran with the Replicated option. It is false if
-	// Positions.Known is false, because RocketMQ does not record its equivalent setting,
+	// Replicated reports that the store was last opened with the Replicated option. It is always
+	// false in a checkpoint written by RocketMQ, which does not record its equivalent setting,
 	// duplicationEnable.
 	Replicated bool `json:"replicated,omitempty"`
-	// Positions holds exact log offsets that supersede the times, if Positions.Known is true.
+	// Positions holds the same progress as exact log offsets. If Positions.Known is true, recovery
+	// uses them instead of the timestamps.
 	Positions Positions `json:"positions"`
 }
 
@@ -200,9 +201,9 @@ func (c *CheckpointFile) Save(v Checkpoint) error {
 	return nil
 }
 
-// NoteLogDurable updates the log's durable offset in a checkpoint that already has known positions,
-// using one small write and no sync. The new value survives a process crash, but a power failure
-// may revert it to the last saved value. A write that fails because the disk is full is ignored.
+// NoteLogDurable records that the commit log is durable up to offset, using one small write and no
+// sync. The value survives a process crash, but may be lost in a power failure. It takes effect
+// only if the file already holds valid Positions. A disk-full error is ignored.
 func (c *CheckpointFile) NoteLogDurable(offset int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -22,7 +22,8 @@ func (l Layout) LoadClockSteps() ([]int64, error) {
 	return f.Offsets, nil
 }
 
-// SaveClockSteps durably replaces the list of clock steps. An empty list removes the file.
+// SaveClockSteps durably replaces the list of log offsets at which the store time decreases. An
+// empty list removes the file.
 func (l Layout) SaveClockSteps(offsets []int64) error {
 	if len(offsets) == 0 {
 		return removeIfThere(l.ClockSteps())

@@ -11,18 +11,19 @@ type DeletedTopics map[string]DeletedTopic
 type DeletedTopic struct {
 	// Before is the log offset below which the topic's records no longer belong to any queue.
 	Before int64 `json:"before"`
-	// Next holds each queue's next offset at the time of the deletion. Once the queues are deleted,
-	// only the deleted records would otherwise show these offsets.
+	// Next maps each queue id to the queue's next offset at the time of the deletion. It lets the
+	// offsets continue after the queue files have been removed.
 	Next map[int32]int64 `json:"next"`
-	// QueueBefore is like Before for individual queues. RocketMQ does not record where it deleted a
-	// topic, so recovery infers the offset separately for each queue.
+	// QueueBefore maps a queue id to the log offset below which that queue's records are deleted.
+	// It is used for topics deleted by RocketMQ, where recovery has to infer an offset for each
+	// queue.
 	QueueBefore map[int32]int64 `json:"queueBefore,omitempty"`
 }
 
 // BeforeIn returns the log offset before which the records of a queue are deleted.
 func (t DeletedTopic) BeforeIn(id int32) int64 { return max(t.Before, t.QueueBefore[id]) }
 
-// Last returns the largest BeforeIn of all queues.
+// Last returns the highest log offset below which records of any of the topic's queues are deleted.
 func (t DeletedTopic) Last() int64 {
 	last := t.Before
 	for _, before := range t.QueueBefore {

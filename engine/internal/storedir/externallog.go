@@ -14,15 +14,14 @@ import (
 )
 
 // findExternalLog checks whether part of the commit log is stored outside the commitlog directory.
-// It returns the path of a file that shows this, or "" if there is no evidence.
+// It returns the path of a file that suggests so, or "" if there is none.
 //
-// The evidence is either a gap between log files, or a queue entry or index file that points past a
-// full last log file. Entries that point past a partly filled last file are a normal result of a
-// power failure, and recovery truncates them. If this engine wrote the checkpoint, recovery can
-// distinguish the two cases from the durable offset, so findExternalLog leaves the decision to it.
+// It looks for a gap between log files. It also looks for a queue entry or index file that points
+// past the last log file, but only if that file is full. If it is not full, such entries are a
+// normal result of a power failure.
 //
-// One case cannot be detected. A directory that holds only the newest log file, with the older ones
-// elsewhere, is identical to one whose older files have expired.
+// The check is skipped if this engine wrote the checkpoint, because recovery then knows where the
+// log must end. The check cannot tell whether older log files are stored elsewhere or have expired.
 func (l Layout) findExternalLog() (string, error) {
 	saved, err := l.ReadCheckpoint()
 	if err == nil && saved.Positions.Known {
@@ -57,8 +56,8 @@ func (l Layout) findExternalLog() (string, error) {
 	return path, nil
 }
 
-// pointsPast returns the path of a queue or index file that refers to a record ending after a log
-// offset, or "" if there is none.
+// pointsPast returns the path of a consume queue file or index file that refers to data past the
+// given commit log offset. It returns "" if there is none.
 func (l Layout) pointsPast(offset int64) (string, error) {
 	for files, err := range queues(l.ConsumeQueue()) {
 		if err != nil {

@@ -13,14 +13,15 @@ type Positions struct {
 	// QueuesSum is a digest of the queues at that offset, used to detect missing queues or entries.
 	QueuesDurable int64
 	QueuesSum     uint64
-	// Indexed is the offset below which the keys of all records have been added to the index.
-	// IndexEnd is the offset of the last such record with a key, or -1 if there is none. The index
-	// items may not be durable, but they are all present if the index still reaches IndexEnd.
+	// Indexed is the log offset below which the keys of all records have been added to the index.
+	// IndexEnd is the log offset of the last of those records that has a key, or -1. The index is
+	// not necessarily synced, so recovery trusts Indexed only if the index on disk still reaches
+	// IndexEnd.
 	Indexed  int64
 	IndexEnd int64
-	// DelaysSaved is the offset below which all deliveries of delayed messages are reflected in the
-	// saved DelayOffsets. It does not apply if those offsets add up to less than DelaysSum, which
-	// means that the file is an older version.
+	// DelaysSaved is the log offset below which all deliveries of delayed messages are reflected in
+	// config/delayOffset.json. DelaysSum is the sum of the queue offsets in that file. If the file
+	// on disk has a smaller sum, it is an older version and DelaysSaved does not apply.
 	DelaysSaved int64
 	DelaysSum   int64
 }

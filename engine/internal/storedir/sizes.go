@@ -29,12 +29,11 @@ type Sizes struct {
 	IndexSlots, IndexItems                   Size
 }
 
-// Sizes infers the store's file sizes without changing the directory. It uses the largest file of
-// each kind, because a file may have been truncated. guess is the index layout that the caller
-// expects; see [index.Listed.Layout].
+// Sizes infers the store's configured file sizes from its files, without changing them. Because a
+// file may have been truncated, it uses the largest commit log file, the largest queue file, and so
+// on. The guess argument is the index layout that the caller expects.
 //
-// Apart from listing the topics, the cost does not grow with the number of queues. Sizes fails only
-// if a read fails.
+// Sizes examines only a sample of the queues. It fails only if a read fails.
 func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
 	log := func(yield func([]numbered, error) bool) { yield(listNumbered(l.CommitLog())) }
 	var errs [4]error
@@ -53,7 +52,8 @@ const (
 	sampleFiles   = 16   // files that largest examines; loading rejects any larger file later
 )
 
-// largest returns the largest valid size among the files of the first few directories.
+// largest returns the size and path of the largest file whose size passes the valid function. It
+// stops after the directory in which it has seen sampleFiles files in total.
 func largest(dirs iter.Seq2[[]numbered, error], valid func(size int64) bool) (s Size, err error) {
 	seen := 0
 	for files, err := range dirs {
@@ -72,7 +72,7 @@ func largest(dirs iter.Seq2[[]numbered, error], valid func(size int64) bool) (s 
 	return s, nil
 }
 
-// indexLayout returns the layout of the largest index files.
+// indexLayout infers the number of hash slots and items per index file from the largest index file.
 func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 	files, err := l.indexFiles()
 	if len(files) == 0 {

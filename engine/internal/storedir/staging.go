@@ -40,12 +40,12 @@ var replaced = []string{"consumequeue_ext", "consumequeue", "index"}
 
 // A stagingCommit is the format of commit.json.
 type stagingCommit struct {
-	// Checkpoint holds the contents of the old checkpoint file. If the store's checkpoint differs,
-	// either the swap has finished or another program has used the store since, and the swap must
-	// not continue.
+	// Checkpoint holds the contents of the store's checkpoint file from before the repair. The
+	// repaired files are installed only while the checkpoint still matches. A mismatch means that
+	// they are already installed, or that another program has used the store since.
 	Checkpoint []byte `json:"checkpoint"`
-	// Inodes maps each directory name to the inode number of the new directory, which identifies it
-	// both before and after the swap.
+	// Inodes maps the name of each rebuilt directory to its inode number. After a crash, this shows
+	// whether the directory has already been moved into place.
 	Inodes map[string]uint64 `json:"inodes"`
 }
 
@@ -145,9 +145,9 @@ func (l Layout) CommitStaging() error {
 	return l.Staging().saveJSON(l.Staging().at(commitName), commit)
 }
 
-// predecessor returns the file whose owner and mode should be copied to the new entry e, which will
-// be installed at path. That is the old file at path if there is one, otherwise another file in the
-// same directory, and otherwise e itself.
+// predecessor chooses the file from which a repaired file e, to be installed at path, inherits its
+// owner and mode. It prefers the old file at path, then any other file in that directory. If there
+// is neither, it returns e itself.
 func predecessor(path string, e fs.DirEntry) (fs.FileInfo, error) {
 	if old, err := os.Stat(path); err == nil && old.IsDir() == e.IsDir() {
 		return old, nil
@@ -191,8 +191,9 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	return errors.Join(swapErr, os.RemoveAll(string(staging)), syncDir(string(l)))
 }
 
-// removeStaged deletes the directories at the staged paths. These are the new directories before
-// the swap and the old ones after it.
+// removeStaged deletes the queue and index directories in the repair's staging area. After a
+// successful repair these are the old directories, which were swapped out. Otherwise they are the
+// unused new ones.
 func (l Layout) removeStaged() (err error) {
 	for _, name := range replaced {
 		staged, _ := l.stagedPaths(name)
@@ -247,9 +248,9 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 	return false, err
 }
 
-// adoptStagedFiles copies the staged lists of deleted topics and clock steps into the store, and
-// then the checkpoint. The checkpoint is overwritten in place, which is atomic and needs no free
-// space.
+// adoptStagedFiles copies the metadata files of a repair from the staging directory into the store.
+// It copies deletedTopics.json and clockSteps.json first and the checkpoint last. The checkpoint is
+// overwritten in place, which is atomic and needs no free space.
 func (l Layout) adoptStagedFiles() error {
 	for _, path := range []func(Layout) string{Layout.DeletedTopics, Layout.ClockSteps} {
 		staged, stagedErr := readIfThere(path(l.Staging()))
@@ -276,7 +277,8 @@ func (l Layout) adoptStagedFiles() error {
 	return errors.Join(file.Save(checkpoint), file.Close())
 }
 
-// stagedPaths returns the path at which the named directory is built and the path that it replaces.
+// stagedPaths returns two paths for a directory that a repair replaces: where the new version is
+// built, and where the store's current version is.
 func (l Layout) stagedPaths(name string) (staged, live string) {
 	staged = l.Staging().at(name)
 	if target, err := os.Readlink(staged); err == nil && strings.HasSuffix(target, stagedSuffix) {

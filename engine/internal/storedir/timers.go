@@ -31,9 +31,9 @@ const (
 	timerDelayAt    = 24
 )
 
-// pendingTimer returns the path of a file that shows an undelivered timer message, or "" if there
-// is none. This store would not deliver such a message and could delete it, because only a running
-// broker copies it forward before its log file expires.
+// pendingTimer looks for a RocketMQ 5 timer message that has not been delivered. It returns the
+// path of a file that refers to one, or "" if there is none. This store would never deliver such a
+// message, and would delete it when its log file expires.
 func (l Layout) pendingTimer(string) (string, error) {
 	files, err := listNumbered(filepath.Join(l.ConsumeQueue(), timerTopic, "0"))
 	if err != nil || len(files) == 0 {

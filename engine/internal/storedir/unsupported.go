@@ -45,8 +45,9 @@ func (e *UnsupportedError) Error() string {
 type rule struct {
 	pattern string
 	feature Feature
-	// find returns a file at or under path that shows the feature is in use, or "" if there is
-	// none. If find is nil, the entry is always accepted.
+	// find checks whether the feature is in use. It returns the path of a file that proves it, at
+	// or under path, or "" if there is none. If find is nil, the directory entry is always
+	// accepted.
 	find func(l Layout, path string) (string, error)
 }
 
@@ -145,7 +146,7 @@ func unlessMissing(err error) error {
 	return err
 }
 
-// file returns a find function that looks for a file with the given name in a directory.
+// file returns a function for rule.find that looks for a file with the given name in a directory.
 func file(name string) func(Layout, string) (string, error) {
 	return func(_ Layout, dir string) (string, error) {
 		path := filepath.Join(dir, name)
@@ -156,8 +157,8 @@ func file(name string) func(Layout, string) (string, error) {
 	}
 }
 
-// dataExcept returns a find function that searches recursively for a non-empty file whose name
-// matches none of the patterns.
+// dataExcept returns a function for rule.find that searches a directory tree for any non-empty
+// file. Files whose names match one of the patterns are ignored.
 func dataExcept(patterns ...string) func(Layout, string) (string, error) {
 	var find func(Layout, string) (string, error)
 	find = func(l Layout, path string) (string, error) {
@@ -179,9 +180,10 @@ func dataExcept(patterns ...string) func(Layout, string) (string, error) {
 	return find
 }
 
-// topicAttribute returns a find function that reports config/topics.json if any topic has the given
-// attribute. Such a topic is unsupported even if it has no messages yet, because RocketMQ would not
-// load the queue that this store would create for it.
+// topicAttribute returns a function for rule.find that checks whether any topic in
+// config/topics.json has the given attribute. Such a topic is unsupported even if it has no
+// messages yet, because this store would create its queues in a format that RocketMQ does not load
+// for it.
 func topicAttribute(name, value string) func(Layout, string) (string, error) {
 	attribute := regexp.MustCompile(`"` + regexp.QuoteMeta(name) + `"\s*:\s*"` + value + `"`)
 	return func(_ Layout, config string) (string, error) {
