@@ -47,8 +47,8 @@ func (c Condition) minRate(window time.Duration) float64 {
 	return max(math.Ceil(need/window.Seconds()), 10)
 }
 
-// minDelivered is the fraction of the scheduled operations that must complete within the
-// measurement window. The margin tolerates a machine stall just before the window ends.
+// minDelivered is the fraction of the scheduled operations that must complete during the
+// measurement. It is below 1 so that a brief machine stall at the very end does not fail the run.
 const minDelivered = 0.9
 
 // evaluate checks whether a run at the given rate met the condition. It returns an error if the run

@@ -15,18 +15,19 @@ type Probe struct {
 	Lagging bool `json:"behind,omitempty"`
 }
 
-// Range gives the first and the highest rate of a search, in operations per second, and its
-// precision.
+// Range holds the parameters of a capacity search: the first rate to try, the highest rate to try,
+// and the precision. Rates are in operations per second.
 type Range struct {
 	First, Max float64
-	// Resolution is the ratio of the upper to the lower limit at which bisection stops. It is also
-	// the first step by which a rejected limit moves. A resolution finer than the noise takes more
-	// runs and gains little.
+	// Resolution is the precision of the search. Bisection stops when the upper rate divided by the
+	// lower rate is at most this value. It is also the first factor by which a bound moves if
+	// further runs contradict it. A resolution finer than the noise takes more runs and gains
+	// little.
 	Resolution float64
 }
 
 // search chooses the rates to try for one configuration, in operations per second. Its choices
-// depend only on the probes observed so far.
+// depend only on the outcomes of the earlier runs.
 type search struct {
 	Range
 	minRate    float64
@@ -35,9 +36,9 @@ type search struct {
 	confirming bool
 }
 
-// limit is the lower or upper limit of the capacity interval. It holds the state of a sequential
-// test of whether most runs at its rate agree with it, that is, meet the condition at the lower
-// limit or miss it at the upper limit.
+// limit is a candidate lower or upper bound on the capacity, which repeated runs at that rate
+// confirm or reject. A lower bound is confirmed if most runs meet the latency condition. An upper
+// bound is confirmed if most runs miss it.
 type limit struct {
 	rate  float64 // 0 if there is no candidate yet, or none is left in the range
 	step  float64 // factor applied to rate when the limit is rejected
@@ -45,9 +46,12 @@ type limit struct {
 }
 
 const (
-	// A run that agrees with a limit adds 1 to its score, and any other run subtracts penalty. If
-	// at most half of the runs agree, 1.839^score is a supermartingale, so the probability that the
-	// score ever reaches threshold is at most 1.839^-5 < 1/21 (Ville's inequality).
+	// These constants define the sequential test that confirms a bound on the capacity. A run that
+	// supports the bound adds 1 to its score, and any other run subtracts the penalty. The bound is
+	// confirmed when the score reaches the threshold.
+	//
+	// A wrong bound is confirmed with a probability of at most 1.839^-5, or less than 1/21. This
+	// follows from Ville's inequality, because 1.839^score is then a supermartingale.
 	penalty   = 3
 	threshold = 5
 )
@@ -56,7 +60,7 @@ func newSearch(minRate float64, r Range) *search {
 	return &search{Range: r, minRate: minRate, low: limit{step: 1 / r.Resolution}, high: limit{step: r.Resolution}}
 }
 
-// next returns the rate for the next run; ok is false when the search has finished.
+// next returns the rate for the next benchmark run. It returns false when the search has finished.
 func (s *search) next() (rate float64, ok bool) {
 	switch {
 	case s.confirming:
@@ -76,7 +80,7 @@ func (s *search) next() (rate float64, ok bool) {
 
 func (s *search) inRange(rate float64) float64 { return min(max(math.Round(rate), s.minRate), s.Max) }
 
-// turn returns the limit that the next run should test.
+// turn chooses whether the next run tests the lower or the upper bound on the capacity.
 func (s *search) turn() *limit {
 	if s.low.pending() && (len(s.probes)%2 == 0 || !s.high.pending()) {
 		return &s.low
@@ -84,7 +88,7 @@ func (s *search) turn() *limit {
 	return &s.high
 }
 
-// observe records the outcome of a run at the rate that next returned.
+// observe updates the search with the outcome of the most recently requested benchmark run.
 func (s *search) observe(p Probe) {
 	agrees := &s.high
 	if p.Met {
@@ -109,8 +113,9 @@ func (s *search) observe(p Probe) {
 	s.probes = append(s.probes, p)
 }
 
-// widen moves a rejected limit outward and restarts its test. If the limit is already at the edge
-// of the search range, widen sets its rate to 0.
+// widen widens the capacity interval after runs have contradicted one of its bounds, and restarts
+// the test of that bound. If the bound is already at the edge of the search range, its rate is set
+// to 0.
 func (s *search) widen(e *limit) {
 	rate := s.inRange(e.rate * e.step)
 	if rate == e.rate {
@@ -121,7 +126,7 @@ func (s *search) widen(e *limit) {
 
 func (e limit) pending() bool { return e.rate > 0 && e.score < threshold }
 
-// confirmed returns the rate of the limit, or 0 if the limit has not been confirmed.
+// confirmed returns the rate of this capacity bound, or 0 if repeated runs have not confirmed it.
 func (e limit) confirmed() float64 {
 	if e.pending() {
 		return 0
@@ -149,8 +154,8 @@ func (s *search) answer(config string) Answer {
 	if a.Low == 0 || a.High == 0 {
 		return a
 	}
-	// Estimate the capacity as the rate at which the number of runs that missed at lower rates
-	// equals the number that met the condition at higher rates.
+	// Estimate the capacity as the rate with equally many contradicting runs on each side: failures
+	// below it and successes above it.
 	var rates []float64
 	met := 0
 	for _, p := range s.probes {

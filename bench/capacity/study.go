@@ -12,9 +12,9 @@ import (
 	"commitlab/bench/study"
 )
 
-// Study holds a capacity search for each configuration of a study file. The caller runs the study
-// that Round returns and passes the results to Observe, until Round reports that all searches have
-// finished.
+// Study holds a capacity search for each configuration of a study file. The caller repeats three
+// steps until the searches have finished: get the next benchmark runs from Round, execute them, and
+// pass the results to Observe.
 type Study struct {
 	Condition Condition
 	Window    time.Duration // measurement window of each run
@@ -25,8 +25,9 @@ type Study struct {
 	rounds   int       // number of completed rounds
 }
 
-// New starts a search within r for each configuration in spec. The spec must have exactly one
-// scenario and a duration. Its rate, blocks, primary metrics, ratios and control are ignored.
+// New starts a capacity search over the rate range r for each configuration in the study file. The
+// file must have exactly one scenario and a duration. Its rate, blocks, primary, ratios and control
+// fields are ignored.
 func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	if !(r.Resolution >= 1.1 && r.Resolution <= 2) {
 		return nil, fmt.Errorf("resolution is %g, want a ratio from 1.1 to 2", r.Resolution)
@@ -41,7 +42,7 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 		return nil, err
 	}
 	if len(load.Only) > 0 || load.MaxBytes > 0 && !found.Reads {
-		return nil, errors.New("scenarios[0]: a capacity search does not support the field only, and supports maxBytes only for read scenarios; remove the field")
+		return nil, errors.New("scenarios[0]: a capacity search does not support the \"only\" field, and supports \"maxBytes\" just for read scenarios; remove the field")
 	}
 	s := &Study{spec: spec, Window: time.Duration(cmp.Or(load.Duration, spec.Duration)), Max: r.Max}
 	if s.Condition, err = parseCondition(condition, found.Ops[0]); err != nil {
@@ -52,7 +53,7 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	}
 	s.Min = s.Condition.minRate(s.Window)
 	if r.First < s.Min || r.First > r.Max {
-		return nil, fmt.Errorf("the first rate is %.0f, want at least %.0f (to have enough samples for a %s in %s) and at most the highest rate, %.0f",
+		return nil, fmt.Errorf("the first rate is %.0f per second; it must be at least %.0f (to have enough samples for a %s in %s) and must not exceed the highest rate, %.0f",
 			r.First, s.Min, s.Condition.Metric.Statistic, s.Window, r.Max)
 	}
 	for range spec.Configs {
@@ -61,8 +62,9 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	return s, nil
 }
 
-// Round returns a study of one block in which each configuration with an unfinished search runs
-// once at its next rate, in random order. ok is false when all searches have finished.
+// Round returns the next benchmark runs of the search as a small study. Each unfinished
+// configuration runs once at its next rate, in random order. Round returns false when all searches
+// have finished.
 func (s *Study) Round() (round study.Spec, ok bool) {
 	round = s.spec
 	round.Name, round.Seed = fmt.Sprintf("round-%02d", s.rounds+1), s.spec.Seed+uint64(s.rounds)
@@ -78,9 +80,9 @@ func (s *Study) Round() (round study.Spec, ok bool) {
 	return round, len(round.Scenarios) > 0
 }
 
-// Observe advances the searches with the runs of the last Round. Each run must have the status OK
-// or Invalid. A configuration that has no run, for example because the block was dropped, keeps its
-// rate for the next round.
+// Observe updates the searches with the results of the runs that Round last returned. Each run must
+// have the status OK or Invalid. If a configuration has no result, for example because its run was
+// discarded, the same rate is tried again.
 func (s *Study) Observe(runs []result.Summary) error {
 	s.rounds++
 	for i, c := range s.spec.Configs {

@@ -30,15 +30,15 @@ type Flags struct {
 type Program struct {
 	Name, Description string
 	Commands          any // pointer to the struct that kong fills in
-	// Words lists the shell completions for each value of the predictor struct tag. The predictors
-	// "file" and "dir" always exist and complete paths; Words["file"] is offered in addition to
-	// file names.
+	// Words lists the shell completions for each kind of argument. The key is the value of the
+	// argument's predictor struct tag. The keys "file" and "dir" always complete paths, and any
+	// words under "file" are offered as well.
 	Words          map[string][]string
 	Stdout, Stderr io.Writer
 }
 
 // errDone is the panic value that stops parsing after help or similar text has been printed.
-var errDone = errors.New("text was printed")
+var errDone = errors.New("help or version text was printed, so there is no command to run")
 
 // Parse parses the command-line arguments. It returns nil, nil if it has printed the help text, the
 // version, the man page or shell completions, in which case there is no command to run.

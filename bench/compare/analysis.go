@@ -19,10 +19,11 @@ type Analysis struct {
 	Sources  []string // result paths, as given by the caller
 	Studies  []result.Study
 	Groups   []*Group
-	Unpaired bool // set by LoadUnpaired: the two results share no blocks
+	Unpaired bool // true for two results that were not run together
 	// Conclusions holds a verdict for each compared configuration and primary metric.
 	Conclusions []Conclusion
-	// Ratios holds the ratios that the study files request, which may span groups.
+	// Ratios holds the extra ratios between two metrics that the study files request. The two
+	// metrics may come from different scenarios.
 	Ratios []*Comparison
 
 	// Problems holds a message for each run or file that is missing or could not be read.
@@ -32,8 +33,8 @@ type Analysis struct {
 	Corruption error
 }
 
-// Group is a set of comparable cells: they ran the same scenario with the same load and parameters.
-// The cells are in the order of the study file.
+// Group is a set of configurations that can be compared, because they ran the same scenario with
+// the same load and parameters. Each configuration is a Cell, in the order of the study file.
 type Group struct {
 	Scenario   string
 	Primary    string // name of the scenario's main operation
@@ -48,18 +49,18 @@ type Group struct {
 	// PrimaryMetrics are the metrics for which conclusions are drawn.
 	PrimaryMetrics []result.Metric
 	Cells          []*Cell
-	// Comparisons holds the comparisons of each cell with the base configuration, followed by those
-	// of the A/A pairs and controls.
+	// Comparisons holds the comparison of each configuration with the baseline. The comparisons
+	// that validate the study itself (see Checks) come last.
 	Comparisons []*Comparison
-	// Checks holds one entry for each A/A pair and control, which identifies the two cells
-	// involved. The Of cell of a check is not in Cells, because it is not a configuration that a
-	// user would choose.
+	// Checks lists the pairs of configurations that validate the study itself. An A/A pair runs one
+	// configuration twice, and a control adds a known delay to it. The extra copy (Comparison.Of)
+	// is not listed in Cells.
 	Checks []Comparison
 	// Options lists the engine options that differ between the cells.
 	Options []Difference
 }
 
-// Cell is one configuration within a group, with all its runs and their merged latencies.
+// Cell holds all benchmark runs of one configuration under one load, and their merged latencies.
 type Cell struct {
 	Name        string // cell name in the study, or "" for a standalone run
 	Label       string // display name, unique within the group
@@ -69,15 +70,15 @@ type Cell struct {
 	Runs        []*Run            // in block order
 	PlannedRuns int               // number of runs that the studies planned
 
-	// Latency holds the distribution of each tag, merged over the valid runs. If there is no valid
-	// run, the excluded runs are merged instead and NoValidRuns is set; such values may be shown
-	// but must not be compared.
+	// Latency holds the latency distributions, merged over the valid runs and keyed by a name such
+	// as "append.service". If no run is valid, the excluded runs are merged instead and NoValidRuns
+	// is set. Such values may be shown but must not be compared.
 	Latency     map[string]*hist.Dist
 	NoValidRuns bool
 }
 
-// Run summarizes one benchmark run. Its histograms are discarded after they are merged into the
-// cell.
+// Run summarizes one benchmark run. It keeps no histograms, because these are merged with those of
+// the other runs of the same configuration.
 type Run struct {
 	Dir      string
 	Manifest result.Manifest
@@ -91,18 +92,20 @@ type Run struct {
 	Files *result.Run
 	// Corrupt reports whether a result file could not be read or has changed since it was written.
 	Corrupt bool
-	// EndValues holds the fields of Manifest.End as text, keyed by their dotted JSON names.
+	// EndValues holds the statistics recorded at the end of the run (Manifest.End) as text. The
+	// keys are JSON paths such as "load.steal".
 	EndValues map[string]string
 }
 
-// Block identifies one round of a study. Runs of different configurations are paired by block.
+// Block identifies one repetition of a study, in which every configuration runs once. Runs of
+// different configurations are compared only within the same block.
 type Block struct {
 	Study  string
 	Number int
-	Repeat int // number of earlier runs of the same cell in this block
+	Repeat int // number of earlier runs of this configuration in the block
 }
 
-// compare orders blocks by study, then by number, then by repetition.
+// compare orders blocks of runs by their Study, Number and Repeat fields.
 func (b Block) compare(o Block) int {
 	return cmp.Or(strings.Compare(b.Study, o.Study), cmp.Compare(b.Number, o.Number), cmp.Compare(b.Repeat, o.Repeat))
 }
@@ -116,10 +119,10 @@ type RunLatency struct {
 	// Samples holds the number of independent samples that support each percentile, keyed by a name
 	// such as "p99.9". It is nil if the numbers are unknown.
 	Samples map[string]result.Samples
-	Curve   []float64 // nanoseconds at TailAt(0), TailAt(1) and so on
+	Curve   []float64 // latency by percentile, in nanoseconds; see TailAt
 }
 
-// ValidRuns returns the runs of the cell that are not excluded.
+// ValidRuns returns the configuration's benchmark runs that were not excluded from the analysis.
 func (c *Cell) ValidRuns() []*Run {
 	var out []*Run
 	for _, r := range c.Runs {
@@ -130,8 +133,8 @@ func (c *Cell) ValidRuns() []*Run {
 	return out
 }
 
-// ShownRuns returns the runs that Latency was merged from: the valid runs, or all runs if none is
-// valid.
+// ShownRuns returns the benchmark runs whose values a report shows for this configuration. These
+// are the valid runs, or all runs if none is valid.
 func (c *Cell) ShownRuns() []*Run {
 	if c.NoValidRuns {
 		return c.Runs
@@ -139,7 +142,8 @@ func (c *Cell) ShownRuns() []*Run {
 	return c.ValidRuns()
 }
 
-// allCells returns the cells of the group, including those of A/A pairs and controls.
+// allCells returns all configurations of the group, including the copies that only validate the
+// study (A/A pairs and controls).
 func (g *Group) allCells() []*Cell {
 	cells := slices.Clone(g.Cells)
 	for _, c := range g.Checks {
@@ -151,10 +155,10 @@ func (g *Group) allCells() []*Cell {
 // peerOption is the option that marks a configuration as an external program.
 const peerOption = "peer"
 
-// IsPeer reports whether the cell measured an external program instead of this engine.
+// IsPeer reports whether the configuration measured an external store instead of this engine.
 func (c *Cell) IsPeer() bool { return c.Options[peerOption] != "" }
 
-// State summarizes the states of the cell's runs, such as "ok" or "5 ok, 1 INVALID".
+// State summarizes the states of the configuration's runs, such as "ok" or "5 ok, 1 INVALID".
 func (c *Cell) State() string {
 	count := map[string]int{}
 	var order []string
@@ -173,7 +177,8 @@ func (c *Cell) State() string {
 	return strings.Join(order, ", ")
 }
 
-// Name returns a name that identifies the run within its cell, such as "block 3".
+// Name returns a name, such as "block 3", that distinguishes the run from the other runs of its
+// configuration.
 func (r *Run) Name() string {
 	if r.Block.Number == 0 {
 		return "run " + filepath.Base(r.Dir)
@@ -191,7 +196,7 @@ type Throughput struct {
 	Errors            uint64
 }
 
-// Throughput returns the combined throughput of the runs that ShownRuns returns.
+// Throughput returns the offered and achieved load, combined over the configuration's runs.
 func (c *Cell) Throughput() Throughput {
 	var l Throughput
 	var offered, achieved, offeredWeight, achievedWeight float64

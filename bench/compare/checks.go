@@ -7,8 +7,9 @@ import (
 	"commitlab/bench/stat"
 )
 
-// NoiseFloor returns the A/A comparison of the base configuration on metric m or, failing that, the
-// A/A comparison of another cell. It returns nil if no A/A pair has enough blocks.
+// NoiseFloor returns a comparison of two identical configurations (an A/A pair) on metric m, which
+// shows the measurement noise. It prefers the pair that repeats the baseline. It returns nil if no
+// pair has enough runs.
 func (g *Group) NoiseFloor(base *Cell, m result.Metric) *Comparison {
 	var any *Comparison
 	for i := range g.Checks {
@@ -22,9 +23,9 @@ func (g *Group) NoiseFloor(base *Cell, m result.Metric) *Comparison {
 	return any
 }
 
-// noise returns the range of ratios that count as noise: the confidence interval of the A/A pair,
-// extended to include 1. Without the extension, an A/A pair that differed by chance could make two
-// equal values appear different.
+// noise returns the range of ratios that count as measurement noise. The range is the confidence
+// interval of the ratio between two identical configurations (an A/A pair). It is widened to
+// include 1, so that equal values always count as noise.
 func (g *Group) noise(base *Cell, m result.Metric) (low, high float64) {
 	floor := g.NoiseFloor(base, m)
 	if floor == nil {
@@ -33,8 +34,8 @@ func (g *Group) noise(base *Cell, m result.Metric) (low, high float64) {
 	return min(1, floor.Low), max(1, floor.High)
 }
 
-// primaryAA returns the number of A/A comparisons on primary metrics that have enough blocks,
-// across all groups.
+// primaryAA counts the A/A comparisons, in which a configuration is compared with itself. It counts
+// only those that concern a primary metric and have enough runs.
 func (r *Analysis) primaryAA() (n int) {
 	for _, g := range r.Groups {
 		for _, p := range g.Comparisons {
@@ -46,16 +47,18 @@ func (r *Analysis) primaryAA() (n int) {
 	return n
 }
 
-// failsAA reports whether an A/A comparison differs clearly enough to invalidate the study. With
-// four A/A comparisons, one would differ by chance in every sixth study, so the significance level
-// is divided by their number, pairs (Bonferroni correction). The smallest p-value that the blocks
-// can produce always counts as a failure; otherwise the check could never fail.
+// failsAA reports whether two identical configurations (an A/A pair) differ so clearly that the
+// study cannot be trusted.
+//
+// The pairs argument is the number of A/A comparisons in the study. The significance level is
+// divided by it to limit false alarms (Bonferroni correction). With few runs, no p-value can reach
+// that level, so the smallest possible p-value also counts as a failure.
 func (p *Comparison) failsAA(pairs int) bool {
 	return p.Differs() && (p.Low > 1 || p.High < 1) && p.P <= max(alpha/float64(pairs), math.Ldexp(2, -p.SampleSize()))
 }
 
-// missedControl reports whether the study failed to detect, on metric m, a delay that was injected
-// into a control of the base configuration.
+// missedControl reports whether the study failed its positive control on metric m. The control is a
+// copy of the baseline with an injected delay, which the study should detect.
 func (g *Group) missedControl(base *Cell, m result.Metric) bool {
 	for i := range g.Checks {
 		p := g.Comparison(g.Checks[i].Of, m)
@@ -66,32 +69,34 @@ func (g *Group) missedControl(base *Cell, m result.Metric) bool {
 	return false
 }
 
-// FailedAA reports whether p is an A/A comparison of a primary metric that shows a significant
-// difference. Such a failure means that none of the study's conclusions can be trusted.
+// FailedAA reports whether p found a significant difference in a primary metric between two
+// identical configurations (an A/A pair). If so, none of the study's conclusions can be trusted.
 func (r *Analysis) FailedAA(p *Comparison) bool {
 	return p.Kind == result.AA && p.Primary && p.failsAA(r.primaryAA())
 }
 
-// ControlOutcome says whether a study detected the delay that it injected into a control.
+// ControlOutcome says whether a study detected the known delay that it injected into a copy of a
+// configuration (the control).
 type ControlOutcome int
 
 const (
 	// ControlUnknown means that there are too few blocks to evaluate the control.
 	ControlUnknown ControlOutcome = iota
-	// ControlFound means that the confidence interval lies above 1 and above the noise floor.
+	// ControlFound means that the injected delay was detected: the slowdown is significant and
+	// larger than the measurement noise.
 	ControlFound
 	// ControlMissed means that the delay was not detected, although it is at least as large as the
 	// minimum detectable effect.
 	ControlMissed
-	// ControlWithinNoise means that the confidence interval lies above 1 but overlaps the noise
-	// floor.
+	// ControlWithinNoise means that the injected delay caused a significant slowdown, but one that
+	// is not clearly larger than the measurement noise.
 	ControlWithinNoise
 	// ControlTooSmall means that the delay is below the minimum detectable effect. For example, a
 	// delay of 1 ms is not expected to show in a p99 of 50 ms.
 	ControlTooSmall
 )
 
-// Control is the evaluation of a control for one metric.
+// Control describes how a deliberately injected delay affected one metric.
 type Control struct {
 	Outcome ControlOutcome
 	// Added is the injected delay as a fraction of the base configuration's median value.
@@ -100,7 +105,8 @@ type Control struct {
 	NoiseLow, NoiseHigh float64
 }
 
-// Control evaluates p, which must be a comparison of the kind result.Control.
+// Control evaluates whether the comparison p detected a deliberately injected delay. p.Kind must be
+// result.Control.
 func (g *Group) Control(p *Comparison) Control {
 	if !p.Enough {
 		return Control{Outcome: ControlUnknown}

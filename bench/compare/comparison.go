@@ -8,9 +8,9 @@ import (
 	"commitlab/bench/stat"
 )
 
-// Comparison is the ratio between a metric of one cell and a metric of another. Each block
-// contributes one ratio. The type is used for comparisons with the base configuration, for A/A
-// pairs, for controls, and for the ratios that a study file requests.
+// Comparison is the ratio between two measured values, usually the same metric of two
+// configurations. Each repetition of the study (a block) contributes one ratio. Kind gives the
+// purpose of the comparison.
 type Comparison struct {
 	Kind     result.ComparisonKind
 	Of, To   *Cell         // the ratio is Of divided by To
@@ -21,22 +21,24 @@ type Comparison struct {
 	InjectedNs int64         // delay that a control adds to each operation of Of
 	Asked      *result.Ratio // the request in the study file; nil unless Kind is Asked
 
-	// OfValues and ToValues hold one value for each block that measured both sides, in block order
-	// and in the unit of their metric.
+	// OfValues and ToValues hold the numerators and denominators of the ratio, in the unit of their
+	// metric. There is one entry for each block of runs that measured both.
 	OfValues, ToValues []float64
-	// Comparison is the statistical result, computed over the common blocks. If there are none and
-	// Kind is not Asked, it is computed over all runs of each side, and Paired is false.
+	// Comparison is the statistical result, computed from pairs of runs in the same block. If there
+	// are no such pairs, all runs are compared as independent samples and Paired is false. Ratios
+	// requested in a study file are always paired.
 	stat.Comparison
 	// Adjusted is the p-value corrected for the other comparisons in the group. The correction is
 	// Holm's for primary metrics and Benjamini–Hochberg for all other metrics.
 	Adjusted   float64
 	Detectable float64 // minimum detectable effect, as a ratio above 1
-	// WithoutValidRuns lists the cells of a requested ratio that have no valid run. The values of
-	// their excluded runs are used, but support no conclusion.
+	// WithoutValidRuns lists the configurations in this ratio that have no valid run. The ratio
+	// then uses their excluded runs and supports no conclusion. It is set only for ratios requested
+	// in a study file.
 	WithoutValidRuns []string
 }
 
-// Asked is the kind of a ratio that a study file requests between any two of its cells.
+// Asked marks a comparison that a study file explicitly requests in its ratios section.
 const Asked result.ComparisonKind = "ratio"
 
 // Confidence is the confidence level of all intervals, and alpha is the corresponding significance
@@ -46,8 +48,9 @@ const (
 	alpha      = 1 - Confidence
 )
 
-// evaluate computes the comparison from the runs of both sides. Runs that belong to a study are
-// paired by block.
+// evaluate computes the ratio and its confidence interval. The first argument holds the runs for
+// the numerator, and the second those for the denominator. Runs from the same block of a study are
+// paired.
 func (p *Comparison) evaluate(of, to []*Run) {
 	base := map[Block]float64{}
 	var allOf, allTo []float64
@@ -73,7 +76,8 @@ func (p *Comparison) evaluate(of, to []*Run) {
 	p.Adjusted = p.P
 }
 
-// divisor returns the denominator of the ratio for the block of run r.
+// divisor returns the denominator of the ratio: the metric's value in run r, plus any constant that
+// the study file adds to it.
 func (p *Comparison) divisor(r *Run) float64 {
 	switch {
 	case p.Asked == nil:
@@ -84,7 +88,7 @@ func (p *Comparison) divisor(r *Run) float64 {
 	return r.value(p.ToMetric) + p.Asked.Plus()
 }
 
-// BlockRatios returns the ratio of each block.
+// BlockRatios returns one ratio for each block of benchmark runs.
 func (p *Comparison) BlockRatios() []float64 {
 	out := make([]float64, len(p.OfValues))
 	for i := range out {
@@ -108,12 +112,13 @@ func (p *Comparison) Differs() bool { return p.Significant(p.Adjusted, alpha) }
 // change returns the ratio or its reciprocal, whichever is larger.
 func (p *Comparison) change() float64 { return max(p.Ratio, 1/p.Ratio) }
 
-// SampleSize returns the number of blocks that were compared or, for an unpaired comparison, the
-// number of runs on the smaller side.
+// SampleSize returns the number of pairs of runs that were compared. For an unpaired comparison, it
+// returns the size of the smaller set of runs.
 func (p *Comparison) SampleSize() int { return min(p.NA, p.NB) }
 
-// compare compares every cell of the group with its base configuration, and evaluates the A/A pairs
-// and controls. The argument primary lists the names of the primary metrics.
+// compare compares every configuration of the group with its baseline. It also evaluates the checks
+// that validate the study (A/A pairs and controls). The primary argument lists the metrics on which
+// conclusions are based.
 func (g *Group) compare(primary []string) {
 	for _, c := range g.Cells {
 		if base := g.base(c); base != nil {
@@ -132,7 +137,7 @@ func (g *Group) compare(primary []string) {
 	}
 }
 
-// pair compares two cells on every metric that both of them measured, using valid runs only.
+// pair compares two configurations on every metric that both measured, using valid runs only.
 func (g *Group) pair(of Comparison, primary []string) []*Comparison {
 	var out []*Comparison
 	for _, m := range g.metrics() {
@@ -145,9 +150,11 @@ func (g *Group) pair(of Comparison, primary []string) []*Comparison {
 	return out
 }
 
-// ComparableRuns returns the valid runs of c that may be compared on metric m. For response time
-// and slip, it omits every block in which the load generator was late for any configuration,
-// because those times then reflect the generator and not the store.
+// ComparableRuns returns the valid runs of configuration c that may be compared on metric m.
+//
+// Response time and slip (the delay of an operation's start) are distorted when the load generator
+// is late. For these metrics, a block of runs is omitted entirely if the generator was late in any
+// of them.
 func (g *Group) ComparableRuns(c *Cell, m result.Metric) []*Run {
 	runs := c.ValidRuns()
 	if m.Kind != result.Response && m.Kind != result.Slip {
@@ -164,7 +171,8 @@ func (g *Group) ComparableRuns(c *Cell, m result.Metric) []*Run {
 	})
 }
 
-// load returns the run's record of generator and machine behavior, or nil if there is none.
+// load returns the statistics on load generator delays and machine noise during the run, or nil if
+// none were recorded.
 func (r *Run) load() *result.Load {
 	if r.Manifest.End == nil {
 		return nil
@@ -182,8 +190,8 @@ func (r *Run) LateReason() string {
 	return l.ResponseWhy
 }
 
-// LateReason explains why some runs of the group cannot be compared on metric m, using the run in
-// which the load generator was late most often. It returns "" if lateness excluded no run.
+// LateReason explains why a late load generator prevented some runs from being compared on metric
+// m. It describes the worst such run of the group, and returns "" if there is none.
 func (g *Group) LateReason(m result.Metric) string {
 	if m.Kind != result.Response && m.Kind != result.Slip {
 		return ""
@@ -205,9 +213,10 @@ func (g *Group) LateReason(m result.Metric) string {
 	return why
 }
 
-// metrics lists the metrics on which the group's configurations are compared: the standard
-// percentiles of every tag, the rate of a closed loop, and the primary metrics. Delays of the load
-// generator are omitted, because they are not a property of a configuration.
+// metrics lists the metrics on which the group's configurations are compared. They are the standard
+// percentiles of each latency distribution, the throughput in a closed loop, and the study's
+// primary metrics. Delays of the load generator are omitted, because they do not depend on the
+// configuration.
 func (g *Group) metrics() []result.Metric {
 	var out []result.Metric
 	for _, tag := range g.Tags() {
@@ -232,8 +241,9 @@ func (g *Group) metrics() []result.Metric {
 // RateMetric returns the metric for the achieved rate of the group's main operation.
 func (g *Group) RateMetric() result.Metric { return result.Metric{Op: g.Primary, Kind: result.Rate} }
 
-// base returns the cell that c is compared with, or nil if there is none. This is the first cell of
-// the group or, in an unpaired analysis, the counterpart of c on side A.
+// base returns the baseline that configuration c is compared with, or nil if there is none. The
+// baseline is normally the first configuration of the group. When two separate results are
+// compared, it is the matching configuration of the first result.
 func (g *Group) base(c *Cell) *Cell {
 	switch {
 	case c.Side == "A":
@@ -246,7 +256,7 @@ func (g *Group) base(c *Cell) *Cell {
 	return g.Cells[0]
 }
 
-// Comparison returns the comparison of a cell with its base configuration on metric m, or nil if
+// Comparison returns the comparison of a configuration with its baseline on metric m, or nil if
 // there is none.
 func (g *Group) Comparison(of *Cell, m result.Metric) *Comparison {
 	for _, p := range g.Comparisons {
@@ -257,8 +267,8 @@ func (g *Group) Comparison(of *Cell, m result.Metric) *Comparison {
 	return nil
 }
 
-// adjust corrects the p-values for multiple comparisons. Primary metrics and other metrics form
-// separate families.
+// adjust corrects the p-values for multiple comparisons. The study's primary metrics are corrected
+// separately from all other metrics.
 func adjust(all []*Comparison) {
 	for _, primary := range []bool{true, false} {
 		var family []*Comparison

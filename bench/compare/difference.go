@@ -5,14 +5,15 @@ import (
 	"sort"
 )
 
-// Difference is a setting that does not have the same value in all compared sets. The value is ""
-// for a set that does not have the setting.
+// Difference is a setting whose value differs between configurations or machines. Values has one
+// entry for each of them, which is "" if the setting is absent there.
 type Difference struct {
 	Name   string
 	Values []string
 }
 
-// Differences returns the settings whose values differ between the sets, sorted by name.
+// Differences compares several maps of settings and returns the settings whose values differ,
+// sorted by name.
 func Differences(sets []map[string]string) []Difference {
 	names := map[string]bool{}
 	for _, set := range sets {
@@ -36,9 +37,9 @@ func Differences(sets []map[string]string) []Difference {
 	return out
 }
 
-// optionDifferences lists the options that differ between the cells of a group. An option that only
-// the engine or only an external program has is listed only if it varies among that program's own
-// configurations.
+// optionDifferences lists the options that differ between the configurations of a group. This
+// engine and external stores have different options. An option is not listed merely because one of
+// the two does not have it.
 func optionDifferences(g *Group) []Difference {
 	var sets []map[string]string
 	for _, c := range g.Cells {

@@ -55,19 +55,20 @@ func ParseBudget(text string) (Budget, error) {
 // Outcome is the result of checking a change against a budget.
 type Outcome string
 
-// Only GatePass shows that a change is within its budget.
+// These are the outcomes of a performance regression check. Only GatePass shows that a change is
+// within its budget.
 const (
-	// GatePass means that the whole confidence interval is within the budget and that no control
-	// was missed.
+	// GatePass means that the whole confidence interval is within the budget. If the study injected
+	// a known delay to test its sensitivity, it must also not have missed that delay.
 	GatePass Outcome = "pass"
-	// GateRegression means that the verdict is Worse and that the whole confidence interval exceeds
-	// the budget.
+	// GateRegression means that the metric is significantly worse, and that the whole confidence
+	// interval exceeds the budget.
 	GateRegression Outcome = "regression"
 	// GateInconclusive means that the results are comparable but show neither a pass nor a
 	// regression.
 	GateInconclusive Outcome = "inconclusive"
-	// GateNotComparable means that the results did not both measure the metric under the same load,
-	// or that they come from different machines.
+	// GateNotComparable means that the two results come from different machines, or have no
+	// measurement of the metric under the same load.
 	GateNotComparable Outcome = "not comparable"
 )
 
@@ -83,19 +84,21 @@ type Gate struct {
 	Notes []string
 }
 
-// BudgetResult is the outcome of checking one conclusion against one budget.
+// BudgetResult is the outcome of checking the measured change in one metric against its budget.
 type BudgetResult struct {
 	Conclusion
 	Budget  Budget
 	Outcome Outcome
-	// BlocksNeeded estimates how many blocks would decide an inconclusive outcome. It is at most
-	// MaxBlocks, and 0 for other outcomes.
+	// BlocksNeeded estimates how many repetitions (blocks) the study would need to turn an
+	// inconclusive outcome into a decision. It is at most MaxBlocks, and 0 for other outcomes.
 	BlocksNeeded int
 }
 
-// NewGate checks results against budgets, which ParseBudget must accept. If the paths are one study
-// or its shards, each configuration is compared with the first. If the paths are two results that
-// were not run together, the second is compared with the first.
+// NewGate checks benchmark results against performance budgets, given in the syntax of ParseBudget.
+//
+// The paths can name one study, which may be split into several parts by --shard. Each
+// configuration is then compared with the first. The paths can also name two separate results, and
+// the second is then compared with the first.
 func NewGate(budgets []string, paths ...string) (*Gate, error) {
 	var parsed []Budget
 	for _, text := range budgets {
@@ -111,7 +114,7 @@ func NewGate(budgets []string, paths ...string) (*Gate, error) {
 	}
 	inShards := first.Study != nil && first.Study.Shard != nil
 	if len(paths) > 2 && !inShards {
-		return nil, fmt.Errorf("got %d results that are not shards of one study; specify one study, or a base result and a new result", len(paths))
+		return nil, fmt.Errorf("got %d separate results; specify one study (or all its parts, if it was split with --shard), or a base result and a new result", len(paths))
 	}
 	b, err := read(len(paths) == 2 && !inShards, paths)
 	if err == nil && inShards {
@@ -154,7 +157,7 @@ func (b *builder) gate(budgets []Budget) (*Gate, error) {
 	return g, nil
 }
 
-// apply checks every conclusion on the budget's metric against the budget.
+// apply checks the measured change of each configuration against budget b.
 func (g *Gate) apply(b Budget) ([]BudgetResult, error) {
 	var all []BudgetResult
 	var why []string
@@ -174,7 +177,7 @@ func (g *Gate) apply(b Budget) ([]BudgetResult, error) {
 	}
 	switch {
 	case !exists:
-		return nil, fmt.Errorf("%w: no run measured %s; available are %s, each with %s", ErrBudget, b.Metric, strings.Join(g.Analysis.tags(), ", "), statisticNames())
+		return nil, fmt.Errorf("%w: no run measured %s; choose one of the measurements %s and one of the statistics %s", ErrBudget, b.Metric, strings.Join(g.Analysis.tags(), ", "), statisticNames())
 	case len(all) == 0 && len(why) == 0:
 		why = []string{"specify a study with at least two configurations, or two studies"}
 	}
@@ -187,8 +190,8 @@ func (g *Gate) apply(b Budget) ([]BudgetResult, error) {
 	return []BudgetResult{{none, b, GateNotComparable, 0}}, nil
 }
 
-// checkBudget checks one conclusion against a budget. If the outcome is GateInconclusive, needed
-// estimates how many blocks a decision would take.
+// checkBudget checks one measured change against a budget. If the outcome is GateInconclusive, it
+// also estimates how many repetitions (blocks) the study would need for a decision.
 func (g *Group) checkBudget(b Budget, c Conclusion) (o Outcome, needed int) {
 	low, high, limit := c.Low, c.High, b.Limit
 	if b.Metric.Kind == result.Rate { // a lower rate is worse
@@ -205,13 +208,14 @@ func (g *Group) checkBudget(b Budget, c Conclusion) (o Outcome, needed int) {
 	return GateInconclusive, g.blocksFor(b, c)
 }
 
-// MaxBlocks is the largest number of blocks that a gate recommends. A change that would need more
-// blocks is about as large as its budget.
+// MaxBlocks is the largest number of study repetitions (blocks) that a regression check recommends.
+// If more would be needed, the change is too close to its budget to decide.
 const MaxBlocks = 1000
 
-// blocksFor estimates how many blocks are needed to distinguish the measured change from the budget
-// with a power of 80 %. It assumes that the confidence interval shrinks with the square root of the
-// number of blocks. To show a regression, the interval must also lie outside the noise floor.
+// blocksFor estimates how many repetitions (blocks) a study needs to decide, with 80 % power,
+// whether the measured change is within its budget. It assumes that the confidence interval shrinks
+// with the square root of that number. To show a regression, the change must also exceed the
+// measurement noise.
 func (g *Group) blocksFor(b Budget, c Conclusion) int {
 	p, least := c.Comparison, stat.MinRuns
 	if p == nil || p.Paired {

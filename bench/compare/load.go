@@ -14,16 +14,16 @@ import (
 )
 
 // Load reads and analyzes the study and run directories at the given paths. Runs from different
-// paths belong to the same cell if they have the same scenario, load and options. Logs are
-// streamed, so memory use does not depend on the length of the runs.
+// paths are combined if they have the same scenario, load and options. Logs are streamed, so memory
+// use does not depend on the length of the runs.
 //
 // A path that is neither a study nor a run is an error. An unreadable run inside a study is listed
 // in Problems instead.
 func Load(paths ...string) (*Analysis, error) { return load(false, paths) }
 
-// LoadUnpaired reads two results that were not run together, and compares each configuration of b
-// with the same configuration of a. The runs cannot be paired by block, so any change on the
-// machine between the two results is part of the measured difference.
+// LoadUnpaired reads two results that were measured separately. It compares each configuration in
+// result b with the same configuration in result a. Because the runs were not interleaved, the
+// measured difference includes any change in the machine between the two results.
 func LoadUnpaired(a, b string) (*Analysis, error) { return load(true, []string{a, b}) }
 
 func load(unpaired bool, paths []string) (*Analysis, error) {
@@ -56,7 +56,7 @@ func read(unpaired bool, paths []string) (*builder, error) {
 	return b, nil
 }
 
-// builder sorts runs into cells and groups, in the order in which they are read.
+// builder builds an Analysis by grouping benchmark runs by load and by configuration.
 type builder struct {
 	analysis   *Analysis
 	studyPaths []string          // directory of each study in analysis.Studies
@@ -67,7 +67,8 @@ type builder struct {
 	order      []*cellBuilder
 }
 
-// cellBuilder merges the latencies of a cell's valid runs and of its excluded runs separately.
+// cellBuilder merges the latencies of the runs of one configuration. It keeps valid runs separate
+// from excluded runs.
 type cellBuilder struct {
 	*Cell
 	counted map[string]*hist.Dist
@@ -110,11 +111,11 @@ func (b *builder) addPath(path, side string) error {
 			b.problem("%v", err)
 		}
 		for _, d := range dropped {
-			b.problem("one attempt at block %d was discarded for all configurations: %s", d.Block, d.Why)
+			b.problem("an attempt to run block %d was discarded for all configurations: %s", d.Block, d.Why)
 		}
 		for _, c := range dir.Study.Cells {
 			if !slices.ContainsFunc(runs, func(r *result.Run) bool { return r.Manifest.Cell == c.Name }) {
-				b.problem("%s has no runs", c.Name)
+				b.problem("the planned configuration %s has no runs", c.Name)
 			}
 		}
 		blocks := map[int]bool{}
@@ -125,7 +126,7 @@ func (b *builder) addPath(path, side string) error {
 			b.problem("study %s has runs for only %d of its %d blocks; resume it with loadgen study", dir.Study.Name, len(blocks), own)
 		}
 		if len(superseded) > 0 {
-			b.problem("%d superseded attempts were ignored: %s", len(superseded), strings.Join(superseded, ", "))
+			b.problem("ignored %d earlier attempts of runs that were later repeated: %s", len(superseded), strings.Join(superseded, ", "))
 		}
 	}
 	b.excludeBlocks(runs)
@@ -137,8 +138,9 @@ func (b *builder) addPath(path, side string) error {
 	return nil
 }
 
-// unseen returns the runs that have not been added yet. The same run can be given twice, for
-// example through a symbolic link, or both by itself and as part of its study.
+// unseen returns the benchmark runs that have not been added to the analysis yet. The user can
+// specify a run twice, for example through a symbolic link, or both directly and as part of its
+// study.
 func (b *builder) unseen(runs []*result.Run, side string) []*result.Run {
 	return slices.DeleteFunc(runs, func(r *result.Run) bool {
 		path, err := filepath.Abs(r.Dir)
@@ -173,7 +175,8 @@ func (b *builder) problem(format string, args ...any) {
 	b.analysis.Problems = append(b.analysis.Problems, fmt.Sprintf(format, args...))
 }
 
-// cell returns the cell that a run belongs to, creating the cell and its group if necessary.
+// cell returns the builder for the configuration and load that run r measured, creating it if
+// necessary.
 func (b *builder) cell(r *result.Run, dir *result.Dir, side string) (*cellBuilder, error) {
 	m := r.Manifest
 	options, err := flatten(m.Options)
@@ -208,8 +211,8 @@ func (b *builder) cell(r *result.Run, dir *result.Dir, side string) (*cellBuilde
 	return c, nil
 }
 
-// blockOf returns the block of a run. The study is identified by its directory, because study names
-// are not unique. Block.Study is empty for a standalone run.
+// blockOf returns the study repetition (block) that a run belongs to. The study is identified by
+// its directory, because study names are not unique. Block.Study is empty for a standalone run.
 func blockOf(r *result.Run) Block {
 	b := Block{Number: r.Manifest.Block}
 	if r.Manifest.Study != "" {
@@ -218,8 +221,8 @@ func blockOf(r *result.Run) Block {
 	return b
 }
 
-// isParameter reports whether a scenario parameter must be equal for cells to be comparable. This
-// is true of every parameter except the seed, which differs between blocks on purpose.
+// isParameter reports whether a scenario parameter must be equal for two configurations to be
+// comparable. Only the seed may differ, because each repetition of a study uses its own.
 func isParameter(name string) bool {
 	return name != "seed" && !strings.HasSuffix(name, ".seed")
 }
@@ -242,9 +245,9 @@ func cellLabel(m result.Manifest, study *result.Study, side string) string {
 	return label
 }
 
-// excludeBlocks records the blocks that contain an invalid or interrupted run. Such a block is
-// excluded for all configurations of the scenario: whatever disturbed one run may have disturbed
-// the others, and excluding runs individually would bias the comparison.
+// excludeBlocks finds each block (one run of every configuration) that contains an invalid or
+// interrupted run. The whole block is excluded for that scenario, because the same cause may have
+// affected the other runs. Excluding single runs would bias the comparison.
 //
 // A run that failed, or that this machine does not support, does not exclude its block. The other
 // configurations can then be compared even if one configuration never works.
@@ -256,13 +259,14 @@ func (b *builder) excludeBlocks(runs []*result.Run) {
 	}
 }
 
-// blockKey identifies the block of a run within its scenario and load.
+// blockKey returns a map key that is equal for all runs with the same study, block number, scenario
+// and load.
 func blockKey(r *result.Run) string {
 	block := blockOf(r)
 	return strings.Join([]string{block.Study, fmt.Sprint(block.Number), r.Manifest.Scenario, r.Manifest.Pace, r.Manifest.Pressure}, "\x00")
 }
 
-// addRun reads one run and adds it to its cell.
+// addRun reads one benchmark run and adds it to the results of its configuration.
 func (b *builder) addRun(r *result.Run, dir *result.Dir, side string) error {
 	cell, err := b.cell(r, dir, side)
 	if err != nil {
@@ -328,8 +332,8 @@ func (b *builder) finish() *Analysis {
 	return b.analysis
 }
 
-// planned returns the number of runs that the studies planned for a cell. Each standalone run adds
-// one.
+// planned returns the number of runs that the studies planned for a configuration. A run that
+// belongs to no study counts as one planned run.
 func (b *builder) planned(c *Cell) int {
 	n := 0
 	var studies []string
@@ -346,8 +350,8 @@ func (b *builder) planned(c *Cell) int {
 	return max(n, len(c.Runs))
 }
 
-// primary returns the studies' primary metrics that at least one run measured. For every other
-// primary metric it records a problem that lists the available metrics.
+// primary returns the metrics on which the studies base their conclusions. If no run measured one
+// of them, that metric is omitted and a problem is recorded.
 func (b *builder) primary() (names []string, metrics []result.Metric) {
 	for _, s := range b.analysis.Studies {
 		for _, name := range s.Primary {
@@ -360,14 +364,15 @@ func (b *builder) primary() (names []string, metrics []result.Metric) {
 			case err != nil:
 				b.problem("study %s: primary metric: %v", s.Name, err)
 			default:
-				b.problem("study %s: no run measured the primary metric %s; available are %s, each with %s", s.Name, name, strings.Join(b.analysis.tags(), ", "), statisticNames())
+				b.problem("study %s: no run measured the primary metric %s; choose one of the measurements %s and one of the statistics %s", s.Name, name, strings.Join(b.analysis.tags(), ", "), statisticNames())
 			}
 		}
 	}
 	return names, metrics
 }
 
-// tags lists the latency tags of all groups, and the rate metrics of the closed-loop groups.
+// tags lists the names of all latency distributions, such as "append.service", and of the
+// throughput metrics of closed-loop runs.
 func (r *Analysis) tags() []string {
 	var out []string
 	for _, g := range r.Groups {
@@ -392,7 +397,8 @@ func statisticNames() string {
 	return strings.Join(names, ", ")
 }
 
-// separateChecks moves the second cell of each A/A pair and control from g.Cells to g.Checks.
+// separateChecks moves the configurations that only validate the study from g.Cells to g.Checks.
+// These are the identical copy in an A/A pair and the deliberately delayed copy in a control.
 func (b *builder) separateChecks(g *Group) {
 	byName := map[string]*Cell{}
 	for _, c := range g.Cells {
@@ -414,7 +420,7 @@ func (b *builder) separateChecks(g *Group) {
 	g.Cells = slices.DeleteFunc(g.Cells, func(c *Cell) bool { return hidden[c] })
 }
 
-// label makes the labels of a group's cells unique.
+// label makes the display names of a group's configurations unique.
 func label(g *Group) {
 	count := map[string]int{}
 	for _, c := range g.Cells {

@@ -9,9 +9,9 @@ import (
 	"commitlab/bench/host"
 )
 
-// MachineKeys returns the properties that identify a machine in the Go benchmark format. If two
-// results differ in any of them, benchstat puts them in separate tables, a gate does not compare
-// them, and a trend reports the change of machine.
+// MachineKeys returns the properties that identify a machine, named as in the Go benchmark format.
+// Results that differ in any of them count as coming from different machines. Benchstat puts such
+// results in separate tables, and a regression check refuses to compare them.
 func MachineKeys(h host.Facts) []MachineKey {
 	return []MachineKey{
 		{"goos", h.OS}, {"goarch", h.Arch}, {"pkg", "commitlab/bench"}, {"cpu", h.CPUModel},
@@ -19,8 +19,8 @@ func MachineKeys(h host.Facts) []MachineKey {
 	}
 }
 
-// machineChange describes the MachineKeys in which b differs from a, or returns "" if there are
-// none.
+// machineChange describes how machine b differs from machine a in the properties listed by
+// MachineKeys. It returns "" if they do not differ.
 func machineChange(a, b host.Facts) string {
 	var differ []string
 	of := MachineKeys(b)
@@ -32,8 +32,8 @@ func machineChange(a, b host.Facts) string {
 	return strings.Join(differ, ", ")
 }
 
-// otherMachine describes how the machines of two unpaired results differ. It returns "" if they are
-// the same or if the analysis is paired.
+// otherMachine describes how the machines differ on which two separate results were measured. It
+// returns "" if the machines are the same, or if the analysis does not compare separate results.
 func (r *Analysis) otherMachine() string {
 	if !r.Unpaired {
 		return ""
@@ -77,7 +77,7 @@ func (r *Analysis) Machines() []Machine {
 
 func (r *Run) ranOn(m Machine) bool { return len(m.Facts.Diff(r.Manifest.Host)) == 0 }
 
-// RatiosOn returns the ratio of each block in which both compared runs were made on machine m.
+// RatiosOn returns the ratio of each pair of compared runs that were both made on machine m.
 func (p *Comparison) RatiosOn(m Machine) []float64 {
 	var ratios []float64
 	for _, of := range p.Of.ValidRuns() {

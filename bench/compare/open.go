@@ -43,8 +43,8 @@ func noRuns(path, study string) error {
 // archivedReport is the name of the text report that scripts/reference.sh saves with a study.
 const archivedReport = "report.txt"
 
-// notAResult returns the error for a directory that is neither a study nor a run. The error lists
-// any subdirectories that are.
+// notAResult returns the error for a directory that holds neither a study nor a run. The error
+// lists any subdirectories that do hold one.
 func notAResult(path string) error {
 	entries, err := os.ReadDir(path)
 	if err != nil {
@@ -57,7 +57,7 @@ func notAResult(path string) error {
 			below = append(below, child)
 		}
 	}
-	text := fmt.Sprintf("expected a directory with %s (a study) or %s (a run), but neither is among its %d entries",
+	text := fmt.Sprintf("expected a directory that contains %s (for a study) or %s (for a run), but found neither among the %d directory entries",
 		result.StudyFile, result.ManifestFile, len(entries))
 	if len(below) > 0 {
 		text += "; these subdirectories are results: " + strings.Join(below, ", ")

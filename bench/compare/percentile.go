@@ -33,7 +33,7 @@ func mean(d *hist.Dist) float64 {
 	return v
 }
 
-// Percentiles returns the value of d at each of Statistics, in nanoseconds.
+// Percentiles returns the percentiles of d that are listed in Statistics, in nanoseconds.
 func Percentiles(d *hist.Dist) []float64 {
 	out := make([]float64, len(Statistics))
 	for i, s := range Statistics {
@@ -42,15 +42,18 @@ func Percentiles(d *hist.Dist) []float64 {
 	return out
 }
 
-// tailsPerDecade is the number of points that a percentile curve has per power of ten.
+// tailsPerDecade is the number of points on a percentile curve for each additional nine, for
+// example from p99 to p99.9.
 const tailsPerDecade = 20
 
-// TailAt returns the position t of the i-th point of a percentile curve: 1, 1.12, 1.26 and so on.
-// At position t, one in t operations is slower, so 1000 corresponds to p99.9.
+// TailAt returns the x coordinate of the i-th point of a percentile curve. A coordinate of N means
+// that one in N operations is slower, so 1000 is p99.9. The coordinates are spaced logarithmically:
+// 1, 1.12, 1.26 and so on.
 func TailAt(i int) float64 { return math.Pow(10, float64(i)/tailsPerDecade) }
 
-// Curve returns the latencies of d in nanoseconds at TailAt(0), TailAt(1) and so on, up to the
-// position that equals the number of operations in d.
+// Curve returns the percentile curve of d, in nanoseconds. Element i is the latency at the
+// percentile given by TailAt(i). The curve ends at the highest percentile for which d has enough
+// operations.
 func Curve(d *hist.Dist) []float64 {
 	n := float64(d.Count())
 	if n == 0 {
@@ -64,8 +67,9 @@ func Curve(d *hist.Dist) []float64 {
 	return out
 }
 
-// Range returns the smallest and largest per-run value of a percentile, in nanoseconds, and the
-// number of runs that have one. The argument statistic is an index into Statistics.
+// Range returns the smallest and largest value of one percentile among the configuration's runs, in
+// nanoseconds. It also returns the number of runs that have a value. The statistic argument is an
+// index into Statistics.
 func (c *Cell) Range(tag string, statistic int) (low, high float64, n int) {
 	for _, r := range c.ShownRuns() {
 		l := r.Latency[tag]
@@ -82,9 +86,10 @@ func (c *Cell) Range(tag string, statistic int) (low, high float64, n int) {
 	return low, high, n
 }
 
-// TooFewSamples reports whether a percentile of the cell is based on too few independent samples to
-// be reliable. Runs are independent, so their sample counts add up. If a run is too short to
-// measure how its slow operations cluster, all its operations count as independent.
+// TooFewSamples reports whether a percentile is based on too few independent samples to be
+// reliable. Slow operations often come in clusters, so each run estimates its effective sample
+// size, and these are summed. A run that is too short for an estimate contributes its number of
+// operations.
 func (c *Cell) TooFewSamples(tag, percentile string) bool {
 	var have, need float64
 	for _, r := range c.ShownRuns() {

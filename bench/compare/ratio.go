@@ -6,8 +6,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// ratios evaluates the ratios that the study files request, each from the runs of its own study. An
-// unpaired analysis has no such ratios.
+// ratios computes the ratios that each study file requests, using only the runs of that study. It
+// does nothing when two separate results are compared.
 func (b *builder) ratios() {
 	if b.analysis.Unpaired {
 		return
@@ -32,8 +32,9 @@ func (b *builder) ratios() {
 	}
 }
 
-// askedRuns returns the runs of a cell within one study, in block order. If the cell has no valid
-// run, askedRuns adds it to p.WithoutValidRuns.
+// askedRuns returns the runs that supply the numerator or denominator of a ratio requested in a
+// study file. If the requested configuration has no valid run, its name is added to
+// p.WithoutValidRuns.
 func (b *builder) askedRuns(study string, asked result.CellMetric, p *Comparison) (cell *Cell, m result.Metric, runs []*Run, err error) {
 	if m, err = result.ParseMetric(asked.Metric); err != nil {
 		return nil, m, nil, err
@@ -61,7 +62,8 @@ func (b *builder) askedRuns(study string, asked result.CellMetric, p *Comparison
 type TargetOutcome int
 
 const (
-	// TargetNotEvaluated means that the ratio has no target, too few blocks, or no valid runs.
+	// TargetNotEvaluated means that the ratio has no target range, or too few valid runs to
+	// evaluate it.
 	TargetNotEvaluated TargetOutcome = iota
 	// TargetMet means that the whole confidence interval is inside the target range.
 	TargetMet
@@ -71,7 +73,7 @@ const (
 	TargetInconclusive
 )
 
-// Target checks p, which must be of the kind Asked, against its target range.
+// Target checks a ratio against the target range given in the study file. p.Kind must be Asked.
 func (p *Comparison) Target() TargetOutcome {
 	low, high := p.Asked.AtLeast, p.Asked.AtMost
 	switch {

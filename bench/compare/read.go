@@ -8,9 +8,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// readRun reads the files of one run and returns its summary and its distributions by tag. If a
-// file is corrupt, readRun returns the error together with the data read so far, and marks the run
-// as excluded.
+// readRun reads the files of one benchmark run and returns its summary and its latency
+// distributions, keyed by name. If a file is corrupt, the run is marked as excluded, and the error
+// is returned with the data read so far.
 func readRun(r *result.Run) (*Run, map[string]*hist.Dist, error) {
 	run := &Run{Dir: r.Dir, Manifest: r.Manifest, Latency: map[string]*RunLatency{}, Files: r, EndValues: endValues(r.Manifest)}
 	merged, err := r.Merge()
@@ -33,8 +33,8 @@ func readRun(r *result.Run) (*Run, map[string]*hist.Dist, error) {
 	return run, merged.Tags, err
 }
 
-// samples returns the number of independent samples for each percentile of a tag, or nil if the
-// numbers are unknown.
+// samples returns the number of independent samples for each percentile of the named latency
+// distribution, or nil if the numbers are unknown.
 func (r *Run) samples(tag string) map[string]result.Samples {
 	if r.Summary == nil {
 		return nil
@@ -62,7 +62,8 @@ func exclusionReason(m result.Manifest, err error) string {
 	return ""
 }
 
-// endValues flattens the end-of-run record into a map keyed by dotted JSON name.
+// endValues returns the statistics recorded at the end of a run as text, keyed by JSON paths such
+// as "load.steal".
 func endValues(m result.Manifest) map[string]string {
 	if m.End == nil {
 		return nil

@@ -8,21 +8,24 @@ import (
 	"commitlab/bench/result"
 )
 
-// Stage is one stage of a load schedule, such as a step or a ramp, combined over several runs.
+// Stage holds the results for one part of a varying load, such as one rate step or a ramp, combined
+// over several benchmark runs.
 type Stage struct {
 	result.Stage               // Due and InTime are totals; the time range is that of the first run
 	length       time.Duration // total over all runs
 	tails        []*result.Tail
 }
 
-// Offered returns the number of operations per second that were scheduled during the stage.
+// Offered returns the number of operations per second that were scheduled in this part of the load
+// schedule.
 func (s *Stage) Offered() float64 { return float64(s.Due) / s.length.Seconds() }
 
-// Achieved returns the number of operations per second that were scheduled during the stage and
-// finished before it ended.
+// Achieved returns the throughput in this part of the load schedule, in operations per second. It
+// counts only operations that were both scheduled and finished within that part.
 func (s *Stage) Achieved() float64 { return float64(s.InTime) / s.length.Seconds() }
 
-// Stages returns the stages of the cell's load schedule in order, or nil if the rate was constant.
+// Stages returns the results for each part of a varying load, such as each rate step, in order. It
+// returns nil if the rate was constant.
 func (c *Cell) Stages() []*Stage { return stagesOf(c.ShownRuns()) }
 
 func stagesOf(runs []*Run) []*Stage {
@@ -43,7 +46,8 @@ func stagesOf(runs []*Run) []*Stage {
 	return all
 }
 
-// Stages returns the stages of the run's load schedule, or nil if the rate was constant.
+// Stages returns the run's results for each part of a varying load, such as each rate step. It
+// returns nil if the rate was constant.
 func (r *Run) Stages() []result.Stage {
 	if r.Manifest.End == nil {
 		return nil
@@ -51,9 +55,8 @@ func (r *Run) Stages() []result.Stage {
 	return r.Manifest.End.Stages
 }
 
-// StagedOp returns the name of the operation whose latencies are recorded per stage, or "" if there
-// is none. This is the operation that the workers perform, which may differ from the scenario's
-// main operation.
+// StagedOp returns the name of the operation whose latency is recorded separately for each part of
+// a varying load, such as each rate step. It returns "" if there is no such operation.
 func StagedOp[T any](latency map[string]T) string {
 	for tag := range latency {
 		name, _ := SplitTag(tag)
@@ -64,7 +67,8 @@ func StagedOp[T any](latency map[string]T) string {
 	return ""
 }
 
-// StageTags returns the tags of the per-stage latency distributions, in stage order.
+// StageTags returns the names of the latency distributions that each cover one part of a varying
+// load, such as one rate step. They are in schedule order.
 func (g *Group) StageTags() []string {
 	var tags []string
 	for _, c := range g.Cells {
@@ -81,8 +85,8 @@ func (g *Group) StageTags() []string {
 	return tags
 }
 
-// RatesOf returns the offered and achieved operations per second of the run or, if op refers to one
-// stage of the schedule, of that stage.
+// RatesOf returns the offered and achieved operations per second of the run. If the name op refers
+// to one part of a varying load, such as a rate step, the rates cover only that part.
 func (r *Run) RatesOf(op string) (offered, achieved float64) {
 	_, name, ok := result.StageOf(op)
 	if !ok {
@@ -91,7 +95,7 @@ func (r *Run) RatesOf(op string) (offered, achieved float64) {
 	return stageRates([]*Run{r}, name)
 }
 
-// RatesOf is like [Run.RatesOf], but combines the runs that ShownRuns returns.
+// RatesOf is like [Run.RatesOf], but combines the runs of one configuration.
 func (c *Cell) RatesOf(op string) (offered, achieved float64) {
 	_, name, ok := result.StageOf(op)
 	if !ok {
@@ -110,6 +114,6 @@ func stageRates(runs []*Run, name string) (offered, achieved float64) {
 	return math.NaN(), math.NaN()
 }
 
-// MergedTail returns the causes of the slowest operations in the stage, merged over its runs, or
-// nil if no run recorded them.
+// MergedTail returns the causes of the slowest operations in this part of the load schedule, merged
+// over all runs. It returns nil if no run recorded them.
 func (s *Stage) MergedTail() *result.Tail { return mergeTails(s.tails) }

@@ -8,9 +8,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// Tags returns the latency tags of the group's cells, starting with those of the main operation. It
-// omits the hiccup meter, tags that cover only a subset of an operation, and optional operations
-// that never occurred.
+// Tags returns the names of the group's latency distributions, such as "append.service", with those
+// of the main operation first. It omits the machine's scheduling delay, distributions that cover
+// only a subset of an operation's calls, and optional operations that never occurred.
 func (g *Group) Tags() []string {
 	set := map[string]bool{}
 	for _, c := range g.Cells {
@@ -28,13 +28,14 @@ func (g *Group) Tags() []string {
 	return tags
 }
 
-// HasTag reports whether any cell of the group recorded a latency under the tag.
+// HasTag reports whether any configuration of the group recorded a value in the named latency
+// distribution.
 func (g *Group) HasTag(tag string) bool {
 	return slices.ContainsFunc(g.Cells, func(c *Cell) bool { return c.Latency[tag].Count() > 0 })
 }
 
-// isPart reports whether a tag covers a subset of another tag's operations: those inside or outside
-// a disturbance, those around an event, or those in one stage of the schedule.
+// isPart reports whether the named latency distribution covers only a subset of an operation's
+// calls. Examples are the calls during a file deletion, around a file roll, or in one rate step.
 func isPart(tag string) bool {
 	op, _ := SplitTag(tag)
 	_, _, bystander := result.BystanderOf(op)
@@ -43,7 +44,9 @@ func isPart(tag string) bool {
 	return bystander || around || stage
 }
 
-// SplitTag is the inverse of result.Tag. The kind is empty for the tag of the hiccup meter.
+// SplitTag splits the name of a latency distribution, such as "append.service", into the operation
+// and the kind of latency. The kind is empty for "hiccup", the distribution of the machine's
+// scheduling delay.
 func SplitTag(tag string) (op string, kind result.Kind) {
 	i := strings.LastIndexByte(tag, '.')
 	if i < 0 {
@@ -52,7 +55,8 @@ func SplitTag(tag string) (op string, kind result.Kind) {
 	return tag[:i], result.Kind(tag[i+1:])
 }
 
-// TagOf returns the tag of the distribution that metric m is computed from.
+// TagOf returns the name of the latency distribution that metric m is computed from, such as
+// "append.service".
 func TagOf(m result.Metric) string {
 	if m.Op == "" {
 		return result.HiccupTag
@@ -60,17 +64,18 @@ func TagOf(m result.Metric) string {
 	return result.Tag(m.Op, m.Kind)
 }
 
-// MetricOf returns the metric for one statistic, such as "p99", of a tag's distribution.
+// MetricOf returns the metric for one statistic, such as "p99", of the named latency distribution.
 func MetricOf(tag, statistic string) result.Metric {
 	op, kind := SplitTag(tag)
-	if kind == "" { // the hiccup meter has no operation
+	if kind == "" { // scheduling delay belongs to no operation
 		op = ""
 	}
 	return result.Metric{Op: op, Kind: kind, Statistic: statistic}
 }
 
-// compareTags orders tags by operation, with the primary operation first, and then by their
-// position in result.Kinds.
+// compareTags defines the display order of latency distributions. They are sorted by operation,
+// with the primary operation first. Distributions of the same operation follow the order of
+// result.Kinds.
 func compareTags(primary, x, y string) int {
 	xo, xk := SplitTag(x)
 	yo, yk := SplitTag(y)

@@ -2,8 +2,8 @@ package compare
 
 import "commitlab/bench/result"
 
-// Tail returns the causes of the slowest operations, merged over the runs that ShownRuns returns.
-// It returns nil if no run recorded them.
+// Tail returns the causes of the slowest operations, merged over the configuration's runs. It
+// returns nil if no run recorded them.
 func (c *Cell) Tail() *result.Tail {
 	var tails []*result.Tail
 	for _, r := range c.ShownRuns() {
@@ -14,9 +14,10 @@ func (c *Cell) Tail() *result.Tail {
 	return mergeTails(tails)
 }
 
-// mergeTails merges the tail analyses of several runs, and returns nil if all are nil. Each share
-// is weighted by the run's time above its threshold, and each base rate by the run's number of
-// samples. The merged threshold is the highest one.
+// mergeTails merges the causes of tail latency from several benchmark runs into weighted averages.
+// A cause's share of the tail time is weighted by each run's total tail time. Its frequency among
+// ordinary operations is weighted by the number sampled. The result has the highest latency
+// threshold of any run, and is nil if all inputs are nil.
 func mergeTails(tails []*result.Tail) *result.Tail {
 	var all *result.Tail
 	share, base, sampled := map[string]float64{}, map[string]float64{}, map[string]float64{}

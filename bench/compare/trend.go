@@ -19,9 +19,9 @@ type Trend struct {
 	Groups   []*Group
 }
 
-// Series is one metric of one configuration across results, in chronological order. Each result
-// contributes a single value, the median of its blocks, because the blocks of one result share the
-// state of the machine and are not independent evidence of a change.
+// Series is the history of one metric of one configuration over repeated executions of a study,
+// oldest first. Each execution contributes one value, the median of its runs. The runs are not used
+// individually, because they share the state of the machine and so are not independent.
 type Series struct {
 	Group         *Group
 	Configuration string
@@ -54,7 +54,7 @@ func NewTrend(metrics []string, paths ...string) (*Trend, error) {
 	for i := range b.analysis.Studies {
 		s := &b.analysis.Studies[i]
 		if s.Shard != nil {
-			return nil, fmt.Errorf("trend: %s is shard %s of a study; specify complete studies, because each result contributes one value", b.studyPaths[i], s.Shard)
+			return nil, fmt.Errorf("trend: %s holds only part of a study (--shard %s); a trend needs complete studies", b.studyPaths[i], s.Shard)
 		}
 		if len(metrics) > 0 {
 			s.Primary = metrics
@@ -63,8 +63,8 @@ func NewTrend(metrics []string, paths ...string) (*Trend, error) {
 	return b.trend(), nil
 }
 
-// trend builds a series for each configuration and primary metric, without comparing
-// configurations.
+// trend builds the history of each primary metric for each configuration. It does not compare
+// configurations with each other.
 func (b *builder) trend() *Trend {
 	_, metrics := b.primary()
 	t := &Trend{Groups: b.analysis.Groups, Problems: b.analysis.Problems}
@@ -130,8 +130,8 @@ func (s *Series) Verdict(c stat.ChangePoint) Verdict {
 	return Worse
 }
 
-// Level returns the median of the values between the change point with the given index and the next
-// one. The index -1 selects the values before the first change point.
+// Level returns the median of the values from one change point up to the next. The change argument
+// is an index into s.Changes, or -1 for the values before the first change point.
 func (s *Series) Level(change int) float64 {
 	from, to := 0, len(s.Values)
 	if change >= 0 {

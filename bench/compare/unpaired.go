@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// pairSides reorders the cells so that each cell of side B follows the same configuration of side
-// A.
+// pairSides sorts the configurations of two separate results, A and B, so that each one from B
+// directly follows the one from A with the same name.
 func pairSides(g *Group) {
 	rank := map[string]int{}
 	for i, c := range g.Cells {
@@ -24,14 +24,15 @@ func pairSides(g *Group) {
 	})
 }
 
-// side returns the cells of side "A" or "B" of an unpaired analysis.
+// side returns the configurations that come from one of two separately measured results. The name
+// is "A" for the first result and "B" for the second.
 func (g *Group) side(name string) []*Cell {
 	return slices.DeleteFunc(slices.Clone(g.Cells), func(c *Cell) bool { return c.Side != name })
 }
 
-// counterpart returns the cell of side A that cell c of side B is compared with, or nil. This is
-// the cell with the same configuration name or, if each side has just one configuration, the only
-// cell of side A.
+// counterpart returns the configuration in the first result that has the same name as c, which is
+// from the second result. If each result has only one configuration, the names need not match. It
+// returns nil if there is no match.
 func (g *Group) counterpart(c *Cell) *Cell {
 	a := g.side("A")
 	for _, other := range a {
@@ -45,7 +46,8 @@ func (g *Group) counterpart(c *Cell) *Cell {
 	return nil
 }
 
-// explainSides fills in the NotCompared field of each group of an unpaired analysis.
+// explainSides finds the configurations that appear in only one of two compared results, and adds
+// an explanation for each to Group.NotCompared.
 func explainSides(groups []*Group) {
 	for _, g := range groups {
 		a, b := g.side("A"), g.side("B")
@@ -63,8 +65,8 @@ func explainSides(groups []*Group) {
 	}
 }
 
-// whyNoCell explains why one side has no cell in the group, by listing how that side's most similar
-// load differs.
+// whyNoCell explains why one of two compared results has no run under this group's load. It finds
+// the most similar load in that result and lists the differences.
 func (g *Group) whyNoCell(side string, groups []*Group) string {
 	var least []string
 	for _, other := range groups {
@@ -85,7 +87,8 @@ func (g *Group) whyNoCell(side string, groups []*Group) string {
 	return fmt.Sprintf("result %s has no run under the same load: %s.", side, strings.Join(least, ", "))
 }
 
-// load returns the settings that must be equal for cells to be comparable, keyed by name.
+// load returns the load settings that must be equal for configurations to be comparable, keyed by
+// name.
 func (g *Group) load() map[string]string {
 	load := map[string]string{"rate": g.Pace, "pressure": g.Pressure, "workers": fmt.Sprint(g.Workers)}
 	for name, value := range g.Parameters {

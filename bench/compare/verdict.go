@@ -7,19 +7,18 @@ import (
 	"commitlab/bench/result"
 )
 
-// Verdict is the result of comparing one configuration with its base on one metric.
+// Verdict is the result of comparing one configuration with its baseline on one metric.
 type Verdict string
 
-// The verdict depends only on the confidence interval of the ratio, the noise floor and the study's
-// controls:
+// These are the possible verdicts of a comparison with the baseline.
 //
-//   - Better or Worse: the interval excludes 1 and lies outside the noise floor, and the
+// Better and Worse require a confidence interval that excludes 1 and lies outside the measurement
+// noise. The p-value, corrected for multiple comparisons, must also be at most 0.05.
 //
-// p-value, corrected for the group's primary metrics, is at most 0.05.
-//   - NoDifference: the interval lies within Margin, or within both the noise floor and
+// NoDifference requires an interval that lies within Margin, or within both the measurement noise
+// and MaxNoise. The study must also not have missed a deliberately injected delay.
 //
-// MaxNoise, and no control was missed.
-//   - Inconclusive: all other cases. Conclusion.Reason gives the cause.
+// All other cases are Inconclusive, and Conclusion.Reason gives the cause.
 const (
 	Better       Verdict = "better"
 	Worse        Verdict = "worse"
@@ -47,9 +46,9 @@ type Conclusion struct {
 
 	Ratio, Low, High    float64
 	FloorLow, FloorHigh float64 // noise floor: confidence interval of the A/A pair
-	// Detectable is the minimum detectable effect: the smallest change that the study would detect
-	// nine times out of ten, as a ratio above 1. It is NaN if the measured change is larger than
-	// this estimate and the verdict is still Inconclusive.
+	// Detectable is the smallest change that the study would detect nine times out of ten, as a
+	// ratio above 1. It is NaN if this estimate proved too optimistic, because a larger change was
+	// measured and was still inconclusive.
 	Detectable float64
 	Blocks     int
 
@@ -58,8 +57,8 @@ type Conclusion struct {
 }
 
 // conclude returns a conclusion for each configuration and each primary metric that the group
-// measured. A metric that is missing only because own time was unavailable gets an inconclusive
-// verdict.
+// measured. Some metrics need own time, the duration excluding waits for a CPU. If the machine
+// could not measure that, their verdict is Inconclusive.
 func (g *Group) conclude(primary []result.Metric) []Conclusion {
 	var out []Conclusion
 	for _, c := range g.Cells {
@@ -76,8 +75,8 @@ func (g *Group) conclude(primary []result.Metric) []Conclusion {
 	return out
 }
 
-// hasMetric reports whether any run of the group, valid or not, measured metric m. In an open loop
-// the rate is an input, so it is not a measured metric.
+// hasMetric reports whether any run of the group, valid or not, measured metric m. Throughput
+// counts as measured only in a closed loop, because otherwise the user sets the rate.
 func (g *Group) hasMetric(m result.Metric) bool {
 	if !g.Closed && (m.Kind == result.Rate || m.Kind == result.Period) {
 		return false
@@ -92,8 +91,9 @@ func (g *Group) hasMetric(m result.Metric) bool {
 	return false
 }
 
-// noOwnTime explains why own time, which metric m requires, was unavailable in a run of the group.
-// It returns "" if m does not require own time or if all runs have it.
+// noOwnTime explains why a run could not measure own time, the duration of an operation excluding
+// waits for a CPU. It returns "" if all runs of the group measured it, or if metric m does not need
+// it.
 func (g *Group) noOwnTime(m result.Metric) string {
 	needsOwn := m.Kind == result.Own || m.Kind == result.Sojourn && !g.Closed
 	if m.Op != g.Primary || !needsOwn {
@@ -145,9 +145,9 @@ func (g *Group) conclusion(c, base *Cell, m result.Metric) Conclusion {
 	return out
 }
 
-// detectable returns the minimum detectable effect of a comparison, as a ratio above 1. It is the
-// noise floor plus half the width of the confidence interval, on a logarithmic scale. In
-// simulations, more than nine out of ten changes of this size are detected.
+// detectable returns the smallest change that a comparison can reliably detect, as a ratio above 1.
+// It adds half the width of the confidence interval to the measurement noise, on a logarithmic
+// scale. In simulations, more than nine out of ten changes of this size are detected.
 func detectable(p *Comparison, floorLow, floorHigh float64) float64 {
 	half := math.Log(p.High/p.Low) / 2
 	return math.Exp(half + math.Max(math.Log(floorHigh), -math.Log(floorLow)))
@@ -177,7 +177,7 @@ func decide(p *Comparison, floorLow, floorHigh float64) (Verdict, string) {
 
 const reasonIncludesNoChange = "the confidence interval includes zero change"
 
-// whyNotCompared explains why there is no comparison of two cells on metric m.
+// whyNotCompared explains why two configurations could not be compared on metric m.
 func (g *Group) whyNotCompared(c, base *Cell, m result.Metric) string {
 	for _, cell := range []*Cell{base, c} {
 		if cell.NoValidRuns {
@@ -193,6 +193,6 @@ func (g *Group) whyNotCompared(c, base *Cell, m result.Metric) string {
 	return reasonNoCommonBlock
 }
 
-// reasonNoCommonBlock is the only reason for an inconclusive verdict that running more blocks would
-// not remove.
+// reasonNoCommonBlock explains a verdict that is inconclusive because the metric was never measured
+// for both configurations. Unlike the other causes, this cannot be fixed by more repetitions.
 const reasonNoCommonBlock = "no block measured this metric for both configurations"

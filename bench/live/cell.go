@@ -13,17 +13,18 @@ import (
 	"commitlab/bench/result"
 )
 
-// message is sent from a study's child process to the view. The first message holds the address of
-// the profile server, and each later one holds a measurement interval.
+// message is sent from a benchmark's child process to the live view. The first message holds the
+// address of the child's pprof server. Each later one holds the measurements of one reporting
+// interval.
 type message struct {
 	Profiles string // address of the child's profile server
 	Tick     result.Tick
 	Counters json.RawMessage // Tick.Counters as JSON
 }
 
-// Send connects a child process to the View whose Receive method reads the other end of w. It
-// serves this process's profiles on a loopback port until the process exits, and returns a function
-// that sends one measurement interval.
+// Send connects a benchmark's child process to the live view in its parent, which reads the other
+// end of w with Receive. It returns a function that sends the measurements of one reporting
+// interval. It also serves pprof on a loopback port until the process exits.
 func Send(w io.Writer) (func(result.Tick), error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

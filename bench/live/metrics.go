@@ -60,15 +60,16 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// series identifies one latency distribution of a cell. The kind is empty for the hiccup meter.
+// series identifies one latency distribution of a configuration. The kind field is empty for the
+// distribution of the machine's scheduling delay.
 type series struct {
 	operation string
 	kind      result.Kind
 }
 
-// histogram is a distribution in the bucket layout of a Prometheus native histogram. Bucket i ends
-// at 2^(i/32) seconds, so each bucket is 2.2 % wide. Each hist.Dist bucket, which is 0.1 % wide, is
-// assigned to the bucket that contains its upper bound.
+// histogram is a latency distribution with the buckets of a Prometheus native histogram. Bucket i
+// ends at 2^(i/32) seconds, so each bucket is 2.2 % wide. The recorded histograms have finer
+// buckets, each of which is added to the bucket that contains its upper bound.
 type histogram struct {
 	buckets map[int]int64
 	count   int64

@@ -41,7 +41,7 @@ type row struct {
 	Cells       []string
 }
 
-// group is the chart and legend for the cells of one scenario.
+// group is the chart and legend for the configurations of one scenario.
 type group struct {
 	Keys  []key
 	Chart template.HTML
@@ -58,8 +58,9 @@ const longestWait = 20 * time.Second
 
 func (v *View) page(w http.ResponseWriter, _ *http.Request) { v.render(w, "page") }
 
-// content serves the page's content by long polling. It responds as soon as the content differs
-// from the version in the "after" parameter, or when the process exits.
+// content serves the body of the live page by long polling. The client passes the version that it
+// already has in the "after" parameter. The response is sent when there is a newer version, or when
+// the process exits.
 func (v *View) content(w http.ResponseWriter, r *http.Request) {
 	if after, err := strconv.Atoi(r.FormValue("after")); err == nil {
 		v.await(r, after)

@@ -14,8 +14,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// View holds the state of a command's runs while they are in progress. Its methods are safe for
-// concurrent use. Plan, Begin, Tick, Ended, Done and Close do nothing on a nil View.
+// View holds the data for the live web page that shows benchmark runs in progress. Its methods are
+// safe for concurrent use. Plan, Begin, Tick, Ended, Done and Close do nothing on a nil View.
 type View struct {
 	server  *http.Server
 	address string
@@ -60,7 +60,8 @@ type run struct {
 	time  *report.Timeline
 }
 
-// Plan sets the title, the cells, and the numbers of blocks and runs that the command will execute.
+// Plan tells the live view what will be executed: the title, the configurations, and the numbers of
+// repetitions (blocks) and runs.
 func (v *View) Plan(title string, cells []result.Cell, blocks, runs int) {
 	if v == nil {
 		return
@@ -91,8 +92,8 @@ func (v *View) change() (done func()) {
 	}
 }
 
-// Begin starts a run of the named cell, which must have been passed to Plan. The argument finished
-// is the number of runs that are already done.
+// Begin records the start of a benchmark run. Its configuration must have been passed to Plan. The
+// finished argument is the number of runs that are already done.
 func (v *View) Begin(name string, block, finished int) {
 	if v == nil {
 		return
@@ -108,7 +109,7 @@ func (v *View) Begin(name string, block, finished int) {
 	}
 }
 
-// Tick adds one measurement interval of the current run.
+// Tick adds the measurements of one reporting interval of the current run.
 func (v *View) Tick(t result.Tick) {
 	if v == nil {
 		return
@@ -130,7 +131,7 @@ func (v *View) Tick(t result.Tick) {
 	r.cell.add(t)
 }
 
-// add adds one measurement interval to the cell's totals.
+// add adds the measurements of one reporting interval to the configuration's totals.
 func (c *cell) add(t result.Tick) {
 	if c.kind == "" {
 		c.kind = displayKinds(t.Ops[0])[0]
@@ -145,9 +146,9 @@ func (c *cell) add(t result.Tick) {
 	c.record(series{}, t.Hiccup)
 }
 
-// displayKinds returns the kinds of latency to display for an operation: one without queueing time
-// and, if recorded, one with it. It prefers own time and sojourn time, which depend least on the
-// machine.
+// displayKinds chooses which latencies to display for an operation: one that excludes queueing and,
+// if recorded, one that includes it. It prefers own time and sojourn time, because they exclude
+// waits for a CPU.
 func displayKinds(op result.OpTimes) []result.Kind {
 	kinds := []result.Kind{result.Service}
 	if op.Own.Count() > 0 {
@@ -190,8 +191,7 @@ func (v *View) left() time.Duration {
 	return time.Since(v.begun) / time.Duration(max(v.finishedHere, 1)) * time.Duration(v.total-v.finished)
 }
 
-// scenario returns the name of the cell's scenario in the study, which is the cell name without the
-// configuration.
+// scenario returns the scenario part of a name of the form scenario.configuration.
 func (c *cell) scenario() string {
 	config, _, _ := strings.Cut(c.Label, " ")
 	if i := strings.LastIndex(c.Name, "."+config); i > 0 {

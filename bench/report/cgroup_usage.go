@@ -47,7 +47,7 @@ func (m cgroupUsage) throttling() string {
 	if m.Periods == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d periods throttled, %s", m.ThrottledPeriods, m.Periods, chart.Duration(float64(m.ThrottledNs)))
+	return fmt.Sprintf("throttled in %d of %d quota periods, %s in total", m.ThrottledPeriods, m.Periods, chart.Duration(float64(m.ThrottledNs)))
 }
 
 // shortOfMemory reports whether tasks waited for memory during more than 1 % of the measured time.
@@ -58,5 +58,5 @@ func (m cgroupUsage) memoryPressure() string {
 	if m.MemoryWaitOf == "" {
 		return "not recorded"
 	}
-	return fmt.Sprintf("tasks of the %s waited %s for memory during %s of measurement", m.MemoryWaitOf, chart.Duration(float64(m.MemoryWaitNs)), chart.Duration(float64(m.windowNs)))
+	return fmt.Sprintf("tasks of the %s were stalled on memory for %s out of %s measured", m.MemoryWaitOf, chart.Duration(float64(m.MemoryWaitNs)), chart.Duration(float64(m.windowNs)))
 }

@@ -19,7 +19,7 @@ func TestText_ShowsThrottlingAndMemoryPressure(t *testing.T) {
 		}}
 		return true
 	}
-	const pressure = "tasks of the cgroup waited 120 ms for memory during 400 ms of measurement"
+	const pressure = "tasks of the cgroup were stalled on memory for 120 ms out of 400 ms measured"
 	got := text(t, s.load(t), false)
 	wantText(t, got, pressure)
 	if strings.Contains(got, "Nothing here was measured under memory pressure") {
@@ -30,5 +30,5 @@ func TestText_ShowsThrottlingAndMemoryPressure(t *testing.T) {
 		h.Cgroup.CPUs, h.Cgroup.MemoryBytes = 0.5, 1<<30
 		return h
 	}
-	wantText(t, text(t, s.load(t), false), "50 of 148 periods throttled, 1.60 s", "1 GiB (cgroup limit), reached 0 times", pressure)
+	wantText(t, text(t, s.load(t), false), "throttled in 50 of 148 quota periods, 1.60 s in total", "1 GiB (cgroup limit), reached 0 times", pressure)
 }

@@ -2,7 +2,8 @@ package report
 
 import "commitlab/bench/result"
 
-// chartGroup holds the distributions of one group for the interactive chart in compare.js.
+// chartGroup holds the latency distributions of one scenario and load, for the interactive chart in
+// compare.js.
 type chartGroup struct {
 	Name string     `json:"name"`
 	Tags []chartTag `json:"tags"`
@@ -14,8 +15,8 @@ type chartTag struct {
 	Series []chartSeries `json:"series"`
 }
 
-// chartSeries holds the latencies of one configuration at each compare.TailAt position, followed by
-// the maximum.
+// chartSeries holds the percentile curve of one configuration, ending with its maximum latency.
+// compare.TailAt gives the percentile of each point.
 type chartSeries struct {
 	Name  string  `json:"name"`
 	Class string  `json:"class"`

@@ -10,8 +10,9 @@ import (
 	"commitlab/bench/stat"
 )
 
-// panels returns the tags to chart for an operation: one without queueing time and one with it,
-// where recorded. It prefers own time and sojourn time, which depend least on the machine.
+// panels chooses which latency distributions to chart for an operation: one that excludes queueing
+// and one that includes it, where recorded. It prefers own time and sojourn time, because they
+// exclude waits for a CPU.
 func (g *group) panels(op string) []string {
 	var tags []string
 	for _, kinds := range [][]result.Kind{{result.Own, result.Service}, {result.Sojourn, result.Response}} {
@@ -67,9 +68,9 @@ func Points(d *hist.Dist) []chart.CurvePoint {
 	return append(out, chart.CurvePoint{Tail: float64(d.Count()), Nanos: compare.Percentile(d, 100), Low: math.NaN(), High: math.NaN()})
 }
 
-// addBand sets Low and High of each point to the range of the per-run values. It does so only if
-// the cell has at least two runs, and only for percentiles that every run has enough operations
-// for.
+// addBand adds to each point of a percentile curve the range of that percentile across the
+// individual runs. It needs at least two runs. It skips a percentile if any run has too few
+// operations for it.
 func addBand(c *compare.Cell, tag string, points []chart.CurvePoint) {
 	runs := c.ShownRuns()
 	if len(runs) < 2 {
@@ -88,9 +89,9 @@ func addBand(c *compare.Cell, tag string, points []chart.CurvePoint) {
 	}
 }
 
-// floorBand returns the noise floor as a band around the first configuration's curve: at each
-// point, the latency multiplied by the confidence interval of the A/A pair. It returns nil if the
-// A/A pair has too few blocks.
+// floorBand returns a band around the baseline's percentile curve that shows the measurement noise.
+// The noise comes from running one configuration twice (an A/A pair). It returns nil if that pair
+// has too few runs.
 func (g *group) floorBand(tag string) []chart.CurvePoint {
 	base, m := g.Cells[0], compare.MetricOf(tag, "p50")
 	floor := g.NoiseFloor(base, m)
@@ -121,7 +122,8 @@ func (g *group) floorBand(tag string) []chart.CurvePoint {
 	return out
 }
 
-// ratioChart draws the ratio of each configuration to the first one, for every percentile of a tag.
+// ratioChart draws the latency of each configuration relative to the baseline, at every reported
+// percentile of the named distribution.
 func (g *group) ratioChart(tag string) string {
 	f := chart.Ratios{Title: "ratio of " + tagText(tag), Noise: g.noiseIntervals(tag)}
 	for _, statistic := range compare.Statistics {
@@ -144,8 +146,8 @@ func (g *group) ratioChart(tag string) string {
 	return f.SVG()
 }
 
-// noiseIntervals returns the noise floor for each percentile of a tag. Percentiles for which the
-// A/A pair has too few blocks are omitted.
+// noiseIntervals returns the range of ratios that count as measurement noise, for each percentile
+// of the named distribution. It omits percentiles with too few runs to estimate the noise.
 func (g *group) noiseIntervals(tag string) map[string]chart.Interval {
 	out := map[string]chart.Interval{}
 	for _, c := range g.Checks {

@@ -13,19 +13,20 @@ import (
 	"commitlab/bench/stat"
 )
 
-// Conclude writes only the conclusions as text, wrapped at 80 columns, with one entry per pair of
-// configurations and primary metric. It writes nothing if the study has neither conclusions nor
-// checks.
+// Conclude writes only the Conclusions section of the text report, wrapped at 80 columns. The
+// section has one entry for each compared configuration and primary metric. Nothing is written if
+// it is empty.
 func (r *Report) Conclude(w io.Writer) error {
 	_, err := io.WriteString(w, Wrap(r.conclusionText()))
 	return err
 }
 
-// concludes reports whether the Conclusions section has any content. For a study with one
-// configuration, the section holds only the results of controls and A/A pairs.
+// concludes reports whether the Conclusions section has any content. Even a study with one
+// configuration can have some, from the checks of its own noise and sensitivity.
 func (r *Report) concludes() bool { return len(r.Conclusions)+len(checkNotes(r.Analysis)) > 0 }
 
-// floorNote returns a warning if the results are unpaired or have no noise floor, and otherwise "".
+// floorNote returns a warning if the measurement noise is unknown, or if the compared results were
+// measured separately. Otherwise it returns "".
 func floorNote(r *compare.Analysis) string {
 	if r.Unpaired {
 		return "The two results were not run together, so the changes above include any change on the machine between them."
@@ -38,8 +39,8 @@ func floorNote(r *compare.Analysis) string {
 	return ""
 }
 
-// definitions defines own time, which the Conditions section always mentions, and sojourn time if
-// the report uses it.
+// definitions returns the sentences that explain the latency terms in the report. The term "own
+// time" is always explained, and "sojourn time" only if the report uses it.
 func (r *Report) definitions() []string {
 	kinds := []result.Kind{result.Own}
 	for _, g := range r.Groups {
@@ -100,8 +101,9 @@ func measuredText(p *compare.Comparison) string {
 	return valueText(p.OfMetric, stat.Median(p.OfValues)) + " vs " + valueText(p.ToMetric, stat.Median(p.ToValues)) + ", " + changeText(p)
 }
 
-// detectableText states the minimum detectable effect of a conclusion that found no difference or
-// is inconclusive. It returns "" for other conclusions and if the effect is unknown.
+// detectableText states the smallest change that the study could have detected. It applies only if
+// the verdict is "no difference" or "inconclusive". It returns "" for other verdicts, or if that
+// size is unknown.
 func detectableText(c compare.Conclusion) string {
 	if c.Verdict == compare.Better || c.Verdict == compare.Worse || math.IsNaN(c.Detectable) {
 		return ""
@@ -141,8 +143,9 @@ func (r *Report) conclusionTable() table {
 	return t
 }
 
-// checkNotes reports, for the primary metrics, whether the delay of each control was detected and
-// whether an A/A pair differed significantly.
+// checkNotes reports the results of the study's self-checks on its primary metrics. It says whether
+// each injected delay was detected, and warns if two identical configurations differed
+// significantly.
 func checkNotes(a *compare.Analysis) []string {
 	var out []string
 	for _, g := range a.Groups {
@@ -160,7 +163,7 @@ func checkNotes(a *compare.Analysis) []string {
 	return out
 }
 
-// controlText states whether the delay of the control p was detected.
+// controlText states whether the comparison p detected the delay that was deliberately injected.
 func controlText(g *compare.Group, p *compare.Comparison) string {
 	switch c := g.Control(p); c.Outcome {
 	case compare.ControlFound:

@@ -84,7 +84,7 @@ func TestText_ReportsUnknownPrimaryMetric(t *testing.T) {
 	if len(r.Conclusions) != 1 {
 		t.Errorf("%d conclusions, want the one of the metric that exists", len(r.Conclusions))
 	}
-	wantText(t, text(t, r, false), "no run measured the primary metric append.own.p99.99; available are append.service, append.response", "no run measured the primary metric put.service.p50")
+	wantText(t, text(t, r, false), "no run measured the primary metric append.own.p99.99; choose one of the measurements append.service, append.response", "no run measured the primary metric put.service.p50")
 }
 
 // The conclusions come first, fit the width of a terminal, and agree between text, HTML and JSON.

@@ -18,7 +18,8 @@ import (
 // fact is a name and a value, such as one line of the Conditions section.
 type fact struct{ Name, Value string }
 
-// repeatWith is the name of the fact that holds the command for repeating the study.
+// repeatWith labels the line of the Conditions section that shows the command for repeating the
+// study.
 const repeatWith = "repeat with"
 
 // conditions describes the machine, software and settings of the first run. If other runs differ,
@@ -108,8 +109,9 @@ func commitText(revision string, modified bool) string {
 	return revision
 }
 
-// ownTimeSource describes how own time was measured, with its overhead and error bound, or explains
-// why it is unavailable.
+// ownTimeSource describes how the run measured own time, the duration of an operation excluding
+// waits for a CPU. The text includes the overhead and error bound, or the reason why own time is
+// unavailable.
 func ownTimeSource(r *compare.Run) []string {
 	if r.Manifest.End == nil || r.Manifest.End.Accounting == nil {
 		return []string{"not available: the run did not record it"}
@@ -126,8 +128,8 @@ func ownTimeSource(r *compare.Run) []string {
 	}
 }
 
-// mergeEqual combines facts of the same kind and value into one line, such as the durability of
-// several configurations.
+// mergeEqual combines lines of the Conditions section that give the same value for the same
+// property. For example, configurations with the same durability share one line.
 func mergeEqual(facts []fact) []fact {
 	var out []fact
 	for _, f := range facts {
@@ -145,7 +147,7 @@ func mergeEqual(facts []fact) []fact {
 	return out
 }
 
-// peerVersions describes the external program that a cell measured, with one entry for each
+// peerVersions describes the external store that a configuration measured, with one entry for each
 // distinct combination of store, runtime and flags.
 func peerVersions(c *compare.Cell) []string {
 	var all []string

@@ -57,9 +57,9 @@ func (g *group) optionsTable() table {
 	return differenceTable("options", "Options that differ", caption, "option", labels, g.Options)
 }
 
-// hostTable lists the hardware and settings that differ between the machines that the runs were
-// made on, followed by the median ratio of each conclusion on each machine. It has no rows if all
-// runs were made under the same conditions.
+// hostTable lists the hardware and settings that differ between the machines used for the runs. It
+// also shows the median ratio of each comparison separately for each machine. The table is empty if
+// all runs had the same conditions.
 func (r *Report) hostTable() table {
 	machines := r.Machines()
 	if len(machines) < 2 {

@@ -43,8 +43,8 @@ func (g *group) eventTable() table {
 	return t
 }
 
-// eventMarginNs returns how long before or after an event an operation is still attributed to it,
-// in nanoseconds.
+// eventMarginNs returns the length, in nanoseconds, of the periods before and after a background
+// event, such as a file roll, in which latency is recorded separately.
 func eventMarginNs(c *compare.Cell) float64 {
 	for _, r := range c.ShownRuns() {
 		if end := r.Manifest.End; end != nil && end.Disturbed != nil {

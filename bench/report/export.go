@@ -15,7 +15,8 @@ import (
 // Format is an export format.
 type Format string
 
-// Export supports these formats. Each of them marks excluded runs.
+// These are the formats that Export supports. Each format indicates which runs were excluded from
+// the analysis.
 const (
 	HGRM  Format = "hgrm"  // HdrHistogram percentile distribution
 	CSV   Format = "csv"   // RFC 4180, one row per run and one for the merged runs
@@ -94,7 +95,7 @@ func (r *Report) Export(w io.Writer, f Format, o ExportOptions) error {
 	return fmt.Errorf("unknown format %q; use hgrm, csv, json or bench", f)
 }
 
-// distribution is the merged latency distribution of one tag in one cell.
+// distribution is one latency distribution of one configuration, merged over its runs.
 type distribution struct {
 	*hist.Dist
 	group *group
@@ -102,8 +103,8 @@ type distribution struct {
 	tag   string
 }
 
-// distributions returns the distributions that o selects, in table order, with each cell's hiccup
-// distribution last.
+// distributions returns the latency distributions that the export options select, in the order of
+// the report's tables. For each configuration, the machine's scheduling delay comes last.
 func (r *Report) distributions(o ExportOptions) []distribution {
 	var out []distribution
 	for _, g := range r.groups {
@@ -118,8 +119,8 @@ func (r *Report) distributions(o ExportOptions) []distribution {
 	return out
 }
 
-// CheckValid returns an error if o selects at least one run and all selected runs are excluded. The
-// error lists the reasons for the exclusions.
+// CheckValid returns an error if every run that the export options select was excluded from the
+// analysis. The error lists the reasons. It returns nil if the options select no run.
 func (r *Report) CheckValid(o ExportOptions) error {
 	var why []string
 	for _, g := range r.groups {
@@ -142,7 +143,8 @@ func (r *Report) CheckValid(o ExportOptions) error {
 	return fmt.Errorf("no valid run among %s: %s", plural(len(why), "run"), strings.Join(slices.Compact(why), "; "))
 }
 
-// choices lists the configuration labels and tags that ExportOptions can select.
+// choices lists the names of the configurations and latency distributions that ExportOptions can
+// select.
 func (r *Report) choices() []string {
 	var out []string
 	for _, g := range r.groups {

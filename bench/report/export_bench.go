@@ -84,7 +84,7 @@ func (g *group) operations() []string {
 	return ops
 }
 
-// benchName returns the benchmark name of a cell, without the GOMAXPROCS suffix.
+// benchName returns the Go benchmark name of a configuration, without the GOMAXPROCS suffix.
 func (g *group) benchName(c *compare.Cell) string {
 	name := fmt.Sprintf("%s/config=%s/pace=%s/workers=%d", camelCase(g.Scenario), keyValue(c.Label), keyValue(g.Pace), g.Workers)
 	for _, k := range g.keys() {
@@ -93,10 +93,12 @@ func (g *group) benchName(c *compare.Cell) string {
 	return name
 }
 
-// benchOp holds the recorded name of an operation and the prefix of its benchmark units.
+// benchOp holds the name of an operation and the prefix for its units in Go benchmark output, such
+// as "lookup-" in lookup-p99.9-ns/op.
 type benchOp struct{ recorded, prefix string }
 
-// benchOp returns the benchOp for an operation. The scenario's main operation has no prefix.
+// benchOp returns the name and unit prefix of an operation for Go benchmark output. The scenario's
+// main operation has no prefix.
 func (g *group) benchOp(op, recorded string) benchOp {
 	if op == g.Primary {
 		return benchOp{recorded, ""}

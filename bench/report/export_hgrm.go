@@ -9,8 +9,9 @@ import (
 	"commitlab/bench/report/chart"
 )
 
-// ticksPerHalfDistance is the number of lines printed each time the distance to the 100th
-// percentile halves. Other HdrHistogram tools use the same value.
+// ticksPerHalfDistance sets the resolution of HdrHistogram percentile output. This many lines cover
+// p0 to p50, as many again cover p50 to p75, and so on. Other HdrHistogram tools use the same
+// value.
 const ticksPerHalfDistance = 5
 
 // exportHGRM writes percentile distributions in the text format of the HdrHistogram tools, each

@@ -12,10 +12,10 @@ import (
 // defaultParameters holds the default values of the workload parameters, which exports omit.
 var defaultParameters = map[string]string{"body": "1024", "topics": "1", "queues": "1", "keysPerMessage": "1"}
 
-// keys returns the parameters that identify the group in an export, in addition to its scenario,
-// pace and workers. They are the pressure, the workload parameters with non-default values, and any
-// other parameters needed to distinguish groups within this report. For the destroy scenario they
-// always include maxBytes, because it is the size of one operation.
+// keys returns the parameters that identify a load in exported data, besides its scenario, rate and
+// number of workers. They include the background pressure and each workload parameter that is not
+// at its default. Other parameters are included only if needed to distinguish two loads in the
+// report. The destroy scenario always includes maxBytes, which is the size of one deletion.
 func (g *group) keys() []fact {
 	var keys []fact
 	for _, name := range slices.Sorted(maps.Keys(g.Parameters)) {
@@ -36,11 +36,12 @@ func (g *group) keys() []fact {
 	return keys
 }
 
-// benchKey returns a string that combines everything that identifies the group in an export.
+// benchKey returns a string that identifies the group's scenario and load in exported data.
 func (g *group) benchKey() string { return fmt.Sprint(g.Scenario, g.Pace, g.Workers, g.keys()) }
 
-// distinguishingParameters returns, for each group, the names of the parameters that vary among the
-// groups with the same key.
+// distinguishingParameters finds the scenario parameters needed to tell similar groups of results
+// apart. Groups are similar if the key function returns the same string for them. The result maps
+// each group to the names of the parameters that differ.
 func distinguishingParameters(groups []*group, key func(*group) string) map[*group][]string {
 	alike := map[string][]*group{}
 	for _, g := range groups {

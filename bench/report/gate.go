@@ -10,7 +10,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// GateText writes one sentence for each budget and configuration that the gate checked.
+// GateText writes the result of a performance regression check, with one sentence for each budget
+// and configuration.
 func GateText(w io.Writer, g *compare.Gate) error {
 	return writeSentences(w, gateTable(g), func(r row) string {
 		base, metric, load, change, budget, outcome := r.Cells[0], r.Cells[1], r.Cells[2], r.Cells[3], r.Cells[4], r.Cells[5]
@@ -65,8 +66,8 @@ func budgetText(b compare.Budget) string {
 	return "at most " + signed(b.Limit) + " %"
 }
 
-// outcomeText formats the outcome of a budget. If the gate could not decide, it adds the reason or
-// the number of blocks that a decision would need.
+// outcomeText formats the outcome of checking one performance budget. If the check could not
+// decide, the text gives the reason or the number of repetitions (blocks) needed.
 func outcomeText(c compare.BudgetResult) string {
 	text := string(c.Outcome)
 	switch {

@@ -93,7 +93,8 @@ type pageData struct {
 	Limits        []string
 }
 
-// pageGroup is the part of the HTML page that shows one group.
+// pageGroup is the part of the HTML page that compares the configurations under one scenario and
+// load.
 type pageGroup struct {
 	ID, Heading string
 	Short       string // name in the navigation bar
@@ -172,8 +173,8 @@ func (s section) chart(op string) *pageChart {
 	return f
 }
 
-// lead removes the first percentile chart from the group and returns it, for display at the top of
-// the page.
+// lead removes the first percentile chart from this section of the page and returns it, so that it
+// can be shown at the top instead.
 func (g *pageGroup) lead() *pageChart {
 	for i := range g.Parts {
 		if f := g.Parts[i].Percentiles; f != nil {

@@ -85,8 +85,8 @@ const (
 	fewSamplesNote = "† Too few independent samples: slow operations were rare or came in clusters. The value was measured, but a repeat of the study may give a different one."
 )
 
-// latencyRow returns the merged percentiles of a cell. It marks each percentile that has too few
-// independent samples and adds its name to fewSamples.
+// latencyRow returns a table row with the percentiles of one configuration. A percentile based on
+// too few independent samples gets a footnote mark, and its name is added to fewSamples.
 func latencyRow(c *compare.Cell, tag string, fewSamples map[string]bool) row {
 	r := row{Kind: value, Label: c.Label}
 	for i, v := range compare.Percentiles(c.Latency[tag]) {
@@ -113,7 +113,7 @@ func spreadRow(c *compare.Cell, tag string) (row, bool) {
 	return r, true
 }
 
-// ratioRows returns the rows that compare a cell with its base configuration.
+// ratioRows returns the table rows that compare a configuration with its baseline.
 func (g *group) ratioRows(c *compare.Cell, tag string) []row {
 	first, enough := (*compare.Comparison)(nil), false
 	ratios := g.ratioCells(c, tag, func(p *compare.Comparison) string {
@@ -132,8 +132,8 @@ func (g *group) ratioRows(c *compare.Cell, tag string) []row {
 	return rows
 }
 
-// ratioCells formats, for each percentile of a tag, the comparison of a cell with its base
-// configuration.
+// ratioCells formats the comparison of a configuration with its baseline, with one table cell for
+// each percentile of the named distribution.
 func (g *group) ratioCells(of *compare.Cell, tag string, write func(*compare.Comparison) string) []string {
 	var cells []string
 	for _, s := range compare.Statistics {
@@ -155,7 +155,8 @@ func pValueText(p *compare.Comparison) string {
 	return fmt.Sprintf("%s (%s)", chart.Significant(p.P, 2), chart.Significant(p.Adjusted, 2))
 }
 
-// noiseRows returns one row for each A/A pair and control.
+// noiseRows returns one table row for each self-check of the study: a configuration compared with
+// an identical copy (A/A) or with a deliberately delayed copy (control).
 func (g *group) noiseRows(tag string) []row {
 	var rows []row
 	for i := range g.Checks {

@@ -60,8 +60,8 @@ func (g *group) loadTable() table {
 	return t
 }
 
-// settledNote returns a warning if measurement began before a run of the cell reached a steady
-// state, and otherwise "".
+// settledNote returns a warning if, in any run of the configuration, measurement began before a
+// steady state was reached. Otherwise it returns "".
 func settledNote(c *compare.Cell) string {
 	n, longest := 0, time.Duration(0)
 	for _, r := range c.ShownRuns() {
@@ -76,7 +76,8 @@ func settledNote(c *compare.Cell) string {
 	return fmt.Sprintf("WARNING: %s: in %s, measurement began before a steady state was reached, which affects all values; repeat with a warm-up of %s.", c.Label, plural(n, "run"), longest)
 }
 
-// driftNote returns a warning if a run of the cell never reached a steady state, and otherwise "".
+// driftNote returns a warning if any run of the configuration never reached a steady state.
+// Otherwise it returns "".
 func driftNote(c *compare.Cell) string {
 	drifting := slices.DeleteFunc(slices.Clone(c.ShownRuns()), func(r *compare.Run) bool { return !r.Manifest.End.Drifted() })
 	if len(drifting) == 0 {

@@ -228,7 +228,7 @@ func TestLoad_RejectsPathsThatAreNotResults(t *testing.T) {
 	study := two(1, always(time.Millisecond), always(time.Millisecond)).write(t)
 	for _, c := range []struct{ name, path, want string }{
 		{"nothing there", filepath.Join(empty, "none"), "no such file"},
-		{"another directory", empty, "study.json (a study) or manifest.json (a run)"},
+		{"another directory", empty, "study.json (for a study) or manifest.json (for a run)"},
 		{"another file", file, "this is a file; expected the directory"},
 		{"the directory above a study", filepath.Dir(study), "these subdirectories are results: " + study},
 	} {

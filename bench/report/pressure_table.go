@@ -2,8 +2,8 @@ package report
 
 import "strings"
 
-// pressureTable shows the background pressure that was actually applied. It lists every run if all
-// is true, and otherwise the first run of each configuration.
+// pressureTable shows the background interference that was actually applied. By default it lists
+// the first run of each configuration; the all argument makes it list every run.
 func (g *group) pressureTable(all bool) table {
 	t := table{
 		ID: "pressure", Title: "Pressure", Caption: "Background pressure that was applied on purpose during the measurement.",

@@ -18,9 +18,10 @@ const (
 	openNote  = "? The confidence interval excludes 1, but with this many comparisons that may be chance: the adjusted p-value is above 0.05."
 )
 
-// ratioMark returns the mark for a ratio that is not significant, or "" if it is significant or has
-// too few runs. The mark "~" is followed by the minimum detectable effect, which is never less than
-// the distance from the estimate to either end of its confidence interval.
+// ratioMark returns the footnote mark for a ratio that is not statistically significant. It returns
+// "" if the ratio is significant or is based on too few runs. The mark "~" is followed by the
+// smallest change that could have been detected. That value is raised, if necessary, to cover the
+// ratio's confidence interval.
 func ratioMark(p *compare.Comparison) string {
 	switch {
 	case !p.Enough || p.Differs():
@@ -44,7 +45,8 @@ func markNotes(rows []row) []string {
 	return notes
 }
 
-// checkLabel returns the row label of an A/A pair or a control.
+// checkLabel returns the row label for a self-check of the study, which compares a configuration
+// with an identical or a deliberately delayed copy.
 func checkLabel(p *compare.Comparison) string {
 	if p.Kind == result.AA {
 		return "noise floor (A/A " + p.To.Label + ")"

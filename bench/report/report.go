@@ -13,12 +13,14 @@ type Report struct {
 	groups []*group
 }
 
-// group adds the names and styles under which a group of the analysis is displayed.
+// group wraps a compare.Group, the configurations measured under one load, with the names and
+// styles used to display it.
 type group struct {
 	*compare.Group
 	styles map[string]string // CSS class by configuration label
-	// headingParameters and exportParameters name the scenario parameters that distinguish the
-	// group from other groups with the same heading or the same export key.
+	// headingParameters and exportParameters name the scenario parameters that must be shown to
+	// tell this group from similar ones. The first list is for headings and the second for exported
+	// data.
 	headingParameters, exportParameters []string
 }
 

@@ -12,12 +12,12 @@ import (
 	"commitlab/bench/result"
 )
 
-// resourceTable defines a table with one row per configuration and one column per value. The table
-// is shown if any configuration has a value in the first column or, if byAny is set, in any column.
+// resourceTable defines a table of resource usage with one row per configuration. It is normally
+// shown only if its first column has data. If byAny is set, data in any column is enough.
 type resourceTable struct {
 	id, title, caption string
-	// unknown names a field of the end-of-run record. If that field is set, it explains why the
-	// columns marked as measured have no value.
+	// unknown is the JSON path of a field in which a run records why it could not take a
+	// measurement. The table prints that reason and leaves the affected columns empty.
 	unknown string
 	columns []column
 	byAny   bool
@@ -132,7 +132,7 @@ var resourceTables = []resourceTable{
 	},
 	{
 		id: "cold", title: "Page cache state of the commit log",
-		caption: "Each round reads one record from every block of the commit log, after dropping the log from the page cache. This simulates a log that is larger than memory; no memory limit is applied.",
+		caption: "The benchmark repeatedly drops the commit log from the page cache and then reads one record from every block of it; each such pass is a round. This simulates a log that is larger than memory; no memory limit is applied.",
 		unknown: "counters.cache.unknown",
 		columns: []column{
 			{"log", "end counters.cache.logBytes", largest, bytesOf, false},
@@ -181,7 +181,8 @@ func (g *group) resourceTable(d resourceTable) (t table, ok bool) {
 	return t, ok
 }
 
-// endText returns the first non-empty value of an end-of-run field among the cell's runs.
+// endText returns a field of the statistics recorded at the end of a run. It uses the first of the
+// configuration's runs in which that field is not empty.
 func endText(c *compare.Cell, name string) string {
 	for _, r := range c.ShownRuns() {
 		if s := r.EndValues[name]; s != "" {
@@ -191,7 +192,8 @@ func endText(c *compare.Cell, name string) string {
 	return ""
 }
 
-// columnValue returns a cell's value for a column, or NaN if there is none.
+// columnValue returns the value that a table column shows for a configuration, or NaN if there is
+// none.
 func columnValue(c *compare.Cell, primary string, col column) float64 {
 	source := strings.ReplaceAll(col.source, "{op}", primary)
 	if tag, ok := strings.CutPrefix(source, "count "); ok {
@@ -215,8 +217,8 @@ func columnValue(c *compare.Cell, primary string, col column) float64 {
 	return math.NaN()
 }
 
-// endValue combines an end-of-run field across the cell's runs. It returns NaN if no run has the
-// field.
+// endValue returns the sum, maximum or mean of an end-of-run statistic over the configuration's
+// runs. It returns NaN if no run recorded that statistic.
 func endValue(c *compare.Cell, name string, over merge) float64 {
 	total, n := math.NaN(), 0.0
 	for _, r := range c.ShownRuns() {

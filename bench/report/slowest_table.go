@@ -23,9 +23,8 @@ type slowOperation struct {
 
 func (o slowOperation) serviceNs() int64 { return o.EndNs - o.StartNs }
 
-// slowestTable lists each configuration's recorded outliers with the longest service times. It
-// reads them from the result files on demand, because a day-long run can record millions and no
-// other table needs them.
+// slowestTable lists the slowest recorded operations of each configuration. It reads them from the
+// result files on demand, because a long run can record millions and no other table needs them.
 func (g *group) slowestTable() table {
 	t := table{
 		Title:   "Slowest recorded operations",
@@ -50,8 +49,8 @@ func (g *group) slowestTable() table {
 	return t
 }
 
-// slowestOperations returns the slowest outliers of a cell and the first error in reading them. A
-// missing outlier file is not an error, because archived runs have none.
+// slowestOperations returns the slowest recorded operations of a configuration, and the first error
+// in reading them. A missing outlier file is not an error, because archived runs have none.
 func slowestOperations(c *compare.Cell) (slowest []slowOperation, first error) {
 	for _, r := range c.ShownRuns() {
 		name := r.Name()

@@ -10,7 +10,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// stageLabel returns the name of a stage and its time range within the measurement.
+// stageLabel returns the name and time range of one part of a varying load, such as a rate step.
 func stageLabel(s *compare.Stage) string {
 	round := func(ns int64) time.Duration { return time.Duration(ns).Round(time.Millisecond) }
 	return fmt.Sprintf("%s, %s–%s", s.Name, round(s.FromNs), round(s.ToNs))
@@ -18,7 +18,8 @@ func stageLabel(s *compare.Stage) string {
 
 const stageNote = "Rows such as step1, ramp1 or burst1 cover the operations scheduled in that stage of the load, including the gaps between bursts. Only operations that finished within the stage count as achieved."
 
-// stageLoadRows returns one row of the load table for each stage of the schedule.
+// stageLoadRows returns one row of the load table for each part of a varying load, such as each
+// rate step.
 func stageLoadRows(c *compare.Cell) []row {
 	op := compare.StagedOp(c.Latency)
 	var rows []row
@@ -33,8 +34,8 @@ func stageLoadRows(c *compare.Cell) []row {
 	return rows
 }
 
-// stageLatencyRows returns the percentiles of a tag for each stage of the schedule, formatted by
-// latencyRow.
+// stageLatencyRows returns one row of latency percentiles for each part of a varying load, such as
+// each rate step.
 func stageLatencyRows(c *compare.Cell, tag string, fewSamples map[string]bool) []row {
 	op, kind := compare.SplitTag(tag)
 	var rows []row

@@ -12,7 +12,8 @@ type summary struct {
 	More    int // number of conclusions that appear only in the table
 }
 
-// summaryLine is one conclusion as a sentence. Mark is its CSS class: better, worse, same or open.
+// summaryLine is one conclusion as a sentence. Its Mark field holds the CSS class: "better",
+// "worse", "same" or "open" (inconclusive).
 type summaryLine struct {
 	Mark, Colour, Configuration, Claim, Details string
 }

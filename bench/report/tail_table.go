@@ -33,9 +33,9 @@ func (g *group) tailTable() table {
 	return t
 }
 
-// repeated returns the operation that the workers repeat, which is the only one with own times and
-// tail causes. The scenario's main operation may be a different one, such as the wait until a
-// message is readable.
+// repeated returns the name of the operation that the workers execute in their loop. Causes of tail
+// latency are recorded only for that operation. It may differ from the scenario's main metric,
+// which can be, for example, the dispatch latency.
 func (g *group) repeated() string {
 	for _, tag := range g.Tags() {
 		if op, kind := compare.SplitTag(tag); kind == result.Own {
@@ -45,8 +45,9 @@ func (g *group) repeated() string {
 	return g.Primary
 }
 
-// tailRows fills in head with the totals of a tail analysis, and appends one row per cause. The
-// label of each such row starts with the prefix of.
+// tailRows returns the table rows that break down tail latency: the given heading row, filled in
+// with the totals, and then one row per cause. The second argument is a prefix for the label of
+// each cause.
 func tailRows(head row, of string, tail *result.Tail) []row {
 	head.Cells = []string{chart.Count(tail.Count), percent(1), chart.NoData, chart.Duration(float64(tail.ThresholdNs))}
 	rows := []row{head}

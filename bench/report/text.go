@@ -10,8 +10,9 @@ import (
 	"commitlab/bench/compare"
 )
 
-// Text writes the report as plain text without control sequences, wrapped at 80 columns. If runs is
-// true, it also lists each run and the slowest operations, which it reads from the result files.
+// Text writes the report as plain text without control sequences, wrapped at 80 columns. If the
+// runs argument is true, it also lists each benchmark run and the slowest operations, which it
+// reads from the result files.
 func (r *Report) Text(w io.Writer, runs bool) error {
 	_, err := io.WriteString(w, r.text(runs, lineWidth))
 	return err
@@ -82,15 +83,15 @@ func (r *Report) title() string {
 	return "Study " + strings.Join(names, " and ")
 }
 
-// section is a group together with its heading and tables.
+// section is the part of the report for one scenario and load, with its heading and tables.
 type section struct {
 	*group
 	Heading string
 	Tables  []table
 }
 
-// sections returns one section per group. A caption or note that already appeared in an earlier
-// table is omitted.
+// sections returns one report section for each scenario and load. A caption or note that already
+// appeared in an earlier table is omitted.
 func (r *Report) sections(runs bool) []section {
 	shown := map[string]bool{"": true}
 	again := func(text string) bool {
@@ -113,7 +114,8 @@ func (r *Report) sections(runs bool) []section {
 	return out
 }
 
-// tables returns the report-wide tables that appear between the conclusions and the groups.
+// tables returns the tables that apply to the whole report. They follow the conclusions and precede
+// the results of the individual scenarios.
 func (r *Report) tables() []table {
 	var out []table
 	if t := r.hostTable(); len(t.Rows) > 0 {
@@ -194,7 +196,7 @@ func (t table) text(w io.Writer, width int) {
 	}
 }
 
-// part writes the row labels and the columns in the range [from, to).
+// part writes one slice of a wide table: the row labels and the columns in the range [from, to).
 func (t table) part(w io.Writer, widths []int, from, to int) {
 	if strings.Join(t.Columns, "") != "" {
 		t.line(w, t.Columns[0], "", t.Columns[from:to], widths[0], widths[from:to])
@@ -219,8 +221,8 @@ func (r row) indent() string {
 	return "  "
 }
 
-// widths returns the width of each column. If the table is wider than width, each column is limited
-// so that it fits on a line next to the row labels.
+// widths returns the width of each column. If the table is too wide for the page, each column is
+// narrowed so that it fits on a line next to the row labels.
 func (t table) widths(width int) []int {
 	widths := make([]int, len(t.Columns))
 	for i, c := range t.Columns {

@@ -14,9 +14,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// Timeline divides a run into time columns of equal length and records the latencies and counters
-// of each column. An archived run has only one column, which is too few to draw. A Timeline is not
-// safe for concurrent use.
+// Timeline holds the data for a chart of one benchmark run over time. It divides the run into
+// columns of equal duration, each with its own latencies and counters. Archived runs keep only
+// totals and cannot be drawn. A Timeline is not safe for concurrent use.
 type Timeline struct {
 	tag     string // tag of the latencies that are drawn
 	start   time.Time
@@ -24,8 +24,8 @@ type Timeline struct {
 	width   time.Duration // length of a column, a multiple of tick
 	cpus    int
 	columns []timeColumn
-	// events holds, for each event name, the longest event in each column. At is negative for a
-	// column without an event.
+	// events holds the longest event in each time column, keyed by event name. If a column has no
+	// such event, the entry's At field is negative.
 	events map[string][]chart.Event
 }
 
@@ -34,7 +34,7 @@ type timeColumn struct {
 	levels     chart.Levels
 	operations int64
 	seconds    float64 // total length of the intervals in the column
-	hiccupNs   int64   // longest hiccup
+	hiccupNs   int64   // longest scheduling delay
 	unflushed  int64   // bytes, at the end of the column
 	syncs      int64   // syncs, rolls and destroyed are cumulative
 	rolls      int64
@@ -45,9 +45,9 @@ type timeColumn struct {
 // maxColumns limits the size of a timeline in memory and on the page, however long the run is.
 const maxColumns = 80
 
-// NewTimeline returns an empty timeline for the service time of the operation named primary. The
-// run reports intervals of length tick during a measurement window of the given length, on a
-// machine with the given number of CPUs.
+// NewTimeline returns an empty timeline for the service time of the operation named by the primary
+// argument. The tick argument is the run's reporting interval, window is the length of the
+// measurement, and cpus is the machine's CPU count.
 func NewTimeline(primary string, tick, window time.Duration, cpus int) *Timeline {
 	tick = max(tick, 1)
 	ticks := max(1, (window+tick-1)/tick)
@@ -59,7 +59,7 @@ func NewTimeline(primary string, tick, window time.Duration, cpus int) *Timeline
 	}
 }
 
-// Tick adds one interval of a run that is in progress.
+// Tick adds the measurements of one reporting interval of a run that is in progress.
 func (t *Timeline) Tick(i result.Tick) {
 	t.record(i.Start, i.To-i.From, i.Ops[0].Service.Cells())
 	c := t.at(i.Start)
@@ -79,8 +79,8 @@ func (t *Timeline) add(i result.Interval) {
 	}
 }
 
-// record adds the operations of one interval. The sequence cells yields a latency in nanoseconds
-// and the number of operations with that latency.
+// record adds the latencies of one reporting interval. The iterator yields pairs of a latency in
+// nanoseconds and the number of operations with that latency.
 func (t *Timeline) record(start time.Time, length time.Duration, cells iter.Seq2[int64, int64]) {
 	if len(t.columns) == 0 {
 		t.start = start
@@ -93,8 +93,8 @@ func (t *Timeline) record(start time.Time, length time.Duration, cells iter.Seq2
 	}
 }
 
-// at returns the column for the interval with the given start time, which may deviate by up to half
-// a tick.
+// at returns the chart column for the reporting interval that starts at the given time. It
+// tolerates timer jitter of up to half an interval.
 func (t *Timeline) at(start time.Time) *timeColumn {
 	i := min(max(0, int((start.Sub(t.start)+t.tick/2)/t.width)), maxColumns-1)
 	for len(t.columns) <= i {
@@ -177,7 +177,7 @@ func (t *Timeline) mark(name string, marks []result.Mark) {
 	}
 }
 
-// strips returns one chart strip for each type of event.
+// strips returns one chart row for each type of event, such as a file roll.
 func (t *Timeline) strips() []chart.Strip {
 	var out []chart.Strip
 	for name, events := range t.events {
@@ -198,8 +198,8 @@ func compareEvents(a, b string) int {
 	return cmp.Or(cmp.Compare(slices.Index(order, a), slices.Index(order, b)), strings.Compare(a, b))
 }
 
-// Chart draws the timeline as SVG in the given style (see chart.Class). It returns "" if the
-// timeline has fewer than fewest columns.
+// Chart draws the timeline as SVG in the given style (see chart.Class). The fewest argument is the
+// minimum number of time columns; with less data, Chart returns "".
 func (t *Timeline) Chart(title, class string, fewest int) string {
 	if len(t.columns) < fewest {
 		return ""
@@ -216,8 +216,10 @@ func (t *Timeline) Chart(title, class string, fewest int) string {
 	return f.SVG()
 }
 
-// values calls value for each column and its predecessor. A column without an interval repeats the
-// previous one. The first column is its own predecessor, so counts from the warm-up are not shown.
+// values computes one chart value for each time column. It passes each column and the previous one
+// to the callback, which can subtract their cumulative counters. The first column is paired with
+// itself, so that warm-up counts are not shown. A column without data is replaced by the previous
+// one.
 func (t *Timeline) values(value func(c, before *timeColumn) float64) []float64 {
 	var out []float64
 	before := &t.columns[0]
@@ -232,8 +234,8 @@ func (t *Timeline) values(value func(c, before *timeColumn) float64) []float64 {
 	return out
 }
 
-// storeLanes returns the chart lanes for the store's activity. It omits counters whose events
-// already have a strip.
+// storeLanes returns the bar charts of store activity that appear below the heat map. It omits
+// counters whose events are already drawn individually.
 func (t *Timeline) storeLanes() []chart.Lane {
 	var lanes []chart.Lane
 	lane := func(name string, write unit, value func(c, before *timeColumn) float64) {
@@ -252,14 +254,15 @@ func (t *Timeline) storeLanes() []chart.Lane {
 	return lanes
 }
 
-// systemLanes returns the chart lanes for page faults, the page cache and system-wide pressure.
+// systemLanes returns the bar charts of page faults, page cache use and system-wide pressure that
+// appear below the heat map.
 func (t *Timeline) systemLanes() []chart.Lane {
 	var lanes []chart.Lane
 	lane := func(name string, write unit, value func(*result.System) int64) {
 		lanes = append(lanes, chart.Lane{Name: name, Write: write, Values: t.values(func(c, _ *timeColumn) float64 { return float64(value(&c.system)) })})
 	}
-	// share adds a lane that shows a time as a fraction of the column's length. The fraction is
-	// capped at 1, because a reading may be taken slightly after the column ends.
+	// share adds a bar chart that shows a duration as a fraction of each time column. The fraction
+	// is capped at 1, because a reading may be taken slightly after the column ends.
 	share := func(name string, ns func(*result.System) int64) {
 		lanes = append(lanes, chart.Lane{Name: name, Write: percent, Values: t.values(func(c, _ *timeColumn) float64 {
 			return math.Min(1, float64(ns(&c.system))/1e9/math.Max(c.seconds, 1e-9))

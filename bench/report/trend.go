@@ -21,7 +21,8 @@ var trendText string
 
 var trendPage = template.Must(template.Must(page.Clone()).New("trend").Parse(trendText))
 
-// TrendText writes one sentence for each change point, and one for each series that has none.
+// TrendText writes one sentence for each detected change in a metric, and one for each metric that
+// did not change.
 func TrendText(w io.Writer, t *compare.Trend) error {
 	return writeSentences(w, trendTable(t), func(r row) string {
 		text := fmt.Sprintf("%s, %s, %s, %s results: ", r.Label, r.Cells[0], r.Cells[1], r.Cells[2])
@@ -79,7 +80,8 @@ func TrendJSON(w io.Writer, t *compare.Trend) error {
 	})})
 }
 
-// trendHeadings returns a function that gives each group of the trend its heading.
+// trendHeadings returns a function that returns the heading for each scenario and load in the
+// trend.
 func trendHeadings(t *compare.Trend) func(*compare.Group) string {
 	return New(&compare.Analysis{Groups: t.Groups}).headingOf
 }

@@ -34,7 +34,7 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// tagText returns the display name of a distribution, such as "append own time".
+// tagText returns the display name of a latency distribution, such as "append service time".
 func tagText(tag string) string {
 	op, kind := compare.SplitTag(tag)
 	if kind == "" {
@@ -63,7 +63,8 @@ func ratioRange(low, high float64) string {
 	return chart.Significant(low, 3) + "–" + chart.Significant(high, 3)
 }
 
-// explain defines a kind of latency with a phrase that completes "the time ...".
+// explain returns the definition of a kind of latency, such as service time. The text is worded to
+// follow the words "the time".
 func explain(k result.Kind) string {
 	switch k {
 	case result.Service:
@@ -90,8 +91,9 @@ func paceText(pace string, closed bool) string {
 	return "pace " + pace
 }
 
-// definitions returns a sentence that defines own time or sojourn time for each of these kinds
-// that occurs in kinds. The definition of sojourn time relies on that of own time.
+// definitions returns sentences that explain the terms "own time" and "sojourn time", if they are
+// among the given kinds of latency. Sojourn time is defined in terms of own time, so it needs both
+// sentences.
 func definitions(kinds []result.Kind) []string {
 	var out []string
 	if slices.Contains(kinds, result.Own) || slices.Contains(kinds, result.Sojourn) {

@@ -23,9 +23,9 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// binary describes another build of loadgen, which runs the cells of each configuration that has a
-// binary field in the study file. Its options, defaults and named configurations are read from its
-// `loadgen list` output, because they may differ from those of this build.
+// binary describes another build of loadgen, which a study file can select in order to compare two
+// commits. Its options and configurations may differ from those of this build, so they are read
+// from its `loadgen list` output.
 type binary struct {
 	path      string // absolute
 	facts     result.Binary
@@ -120,8 +120,9 @@ func (b *binary) addCatalog(c Catalog) {
 	}
 }
 
-// parseText is like addCatalog for builds whose `loadgen list` prints only text. The text consists
-// of sections, each with a heading followed by one indented line per name.
+// parseText reads the available scenarios, options and configurations from the text output of
+// `loadgen list`. It is needed for older builds that cannot print JSON. Each section of the text
+// has a heading, followed by one indented line per name.
 func (b *binary) parseText(text string) {
 	section := ""
 	lines := bufio.NewScanner(strings.NewReader(text))
@@ -149,9 +150,9 @@ func (b *binary) parseText(text string) {
 	}
 }
 
-// options applies settings to one of the binary's named configurations and returns the result as
-// JSON for a cell. Options that neither of them sets are omitted, so that the binary uses its own
-// defaults.
+// options returns, as JSON, the options of a named configuration of the other loadgen build, with
+// the given overrides applied. Options that are not set explicitly are omitted, so that the other
+// build uses its own defaults.
 func (b *binary) options(config string, settings ...map[string]string) (json.RawMessage, error) {
 	named, ok := b.configs[config]
 	if !ok {
@@ -174,8 +175,8 @@ func (b *binary) options(config string, settings ...map[string]string) (json.Raw
 	return json.Marshal(all)
 }
 
-// optionValue parses value according to the type of the option's default: as a number with the
-// units that --set accepts, or as a string.
+// optionValue converts the text of an option to a number or a string, whichever the option's
+// default value is. A number may have any unit that --set accepts.
 func optionValue(key, value, defaultValue string) (any, error) {
 	if n, err := strconv.ParseInt(defaultValue, 10, 64); err != nil || strconv.FormatInt(n, 10) != defaultValue {
 		return value, nil // a string, such as 04
@@ -183,8 +184,8 @@ func optionValue(key, value, defaultValue string) (any, error) {
 	return scenario.ParseNumber(key, value)
 }
 
-// cellOptions checks that the binary supports the scenario and returns the options for a cell as
-// JSON.
+// cellOptions checks that the other loadgen build supports the scenario, and returns the options of
+// the named configuration as JSON.
 func (b *binary) cellOptions(scenarioName, config string, settings ...map[string]string) (json.RawMessage, error) {
 	if !b.scenarios[scenarioName] {
 		return nil, fmt.Errorf("binary %s has no scenario %q; want one of %v", b.facts.Name, scenarioName, slices.Sorted(maps.Keys(b.scenarios)))
@@ -192,8 +193,8 @@ func (b *binary) cellOptions(scenarioName, config string, settings ...map[string
 	return b.options(config, settings...)
 }
 
-// binaryStudy returns a reduced study for another build of loadgen to read. It contains only the
-// given cell and the study file fields that every build understands.
+// binaryStudy returns a reduced copy of a study for another build of loadgen to read. The copy
+// contains one configuration in one scenario, and only the fields that every build understands.
 func binaryStudy(study *result.Study, cell result.Cell) (result.Study, error) {
 	spec, err := SpecOf(study)
 	if err != nil {
@@ -212,8 +213,8 @@ func binaryStudy(study *result.Study, cell result.Cell) (result.Study, error) {
 	return s, err
 }
 
-// binaryOf returns the path of the loadgen build that runs a cell, or "" for this program. It
-// returns an error if that file has changed since the study was planned.
+// binaryOf returns the path of the loadgen build that runs the given configuration, or "" for this
+// program. It returns an error if that file has changed since the study was planned.
 func binaryOf(study *result.Study, cell result.Cell) (string, error) {
 	if cell.Binary == nil {
 		return "", nil

@@ -33,19 +33,17 @@ func ResourcesAt(dir string) (Resources, error) {
 	}
 }
 
-// Budget returns the default byte budget of a run, which is the amount of data after which the run
-// ends.
+// Budget returns the default number of bytes that a benchmark run may write before it ends.
 //
-// In an open loop, the budget is the amount that the schedule will write, plus 5 %. Budget returns
-// an error if that is more than half of the free disk space.
+// With a scheduled rate, the budget is the amount that the schedule will write, plus 5 %. It is an
+// error if that exceeds half of the free disk space.
 //
-// In a closed loop, and in read-only scenarios, where it is the size of the data set, the budget is
-// the scenario's default. If that exceeds half of the free disk space or a quarter of the available
-// memory, it is reduced to fit, so that the run does not measure paging. The reduced budget is
-// rounded down to a power of two, so that repeated runs on one machine get the same budget and can
-// be compared.
+// Closed-loop runs and read-only scenarios use the scenario's default. For a read-only scenario,
+// the budget is the size of the data set. To avoid paging, the default is capped at half of the
+// free disk space and a quarter of the available memory. A capped budget is rounded down to a power
+// of two, so that repeated runs get the same value.
 //
-// These limits do not apply to scenarios that delete old files as they write.
+// The disk and memory limits do not apply to scenarios that delete old files as they write.
 func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Duration, resources Resources) (int64, error) {
 	if s.Reads || pace.IsClosed(p) {
 		if s.Rolling {
@@ -72,8 +70,9 @@ func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Dura
 	return need, nil
 }
 
-// CheckBudget returns an error if the scenario writes its whole byte budget before the run starts
-// and the disk does not have that much free space. Read scenarios and baselines do this.
+// CheckBudget returns an error if the disk is too small for the data that a scenario writes during
+// setup. Read scenarios, and baselines that do not use the engine, write all their data before the
+// measurement.
 func CheckBudget(s scenario.Scenario, bytes int64, resources Resources) error {
 	if (s.Reads || !s.Engine) && bytes > resources.Disk {
 		return fmt.Errorf("scenario %s writes its byte budget of %s before the run, but the disk has only %s free; choose a smaller budget", s.Name, host.Size(bytes), host.Size(resources.Disk))
@@ -81,22 +80,23 @@ func CheckBudget(s scenario.Scenario, bytes int64, resources Resources) error {
 	return nil
 }
 
-// WriterBytes is the approximate memory, in bytes, of one writer's set of histograms. A writer has
-// one set for the whole measurement window and one for each stage of the schedule.
+// WriterBytes is the approximate size in bytes of one set of latency histograms. Each writer has
+// one set for the whole measurement, and one more for each part of a varying load, such as a rate
+// step.
 const WriterBytes = 1 << 20
 
 // minWindow is the shortest measurement window, which is the time resolution of the result files.
 const minWindow = time.Millisecond
 
-// CheckRun returns an error if a run would not give a useful measurement: no operation is scheduled
-// in its window, or the writers' histograms need more than a quarter of the available memory and
-// could cause paging.
+// CheckRun returns an error if a benchmark run could not give a useful measurement. That is the
+// case if no operation is scheduled during the measurement. It is also the case if the histograms
+// need over a quarter of the available memory, which could cause paging.
 func CheckRun(p pace.Pacer, warmup, duration time.Duration, writers int, resources Resources) error {
 	if duration < minWindow {
 		return fmt.Errorf("duration %s is too short to measure an operation; want at least %s", duration, minWindow)
 	}
 	if !pace.IsClosed(p) && pace.Count(p, warmup) == pace.Count(p, warmup+duration) {
-		return fmt.Errorf("at rate %s no operation is due in the %s measured after %s of warm-up; use a higher rate or a longer run", p, duration, warmup)
+		return fmt.Errorf("at rate %s, no operation is due during the measurement (%s, after a warm-up of %s); use a higher rate or a longer run", p, duration, warmup)
 	}
 	sets := 1 + len(pace.Stages(p, warmup, warmup+duration))
 	if need := int64(writers) * int64(sets) * WriterBytes; resources.Memory > 0 && need > resources.Memory/4 {

@@ -21,8 +21,9 @@ type Calibration struct {
 	Recent host.Recent
 
 	HiccupP99, HiccupMax time.Duration // wake-up delay after a 1 ms sleep
-	// WorkLow and WorkHigh are the lower and upper quartiles of the time of a fixed computation,
-	// divided by the median time.
+	// WorkLow and WorkHigh show how much the CPU's speed varies. A fixed computation is timed
+	// repeatedly, and they hold the lower and upper quartile of its duration, relative to the
+	// median.
 	WorkLow, WorkHigh float64
 }
 
@@ -72,8 +73,9 @@ func Calibrate(ctx context.Context, facts host.Facts) (c Calibration) {
 	return c
 }
 
-// quietHiccup is the p99 wake-up delay above which the machine is considered busy, so that tail
-// response times cannot be attributed to the store. On an idle machine the delay is 0.1 to 0.3 ms.
+// quietHiccup is the highest p99 wake-up delay at which the machine counts as idle. Above it, slow
+// responses may be caused by the machine instead of the store. An idle machine typically has 0.1 to
+// 0.3 ms.
 const quietHiccup = time.Millisecond
 
 // Check returns the conditions on this machine that currently disturb measurements, most severe

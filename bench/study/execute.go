@@ -23,9 +23,9 @@ import (
 // outlierOver is the latency above which an operation is recorded individually as an outlier.
 const outlierOver = time.Millisecond
 
-// outliersPerTick is the number of outlier records per reporting interval that the workers share;
-// each worker gets at least a few. A limit is needed because every synchronous put may be an
-// outlier.
+// outliersPerTick limits how many slow operations are recorded individually in each reporting
+// interval. The limit is divided among the workers, but each gets at least a few. Without it, every
+// synchronous put might be recorded.
 const outliersPerTick = 256
 
 // Run specifies one benchmark run, with all defaults already filled in.
@@ -50,7 +50,8 @@ type Run struct {
 
 	placement *host.Placement // derived from CPUs; nil if threads are not pinned
 
-	// Cell, Block and Position identify the run within a study. They are zero for a standalone run.
+	// Cell, Block and Position identify the run within a study: its scenario and configuration, its
+	// repetition, and its place in that repetition. They are zero for a standalone run.
 	Cell     string
 	Block    int
 	Position int
@@ -60,13 +61,13 @@ type Run struct {
 	Observe func(result.Tick)
 }
 
-// Execute performs the run and writes the results to the writer that create returns. If writing
-// fails, for example because the disk is full, Execute calls create a second time to get another
-// location.
+// Execute performs the benchmark run. It calls the create argument to obtain a writer for the
+// results. If writing fails, for example because the disk is full, it calls create again to get
+// another location.
 //
-// Once create has succeeded, Execute records the final status of the run whatever happens. It
-// always removes the run's store. The returned error concerns the result files or the store
-// directory; an interrupted, failed or invalid run is reported in end.
+// Once it has a writer, Execute always records the final status of the run. It always removes the
+// run's store. An interrupted, failed or invalid run is reported in the returned result.End. The
+// error concerns only the result files and the store directory.
 func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.Writer, error)) (end result.End, err error) {
 	if r.Procs > 0 {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(r.Procs))
@@ -142,8 +143,9 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	return end, w.End(end)
 }
 
-// place pins the threads of this process to the service CPUs of p, and arranges for each worker to
-// pin itself to the worker CPUs when it starts. The returned function removes the pinning.
+// place sets up CPU pinning. It pins this process to the CPUs for background threads, and makes
+// each worker pin itself to the worker CPUs when it starts. The returned function removes the
+// pinning.
 func place(p *host.Placement, plan *measure.Plan) (restore func(), err error) {
 	// Set GOMAXPROCS explicitly, or the Go runtime would lower it to the number of pinned CPUs.
 	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
@@ -158,8 +160,9 @@ func place(p *host.Placement, plan *measure.Plan) (restore func(), err error) {
 // store.
 type measureFunc func(context.Context, measure.Plan, measure.Sink) (measure.Outcome, peer.Facts, error)
 
-// target returns the scenario instance and the function that measures it. For an external store the
-// instance is nil, and the function runs the store's own benchmark program.
+// target returns the scenario instance to measure and the function that measures it. An external
+// store has no instance in this process, so the function runs that store's benchmark program
+// instead.
 func (r Run) target() (measure.Instance, measureFunc) {
 	if r.Peer != nil {
 		job := peer.Job{
@@ -168,7 +171,7 @@ func (r Run) target() (measure.Instance, measureFunc) {
 		}
 		alone := measureFunc(func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
 			job.Plan = p
-			job.Plan.Background, job.Plan.Bystanders = nil, nil // peers do not report disturbances
+			job.Plan.Background, job.Plan.Bystanders = nil, nil // external stores do not report file deletions
 			return peer.Run(ctx, job, s)
 		})
 		return nil, func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
@@ -226,9 +229,9 @@ func ExistingParent(dir string) string {
 	return dir
 }
 
-// slowDrain is how long scenarios with multi-second operations wait for unfinished operations after
-// the measurement window. It must stay below one minute, which is how long peer.RunChild waits for
-// an interrupted process.
+// slowDrain is how long a run waits for unfinished operations after the measurement, in scenarios
+// whose operations take seconds. It must be under one minute, because peer.RunChild waits only that
+// long for an interrupted process.
 const slowDrain = 45 * time.Second
 
 func (r Run) drain() time.Duration {

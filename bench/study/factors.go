@@ -10,10 +10,9 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// withFactors returns the spec with its factors expanded. Each configuration is repeated for every
-// combination of option values, and each scenario for every combination of load values. Each factor
-// appends +name=value to the name. The combination of the first values comes first and is therefore
-// the baseline.
+// withFactors expands the factors of a study file, which are parameters with several values to try.
+// A store option multiplies the configurations, and a load parameter multiplies the scenarios. Each
+// copy gets the suffix +name=value. The baseline uses the first value of every factor.
 func (s Spec) withFactors() (Spec, error) {
 	for _, name := range slices.Sorted(maps.Keys(s.Factors)) {
 		values := s.Factors[name]
@@ -42,7 +41,7 @@ func (s Spec) withFactors() (Spec, error) {
 
 func multiply[T any](items []T, name string, values []string, with func(T, string, string) (T, error)) ([]T, error) {
 	if len(items)*len(values) > maxRuns {
-		return nil, fmt.Errorf("%d values times %d entries exceed the limit of %d runs", len(values), len(items), maxRuns)
+		return nil, fmt.Errorf("combining %d values with %d configurations or scenarios would exceed the limit of %d runs", len(values), len(items), maxRuns)
 	}
 	var all []T
 	for _, item := range items {
@@ -78,7 +77,8 @@ func (sc ScenarioSpec) with(name, value string) (ScenarioSpec, error) {
 	return sc, checkValues(text)
 }
 
-// isLoad reports whether a factor is a field of ScenarioSpec rather than a store option.
+// isLoad reports whether the named parameter describes the load (a field of ScenarioSpec) rather
+// than a store option.
 func isLoad(name string) bool {
 	t := reflect.TypeFor[ScenarioSpec]()
 	for i := range t.NumField() {
@@ -91,7 +91,8 @@ func isLoad(name string) bool {
 	return false
 }
 
-// factorName appends +name=value to a cell name, replacing characters that are unsafe in a path.
+// factorName appends +name=value to the name of a configuration or scenario, replacing characters
+// that are unsafe in a path.
 func factorName(of, name, value string) string {
 	return of + "+" + name + "=" + invalidNameChar.ReplaceAllString(value, "_")
 }

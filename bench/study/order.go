@@ -2,17 +2,17 @@ package study
 
 import "math/rand/v2"
 
-// order returns a random run order of n treatments (scenarios, or the configurations of one
-// scenario) for each block. Every n blocks (2n if n is odd) form a Williams design:
+// order returns a random but balanced order in which to run n items, for each repetition (block) of
+// a study. The items are scenarios or configurations. Every n blocks (2n if n is odd) form a
+// Williams design:
 //
-//	block 1   A B D C      each treatment runs once in each block,
+//	block 1   A B D C      each item runs once in each block,
 //	block 2   B C A D      once in each position,
-//	block 3   C D B A      and once directly after every other treatment
+//	block 3   C D B A      and once directly after every other item
 //	block 4   D A C B      (twice in 2n blocks if n is odd)
 //
-// The assignment of treatments to letters and the order of the rows are drawn from rng. If the last
-// design is incomplete, the number of times that treatments appear in a position differs by at most
-// one.
+// The rows and the assignment of items to letters are shuffled with rng. If the last design is
+// incomplete, the items still appear in each position equally often, give or take one.
 func order(rng *rand.Rand, n, blocks int) [][]int {
 	rows := make([][]int, 0, blocks)
 	for len(rows) < blocks {
@@ -32,8 +32,9 @@ func order(rng *rand.Rand, n, blocks int) [][]int {
 	return rows[:blocks]
 }
 
-// williams returns a Latin square of n rows that is balanced for first-order carry-over effects. If
-// n is odd, one square cannot be balanced, so its mirror image is appended.
+// williams returns n orderings of n items, in which each item directly follows every other item
+// equally often (a Williams design). For odd n this takes 2n orderings, so the reverse of each
+// ordering is appended.
 func williams(n int) [][]int {
 	first := make([]int, n) // 0, 1, n-1, 2, n-2, …
 	for i := range n {

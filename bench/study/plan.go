@@ -32,16 +32,17 @@ const maxProcs = 1024
 // maxRuns is the largest number of runs in a study. At one second each, they take more than a day.
 const maxRuns = 100_000
 
-// These suffixes mark the cells that repeat the first configuration of a scenario: unchanged for
-// the A/A comparison, and with an injected delay for the control.
+// These name suffixes mark the copies of a scenario's baseline configuration. The A/A copy is
+// identical and measures noise. The control copy has an injected delay that the study should
+// detect.
 const (
 	aaSuffix      = "+aa"
 	controlSuffix = "+control"
 )
 
-// Plan validates the spec, creates its cells with their byte budgets, and chooses the run order.
-// The error lists every problem found, each with its location in the study file. The caller must
-// fill in the Command, Start and Host fields of the returned study.
+// Plan validates the study file and plans its benchmark runs, including their order and how much
+// each may write. The error lists every problem found, with its location in the file. The caller
+// must fill in the Command, Start and Host fields of the returned study.
 func (s Spec) Plan(resources Resources) (result.Study, error) {
 	s, err := s.withDefaults().withFactors()
 	if err != nil {
@@ -62,7 +63,7 @@ func (s Spec) Plan(resources Resources) (result.Study, error) {
 		errs = append(errs, fmt.Errorf("cpus: %w", err))
 	}
 	if runs := float64(s.Blocks) * float64(len(s.Configs)) * float64(len(s.Scenarios)); runs > maxRuns {
-		return result.Study{}, fmt.Errorf("study %s: %d blocks of %d configurations in %d scenarios make %.0f runs, want at most %d",
+		return result.Study{}, fmt.Errorf("study %s: %d blocks with %d configurations and %d scenarios would need %.0f runs; the limit is %d",
 			s.Name, s.Blocks, len(s.Configs), len(s.Scenarios), runs, maxRuns)
 	}
 	configs, err := s.resolveConfigs()
@@ -177,9 +178,9 @@ func FindOptions(config string, settings ...string) (scenario.Options, *peer.Opt
 	return o, nil, err
 }
 
-// ResolvePeer fills in and validates the options of an external store for one run. It rejects a run
-// that prefaults memory: the effect would wear off before the external process is ready, which
-// would bias the comparison toward this engine.
+// ResolvePeer fills in and validates the options of an external store for one run. It rejects the
+// prefault setting, which touches free memory just before a run. That benefit would wear off before
+// the external process is ready, and so would favor this engine.
 func ResolvePeer(o peer.Options, of scenario.Scenario, spec scenario.Spec, p pace.Pacer) (peer.Options, error) {
 	if spec.PrefaultBytes > 0 {
 		return o, errors.New("prefault is not supported for external stores; remove it to measure this configuration")
@@ -187,7 +188,8 @@ func ResolvePeer(o peer.Options, of scenario.Scenario, spec scenario.Spec, p pac
 	return o.Resolve(of.Name, p)
 }
 
-// cells creates the cells of one scenario entry, one for each configuration.
+// cells combines one scenario entry of the study file with each configuration. Each combination is
+// a result.Cell.
 func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resources) ([]result.Cell, error) {
 	found, err := scenario.Find(sc.Scenario)
 	if err != nil {
@@ -290,10 +292,10 @@ func (s Spec) lengths(sc ScenarioSpec, of scenario.Scenario, p pace.Pacer) (warm
 	return warmup, time.Duration(cmp.Or(sc.Duration, s.Duration))
 }
 
-// DefaultWarmup returns the warm-up time for a run that does not specify one. It is short in a
-// closed loop, which can use up its byte budget in a second. It is zero for scenarios with slow
-// operations, because an operation started during warm-up could last for the whole window and never
-// be recorded.
+// DefaultWarmup returns the warm-up time for a run that does not specify one. A closed loop gets a
+// short warm-up, because it can reach its write limit within a second. Scenarios with very slow
+// operations get none, because an operation that starts during warm-up is not recorded and could
+// outlast the measurement.
 func DefaultWarmup(of scenario.Scenario, p pace.Pacer) time.Duration {
 	switch {
 	case of.Slow:
@@ -304,7 +306,7 @@ func DefaultWarmup(of scenario.Scenario, p pace.Pacer) time.Duration {
 	return time.Second
 }
 
-// comparisons pairs each cell of a scenario with the first cell, which is the baseline.
+// comparisons pairs each configuration of a scenario with the first one, which is the baseline.
 func comparisons(cells []result.Cell, control Duration) []result.Comparison {
 	var out []result.Comparison
 	for _, c := range cells[1:] {
@@ -320,8 +322,8 @@ func comparisons(cells []result.Cell, control Duration) []result.Comparison {
 	return out
 }
 
-// withControl appends the control cell, a copy of the first cell with an injected delay, if the
-// scenario entry asks for one.
+// withControl appends a copy of the baseline configuration with an injected delay, if the study
+// file requests one. This copy tests whether the study can detect a known difference.
 func (sc ScenarioSpec) withControl(cells []result.Cell) ([]result.Cell, error) {
 	if sc.Control == 0 || len(cells) == 0 {
 		return cells, nil
@@ -335,9 +337,9 @@ func (sc ScenarioSpec) withControl(cells []result.Cell) ([]result.Cell, error) {
 	return append(cells, delayed), nil
 }
 
-// defaultPrimary returns the default primary metric of a scenario, which is the p99.9 own time of
-// its primary operation. If that operation runs inside another one, its service time is used
-// instead.
+// defaultPrimary returns the metric on which conclusions are based by default. It is the p99.9 of
+// the main operation's own time, the duration excluding waits for a CPU. Own time is not measured
+// for an operation nested in another, so service time is used there.
 func defaultPrimary(sc ScenarioSpec) string {
 	found, err := scenario.Find(sc.Scenario)
 	switch {
@@ -350,7 +352,8 @@ func defaultPrimary(sc ScenarioSpec) string {
 }
 
 // only returns the configurations listed in sc.Only, in that order, or all configurations if the
-// list is empty. If twin is true and at least two are listed, it appends an A/A copy of the first.
+// list is empty. If the twin argument is true and the list has at least two entries, a copy of the
+// first is appended to measure noise (an A/A pair).
 func (sc ScenarioSpec) only(configs []resolvedConfig, twin bool) ([]resolvedConfig, error) {
 	if len(sc.Only) == 0 {
 		return configs, nil
@@ -390,9 +393,9 @@ func (sc ScenarioSpec) applyOptions(c resolvedConfig) (scenario.Options, error) 
 	return options, errors.Join(errs...)
 }
 
-// slots returns the run order. Each block runs every cell once, with the configurations of a
-// scenario adjacent to each other. The orders of scenarios and of configurations are both balanced
-// across blocks.
+// slots returns all benchmark runs of the study in execution order. Each block runs every scenario
+// with every configuration once, one scenario after another. The order varies between blocks, so
+// that no scenario or configuration benefits from its position.
 func (s Spec) slots(cells [][]result.Cell) []result.Slot {
 	scenarios := order(rand.New(rand.NewPCG(s.Seed, 0)), len(s.Scenarios), s.Blocks)
 	configs := make([][][]int, len(s.Scenarios))

@@ -124,7 +124,7 @@ func TestPlan_RejectsTooFewBlocks(t *testing.T) {
 			t.Errorf("%s: Plan returned %v, want no error with %d blocks", c.new, err, c.need)
 		}
 		s.Blocks--
-		if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("want at least %d blocks", c.need)) {
+		if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("use at least %d blocks", c.need)) {
 			t.Errorf("%s: Plan returned %v, want it to ask for %d blocks", c.new, err, c.need)
 		}
 		s.Exploratory = true
@@ -172,7 +172,7 @@ scenarios: [{scenario: append, rate: fast}, {scenario: apend}]
 		t.Errorf("Plan returned %v; want an error about the missing name", err)
 	}
 	s.Blocks = 1_000_000
-	if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), "2000000 runs, want at most 100000") {
+	if _, err := s.Plan(plenty); err == nil || !strings.Contains(err.Error(), "2000000 runs; the limit is 100000") {
 		t.Errorf("Plan returned %v; want an error with the number of runs", err)
 	}
 	if _, err := (Spec{}).Plan(plenty); err == nil || !strings.Contains(err.Error(), "configs: want at least one") || !strings.Contains(err.Error(), "scenarios: want at least one") {

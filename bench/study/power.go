@@ -11,26 +11,27 @@ import (
 // alpha is the significance level of the comparisons in a study.
 const alpha = 0.05
 
-// CheckBlocks returns an error if the study has too few blocks for some comparison ever to be
-// statistically significant, however large the difference.
+// CheckBlocks returns an error if the study has too few repetitions (blocks). With too few, even a
+// very large difference cannot be statistically significant.
 func CheckBlocks(study result.Study) error {
 	n, need := familySize(study), blocksNeeded(study)
 	if study.Blocks >= need {
 		return nil
 	}
-	return fmt.Errorf("%d blocks are too few to detect a difference of any size in %d simultaneous comparisons (one per primary metric and configuration other than the first); want at least %d blocks, or set exploratory: true to run without conclusions",
+	return fmt.Errorf("%d blocks are too few to detect any difference, because the study makes %d comparisons at once; use at least %d blocks, or set exploratory: true to run without conclusions",
 		study.Blocks, n, need)
 }
 
-// blocksNeeded returns the smallest number of blocks with which every comparison in the study can
-// be statistically significant.
+// blocksNeeded returns the smallest number of repetitions (blocks) with which every comparison in
+// the study can be statistically significant.
 func blocksNeeded(study result.Study) int { return stat.BlocksNeeded(alpha, familySize(study)) }
 
-// MinDetectableEffect estimates the smallest difference that a study with the given number of
-// blocks can detect, as a ratio greater than 1. spread is the relative standard deviation, across
-// blocks, of the ratio between two identical configurations. A difference is detected when it
-// exceeds half the width of its confidence interval plus the noise floor, which is about as large
-// again.
+// MinDetectableEffect estimates the smallest difference that a study can detect with the given
+// number of repetitions (blocks), as a ratio above 1. The spread argument describes the noise: it
+// is the relative standard deviation of the ratio between two identical runs.
+//
+// The estimate is the full width of the confidence interval. One half covers the uncertainty of the
+// comparison, and the other half the measurement noise that a difference must exceed.
 func MinDetectableEffect(blocks int, spread float64) float64 {
 	d := make([]float64, blocks) // log ratios at evenly spaced normal quantiles
 	for i := range d {
@@ -41,9 +42,10 @@ func MinDetectableEffect(blocks int, spread float64) float64 {
 	return math.Exp(high - low)
 }
 
-// familySize returns the largest number of hypotheses that are tested together: the number of
-// comparisons against one baseline cell times the number of primary metrics that its scenario
-// measures. Each A/A or control comparison forms a family of its own.
+// familySize returns the number of simultaneous tests to assume when correcting for multiple
+// comparisons. A scenario has one test per primary metric for each configuration that is compared
+// with the baseline. The largest count of any scenario is returned. Checks of the study itself (A/A
+// pairs and controls) are counted separately.
 func familySize(study result.Study) int {
 	perCell := map[string]int{} // number of comparisons
 	for _, c := range study.Comparisons {
@@ -66,7 +68,7 @@ func familySize(study result.Study) int {
 	return most
 }
 
-// checkMetric returns an error if none of the cells measures the metric.
+// checkMetric returns an error if none of the planned runs would measure the metric.
 func checkMetric(metric string, cells []result.Cell) error {
 	var err error
 	for _, c := range cells {

@@ -15,11 +15,12 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// starter starts background pressure and returns a function that stops it.
+// starter starts background interference, such as competing disk writes, and returns a function
+// that stops it.
 type starter = func(context.Context) (ended func() error, err error)
 
-// pressureStarter returns a starter for set, or nil if set is empty. When the pressure stops,
-// statistics about the load that it actually produced are appended to reports.
+// pressureStarter returns a function that starts the given background interference, or nil if the
+// set is empty. When the interference stops, statistics about it are appended to *reports.
 func (r Run) pressureStarter(set pressure.Set, instance measure.Instance, reports *[]result.Pressure) starter {
 	if len(set) == 0 {
 		return nil
@@ -39,8 +40,8 @@ func (r Run) pressureStarter(set pressure.Set, instance measure.Instance, report
 	}
 }
 
-// withPrefault returns a starter that prefaults the run's memory and then calls start, which may be
-// nil. If less memory is prefaulted than requested, it logs a warning.
+// withPrefault wraps the start function, which may be nil, so that free memory is prefaulted before
+// it is called. The wrapper logs a warning if it prefaults less memory than requested.
 func (r Run) withPrefault(start starter) starter {
 	want := r.Spec.PrefaultBytes
 	if want == 0 {
@@ -62,8 +63,8 @@ func (r Run) withPrefault(start starter) starter {
 	}
 }
 
-// withPressure returns a measureFunc that starts pressure before m sets up its store and stops it
-// after m has closed the store.
+// withPressure wraps the measurement m in background interference. The interference starts before
+// the store is set up, and stops after the store is closed.
 func (m measureFunc) withPressure(start starter) measureFunc {
 	if start == nil {
 		return m
@@ -82,8 +83,9 @@ func (m measureFunc) withPressure(start starter) measureFunc {
 	}
 }
 
-// pressureEnv returns the environment in which pressure is applied: the disk that holds dir and, if
-// the scenario has them, records for readers to hold.
+// pressureEnv returns the resources that background interference needs. These are a directory on
+// the measured disk and, if the scenario supports it, a source of records for slow readers to keep
+// pinned.
 func pressureEnv(instance measure.Instance, dir string) pressure.Env {
 	env := pressure.Env{Dir: ExistingParent(dir)}
 	if h, ok := instance.(scenario.Holder); ok {
@@ -99,8 +101,9 @@ func (r Run) PressureWarnings() []string {
 	return r.Pressure.Missing(pressureEnv(instance, r.Root))
 }
 
-// PressureWarnings returns the distinct results of Run.PressureWarnings for all cells of a study
-// whose stores will be created under root.
+// PressureWarnings explains which background interference in a study cannot be applied as requested
+// on this machine. Each warning appears once. The root argument is the directory in which the
+// stores will be created.
 func PressureWarnings(study *result.Study, root string) ([]string, error) {
 	var all []string
 	spec, err := SpecOf(study)
@@ -122,8 +125,8 @@ func PressureWarnings(study *result.Study, root string) ([]string, error) {
 	return slices.Compact(all), nil
 }
 
-// holder adapts a scenario.Holder to pressure.Holder, which supplies records to the held-readers
-// pressure.
+// holder adapts a scenario.Holder to pressure.Holder. It supplies the records that simulated slow
+// readers keep pinned.
 type holder struct{ scenario.Holder }
 
 // Hold implements pressure.Holder.

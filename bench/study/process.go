@@ -15,22 +15,22 @@ import (
 	"commitlab/bench/result"
 )
 
-// Process runs each slot of a study in a new child process, with the command line
+// Process executes each benchmark run of a study in a new child process, with the command line
 //
 //	program cell --dir STORE RESULT CELL BLOCK POSITION
 //
-// The child calls RunSlot and stops early when its standard input is closed, so it never outlives
-// the study. If a cell uses another build of loadgen, that build is started instead and is given a
-// reduced copy of the study that it can parse.
+// The child stops early when its standard input is closed, so it never outlives the study. If a
+// configuration uses another build of loadgen, that build is started instead, with a reduced copy
+// of the study that it can parse.
 type Process struct {
 	Program string
 	Store   string // parent directory of the runs' stores
-	// Watch, if not nil, is called with the standard output of each Program process and must read
-	// it until EOF. The process is then started with --live.
+	// Watch, if not nil, receives the live measurements that each child process writes to its
+	// standard output. It must read until EOF. It is not called for other builds of loadgen.
 	Watch func(io.Reader)
 }
 
-// Launch runs one slot in a child process and waits for it to exit. It can be used as
+// Launch executes one benchmark run in a child process and waits for it to exit. It can be used as
 // Runner.Launch.
 func (p *Process) Launch(ctx context.Context, dir *result.Dir, slot result.Slot) (err error) {
 	cell, ok := dir.Study.Cell(slot.Cell)
@@ -63,11 +63,10 @@ func (p *Process) Launch(ctx context.Context, dir *result.Dir, slot result.Slot)
 	return p.launch(ctx, program, store.files(), view, slot)
 }
 
-// launch runs a slot in a child process of program, with its store under root.
+// launch executes one benchmark run in a child process, which creates its store under root.
 //
-// Another build runs with its own directory as the working directory. A build without an embedded
-// commit ID reports the commit of the working directory, which would otherwise be the wrong
-// checkout.
+// Another build of loadgen is started in the directory that contains it. If it has no embedded
+// commit ID, it reports the commit of its working directory, so it must not run in this checkout.
 func (p *Process) launch(ctx context.Context, program, root string, dir *result.Dir, slot result.Slot) error {
 	path, pathErr := filepath.Abs(dir.Path)
 	store, storeErr := filepath.Abs(root)

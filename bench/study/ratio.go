@@ -11,8 +11,8 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// ratios validates and returns the ratios in the study file. Each ratio must refer to existing
-// cells and to metrics that their scenarios measure.
+// ratios validates and returns the ratios that the study file requests. Each must refer to a
+// planned scenario and configuration, and to a metric that the scenario measures.
 func (s Spec) ratios(cells []result.Cell) ([]result.Ratio, error) {
 	var all []result.Ratio
 	var errs []error

@@ -12,10 +12,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// CheckResume returns an error if the remaining runs of a partly completed study would not be
-// comparable with its completed runs, because the loadgen build, the machine or the machine's
-// settings have changed. It also returns an error if a symbolic link points outside the result
-// directory.
+// CheckResume returns an error if a partly completed study cannot be resumed. The loadgen build,
+// the machine and its settings must be unchanged, so that new runs are comparable with the
+// completed ones. No symbolic link may point outside the result directory.
 func CheckResume(dir *result.Dir, program result.Binary, now host.Facts) error {
 	if err := checkLinks(dir.Path); err != nil {
 		return fmt.Errorf("cannot resume %s: %w", dir.Path, err)
@@ -62,8 +61,8 @@ func checkLinks(dir string) error {
 	})
 }
 
-// Remaining returns the slots of a study that still have to be run, in order. If the study has no
-// directory yet, it returns all slots.
+// Remaining returns the planned benchmark runs of a study that have not been completed, in order.
+// If the study has no directory yet, it returns all of them.
 func Remaining(dir *result.Dir) []result.Slot {
 	if dir.Path == "" {
 		return dir.Study.Order

@@ -14,8 +14,8 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Launch is a function that executes one slot of a study, usually in a separate process, and
-// returns when the run has ended. If ctx is canceled, it must end the run early and keep the
+// Launch is a function that executes one benchmark run of a study, usually in a separate process,
+// and returns when the run has ended. If ctx is canceled, it must end the run early and keep the
 // measurements so far. A run that ends with the status Failed or Invalid is not an error.
 type Launch func(ctx context.Context, dir *result.Dir, slot result.Slot) error
 
@@ -24,15 +24,16 @@ type Runner struct {
 	Launch   Launch
 	Cooldown time.Duration
 	Limit    time.Duration // time limit for one call of Run (see Spec.Limit); 0 for none
-	// Begin, if not nil, is called before each run. done is the number of earlier slots in the
-	// planned order, including skipped ones.
+	// Begin, if not nil, is called before each benchmark run. Its second argument is the number of
+	// earlier runs in the plan, including skipped ones.
 	Begin func(slot result.Slot, done int)
 	// Ended, if not nil, is called after each run.
 	Ended func(slot result.Slot, m result.Manifest)
-	// Dropped, if not nil, is called with the reason when a block is dropped.
+	// Dropped, if not nil, is called when a block of runs is discarded because the hypervisor took
+	// too much CPU time.
 	Dropped func(block int, why string)
-	// ScenariosSkipped, if not nil, is called with the scenarios that are skipped after the first
-	// block to keep within Limit.
+	// ScenariosSkipped, if not nil, is called with the scenarios that will not be run again because
+	// the study would exceed its time limit.
 	ScenariosSkipped func(scenarios []string)
 
 	synced chan struct{} // closed when the latest sync has finished; nil before the first
@@ -45,19 +46,20 @@ const studyLock = "study.lock"
 type Tally struct {
 	OK, Invalid, Failed int
 	Unavailable         int // not measured because required software is missing
-	Resumed             int // runs counted above that an earlier call completed
-	Skipped             int // not run because of the time limit, or dropped twice
+	Resumed             int // runs above that were completed before resuming
+	Skipped             int // over the time limit, or discarded twice
 	Reasons             []string
 }
 
-// Run executes, in the planned order, every slot of the study that has no completed run. Runs that
-// were interrupted, or were unavailable because software was missing, are repeated. A block with
-// too much CPU steal is dropped and repeated once, after the other blocks. If the first block shows
-// that too few blocks for a conclusion fit within r.Limit, the last scenarios are skipped in the
-// remaining blocks.
+// Run executes the study's remaining benchmark runs in the planned order. This includes runs that
+// were interrupted earlier, or whose required software was missing.
+//
+// A block is one run of every configuration in every scenario. A block with too much CPU steal is
+// discarded and repeated once, at the end. If the first block shows that r.Limit is too short to
+// reach conclusions, later blocks skip the last scenarios.
 //
 // Run returns ctx.Err() if it is interrupted. Failed and invalid runs are counted in the tally and
-// are not errors. If another Run, in any process, is using the same study, Run returns a
+// are not errors. If another Runner, in any process, is using the same study, Run returns a
 // *fsutil.LockedError and changes nothing.
 func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err error) {
 	lock, err := fsutil.AcquireLock(filepath.Join(dir.Path, studyLock))
@@ -98,8 +100,8 @@ func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err err
 	return tally, nil
 }
 
-// skipScenarios removes from blocks the scenarios that do not fit in the time left, and returns the
-// number of runs removed.
+// skipScenarios removes the scenarios that do not fit in the remaining time from the planned runs.
+// It returns the number of runs removed.
 func (r *Runner) skipScenarios(study *result.Study, blocks [][]result.Slot, took map[string]time.Duration, left time.Duration) (runs int) {
 	scenarioOf := make(map[string]string, len(study.Cells))
 	var scenarios []string
@@ -125,11 +127,11 @@ func (r *Runner) skipScenarios(study *result.Study, blocks [][]result.Slot, took
 	return runs
 }
 
-// scenariosThatFit returns how many scenarios, counting from the first, can run the given number of
-// additional blocks in the time left. It allows 10 % more time than each scenario has taken so far,
-// and returns at least 1. Running enough blocks of some scenarios gives conclusions, whereas too
-// few blocks of all scenarios give none. The choice depends only on elapsed times, never on
-// results.
+// scenariosThatFit returns how many of the scenarios, taken in order, can be repeated the given
+// number of times in the remaining time. It adds a margin of 10 % and returns at least 1.
+//
+// Skipping scenarios is better than repeating all of them too few times to reach any conclusion.
+// The choice depends only on elapsed times, never on results.
 func scenariosThatFit(scenarios []string, took map[string]time.Duration, blocks int, left time.Duration) int {
 	need := time.Duration(0)
 	for i, s := range scenarios {
@@ -141,7 +143,8 @@ func scenariosThatFit(scenarios []string, took map[string]time.Duration, blocks 
 	return len(scenarios)
 }
 
-// byBlock splits a run order into its blocks.
+// byBlock splits the planned runs of a study into blocks, each of which runs every configuration
+// once.
 func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 	return func(yield func([]result.Slot) bool) {
 		for len(order) > 0 {
@@ -157,9 +160,9 @@ func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 	}
 }
 
-// block runs the slots of one block that have no completed run, as long as mayBegin allows. It adds
-// the elapsed time of each scenario to took, and returns the tally and the machine load recorded in
-// each run.
+// block executes the remaining benchmark runs of one repetition of the study. It skips a run if the
+// mayBegin function returns false. It adds the time spent on each scenario to the took map. It
+// returns the runs' status counts and their measurements of machine noise.
 func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot, took map[string]time.Duration, mayBegin func() bool) (tally Tally, loads []*result.Load, err error) {
 	count := func(slot result.Slot, m result.Manifest) {
 		tally.count(slot, m)
@@ -196,7 +199,7 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 			if err := ctx.Err(); err != nil {
 				return tally, loads, err
 			}
-			return tally, loads, fmt.Errorf("cell %s, block %d: %s", slot.Cell, slot.Block, m.Reason())
+			return tally, loads, fmt.Errorf("the run of %s in block %d was interrupted: %s", slot.Cell, slot.Block, m.Reason())
 		}
 		count(slot, m)
 		if err := r.settle(ctx); err != nil {
@@ -209,21 +212,20 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 	return tally, loads, nil
 }
 
-// maxSteal is the largest acceptable fraction of CPU time taken by the hypervisor, averaged over
-// all runs of a block. A block with more steal is dropped.
+// maxSteal is the largest acceptable fraction of CPU time taken by the hypervisor, averaged over a
+// block of benchmark runs. A block that exceeds it is discarded.
 //
-// CPU throttling never causes a block to be dropped. A cgroup quota would be the same in the
-// repetition, and its effect depends on the configuration. Own time excludes throttled time, and
-// the report shows it in a separate column.
+// There is no such limit for cgroup CPU throttling. The quota would be the same in a repeated
+// block, and its effect depends on the configuration. The report shows throttled time separately.
 const maxSteal = 0.25
 
-// minBlockLength exempts very short blocks from the CPU steal check. A run is included in the check
-// only if its planned window times the number of runs in its block is at least this long. The
-// kernel reports steal in steps of 10 ms, and a few steps would be enough to drop a shorter block.
+// minBlockLength is the shortest total measurement time for which a block of benchmark runs is
+// checked for CPU steal. The total is estimated as one run's duration times the number of runs. The
+// kernel counts steal in steps of 10 ms, which is too coarse for shorter blocks.
 const minBlockLength = 500 * time.Millisecond
 
-// dropReason returns the reason for dropping a block, or "" if the block is kept. It depends only
-// on CPU steal, never on the benchmark results.
+// dropReason returns the reason for discarding a block of benchmark runs, or "" if the block is
+// kept. It depends only on CPU steal, never on the benchmark results.
 func dropReason(loads []*result.Load) string {
 	sum, n := 0.0, 0
 	for _, l := range loads {
@@ -237,8 +239,8 @@ func dropReason(loads []*result.Load) string {
 	return ""
 }
 
-// blockTimer decides whether another block fits within the time limit, assuming that it takes as
-// long as the longest block so far.
+// blockTimer decides whether another block of benchmark runs fits within the study's time limit. It
+// assumes that the block will take as long as the longest one so far.
 type blockTimer struct {
 	limit   time.Duration
 	start   time.Time
@@ -248,8 +250,8 @@ type blockTimer struct {
 	over    bool
 }
 
-// mayBegin is called before each run and reports whether its block may run. Once it has returned
-// false, it always returns false.
+// mayBegin reports whether the next benchmark run may start within the time limit. A block of runs
+// that has started is always allowed to finish. Once mayBegin has returned false, it always does.
 func (w *blockTimer) mayBegin(block int, elapsed time.Duration) bool {
 	if block == w.block || w.limit == 0 || w.over {
 		return !w.over
@@ -271,9 +273,9 @@ func (r *Runner) run(ctx context.Context, dir *result.Dir, slot result.Slot) (re
 	return m, nil
 }
 
-// maxSyncWait limits the wait for sync(2) between runs. The run's own files have been removed by
-// then, so the remaining dirty pages belong to other processes, and the sync may never finish while
-// a compiler is running.
+// maxSyncWait limits the wait for sync(2) between benchmark runs. By then the run's own files are
+// deleted, so any dirty pages belong to other processes. If those keep writing, the sync might
+// never finish.
 const maxSyncWait = 200 * time.Millisecond
 
 // settle lets the machine return to an idle state between runs. It syncs all file systems, waiting

@@ -16,9 +16,9 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// RunSlot executes one slot of a study in this process, with its store under root. The outcome of
-// the run is recorded in its result files, and an error means that the run could not be set up or
-// recorded. observe is used as Run.Observe.
+// RunSlot executes one planned benchmark run of a study in this process, with its store under root.
+// The outcome is recorded in the result files. An error means that the run could not be set up or
+// recorded. The observe function, if not nil, is called after each reporting interval.
 func RunSlot(ctx context.Context, dir *result.Dir, slot result.Slot, root string, observe func(result.Tick)) error {
 	r, err := slotRun(dir.Study, slot)
 	if err != nil {
@@ -29,7 +29,7 @@ func RunSlot(ctx context.Context, dir *result.Dir, slot result.Slot, root string
 	return err
 }
 
-// slotRun builds the Run for one slot of a planned study.
+// slotRun returns the complete parameters of one planned benchmark run of a study.
 func slotRun(study *result.Study, slot result.Slot) (Run, error) {
 	spec, err := SpecOf(study)
 	if err != nil {
@@ -44,8 +44,8 @@ func slotRun(study *result.Study, slot result.Slot) (Run, error) {
 		return Run{}, fmt.Errorf("study %s: cell %s: %w", study.Name, c.Name, err)
 	}
 	r.Cell, r.Block, r.Position = slot.Cell, slot.Block, slot.Position
-	// Each block has a different seed. All cells of a block share it, because they are compared
-	// with each other.
+	// Each block of runs has a different seed. The runs within a block share it, because they are
+	// compared with each other.
 	r.Seed = study.Seed + uint64(slot.Block)
 	r.Command = study.Command
 	r.Inject = time.Duration(study.InjectedNs(c.Name))
@@ -91,8 +91,8 @@ func cellRun(spec Spec, c result.Cell) (Run, error) {
 	}, nil
 }
 
-// cellOptions decodes the options of a cell. It stores engine options in o and returns nil, or
-// returns the options of an external store.
+// cellOptions decodes the saved options of a configuration. For this engine, it stores them in *o
+// and returns nil. For an external store, it returns them.
 func cellOptions(c result.Cell, o *scenario.Options) (*peer.Options, error) {
 	if !peer.Has(c.Options) {
 		return nil, decodeStrict(c.Options, o)

@@ -6,20 +6,19 @@ import (
 	"commitlab/bench/result"
 )
 
-// sink buffers the measurements of a run and writes them to the result files. It must be used only
-// from the run's own goroutine.
+// sink buffers the measurements of a benchmark run and writes them to the result files. It must be
+// used only from the run's own goroutine.
 //
-// Encoding one reporting interval (a tick) takes milliseconds of CPU time, which on a small machine
-// would compete with the goroutines being measured. A short run is therefore buffered in memory and
-// written after it ends. A long run is written every few seconds, so that memory use stays bounded
-// and little is lost if the process is killed.
+// Encoding the measurements takes CPU time, which could disturb the run on a small machine. A short
+// run is therefore written only after it ends. A long run is written every few seconds, so that
+// memory use stays bounded and little is lost if the process is killed.
 //
-// The last seconds are written only after the run has been evaluated and verified, which takes
-// bounded time and memory. This allows the store, which may have filled the disk, to be removed
-// first.
+// The final write happens after the store has been removed, because the store may have filled the
+// disk.
 type sink struct {
 	writer *result.Writer
-	// observe, if not nil, is called with each tick before it is written.
+	// observe, if not nil, is called with the measurements of each reporting interval before they
+	// are written.
 	observe       func(result.Tick)
 	buffered      []func() error // pending writes of ticks and outliers, in order
 	ticks         int            // number of ticks in buffered
@@ -27,8 +26,9 @@ type sink struct {
 	partlyWritten bool           // some ticks have been written and are no longer buffered
 }
 
-// bufferTime is how much of a run is buffered in memory; it exceeds the usual run length of five
-// seconds. bufferTicks limits the buffer when reporting intervals are short.
+// The buffered measurements are written once they cover bufferTime, or once there are bufferTicks
+// reporting intervals. bufferTime is longer than a typical five-second run, so such a run is
+// written only after it ends.
 const (
 	bufferTime  = 6 * time.Second
 	bufferTicks = 64

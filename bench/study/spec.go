@@ -32,35 +32,36 @@ type Spec struct {
 	Doc string `yaml:"doc" json:"-"`
 	// Seed determines the run order and all other random choices.
 	Seed uint64 `yaml:"seed" json:"seed"`
-	// Blocks is the number of times each cell is run. Plan rejects a number that is too small for
-	// the study's comparisons to be statistically significant. The default is 10.
+	// Blocks is the number of times that each configuration runs each scenario. Plan rejects a
+	// number that is too small to give statistically significant results. The default is 10.
 	Blocks int `yaml:"blocks" json:"blocks"`
 	// Warmup is the time at the start of each run whose measurements are discarded. The default is
-	// 1s, or 100ms in a closed loop, where warm-up uses up the byte budget. Scenarios whose
-	// operations take seconds have no warm-up by default.
+	// 1s. In a closed loop it is 100ms, because data written during warm-up counts toward the run's
+	// size limit. Scenarios whose operations take seconds have no warm-up by default.
 	Warmup *Duration `yaml:"warmup" json:"warmup,omitempty"`
 	// Duration is the measurement window of each run. The default is 10s.
 	Duration Duration `yaml:"duration" json:"duration"`
 	// Cooldown is the idle time between two runs, after the previous store has been removed and the
 	// file systems have been synced. The default is 500ms.
 	Cooldown *Duration `yaml:"cooldown" json:"cooldown,omitempty"`
-	// Limit is a time limit for the whole study. No block is started that is expected to end after
-	// the limit. If too few blocks for a conclusion would fit, the last scenarios are skipped.
-	// Resuming the study runs the skipped slots. By default there is no limit.
+	// Limit is a time limit for the whole study. A repetition (block) is not started if it is
+	// expected to end after the limit. If too few repetitions for a conclusion would fit, the last
+	// scenarios are skipped. Resuming the study executes the skipped runs. By default there is no
+	// limit.
 	Limit Duration `yaml:"limit" json:"limit,omitempty"`
-	// AA runs the first configuration a second time under another name. The difference between the
-	// two copies (the A/A comparison) is the noise floor. A scenario whose Only field lists a
-	// single configuration has no A/A comparison. The default is true.
+	// AA enables an A/A test: the first configuration is run a second time under another name. The
+	// difference between the two copies shows the measurement noise. A scenario that is restricted
+	// to a single configuration has no A/A test. The default is true.
 	AA *bool `yaml:"aa" json:"aa,omitempty"`
-	// Exploratory allows a study with too few blocks to reach any conclusion.
+	// Exploratory allows a study to run even if it has too few repetitions to reach any conclusion.
 	Exploratory bool `yaml:"exploratory" json:"exploratory,omitempty"`
 	// Primary lists the metrics on which conclusions are based, such as append.own.p99.9. Each must
-	// be measured by a scenario of the study. The default is the p99.9 own time of the first
-	// scenario's primary operation, or its service time if it runs inside another operation.
+	// be measured by a scenario of the study. The default is the p99.9 latency of the first
+	// scenario's main operation, excluding waits for a CPU where these can be measured.
 	Primary []string `yaml:"primary" json:"primary,omitempty"`
-	// Ratios lists quotients of two metrics, computed block by block. They cover cases that the
-	// comparison of configurations does not: metrics of different scenarios, two metrics of one
-	// run, or cells without any valid run.
+	// Ratios lists additional ratios between two metrics for the report to show. Unlike the
+	// standard comparisons, they can relate different scenarios, or two metrics of the same run.
+	// They are shown even if a configuration has no valid run.
 	Ratios []RatioSpec `yaml:"ratios" json:"ratios,omitempty"`
 	// Procs is the GOMAXPROCS value for each run. The default comes from the environment variable
 	// or, if that is unset, from the Go runtime. It does not apply to external stores.
@@ -72,9 +73,9 @@ type Spec struct {
 
 	// Configs lists the configurations. The first is the baseline for the others.
 	Configs []ConfigSpec `yaml:"configs" json:"configs"`
-	// Factors gives several values for store options or for fields of Scenarios, and every
-	// combination is measured. Option factors create additional configurations, which are compared
-	// with each other. Load factors create additional scenarios.
+	// Factors lists several values to try for a store option or a load parameter. Every combination
+	// of values is measured. A store option creates additional configurations, which are compared
+	// with each other. A load parameter creates additional scenarios.
 	Factors   map[string][]string `yaml:"factors" json:"-"`
 	Scenarios []ScenarioSpec      `yaml:"scenarios" json:"scenarios"`
 }
@@ -150,7 +151,7 @@ type RatioSpec struct {
 	Note      string         `yaml:"note" json:"note,omitempty"` // printed below the ratio
 }
 
-// CellMetricSpec selects one metric of one cell in a study file. A cell name has the form
+// CellMetricSpec selects one metric of one configuration in one scenario. Cell has the form
 // scenario.configuration.
 type CellMetricSpec struct {
 	Cell   string `yaml:"cell" json:"cell"`
@@ -160,7 +161,8 @@ type CellMetricSpec struct {
 // Duration is a time.Duration that is encoded as text, such as 500ms or 10s.
 type Duration time.Duration
 
-// MaxDuration is the limit for each phase of a run, so that the sum of the phases cannot overflow.
+// MaxDuration is the longest allowed warm-up, measurement or drain time of a run. The limit keeps
+// their sum from overflowing.
 const MaxDuration = 365 * 24 * time.Hour
 
 func (d Duration) String() string { return time.Duration(d).String() }
@@ -277,9 +279,9 @@ func withSuggestion(err error) error {
 // that the field was omitted and the default applies.
 var positiveFields = []string{"blocks", "duration", "writers", "topics", "queues", "keysPerMessage", "maxBytes"}
 
-// checkValues returns an error, with the line number, for each value that the YAML decoder would
-// silently change (by truncating a fraction, or by treating zero as the default) or would reject
-// without a line number.
+// checkValues finds the mistakes in a study file that the YAML decoder handles poorly, and reports
+// them with line numbers. The decoder would silently truncate a fraction or treat zero as the
+// default, and it rejects some values without giving their line.
 func checkValues(text []byte) error {
 	fields := make(map[string]reflect.Type)
 	for _, t := range []reflect.Type{reflect.TypeFor[Spec](), reflect.TypeFor[ScenarioSpec]()} {

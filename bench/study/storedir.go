@@ -63,8 +63,8 @@ func CheckRoot(root string) error {
 func (d *storeDir) files() string { return filepath.Join(d.path, storeFiles) }
 
 // remove deletes the store directory, which also drops its files from the page cache. The lock file
-// is deleted last, so that a later run can find and clean up a partly deleted store. Calling remove
-// again does nothing.
+// is deleted last, so that a later run can find and clean up a partly deleted store. A second call
+// does nothing.
 func (d *storeDir) remove() error {
 	if d.lock == nil {
 		return nil

@@ -38,7 +38,8 @@ type capacityCommand struct {
 	Quiet      bool          `short:"q" help:"Do not show progress."`
 }
 
-// usualRounds is the typical number of rounds in a capacity search. It scales the progress bar.
+// usualRounds is the typical number of rates that a capacity search tries for each configuration,
+// counting repeats. It scales the progress bar.
 const usualRounds = 22
 
 // Run performs the capacity search and prints the results. After an interrupt or a failed run, it
@@ -112,8 +113,8 @@ func (c *capacityCommand) plan(round study.Spec) (result.Study, error) {
 	return plan, err
 }
 
-// search runs rounds until all searches have finished. Each round has its own result directory
-// under out.
+// search executes benchmark runs until the capacity of every configuration has been found. Each
+// round, which is one run per configuration, gets its own result directory.
 func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.Study, out string) error {
 	begun, rounds := time.Now(), int64(0)
 	process := study.Process{Program: program(), Store: cmp.Or(c.Dir, out)}
@@ -133,7 +134,7 @@ func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.S
 			Launch: process.Launch, Cooldown: time.Duration(*round.Cooldown),
 			Begin: func(slot result.Slot, _ int) {
 				cell, _ := plan.Cell(slot.Cell)
-				p.step(min(rounds, usualRounds-1), "%s: %s at %s", plan.Name, cell.Config, cell.Pace)
+				p.step(min(rounds, usualRounds-1), "%s: running configuration %s at rate %s", plan.Name, cell.Config, cell.Pace)
 			},
 			Dropped: func(_ int, why string) { p.note("%s was dropped and will be repeated: %s", plan.Name, why) },
 		}
@@ -152,8 +153,8 @@ func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.S
 	return nil
 }
 
-// summaries returns the run summaries of one round. It returns an error if a run has a status other
-// than OK or Invalid.
+// summaries returns the summaries of the benchmark runs from one step of a capacity search. It
+// returns an error if a run has a status other than OK or Invalid.
 func summaries(dir *result.Dir) (all []result.Summary, err error) {
 	runs, err := dir.Runs()
 	if err != nil {
@@ -162,7 +163,7 @@ func summaries(dir *result.Dir) (all []result.Summary, err error) {
 	for _, r := range runs {
 		m := r.Manifest
 		if err := statusError(m.Status(), m.Reason()); err != nil && m.Status() != result.Invalid {
-			return nil, fmt.Errorf("%s at %s: %w", m.Config, m.Pace, err)
+			return nil, fmt.Errorf("configuration %s at rate %s: %w", m.Config, m.Pace, err)
 		}
 		s, err := r.Summary()
 		if err != nil {
@@ -173,7 +174,7 @@ func summaries(dir *result.Dir) (all []result.Summary, err error) {
 	return all, nil
 }
 
-// print writes the results to standard output and to capacity.json in the directory out.
+// print writes the results to standard output and to capacity.json in the result directory.
 func (c *capacityCommand) print(con console, s *capacity.Study, out string) error {
 	var data bytes.Buffer
 	if err := encode(&data, map[string]any{"condition": s.Condition.String(), "window_ns": s.Window, "answers": s.Answers()}); err != nil {

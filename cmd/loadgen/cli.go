@@ -46,8 +46,8 @@ var statusEvery = 9 * time.Second
 // the study subcommand.
 var globalFlags = []string{"-h", "--help", "--version", "--man"}
 
-// run parses args and executes the selected subcommand. exitCode converts its error to the exit
-// code of the process.
+// run parses the command line and executes the selected subcommand. The exitCode function converts
+// the returned error to a process exit code.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
 	return console{stdin, stdout, stderr, statusEvery}.run(ctx, args)
 }
@@ -87,7 +87,7 @@ func (c console) program() commandline.Program {
 	return p
 }
 
-// text collects the output of write and prints it wrapped at 80 columns.
+// text calls the given function and prints its output, wrapped at 80 columns.
 func (c console) text(write func(io.Writer) error) error {
 	var b strings.Builder
 	if err := write(&b); err != nil {

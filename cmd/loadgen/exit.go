@@ -28,7 +28,7 @@ func (e codedError) Unwrap() error { return e.error }
 
 func usage(err error) error { return codedError{exitUsage, err} }
 
-// exitCode returns the process exit code for an error returned by run.
+// exitCode returns the process exit code for an error from a subcommand.
 func exitCode(err error) int {
 	var coded codedError
 	switch {

@@ -55,9 +55,9 @@ func (c *peerCheckCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
-// preparePeer builds and queries a peer program before the measurements start, because the first
-// build takes about a minute. If the peer cannot run, preparePeer prints a warning, and each of its
-// runs reports the problem again.
+// preparePeer builds the benchmark program of an external store and checks that it can run. This
+// happens before the measurements, because the first build takes about a minute. A failure causes
+// only a warning here, and each affected run reports it again.
 func preparePeer(ctx context.Context, p *progress, o peer.Options) {
 	p.at(0, "preparing peer %s", o.Label())
 	if state, err := o.Check(ctx); err == nil && state != "built" {

@@ -14,8 +14,8 @@ import (
 )
 
 // progress reports the progress and remaining time of a command on standard error. On a terminal it
-// draws a bar, in color unless NO_COLOR is set. Otherwise it writes one line per note, and a status
-// line whenever nothing has been written for a while. It is safe for concurrent use.
+// draws a bar, in color unless NO_COLOR is set. Otherwise it prints each message on its own line,
+// and adds a status line after a period of silence. It is safe for concurrent use.
 type progress struct {
 	w     io.Writer // nil with --quiet
 	every time.Duration
@@ -145,7 +145,8 @@ func (p *progress) at(done int64, format string, args ...any) {
 	}
 }
 
-// step is like at, but also prints the description immediately if there is no progress bar.
+// step updates the amount of work done and the description of the current activity. If there is no
+// progress bar, it prints the description immediately.
 func (p *progress) step(done int64, format string, args ...any) {
 	p.at(done, format, args...)
 	if p.bars == nil && p.w != nil {

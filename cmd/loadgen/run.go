@@ -113,7 +113,8 @@ func (c *runCommand) Run(ctx context.Context, con console) error {
 	return statusError(end.Status, end.Reason)
 }
 
-// cellOf describes a standalone run as a cell of a study, for the live view.
+// cellOf describes a standalone run in the form that studies use for a configuration, so that the
+// live view can display it.
 func cellOf(r study.Run) result.Cell {
 	c := result.Cell{Name: r.Scenario.Name + "." + r.Config, Label: r.Config, DurationNs: int64(r.Duration)}
 	if len(r.Profiles) > 0 {
@@ -276,8 +277,8 @@ func (c *runCommand) command() []string {
 	return append(words, "--seed", fmt.Sprint(c.Seed))
 }
 
-// measure performs one run and returns its result directory. That is out, or a temporary directory
-// if writing to out failed.
+// measure performs one benchmark run and returns its result directory. This is the requested
+// directory, or a temporary one if the results could not be written there.
 func (c *runCommand) measure(ctx context.Context, con console, view *live.View, r study.Run, out string) (dir string, end result.End, err error) {
 	what := r.Scenario.Name + " " + r.Config
 	if len(r.Profiles) > 0 {
@@ -301,7 +302,7 @@ func (c *runCommand) measure(ctx context.Context, con console, view *live.View, 
 	view.Begin(cellOf(r).Name, 0, min(len(r.Profiles), 1))
 	r.Observe = func(t result.Tick) {
 		view.Tick(t)
-		p.at((r.Warmup + t.To).Milliseconds(), "%s of %s, %s", t.To.Round(100*time.Millisecond), r.Duration, tickStatus(t))
+		p.at((r.Warmup + t.To).Milliseconds(), "measured %s of %s, %s", t.To.Round(100*time.Millisecond), r.Duration, tickStatus(t))
 	}
 	end, err = r.Execute(ctx, func(m result.Manifest) (*result.Writer, error) {
 		if dir == "" {

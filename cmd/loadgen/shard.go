@@ -9,8 +9,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// parseShard parses the --shard flag, such as 2/3. In the form auto/3, the shard number is the task
-// index of a Kubernetes indexed Job or a Slurm job array.
+// parseShard parses the --shard flag, which splits a study across machines. The value 2/3 selects
+// the second of three parts. With auto/3, the task index of a Kubernetes indexed Job or a Slurm job
+// array selects the part.
 func parseShard(text string) (result.Shard, error) {
 	number, of, _ := strings.Cut(text, "/")
 	s := result.Shard{}
@@ -23,7 +24,7 @@ func parseShard(text string) (result.Shard, error) {
 		}
 	}
 	if err != nil || s.Number < 1 || s.Number > s.Of {
-		return s, fmt.Errorf("--shard %s: want I/N with I from 1 to N, such as 2/3, or auto/N in a Kubernetes indexed Job or a Slurm job array; got shard number %d", text, s.Number)
+		return s, fmt.Errorf("invalid --shard %s (part number %d): use I/N to run part I of N, such as 2/3, or auto/N inside a Kubernetes indexed Job or a Slurm job array", text, s.Number)
 	}
 	return s, nil
 }

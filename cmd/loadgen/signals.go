@@ -33,7 +33,8 @@ func untilSignal() (ctx context.Context, stdout, stderr io.Writer) {
 	return ctx, output(os.Stdout, end), output(os.Stderr, end)
 }
 
-// output wraps f so that a write to a closed pipe calls end. A terminal is returned unwrapped.
+// output wraps an output file so that a write to a closed pipe calls the given function to stop the
+// program. A terminal is returned unwrapped.
 func output(f *os.File, end func()) io.Writer {
 	if isTerminal(f) {
 		return f

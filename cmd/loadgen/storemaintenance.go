@@ -36,8 +36,8 @@ func (c *storeChange) store(con console) engine.Offline {
 	return engine.Offline{Dir: c.Dir, Options: o, DryRun: c.DryRun}
 }
 
-// print writes a result in the requested format. Text output starts with the verb did, or with the
-// verb would in a dry run.
+// print writes the result of a maintenance command as JSON or text. The text starts with one of two
+// verb phrases, such as "deleted" or, in a dry run, "would delete".
 func (c *storeChange) print(out io.Writer, result any, did, would, text string, values ...any) error {
 	if c.Format == "json" {
 		return encode(out, result)
@@ -49,8 +49,8 @@ func (c *storeChange) print(out io.Writer, result any, did, would, text string, 
 	return err
 }
 
-// asUsageError gives the usage exit code to errors that the user can fix by changing the command
-// line or closing the store, and adds a hint. Other errors are returned unchanged.
+// asUsageError turns an error into a usage error with a hint, if the user can fix it by changing
+// the command line or closing the store. Other errors are returned unchanged.
 func asUsageError(err error) error {
 	var locked *fsutil.LockedError
 	switch {

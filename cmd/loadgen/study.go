@@ -34,7 +34,7 @@ type studyCommand struct {
 	Out      string         `default:"results" help:"Parent of the result directory, which is named <utc>-<name>."`
 	Listen   string         `placeholder:"ADDRESS" help:"Serve live results at this address, such as 127.0.0.1:6060: a web page, Prometheus metrics, pprof and fgprof. Default: off."`
 	DryRun   bool           `help:"Print the planned runs, the expected duration and disk usage, and the minimum detectable effect, without running anything."`
-	Shard    string         `placeholder:"I/N" help:"Run only every Nth block, starting with block I. The report command combines the results of all shards. With auto/N, I is the task index of a Kubernetes indexed Job or a Slurm job array."`
+	Shard    string         `placeholder:"I/N" help:"Split the study into N parts, for example across machines, and run only part I (every Nth block, starting with block I). The report command combines the parts. With auto/N, I is the task index of a Kubernetes indexed Job or a Slurm job array."`
 	Resume   bool           `help:"Resume the latest result of this study in --out, if this build produced one on this machine. Otherwise start a new study."`
 	Quiet    bool           `short:"q" help:"Do not show progress."`
 }
@@ -192,7 +192,7 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 			return nil, spec, usage(err)
 		}
 		if shard.Of > plan.Blocks {
-			return nil, spec, usage(fmt.Errorf("--shard %s: the study has only %d blocks, and each shard needs at least one", c.Shard, plan.Blocks))
+			return nil, spec, usage(fmt.Errorf("--shard %s: cannot split the study into that many parts, because it has only %d blocks; use fewer parts or more blocks", c.Shard, plan.Blocks))
 		}
 		plan.Take(shard)
 		plan.Command = append(plan.Command, "--shard", shard.String())
@@ -223,8 +223,9 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 	return dir, spec, err
 }
 
-// findResumable returns the latest result under out that has the same plan and shard and can be
-// resumed by this build on this machine. It returns nil if there is none.
+// findResumable returns the latest result in the output directory that can be resumed, or nil if
+// there is none. The result must have the same plan and --shard value, and come from this build and
+// machine.
 func findResumable(out string, plan result.Study) *result.Dir {
 	// Study names cannot contain glob characters.
 	paths, _ := filepath.Glob(filepath.Join(out, "*-"+plan.Name+"*", result.StudyFile))
@@ -279,20 +280,20 @@ func (c *studyCommand) runner(p *progress, dir *result.Dir, spec study.Spec, vie
 		Begin: func(slot result.Slot, n int) {
 			done = n
 			view.Begin(slot.Cell, slot.Block, done)
-			p.step(int64(done), "%d of %d: %s, block %d of %d", n+1, total, slot.Cell, slot.Block, dir.Study.Blocks)
+			p.step(int64(done), "run %d of %d: %s, block %d of %d", n+1, total, slot.Cell, slot.Block, dir.Study.Blocks)
 		},
 		Dropped: func(block int, why string) {
 			p.note("block %d was dropped for all configurations and will be repeated if there is time: %s", block, why)
 		},
 		ScenariosSkipped: func(scenarios []string) {
-			p.note("too few blocks fit within %v: skipping %s after the first block, so that the other scenarios get enough blocks", time.Duration(spec.Limit), strings.Join(scenarios, ", "))
+			p.note("the time limit of %v is too short for all scenarios; skipping %s from now on, so that the others are repeated often enough", time.Duration(spec.Limit), strings.Join(scenarios, ", "))
 		},
 		Ended: func(slot result.Slot, m result.Manifest) {
 			view.Ended(m.Status(), m.Reason())
 			p.at(int64(done+1), "%d of %d done", done+1, total)
 			if key := slot.Cell + " " + string(m.Status()); m.Status() != result.OK && !noted[key] {
 				noted[key] = true // the report lists any repeats
-				p.note("%s, block %d is %s: %s", slot.Cell, slot.Block, m.Status(), m.Reason())
+				p.note("the run of %s in block %d is %s: %s", slot.Cell, slot.Block, m.Status(), m.Reason())
 			}
 		},
 	}
@@ -343,7 +344,7 @@ func (c *studyCommand) next(dir *result.Dir, tally study.Tally, r *report.Report
 	}
 	switch {
 	case dir.Study.Shard != nil && tally.Skipped == 0:
-		return fmt.Sprintf("run the report command on the results of all %d shards to get the conclusions", dir.Study.Shard.Of)
+		return fmt.Sprintf("this is only one part of the study; to get conclusions, pass the result directories of all %d parts to the report command", dir.Study.Shard.Of)
 	case tally.Skipped > 0:
 		return fmt.Sprintf("%d runs were skipped because of the time limit; to run them: %s", tally.Skipped, report.Quote(c.resume(dir)))
 	case inconclusive > 0 && len(dir.Study.Command) > 0:
@@ -357,9 +358,9 @@ func (c *studyCommand) next(dir *result.Dir, tally study.Tally, r *report.Report
 	return "open the HTML report for charts and details; loadgen list shows other scenarios and studies"
 }
 
-// verdict returns the error, and so the exit code, for a study that ran to completion. It returns
-// nil if no run failed and at least one comparison was possible, or will be once the shards are
-// combined.
+// verdict returns the error that determines the exit code of a completed study. It returns nil if
+// no run failed and at least one comparison was possible. A partial study (--shard) needs no
+// comparison, because its parts are combined later.
 func (c *studyCommand) verdict(t study.Tally, total int, spec study.Spec, r *report.Report) error {
 	switch {
 	case t.Failed > 0:

@@ -16,10 +16,10 @@ import (
 // tortureCommand crashes a store repeatedly and checks its data after each crash.
 type tortureCommand struct {
 	Dir      string        `arg:"" predictor:"dir" help:"Working directory. It must be new or empty, or hold an earlier run with the same seed, which is then resumed. The disk needs space for three times the data written."`
-	Rounds   int           `default:"20" help:"Number of rounds."`
+	Rounds   int           `default:"20" help:"Number of rounds. Each round crashes the store and checks its data."`
 	Duration time.Duration `help:"Do not start a new round after this time; 0 for no limit."`
 	Seed     uint64        `default:"1" help:"Seed for all random choices."`
-	From     int           `help:"Number of the first round. Default: the next round in the directory. An existing run can also repeat its last round; a new run can start at any round."`
+	From     int           `help:"Number of the first round. By default, the test continues after the last round in the directory. A used directory can also repeat its last round, and a new one can start at any round."`
 	Acks     int           `default:"400" help:"Maximum number of puts before each crash."`
 	MaxLog   string        `placeholder:"SIZE" help:"Delete the oldest commit log files whenever the log exceeds this size, such as 16MiB. It must be larger than the data written in one round. Default: delete nothing."`
 	Commands bool          `help:"Crash the store commands repair, delete-expired and delete-topic instead of a running store, each on a new store."`
@@ -28,8 +28,8 @@ type tortureCommand struct {
 	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,swap" help:"Inject a fault that the checks must detect."`
 }
 
-// Run executes the crash rounds and prints the report. It returns an error (exit code 1) if data
-// was lost or corrupted.
+// Run repeatedly crashes and checks a store, and prints the report. It returns an error (exit code
+// 1) if data was lost or corrupted.
 func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	if c.Rounds < 1 || c.From < 0 || c.Acks < 1 || c.Duration < 0 {
 		return usage(fmt.Errorf("--rounds %d, --from %d, --acks %d, --duration %v: want at least one round and one put, and no negative values", c.Rounds, c.From, c.Acks, c.Duration))
@@ -80,7 +80,8 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
-// words returns the command line that runs the given rounds with this run's other flags.
+// words returns the command line that executes the given range of crash tests, with all other flags
+// unchanged.
 func (c *tortureCommand) words(from, rounds int) []string {
 	words := commandOf("torture", c.Dir, "--seed", strconv.FormatUint(c.Seed, 10), "--acks", strconv.Itoa(c.Acks),
 		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds))

@@ -97,7 +97,7 @@ func TestUsage_RejectsInvalidRunAndStudyFlags(t *testing.T) {
 	}
 	for _, c := range []struct{ flags, want string }{
 		{"--blocks 0", "must be positive"},
-		{"--blocks 999999999", "want at most 100000"},
+		{"--blocks 999999999", "the limit is 100000"},
 		{"--duration 2562047h", "at most 8760h"},
 		{"--duration 0s", "must be positive"},
 		{"--shard 0/3", "--shard"},
@@ -118,11 +118,11 @@ func TestUsage_RejectsInvalidCapacityAndTortureFlags(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, c := range []struct{ args, want string }{
 		{capacity + "--duration=-1s", "want more than 0"},
-		{capacity + "--duration 1ns", "want at least 9000000000"},
+		{capacity + "--duration 1ns", "must be at least 9000000000"},
 		{capacity + "--duration 2562047h", "at most 8760h"},
-		{capacity + "--from 0", "want at least 10"},
+		{capacity + "--from 0", "must be at least 10"},
 		{capacity + "--from=-1", "--from: "},
-		{capacity + "--from " + most, "at most the highest rate"},
+		{capacity + "--from " + most, "must not exceed the highest rate"},
 		{capacity + "--to 0", "--to: "},
 		{capacity + "--limit 1ns --to " + most, "at most 1e+09"},
 		{capacity + "--resolution NaN", "from 1.1 to 2"},
@@ -182,7 +182,7 @@ func TestStudy_RejectsInvalidFiles(t *testing.T) {
 		{"blocks: 2", "blocks: 0", "line 1: blocks: got 0, want more"},
 		{"blocks: 2", "blocks: 1.5", "line 1: blocks: got 1.5, want a whole number"},
 		{"blocks: 2", "blocks: two", "line 1: blocks: got two, want a whole number"},
-		{"blocks: 2", "blocks: 9223372036854775807", "want at most 100000"},
+		{"blocks: 2", "blocks: 9223372036854775807", "the limit is 100000"},
 		{"duration: 20ms", "duration: 20", `line 3: duration: "20" is not a duration`},
 		{"aa: false", "warmup: 2562047h", "line 4: warmup: got 2562047h, want at most 8760h"},
 		{"aa: false", "cooldown: 2562047h", "at most 8760h"},

@@ -19,8 +19,8 @@ type profileCommand struct {
 	Args []string `arg:"" optional:"" passthrough:"" help:"[--kind cpu|wall|heap|mutex|block] A [B] [pprof flags]"`
 }
 
-// Run shows one profile, or the difference of two, with pprof's own driver, which
-// writes to the standard output of the process, or to the file of its flag output.
+// Run shows one profile, or the difference of two, using pprof. The output goes to standard output,
+// or to the file given by pprof's -output flag.
 func (c *profileCommand) Run(stdout io.Writer) error {
 	f := &profileFlags{FlagSet: flag.NewFlagSet("report profile", flag.ContinueOnError), args: c.Args}
 	f.SetOutput(stdout)
@@ -42,9 +42,8 @@ given, the output is B minus A (as with -diff_base). All values are scaled to
 
 `
 
-// profileFlags implements pprof's flag set and profile fetcher. pprof defines its flags, calls
-// Parse once, and then fetches each source that Parse returned and each source in the diff_base
-// flag.
+// profileFlags supplies pprof with its command-line flags and its profiles. pprof first defines its
+// flags and calls Parse. It then calls Fetch for each profile to display or subtract.
 type profileFlags struct {
 	*flag.FlagSet
 	args     []string

@@ -54,7 +54,7 @@ type archiveCommand struct {
 }
 
 type gateCommand struct {
-	Results []string `arg:"" name:"result" predictor:"dir" help:"Either one study (or its shards) that ran both configurations, or a base study followed by a new study (unpaired)."`
+	Results []string `arg:"" name:"result" predictor:"dir" help:"One study that ran both configurations (all its parts, if it was split with --shard), or a base study followed by a separately measured new study."`
 	Budget  []string `required:"" sep:"none" placeholder:"METRIC<=+N%" help:"How much worse a metric may become, such as append.own.p99<=+5% or append.rate>=-5%. May be repeated."`
 	Format  string   `default:"text" enum:"text,json,markdown" help:"Output format: text, json or markdown."`
 }
@@ -70,7 +70,7 @@ type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// outcomeError carries the outcome of a gate that did not pass.
+// outcomeError carries the outcome of a performance regression check that did not pass.
 type outcomeError struct {
 	outcome compare.Outcome
 	error
@@ -78,7 +78,7 @@ type outcomeError struct {
 
 func (e outcomeError) Error() string { return string(e.outcome) + ": " + e.error.Error() }
 
-// exitCode returns the process exit code for an error returned by run.
+// exitCode returns the process exit code for an error from a subcommand.
 func exitCode(err error) int {
 	var gate outcomeError
 	switch {
@@ -141,7 +141,7 @@ func (c *gateCommand) Run(stdout io.Writer) error {
 	if err := write(stdout, g); err != nil || g.Outcome == compare.GatePass {
 		return err
 	}
-	return outcomeError{g.Outcome, errors.New("the gate did not pass")}
+	return outcomeError{g.Outcome, errors.New("the performance regression check did not pass")}
 }
 
 // Run prints the trend.

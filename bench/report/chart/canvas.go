@@ -116,9 +116,9 @@ func px(v float64) string {
 	return s
 }
 
-// spreadLabels moves overlapping labels apart without changing their order. The slice ys holds the
-// preferred positions from top to bottom. The returned positions are at least gap apart, and none
-// is below bottom.
+// spreadLabels moves overlapping labels apart without changing their order. It takes their
+// preferred y coordinates, from top to bottom, and returns adjusted ones. The gap argument is the
+// minimum spacing, and the bottom argument is the largest allowed coordinate.
 func spreadLabels(ys []float64, gap, bottom float64) []float64 {
 	out := append([]float64(nil), ys...)
 	for i := 1; i < len(out); i++ {

@@ -39,8 +39,8 @@ type Strip struct {
 // Event holds the start time and duration of an event, in seconds.
 type Event struct{ At, Length float64 }
 
-// Lane is a bar chart with one value per column of the heat map. A lane in which all values are
-// zero is not drawn.
+// Lane is a small bar chart below the heat map, with one value for each time column. It is not
+// drawn if all its values are zero.
 type Lane struct {
 	Name     string
 	Values   []float64
@@ -108,9 +108,9 @@ func (f Heat) SVG() string {
 	return c.close()
 }
 
-// cells draws the heat map with one path per shade. Each cell is a stroke as thick as its row, and
-// adjacent cells of the same shade share a stroke. Path coordinates are column and level indexes,
-// because pixel coordinates would double the size of a page with many configurations.
+// cells draws the colored cells of the heat map, using one SVG path per shade. Each horizontal
+// sequence of equally shaded cells is one thick stroke. Coordinates are column and row indexes,
+// because pixel coordinates would double the size of a large page.
 func (f Heat) cells(c *canvas, first int, most uint32, left, bottom, width float64) {
 	shade := func(column, level int) int {
 		n := f.Columns[column][level]
@@ -140,7 +140,8 @@ func (f Heat) cells(c *canvas, first int, most uint32, left, bottom, width float
 	}
 }
 
-// title returns the name of the strip and, if its events have a duration, the longest one.
+// title returns the label of a row of events: its name and the duration of its longest event, if
+// any.
 func (s Strip) title() string {
 	if longest := s.longest(); longest > 0 {
 		return s.Name + ", up to " + Duration(1e9*longest)
@@ -184,7 +185,8 @@ func most(values []float64) float64 {
 	return most
 }
 
-// title returns the name of the lane with its largest value and the largest value of Part.
+// title returns the label of a bar chart: its name, its largest value and the largest value of its
+// highlighted portion.
 func (l Lane) title() string {
 	s := l.Name + ", up to " + l.Write(l.most())
 	if part := most(l.Part); part > 0 {

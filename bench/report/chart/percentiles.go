@@ -6,9 +6,9 @@ import (
 	"sort"
 )
 
-// CurvePoint is one point of a percentile curve. Nanos is the latency that one in Tail operations
-// exceeded, so a Tail of 1000 is p99.9. Low and High are the range of the per-block values, or NaN
-// if the blocks have too few operations for this percentile.
+// CurvePoint is one point of a percentile curve. One in Tail operations took longer than Nanos
+// nanoseconds, so a Tail of 1000 is p99.9. Low and High give the range of this percentile across
+// the individual runs. They are NaN if the runs have too few operations.
 type CurvePoint struct {
 	Tail, Nanos, Low, High float64
 }
@@ -34,8 +34,8 @@ type Percentiles struct {
 	Min, Max float64
 }
 
-// Extent returns the smallest and largest latency of the curves. The result ok is false if no
-// latency is greater than zero.
+// Extent returns the smallest and largest latency of the curves. It returns false if no latency is
+// greater than zero.
 func (f Percentiles) Extent() (low, high float64, ok bool) {
 	e := newExtent()
 	for _, c := range f.Curves {
@@ -149,8 +149,8 @@ func drawCurve(c *canvas, curve Curve, x, y logScale) {
 	}
 }
 
-// at interpolates the latency at the given tail position. The result ok is false past the end of
-// the curve.
+// at interpolates the latency at the given x coordinate, where 1000 stands for p99.9. It returns
+// false past the end of the curve.
 func (c Curve) at(tail float64) (ns float64, ok bool) {
 	i := sort.Search(len(c.Points), func(i int) bool { return c.Points[i].Tail >= tail*0.9999 })
 	if i == len(c.Points) {

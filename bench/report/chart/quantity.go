@@ -17,8 +17,8 @@ type unit struct {
 
 var units = []unit{{1, "ns"}, {1e3, "µs"}, {1e6, "ms"}, {1e9, "s"}}
 
-// unitFor returns the unit in which ns has a value from 1 to 999 after rounding to three digits.
-// For example, 999.9 ns is shown as 1.00 µs and not as 1000 ns.
+// unitFor chooses the time unit for displaying a duration in nanoseconds, so that the rounded value
+// is from 1 to 999. For example, 999.9 ns is shown as 1.00 µs and not as 1000 ns.
 func unitFor(ns float64) unit {
 	best := units[0]
 	for _, u := range units[1:] {

@@ -22,8 +22,8 @@ type Ratios struct {
 	Title string
 	Base  string // name of the base configuration
 	Rows  []RatioRow
-	// Noise holds the noise floor of each percentile for which it was measured, keyed by Statistic.
-	// It is drawn as a background band in the rows of that percentile.
+	// Noise holds the range of ratios that count as measurement noise, keyed by percentile name.
+	// Each range is drawn as a background band in the rows of its percentile.
 	Noise map[string]Interval
 }
 

@@ -53,8 +53,8 @@ func (e *extent) add(v float64) {
 
 func (e extent) empty() bool { return e.min > e.max }
 
-// rounded widens the extent to 1, 2 or 5 times a power of ten at each end, and so that it spans at
-// least a factor of ten.
+// rounded widens the range to round axis limits, which are 1, 2 or 5 times a power of ten. The
+// result spans at least a factor of ten.
 func (e extent) rounded() (low, high float64) {
 	low, high = roundDown(e.min), roundUp(e.max)
 	for high/low < 9.99 {

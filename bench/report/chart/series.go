@@ -2,8 +2,8 @@ package chart
 
 import "fmt"
 
-// Series is a trend chart. It shows one value per result in chronological order, and the median
-// between change points.
+// Series is a chart of one metric over repeated benchmark results, oldest first. It also shows the
+// median of each period between two detected changes.
 type Series struct {
 	Title   string
 	Class   string

@@ -15,8 +15,8 @@ var CSS string
 // style.
 const Colours = 8
 
-// Class returns the CSS class of the i-th style. After Colours styles, the colors repeat with
-// thinner lines.
+// Class returns the CSS class for the i-th series of a chart. Once all colors have been used, they
+// repeat with thinner lines.
 func Class(i int) string {
 	if i < Colours {
 		return fmt.Sprintf("c%d", i)
