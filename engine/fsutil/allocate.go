@@ -30,9 +30,9 @@ const zeroBlock = 1 << 20
 // ZeroFill overwrites the first size bytes of f with zeros. Unlike Fallocate, it works on every
 // file system, and later synced writes do not need to update the file's extent metadata.
 //
-// It syncs after every chunk bytes, to limit dirty memory and the duration of the last sync, and
-// once at the end. If chunk is 0, it syncs only at the end. On success the length and contents are
-// durable; the name is not until SyncDir. If the disk is full, the error wraps syscall.ENOSPC.
+// The chunk argument is the number of bytes to write between syncs, which limits dirty memory. If
+// it is 0, the file is synced only at the end. On success the length and contents are durable, but
+// the directory entry still needs SyncDir. If the disk is full, the error wraps syscall.ENOSPC.
 func ZeroFill(f *os.File, size, chunk int64) error {
 	if size <= 0 || chunk < 0 {
 		return fmt.Errorf("fsutil: zero-fill %s: size %d must be positive and chunk size %d must not be negative", f.Name(), size, chunk)
@@ -86,8 +86,8 @@ func asUnsupported(err error) error {
 	return fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
 }
 
-// withDescriptor runs call with the descriptor of f, keeps the descriptor open until call returns,
-// and retries on EINTR.
+// withDescriptor passes the descriptor of f to the given function and keeps it open until the
+// function returns. It retries the function on EINTR.
 func withDescriptor(f *os.File, call func(fd int) error) error {
 	conn, err := f.SyscallConn()
 	if err != nil {

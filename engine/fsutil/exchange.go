@@ -11,10 +11,11 @@ import (
 	"syscall"
 )
 
-// Exchange swaps the directories at a and b; if only one exists, it is renamed. The names are
-// durable after SyncDir. The swap is atomic where the file system supports that. Elsewhere (NFS,
-// systems other than Linux) it takes three renames, and a crash may leave b under the name
-// a+".old".
+// Exchange swaps the directories at the paths a and b. If only one of them exists, it is moved to
+// the other path. Call SyncDir to make the change durable.
+//
+// The swap is atomic if the file system supports that. On NFS and on systems other than Linux it
+// takes three renames, and a crash may leave the second directory at the path a+".old".
 func Exchange(a, b string) error {
 	if _, err := os.Lstat(b); errors.Is(err, fs.ErrNotExist) {
 		return os.Rename(a, b)

@@ -38,8 +38,9 @@ type DirLock struct {
 // fileKey identifies a file independently of its path.
 type fileKey struct{ device, inode uint64 }
 
-// held lists the locks that this process holds. POSIX record locks are per process, so the kernel
-// would grant the same lock twice, and closing either descriptor would release it.
+// held is the registry of the store locks that this process owns. It is needed because POSIX record
+// locks are per process: the kernel would grant the same lock twice, and closing either descriptor
+// would release it.
 var held = struct {
 	mu    sync.Mutex
 	locks map[fileKey]*DirLock // guarded by mu
@@ -67,10 +68,10 @@ func AcquireLock(path string) (*DirLock, error) {
 	return l, nil
 }
 
-// ReserveLock is the first half of AcquireLock and does not modify the directory. If the lock file
-// exists, it takes the lock. Otherwise no process has the store open, and Claim will fail if one
-// opens it in the meantime. Either way, anything that the caller reads between the two calls is
-// still valid when Claim succeeds.
+// ReserveLock takes a store's lock without modifying its directory. The caller completes the
+// acquisition with Claim. If the lock file does not exist yet, nothing is locked, but Claim fails
+// if another process opens the store in the meantime. A successful Claim therefore guarantees that
+// the store has not changed since ReserveLock.
 func ReserveLock(path string) (*DirLock, error) {
 	held.mu.Lock()
 	defer held.mu.Unlock()
@@ -92,8 +93,8 @@ func ReserveLock(path string) (*DirLock, error) {
 	return l, nil
 }
 
-// Claim is the second half of AcquireLock: it creates and writes the lock file. The caller must
-// call Release even if Claim fails.
+// Claim completes the acquisition that ReserveLock began, by creating and writing the lock file.
+// The caller must call Release even if Claim fails.
 func (l *DirLock) Claim() error {
 	held.mu.Lock()
 	defer held.mu.Unlock()

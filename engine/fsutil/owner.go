@@ -14,8 +14,8 @@ import (
 // directory without leaving files that the broker cannot open. A process that is not allowed to
 // change the owner keeps the file, and sets only the group if it is a member of that group.
 
-// SetOwner copies the owner, group and mode in like to the file or directory at path. It fails if
-// the process lacks permission.
+// SetOwner gives the file or directory at path the same owner, group and mode as the given
+// FileInfo. It fails if the process does not have permission.
 func SetOwner(path string, like fs.FileInfo) error {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW, 0)
 	if err != nil {
@@ -24,8 +24,8 @@ func SetOwner(path string, like fs.FileInfo) error {
 	return errors.Join(setOwner(f, like, like.Mode()), f.Sync(), f.Close())
 }
 
-// setOwner sets the mode of f and copies the owner and group from like. If the owner cannot be
-// changed, it still tries to set the group and mode.
+// setOwner sets the mode of f and gives it the owner and group of the given FileInfo. If the owner
+// cannot be changed, it still tries to set the group and mode.
 func setOwner(f *os.File, like fs.FileInfo, mode fs.FileMode) error {
 	info, err := f.Stat()
 	if err != nil {
@@ -44,8 +44,8 @@ func setOwner(f *os.File, like fs.FileInfo, mode fs.FileMode) error {
 	return err
 }
 
-// inherit sets the owner and mode of the new file f. If replaces is set and a file exists at path,
-// they are copied from that file, and otherwise from the directory of path.
+// inherit gives the new file f the owner and mode of the directory that contains path. If f is
+// going to replace an existing file at path, it gets those of that file instead.
 func inherit(f *os.File, path string, replaces bool) error {
 	if replaces {
 		if old, err := os.Stat(path); err == nil {
@@ -59,8 +59,8 @@ func inherit(f *os.File, path string, replaces bool) error {
 	return ifPermitted(setOwner(f, dir, inheritedMode(dir)&0o666))
 }
 
-// inheritedMode is the mode of a new subdirectory of dir. In a sticky directory, such as /tmp,
-// other users cannot replace an entry, so they must not be able to write to it either.
+// inheritedMode returns the mode for a new subdirectory of dir, which is normally the mode of dir
+// itself. If dir is sticky, like /tmp, other users do not get write permission.
 func inheritedMode(dir fs.FileInfo) fs.FileMode {
 	if dir.Mode()&fs.ModeSticky != 0 {
 		return dir.Mode() &^ (fs.ModeSticky | 0o022)

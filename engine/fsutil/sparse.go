@@ -21,7 +21,8 @@ func NextHole(f *os.File, off, size int64) (int64, error) {
 	return seek(f, off, size, seekHole, size)
 }
 
-// seek calls lseek through ask. It returns unknown if the file system does not support the query.
+// seek finds the next data or hole in f, using the given function to call lseek. If the file system
+// does not support the query, it returns the value of the unknown argument.
 func seek(f *os.File, off, size int64, ask func(fd int, off int64) (int64, error), unknown int64) (int64, error) {
 	if off >= size {
 		return size, nil

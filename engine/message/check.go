@@ -25,12 +25,11 @@ const (
 	// ChecksumRecord verifies the record CRC, which covers the whole record. A record without a
 	// record CRC is invalid.
 	ChecksumRecord
-	// ChecksumStrongest verifies the record CRC if the record has one, and otherwise the body CRC.
-	// It suits a log that was written partly with and partly without Limits.AppendCRC.
+	// ChecksumStrongest verifies the whole-record CRC if the record has one, and otherwise the body
+	// CRC. It suits a log in which only some records have a whole-record CRC.
 	//
-	// It is not the default because RocketMQ, with its own CRC option disabled, stores any record
-	// CRC that a message already carries, for example after a retry. That CRC does not match the
-	// new record, and this mode would reject the record.
+	// It is not the default because it can reject valid records. RocketMQ with its CRC option
+	// disabled keeps the outdated CRC of a retried message, which does not match the new record.
 	ChecksumStrongest
 	// ChecksumNone verifies no checksum, so a partly written record may be accepted.
 	ChecksumNone

@@ -88,8 +88,9 @@ func readHost(b []byte, n int, v6 bool) (netip.AddrPort, int) {
 	return netip.AddrPortFrom(addr, uint16(binary.BigEndian.Uint32(b[n:]))), n + 4
 }
 
-// parse decodes a record whose header RecordSize has accepted into r. It returns the offset in b at
-// which the last field ends, which differs from r.Size if the record is corrupt.
+// parse decodes the record at the start of b into r. The caller must already have checked the
+// header with RecordSize. parse returns the offset in b at which the last field ends. If that
+// differs from r.Size, the record is corrupt.
 func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	be := binary.BigEndian
 	stated, magic := PeekHeader(b)

@@ -40,9 +40,9 @@ func Prepare(m *Message, l Limits) (Plan, error) {
 	return p, nil
 }
 
-// Prepare validates a message and stores the layout of its record in p. It does all the work that
-// needs neither offsets nor the store time, so the caller need not hold the append lock. It fills
-// in p rather than returning a Plan because the copy would add about 10% to an append.
+// Prepare validates a message and stores the layout of its record in p. This is the part of
+// encoding that can be done before taking the commit log's append lock. It fills in p rather than
+// returning a Plan, because the copy would make an append about 10% slower.
 //
 // The error wraps [ErrIllegal], [ErrPropertiesTooLong] or [ErrRecordTooLarge]. After an error the
 // contents of p are undefined.
@@ -90,8 +90,8 @@ func (p *Plan) Prepare(m *Message, l *Limits) error {
 	return nil
 }
 
-// planProperties updates the plan for the given properties, replacing any that it accounted for
-// before.
+// planProperties recomputes the planned record size and properties length for the given properties.
+// It may be called again if the properties change.
 func (p *Plan) planProperties(properties Properties) error {
 	if p.dropCRC {
 		properties = properties.Delete(PropertyRecordCRC)
@@ -248,7 +248,8 @@ func checkTopic(topic string) error {
 	return checkName(topic, longest)
 }
 
-// checkName checks that a topic is a valid directory name of at most longest bytes.
+// checkName checks that a topic is a valid directory name and does not exceed the given length in
+// bytes.
 func checkName(topic string, longest int) error {
 	if len(topic) > longest {
 		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), longest)

@@ -84,7 +84,8 @@ func versionOf(magic uint32) (Version, bool) {
 	return 0, false
 }
 
-// hostBytes returns the width of a host field, which is IPv6 if bit is set in sysFlag.
+// hostBytes returns the width in bytes of a host address field. The address is IPv6 if the given
+// bit is set in sysFlag, and IPv4 otherwise.
 func hostBytes(sysFlag, bit int32) int {
 	if sysFlag&bit != 0 {
 		return hostBytes6

@@ -26,9 +26,10 @@ type QueuePosition struct {
 	QueueOffset int64
 }
 
-// LightPositions iterates over the record's positions in light queues, as listed in its properties.
-// It skips malformed offsets and topics that are not valid directory names. RocketMQ 4.9 also
-// allows listed topics without [LightTopicPrefix]; those use the record's own queue id.
+// LightPositions iterates over the record's positions in RocketMQ light message queues (LMQ), as
+// listed in its properties. It skips malformed offsets and topics that are not valid directory
+// names. RocketMQ 4.9 also allows ordinary topics in the list. For those, the position has the
+// record's own queue id.
 func (r *Record) LightPositions() iter.Seq[QueuePosition] {
 	return func(yield func(QueuePosition) bool) {
 		names, _ := r.Properties.Get(PropertyLightQueues)
@@ -73,10 +74,10 @@ func (p Properties) WithoutPadding() Properties {
 	return p[:n]
 }
 
-// UsesLightQueues reports whether records of a topic are added to the light queues that they list.
-// It is false for the retry, dead-letter, system and delayed-message topics. Their messages are
-// added to light queues when they are stored again under their real topic, and any light queue
-// offsets that they carry are stale. RocketMQ 4.9 adds them to light queues anyway.
+// UsesLightQueues reports whether messages of a topic are dispatched to the light message queues
+// (LMQ) named in their properties. It is false for the retry, dead-letter, system and
+// delayed-message topics. Such messages are dispatched later, when they are stored again under
+// their real topic. RocketMQ 4.9 does not make this exception.
 func UsesLightQueues[T ~string | ~[]byte](topic T) bool {
 	t := string(topic)
 	return !strings.HasPrefix(t, RetryTopicPrefix) && !strings.HasPrefix(t, "%DLQ%") && !strings.HasPrefix(t, "rmq_sys_") && t != ScheduleTopic
@@ -89,9 +90,10 @@ func (m *Message) LightQueues() []string {
 	return strings.Split(string(names), lightSeparator)
 }
 
-// WithLightOffsets returns a copy of the message with [PropertyLightOffsets] set to offsets, which
-// has one value for each of [Message.LightQueues]. It updates the message's plan p to match. It
-// fails with [ErrPropertiesTooLong] if the added property does not fit.
+// WithLightOffsets returns a copy of the message that records its offset in each of its light
+// message queues (LMQ). The offsets must be in the order of [Message.LightQueues]. The encoding
+// plan p is updated to match. The error is [ErrPropertiesTooLong] if the added property does not
+// fit.
 func (m *Message) WithLightOffsets(offsets []int64, p *Plan) (*Message, error) {
 	var list []byte
 	for i, offset := range offsets {

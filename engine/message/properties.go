@@ -202,8 +202,8 @@ func (p Properties) copyWithout(dst []byte, name string) (n int) {
 	return n
 }
 
-// special reports which of the properties that affect how a message is stored are present. Because
-// it runs for every message, it makes a single pass and switches on the first byte of each name.
+// special reports whether the message has any of the properties that affect how it is stored, such
+// as a delay level. It makes a single fast pass, because it runs for every message.
 func (p Properties) special() (found struct{ innerNum, light, recordCRC, delay, timed, noWait bool }) {
 	for rest := []byte(p); len(rest) > 0; {
 		switch rest[0] {

@@ -83,9 +83,9 @@ func (r *Record) TagsCodeOf(tags []byte, d DelayLevels) int64 {
 	return int64(StringHash(tags))
 }
 
-// IsTagsCode reports whether code is a possible tags code for the record. A record does not say
-// which delay table was in use when it was stored, so for a delayed message any time that is a
-// whole number of seconds after the store time is accepted.
+// IsTagsCode reports whether the given tags code is valid for the record's consume queue entry. For
+// a delayed message, the code is the delivery time, which depends on a delay table that the record
+// does not store. Any whole number of seconds after the store time is therefore accepted.
 func (r *Record) IsTagsCode(code int64) bool {
 	soonest := r.TagsCode(DelayLevels{0})
 	if soonest == r.TagsCode(nil) {

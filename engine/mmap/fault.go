@@ -82,8 +82,8 @@ func faultOf(cause any) *FaultError {
 	return &FaultError{Addr: addr, File: r.name, Offset: int64(addr - r.start())}
 }
 
-// live lists the current mappings. It is used to distinguish a storage failure inside a mapping
-// from an access through an invalid pointer.
+// live is the registry of all current mappings. It is used to distinguish a storage failure inside
+// a mapping from an access through an invalid pointer.
 var live registry
 
 type registry struct {

@@ -174,8 +174,8 @@ func protection(p Prot) int {
 	return unix.PROT_READ
 }
 
-// mapHint returns an explanation to append to ENOMEM, which mmap returns for three different
-// limits.
+// mapHint returns text that lists the possible causes if mmap failed with ENOMEM, for use in the
+// error message.
 func mapHint(err error) string {
 	if errors.Is(err, unix.ENOMEM) {
 		return " (out of address space or memory, or vm.max_map_count reached)"

@@ -26,8 +26,8 @@ func Memory() (bytes int64, limit string) {
 }
 
 // cgroupMemory returns the lowest memory limit among this process's cgroups (v1 and v2) and their
-// ancestors, and the path of the file that sets it. The path is empty if there is no limit. /proc
-// and /sys are looked up under root.
+// ancestors. It also returns the path of the file that sets the limit, or "" if there is no limit.
+// The root argument is the directory that contains /proc and /sys.
 func cgroupMemory(root string) (least int64, file string) {
 	groups, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
 	mounts, _ := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
@@ -68,8 +68,9 @@ func cgroupOf(groups, controller string) string {
 	return "/"
 }
 
-// within returns the path of a cgroup relative to the mounted cgroup. In a container the cgroup may
-// appear to lie outside the mount; the mounted cgroup is then the process's own.
+// within returns the path of a cgroup relative to the root of the mounted cgroup file system. In a
+// container, the process's cgroup may appear to lie outside the mount. The root of the mount is
+// then the process's own cgroup.
 func within(mounted, group string) string {
 	if rel, err := filepath.Rel(mounted, group); err == nil && filepath.IsLocal(rel) {
 		return rel

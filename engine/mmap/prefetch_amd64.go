@@ -7,8 +7,8 @@ package mmap
 //go:noescape
 func Prefetch(b []byte)
 
-// PrefetchWrite is like Prefetch, for cache lines that will be written. It helps sequential writes
-// that each end in an atomic store, because that store must wait for the preceding cache lines.
+// PrefetchWrite asks the CPU to load the cache lines of b because they will be written soon. This
+// speeds up an append that ends with an atomic store, which must wait for all earlier writes.
 //
 //go:noescape
 func PrefetchWrite(b []byte)

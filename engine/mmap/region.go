@@ -116,9 +116,9 @@ func (r *region) withFile(op string, off, n int64, call func(mem []byte) error) 
 	})
 }
 
-// withRange validates [off,off+n) and runs call on it while preventing the mapping from changing.
-// The start of the range is rounded down to a page boundary, as the kernel requires; the kernel
-// rounds the end up itself.
+// withRange validates the range [off,off+n) and passes its bytes to the given function. The mapping
+// cannot change meanwhile. The start of the range is rounded down to a page boundary, as the kernel
+// requires.
 func (r *region) withRange(op string, off, n int64, call func(mem []byte) error) error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -126,7 +126,7 @@ func (r *region) withRange(op string, off, n int64, call func(mem []byte) error)
 		return r.wrapError(op, off, n, r.closed)
 	}
 	if length := int64(len(r.mem)); off < 0 || n < 0 || off > length || n > length-off {
-		return r.wrapError(op, off, n, fmt.Errorf("%w of %d bytes", ErrRange, length))
+		return r.wrapError(op, off, n, fmt.Errorf("%w (mapping size %d bytes)", ErrRange, length))
 	}
 	if n == 0 {
 		return nil
@@ -137,7 +137,8 @@ func (r *region) withRange(op string, off, n int64, call func(mem []byte) error)
 	return nil
 }
 
-// withDescriptor runs call with the file's descriptor and keeps it open until call returns.
+// withDescriptor passes the file's descriptor to the given function and keeps it open until the
+// function returns.
 func (r *region) withDescriptor(call func(fd int) error) error {
 	var callErr error
 	err := r.conn.Control(func(fd uintptr) {

@@ -16,10 +16,10 @@ import (
 	"testing"
 )
 
-// Checksum describes everything under dir, keyed by the path relative to dir: type, mode, owner,
-// and the size and contents of a file or the target of a symbolic link. It follows links, so it
-// also covers what they point to. Times, and the contents of a file named lock, are not included.
-// The map is empty if dir does not exist.
+// Checksum returns a fingerprint of each file and directory under dir, keyed by relative path. A
+// fingerprint covers the type, mode, owner, size and contents, but not timestamps or the contents
+// of the store's lock file. Symbolic links are recorded and also followed. The map is empty if dir
+// does not exist.
 func Checksum(t testing.TB, dir string) map[string]string {
 	t.Helper()
 	sums := map[string]string{}
@@ -47,8 +47,8 @@ func Unchanged(t testing.TB, dir string, f func()) {
 	}
 }
 
-// describe adds name and everything under it to sums. parents lists the enclosing directories, to
-// detect cycles of symbolic links.
+// describe adds the fingerprints of the named file or directory tree to the sums map. The parents
+// argument lists the enclosing directories, to detect cycles of symbolic links.
 func describe(sums map[string]string, dir, name string, parents []fs.FileInfo) error {
 	path := filepath.Join(dir, name)
 	if target, err := os.Readlink(path); err == nil {

@@ -31,10 +31,14 @@ type AppendCounts struct {
 	RollWaitMaxNs int64 `json:"rollWaitMaxNs"`
 }
 
-// Append writes one message, whose encoding plan has been computed, at the end of the log. On
-// success the record is readable and survives a process crash; with transient buffers, that holds
-// only after the next commit. Use WaitDurable to wait until it would also survive a power failure.
-// On error nothing is stored. Append does not allocate, except for messages with light queues.
+// Append writes one message at the end of the log. The plan must have been prepared for that
+// message. On error nothing is stored.
+//
+// On success the record is readable and survives a process crash. If transient write buffers are in
+// use, both are true only after the next commit. Use WaitDurable to wait until the record would
+// also survive a power failure.
+//
+// Append does not allocate, except for messages sent to RocketMQ light message queues (LMQ).
 func (l *Log) Append(m *message.Message, plan *message.Plan) (Position, error) {
 	if !l.enter() {
 		return Position{}, ErrBusy
@@ -92,8 +96,8 @@ func (l *Log) append(m *message.Message, plan *message.Plan) (pos Position, err 
 	return pos, nil
 }
 
-// appendLight appends a message that is also dispatched to light queues. It assigns the message's
-// offset in each of those queues and stores the offsets in the record.
+// appendLight appends a message that is also sent to RocketMQ light message queues (LMQ). It
+// assigns the message's offset in each of those queues and stores the offsets in the record.
 func (l *Log) appendLight(m *message.Message, plan message.Plan) (Position, error) {
 	topics := m.LightQueues()
 	offsets := make([]int64, len(topics))
@@ -115,8 +119,8 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan) (Position, erro
 }
 
 // AppendBatch writes the messages consecutively into one file, either all of them or none. They
-// must have the same topic and queue and no transaction flag. plans and out must have the same
-// length as batch; out receives the positions.
+// must have the same topic and queue, and must not be transactional. The plans and out slices must
+// have one element per message. The position of each record is stored in out.
 func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []Position) error {
 	if !l.enter() {
 		return ErrBusy
@@ -156,8 +160,9 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 	return nil
 }
 
-// explainFault adds the cause to a memory fault in an append of size bytes: a full disk, or a file
-// that another process truncated. Other errors are returned unchanged.
+// explainFault adds the underlying cause to the error if an append failed with a memory fault. The
+// cause is a full disk or a file that another process truncated. size is the length of the append
+// in bytes. Other errors are returned unchanged.
 func (l *Log) explainFault(err error, size int64) error {
 	var fault *mmap.FaultError
 	if errors.As(err, &fault) {
@@ -175,8 +180,8 @@ func (l *Log) appended(records, size, storeMs int64) {
 	}
 }
 
-// room returns the file to append to, rolling over to the next one unless the current file has room
-// for size bytes plus the blank record that marks its end.
+// room returns the file in which to append a record of the given size. It rolls over to the next
+// file if the current one cannot hold both the record and the end-of-file marker.
 func (l *Log) room(size int64) (*segment.File, error) {
 	if r := l.rejected.Load(); r != nil {
 		return nil, *r
@@ -229,8 +234,8 @@ func (l *Log) roll(tail *segment.File) (*segment.File, error) {
 	return next, nil
 }
 
-// seal ends a file with a blank record. It recovers from faults itself, so that roll can delete the
-// next file after one.
+// seal writes the blank record that marks the end of a full commit log file. It returns a memory
+// fault as an error, so that the caller can still clean up.
 func seal(tail *segment.File) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	blank, err := tail.Reserve(message.BlankBytes)

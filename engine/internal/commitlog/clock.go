@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// A clock provides store times in Unix milliseconds. Unless exact is set, it returns a cached value
-// that the pulse service refreshes. Reading the system clock takes 60 ns on some virtual machines,
-// which would be most of the cost of an append.
+// A clock provides store times in Unix milliseconds. By default it returns a cached value that a
+// background service refreshes every millisecond. Reading the system clock takes 60 ns on some
+// virtual machines, which would be most of the cost of an append.
 type clock struct {
 	exact bool // immutable
 	wall  atomic.Int64

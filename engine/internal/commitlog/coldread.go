@@ -8,9 +8,9 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// coldProbe returns how many bytes to read of an uncached record whose size is not yet known: up to
-// the end of the page that holds its header. A record that extends past that page needs a second
-// system call.
+// coldProbe returns the length of the first read for an uncached record whose size is not yet
+// known. The read extends to the end of the page that holds the record's header. A longer record
+// needs a second read.
 func coldProbe(pos, readable int64) int64 {
 	n := pageBytes - pos%pageBytes
 	if n < message.BlankBytes { // the header continues on the next page
@@ -19,8 +19,9 @@ func coldProbe(pos, readable int64) int64 {
 	return min(n, readable)
 }
 
-// coldView returns a view that starts at pos and contains the whole record there, provided that the
-// record fits in readable bytes. It loads the data in the way that the ColdRead option selects.
+// coldView returns a view of a record that is probably not in the page cache. The record starts at
+// byte pos of f, and the view covers at most the given number of readable bytes. The ColdRead
+// option selects how the data is loaded.
 func (l *Log) coldView(f *segment.File, pos, readable int64) (segment.View, error) {
 	switch l.opt.ColdRead {
 	case segment.ColdPread:

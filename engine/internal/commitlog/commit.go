@@ -32,11 +32,12 @@ func (l *Log) commit() (int64, error) {
 	}
 }
 
-// pageBytes is the page size used for the least-pages thresholds and for cold reads.
+// pageBytes is the page size used to count the pages awaiting a commit or flush, and to size reads
+// of uncached records.
 const pageBytes = 4096
 
-// The committer waits until commitLeastPages pages are pending, but no longer than commitThorough.
-// Both values are RocketMQ's defaults.
+// Buffered appends are written to the file once commitLeastPages pages have accumulated, or at the
+// latest after the interval commitThorough. Both values are RocketMQ's defaults.
 const (
 	commitLeastPages = 4
 	commitThorough   = 200 * time.Millisecond

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// syncCounts holds the commit and sync counters since Open. All except groups and grouped are
-// written under syncMu.
+// syncCounts holds the commit and sync counters since the log was opened. The two group commit
+// counters are written by the flush service, and the others under Log.syncMu.
 type syncCounts struct {
 	commitBytes atomic.Int64
 	syncs       atomic.Int64
@@ -69,9 +69,9 @@ func (l *Log) Flush() (err error) {
 	return nil
 }
 
-// publishedMs returns a time such that all records with an earlier store time have been published.
-// An append in progress may have read the clock long ago, so while there is one, the result is the
-// store time of the last published record.
+// publishedMs returns a Unix time in milliseconds such that all records stored before that time are
+// completely written. This is normally the current time. While an append is in progress, it is the
+// store time of the last completed record, because that append may have read the clock long ago.
 func (l *Log) publishedMs() int64 {
 	if l.lock.tryLock() {
 		defer l.lock.unlock()
@@ -91,8 +91,8 @@ type flusher struct {
 // Name implements service.Service.
 func (f *flusher) Name() string { return "flush" }
 
-// Step flushes the log if a flush is due. It returns the number of waiting appends served or, if
-// there were none, the number of bytes flushed.
+// Step flushes the log if a flush is due. If appends were waiting for the flush, it returns their
+// number. Otherwise it returns the number of bytes flushed.
 func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
 	starved := l.pool != nil && l.pool.Starved()
@@ -120,10 +120,10 @@ func (f *flusher) Step(now time.Time) (int, error) {
 	return int(l.flushed.Load() - before), err
 }
 
-// WaitDurable blocks until the log is durable up to the offset end, which must already have been
-// appended. It returns ErrFlushTimeout after timeout, ErrSyncFailed if the sync fails, or an I/O
-// error if the data cannot be committed. Use it only with synchronous flush; otherwise no sync
-// serves the wait until Stop.
+// WaitDurable blocks until the log is durable up to the given offset, which must already have been
+// appended. It returns ErrFlushTimeout if the timeout expires, ErrSyncFailed if the sync fails, or
+// an I/O error if buffered data cannot be written. Use it only in synchronous flush mode, because
+// in asynchronous mode waiters are not woken until the log stops.
 func (l *Log) WaitDurable(end int64, timeout time.Duration) error {
 	if l.flushed.Load() >= end {
 		return nil

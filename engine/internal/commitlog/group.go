@@ -15,21 +15,21 @@ type group struct {
 	last *round // guarded by mu; set by close, and returned to all later callers
 }
 
-// A round is one sync together with the appends, its members, that are waiting for it.
+// A round is one group commit: a single sync and the appends that are waiting for it.
 type round struct {
 	members int           // guarded by group.mu until the round is taken
 	done    chan struct{} // closed when err is final
 	err     error
-	// woken is closed after done, or when the first member's timeout expires. Until then members
-	// wait only on this channel, which saves a timer and a select for each of them.
+	// woken is closed when the sync finishes or the first waiter's timeout expires. Waiting appends
+	// block on this one channel, so they need not each create a timer.
 	woken chan struct{}
 	timer *time.Timer // closes woken on timeout; nil if the round has no members
 }
 
 func newRound() *round { return &round{done: make(chan struct{}), woken: make(chan struct{})} }
 
-// join adds the caller, which has already appended its record, to the next round. All callers must
-// use the same timeout.
+// join registers the caller as waiting for the next sync and returns that pending group commit. The
+// caller must already have appended its record. All callers must use the same timeout.
 func (g *group) join(timeout time.Duration) *round {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -55,7 +55,8 @@ func (g *group) waiting() int {
 	return g.next.members
 }
 
-// wait blocks until the round's sync ends and returns its result, or ErrFlushTimeout after timeout.
+// wait blocks until the sync of this group commit ends and returns its result. It returns
+// ErrFlushTimeout if the timeout expires first.
 func (r *round) wait(timeout time.Duration) error {
 	start := time.Now()
 	<-r.woken
@@ -74,7 +75,7 @@ func (r *round) wait(timeout time.Duration) error {
 	}
 }
 
-// end records the result of the sync and wakes the round's members.
+// end records the result of the sync and wakes the appends that are waiting for it.
 func (r *round) end(err error) {
 	r.err = err
 	close(r.done)
@@ -83,18 +84,18 @@ func (r *round) end(err error) {
 	}
 }
 
-// gather yields the CPU before a sync, so that the appenders woken by the previous sync can append
-// again and join this one. Otherwise the first of them would get a sync to itself, and the rest
-// would wait for two syncs. A timed wait instead of the yield made paced puts slower; see
-// results/DECISIONS.md.
+// gather yields the CPU before a sync, so that the writers woken by the previous sync can append
+// again and share this one. Otherwise the first writer would get a sync to itself, and the rest
+// would wait for two syncs. Sleeping instead of yielding increased put latency at a fixed request
+// rate; see results/DECISIONS.md.
 func (g *group) gather() {
 	if g.waiting() > 0 {
 		runtime.Gosched()
 	}
 }
 
-// sync runs flush for the appends that are waiting and wakes them with its result. It returns the
-// number of appends served, and does nothing if there are none.
+// sync performs one group commit. It calls the flush function once and passes the result to all
+// waiting appends. It returns the number of those appends, and does nothing if there are none.
 func (g *group) sync(flush func() error) (members int, err error) {
 	g.mu.Lock()
 	r := g.next

@@ -47,7 +47,7 @@ type Log struct {
 	busy     atomic.Bool
 
 	lock appendLock
-	// offsets and counts are guarded by lock.
+	// The append lock guards the following two fields.
 	offsets QueueMap[int64] // next queue offset of each consume queue
 	counts  AppendCounts
 

@@ -9,10 +9,10 @@ import (
 	"commitlab/engine/message"
 )
 
-// A Checkpoint records the offset up to which the commit log is durable, for use by recovery.
-// NoteLogDurable is called after each sync and before the waiting appends return, so it must be
-// fast. If it fails, the flush fails even though the data is durable, because recovery could
-// otherwise mistake corruption of that data for a torn write.
+// A Checkpoint records the offset up to which the commit log is durable. Recovery needs that offset
+// to tell corruption from a torn write, so a flush fails if the offset cannot be recorded.
+// NoteLogDurable must be fast, because it is called after each sync while appends are still
+// waiting.
 type Checkpoint interface {
 	NoteLogDurable(offset int64) error
 }
@@ -26,7 +26,8 @@ type Options struct {
 	ExactClock  bool // read the system clock for every append
 	SyncFlush   bool // WaitDurable is served by group syncs
 
-	// These fields are documented in engine.Options.
+	// The following flush, buffering and read settings are documented under the same names in
+	// engine.Options.
 	PageCacheBusyTimeout  time.Duration
 	SyncPath              segment.SyncPath
 	FlushInterval         time.Duration

@@ -7,13 +7,14 @@ import (
 	"commitlab/engine/internal/service"
 )
 
-// pulseInterval is how often the pulse service runs, and thus the resolution of the cached clock.
+// pulseInterval is how often the commit log's periodic housekeeping runs. It is therefore also the
+// resolution of the cached clock.
 const pulseInterval = time.Millisecond
 
-// pulse is the background service that takes periodic work off the append path. It refreshes the
-// cached clock. It wakes the service that populates pages ahead of the writer, because waking a
-// thread costs tens of microseconds on a virtual machine. It also monitors the append lock: while
-// one append has held the lock for longer than limit, other appends are rejected with ErrBusy.
+// pulse is the background service that does periodic housekeeping, to keep it off the append path.
+// It refreshes the cached clock. It wakes the service that prefaults pages ahead of the writer,
+// which costs tens of microseconds on a virtual machine. It also detects an append that has held
+// the append lock for too long, so that other appends fail with ErrBusy.
 type pulse struct {
 	log   *Log
 	limit time.Duration
@@ -29,8 +30,8 @@ type pulse struct {
 // Name implements service.Service.
 func (p *pulse) Name() string { return "pulse" }
 
-// Step runs the pulse once. It measures durations with the monotonic clock, so that an adjustment
-// of the wall clock is not mistaken for a slow append.
+// Step does the periodic housekeeping once. It measures how long the append lock has been held with
+// the monotonic clock, so that a wall clock adjustment is not mistaken for a slow append.
 func (p *pulse) Step(now time.Time) (int, error) {
 	p.log.clock.set(now)
 	if at := p.log.Appended(); p.window != nil && at >= p.windowAt {
@@ -53,8 +54,8 @@ func (p *pulse) Step(now time.Time) (int, error) {
 	return 0, nil
 }
 
-// secondWindow runs the populate window on a second thread, which the pulse wakes only when less
-// than half of the window is left. See results/DECISIONS.md for the measurements.
+// secondWindow is a second thread that prefaults pages ahead of the writer. It is woken only when
+// the first thread falls behind. See results/DECISIONS.md for the measurements.
 type secondWindow struct{ service.Service }
 
 // Name implements service.Service.

@@ -25,11 +25,12 @@ type queueValue[V any] struct {
 	value V
 }
 
-// recentQueues is the number of slots in a QueueMap's cache. It is a power of two.
+// recentQueues is the number of entries in a QueueMap's cache of recently used queues. It is a
+// power of two.
 const recentQueues = 256
 
-// cacheSlot is a cheap hash of the queue ID and the last two bytes of the topic, which distinguish
-// numbered topics.
+// cacheSlot returns a queue's index in the cache of recently used queues. For speed it hashes only
+// the queue ID and the last two bytes of the topic, which is enough to distinguish numbered topics.
 func cacheSlot[T ~string | ~[]byte](topic T, id int32) uint32 {
 	place := uint32(id)
 	if n := len(topic); n > 1 {
@@ -52,7 +53,8 @@ func (m *QueueMap[V]) Of(topic string, id int32) *V {
 	return &v.value
 }
 
-// OfBytes is like Of, but takes the topic as a byte slice and copies it only for a new queue.
+// OfBytes returns a pointer to the value for a queue, like the Of method, but takes the topic as a
+// byte slice. It copies the topic only when it adds a new queue.
 func (m *QueueMap[V]) OfBytes(topic []byte, id int32) *V {
 	r := &m.recent[cacheSlot(topic, id)]
 	if v := *r; v != nil && v.ID == id && v.Topic == string(topic) {

@@ -1,7 +1,8 @@
 package commitlog
 
-// QueueOffsets returns a consistent snapshot of the end of the log and the next queue offset of
-// each of a topic's queues that has received a message. It blocks appends while it runs.
+// QueueOffsets returns the end offset of the commit log and, by queue ID, the next offset of each
+// queue of a topic. Queues that have never received a message are omitted. It blocks appends while
+// it runs, so the results are consistent.
 func (l *Log) QueueOffsets(topic string) (end int64, next map[int32]int64) {
 	l.lock.lock()
 	defer l.lock.unlock()
@@ -14,8 +15,9 @@ func (l *Log) QueueOffsets(topic string) (end int64, next map[int32]int64) {
 	return l.Appended(), next
 }
 
-// RaiseQueueOffset raises the next offset of a queue to at least next. This is needed when the
-// consume queue has entries for records that are no longer in the log.
+// RaiseQueueOffset makes sure that the next message in a queue gets at least the given queue
+// offset. This is needed when the consume queue has entries for records that are no longer in the
+// log.
 func (l *Log) RaiseQueueOffset(topic string, id int32, next int64) {
 	l.lock.lock()
 	defer l.lock.unlock()

@@ -9,14 +9,15 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Record decodes the record that starts at offset into rec. rec refers to the returned view and is
-// valid until the view is released. Record verifies the size, magic number, field lengths and
-// physical offset. An I/O error is returned as ErrUnreadable rather than causing a fault. After any
-// error, the contents of rec are undefined.
+// Record decodes the record at the given log offset into rec. It verifies the size, magic number,
+// field lengths and physical offset. rec points into the returned view and is valid until the view
+// is released. An I/O error is returned as ErrUnreadable. After any error, the contents of rec are
+// undefined.
 //
-// A record more than ColdAfterBytes before the end of the log is read as the ColdRead option
-// specifies. A successful call does not allocate, except with ColdPread. likely is the expected
-// size of the record in bytes, used for prefetching, or 0 if unknown.
+// The likely argument is the expected record size in bytes, for prefetching, or 0 if unknown.
+// Records more than ColdAfterBytes before the end of the log are assumed to be uncached, and are
+// read as the ColdRead option specifies. A successful call does not allocate, except with
+// ColdPread.
 func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, error) {
 	if len(l.skipped) > 0 {
 		if gap, ok := l.skipped.At(offset); ok && gap.Contains(offset) {
@@ -53,11 +54,12 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 	if fault := (*mmap.FaultError)(nil); errors.As(err, &fault) {
 		return segment.View{}, l.unreadable(offset, f, err)
 	}
-	return segment.View{}, fmt.Errorf("%w: offset %d in %s at byte %d: %w", ErrNotFound, offset, f.Path(), pos, err)
+	return segment.View{}, fmt.Errorf("%w: log offset %d (file %s, byte %d): %w", ErrNotFound, offset, f.Path(), pos, err)
 }
 
-// Prefetch starts loading the record at offset into the CPU cache, so that the caller can do other
-// work before calling Record. likely is the expected size in bytes. Prefetch never blocks.
+// Prefetch starts loading the record at the given log offset into the CPU cache, so that the caller
+// can do other work before reading it. The likely argument is the expected record size in bytes.
+// Prefetch never blocks.
 func (l *Log) Prefetch(offset, likely int64) {
 	if f := l.queue.Find(offset); f != nil {
 		fetch(f, offset-f.Base(), likely)
@@ -68,10 +70,9 @@ func (l *Log) Prefetch(offset, likely int64) {
 // rest of a longer record as it is read sequentially.
 const fetchBytes = 2 << 10
 
-// fetch prefetches the cache lines of a record whose expected size is likely bytes. Without it, a
-// reader has two cache misses in a row: one for the header, and one for the topic and properties at
-// the end of the record. Each costs as much as a step in the index. A wrong guess only loads some
-// lines unnecessarily.
+// fetch prefetches the record at byte pos of f into the CPU cache. The likely argument is the
+// expected record size in bytes; a wrong value is harmless. Without prefetching, a reader has two
+// cache misses in a row: one for the header, and one for the topic and properties at the end.
 //
 // Prefetching only the start and end of the record made lookups 20 % slower, because callers
 // usually read the body too.
@@ -84,7 +85,7 @@ func fetch(f *segment.File, pos, likely int64) {
 // unreadable counts a failed read and wraps err in ErrUnreadable.
 func (l *Log) unreadable(offset int64, f *segment.File, err error) error {
 	l.failedReads.Add(1)
-	return fmt.Errorf("%w: offset %d in %s at byte %d: %w", ErrUnreadable, offset, f.Path(), offset-f.Base(), err)
+	return fmt.Errorf("%w: log offset %d (file %s, byte %d): %w", ErrUnreadable, offset, f.Path(), offset-f.Base(), err)
 }
 
 // decode decodes the record at the start of view and shortens the view to that record.
@@ -100,9 +101,9 @@ func decode(rec *message.Record, view *segment.View, offset int64) (err error) {
 	return view.Touch()
 }
 
-// Readable returns a view of the committed data from offset to the end of its file or to the log
-// offset limit, whichever comes first, and the offset at which the next file starts. The view is
-// empty if offset equals limit. The caller must release it.
+// Readable returns a view of the committed log data in the range [offset, limit), cut off at the
+// end of the file that contains offset. It also returns the log offset at which the next file
+// starts. The caller must release the view, which may be empty.
 func (l *Log) Readable(offset, limit int64) (view segment.View, fileEnd int64, err error) {
 	f := l.queue.Find(offset)
 	if f == nil {

@@ -20,7 +20,8 @@ type Head struct {
 	Missing bool // the file does not exist
 }
 
-// Heads returns the Head of each commit log file, oldest first. It does not verify checksums.
+// Heads returns the offset range and the first store time of each commit log file, oldest first. It
+// does not verify checksums.
 func (l *Log) Heads() ([]Head, error) {
 	files := l.queue.Files()
 	heads := make([]Head, len(files))
@@ -61,12 +62,13 @@ type RecoveryPlan struct {
 	// Durable is the offset up to which the log is known to be on disk. Later data must be synced,
 	// because a killed process may have left it only in the page cache.
 	Durable int64
-	// Erase makes ApplyRecovery check all of the last file after End for stale data to erase.
-	// Otherwise it checks only the bytes just after End.
+	// Erase selects how thoroughly stale data after the end of the log is searched for and erased.
+	// If true, the whole rest of the last file is checked. Otherwise only the bytes just after the
+	// end are checked.
 	Erase bool
-	// Reused means that the log may contain recycled files. It implies Erase, and the last file is
-	// synced even if its tail reads as zeros, because a process may have been killed after erasing
-	// stale records but before syncing.
+	// Reused means that the log may contain recycled files, which hold stale records. It implies
+	// Erase. It also forces a sync of the last file, because a killed process may have erased stale
+	// records without syncing.
 	Reused bool
 	// ReadOnly applies the plan in memory only. The log must then not be appended to.
 	ReadOnly bool

@@ -20,8 +20,8 @@ type FileState struct {
 	FirstMs int64
 	// ModifiedMs is the file's modification time in Unix milliseconds.
 	ModifiedMs int64
-	// DeletePending is true if deletion of the file has begun but not finished, because it could
-	// not be unlinked or readers still held it after Withdraw.
+	// DeletePending is true if deletion of the file has begun but not finished. Either the file
+	// could not be unlinked, or the deletion is waiting for readers to release it.
 	DeletePending bool
 }
 
@@ -55,25 +55,24 @@ func (l *Log) FileStates() []FileState {
 	return states
 }
 
-// Withdraw rejects new readers of the oldest file, which advances Min to the start of the next one.
-// It reports whether readers still hold the file and the grace period, counted from the first call,
-// has not expired. It must be followed by Retire.
+// Withdraw rejects new readers of the oldest commit log file, so the log then begins at the next
+// file. The caller must later call Retire to delete the file. Withdraw returns true while existing
+// readers still hold the file, until the grace period expires. That period starts at the first
+// call.
 func (l *Log) Withdraw(now time.Time, grace time.Duration) (held bool) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	return l.queue.Files()[0].Withdraw(now, grace)
 }
 
-// Retire deletes the oldest file, which must start at the offset base, and advances Min to the
-// start of the next one. The caller must make sure that the file is durable and dispatched. The
-// last file cannot be retired. Readers that hold the file keep it mapped; see Reap. If recycle is
-// set and the reaper has a Recycler, the file may be reused instead of deleted.
+// Retire deletes the oldest commit log file, so that the log begins at the next one. The file must
+// start at the given base offset, must be durable and dispatched, and must not be the only file.
+// Existing readers keep it mapped; see Reap. If recycle is true and recycling is enabled, the file
+// may be reused instead of deleted.
 //
-// If the file cannot be unlinked, it remains the first file, unreadable, until a later Retire
-// succeeds. Deleting later files first would leave a gap in the log.
-//
-// retired reports whether the file was removed from the log. If it was, any error comes from
-// unmapping or closing the file and there is nothing to retry.
+// The first result reports whether the file was removed from the log. If true, any error comes from
+// unmapping or closing the file, and there is nothing to retry. A file that cannot be unlinked
+// stays in the log, unreadable, until a later call succeeds.
 func (l *Log) Retire(base int64, now time.Time, recycle bool) (retired bool, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
@@ -115,9 +114,9 @@ func (l *Log) Waiting() (files int) {
 	return files
 }
 
-// Reap checks the deleted files that readers were holding and returns how many are still held. For
-// files deleted at least grace ago, it replaces the pages with zeros, which revokes the readers'
-// views and frees the disk space.
+// Reap returns the number of deleted commit log files that readers still hold. If a file has been
+// held for longer than the grace period, Reap frees its disk space by replacing the readers' pages
+// with zeros.
 func (l *Log) Reap(now time.Time, grace time.Duration) (held int, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()

@@ -45,8 +45,9 @@ func (h History) covers(end, storeMs int64) bool {
 type FileScan struct {
 	Path      string
 	Base, End int64 // range of log offsets that the file covers
-	// Runs lists the sequences of valid records in the file, in ascending order. The first starts
-	// at Base, and is empty if no valid record starts there.
+	// Runs lists the sequences of consecutive valid records in the file, in ascending order. The
+	// first sequence always starts at the beginning of the file, and is empty if no valid record is
+	// there.
 	Runs []Run
 }
 
@@ -56,12 +57,13 @@ type Run struct {
 	Records  int64
 	First    RecordInfo
 	LatestMs int64 // highest store time in the run
-	// Sealed is true if the run ends at the end of the file or at the blank record that fills the
-	// rest of it.
+	// Sealed is true if this sequence of valid records reaches the end of the file, or the blank
+	// record that marks the file as full.
 	Sealed bool
-	// Reason explains why the bytes at To are not a valid record. It is nil if Sealed is true.
+	// Reason explains why the bytes after this sequence of valid records are not a valid record. It
+	// is nil if the sequence reaches the end of a full file.
 	Reason error
-	// Queues holds the span of each consume queue's records in the run. It is nil for an empty run.
+	// Queues summarizes these records by consume queue. It is nil if there are no records.
 	Queues *QueueMap[Span]
 }
 
@@ -78,16 +80,18 @@ type ScanOptions struct {
 	From    int // index of the first file to scan
 	Workers int // number of files to scan concurrently
 	History History
-	// Light includes light queues, whose offsets are stored in the record's properties, in
-	// Run.Queues.
+	// Light makes the scan also collect the offsets of RocketMQ light message queues (LMQ), which
+	// are stored in each record's properties.
 	Light bool
-	// Unchecked skips checksum verification, unless History.Reused is set.
+	// Unchecked skips checksum verification. It is ignored if the log may contain recycled files,
+	// because only checksums can detect partly written records there.
 	Unchecked bool
 	// Visit, if not nil, is called for every valid record, concurrently and in no particular order.
 	// It must not retain the record.
 	Visit func(rec *message.Record)
-	// Read, if not nil, reports progress and may be called concurrently. bytes is the amount read
-	// since the previous call, and file is true when a file has been completed.
+	// Read, if not nil, is called to report progress, possibly concurrently. Its first argument is
+	// the number of bytes read since the previous report. Its second is true when a file has been
+	// completed.
 	Read func(bytes int64, file bool)
 }
 
@@ -114,7 +118,8 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 	return scans, errors.Join(errs...)
 }
 
-// errMissing is the Run.Reason for a file that does not exist.
+// errMissing is the reason that a scan gives for finding no records in a commit log file that does
+// not exist.
 var errMissing = errors.New("the file is missing")
 
 // A scanner validates the records of one commit log file.
@@ -177,7 +182,8 @@ func (s *scanner) progress(pos int64) {
 	s.read = pos
 }
 
-// walk reads consecutive valid records from pos and returns them as a Run.
+// walk reads consecutive valid records, starting at byte pos of the file, and returns a summary of
+// them.
 func (s *scanner) walk(pos int64) (run Run, err error) {
 	base := s.file.Base()
 	run = Run{From: base + pos}
@@ -213,7 +219,8 @@ func (s *scanner) walk(pos int64) (run Run, err error) {
 	return run, nil
 }
 
-// resume returns the position of the first valid record after the invalid data at position bad.
+// resume returns the file position of the first valid record after invalid data. The bad argument
+// is the position at which the invalid data starts.
 func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
 	base, h := s.file.Base(), &s.opt.History
 	if gap, ok := h.Skipped.At(base + bad); ok && gap.Contains(base+bad) {
@@ -242,8 +249,8 @@ func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
 	return 0, false, nil
 }
 
-// searchBytes is how many bytes resume searches before it asks the file system again for the next
-// data, in order to skip holes.
+// searchBytes is the size of the chunks in which the scanner searches for a valid record after
+// invalid data. Between chunks it skips any hole in the file.
 const searchBytes = 1 << 20
 
 // magicPrefix holds the first three bytes of a record's magic number, which all record versions

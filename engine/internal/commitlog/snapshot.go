@@ -85,7 +85,7 @@ func (l *Log) Snapshot() Snapshot {
 func (s Snapshot) CheckWatermarks() error {
 	offsets := []int64{s.MinOffset, s.FlushedOffset, s.CommittedOffset, s.AppendedOffset}
 	if !slices.IsSorted(offsets) {
-		return fmt.Errorf("commit log offsets are out of order: the minimum, flushed, committed and appended offsets are %d", offsets)
+		return fmt.Errorf("commit log offsets are out of order: expected minimum <= flushed <= committed <= appended, got %d", offsets)
 	}
 	return nil
 }

@@ -2,18 +2,20 @@ package commitlog
 
 import "commitlab/engine/message"
 
-// A Span summarizes the records of one consume queue in a part of the commit log, counting from the
-// last time that its queue offsets restarted at 0. The zero Span has no records.
+// A Span summarizes the records that one consume queue has in a part of the commit log. If the
+// queue's offsets restarted at 0 in that part, only the records since the last restart count. The
+// zero Span has no records.
 type Span struct {
 	From, To int64 // log offsets: start of the first record, end of the last
 	Next     int64 // queue offset after the highest one
 	FromZero bool  // the first record has queue offset 0
-	// Earlier is the log offset of the end of the last record before the restart, or 0 if the
-	// queue offsets did not restart.
+	// Earlier is nonzero if the queue's offsets restarted at 0. It is the log offset just past the
+	// queue's last record before that restart.
 	Earlier int64
 }
 
-// Then returns the span of the records of s followed by those of next.
+// Then merges two summaries of the same queue's records. The argument must describe a later part of
+// the commit log than s.
 func (s Span) Then(next Span) Span {
 	switch {
 	case next.Earlier > 0:
@@ -28,8 +30,8 @@ func (s Span) Then(next Span) Span {
 	return s
 }
 
-// Add appends a valid record to the run. If light is set, the record's light queues are added to
-// Queues too.
+// Add extends this sequence of consecutive valid records with one more record. If the light
+// argument is true, it also tracks the record's offsets in RocketMQ light message queues (LMQ).
 func (r *Run) Add(rec *message.Record, light bool) {
 	queued := message.TransactionOf(rec.SysFlag).Queued()
 	if r.Records == 0 {

@@ -7,12 +7,13 @@ import (
 	"commitlab/engine/message"
 )
 
-// errTorn is the Run.Reason for a record that a power failure left partly written.
+// errTorn explains why a recovery scan stopped at a record that a power failure left partly
+// written.
 var errTorn = errors.New("the record is incomplete: a disk sector of its topic or properties was never written")
 
-// Torn returns an error if a record that passed validation is not known to be durable and was only
-// partly written before a power failure. b holds the record's bytes, and end is the position in its
-// file at which it ends.
+// Torn returns an error if a power failure left an otherwise valid record partly written. Records
+// that are known to be durable are not checked. b holds the record's bytes, and end is the file
+// position just past the record.
 func (h *History) Torn(rec *message.Record, b []byte, end int64) error {
 	if !h.covers(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp) && (torn(rec, end) || h.Reused && !whole(b)) {
 		return errTorn
@@ -30,9 +31,9 @@ func whole(record []byte) bool {
 // sectorBytes is the size of the blocks that a disk writes atomically.
 const sectorBytes = 512
 
-// torn reports whether the part of a record's topic or properties in some disk sector is all zeros.
-// The body checksum does not cover those fields, so a power failure could lose them unnoticed. end
-// is the position in the file at which the record ends.
+// torn reports whether a disk sector of a record's topic or properties was never written, which
+// shows as zeros. The body checksum does not cover those fields, so it cannot detect this. end is
+// the file position just past the record.
 func torn(rec *message.Record, end int64) bool {
 	properties := end - int64(len(rec.Properties))
 	const lengthBytes = 2
@@ -41,8 +42,8 @@ func torn(rec *message.Record, end int64) bool {
 		emptySector(rec.Properties, properties) && emptySector(rec.Properties.WithoutPadding(), properties)
 }
 
-// emptySector reports whether b, which starts at the file position pos, has only zeros within any
-// one of the sectors that it overlaps.
+// emptySector splits b at disk sector boundaries and reports whether any piece is all zeros. pos is
+// the file position at which b starts.
 func emptySector(b []byte, pos int64) bool {
 	for len(b) > 0 {
 		n := min(sectorBytes-pos%sectorBytes, int64(len(b)))

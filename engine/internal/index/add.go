@@ -23,9 +23,9 @@ type Record struct {
 	prepared bool
 }
 
-// Prepare hashes the keys of a record. Any goroutine may call it to take that work off the writer;
-// otherwise Add does it. Before reusing a Record for another log record, call Prepare again or
-// Unprepare. Rolled-back records have no keys.
+// Prepare computes the hashes of a record's keys. Calling it is optional: any goroutine may do so
+// to save Add that work. A rolled-back transactional record gets no hashes. Before reusing r for
+// another log record, call Prepare again or call Unprepare.
 func (s *Set) Prepare(r *Record) {
 	r.hashes, r.prepared = r.hashes[:0], true
 	if !message.TransactionOf(r.SysFlag).Indexed() {
@@ -69,9 +69,8 @@ func (s *Set) Prefetch(r *Record) {
 // Add indexes a record's unique key, its other keys and its tags, in that order. Records must be
 // added in log order.
 //
-// Add ignores records before EndPhysical, and adds only the missing keys of the record at
-// EndPhysical, so it is safe to repeat after an error or a crash. After an error the caller must
-// add the record again, or some of its keys will not be found.
+// Keys that are already indexed are skipped, so Add is safe to repeat after an error or a crash.
+// After an error the caller must add the record again, or some of its keys will not be found.
 func (s *Set) Add(r *Record) error {
 	if r.Physical < s.end {
 		return nil
@@ -109,8 +108,8 @@ func (s *Set) addAgain(r *Record) error {
 	return nil
 }
 
-// hashesAt returns the hashes of the trailing index items that belong to the record at the log
-// offset physical.
+// hashesAt returns the key hashes that are already indexed for the record at the given log offset.
+// The record must be the last one indexed.
 func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 	for _, f := range slices.Backward(s.Files()) {
 		more, err := f.hashesAt(physical)
@@ -130,7 +129,7 @@ func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 // created. It also fails if the disk cannot allocate a page.
 func (s *Set) Put(hash int32, physical, storeMs int64) error {
 	if hash < 0 || physical < 0 || physical < s.end {
-		return fmt.Errorf("index: cannot add hash %d for the record at offset %d: both must be non-negative, and the offset must be at least %d", hash, physical, s.end)
+		return fmt.Errorf("index: cannot add key hash %d for the record at log offset %d: both must be non-negative, and the offset must not precede the last indexed offset, %d", hash, physical, s.end)
 	}
 	f, err := s.tail()
 	if err != nil {

@@ -2,9 +2,10 @@ package index
 
 import "fmt"
 
-// Audit checks the contents b of an index file against the invariants of the format and calls fault
-// for each violation. It reads every slot and item and allocates four bytes per slot. It accepts
-// the used-slots count of any RocketMQ release.
+// Audit checks that b, the contents of an index file, satisfies the invariants of the format. It
+// calls the fault function with a description of each violation. It reads every slot and item, and
+// allocates four bytes per slot. The header may count either used slots or items, because RocketMQ
+// releases differ in this.
 func (l Layout) Audit(b []byte, fault func(what string)) {
 	faultf := func(format string, args ...any) { fault(fmt.Sprintf(format, args...)) }
 	h := DecodeHeader(b)

@@ -60,7 +60,8 @@ func (c *Cursor) PrefetchItem() {
 	}
 }
 
-// Peek is like Next, but the following call of Next returns the same candidate again.
+// Peek reports whether the search has another matching record and makes it current. The following
+// call to Next stays on that record.
 func (c *Cursor) Peek() bool {
 	c.peeked = c.Next()
 	return c.peeked
@@ -108,13 +109,14 @@ func (c *Cursor) Next() (ok bool) {
 	}
 }
 
-// reachItems is the number of items after a candidate that reachOf examines to find the next
-// record. It covers the usual number of keys per message. Those items are in the cache line that
-// was just loaded, or in the next one.
+// reachItems is how many index items after a search result are examined to estimate the size of its
+// record. It covers the usual number of keys per message. Those items are cheap to read, because
+// they are in the same CPU cache line or the next.
 const reachItems = 3
 
-// reachOf computes Reach for item n, whose record is at the log offset physical. It does not read
-// past the item count, where the writer may be writing.
+// reachOf returns the distance in bytes from the record of item n to the next indexed record, or 0
+// if it is unknown. The physical argument is the log offset of item n's record. Items that may
+// still be being written are not read.
 func (c *Cursor) reachOf(n int32, physical int64) int64 {
 	items := c.view.Bytes()[c.file.layout.itemAt(int(n)):]
 	for ahead := min(reachItems, c.file.count.Load()-1-n); ahead > 0 && len(items) >= 2*ItemBytes; ahead-- {
@@ -126,8 +128,8 @@ func (c *Cursor) reachOf(n int32, physical int64) int64 {
 	return 0
 }
 
-// older moves the cursor to the head of the key's chain in the next older file that has such a
-// chain. It returns false if no file remains.
+// older moves the cursor to the next older index file that has items in the key's hash slot. It
+// returns false if no such file remains.
 func (c *Cursor) older() bool {
 	for len(c.files) > 0 {
 		f := c.files[len(c.files)-1]
@@ -166,9 +168,9 @@ func (c *Cursor) abandonChain(what string, number, link int32) {
 // Physical returns the log offset of the candidate record.
 func (c *Cursor) Physical() int64 { return c.physical }
 
-// Reach returns the distance in bytes from the candidate record to the next indexed record, or 0 if
-// it is unknown. This is the candidate's size if the next record in the log also has a key, and
-// larger otherwise. Use it only as a prefetch hint, because a corrupt file can give any value.
+// Reach estimates the size of the current record, for use as a prefetch hint. It returns the
+// distance in bytes to the next indexed record, or 0 if that is unknown. The estimate is too large
+// if records without keys lie in between, and can be any value if the file is corrupt.
 func (c *Cursor) Reach() int64 { return c.reach }
 
 // Err returns the error that stopped the cursor, if any. The only possible cause is a page of the

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// DeleteBefore deletes the files whose records all lie below the log offset min, oldest first, and
+// DeleteBefore deletes the index files that refer only to records before the given log offset, and
 // returns their number. It never deletes the newest file.
 //
-// A file that a cursor holds is freed when the cursor is released, or forcibly by a later call once
-// force has elapsed. It does not block the deletion of newer files.
+// A file that a search is still using is freed when that search ends. The force argument limits
+// this wait: once that much time has passed, a later call frees the file anyway.
 func (s *Set) DeleteBefore(min int64, now time.Time, force time.Duration) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -30,7 +30,8 @@ func (s *Set) DeleteBefore(min int64, now time.Time, force time.Duration) (int, 
 	return n, s.reap(now, force)
 }
 
-// reap continues deleting the files that have been removed from the set. The caller must hold mu.
+// reap tries to finish deleting the expired index files, some of which searches may still be using.
+// The caller must hold mu.
 func (s *Set) reap(now time.Time, force time.Duration) error {
 	var errs []error
 	s.deleted = slices.DeleteFunc(s.deleted, func(f *File) bool {

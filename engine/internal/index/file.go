@@ -25,8 +25,8 @@ type File struct {
 	endMs         atomic.Int64
 	beginPhysical atomic.Int64
 	endPhysical   atomic.Int64
-	// ordered reports that the items' store times never decrease, so that beginMs and endMs bound
-	// them. This is known only for files written entirely by this process.
+	// ordered is true if the store times of the items never decrease, so that all of them lie
+	// between beginMs and endMs. This is known only for files written entirely by this process.
 	ordered atomic.Bool
 	// full reports that the file will not be modified again. It is set after the last write.
 	full atomic.Bool
@@ -48,7 +48,7 @@ func newFile(layout Layout, seg *segment.File, h Header) (*File, error) {
 	return f, nil
 }
 
-// adopt copies the header's fields into the in-memory cache.
+// adopt caches the fields of the index file header h in memory.
 func (f *File) adopt(h Header) {
 	count := max(h.Count, 1)
 	f.beginMs.Store(h.BeginMs)
@@ -76,8 +76,8 @@ func (f *File) Path() string { return f.seg.Path() }
 // Len returns the number of items in the file.
 func (f *File) Len() int { return int(f.count.Load()) - 1 }
 
-// put adds an item to a file that is not full. If a memory fault interrupts it, the item is either
-// not counted or not reachable from a slot, so retrying is safe.
+// put adds an item to an index file that is not full. It is safe to retry after a memory fault,
+// because a partly added item cannot be reached from any hash slot.
 func (f *File) put(hash int32, physical, storeMs int64) (err error) {
 	at, it := f.layout.itemAt(int(f.count.Load())), Item{Hash: hash, Physical: physical}
 	if f.buffer != nil { // anonymous memory cannot fault on disk errors, so no guard is needed
@@ -99,8 +99,9 @@ func (f *File) put(hash int32, physical, storeMs int64) (err error) {
 	return nil
 }
 
-// enter writes the next item to place, links it into its slot's chain, and updates the header bytes
-// in head. Both slices are in the mapped file, or in the buffer while the index is built.
+// enter writes a new index item, links it into its hash chain and updates the file header. The
+// place argument receives the item, and the head argument holds the header. Both point into the
+// mapped file, or into a memory buffer while recovery builds the index.
 func (f *File) enter(head, place []byte, it Item, storeMs int64) {
 	n, slot := f.count.Load(), f.layout.SlotOf(it.Hash)
 	if f.buffer != nil { // no search can be running, so the slot may be updated first
@@ -161,12 +162,12 @@ func (f *File) misses(beginMs, endMs int64) bool {
 	return f.ordered.Load() && (endMs < f.beginMs.Load() || beginMs > f.endMs.Load())
 }
 
-// times returns bounds on the store time of item n, given its seconds field.
+// times returns the earliest and latest possible store time of index item n, in Unix milliseconds.
+// An item stores only whole seconds since the file's begin time.
 //
-// If the clock was set back to before the file's begin time, the item has 0 seconds and no lower
-// bound. If the file's end time precedes its begin time, because of the clock or corruption,
-// nothing is known. The first item was stored at the begin time, although RocketMQ gives it the
-// seconds since the end of the previous file.
+// An item with 0 seconds has no lower bound if the clock may have been set back. Both bounds are
+// unknown if the header's times are inconsistent. The first item's lower bound is always the begin
+// time, because RocketMQ counts that item's seconds from the previous file.
 func (f *File) times(n, seconds int32) (earliest, latest int64) {
 	begin := f.beginMs.Load()
 	if begin <= 0 || seconds < 0 || f.endMs.Load() < begin {
@@ -198,8 +199,8 @@ func (f *File) close() {
 	f.seg.Shutdown()
 }
 
-// hashesAt returns the hashes of the file's trailing items that belong to the record at the log
-// offset physical, newest first.
+// hashesAt returns the key hashes that this file holds for the record at the given log offset,
+// newest first. It looks only at the end of the file, so the record must be the last one indexed.
 func (f *File) hashesAt(physical int64) (hashes []int32, err error) {
 	if err := f.writeItems(); err != nil {
 		return nil, err

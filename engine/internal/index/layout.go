@@ -8,16 +8,17 @@ import (
 	"os"
 )
 
-// usualRatio is the number of items per slot in nearly every configuration.
+// usualRatio is the ratio of index items to hash slots in RocketMQ's default configuration, which
+// nearly all stores keep.
 const usualRatio = DefaultItems / DefaultSlots
 
-// Layout infers the number of slots and items in the file, which its header does not record. Many
-// layouts have the same file size, so each candidate is checked against the header and the first
-// and last item.
+// Layout infers the number of hash slots and items in an index file, which its header does not
+// record. Many layouts have the same file size, so each candidate is checked against the file's
+// contents.
 //
-// Trying guess and the usual ratio of items to slots takes a few small reads. Finding any other
-// layout requires reading the whole file. ok is false if the file is too corrupt, or if it is empty
-// and its size fits neither of those two layouts.
+// It first tries the guess argument and RocketMQ's default ratio of items to slots, which takes a
+// few small reads. Finding any other layout requires reading the whole file. ok is false if the
+// layout cannot be determined, because the file is corrupt or has no items to check.
 func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
 	f, err := os.Open(e.Path)
 	if err != nil {
@@ -63,16 +64,21 @@ func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
 	return l, ok, nil
 }
 
-// holds reports whether the header counts at least one item and no more than layout l allows.
+// holds reports whether the item count in the file's header is at least one and fits the given
+// layout.
 func (e Listed) holds(l Layout) bool { return e.Header.Count >= 2 && int(e.Header.Count) <= l.Items }
 
-// agreeAll is the highest value that agreement returns.
+// agreeAll is the score of a candidate file layout that passes all four consistency checks of the
+// agreement method.
 const agreeAll = 4
 
-// agreement counts how many of four conditions the file meets if it is read with layout l. The
-// first item must have the header's begin offset and must end its chain. The last item must have
-// the header's end offset, and its slot must point at it. The result is 0 if the file cannot be
-// read.
+// agreement scores how well a candidate layout fits an index file, from 0 to 4. It returns 0 if the
+// file cannot be read. Each of these checks is worth one point:
+//
+//	the first item has the header's begin offset
+//	the first item has no predecessor in its hash chain
+//	the last item has the header's end offset
+//	the last item's hash slot points at that item
 func (e Listed) agreement(l Layout, file io.ReaderAt) (n int) {
 	if !e.holds(l) {
 		return 0

@@ -12,8 +12,8 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// load opens the index files that have items and returns them in log order. That can differ from
-// the order of their names, which are local times.
+// load opens the non-empty index files and returns them ordered by commit log offset. Sorting by
+// name would not be reliable, because the names are local times.
 func (s *Set) load() (files []*File, err error) {
 	all, others, err := List(s.dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -46,7 +46,7 @@ func (s *Set) load() (files []*File, err error) {
 	return files, nil
 }
 
-// A Listed describes an index file found in a directory, without opening it.
+// A Listed describes an index file that was found in a directory but has not been mapped.
 type Listed struct {
 	Path   string
 	Bytes  int64
@@ -97,10 +97,10 @@ func readEntry(path string) (e Listed, err error) {
 	return e, err
 }
 
-// dropLost returns the files to keep and records the others for Recover to delete. It drops
-// empty files, which a crash during file creation leaves, and truncated files. It also drops every
-// file after a truncated one, because the index must have no gap. After an unclean shutdown it does
-// the same after an empty file, which may have lost its header.
+// dropLost returns the usable index files and marks the others for Recover to delete. Empty and
+// truncated files are unusable. So are all files after a truncated one, because the index must have
+// no gap. After an unclean shutdown, the files after an empty one are unusable too, because the
+// empty file may have lost its header.
 func (s *Set) dropLost(all []Listed) (keep []Listed) {
 	short := func(e Listed) bool { return e.Bytes != 0 && e.Bytes < s.layout.FileBytes() }
 	lost := func(e Listed) bool { return short(e) || s.opt.Unclean && e.Empty() }
@@ -119,8 +119,8 @@ func (s *Set) dropLost(all []Listed) (keep []Listed) {
 	return keep
 }
 
-// removeLost deletes the files that Load dropped. It deletes the newest first, so that a crash
-// in between cannot hide a gap.
+// removeLost deletes the index files that Load found unusable. It deletes the newest first, so that
+// a crash partway through leaves no undetected gap.
 func (s *Set) removeLost() error {
 	for _, path := range s.lost {
 		s.logger.Info("removing an index file that is empty or follows a lost index file", "file", path)

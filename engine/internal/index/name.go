@@ -21,10 +21,10 @@ func isFileName(name string) bool {
 	return len(name) == nameDigits && strings.Trim(name, "0123456789") == ""
 }
 
-// nextName returns the name for a new index file, which must sort after newest, the greatest
-// existing name ("" if there is none). It uses the current time if possible, and otherwise one
-// millisecond after newest. The latter happens if two files are created in the same millisecond,
-// the clock was set back, or daylight saving time has ended.
+// nextName returns the name for a new index file. Names are timestamps and must increase. The
+// newest argument is the greatest existing name, or "" if there is none. If the current time does
+// not sort after it, for example because the clock was set back, the result is that name plus one
+// millisecond.
 func nextName(newest string, now time.Time) (string, error) {
 	name := fileName(now)
 	if len(name) == nameDigits && name > newest {

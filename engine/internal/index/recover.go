@@ -50,11 +50,11 @@ func (s *Set) Recover() error {
 	return s.settle()
 }
 
-// RecoverableEnd returns the log offset of the last record that will be in the index after Recover,
-// or -1 if there is none. It changes nothing.
+// RecoverableEnd predicts the log offset of the last record that will still be indexed after
+// Recover, or returns -1 if there is none. It changes nothing.
 //
-// After a clean shutdown, whole reports whether all of that record's items are present. It is false
-// if the last file is full, because further items may have been in a lost file.
+// After a clean shutdown, the second result reports whether all keys of that record are indexed. It
+// is false if the last file is full, because further keys may have been in a file that was lost.
 func (s *Set) RecoverableEnd() (end int64, whole bool, err error) {
 	kept, err := s.recoverable()
 	end = -1
@@ -74,11 +74,11 @@ type recoverableItems struct {
 	agrees bool  // the header is consistent, so the items were not scanned
 }
 
-// recoverable determines which items of each file recovery can keep. Nothing is kept after a lost
-// item or a missing file, because the index must have no gap. If two files overlap in the log, one
-// of them does not belong here and nothing is kept at all.
+// recoverable determines how many items of each index file recovery can keep. Everything after a
+// lost item or a missing file is dropped, because the index must have no gap. If two files cover
+// overlapping log ranges, the whole index is dropped.
 //
-// The result is cached, so that RecoverableEnd and Recover together scan a large file only once.
+// The result is cached, so that large files are scanned only once.
 func (s *Set) recoverable() (kept []recoverableItems, err error) {
 	if s.kept != nil {
 		return s.kept, nil
@@ -111,7 +111,8 @@ func (s *Set) recoverable() (kept []recoverableItems, err error) {
 	return kept, nil
 }
 
-// trusted returns the number of leading files whose items need not be checked individually.
+// trusted returns how many of the oldest index files are known to be durable, so that recovery need
+// not check each of their items.
 func (s *Set) trusted(files []*File) int {
 	if s.opt.Unclean {
 		return durableFiles(files, s.opt.DurableMs)
@@ -119,10 +120,10 @@ func (s *Set) trusted(files []*File) int {
 	return len(files)
 }
 
-// durableFiles returns the number of leading files that the checkpoint records as durable. The
-// checkpoint identifies the newest durable file by its end time, durableMs. If no full file has
-// exactly that time, as after a truncation, the files that end no later count as durable, except
-// for the last file.
+// durableFiles returns how many of the oldest index files are durable according to the checkpoint.
+// durableMs is the end time of the newest durable file. After a truncation, no full file may match
+// that time exactly. In that case, every file that ends by durableMs counts as durable, unless it
+// is the last file.
 func durableFiles(files []*File, durableMs int64) int {
 	for i, f := range files {
 		if f.full.Load() && f.endMs.Load() == durableMs {
@@ -136,9 +137,10 @@ func durableFiles(files []*File, durableMs int64) int {
 	return n
 }
 
-// recoverable determines which items of f recovery can keep. For a trusted file it accepts the
-// header if that agrees with the first and last item. It keeps nothing if the header's times are
-// inconsistent, because item times are relative to the header's begin time.
+// recoverable determines how many items of this index file recovery can keep. If the file is
+// trusted to be durable, the items are scanned only if the header disagrees with the first or last
+// one. Nothing is kept if the header's times are inconsistent, because item times are stored
+// relative to them.
 func (f *File) recoverable(trusted bool) (k recoverableItems, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	h := DecodeHeader(f.b)
@@ -157,8 +159,9 @@ func (f *File) recoverable(trusted bool) (k recoverableItems, err error) {
 	return k, nil
 }
 
-// timed reports whether the header's begin and end times agree with the last item's seconds. This
-// is the only way to detect a corrupt begin time, on which all item times depend.
+// timed reports whether the time span in an index file's header matches the time offset stored in
+// its last item. This is the only way to detect a corrupt begin time, on which all item times
+// depend.
 func (h *Header) timed(last Item) bool {
 	if h.Count == 2 { // RocketMQ counts the first item's seconds from the previous file
 		return h.BeginMs == h.EndMs
@@ -166,12 +169,12 @@ func (h *Header) timed(last Item) bool {
 	return last.Seconds == secondsBetween(h.BeginMs, h.EndMs)
 }
 
-// repair keeps the given number of leading items in f, rebuilds the slots and links from them,
-// erases the rest, and syncs the file. It must not run concurrently with other methods.
+// repair shortens an index file to the given number of items, rebuilds its hash chains and syncs
+// it. It must not run concurrently with other methods.
 //
-// It does not sync an unfinished file that needed no change, which is the usual case after the
-// process is killed. That would delay startup, and an unfinished file is not synced in normal
-// operation either; see Step.
+// The sync is skipped for a partly filled file that needed no change, which is the usual case after
+// the process is killed. Syncing would delay startup, and such files are not synced in normal
+// operation either.
 func (s *Set) repair(f *File, items int) error {
 	before := f.Len()
 	h, changed, err := f.rebuild(items + 1)
@@ -195,11 +198,12 @@ func (s *Set) repair(f *File, items int) error {
 	return nil
 }
 
-// slotsAhead is the prefetch distance, in items, when rebuild loads slots into the CPU cache.
+// slotsAhead is how many items ahead the hash slots are prefetched while an index file's hash
+// chains are rebuilt.
 const slotsAhead = 16
 
-// rebuild recomputes the links, slots and header of the mapped file for the items numbered below
-// count. It returns the new header and reports whether anything changed.
+// rebuild recomputes the hash chains and the header of an index file from items 1 to count-1. It
+// returns the new header and reports whether anything changed.
 func (f *File) rebuild(count int) (h Header, changed bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	old := DecodeHeader(f.b)
@@ -256,16 +260,14 @@ func (f *File) rebuild(count int) (h Header, changed bool, err error) {
 	return h, changed || differed || h != old, nil
 }
 
-// itemsBelow returns the number of leading items that are intact and point below the log offset
-// limit.
+// itemsBelow counts the items from the start of the index file up to the first one that is corrupt
+// or has a log offset of at least limit. It returns 0 if the items contradict the header's times.
 //
-// It detects lost sectors without reading the log. Items are written once and in order, so a sector
-// that was not fully persisted has zeros in place of its newest items. An item that spans two
-// sectors can lose either part. If the first part is lost, its hash is zero. If the second part is
-// lost, the next item is zero too, or does not exist. The last item is therefore dropped if it
-// spans two sectors. Dropping an intact item is harmless, because the caller adds it again.
-//
-// If all items are present but contradict the header's times, the result is 0.
+// A disk sector lost in a power failure shows as zeros, because items are written once and in
+// order. An item that spans two sectors can lose either half. A lost first half leaves a zero hash,
+// but a lost second half cannot be seen in the item itself. The last surviving item is therefore
+// not counted if it spans two sectors. That is harmless, because the caller indexes its record
+// again.
 func (f *File) itemsBelow(limit int64) int {
 	h := DecodeHeader(f.b)
 	if h.BeginMs <= 0 {
@@ -299,8 +301,8 @@ func (f *File) straddles(n int) bool {
 	return at/sectorBytes != (at+ItemBytes-1)/sectorBytes
 }
 
-// Truncate removes the items that point at or after the log offset limit. Recovery calls it once
-// the end of the log is known.
+// Truncate removes the index items of all records at or after the given log offset. Recovery calls
+// it once the end of the log is known.
 func (s *Set) Truncate(limit int64) error {
 	for i, f := range s.Files() {
 		if f.endPhysical.Load() < limit {

@@ -1,9 +1,9 @@
 package index
 
-// Repair prepares the set for rebuilding after Add or EndBuild has failed. It deletes the first
-// file that another process has truncated or that is still partly buffered, and all later files. It
-// returns the log offset from which records must be added again, or -1 for the whole log. Only the
-// writer may call it, but searches may run concurrently.
+// Repair prepares the index for rebuilding after a write to it has failed. It finds the first file
+// that was truncated or not completely written, and deletes it and all later files. It returns the
+// log offset from which records must be indexed again, or -1 for the whole log. Only the writing
+// goroutine may call it, but searches may run concurrently.
 func (s *Set) Repair() (from int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -45,15 +45,17 @@ type Options struct {
 	// DurableMs is the checkpoint's index timestamp, which is the end time of the newest durable
 	// file in Unix milliseconds.
 	DurableMs int64
-	// HasKeysBetween, if not nil, reports whether the log has any key between the end of one index
-	// file and the start of the next, which means that a file is missing. The gap starts after the
-	// record at the log offset from, or at the start of the log if from is -1. It ends at the key
-	// with hash first in the record at the offset to.
+	// HasKeysBetween, if not nil, lets recovery detect a missing index file. It reports whether the
+	// commit log has any key in the gap between two index files. The from argument is the log
+	// offset of the last record before the gap, or -1 for the start of the log. The to argument is
+	// the log offset of the record that ends the gap. The last argument is the hash of the first
+	// key in the later file.
 	HasKeysBetween func(from, to int64, first int32) bool
 
 	// Now returns the time for file names and retries. If it is nil, time.Now is used.
 	Now func() time.Time
-	// Wake, if not nil, is called by the writer when a file becomes full and Step should sync it.
+	// Wake, if not nil, is called when an index file becomes full, to wake the background service
+	// that syncs it.
 	Wake   func()
 	Logger *slog.Logger
 }
@@ -88,12 +90,13 @@ type Set struct {
 	retryIn  time.Duration
 }
 
-// Load opens the index files in dir, which need not exist, without changing them. Only
-// RecoverableEnd may be called before Recover.
+// Load opens the index files in dir without changing them. The directory need not exist. The caller
+// must call Recover before any other method except RecoverableEnd.
 //
-// A file that is larger than the layout requires makes Load fail with errSize. A shorter file and
-// all files after it are treated as lost. Other directory entries are ignored with a warning. After
-// any other read error Load returns an empty set, and Unavailable reports the error.
+// Load fails with errSize if a file is larger than the configured size. A file that is too short is
+// treated as lost, along with all later files. Other directory entries are ignored with a warning.
+// After any other read error, Load returns an empty index whose Unavailable method reports the
+// error.
 func Load(dir string, o Options) (*Set, error) {
 	layout := Layout{Slots: o.Slots, Items: o.Items}
 	if err := layout.Check(); err != nil {

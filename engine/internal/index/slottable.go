@@ -11,11 +11,11 @@ import (
 // tablePageBytes is the granularity at which a slotTable tracks which parts are in use.
 const tablePageBytes = 4096
 
-// A slotTable is an in-memory copy of an index file's hash slots, computed from the items.
+// A slotTable is an in-memory copy of an index file's hash slots, computed from the items. It is
+// allocated outside the Go heap, in huge pages if available, because it is accessed randomly.
 //
-// With the default layout it has 20 MB, of which a short log uses little, so only the pages that
-// are used in the table or allocated in the file are touched. The table is allocated outside the Go
-// heap, in huge pages if available, because it is accessed randomly.
+// The default table has 20 MB, and a short log uses little of it. The table therefore tracks which
+// pages are in use, so that the rest need not be touched.
 type slotTable struct {
 	memory mmap.Region
 	b      []byte // the slots in their on-disk encoding; initially zero
@@ -36,7 +36,7 @@ func newSlotTable(l Layout) (*slotTable, error) {
 // release unmaps the table, which must not be used afterward.
 func (t *slotTable) release() error { return t.memory.Unmap() }
 
-// use marks the page that contains the byte offset at as used.
+// use marks the page of the slot table that contains the given byte offset as used.
 func (t *slotTable) use(at int) { t.used[at/tablePageBytes] = true }
 
 // prefetch loads a slot into the CPU cache for writing.

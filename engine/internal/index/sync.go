@@ -9,15 +9,16 @@ import (
 // Name implements service.Service.
 func (s *Set) Name() string { return "index-sync" }
 
-// Step syncs the oldest full file that is not yet durable. It returns 1, or 0 if there is no such
-// file. It never syncs the unfinished file, whose lost items are added again after a crash.
+// Step syncs the oldest full index file that is not yet durable. It returns 1, or 0 if there is no
+// such file. The file still being filled is not synced, because its items can be rebuilt from the
+// log after a crash.
 //
-// After a sync fails, Step always fails, because a later sync would not restore the lost pages. The
-// next recovery repairs the file.
+// Once a sync has failed, Step always fails, because a later sync would not restore the lost pages.
+// The next recovery repairs the file.
 func (s *Set) Step(time.Time) (int, error) { return s.syncFiles(1, true) }
 
-// Sync makes all files durable, including the unfinished one. The writer and Step must have
-// stopped.
+// Sync makes all index files durable, including the one still being filled. It must not run
+// concurrently with Add, Put or Step.
 func (s *Set) Sync() error {
 	_, err := s.syncFiles(math.MaxInt, false)
 	return err
@@ -79,10 +80,11 @@ func (s *Set) settleDurable() {
 	s.durableMs.Store(durableMs)
 }
 
-// DurableMs returns the index timestamp for the checkpoint, in Unix milliseconds. It is the end
-// time of the newest full file that is durable along with all older files, or 0 if there is none.
+// DurableMs returns the time up to which the index is durable, for the checkpoint, in Unix
+// milliseconds. This is the end time of the newest full file that is synced along with all older
+// files, or 0 if there is none.
 //
-// Recovery and DeleteBefore can lower it. A value lowered by recovery must be saved in the
-// checkpoint before records are added. Otherwise a refilled file could end at the old timestamp and
-// be wrongly trusted after a crash.
+// Recovery and DeleteBefore can lower the value. After recovery lowers it, save it in the
+// checkpoint before adding records. Otherwise the next recovery could mistake an unsynced file for
+// a durable one.
 func (s *Set) DurableMs() int64 { return s.durableMs.Load() }

@@ -27,8 +27,8 @@ func (f *File) adviseWriting(o *Options) {
 	}
 }
 
-// endWriting resets the advice that adviseWriting applied. It ignores errors, because advice is
-// only a hint and the file may already have been unmapped.
+// endWriting restores the default madvise advice once a file is no longer being written. It ignores
+// errors, because advice is only a hint and the file may already have been unmapped.
 func (f *File) endWriting() {
 	if f.writing.Swap(false) {
 		_ = f.region.Advise(0, f.size, mmap.SmallPage)

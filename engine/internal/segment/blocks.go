@@ -53,7 +53,8 @@ func (f *File) reserveBlocks(end int64) error {
 	return nil
 }
 
-// blocks rounds a position up to the allocation granularity, limited to the file size.
+// blocks rounds a file position up to a whole page, or to a huge page if those are in use. The
+// result never exceeds the file size.
 func (o *Options) blocks(end int64) int64 {
 	step := int64(pageBytes)
 	if o.Advise == AdviseHugePage {
@@ -62,9 +63,9 @@ func (o *Options) blocks(end int64) int64 {
 	return min((end+step-1)/step*step, o.FileBytes)
 }
 
-// Trim frees the disk blocks past the wrote position of a Stepwise file. It does not map a file
-// that is not open, and does nothing if the file system cannot punch holes. It must not run
-// concurrently with the appender.
+// Trim frees the disk blocks that were allocated ahead of the writer but not used. It applies only
+// to files whose blocks are allocated incrementally (Stepwise), and does nothing if the file system
+// cannot punch holes. It must not run concurrently with an append.
 func (f *File) Trim() error {
 	from := min((f.Wrote()+pageBytes-1)/pageBytes*pageBytes, f.size)
 	if f.opt.Allocate != Stepwise || from == f.size || f.trimmed == from && f.allocated <= from {

@@ -18,8 +18,8 @@ func Create(path string, base int64, o *Options) (*File, error) {
 	return CreateWith(path, base, nil, o)
 }
 
-// CreateWith is like Create, but writes head at the start of the file before the file becomes
-// visible to other processes.
+// CreateWith is like Create, but writes the bytes in head at the start of the file before the file
+// becomes visible to other processes.
 func CreateWith(path string, base int64, head []byte, o *Options) (*File, error) {
 	f, err := fsutil.CreateNew(path)
 	if err != nil {
@@ -51,8 +51,8 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 	return file, nil
 }
 
-// publish allocates a new file, writes head to it and links it into its directory. It syncs the
-// file and the directory unless Options.SyncLater is set.
+// publish allocates disk space for a new file, writes its initial bytes and links it into its
+// directory. It syncs the file and the directory unless Options.SyncLater is set.
 func publish(f *fsutil.NewFile, head []byte, o *Options) error {
 	if err := allocate(f.File, o); err != nil {
 		return fmt.Errorf("allocate %d bytes: %w", o.FileBytes, err)
@@ -107,8 +107,8 @@ func reuse(s recycledFile, base int64, o *Options) (file *File, err error) {
 	return file, nil
 }
 
-// Open maps an existing file of o.FileBytes bytes and sets all its positions to the end of the
-// file.
+// Open maps an existing file of o.FileBytes bytes. The file is treated as completely written and
+// flushed.
 func Open(path string, base int64, o *Options) (*File, error) {
 	f := existing(path, base, o)
 	if err := f.open(); err != nil {
@@ -117,8 +117,9 @@ func Open(path string, base int64, o *Options) (*File, error) {
 	return f, nil
 }
 
-// allocate sets the length of f and allocates its blocks, or only the first step in Stepwise mode.
-// The length is set first, so that a crash leaves either an empty file or one of full length.
+// allocate sets the length of f and allocates its disk blocks. In Stepwise mode it allocates only
+// the first page; the rest follows as the file fills. The length is set first, so that a crash
+// leaves either an empty file or one of full length.
 func allocate(f *os.File, o *Options) error {
 	if err := f.Truncate(o.FileBytes); err != nil {
 		return err
@@ -159,8 +160,9 @@ func (f *File) warm(o *Options) error {
 	return nil
 }
 
-// lock locks the file's pages in memory, unless this file and the next together would fill nearly
-// all of it. For a privileged process the kernel would not fail the call, but kill the process.
+// lock locks the file's pages in memory. It returns an error instead if two such files, the current
+// and the next, would take more than 90% of memory. The check is needed because the kernel would
+// kill a privileged process rather than fail its mlock call.
 func (f *File) lock(o *Options) error {
 	if memory, limit := mmap.Memory(); memory > 0 && 2*f.size > memory/10*9 {
 		return fmt.Errorf("two files of %d bytes do not fit into the memory limit of %d bytes (%s); use smaller files", f.size, memory, limit)
@@ -168,11 +170,11 @@ func (f *File) lock(o *Options) error {
 	return f.region.Lock(0, f.size)
 }
 
-// populate maps the pages of [off, off+n) for writing and reports whether it succeeded.
+// populate prefaults the pages of [off, off+n) for writing and reports whether it succeeded.
 //
-// Huge pages are populated for reading first. Newer kernels (seen on 7.3, not on 6.18) count each
-// page created by a fault as a read-ahead miss, and only read faults as hits. After 100 misses they
-// fall back to 4 KiB pages, with one fault for each.
+// Huge pages are prefaulted for reading first, to keep the kernel using them. Newer kernels (seen
+// on 7.3, not on 6.18) fall back to 4 KiB pages after 100 read-ahead misses, and only read faults
+// count as hits.
 func (f *File) populate(off, n int64, o *Options) bool {
 	for end := off + n; off < end; off += WindowStepBytes {
 		step := min(WindowStepBytes, end-off)

@@ -13,8 +13,9 @@ import (
 // descriptor once it is full and synced. This keeps a long commit log from using up the descriptors
 // needed for consume queues, the index and connections.
 
-// withFile calls do with an open descriptor for the file, which the mapping's methods use too. If
-// the file has no descriptor, it is opened for the duration of the call.
+// withFile calls the given function with an open descriptor for the file. If the file's descriptor
+// has been closed, the file is reopened for the duration of the call. Region methods that need a
+// descriptor also work during the call.
 func (f *File) withFile(do func(*os.File) error) error { return f.withFileAs(os.O_RDWR, do) }
 
 // withFileAs is like withFile, but opens the file with the given flags if it must be opened.

@@ -9,19 +9,18 @@ import (
 	"time"
 )
 
-// Never is a grace period for Destroy that never expires, so readers are never revoked.
+// Never is an unlimited grace period for File.Destroy. Readers may then keep a deleted file mapped
+// for as long as they like.
 const Never = time.Duration(math.MaxInt64)
 
 // Destroy deletes the file and rejects new references to it. The mapping and the disk blocks are
-// released after the last reader has finished, in the way that the reaper's Destroy option selects.
-// done reports whether all resources have been released.
+// released after the last reader has finished. The done result reports whether that has happened.
 //
-// If readers still hold the file when Destroy is called again, at least grace after the first call,
-// their pages are replaced with zeros to free the disk space. Their views are then revoked, and the
-// last Release unmaps the address range.
+// Readers may keep the file for the grace period, which starts at the first call. A call after that
+// period replaces their pages with zeros to free the disk space, and marks their views as revoked.
 //
-// If the file cannot be deleted or its pages cannot be replaced, the next call tries again; the
-// mapping is kept until the deletion succeeds. Destroy is idempotent and safe for concurrent use.
+// If deleting the file or replacing its pages fails, the next call tries again. The mapping is kept
+// until the deletion succeeds. Destroy is idempotent and safe for concurrent use.
 func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error) {
 	e := &f.teardown
 	e.mu.Lock()
@@ -51,9 +50,9 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 	return false, err
 }
 
-// Withdraw rejects new references to the file without deleting it, and must be followed by Destroy.
-// It reports whether readers still hold the file and the grace period, counted from the first call,
-// has not expired.
+// Withdraw rejects new readers of the file without deleting it yet. The caller must call Destroy
+// later. Withdraw returns true while existing readers still hold the file, until the grace period
+// expires. That period starts at the first call.
 func (f *File) Withdraw(now time.Time, grace time.Duration) (held bool) {
 	e := &f.teardown
 	e.mu.Lock()
@@ -99,7 +98,7 @@ func (f *File) Waiting() bool {
 	return f.teardown.state != closed && f.life.idle()
 }
 
-// OfferRecycling allows a later Destroy to pass the file to the reaper's Recycler. It has no effect
+// OfferRecycling allows the file to be kept for reuse when it is later destroyed. It has no effect
 // on a file that existed when the log was opened, because such a file may contain arbitrary bytes.
 func (f *File) OfferRecycling() {
 	f.teardown.mu.Lock()
@@ -107,9 +106,9 @@ func (f *File) OfferRecycling() {
 	f.teardown.offered = f.origin != found
 }
 
-// perform executes one teardown action, which the caller has claimed, and returns the number of
-// disk bytes freed. recycled is the file's path in the Recycler's directory, or empty if it was not
-// moved there.
+// perform executes one cleanup action on the file, such as deleting, unmapping or closing it. It
+// returns the number of disk bytes freed. The recycled argument is the file's path in the recycle
+// directory, or empty if it was not moved there.
 func (f *File) perform(due action, recycled string) (freed int64, err error) {
 	start := time.Now()
 	step := StepClose

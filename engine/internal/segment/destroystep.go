@@ -13,12 +13,12 @@ type DestroyStep struct {
 
 // These are the values of DestroyStep.Name.
 const (
-	// StepWait is the wait for readers, from the first Destroy to the last Release.
+	// StepWait names the time that a deleted file waits for its readers to release it.
 	StepWait = "wait"
 	// StepUnlink deletes the file and syncs its directory.
 	StepUnlink = "unlink"
-	// StepReplace replaces the file's pages with zeros because readers held it past the grace
-	// period.
+	// StepReplace names the step that replaces a deleted file's pages with zeros, because readers
+	// held the file past the grace period.
 	StepReplace = "replace"
 	// StepUnmap unmaps the file.
 	StepUnmap = "munmap"

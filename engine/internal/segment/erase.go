@@ -15,10 +15,10 @@ import (
 // assumes that the rest of the file is zero.
 const zeroProbeBytes = 1 << 20
 
-// Erase durably zeroes the file from pos to its end, so that a truncated tail can never be mistaken
-// for records. It first checks for nonzero bytes, in the rest of the file if all is set and
-// otherwise only in the next zeroProbeBytes, and does nothing if there are none. It must not run
-// concurrently with other methods.
+// Erase durably zeroes the file from byte pos to its end, so that leftover data is never mistaken
+// for records. It does nothing if that range already appears to be zero. To decide, it checks the
+// whole range if the all argument is true, and otherwise only the first zeroProbeBytes. It must not
+// run concurrently with other methods.
 func (f *File) Erase(pos int64, all bool, o *Options) error {
 	if pos >= f.size {
 		return nil
@@ -54,8 +54,9 @@ func (f *File) erase(file *os.File, pos int64, o *Options) error {
 	return nil
 }
 
-// eraseWhole zeroes the file from the page boundary edge to its end. In Fallocate mode it allocates
-// the freed blocks again, because appends rely on them.
+// eraseWhole zeroes the file from the given page-aligned position to its end, by punching a hole if
+// possible. In Fallocate mode it then allocates the freed blocks again, because appends rely on
+// them.
 func (f *File) eraseWhole(file *os.File, edge int64, o *Options) error {
 	if edge == f.size {
 		return nil
@@ -107,9 +108,9 @@ func (f *File) zeroUpTo(pos, limit int64) (zero bool, err error) {
 // An Extent is the range [From, To) of byte positions within a file.
 type Extent struct{ From, To int64 }
 
-// DataExtents returns the parts of [pos, limit) that may contain data, in ascending order. It omits
-// the ranges that the file system reports as never written. Recovery must call it before reading
-// the file, because pages loaded by read-ahead are reported as data.
+// DataExtents returns the parts of the range [pos, limit) that may contain data, in ascending
+// order. It omits holes and blocks that were never written. Call it before reading the file,
+// because the kernel also reports unwritten pages as data once they are cached.
 func (f *File) DataExtents(pos, limit int64) (parts []Extent, err error) {
 	if err := f.ensureOpen(); err != nil {
 		return nil, err

@@ -24,7 +24,8 @@ type File struct {
 	size int64    // immutable
 	opt  *Options // immutable
 
-	// region and data are immutable once opened is true.
+	// opened is true once the file is open and mapped. The region and data fields do not change
+	// after that.
 	opened atomic.Bool
 	region mmap.Region
 	data   []byte // region.Bytes()
@@ -38,7 +39,8 @@ type File struct {
 
 	prefetch bool // immutable; prefetch cache lines for the next append
 
-	// missing and unnamed are changed only by recovery, which has exclusive access.
+	// missing is true if the file did not exist when the log was opened. Only recovery, which has
+	// exclusive access, changes this field and the next.
 	missing bool
 	unnamed *fsutil.NewFile // placeholder for a missing file, once opened
 
@@ -50,8 +52,8 @@ type File struct {
 
 	short bool // the file on disk is too short; cleared by RestoreLength and on first use
 
-	// allocated is the position up to which disk blocks exist, and trimmed is the position from
-	// which Trim last freed them. Only the appender uses them.
+	// allocated is the file position up to which disk blocks are allocated. trimmed is the position
+	// from which Trim last freed blocks. Only the appending goroutine uses these two fields.
 	allocated int64
 	trimmed   int64
 
@@ -62,8 +64,8 @@ type File struct {
 	teardown teardown
 }
 
-// newFile returns a File that is not yet open or mapped. Its contents must not be accessed before
-// open, attach or ensureOpen has succeeded.
+// newFile returns a File that is not yet open or mapped. Its contents must not be accessed until it
+// has been opened.
 func newFile(path string, base int64, o *Options) *File {
 	f := &File{path: path, base: base, size: o.FileBytes, opt: o, disk: o.Disk}
 	if o.Allocate != Stepwise {
@@ -114,9 +116,9 @@ func (f *File) Full() bool { return f.wrote.Load() >= f.size }
 // Available reports whether the file still accepts new references.
 func (f *File) Available() bool { return f.life.available() }
 
-// Reserve returns a buffer for the next n bytes of the file, which the caller fills and then passes
-// on with Publish. It fails if fewer than n bytes remain, and blocks while all transient buffers
-// are full. Only the appender may call it.
+// Reserve returns a buffer for the next n bytes of the file. The caller fills the buffer and then
+// calls Publish. Reserve fails if the file has fewer than n bytes left. If appends are staged in
+// write buffers, it blocks until one has room. Only the appending goroutine may call it.
 func (f *File) Reserve(n int64) ([]byte, error) {
 	pos := f.wrote.Load()
 	if pos+n > f.size {
@@ -134,8 +136,9 @@ func (f *File) Reserve(n int64) ([]byte, error) {
 	return f.data[pos : pos+n : pos+n], nil
 }
 
-// Publish makes the n bytes from the last Reserve visible to readers or, with transient buffers, to
-// Commit. Only the appender may call it.
+// Publish completes an append of the n bytes that Reserve returned, and makes them visible to
+// readers. If appends are staged in write buffers, readers see the bytes only after the next
+// Commit. Only the appending goroutine may call it.
 func (f *File) Publish(n int64) {
 	end := f.wrote.Load() + n
 	f.wrote.Store(end)
@@ -147,8 +150,8 @@ func (f *File) Publish(n int64) {
 	}
 }
 
-// Seal marks the file as full by moving the wrote position to its end. The skipped bytes are not
-// modified. Only the appender may call it.
+// Seal marks the file as full by moving the write position to its end. The skipped bytes are not
+// modified. Only the appending goroutine may call it.
 func (f *File) Seal() {
 	f.wrote.Store(f.size)
 	if f.stage != nil { // after updating wrote, as in Publish
@@ -184,7 +187,7 @@ func (f *File) PrefetchLines(pos, n int64) {
 // readable returns an error if [pos, pos+n) does not lie before the read position.
 func (f *File) readable(pos, n int64) error {
 	if end := f.ReadPosition(); pos < 0 || n < 0 || n > end || pos > end-n {
-		return fmt.Errorf("segment: cannot read [%d, +%d) of %s: the readable data ends at byte %d", pos, n, f.path, end)
+		return fmt.Errorf("segment: cannot read at byte %d (length %d) of %s: the readable data ends at byte %d", pos, n, f.path, end)
 	}
 	return nil
 }
@@ -206,9 +209,9 @@ func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
 	return n, err
 }
 
-// Write writes p at pos with pwrite, and neither checks nor moves the file's positions. The data is
-// visible in the mapping when Write returns. Recovery uses it because writing many pages this way
-// costs as much as a few page faults. The caller must have exclusive access to the file.
+// Write writes p at byte pos with pwrite, without moving the file's append position. The data is
+// visible in the mapping when Write returns. Recovery uses it because one large pwrite is much
+// cheaper than a page fault for every page. The caller must have exclusive access to the file.
 func (f *File) Write(p []byte, pos int64) error {
 	if err := f.ensureOpen(); err != nil {
 		return err
@@ -218,7 +221,7 @@ func (f *File) Write(p []byte, pos int64) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("write [%d, +%d) of %s: %w", pos, len(p), f.path, err)
+		return fmt.Errorf("write at byte %d (length %d) of %s: %w", pos, len(p), f.path, err)
 	}
 	return nil
 }
@@ -260,9 +263,10 @@ func (f *File) CheckLength() error {
 	return nil
 }
 
-// DiagnoseFault finds out why a write of n bytes at the wrote position faulted: the file was
-// truncated, or the disk has no block for one of the pages. It writes a zero byte to each page with
-// pwrite, and returns nil if that now succeeds. Only the appender may call it.
+// DiagnoseFault finds out why an append of n bytes through the mapping caused a memory fault. It
+// checks whether the file was truncated. It then writes a zero byte to each affected page with
+// pwrite, which reports a full disk as an error. It returns nil if it finds no problem. Only the
+// appending goroutine may call it.
 func (f *File) DiagnoseFault(n int64) error {
 	if err := f.CheckLength(); err != nil {
 		return err
@@ -313,15 +317,17 @@ func (f *File) Sync(path SyncPath) (int64, error) {
 	return to - from, nil
 }
 
-// SyncAll syncs the whole file regardless of its positions. Recovery uses it because it cannot know
-// how much a killed process had synced.
+// SyncAll syncs the whole file, including parts that are believed to be durable already. Recovery
+// uses it because it cannot know how much a killed process had synced.
 func (f *File) SyncAll() error { return f.syncTo(f.size, mmap.Region.SyncData) }
 
-// SyncTo syncs the file up to pos with msync, regardless of its positions. Unlike SyncAll, it does
-// not write back the pages after pos that were dirtied by populating them.
+// SyncTo syncs the first pos bytes of the file with msync, even if they are believed to be durable
+// already. Unlike SyncAll, it avoids writing the unused pages after pos, which prefaulting may have
+// made dirty.
 func (f *File) SyncTo(pos int64) error { return f.syncTo(pos, mmap.Region.Sync) }
 
-// syncTo syncs the data before pos, and then the file's name unless the file has been closed.
+// syncTo syncs the first pos bytes of the file with the given function. It then syncs the file's
+// directory entry, if that is not durable yet.
 func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) error {
 	err := f.ensureOpen()
 	if err != nil {
@@ -336,8 +342,8 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 	return nil
 }
 
-// setPositions sets the wrote, committed and flushed positions. It is used only while a file is
-// being opened or recovered.
+// setPositions marks the file as written, committed and flushed up to byte pos. It is used only
+// while a file is being opened or recovered.
 func (f *File) setPositions(pos int64) {
 	f.wrote.Store(pos)
 	f.committed.Store(pos)

@@ -16,7 +16,8 @@ import (
 // Opening can then fail, because the process has run out of descriptors or mappings or because
 // another process changed the file. The caller gets the error, and the next access tries again.
 
-// existing returns an unopened File for a full-size file on disk, with all positions at its end.
+// existing returns a File for a log file that is already on disk, without opening it. The file is
+// treated as completely written and flushed.
 func existing(path string, base int64, o *Options) *File {
 	f := newFile(path, base, o)
 	f.name.pending.Store(o.SyncLater && o.Unclean)
@@ -105,9 +106,9 @@ func (f *File) adopt(file *os.File, region mmap.Region) {
 	f.opened.Store(true)
 }
 
-// Peek reads len(p) bytes at pos, regardless of the file's positions, without mapping the file.
-// Recovery uses it. A short read returns an error, except for a file that was already too short
-// when it was loaded; the rest of p is then filled with zeros.
+// Peek reads len(p) bytes at byte pos without mapping the file. Recovery uses it, so it may read
+// past the end of the appended data. A short read is an error, unless the file was already too
+// short when it was loaded. In that case the rest of p is filled with zeros.
 func (f *File) Peek(p []byte, pos int64) (int, error) {
 	if f.opened.Load() {
 		return f.ReadAt(p, pos)

@@ -63,7 +63,7 @@ func (l *lifetime) shutdown() bool {
 	}
 }
 
-// available reports whether hold would succeed.
+// available reports whether the file still accepts new references.
 func (l *lifetime) available() bool { return l.state.Load()&closedBit == 0 }
 
 // idle reports whether the file has been shut down and all references have been released.

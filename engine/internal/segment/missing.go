@@ -33,8 +33,8 @@ func (f *File) openPlaceholder() error {
 	return f.attach(file.File)
 }
 
-// publishPlaceholder durably links the placeholder into the directory under the missing file's
-// name.
+// publishPlaceholder durably creates a missing log file on disk, by linking the empty file that has
+// stood in for it into the directory.
 func (f *File) publishPlaceholder() error {
 	err := f.ensureOpen()
 	if err == nil {

@@ -42,9 +42,9 @@ const (
 	AdviseRandom   = mmap.Random
 	AdviseWillNeed = mmap.WillNeed
 	// AdviseHugePage requests 2 MiB pages without read-ahead. Faulting pages in becomes several
-	// times cheaper, and so does a sync, which write-protects each dirty page and interrupts all of
-	// the process's CPUs to do so. The drawback is that a sync writes whole huge pages. It needs
-	// XFS, or ext4 on Linux 6.16 or later.
+	// times cheaper. Syncs become cheaper too, because the kernel has fewer dirty pages to
+	// write-protect. The drawback is that a sync writes whole huge pages. It needs XFS, or ext4 on
+	// Linux 6.16 or later.
 	AdviseHugePage = mmap.HugePage
 )
 
@@ -108,8 +108,8 @@ type Options struct {
 	MemoryLock bool
 	// Prefetch makes each append prefetch the CPU cache lines of the next record.
 	Prefetch bool
-	// WriteAdvice, if not empty, replaces Advise while a file is being written. Once the file is
-	// full and durable, the kernel's default applies.
+	// WriteAdvice is the madvise hint for a file that is being written. If set, it overrides the
+	// Advise field. Once the file is full and durable, the kernel's default applies.
 	WriteAdvice Advice
 	// SyncLater defers syncing the metadata of a new file or directory until the file's first Sync,
 	// so that the writer does not wait for the disk. Use it for files that can be rebuilt.
@@ -122,11 +122,12 @@ type Options struct {
 	// that it created may not be durable.
 	Unclean bool
 	// Lazy defers opening and mapping each existing file until its first use. It cannot be combined
-	// with transient buffers, a Window or a Prealloc.
+	// with transient write buffers, background prefaulting or background file creation.
 	Lazy bool
 	// Transient, if not nil, provides the buffers that hold appended data until it is committed.
 	Transient *Pool
-	// Reaper, if not nil, unmaps and closes destroyed files. Otherwise the last Release does so.
+	// Reaper is the background service that unmaps and closes deleted files. If it is nil, the
+	// goroutine that releases a file last does that work.
 	Reaper *Reaper
 
 	Mapper mmap.Mapper

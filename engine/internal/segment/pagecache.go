@@ -26,7 +26,8 @@ func (f *File) Copy(pos, n int64) (View, error) {
 	return v, nil
 }
 
-// Extend grows a View that Copy returned for pos to n bytes. It reads only the additional bytes.
+// Extend grows v, a copy of the file's data starting at byte pos, to a length of n bytes. It reads
+// only the additional bytes. v must have been returned by Copy.
 func (f *File) Extend(v *View, pos, n int64) error {
 	if err := f.readable(pos, n); err != nil {
 		return err
@@ -35,7 +36,7 @@ func (f *File) Extend(v *View, pos, n int64) error {
 	b := make([]byte, n)
 	copy(b, v.bytes[:have])
 	if _, err := f.ReadAt(b[have:], pos+have); err != nil { // io.EOF if the file was truncated
-		return fmt.Errorf("segment: read [%d, +%d) of %s: %w", pos, n, f.path, err)
+		return fmt.Errorf("segment: read at byte %d (length %d) of %s: %w", pos, n, f.path, err)
 	}
 	v.bytes = b
 	return nil

@@ -11,8 +11,8 @@ import (
 // ErrPreallocStopped is returned to an appender that needs a new file while the store is closing.
 var ErrPreallocStopped = errors.New("segment: preallocation is stopped")
 
-// retryAfter is the delay after a failed attempt to create a file. During the delay, Take
-// immediately returns the error of that attempt.
+// retryAfter is how long to wait before trying again after a log file could not be created. During
+// this delay, Prealloc.Take returns the previous error immediately.
 const retryAfter = 100 * time.Millisecond
 
 // Prealloc is the background service that creates the next file of a queue while the current one is
@@ -34,8 +34,9 @@ type Prealloc struct {
 	stopped bool          // guarded by mu
 }
 
-// NewPrealloc returns a Prealloc for the queue in dir. It calls wake when Step has work to do,
-// which never happens in inline mode.
+// NewPrealloc returns a Prealloc that creates log files in dir. It calls the wake function when
+// there is background work for Step. If inline is true, files are created on demand instead and
+// wake is never called.
 func NewPrealloc(dir string, o *Options, inline bool, wake func()) *Prealloc {
 	return &Prealloc{dir: dir, opt: o, inline: inline, wake: wake, want: -1, change: make(chan struct{})}
 }
@@ -96,8 +97,7 @@ func (p *Prealloc) Request(base int64) {
 	p.wake()
 }
 
-// Idle reports whether no file is being created: none was requested, or the attempt has succeeded
-// or failed.
+// Idle reports whether no log file is currently being created in the background.
 func (p *Prealloc) Idle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -143,7 +143,8 @@ func (p *Prealloc) Take(base int64) (file *File, waited time.Duration, err error
 	}
 }
 
-// Rolled schedules the pages of a full file to be unlocked from memory.
+// Rolled tells the Prealloc that the log has moved on from the full file f. If the file is locked
+// in memory, it will be unlocked.
 func (p *Prealloc) Rolled(f *File) {
 	if !p.opt.MemoryLock {
 		return

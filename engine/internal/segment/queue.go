@@ -56,17 +56,16 @@ func (q *Queue) MakeDir() error {
 	return nil
 }
 
-// LoadQueue loads the files in dir without modifying anything, following symbolic links. It maps
-// them unless Options.Lazy is set. The positions of every file are at its end, so the caller must
-// find the real end of the log and call Truncate. Other directory entries are ignored with a
-// warning.
+// LoadQueue loads the log files in dir without modifying anything. It follows symbolic links, and
+// ignores other directory entries with a warning. Files are mapped unless Options.Lazy is set.
+// Every file is treated as full, so the caller must find the real end of the log and call Truncate.
 //
-// A file of the wrong size is an error, with two exceptions. With Options.Lazy, a short file reads
-// as zeros past its end and is extended on first use or by Truncate. An empty last file, left by a
-// crash while it was being created, is ignored and later deleted by Truncate.
+// A file of the wrong size is an error, with two exceptions. An empty last file, left by a crash
+// during its creation, is ignored and later deleted by Truncate. With Options.Lazy, a short file is
+// accepted and reads as zeros past its end.
 //
-// It is also an error if the file names are not a multiple of the file size apart. Files missing
-// from the middle of the queue get placeholders; see File.Missing.
+// The offsets in the file names must differ by multiples of the file size. Files missing from the
+// middle of the log get placeholders; see File.Missing.
 func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	q := &Queue{dir: dir, opt: o, logger: logger}
 	q.files.Store(&[]*File{})
@@ -173,8 +172,8 @@ func (q *Queue) Last() *File {
 	return files[len(files)-1]
 }
 
-// MinOffset returns the log offset at which the first file that is not being destroyed starts, or 0
-// if there is no such file.
+// MinOffset returns the start offset of the oldest log file, ignoring files that are being deleted.
+// It returns 0 if there is no such file.
 func (q *Queue) MinOffset() int64 {
 	for _, f := range q.Files() {
 		if !f.Destroying() {
@@ -286,8 +285,8 @@ func (q *Queue) Truncate(end int64) error {
 	return nil
 }
 
-// Limit is like Truncate but changes nothing on disk: later files are closed rather than deleted.
-// The queue is read-only afterwards.
+// Limit makes the log end at the given offset in memory only, without changing anything on disk.
+// Later files are closed rather than deleted. The queue is read-only afterwards.
 func (q *Queue) Limit(end int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -49,8 +49,9 @@ func (r *Reaper) Backlog() int {
 // FreedBytes returns the total disk space that the Reaper has freed, in bytes.
 func (r *Reaper) FreedBytes() int64 { return r.bytes.Load() }
 
-// give queues a file that has a teardown action due. The action runs on the calling goroutine
-// instead if r is nil or stopped, or the mode is DestroyInline or DestroyBlocking.
+// give hands a deleted file to the Reaper, to be unmapped and closed in the background. The calling
+// goroutine does that work itself if the Reaper is nil or stopped, or if the mode is DestroyInline
+// or DestroyBlocking.
 func (r *Reaper) give(f *File) {
 	if r == nil {
 		f.tearDown()
@@ -69,8 +70,8 @@ func (r *Reaper) give(f *File) {
 	r.opt.Wake()
 }
 
-// Step performs one teardown action for the oldest queued file. It returns 1, or 0 if the queue was
-// empty.
+// Step performs the next cleanup action, such as unmapping or closing, for the oldest deleted file
+// in the backlog. It returns 1, or 0 if the backlog was empty.
 func (r *Reaper) Step(time.Time) (int, error) {
 	r.mu.Lock()
 	if len(r.queue) == 0 {
@@ -103,8 +104,8 @@ func (r *Reaper) Drain() {
 	}
 }
 
-// Stop drains the queue. Afterwards each file is torn down by the goroutine that releases it last.
-// Step must no longer be running.
+// Stop unmaps and closes all files in the backlog. From then on, the goroutine that releases a file
+// last does that work itself. Stop must not run concurrently with Step.
 func (r *Reaper) Stop() {
 	r.mu.Lock()
 	r.stopped = true

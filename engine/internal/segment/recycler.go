@@ -11,8 +11,9 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// recycleBytes and maxRecycled limit the total size and the number of files kept for recycling. Two
-// files are always allowed, whatever their size, because files are deleted in batches.
+// recycleBytes limits the total size of the expired log files that are kept for reuse, and
+// maxRecycled limits their number. Two files may always be kept, whatever their size, because files
+// expire in batches.
 const (
 	recycleBytes = 1 << 30
 	maxRecycled  = 16
@@ -87,9 +88,12 @@ func NewRecycler(dir string, disk Disk, fileBytes int64) *Recycler {
 	return &Recycler{dir: dir, disk: disk, most: int(max(2, min(recycleBytes/fileBytes, maxRecycled)))}
 }
 
-// Prepare creates the recycle directory and the RecycleMarker in logDir, and enables recycling. All
-// existing records must already be recorded as durable, because once recovery sees the directory or
-// the marker, it accepts later records only if they have a whole-record checksum.
+// Prepare enables the reuse of expired log files. It creates the recycle directory, and the
+// RecycleMarker file in logDir.
+//
+// The caller must first record that all existing records are durable. Once recycling is enabled,
+// recovery rejects any record that is neither known to be durable nor protected by a whole-record
+// checksum.
 func (r *Recycler) Prepare(logDir string) error {
 	if err := fsutil.MkdirAll(r.dir); err != nil {
 		return fmt.Errorf("create the directory for recycled files: %w", err)
@@ -160,9 +164,9 @@ func RemoveRecycled(dir string, disk Disk) error {
 	return nil
 }
 
-// accept moves the file at path to the recycle directory and returns its new path. The caller must
-// sync the old directory; the new name need not be durable. ok is false if recycling is not enabled
-// or the directory is full.
+// accept moves an expired log file from path to the recycle directory and returns its new path. ok
+// is false if recycling is disabled or enough files are already kept. The caller must sync the
+// file's old directory.
 func (r *Recycler) accept(path string) (to string, ok bool, err error) {
 	r.mu.Lock()
 	if ok = r.open && r.accepted+len(r.waiting) < r.most; ok {
@@ -182,8 +186,9 @@ func (r *Recycler) accept(path string) (to string, ok bool, err error) {
 	return to, true, nil
 }
 
-// add takes ownership of an accepted file that has no more readers and makes it available for
-// reuse. It erases the first page now, so that no append has to wait for that later.
+// add makes a file in the recycle directory available for reuse, once its last reader has finished.
+// It takes ownership of the file. It erases the first page now, so that no append has to wait for
+// that later.
 func (r *Recycler) add(left recycledFile) error {
 	// Sync the erased page, so that a reader that checks only the first page sees an empty file.
 	_, err := left.region.WriteAt(make([]byte, pageBytes), 0)
@@ -204,7 +209,8 @@ func (r *Recycler) add(left recycledFile) error {
 	return errors.Join(err, left.discard(r.disk))
 }
 
-// remove deletes an accepted file that cannot be reused because it has lost its mapping.
+// remove deletes a file from the recycle directory. It is used for a file that cannot be reused
+// because its mapping is gone.
 func (r *Recycler) remove(path string) error {
 	r.mu.Lock()
 	r.accepted--
@@ -212,7 +218,8 @@ func (r *Recycler) remove(path string) error {
 	return removeIfThere(r.disk, path)
 }
 
-// take durably renames a waiting file to path and returns it. ok is false if none is available.
+// take removes one reusable file from the recycle directory, durably renames it to path and returns
+// it. ok is false if no file is available.
 func (r *Recycler) take(path string) (taken recycledFile, ok bool, err error) {
 	r.mu.Lock()
 	if ok = len(r.waiting) > 0; ok {

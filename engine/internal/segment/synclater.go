@@ -17,9 +17,12 @@ type nameState struct {
 	lost atomic.Pointer[error] // first failed fsync; stored under mu before pending is cleared
 }
 
-// SyncName makes the blocks, length and name of a file created with Options.SyncLater durable,
-// unless an earlier sync has done so or the file has been closed. Call it before creating the next
-// file of the log, or a crash could leave a gap between files. It may run concurrently with Sync.
+// SyncName performs the metadata sync that Options.SyncLater deferred when the file was created. It
+// makes the file's blocks, length and directory entry durable. It does nothing if they already are,
+// or if the file is closed.
+//
+// Call it before creating the next file of the log, or a crash could leave a gap between files. It
+// may run concurrently with Sync.
 func (f *File) SyncName() error {
 	if err := f.syncName(); err != nil && !errors.Is(err, ErrClosed) {
 		return fmt.Errorf("sync the metadata of %s: %w", f.path, err)
@@ -62,9 +65,9 @@ func (f *File) syncName() error {
 	return nil
 }
 
-// endSync completes a data sync by making the file's name durable. It also fails if an earlier
-// fsync of the metadata failed, because the kernel reports lost writes only once and may have
-// reported them to that call.
+// endSync is called after a data sync and makes the file's directory entry durable too. It fails if
+// an earlier fsync of the file's metadata failed. The kernel reports lost writes only once, so that
+// earlier error may mean that data was lost.
 func (f *File) endSync() error {
 	if err := f.syncName(); err != nil {
 		return err

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// A state is a stage in the teardown of a file; the package comment has the diagram. States only
-// advance, except that Destroy moves a file that was shut down back to retired in order to delete
-// it.
+// A state records how far the deletion or closing of a file has progressed. The package comment has
+// a diagram. States only advance, with one exception: deleting a file that was already shut down
+// moves it back to the retired state.
 type state int
 
 const (
@@ -35,7 +35,8 @@ const (
 	forget              // no system call, because the file was never opened
 )
 
-// byCaller reports whether the caller of Destroy performs the action. The reaper performs the rest.
+// byCaller reports whether this cleanup action runs on the goroutine that calls Destroy. All other
+// actions are left to the Reaper, the background service that unmaps and closes files.
 func (a action) byCaller() bool { return a == removeName || a == replacePages }
 
 // conditions holds the facts, other than its state, that determine a file's next teardown action.
@@ -46,8 +47,9 @@ type conditions struct {
 	overdue bool // the readers' grace period has expired
 }
 
-// next returns the next teardown action and the state that results from it. It returns nothing if
-// the teardown is complete or must wait for Destroy or for the last Release.
+// next returns the next action needed to release a file in state s, and the state that the action
+// leads to. The action is the constant nothing if the file is fully released, or if it must first
+// wait for Destroy or for its last reader.
 func next(s state, by conditions) (due action, to state) {
 	switch {
 	case s == retired:
@@ -71,8 +73,8 @@ func next(s state, by conditions) (due action, to state) {
 }
 
 // teardown tracks the release of a file's resources after the first Destroy or Shutdown. Only one
-// goroutine at a time performs an action, and it does so without holding mu. The only system calls
-// made under mu are those that open a file on first use.
+// goroutine at a time may perform a cleanup action, such as unmapping, and it does not hold mu
+// meanwhile. mu is also held while a file is opened on first use.
 type teardown struct {
 	reaper    *Reaper     // immutable; if nil, the last Release tears the file down
 	destroyed atomic.Bool // Destroy or Withdraw was called
@@ -95,10 +97,13 @@ func (f *File) due() (due action, to state) {
 	return next(e.state, conditions{idle: f.life.idle(), opened: f.opened.Load(), renamed: e.recycled != "", overdue: e.overdue})
 }
 
-// act performs the next teardown action, provided that no other action is in progress and that the
-// action belongs to the given role: the caller of Destroy if asCaller is set, otherwise the reaper.
-// It reports whether it acted and how many disk bytes were freed. A failed caller action is
-// returned and remains due. The error of a failed reaper action is saved for Destroy to return.
+// act performs the next action needed to release the file, such as deleting or unmapping it. It
+// reports whether it acted and how many disk bytes were freed. It does nothing while another action
+// is in progress.
+//
+// If asCaller is true, act only deletes the file or replaces its pages with zeros. A failure is
+// returned, and the next call tries again. If asCaller is false, act performs only the Reaper's
+// actions, such as unmapping and closing. A failure is then saved for Destroy to return.
 func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
 	e := &f.teardown
 	e.mu.Lock()
@@ -127,7 +132,8 @@ func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
 	return true, freed, nil
 }
 
-// tearDown performs all reaper actions that are due and returns the number of disk bytes freed.
+// tearDown unmaps and closes the file, as far as its remaining readers allow. It returns the number
+// of disk bytes freed.
 func (f *File) tearDown() (freed int64) {
 	for {
 		acted, n, _ := f.act(false)
@@ -138,8 +144,9 @@ func (f *File) tearDown() (freed int64) {
 	}
 }
 
-// scheduleTeardown passes a destroyed file to the reaper if a reaper action is due. A file that was
-// only shut down, because its log is closing, is unmapped and closed immediately.
+// scheduleTeardown arranges for the file to be unmapped and closed, if that is now possible. A
+// deleted file is passed to the background Reaper. A file whose log is merely closing is handled
+// immediately.
 func (f *File) scheduleTeardown() {
 	f.teardown.mu.Lock()
 	due, _ := f.due()

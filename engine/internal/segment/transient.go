@@ -32,9 +32,10 @@ type Pool struct {
 	closeOnce sync.Once
 }
 
-// NewPool allocates count buffers of size bytes each outside the Go heap. If ready is set, all
-// their pages are touched and locked immediately; otherwise they are locked according to the
-// MemoryLock option. onEmpty is called when an append has to wait for a buffer, and must not block.
+// NewPool allocates the given number of write buffers outside the Go heap, each of the given size
+// in bytes. If the ready argument is true, their pages are prefaulted and locked in memory
+// immediately. Otherwise they are locked only if Options.MemoryLock is set. onEmpty is called when
+// an append has to wait for a buffer, and must not block.
 func NewPool(count int, size int64, o *Options, ready bool, onEmpty func()) (*Pool, error) {
 	if memory, _ := mmap.Memory(); ready && memory > 0 && size > memory/int64(count) {
 		return nil, fmt.Errorf("%d transient buffers of %d bytes do not fit into the memory limit of %d bytes; use smaller buffers, or do not prefault them at startup", count, size, memory)
@@ -116,8 +117,9 @@ func (p *Pool) borrow() ([]byte, error) {
 
 func (p *Pool) giveBack(b []byte) { p.free <- b }
 
-// A stage holds the uncommitted data of one file in a list of buffers borrowed from a Pool. The
-// appender adds data at the end, and Commit removes it from the front.
+// A stage holds the data that has been appended to one file but not yet written to it. The data is
+// kept in a list of buffers borrowed from a Pool. Appends add data at the end of the list, and
+// Commit removes it from the front.
 type stage struct {
 	pool   *Pool
 	tail   *chunk // owned by the appender
@@ -127,7 +129,8 @@ type stage struct {
 	chunks []*chunk // guarded by mu; oldest first, the last one is tail
 }
 
-// A chunk is one transient buffer. Its first used bytes belong at the file position base.
+// A chunk is one write buffer. The base field is the file position at which its data belongs, and
+// the used field is the number of bytes filled so far.
 type chunk struct {
 	base int64
 	buf  []byte
@@ -160,7 +163,8 @@ func (s *stage) reserve(pos, n int64) ([]byte, error) {
 
 func (s *stage) publish(n int64) { s.tail.used.Add(n) }
 
-// commit writes all published data to f and advances its committed position.
+// commit writes all completed appends from the write buffers to the file f, which makes them
+// visible to readers.
 func (s *stage) commit(f *File) error {
 	for {
 		sealed := s.sealed.Load() // load before used, which is final once sealed is set
@@ -198,9 +202,10 @@ func (s *stage) commit(f *File) error {
 	}
 }
 
-// zeroLastPage prepares a write of [pos, end) to a recycled file by zeroing the whole page in which
-// the write ends, unless that page holds data before pos. Without this, a partial write to an
-// uncached page would make the kernel read the page from disk first.
+// zeroLastPage avoids a disk read when the range [pos, end) is about to be written to a reused log
+// file. A partial write to an uncached page would make the kernel read that page first.
+// zeroLastPage therefore fills the last page of the range with zeros, unless that page holds
+// earlier data.
 func (f *File) zeroLastPage(pos, end int64) error {
 	page := end / pageBytes * pageBytes
 	if f.origin != recycled || page < pos || page == end {

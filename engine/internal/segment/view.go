@@ -16,8 +16,8 @@ type View struct {
 // modified.
 func (v *View) Bytes() []byte { return v.bytes }
 
-// Revoked reports whether the file was forcibly destroyed while the view was held. If so, the
-// view's bytes may read as zeros.
+// Revoked reports whether the view's file was deleted and its pages were replaced with zeros while
+// the view was still held. If so, the view's bytes may read as zeros.
 func (v *View) Revoked() bool { return v.file != nil && v.file.revoked.Load() }
 
 // Release releases the view's reference to its file. A second call on the same View does nothing,
@@ -41,7 +41,8 @@ func (v *View) Touch() (err error) {
 	return nil
 }
 
-// touch is not inlined, so that the compiler cannot remove the loads.
+// touch reads one byte from every page of b to fault the pages in. It must not be inlined, or the
+// compiler could remove the reads.
 //
 //go:noinline
 func touch(b []byte) (sum byte) {

@@ -6,18 +6,17 @@ import (
 	"time"
 )
 
-// WindowStepBytes is the number of bytes that a Window populates with one system call, and the
-// number of appended bytes after which it is woken. Steps are aligned to this size, so each covers
-// exactly one huge page.
+// WindowStepBytes is the number of bytes prefaulted ahead of the writer by one system call. The
+// prefaulting service is woken each time that many bytes have been appended. The ranges are aligned
+// to this size, so each covers exactly one huge page.
 const WindowStepBytes = 2 << 20
 
-// refreshAfter is the minimum interval at which populated pages are populated again. The kernel
-// writes dirty pages back after a few seconds and write-protects them, so the next write to each
-// page would fault.
+// refreshAfter is the minimum time before pages ahead of the writer are prefaulted again. This is
+// needed because the kernel writes dirty pages back after a few seconds and write-protects them, so
+// the next write would fault.
 //
-// A refresh dirties the pages and makes the kernel write their zeros again. It therefore covers
-// only as many bytes as were appended since the previous refresh, and an idle store does no
-// refreshes.
+// Prefaulting again makes the kernel write the empty pages to disk again. To limit that cost, each
+// pass covers only as many bytes as were appended since the previous pass.
 const refreshAfter = 4 * time.Second
 
 // A Window is the background service that populates (prefaults) the pages just ahead of the writer,
@@ -42,15 +41,16 @@ type Window struct {
 	overtaken atomic.Int64 // total bytes written before they were populated
 }
 
-// A refresh is a pass that populates the start of the window again after the kernel may have
-// write-protected it. Its positions are relative to Window.file.
+// A refresh is a pass that prefaults the pages just ahead of the writer a second time, because the
+// kernel may have write-protected them. Its positions are byte offsets in the file being written.
 type refresh struct {
 	at       time.Time
 	wrote    int64 // the writer's position when the refresh began
 	from, to int64 // range still to be populated
 }
 
-// NewWindow returns a Window that populates pages in the last file of queue.
+// NewWindow returns a Window, the service that prefaults pages ahead of the writer, for the last
+// file of the given queue.
 func NewWindow(queue *Queue) *Window {
 	return &Window{queue: queue, bytes: queue.opt.PopulateWindowBytes}
 }
@@ -58,15 +58,16 @@ func NewWindow(queue *Queue) *Window {
 // Name implements service.Service.
 func (w *Window) Name() string { return "window" }
 
-// Populated returns the total number of bytes that the window has populated.
+// Populated returns the total number of bytes that have been prefaulted ahead of the writer.
 func (w *Window) Populated() int64 { return w.populated.Load() }
 
-// Overtaken returns the total number of bytes that were written before the window had populated
-// their pages.
+// Overtaken returns the total number of bytes that the writer appended to pages that had not been
+// prefaulted yet.
 func (w *Window) Overtaken() int64 { return w.overtaken.Load() }
 
-// Low reports whether less than half of the window is populated ahead of a writer at the given log
-// offset. It never blocks.
+// Low reports whether prefaulting is falling behind a writer at the given log offset. That is the
+// case if less than half of the configured distance ahead of the writer has been prefaulted. Low
+// never blocks.
 func (w *Window) Low(offset int64) bool { return offset > w.lowAt.Load() }
 
 // Step populates up to WindowStepBytes ahead of the writer and returns the number of bytes
@@ -89,7 +90,8 @@ func (w *Window) Step(now time.Time) (int, error) {
 	return int(n), nil
 }
 
-// claim reserves the next range of tail for the caller to populate. n is 0 if the window is full.
+// claim reserves the next byte range of the file being written, for the caller to prefault. n is 0
+// if enough pages are already prefaulted.
 func (w *Window) claim(tail *File, now time.Time) (from, n int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -123,7 +125,8 @@ func (w *Window) claim(tail *File, now time.Time) (from, n int64) {
 	return from, n
 }
 
-// giveUp stops populating tail after a failure. The writer will fault its pages in.
+// giveUp stops prefaulting the given file after a failure. The writer will then take the page
+// faults itself.
 func (w *Window) giveUp(tail *File) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -133,7 +136,8 @@ func (w *Window) giveUp(tail *File) {
 	}
 }
 
-// advance moves ahead to the given position and updates lowAt. The caller holds mu.
+// advance records that prefaulting has been started for all pages before the given file position.
+// It also updates the threshold that Low uses. The caller holds mu.
 func (w *Window) advance(to int64) {
 	w.ahead = to
 	if to == w.file.Size() {

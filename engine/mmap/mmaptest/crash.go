@@ -54,7 +54,8 @@ type crash struct {
 	oldName  map[*file]bool // files whose unsynced name changes are lost
 }
 
-// loses decides whether an unsynced change is lost in the crash.
+// loses reports whether one unsynced change is lost in the simulated crash. The choice is random if
+// the crash has a random source; otherwise every such change is lost.
 func (c *crash) loses() bool { return c.rng == nil || c.rng.IntN(2) == 0 }
 
 // clone is the WalkDir callback that copies one entry. It skips entries that were removed or
@@ -69,7 +70,8 @@ func (c *crash) clone(path string, entry fs.DirEntry, err error) error {
 	return err
 }
 
-// copy copies a file or directory to the clone, unless the crash loses its name.
+// copy copies a file or directory to the simulated post-crash directory. It skips the entry if its
+// name was not synced and is lost in the crash.
 func (c *crash) copy(path string, entry fs.DirEntry) error {
 	target, err := c.target(path)
 	if err != nil {
@@ -97,7 +99,8 @@ func (c *crash) copy(path string, entry fs.DirEntry) error {
 	return os.WriteFile(target, content, 0o644)
 }
 
-// restoreNames recreates the files whose removal or renaming is lost in the crash.
+// restoreNames recreates files under their old names if the simulated crash undoes their unsynced
+// removal or renaming.
 func (c *crash) restoreNames() error {
 	for _, dir := range slices.Sorted(maps.Keys(c.memory.names)) {
 		names := c.memory.names[dir]
@@ -126,7 +129,7 @@ func (c *crash) target(path string) (string, error) {
 	return filepath.Join(c.dst, relative), err
 }
 
-// write writes the contents that a tracked file has after the crash to target.
+// write creates the file at the target path, with the contents that survive the simulated crash.
 func (c *crash) write(target string, known *file) error {
 	after, err := c.content(known)
 	if err != nil {

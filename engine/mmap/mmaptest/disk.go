@@ -99,7 +99,8 @@ func (m *memory) SyncDir(dir string) error {
 	return nil
 }
 
-// onFile starts tracking f if necessary and runs call on its state with mu held.
+// onFile passes the simulated state of f to the given function while holding mu. It creates that
+// state if f has not been seen before.
 func (m *memory) onFile(f *os.File, call func(known *file) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

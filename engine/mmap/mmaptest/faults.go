@@ -51,8 +51,8 @@ func NewFaults(d Disk, m mmap.Mapper) *Faults { return &Faults{Disk: d, mapper: 
 // SetRule replaces the current Rule; nil allows all calls. Calls in progress keep the old Rule.
 func (f *Faults) SetRule(r Rule) { f.rule.Store(&r) }
 
-// Fail sets a Rule that makes calls of the given kinds return err without taking effect. The Rule
-// stops failing calls after it has failed the given number of them in total.
+// Fail makes the next calls of the given operations return err without taking effect. After the
+// given number of failures in total, calls succeed again. It replaces the current Rule.
 func (f *Faults) Fail(err error, times int64, ops ...Op) {
 	var calls atomic.Int64
 	f.SetRule(func(op Op, _ string) error {
@@ -63,7 +63,8 @@ func (f *Faults) Fail(err error, times int64, ops ...Op) {
 	})
 }
 
-// call records e and runs do if the Rule allows it. Errors are prefixed with the event.
+// call adds the event e to the trace and performs the operation if the current fault injection rule
+// allows it. Errors are prefixed with a description of the event.
 func (f *Faults) call(e Event, do func() error) error {
 	f.Record(e)
 	var err error

@@ -29,15 +29,17 @@ func NewHeap() *Heap {
 	return &Heap{Faults: NewFaults(m, m), memory: m}
 }
 
-// memory is the simulated disk and mapper that a Heap's Faults forwards calls to.
+// memory implements the simulated disk and mappings of a Heap, without the tracing and fault
+// injection.
 type memory struct {
 	mu    sync.Mutex
 	files []*file                     // tracked files, oldest first; guarded by mu
 	names map[string]map[string]*file // synced entries of each directory; guarded by mu
 }
 
-// file is the state of a tracked file, identified by its inode rather than its name. The fields are
-// guarded by memory.mu, except for the contents of live, which callers access directly.
+// file holds the simulated state of one file, which is identified by its inode rather than its
+// name. The fields are guarded by memory.mu. The mapped bytes themselves are not, because callers
+// access them directly.
 type file struct {
 	disk     *os.File    // private descriptor, which also prevents reuse of the inode
 	info     os.FileInfo // for os.SameFile
@@ -48,8 +50,8 @@ type file struct {
 	sized    bool        // whether the length of the file is durable
 }
 
-// Map simulates mmap.OS.Map with two limitations. A file that is already mapped cannot be mapped
-// again beyond the length that it had at the time. A file first seen through a read-only descriptor
+// Map simulates mmap.OS.Map with two limitations. A second mapping of a file cannot be longer than
+// the file was when it was first mapped. A file that was first seen through a read-only descriptor
 // cannot be written later.
 func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
 	m.mu.Lock()

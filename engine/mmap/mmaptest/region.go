@@ -8,11 +8,12 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// unmappedByte overwrites a file's memory after its last Region is unmapped, to expose later uses.
+// unmappedByte is the value that fills a simulated mapping after it is unmapped, so that tests
+// notice any later use.
 const unmappedByte = 0xDE
 
-// region is a simulated mapping of a file. bytes and closed are guarded by memory.mu. Its errors
-// omit the operation and the file name, which Faults adds.
+// region is a simulated mapping of a file. Its mutable fields are guarded by memory.mu. Its errors
+// omit the operation and the file name, because the Faults wrapper adds them.
 type region struct {
 	memory   *memory
 	file     *file
@@ -103,9 +104,9 @@ func (r *region) Unmap() error {
 	return nil
 }
 
-// detach ends this region's use of the file's mapped memory. The last region to detach writes the
-// memory back to the file and then overwrites it with unmappedByte, unless readers of a replaced
-// region may still be using it. The caller holds mu.
+// detach disconnects this simulated mapping from its file. If it was the file's last mapping, the
+// memory is written back to the file. The memory is then filled with unmappedByte, unless readers
+// may still be using it after ReplaceWithZeros. The caller holds mu.
 func (r *region) detach() error {
 	f := r.file
 	if f.mappings > 1 {
@@ -126,7 +127,7 @@ func (r *region) detach() error {
 	return nil
 }
 
-// do validates the range and runs call on the mapped bytes in it.
+// do validates a byte range of the simulated mapping and passes its bytes to the given function.
 func (r *region) do(off, n int64, call func(live []byte) error) error {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
@@ -134,7 +135,7 @@ func (r *region) do(off, n int64, call func(live []byte) error) error {
 		return r.closed
 	}
 	if length := int64(len(r.bytes)); off < 0 || n < 0 || off > length || n > length-off {
-		return fmt.Errorf("%d bytes at offset %d: %w of %d bytes", n, off, mmap.ErrRange, length)
+		return fmt.Errorf("%d bytes at offset %d: %w (mapping size %d bytes)", n, off, mmap.ErrRange, length)
 	}
 	return call(r.bytes[off : off+n])
 }
