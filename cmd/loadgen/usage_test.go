@@ -153,7 +153,7 @@ func TestUsage_RejectsReadOnlyDirectories(t *testing.T) {
 			wantUsageError(t, flag+": ", append(strings.Fields(command), flag, "/proc")...)
 		}
 	}
-	wantUsageError(t, "cannot start in this directory", "torture", "/proc/new")
+	wantUsageError(t, "cannot start the crash test in this directory", "torture", "/proc/new")
 }
 
 func TestUsage_ErrorsPointToHelp(t *testing.T) {

@@ -14,13 +14,13 @@ import (
 // errLost means that a message the store acknowledged is missing or differs from what was put.
 var errLost = errors.New("acknowledged message lost or changed")
 
-// CheckAcknowledged checks that a dump of a store contains every acknowledged message of script s.
-// results holds the JSON lines of type Result that this engine or RocketMQ printed while it ran the
-// script. Each message must be at its acknowledged offset, with the fields and body checksum that
-// the script specifies.
+// CheckAcknowledged checks that a store dump contains every message that was acknowledged while the
+// test script s ran. The results argument supplies the put results that this engine or RocketMQ
+// printed, as JSON lines. Each message must be at its acknowledged offset, with the fields and body
+// checksum that the script specifies.
 //
-// CheckAcknowledged returns the number of messages checked. The error identifies the first message
-// that is missing or different.
+// It returns the number of messages checked. The error identifies the first message that is missing
+// or different.
 func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err error) {
 	records, err := readRecords(dump)
 	if err != nil {
@@ -44,7 +44,7 @@ func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err er
 			have, haveErr := json.Marshal(got)
 			want, wantErr := json.Marshal(expected(&s.Operations[r.Number].Messages[i], got))
 			if fields, err := differingFields(have, want), errors.Join(haveErr, wantErr); len(fields) > 0 || err != nil {
-				return messages, fmt.Errorf("%w: message %d of operation %d, record at offset %d: fields %q differ: got %s, want %s (%v)", errLost, i, r.Number, at, fields, have, want, err)
+				return messages, fmt.Errorf("%w: message %d of operation %d, record at offset %d: fields %q differ: got %s, want %s (error: %v)", errLost, i, r.Number, at, fields, have, want, err)
 			}
 			at += int64(got.Size)
 			messages++
@@ -72,8 +72,8 @@ func readRecords(dump io.Reader) (map[int64]recordLine, error) {
 const highestLevel = 18
 
 // expected returns the record that a store should have written for message m. Fields that the store
-// assigns, such as offsets and the store time, are copied from got. A delayed message is expected
-// in the schedule topic, in the queue for its delay level.
+// assigns, such as offsets and the store time, are copied from the record that was actually found.
+// A delayed message is expected in the schedule topic, in the queue for its delay level.
 func expected(m *Message, got recordLine) recordLine {
 	e, want := m.encode(), got
 	want.Topic, want.QueueID, want.Flag, want.SysFlag = m.Topic, m.QueueID, m.Flag, m.SysFlag

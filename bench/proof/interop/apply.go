@@ -30,9 +30,9 @@ func (h Header) Options(o engine.Options) engine.Options {
 	return o
 }
 
-// Apply runs the script's operations on store in order, skipping those that RocketMQ release r does
-// not support. It calls each with the result of every put or batch. A script contains only valid
-// operations, so Apply stops at the first error.
+// Apply runs the test script's operations on the store in order, skipping those that the given
+// RocketMQ release does not support. It passes the result of every put or batch to the callback. A
+// script contains only valid operations, so Apply stops at the first error.
 func (s *Script) Apply(store *engine.Store, r Release, each func(Result) error) error {
 	for _, o := range s.supportedBy(r) {
 		if o.Kind == "delete" {

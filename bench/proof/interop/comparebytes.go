@@ -10,7 +10,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// errDiffers means that two stores differ in bytes that the script fully determines.
+// errDiffers means that two stores that ran the same test script differ in bytes that should be
+// identical.
 var errDiffers = errors.New("the stores differ")
 
 // A BytesComparison is the result of CompareBytes. It counts the items compared and the expected
@@ -58,7 +59,7 @@ func (c *comparison) log() error {
 		c.Records++
 		x, y := &c.a.records[i], &c.b.records[i]
 		if err := c.record(x, y); err != nil {
-			return fmt.Errorf("record %d, at offset %d in %s and %d in %s: %w", i, x.offset, c.a.dir, y.offset, c.b.dir, err)
+			return fmt.Errorf("record %d (offset %d in store %s, offset %d in store %s): %w", i, x.offset, c.a.dir, y.offset, c.b.dir, err)
 		}
 	}
 	return nil
@@ -77,9 +78,9 @@ func (c *comparison) blanks() error {
 		case x.offset != y.offset && c.Sizes > 0:
 			c.BlankOffsets++
 		case x.offset != y.offset:
-			return fmt.Errorf("blank record %d: %w: offsets %d and %d", i, errDiffers, x.offset, y.offset)
+			return fmt.Errorf("end-of-file blank record %d: %w: it is at log offset %d in the first store and %d in the second", i, errDiffers, x.offset, y.offset)
 		case !bytes.Equal(x.bytes, y.bytes):
-			return fmt.Errorf("blank record at offset %d: %w: % x and % x", x.offset, errDiffers, x.bytes[:message.BlankBytes], y.bytes[:message.BlankBytes])
+			return fmt.Errorf("end-of-file blank record at log offset %d: %w: its header is [% x] in the first store and [% x] in the second", x.offset, errDiffers, x.bytes[:message.BlankBytes], y.bytes[:message.BlankBytes])
 		}
 	}
 	return nil
@@ -92,8 +93,9 @@ const (
 )
 
 // masked returns a copy of the record's bytes without the fields that may differ between stores. It
-// zeroes the store timestamp, and the physical offset if that is correct. If properties is true, it
-// also drops the properties and zeroes the record size.
+// zeroes the store timestamp. It zeroes the physical offset unless that is wrong, so that the error
+// still shows. If the properties argument is true, it also drops the properties and zeroes the
+// record size.
 func (r *record) masked(properties bool) []byte {
 	b := bytes.Clone(r.bytes)
 	storeTimestampAt := bornHostAt + 4 + 4
@@ -111,9 +113,9 @@ func (r *record) masked(properties bool) []byte {
 	return b
 }
 
-// record compares two commit log records. The encoding of their properties may differ only for
-// delayed messages and messages in light queues. Their physical offsets may differ only if an
-// earlier pair of records differed in size.
+// record compares the corresponding commit log records of two stores. Their properties may be
+// encoded differently only for delayed messages and light message queues (LMQ). Their physical
+// offsets may differ only if an earlier pair of records differed in size.
 func (c *comparison) record(x, y *record) error {
 	_, light := x.Properties.Get(message.PropertyLightQueues)
 	rewritten := (light || string(x.Topic) == message.ScheduleTopic) && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
@@ -123,7 +125,7 @@ func (c *comparison) record(x, y *record) error {
 		for at < min(len(a), len(b))-1 && a[at] == b[at] {
 			at++
 		}
-		return fmt.Errorf("%w starting at byte %d of the record (physical offsets %d and %d): % .32x and % .32x", errDiffers, at, x.PhysicalOffset, y.PhysicalOffset, a[at:], b[at:])
+		return fmt.Errorf("%w starting at byte %d of the record (physical offsets %d and %d): the first store has [% .32x], the second has [% .32x]", errDiffers, at, x.PhysicalOffset, y.PhysicalOffset, a[at:], b[at:])
 	}
 	count := func(n *int, differs bool) {
 		if differs {
@@ -140,7 +142,7 @@ func (c *comparison) record(x, y *record) error {
 func (c *comparison) queues() error {
 	names := slices.Sorted(maps.Keys(c.a.queues))
 	if others := slices.Sorted(maps.Keys(c.b.queues)); !slices.Equal(names, others) {
-		return fmt.Errorf("%w: queues %q in %s, %q in %s", errDiffers, names, c.a.dir, others, c.b.dir)
+		return fmt.Errorf("%w: found the queues %q in store %s, but %q in store %s", errDiffers, names, c.a.dir, others, c.b.dir)
 	}
 	for _, name := range names {
 		c.Queues++
@@ -168,7 +170,7 @@ func (c *comparison) entry(x, y queueEntry) error {
 	}
 	left, right := &c.a.records[i], &c.b.records[j]
 	if int(x.Size) != left.Size || int(y.Size) != right.Size {
-		return fmt.Errorf("%w: the entries give sizes %d and %d for records of %d and %d bytes", errDiffers, x.Size, y.Size, left.Size, right.Size)
+		return fmt.Errorf("%w: the two stores' queue entries give record sizes of %d and %d bytes, but the records have %d and %d bytes", errDiffers, x.Size, y.Size, left.Size, right.Size)
 	}
 	if x.PhysicalOffset != y.PhysicalOffset {
 		c.PhysicalOffsets++
@@ -178,7 +180,7 @@ func (c *comparison) entry(x, y queueEntry) error {
 	}
 	delay, other := x.TagsCode-left.StoreTimestamp, y.TagsCode-right.StoreTimestamp
 	if string(left.Topic) != message.ScheduleTopic || delay != other {
-		return fmt.Errorf("%w: tags codes %#x and %#x", errDiffers, uint64(x.TagsCode), uint64(y.TagsCode))
+		return fmt.Errorf("%w: the queue entry's tags code is %#x in the first store and %#x in the second", errDiffers, uint64(x.TagsCode), uint64(y.TagsCode))
 	}
 	c.DelayedTagsCodes++
 	return nil
@@ -194,11 +196,11 @@ func (r BytesComparison) String() string {
 		what, why string
 	}{
 		{r.StoreTimestamps, "store timestamp", "each store reads its own clock"},
-		{r.RewrittenProperties, "encoding of properties", "re-encoded from a map, which changes order, empty values and the last separator"},
+		{r.RewrittenProperties, "encoding of properties", "the store re-encodes properties, which may reorder them or drop empty values and the last separator"},
 		{r.Sizes, "record size", "the re-encoded properties differ in length"},
 		{r.PhysicalOffsets, "physical offset", "an earlier record differs in size"},
 		{r.BlankOffsets, "offset of a blank record", "an earlier record differs in size"},
-		{r.DelayedTagsCodes, "tags code of delayed messages", "it holds the delivery time, which depends on the store's clock"},
+		{r.DelayedTagsCodes, "tags code of delayed messages", "the tags code is the delivery time, which depends on the store's clock"},
 	} {
 		if l.count > 0 {
 			s += fmt.Sprintf("  %6d  %-31s %s\n", l.count, l.what, l.why)

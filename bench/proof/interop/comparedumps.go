@@ -27,7 +27,8 @@ type Difference struct {
 	A, B   string   // the two lines; empty if that dump has ended
 }
 
-// String formats the two differing lines one above the other, labeled a and b.
+// String formats the two differing lines one above the other. The arguments are the labels of the
+// two dumps.
 func (d *Difference) String(a, b string) string {
 	width := max(len(a), len(b))
 	return fmt.Sprintf("line %d differs: %s\n  %-*s  %s\n  %-*s  %s", d.Line, strings.Join(d.Fields, ", "),
@@ -44,9 +45,9 @@ type DumpComparison struct {
 // CompareDumps compares two store dumps line by line and stops at the first difference. Lines are
 // compared as text, because the Go and Java programs write fields in the same order.
 //
-// After a crash, RocketMQ 4.9 runs recovery before it loads its delay levels, so the queue entries
-// that it rebuilds for delayed messages have no delivery time. If r is V4, this difference is
-// accepted and counted in Untimed.
+// One difference is accepted for RocketMQ 4, and counted in the result's Untimed field. When that
+// release rebuilds the queue entries of delayed messages after a crash, it omits their delivery
+// time.
 func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 	left, right := newScanner(a), newScanner(b)
 	for {
@@ -69,8 +70,8 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 	}
 }
 
-// untimed reports whether two dump lines describe the same queue entry of a delayed message, and
-// differ only in that one has a 32-bit tag hash in place of the delivery time.
+// untimed reports whether two dump lines differ only because one is missing the delivery time of a
+// delayed message. Its queue entry then has a 32-bit tag hash in place of the time.
 func untimed(a, b []byte) bool {
 	var x, y messageLine
 	if json.Unmarshal(a, &x) != nil || json.Unmarshal(b, &y) != nil || x.Kind != "message" || x.Topic != message.ScheduleTopic {
@@ -87,8 +88,9 @@ func newScanner(r io.Reader) *bufio.Scanner {
 	return s
 }
 
-// differingFields returns the names of the JSON fields that differ between two dump lines. It
-// returns nil if the lines are of different kinds.
+// differingFields returns the names of the JSON fields that differ between two lines of store
+// dumps. It returns nil if the lines describe different types of object, such as a record and a
+// queue.
 func differingFields(a, b []byte) (fields []string) {
 	var x, y map[string]json.RawMessage
 	if json.Unmarshal(a, &x) != nil || json.Unmarshal(b, &y) != nil || !bytes.Equal(x["kind"], y["kind"]) {

@@ -119,7 +119,7 @@ func (c *contents) readQueues(root string) error {
 	return nil
 }
 
-// A queueEntry is one entry of a consume queue file, which takes entryBytes on disk.
+// A queueEntry is one decoded entry of a consume queue file.
 type queueEntry struct {
 	PhysicalOffset int64
 	Size           int32

@@ -16,9 +16,9 @@ import (
 	"commitlab/engine/message"
 )
 
-// WriteDump writes a dump of store s to w, in the format that the package comment describes. It
-// includes only the queries that RocketMQ release r answers in the same way. WriteDump does not
-// modify the store, and the caller must not put messages until it returns.
+// WriteDump writes the contents of a store to w as JSON lines, in the format that the package
+// comment describes. It omits queries for which the given RocketMQ release has different semantics.
+// It does not modify the store, and the caller must not put messages until it returns.
 func WriteDump(s *engine.Store, r Release, w io.Writer) error {
 	buffered := bufio.NewWriter(w)
 	d := &dumper{store: s, release: r, out: json.NewEncoder(buffered), keys: make(map[topicKey]bool)}
@@ -108,8 +108,8 @@ func recordSHA256(v *engine.StoredMessage) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// queue writes the offset range of a consume queue, its entries, the results of reads at and around
-// both ends, and the results of searches by store time.
+// queue writes the dump lines for one consume queue. They give its offset range, its entries, the
+// results of reads near its first and last offset, and the results of searches by store time.
 func (d *dumper) queue(q engine.QueueName) error {
 	first, next := d.store.QueueBounds(q.Topic, q.ID)
 	if next == 0 {
@@ -131,7 +131,7 @@ func (d *dumper) queue(q engine.QueueName) error {
 		complete := err == nil && len(got.Messages) > 0 && got.Next == at
 		got.Release()
 		if !complete {
-			return fmt.Errorf("read queue %s/%d: status %s after reading up to queue offset %d, next offset %d, error %v", q.Topic, q.ID, got.Status, at, got.Next, err)
+			return fmt.Errorf("read queue %s/%d: unexpected status %s (read up to queue offset %d, next offset %d, error: %v)", q.Topic, q.ID, got.Status, at, got.Next, err)
 		}
 	}
 	for _, at := range []int64{first - 1, first, next - 1, next, next + 1} {

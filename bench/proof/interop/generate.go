@@ -14,8 +14,9 @@ import (
 type Spec struct {
 	Seed       uint64
 	Operations int // default 400
-	// NoRewritten omits delayed messages and messages for light queues. A store re-encodes their
-	// properties, which can change the record size and shift all later offsets.
+	// NoRewritten omits the messages whose properties a store re-encodes: delayed messages and
+	// those for light message queues (LMQ). Re-encoding can change the record size and shift all
+	// later offsets.
 	NoRewritten bool
 	Extension   bool   // enable consume queue extension files
 	DelayLevels string // see Header.DelayLevels
@@ -55,11 +56,11 @@ func Generate(spec Spec) *Script {
 	return p
 }
 
-// Steps returns a script that fills and deletes topics, using commit log files of 16 KiB. Each step
-// has one of these forms:
+// Steps returns a test script that fills and deletes topics, using commit log files of 16 KiB. Each
+// step has one of these forms:
 //
 //	TOPIC/QUEUES/COUNT        put COUNT 300-byte messages, round-robin over QUEUES queues
-//	TOPIC+LIGHT/QUEUES/COUNT  the same, and also add the messages to the light queue LIGHT
+//	TOPIC+LIGHT/QUEUES/COUNT  the same, and also add them to the light message queue LIGHT
 //	delete/TOPIC              delete the topic
 func Steps(steps ...string) (*Script, error) {
 	p := &Script{Header: Header{
@@ -189,7 +190,8 @@ func (g *generator) bodyBytes() int {
 	}
 }
 
-// host returns a random address, which is IPv6 with a probability of v6 percent.
+// host returns a random host address. The argument is the probability, in percent, that the address
+// is IPv6.
 func (g *generator) host(v6 int) Host {
 	port := uint16(1024 + g.intN(60000))
 	if g.percent(v6) {

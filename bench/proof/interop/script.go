@@ -35,8 +35,8 @@ type Header struct {
 	DelayLevels string `json:"delayLevels,omitempty"`
 }
 
-// An Operation is one call to the store: a put of one message, a put of a batch, or the deletion of
-// a topic. A deletion produces no Result.
+// An Operation is one call to the store in a test script: a put of one message, a put of a batch,
+// or the deletion of a topic. Only puts print a result.
 type Operation struct {
 	Kind     string    `json:"kind"` // put, batch or delete
 	Number   int       `json:"n"`
@@ -72,7 +72,7 @@ func Read(r io.Reader) (*Script, error) {
 	d.DisallowUnknownFields()
 	s := &Script{}
 	if err := d.Decode(&s.Header); err != nil || s.Header.Kind != "script" {
-		return nil, fmt.Errorf("%w: line 1: kind %q, want script; %v", errInvalidScript, s.Header.Kind, err)
+		return nil, fmt.Errorf("%w: line 1 must be a header with \"kind\":\"script\", got %q (error: %v)", errInvalidScript, s.Header.Kind, err)
 	}
 	for line := 2; ; line++ {
 		var o Operation
@@ -97,11 +97,11 @@ func Read(r io.Reader) (*Script, error) {
 func (o *Operation) check() error {
 	switch {
 	case o.Kind != "put" && o.Kind != "batch" && o.Kind != "delete":
-		return fmt.Errorf("kind %q, want put, batch or delete", o.Kind)
+		return fmt.Errorf("unknown operation kind %q, want put, batch or delete", o.Kind)
 	case (o.Kind == "delete") != (o.Topic != ""):
 		return fmt.Errorf("%s operation has topic %q; the topic field is required for delete and not allowed otherwise", o.Kind, o.Topic)
 	case o.Since != V4 && o.Since != V5:
-		return fmt.Errorf("field since is %q, want %s or %s", o.Since, V4, V5)
+		return fmt.Errorf("the \"since\" field (minimum RocketMQ release) is %q, want %s or %s", o.Since, V4, V5)
 	case (len(o.Messages) == 0) != (o.Kind == "delete"), o.Kind == "put" && len(o.Messages) > 1:
 		return fmt.Errorf("%s operation has %d messages; want 1 for put, at least 1 for batch and 0 for delete", o.Kind, len(o.Messages))
 	}

@@ -12,7 +12,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// A checker compares a reopened store with the ledger of records that it must hold.
+// A checker verifies that a store reopened after a crash holds all the records that it should.
 type checker struct {
 	*violations
 	content *content
@@ -21,7 +21,7 @@ type checker struct {
 	counts  *Checks
 }
 
-// Checks counts the verifications that a torture run performed.
+// Checks counts the verifications that the crash test performed.
 type Checks struct {
 	Records int64 `json:"records"` // records read by log offset and compared byte for byte
 	ByQueue int64 `json:"byQueue"` // messages read by topic, queue and queue offset
@@ -34,9 +34,9 @@ type Checks struct {
 // bad Options.MaxLogBytes, not a defect in the store.
 var errSmallLimit = errors.New("the commit log size limit is smaller than the data written in one round")
 
-// checkLogStart checks the start offset of the commit log and records it in the ledger. The offset
-// may advance only if maxLogBytes is set, and only as far as that limit requires. If retention
-// deleted records that have not been checked yet, checkLogStart returns errSmallLimit.
+// checkLogStart checks that retention has not deleted too much of the commit log, and remembers the
+// log's new start offset. Files may be deleted only if maxLogBytes is set, and only to meet that
+// limit. It returns errSmallLimit if records were deleted before they could be checked.
 func (c *checker) checkLogStart(maxLogBytes int64) error {
 	log := c.store.Snapshot().CommitLog
 	first := log.MinOffset
@@ -59,7 +59,7 @@ func (c *checker) checkLogStart(maxLogBytes int64) error {
 const deliveryTimeout = 20 * time.Second
 
 // waitForDeliveries waits until the store has delivered every delayed message and therefore appends
-// nothing more. It returns the records that are not yet in the ledger.
+// nothing more. It returns the records added since the previous check of the store.
 func (c *checker) waitForDeliveries(ctx context.Context) (records []storedRecord, err error) {
 	deadline := time.Now().Add(deliveryTimeout)
 	for next := c.ledger.end(); ; time.Sleep(5 * time.Millisecond) {
@@ -154,8 +154,8 @@ func (c *checker) read(offset int64) (storedRecord, error) {
 	return r, nil
 }
 
-// recheck reads record i of the ledger again and looks it up by its keys. If retention has deleted
-// the record, the read must fail with ErrNotFound.
+// recheck reads the i-th previously verified record again, by log offset and by its keys. If
+// retention has deleted the record, the read must fail with ErrNotFound.
 func (c *checker) recheck(i int) {
 	want := c.ledger.Records[i]
 	got, err := c.read(want.Offset)
@@ -173,8 +173,8 @@ func (c *checker) recheck(i int) {
 	c.byKey(want)
 }
 
-// byQueue checks the entries of every consume queue. It reads the entries for all ledger records
-// starting at index from, and a random sample of older entries.
+// byQueue checks that records can be read through their consume queues. It reads all expected
+// records from the given index onward, and a random sample of older ones.
 func (c *checker) byQueue(from int, rng *rand.Rand) {
 	live := c.ledger.firstLive()
 	for queue, indexes := range c.ledger.queues {
@@ -194,9 +194,10 @@ func (c *checker) byQueue(from int, rng *rand.Rand) {
 // sampledEntries is the number of older entries per queue that each check reads again.
 const sampledEntries = 20
 
-// checkEntries reads the queue offsets [begin, end) of a queue and checks that they return the
-// ledger's records in order. It also checks that the queue's offset range is [oldest,
-// len(indexes)).
+// checkEntries checks that reading the queue offsets [begin, end) returns the expected records in
+// order. The indexes argument gives the position of each of the queue's records in the list of
+// expected records. The queue must report the oldest argument as its first offset and len(indexes)
+// as its next.
 func (c *checker) checkEntries(queue engine.QueueName, indexes []int, oldest, begin, end int) {
 	for at := begin; at < end; {
 		var result engine.GetResult
@@ -210,7 +211,7 @@ func (c *checker) checkEntries(queue engine.QueueName, indexes []int, oldest, be
 			view := &result.Messages[i]
 			want := c.ledger.Records[indexes[at]]
 			if view.PhysicalOffset != want.Offset || view.QueueOffset != int64(at) {
-				c.add("queue %v at offset %d returned the record at log offset %d with queue offset %d, want the record at log offset %d", queue, at, view.PhysicalOffset, view.QueueOffset, want.Offset)
+				c.add("reading queue %v at offset %d returned the record at log offset %d with queue offset %d, want the record at log offset %d", queue, at, view.PhysicalOffset, view.QueueOffset, want.Offset)
 			}
 			c.counts.ByQueue++
 			at++

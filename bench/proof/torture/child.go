@@ -30,8 +30,8 @@ type childSpec struct {
 	MaxLogBytes int64   `json:"maxLogBytes,omitempty"`
 	Image       image   `json:"image"` // includes the path of the store
 	Clone       string  `json:"clone"` // directory for the files that survive a power failure
-	// Record makes the child copy synced data into the image, because a later session may lose the
-	// page cache.
+	// Record makes the child process keep a separate copy of the data that it syncs. That copy is
+	// needed if a later process simulates a power failure.
 	Record bool  `json:"record,omitempty"`
 	Fault  Fault `json:"fault,omitempty"`
 	// Command, if set, makes the child run a maintenance command. The child then ignores the other
@@ -39,10 +39,10 @@ type childSpec struct {
 	Command *commandSpec `json:"command,omitempty"`
 }
 
-// Child is the main function of the child process that Run crashes. It reads its instructions from
-// in and writes events to out. It exits the process when in is closed or the planned crash occurs,
-// and returns otherwise. The error is non-nil if the session could not start or a maintenance
-// command failed.
+// Child is the main function of the child process that the crash test crashes. It reads its
+// instructions from the reader and reports events to the writer. It exits the process when the
+// planned crash occurs or its input is closed. It returns an error if it could not start or a
+// maintenance command failed.
 func Child(in io.Reader, out io.Writer) error {
 	var s childSpec
 	if err := json.NewDecoder(in).Decode(&s); err != nil {
@@ -73,7 +73,7 @@ func Child(in io.Reader, out io.Writer) error {
 	return nil
 }
 
-// A child holds the state of a child process during its session.
+// A child holds the state of the process that writes to the store and is then crashed.
 type child struct {
 	childSpec
 	*reporter
@@ -91,8 +91,8 @@ type child struct {
 	ended     chan struct{} // closed when all writers have returned
 }
 
-// setUpDisk routes the store's disk calls through a fault injector. Depending on the session, the
-// calls then reach a simulated disk, a recorder of synced data, or the operating system.
+// setUpDisk routes the store's disk calls through a fault injector. Depending on the planned crash,
+// the calls then reach a simulated disk, a recorder of synced data, or the operating system.
 func (c *child) setUpDisk() error {
 	switch {
 	case !c.Session.keepsCache():
@@ -116,8 +116,9 @@ func (c *child) setUpDisk() error {
 	return nil
 }
 
-// setRule installs the fault rule for disk calls. With faultLie on a simulated disk, syncs that the
-// rule allows are skipped but report success.
+// setRule installs the fault injection rule for the store's disk calls. If the test is checking its
+// own ability to detect data loss (faultLie), syncs on a simulated disk are also made to do
+// nothing.
 func (c *child) setRule(r mmaptest.Rule) {
 	c.faults.SetRule(func(op mmaptest.Op, path string) error {
 		if err := r(op, path); err != nil || c.Fault != faultLie || c.heap == nil || !isSync(op) {
@@ -128,7 +129,7 @@ func (c *child) setRule(r mmaptest.Rule) {
 }
 
 // runSession opens the store, puts messages until the crash is triggered, and waits for the crash.
-// It returns only if the session ends with a clean shutdown or the store fails to open or close.
+// It returns only if a clean shutdown was planned, or if the store fails to open or close.
 func (c *child) runSession() {
 	if c.Session.InOpen {
 		c.triggerCrash()
@@ -172,8 +173,8 @@ func (c *child) runSession() {
 // store makes too few calls, the child crashes after this time anyway.
 const faultTimeout = 2 * time.Second
 
-// triggerCrash installs the session's fault and starts a goroutine that ends the process once the
-// fault has occurred.
+// triggerCrash injects the planned fault, such as a power failure or a full disk. It starts a
+// goroutine that ends the process once the fault has occurred.
 func (c *child) triggerCrash() {
 	var happened <-chan struct{}
 	within, next := faultTimeout, c.failPower
@@ -209,7 +210,8 @@ func (c *child) triggerCrash() {
 	}()
 }
 
-// fillDisk makes the given number of upcoming disk calls that need space fail with ENOSPC.
+// fillDisk simulates a full disk. The given number of upcoming disk calls that need space will fail
+// with ENOSPC.
 func (c *child) fillDisk(calls int) {
 	sparse := c.options.Allocate == engine.AllocateSparse && c.options.SyncPath == engine.SyncPwrite
 	c.setRule(diskFull(calls, sparse, &c.noSpace))
@@ -221,13 +223,13 @@ func (c *child) kill() {
 	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 }
 
-// settleTime is the pause between a simulated power failure and the copy of the surviving files.
-// Running goroutines can finish their memory writes, some of which may reach the disk, and the
-// final committed and flushed offsets are reported.
+// settleTime is how long to wait after a simulated power failure before copying the surviving
+// files. The pause lets running goroutines finish their memory writes and report the final
+// committed and flushed offsets.
 const settleTime = 20 * time.Millisecond
 
 // failPower simulates a power failure. It blocks all further disk calls, writes the surviving files
-// to the clone directory, and exits the process.
+// to a separate directory, and exits the process.
 func (c *child) failPower() {
 	rule, _ := powerOff(1)
 	c.setRule(rule)
@@ -263,8 +265,8 @@ func (c *child) watch(s *engine.Store) {
 	}
 }
 
-// countAcks adds n acknowledged puts to the session's total and signals when the total reaches a
-// planned threshold.
+// countAcks adds n to the number of acknowledged puts. When the total reaches the planned number,
+// it signals that the crash should be triggered.
 func (c *child) countAcks(n int) {
 	after := int(c.acks.Add(int64(n)))
 	reached := func(limit int) bool { return after >= limit && after-n < limit }

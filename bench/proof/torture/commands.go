@@ -21,7 +21,8 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// The maintenance commands that a run with Options.Commands kills, one per round in rotation.
+// These are the maintenance commands that the crash test kills in turn when Options.Commands is
+// set.
 const (
 	repair        = "repair"
 	deleteExpired = "delete-expired"
@@ -34,12 +35,13 @@ var commands = []string{deleteTopic, repair, deleteExpired}
 type commandSpec struct {
 	Name  string `json:"name"`
 	Store string `json:"store"`
-	// Call selects the disk call at which the process is killed, counting from 1. If InSwap is set,
-	// only calls after the commit point of a repair are counted.
+	// Call is the number of the disk call at which the process is killed, counting from 1. If
+	// InSwap is set, counting starts once a repair has committed to swapping in its rebuilt
+	// directories.
 	Call   int64 `json:"call,omitempty"`
 	InSwap bool  `json:"inSwap,omitempty"`
-	// After, if positive, kills the process after this delay instead. Unlike Call, it can interrupt
-	// the command between two disk calls.
+	// After, if positive, is a delay after which the process is killed, instead of at a chosen disk
+	// call. This can interrupt the command between two disk calls.
 	After time.Duration `json:"after,omitempty"`
 }
 
@@ -75,11 +77,11 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	return calls.Load(), err
 }
 
-// runCommands implements Run when Options.Commands is set.
+// runCommands runs the variant of the crash test that kills maintenance commands.
 func runCommands(ctx context.Context, o Options) (*Summary, error) {
 	const name = "commands"
 	if entries, _ := os.ReadDir(o.Dir); len(entries) > 1 || len(entries) == 1 && entries[0].Name() != name {
-		return nil, fmt.Errorf("%w: %s must be empty or hold an earlier run with --commands", ErrDirectory, o.Dir)
+		return nil, fmt.Errorf("%w: %s must be empty or come from an earlier crash test with --commands", ErrDirectory, o.Dir)
 	}
 	from := max(o.From, 1)
 	s := &Summary{Schema: Schema, Dir: o.Dir, Seed: o.Seed, From: from, Next: from, Kills: make(map[string]int), Violations: []Violation{}}
@@ -210,8 +212,8 @@ func dirStateOf(l enginetest.Layout) dirState {
 	return f
 }
 
-// phase describes the stage at which a maintenance command was killed. It compares the directory
-// with its state before the command and after a complete run.
+// phase describes how far a maintenance command had progressed when it was killed. It compares the
+// store directory with its state before the command and its state after an uninterrupted execution.
 func (f dirState) phase(command string, before, complete dirState) string {
 	old := 0
 	for _, inode := range f.inodes {

@@ -13,11 +13,12 @@ type violations []string
 
 func (v *violations) add(format string, args ...any) { *v = append(*v, fmt.Sprintf(format, args...)) }
 
-// maxListed limits the number of violations reported for a round, because one defect can cause
-// thousands.
+// maxListed limits the number of failures reported for one check of the store, because one defect
+// can cause thousands.
 const maxListed = 20
 
-// listed returns the first maxListed violations, followed by a count of the rest.
+// listed returns the descriptions of the failed checks. If there are more than maxListed, the rest
+// are replaced by a count.
 func (v violations) listed() []string {
 	if more := len(v) - maxListed; more > 0 {
 		return append(slices.Clone(v[:maxListed]), fmt.Sprintf("and %d more", more))
@@ -25,7 +26,7 @@ func (v violations) listed() []string {
 	return v
 }
 
-// A loss measures the acknowledged messages that did not survive the end of a session. Losing
+// A loss measures the acknowledged messages that were lost when a child process crashed. Losing
 // messages that were not yet synced is allowed.
 type loss struct {
 	messages int
@@ -33,9 +34,9 @@ type loss struct {
 	allowed  int64 // commit log bytes that the session was allowed to lose
 }
 
-// compare checks the records appended since the last check, given in log order, against the puts
-// that the round's sessions reported. It adds any violations to v and returns the loss of each
-// session.
+// compare checks the store's new records, given in log order, against the puts that the crashed
+// child processes reported. It adds any failures to v. It returns, for each process, how many
+// acknowledged messages were lost.
 func compare(v *violations, l *ledger, records []storedRecord, sessions []*history) (losses []loss) {
 	byID := make(map[recordID]storedRecord)
 	next := make(map[engine.QueueName]int64)
@@ -49,7 +50,7 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 		byID[f] = r
 
 		if round, number := sessionOf(r.ID.Worker); number >= len(sessions) || round != sessions[number].Round {
-			v.add("%v from round %d appeared at log offset %d in a different round", r.ID, round, r.Offset)
+			v.add("%v was put in test round %d, but first appeared in the store (at log offset %d) in a different round", r.ID, round, r.Offset)
 		} else if last, ok := sessions[number].puts[r.ID]; !ok {
 			v.add("%v is stored at log offset %d, but was never put", r.ID, r.Offset)
 		} else if last == rejected || last == tooLarge {
@@ -57,7 +58,7 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 		}
 		if r.Kind == delivered {
 			if source, ok := byID[recordID{r.ID, waiting}]; !ok || source.Offset != r.Source {
-				v.add("%v at log offset %d was delivered from log offset %d, which does not hold that delayed message", r.ID, r.Offset, r.Source)
+				v.add("delayed %v was delivered at log offset %d, but its original record is not at the stated source offset %d", r.ID, r.Offset, r.Source)
 			} else if early := dueMs(source, sessions) - r.StoreMs; early > clockLagMs {
 				v.add("%v at log offset %d was delivered %d ms early", r.ID, r.Offset, early)
 			}
@@ -80,10 +81,10 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 // timestamps may lag. It is well below the one-second steps between delay levels.
 const clockLagMs = 500
 
-// dueMs returns the earliest time, in Unix milliseconds, at which a delayed message may be
-// delivered. That time depends on the delay levels in effect when its queue entry was written.
-// Those levels are known only if the message's session shut down cleanly and no files were rebuilt
-// afterwards. Otherwise dueMs returns 0.
+// dueMs returns the earliest time at which a delayed message may be delivered, in Unix
+// milliseconds, or 0 if that is unknown. It is unknown if the process that put the message crashed,
+// or if queue or index files were lost later. The queue entry may then have been rebuilt with
+// different delay levels.
 func dueMs(waits storedRecord, sessions []*history) int64 {
 	_, number := sessionOf(waits.ID.Worker)
 	if number >= len(sessions) || !sessions[number].closed || slices.ContainsFunc(sessions[number+1:], func(h *history) bool { return h.Session.FileLoss != "" }) {
@@ -92,8 +93,9 @@ func dueMs(waits storedRecord, sessions []*history) int64 {
 	return waits.StoreMs + sessions[number].Session.Overrides.delayMs(int(waits.Queue.ID)+1)
 }
 
-// compareAcks checks that the acknowledged messages of a session are stored at their acknowledged
-// positions. Messages may be missing only at the end, and only past the log offset required.
+// compareAcks checks that the messages acknowledged to one child process are stored at their
+// acknowledged positions. All messages up to the required log offset must be present. Later ones
+// may be lost, but no message may survive after a lost one.
 func compareAcks(v *violations, h *history, required int64, byID map[recordID]storedRecord) (lost loss) {
 	end := h.ackedEnd()
 	lost.allowed = max(0, end-required)
@@ -109,7 +111,7 @@ func compareAcks(v *violations, h *history, required int64, byID map[recordID]st
 		case ok && r.Offset != a.Offset:
 			v.add("%v was acknowledged at log offset %d, but is stored at %d", a.ID, a.Offset, r.Offset)
 		case ok && (r.Size != a.Size || r.QueueOffset != a.QueueOffset):
-			v.add("%v at log offset %d has size %d and queue offset %d, but was acknowledged with %d and %d", a.ID, a.Offset, r.Size, r.QueueOffset, a.Size, a.QueueOffset)
+			v.add("%v at log offset %d has size %d and queue offset %d, but was acknowledged with size %d and queue offset %d", a.ID, a.Offset, r.Size, r.QueueOffset, a.Size, a.QueueOffset)
 		case ok && firstLost != nil:
 			v.add("%v at log offset %d survived, but the earlier %v at log offset %d is missing", a.ID, a.Offset, firstLost.ID, firstLost.Offset)
 		case !ok:

@@ -85,7 +85,7 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 		"lost message reappears in a later round": {func(_ *ledger, r []storedRecord, _ *history) []storedRecord {
 			return append(r, next(messageID{oldWorker, 7}))
 		},
-			"message 7 of worker 32 from round 1 appeared at log offset 360"},
+			"message 7 of worker 32 was put in test round 1, but first appeared in the store (at log offset 360)"},
 		"never sent": {func(_ *ledger, r []storedRecord, _ *history) []storedRecord {
 			return append(r, next(messageID{worker, 9}))
 		},
@@ -109,7 +109,7 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 		"queue offset differs from the acknowledgement": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
 			h.acks[1].QueueOffset = 7
 			return r
-		}, "was acknowledged with 50 and 7"},
+		}, "was acknowledged with size 50 and queue offset 7"},
 		"delivered twice": {func(_ *ledger, r []storedRecord, _ *history) []storedRecord {
 			twice := r[4]
 			twice.Offset, twice.QueueOffset = 360, 5
@@ -122,7 +122,7 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 		"delivered from the wrong record": {func(_ *ledger, r []storedRecord, _ *history) []storedRecord {
 			r[4].Source = 150
 			return r
-		}, "was delivered from log offset 150, which does not hold"},
+		}, "is not at the stated source offset 150"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, records, h := goodRound()

@@ -12,7 +12,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// A messageID identifies a generated message. Together with the seed of the run, it determines
+// A messageID identifies a generated message. Together with the test's random seed, it determines
 // every byte of the message.
 type messageID struct {
 	Worker   uint32
@@ -27,11 +27,11 @@ func (id messageID) String() string {
 const (
 	topics, queues, tags = 4, 3, 5
 	sharedKeys           = 3000
-	firstLongTopic       = "topic-2" // firstLongTopic and the topics after it are given long names, which need the version 2 record format. Only retry topics may have such names.
+	firstLongTopic       = "topic-2" // firstLongTopic is the index of the first generated topic with a long name, which needs the version 2 record format. These are retry topics, because only those may have such names.
 	longTopicBytes       = 150
 )
 
-// content generates the messages of a run. It is immutable and safe for concurrent use.
+// content generates the messages for the crash test. It is immutable and safe for concurrent use.
 type content struct {
 	seed uint64
 	work *workload.Workload
@@ -92,7 +92,8 @@ func (c *content) message(id messageID) *message.Message {
 	return m
 }
 
-// A kind distinguishes the record of an ordinary message from the two records of a delayed message.
+// A kind says what a commit log record holds: an ordinary message, a delayed message that is
+// waiting, or a delayed message that has been delivered.
 type kind byte
 
 const (

@@ -9,34 +9,38 @@ import (
 	"strconv"
 )
 
-// A directory is the working directory of a torture run. The package comment lists its contents.
+// A directory is the working directory of the crash test. The package comment lists its contents.
 type directory string
 
 func (d directory) store() string { return filepath.Join(string(d), "store") }
 func (d directory) clone() string { return filepath.Join(string(d), "clone") }
 
-// image returns the durable image of the store for the current round.
+// image returns the copy of the store's synced data, which determines what survives a simulated
+// power failure.
 func (d directory) image() image {
 	return image{Store: d.store(), Dir: filepath.Join(string(d), "image")}
 }
 
-// before returns the path of the snapshot of the store and ledger taken before the given round.
+// before returns the path of the snapshot taken before the given round of the crash test.
 func (d directory) before(round int) string {
 	return filepath.Join(string(d), "before-"+strconv.Itoa(round))
 }
 
-// violation returns the path where the store is kept if the given round fails its check.
+// violation returns the path where the store is kept for inspection if it fails the check in the
+// given test round.
 func (d directory) violation(round int) string {
 	return filepath.Join(string(d), "violation-"+strconv.Itoa(round))
 }
 
-// ErrDirectory is returned by Run if the working directory cannot be created, holds unrelated
-// files, or holds a run that does not match the requested seed or round.
-var ErrDirectory = errors.New("cannot start in this directory")
+// ErrDirectory means that the crash test cannot use its working directory. The directory cannot be
+// created, holds unrelated files, or holds an earlier test that does not match the requested seed
+// or round.
+var ErrDirectory = errors.New("cannot start the crash test in this directory")
 
-// start prepares the directory for the given round and returns the round number and the ledger to
-// start from. Round 0 means the next round. An existing run can continue or repeat its last round,
-// and an empty directory can start at any round. If the error is ErrDirectory, nothing was changed.
+// start prepares the working directory for the given round of the crash test, where 0 means the
+// next round. It returns the round number and the records verified so far. An earlier test in the
+// directory can be continued, or its last round repeated. An empty directory can start at any
+// round. If the error is ErrDirectory, nothing was changed.
 func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 	if err := os.MkdirAll(string(d), 0o755); err != nil {
 		return 0, nil, fmt.Errorf("%w: %w", ErrDirectory, err)
@@ -60,20 +64,20 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 		round = last
 	}
 	if last == 0 || !exists(d.before(round)) {
-		return 0, nil, fmt.Errorf("%w: round %d needs %s to be empty or to hold the snapshot before-%d from an earlier run", ErrDirectory, round, d, round)
+		return 0, nil, fmt.Errorf("%w: to start at round %d, %s must be empty or hold the snapshot \"before-%d\" from an earlier test", ErrDirectory, round, d, round)
 	}
 	l, err := readLedger(filepath.Join(d.before(round), "ledger"))
 	switch {
 	case err != nil:
 		return 0, nil, err
 	case l.Seed != seed:
-		return 0, nil, fmt.Errorf("%w: the run in %s has seed %d, not %d", ErrDirectory, d, l.Seed, seed)
+		return 0, nil, fmt.Errorf("%w: the earlier test in %s used seed %d, but seed %d was requested", ErrDirectory, d, l.Seed, seed)
 	}
 	return round, l, errors.Join(os.RemoveAll(d.before(round+1)), copyTree(filepath.Join(d.before(round), "store"), d.store()))
 }
 
-// saveSnapshot copies the store and the ledger before a round, so that the round can be repeated.
-// Only this snapshot and the previous one are kept.
+// saveSnapshot copies the store and the list of verified records before a test round, so that the
+// round can be repeated. Only this snapshot and the previous one are kept.
 func (d directory) saveSnapshot(round int, l *ledger) error {
 	partial := string(d.before(round)) + ".partial"
 	err := errors.Join(os.RemoveAll(partial), os.RemoveAll(d.before(round)), os.RemoveAll(d.before(round-2)), os.Mkdir(partial, 0o755))
@@ -86,8 +90,8 @@ func (d directory) saveSnapshot(round int, l *ledger) error {
 	return os.Rename(partial, d.before(round))
 }
 
-// replaceWithClone replaces the store with the files that survived a power failure. It deletes the
-// image, because all of those files are durable.
+// replaceWithClone replaces the store with the files that survived a simulated power failure. All
+// of those files are durable, so it also deletes the separate copy of synced data.
 func (d directory) replaceWithClone() error {
 	return errors.Join(os.RemoveAll(d.store()), os.RemoveAll(d.image().Dir), os.Rename(d.clone(), d.store()))
 }
@@ -101,7 +105,7 @@ func (d directory) keepFailedStore(round int) error {
 	return nil
 }
 
-// copyTree replaces the directory named to with a recursive copy of the directory named from.
+// copyTree copies a directory recursively, replacing the destination if it exists.
 func copyTree(from, to string) error {
 	if err := errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(from))); err != nil {
 		return fmt.Errorf("torture: copy %s to %s: %w", from, to, err)

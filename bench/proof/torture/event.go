@@ -35,8 +35,8 @@ type event struct {
 	Text      string    `json:"text,omitempty"`
 }
 
-// A put identifies a message in an event. Its offsets and size are set only if the put was
-// acknowledged.
+// A put identifies a message that a child process tried to store, in a report to the parent
+// process. Its offsets and size are set only if the store acknowledged it.
 type put struct {
 	ID          messageID
 	Offset      int64 `json:",omitempty"`

@@ -9,8 +9,9 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// powerOff returns a fault rule that simulates a power failure. The first calls-1 disk calls
-// succeed, and all later ones block forever. The channel off is closed when the first call blocks.
+// powerOff returns a fault rule that simulates a power failure at the given disk call, counting
+// from 1. That call and all later ones block forever. The returned channel is closed when the power
+// fails.
 func powerOff(calls int) (r mmaptest.Rule, off <-chan struct{}) {
 	failed := make(chan struct{})
 	fail := sync.OnceFunc(func() { close(failed) })
@@ -24,8 +25,8 @@ func powerOff(calls int) (r mmaptest.Rule, off <-chan struct{}) {
 	}, failed
 }
 
-// diskFull returns a fault rule that fails the given number of disk calls with ENOSPC and counts
-// them in failed. It affects file allocation and, if sparse is true, also writes, because a sparse
+// diskFull returns a fault rule that makes the given number of file allocations fail with ENOSPC.
+// It adds each failure to the given counter. If files are sparse, writes fail too, because a sparse
 // file gets its blocks when it is written.
 func diskFull(times int, sparse bool, failed *atomic.Int64) mmaptest.Rule {
 	var count atomic.Int64
@@ -42,8 +43,8 @@ func diskFull(times int, sparse bool, failed *atomic.Int64) mmaptest.Rule {
 // isSync reports whether op syncs a mapped file.
 func isSync(op mmaptest.Op) bool { return op == mmaptest.OpSync || op == mmaptest.OpSyncData }
 
-// syncFails returns a fault rule that lets the first calls-1 syncs of commit log files succeed and
-// fails all later ones with EIO.
+// syncFails returns a fault rule that makes syncs of commit log files fail with EIO. The argument
+// is the number of the first sync to fail, counting from 1.
 func syncFails(calls int) mmaptest.Rule {
 	var count atomic.Int64
 	return func(op mmaptest.Op, path string) error {

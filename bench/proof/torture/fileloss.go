@@ -26,8 +26,9 @@ const (
 
 var fileLosses = []FileLoss{indexDeleted, indexFileDeleted, indexFileTruncated, queueDeleted, queueFileDeleted, queueFileTruncated}
 
-// loseFiles applies a file loss to the store and its image. It returns the number of files
-// affected, which is zero if the store has no files of that kind.
+// loseFiles deletes or truncates index or consume queue files, both in the store and in the copy of
+// its synced data. It returns the number of files affected, which is zero if the store has no such
+// files yet.
 func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
 	dir := "consumequeue"
 	if strings.HasPrefix(string(r), "index") {
@@ -62,7 +63,8 @@ func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
 	return files, nil
 }
 
-// truncate shortens a store file, and its copy in the image, to a random length.
+// truncate shortens a store file to a random length. It also shortens the saved copy of the file's
+// synced data.
 func (i image) truncate(path string, rng *rand.Rand) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

@@ -26,9 +26,9 @@ const (
 	storeTimeAt      = 56 // byte position of the store timestamp in a record with IPv4 hosts
 )
 
-// A fixture is a store on which a maintenance command is killed, together with the list of its
-// acknowledged messages. The older half of the messages has expired, including all messages of one
-// topic.
+// A fixture is a test store on which a maintenance command is run and killed. It includes the list
+// of the store's acknowledged messages. The older half of the messages has expired, including all
+// messages of one topic.
 type fixture struct {
 	dir, command string
 	messages     []fixtureMessage
@@ -121,9 +121,9 @@ func overwrite(path string, at int64, b []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// check opens the store and reports whether the maintenance command has taken full effect. A store
-// that is in neither the old nor the new state is a violation. For delete-expired, a store with
-// only some of the expired files deleted counts as the old state.
+// check opens the store after a maintenance command was killed, and reports whether the command
+// took full effect. The test fails unless the store is in the state from either before or after the
+// command. For delete-expired, a partial deletion counts as the state before.
 func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (done bool, err error) {
 	o := operatorOptions()
 	if exists(enginetest.Layout(f.dir).ConsumeQueueExt()) {
@@ -144,7 +144,7 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 		v.add("cannot close the store: %v", err)
 	}
 	if staging := string(enginetest.Layout(f.dir).Staging()); exists(staging) {
-		v.add("the staging directory %s still exists after Open", staging)
+		v.add("the repair's staging directory %s still exists after the store was reopened", staging)
 	}
 	delivery, err := audit.DeliveryTimes(f.dir)
 	if err != nil {
@@ -167,13 +167,13 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 		return false, nil // the corruption from writeFixture is unchanged
 	}
 	if !report.Clean() || unindexed > 0 {
-		v.add("the store is in neither the old nor the new state: %d messages not found by key; audit faults: %v", unindexed, report.Faults)
+		v.add("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v", unindexed, report.Faults)
 	}
 	return f.command == repair || deleted || logMin == f.keepFrom, nil
 }
 
-// read checks that every message from log offset logMin on can be read from its queue, and that
-// every queue has the expected next offset. It returns the number of messages that a query by key
+// read checks that every message at or after the given log offset can be read from its queue. It
+// also checks the next offset of every queue. It returns the number of messages that a query by key
 // does not find.
 func (f *fixture) read(v *violations, counts *Checks, s *engine.Store, logMin int64, deleted bool) (unindexed int) {
 	next := make(map[engine.QueueName]int64)

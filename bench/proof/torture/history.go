@@ -1,6 +1,7 @@
 package torture
 
-// A history accumulates the events that one child process reported during its session.
+// A history accumulates the events that one child process of the crash test reported, such as
+// acknowledged puts and flush progress.
 type history struct {
 	childSpec
 	async   bool // puts do not wait for a sync
@@ -60,8 +61,8 @@ func (h *history) durable() int64 {
 	return max(h.waited, h.flushed)
 }
 
-// required returns the log offset up to which every acknowledged message must survive the end of
-// this session.
+// required returns the log offset up to which every acknowledged message must survive the crash or
+// shutdown of this child process.
 func (h *history) required() int64 {
 	switch {
 	case !h.Session.keepsCache():
@@ -72,9 +73,10 @@ func (h *history) required() int64 {
 	return h.ackedEnd()
 }
 
-// requiredAfter is like required, but accounts for the later sessions of the round. Messages that a
-// later session recovered must survive permanently. If power fails before any recovery completes,
-// data that this session left only in the page cache may be lost.
+// requiredAfter returns the log offset up to which this child process's acknowledged messages must
+// survive, given the processes that opened the store after it. Messages that a later process
+// recovered must survive permanently. Unsynced messages may be lost if power fails before any
+// recovery completes.
 func (h *history) requiredAfter(later []*history) int64 {
 	required := h.required()
 	for _, next := range later {

@@ -12,14 +12,15 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// An image is a copy of the durable (synced) parts of a store's files. It is kept on disk so that
-// it outlives the child processes of a round. A killed process leaves unsynced data in the page
-// cache, and a power failure in the next session may lose that data unless recovery has synced it.
+// An image is a copy of the synced parts of a store's files, used to simulate a power failure that
+// follows a process kill. A killed process leaves unsynced data in the page cache, and the image
+// shows which data was really durable. It is kept on disk so that it outlives the killed process.
 // Directories themselves are treated as durable.
 type image struct {
 	Store string `json:"store"`
-	// Dir holds the durable bytes of each file, named by inode number, and an empty marker file for
-	// each durable directory entry. If Dir does not exist, the whole store is durable.
+	// Dir is the directory that holds the copy of the synced data. It has one file per store file,
+	// named by inode number, and an empty marker file for each synced directory entry. If Dir does
+	// not exist, the whole store counts as durable.
 	Dir string `json:"dir"`
 }
 
@@ -41,8 +42,8 @@ func (i image) marker(path string) string {
 	return filepath.Join(i.Dir, "names", relative)
 }
 
-// create initializes the image with the store's current files as the durable state. It does nothing
-// if the image already exists.
+// create starts the copy of the store's durable data, treating all current files as durable. It
+// does nothing if the copy already exists.
 func (i image) create() error {
 	if exists(i.Dir) {
 		return nil
@@ -61,8 +62,8 @@ func writeFile(path string, content []byte) error {
 	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, content, 0o644))
 }
 
-// load initializes the simulated disk h so that it treats exactly the data and directory entries in
-// the image as durable.
+// load initializes the simulated disk h from the saved copy of the store's synced data. Only the
+// data and directory entries in that copy will count as durable.
 func (i image) load(h *mmaptest.Heap) error {
 	named := func(path string) bool { return !exists(i.Dir) || exists(i.marker(path)) }
 	return errors.Join(
@@ -105,8 +106,9 @@ func (i image) loadFile(h *mmaptest.Heap, f *os.File) error {
 	return errors.Join(write(before), h.SyncFile(f), write(cached))
 }
 
-// files calls visit for each store file that the engine accesses through enginetest.Disk. It skips
-// files in the root and config directories, which are synced as soon as they are written.
+// files calls the visit function for each store file that a simulated power failure can affect. It
+// skips files in the store's root and config directories, which are synced as soon as they are
+// written.
 func (i image) files(visit func(path string, f *os.File) error) error {
 	return filepath.WalkDir(i.Store, func(path string, entry fs.DirEntry, err error) error {
 		if dir := filepath.Dir(path); err != nil || entry.IsDir() || dir == i.Store || dir == filepath.Join(i.Store, "config") {

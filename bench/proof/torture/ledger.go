@@ -11,15 +11,15 @@ import (
 	"commitlab/engine"
 )
 
-// A recordID identifies a record by its message and kind. The commit log may contain each recordID
-// at most once.
+// A recordID identifies a record that may occur at most once in the commit log. A delayed message
+// has two such records, one from before its delivery and one from after.
 type recordID struct {
 	id   messageID
 	kind kind
 }
 
-// A ledger lists every record that has passed a check. The store must keep these records in all
-// later rounds, until retention deletes their commit log file.
+// A ledger lists every record that the crash test has verified so far. The store must keep these
+// records through all later crashes, until retention deletes their commit log file.
 type ledger struct {
 	Seed    uint64
 	Records []storedRecord // in commit log order
@@ -33,7 +33,7 @@ func newLedger(seed uint64) *ledger {
 	return &ledger{Seed: seed, byID: make(map[recordID]int), queues: make(map[engine.QueueName][]int)}
 }
 
-// end returns the log offset just past the last record in the ledger.
+// end returns the log offset just past the last verified record.
 func (l *ledger) end() int64 {
 	if len(l.Records) == 0 {
 		return 0
@@ -47,7 +47,7 @@ func (l *ledger) firstLive() int {
 	return first
 }
 
-// add appends the records of a round that passed its check.
+// add appends newly verified records to the list of records that the store must keep.
 func (l *ledger) add(records []storedRecord) {
 	for _, r := range records {
 		l.byID[recordID{r.ID, r.Kind}] = len(l.Records)
@@ -56,7 +56,7 @@ func (l *ledger) add(records []storedRecord) {
 	}
 }
 
-// readLedger loads a ledger from a file created by ledger.write.
+// readLedger loads the saved list of verified records from a file.
 func readLedger(path string) (*ledger, error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -16,8 +16,9 @@ type optionSet struct {
 	options engine.Options
 }
 
-// optionSets are used in rotation, one per round. Together they cover every flush mode and every
-// way to create and fill a file, with and without consume queue extension files.
+// optionSets are the store configurations that the crash test cycles through. Together they cover
+// every flush mode and every way to create and fill a file, with and without consume queue
+// extension files.
 var optionSets = []optionSet{
 	{"async-msync", engine.DestroyBackground, engine.Options{
 		Flush: engine.FlushAsync, SyncPath: engine.SyncMsync,
@@ -82,5 +83,5 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine
 	return engine.Options{}, fmt.Errorf("torture: unknown option set %q", name)
 }
 
-// LargestFileBytes is the largest commit log file size that a torture run uses, for any seed.
+// LargestFileBytes is the largest commit log file size that the crash test uses, for any seed.
 const LargestFileBytes = 256 << 10

@@ -7,35 +7,37 @@ import (
 	"commitlab/engine/message"
 )
 
-// Overrides holds the engine options that a torture run varies each time it opens the store.
+// Overrides holds the engine options that the crash test varies each time it opens the store.
 type Overrides struct {
 	MaxBodyBytes int64 `json:"maxBodyBytes"`
-	// InvertCRC inverts the option set's value of appendCRC.
+	// InvertCRC opens the store with the opposite of its configured appendCRC option.
 	InvertCRC   bool   `json:"invertCRC,omitempty"`
 	DelayLevels string `json:"delayLevels"`
 }
 
-// The two values used for maxBodyBytes. Generated bodies are up to 20 KiB long, so the store must
-// reject some of them under smallBody.
+// These are the two values that the crash test uses for the maxBodyBytes option. Generated bodies
+// are up to 20 KiB long, so the store must reject some of them with the smaller limit.
 const (
 	largeBody = 24 << 10
 	smallBody = 1 << 10
 )
 
-// Values for the delayLevels option. Writers use two levels, so only a process that checks the
-// store may get the last value, which has one level. Most rounds use quickLevels, under which every
-// delayed message is due immediately.
+// These are the values that the crash test uses for the delayLevels option. Most rounds use
+// quickLevels, with which the test's delayed messages are due immediately. The last value of each
+// list has too few levels for the writers, so it is used only when checking the store.
 var (
 	quickLevels = []string{"0s 1s", "0s 5s", "0s"}
 	slowLevels  = []string{"0s 1s", "1s 0s", "2s 1s", "0s"}
 )
 
-// hasRealDelays reports whether the delayed messages of a round may have nonzero delays. Only one
-// round in four does, because the check has to wait for their delivery.
+// hasRealDelays reports whether delayed messages may have nonzero delays in the given round of the
+// crash test. That is true for only one round in four, because checking the store then has to wait
+// for their delivery.
 func hasRealDelays(seed uint64, round int) bool { return (uint64(round)^seed)%4 == 0 }
 
-// randomOverrides returns random option overrides. slow allows nonzero delays, and puts says
-// whether the process will put messages or only check the store.
+// randomOverrides returns random values for the store options that the crash test varies. The slow
+// argument allows nonzero message delays. The puts argument is true if the process will write
+// messages, and false if it only checks the store.
 func randomOverrides(rng *rand.Rand, slow, puts bool) Overrides {
 	choices := quickLevels
 	if slow {

@@ -15,16 +15,16 @@ import (
 // sessionTimeout is the time after which a child process is considered hung.
 const sessionTimeout = 2 * time.Minute
 
-// A hung child process gets stackTime to print its goroutine stacks after SIGQUIT. Only the last
-// maxStacks bytes of that output are reported.
+// stackTime is how long a hung child process gets to print its goroutine stacks after SIGQUIT.
+// maxStacks is the number of bytes reported from the end of that output.
 const (
 	stackTime = 5 * time.Second
 	maxStacks = 16 << 10
 )
 
-// runChild runs the child process for session h until it ends, and records its events in h. It
-// returns an error if the process could not be run. Misbehaviour of the store or the process is
-// added to v instead.
+// runChild runs one child process of the crash test until it ends, and records its events in h. It
+// returns an error only if the process could not be run. Incorrect behaviour of the store or the
+// process is added to v as a test failure.
 func runChild(ctx context.Context, v *violations, h *history, c *content, command func(context.Context) *exec.Cmd) error {
 	limited, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
@@ -78,8 +78,8 @@ func runChild(ctx context.Context, v *violations, h *history, c *content, comman
 	return nil
 }
 
-// endedAsPlanned reports whether the exit status and events of the child process match the planned
-// ending of its session.
+// endedAsPlanned reports whether the child process terminated in the planned way, judging by its
+// exit status and the events that it reported.
 func (h *history) endedAsPlanned(s syscall.WaitStatus) bool {
 	switch {
 	case h.Session.Ending == endClose:

@@ -11,9 +11,9 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A recorder forwards disk calls to the operating system and copies the data they make durable into
-// an image before they return. The image therefore contains everything that the store has reported
-// as synced, in an acknowledgement or in its checkpoint.
+// A recorder forwards disk calls to the operating system and keeps a separate copy of all data that
+// they sync. A later simulated power failure uses that copy to decide what survives. Data is copied
+// before the sync returns, so the copy has everything that the store has reported as durable.
 type recorder struct {
 	enginetest.OSDisk
 	image image
@@ -41,7 +41,8 @@ func (r *recorder) ZeroFill(f *os.File, size int64) error {
 	return r.recordFile(f, r.OSDisk.ZeroFill(f, size))
 }
 
-// recordFile copies the whole file f into the image, unless err shows that its sync failed.
+// recordFile adds the whole file f to the copy of the store's durable data. The err argument is the
+// result of syncing f; if it is not nil, nothing is copied.
 func (r *recorder) recordFile(f *os.File, err error) error {
 	if err != nil {
 		return err
@@ -69,8 +70,8 @@ func (r *recorder) SyncDir(dir string) error {
 	return err
 }
 
-// Rename implements enginetest.Disk. Like Remove, it does not model the old name reappearing after
-// a power failure, because the next session's simulated disk only knows files that exist.
+// Rename implements enginetest.Disk. The old name is treated as gone for good, even if the
+// directory is not synced. A later simulated power failure can only restore files that still exist.
 func (r *recorder) Rename(from, to string) error {
 	if err := r.OSDisk.Rename(from, to); err != nil {
 		return err
@@ -91,7 +92,8 @@ func (r *recorder) Remove(path string) error {
 	return errors.Join(os.RemoveAll(r.image.marker(path)), os.RemoveAll(durable)) // the inode may be reused
 }
 
-// record writes p at offset off of the image file named content, and sets that file's size.
+// record updates one file in the copy of the store's durable data. It writes p at offset off and
+// sets the file's size. The content argument is the path of that file.
 func (r *recorder) record(content string, p []byte, off, size int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -103,8 +105,8 @@ func (r *recorder) record(content string, p []byte, off, size int64) error {
 	return errors.Join(err, f.Truncate(size), f.Close())
 }
 
-// A recordedRegion is a memory mapping that copies exactly the synced range into the image after
-// each successful sync.
+// A recordedRegion is a memory mapping that records what is durable. After each successful sync, it
+// adds exactly the synced range to the copy of the store's durable data.
 type recordedRegion struct {
 	mmap.Region
 	recorder *recorder

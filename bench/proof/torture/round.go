@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// An Ending is the way in which a child process ends: "kill", "power", "full", "sync" or "close".
-// The package comment describes each.
+// An Ending is the way in which a child process of the crash test terminates. The values are "kill"
+// (SIGKILL), "power" (power failure), "full" (full disk), "sync" (failed sync) and "close" (clean
+// shutdown).
 type Ending string
 
 const (
@@ -19,11 +20,13 @@ const (
 	endClose    Ending = "close"
 )
 
-// endings are used in rotation for the first session of each round. Their count is coprime to the
-// number of option sets, so every combination of the two occurs.
+// endings lists the ways in which a child process can terminate. The test cycles through this list
+// and the list of store configurations together. Their lengths are coprime, so every combination
+// occurs.
 var endings = []Ending{endKill, endPower, endDiskFull, endSyncFail, endClose}
 
-// endingNames describes the endings in progress output and in the text summary.
+// endingNames gives a readable name for each way in which a child process can terminate, for
+// progress output and the summary.
 var endingNames = map[Ending]string{
 	endKill:     "kill",
 	endPower:    "power failure",
@@ -32,25 +35,26 @@ var endingNames = map[Ending]string{
 	endClose:    "clean shutdown",
 }
 
-// A Session is the plan for one child process: how it writes to the store and how it ends.
+// A Session is the plan for one child process of the crash test: how it writes to the store and how
+// it terminates.
 type Session struct {
 	Ending  Ending `json:"ending"`
 	Writers int    `json:"writers"`
 	// PauseUs is the time in microseconds that a writer sleeps after each put.
 	PauseUs int `json:"pauseUs,omitempty"`
-	// Acks is the number of acknowledged puts after which the crash is triggered. If InOpen is set,
-	// the crash is triggered when the store starts to open instead. If InClose is set, it is
-	// triggered when the store starts to close after that many puts.
+	// Acks is the number of acknowledged puts after which the crash is triggered. Two flags change
+	// that moment. InOpen triggers the crash while the store is opening, before any put. InClose
+	// triggers it while the store is closing, after the puts.
 	Acks    int  `json:"acks"`
 	InOpen  bool `json:"inOpen,omitempty"`
 	InClose bool `json:"inClose,omitempty"`
 	// DelayUs is the time in microseconds between the crash trigger and the kill signal.
 	DelayUs int `json:"delayUs,omitempty"`
-	// Calls selects the disk call at which power fails or a sync fails, counting from 1 after the
-	// crash is triggered.
+	// Calls is the number of the disk call at which the power failure or sync failure occurs. Calls
+	// are counted from 1, starting when the crash is triggered.
 	Calls int `json:"calls,omitempty"`
-	// NoSpaceCalls is the number of disk calls that fail with ENOSPC while the disk is full. The
-	// process is killed after MoreAcks further puts have been acknowledged.
+	// NoSpaceCalls is the number of disk calls that fail with ENOSPC to simulate a full disk. The
+	// process is killed once the number of further acknowledged puts reaches MoreAcks.
 	NoSpaceCalls int `json:"noSpaceCalls,omitempty"`
 	MoreAcks     int `json:"moreAcks,omitempty"`
 	// KeepCache selects what follows a failed sync: a kill if true, which preserves the page cache,
@@ -62,11 +66,13 @@ type Session struct {
 	Seed       uint64 `json:"seed,omitempty"`
 
 	Overrides Overrides `json:"overrides"`
-	// FileLoss, if not empty, is applied to the store before the process opens it.
+	// FileLoss, if not empty, selects index or consume queue files to delete or truncate before the
+	// child process opens the store.
 	FileLoss FileLoss `json:"fileLoss,omitempty"`
 }
 
-// keepsCache reports whether the page cache survives the end of the session.
+// keepsCache reports whether the page cache survives the planned end of the child process. It does
+// unless a power failure is simulated.
 func (s Session) keepsCache() bool {
 	return s.Ending != endPower && (s.Ending != endSyncFail || s.KeepCache)
 }
@@ -77,13 +83,14 @@ type Round struct {
 	Set      string    `json:"set"`
 	Sessions []Session `json:"sessions"`
 	Check    Overrides `json:"check"` // options used when the store is opened for the check
-	// Command names the maintenance command that the round kills. If it is set, Set, Sessions and
-	// Check are unused.
+	// Command names the maintenance command to kill in this round of the crash test, if any. If it
+	// is set, the Set, Sessions and Check fields are unused.
 	Command string `json:"command,omitempty"`
 }
 
-// planRound returns the plan of the given round, which depends only on the arguments. Round numbers
-// start at 1. acks is the maximum number of puts in a session before its crash is triggered.
+// planRound returns the plan for one round of the crash test. The plan depends only on the
+// arguments. Round numbers start at 1. The acks argument is the maximum number of puts that a child
+// process makes before its crash is triggered.
 func planRound(seed uint64, number, acks int) Round {
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
 	r := Round{Number: number, Set: optionSets[number%len(optionSets)].name}
@@ -105,8 +112,8 @@ func planRound(seed uint64, number, acks int) Round {
 	return r
 }
 
-// planSession returns a random session with the given ending. If slow is true, its delayed messages
-// may have nonzero delays.
+// planSession returns a random plan for a child process that terminates in the given way. If the
+// slow argument is true, its delayed messages may have nonzero delays.
 func planSession(rng *rand.Rand, ending Ending, acks int, slow bool) Session {
 	s := Session{
 		Ending: ending, Writers: 1 + rng.IntN(maxWriters), Acks: logUniform(rng, acks),
@@ -139,7 +146,8 @@ func logUniform(rng *rand.Rand, limit int) int {
 	return int(math.Exp(rng.Float64() * math.Log(float64(limit))))
 }
 
-// String describes the round for progress output: its option set and how each session ends.
+// String describes a round of the crash test for progress output. It names the store configuration
+// and says how each child process terminates.
 func (r Round) String() string {
 	if r.Command != "" {
 		return r.Command
@@ -151,7 +159,7 @@ func (r Round) String() string {
 	return r.Set + ": " + strings.Join(sessions, ", then ")
 }
 
-// String describes how and when the session ends.
+// String describes how and when the child process is planned to terminate.
 func (s Session) String() string {
 	text := endingNames[s.Ending]
 	if s.Ending == endSyncFail && !s.KeepCache {
@@ -169,24 +177,27 @@ func (s Session) String() string {
 	return fmt.Sprintf("%s after %d puts by %d writers", text, s.Acks, s.Writers)
 }
 
-// Every writer in a run has a unique worker number, so no two writers put the same message.
+// These constants give every writer goroutine in the crash test a unique worker number, so that no
+// two writers put the same message.
 const (
 	maxWriters        = 4
 	workersPerSession = 8
 	workersPerRound   = 4 * workersPerSession
 )
 
-// MaxRound is the highest supported round number. Beyond it, the 32-bit numbers that identify
-// writers would overflow.
+// MaxRound is the maximum number of crash-and-check rounds on one store. Beyond it, the 32-bit
+// numbers that identify writer goroutines would overflow.
 const MaxRound = math.MaxUint32 / workersPerRound
 
-// workerOf returns the unique worker number of a writer. Sessions and writers are numbered from 0,
-// and rounds from 1.
+// workerOf returns a number that identifies a writer goroutine within the whole crash test. Its
+// arguments are the round (from 1), the child process within the round (from 0), and the writer
+// within that process (from 0).
 func workerOf(round, session, writer int) uint32 {
 	return uint32(round*workersPerRound + session*workersPerSession + writer)
 }
 
-// sessionOf returns the round and session to which a worker number belongs.
+// sessionOf returns the test round in which a writer goroutine ran, and the index of its child
+// process within that round. It is the inverse of workerOf.
 func sessionOf(worker uint32) (round, session int) {
 	return int(worker / workersPerRound), int(worker % workersPerRound / workersPerSession)
 }

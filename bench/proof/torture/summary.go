@@ -12,7 +12,7 @@ import (
 // Schema identifies the version of the JSON encoding of a Summary.
 const Schema = "commitlab/torture/3"
 
-// A Summary holds the results of a torture run.
+// A Summary holds the results of the crash test.
 type Summary struct {
 	Schema  string  `json:"schema"`
 	Dir     string  `json:"dir"`
@@ -30,40 +30,43 @@ type Summary struct {
 	Deleted    int              `json:"deleted"`    // records deleted by retention
 	Delivered  int              `json:"delivered"`  // delayed messages delivered
 	Checks     Checks           `json:"checks"`
-	// Disturbances counts how often each disturbance, such as a deleted index file, took effect.
+	// Disturbances counts how often each additional adverse condition was tested, such as a deleted
+	// index file or a changed option.
 	Disturbances map[string]int `json:"disturbances"`
-	// Kills counts the rounds of a run with Options.Commands, by maintenance command and by the
-	// stage at which it was killed.
+	// Kills counts the killed maintenance commands, by command name and by how far the command had
+	// progressed. It is used only with Options.Commands.
 	Kills map[string]int `json:"kills,omitempty"`
-	// Losses reports the allowed losses of unsynced messages, by option set and by whether the page
-	// cache survived.
+	// Losses reports the unsynced messages that crashes lost, which is allowed. They are grouped by
+	// store configuration and by whether the page cache survived.
 	Losses     []LossStats `json:"losses"`
 	Violations []Violation `json:"violations"`
 }
 
-// A LossStats totals the acknowledged but unsynced messages that were lost in sessions with the
-// same option set and the same fate of the page cache.
+// A LossStats totals the acknowledged but unsynced messages lost in one group of crashes. The
+// crashes in a group have the same store configuration, and either all kept the page cache or all
+// lost it.
 type LossStats struct {
 	Set       string `json:"set"`
 	CacheKept bool   `json:"cacheKept"` // whether the page cache survived
 	Sessions  int    `json:"sessions"`
 	Acked     int    `json:"acked"`
 	Lost      int    `json:"lost"` // acknowledged messages lost in all these sessions
-	// MaxMessages and MaxBytes are the largest loss in one session. AllowedBytes is the largest
-	// loss that the flush mode would have allowed in one session.
+	// MaxMessages and MaxBytes are the most messages and bytes lost in a single crash. AllowedBytes
+	// is the largest loss that the flush mode would have allowed in a single crash.
 	MaxMessages  int   `json:"maxMessages"`
 	MaxBytes     int64 `json:"maxBytes"`
 	AllowedBytes int64 `json:"allowedBytes"`
 }
 
-// A Violation describes a round that failed its checks.
+// A Violation describes a round of the crash test in which the store failed a check.
 type Violation struct {
 	Round Round    `json:"round"`
 	Texts []string `json:"texts"`
 	Store string   `json:"store"` // directory where the failed store is kept
 }
 
-// count adds one session and its lost messages to the summary.
+// count adds the results of one child process, including the messages that its crash lost, to the
+// summary.
 func (s *Summary) count(h *history, lost loss) {
 	s.Sessions[h.Session.Ending]++
 	s.Acked += int64(len(h.acks))
@@ -87,9 +90,10 @@ func (s *Summary) count(h *history, lost loss) {
 	w.AllowedBytes = max(w.AllowedBytes, lost.allowed)
 }
 
-// countDisturbances adds the disturbances that took effect in a round to the summary. records are
-// the round's new records. Those at or past the log offset end are delayed messages that were
-// delivered during the check.
+// countDisturbances counts the additional adverse conditions that occurred in one test round, such
+// as deleted files or changed options. The records argument lists the records added in the round.
+// Those at or after the given end offset are delayed messages that were delivered after the
+// restart.
 func (s *Summary) countDisturbances(round Round, sessions []*history, records []storedRecord, end int64) {
 	for _, h := range sessions {
 		if h.removed > 0 {
@@ -117,10 +121,10 @@ func (s *Summary) countDisturbances(round Round, sessions []*history, records []
 		_, number := sessionOf(r.ID.Worker)
 		before, now, level := sessions[number].Session.Overrides, round.Check, int(w.Queue.ID)+1
 		for name, is := range map[string]bool{
-			"was due before the exit":  w.StoreMs+before.delayMs(level) <= stoppedMs,
-			"delayLevels had changed":  before.delayMs(level) != now.delayMs(level),
-			"appendCRC had changed":    before.InvertCRC != now.InvertCRC,
-			"exceeds new maxBodyBytes": w.Size > now.MaxBodyBytes+int64(len(longProperty))+1000, // 1000 bytes cover the record's other fields
+			"it was already due before the process exited": w.StoreMs+before.delayMs(level) <= stoppedMs,
+			"delayLevels had changed":                      before.delayMs(level) != now.delayMs(level),
+			"appendCRC had changed":                        before.InvertCRC != now.InvertCRC,
+			"it exceeds the new maxBodyBytes limit":        w.Size > now.MaxBodyBytes+int64(len(longProperty))+1000, // 1000 bytes cover the record's other fields
 		} {
 			if is {
 				s.Disturbances["delayed message delivered after restart: "+name]++

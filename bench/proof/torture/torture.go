@@ -15,7 +15,7 @@ import (
 	"commitlab/engine/audit"
 )
 
-// Options configures a torture run.
+// Options configures the crash test.
 type Options struct {
 	Dir      string
 	Seed     uint64
@@ -24,23 +24,26 @@ type Options struct {
 	Duration time.Duration // no new round starts after this time; 0 means no limit
 	Acks     int           // maximum number of acknowledged puts before a session's crash is triggered
 	// MaxLogBytes is the commit log size above which the store deletes its oldest files. It must
-	// exceed the amount of data written in one round. Zero means that nothing is deleted.
+	// exceed the amount of data written between two checks of the store. Zero means that nothing is
+	// deleted.
 	MaxLogBytes int64
-	// Commands makes the run kill the maintenance commands repair, delete-expired and delete-topic
-	// instead of a running store. Acks and MaxLogBytes are then ignored.
+	// Commands makes the test kill maintenance commands (repair, delete-expired and delete-topic)
+	// instead of a store that is serving puts. The Acks and MaxLogBytes fields are then ignored.
 	Commands bool
-	// Command returns the command for a child process, bound to the given context. The program must
-	// call Child with its standard input and output.
+	// Command returns the command that starts a child process to be crashed. The command must be
+	// bound to the given context. The program must call the Child function with its standard input
+	// and output.
 	Command func(context.Context) *exec.Cmd
-	// Progress, if not nil, is called at the start of each round with the number of completed
-	// rounds.
+	// Progress, if not nil, is called at the start of each crash-and-check round with the number of
+	// rounds completed so far.
 	Progress func(done int, r Round)
-	// Fault injects a defect that the run must detect. It exists to test the checks themselves.
+	// Fault deliberately injects a defect, to prove that the crash test detects it.
 	Fault Fault
 }
 
-// A Fault is a defect that is injected on purpose to show that a torture run detects it. The values
-// are "lie", "drop" and "swap", or empty for no fault.
+// A Fault is a defect that is injected on purpose to show that the crash test detects it. With
+// "lie", syncs do nothing. With "drop", a durable message is erased. With "swap", an interrupted
+// repair is never completed. The empty string means no fault.
 type Fault string
 
 const (
@@ -49,9 +52,10 @@ const (
 	faultSwap Fault = "swap" // with Options.Commands, a killed repair never completes its swap
 )
 
-// Run crashes and checks the store in o.Dir for the requested number of rounds. It stops at the
-// first round with a violation, which is reported in the summary and not as an error. If ctx is
-// canceled, Run returns the context's error and a summary of the completed rounds.
+// Run repeatedly crashes the store in o.Dir and checks it after recovery. It stops after the
+// requested number of rounds or at the first failed check. A failed check is reported in the
+// summary, not as an error. If ctx is canceled, Run returns the context's error and a summary of
+// the completed rounds.
 func Run(ctx context.Context, o Options) (*Summary, error) {
 	if o.Commands {
 		return runCommands(ctx, o)
@@ -83,7 +87,7 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	return s, err
 }
 
-// A run holds the state of one call to Run.
+// A run holds the state of one execution of the crash test.
 type run struct {
 	Options
 	dir     directory
@@ -92,7 +96,8 @@ type run struct {
 	summary *Summary
 }
 
-// rounds runs all rounds and then checks the entire store against the ledger.
+// rounds runs all crash-and-check rounds. At the end it verifies every record that the store should
+// still hold.
 func (r *run) rounds(ctx context.Context, start time.Time) error {
 	var last Round
 	for n := 0; n < r.Rounds && (n == 0 || r.Duration == 0 || time.Since(start) < r.Duration); n++ {
@@ -117,13 +122,14 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 	return r.recordViolation(v, last)
 }
 
-// recordViolation adds a failed round to the summary and keeps its store for inspection.
+// recordViolation adds a failed store check to the summary and keeps the store for inspection.
 func (r *run) recordViolation(v violations, round Round) error {
 	r.summary.Violations = append(r.summary.Violations, Violation{Round: round, Texts: v.listed(), Store: r.dir.violation(round.Number)})
 	return r.dir.keepFailedStore(round.Number)
 }
 
-// round runs the sessions of one round and then checks the store.
+// round runs one round of the crash test. It starts and crashes the planned child processes one
+// after another, and then checks the store.
 func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	options, err := optionsOf(round.Set, r.Seed, 0, round.Check)
 	if err != nil {
@@ -167,12 +173,13 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	return r.dir.saveSnapshot(round.Number+1, r.ledger)
 }
 
-// sampledRecords is the number of records from earlier rounds that are checked again after each
-// round.
+// sampledRecords is the number of previously verified records that are read again in each check of
+// the store.
 const sampledRecords = 300
 
-// check opens the store and verifies the records written by the given sessions, plus a sample of
-// older records. If there are no sessions, it verifies every record in the ledger.
+// check opens the store and verifies the records that the given child processes wrote, plus a
+// sample of older records. If no child processes are given, it verifies every record that the store
+// should hold.
 func (r *run) check(ctx context.Context, v *violations, round Round, sessions []*history) error {
 	options, err := optionsOf(round.Set, r.Seed, 0, round.Check)
 	if err != nil {
@@ -211,12 +218,12 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 	})
 }
 
-// checkTimeout limits the time for checking a store, so that a hung store fails the run. A check
+// checkTimeout limits the time for checking a store, so that a hung store fails the test. A check
 // normally takes seconds.
 const checkTimeout = 10 * time.Minute
 
-// open calls openAndCheck with a time limit. On timeout, the error includes the stacks of all
-// goroutines.
+// open opens the store and runs the given check with a time limit. On timeout, the error includes
+// the stacks of all goroutines.
 func (r *run) open(ctx context.Context, v *violations, o engine.Options, check func(*checker) error) error {
 	done := make(chan error, 1)
 	go func() { done <- r.openAndCheck(ctx, v, o, check) }()
@@ -229,8 +236,8 @@ func (r *run) open(ctx context.Context, v *violations, o engine.Options, check f
 	}
 }
 
-// openAndCheck opens the store, calls check, closes the store and audits its files. Errors from the
-// store are recorded as violations.
+// openAndCheck opens the store, runs the given check function, closes the store and audits its
+// files. Errors from the store are recorded as test failures in v.
 func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options, check func(*checker) error) error {
 	s, err := engine.Open(r.dir.store(), o)
 	if err != nil {
@@ -254,17 +261,17 @@ func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options,
 		return err
 	}
 	for _, f := range report.Faults {
-		v.add("audit: %v", f)
+		v.add("the audit of the store's files found a problem: %v", f)
 	}
 	if more := report.FaultCount - len(report.Faults); more > 0 {
-		v.add("audit: %d more faults", more)
+		v.add("the audit of the store's files found %d more problems", more)
 	}
 	r.summary.Checks.Audits++
 	return nil
 }
 
-// dropLastRequired zeroes a commit log file, starting at the last message that must survive. It
-// implements faultDrop.
+// dropLastRequired deliberately loses data, to prove that the crash test detects the loss. It
+// zeroes a commit log file, starting at the last message that must survive the crash.
 func dropLastRequired(store string, sessions []*history, fileBytes int64) error {
 	last := int64(-1)
 	for _, h := range sessions {

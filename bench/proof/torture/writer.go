@@ -21,8 +21,8 @@ func (c *child) startWriters(s *engine.Store) {
 	}()
 }
 
-// A writer puts the messages of one worker in sequence order, except that it may send later
-// messages early as part of a batch.
+// A writer is a goroutine that puts a numbered sequence of generated messages. It puts them in
+// order, except that it may send later messages early as part of a batch.
 type writer struct {
 	*child
 	store        *engine.Store
@@ -60,8 +60,9 @@ func (w *writer) put(id messageID) {
 	w.finished(puts, []engine.PutResult{r}, err)
 }
 
-// A batch collects the messages for one queue from the next lookAhead sequence numbers. Its bodies
-// total at most maxBatchBytes, so that it fits in the smallest commit log file.
+// These constants limit a batch. lookAhead is the number of upcoming messages that are searched for
+// others in the same queue. maxBatchBytes limits the total body size, so that the batch fits in the
+// smallest commit log file.
 const (
 	lookAhead     = 40
 	maxBatchBytes = 40 << 10
@@ -87,8 +88,8 @@ func (w *writer) putBatch(first messageID) {
 	w.finished(puts, results, err)
 }
 
-// finished reports the outcome of a put or batch to the parent, and reports a violation if the
-// session does not allow that outcome.
+// finished reports the outcome of a put or batch to the parent process. It reports a test failure
+// if the injected faults and the store's options cannot explain that outcome.
 func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
 	e := event{Kind: rejected, Puts: puts}
 	if len(results) > 0 && results[0].Size > 0 {
@@ -124,7 +125,8 @@ func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
 	}
 }
 
-// tooLarge reports whether any of the messages has a body larger than the session's maxBodyBytes.
+// tooLarge reports whether any of the messages has a body larger than the store's current
+// maxBodyBytes option.
 func (w *writer) tooLarge(puts []put) bool {
 	limit := w.Session.Overrides.MaxBodyBytes
 	return limit < largeBody && slices.ContainsFunc(puts, func(p put) bool { return int64(len(w.content.message(p.ID).Body)) > limit })

@@ -94,10 +94,11 @@ type storeDir struct {
 	scriptFile `embed:""`
 	Dir        string          `arg:"" help:"Directory of the store."`
 	Release    interop.Release `default:"v5" enum:"v4,v5" help:"RocketMQ release that the store must be compatible with."`
-	Recycle    bool            `help:"Open the store with destroy=recycle."`
+	Recycle    bool            `help:"Reuse expired commit log files instead of deleting them (store option destroy=recycle)."`
 }
 
-// open reads the script, opens the store, calls use, and closes the store.
+// open reads the test script, opens the store with the script's settings, passes both to the
+// callback, and closes the store.
 func (d storeDir) open(use func(*interop.Script, *engine.Store) error) error {
 	script, err := d.read()
 	if err != nil {
@@ -170,8 +171,8 @@ type compare struct {
 	Release interop.Release `default:"v5" enum:"v4,v5" help:"RocketMQ release. With v4, queue entries of delayed messages may have no delivery time, because RocketMQ 4.9 omits it during crash recovery."`
 }
 
-// Run compares two dumps and prints the number of matching lines. scripts/interop.sh parses the
-// number at the start of the first line and repeats the second line.
+// Run compares two store dumps and prints the number of matching lines. scripts/interop.sh parses
+// this output, so the number must stay at the start of the first line.
 func (c *compare) Run() error {
 	result, err := interop.CompareDumps(c.A, c.B, c.Release)
 	switch {
@@ -193,8 +194,8 @@ type storeBytes struct {
 	A, B string `arg:"" help:"Directory of a store."`
 }
 
-// Run compares two stores byte by byte and prints the expected differences. Any other difference is
-// an error.
+// Run compares two stores byte by byte. It prints counts of the differences that are expected, such
+// as store timestamps. Any other difference is an error.
 func (c *storeBytes) Run() error {
 	result, err := interop.CompareBytes(c.A, c.B)
 	if err != nil {
