@@ -245,12 +245,12 @@ func (c *cleaner) startClock(now time.Time, storeMs ...int64) {
 	defer c.mu.Unlock()
 	newest := time.UnixMilli(newestMs)
 	if c.clock.Start(newest, now, now.Sub(c.began)) {
-		c.logger.Info("the store was idle or the system clock jumped forward since the last message; in case the clock is wrong, retention waits one hour before counting that time toward the age of files", "now", now, "untilThen", newest)
+		c.logger.Info("the newest message is much older than the system time; the clock may be wrong, so retention ignores this gap for the next hour", "now", now, "untilThen", newest)
 	}
 }
 
 // makeRoom frees disk space during Open, because recovery needs space to write. It deletes expired
-// files while disk usage is above DiskMaxUsedPercent. The end argument is the end offset of the
+// files while disk usage is above DiskMaxUsedPercent. The parameter "end" is the end offset of the
 // recovered log. A failed deletion is only logged.
 //
 // Retention normally waits an hour before it counts downtime toward the age of a file. Above

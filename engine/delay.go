@@ -15,8 +15,8 @@ import (
 // highest one. A message without a delay level, or in an uncommitted transaction, is returned
 // unchanged.
 //
-// The timed argument states that m also asks for an exact delivery time, which is not supported. As
-// in RocketMQ, a delay level takes precedence over that time. Without a level, such a message is
+// The parameter "timed" states that m also asks for an exact delivery time, which is not supported.
+// As in RocketMQ, a delay level takes precedence over that time. Without a level, such a message is
 // rejected.
 func (s *Store) delayed(m *message.Message, timed bool) (*message.Message, error) {
 	given := 0 // an empty property counts as absent
@@ -58,7 +58,7 @@ func (s *Store) delayed(m *message.Message, timed bool) (*message.Message, error
 
 // waitingDelayed returns the number of undelivered delayed messages in the log range [from, to),
 // and the earliest time at which one is due. The firstPlusOne result is 1 more than the log offset
-// of the first such message, so that 0 can mean none. The delivery argument may be nil.
+// of the first such message, so that 0 can mean none. The parameter "delivery" may be nil.
 func waitingDelayed(delivery *schedule.Service, from, to int64) (n, firstPlusOne, dueMs int64) {
 	if delivery == nil {
 		return 0, 0, 0

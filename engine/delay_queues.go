@@ -32,8 +32,8 @@ type delayQueues struct {
 
 // newDelivery returns the service that delivers delayed messages. It serves all configured delay
 // levels, and any higher level that has a queue. Delivery resumes at the saved offsets. The
-// delivered argument lists, by level, the log offsets of later messages that recovery found to be
-// already delivered.
+// parameter "delivered" lists, by level, the log offsets of later messages that recovery found to
+// be already delivered.
 func newDelivery(d *delayQueues, saved storedir.DelayOffsets, delivered map[int][]int64) *schedule.Service {
 	var levels []int
 	for i := range d.delays {

@@ -21,8 +21,8 @@
 //
 // [Store.Put] appends a message to the commit log, which all topics share. The message also belongs
 // to one queue, identified by its topic and queue ID, in which messages are numbered from 0. Queues
-// need not be created. By default Put does not wait for the disk, so the message survives a crash of
-// the process but not necessarily a power cut. With Options{Flush: FlushSync} it survives both.
+// need not be created. By default Put does not wait for the disk, so the message survives a crash
+// of the process but not necessarily a power cut. With Options{Flush: FlushSync} it survives both.
 //
 // A message's tag and keys are properties:
 //
@@ -40,18 +40,19 @@
 //   - [Store.At] reads the message at an offset in the commit log.
 //   - [Store.OffsetByTime] finds the queue offset for a point in time.
 //
-// Get, Query and At do not copy. Their messages point into the mapped files and are valid only until
-// the result is released; see [Result]. The store does not track the offsets of consumers.
+// Get, Query and At do not copy. Their messages point into the mapped files and are valid only
+// until the result is released; see [Result]. The store does not track the offsets of consumers.
 //
 // # Retention and tuning
 //
-// The store deletes whole log files by age, total size and disk usage, whether or not their messages
-// have been read. [Options] has these limits and the settings for mmap, madvise and mlock.
+// The store deletes whole log files by age, total size and disk usage, whether or not their
+// messages have been read. [Options] has these limits and the settings for mmap, madvise and mlock.
 //
-// The defaults suit a busy broker: each log file reserves 1 GiB of disk, and with FlushSync the first
-// put waits until that file is filled with zeros. For tests and small stores, set
+// The defaults suit a busy broker: each log file reserves 1 GiB of disk, and with FlushSync the
+// first put waits until that file is filled with zeros. For tests and small stores, set
 // Options.CommitLogFileBytes to something like 16 MiB. The store logs to Options.Logger.
 //
 // All methods of [Store] are safe for concurrent use. Only one process can have a directory open.
-// [Offline] repairs or cleans up a directory that is not open. DESIGN.md explains the implementation.
+// [Offline] repairs or cleans up a directory that is not open. DESIGN.md explains the
+// implementation.
 package engine

@@ -200,8 +200,8 @@ func (x *offlineOpen) visit(rec *message.Record) {
 }
 
 // approve decides whether Open may continue during an offline operation. It is called after the log
-// scan and before the first write. The inferred argument lists the deleted topics if Open has just
-// detected a deletion by RocketMQ, and is nil otherwise.
+// scan and before the first write. The parameter "inferred" lists the deleted topics if Open has
+// just detected a deletion by RocketMQ, and is nil otherwise.
 func (x *offlineOpen) approve(o *opener, inferred storedir.DeletedTopics) error {
 	if x.deleted = inferred; inferred == nil && o.store.dispatch != nil {
 		x.deleted = o.store.dispatch.Deletions()

@@ -273,8 +273,8 @@ func (o *opener) loadQueues() (*consumequeue.Table, error) {
 	return consumequeue.LoadTable(s.dir.ConsumeQueue(), options)
 }
 
-// loadIndex loads the key index. If the complete argument is true, it also checks whether an index
-// file is missing.
+// loadIndex loads the key index. If the parameter "complete" is true, it also checks whether an
+// index file is missing.
 func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 	s := o.store
 	options := s.opt.index(s.optional, s.reaper, o.clean, o.saved.IndexMs, s.wakers.index.Wake)
@@ -289,7 +289,7 @@ func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 }
 
 // scan verifies the commit log, starting at the file chosen for recovery, and finds the end of the
-// log. The files argument is the total number of log files.
+// log. The parameter "files" is the total number of log files.
 func (o *opener) scan(files int) error {
 	s := o.store
 	h := commitlog.History{Dir: s.dir.CommitLog(), Clean: o.clean, Durable: -1, DurableMs: o.saved.CommitLogMs, Reused: o.reused, Skipped: o.skipped}

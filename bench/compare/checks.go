@@ -50,7 +50,7 @@ func (r *Analysis) primaryAA() (n int) {
 // failsAA reports whether two identical configurations (an A/A pair) differ so clearly that the
 // study cannot be trusted.
 //
-// The pairs argument is the number of A/A comparisons in the study. The significance level is
+// The parameter "pairs" is the number of A/A comparisons in the study. The significance level is
 // divided by it to limit false alarms (Bonferroni correction). With few runs, no p-value can reach
 // that level, so the smallest possible p-value also counts as a failure.
 func (p *Comparison) failsAA(pairs int) bool {

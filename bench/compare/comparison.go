@@ -117,8 +117,8 @@ func (p *Comparison) change() float64 { return max(p.Ratio, 1/p.Ratio) }
 func (p *Comparison) SampleSize() int { return min(p.NA, p.NB) }
 
 // compare compares every configuration of the group with its baseline. It also evaluates the checks
-// that validate the study (A/A pairs and controls). The primary argument lists the metrics on which
-// conclusions are based.
+// that validate the study (A/A pairs and controls). The parameter "primary" lists the metrics on
+// which conclusions are based.
 func (g *Group) compare(primary []string) {
 	for _, c := range g.Cells {
 		if base := g.base(c); base != nil {
@@ -180,8 +180,8 @@ func (r *Run) load() *result.Load {
 	return r.Manifest.End.Load
 }
 
-// LateReason explains why the load generator was too late for the run's response times to be
-// compared. It returns "" if they can be compared.
+// LateReason describes how far the load generator fell behind its schedule, if that makes the run's
+// response times unfit for comparison. Otherwise it returns "".
 func (r *Run) LateReason() string {
 	l := r.load()
 	if l == nil || l.ResponseComparable {

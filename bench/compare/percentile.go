@@ -68,8 +68,8 @@ func Curve(d *hist.Dist) []float64 {
 }
 
 // Range returns the smallest and largest value of one percentile among the configuration's runs, in
-// nanoseconds. It also returns the number of runs that have a value. The statistic argument is an
-// index into Statistics.
+// nanoseconds. It also returns the number of runs that have a value. The parameter "statistic" is
+// an index into Statistics.
 func (c *Cell) Range(tag string, statistic int) (low, high float64, n int) {
 	for _, r := range c.ShownRuns() {
 		l := r.Latency[tag]

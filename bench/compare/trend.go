@@ -130,8 +130,8 @@ func (s *Series) Verdict(c stat.ChangePoint) Verdict {
 	return Worse
 }
 
-// Level returns the median of the values from one change point up to the next. The change argument
-// is an index into s.Changes, or -1 for the values before the first change point.
+// Level returns the median of the values from one change point up to the next. The parameter
+// "change" is an index into s.Changes, or -1 for the values before the first change point.
 func (s *Series) Level(change int) float64 {
 	from, to := 0, len(s.Values)
 	if change >= 0 {

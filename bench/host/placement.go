@@ -65,9 +65,9 @@ type Placement struct{ Workers, Services CPUs }
 const minPlacementCPUs = 4
 
 // Place chooses the CPUs to which the load generator's workers are pinned. It returns nil if they
-// should not be pinned. The text argument is a CPU list, "none", or empty for automatic placement.
-// Automatic placement gives each worker one CPU, but only if there are at least four CPUs and the
-// workers need at most half of them.
+// should not be pinned. The parameter "text" is a CPU list, "none", or empty for automatic
+// placement. Automatic placement gives each worker one CPU, but only if there are at least four
+// CPUs and the workers need at most half of them.
 func Place(text string, workers int) (*Placement, error) {
 	if text == "none" {
 		return nil, nil

@@ -148,7 +148,7 @@ func (a *account) read() {
 }
 
 // ready is called just before an operation and returns the operation's start time. It refreshes the
-// snapshot of the thread's kernel counters if the snapshot may be stale or the force argument is
+// snapshot of the thread's kernel counters if the snapshot may be stale or the parameter "force" is
 // true. Otherwise an earlier preemption could be attributed to this operation.
 func (a *account) ready(start time.Duration, force bool) time.Duration {
 	if a.source == nil {
@@ -172,7 +172,7 @@ func (a *account) ready(start time.Duration, force bool) time.Duration {
 }
 
 // waiting is called repeatedly while the worker busy-waits for its next operation. It keeps the
-// snapshot of the thread's kernel counters fresh. The left argument is the remaining wait.
+// snapshot of the thread's kernel counters fresh. The parameter "left" is the remaining wait.
 func (a *account) waiting(now, left time.Duration) {
 	before, gap := a.last, now-a.seen
 	renew := left > idleRefreshMargin && (gap > slowAfter || now-before.at > idleRefreshAge)
@@ -184,7 +184,7 @@ func (a *account) waiting(now, left time.Duration) {
 }
 
 // noteWait records the time between two clock reads of a busy-waiting worker. A long gap is stored
-// as a brief pause of the machine. The before argument holds the thread's kernel counters from
+// as a brief pause of the machine. The parameter "before" holds the thread's kernel counters from
 // before the gap.
 //
 // The final iteration of a wait must be recorded too, because a long pause always ends in that
@@ -208,7 +208,7 @@ func (a *account) noteWait(gap time.Duration, before *reading) {
 
 // own returns the own time (duration excluding waits for a CPU) of the operation that has just
 // ended. For a slow operation it reads the thread's kernel counters, returns their change in d and
-// sets inspected. If the always argument is true, d is filled in for fast operations too.
+// sets inspected. If the parameter "always" is true, d is filled in for fast operations too.
 func (a *account) own(start, end time.Duration, always bool) (own time.Duration, d reading, inspected bool) {
 	a.seen, a.idle = end, false
 	service := end - start

@@ -55,7 +55,7 @@ func newProgress(sink Sink, ops int) progress {
 }
 
 // prefault touches the memory of the result histograms in advance, so that they cause no page
-// faults during measurement. The kinds argument lists the latency metrics in use besides service
+// faults during measurement. The parameter "kinds" lists the latency metrics in use besides service
 // time.
 func (p *progress) prefault(kinds []int) {
 	for i := range p.ops {
@@ -95,7 +95,7 @@ func (r *run) discardHiccups() {
 }
 
 // collect ends a reporting interval. It gathers the workers' measurements, passes them to the sink
-// and adds them to the totals of the benchmark run. The last argument is true for the final
+// and adds them to the totals of the benchmark run. The parameter "last" is true for the final
 // interval, which is omitted if it has no operations.
 func (r *run) collect(now time.Duration, last bool) {
 	failedBefore, endedBefore := r.sum.failed, r.sum.ended

@@ -125,8 +125,8 @@ func (e *Events) mark(name string, start time.Time, d time.Duration) timeRange {
 	return i
 }
 
-// AddCPUTime records CPU time used by a background service of the store. The role argument is the
-// name under which that time is reported in result.Cost.CPUNs.
+// AddCPUTime records CPU time used by a background service of the store. The parameter "role" is
+// the name under which that time is reported in result.Cost.CPUNs.
 func (e *Events) AddCPUTime(role string, cpu time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

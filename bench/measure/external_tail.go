@@ -40,8 +40,8 @@ func (l InspectedOp) op() *slowOp {
 func (l InspectedOp) Cause(pauses []Pause) string { return during(pauses).class(l.op()) }
 
 // TailOf breaks down the tail latency measured by an external load generator by cause. The lost
-// argument is the number of slow operations that could not be recorded. The service argument is the
-// latency distribution of all operations.
+// argument is the number of slow operations that could not be recorded. The parameter "service" is
+// the latency distribution of all operations.
 func TailOf(inspected []InspectedOp, pauses []Pause, lost uint64, service *hist.Dist) *result.Tail {
 	t, m := &tail{lost: lost}, during(pauses)
 	for _, l := range inspected {

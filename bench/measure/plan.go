@@ -40,8 +40,9 @@ type Plan struct {
 	// Drain is how long the workers may keep starting overdue operations after measurement ends. A
 	// negative value allows none. The default is 5 s.
 	//
-	// Operations in progress then get the same time again to finish, but at least 1 s. If Drain is
-	// left at its default, they get up to twice the longest latency measured, if that is longer.
+	// The run then waits for the operations that are still in progress. That wait also lasts Drain,
+	// and at least 1 s. With the default Drain, the wait is extended to twice the longest measured
+	// latency.
 	Drain time.Duration
 	// Tick is the length of a reporting interval, after which measurements are passed to the Sink.
 	// The default is DefaultTick(Duration).

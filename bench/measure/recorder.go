@@ -111,10 +111,10 @@ type rawOutlier struct {
 	noteCount int
 }
 
-// newBuffer allocates one worker's histograms. The ops argument is the number of operation types,
-// each of which gets a service time histogram. The types listed in eventOps are skipped, because
-// Events records them. The first type also gets a histogram for each metric listed in the kinds
-// argument.
+// newBuffer allocates one worker's histograms. The parameter "ops" is the number of operation
+// types, each of which gets a service time histogram. The types listed in eventOps are skipped,
+// because Events records them. The first type also gets a histogram for each metric listed in the
+// parameter "kinds".
 func newBuffer(ops int, kinds []int, outliers int, eventOps ...int) *buffer {
 	b := &buffer{ops: make([]series, ops), outliers: make([]rawOutlier, 0, outliers)}
 	for i := range b.ops {

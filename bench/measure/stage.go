@@ -17,7 +17,7 @@ type stageBuffer struct {
 }
 
 // keepStages allocates separate latency histograms for each of the n stages (such as rate steps) of
-// a varying load. The kinds argument lists the metrics needed besides service time.
+// a varying load. The parameter "kinds" lists the metrics needed besides service time.
 func (r *recorder) keepStages(n int, kinds []int) {
 	for _, b := range []*buffer{r.spare, r.active.Load()} {
 		b.stages = make([]stageBuffer, n)

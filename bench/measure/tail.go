@@ -132,8 +132,8 @@ func (t *tail) addWaits(b *buffer) {
 // such as interrupts. It assumes that such pauses hit operations as often as they hit busy-waiting
 // workers.
 //
-// Only operations and pauses with a duration in (from, to] are considered. The ns argument is the
-// total time by which those operations exceeded the threshold. All times are in nanoseconds.
+// Only operations and pauses with a duration in (from, to] are considered. The parameter "ns" is
+// the total time by which those operations exceeded the threshold. All times are in nanoseconds.
 func (t *tail) shortStalls(service *hist.Dist, threshold, from, to, ns int64) float64 {
 	if t.spun == 0 || ns == 0 {
 		return 0

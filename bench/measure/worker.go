@@ -60,7 +60,8 @@ type Worker struct {
 
 // NewWorker returns a worker for callers that run their own benchmark loop, such as a testing.B
 // loop. For each operation, set Worker.N and call Worker.Do or Worker.Timed. Then get the results
-// from Worker.Observed. The ops argument lists any additional operation names for Worker.Observe.
+// from Worker.Observed. The parameter "ops" lists any additional operation names for
+// Worker.Observe.
 func NewWorker(id int, seed uint64, primary string, ops ...string) *Worker {
 	names := append([]string{primary}, ops...)
 	w := newWorker(id, seed, names, pace.NewClock(), newRecorder(len(names), nil, 0))

@@ -46,7 +46,7 @@ type Waiter struct {
 }
 
 // NewWaiter returns a Waiter for the given clock. Closing the stop channel interrupts its waits.
-// The spinners argument is the number of goroutines that may busy-wait at the same time. If they
+// The parameter "spinners" is the number of goroutines that may busy-wait at the same time. If they
 // could occupy every CPU, the Waiter yields to other goroutines while it busy-waits.
 func NewWaiter(clock *Clock, mode Mode, spinners int, stop <-chan struct{}) *Waiter {
 	timer := time.NewTimer(time.Hour)

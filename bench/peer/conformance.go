@@ -320,7 +320,7 @@ func (r *stalledRun) recorded() error {
 		got.Slip.Add(t.Ops[0].Slip)
 	}
 	if r.tally.Done != done || r.tally.Late != late {
-		return fmt.Errorf("the outcome reports %d operations as done and %d as late, but the listed operations give %d and %d", r.tally.Done, r.tally.Late, done, late)
+		return fmt.Errorf("the peer's summary counts %d finished and %d late operations, but its list of operations has %d and %d", r.tally.Done, r.tally.Late, done, late)
 	}
 	if int64(r.tally.Busy) < busy {
 		return fmt.Errorf("busyNs is %d, but the operations listed took %d", r.tally.Busy, busy)
@@ -337,7 +337,7 @@ func same(kind result.Kind, got, want *hist.Dist) error {
 		mean, _ := d.Mean()
 		return fmt.Sprintf("%d values with a sum of %v and a maximum of %v", d.Count(), time.Duration(mean*float64(d.Count())), time.Duration(d.Extremes.MaxNs))
 	}
-	return fmt.Errorf("%s times differ: the histograms have %s, but the listed operations have %s", kind, describe(got), describe(want))
+	return fmt.Errorf("the peer reports inconsistent %s latencies: its histograms show %s, but its list of operations shows %s", kind, describe(got), describe(want))
 }
 
 // stored dumps the store in a new process and checks that it contains the messages that were put.

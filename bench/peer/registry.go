@@ -9,7 +9,7 @@ import (
 type program struct {
 	name string // the value of Options.Peer
 	// command is the program's path relative to the repository root, and its leading arguments.
-	// Options.Generation follows as the next argument if it is set.
+	// Options.Generation follows as the parameter "next" if it is set.
 	command   []string
 	scenarios []string // the supported scenarios
 	// durability describes what a power failure would lose with the given resolved options.

@@ -3,7 +3,7 @@ package report
 import "strings"
 
 // pressureTable shows the background interference that was actually applied. By default it lists
-// the first run of each configuration; the all argument makes it list every run.
+// the first run of each configuration; the parameter "all" makes it list every run.
 func (g *group) pressureTable(all bool) table {
 	t := table{
 		ID: "pressure", Title: "Pressure", Caption: "Background pressure that was applied on purpose during the measurement.",

@@ -75,7 +75,8 @@ func (g *group) heading() string {
 	return strings.Join(parts, ", ")
 }
 
-// shortHeading returns the scenario, load and pressure of a group.
+// shortHeading returns the title of a report section: its scenario, request rate and background
+// load.
 func (g *group) shortHeading() string {
 	text := g.Scenario + ", " + paceText(g.Pace, g.Closed)
 	if g.Pressure != "" {

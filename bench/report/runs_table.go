@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// runsTable lists every benchmark run and its warnings if the all argument is true. Otherwise the
-// table only explains which runs were excluded.
+// runsTable lists every benchmark run and its warnings if the parameter "all" is true. Otherwise
+// the table only explains which runs were excluded.
 func (g *group) runsTable(all bool) table {
 	tag := result.Tag(g.Primary, result.Response)
 	if g.Closed {

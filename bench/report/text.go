@@ -11,7 +11,7 @@ import (
 )
 
 // Text writes the report as plain text without control sequences, wrapped at 80 columns. If the
-// runs argument is true, it also lists each benchmark run and the slowest operations, which it
+// parameter "runs" is true, it also lists each benchmark run and the slowest operations, which it
 // reads from the result files.
 func (r *Report) Text(w io.Writer, runs bool) error {
 	_, err := io.WriteString(w, r.text(runs, lineWidth))

@@ -45,9 +45,9 @@ type timeColumn struct {
 // maxColumns limits the size of a timeline in memory and on the page, however long the run is.
 const maxColumns = 80
 
-// NewTimeline returns an empty timeline for the service time of the operation named by the primary
-// argument. The tick argument is the run's reporting interval, window is the length of the
-// measurement, and cpus is the machine's CPU count.
+// NewTimeline returns an empty timeline for the service time of the operation named by the
+// parameter "primary". The parameter "tick" is the run's reporting interval, window is the length
+// of the measurement, and cpus is the machine's CPU count.
 func NewTimeline(primary string, tick, window time.Duration, cpus int) *Timeline {
 	tick = max(tick, 1)
 	ticks := max(1, (window+tick-1)/tick)
@@ -198,8 +198,8 @@ func compareEvents(a, b string) int {
 	return cmp.Or(cmp.Compare(slices.Index(order, a), slices.Index(order, b)), strings.Compare(a, b))
 }
 
-// Chart draws the timeline as SVG in the given style (see chart.Class). The fewest argument is the
-// minimum number of time columns; with less data, Chart returns "".
+// Chart draws the timeline as SVG in the given style (see chart.Class). The parameter "fewest" is
+// the minimum number of time columns; with less data, Chart returns "".
 func (t *Timeline) Chart(title, class string, fewest int) string {
 	if len(t.columns) < fewest {
 		return ""

@@ -19,9 +19,9 @@ const (
 )
 
 // ChangePoints finds the points at which a series of positive values shifts to a new level, using
-// the E-divisive means method. The alpha argument is the significance level. The least argument is
-// the smallest relative change to report, such as 0.05 for 5 %. The result is deterministic.
-// ChangePoints panics if a value is not positive.
+// the E-divisive means method. The parameter "alpha" is the significance level. The parameter
+// "least" is the smallest relative change to report, such as 0.05 for 5 %. The result is
+// deterministic. ChangePoints panics if a value is not positive.
 //
 // With an alpha of 0.01, at least 10 values are needed to find a change point.
 func ChangePoints(x []float64, alpha, least float64) []ChangePoint {

@@ -61,7 +61,7 @@ type Run struct {
 	Observe func(result.Tick)
 }
 
-// Execute performs the benchmark run. It calls the create argument to obtain a writer for the
+// Execute performs the benchmark run. It calls the parameter "create" to obtain a writer for the
 // results. If writing fails, for example because the disk is full, it calls create again to get
 // another location.
 //

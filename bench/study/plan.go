@@ -352,8 +352,8 @@ func defaultPrimary(sc ScenarioSpec) string {
 }
 
 // only returns the configurations listed in sc.Only, in that order, or all configurations if the
-// list is empty. If the twin argument is true and the list has at least two entries, a copy of the
-// first is appended to measure noise (an A/A pair).
+// list is empty. If the parameter "twin" is true and the list has at least two entries, a copy of
+// the first is appended to measure noise (an A/A pair).
 func (sc ScenarioSpec) only(configs []resolvedConfig, twin bool) ([]resolvedConfig, error) {
 	if len(sc.Only) == 0 {
 		return configs, nil

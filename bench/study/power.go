@@ -27,8 +27,8 @@ func CheckBlocks(study result.Study) error {
 func blocksNeeded(study result.Study) int { return stat.BlocksNeeded(alpha, familySize(study)) }
 
 // MinDetectableEffect estimates the smallest difference that a study can detect with the given
-// number of repetitions (blocks), as a ratio above 1. The spread argument describes the noise: it
-// is the relative standard deviation of the ratio between two identical runs.
+// number of repetitions (blocks), as a ratio above 1. The parameter "spread" describes the noise:
+// it is the relative standard deviation of the ratio between two identical runs.
 //
 // The estimate is the full width of the confidence interval. One half covers the uncertainty of the
 // comparison, and the other half the measurement noise that a difference must exceed.

@@ -102,7 +102,7 @@ func (r Run) PressureWarnings() []string {
 }
 
 // PressureWarnings explains which background interference in a study cannot be applied as requested
-// on this machine. Each warning appears once. The root argument is the directory in which the
+// on this machine. Each warning appears once. The parameter "root" is the directory in which the
 // stores will be created.
 func PressureWarnings(study *result.Study, root string) ([]string, error) {
 	var all []string

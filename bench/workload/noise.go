@@ -59,8 +59,8 @@ func newNoise(seed uint64, ratio Ratio) noise {
 }
 
 // fill overwrites a message body with pseudo-random bytes by XORing two precomputed random tables.
-// The starting offset in each table is derived from the hash argument, so different bodies rarely
-// share content.
+// The starting offset in each table is derived from the parameter "hash", so different bodies
+// rarely share content.
 func (n *noise) fill(body []byte, hash uint64) {
 	places := mix(hash ^ 0xfe)
 	a, b := int(places%tableBytes), int(places>>32%tableBytes)

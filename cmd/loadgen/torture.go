@@ -22,7 +22,7 @@ type tortureCommand struct {
 	From     int           `help:"Number of the first round. By default, the test continues after the last round in the directory. A used directory can also repeat its last round, and a new one can start at any round."`
 	Acks     int           `default:"400" help:"Maximum number of puts before each crash."`
 	MaxLog   string        `placeholder:"SIZE" help:"Delete the oldest commit log files whenever the log exceeds this size, such as 16MiB. It must be larger than the data written in one round. Default: delete nothing."`
-	Commands bool          `help:"Crash the store commands repair, delete-expired and delete-topic instead of a running store, each on a new store."`
+	Commands bool          `help:"Kill the commands 'store repair', 'store delete-expired' and 'store delete-topic' instead of a running store. Each round uses a new store."`
 	Format   string        `default:"text" enum:"text,json" help:"Output format: text or json."`
 	Quiet    bool          `short:"q" help:"Do not show progress."`
 	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,swap" help:"Inject a fault that the checks must detect."`

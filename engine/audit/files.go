@@ -87,9 +87,9 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 }
 
 // auditSizes reports a fault for each file whose size or offset engine.Open would reject. Each file
-// must have the given size, or may be smaller if the short argument is true. File offsets must be a
-// multiple of that size apart. An empty last file is allowed, because a crash during file creation
-// leaves one.
+// must have the given size, or may be smaller if the parameter "short" is true. File offsets must
+// be a multiple of that size apart. An empty last file is allowed, because a crash during file
+// creation leaves one.
 func (c chain) auditSizes(r *Report, part Part, size int64, short bool) {
 	for i, f := range c {
 		switch {

@@ -166,7 +166,7 @@ func (w *indexWalk) skip() {
 	w.r.Index.Items++
 }
 
-// fault reports a fault in the current index item. The crash argument says whether a crash alone
+// fault reports a fault in the current index item. The parameter "crash" says whether a crash alone
 // can cause that fault.
 func (w *indexWalk) fault(crash bool, format string, args ...any) {
 	position := w.layout.FileBytes() - int64(w.layout.Items-w.next)*index.ItemBytes

@@ -98,7 +98,7 @@ func (q Query) ByTime(ctx context.Context, dir string, id int32, ms int64, line 
 }
 
 // from lists the messages of a queue, starting with the first one that satisfies the reached
-// function. It finds that message by binary search. The steps argument lists the log offsets at
+// function. It finds that message by binary search. The parameter "steps" lists the log offsets at
 // which the store time decreases. Each part of the log between two of them is searched separately.
 func (q Query) from(ctx context.Context, dir string, id int32, steps []int64, line func(fmt.Stringer) error, reached func(offset int64, rec *message.Record) bool) error {
 	r := newReport(dir)

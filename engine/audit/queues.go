@@ -197,7 +197,7 @@ func (t *queueTable) record(rec *message.Record) error {
 }
 
 // find returns the queue offset of the entry that points to the given log offset. It first checks
-// the queue offset in the guess argument, and then does a binary search. A nil queue has no
+// the queue offset in the parameter "guess", and then does a binary search. A nil queue has no
 // entries.
 func (q *queue) find(physical, guess int64) (offset int64, found bool, err error) {
 	if q == nil {

@@ -30,9 +30,9 @@ const zeroBlock = 1 << 20
 // ZeroFill overwrites the first size bytes of f with zeros. Unlike Fallocate, it works on every
 // file system, and later synced writes do not need to update the file's extent metadata.
 //
-// The chunk argument is the number of bytes to write between syncs, which limits dirty memory. If
-// it is 0, the file is synced only at the end. On success the length and contents are durable, but
-// the directory entry still needs SyncDir. If the disk is full, the error wraps syscall.ENOSPC.
+// The parameter "chunk" is the number of bytes to write between syncs, which limits dirty memory.
+// If it is 0, the file is synced only at the end. On success the length and contents are durable,
+// but the directory entry still needs SyncDir. If the disk is full, the error wraps syscall.ENOSPC.
 func ZeroFill(f *os.File, size, chunk int64) error {
 	if size <= 0 || chunk < 0 {
 		return fmt.Errorf("fsutil: zero-fill %s: size %d must be positive and chunk size %d must not be negative", f.Name(), size, chunk)

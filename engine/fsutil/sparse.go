@@ -22,7 +22,7 @@ func NextHole(f *os.File, off, size int64) (int64, error) {
 }
 
 // seek finds the next data or hole in f, using the given function to call lseek. If the file system
-// does not support the query, it returns the value of the unknown argument.
+// does not support the query, it returns the value of the parameter "unknown".
 func seek(f *os.File, off, size int64, ask func(fd int, off int64) (int64, error), unknown int64) (int64, error) {
 	if off >= size {
 		return size, nil

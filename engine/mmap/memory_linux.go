@@ -27,7 +27,7 @@ func Memory() (bytes int64, limit string) {
 
 // cgroupMemory returns the lowest memory limit among this process's cgroups (v1 and v2) and their
 // ancestors. It also returns the path of the file that sets the limit, or "" if there is no limit.
-// The root argument is the directory that contains /proc and /sys.
+// The parameter "root" is the directory that contains /proc and /sys.
 func cgroupMemory(root string) (least int64, file string) {
 	groups, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
 	mounts, _ := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))

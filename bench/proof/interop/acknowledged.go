@@ -15,7 +15,7 @@ import (
 var errLost = errors.New("acknowledged message lost or changed")
 
 // CheckAcknowledged checks that a store dump contains every message that was acknowledged while the
-// test script s ran. The results argument supplies the put results that this engine or RocketMQ
+// test script s ran. The parameter "results" supplies the put results that this engine or RocketMQ
 // printed, as JSON lines. Each message must be at its acknowledged offset, with the fields and body
 // checksum that the script specifies.
 //

@@ -94,7 +94,7 @@ const (
 
 // masked returns a copy of the record's bytes without the fields that may differ between stores. It
 // zeroes the store timestamp. It zeroes the physical offset unless that is wrong, so that the error
-// still shows. If the properties argument is true, it also drops the properties and zeroes the
+// still shows. If the parameter "properties" is true, it also drops the properties and zeroes the
 // record size.
 func (r *record) masked(properties bool) []byte {
 	b := bytes.Clone(r.bytes)

@@ -195,9 +195,9 @@ func (c *checker) byQueue(from int, rng *rand.Rand) {
 const sampledEntries = 20
 
 // checkEntries checks that reading the queue offsets [begin, end) returns the expected records in
-// order. The indexes argument gives the position of each of the queue's records in the list of
-// expected records. The queue must report the oldest argument as its first offset and len(indexes)
-// as its next.
+// order. The parameter "indexes" gives the position of each of the queue's records in the list of
+// expected records. The queue must report the parameter "oldest" as its first offset and
+// len(indexes) as its next.
 func (c *checker) checkEntries(queue engine.QueueName, indexes []int, oldest, begin, end int) {
 	for at := begin; at < end; {
 		var result engine.GetResult

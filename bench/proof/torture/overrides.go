@@ -36,7 +36,7 @@ var (
 func hasRealDelays(seed uint64, round int) bool { return (uint64(round)^seed)%4 == 0 }
 
 // randomOverrides returns random values for the store options that the crash test varies. The slow
-// argument allows nonzero message delays. The puts argument is true if the process will write
+// argument allows nonzero message delays. The parameter "puts" is true if the process will write
 // messages, and false if it only checks the store.
 func randomOverrides(rng *rand.Rand, slow, puts bool) Overrides {
 	choices := quickLevels

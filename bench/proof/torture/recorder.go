@@ -41,8 +41,8 @@ func (r *recorder) ZeroFill(f *os.File, size int64) error {
 	return r.recordFile(f, r.OSDisk.ZeroFill(f, size))
 }
 
-// recordFile adds the whole file f to the copy of the store's durable data. The err argument is the
-// result of syncing f; if it is not nil, nothing is copied.
+// recordFile adds the whole file f to the copy of the store's durable data. The parameter "err" is
+// the result of syncing f; if it is not nil, nothing is copied.
 func (r *recorder) recordFile(f *os.File, err error) error {
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func (r *recorder) Remove(path string) error {
 }
 
 // record updates one file in the copy of the store's durable data. It writes p at offset off and
-// sets the file's size. The content argument is the path of that file.
+// sets the file's size. The parameter "content" is the path of that file.
 func (r *recorder) record(content string, p []byte, off, size int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -89,8 +89,8 @@ type Round struct {
 }
 
 // planRound returns the plan for one round of the crash test. The plan depends only on the
-// arguments. Round numbers start at 1. The acks argument is the maximum number of puts that a child
-// process makes before its crash is triggered.
+// arguments. Round numbers start at 1. The parameter "acks" is the maximum number of puts that a
+// child process makes before its crash is triggered.
 func planRound(seed uint64, number, acks int) Round {
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
 	r := Round{Number: number, Set: optionSets[number%len(optionSets)].name}

@@ -91,8 +91,8 @@ func (s *Summary) count(h *history, lost loss) {
 }
 
 // countDisturbances counts the additional adverse conditions that occurred in one test round, such
-// as deleted files or changed options. The records argument lists the records added in the round.
-// Those at or after the given end offset are delayed messages that were delivered after the
+// as deleted files or changed options. The parameter "records" lists the records added in the
+// round. Those at or after the given end offset are delayed messages that were delivered after the
 // restart.
 func (s *Summary) countDisturbances(round Round, sessions []*history, records []storedRecord, end int64) {
 	for _, h := range sessions {
@@ -198,7 +198,8 @@ is the largest value for a single exit of the store process.
 option set	cache	exits	acked	lost	lost	lost	at risk
 `
 
-// writeCounts writes a titled list of counters, sorted by name. It writes nothing if there are none.
+// writeCounts writes a titled list of counters, sorted by name. It writes nothing if there are
+// none.
 func writeCounts(w io.Writer, title string, counts map[string]int) {
 	if len(counts) > 0 {
 		fmt.Fprintf(w, "\n%s\n", title)

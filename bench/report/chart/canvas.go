@@ -117,8 +117,8 @@ func px(v float64) string {
 }
 
 // spreadLabels moves overlapping labels apart without changing their order. It takes their
-// preferred y coordinates, from top to bottom, and returns adjusted ones. The gap argument is the
-// minimum spacing, and the bottom argument is the largest allowed coordinate.
+// preferred y coordinates, from top to bottom, and returns adjusted ones. The parameter "gap" is
+// the minimum spacing, and the parameter "bottom" is the largest allowed coordinate.
 func spreadLabels(ys []float64, gap, bottom float64) []float64 {
 	out := append([]float64(nil), ys...)
 	for i := 1; i < len(out); i++ {

@@ -14,7 +14,7 @@ import (
 // is released. An I/O error is returned as ErrUnreadable. After any error, the contents of rec are
 // undefined.
 //
-// The likely argument is the expected record size in bytes, for prefetching, or 0 if unknown.
+// The parameter "likely" is the expected record size in bytes, for prefetching, or 0 if unknown.
 // Records more than ColdAfterBytes before the end of the log are assumed to be uncached, and are
 // read as the ColdRead option specifies. A successful call does not allocate, except with
 // ColdPread.
@@ -58,7 +58,7 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 }
 
 // Prefetch starts loading the record at the given log offset into the CPU cache, so that the caller
-// can do other work before reading it. The likely argument is the expected record size in bytes.
+// can do other work before reading it. The parameter "likely" is the expected record size in bytes.
 // Prefetch never blocks.
 func (l *Log) Prefetch(offset, likely int64) {
 	if f := l.queue.Find(offset); f != nil {
@@ -70,7 +70,7 @@ func (l *Log) Prefetch(offset, likely int64) {
 // rest of a longer record as it is read sequentially.
 const fetchBytes = 2 << 10
 
-// fetch prefetches the record at byte pos of f into the CPU cache. The likely argument is the
+// fetch prefetches the record at byte pos of f into the CPU cache. The parameter "likely" is the
 // expected record size in bytes; a wrong value is harmless. Without prefetching, a reader has two
 // cache misses in a row: one for the header, and one for the topic and properties at the end.
 //

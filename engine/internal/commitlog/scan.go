@@ -219,8 +219,8 @@ func (s *scanner) walk(pos int64) (run Run, err error) {
 	return run, nil
 }
 
-// resume returns the file position of the first valid record after invalid data. The bad argument
-// is the position at which the invalid data starts.
+// resume returns the file position of the first valid record after invalid data. The parameter
+// "bad" is the position at which the invalid data starts.
 func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
 	base, h := s.file.Base(), &s.opt.History
 	if gap, ok := h.Skipped.At(base + bad); ok && gap.Contains(base+bad) {

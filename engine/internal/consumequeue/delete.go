@@ -53,7 +53,7 @@ func (q *Queue) trim() error {
 }
 
 // Reap frees the deleted files that readers have released, and returns the number still held. The
-// force argument is how long readers may hold a deleted file. After that time the file is freed
+// parameter "force" is how long readers may hold a deleted file. After that time the file is freed
 // anyway, and the readers see zeros.
 func (q *Queue) Reap(now time.Time, force time.Duration) (held int, err error) {
 	held, err = q.held.reap(now, force)

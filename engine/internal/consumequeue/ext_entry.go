@@ -65,8 +65,8 @@ func (e *ExtEntry) encode(dst []byte) {
 }
 
 // extSizeAt returns the size of the extension entry at the start of b, or false if there is no
-// valid entry. The left argument is the number of bytes from the start of b to the end of the file,
-// and may exceed len(b).
+// valid entry. The parameter "left" is the number of bytes from the start of b to the end of the
+// file, and may exceed len(b).
 func extSizeAt(b []byte, left int64) (size int64, ok bool) {
 	if len(b) < extHeadBytes {
 		return 0, false
@@ -80,8 +80,8 @@ func extSizeAt(b []byte, left int64) (size int64, ok bool) {
 func ExtOffset(address int64) int64 { return address - math.MinInt64 }
 
 // DecodeExt decodes the extension entry at the start of b and appends its filter bitmap to buf. It
-// returns false if there is no valid entry. The left argument is the number of bytes from the start
-// of b to the end of the file.
+// returns false if there is no valid entry. The parameter "left" is the number of bytes from the
+// start of b to the end of the file.
 func DecodeExt(b []byte, left int64, buf []byte) (e ExtEntry, ok bool) {
 	size, ok := extSizeAt(b, left)
 	if !ok {

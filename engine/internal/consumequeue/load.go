@@ -55,8 +55,8 @@ func LoadTable(root string, o Options) (*Table, error) {
 }
 
 // DiscardIncomplete finds the queues that have lost their oldest files and reports whether there
-// are any. It marks them so that [Table.Settle] empties them for rebuilding. The minPhysical
-// argument is the start of the commit log.
+// are any. It marks them so that [Table.Settle] empties them for rebuilding. The parameter
+// "minPhysical" is the start of the commit log.
 //
 // Retention always leaves an expired entry at the start of a queue. A queue has therefore lost
 // files if it starts after offset 0 with an unexpired message.

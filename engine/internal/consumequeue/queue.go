@@ -35,7 +35,7 @@ func (o *Options) check() error {
 	case o.Files.FileBytes <= 0 || o.Files.FileBytes%EntryBytes != 0:
 		return fmt.Errorf("consume queue file size is %d bytes; it must be a positive multiple of %d", o.Files.FileBytes, EntryBytes)
 	case o.Files.Transient != nil || o.SyncPath == segment.SyncPwrite:
-		return fmt.Errorf("consume queue sync path is %q; it must be %s or %s, without transient buffers", o.SyncPath, segment.SyncMsync, segment.SyncFdatasync)
+		return fmt.Errorf("consume queues cannot use transient buffers, and their sync method is %q but must be %s or %s", o.SyncPath, segment.SyncMsync, segment.SyncFdatasync)
 	}
 	return nil
 }

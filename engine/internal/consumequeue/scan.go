@@ -31,7 +31,7 @@ func (m message) ok() bool { return m.entry.Valid() && !m.entry.IsPrefill() }
 
 // lastTrusted returns the index of the file at which recovery must start scanning a queue. This is
 // the last file whose first entry is known to be durable, or 0 if there is none. An entry is
-// durable if its record ends at or before the log offset in the durable argument.
+// durable if its record ends at or before the log offset in the parameter "durable".
 func lastTrusted(files []*segment.File, durable int64) (int, error) {
 	for i := len(files) - 1; i > 0; i-- {
 		e, err := peekEntry(files[i])

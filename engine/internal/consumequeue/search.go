@@ -103,8 +103,8 @@ func (q *Queue) MinIn(minPhysical int64) int64 {
 }
 
 // CorrectMin advances the queue's first offset past the entries whose records have been deleted,
-// and returns the new offset. The minPhysical argument is the start of the commit log. The offset
-// never decreases, and is unchanged if an entry cannot be read.
+// and returns the new offset. The parameter "minPhysical" is the start of the commit log. The
+// offset never decreases, and is unchanged if an entry cannot be read.
 func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
 	first := hi

@@ -104,8 +104,8 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 	return nil
 }
 
-// fillAllHoles writes placeholders for the queue entries that are still missing after the commit
-// log has been replayed into the quarantined queues. It skips queues for which the replay failed.
+// fillAllHoles writes placeholders for lost queue entries that could not be rebuilt, because the
+// commit log no longer has their records. It skips queues whose rebuild failed.
 func (d *Dispatcher) fillAllHoles() {
 	for key, s := range d.quarantine.all {
 		if s.failing || len(s.holes) == 0 {
@@ -150,7 +150,7 @@ func (d *Dispatcher) fillHoles(key commitlog.QueueKey, s *member) error {
 }
 
 // repairHoles finds the consume queues that have lost entries and repairs them before it returns.
-// If the everywhere argument is true, it checks all entries. Otherwise it checks a queue only if
+// If the parameter "everywhere" is true, it checks all entries. Otherwise it checks a queue only if
 // its first entry is unreadable.
 func (d *Dispatcher) repairHoles(everywhere bool) {
 	d.mu.Lock()

@@ -75,8 +75,8 @@ func (d *Dispatcher) Deletions() storedir.DeletedTopics {
 	return d.deleted
 }
 
-// SetDeletions replaces the list of deleted topics. If the saved argument is false, the next call
-// to PruneDeletions writes the list to disk.
+// SetDeletions replaces the list of deleted topics. If the parameter "saved" is false, the next
+// call to PruneDeletions writes the list to disk.
 func (d *Dispatcher) SetDeletions(deleted storedir.DeletedTopics, saved bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

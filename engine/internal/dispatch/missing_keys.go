@@ -9,7 +9,7 @@ import (
 )
 
 // HasKeysBetween detects a missing index file. It reports whether the commit log has keys that fall
-// between two neighboring index files and are in neither. The from argument is the log offset of
+// between two neighboring index files and are in neither. The parameter "from" is the log offset of
 // the earlier file's last record. The to and first arguments are the log offset and key hash of the
 // later file's first item.
 //

@@ -11,7 +11,7 @@ import (
 // commit log which queue offsets to assign next. If some records are still undispatched, the caller
 // must also advance those offsets past them.
 //
-// The wholeLog argument states that the queues already hold every entry that the log can supply.
+// The parameter "wholeLog" states that the queues already hold every entry that the log can supply.
 // Entries that are still missing are then treated as lost.
 func (d *Dispatcher) Resume(wholeLog bool) error {
 	if err := d.queues.CorrectMin(d.log.Min()); err != nil { // the next retention pass retries

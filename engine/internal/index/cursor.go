@@ -115,7 +115,7 @@ func (c *Cursor) Next() (ok bool) {
 const reachItems = 3
 
 // reachOf returns the distance in bytes from the record of item n to the next indexed record, or 0
-// if it is unknown. The physical argument is the log offset of item n's record. Items that may
+// if it is unknown. The parameter "physical" is the log offset of item n's record. Items that may
 // still be being written are not read.
 func (c *Cursor) reachOf(n int32, physical int64) int64 {
 	items := c.view.Bytes()[c.file.layout.itemAt(int(n)):]

@@ -9,7 +9,7 @@ import (
 // DeleteBefore deletes the index files that refer only to records before the given log offset, and
 // returns their number. It never deletes the newest file.
 //
-// A file that a search is still using is freed when that search ends. The force argument limits
+// A file that a search is still using is freed when that search ends. The parameter "force" limits
 // this wait: once that much time has passed, a later call frees the file anyway.
 func (s *Set) DeleteBefore(min int64, now time.Time, force time.Duration) (int, error) {
 	s.mu.Lock()

@@ -100,8 +100,8 @@ func (f *File) put(hash int32, physical, storeMs int64) (err error) {
 }
 
 // enter writes a new index item, links it into its hash chain and updates the file header. The
-// place argument receives the item, and the head argument holds the header. Both point into the
-// mapped file, or into a memory buffer while recovery builds the index.
+// parameter "place" receives the item, and the parameter "head" holds the header. Both point into
+// the mapped file, or into a memory buffer while recovery builds the index.
 func (f *File) enter(head, place []byte, it Item, storeMs int64) {
 	n, slot := f.count.Load(), f.layout.SlotOf(it.Hash)
 	if f.buffer != nil { // no search can be running, so the slot may be updated first

@@ -16,8 +16,8 @@ const usualRatio = DefaultItems / DefaultSlots
 // record. Many layouts have the same file size, so each candidate is checked against the file's
 // contents.
 //
-// It first tries the guess argument and RocketMQ's default ratio of items to slots, which takes a
-// few small reads. Finding any other layout requires reading the whole file. ok is false if the
+// It first tries the parameter "guess" and RocketMQ's default ratio of items to slots, which takes
+// a few small reads. Finding any other layout requires reading the whole file. ok is false if the
 // layout cannot be determined, because the file is corrupt or has no items to check.
 func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
 	f, err := os.Open(e.Path)

@@ -22,9 +22,9 @@ func isFileName(name string) bool {
 }
 
 // nextName returns the name for a new index file. Names are timestamps and must increase. The
-// newest argument is the greatest existing name, or "" if there is none. If the current time does
-// not sort after it, for example because the clock was set back, the result is that name plus one
-// millisecond.
+// parameter "newest" is the greatest existing name, or "" if there is none. If the current time
+// does not sort after it, for example because the clock was set back, the result is that name plus
+// one millisecond.
 func nextName(newest string, now time.Time) (string, error) {
 	name := fileName(now)
 	if len(name) == nameDigits && name > newest {

@@ -198,8 +198,8 @@ func (s *Set) repair(f *File, items int) error {
 	return nil
 }
 
-// slotsAhead is how many items ahead the hash slots are prefetched while an index file's hash
-// chains are rebuilt.
+// slotsAhead is the prefetch distance, in items, that is used while the hash chains of an index
+// file are rebuilt.
 const slotsAhead = 16
 
 // rebuild recomputes the hash chains and the header of an index file from items 1 to count-1. It

@@ -46,10 +46,10 @@ type Options struct {
 	// file in Unix milliseconds.
 	DurableMs int64
 	// HasKeysBetween, if not nil, lets recovery detect a missing index file. It reports whether the
-	// commit log has any key in the gap between two index files. The from argument is the log
-	// offset of the last record before the gap, or -1 for the start of the log. The to argument is
-	// the log offset of the record that ends the gap. The last argument is the hash of the first
-	// key in the later file.
+	// commit log has any key in the gap between two index files. The parameter "from" is the log
+	// offset of the last record before the gap, or -1 for the start of the log. The parameter "to"
+	// is the log offset of the record that ends the gap. The parameter "last" is the hash of the
+	// first key in the later file.
 	HasKeysBetween func(from, to int64, first int32) bool
 
 	// Now returns the time for file names and retries. If it is nil, time.Now is used.

@@ -150,8 +150,8 @@ func (e *End) stale(r commitlog.Run) bool {
 }
 
 // corruption returns an error describing the corrupt data at e.Offset, or nil if the log may
-// legitimately end there. The runs argument holds the sequences of valid records found after that
-// offset.
+// legitimately end there. The parameter "runs" holds the sequences of valid records found after
+// that offset.
 func (e *End) corruption(scans []commitlog.FileScan, runs []positionedRun, h commitlog.History) *commitlog.CorruptionError {
 	d := &commitlog.CorruptionError{Offset: e.Offset, NextValid: -1, Durable: h.Durable, Reason: errMissingFiles}
 	known := h.Durable >= 0
@@ -228,8 +228,8 @@ func from(runs []positionedRun, offset int64) []positionedRun {
 }
 
 // Positions returns the checkpoint offsets p, lowered so that they claim nothing that recovery is
-// about to undo. Recovery truncates the log at e.Offset. The queues argument is the log offset from
-// which it rebuilds the consume queues.
+// about to undo. Recovery truncates the log at e.Offset. The parameter "queues" is the log offset
+// from which it rebuilds the consume queues.
 func (e End) Positions(p storedir.Positions, queues int64) storedir.Positions {
 	p.LogDurable = min(p.LogDurable, e.Offset)
 	p.DelaysSaved = min(p.DelaysSaved, e.Offset)

@@ -27,8 +27,8 @@ const (
 	stepTime = time.Minute
 )
 
-// Start initializes the clock when a store is opened. The newest argument is the store time of the
-// newest record. Start reports whether that time is so long ago that the gap is treated as a
+// Start initializes the clock when a store is opened. The parameter "newest" is the store time of
+// the newest record. Start reports whether that time is so long ago that the gap is treated as a
 // forward jump of the wall clock. The other arguments are as for [Clock.At].
 func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (stepped bool) {
 	c.running, c.wall, c.elapsed, c.stepped = true, wall.Round(0), elapsed, elapsed
@@ -39,8 +39,8 @@ func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (stepped bo
 }
 
 // At returns the current time to use for computing file ages. It also reports whether the wall
-// clock has jumped forward since the last call. The wall argument is the wall clock time, and the
-// elapsed argument is a reading of a monotonic clock.
+// clock has jumped forward since the last call. The parameter "wall" is the wall clock time, and
+// the elapsed argument is a reading of a monotonic clock.
 func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, stepped bool) {
 	wall = wall.Round(0)
 	if c.running {

@@ -72,7 +72,8 @@ func (p Policy) Plan(s State) []Deletion {
 }
 
 // decide reports whether the log file s.Files[i] should be deleted now, and stores the reason in r.
-// The size argument is the size in bytes that the commit log has once the older files are deleted.
+// The parameter "size" is the size in bytes that the commit log has once the older files are
+// deleted.
 func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
 	if r.DeletePending {
 		r.Reason = "an earlier attempt to delete the file failed or was blocked by readers"

@@ -42,8 +42,8 @@ func newRun(at, end int64) run { return run{at: at, end: end, ordered: at, read:
 // openEnd is an end offset that means "up to the end of the queue, however far it grows".
 const openEnd = math.MaxInt64
 
-// newLevel returns the delivery state of one delay level. The saved argument is the queue offset
-// before which all messages have been delivered. The delivered argument lists the commit log
+// newLevel returns the delivery state of one delay level. The parameter "saved" is the queue offset
+// before which all messages have been delivered. The parameter "delivered" lists the commit log
 // offsets of later messages that have also been delivered.
 func newLevel(store Store, number int, saved int64, delivered []int64) *level {
 	first, next := store.Bounds(number)
@@ -119,8 +119,8 @@ func (l *level) deliver(nowMs int64) (worked int, err error) {
 const splitEntries = 1 << 16
 
 // split keeps the range of waiting messages l.runs[i] sorted by delivery time. If a message is due
-// earlier than the one before it, split divides the range in two at that message. The next argument
-// is the end offset of the queue.
+// earlier than the one before it, split divides the range in two at that message. The parameter
+// "next" is the end offset of the queue.
 func (l *level) split(i int, next int64) {
 	r := &l.runs[i]
 	if r.ordered < r.at {

@@ -107,8 +107,8 @@ func (f *File) OfferRecycling() {
 }
 
 // perform executes one cleanup action on the file, such as deleting, unmapping or closing it. It
-// returns the number of disk bytes freed. The recycled argument is the file's path in the recycle
-// directory, or empty if it was not moved there.
+// returns the number of disk bytes freed. The parameter "recycled" is the file's path in the
+// recycle directory, or empty if it was not moved there.
 func (f *File) perform(due action, recycled string) (freed int64, err error) {
 	start := time.Now()
 	step := StepClose

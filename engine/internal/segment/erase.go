@@ -17,8 +17,8 @@ const zeroProbeBytes = 1 << 20
 
 // Erase durably zeroes the file from byte pos to its end, so that leftover data is never mistaken
 // for records. It does nothing if that range already appears to be zero. To decide, it checks the
-// whole range if the all argument is true, and otherwise only the first zeroProbeBytes. It must not
-// run concurrently with other methods.
+// whole range if the parameter "all" is true, and otherwise only the first zeroProbeBytes. It must
+// not run concurrently with other methods.
 func (f *File) Erase(pos int64, all bool, o *Options) error {
 	if pos >= f.size {
 		return nil

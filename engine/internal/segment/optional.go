@@ -21,8 +21,8 @@ type OptionalCalls struct {
 func NewOptionalCalls(logger *slog.Logger) *OptionalCalls { return &OptionalCalls{logger: logger} }
 
 // Record records the result of a system call and reports whether it succeeded. The first failure of
-// each call is logged as a warning. The fallback argument is the text that tells the user how the
-// store behaves without the call.
+// each call is logged as a warning. The parameter "fallback" is the text that tells the user how
+// the store behaves without the call.
 func (o *OptionalCalls) Record(call string, err error, fallback string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -85,9 +85,9 @@ const (
 	DestroyInline Destruction = "inline"
 	// DestroyBackground lets the Reaper unmap and close the file.
 	DestroyBackground Destruction = "background"
-	// DestroyBlocking deletes files on the cleaner's goroutine, as RocketMQ does. While readers
-	// hold a commit log file, new readers are rejected and neither that file nor any later one is
-	// deleted.
+	// DestroyBlocking deletes files on the cleaner's goroutine, as RocketMQ does. If readers still
+	// hold the commit log file that is due for deletion, the deletion waits for them. Meanwhile,
+	// new reads of that file are rejected and no later file is deleted.
 	DestroyBlocking Destruction = "blocking"
 	// DestroyRecycle keeps the file for reuse as a later file of the log. If enough files are
 	// already kept, it behaves like DestroyBackground.

@@ -33,7 +33,7 @@ type Pool struct {
 }
 
 // NewPool allocates the given number of write buffers outside the Go heap, each of the given size
-// in bytes. If the ready argument is true, their pages are prefaulted and locked in memory
+// in bytes. If the parameter "ready" is true, their pages are prefaulted and locked in memory
 // immediately. Otherwise they are locked only if Options.MemoryLock is set. onEmpty is called when
 // an append has to wait for a buffer, and must not block.
 func NewPool(count int, size int64, o *Options, ready bool, onEmpty func()) (*Pool, error) {

@@ -14,11 +14,11 @@ import (
 )
 
 // findExternalLog checks whether part of the commit log is stored outside the commitlog directory.
-// It returns the path of a file that suggests so, or "" if there is none.
+// If so, it returns the path of the file that provides the evidence. Otherwise it returns "".
 //
-// It looks for a gap between log files. It also looks for a queue entry or index file that points
-// past the last log file, but only if that file is full. If it is not full, such entries are a
-// normal result of a power failure.
+// It looks for a gap between log files. If the last log file is full, it also looks for a queue
+// entry or index file that points past the end of the log. If the last log file is not full, such
+// entries are a normal result of a power failure.
 //
 // The check is skipped if this engine wrote the checkpoint, because recovery then knows where the
 // log must end. The check cannot tell whether older log files are stored elsewhere or have expired.

@@ -31,7 +31,7 @@ type Sizes struct {
 
 // Sizes infers the store's configured file sizes from its files, without changing them. Because a
 // file may have been truncated, it uses the largest commit log file, the largest queue file, and so
-// on. The guess argument is the index layout that the caller expects.
+// on. The parameter "guess" is the index layout that the caller expects.
 //
 // Sizes examines only a sample of the queues. It fails only if a read fails.
 func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
