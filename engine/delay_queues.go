@@ -170,12 +170,13 @@ func (d *delayQueues) Deliver(level int, offset int64, u schedule.Entry) error {
 	return err
 }
 
-// putAgain writes a delayed message that is due to its destination queue. It does not wait for a
-// flush. It ignores the body size limit, because the message has already been accepted once.
+// putAgain delivers a delayed message whose delay has elapsed, by appending it to the log under its
+// destination topic. It does not wait for a flush. It ignores the body size limit, because the
+// message has already been accepted once.
 //
-// The new record can be larger than the original, for example because the topic name is longer. If
-// it is too large, putAgain drops the REAL_TOPIC and REAL_QID properties. If that is not enough, it
-// also drops the list of light message queues (LMQ).
+// The new record can exceed the record size limit, for example because the destination topic has a
+// longer name. To make it fit, putAgain first drops the properties that held the destination
+// (REAL_TOPIC and REAL_QID), and then the property that lists its light message queues (LMQ).
 func (d *delayQueues) putAgain(m *message.Message) (pos PutResult, err error) {
 	limits := d.writer.limits
 	limits.MaxBodyBytes = math.MaxInt32

@@ -32,8 +32,8 @@ func machineChange(a, b host.Facts) string {
 	return strings.Join(differ, ", ")
 }
 
-// otherMachine describes how the machines differ on which two separate results were measured. It
-// returns "" if the machines are the same, or if the analysis does not compare separate results.
+// otherMachine describes the differences between the two machines that produced the results being
+// compared. It returns "" if the machines are the same, or if all runs belong to one study.
 func (r *Analysis) otherMachine() string {
 	if !r.Unpaired {
 		return ""

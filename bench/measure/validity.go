@@ -34,9 +34,10 @@ const (
 	// was stalled for this fraction of the measurement time. The load would then consist of bursts
 	// at 20 times the requested rate.
 	stalledShare = 0.95
-	// targetBusy decides whether a benchmark run that started none of its measured operations is
-	// valid. It is valid if the workers spent at least this fraction of the time in earlier
-	// operations, because the store was then the bottleneck rather than the load generator.
+	// targetBusy is the fraction of time that workers must spend inside store calls for the store,
+	// not the load generator, to count as the bottleneck. It applies when a benchmark run falls so
+	// far behind schedule that no measured operation starts. Such a run is valid only if the store
+	// was the bottleneck.
 	targetBusy = 0.9
 )
 

@@ -83,9 +83,9 @@ func (m measureFunc) withPressure(start starter) measureFunc {
 	}
 }
 
-// pressureEnv returns the resources that background interference needs. These are a directory on
-// the measured disk and, if the scenario supports it, a source of records for slow readers to keep
-// pinned.
+// pressureEnv returns what is needed to run competing load during a benchmark: a directory on the
+// disk under test and, if the scenario supports it, a way for simulated slow consumers to hold
+// references to log records.
 func pressureEnv(instance measure.Instance, dir string) pressure.Env {
 	env := pressure.Env{Dir: ExistingParent(dir)}
 	if h, ok := instance.(scenario.Holder); ok {

@@ -35,7 +35,7 @@ type Process struct {
 func (p *Process) Launch(ctx context.Context, dir *result.Dir, slot result.Slot) (err error) {
 	cell, ok := dir.Study.Cell(slot.Cell)
 	if !ok {
-		return fmt.Errorf("study %s has no cell %q", dir.Study.Name, slot.Cell)
+		return fmt.Errorf("study %s has no combination of scenario and configuration named %q", dir.Study.Name, slot.Cell)
 	}
 	if cell.Binary == nil {
 		return p.launch(ctx, p.Program, p.Store, dir, slot)

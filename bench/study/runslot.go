@@ -37,7 +37,7 @@ func slotRun(study *result.Study, slot result.Slot) (Run, error) {
 	}
 	c, ok := study.Cell(slot.Cell)
 	if !ok {
-		return Run{}, fmt.Errorf("study %s has no cell %q", study.Name, slot.Cell)
+		return Run{}, fmt.Errorf("study %s has no combination of scenario and configuration named %q", study.Name, slot.Cell)
 	}
 	r, err := cellRun(spec, c)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Advice is an madvise(2) hint about how a range of a mapping will be used. No advice changes the
-// contents of a file mapping.
+// Advice is an madvise(2) hint that tells the kernel how a range of a mapping will be accessed. The
+// hints affect only performance; they never change the data in a mapped file.
 type Advice string
 
 const (

@@ -69,9 +69,11 @@ const (
 	fetchAhead = 4  // how many records ahead of the decoder to prefetch
 )
 
-// read fills b with records from the log range [from, limit). The batch is empty, but still
-// advances b.next, if the range starts with end-of-file padding or with skipped corrupt data. If
-// the first record extends past limit, the batch does not advance and has no error.
+// read fills the batch b with records from the commit log range [from, limit), and sets b.next to
+// the offset at which the next read should start.
+//
+// An empty batch is not an error. If the range starts with end-of-file padding or skipped corrupt
+// data, b.next points past those bytes. If the first record extends past limit, b.next equals from.
 func (r *batchReader) read(b *batch, from, limit int64) {
 	b.jobs, b.from, b.next = nil, from, from
 	b.err = r.fill(b, limit)

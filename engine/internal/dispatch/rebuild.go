@@ -202,7 +202,7 @@ func (d *Dispatcher) skipEntries(key commitlog.QueueKey, span commitlog.Span) er
 		return err
 	}
 	if q.Max() < next {
-		d.logger.Warn("a consume queue skips messages that are in the commit log but were not recovered; recoverFrom=durable or recoverFrom=first would have recovered them",
+		d.logger.Warn("a consume queue is missing messages because recovery started too late in the commit log; the option recoverFrom=durable or recoverFrom=first prevents this",
 			"topic", key.Topic, "queue", key.ID, "from", q.Max(), "to", next)
 	}
 	for before := q.Max(); q.Max() < next && err == nil; {

@@ -45,11 +45,13 @@ type Options struct {
 	// DurableMs is the checkpoint's index timestamp, which is the end time of the newest durable
 	// file in Unix milliseconds.
 	DurableMs int64
-	// HasKeysBetween, if not nil, lets recovery detect a missing index file. It reports whether the
-	// commit log has any key in the gap between two index files. The parameter "from" is the log
-	// offset of the last record before the gap, or -1 for the start of the log. The parameter "to"
-	// is the log offset of the record that ends the gap. The parameter "last" is the hash of the
-	// first key in the later file.
+	// HasKeysBetween reports whether any commit log record between the offsets "from" and "to" has
+	// a key. Recovery calls it for a part of the log that no index file covers: a key there means
+	// that an index file is missing. If HasKeysBetween is nil, recovery skips this check.
+	//
+	// "from" is the offset of the last indexed record before the gap, or -1 if there is none. "to"
+	// is the offset of the first record in the next index file, and "first" is the hash of that
+	// file's first key.
 	HasKeysBetween func(from, to int64, first int32) bool
 
 	// Now returns the time for file names and retries. If it is nil, time.Now is used.

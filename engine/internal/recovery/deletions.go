@@ -76,9 +76,10 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 	return found, all
 }
 
-// deletable reports whether recovery may conclude that RocketMQ deleted a topic. It may not for a
-// system topic, which a broker never deletes. Nor may it for a light message queue (LMQ) if this
-// engine was the last writer, because the log scan then collects no data on those queues.
+// deletable reports whether recovery is allowed to treat the topic as deleted by RocketMQ. It
+// returns false for system topics, which a broker never deletes. It also returns false for a light
+// message queue (LMQ) if this engine wrote the store last, because recovery then gathers no
+// evidence about such queues from the log.
 func (e *Evidence) deletable(topic string) bool {
 	if strings.HasPrefix(topic, message.LightTopicPrefix) {
 		return !e.Saved.Positions.Known

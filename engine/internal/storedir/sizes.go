@@ -52,8 +52,8 @@ const (
 	sampleFiles   = 16   // files that largest examines; loading rejects any larger file later
 )
 
-// largest returns the size and path of the largest file whose size passes the valid function. It
-// stops after the directory in which it has seen sampleFiles files in total.
+// largest returns the size and path of the largest file in dirs, ignoring sizes that valid rejects.
+// To save time, it reads no further directories once it has seen at least sampleFiles files.
 func largest(dirs iter.Seq2[[]numbered, error], valid func(size int64) bool) (s Size, err error) {
 	seen := 0
 	for files, err := range dirs {
