@@ -57,6 +57,10 @@ func loadDelayOffsets(path string) (DelayOffsets, error) {
 	if err != nil {
 		return nil, err
 	}
+	return parseDelayOffsets(path, b)
+}
+
+func parseDelayOffsets(path string, b []byte) (DelayOffsets, error) {
 	var f delayOffsetFile
 	if err := json.Unmarshal(unquotedKey.ReplaceAll(b, []byte(`$1"$2"$3`)), &f); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -68,12 +72,12 @@ func loadDelayOffsets(path string) (DelayOffsets, error) {
 }
 
 // SaveDelayOffsets durably replaces the delivery progress and keeps the previous file as a backup
-// (.bak). counter is the number of saves so far, and nowMs is the current Unix time in
-// milliseconds.
+// (.bak), unless it is corrupt. counter is the number of saves so far, and nowMs is the current
+// Unix time in milliseconds.
 func (l Layout) SaveDelayOffsets(o DelayOffsets, counter, nowMs int64) error {
 	path := l.DelayOffset()
 	old, err := os.ReadFile(path)
-	if err == nil {
+	if _, corrupt := parseDelayOffsets(path, old); err == nil && corrupt == nil {
 		err = fsutil.ReplaceFile(path+".bak", old)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

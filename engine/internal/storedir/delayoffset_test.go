@@ -1,6 +1,7 @@
 package storedir
 
 import (
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -54,5 +55,22 @@ func TestDelayOffsets_LoadRocketMQFilesAndBackups(t *testing.T) {
 				t.Fatalf("got %v, %v; want %v, error %v", got, err, c.want, c.fails)
 			}
 		})
+	}
+}
+
+// apache/rocketmq#6096: a power failure left the file full of NUL bytes. Copying it over the backup
+// would leave no valid copy until the new file is in place.
+func TestDelayOffsets_SaveKeepsTheBackupOfACorruptFile(t *testing.T) {
+	l := Layout(t.TempDir())
+	want := DelayOffsets{1: 4}
+	err := errors.Join(
+		l.SaveDelayOffsets(want, 0, 0), l.SaveDelayOffsets(want, 1, 0),
+		os.WriteFile(l.DelayOffset(), make([]byte, 100), 0o644), l.SaveDelayOffsets(DelayOffsets{1: 5}, 2, 0),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := loadDelayOffsets(l.DelayOffset() + ".bak"); err != nil || !maps.Equal(got, want) {
+		t.Fatalf("backup: got %v, %v; want %v", got, err, want)
 	}
 }
