@@ -21,7 +21,8 @@ import (
 
 // Offline performs maintenance on a store directory that no process has open. Each operation locks
 // the directory and inspects the store before it writes anything. If the store cannot be opened or
-// the request is invalid, the directory is left unchanged. No operation delivers delayed messages.
+// written, or the request is invalid, the directory is left unchanged. No operation delivers
+// delayed messages.
 //
 // Each operation may return the errors of [Open], [ErrDelayLevels], audit.ErrNoStore, or the error
 // of its context.
@@ -109,6 +110,9 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, j.lock.Release()) }()
+	if err := j.dir.CheckWritable(); err != nil {
+		return err
+	}
 	if !f.DryRun {
 		if err := finishRepair(j.dir); err != nil {
 			return err

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // Regardless of the umask, every file that this package creates gets the owner, group and mode of
@@ -75,6 +77,16 @@ func ifPermitted(err error) error {
 		return nil
 	}
 	return err
+}
+
+// CheckWritable returns an error if the mode of path or a read-only file system keeps the process
+// from reading and writing it. A missing path is not an error.
+func CheckWritable(path string) error {
+	err := unix.Faccessat(unix.AT_FDCWD, path, unix.R_OK|unix.W_OK, unix.AT_EACCESS)
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
+		return fmt.Errorf("%s is not writable: %w", path, err)
+	}
+	return nil
 }
 
 // Mkdir creates a directory with the owner and mode of its parent. If path exists, the error wraps

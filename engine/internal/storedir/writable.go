@@ -1,0 +1,31 @@
+package storedir
+
+import (
+	"io/fs"
+
+	"commitlab/engine/fsutil"
+)
+
+// CheckWritable returns an error if the process may not write the checkpoint or one of the
+// directories in which maintenance creates and deletes files. It changes nothing. Other faults,
+// such as a broken link, are left for Open to report.
+func (l Layout) CheckWritable() error {
+	paths := []string{string(l), l.Checkpoint(), l.CommitLog(), l.at("config")}
+	for _, name := range replaced {
+		_ = walkResolved(l.at(name), func(path, _ string, e fs.DirEntry) error {
+			if e.IsDir() && e.Name() == "lost+found" {
+				return fs.SkipDir
+			}
+			if e.IsDir() {
+				paths = append(paths, path)
+			}
+			return nil
+		})
+	}
+	for _, path := range paths {
+		if err := fsutil.CheckWritable(path); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,54 @@
+package engine
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"commitlab/engine/fsutil/dirtest"
+)
+
+// withoutPrivileges calls f on a thread without capabilities, so that file modes apply even to
+// root. The thread ends with the call.
+func withoutPrivileges(f func() error) error {
+	done := make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		var none [2]unix.CapUserData
+		err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0])
+		if err != nil {
+			done <- errors.New("drop capabilities: " + err.Error())
+			return
+		}
+		done <- f()
+	}()
+	return <-done
+}
+
+// These operations failed partway, after they had swapped the queues or recorded the deletion.
+func TestOffline_RejectsAPartlyReadOnlyStoreWithoutAChange(t *testing.T) {
+	f, _ := toRepair(t)
+	for _, name := range []string{"checkpoint", "commitlog", "consumequeue", "consumequeue/old/0", "index"} {
+		path := filepath.Join(f.Dir, name)
+		info, err := os.Stat(path)
+		noErrors(t, err)
+		noErrors(t, os.Chmod(path, info.Mode()&^0o222))
+		dirtest.Unchanged(t, f.Dir, func() {
+			for operation, run := range map[string]func() error{
+				"Repair":        func() error { _, err := f.Repair(t.Context()); return err },
+				"DeleteTopic":   func() error { _, err := f.DeleteTopic(t.Context(), "old"); return err },
+				"DeleteExpired": func() error { _, err := f.DeleteExpired(t.Context()); return err },
+			} {
+				if err := withoutPrivileges(run); !errors.Is(err, fs.ErrPermission) {
+					t.Errorf("%s with a read-only %s: got %v, want a permission error", operation, name, err)
+				}
+			}
+		})
+		noErrors(t, os.Chmod(path, info.Mode()))
+	}
+}
