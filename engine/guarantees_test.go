@@ -134,6 +134,7 @@ func TestClosedStore_FailsEveryCall(t *testing.T) {
 	for name, err := range map[string]error{
 		"Flush":                      s.Flush(),
 		"Confirm":                    s.Confirm(pos.End()),
+		"LogCache":                   second(s.LogCache()),
 		"EvictLog":                   s.EvictLog(),
 		"DeleteTopic":                s.DeleteTopic("t"),
 		"DeleteExpired":              second(s.DeleteExpired()),

@@ -23,15 +23,21 @@ const (
 // the end of the queue if there is none. With [Upper] it is the offset of the last message stored
 // at or before that time, or the start of the queue if there is none. For an unknown queue it is 0.
 //
-// The result is exact even if the system clock was set back, and also in a log that RocketMQ wrote,
-// because the store records where store times decrease. In two cases a consumer that starts at the
-// result may skip messages. First, the store records at most 1,000 such places, and logs a warning
-// if there are more. Second, if Options.RecoverFrom selects one of RocketMQ's rules, Open does not
-// read everything that RocketMQ wrote and may miss some of these places.
+// The result is exact even if the system clock was set back, also in a log that RocketMQ wrote. For
+// this purpose the store keeps a list of the backward clock steps in config/clockSteps.json.
+//
+// If that list is incomplete, a consumer that starts at the result may skip messages. This happens
+// if the log has more than 1,000 steps, in which case a warning is logged. It also happens if the
+// file was deleted, or if a log written by RocketMQ is opened with [RecoverRocketMQ] or
+// [RecoverRocketMQ5], which do not read the whole log.
 //
 // The error is [ErrUnreadable] if a record or queue entry that could be the answer cannot be read,
-// [ErrNoDispatch] if dispatch is disabled, and [ErrClosing] once Close has begun.
+// [ErrNoDispatch] if dispatch is disabled, [ErrInvalidArgument] for an unknown bound, and
+// [ErrClosing] once Close has begun.
 func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bound) (int64, error) {
+	if bound != Lower && bound != Upper {
+		return 0, fmt.Errorf("search queue %s/%d by time: %w: bound %d is neither Lower nor Upper", topic, queueID, ErrInvalidArgument, bound)
+	}
 	if s.queues == nil {
 		return 0, fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, ErrNoDispatch)
 	}

@@ -162,3 +162,10 @@ func TestOffsetByTime_FailsIfACandidateCannotBeRead(t *testing.T) {
 		t.Errorf("once the file can be read again: got %d, %v; want %d", got, err, wanted)
 	}
 }
+
+func TestOffsetByTime_RejectsAnUnknownBound(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
+	if _, err := s.OffsetByTime("t", 0, 1, Upper+1); !errors.Is(err, ErrInvalidArgument) {
+		t.Errorf("got %v, want ErrInvalidArgument", err)
+	}
+}

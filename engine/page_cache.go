@@ -18,4 +18,9 @@ func (s *Store) EvictLog() error {
 
 // LogCache reports how many pages of the commit log are in the page cache. On systems that cannot
 // report this, the error wraps [errors.ErrUnsupported].
-func (s *Store) LogCache() (mmap.CacheStat, error) { return s.log.CacheStat() }
+func (s *Store) LogCache() (mmap.CacheStat, error) {
+	if s.reader.isClosing() {
+		return mmap.CacheStat{}, fmt.Errorf("count the cached pages of the commit log: %w", ErrClosing)
+	}
+	return s.log.CacheStat()
+}

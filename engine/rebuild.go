@@ -8,8 +8,9 @@ import (
 	"commitlab/engine/internal/recovery"
 )
 
-// complete flushes the commit log while it rebuilds the queues and the index. The two can run
-// concurrently, because nothing relies on either until the next checkpoint is saved.
+// complete is the last step of recovery. It rebuilds the queues and the index, and flushes the
+// commit log at the same time. That is safe because nothing relies on either result until the next
+// checkpoint is saved.
 func (o *opener) complete() error {
 	synced := make(chan error, 1)
 	go func() { synced <- o.store.log.SyncRecovered() }()

@@ -224,7 +224,7 @@ func oneOf[T ~string](r *resolver, name string, v *T, allowed ...T) {
 	}
 }
 
-// commitLog translates resolved options for the commit log.
+// commitLog builds the configuration of the commit log from o, whose defaults must be filled in.
 func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reaper) commitlog.Options {
 	files := segment.Options{
 		FileBytes: o.CommitLogFileBytes, Allocate: segment.Allocation(o.Allocate),

@@ -96,7 +96,8 @@ const (
 	ControlTooSmall
 )
 
-// Control describes how a deliberately injected delay affected one metric.
+// Control is the result of a positive control: the measured effect, on one metric, of a known delay
+// that was added to each operation.
 type Control struct {
 	Outcome ControlOutcome
 	// Added is the injected delay as a fraction of the base configuration's median value.

@@ -190,8 +190,8 @@ func (r *Run) LateReason() string {
 	return l.ResponseWhy
 }
 
-// LateReason explains why a late load generator prevented some runs from being compared on metric
-// m. It describes the worst such run of the group, and returns "" if there is none.
+// LateReason explains why some runs cannot be compared on the metric m: the load generator fell
+// behind its schedule in them. It describes the worst such run, and returns "" if there is none.
 func (g *Group) LateReason(m result.Metric) string {
 	if m.Kind != result.Response && m.Kind != result.Slip {
 		return ""

@@ -161,8 +161,8 @@ func supersede(path string) error {
 	}
 }
 
-// DroppedFile is the name of the file that lists the blocks of benchmark runs excluded from a
-// study. It has one JSON object per line.
+// DroppedFile is the name of the file that lists the repetitions that were excluded from a study.
+// It has one JSON object per line.
 const DroppedFile = "dropped.jsonl"
 
 // Dropped records why a block (one repetition of every configuration) was excluded from a study.

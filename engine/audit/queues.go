@@ -79,8 +79,8 @@ type queueTable struct {
 	all    []*queue                    // sorted by topic and queue id
 	r      *Report
 	root   string
-	// pointsAt is a set of log offsets at which a queue expects a record although the log has
-	// ended. Only the first such entry of each queue is included.
+	// pointsAt holds, for each queue that points past the end of the commit log, the log offset in
+	// its first such entry.
 	pointsAt map[int64]bool
 }
 

@@ -18,8 +18,9 @@ import (
 	"commitlab/bench/workload"
 )
 
-// The behaviours of the small peer, which appends messages to a file on schedule and measures the
-// appends. Every behaviour except Small has one defect that peer.Conformance must detect.
+// These constants select the behaviour of a minimal test peer, which appends messages to a file and
+// measures the appends. Small is the correct behaviour. Each of the others has one defect that
+// peer.Conformance must detect.
 const (
 	Small         Behaviour = "small"
 	StartsLate    Behaviour = "starts late"     // starts each operation 25 ms late
