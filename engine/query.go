@@ -53,6 +53,13 @@ const queriesAtOnce = 16
 // be read from the disk, [ErrNoDispatch] if the index is disabled, and [ErrClosing] once Close has
 // begun. After an error r has no messages.
 func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
+	// A lookup mostly waits for memory. Its first cache miss starts here, so that the bookkeeping
+	// below runs during that wait.
+	var cursor index.Cursor
+	if len(queries) == 1 && s.index != nil {
+		cursor = s.search(&queries[0])
+		cursor.PrefetchSlot()
+	}
 	r.reset()
 	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1
 	for i := range queries {
@@ -65,7 +72,8 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	}
 	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
 	if len(queries) == 1 { // a single query gains nothing from interleaving
-		cursor := s.search(&queries[0])
+		r.acquire()
+		cursor.PrefetchItem()
 		err = s.answer(&r.Result, &cursor, &queries[0], 0)
 		cursor.Release()
 	} else {
@@ -107,7 +115,7 @@ func (s *Store) queryAtOnce(r *Result, queries []Query, first int) (err error) {
 
 // search returns a cursor over the index items that may match q.
 func (s *Store) search(q *Query) index.Cursor {
-	beginMs, endMs := q.bounds()
+	beginMs, endMs := cmp.Or(q.BeginMs, math.MinInt64), cmp.Or(q.EndMs, math.MaxInt64)
 	return s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
 }
 
@@ -121,10 +129,10 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 	for len(r.Messages)-first < limit && cursor.Next() {
 		m := r.next()
 		view, err := s.reader.at(m, cursor.Physical(), cursor.Reach())
-		if errors.Is(err, ErrUnreadable) {
-			return fmt.Errorf("query %s by key: %w", q.Topic, err)
-		}
 		if err != nil {
+			if errors.Is(err, ErrUnreadable) {
+				return fmt.Errorf("query %s by key: %w", q.Topic, err)
+			}
 			continue // the record's file has been deleted
 		}
 		// An intact index yields decreasing offsets, so the search for duplicates runs only if the
@@ -145,12 +153,7 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 	return nil
 }
 
-// bounds returns the inclusive range of store times that q selects.
-func (q *Query) bounds() (beginMs, endMs int64) {
-	return cmp.Or(q.BeginMs, math.MinInt64), cmp.Or(q.EndMs, math.MaxInt64)
-}
-
 func (q *Query) matches(m *StoredMessage) bool {
-	beginMs, endMs := q.bounds()
-	return string(m.Topic) == q.Topic && m.StoreTimestamp >= beginMs && m.StoreTimestamp <= endMs && m.Properties.HasKey(q.Key)
+	inRange := (q.BeginMs == 0 || m.StoreTimestamp >= q.BeginMs) && (q.EndMs == 0 || m.StoreTimestamp <= q.EndMs)
+	return inRange && string(m.Topic) == q.Topic && m.Properties.HasKey(q.Key)
 }

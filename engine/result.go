@@ -118,12 +118,18 @@ func (r *Result) next() *StoredMessage {
 	return &grown[n]
 }
 
+// acquire gives r a lease for its file references, unless it already has one.
+func (r *Result) acquire() {
+	if r.lease.holder == nil {
+		r.lease, r.reusableBy = newLease(), nil
+		r.lease.holder.messages = r.Messages
+	}
+}
+
 // keep adds to r.Messages the message that the caller has just read into the element returned by
 // [Result.next]. It takes ownership of the view of that message's bytes.
 func (r *Result) keep(view segment.View) {
-	if r.lease.holder == nil {
-		r.lease, r.reusableBy = newLease(), nil
-	}
+	r.acquire()
 	r.Messages = r.Messages[:len(r.Messages)+1]
 	h := r.lease.holder
 	h.views, h.messages = append(h.views, view), r.Messages
@@ -141,7 +147,7 @@ var errReleased = fmt.Errorf("copy messages: %w: the result was already released
 // copied, but only the first copy to be ended releases the files. Ending it increments the holder's
 // generation counter, which invalidates all other copies.
 type lease struct {
-	holder     *holder // nil if the result never held a message
+	holder     *holder // nil if no lease was acquired
 	generation uint64
 }
 
