@@ -53,6 +53,10 @@ const queriesAtOnce = 16
 // be read from the disk, [ErrNoDispatch] if the index is disabled, and [ErrClosing] once Close has
 // begun. After an error r has no messages.
 func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
+	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1
+	if s.index != nil { // before the search, which must cover at least this much
+		r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
+	}
 	// A lookup mostly waits for memory. Its first cache miss starts here, so that the bookkeeping
 	// below runs during that wait.
 	var cursor index.Cursor
@@ -61,7 +65,6 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 		cursor.PrefetchSlot()
 	}
 	r.reset()
-	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1
 	for i := range queries {
 		if q := &queries[i]; q.Limit < 1 {
 			return fmt.Errorf("query %s by key %q: %w", q.Topic, q.Key, limitError(q.Limit))
@@ -70,7 +73,6 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	if s.index == nil {
 		return fmt.Errorf("query by key: %w", ErrNoDispatch)
 	}
-	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
 	if len(queries) == 1 { // a single query gains nothing from interleaving
 		r.acquire()
 		cursor.PrefetchItem()

@@ -21,7 +21,7 @@ func TestScript_IsDeterministicAndRoundTrips(t *testing.T) {
 		}
 		return b.String()
 	}
-	if text(1) != text(1) {
+	if first, again := text(1), text(1); first != again {
 		t.Error("the same seed produced different scripts")
 	}
 	if text(1) == text(2) {
