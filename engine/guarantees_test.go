@@ -35,8 +35,11 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 					m.Properties = append(m.Properties, "WAIT\x01false\x02"...)
 				}
 				heap := newSeam() // simulates power cuts, but has no page cache that a kill would leave
-				s, simulated := openStore(t, scratch(t), small(o)), openStore(t, scratch(t), heap.options(o))
+				s := openStore(t, scratch(t), small(o))
+				o.DisableDispatch = true // nothing may write to these two while they are copied
+				killed, simulated := openStore(t, scratch(t), small(o)), openStore(t, scratch(t), heap.options(o))
 				pos := put(t, s, m)
+				put(t, killed, m)
 				put(t, simulated, m)
 				has := func(s *Store) bool {
 					r, err := s.At(pos.PhysicalOffset)
@@ -44,7 +47,7 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 					return err == nil
 				}
 				observe := func() guarantees {
-					got := guarantees{has(s), has(openStore(t, kill(t, s), logOnly(Options{}))), true}
+					got := guarantees{has(s), has(openStore(t, kill(t, killed), logOnly(Options{}))), true}
 					for seed := range uint64(3) {
 						got.survivesPowerCut = got.survivesPowerCut && has(afterPowerCut(t, heap, simulated, rand.New(rand.NewPCG(seed, 1))))
 					}
@@ -56,7 +59,7 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 				if _, next := s.QueueBounds("t", 0); next > 0 && mode == "sync WAIT=false" {
 					t.Error("a message that is not durable was dispatched under synchronous flush")
 				}
-				if err := errors.Join(s.Flush(), simulated.Flush()); err != nil {
+				if err := errors.Join(s.Flush(), killed.Flush(), simulated.Flush()); err != nil {
 					t.Fatal(err)
 				}
 				if got := observe(); got != all {
@@ -76,7 +79,7 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 func TestPut_SurvivesAKillOnceCommitted(t *testing.T) {
 	o := Options{}
 	o.SyncPath, o.FlushInterval = SyncPwrite, never
-	s := openStore(t, scratch(t), small(o))
+	s := openStore(t, scratch(t), logOnly(o))
 	pos := put(t, s, newMessage("t", 0, "body"))
 	eventually(t, "the commit", func() bool { return s.log.Committed() >= pos.End() })
 	read(t, s, pos.PhysicalOffset)

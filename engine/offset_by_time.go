@@ -63,7 +63,8 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 
 // storeTime returns the store time of the record that a queue entry points to.
 func (s *Store) storeTime(u consumequeue.Entry) (ms int64, err error) {
-	view, err := s.At(u.PhysicalOffset)
+	var m StoredMessage
+	view, err := s.reader.at(&m, u.PhysicalOffset, 0)
 	if errors.Is(err, ErrNotFound) {
 		return 0, consumequeue.ErrNotFound
 	}
@@ -71,5 +72,5 @@ func (s *Store) storeTime(u consumequeue.Entry) (ms int64, err error) {
 		return 0, err
 	}
 	defer view.Release()
-	return view.StoreTimestamp, nil
+	return m.StoreTimestamp, nil
 }
