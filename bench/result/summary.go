@@ -30,6 +30,10 @@ type Summary struct {
 	NeverSent         uint64   `json:"never_sent"`
 	Errors            uint64   `json:"errors"`
 
+	// Steady and CatchUp are the phases of the broker scenario. They are nil for other scenarios.
+	Steady  *PhaseSummary `json:"steady,omitempty"`
+	CatchUp *PhaseSummary `json:"catchup,omitempty"`
+
 	Ops map[string]OpSummary `json:"ops"`
 	// Stages lists the steps, ramp sections or bursts of a varying load. Their latencies are in the
 	// Ops field, under names such as "append/step2".
@@ -178,13 +182,16 @@ func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) 
 	for tag := range m.Tags {
 		op, ok := strings.CutSuffix(tag, "."+string(Service))
 		if !ok {
+			op, ok = strings.CutSuffix(tag, "."+string(Response))
+		}
+		if !ok {
 			continue
 		}
 		o := OpSummary{
 			Service: of(tag), Own: of(Tag(op, Own)), Sojourn: of(Tag(op, Sojourn)),
 			Response: of(Tag(op, Response)), Slip: of(Tag(op, Slip)), Lag: of(Tag(op, Lag)),
 		}
-		o.Count = o.Service.Count
+		o.Count = max(o.Service.Count, o.Response.Count)
 		s.Ops[op] = o
 	}
 	s.groupBystanders()
@@ -193,6 +200,13 @@ func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) 
 		s.OfferedPerSecond, s.AchievedPerSecond = e.OfferedPerSecond, e.AchievedPerSecond
 		s.Due, s.Done, s.Late, s.NeverSent, s.Errors = e.Due, e.Done, e.Late, e.NeverSent, e.Errors
 		s.Stages = e.Stages
+		for _, p := range e.Phases {
+			if p.Name == Steady {
+				s.Steady = summarizePhase(p, s.Ops)
+			} else {
+				s.CatchUp = summarizePhase(p, s.Ops)
+			}
+		}
 		s.Steadiness, s.Disturbed, s.Pressure = e.Steadiness, e.Disturbed, e.Pressure
 		s.Load, s.Accounting, s.Tail, s.Cost = e.Load, e.Accounting, e.Tail, e.Cost
 		s.Warnings = append(s.Warnings, e.Warnings...)

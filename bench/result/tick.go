@@ -110,6 +110,8 @@ type Tick struct {
 	// as JSON and may be nil.
 	Counters any
 	System   *System // nil if the run was measured by another process
+	// Traffic is what the broker scenario did during the interval. It is nil for other scenarios.
+	Traffic *Traffic
 	// Marks holds the times of background events for the timeline chart, keyed by event name.
 	// Examples are file rolls, file deletion steps, syncs and GC pauses. If there are many events,
 	// only the longest are kept.

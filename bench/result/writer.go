@@ -103,7 +103,7 @@ func (w *Writer) Tick(t Tick) error {
 	if w.ended {
 		return fmt.Errorf("cannot write a reporting interval to %s: the run has already ended", w.dir)
 	}
-	line := CountersLine{Start: t.Start, End: t.End, Extremes: make(map[string]hist.Extremes), System: t.System, Marks: t.Marks}
+	line := CountersLine{Start: t.Start, End: t.End, Extremes: make(map[string]hist.Extremes), System: t.System, Traffic: t.Traffic, Marks: t.Marks}
 	var errs []error
 	add := func(tag string, d *hist.Dist) {
 		if d == nil && !w.seen[tag] {

@@ -25,6 +25,9 @@ type Spec struct {
 	// not delete the files afterward.
 	Dir      string        `json:"-"`
 	Workload workload.Spec `json:"workload"`
+	// Broker is the load of the broker scenario, which takes only the seed from Workload. It is nil
+	// for other scenarios.
+	Broker *workload.Broker `json:"broker,omitempty"`
 	// Writers is the number of concurrent workers. Zero selects the scenario's default.
 	Writers int `json:"writers"`
 	// MaxBytes is the byte budget: the most data that the run may write. Disk usage can exceed it

@@ -158,45 +158,14 @@ type CellMetricSpec struct {
 	Metric string `yaml:"metric" json:"metric"`
 }
 
-// Duration is a time.Duration that is encoded as text, such as 500ms or 10s.
-type Duration time.Duration
+// Duration and Bytes are values that a study file gives with a unit.
+type (
+	Duration = workload.Duration
+	Bytes    = workload.Bytes
+)
 
-// MaxDuration is the longest allowed warm-up, measurement or drain time of a run. The limit keeps
-// their sum from overflowing.
-const MaxDuration = 365 * 24 * time.Hour
-
-func (d Duration) String() string { return time.Duration(d).String() }
-
-// MarshalText encodes d in the format of time.Duration.String.
-func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
-
-// UnmarshalText parses a Go duration between 0 and MaxDuration.
-func (d *Duration) UnmarshalText(text []byte) error {
-	parsed, err := time.ParseDuration(string(text))
-	if err != nil || parsed < 0 {
-		return fmt.Errorf("%q is not a duration such as 500ms or 10s", text)
-	}
-	if parsed > MaxDuration {
-		return fmt.Errorf("got %s, want at most %v", text, MaxDuration)
-	}
-	*d = Duration(parsed)
-	return nil
-}
-
-// Bytes is a size in bytes that a study file can give with a unit, such as 8GiB.
-type Bytes int64
-
-// MarshalText encodes b as a decimal number without a unit.
-func (b Bytes) MarshalText() ([]byte, error) { return strconv.AppendInt(nil, int64(b), 10), nil }
-
-// UnmarshalText parses a size in the syntax of workload.ParseBytes.
-func (b *Bytes) UnmarshalText(text []byte) error {
-	n, err := workload.ParseBytes(string(text))
-	if err == nil {
-		*b = Bytes(n)
-	}
-	return err
-}
+// MaxDuration is the longest allowed warm-up, measurement or drain time of a run.
+const MaxDuration = workload.MaxDuration
 
 // maxFileBytes limits the size of a study file, so that reading the wrong file or an endless device
 // fails quickly.

@@ -129,6 +129,15 @@ func (s Sizes) Max() int {
 	return s.max
 }
 
+// Min returns the smallest possible body size in bytes.
+func (s Sizes) Min() int {
+	smallest := s.Max()
+	for _, r := range s.parts {
+		smallest = min(smallest, r.low)
+	}
+	return smallest
+}
+
 // Mean returns the mean body size in bytes.
 func (s Sizes) Mean() float64 {
 	if len(s.parts) == 0 {

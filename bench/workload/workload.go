@@ -61,11 +61,13 @@ func (s Spec) withDefaults() (Spec, error) {
 	return s, nil
 }
 
+const topicPrefix = "topic-"
+
 // TopicNames returns the names of the workload's topics.
 func (s Spec) TopicNames() []string {
 	names := make([]string, s.Topics)
 	for i := range names {
-		names[i] = "topic-" + strconv.Itoa(i)
+		names[i] = topicPrefix + strconv.Itoa(i)
 	}
 	return names
 }
