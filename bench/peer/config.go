@@ -24,6 +24,9 @@ type Config struct {
 type Options struct {
 	// Peer is the name of the peer program.
 	Peer string `json:"peer"`
+	// Command, if set, is the program and the leading arguments of a peer that is not part of this
+	// repository. See CommandConfig.
+	Command []string `json:"command,omitempty"`
 	// Generation is the major version of RocketMQ, "v4" or "v5". It is empty for other peers.
 	Generation string `json:"generation,omitempty"`
 	// JVM holds the JVM flags, separated by spaces. It is empty for peers that are not in Java.
@@ -112,6 +115,10 @@ func (o *Options) set(key, value string) error {
 		return choose(&o.Dispatch, on, off)
 	case "jvm":
 		o.JVM = value
+		return nil
+	}
+	if len(o.Command) > 0 && key != "" { // another store has its own naming rules
+		o.Store[key] = value
 		return nil
 	}
 	if !storeKey.MatchString(key) {

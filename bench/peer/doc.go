@@ -1,7 +1,8 @@
 // Package peer benchmarks other stores, such as Apache RocketMQ's Java store, so that they can be
 // compared with this module's engine. A peer is a separate program that wraps one store and
 // implements the protocol specified here. The peers of this repository are in the subdirectories
-// of bench/peer. To test a new one, run "loadgen peer check COMMAND…".
+// of bench/peer. To test a new one, run "loadgen peer check COMMAND…". To measure it, give it as
+// the command of a configuration in a study file.
 //
 //	loadgen                               the peer's process
 //	Job ──► DIR/plan.json ──────────────► reads the plan, opens a store in DIR/store,

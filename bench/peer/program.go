@@ -28,6 +28,13 @@ const exitMissing = 3
 // locate returns the path of the peer's program. Unless ProgramVariable overrides it, the program
 // is searched for in the repository that contains the working directory or the executable.
 func (p program) locate() (string, error) {
+	if p.external {
+		path, err := exec.LookPath(p.command[0])
+		if err != nil {
+			return "", fmt.Errorf("%w: %w", ErrUnavailable, err)
+		}
+		return path, nil
+	}
 	script, remedy := p.command[0], "run the command inside the repository"
 	if p.name == RocketMQ {
 		remedy += " or set " + ProgramVariable

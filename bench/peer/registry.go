@@ -5,12 +5,13 @@ import (
 	"slices"
 )
 
-// program describes a peer that is part of this repository.
+// program describes a peer.
 type program struct {
 	name string // the value of Options.Peer
 	// command is the program's path relative to the repository root, and its leading arguments.
 	// Options.Generation follows as the parameter "next" if it is set.
 	command   []string
+	external  bool     // not part of this repository: command is used as it is
 	scenarios []string // the supported scenarios
 	// durability describes what a power failure would lose with the given resolved options.
 	durability func(Options) string
@@ -54,6 +55,9 @@ func allConfigs() (all []Config) {
 // program returns the peer that o selects. A study planned by another build of loadgen may refer to
 // an unknown peer, in which case the error wraps ErrUnavailable.
 func (o Options) program() (program, error) {
+	if len(o.Command) > 0 {
+		return o.commandProgram(), nil
+	}
 	i := slices.IndexFunc(programs, func(p program) bool { return p.name == o.Peer })
 	if i < 0 {
 		return program{}, fmt.Errorf("%w: this build has no peer %q", ErrUnavailable, o.Peer)

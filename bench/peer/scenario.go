@@ -70,7 +70,9 @@ func (o Options) Resolve(scenario string, p pace.Pacer) (Options, error) {
 	fill("flush", &o.Flush, n.flush, async)
 	fill("dispatch", &o.Dispatch, n.dispatch, off)
 	store := make(map[string]string)
-	maps.Copy(store, n.store)
+	if !peer.external {
+		maps.Copy(store, n.store)
+	}
 	maps.Copy(store, o.Store)
 	o.Store = store
 	return o, errors.Join(errs...)

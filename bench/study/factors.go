@@ -58,7 +58,10 @@ func multiply[T any](items []T, name string, values []string, with func(T, strin
 
 // with returns a copy of the configuration with one more option set.
 func (c ConfigSpec) with(name, value string) (ConfigSpec, error) {
-	c.Base, c.Name = c.base(), factorName(c.Name, name, value)
+	if len(c.Command) == 0 {
+		c.Base = c.base()
+	}
+	c.Name = factorName(c.Name, name, value)
 	c.Set = maps.Clone(c.Set)
 	if c.Set == nil {
 		c.Set = map[string]string{}

@@ -144,6 +144,9 @@ func (c ConfigSpec) resolve() (resolvedConfig, error) {
 	if c.Name == "" {
 		return resolved, errors.New("the name field is missing")
 	}
+	if len(c.Command) > 0 && c.Base+c.Binary != "" {
+		return resolved, errors.New("command cannot be combined with base or binary")
+	}
 	var err error
 	if c.Binary != "" {
 		if resolved.binary, err = openBinary(c.Binary); err == nil {
@@ -156,6 +159,10 @@ func (c ConfigSpec) resolve() (resolvedConfig, error) {
 		settings = append(settings, key+"="+value)
 	}
 	slices.Sort(settings)
+	if len(c.Command) > 0 {
+		resolved.peer, err = c.commandOptions(settings)
+		return resolved, err
+	}
 	resolved.options, resolved.peer, err = FindOptions(c.base(), settings...)
 	return resolved, err
 }

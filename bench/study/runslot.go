@@ -110,7 +110,9 @@ func Peers(study *result.Study) []peer.Options {
 		if !peer.Has(c.Options) || json.Unmarshal(c.Options, &o) != nil {
 			continue
 		}
-		if !slices.ContainsFunc(all, func(p peer.Options) bool { return p.Peer == o.Peer && p.Generation == o.Generation }) {
+		if !slices.ContainsFunc(all, func(p peer.Options) bool {
+			return p.Peer == o.Peer && p.Generation == o.Generation && slices.Equal(p.Command, o.Command)
+		}) {
 			all = append(all, o)
 		}
 	}

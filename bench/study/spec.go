@@ -92,6 +92,11 @@ type ConfigSpec struct {
 	// configuration. It allows one study to compare two commits. Base and Set then refer to that
 	// build's configurations and options. The default is this program.
 	Binary string `yaml:"binary" json:"binary,omitempty"`
+	// Command runs this configuration with any program that implements the protocol of package
+	// peer. It excludes Base and Binary, and Set then holds flush, dispatch and the settings of that
+	// program's store. The program's path, and arguments that start with ./ or ../, are relative to
+	// the study file.
+	Command Command `yaml:"command" json:"command,omitempty"`
 }
 
 // ScenarioSpec is an entry under scenarios in a study file: a scenario and the load to run it with.
@@ -171,8 +176,8 @@ const MaxDuration = workload.MaxDuration
 // fails quickly.
 const maxFileBytes = 1 << 20
 
-// Load reads and parses a study file, and makes the binary paths in it absolute. See Parse for the
-// errors.
+// Load reads and parses a study file, and makes the paths of programs in it absolute. See Parse for
+// the errors.
 func Load(path string) (Spec, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -191,6 +196,9 @@ func Load(path string) (Spec, error) {
 		return Spec{}, fmt.Errorf("study file %s: %w", path, err)
 	}
 	for i := range s.Configs {
+		if err := s.Configs[i].Command.anchor(filepath.Dir(path)); err != nil {
+			return Spec{}, fmt.Errorf("study file %s: configs[%d]: command: %w", path, i, err)
+		}
 		b := &s.Configs[i].Binary
 		if *b == "" {
 			continue
