@@ -39,10 +39,8 @@ func (c Condition) String() string { return fmt.Sprintf("%s<%s", c.Metric, c.Bel
 // enough samples for the condition's percentile. It returns at least 10.
 func (c Condition) minRate(window time.Duration) float64 {
 	need := 1.0
-	for _, p := range result.Percentiles {
-		if p.Name == c.Metric.Statistic {
-			need = stat.SamplesNeeded(p.P)
-		}
+	if percent, ok := result.Percent(c.Metric.Statistic); ok && percent < 100 {
+		need = stat.SamplesNeeded(percent)
 	}
 	return max(math.Ceil(need/window.Seconds()), 10)
 }

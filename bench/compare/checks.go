@@ -62,7 +62,7 @@ func (p *Comparison) failsAA(pairs int) bool {
 func (g *Group) missedControl(base *Cell, m result.Metric) bool {
 	for i := range g.Checks {
 		p := g.Comparison(g.Checks[i].Of, m)
-		if g.Checks[i].Kind == result.Control && p != nil && p.To == base && g.Control(p).Outcome == ControlMissed {
+		if g.Checks[i].Kind == result.Control && p != nil && p.To.Side == base.Side && g.Control(p).Outcome == ControlMissed {
 			return true
 		}
 	}

@@ -314,7 +314,7 @@ func (r *Run) value(m result.Metric) float64 {
 			return l.Values[i]
 		}
 	}
-	if r.Summary != nil { // the summary has additional percentiles
+	if r.Summary != nil { // the summary has the other percentiles and the mean
 		if v, ok := r.Summary.Value(m); ok {
 			return v
 		}

@@ -177,7 +177,7 @@ func (g *Gate) apply(b Budget) ([]BudgetResult, error) {
 	}
 	switch {
 	case !exists:
-		return nil, fmt.Errorf("%w: no run measured %s; choose one of the measurements %s and one of the statistics %s", ErrBudget, b.Metric, strings.Join(g.Analysis.tags(), ", "), statisticNames())
+		return nil, fmt.Errorf("%w: no run measured %s; choose one of the measurements %s and %s", ErrBudget, b.Metric, strings.Join(g.Analysis.tags(), ", "), result.StatisticChoices)
 	case len(all) == 0 && len(why) == 0:
 		why = []string{"specify a study with at least two configurations, or two studies"}
 	}

@@ -16,7 +16,7 @@ func TestParseBudget_AcceptsOnlyLimitsOnRegressions(t *testing.T) {
 			t.Errorf("%q: limit %v, error %v, want %v", text, b.Limit, err, want)
 		}
 	}
-	for _, text := range []string{"", "append.own.p99", "append.own.p99<5%", "append.own.p98<=+5%", "append.own.p99<=-5%", "append.own.p99>=-5%", "append.rate<=+5%", "append.rate>=-100%"} {
+	for _, text := range []string{"", "append.own.p99", "append.own.p99<5%", "append.own.p980<=+5%", "append.own.p99<=-5%", "append.own.p99>=-5%", "append.rate<=+5%", "append.rate>=-100%"} {
 		if _, err := ParseBudget(text); !errors.Is(err, ErrBudget) {
 			t.Errorf("%q: error %v, want one about the budget", text, err)
 		}

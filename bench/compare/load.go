@@ -18,18 +18,24 @@ import (
 // use does not depend on the length of the runs.
 //
 // A path that is neither a study nor a run is an error. An unreadable run inside a study is listed
-// in Problems instead.
-func Load(paths ...string) (*Analysis, error) { return load(false, paths) }
+// in Problems instead. An error about the options wraps ErrOption.
+func (o Options) Load(paths ...string) (*Analysis, error) { return o.load(false, paths) }
 
 // LoadUnpaired reads two results that were measured separately. It compares each configuration in
 // result b with the same configuration in result a. Because the runs were not interleaved, the
-// measured difference includes any change in the machine between the two results.
-func LoadUnpaired(a, b string) (*Analysis, error) { return load(true, []string{a, b}) }
+// measured difference includes any change in the machine between the two results. Any metrics
+// given are used like Options.Metrics.
+func LoadUnpaired(a, b string, metrics ...string) (*Analysis, error) {
+	return Options{Metrics: metrics}.load(true, []string{a, b})
+}
 
-func load(unpaired bool, paths []string) (*Analysis, error) {
+func (o Options) load(unpaired bool, paths []string) (*Analysis, error) {
 	b, err := read(unpaired, paths)
 	if err == nil && !unpaired {
 		err = b.joinShards()
+	}
+	if err == nil {
+		err = b.choose(o)
 	}
 	if err != nil {
 		return nil, err
@@ -65,6 +71,8 @@ type builder struct {
 	groups     map[string]*Group
 	cells      map[string]*cellBuilder
 	order      []*cellBuilder
+	baseline   string          // see Options
+	metrics    []result.Metric // see Options
 }
 
 // cellBuilder merges the latencies of the runs of one configuration. It keeps valid runs separate
@@ -318,6 +326,7 @@ func (b *builder) finish() *Analysis {
 		g.PrimaryMetrics = metrics
 		b.separateChecks(g)
 		label(g)
+		b.moveBaselineFirst(g)
 		pairSides(g)
 		g.Options = optionDifferences(g)
 		g.compare(primary)
@@ -353,18 +362,24 @@ func (b *builder) planned(c *Cell) int {
 // primary returns the metrics on which the studies base their conclusions. If no run measured one
 // of them, that metric is omitted and a problem is recorded.
 func (b *builder) primary() (names []string, metrics []result.Metric) {
+	if len(b.metrics) > 0 {
+		for _, m := range b.metrics {
+			names = append(names, m.String())
+		}
+		return names, b.metrics
+	}
 	for _, s := range b.analysis.Studies {
 		for _, name := range s.Primary {
 			m, err := result.ParseMetric(name)
 			exists := slices.ContainsFunc(b.analysis.Groups, func(g *Group) bool { return err == nil && g.hasMetric(m) })
 			switch {
-			case slices.Contains(names, name):
+			case slices.Contains(metrics, m):
 			case exists:
-				names, metrics = append(names, name), append(metrics, m)
+				names, metrics = append(names, m.String()), append(metrics, m)
 			case err != nil:
 				b.problem("study %s: primary metric: %v", s.Name, err)
 			default:
-				b.problem("study %s: no run measured the primary metric %s; choose one of the measurements %s and one of the statistics %s", s.Name, name, strings.Join(b.analysis.tags(), ", "), statisticNames())
+				b.problem("study %s: no run measured the primary metric %s; choose one of the measurements %s and %s", s.Name, name, strings.Join(b.analysis.tags(), ", "), result.StatisticChoices)
 			}
 		}
 	}
@@ -387,14 +402,6 @@ func (r *Analysis) tags() []string {
 		}
 	}
 	return out
-}
-
-func statisticNames() string {
-	var names []string
-	for _, s := range Statistics {
-		names = append(names, s.Name)
-	}
-	return strings.Join(names, ", ")
 }
 
 // separateChecks moves the configurations that only validate the study from g.Cells to g.Checks.

@@ -24,9 +24,12 @@ type group struct {
 	headingParameters, exportParameters []string
 }
 
-// Load analyzes the study or run directories with [compare.Load] and returns their report.
-func Load(paths ...string) (*Report, error) {
-	a, err := compare.Load(paths...)
+// Load analyzes the study or run directories and returns their report.
+func Load(paths ...string) (*Report, error) { return LoadWith(compare.Options{}, paths...) }
+
+// LoadWith is like Load, but can choose another baseline and other metrics than the studies did.
+func LoadWith(o compare.Options, paths ...string) (*Report, error) {
+	a, err := o.Load(paths...)
 	if err != nil {
 		return nil, err
 	}

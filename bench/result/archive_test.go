@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"commitlab/bench/hist"
 )
 
 // An archived study has one interval per run but must give the same summary as the original. All
@@ -44,7 +46,7 @@ func TestArchive_PreservesTheSummary(t *testing.T) {
 		must(t, err)
 		summaries = append(summaries, s)
 	}
-	if d := cmp.Diff(summaries[0], summaries[1]); d != "" {
+	if d := cmp.Diff(summaries[0], summaries[1], cmp.AllowUnexported(LatencyStats{}, hist.Dist{})); d != "" {
 		t.Error("summaries differ (-study +archive):\n" + d)
 	}
 	if n := summaries[0].Ops["append"].Service.Samples["p99"].NEff; n == nil || *n > 1000 {

@@ -2,13 +2,14 @@ package result
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 )
 
 // Metric identifies one measured value of a benchmark run. Its text form is one of:
 //
-//	append.service.p99.9   a percentile, or max, of one of an operation's latencies
-//	hiccup.p99             a percentile, or max, of the machine's scheduling delay
+//	append.service.p99.9   any percentile, max or mean of one of an operation's latencies
+//	hiccup.p99             any percentile, max or mean of the machine's scheduling delay
 //	append.rate            achieved operations per second
 //	append.period          mean time between operations, the inverse of the rate
 //	append.cpu             CPU time of the whole process per operation
@@ -20,7 +21,7 @@ import (
 type Metric struct {
 	Op        string // operation name; empty for scheduling delay ("hiccup")
 	Kind      Kind   // such as Service or Rate; empty for scheduling delay
-	Statistic string // "p50" to "p99.99", or "max"; empty unless the metric is a latency
+	Statistic string // see ParseStatistic; empty unless the metric is a latency
 }
 
 // The kinds of metric that are not latency distributions.
@@ -33,6 +34,8 @@ const (
 	Memory  Kind = "memory"
 )
 
+var latencyMetricText = regexp.MustCompile(`^(.+)\.(` + statisticSyntax + `)$`)
+
 // ParseMetric parses the text form of a metric. See Metric for the syntax.
 func ParseMetric(text string) (Metric, error) {
 	for _, kind := range []Kind{Rate, Period, CPU, Written, Stored, Memory} {
@@ -40,22 +43,22 @@ func ParseMetric(text string) (Metric, error) {
 			return Metric{Op: op, Kind: kind}, nil
 		}
 	}
-	statistics := []string{"max"}
-	for _, p := range Percentiles {
-		statistics = append(statistics, p.Name)
-	}
-	for _, statistic := range statistics {
-		tag, ok := strings.CutSuffix(text, "."+statistic)
-		if ok && tag == HiccupTag {
+	if parts := latencyMetricText.FindStringSubmatch(text); parts != nil {
+		tag := parts[1]
+		statistic, err := ParseStatistic(parts[2])
+		if err != nil {
+			return Metric{}, fmt.Errorf("metric %s: %w", text, err)
+		}
+		if tag == HiccupTag {
 			return Metric{Statistic: statistic}, nil
 		}
 		for _, kind := range Kinds {
-			if op, has := strings.CutSuffix(tag, "."+string(kind)); ok && has && op != "" {
+			if op, ok := strings.CutSuffix(tag, "."+string(kind)); ok && op != "" {
 				return Metric{Op: op, Kind: kind, Statistic: statistic}, nil
 			}
 		}
 	}
-	return Metric{}, fmt.Errorf("invalid metric %q: want a name such as append.service.p99.9, append.rate, append.period or hiccup.p99", text)
+	return Metric{}, fmt.Errorf("invalid metric %q: want a name such as append.service.p99.9, append.service.mean, append.rate, append.period or hiccup.p99", text)
 }
 
 // String returns the text form of the metric, which ParseMetric accepts.
@@ -111,7 +114,7 @@ func (s *Summary) Value(m Metric) (value float64, ok bool) {
 	}
 	v := stats.Value(m.Statistic)
 	if v == nil {
-		return 0, false
+		return StatisticOf(stats.dist, m.Statistic)
 	}
 	return float64(*v), true
 }

@@ -11,6 +11,8 @@ func TestParseMetric_RoundTrips(t *testing.T) {
 		"append.service.p99.9":    {"append", Service, "p99.9"},
 		"append.response.p99.99":  {"append", Response, "p99.99"},
 		"recover.mib.service.p50": {"recover.mib", Service, "p50"},
+		"append.own.p99.95":       {"append", Own, "p99.95"},
+		"append.own.mean":         {"append", Own, "mean"},
 		"ticker.lag.max":          {"ticker", Lag, "max"},
 		"append.rate":             {"append", Rate, ""},
 		"scan.mib.period":         {"scan.mib", Period, ""},
@@ -24,9 +26,20 @@ func TestParseMetric_RoundTrips(t *testing.T) {
 			t.Errorf("%s is written as %s", text, got)
 		}
 	}
-	for _, text := range []string{"", "append", "append.p99", "append.service", "append.service.p9", ".rate", ".service.p50", "rate", "hiccup", "p99"} {
+	for _, text := range []string{"", "append", "append.p99", "append.service", "append.service.p", "append.service.p1e1", ".rate", ".service.p50", "rate", "hiccup", "p99"} {
 		if m, err := ParseMetric(text); err == nil || !strings.Contains(err.Error(), "append.service.p99.9") {
 			t.Errorf("ParseMetric(%q) = %+v, %v; want an error that shows a valid example", text, m, err)
+		}
+	}
+}
+
+func TestParseStatistic_GivesEachStatisticOneName(t *testing.T) {
+	for text, want := range map[string]string{
+		"p99.90": "p99.9", "p075": "p75", "p100": "max", "mean": "mean",
+		"p999": "", "99": "", "p-1": "", "pNaN": "", "median": "",
+	} {
+		if got, err := ParseStatistic(text); got != want || (err != nil) != (want == "") {
+			t.Errorf("ParseStatistic(%q) = %q, %v; want %q", text, got, err, want)
 		}
 	}
 }
@@ -39,6 +52,7 @@ func TestSummary_LooksUpMetrics(t *testing.T) {
 	s := summary(t, w)
 	for text, want := range map[string]float64{
 		"append.rate": 2000, "append.period": 500_000, "append.service.p50": 900, "hiccup.max": 70,
+		"append.service.p75": 900, "hiccup.mean": 70,
 	} {
 		m, err := ParseMetric(text)
 		must(t, err)
@@ -47,7 +61,7 @@ func TestSummary_LooksUpMetrics(t *testing.T) {
 		}
 	}
 	s.AchievedPerSecond = nil
-	for _, text := range []string{"append.rate", "append.period", "append.response.p50", "roll.service.p50"} {
+	for _, text := range []string{"append.rate", "append.period", "append.response.p50", "roll.service.p50", "append.response.mean"} {
 		m, err := ParseMetric(text)
 		must(t, err)
 		if got, ok := s.Value(m); ok {

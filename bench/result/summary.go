@@ -101,6 +101,8 @@ type LatencyStats struct {
 	// Samples says for each percentile (keyed as in "p99.9") whether it is based on enough
 	// independent values. The percentile is reported either way.
 	Samples map[string]Samples `json:"samples,omitempty"`
+
+	dist *hist.Dist // for the statistics that have no field; nil after decoding from JSON
 }
 
 // Percentile identifies one of the percentiles that a summary reports.
@@ -142,7 +144,7 @@ func percentilesOf(d *hist.Dist) LatencyStats {
 		return &v
 	}
 	f.P50, f.P90, f.P99, f.P999, f.P9999, f.Max = at(50), at(90), at(99), at(99.9), at(99.99), at(100)
-	f.Count, f.OverRange = d.Count(), d.Extremes.OverRange
+	f.Count, f.OverRange, f.dist = d.Count(), d.Extremes.OverRange, d.Clone()
 	return f
 }
 

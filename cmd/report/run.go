@@ -24,17 +24,26 @@ type commandLine struct {
 	Profile profileCommand `cmd:"" passthrough:"" help:"Show the profile of a run, or the difference between two runs, with pprof."`
 }
 
+// choiceFlags override what a study chose to compare.
+type choiceFlags struct {
+	Baseline string   `placeholder:"NAME" help:"Compare the other configurations with this one. The default is the first."`
+	Metrics  []string `name:"metric" placeholder:"METRIC" help:"Metric to give verdicts on, such as append.own.p75 or append.own.mean. May be repeated. The default is the primary metrics of the study."`
+}
+
 type textCommand struct {
+	choiceFlags
 	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of studies or runs."`
 	Runs    bool     `help:"Also list the individual runs."`
 }
 
 type htmlCommand struct {
+	choiceFlags
 	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of studies or runs."`
 	Output  string   `short:"o" required:"" placeholder:"FILE" help:"Output file, or - for standard output."`
 }
 
 type exportCommand struct {
+	choiceFlags
 	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of studies or runs."`
 	Format  string   `required:"" enum:"hgrm,csv,json,bench" help:"Output format: hgrm (HdrHistogram), csv, json or bench (benchstat)."`
 	Unit    string   `default:"us" enum:"ns,us,ms" help:"Unit of latencies in hgrm and csv: ns, us or ms."`
@@ -84,7 +93,7 @@ func exitCode(err error) int {
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, new(usageError)):
+	case errors.As(err, new(usageError)), errors.Is(err, compare.ErrOption):
 		return 2
 	case errors.As(err, &gate):
 		return map[compare.Outcome]int{compare.GateRegression: 1, compare.GateInconclusive: 3, compare.GateNotComparable: 4}[gate.outcome]
@@ -109,7 +118,7 @@ func run(args []string, stdout, stderr io.Writer) error {
 
 // Run prints the text report.
 func (c *textCommand) Run(stdout io.Writer) error {
-	r, err := report.Load(c.Results...)
+	r, err := report.LoadWith(compare.Options(c.choiceFlags), c.Results...)
 	if err != nil {
 		return err
 	}
@@ -167,7 +176,7 @@ func (c *archiveCommand) Run() error {
 
 // Run prints the export.
 func (c *exportCommand) Run(stdout io.Writer) error {
-	r, err := report.Load(c.Results...)
+	r, err := report.LoadWith(compare.Options(c.choiceFlags), c.Results...)
 	if err != nil {
 		return err
 	}
@@ -177,7 +186,7 @@ func (c *exportCommand) Run(stdout io.Writer) error {
 
 // Run writes the HTML report.
 func (c *htmlCommand) Run(stdout io.Writer) error {
-	r, err := report.Load(c.Results...)
+	r, err := report.LoadWith(compare.Options(c.choiceFlags), c.Results...)
 	if err != nil {
 		return err
 	}
