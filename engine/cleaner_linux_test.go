@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/service"
 )
@@ -220,12 +218,12 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 		for s.log.End() < 3*size {
 			put(t, s, newMessage("t", 0, text("x", 100_000)))
 		}
-		var stat unix.Statfs_t
 		eventually(t, string(way)+": the space of two files is free", func() bool {
-			if err := unix.Statfs(dir, &stat); err != nil {
+			usage, err := fsutil.Usage(dir)
+			if err != nil {
 				t.Fatal(err)
 			}
-			return view.Revoked() && int64(stat.Blocks-stat.Bfree)*stat.Bsize < 2*size
+			return view.Revoked() && int64(usage.Total-usage.Free) < 2*size
 		})
 		view.Release()
 	}

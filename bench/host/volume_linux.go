@@ -11,6 +11,8 @@ import (
 
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
+
+	"commitlab/engine/fsutil"
 )
 
 // volume collects facts about the file system and the block device that hold dir.
@@ -20,12 +22,8 @@ func (s *source) volume(dir string) {
 		s.unknown("volume", fmt.Errorf("stat %s: %w", dir, err))
 		return
 	}
-	var fs unix.Statfs_t
-	if err := unix.Statfs(dir, &fs); err != nil {
-		s.unknown("volume", fmt.Errorf("statfs %s: %w", dir, err))
-	} else {
-		s.Dir.TotalBytes = fs.Blocks * uint64(fs.Bsize)
-		s.Dir.AvailableBytes = fs.Bavail * uint64(fs.Bsize)
+	if usage, err := fsutil.Usage(dir); s.try("volume", err) {
+		s.Dir.TotalBytes, s.Dir.AvailableBytes = usage.Total, usage.Available
 	}
 	s.Dir.ReadOnly = unix.Access(dir, unix.W_OK) != nil
 	mounts, err := procfs.GetMounts()
