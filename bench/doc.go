@@ -41,6 +41,7 @@
 //	compare      computes comparisons, verdicts, regression checks and trends
 //	report       renders results as text, HTML and export formats
 //	live         serves the progress of a run over HTTP
+//	textfile     reads text files that may start with a byte order mark
 //	commandline  provides help, version and completion for both commands
 //
 // These test correctness rather than speed:

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -19,6 +20,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"commitlab/bench/scenario"
+	"commitlab/bench/textfile"
 	"commitlab/bench/workload"
 )
 
@@ -184,7 +186,7 @@ func Load(path string) (Spec, error) {
 		return Spec{}, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
+	text, err := io.ReadAll(io.LimitReader(textfile.NewReader(f), maxFileBytes+1))
 	if err == nil && len(text) > maxFileBytes {
 		err = fmt.Errorf("study file %s is too large: it has more than %d bytes", path, maxFileBytes)
 	}
@@ -336,5 +338,16 @@ func (s Spec) withDefaults() Spec {
 	if s.AA == nil {
 		s.AA = new(true)
 	}
+	return s
+}
+
+// WithDuration returns a copy of s in which every run has the measurement window d. It replaces the
+// durations of the study, of its scenario entries and of its factors.
+func (s Spec) WithDuration(d Duration) Spec {
+	s.Duration, s.Scenarios, s.Factors = d, slices.Clone(s.Scenarios), maps.Clone(s.Factors)
+	for i := range s.Scenarios {
+		s.Scenarios[i].Duration = 0
+	}
+	delete(s.Factors, "duration")
 	return s
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"commitlab/bench/textfile"
 )
 
 // A Release is a major version of RocketMQ.
@@ -68,7 +70,7 @@ var errInvalidScript = errors.New("invalid script")
 // Read parses and validates a script in the format of Script.Write. An error identifies the invalid
 // line.
 func Read(r io.Reader) (*Script, error) {
-	d := json.NewDecoder(r)
+	d := json.NewDecoder(textfile.NewReader(r))
 	d.DisallowUnknownFields()
 	s := &Script{}
 	if err := d.Decode(&s.Header); err != nil || s.Header.Kind != "script" {

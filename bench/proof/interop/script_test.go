@@ -142,3 +142,9 @@ func TestRead_RejectsInvalidScripts(t *testing.T) {
 		}
 	}
 }
+
+func TestRead_AcceptsAByteOrderMark(t *testing.T) {
+	if _, err := Read(strings.NewReader("\ufeff" + `{"kind":"script"}`)); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,6 +1,7 @@
 package storedir
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -62,6 +63,7 @@ func loadDelayOffsets(path string) (DelayOffsets, error) {
 
 func parseDelayOffsets(path string, b []byte) (DelayOffsets, error) {
 	var f delayOffsetFile
+	b = bytes.TrimPrefix(b, []byte("\ufeff")) // an editor may have added a byte order mark
 	if err := json.Unmarshal(unquotedKey.ReplaceAll(b, []byte(`$1"$2"$3`)), &f); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}

@@ -74,3 +74,9 @@ func TestDelayOffsets_SaveKeepsTheBackupOfACorruptFile(t *testing.T) {
 		t.Fatalf("backup: got %v, %v; want %v", got, err, want)
 	}
 }
+
+func TestDelayOffsets_AcceptAByteOrderMark(t *testing.T) {
+	if got, err := parseDelayOffsets("edited", []byte("\ufeff"+`{"offsetTable":{3:7}}`)); err != nil || got[3] != 7 {
+		t.Errorf("got %v, %v, want offset 7 for level 3", got, err)
+	}
+}
