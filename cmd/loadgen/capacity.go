@@ -65,7 +65,7 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return usage(fmt.Errorf("--out: %w", err))
 	}
-	p := newProgress(con.stderr, c.Quiet, usualRounds, con.statusEvery)
+	p := newProgress(con.stderr, c.Quiet, usualRounds, 0)
 	p.note("capacity search for %s with a time limit of %s; writing results to %s", s.Condition, c.Limit, out)
 	removeStaleStores(p, cmp.Or(c.Dir, c.Out))
 	for _, o := range study.Peers(&plan) {
@@ -97,7 +97,10 @@ func (c *capacityCommand) spec() (spec study.Spec, err error) {
 	default:
 		spec, err = study.Load(c.Study)
 	}
-	spec.Duration = cmp.Or(study.Duration(c.Duration), spec.Duration, study.Duration(2*time.Second))
+	if c.Duration != 0 {
+		spec = spec.WithDuration(study.Duration(c.Duration))
+	}
+	spec.Duration = cmp.Or(spec.Duration, study.Duration(2*time.Second))
 	spec.Warmup, spec.Cooldown = cmp.Or(spec.Warmup, new(spec.Duration/5)), cmp.Or(spec.Cooldown, new(spec.Duration/20))
 	return spec, err
 }
@@ -134,7 +137,7 @@ func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.S
 			Launch: process.Launch, Cooldown: time.Duration(*round.Cooldown),
 			Begin: func(slot result.Slot, _ int) {
 				cell, _ := plan.Cell(slot.Cell)
-				p.step(min(rounds, usualRounds-1), "%s: running configuration %s at rate %s", plan.Name, cell.Config, cell.Pace)
+				p.step(min(rounds, usualRounds-1), plan.Name, fmt.Sprintf("running configuration %s at rate %s", cell.Config, cell.Pace))
 			},
 			Dropped: func(_ int, why string) { p.note("%s was dropped and will be repeated: %s", plan.Name, why) },
 		}

@@ -14,7 +14,8 @@
 // The study and run commands accept --listen :6060 to show live results at http://127.0.0.1:6060/.
 //
 // Results go to standard output and progress to standard error. Progress is a bar on a terminal,
-// and otherwise a line at least every ten seconds. The --quiet flag turns it off.
+// and otherwise one line per block of a study or round of a capacity search. Other commands print a
+// line at least every ten seconds. The --quiet flag turns it off.
 //
 // The exit codes are:
 //

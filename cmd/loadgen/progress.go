@@ -15,7 +15,8 @@ import (
 
 // progress reports the progress and remaining time of a command on standard error. On a terminal it
 // draws a bar, in color unless NO_COLOR is set. Otherwise it prints each message on its own line,
-// and adds a status line after a period of silence. It is safe for concurrent use.
+// and either one line per step or a status line after a period of silence. It is safe for
+// concurrent use.
 type progress struct {
 	w     io.Writer // nil with --quiet
 	every time.Duration
@@ -28,13 +29,15 @@ type progress struct {
 	mu        sync.Mutex
 	text      string    // current activity; guarded by mu
 	completed int64     // units of total completed; guarded by mu
+	lastStep  string    // name of the current step; guarded by mu
 	lastLine  time.Time // when the last line was written; guarded by mu
 
 	stop chan struct{}
 	done sync.WaitGroup
 }
 
-// newProgress starts a progress display. total is the amount of work, in any unit.
+// newProgress starts a progress display. total is the amount of work, in any unit. every is the
+// period of silence after which a status line is printed, or 0 if the caller reports steps.
 func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *progress {
 	p := &progress{every: every, total: total, began: time.Now(), stop: make(chan struct{})}
 	switch {
@@ -46,7 +49,9 @@ func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *pro
 	default:
 		p.w = w
 		p.lastLine = time.Now()
-		p.done.Go(p.printStatusLines)
+		if every > 0 {
+			p.done.Go(p.printStatusLines)
+		}
 	}
 	return p
 }
@@ -145,15 +150,16 @@ func (p *progress) at(done int64, format string, args ...any) {
 	}
 }
 
-// step updates the amount of work done and the description of the current activity. If there is no
-// progress bar, it prints the description immediately.
-func (p *progress) step(done int64, format string, args ...any) {
-	p.at(done, format, args...)
-	if p.bars == nil && p.w != nil {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.line(p.text + p.left())
+// step updates the amount of work done and the current activity, which is part of the named step.
+// If there is no progress bar, it prints one line when the step changes.
+func (p *progress) step(done int64, name, activity string) {
+	p.at(done, "%s: %s", name, activity)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.bars == nil && p.w != nil && name != p.lastStep {
+		p.line(name + p.left())
 	}
+	p.lastStep = name
 }
 
 // note prints a message that the progress bar does not overwrite.

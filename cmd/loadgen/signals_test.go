@@ -30,7 +30,7 @@ func TestSIGTERM_StopsCleanlyInEachPhase(t *testing.T) {
 		phase   string
 		args    []string
 		study   string
-		after   string // output text or file pattern that triggers the signal
+		after   string // output text, manifest text or file pattern that triggers the signal
 		message string // expected error; empty if the signal comes too late
 	}{
 		{"warm-up", endless("--warmup", "1h", "--max-bytes", "1GiB"), "", "run/manifest.json", interrupted},
@@ -39,7 +39,7 @@ func TestSIGTERM_StopsCleanlyInEachPhase(t *testing.T) {
 		{"report", endless("--duration", "20ms"), "", "service time", ""},
 		{"study before a run", []string{"study", file}, study("warmup: 1h"), "results/*/study.json", resume},
 		{"study in its first run", []string{"study", file}, study("warmup: 1h"), "results/*/runs/*/001/manifest.json", resume},
-		{"study after a run", []string{"study", file}, study("warmup: 0s\ncooldown: 1h"), "1 of 1 done", resume},
+		{"study after a run", []string{"study", file}, study("warmup: 0s\ncooldown: 1h"), `"sums"`, resume},
 		{"study in its report", []string{"study", file}, study("warmup: 0s\ncooldown: 0s"), "service time", ""},
 		{"capacity", []string{"capacity", file, "--until", "service.p50<1ms", "--from", "500"},
 			strings.Replace(study("warmup: 1m"), ", maxBytes: 64MiB", "", 1), "results/*/*/runs/*/001/manifest.json", "loadgen: interrupted"},
@@ -64,6 +64,11 @@ func TestSIGTERM_StopsCleanlyInEachPhase(t *testing.T) {
 				}
 				files, _ := fs.Glob(os.DirFS(cmd.Dir), c.after)
 				reached = len(files) > 0 || strings.Contains(output.String(), c.after)
+				manifests, _ := filepath.Glob(filepath.Join(cmd.Dir, "results/*/runs/*/001/manifest.json"))
+				for _, path := range manifests {
+					text, _ := os.ReadFile(path)
+					reached = reached || strings.Contains(string(text), c.after)
+				}
 			}
 			err, code := <-ended, cmd.ProcessState.ExitCode()
 			if c.message == "" && !measured(code) || c.message != "" && (code != exitInterrupted || !strings.Contains(output.String(), c.message)) {

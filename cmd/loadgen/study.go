@@ -28,8 +28,8 @@ import (
 type studyCommand struct {
 	Study    string         `arg:"" default:"quick" predictor:"file" help:"A study file (YAML), the name of a built-in study, or the result directory of a study to resume."`
 	Dir      string         `placeholder:"DIR" predictor:"dir" help:"Directory for the temporary stores, on the disk to be measured. Default: inside the result directory."`
-	Blocks   *int           `placeholder:"N" help:"Number of blocks (repetitions of every run). Overrides the study file."`
-	Duration *time.Duration `placeholder:"TIME" help:"Measurement window of each run. Overrides the study file."`
+	Blocks   *int           `placeholder:"N" help:"Number of blocks (repetitions of every run). Overrides the study file and lifts its time limit."`
+	Duration *time.Duration `placeholder:"TIME" help:"Measurement window of each run. Overrides every duration in the study file and lifts its time limit."`
 	CPUs     string         `name:"cpus" placeholder:"LIST" help:"Pin the workers to these CPUs, such as 0-1; none disables pinning. Overrides the study file."`
 	Out      string         `default:"results" help:"Parent of the result directory, which is named <utc>-<name>."`
 	Listen   string         `placeholder:"ADDRESS" help:"Serve live results at this address, such as 127.0.0.1:6060: a web page, Prometheus metrics, pprof and fgprof. Default: off."`
@@ -61,7 +61,7 @@ func (c *studyCommand) Run(ctx context.Context, con console) error {
 	total := len(dir.Study.Order)
 	view.Plan("study "+dir.Study.Title(), dir.Study.Cells, dir.Study.Blocks, total)
 	con.printURL(view)
-	p := newProgress(con.stderr, c.Quiet, int64(total), con.statusEvery)
+	p := newProgress(con.stderr, c.Quiet, int64(total), 0)
 	c.announce(ctx, p, dir)
 	removeStaleStores(p, cmp.Or(c.Dir, filepath.Dir(dir.Path)))
 	missing, err := study.PressureWarnings(dir.Study, c.store(dir))
@@ -157,9 +157,14 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 		spec.CPUs = c.CPUs
 	}
 	if c.Duration != nil {
-		if err := spec.Duration.UnmarshalText([]byte(c.Duration.String())); err != nil {
+		var d study.Duration
+		if err := d.UnmarshalText([]byte(c.Duration.String())); err != nil {
 			return nil, spec, usage(fmt.Errorf("--duration: %w", err))
 		}
+		spec = spec.WithDuration(d)
+	}
+	if c.Blocks != nil || c.Duration != nil {
+		spec.Limit = 0 // it was chosen for another plan, and would skip the requested runs
 	}
 	where := c.Dir
 	if where == "" {
@@ -280,7 +285,7 @@ func (c *studyCommand) runner(p *progress, dir *result.Dir, spec study.Spec, vie
 		Begin: func(slot result.Slot, n int) {
 			done = n
 			view.Begin(slot.Cell, slot.Block, done)
-			p.step(int64(done), "run %d of %d: %s, block %d of %d", n+1, total, slot.Cell, slot.Block, dir.Study.Blocks)
+			p.step(int64(done), fmt.Sprintf("block %d of %d", slot.Block, dir.Study.Blocks), slot.Cell)
 		},
 		Dropped: func(block int, why string) {
 			p.note("block %d was dropped for all configurations and will be repeated if there is time: %s", block, why)

@@ -1,0 +1,81 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"commitlab/bench/capacity"
+)
+
+// studyFile writes a study file and returns its path.
+func studyFile(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "study.yaml")
+	if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// twoSmallConfigs starts a study whose runs take a fraction of a second.
+const twoSmallConfigs = `
+exploratory: true
+aa: false
+warmup: 0s
+duration: 50ms
+cooldown: 0s
+configs:
+  - {name: a, base: tuned, set: &small {commitLogFileBytes: 1MiB, maxBodyBytes: 8KiB}}
+  - {name: b, base: tuned, set: *small}
+`
+
+// axboe/fio#151: an option on the command line was ignored if the job file also set it.
+func TestStudy_FlagsOverrideEveryEntryOfTheFile(t *testing.T) {
+	for _, entries := range []string{
+		"scenarios: [{scenario: append, duration: 1s}, {scenario: get}]",
+		"scenarios: [{scenario: append}]\nfactors: {duration: [1s, 2s]}",
+	} {
+		file := studyFile(t, twoSmallConfigs+"blocks: 2\ncpus: '0'\nlimit: 3s\n"+entries)
+		c := studyCommand{Study: file, Out: t.TempDir(), DryRun: true, Blocks: new(9), Duration: new(5 * time.Second), CPUs: "none"}
+		dir, spec, err := c.open()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, cell := range dir.Study.Cells {
+			if got := time.Duration(cell.DurationNs); got != *c.Duration {
+				t.Errorf("%s runs for %v, want %v", cell.Name, got, *c.Duration)
+			}
+		}
+		if dir.Study.Blocks != 9 || spec.CPUs != "none" || spec.Limit != 0 {
+			t.Errorf("%d blocks on CPUs %q within %v, want 9 unpinned blocks without a limit", dir.Study.Blocks, spec.CPUs, spec.Limit)
+		}
+	}
+}
+
+func TestCapacity_DurationFlagOverridesTheScenarioEntry(t *testing.T) {
+	c := capacityCommand{Study: studyFile(t, twoSmallConfigs+"scenarios: [{scenario: append, duration: 1s}]"), Duration: 5 * time.Second, Limit: time.Hour}
+	spec, err := c.spec()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := capacity.New(spec, "service.p50<1ms", capacity.Range{First: 1e4, Max: 1e5, Resolution: 2})
+	if err != nil || s.Window != c.Duration {
+		t.Errorf("got %+v, %v, want a window of %v", s, err, c.Duration)
+	}
+}
+
+func TestStudy_PrintsOneLinePerBlockWithoutATerminal(t *testing.T) {
+	file := studyFile(t, twoSmallConfigs+"blocks: 2\nscenarios: [{scenario: append, maxBytes: 4MiB}]")
+	_, stderr, code := call(t, time.Millisecond, "study", file, "--out", t.TempDir())
+	if !measured(code) {
+		t.Fatalf("exit code is %d: %s", code, stderr)
+	}
+	for _, block := range []string{"block 1 of 2", "block 2 of 2"} {
+		if n := strings.Count(stderr, block); n != 1 {
+			t.Errorf("%d lines for %s, want 1:\n%s", n, block, stderr)
+		}
+	}
+}
