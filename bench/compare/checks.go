@@ -23,15 +23,21 @@ func (g *Group) NoiseFloor(base *Cell, m result.Metric) *Comparison {
 	return any
 }
 
-// noise returns the range of ratios that count as measurement noise. The range is the confidence
-// interval of the ratio between two identical configurations (an A/A pair). It is widened to
-// include 1, so that equal values always count as noise.
+// NoiseRange returns the range of ratios that count as measurement noise, given the confidence
+// interval of the ratio between two identical configurations (an A/A pair). Either copy could have
+// been the denominator, so the range covers the interval and its reciprocal: 0.8 to 0.9 gives 0.8
+// to 1.25.
+func NoiseRange(low, high float64) (float64, float64) {
+	return min(low, 1/high), max(high, 1/low)
+}
+
+// noise returns the NoiseRange of metric m, or the single ratio 1 if no A/A pair has enough runs.
 func (g *Group) noise(base *Cell, m result.Metric) (low, high float64) {
 	floor := g.NoiseFloor(base, m)
 	if floor == nil {
 		return 1, 1
 	}
-	return min(1, floor.Low), max(1, floor.High)
+	return NoiseRange(floor.Low, floor.High)
 }
 
 // primaryAA counts the A/A comparisons, in which a configuration is compared with itself. It counts
@@ -54,7 +60,7 @@ func (r *Analysis) primaryAA() (n int) {
 // divided by it to limit false alarms (Bonferroni correction). With few runs, no p-value can reach
 // that level, so the smallest possible p-value also counts as a failure.
 func (p *Comparison) failsAA(pairs int) bool {
-	return p.Differs() && (p.Low > 1 || p.High < 1) && p.P <= max(alpha/float64(pairs), math.Ldexp(2, -p.SampleSize()))
+	return p.Differs() && p.ExcludesNoChange() && p.P <= max(alpha/float64(pairs), math.Ldexp(2, -p.SampleSize()))
 }
 
 // missedControl reports whether the study failed its positive control on metric m. The control is a

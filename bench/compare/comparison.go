@@ -109,6 +109,9 @@ func (p *Comparison) Interval() (low, high float64) {
 // Differs reports whether the difference is significant after correction for multiple comparisons.
 func (p *Comparison) Differs() bool { return p.Significant(p.Adjusted, alpha) }
 
+// ExcludesNoChange reports whether there is a confidence interval and the ratio 1 lies outside it.
+func (p *Comparison) ExcludesNoChange() bool { return p.Enough && (p.Low > 1 || p.High < 1) }
+
 // change returns the ratio or its reciprocal, whichever is larger.
 func (p *Comparison) change() float64 { return max(p.Ratio, 1/p.Ratio) }
 
@@ -132,8 +135,8 @@ func (g *Group) compare(primary []string) {
 		g.Comparisons = append(g.Comparisons, checked...)
 	}
 	for _, p := range g.Comparisons {
-		low, high := g.noise(p.To, p.OfMetric)
-		p.Detectable = detectable(p, low, high)
+		_, high := g.noise(p.To, p.OfMetric)
+		p.Detectable = detectable(p, high)
 	}
 }
 

@@ -18,9 +18,9 @@
 //
 // A block is one round of a study, in which every configuration runs once, in random order. The
 // base configuration is the first one of a group. An A/A pair runs the same configuration twice
-// per block; the confidence interval of its ratio is the noise floor. A control is a configuration
-// with an injected delay that the study must detect. A tag names one latency distribution, such as
-// "append.service".
+// per block; the confidence interval of its ratio, mirrored around 1, is the noise floor. A control
+// is a configuration with an injected delay that the study must detect. A tag names one latency
+// distribution, such as "append.service".
 //
 // Own time is the duration of an operation, excluding the time that its thread waited for a CPU or
 // was paused by the hypervisor. Sojourn time is the response time that a first-in, first-out queue

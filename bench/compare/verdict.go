@@ -45,7 +45,7 @@ type Conclusion struct {
 	Reason        string // why the verdict is Inconclusive
 
 	Ratio, Low, High    float64
-	FloorLow, FloorHigh float64 // noise floor: confidence interval of the A/A pair
+	FloorLow, FloorHigh float64 // noise floor; see NoiseRange
 	// Detectable is the smallest change that the study would detect nine times out of ten, as a
 	// ratio above 1. It is NaN if this estimate proved too optimistic, because a larger change was
 	// measured and was still inconclusive.
@@ -131,10 +131,10 @@ func (g *Group) conclusion(c, base *Cell, m result.Metric) Conclusion {
 	}
 	out.Low, out.High = p.Low, p.High
 	if floor := g.NoiseFloor(base, m); floor != nil {
-		out.FloorLow, out.FloorHigh = floor.Low, floor.High
+		out.FloorLow, out.FloorHigh = NoiseRange(floor.Low, floor.High)
 	}
 	floorLow, floorHigh := g.noise(base, m)
-	out.Detectable = detectable(p, floorLow, floorHigh)
+	out.Detectable = detectable(p, floorHigh)
 	out.Verdict, out.Reason = decide(p, floorLow, floorHigh)
 	if out.Verdict == NoDifference && g.missedControl(base, m) {
 		out.Verdict, out.Reason = Inconclusive, "the delay injected into the control was not detected"
@@ -148,9 +148,8 @@ func (g *Group) conclusion(c, base *Cell, m result.Metric) Conclusion {
 // detectable returns the smallest change that a comparison can reliably detect, as a ratio above 1.
 // It adds half the width of the confidence interval to the measurement noise, on a logarithmic
 // scale. In simulations, more than nine out of ten changes of this size are detected.
-func detectable(p *Comparison, floorLow, floorHigh float64) float64 {
-	half := math.Log(p.High/p.Low) / 2
-	return math.Exp(half + math.Max(math.Log(floorHigh), -math.Log(floorLow)))
+func detectable(p *Comparison, floorHigh float64) float64 {
+	return math.Sqrt(p.High/p.Low) * floorHigh
 }
 
 // decide returns the verdict for a comparison and, if it is Inconclusive, the reason.
@@ -159,7 +158,7 @@ func decide(p *Comparison, floorLow, floorHigh float64) (Verdict, string) {
 	if p.OfMetric.Kind == result.Rate {
 		up, down = Better, Worse
 	}
-	excludes := p.Low > 1 || p.High < 1
+	excludes := p.ExcludesNoChange()
 	switch {
 	case p.Differs() && p.Low > floorHigh && p.Low > 1:
 		return up, ""

@@ -117,7 +117,8 @@ func (g *group) floorBand(tag string) []chart.CurvePoint {
 			continue
 		}
 		_, low, high, _ := stat.SignedRankInterval(ratios, compare.Confidence)
-		out[i].Low, out[i].High = out[i].Nanos*math.Exp(min(low, 0)), out[i].Nanos*math.Exp(max(high, 0))
+		low, high = compare.NoiseRange(math.Exp(low), math.Exp(high))
+		out[i].Low, out[i].High = out[i].Nanos*low, out[i].Nanos*high
 	}
 	return out
 }
@@ -153,7 +154,8 @@ func (g *group) noiseIntervals(tag string) map[string]chart.Interval {
 	for _, c := range g.Checks {
 		for _, s := range compare.Statistics {
 			if p := g.Comparison(c.Of, compare.MetricOf(tag, s.Name)); p != nil && c.Kind == result.AA && p.Enough {
-				out[s.Name] = chart.Interval{Low: p.Low, High: p.High}
+				low, high := compare.NoiseRange(p.Low, p.High)
+				out[s.Name] = chart.Interval{Low: low, High: high}
 			}
 		}
 	}

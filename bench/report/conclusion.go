@@ -144,8 +144,8 @@ func (r *Report) conclusionTable() table {
 }
 
 // checkNotes reports the results of the study's self-checks on its primary metrics. It says whether
-// each injected delay was detected, and warns if two identical configurations differed
-// significantly.
+// each injected delay was detected, and warns if two identical configurations differed.
+// A difference that chance cannot explain makes the whole study untrusted.
 func checkNotes(a *compare.Analysis) []string {
 	var out []string
 	for _, g := range a.Groups {
@@ -157,6 +157,9 @@ func checkNotes(a *compare.Analysis) []string {
 			case a.FailedAA(p):
 				out = append(out, fmt.Sprintf("UNTRUSTED: two measurements of %s (an A/A pair) differ in %s: %s. Something other than the configuration affects the results of this study.",
 					p.To.Label, metricText(p.OfMetric), changeText(p)))
+			case p.Primary && p.Kind == result.AA && p.ExcludesNoChange():
+				out = append(out, fmt.Sprintf("WARNING: two measurements of %s (an A/A pair) differ in %s: %s. This may be chance; changes from %s count as noise.",
+					p.To.Label, metricText(p.OfMetric), changeText(p), rangeText(compare.NoiseRange(p.Low, p.High))))
 			}
 		}
 	}

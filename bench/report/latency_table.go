@@ -163,10 +163,13 @@ func (g *group) noiseRows(tag string) []row {
 		found := false
 		cells := g.ratioCells(g.Checks[i].Of, tag, func(p *compare.Comparison) string {
 			found = true
-			if p.Enough {
-				return ratioRange(p.Interval())
+			switch {
+			case !p.Enough:
+				return chart.Ratio(p.Ratio)
+			case p.Kind == result.AA:
+				return ratioRange(compare.NoiseRange(p.Interval()))
 			}
-			return chart.Ratio(p.Ratio)
+			return ratioRange(p.Interval())
 		})
 		if found {
 			rows = append(rows, row{Kind: noise, Label: checkLabel(&g.Checks[i]), Cells: cells})

@@ -26,7 +26,7 @@ func ratioMark(p *compare.Comparison) string {
 	switch {
 	case !p.Enough || p.Differs():
 		return ""
-	case p.Low > 1 || p.High < 1:
+	case p.ExcludesNoChange():
 		return openMark
 	}
 	return equalMark + " (≥" + effectText(max(p.Detectable, p.High/p.Ratio, p.Ratio/p.Low)) + ")"

@@ -1,0 +1,64 @@
+package report
+
+import (
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/result"
+)
+
+// lopsided returns a study whose A/A twin is 7 to 28 % faster than the base in all blocks but one.
+// Configuration b and the control are 16 % slower than the base.
+func lopsided() synthetic {
+	const us = time.Microsecond
+	s := two(8, always(1000*us), always(1160*us))
+	s.cells = append(s.cells,
+		syntheticCell{name: "a-again", label: "a", service: always(720*us, 930*us, 750*us, 900*us, 730*us, 800*us, 850*us, 1010*us)},
+		syntheticCell{name: "a-delayed", label: "a", service: always(1160 * us)})
+	s.comparisons = []result.Comparison{
+		{Kind: result.AA, A: "a", B: "a-again"},
+		{Kind: result.Control, A: "a", B: "a-delayed", InjectedNs: int64(160 * us)},
+	}
+	s.primary = []string{"append.service.p50", "append.service.p90", "append.service.p99", "append.service.max"}
+	return s
+}
+
+func TestNoiseFloor_CoversBothDirections(t *testing.T) {
+	path := lopsided().write(t)
+	r, err := Load(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	symmetric := func(what string, low, high float64) {
+		t.Helper()
+		if low > 0.8 || !(math.Abs(low*high-1) < 1e-9) {
+			t.Errorf("%s: the noise floor is %.3f to %.3f, want a range below 0.8 and its reciprocal", what, low, high)
+		}
+	}
+	g, c := r.groups[0], r.Conclusions[0]
+	symmetric("conclusion", c.FloorLow, c.FloorHigh)
+	bar, band := g.noiseIntervals("append.service")["p50"], g.floorBand("append.service")[0]
+	symmetric("ratio chart", bar.Low, bar.High)
+	symmetric("percentile chart", band.Low/band.Nanos, band.High/band.Nanos)
+	if row, want := strings.Join(g.noiseRows("append.service")[0].Cells, " "), ratioRange(c.FloorLow, c.FloorHigh); !strings.Contains(row, want) {
+		t.Errorf("the table shows the noise floor as %s, want %s", row, want)
+	}
+	if c.Verdict == compare.Worse {
+		t.Errorf("a change within the noise floor: %s", conclusionLine(c))
+	}
+	if g.Control(g.Comparison(g.Checks[1].Of, c.Metric)).Outcome == compare.ControlFound {
+		t.Error("a control within the noise floor counts as found")
+	}
+	gate, err := compare.NewGate([]string{"append.service.p50<=+5%"}, path)
+	if err != nil || gate.Outcome != compare.GateInconclusive {
+		t.Errorf("gate: %+v, %v, want inconclusive", gate, err)
+	}
+}
+
+// With four primary metrics, the difference is not significant after correction.
+func TestNoiseFloor_IsFlaggedIfItsIntervalExcludesZero(t *testing.T) {
+	wantText(t, text(t, lopsided().load(t), false), "(an A/A pair) differ")
+}
