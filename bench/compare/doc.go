@@ -12,7 +12,8 @@
 //	            Ratios (between any two cells, as requested in the study file)
 //
 // [NewGate] checks the conclusions against performance budgets. [NewTrend] finds the points at
-// which a metric changed across repeated results of one study.
+// which a metric changed across repeated results of one study. [LoadLogs] compares the
+// HdrHistogram logs of other tools.
 //
 // # Terms
 //

@@ -6,10 +6,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"commitlab/bench/result"
 )
+
+// resultFiles names the files that stand for the result directory that holds them.
+var resultFiles = []string{result.StudyFile, result.ManifestFile, result.LatencyFile}
 
 // Open opens the study or run directory at path. The path may also be the study file, manifest or
 // latency log inside such a directory. For any other path, the error describes what was found.
@@ -19,8 +23,7 @@ func Open(path string) (*result.Dir, error) {
 		return nil, fmt.Errorf("result %s: %w", path, withoutPath(err))
 	}
 	if !info.IsDir() {
-		switch filepath.Base(path) {
-		case result.StudyFile, result.ManifestFile, result.LatencyFile:
+		if slices.Contains(resultFiles, filepath.Base(path)) {
 			return Open(filepath.Dir(path))
 		}
 		return nil, fmt.Errorf("result %s: this is a file; expected the directory of a study (with %s) or of a run (with %s)",

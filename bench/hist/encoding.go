@@ -63,9 +63,8 @@ func (e *Encoder) Encode(d *Dist) []byte {
 	return e.text
 }
 
-// Decoder decodes histograms in HdrHistogram's compressed V2 format, given as base64. They must
-// have this package's range and resolution. The zero value is ready to use. It is not safe for
-// concurrent use.
+// Decoder decodes histograms in HdrHistogram's compressed V2 format, given as base64. The zero
+// value is ready to use. It is not safe for concurrent use.
 //
 // It replaces the decoder of the hdrhistogram package, which builds and copies a full histogram
 // each time. That was twenty times slower, and took minutes for a one-hour log.
@@ -82,6 +81,7 @@ type Decoder struct {
 const (
 	compressedCookie = 0x1c849304
 	plainCookie      = 0x1c849303
+	doubleCookie     = 0x0c72124f // a compressed DoubleHistogram, which has no word size
 	cookieMask       = ^uint32(0xf0)
 	varintWords      = 0x10
 	plainHeader      = 40
@@ -89,18 +89,42 @@ const (
 
 var errTruncated = errors.New("the encoded histogram is truncated or corrupt")
 
-// Decode decodes one histogram and returns its non-empty buckets. The result is valid until the
-// next call.
+// Decode decodes one histogram, which must have this package's range and resolution, and returns
+// its non-empty buckets. The result is valid until the next call.
 func (d *Decoder) Decode(encoded []byte) (Cells, error) {
-	var err error
-	if d.binary, err = base64.StdEncoding.AppendDecode(d.binary[:0], encoded); err != nil {
+	l, counts, err := d.unpack(encoded, cellCount)
+	if err != nil {
 		return nil, err
 	}
-	if len(d.binary) < 8 || len(d.binary)-8 < int(binary.BigEndian.Uint32(d.binary[4:])) {
-		return nil, errTruncated
+	if l != (layout{lowestNs, HighestNs, significantDigits}) {
+		return nil, fmt.Errorf("the histogram has the range %d..%d with %d significant digits, want %d..%d with %d digits", l.low, l.high, l.digits, lowestNs, int64(HighestNs), significantDigits)
 	}
-	if c := binary.BigEndian.Uint32(d.binary) & cookieMask; c != compressedCookie {
-		return nil, fmt.Errorf("the compressed histogram has the magic number %#x, want %#x", c, compressedCookie)
+	return d.read(counts, cellCount)
+}
+
+// layout holds the range and the number of significant digits of an encoded histogram.
+type layout struct {
+	low, high uint64
+	digits    uint32
+}
+
+// unpack decompresses a histogram of at most maxCells buckets, and returns its layout and its
+// encoded counts.
+func (d *Decoder) unpack(encoded []byte, maxCells int64) (l layout, counts []byte, err error) {
+	be := binary.BigEndian
+	if d.binary, err = base64.StdEncoding.AppendDecode(d.binary[:0], encoded); err != nil {
+		return l, nil, err
+	}
+	if len(d.binary) < 8 {
+		return l, nil, errTruncated
+	}
+	switch c := be.Uint32(d.binary); {
+	case c == doubleCookie:
+		return l, nil, errors.New("got a DoubleHistogram, want a histogram of integers")
+	case c&cookieMask != compressedCookie:
+		return l, nil, fmt.Errorf("got the magic number %#x, want %#x (the compressed V2 encoding)", c&cookieMask, compressedCookie)
+	case len(d.binary)-8 < int(be.Uint32(d.binary[4:])):
+		return l, nil, errTruncated
 	}
 	d.source.Reset(d.binary[8:])
 	if d.inflate == nil {
@@ -109,30 +133,27 @@ func (d *Decoder) Decode(encoded []byte) (Cells, error) {
 		err = d.inflate.(zlib.Resetter).Reset(&d.source, nil)
 	}
 	if err != nil {
-		return nil, err
+		return l, nil, err
 	}
 	d.plain.Reset()
-	if _, err := d.plain.ReadFrom(io.LimitReader(d.inflate, plainHeader+9*cellCount+1)); err != nil {
-		return nil, err
+	if _, err := d.plain.ReadFrom(io.LimitReader(d.inflate, plainHeader+9*maxCells+1)); err != nil {
+		return l, nil, err
 	}
-	return d.read(d.plain.Bytes())
+	b := d.plain.Bytes()
+	if len(b) < plainHeader || len(b)-plainHeader != int(be.Uint32(b[4:])) {
+		return l, nil, errTruncated
+	}
+	if c := be.Uint32(b) & cookieMask; c != plainCookie {
+		return l, nil, fmt.Errorf("the decompressed histogram has the magic number %#x, want %#x", c, plainCookie)
+	}
+	return layout{be.Uint64(b[16:]), be.Uint64(b[24:]), be.Uint32(b[12:])}, b[plainHeader:], nil
 }
 
-// read parses the decompressed encoding of a histogram.
-func (d *Decoder) read(b []byte) (Cells, error) {
-	if len(b) < plainHeader || len(b)-plainHeader != int(binary.BigEndian.Uint32(b[4:])) {
-		return nil, errTruncated
-	}
-	if c := binary.BigEndian.Uint32(b) & cookieMask; c != plainCookie {
-		return nil, fmt.Errorf("the decompressed histogram has the magic number %#x, want %#x", c, plainCookie)
-	}
-	digits, low, high := binary.BigEndian.Uint32(b[12:]), binary.BigEndian.Uint64(b[16:]), binary.BigEndian.Uint64(b[24:])
-	if low != lowestNs || high != HighestNs || digits != significantDigits {
-		return nil, fmt.Errorf("the histogram has the range %d..%d with %d significant digits, want %d..%d with %d digits", low, high, digits, lowestNs, int64(HighestNs), significantDigits)
-	}
+// read parses the encoded counts of a histogram of at most maxCells buckets.
+func (d *Decoder) read(b []byte, maxCells int64) (Cells, error) {
 	d.cells = d.cells[:0]
 	cell := int64(0)
-	for b = b[plainHeader:]; len(b) > 0; {
+	for len(b) > 0 {
 		n, size := zigzag(b)
 		if size == 0 {
 			return nil, errTruncated
@@ -141,8 +162,8 @@ func (d *Decoder) read(b []byte) (Cells, error) {
 		if n < 0 { // a negative count is a run of empty cells
 			n, cell = 0, cell-n-1
 		}
-		if cell < 0 || cell >= cellCount {
-			return nil, fmt.Errorf("the encoded histogram has more than the expected %d buckets", cellCount)
+		if cell < 0 || cell >= maxCells {
+			return nil, fmt.Errorf("the encoded histogram has more than the expected %d buckets", maxCells)
 		}
 		if n > 0 {
 			d.cells = append(d.cells, filledCell{int(cell), n})

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"math"
 
 	"commitlab/bench/compare"
@@ -53,7 +54,11 @@ func (g *group) curves(tag string) []chart.Curve {
 			continue
 		}
 		curve := chart.Curve{Name: c.Label, Class: g.styles[c.Label], Points: Points(d)}
-		addBand(c, tag, curve.Points)
+		var runs [][]float64
+		for _, r := range c.ShownRuns() {
+			runs = append(runs, cmp.Or(r.Latency[tag], &compare.RunLatency{}).Curve)
+		}
+		addBand(runs, curve.Points)
 		curves = append(curves, curve)
 	}
 	return curves
@@ -69,21 +74,19 @@ func Points(d *hist.Dist) []chart.CurvePoint {
 }
 
 // addBand adds to each point of a percentile curve the range of that percentile across the
-// individual runs. It needs at least two runs. It skips a percentile if any run has too few
-// operations for it.
-func addBand(c *compare.Cell, tag string, points []chart.CurvePoint) {
-	runs := c.ShownRuns()
+// curves of the individual runs. It needs at least two runs. It skips a percentile if any run has
+// too few operations for it.
+func addBand(runs [][]float64, points []chart.CurvePoint) {
 	if len(runs) < 2 {
 		return
 	}
 	for i := range points[:len(points)-1] {
 		low, high := math.Inf(1), math.Inf(-1)
-		for _, r := range runs {
-			l := r.Latency[tag]
-			if l == nil || i >= len(l.Curve) {
+		for _, curve := range runs {
+			if i >= len(curve) {
 				return
 			}
-			low, high = min(low, l.Curve[i]), max(high, l.Curve[i])
+			low, high = min(low, curve[i]), max(high, curve[i])
 		}
 		points[i].Low, points[i].High = low, high
 	}

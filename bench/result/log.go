@@ -22,8 +22,8 @@ type Interval struct {
 // Length returns the duration of the interval.
 func (i Interval) Length() time.Duration { return i.End.Sub(i.Start) }
 
-// ReadLog iterates over the intervals of an HdrHistogram log in file order. It also reads logs from
-// other tools if their histograms have the same range and precision as package hist. A line that
+// ReadLog iterates over the intervals of an HdrHistogram log in file order. Its histograms must
+// have the range and precision of package hist; for other logs, see ReadForeignLog. A line that
 // cannot be parsed ends the sequence with an error. If it is an incomplete last line, the error
 // wraps ErrTorn.
 //
@@ -39,7 +39,23 @@ func everyTag(string) bool { return true }
 // accepts.
 func readLog(from *zippedRuns, path string, wanted func(tag string) bool) iter.Seq2[Interval, error] {
 	return func(yield func(Interval, error) bool) {
-		c := logReader{wanted: wanted}
+		var decoder hist.Decoder
+		scanLog(from, path, func(tag string, encoded []byte) (hist.Cells, error) {
+			if !wanted(tag) {
+				return nil, nil
+			}
+			return decoder.Decode(encoded)
+		})(yield)
+	}
+}
+
+// decodeFunc turns the encoded histogram of a log line into Interval.Cells.
+type decodeFunc func(tag string, encoded []byte) (hist.Cells, error)
+
+// scanLog is like ReadLog, but leaves the decoding of each histogram to the given function.
+func scanLog(from *zippedRuns, path string, decode decodeFunc) iter.Seq2[Interval, error] {
+	return func(yield func(Interval, error) bool) {
+		c := logReader{decode: decode}
 		for l, err := range lines(from, path) {
 			if err != nil {
 				yield(Interval{}, err)
@@ -66,8 +82,7 @@ func readLog(from *zippedRuns, path string, wanted func(tag string) bool) iter.S
 
 // logReader decodes the lines of a histogram log and converts its timestamps to absolute times.
 type logReader struct {
-	wanted      func(tag string) bool
-	decoder     hist.Decoder
+	decode      decodeFunc
 	start, base float64 // seconds since the epoch
 	hasStart    bool
 	hasBase     bool
@@ -122,10 +137,7 @@ func (c *logReader) interval(text []byte) (Interval, error) {
 		}
 		c.hasBase = true
 	}
-	if c.wanted(i.Tag) {
-		i.Cells, err = c.decoder.Decode(f[3])
-	}
-	if err != nil {
+	if i.Cells, err = c.decode(i.Tag, f[3]); err != nil {
 		return i, fmt.Errorf("decode the interval's histogram: %w", err)
 	}
 	startMs := math.Round(1000 * (start + c.base))

@@ -5,6 +5,7 @@
 //	report html RESULT... -o FILE          write a self-contained HTML page
 //	report export --format csv RESULT...   export as hgrm, csv, json or bench
 //	report compare A B                     compare two results that were not run together
+//	report compare a.hlog b.hlog           compare HdrHistogram logs of any tool
 //	report gate BASE NEW --budget …        check a change against performance budgets
 //	report trend RESULT...                 find changes across repeated results of a study
 //	report archive STUDY DIR               write a copy that is small enough to commit

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -27,6 +28,9 @@ func TestReadme_CommandsWork(t *testing.T) {
 	}
 	generated := map[string]string{
 		"results/<utc>-window": study(t),
+		"a.hlog":               javaLog("tagged.hlog"),
+		"b.hlog":               javaLog("precise.hlog"),
+		"logs.html":            filepath.Join(t.TempDir(), "logs.html"),
 		"shards/*":             sixBlocks,
 		"results/BASE":         sixBlocks,
 		"results/NEW":          sixBlocks,

@@ -17,7 +17,7 @@ type commandLine struct {
 	Text    textCommand    `cmd:"" default:"withargs" help:"Print the report as text (the default)."`
 	HTML    htmlCommand    `cmd:"" name:"html" help:"Write the report as a self-contained HTML page."`
 	Export  exportCommand  `cmd:"" help:"Export the results in a format for other programs."`
-	Compare compareCommand `cmd:"" help:"Compare two results that were not run together (unpaired)."`
+	Compare compareCommand `cmd:"" help:"Compare two results that were not run together (unpaired), or HdrHistogram logs of any tool."`
 	Gate    gateCommand    `cmd:"" help:"Check a change against performance budgets. Exit code: 0 pass, 1 regression, 3 inconclusive, 4 not comparable."`
 	Trend   trendCommand   `cmd:"" help:"Find where metrics changed across repeated results of one study."`
 	Archive archiveCommand `cmd:"" help:"Write a compact copy of a study that is small enough to commit."`
@@ -49,12 +49,6 @@ type exportCommand struct {
 	Unit    string   `default:"us" enum:"ns,us,ms" help:"Unit of latencies in hgrm and csv: ns, us or ms."`
 	Config  string   `placeholder:"NAME" help:"Export only this configuration."`
 	Tag     string   `placeholder:"OP.KIND" help:"Export only this latency distribution, for example append.service."`
-}
-
-type compareCommand struct {
-	A    string `arg:"" predictor:"dir" help:"Directory of the base study or run."`
-	B    string `arg:"" predictor:"dir" help:"Directory of the study or run to compare with the base."`
-	Runs bool   `help:"Also list the individual runs."`
 }
 
 type archiveCommand struct {
@@ -122,16 +116,6 @@ func (c *textCommand) Run(stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.Text(stdout, c.Runs), corruptionError(r))
-}
-
-// Run prints the comparison of two results.
-func (c *compareCommand) Run(stdout io.Writer) error {
-	a, err := compare.LoadUnpaired(c.A, c.B)
-	if err != nil {
-		return err
-	}
-	r := report.New(a)
 	return errors.Join(r.Text(stdout, c.Runs), corruptionError(r))
 }
 
