@@ -190,7 +190,7 @@ func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) 
 			continue
 		}
 		o := OpSummary{
-			Service: of(tag), Own: of(Tag(op, Own)), Sojourn: of(Tag(op, Sojourn)),
+			Service: of(Tag(op, Service)), Own: of(Tag(op, Own)), Sojourn: of(Tag(op, Sojourn)),
 			Response: of(Tag(op, Response)), Slip: of(Tag(op, Slip)), Lag: of(Tag(op, Lag)),
 		}
 		o.Count = max(o.Service.Count, o.Response.Count)
