@@ -308,16 +308,14 @@ func (r *Run) value(m result.Metric) float64 {
 		}
 		return math.NaN()
 	}
-	l := r.Latency[TagOf(m)]
-	if l == nil || l.Count == 0 {
-		return math.NaN()
-	}
-	for i, s := range Statistics {
-		if s.Name == m.Statistic {
-			return l.Values[i]
+	if l := r.Latency[TagOf(m)]; l != nil {
+		for i, s := range Statistics {
+			if s.Name == m.Statistic {
+				return l.Values[i]
+			}
 		}
 	}
-	if r.Summary != nil { // the summary has the other percentiles and the mean
+	if r.Summary != nil { // the summary has the other percentiles, the mean and the phases
 		if v, ok := r.Summary.Value(m); ok {
 			return v
 		}

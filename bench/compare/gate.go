@@ -42,7 +42,7 @@ func ParseBudget(text string) (Budget, error) {
 	switch {
 	case err != nil:
 		return Budget{}, fmt.Errorf("%w %q: %w", ErrBudget, text, err)
-	case atLeast != (m.Kind == result.Rate):
+	case atLeast != m.HigherIsBetter():
 		return Budget{}, fmt.Errorf("%w %q: wrong direction; use a lower limit such as >=-5%% for a rate, and an upper limit such as <=+5%% for any other metric", ErrBudget, text)
 	case atLeast && percent >= 100:
 		return Budget{}, fmt.Errorf("%w %q: the allowed decrease must be less than 100 %%", ErrBudget, text)
@@ -194,7 +194,7 @@ func (g *Gate) apply(b Budget) ([]BudgetResult, error) {
 // also estimates how many repetitions (blocks) the study would need for a decision.
 func (g *Group) checkBudget(b Budget, c Conclusion) (o Outcome, needed int) {
 	low, high, limit := c.Low, c.High, b.Limit
-	if b.Metric.Kind == result.Rate { // a lower rate is worse
+	if b.Metric.HigherIsBetter() { // a lower rate is worse
 		low, high, limit = 1/high, 1/low, 1/limit
 	}
 	switch {
@@ -233,7 +233,7 @@ func (g *Group) blocksFor(b Budget, c Conclusion) int {
 	const power = 1.4 // (1.96 + 0.84) / 1.96, for 95 % confidence and 80 % power
 	distance := func(ratio float64) float64 { return max(math.Abs(math.Log(p.Ratio/ratio)), 1e-9) }
 	times := power * math.Log(p.High/p.Low) / 2 / distance(b.Limit)
-	if (p.Ratio > b.Limit) != (b.Metric.Kind == result.Rate) { // the estimate exceeds the budget
+	if (p.Ratio > b.Limit) != b.Metric.HigherIsBetter() { // the estimate exceeds the budget
 		times = max(times, power*math.Log(p.Detectable)/distance(1))
 	}
 	return int(min(max(math.Ceil(float64(p.SampleSize())*times*times), float64(max(least, p.SampleSize()+1))), MaxBlocks))

@@ -124,7 +124,7 @@ func (b *builder) started(path string) time.Time {
 
 // Verdict returns Better or Worse, depending on the direction of change point c.
 func (s *Series) Verdict(c stat.ChangePoint) Verdict {
-	if (c.Ratio > 1) == (s.Metric.Kind == result.Rate) {
+	if (c.Ratio > 1) == s.Metric.HigherIsBetter() {
 		return Better
 	}
 	return Worse

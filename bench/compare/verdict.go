@@ -83,7 +83,7 @@ func (g *Group) hasMetric(m result.Metric) bool {
 	}
 	for _, c := range g.Cells {
 		for _, r := range c.Runs {
-			if !math.IsNaN(r.value(m)) && (m.Statistic != "" || m.Op == g.Primary) {
+			if !math.IsNaN(r.value(m)) && (m.Statistic != "" || m.Op == g.Primary || m.Phase() != "") {
 				return true
 			}
 		}
@@ -155,7 +155,7 @@ func detectable(p *Comparison, floorHigh float64) float64 {
 // decide returns the verdict for a comparison and, if it is Inconclusive, the reason.
 func decide(p *Comparison, floorLow, floorHigh float64) (Verdict, string) {
 	up, down := Worse, Better
-	if p.OfMetric.Kind == result.Rate {
+	if p.OfMetric.HigherIsBetter() {
 		up, down = Better, Worse
 	}
 	excludes := p.ExcludesNoChange()

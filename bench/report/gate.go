@@ -60,7 +60,7 @@ func gateTable(g *compare.Gate) table {
 
 // budgetText formats the limit of a budget, such as "at most +5.0 %".
 func budgetText(b compare.Budget) string {
-	if b.Metric.Kind == result.Rate {
+	if b.Metric.HigherIsBetter() {
 		return "at least " + signed(b.Limit) + " %"
 	}
 	return "at most " + signed(b.Limit) + " %"

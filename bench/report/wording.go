@@ -47,11 +47,20 @@ func percent(part float64) string { return chart.Significant(100*part, 3) + " %"
 
 // valueText formats a value in the unit of its metric.
 func valueText(m result.Metric, v float64) string {
-	if m.Kind == result.Rate && !math.IsNaN(v) {
-		return chart.PerSecond(v) + "/s"
+	if math.IsNaN(v) {
+		return chart.NoData
 	}
-	if m.IsSize() && !math.IsNaN(v) {
+	switch m.Quantity() {
+	case result.OpRate:
+		return chart.PerSecond(v) + "/s"
+	case result.ByteRate:
+		return bytesOf(v) + "/s"
+	case result.Size:
 		return bytesOf(v)
+	case result.Share:
+		return percent(v)
+	case result.Number:
+		return chart.PerSecond(v)
 	}
 	return chart.Duration(v)
 }

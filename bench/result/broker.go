@@ -2,6 +2,9 @@ package result
 
 import "time"
 
+// BrokerScenario names the scenario that measures a whole broker. All others are microbenchmarks.
+const BrokerScenario = "broker"
+
 // The phases of a run of the broker scenario. Consumer groups with a backlog start to read when the
 // second phase begins.
 const (

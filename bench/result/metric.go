@@ -3,6 +3,7 @@ package result
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -16,10 +17,11 @@ import (
 //	append.written         bytes written by the store's block device per operation; see IO
 //	append.stored          bytes added to the log per operation
 //	append.memory          anonymous memory of the process at the end of the run, in bytes
+//	catchup.busy_share     one of PhaseKinds in a phase of the broker scenario
 //
-// Times are in nanoseconds.
+// The latencies of one phase have names such as append/catchup.response.p99. Times are in nanoseconds.
 type Metric struct {
-	Op        string // operation name; empty for scheduling delay ("hiccup")
+	Op        string // operation or phase; empty for scheduling delay ("hiccup")
 	Kind      Kind   // such as Service or Rate; empty for scheduling delay
 	Statistic string // see ParseStatistic; empty unless the metric is a latency
 }
@@ -43,6 +45,12 @@ func ParseMetric(text string) (Metric, error) {
 			return Metric{Op: op, Kind: kind}, nil
 		}
 	}
+	if phase, kind, _ := strings.Cut(text, "."); slices.Contains(BrokerPhases, phase) {
+		if !slices.Contains(PhaseKinds, Kind(kind)) {
+			return Metric{}, fmt.Errorf("invalid metric %q: want %s. followed by one of %v, or a latency such as append/%[2]s.response.p99", text, phase, PhaseKinds)
+		}
+		return Metric{Op: phase, Kind: Kind(kind)}, nil
+	}
 	if parts := latencyMetricText.FindStringSubmatch(text); parts != nil {
 		tag := parts[1]
 		statistic, err := ParseStatistic(parts[2])
@@ -58,7 +66,7 @@ func ParseMetric(text string) (Metric, error) {
 			}
 		}
 	}
-	return Metric{}, fmt.Errorf("invalid metric %q: want a name such as append.service.p99.9, append.service.mean, append.rate, append.period or hiccup.p99", text)
+	return Metric{}, fmt.Errorf("invalid metric %q: want a name such as append.service.p99.9, append.service.mean, append.rate, append.period, catchup.busy_share or hiccup.p99", text)
 }
 
 // String returns the text form of the metric, which ParseMetric accepts.
@@ -72,24 +80,52 @@ func (m Metric) String() string {
 	return Tag(m.Op, m.Kind) + "." + m.Statistic
 }
 
-// IsSize reports whether the metric is in bytes.
-func (m Metric) IsSize() bool { return m.Kind == Written || m.Kind == Stored || m.Kind == Memory }
+// A Quantity says what a metric's value measures. Its text is meant for error messages.
+type Quantity string
 
-// quantity returns "a rate", "a size" or "a time", for use in error messages.
-func (m Metric) quantity() string {
-	switch {
-	case m.Kind == Rate:
-		return "a rate"
-	case m.IsSize():
-		return "a size"
+// These are the quantities that metrics measure.
+const (
+	Time     Quantity = "a time" // in nanoseconds
+	Size     Quantity = "a size" // in bytes
+	OpRate   Quantity = "a rate" // in operations per second
+	ByteRate Quantity = "a rate in bytes per second"
+	Share    Quantity = "a share" // from 0 to 1
+	Number   Quantity = "a plain number"
+)
+
+// Quantity returns what the metric measures.
+func (m Metric) Quantity() Quantity {
+	switch m.Kind {
+	case Rate:
+		return OpRate
+	case CatchUpRate:
+		return ByteRate
+	case Written, Stored, Memory, Backlog, PhaseMemory:
+		return Size
+	case BusyShare:
+		return Share
+	case Expired, WrittenPerStored, ReadPerUseful:
+		return Number
 	}
-	return "a time"
+	return Time
+}
+
+// HigherIsBetter reports whether the metric is a rate. For all other metrics, lower is better.
+func (m Metric) HigherIsBetter() bool { return m.Kind == Rate || m.Kind == CatchUpRate }
+
+// OftenZero reports whether zero is an ordinary value of the metric, so that two values may have no
+// ratio.
+func (m Metric) OftenZero() bool {
+	return m.Kind == BusyShare || m.Kind == Backlog || m.Kind == Expired || m.Kind == ReadPerUseful
 }
 
 // Value returns the value of metric m in this benchmark run. ok is false if there is no such value,
 // for example because the operation never occurred. Throughput is known only for the run's main
 // operation, and is returned regardless of which operation m names.
 func (s *Summary) Value(m Metric) (value float64, ok bool) {
+	if slices.Contains(PhaseKinds, m.Kind) {
+		return s.Phase(m.Op).value(m.Kind)
+	}
 	switch m.Kind {
 	case Rate, Period:
 		if s.AchievedPerSecond == nil || *s.AchievedPerSecond <= 0 {

@@ -55,7 +55,7 @@ func (r Ratio) validate(cells map[string]bool) error {
 	if r.Name == "" {
 		return fmt.Errorf("the ratio of %s to %s has no name", r.Of, r.To)
 	}
-	var quantities []string
+	var quantities []Quantity
 	for i, c := range []CellMetric{r.Of, r.To} {
 		if i == 1 && r.To == (CellMetric{}) && r.Plus() > 0 {
 			break
@@ -67,13 +67,13 @@ func (r Ratio) validate(cells map[string]bool) error {
 		if err != nil {
 			return fmt.Errorf("ratio %q: %w", r.Name, err)
 		}
-		quantities = append(quantities, m.quantity())
+		quantities = append(quantities, m.Quantity())
 	}
 	if r.PlusNs != 0 {
-		quantities = append(quantities, Metric{Kind: Period}.quantity())
+		quantities = append(quantities, Time)
 	}
 	if r.PlusBytes != 0 {
-		quantities = append(quantities, Metric{Kind: Memory}.quantity())
+		quantities = append(quantities, Size)
 	}
 	slices.Sort(quantities)
 	if q := slices.Compact(quantities); len(q) > 1 {

@@ -52,11 +52,21 @@ func (c CellMetricSpec) check(cells []result.Cell) error {
 		return err
 	}
 	found, err := scenario.Find(cells[i].Scenario)
+	phase := m.Phase()
+	if phase != "" {
+		m.Op, _, _ = result.StageOf(m.Op)
+	}
 	switch {
 	case err != nil:
 		return err
 	case m.Op == "": // the hiccup metric exists in every cell
 		return nil
+	case phase != "" && found.Name != result.BrokerScenario:
+		return fmt.Errorf("metric %s: scenario %s has no phases; only the scenario %s has them", c.Metric, found.Name, result.BrokerScenario)
+	case m.Op == phase: // not a latency
+		return nil
+	case found.Name == result.BrokerScenario && m.Op != found.Ops[0] && m.Statistic != "" && m.Kind != result.Response:
+		return fmt.Errorf("metric %s: scenario %s measures only the response time of operations other than %s", c.Metric, found.Name, found.Ops[0])
 	case !slices.Contains(found.Ops, m.Op):
 		return fmt.Errorf("metric %s: scenario %s does not measure the operation %s; it measures %v", c.Metric, found.Name, m.Op, found.Ops)
 	case (m.Kind == result.Own || m.Kind == result.Sojourn) && m.Op != found.Ops[0]:
