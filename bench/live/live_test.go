@@ -247,3 +247,21 @@ func TestPage_RendersInBrowser(t *testing.T) {
 		}
 	}
 }
+
+// A broker records only response times for most operations, and is judged by them.
+func TestPage_ShowsResponseTimesOfABroker(t *testing.T) {
+	v := plan(t)
+	defer v.Close()
+	for n := range 3 {
+		k := tick(n)
+		k.Ops[0].Response, k.Traffic = k.Hiccup, &result.Traffic{CatchUpBytes: 1 << 20}
+		k.Ops[1] = result.OpTimes{Name: result.OpEndToEnd, Response: k.Hiccup}
+		v.Tick(k)
+	}
+	page, _ := get(t, v, "/content", "")
+	for _, want := range []string{"append response time</th>", "end_to_end response time</th>", "<title>append response time</title>", "catch-up reads"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page does not contain %q", want)
+		}
+	}
+}

@@ -145,7 +145,7 @@ func (r *run) show(p *pageData, blocks int) {
 		p.Columns = append(p.Columns, s.Name)
 	}
 	for i := range r.ops {
-		for _, kind := range displayKinds(r.ops[i]) {
+		for _, kind := range displayKinds(r.ops[i], r.last.Traffic != nil) {
 			if r.ops[i].Of(kind).Count() == 0 {
 				continue
 			}
@@ -156,7 +156,7 @@ func (r *run) show(p *pageData, blocks int) {
 		}
 	}
 	// Package chart escapes all names.
-	p.Heat = template.HTML(r.time.Chart(r.ops[0].Name+" service time", r.cell.class, 2))
+	p.Heat = template.HTML(r.time.Chart(fmt.Sprintf("%s %s time", r.ops[0].Name, heatKind(r.last)), r.cell.class, 2).SVG())
 }
 
 func rate(op result.OpTimes, length time.Duration) string {

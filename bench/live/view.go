@@ -118,7 +118,7 @@ func (v *View) Tick(t result.Tick) {
 	r := v.current
 	if r.time == nil {
 		r.state = ""
-		r.time = report.NewTimeline(t.Ops[0].Name, t.To-t.From, time.Duration(r.cell.DurationNs), runtime.NumCPU())
+		r.time = report.NewTimeline(t.Ops[0].Name, heatKind(t), t.To-t.From, time.Duration(r.cell.DurationNs), runtime.NumCPU())
 		for _, op := range t.Ops {
 			r.ops = append(r.ops, result.OpTimes{Name: op.Name})
 		}
@@ -134,7 +134,7 @@ func (v *View) Tick(t result.Tick) {
 // add adds the measurements of one reporting interval to the configuration's totals.
 func (c *cell) add(t result.Tick) {
 	if c.kind == "" {
-		c.kind = displayKinds(t.Ops[0])[0]
+		c.kind = displayKinds(t.Ops[0], t.Traffic != nil)[0]
 	}
 	c.times.Add(t.Ops[0].Of(c.kind))
 	c.failed += t.Failed
@@ -148,8 +148,11 @@ func (c *cell) add(t result.Tick) {
 
 // displayKinds chooses which latencies to display for an operation: one that excludes queueing and,
 // if recorded, one that includes it. It prefers own time and sojourn time, because they exclude
-// waits for a CPU.
-func displayKinds(op result.OpTimes) []result.Kind {
+// waits for a CPU. A broker is judged by its response times alone.
+func displayKinds(op result.OpTimes, broker bool) []result.Kind {
+	if broker && op.Response != nil {
+		return []result.Kind{result.Response}
+	}
 	kinds := []result.Kind{result.Service}
 	if op.Own.Count() > 0 {
 		kinds[0] = result.Own
@@ -160,6 +163,14 @@ func displayKinds(op result.OpTimes) []result.Kind {
 		}
 	}
 	return kinds
+}
+
+// heatKind chooses the latency that the heat map shows for a run with the interval t.
+func heatKind(t result.Tick) result.Kind {
+	if t.Traffic != nil {
+		return displayKinds(t.Ops[0], true)[0]
+	}
+	return result.Service
 }
 
 // Ended records that the current run has finished with the given status.

@@ -16,7 +16,7 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, r := range map[string]*Report{"reference": reference, "synthetic": quickSix(t)} {
+	for name, r := range map[string]*Report{"reference": reference, "synthetic": quickSix(t), "broker": stalledBroker(6).load(t)} {
 		path := filepath.Join(t.TempDir(), name+".html")
 		if err := r.WriteHTML(path); err != nil {
 			t.Fatal(err)

@@ -26,7 +26,14 @@ type chartSeries struct {
 
 func (g *group) chartData() chartGroup {
 	out := chartGroup{Name: g.heading()}
-	for _, tag := range append(g.Tags(), result.HiccupTag) {
+	tags := g.Tags()
+	if g.isBroker() { // distributions over a whole run would mix the phases
+		tags = nil
+		for _, op := range result.BrokerOps {
+			tags = append(tags, g.phaseTags(op)...)
+		}
+	}
+	for _, tag := range append(tags, result.HiccupTag) {
 		t := chartTag{Name: tagText(tag)}
 		for _, curve := range g.curves(tag) {
 			s := chartSeries{Name: curve.Name, Class: curve.Class}

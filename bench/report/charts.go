@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"html/template"
 	"math"
 
 	"commitlab/bench/compare"
@@ -27,21 +28,35 @@ func (g *group) panels(op string) []string {
 	return tags
 }
 
-// percentileCharts draws the percentile charts of an operation with a common latency axis.
-func (g *group) percentileCharts(op string) []string {
+// percentileCharts draws the named distributions side by side, with a common latency axis.
+func (g *group) percentileCharts(tags []string) []template.HTML {
 	var charts []chart.Percentiles
 	low, high := math.Inf(1), math.Inf(-1)
-	for _, tag := range g.panels(op) {
+	for _, tag := range tags {
 		f := chart.Percentiles{Title: tagText(tag), Curves: g.curves(tag), Floor: g.floorBand(tag)}
 		if l, h, ok := f.Extent(); ok {
 			low, high = min(low, l), max(high, h)
 			charts = append(charts, f)
 		}
 	}
-	var out []string
+	return chartRow(charts, func(f chart.Percentiles, wide bool) string {
+		f.Min, f.Max, f.Wide = low, high, wide
+		return f.SVG()
+	})
+}
+
+// chartRow draws charts that appear side by side, omitting empty ones. A chart that is alone is
+// drawn a second time for the full width of the page, and the style sheet shows the one that fits.
+func chartRow[T any](charts []T, draw func(f T, wide bool) string) []template.HTML {
+	var out []template.HTML
+	var last T
 	for _, f := range charts {
-		f.Min, f.Max = low, high
-		out = append(out, f.SVG())
+		if svg := draw(f, false); svg != "" {
+			out, last = append(out, template.HTML(svg)), f // package chart escapes all names
+		}
+	}
+	if len(out) == 1 {
+		out[0] += template.HTML(draw(last, true))
 	}
 	return out
 }
@@ -126,9 +141,9 @@ func (g *group) floorBand(tag string) []chart.CurvePoint {
 	return out
 }
 
-// ratioChart draws the latency of each configuration relative to the baseline, at every reported
+// ratioChart shows the latency of each configuration relative to the baseline, at every reported
 // percentile of the named distribution.
-func (g *group) ratioChart(tag string) string {
+func (g *group) ratioChart(tag string) chart.Ratios {
 	f := chart.Ratios{Title: "ratio of " + tagText(tag), Noise: g.noiseIntervals(tag)}
 	for _, statistic := range compare.Statistics {
 		for _, c := range g.Cells {
@@ -147,7 +162,7 @@ func (g *group) ratioChart(tag string) string {
 			})
 		}
 	}
-	return f.SVG()
+	return f
 }
 
 // noiseIntervals returns the range of ratios that count as measurement noise, for each percentile

@@ -127,7 +127,7 @@ func TestChart_DrawsNoiseFloorDespiteZeroLatency(t *testing.T) {
 	s := two(6, times, times)
 	s.cells = append(s.cells, syntheticCell{name: "a-again", label: "a", service: times})
 	s.comparisons = []result.Comparison{{Kind: result.AA, A: "a", B: "a-again"}}
-	if svg := s.load(t).groups[0].percentileCharts("append")[0]; !strings.Contains(svg, `<path class="noise"`) {
+	if svg := s.load(t).groups[0].percentileCharts([]string{"append.service"})[0]; !strings.Contains(string(svg), `<path class="noise"`) {
 		t.Errorf("the chart has no noise floor:\n%s", svg)
 	}
 }

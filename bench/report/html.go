@@ -11,6 +11,7 @@ import (
 
 	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
 )
 
 //go:embed page.html
@@ -53,7 +54,13 @@ func (r *Report) HTML(w io.Writer) error {
 		if g.Short = s.Scenario; slices.ContainsFunc(r.groups, func(o *group) bool { return o != s.group && o.Scenario == s.Scenario }) {
 			g.Short = s.Heading
 		}
-		if v := r.summary(s.group); len(v.Lines) > 0 {
+		if s.isBroker() {
+			b, err := r.brokerPage(s, g.ID)
+			if err != nil {
+				return err
+			}
+			p.Brokers = append(p.Brokers, b)
+		} else if v := r.summary(s.group); len(v.Lines) > 0 {
 			v.ID = g.ID
 			p.Verdicts = append(p.Verdicts, v)
 		}
@@ -80,6 +87,7 @@ type pageData struct {
 	Title         string
 	CSS           template.CSS
 	Dates         []string
+	Brokers       []*brokerPage
 	Definitions   []string
 	Verdicts      []summary
 	Notes         []string   // notes on controls and the noise floor
@@ -98,6 +106,7 @@ type pageData struct {
 type pageGroup struct {
 	ID, Heading string
 	Short       string // name in the navigation bar
+	Collapsed   bool
 	Parts       []pagePart
 }
 
@@ -107,8 +116,14 @@ type pagePart struct {
 	Operation   string // heading of the charts, or "" if there are none
 	Percentiles *pageChart
 	Ratios      []template.HTML
-	Times       []template.HTML // latency over time, one run per configuration
-	Open        bool            // whether the table is expanded initially
+	Times       *pageTimes
+	Open        bool // whether the table is expanded initially
+}
+
+// pageTimes is a row of heat maps, each of which shows one run of a configuration.
+type pageTimes struct {
+	Latency string // name of the distribution
+	Panels  []template.HTML
 }
 
 // pageChart is a row of percentile charts with a shared legend and caption.
@@ -121,26 +136,27 @@ type pageChart struct {
 }
 
 func (s section) page(number int) (*pageGroup, error) {
-	out := &pageGroup{ID: fmt.Sprintf("group-%d", number+1), Heading: s.Heading}
+	out := &pageGroup{ID: fmt.Sprintf("group-%d", number+1), Heading: s.Heading, Collapsed: s.isBroker()}
 	drawn := map[string]bool{"": true}
 	first := "" // title of the first panel of the most recent chart
 	for _, t := range s.Tables {
 		p := pagePart{table: t}
-		if !drawn[t.op] {
+		if !drawn[t.op] && !s.isBroker() { // a broker's charts are by phase; see brokerPage
 			drawn[t.op] = true
-			p.Operation, p.Percentiles = t.op, s.chart(t.op)
-			for i, tag := range s.panels(t.op) {
-				if i == 0 {
-					first = tagText(tag)
-				}
-				if f := s.ratioChart(tag); f != "" {
-					p.Ratios = append(p.Ratios, template.HTML(f)) // package chart escapes all names
-				}
+			tags := s.panels(t.op)
+			p.Operation, p.Percentiles = t.op, s.chart(tags)
+			if len(tags) > 0 {
+				first = tagText(tags[0])
 			}
+			p.Ratios = chartRow(tags, func(tag string, wide bool) string {
+				f := s.ratioChart(tag)
+				f.Wide = wide
+				return f.SVG()
+			})
 		}
 		if t.op == s.Primary && p.Operation != "" {
 			var err error
-			if p.Times, err = s.timelines(); err != nil {
+			if p.Times, err = s.timelines(result.Service); err != nil {
 				return nil, err
 			}
 		}
@@ -150,19 +166,15 @@ func (s section) page(number int) (*pageGroup, error) {
 	return out, nil
 }
 
-// chart draws the latency percentiles of an operation. It returns nil if there is no data.
-func (s section) chart(op string) *pageChart {
-	f := &pageChart{Heading: s.Heading}
-	for _, c := range s.Cells {
-		f.Legend = append(f.Legend, row{Label: c.Label, Colour: s.styles[c.Label]})
-	}
-	for _, svg := range s.percentileCharts(op) {
-		f.Panels = append(f.Panels, template.HTML(svg))
-	}
+// chart draws the percentiles of the named distributions. It returns nil if there is no data.
+func (s section) chart(tags []string) *pageChart {
+	f := &pageChart{Heading: s.Heading, Panels: s.percentileCharts(tags)}
 	if len(f.Panels) == 0 {
 		return nil
 	}
-	tags := s.panels(op)
+	for _, c := range s.Cells {
+		f.Legend = append(f.Legend, row{Label: c.Label, Colour: s.styles[c.Label]})
+	}
 	for _, tag := range tags {
 		_, kind := compare.SplitTag(tag)
 		f.Kinds = append(f.Kinds, fact{string(kind), explain(kind)})
@@ -185,22 +197,28 @@ func (g *pageGroup) lead() *pageChart {
 	return nil
 }
 
-// timelines draws the first run of each configuration over time. It reads the files of these runs
-// again, because the analysis keeps only their merged distributions.
-func (s section) timelines() ([]template.HTML, error) {
-	var out []template.HTML
+// timelines draws the given kind of latency in the first run of each configuration over time. It
+// reads the files of these runs again, because the analysis keeps only their merged distributions.
+// It returns nil if there is nothing to draw.
+func (s section) timelines(kind result.Kind) (*pageTimes, error) {
+	var charts []chart.Heat
 	for _, c := range s.Cells {
 		runs := c.ShownRuns()
 		if len(runs) == 0 {
 			continue
 		}
-		t, err := readTimeline(runs[0].Files)
+		t, err := readTimeline(runs[0].Files, kind)
 		if err != nil && !runs[0].Corrupt { // corruption is already listed among the problems
 			return nil, err
 		}
-		if f := t.Chart(c.Label+", "+runs[0].Name(), s.styles[c.Label], 8); f != "" {
-			out = append(out, template.HTML(f))
-		}
+		charts = append(charts, t.Chart(c.Label+", "+runs[0].Name(), s.styles[c.Label], 8))
 	}
-	return out, nil
+	panels := chartRow(charts, func(f chart.Heat, wide bool) string {
+		f.Wide = wide
+		return f.SVG()
+	})
+	if panels == nil {
+		return nil, nil
+	}
+	return &pageTimes{tagText(result.Tag(s.Primary, kind)), panels}, nil
 }

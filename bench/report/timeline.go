@@ -18,7 +18,8 @@ import (
 // columns of equal duration, each with its own latencies and counters. Archived runs keep only
 // totals and cannot be drawn. A Timeline is not safe for concurrent use.
 type Timeline struct {
-	tag     string // tag of the latencies that are drawn
+	primary string // operation whose latencies are drawn
+	kind    result.Kind
 	start   time.Time
 	tick    time.Duration
 	width   time.Duration // length of a column, a multiple of tick
@@ -40,28 +41,32 @@ type timeColumn struct {
 	rolls      int64
 	destroyed  int64
 	system     result.System // counters are summed; gauges hold their last value
+	traffic    result.Traffic
 }
 
 // maxColumns limits the size of a timeline in memory and on the page, however long the run is.
 const maxColumns = 80
 
-// NewTimeline returns an empty timeline for the service time of the operation named by the
+// NewTimeline returns an empty timeline for the given kind of latency of the operation named by the
 // parameter "primary". The parameter "tick" is the run's reporting interval, window is the length
 // of the measurement, and cpus is the machine's CPU count.
-func NewTimeline(primary string, tick, window time.Duration, cpus int) *Timeline {
+func NewTimeline(primary string, kind result.Kind, tick, window time.Duration, cpus int) *Timeline {
+	return &Timeline{
+		primary: primary, kind: kind, tick: max(tick, 1), width: columnWidth(tick, window, maxColumns),
+		cpus: max(cpus, 1), events: map[string][]chart.Event{},
+	}
+}
+
+// columnWidth returns the smallest multiple of tick that divides window into at most n columns.
+func columnWidth(tick, window, n time.Duration) time.Duration {
 	tick = max(tick, 1)
 	ticks := max(1, (window+tick-1)/tick)
-	return &Timeline{
-		tag: result.Tag(primary, result.Service), tick: tick,
-		width:  tick * ((ticks + maxColumns - 1) / maxColumns),
-		cpus:   max(cpus, 1),
-		events: map[string][]chart.Event{},
-	}
+	return tick * ((ticks + n - 1) / n)
 }
 
 // Tick adds the measurements of one reporting interval of a run that is in progress.
 func (t *Timeline) Tick(i result.Tick) {
-	t.record(i.Start, i.To-i.From, i.Ops[0].Service.Cells())
+	t.record(i.Start, i.To-i.From, i.Ops[0].Of(t.kind).Cells())
 	c := t.at(i.Start)
 	if i.Hiccup != nil {
 		c.hiccupNs = max(c.hiccupNs, i.Hiccup.Extremes.MaxNs)
@@ -69,14 +74,7 @@ func (t *Timeline) Tick(i result.Tick) {
 	if raw, err := json.Marshal(i.Counters); err == nil {
 		c.count(raw)
 	}
-	t.system(c, i.System, i.Marks)
-}
-
-// add adds one interval from the latency log.
-func (t *Timeline) add(i result.Interval) {
-	if i.Tag == t.tag {
-		t.record(i.Start, i.Length(), i.Cells.All())
-	}
+	t.system(c, i.System, i.Traffic, i.Marks)
 }
 
 // record adds the latencies of one reporting interval. The iterator yields pairs of a latency in
@@ -112,28 +110,39 @@ type storeCounters struct {
 
 // readTimeline builds the timeline of a finished run from its result files. After an error, it
 // returns the part that could be read.
-func readTimeline(r *result.Run) (*Timeline, error) {
+func readTimeline(r *result.Run, kind result.Kind) (*Timeline, error) {
 	m := r.Manifest
-	t := NewTimeline(m.Primary, time.Duration(m.TickNs), time.Duration(m.DurationNs), cmp.Or(m.Host.CPUsOnline, m.Host.CPUs))
-	if _, err := r.MergeEach(t.add); err != nil || len(t.columns) < 2 {
-		return t, err
+	t := NewTimeline(m.Primary, kind, time.Duration(m.TickNs), time.Duration(m.DurationNs), cmp.Or(m.Host.CPUsOnline, m.Host.CPUs))
+	for i, err := range r.Intervals(result.Tag(m.Primary, kind)) {
+		if errors.Is(err, result.ErrTorn) {
+			break // the run was interrupted while it wrote this line
+		} else if err != nil {
+			return t, err
+		}
+		t.record(i.Start, i.Length(), i.Cells.All())
+	}
+	if len(t.columns) < 2 {
+		return t, nil
 	}
 	for line, err := range r.Counters() {
 		if errors.Is(err, result.ErrTorn) {
-			break // the run was interrupted while it wrote this line
+			break
 		} else if err != nil {
 			return t, err
 		}
 		c := t.at(line.Start)
 		c.hiccupNs = max(c.hiccupNs, line.Extremes[result.HiccupTag].MaxNs)
 		c.count(line.Counters)
-		t.system(c, line.System, line.Marks)
+		t.system(c, line.System, line.Traffic, line.Marks)
 	}
 	return t, nil
 }
 
-// system adds the system statistics and the events of one interval to column c.
-func (t *Timeline) system(c *timeColumn, s *result.System, marks map[string][]result.Mark) {
+// system adds the system statistics, a broker's traffic and the events of one interval to column c.
+func (t *Timeline) system(c *timeColumn, s *result.System, traffic *result.Traffic, marks map[string][]result.Mark) {
+	if traffic != nil {
+		c.traffic.Add(*traffic)
+	}
 	if s != nil {
 		c.addSystem(*s)
 	}
@@ -165,16 +174,19 @@ func (c *timeColumn) addSystem(s result.System) {
 // mark records events of one type, keeping only the longest event in each column.
 func (t *Timeline) mark(name string, marks []result.Mark) {
 	for _, m := range marks {
-		at := time.Duration(max(0, m[0])) * time.Microsecond
-		i := min(int(at/t.width), maxColumns-1)
+		i := min(int(time.Duration(max(0, m[0]))*time.Microsecond/t.width), maxColumns-1)
 		for len(t.events[name]) <= i {
 			t.events[name] = append(t.events[name], chart.Event{At: -1})
 		}
-		e := chart.Event{At: at.Seconds(), Length: float64(m[1]) / 1e6}
+		e := eventOf(m)
 		if old := t.events[name][i]; old.At < 0 || e.Length > old.Length {
 			t.events[name][i] = e
 		}
 	}
+}
+
+func eventOf(m result.Mark) chart.Event {
+	return chart.Event{At: float64(max(0, m[0])) / 1e6, Length: float64(m[1]) / 1e6}
 }
 
 // strips returns one chart row for each type of event, such as a file roll.
@@ -198,11 +210,11 @@ func compareEvents(a, b string) int {
 	return cmp.Or(cmp.Compare(slices.Index(order, a), slices.Index(order, b)), strings.Compare(a, b))
 }
 
-// Chart draws the timeline as SVG in the given style (see chart.Class). The parameter "fewest" is
-// the minimum number of time columns; with less data, Chart returns "".
-func (t *Timeline) Chart(title, class string, fewest int) string {
+// Chart returns the timeline as a heat map in the given style (see chart.Class). The parameter
+// "fewest" is the minimum number of time columns; with less data, the heat map is empty.
+func (t *Timeline) Chart(title, class string, fewest int) chart.Heat {
 	if len(t.columns) < fewest {
-		return ""
+		return chart.Heat{}
 	}
 	f := chart.Heat{Title: title, Class: class, Seconds: t.width.Seconds() * float64(len(t.columns)), Strips: t.strips()}
 	shown := &t.columns[0]
@@ -213,7 +225,7 @@ func (t *Timeline) Chart(title, class string, fewest int) string {
 		f.Columns = append(f.Columns, shown.levels)
 	}
 	f.Lanes = append(t.storeLanes(), t.systemLanes()...)
-	return f.SVG()
+	return f
 }
 
 // values computes one chart value for each time column. It passes each column and the previous one
@@ -242,6 +254,8 @@ func (t *Timeline) storeLanes() []chart.Lane {
 		lanes = append(lanes, chart.Lane{Name: name, Write: write, Values: t.values(value)})
 	}
 	lane("operations per second", chart.PerSecond, func(c, _ *timeColumn) float64 { return float64(c.operations) / math.Max(c.seconds, 1e-9) })
+	lane("catch-up reads per second", bytesOf, func(c, _ *timeColumn) float64 { return float64(c.traffic.CatchUpBytes) / math.Max(c.seconds, 1e-9) })
+	lane("backlog", bytesOf, func(c, _ *timeColumn) float64 { return float64(c.traffic.BacklogBytes) })
 	lane("longest hiccup", chart.Duration, func(c, _ *timeColumn) float64 { return float64(c.hiccupNs) })
 	lane("bytes not yet on disk", bytesOf, func(c, _ *timeColumn) float64 { return float64(c.unflushed) })
 	lane("commit log syncs", countOf, func(c, before *timeColumn) float64 { return float64(c.syncs - before.syncs) })

@@ -6,29 +6,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/HdrHistogram/hdrhistogram-go"
-
 	"commitlab/bench/hist"
 	"commitlab/bench/result"
 )
 
 func TestTimeline_LimitsColumnsAndKeepsAllOperations(t *testing.T) {
 	const ticks = 250
-	line := NewTimeline("append", time.Second, ticks*time.Second, 2)
+	line := NewTimeline("append", result.Service, time.Second, ticks*time.Second, 2)
 	var d hist.Dist
 	d.Record(1000, 3)
-	encoded, err := d.Histogram().Encode(hdrhistogram.V2CompressedEncodingCookieBase)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cells, err := new(hist.Decoder).Decode(encoded)
-	if err != nil {
-		t.Fatal(err)
-	}
 	for i := range ticks {
 		start := epoch.Add(time.Duration(i) * time.Second)
-		line.add(result.Interval{Tag: "append.service", Start: start, End: start.Add(time.Second), Cells: cells})
-		line.add(result.Interval{Tag: "hiccup", Start: start, End: start.Add(time.Second), Cells: cells})
+		line.record(start, time.Second, d.Cells())
 	}
 	var count int64
 	for _, c := range line.columns {
@@ -42,7 +31,7 @@ func TestTimeline_LimitsColumnsAndKeepsAllOperations(t *testing.T) {
 // A page with 100 configurations stays below 3 MiB only if each timeline, with all its lanes, takes
 // less than 30 KiB.
 func TestTimeline_ChartIsSmall(t *testing.T) {
-	line := NewTimeline("append", time.Second, maxColumns*time.Second, 2)
+	line := NewTimeline("append", result.Service, time.Second, maxColumns*time.Second, 2)
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range maxColumns {
 		c := line.at(line.start.Add(time.Duration(i) * time.Second))
@@ -55,7 +44,7 @@ func TestTimeline_ChartIsSmall(t *testing.T) {
 			line.mark(name, []result.Mark{{int64(i) * 1e6, random.Int64N(1e6)}})
 		}
 	}
-	if n := len(line.Chart("a", "c0", 8)); n > 25<<10 {
+	if n := len(line.Chart("a", "c0", 8).SVG()); n > 25<<10 {
 		t.Errorf("the chart takes %d bytes, want at most 25 KiB", n)
 	}
 }

@@ -39,7 +39,7 @@ func TrendMarkdown(w io.Writer, t *compare.Trend) error { return writeTable(w, t
 // TrendHTML writes the trend as a self-contained HTML page with one chart for each series.
 func TrendHTML(w io.Writer, t *compare.Trend) error {
 	heading := trendHeadings(t)
-	var charts []template.HTML
+	var series []chart.Series
 	for _, s := range t.Series {
 		f := chart.Series{Title: s.Configuration + ", " + metricText(s.Metric) + ", " + heading(s.Group), Class: "c2", Values: s.Values}
 		for i, v := range s.Values {
@@ -49,8 +49,12 @@ func TrendHTML(w io.Writer, t *compare.Trend) error {
 			f.Changes, f.Levels = append(f.Changes, c.At), append(f.Levels, s.Level(i-1))
 		}
 		f.Levels = append(f.Levels, s.Level(len(s.Changes)-1))
-		charts = append(charts, template.HTML(f.SVG()))
+		series = append(series, f)
 	}
+	charts := chartRow(series, func(f chart.Series, wide bool) string {
+		f.Wide = wide
+		return f.SVG()
+	})
 	var b bytes.Buffer // so that a template error does not leave a partial page
 	if err := trendPage.Execute(&b, map[string]any{"CSS": Style(), "Table": trendTable(t), "Charts": charts}); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"iter"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"commitlab/bench/hist"
@@ -31,10 +32,17 @@ func openRun(from *zippedRuns, dir string) (*Run, error) {
 	return &Run{Dir: dir, Manifest: m, zipped: from}, nil
 }
 
-// Intervals iterates over the histograms in the benchmark run's latency log, in file order. See
-// ReadLog for errors.
-func (r *Run) Intervals() iter.Seq2[Interval, error] {
-	return readLog(r.zipped, filepath.Join(r.Dir, LatencyFile), everyTag)
+// Intervals iterates over the histograms in the benchmark run's latency log, in file order. If tags
+// are given, it skips all other histograms without decoding them. See ReadLog for errors.
+func (r *Run) Intervals(tags ...string) iter.Seq2[Interval, error] {
+	wanted := func(tag string) bool { return len(tags) == 0 || slices.Contains(tags, tag) }
+	return func(yield func(Interval, error) bool) {
+		for i, err := range readLog(r.zipped, filepath.Join(r.Dir, LatencyFile), wanted) {
+			if (err != nil || wanted(i.Tag)) && !yield(i, err) {
+				return
+			}
+		}
+	}
 }
 
 // Counters iterates over the run's counters, one line per interval. If the last line is incomplete,
@@ -67,10 +75,7 @@ type Merged struct {
 
 // Merge sums the benchmark run's latency histograms over all reporting intervals. If the latency
 // log is corrupt, it returns an error together with the data that precedes the corruption.
-func (r *Run) Merge() (*Merged, error) { return r.MergeEach(func(Interval) {}) }
-
-// MergeEach is like Merge, but also calls visit for each interval.
-func (r *Run) MergeEach(visit func(Interval)) (*Merged, error) {
+func (r *Run) Merge() (*Merged, error) {
 	m := &Merged{
 		Tags:      make(map[string]*hist.Dist),
 		Measured:  make(map[string]time.Duration),
@@ -89,7 +94,6 @@ func (r *Run) MergeEach(visit func(Interval)) (*Merged, error) {
 			m.OutOfOrder++
 		}
 		last[i.Tag] = i.Start
-		visit(i)
 		m.Measured[i.Tag] += i.Length()
 		m.Intervals[i.Tag]++
 		if m.Tags[i.Tag] == nil {

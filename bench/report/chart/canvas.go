@@ -22,10 +22,22 @@ const (
 	end    anchor = "end"
 )
 
+// Width returns the width of a chart in pixels. A normal chart suits half of a page or a phone's
+// screen. A wide one suits a whole page, with text of the same size.
+func Width(wide bool) float64 {
+	if wide {
+		return 1120
+	}
+	return 560
+}
+
 // newCanvas starts a chart. Screen readers present the title and the description in place of the
 // drawing.
 func newCanvas(class, title, description string, width, height float64) *canvas {
 	c := new(canvas)
+	if width == Width(true) {
+		class += " wide"
+	}
 	fmt.Fprintf(&c.b, `<svg class="chart %s" role="img" viewBox="0 0 %s %s" xmlns="http://www.w3.org/2000/svg">`,
 		class, px(width), px(height))
 	fmt.Fprintf(&c.b, "<title>%s</title><desc>%s</desc>\n", html.EscapeString(title), html.EscapeString(description))

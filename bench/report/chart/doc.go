@@ -1,10 +1,11 @@
 // Package chart draws the charts of a report as SVG: latency by percentile, ratios between
-// configurations, heat maps of latency over time, and trends. It also formats durations, rates and
-// ratios.
+// configurations, latency over time as lines and as heat maps, and trends. It also formats
+// durations, rates and ratios.
 //
 // Every function is deterministic, so a report can be compared with a stored copy. Charts contain
 // no colors. Their elements have classes, to which [CSS] assigns colors for light and dark themes.
 // A chart must therefore be embedded in a page that includes CSS, and cannot be used as an <img>.
+// The exception is [Story], which carries its own copy of the style sheet.
 //
 // Each chart has role="img", a title and a description. Markers have tooltips with their exact
 // values, which work without JavaScript. The tables of the report repeat the numbers in the

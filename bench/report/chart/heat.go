@@ -27,6 +27,7 @@ type Heat struct {
 	Columns []Levels
 	Strips  []Strip
 	Lanes   []Lane
+	Wide    bool // see [Width]
 }
 
 // Strip is a row of individual events on the time axis. The height of each mark shows the event's
@@ -50,7 +51,6 @@ type Lane struct {
 }
 
 const (
-	heatWidth   = 560.0
 	heatRow     = 8.0
 	laneHeight  = 24.0
 	stripHeight = 12.0
@@ -78,13 +78,14 @@ func (f Heat) SVG() string {
 		}
 	}
 	first, last = first/levelsPerDecade*levelsPerDecade, last+1
-	const top, left, right = 46.0, 64.0, heatWidth - 6
+	const top, left = 46.0, 64.0
+	right := Width(f.Wide) - 6
 	bottom := top + heatRow*float64(last-first)
 	lanesFrom := bottom + float64(len(f.Strips))*(stripHeight+laneGap)
 	floor := lanesFrom + float64(len(lanes))*(laneHeight+laneGap)
 	width := (right - left) / float64(len(f.Columns))
 
-	c := newCanvas("heat "+f.Class, f.Title, f.describe(), heatWidth, floor+44)
+	c := newCanvas("heat "+f.Class, f.Title, f.describe(), Width(f.Wide), floor+44)
 	c.text("heading "+f.Class, 0, 14, start, f.Title)
 	c.text("axis", 0, 33, start, "latency (log scale); stronger color means more operations")
 	for level := first; level <= last; level += levelsPerDecade {

@@ -32,6 +32,7 @@ type Percentiles struct {
 	// Min and Max set the range of the latency axis in nanoseconds, so that adjacent charts can
 	// share it. If they are zero, the axis fits the curves.
 	Min, Max float64
+	Wide     bool // see [Width]
 }
 
 // Extent returns the smallest and largest latency of the curves. It returns false if no latency is
@@ -49,7 +50,6 @@ func (f Percentiles) Extent() (low, high float64, ok bool) {
 }
 
 const (
-	percentilesWidth  = 560.0
 	percentilesHeight = 320.0
 	labelGap          = 17.0 // line spacing, allowing for the larger font on narrow screens
 )
@@ -76,10 +76,10 @@ func (f Percentiles) SVG() string {
 			tail = math.Max(tail, c.Points[n-1].Tail)
 		}
 	}
-	x := logScale{1, tail, 64, percentilesWidth - 78}
+	x := logScale{1, tail, 64, Width(f.Wide) - 78}
 	y := logScale{low, high, percentilesHeight - 44, 48}
 
-	c := newCanvas("percentiles", f.Title, f.describe(), percentilesWidth, percentilesHeight)
+	c := newCanvas("percentiles", f.Title, f.describe(), Width(f.Wide), percentilesHeight)
 	c.text("heading", 0, 14, start, f.Title)
 	c.text("axis", 0, 33, start, "latency (log scale)")
 	latencyAxis(c, y, x.from, x.upTo)
@@ -182,7 +182,7 @@ func (f Percentiles) labelEnds(c *canvas, x, y logScale) {
 	for i, l := range labels {
 		preferred[i] = y.at(l.last.Nanos)
 	}
-	for i, at := range spreadLabels(preferred, labelGap, y.from) {
+	for i, at := range spreadLabels(preferred, labelGap, y.from-6) {
 		l := labels[i]
 		c.dot("marker "+l.curve.Class, x.at(l.last.Tail), preferred[i], 3.4, l.curve.Name+" max "+Duration(l.last.Nanos))
 		c.text("end "+l.curve.Class, x.upTo+8, at+4, start, Duration(l.last.Nanos))

@@ -25,15 +25,15 @@ type Ratios struct {
 	// Noise holds the range of ratios that count as measurement noise, keyed by percentile name.
 	// Each range is drawn as a background band in the rows of its percentile.
 	Noise map[string]Interval
+	Wide  bool // see [Width]
 }
 
 // Interval is a range of ratios.
 type Interval struct{ Low, High float64 }
 
 const (
-	ratiosWidth = 560.0
-	ratiosRow   = 38.0 // height of a line of text plus the markers below it
-	ratiosGap   = 12.0 // space between the rows of different percentiles
+	ratiosRow = 38.0 // height of a line of text plus the markers below it
+	ratiosGap = 12.0 // space between the rows of different percentiles
 )
 
 // SVG returns the chart as SVG markup, or "" if it has no rows.
@@ -55,9 +55,9 @@ func (f Ratios) SVG() string {
 	const top = 62.0
 	ys, bottom := f.layout(top)
 	low, high := e.rounded()
-	x := logScale{low, high, 94, ratiosWidth - 20}
+	x := logScale{low, high, 94, Width(f.Wide) - 20}
 
-	c := newCanvas("ratios", f.Title, f.describe(), ratiosWidth, bottom+44)
+	c := newCanvas("ratios", f.Title, f.describe(), Width(f.Wide), bottom+44)
 	c.text("heading", 0, 14, start, f.Title)
 	for _, t := range x.ticks() {
 		at := x.at(t.value)
@@ -113,7 +113,7 @@ func (f Ratios) drawRow(c *canvas, i int, r RatioRow, x logScale, top float64) {
 		label += fmt.Sprintf("  (%s–%s)", Significant(r.Low, 3), Significant(r.High, 3))
 	}
 	c.diamond("estimate "+r.Class, x.at(r.Estimate), y, 5.5, fmt.Sprintf("%s %s %s", r.Name, r.Statistic, label))
-	c.text("value", ratiosWidth, text, end, label)
+	c.text("value", Width(f.Wide), text, end, label)
 }
 
 func (f Ratios) describe() string {

@@ -11,12 +11,10 @@ type Series struct {
 	Names   []string  // tooltip of each value
 	Changes []int     // index of the first value after each change point
 	Levels  []float64 // median of each segment; one more entry than Changes
+	Wide    bool      // see [Width]
 }
 
-const (
-	seriesWidth  = 560.0
-	seriesHeight = 170.0
-)
+const seriesHeight = 170.0
 
 // SVG returns the chart as SVG markup, or "" if it has no values.
 func (f Series) SVG() string {
@@ -28,8 +26,8 @@ func (f Series) SVG() string {
 		return ""
 	}
 	y := logScale{e.min / 1.1, e.max * 1.1, seriesHeight - 10, 30}
-	x := func(i float64) float64 { return 20 + (seriesWidth-70)*(i+0.5)/float64(len(f.Values)) }
-	c := newCanvas("series "+f.Class, f.Title, fmt.Sprintf("Trend of %d values with %d change points.", len(f.Values), len(f.Changes)), seriesWidth, seriesHeight)
+	x := func(i float64) float64 { return 20 + (Width(f.Wide)-70)*(i+0.5)/float64(len(f.Values)) }
+	c := newCanvas("series "+f.Class, f.Title, fmt.Sprintf("Trend of %d values with %d change points.", len(f.Values), len(f.Changes)), Width(f.Wide), seriesHeight)
 	c.text("heading", 0, 14, start, f.Title)
 	from := 0
 	for i, level := range f.Levels {

@@ -1,0 +1,267 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/hist"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+	"commitlab/bench/stat"
+)
+
+// maxStorySteps limits the number of intervals in the story chart. Longer runs get longer intervals.
+const maxStorySteps = 100
+
+// story returns the chart of a broker's put and end-to-end latency over time. It reads the files of
+// all runs again, because the analysis keeps only their merged distributions. The chart is empty
+// for archived runs, which have no time series.
+func (g *group) story() (chart.Story, error) {
+	f := chart.Story{Title: "Latency over time"}
+	var tags []string
+	for _, p := range []struct{ op, heading string }{
+		{result.OpAppend, "Put latency, p99"}, {result.OpEndToEnd, "End-to-end latency, p99"},
+	} {
+		if tag := g.waitTag(p.op); tag != "" {
+			tags, f.Panels = append(tags, tag), append(f.Panels, p.heading)
+		}
+	}
+	var step time.Duration
+	for _, c := range g.Cells {
+		for _, r := range c.ShownRuns() {
+			step = max(step, columnWidth(time.Duration(r.Manifest.TickNs), time.Duration(r.Manifest.DurationNs), maxStorySteps))
+			for _, p := range phasesOf(r) {
+				f.BusyNs = float64(p.BusyAfterNs)
+				if p.Name == result.CatchUp {
+					f.Title, f.CatchUp = "What happens when consumers begin to catch up", time.Duration(p.FromNs).Seconds()
+				}
+			}
+		}
+	}
+	f.Step = step.Seconds()
+	for _, c := range g.Cells {
+		t, err := readTrack(c, tags, step)
+		if err != nil {
+			return f, err
+		}
+		t.Name, t.Class = c.Label, g.styles[c.Label]
+		if c.NoValidRuns {
+			t.Name += " (no valid run)"
+		}
+		f.Tracks = append(f.Tracks, t)
+	}
+	return f, nil
+}
+
+// storyCaption says exactly what the story chart f shows.
+func (g *group) storyCaption(f chart.Story) string {
+	fewest, runs, stalled := math.MaxInt, 0, int64(0)
+	for _, c := range g.Cells {
+		fewest, runs = min(fewest, len(c.ShownRuns())), max(runs, len(c.ShownRuns()))
+		for _, r := range c.ShownRuns() {
+			for _, p := range phasesOf(r) {
+				stalled += p.StalledNs
+			}
+		}
+	}
+	text := fmt.Sprintf("Lower is better; the axis is logarithmic. A line is the p99 of the operations that finished in each interval of %s", chart.Duration(1e9*f.Step))
+	if runs > 1 {
+		count := fmt.Sprint(runs)
+		if fewest < runs {
+			count = fmt.Sprintf("%d to %d", fewest, runs)
+		}
+		text += fmt.Sprintf(", as the median over %s runs. Its band spans the best to the worst run", count)
+	}
+	text += ". An interval in which nothing finished counts with the latency of the operation that was waiting."
+	if stalled > 0 {
+		text += fmt.Sprintf(" The chart includes stalls of the whole machine (%s in all runs together), which the numbers below leave out.", chart.Duration(float64(stalled)))
+	}
+	return text
+}
+
+func phasesOf(r *compare.Run) []result.BrokerPhase {
+	if r.Manifest.End == nil {
+		return nil
+	}
+	return r.Manifest.End.Phases
+}
+
+// waitTag returns the name of the distribution of op's response time, or of its service time if
+// there is no response time, as in a closed loop. It returns "" if op was not measured.
+func (g *group) waitTag(op string) string {
+	for _, kind := range []result.Kind{result.Response, result.Service} {
+		if tag := result.Tag(op, kind); g.HasTag(tag) {
+			return tag
+		}
+	}
+	return ""
+}
+
+// readTrack combines the runs of one configuration into one line for each of the named
+// distributions, with intervals of the given length.
+func readTrack(c *compare.Cell, tags []string, step time.Duration) (chart.Track, error) {
+	var t chart.Track
+	runs := make([][][]float64, len(tags)) // by tag, run and interval
+	for _, r := range c.ShownRuns() {
+		lines, err := readP99s(r.Files, tags, step)
+		if err == nil && lines != nil {
+			var deletions []chart.Event
+			deletions, err = readDeletions(r.Files)
+			t.Deletions = append(t.Deletions, deletions...)
+		}
+		if err != nil && !r.Corrupt && !errors.Is(err, result.ErrTorn) { // both are reported elsewhere
+			return t, err
+		}
+		for i, line := range lines {
+			runs[i] = append(runs[i], line)
+		}
+	}
+	for _, lines := range runs {
+		t.Lines = append(t.Lines, spreads(lines))
+	}
+	return t, nil
+}
+
+// spreads returns the median and the range of the runs' values in each interval, ignoring zeros.
+func spreads(runs [][]float64) []chart.Spread {
+	var columns [][]float64
+	for _, run := range runs {
+		for i, v := range run {
+			if i == len(columns) {
+				columns = append(columns, nil)
+			}
+			if v > 0 {
+				columns[i] = append(columns[i], v)
+			}
+		}
+	}
+	out := make([]chart.Spread, len(columns))
+	for i, values := range columns {
+		if len(values) > 0 {
+			out[i] = chart.Spread{Low: slices.Min(values), Median: stat.Median(values), High: slices.Max(values)}
+		}
+	}
+	return out
+}
+
+// readP99s returns the p99 of each named distribution in each interval of a run; see
+// [p99Series.finish]. It returns nil if the run has no time series. After an error, it returns the
+// part that could be read.
+func readP99s(r *result.Run, tags []string, step time.Duration) (lines [][]float64, err error) {
+	m := r.Manifest
+	series := make([]p99Series, len(tags))
+	for i := range series {
+		series[i] = p99Series{step: step, tick: time.Duration(m.TickNs), limit: max(1, int((time.Duration(m.DurationNs)+step-1)/step))}
+	}
+	var start time.Time
+	timed := false
+	for i, readErr := range r.Intervals(tags...) {
+		if err = readErr; err != nil {
+			break
+		}
+		start = cmp.Or(start, i.Start)
+		timed = timed || i.Start.After(start)
+		series[slices.Index(tags, i.Tag)].add(i.Start.Sub(start), i.End.Sub(start), i.Cells)
+	}
+	if !timed {
+		return nil, err
+	}
+	for i := range series {
+		lines = append(lines, series[i].finish(m.End != nil && m.End.NeverSent > 0))
+	}
+	return lines, err
+}
+
+// p99Series computes the p99 of one distribution in consecutive intervals of a run. Times are
+// relative to the start of the run.
+type p99Series struct {
+	step, tick time.Duration // lengths of an interval and of the run's ticks
+	limit      int           // number of intervals in the measurement window
+	intervals  []p99Interval
+	open       hist.Dist // latencies of the last interval
+	first      int       // index of the first interval that open covers
+}
+
+// p99Interval describes the operations that finished in one interval. It is zero if none did.
+type p99Interval struct{ shortest, p99, longest time.Duration }
+
+// add adds the operations that finished in the tick that spans the given times. A tick that was
+// reported late covers several intervals.
+func (s *p99Series) add(from, to time.Duration, cells hist.Cells) {
+	index := func(at time.Duration) int { return min(max(0, int(at/s.step)), s.limit-1) }
+	first := index(from + s.tick/2) // tolerates timer jitter
+	if first >= len(s.intervals) {
+		s.close()
+		s.first = first
+	}
+	for len(s.intervals) <= max(first, index(to-s.tick/2)) {
+		s.intervals = append(s.intervals, p99Interval{})
+	}
+	s.open.AddCells(cells)
+}
+
+func (s *p99Series) close() {
+	if s.open.Count() == 0 {
+		return
+	}
+	at := s.open.Ascend()
+	in := p99Interval{time.Duration(at(0)), time.Duration(max(at(99), 1)), time.Duration(at(100))}
+	for i := s.first; i < len(s.intervals); i++ {
+		s.intervals[i] = in
+	}
+	s.open.Reset()
+}
+
+// finish returns the p99 of each interval in nanoseconds. An interval in which no operation finished
+// gets the latency of the one that was waiting, so that a stall is neither a gap nor a dip. It gets
+// 0 if none was waiting. The parameter "abandoned" says that some operations never finished; they
+// count with the time that the oldest had waited when the run ended.
+func (s *p99Series) finish(abandoned bool) []float64 {
+	s.close()
+	next, waited := len(s.intervals), time.Duration(0) // of the next interval with operations
+	for i := next - 1; abandoned && i >= 0; i-- {
+		if s.intervals[i].p99 > 0 {
+			waited += s.intervals[i].shortest
+			break
+		}
+		waited += s.step
+	}
+	out := make([]float64, len(s.intervals))
+	for i, in := range slices.Backward(s.intervals) {
+		switch {
+		case in.p99 > 0:
+			out[i], next, waited = float64(in.p99), i, in.longest
+		case waited > time.Duration(next-i)*s.step-s.step/2:
+			out[i] = float64(waited)
+		}
+	}
+	return out
+}
+
+// readDeletions returns the deletions of log files during a run. Of those that start within the
+// same hundredth of the run, it keeps only the longest.
+func readDeletions(r *result.Run) ([]chart.Event, error) {
+	var out []chart.Event
+	part := func(e chart.Event) int {
+		return int(maxStorySteps * e.At / max(time.Duration(r.Manifest.DurationNs), 1).Seconds())
+	}
+	for line, err := range r.Counters() {
+		if err != nil {
+			return out, err
+		}
+		for _, m := range line.Marks["destroy.total"] {
+			e := eventOf(m)
+			if n := len(out) - 1; n < 0 || part(out[n]) != part(e) {
+				out = append(out, e)
+			} else if e.Length > out[n].Length {
+				out[n] = e
+			}
+		}
+	}
+	return out, nil
+}
