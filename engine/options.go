@@ -235,6 +235,11 @@ type Options struct {
 	// key. The dispatcher calls it in order and never concurrently, after each batch of at most 16
 	// messages. It is not called for messages that Open dispatches.
 	OnDispatched func(offset int64)
+	// OnArrived reports that the message at a queue offset can be read, so that a server can answer
+	// the consumers that wait for that queue. The topic's bytes are valid only during the call. The
+	// dispatcher calls it, never concurrently, and may call it for messages that Open dispatches.
+	// It may report a message again when a queue is repaired. RocketMQ: MessageArrivingListener.
+	OnArrived func(topic []byte, queueID int32, offset int64)
 	// OnDestroy reports each step of deleting a file, from the goroutine that ran the step.
 	OnDestroy func(DestroyStep)
 	// OnStep reports each iteration of a background service, from the goroutine of that service.

@@ -87,7 +87,9 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 		if rec := &job.record; job.queued && !d.isDeleted(rec) {
 			try(commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}, job, func() error {
 				err := d.enqueue(job)
-				d.waiters.notify(rec.Topic, rec.QueueID)
+				if err == nil {
+					d.announce(rec)
+				}
 				return err
 			})
 		}

@@ -73,6 +73,8 @@ type Config struct {
 	// OnDispatched, if not nil, is called after each batch that Step dispatches. Its argument is
 	// the log offset below which every record is in its consume queue.
 	OnDispatched func(offset int64)
+	// OnArrived, if not nil, is called after an entry has been added to a consume queue.
+	OnArrived func(topic []byte, id int32, offset int64)
 }
 
 // A Dispatcher follows the commit log and writes each record to the index and to its consume queue.
@@ -86,8 +88,9 @@ type Dispatcher struct {
 	waiters      *Waiters
 	dir          storedir.Layout
 	logger       *slog.Logger
-	onDispatched func(offset int64) // may be nil
-	durableOnly  bool               // dispatch only flushed records
+	onDispatched func(offset int64)                         // may be nil
+	onArrived    func(topic []byte, id int32, offset int64) // may be nil
+	durableOnly  bool                                       // dispatch only flushed records
 	// recovering is true while the queues are being rebuilt after a restart. In this mode, a queue
 	// entry that disagrees with the log is replaced instead of causing an error. The mode lasts
 	// until dispatch reaches recoveryEnd, which may be after Open has returned.
@@ -132,7 +135,8 @@ func New(c Config) (d *Dispatcher, clockStepsLost bool, err error) {
 			log: c.Log, queues: c.Queues, index: c.Index, indexTags: c.IndexTags, extended: c.Extended,
 			delays: c.Delays, deliveryTimes: c.DeliveryTimes,
 		},
-		waiters: c.Waiters, dir: c.Dir, logger: c.Logger, onDispatched: c.OnDispatched, durableOnly: c.DurableOnly,
+		waiters: c.Waiters, dir: c.Dir, logger: c.Logger, onDispatched: c.OnDispatched, onArrived: c.OnArrived,
+		durableOnly:    c.DurableOnly,
 		entriesPerFile: c.EntriesPerFile, quarantine: newQuarantine(c.Logger), batch: newBatch(jobsAhead),
 	}
 	steps, loaded := loadClockSteps(c.Dir, c.Logger)

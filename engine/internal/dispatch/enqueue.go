@@ -38,9 +38,17 @@ func (d *Dispatcher) dispatch(job *job) error {
 		}
 	}
 	if queued {
-		d.waiters.notify(rec.Topic, rec.QueueID)
+		d.announce(rec)
 	}
 	return nil
+}
+
+// announce tells the readers of a record's queue that it has arrived.
+func (d *Dispatcher) announce(rec *message.Record) {
+	d.waiters.notify(rec.Topic, rec.QueueID)
+	if d.onArrived != nil {
+		d.onArrived(rec.Topic, rec.QueueID, rec.QueueOffset)
+	}
 }
 
 // dispatchLight adds a record to each light message queue (RocketMQ's LMQ) that its properties
@@ -87,7 +95,7 @@ func (d *Dispatcher) enqueueLight(job *job, place message.QueuePosition) (err er
 	if err := d.enqueue(&light); err != nil {
 		return err
 	}
-	d.waiters.notify(place.Topic, place.QueueID)
+	d.announce(&light.record)
 	return nil
 }
 
