@@ -279,6 +279,9 @@ func (d *driver) observed(workers []*measure.Worker) []result.OpTimes {
 // a new store.
 func TestDriver_RunsEveryOperation(t *testing.T) {
 	for _, s := range scenario.All {
+		if s.Whole { // BenchmarkBroker does not use the driver
+			continue
+		}
 		t.Run(s.Name, func(t *testing.T) {
 			n, writers, stores := 750, 3, 3
 			if s.Reads {

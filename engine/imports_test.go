@@ -19,7 +19,7 @@ var forbidden = map[string][]string{
 // a thread's accounting with raw system calls, which bypass the scheduler.
 var (
 	mayUseUnsafe = []string{"commitlab/engine/mmap", "commitlab/bench/measure"}
-	mayUseSys    = []string{"commitlab/engine/mmap", "commitlab/engine/fsutil", "commitlab/bench/host", "commitlab/bench/measure"}
+	mayUseSys    = []string{"commitlab/engine/mmap", "commitlab/engine/fsutil", "commitlab/bench/host", "commitlab/bench/measure", "commitlab/bench/pace"}
 )
 
 func TestImports_FollowTheRules(t *testing.T) {

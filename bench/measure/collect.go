@@ -34,6 +34,7 @@ type progress struct {
 	machineStart, machineEnd Machine // at the start and end of the measured window
 	processStart, processEnd process
 	deviceStart, deviceEnd   device
+	deviceAtTick             device // at the end of the last reporting interval
 	tail                     tail
 	stages                   []stageTotals // indexed like run.schedule
 	concurrentEvents         concurrentEvents
@@ -117,6 +118,9 @@ func (r *run) collect(now time.Duration, last bool) {
 		slow = r.takeBuffer(w, b, m, slow)
 	}
 	stages := r.joinStages()
+	if r.actors != nil {
+		stages = append(stages, r.actors.take(r.tickOps)...)
+	}
 	if r.events != nil {
 		r.events.take(r.plan, r.tickOps)
 	}
@@ -131,6 +135,9 @@ func (r *run) collect(now time.Duration, last bool) {
 	r.noteWall(r.plan.Wall(), now)
 	tick := r.makeTick(now, failed)
 	tick.Stages, tick.Bystanders = stages, bystanders
+	if r.broker != nil {
+		tick.Traffic = r.traffic(sampled)
+	}
 	tick.System, r.sampled = sampled.since(r.sampled), sampled
 	if r.cache == nil || now-r.cacheAt >= cacheCountPeriod {
 		r.cache, r.cacheAt = pageCache(r.plan.Files), now
@@ -203,7 +210,7 @@ func (r *run) outlier(w *Worker, raw *rawOutlier, m *concurrentEvents) result.Ou
 
 func (r *run) tickIsEmpty() bool {
 	for i := range r.tickOps {
-		if r.tickOps[i][service].Count() > 0 {
+		if r.tickOps[i][service].Count()+r.tickOps[i][response].Count() > 0 {
 			return false
 		}
 	}

@@ -15,33 +15,40 @@ const hiccupPeriod = time.Millisecond
 // stored to explain slow operations that ran at the same time.
 const hiccupsKept = 1 << 10
 
-// meterHiccups measures the machine's scheduling delay until the stop channel is closed. Once per
-// hiccupPeriod (1 ms) it sleeps in the kernel and records how late it woke up. Every missed period
-// gets a sample, so a 50 ms delay produces fifty. Delays longer than one period are also stored to
-// explain slow operations.
+// sampleHiccups measures scheduling delay until the stop channel is closed. Once per hiccupPeriod
+// it sleeps in the kernel, and then reports when it should have woken up and when it did.
 //
 // The wake-up time within each period is random. Each wake-up interrupts a CPU for about 20 µs, and
 // a fixed time could fall into step with a constant load and bias its latency.
-func meterHiccups(clock *pace.Clock, mode pace.Mode, rec *recorder, stop <-chan struct{}) {
+func sampleHiccups(clock *pace.Clock, mode pace.Mode, stop <-chan struct{}, report func(due, woke time.Duration)) {
 	waiter := pace.NewWaiter(clock, mode, 1, stop)
-	due := clock.Now()
-	for {
-		within := time.Duration(rand.Int64N(int64(hiccupPeriod)))
-		now, ok := waiter.Sleep(due + within)
-		now -= within
+	for period := clock.Now(); ; {
+		due := period + time.Duration(rand.Int64N(int64(hiccupPeriod)))
+		woke, ok := waiter.Sleep(due)
 		if !ok || isClosed(stop) {
 			return
 		}
-		b := rec.open()
-		if now-due > hiccupPeriod && len(b.slow) < cap(b.slow) {
-			b.slow = append(b.slow, slowOp{times: times{start: due + within, end: now + within}})
+		if woke >= due { // otherwise a signal has ended the sleep
+			report(due, woke)
+			period += (woke - due).Truncate(hiccupPeriod) + hiccupPeriod
 		}
-		lateness := b.ops[0][service]
-		for ; due <= now; due += hiccupPeriod {
-			lateness.Record(int64(now - due))
+	}
+}
+
+// meterHiccups records the scheduling delay within this process until the stop channel is closed.
+// Every missed period gets a sample, so a 50 ms delay produces fifty. Delays longer than one period
+// are also stored to explain slow operations.
+func meterHiccups(clock *pace.Clock, mode pace.Mode, rec *recorder, stop <-chan struct{}) {
+	sampleHiccups(clock, mode, stop, func(due, woke time.Duration) {
+		b := rec.open()
+		if woke-due > hiccupPeriod && len(b.slow) < cap(b.slow) {
+			b.slow = append(b.slow, slowOp{times: times{start: due, end: woke}})
+		}
+		for late := woke - due; late >= 0; late -= hiccupPeriod {
+			b.ops[0][service].Record(int64(late))
 		}
 		rec.gate.Store(gateIdle)
-	}
+	})
 }
 
 func isClosed(stop <-chan struct{}) bool {

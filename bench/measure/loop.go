@@ -16,7 +16,7 @@ func (r *run) work(w *Worker) {
 	due, start, ok := r.begin(w)
 	for ok {
 		w.measuring = due >= time.Duration(r.windowStart.Load())
-		w.noteCount = 0
+		w.Due, w.noteCount = due, 0
 		w.inside = gateInside(due)
 		w.rec.gate.Store(w.inside)
 		err := r.inst.Op(w)
@@ -82,7 +82,7 @@ type times struct {
 // Before any step that can take long, begin marks the worker as idle. Otherwise the goroutine that
 // collects measurements would keep waiting for the worker to finish recording.
 func (r *run) begin(w *Worker) (due, start time.Duration, ok bool) {
-	if r.accounting && w.free-w.yielded > yieldEvery {
+	if r.accounting && r.broker == nil && w.free-w.yielded > yieldEvery { // a broker's producers sleep instead
 		w.yield()
 	}
 	if r.preparer != nil {

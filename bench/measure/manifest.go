@@ -21,6 +21,7 @@ func (o *Outcome) End() (result.End, error) {
 		SettledNs:  int64(o.Steadiness.Settled),
 		Disturbed:  o.Disturbed,
 		Stages:     o.Stages,
+		Phases:     o.Phases,
 		Load:       o.Load,
 		Accounting: o.Accounting,
 		Tail:       o.Tail,
@@ -65,7 +66,13 @@ func (o *Outcome) warnings() []string {
 	if o.tooShort() {
 		add("throughput is not reported because no operation ended within the measured window of %s; the operations that started in it are still timed", o.Window)
 	}
-	if len(o.Ops) > 0 {
+	for _, p := range o.Phases {
+		if p.StalledNs > 0 {
+			add("the whole machine stalled for %s in the %s phase; the results of that phase leave out the %d puts and the other operations that the stall may have delayed",
+				time.Duration(p.StalledNs).Round(time.Millisecond), p.Name, p.StalledPuts)
+		}
+	}
+	if len(o.Ops) > 0 && o.Phases == nil {
 		if p99, ok := o.Ops[0].Lag.Percentile(99); ok && time.Duration(p99) > lagWarning {
 			add("the load generator started operations late (p99 start delay %s); its workers were busy %.0f %% of the time, on a machine with %d CPUs",
 				time.Duration(p99).Round(10*time.Microsecond), 100*o.Busy, runtime.NumCPU())

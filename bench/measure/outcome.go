@@ -54,7 +54,8 @@ type Outcome struct {
 	// was. Accounting describes how waits for a CPU were measured. Neither is nil.
 	Load       *result.Load
 	Accounting *result.Accounting
-	Stages     []result.Stage // one per load step or burst; nil for a constant load
+	Stages     []result.Stage       // one per load step or burst; nil for a constant load
+	Phases     []result.BrokerPhase // set by PhaseSink.Finish
 	// Tail breaks down the time of the slowest operations by cause. Cost is the CPU time, memory
 	// and I/O used per operation. Each is nil if it was not recorded.
 	Tail *result.Tail

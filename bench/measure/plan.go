@@ -25,6 +25,10 @@ type Plan struct {
 	Bystanders []string
 	Margin     time.Duration
 
+	// Phases must be set if and only if the Instance is a Broker. The operations in Ops are then
+	// recorded through Actors. The run does not measure hiccups itself; see PhaseSink.
+	Phases *Phases
+
 	// Pacer schedules the start time of each operation. With nil or pace.Closed, each worker runs
 	// its operations back to back (a closed loop).
 	Pacer pace.Pacer
@@ -102,10 +106,10 @@ const (
 const maxTicks = 1200
 
 // DefaultTick returns the default reporting interval for a measurement of the given duration. It is
-// one twentieth of the duration, clamped to between 100 ms and 1 s. For measurements longer than 20
+// one fiftieth of the duration, clamped to between 100 ms and 1 s. For measurements longer than 20
 // minutes it grows, up to one minute, to limit the number of intervals.
 func DefaultTick(window time.Duration) time.Duration {
-	return min(max(window/20, 100*time.Millisecond), max(window/maxTicks, time.Second), maxTickLength)
+	return min(max(window/50, 100*time.Millisecond), max(window/maxTicks, time.Second), maxTickLength)
 }
 
 // Resolve validates the plan and returns a copy with the defaults filled in. The error lists all
@@ -124,6 +128,9 @@ func (p Plan) Resolve() (Plan, error) {
 		if !slices.Contains(names, name) {
 			problems = append(problems, fmt.Errorf("the plan's Bystanders field lists %q, which is not one of the operations %q", name, names))
 		}
+	}
+	if p.Phases != nil && (p.Phases.Steady <= 0 || p.Phases.BusyAfter <= 0 || p.WarmupOps > 0) {
+		problems = append(problems, fmt.Errorf("phases must have positive times and a warm-up that is only a time, got %+v and %d warm-up operations", *p.Phases, p.WarmupOps))
 	}
 	if p.Margin < 0 {
 		problems = append(problems, fmt.Errorf("the plan's Margin field must not be negative, got %v", p.Margin))

@@ -29,6 +29,10 @@ func Run(ctx context.Context, inst Instance, plan Plan, sink Sink) (Outcome, err
 	if err != nil {
 		return Outcome{Status: result.Failed, Reason: err.Error()}, err
 	}
+	if _, isBroker := inst.(Broker); isBroker != (plan.Phases != nil) {
+		err = errors.New("invalid benchmark plan: a broker needs phases, and no other target can have them")
+		return Outcome{Status: result.Failed, Reason: err.Error()}, err
+	}
 	if err := inst.Setup(ctx); err != nil {
 		err = fmt.Errorf("set up the benchmark target: %w", err)
 		return Outcome{Status: result.Failed, Reason: err.Error()}, err
@@ -76,9 +80,11 @@ func startBackground(ctx context.Context, inst Instance, plan Plan) (ended func(
 type run struct {
 	inst     Instance
 	preparer Preparer // nil if the target is not a Preparer
+	broker   Broker   // nil without Plan.Phases
+	actors   *Actors  // nil without Plan.Phases
 	plan     Plan
 	closed   bool
-	schedule []pace.Stage // load steps or bursts; nil for a constant load
+	schedule []pace.Stage // phases, load steps or bursts; nil for a constant load
 	tally    *Tally       // set only if another process measured the run
 	// accounting reports whether per-thread kernel counters are used to measure how long operations
 	// wait for a CPU.
@@ -131,6 +137,11 @@ func newRun(inst Instance, plan Plan, sink Sink) *run {
 		r.events = source.Events()
 		eventOps = r.events.places(plan)
 	}
+	if r.broker, _ = inst.(Broker); r.broker != nil {
+		for i := range plan.Ops {
+			eventOps = append(eventOps, i+1)
+		}
+	}
 	kinds := r.kinds()
 	recorders := make([]*recorder, plan.Workers)
 	for i := range recorders {
@@ -144,10 +155,13 @@ func newRun(inst Instance, plan Plan, sink Sink) *run {
 		n := max(pace.Count(plan.Pacer, end)-pace.Count(plan.Pacer, windowStart), 1)
 		r.delays.spacing = (end - windowStart) * time.Duration(plan.Workers) / time.Duration(n)
 	}
-	if !r.closed {
+	if r.broker != nil {
+		r.schedule = plan.Phases.stages(windowStart, end)
+		r.actors = newActors(plan, r.schedule)
+	} else if !r.closed {
 		r.schedule = pace.Stages(plan.Pacer, windowStart, end)
-		r.stages = make([]stageTotals, len(r.schedule))
 	}
+	r.stages = make([]stageTotals, len(r.schedule))
 	r.clock = pace.NewClock()
 	r.wallStart = plan.Wall()
 	for i, rec := range recorders {
@@ -226,7 +240,12 @@ func (r *run) setWindow(windowStart, end time.Duration) {
 }
 
 func (r *run) start() {
-	r.helpers.Go(func() { meterHiccups(r.clock, r.plan.Wait, r.hiccup, r.stop) })
+	if r.broker != nil {
+		r.actors.Clock = r.clock
+		r.broker.Start(r.actors)
+	} else {
+		r.helpers.Go(func() { meterHiccups(r.clock, r.plan.Wait, r.hiccup, r.stop) })
+	}
 	for _, w := range r.workers {
 		r.running.Go(func() { r.work(w) })
 	}

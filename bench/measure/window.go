@@ -79,6 +79,9 @@ func (r *run) window(ctx context.Context) {
 	r.sampled, r.storageStart = sample(), r.storage()
 	r.machineStart, r.processStart = r.sampled.machine, r.sampled.process.readCollections()
 	r.deviceStart = readDevice(r.plan.Files[LogFiles])
+	if r.broker != nil {
+		r.traffic(r.sampled) // discards the traffic of Setup and the warm-up
+	}
 	r.throttledBefore = r.machineStart.throttled
 	defer func() { r.machineEnd = ReadMachine() }()
 	r.lastTick = r.opened

@@ -30,6 +30,9 @@ type Worker struct {
 	// N is the number of the current operation. In an open loop it is the position in the schedule
 	// that all workers share. In a closed loop each worker counts its own operations.
 	N uint64
+	// Due is the time on the run's clock at which the current operation was due. In a closed loop
+	// it is the start time. It is set only by Run.
+	Due time.Duration
 
 	names  []string // immutable
 	split  []int    // index of each name in Plan.Bystanders, or -1; immutable

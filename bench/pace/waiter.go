@@ -15,6 +15,9 @@ const (
 	// Timer uses only Go timers. It never spins, but may be up to about a millisecond late. It
 	// suits machines with no spare CPU, and is the only mode that works in virtual time.
 	Timer
+	// Precise never spins, and leaves its thread and its P to other goroutines while it waits. It
+	// is as late as the Go scheduler is in running a goroutine whose socket has become readable.
+	Precise
 )
 
 // These margins come from measurements on an idle 2-core virtual machine (Linux 6, Go 1.26).
@@ -38,7 +41,8 @@ type Waiter struct {
 	mode  Mode
 	yield bool            // whether to yield to other goroutines while spinning
 	stop  <-chan struct{} // closed to interrupt long waits
-	timer *time.Timer     // reused, so that a wait allocates nothing
+	alarm alarm
+	timer *time.Timer // reused, so that a wait allocates nothing
 
 	// Spinning, if set, is called repeatedly while the Waiter busy-waits. It receives the current
 	// time and the remaining wait, and must return well before the wait is over.
@@ -54,13 +58,13 @@ func NewWaiter(clock *Clock, mode Mode, spinners int, stop <-chan struct{}) *Wai
 	return &Waiter{
 		clock: clock,
 		mode:  mode,
-		yield: spinners >= min(runtime.GOMAXPROCS(0), runtime.NumCPU()),
+		yield: mode == Precise || spinners >= min(runtime.GOMAXPROCS(0), runtime.NumCPU()),
 		stop:  stop,
 		timer: timer,
 	}
 }
 
-// Yields reports whether the Waiter yields to other goroutines while it spins. If so, the caller
+// Yields reports whether the Waiter yields to other goroutines while it waits. If so, the caller
 // should not be locked to its thread, because each yield would then cost two thread switches.
 func (w *Waiter) Yields() bool { return w.yield }
 
@@ -82,6 +86,8 @@ func (w *Waiter) Until(due time.Duration) (now time.Duration, ok bool) {
 			if !w.sleep(wait - timerMargin) {
 				return w.clock.Now(), false
 			}
+		case w.mode == Precise:
+			w.alarm.sleep(wait)
 		case wait > kernelSleepMargin+minKernelSleep:
 			kernelSleep(wait - kernelSleepMargin)
 		case w.yield:

@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"commitlab/bench/measure"
-	"commitlab/bench/result"
 	"commitlab/bench/workload"
 	"commitlab/engine"
 	"commitlab/engine/fsutil"
@@ -60,7 +58,7 @@ func (a *appender) Setup(ctx context.Context) error {
 	if a.store, err = engine.Open(a.spec.Dir, a.spec.Options.Options); err != nil {
 		return err
 	}
-	_, err = setupRetry.put(ctx, func() (engine.PutResult, error) { return a.put(a.writers[0]) })
+	_, err = busyRetry.put(ctx, func() (engine.PutResult, error) { return a.put(a.writers[0]) })
 	if err == nil {
 		err = await(ctx, func() (bool, error) { return a.store.Snapshot().CommitLog.Prepared, nil })
 	}
@@ -89,10 +87,7 @@ func (a *appender) append(w *measure.Worker) (engine.PutResult, error) {
 	r, err := a.put(a.writers[w.ID])
 	if err == nil {
 		w.Note(noteOffset, r.PhysicalOffset)
-		if a.rolled(r) {
-			w.Note(measure.NoteRoll, 1)
-			a.events.Disturb(result.FileRoll, opRoll, time.Now(), 0)
-		}
+		a.noteRoll(w, r, a.spec.Options.CommitLogFileBytes)
 	}
 	return r, err
 }
@@ -118,18 +113,25 @@ func (a *appender) put(w *appendWriter) (engine.PutResult, error) {
 }
 
 func (a *appender) rolled(r engine.PutResult) bool {
-	return r.PhysicalOffset > 0 && r.PhysicalOffset%a.spec.Options.CommitLogFileBytes == 0
+	return startsFile(r, a.spec.Options.CommitLogFileBytes)
+}
+
+func startsFile(r engine.PutResult, fileBytes int64) bool {
+	return r.PhysicalOffset > 0 && r.PhysicalOffset%fileBytes == 0
 }
 
 // Counters returns a snapshot of the store's counters.
 func (a *appender) Counters() any { return a.store.Snapshot() }
 
-// Storage returns the number of bytes written to the commit log, the number it still holds, and the
-// disk space used by all files of the store.
-func (a *appender) Storage() measure.Storage {
-	log := a.store.Snapshot().CommitLog
+// Storage implements measure.StorageSource.
+func (a *appender) Storage() measure.Storage { return storageOf(a.store, a.spec.Dir) }
+
+// storageOf returns the number of bytes written to the commit log, the number it still holds, and
+// the disk space used by all files of the store.
+func storageOf(store *engine.Store, dir string) measure.Storage {
+	log := store.Snapshot().CommitLog
 	s := measure.Storage{Stored: log.AppendedOffset, Held: log.AppendedOffset - log.MinOffset}
-	if onDisk, err := fsutil.Allocated(a.spec.Dir); err == nil {
+	if onDisk, err := fsutil.Allocated(dir); err == nil {
 		s.OnDisk = onDisk
 	}
 	return s

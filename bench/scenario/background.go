@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"commitlab/bench/measure"
 	"commitlab/bench/result"
@@ -67,7 +68,7 @@ func (b *background) stepped(r engine.StepReport) {
 // disturbance, except StepWait and StepTotal, which are mostly idle time. Only steps for commit log
 // files are timed, because consume queue and index files have other sizes.
 func (b *background) destroyed(step engine.DestroyStep) {
-	op, ofLog := stepOps[step.Name], filepath.Dir(step.Path) == b.logDir
+	op, ofLog := stepOps[step.Name], b.ofLog(step)
 	if step.Name != engine.StepWait && step.Name != engine.StepTotal {
 		b.events.Disturb(result.DestroyStep, op, step.Start, step.Duration)
 	} else if ofLog {
@@ -79,5 +80,16 @@ func (b *background) destroyed(step engine.DestroyStep) {
 	b.events.Record(op, step.Start, step.Duration)
 	if step.Name == engine.StepTotal {
 		b.files.Add(1)
+	}
+}
+
+// ofLog reports whether a deletion step concerns a commit log file.
+func (b *background) ofLog(step engine.DestroyStep) bool { return filepath.Dir(step.Path) == b.logDir }
+
+// noteRoll notes if a put started a new commit log file, because it may have waited for that file.
+func (b *background) noteRoll(w *measure.Worker, r engine.PutResult, fileBytes int64) {
+	if startsFile(r, fileBytes) {
+		w.Note(measure.NoteRoll, 1)
+		b.events.Disturb(result.FileRoll, opRoll, time.Now(), 0)
 	}
 }

@@ -38,7 +38,7 @@ func TestConfigs_RunInEveryScenario(t *testing.T) {
 		}
 	}
 	for _, c := range Configs {
-		for _, s := range All {
+		for _, s := range All[len(whole):] {
 			if !s.Engine {
 				continue
 			}

@@ -56,7 +56,7 @@ func (f *filledStore) putAll(ctx context.Context) error {
 			return err
 		}
 		m = g.Next()
-		r, err := setupRetry.put(ctx, put)
+		r, err := busyRetry.put(ctx, put)
 		if err != nil {
 			return err
 		}

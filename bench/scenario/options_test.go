@@ -77,7 +77,7 @@ func TestResolve_DistinguishesUnsetFromSet(t *testing.T) {
 
 // A study stores resolved options as JSON, and its child process resolves them again.
 func TestOptions_SurviveJSON(t *testing.T) {
-	for _, s := range All {
+	for _, s := range All[len(whole):] {
 		for _, c := range Configs {
 			for _, settings := range [][]string{nil, {"dispatch=on", "fileReserved=1h30m", "cleanDelay=10m10s"}} {
 				o, setErr := c.With(settings...)

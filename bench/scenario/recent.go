@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"commitlab/bench/measure"
 )
@@ -73,4 +74,10 @@ func (r *recent) pick(random *rand.Rand, dispatched int64) (recentMessage, bool)
 	}
 	m := r.ring[(r.tail-1-random.Uint64N(n))%recentMessages]
 	return m, m.end <= dispatched
+}
+
+// awaited is a message whose dispatch has not been observed yet.
+type awaited struct {
+	end int64         // commit log offset of the end of the record
+	at  time.Duration // start time of the measurement
 }

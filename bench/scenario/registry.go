@@ -1,9 +1,11 @@
 package scenario
 
 import (
+	"math"
 	"slices"
 
 	"commitlab/bench/measure"
+	"commitlab/bench/result"
 	"commitlab/engine"
 )
 
@@ -74,7 +76,16 @@ const (
 )
 
 // All lists the scenarios in display order.
-var All = slices.Concat(appends, restarts, reads, mixtures, baselines)
+var All = slices.Concat(whole, appends, restarts, reads, mixtures, baselines)
+
+var whole = []Scenario{{
+	Name:       "broker",
+	Doc:        "producers, tailing and lagging consumers, lookups and retention at once, as a workload describes them",
+	Ops:        result.BrokerOps,
+	Bystanders: []string{opAppend},
+	Primary:    opAppend, Writers: 1, MaxBytes: math.MaxInt64, Engine: true, Whole: true, Rolling: true,
+	New: newBroker,
+}}
 
 var appends = []Scenario{
 	{

@@ -9,17 +9,17 @@ import (
 	"commitlab/engine"
 )
 
-// A retryPolicy retries puts during Setup. A disk that stalls for a second makes the store reject
-// puts, and that should not fail a run that has not started yet. Measured puts are never retried,
-// because a rejection is part of the result.
+// A retryPolicy retries the puts that a store rejects because its disk has stalled for a second.
+// All scenarios use it during Setup, so that a stall does not fail a run that has not started yet.
+// Only the broker scenario also retries measured puts.
 type retryPolicy struct {
 	pause   time.Duration // time between attempts
 	timeout time.Duration // time from the first rejection until put gives up
 }
 
-// setupRetry is the retry policy of all scenarios. Its timeout allows for shared disks, which have
+// busyRetry is the retry policy of all scenarios. Its timeout allows for shared disks, which have
 // been seen to stall for ten seconds.
-var setupRetry = retryPolicy{pause: 20 * time.Millisecond, timeout: 30 * time.Second}
+var busyRetry = retryPolicy{pause: 20 * time.Millisecond, timeout: 30 * time.Second}
 
 // put calls try until it stops returning engine.ErrPageCacheBusy, which means that nothing was
 // stored. On timeout or cancellation, the error gives the time waited and wraps the store's last

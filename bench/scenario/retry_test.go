@@ -31,11 +31,11 @@ func TestSetupRetry_OutlastsABusyPageCache(t *testing.T) {
 		for _, rejections := range []int{0, 1, 100} {
 			s := &busyFor{rejections: rejections}
 			start := time.Now()
-			r, err := setupRetry.put(t.Context(), s.put)
+			r, err := busyRetry.put(t.Context(), s.put)
 			if err != nil || r.PhysicalOffset != 7 || s.tries != rejections+1 {
 				t.Errorf("%d rejections: offset %d, error %v after %d attempts; want 7 after %d", rejections, r.PhysicalOffset, err, s.tries, rejections+1)
 			}
-			if waited, want := time.Since(start), time.Duration(rejections)*setupRetry.pause; waited != want {
+			if waited, want := time.Since(start), time.Duration(rejections)*busyRetry.pause; waited != want {
 				t.Errorf("%d rejections: waited %v, want %v", rejections, waited, want)
 			}
 		}
@@ -46,9 +46,9 @@ func TestSetupRetry_GivesUpAfterItsTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &busyFor{rejections: 1 << 30}
 		start := time.Now()
-		_, err := setupRetry.put(t.Context(), s.put)
-		if waited := time.Since(start); waited != setupRetry.timeout {
-			t.Errorf("gave up after %v, want %v", waited, setupRetry.timeout)
+		_, err := busyRetry.put(t.Context(), s.put)
+		if waited := time.Since(start); waited != busyRetry.timeout {
+			t.Errorf("gave up after %v, want %v", waited, busyRetry.timeout)
 		}
 		if !errors.Is(err, engine.ErrPageCacheBusy) || !strings.Contains(err.Error(), "waited 30s") || !strings.Contains(err.Error(), fmt.Sprintf("in %d attempts", s.tries)) {
 			t.Errorf("got %v, want the store's error with the time waited and the number of attempts", err)
@@ -60,13 +60,13 @@ func TestSetupRetry_StopsOnOtherErrorsAndCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full := errors.New("disk is full")
 		s := &busyFor{rejections: 3, err: full}
-		if _, err := setupRetry.put(t.Context(), s.put); !errors.Is(err, full) || s.tries != 4 {
+		if _, err := busyRetry.put(t.Context(), s.put); !errors.Is(err, full) || s.tries != 4 {
 			t.Errorf("got %v after %d attempts, want the store's other error without a retry", err, s.tries)
 		}
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, err := setupRetry.put(ctx, (&busyFor{rejections: 1 << 30}).put)
+		_, err := busyRetry.put(ctx, (&busyFor{rejections: 1 << 30}).put)
 		if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, engine.ErrPageCacheBusy) || !strings.Contains(err.Error(), "waited 1s") {
 			t.Errorf("after cancellation: got %v, want the errors of the context and the store, with the time waited", err)
 		}

@@ -33,6 +33,9 @@ type Spec struct {
 	// MaxBytes is the byte budget: the most data that the run may write. Disk usage can exceed it
 	// by one file. Zero selects the scenario's default.
 	MaxBytes int64 `json:"maxBytes"`
+	// EvictBacklog makes the broker scenario drop the log from the page cache before the run. It
+	// stands in for a memory limit that cannot be applied.
+	EvictBacklog bool `json:"evictBacklog,omitempty"`
 	// PrefaultBytes is the amount of free memory that the caller should touch and release between
 	// Setup and the warm-up; see pressure.Prefault.
 	PrefaultBytes int64 `json:"prefaultBytes,omitempty"`
@@ -53,6 +56,9 @@ type Scenario struct {
 	// Writers and MaxBytes are the defaults for the Spec fields of the same names.
 	Writers  int
 	MaxBytes int64
+	// Whole is true for the broker scenario, which measures the whole store under a workload. All
+	// other scenarios are microbenchmarks.
+	Whole bool
 	// Engine is true if the scenario measures the store, and false for a baseline.
 	Engine bool
 	// Reads is true if MaxBytes is the size of the data set that operations read or refill, rather
@@ -82,6 +88,11 @@ func Find(name string) (Scenario, error) {
 // error lists every invalid value.
 func (s Scenario) Resolve(spec Spec) (Spec, error) {
 	var errs []error
+	if s.Whole {
+		errs = append(errs, needBroker(&spec))
+	} else if spec.Broker != nil {
+		errs = append(errs, errors.New("only the broker scenario takes a workload"))
+	}
 	spec.Writers = cmp.Or(spec.Writers, s.Writers)
 	spec.MaxBytes = cmp.Or(spec.MaxBytes, s.MaxBytes)
 	if spec.Writers < 1 || spec.Writers > maxWriters {

@@ -109,7 +109,7 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	var underPressure []result.Pressure
 	limits, others := r.Pressure.Split()
 	plan.Background = r.withPrefault(r.pressureStarter(others, instance, &underPressure))
-	outcome, facts, runErr := measureRun.withPressure(r.pressureStarter(limits, instance, &underPressure))(ctx, plan, out)
+	outcome, facts, runErr := measureRun.withPressure(r.pressureStarter(limits, instance, &underPressure)).withPhases()(ctx, plan, out)
 	// Remove the store first, because it may have filled the disk that holds the results.
 	removeErr := files.remove()
 	flushErr := out.flush()
@@ -159,6 +159,25 @@ func place(p *host.Placement, plan *measure.Plan) (restore func(), err error) {
 // measureFunc performs the measurement that a plan describes, on the engine or on an external
 // store.
 type measureFunc func(context.Context, measure.Plan, measure.Sink) (measure.Outcome, peer.Facts, error)
+
+// withPhases makes m evaluate the phases of a broker run against a hiccup meter. It starts the
+// meter's process before m runs, and therefore outside any memory limit that m sets.
+func (m measureFunc) withPhases() measureFunc {
+	return func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
+		if p.Phases == nil {
+			return m(ctx, p, s)
+		}
+		meter, err := measure.StartMeter()
+		if err != nil {
+			return measure.Outcome{Status: result.Failed, Reason: err.Error()}, nil, err
+		}
+		defer meter.Close()
+		phases := measure.NewPhaseSink(p, meter, s)
+		o, facts, err := m(ctx, p, phases)
+		phases.Finish(&o)
+		return o, facts, err
+	}
+}
 
 // target returns the scenario instance to measure and the function that measures it. An external
 // store has no instance in this process, so the function runs that store's benchmark program
@@ -230,12 +249,12 @@ func ExistingParent(dir string) string {
 }
 
 // slowDrain is how long a run waits for unfinished operations after the measurement, in scenarios
-// whose operations take seconds. It must be under one minute, because peer.RunChild waits only that
+// whose operations can take seconds. It must be under one minute, because peer.RunChild waits only that
 // long for an interrupted process.
 const slowDrain = 45 * time.Second
 
 func (r Run) drain() time.Duration {
-	if r.Drain == 0 && r.Scenario.Slow {
+	if r.Drain == 0 && (r.Scenario.Slow || r.Scenario.Whole) {
 		return slowDrain
 	}
 	return r.Drain
@@ -256,7 +275,13 @@ func (r Run) plan(dir string) measure.Plan {
 		OutlierOver:  outlierOver,
 		OutlierLimit: min(max(outliersPerTick/r.Spec.Writers, 4), 64),
 	}
-	if r.Peer == nil { // peers compute their own schedule, without dithering
+	if b := r.Spec.Broker; b != nil {
+		p.Phases = &measure.Phases{Steady: time.Duration(b.Steady), BusyAfter: time.Duration(b.BusyAfter)}
+		p.Wait = pace.Precise
+		if r.Peer == nil {
+			p.Pacer = pace.Grouped(r.Pacer, time.Duration(b.Arrivals))
+		}
+	} else if r.Peer == nil { // peers compute their own schedule, without dithering
 		p.Pacer = pace.Dither(r.Pacer)
 	}
 	if r.Scenario.Engine {

@@ -1,0 +1,119 @@
+package measure
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"commitlab/bench/hist"
+	"commitlab/bench/pace"
+	"commitlab/bench/result"
+)
+
+// Phases divides the measured window of a broker run into a steady phase and a catch-up phase.
+type Phases struct {
+	// Steady is the length of the first phase. The rest of the window, if any, is the second.
+	Steady time.Duration
+	// BusyAfter is the response time above which a put counts as busy.
+	BusyAfter time.Duration
+}
+
+// stages returns the phases of a window that lasts from start to end.
+func (p *Phases) stages(start, end time.Duration) []pace.Stage {
+	all := []pace.Stage{{Name: result.Steady, From: start, To: min(start+p.Steady, end)}}
+	if all[0].To < end {
+		all = append(all, pace.Stage{Name: result.CatchUp, From: all[0].To, To: end})
+	}
+	return all
+}
+
+// A Broker is an Instance that has other actors in addition to the workers, such as consumers. It
+// needs a plan with Phases.
+type Broker interface {
+	Instance
+	// Start starts the actors. It is called once, between Setup and the first Op.
+	Start(*Actors)
+	// Traffic returns the work done since the previous call. It leaves the CPU, device and memory
+	// fields zero. It is called concurrently with Op and must not block.
+	Traffic() result.Traffic
+}
+
+// Actors gives the actors of a Broker the run's clock and schedule, and records their response
+// times. It is safe for concurrent use.
+type Actors struct {
+	Clock *pace.Clock
+	// CatchUp is the start of the second phase, and End is the end of the measured window.
+	CatchUp, End time.Duration
+
+	names     []string // as in Plan.names
+	phases    []pace.Stage
+	responses []responses // indexed like names; the first is unused
+}
+
+// responses holds the response times of one operation in the current reporting interval.
+type responses struct {
+	mu      sync.Mutex
+	byPhase []*hist.Counts // guarded by mu
+	spare   []*hist.Counts // owned by the controlling goroutine
+}
+
+func newActors(plan Plan, phases []pace.Stage) *Actors {
+	a := &Actors{CatchUp: phases[0].To, End: phases[len(phases)-1].To, names: plan.names(), phases: phases}
+	a.responses = make([]responses, len(a.names))
+	for i := range a.responses[1:] {
+		r := &a.responses[i+1]
+		for range phases {
+			r.byPhase, r.spare = append(r.byPhase, hist.NewCounts()), append(r.spare, hist.NewCounts())
+		}
+	}
+	return a
+}
+
+// Record records the response time of an operation that was due at the given time. It ignores an
+// operation that was not due in the measured window. It panics if op is not in Plan.Ops.
+func (a *Actors) Record(op string, due, took time.Duration) {
+	r := &a.responses[slices.Index(a.names, op)]
+	if due < a.phases[0].From || due >= a.End {
+		return
+	}
+	phase := 0
+	if due >= a.CatchUp {
+		phase = 1
+	}
+	r.mu.Lock()
+	r.byPhase[phase].Record(int64(took))
+	r.mu.Unlock()
+}
+
+// take adds the response times of the current reporting interval to the totals, which are indexed
+// like Plan.names. It also returns them by phase.
+func (a *Actors) take(totals []opTotals) (byPhase []result.OpTimes) {
+	for i := range a.responses {
+		r := &a.responses[i]
+		r.mu.Lock()
+		r.byPhase, r.spare = r.spare, r.byPhase
+		r.mu.Unlock()
+		for phase, counts := range r.spare {
+			d := new(hist.Dist)
+			if hist.Move(counts, d, &totals[i][response]); d.Count() > 0 {
+				byPhase = append(byPhase, result.OpTimes{Name: result.StageOp(a.names[i], a.phases[phase].Name), Response: d})
+			}
+		}
+	}
+	return byPhase
+}
+
+// traffic returns the broker's work and resource usage in the reporting interval that ends with the
+// given sample.
+func (r *run) traffic(now sampled) *result.Traffic {
+	t, before, device := r.broker.Traffic(), r.sampled.process, readDevice(r.plan.Files[LogFiles])
+	t.CPUNs, t.MemoryBytes = int64(now.process.cpu-before.cpu), now.process.memory
+	if now.process.hasWritten {
+		t.DeviceReadBytes = new(now.process.read - before.read)
+	}
+	if device.ok {
+		t.DeviceWrittenBytes = new(device.written - r.deviceAtTick.written)
+	}
+	r.deviceAtTick = device
+	return &t
+}

@@ -1,0 +1,130 @@
+package measure
+
+import (
+	"slices"
+	"time"
+
+	"commitlab/bench/hist"
+	"commitlab/bench/pace"
+	"commitlab/bench/result"
+)
+
+// A PhaseSink evaluates the reporting intervals of a broker run against a Meter and passes them on
+// to another Sink. It serves both Run and external load generators, so that all stores are
+// evaluated by the same rules:
+//
+//   - The hiccups of each interval are those of the meter.
+//   - Any lateness beyond them is a result. It never makes the run invalid.
+//   - A hiccup of at least half of Phases.BusyAfter is a stall of the whole machine. The intervals
+//     during a stall, and for as long again after it, are left out of the phases' histograms.
+type PhaseSink struct {
+	Sink
+	plan         Plan
+	meter        *Meter
+	stages       []pace.Stage // relative to the start of the window
+	phases       []phaseTotals
+	hiccups      hist.Dist
+	stalledUntil time.Time // end of the period that is affected by the last stall
+}
+
+type phaseTotals struct {
+	result.BrokerPhase
+	hiccups hist.Dist
+	reached bool // the run lasted into this phase
+}
+
+// NewPhaseSink returns a PhaseSink for a plan that has Phases.
+func NewPhaseSink(plan Plan, meter *Meter, next Sink) *PhaseSink {
+	s := &PhaseSink{Sink: next, plan: plan, meter: meter, stages: plan.Phases.stages(0, plan.Duration)}
+	for _, stage := range s.stages {
+		s.phases = append(s.phases, phaseTotals{BrokerPhase: result.BrokerPhase{
+			Name: stage.Name, FromNs: int64(stage.From), ToNs: int64(stage.To), BusyAfterNs: int64(plan.Phases.BusyAfter),
+		}})
+	}
+	return s
+}
+
+// Tick implements Sink.
+func (s *PhaseSink) Tick(t result.Tick) error {
+	delays, long, err := s.meter.take(t.Start, t.End)
+	if err != nil {
+		return err
+	}
+	current := &s.phases[0]
+	if (t.From+t.To)/2 >= s.stages[0].To {
+		current = &s.phases[len(s.phases)-1]
+	}
+	t.Hiccup, current.reached = delays, true
+	s.hiccups.Add(delays)
+	for _, h := range long {
+		if length := h.to.Sub(h.from); length >= s.plan.Phases.BusyAfter/2 {
+			current.StalledNs += int64(length)
+			s.stalledUntil = h.to.Add(length)
+		}
+	}
+	stalled := t.Start.Before(s.stalledUntil)
+	for i := range s.phases {
+		s.phases[i].countPuts(t.Stages, stalled)
+	}
+	if stalled {
+		t.Stages = nil
+	} else {
+		current.hiccups.Add(delays)
+	}
+	if t.Traffic != nil {
+		current.Traffic.Add(*t.Traffic)
+	}
+	return s.Sink.Tick(t)
+}
+
+// countPuts counts the phase's puts among the operations of one reporting interval.
+func (p *phaseTotals) countPuts(ops []result.OpTimes, stalled bool) {
+	i := slices.IndexFunc(ops, func(op result.OpTimes) bool { return op.Name == result.StageOp(result.OpAppend, p.Name) })
+	if i < 0 {
+		return
+	}
+	times := ops[i].Response
+	if times.Count() == 0 { // a closed loop
+		times = ops[i].Service
+	}
+	if stalled {
+		p.StalledPuts += times.Count()
+		return
+	}
+	p.Puts += times.Count()
+	p.BusyPuts += times.Above(p.BusyAfterNs)
+}
+
+// Finish adds the phases to the outcome of the run, and replaces what the load generator has
+// concluded about its own punctuality.
+func (s *PhaseSink) Finish(o *Outcome) {
+	if o.Load == nil || o.Window == 0 {
+		return
+	}
+	o.Hiccup = s.hiccups.Clone()
+	o.Load.HiccupP99Ns, o.Load.HiccupP999Ns = nsAt(o.Hiccup, 99), nsAt(o.Hiccup, 99.9)
+	if !o.Closed {
+		o.Load.Made, o.Load.ResponseComparable, o.Load.ResponseWhy = true, true, ""
+	}
+	if o.Status == result.Invalid {
+		o.Status, o.Reason = result.OK, ""
+	}
+	o.Steadiness = Steadiness{} // the phases are meant to differ
+	// The puts that never ended are the last ones of the schedule.
+	waiting := int64(o.NeverSent + o.Unfinished)
+	for i, stage := range slices.Backward(s.stages) {
+		if o.Closed || o.Status != result.OK {
+			break
+		}
+		n := min(waiting, int64(pace.Count(s.plan.Pacer, o.Warmup+stage.To)-pace.Count(s.plan.Pacer, o.Warmup+stage.From)))
+		s.phases[i].Puts += n
+		s.phases[i].BusyPuts += n
+		waiting -= n
+	}
+	for i := range s.phases {
+		if p := &s.phases[i]; p.reached {
+			p.HiccupP99Ns, p.ToNs = nsAt(&p.hiccups, 99), min(p.ToNs, int64(o.Window))
+			o.Phases = append(o.Phases, p.BrokerPhase)
+		}
+	}
+}

@@ -1,0 +1,9 @@
+//go:build !linux
+
+package pace
+
+import "time"
+
+type alarm struct{}
+
+func (*alarm) sleep(d time.Duration) { time.Sleep(d) }

@@ -1,0 +1,320 @@
+package scenario
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"commitlab/bench/measure"
+	"commitlab/bench/result"
+	"commitlab/bench/workload"
+	"commitlab/engine"
+	"commitlab/engine/message"
+)
+
+// A broker runs a whole store under a workload.Broker. The workers are its producers. The other
+// actors have their own goroutines:
+//
+//	 deleted by retention                                 dispatch    put ◄── producers
+//	├─────────┼───────────────────────────────────────────────┼────────┤─► commit log
+//	           ▲               ▲                             ▲
+//	     lagging groups     lookups, anywhere in the log   tailing groups
+//	     (catch-up phase)
+type broker struct {
+	*background
+	spec     Spec
+	load     workload.Broker
+	messages *workload.BrokerMessages
+	store    *engine.Store
+	calls    storeCalls
+
+	producers []*producer
+	nextPut   atomic.Uint64
+	sent      []uint32       // last ordinal of each stream; see workload.Producer.Seal
+	visible   []atomic.Int64 // number of messages in each queue
+	watch     dispatchWatch
+	keys      keySample
+	groups    []*consumerGroup
+
+	actors  atomic.Pointer[measure.Actors] // nil until Start
+	ctx     context.Context                // ends the actors
+	stop    context.CancelFunc
+	running sync.WaitGroup
+	failure firstError
+	lookups atomic.Int64 // goroutines that still have lookups to do
+
+	acknowledged atomic.Int64 // messages, including those of Setup
+	lookupBytes  atomic.Int64
+	reported     result.Traffic // totals at the last call of Traffic
+}
+
+// storeCalls are the calls through which messages enter and leave the store. Tests replace them
+// with faulty ones.
+type storeCalls struct {
+	put func(*engine.Store, []message.Message) (engine.PutResult, error)
+	get func(s *engine.Store, r *engine.GetResult, topic string, id int32, offset int64, limit int, filter engine.Filter) error
+}
+
+// putMessages puts one message or a batch, and returns the result of the last message.
+func putMessages(s *engine.Store, batch []message.Message) (engine.PutResult, error) {
+	if len(batch) == 1 {
+		return s.Put(&batch[0])
+	}
+	results, err := s.PutBatch(batch)
+	if len(results) == 0 {
+		return engine.PutResult{}, err
+	}
+	return results[len(results)-1], err
+}
+
+type producer struct {
+	*workload.Producer
+	prepared bool
+}
+
+// needBroker sets the options that follow from the workload. It changes none of the store's timers.
+func needBroker(spec *Spec) error {
+	if spec.Broker == nil {
+		return errors.New("a workload is required; see loadgen list")
+	}
+	load, err := spec.Broker.Resolve()
+	if err != nil {
+		return fmt.Errorf("workload %s: %w", load.Name, err)
+	}
+	spec.Broker, spec.Writers, spec.Workload.Body = &load, load.Producers, load.Size
+	o := &spec.Options
+	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, int64(load.File))
+	o.MaxLogBytes = cmp.Or(o.MaxLogBytes, int64(load.Log))
+	if o.TransientBufferBytes > o.CommitLogFileBytes { // in RocketMQ, a buffer has the size of a file
+		o.TransientBufferBytes = o.CommitLogFileBytes
+	}
+	if load.Sync {
+		err = needFlush(o, engine.FlushSync)
+	}
+	return errors.Join(err, needDispatch(o))
+}
+
+func newBroker(spec Spec) measure.Instance {
+	b := &broker{spec: spec, load: *spec.Broker, calls: storeCalls{putMessages, (*engine.Store).Get}}
+	b.background = observe(&b.spec.Options, spec.Dir)
+	b.spec.Options.OnDestroy = b.deletionTimer()
+	b.spec.Options.OnDispatched, b.spec.Options.OnArrived = b.watch.dispatched, b.arrived
+	b.watch.visible = b.dispatched
+	b.ctx, b.stop = context.WithCancel(context.Background())
+	return b
+}
+
+// Setup opens the store and fills its log.
+func (b *broker) Setup(ctx context.Context) (err error) {
+	if b.messages, err = b.load.Messages(b.spec.Workload.Seed); err != nil {
+		return err
+	}
+	b.sent, b.visible = make([]uint32, b.load.Streams()), make([]atomic.Int64, b.load.Topics*b.load.Queues)
+	for id := range b.load.Producers {
+		b.producers = append(b.producers, &producer{Producer: b.messages.Producer(id)})
+	}
+	for _, g := range b.load.Groups {
+		b.groups = append(b.groups, newGroup(b, g))
+	}
+	return b.openFilled(ctx)
+}
+
+// Start implements measure.Broker.
+func (b *broker) Start(a *measure.Actors) {
+	for _, g := range b.groups {
+		g.start(a)
+	}
+	b.startLookups(a)
+	b.actors.Store(a)
+}
+
+// act runs an actor until it returns. Its error fails the run.
+func (b *broker) act(name string, actor func() error) {
+	b.running.Go(func() {
+		if err := actor(); err != nil {
+			b.failure.set(fmt.Errorf("%s: %w", name, err))
+		}
+	})
+}
+
+// Prepare generates the messages of the worker's next put, so that generating them is not timed.
+func (b *broker) Prepare(w *measure.Worker) { b.prepare(b.producers[w.ID]) }
+
+func (b *broker) prepare(p *producer) {
+	if !p.prepared {
+		p.Prepare(b.nextPut.Add(1) - 1)
+		p.prepared = true
+	}
+}
+
+// Op puts the worker's next message or batch.
+func (b *broker) Op(w *measure.Worker) error {
+	if err := b.failure.get(); err != nil {
+		return err
+	}
+	r, err := b.put(b.ctx, b.producers[w.ID], w.Due)
+	if err == nil {
+		w.Note(noteOffset, r.PhysicalOffset)
+		b.noteRoll(w, r, b.spec.Options.CommitLogFileBytes)
+	}
+	return err
+}
+
+// put sends the prepared messages of p. Like a client, it repeats a put that the store rejects as
+// busy, so a rejection appears as a long response time.
+func (b *broker) put(ctx context.Context, p *producer, due time.Duration) (engine.PutResult, error) {
+	batch, stamps := p.Seal(due, b.sent)
+	p.prepared = false
+	r, err := busyRetry.put(ctx, func() (engine.PutResult, error) { return b.calls.put(b.store, batch) })
+	if err != nil && !errors.Is(err, engine.ErrFlushTimeout) { // after a timeout the message is stored
+		return r, err
+	}
+	last := stamps[len(stamps)-1]
+	b.acknowledged.Add(int64(len(batch)))
+	b.watch.add(watchedPut{since: time.Now(), end: r.End(), offset: r.PhysicalOffset, sequence: last.Sequence, delayed: last.Delayed})
+	return r, nil
+}
+
+// dispatched records the dispatch latency of a put, and offers its key for lookups.
+func (b *broker) dispatched(p watchedPut, at time.Time) {
+	if a := b.actors.Load(); a != nil {
+		a.Record(result.OpDispatch, a.Clock.At(p.since), at.Sub(p.since))
+	}
+	if b.load.Lookups > 0 && !p.delayed {
+		b.keys.offer(p)
+	}
+}
+
+// arrived is the engine.Options.OnArrived callback. It wakes the tailing groups.
+func (b *broker) arrived(topic []byte, id int32, offset int64) {
+	queue, ok := b.messages.QueueNumber(string(topic), id)
+	if !ok { // a delayed message that is not yet due
+		return
+	}
+	b.visible[queue].Store(offset + 1)
+	for _, g := range b.groups {
+		g.wake(queue)
+	}
+}
+
+// deletionTimer returns an engine.Options.OnDestroy callback that records how long the deletion of
+// each commit log file takes, and separately how long it waits for readers.
+func (b *broker) deletionTimer() func(engine.DestroyStep) {
+	var waits sync.Map // by path
+	return func(step engine.DestroyStep) {
+		b.destroyed(step)
+		switch a := b.actors.Load(); {
+		case a == nil || !b.ofLog(step):
+		case step.Name == engine.StepWait:
+			waits.Store(step.Path, step.Duration)
+		case step.Name == engine.StepTotal:
+			stored, _ := waits.LoadAndDelete(step.Path)
+			wait, _ := stored.(time.Duration)
+			a.Record(result.OpDestroy, a.Clock.At(step.Start), step.Duration-wait)
+			a.Record(result.OpDestroyWait, a.Clock.At(step.Start), wait)
+		}
+	}
+}
+
+// Finish reports whether every put has been dispatched and read by the tailing groups, and every
+// lookup has ended, so that the slowest ones are not omitted from the results.
+func (b *broker) Finish(*measure.Worker) (done bool) {
+	done = b.watch.idle() && b.lookups.Load() == 0
+	for _, g := range b.groups {
+		done = done && g.unread.Load() == 0
+	}
+	return done || b.failure.get() != nil
+}
+
+// Traffic implements measure.Broker.
+func (b *broker) Traffic() result.Traffic {
+	log := b.store.Snapshot().CommitLog
+	b.keys.dropBefore(log.MinOffset)
+	total := result.Traffic{Messages: b.acknowledged.Load(), StoredBytes: log.AppendedOffset, LookupBytes: b.lookupBytes.Load()}
+	for _, g := range b.groups {
+		g.addTraffic(&total)
+	}
+	before := b.reported
+	b.reported = total
+	return result.Traffic{
+		Messages: total.Messages - before.Messages, StoredBytes: total.StoredBytes - before.StoredBytes,
+		TailBytes: total.TailBytes - before.TailBytes, CatchUpBytes: total.CatchUpBytes - before.CatchUpBytes,
+		LookupBytes: total.LookupBytes - before.LookupBytes, CatchUpNs: total.CatchUpNs - before.CatchUpNs,
+		Expired: total.Expired - before.Expired, BacklogBytes: total.BacklogBytes,
+	}
+}
+
+// Counters returns a snapshot of the store's counters.
+func (b *broker) Counters() any { return b.store.Snapshot() }
+
+// Storage implements measure.StorageSource.
+func (b *broker) Storage() measure.Storage { return storageOf(b.store, b.spec.Dir) }
+
+// HoldOldest implements Holder.
+func (b *broker) HoldOldest() (engine.View, error) { return holdOldest(b.store) }
+
+// Verify checks that the queues hold exactly as many messages as were acknowledged, and that each
+// group has received the last message of every queue that it has read to the end. The groups have
+// checked all other messages while they read them.
+func (b *broker) Verify(ctx context.Context) error {
+	if err := b.failure.get(); err != nil {
+		return err
+	}
+	if a := b.actors.Load(); a.Clock.Now() >= a.End && !b.Finish(nil) {
+		b.store.Options().Logger.Warn("dispatch, consumers or lookups were still behind when the run ended, so their slowest operations are missing from the results; increase the drain time")
+	}
+	if err := b.awaitVisible(ctx); err != nil {
+		return err
+	}
+	for _, g := range b.groups {
+		if err := await(ctx, func() (bool, error) { return !g.tailing() || g.unread.Load() == 0, b.failure.get() }); err != nil {
+			return err
+		}
+	}
+	b.stop()
+	b.running.Wait()
+	errs := []error{b.failure.get()}
+	for _, g := range b.groups {
+		errs = append(errs, g.verifyEnd())
+	}
+	return errors.Join(errs...)
+}
+
+// deliveryTimeout is how long awaitVisible waits without progress for delayed messages.
+const deliveryTimeout = 30 * time.Second
+
+// awaitVisible waits until every acknowledged message is in its queue. It fails if the queues hold
+// fewer or more messages.
+func (b *broker) awaitVisible(ctx context.Context) error {
+	if err := b.store.Flush(); err != nil {
+		return err
+	}
+	if err := awaitDispatch(ctx, b.store); err != nil {
+		return err
+	}
+	want, last, progress := b.acknowledged.Load(), int64(0), time.Now()
+	return await(ctx, func() (bool, error) {
+		var got int64
+		for i := range b.visible {
+			got += b.visible[i].Load()
+		}
+		if got != last {
+			last, progress = got, time.Now()
+		}
+		if got > want || got < want && (b.load.Delayed == 0 || time.Since(progress) > deliveryTimeout) {
+			return false, fmt.Errorf("%w: %d messages were acknowledged, but the queues have received %d", errWrongResult, want, got)
+		}
+		return got == want, nil
+	})
+}
+
+// Close stops the actors and closes the store.
+func (b *broker) Close() error {
+	b.stop()
+	b.running.Wait()
+	return b.store.Close()
+}
