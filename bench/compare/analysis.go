@@ -58,6 +58,8 @@ type Group struct {
 	Checks []Comparison
 	// Options lists the engine options that differ between the cells.
 	Options []Difference
+
+	planned bool // whether PrimaryMetrics were chosen for this group rather than for a whole study
 }
 
 // Cell holds all benchmark runs of one configuration under one load, and their merged latencies.

@@ -120,17 +120,16 @@ func (p *Comparison) change() float64 { return max(p.Ratio, 1/p.Ratio) }
 func (p *Comparison) SampleSize() int { return min(p.NA, p.NB) }
 
 // compare compares every configuration of the group with its baseline. It also evaluates the checks
-// that validate the study (A/A pairs and controls). The parameter "primary" lists the metrics on
-// which conclusions are based.
-func (g *Group) compare(primary []string) {
+// that validate the study (A/A pairs and controls).
+func (g *Group) compare() {
 	for _, c := range g.Cells {
 		if base := g.base(c); base != nil {
-			g.Comparisons = append(g.Comparisons, g.pair(Comparison{Kind: result.Claim, Of: c, To: base}, primary)...)
+			g.Comparisons = append(g.Comparisons, g.pair(Comparison{Kind: result.Claim, Of: c, To: base})...)
 		}
 	}
 	adjust(g.Comparisons)
 	for _, c := range g.Checks {
-		checked := g.pair(c, primary)
+		checked := g.pair(c)
 		adjust(checked)
 		g.Comparisons = append(g.Comparisons, checked...)
 	}
@@ -141,11 +140,11 @@ func (g *Group) compare(primary []string) {
 }
 
 // pair compares two configurations on every metric that both measured, using valid runs only.
-func (g *Group) pair(of Comparison, primary []string) []*Comparison {
+func (g *Group) pair(of Comparison) []*Comparison {
 	var out []*Comparison
 	for _, m := range g.metrics() {
 		p := of
-		p.OfMetric, p.ToMetric, p.Primary = m, m, slices.Contains(primary, m.String())
+		p.OfMetric, p.ToMetric, p.Primary = m, m, slices.Contains(g.PrimaryMetrics, m)
 		if p.evaluate(g.ComparableRuns(p.Of, m), g.ComparableRuns(p.To, m)); p.SampleSize() > 0 {
 			out = append(out, &p)
 		}

@@ -127,12 +127,10 @@ func NewGate(budgets []string, paths ...string) (*Gate, error) {
 }
 
 func (b *builder) gate(budgets []Budget) (*Gate, error) {
-	var metrics []string
-	for _, budget := range budgets {
-		metrics = append(metrics, budget.Metric.String())
-	}
-	for i := range b.analysis.Studies {
-		b.analysis.Studies[i].Primary = metrics // conclusions are drawn for primary metrics only
+	for _, budget := range budgets { // conclusions are drawn for these metrics only
+		if !slices.Contains(b.metrics, budget.Metric) {
+			b.metrics = append(b.metrics, budget.Metric)
+		}
 	}
 	g := &Gate{Outcome: GatePass, Analysis: b.finish()}
 	if g.Analysis.Corruption != nil {

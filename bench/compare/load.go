@@ -321,21 +321,24 @@ func (b *builder) finish() *Analysis {
 			c.Latency, c.NoValidRuns = c.others, true
 		}
 	}
-	primary, metrics := b.primary()
+	metrics := b.primary()
 	for _, g := range b.analysis.Groups {
-		g.PrimaryMetrics = metrics
+		g.PrimaryMetrics, g.planned = b.plannedPrimary(g), true
+		if g.PrimaryMetrics == nil {
+			g.PrimaryMetrics, g.planned = metrics, false
+		}
 		b.separateChecks(g)
 		label(g)
 		b.moveBaselineFirst(g)
 		pairSides(g)
 		g.Options = optionDifferences(g)
-		g.compare(primary)
+		g.compare()
 	}
 	if b.analysis.Unpaired {
 		explainSides(b.analysis.Groups)
 	}
 	for _, g := range b.analysis.Groups {
-		b.analysis.Conclusions = append(b.analysis.Conclusions, g.conclude(metrics)...)
+		b.analysis.Conclusions = append(b.analysis.Conclusions, g.conclude(g.PrimaryMetrics)...)
 	}
 	b.ratios()
 	return b.analysis
@@ -361,21 +364,18 @@ func (b *builder) planned(c *Cell) int {
 
 // primary returns the metrics on which the studies base their conclusions. If no run measured one
 // of them, that metric is omitted and a problem is recorded.
-func (b *builder) primary() (names []string, metrics []result.Metric) {
+func (b *builder) primary() (metrics []result.Metric) {
 	if len(b.metrics) > 0 {
-		for _, m := range b.metrics {
-			names = append(names, m.String())
-		}
-		return names, b.metrics
+		return b.metrics
 	}
 	for _, s := range b.analysis.Studies {
 		for _, name := range s.Primary {
 			m, err := result.ParseMetric(name)
-			exists := slices.ContainsFunc(b.analysis.Groups, func(g *Group) bool { return err == nil && g.hasMetric(m) })
+			exists := slices.ContainsFunc(b.analysis.Groups, func(g *Group) bool { return err == nil && (g.hasMetric(m) || g.noOwnTime(m) != "") })
 			switch {
 			case slices.Contains(metrics, m):
 			case exists:
-				names, metrics = append(names, m.String()), append(metrics, m)
+				metrics = append(metrics, m)
 			case err != nil:
 				b.problem("study %s: primary metric: %v", s.Name, err)
 			default:
@@ -383,7 +383,26 @@ func (b *builder) primary() (names []string, metrics []result.Metric) {
 			}
 		}
 	}
-	return names, metrics
+	return metrics
+}
+
+// plannedPrimary returns the metrics on which the studies planned a verdict for group g, or nil if
+// they do not say or the caller has chosen other metrics.
+func (b *builder) plannedPrimary(g *Group) (metrics []result.Metric) {
+	if len(b.metrics) > 0 {
+		return nil
+	}
+	for _, s := range b.analysis.Studies {
+		for _, c := range g.Cells {
+			planned, _ := s.Cell(c.Name)
+			for _, name := range planned.Primary {
+				if m, err := result.ParseMetric(name); err == nil && !slices.Contains(metrics, m) {
+					metrics = append(metrics, m)
+				}
+			}
+		}
+	}
+	return metrics
 }
 
 // tags lists the names of all latency distributions, such as "append.service", and of the

@@ -66,7 +66,7 @@ func NewTrend(metrics []string, paths ...string) (*Trend, error) {
 // trend builds the history of each primary metric for each configuration. It does not compare
 // configurations with each other.
 func (b *builder) trend() *Trend {
-	_, metrics := b.primary()
+	metrics := b.primary()
 	t := &Trend{Groups: b.analysis.Groups, Problems: b.analysis.Problems}
 	for _, g := range b.analysis.Groups {
 		b.separateChecks(g)

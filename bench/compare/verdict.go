@@ -3,6 +3,7 @@ package compare
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"commitlab/bench/result"
 )
@@ -57,8 +58,7 @@ type Conclusion struct {
 }
 
 // conclude returns a conclusion for each configuration and each primary metric that the group
-// measured. Some metrics need own time, the duration excluding waits for a CPU. If the machine
-// could not measure that, their verdict is Inconclusive.
+// measured or was meant to measure. In the latter case the verdict is Inconclusive.
 func (g *Group) conclude(primary []result.Metric) []Conclusion {
 	var out []Conclusion
 	for _, c := range g.Cells {
@@ -67,12 +67,24 @@ func (g *Group) conclude(primary []result.Metric) []Conclusion {
 			continue
 		}
 		for _, m := range primary {
-			if g.hasMetric(m) || g.noOwnTime(m) != "" {
+			if g.planned || g.hasMetric(m) || g.noOwnTime(m) != "" {
 				out = append(out, g.conclusion(c, base, m))
 			}
 		}
 	}
 	return out
+}
+
+// NoVerdict explains why group g has no conclusion. It returns "" if g has one, or if the results
+// do not come from a study.
+func (r *Analysis) NoVerdict(g *Group) string {
+	switch {
+	case len(r.Studies) == 0 || slices.ContainsFunc(r.Conclusions, func(c Conclusion) bool { return c.Group == g }):
+		return ""
+	case !slices.ContainsFunc(g.Cells, func(c *Cell) bool { return g.base(c) != nil }):
+		return "there is no second configuration to compare"
+	}
+	return "no primary metric was measured"
 }
 
 // hasMetric reports whether any run of the group, valid or not, measured metric m. Throughput

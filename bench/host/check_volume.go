@@ -15,16 +15,16 @@ func (c *findings) volume() {
 	c.when(v.ReadOnly, Problem, v.Path+" is not writable", "benchmarks must be able to create store files in this directory", "choose another directory with --dir")
 	switch v.FileSystem {
 	case "tmpfs", "ramfs":
-		c.add(Problem, v.Path+" is on "+v.FileSystem,
+		c.add(Problem, "the store directory is on "+v.FileSystem,
 			"a file system in memory has no writeback, sync or eviction, and allocating a page costs more than on a disk file system",
 			"choose a directory on a disk with --dir")
 	case "overlay", "aufs":
-		c.add(Warning, v.Path+" is on "+v.FileSystem,
+		c.add(Warning, "the store directory is on "+v.FileSystem,
 			"mapped files in a container's overlay file system take a different path through the kernel than files on a volume",
 			"mount a volume into the container and choose it with --dir")
 	}
 	if kind, _, _ := strings.Cut(v.FileSystem, "."); slices.Contains(remoteFileSystems, kind) {
-		c.add(Problem, v.Path+" is on "+v.FileSystem,
+		c.add(Problem, "the store directory is on "+v.FileSystem,
 			"shared mappings and syncs behave differently on network and user-space file systems than on a local disk",
 			"choose a directory on a local disk with --dir")
 	}

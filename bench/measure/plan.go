@@ -176,16 +176,28 @@ func (p Plan) Resolve() (Plan, error) {
 	if p.Wall == nil {
 		p.Wall = time.Now
 	}
-	switch {
+	switch why := NoOwnTime(p.Workers, runtime.GOMAXPROCS(0)); {
 	case p.threads != nil:
-	case p.Workers > runtime.GOMAXPROCS(0):
-		p.threads = func() threadSource { return nil }
-		p.noOwnReason = fmt.Sprintf("there are more workers (%d) than CPUs (%d), and locking each worker to a thread would distort the measurement", p.Workers, runtime.GOMAXPROCS(0))
+	case why != "":
+		p.threads, p.noOwnReason = func() threadSource { return nil }, why
 	default:
-		p.threads = newThreads()
-		p.noOwnReason = "the kernel does not report CPU time and context switches per thread"
+		p.threads, p.noOwnReason = newThreads(), noThreadCounters
 	}
 	return p, nil
+}
+
+const noThreadCounters = "the kernel does not report CPU time and context switches per thread"
+
+// NoOwnTime explains why a run with the given number of workers and GOMAXPROCS value cannot measure
+// own time and sojourn time. It returns "" if no obstacle is known before the run.
+func NoOwnTime(workers, procs int) string {
+	switch {
+	case workers > procs:
+		return fmt.Sprintf("there are more workers (%d) than CPUs (%d), and locking each worker to a thread would distort the measurement", workers, procs)
+	case runtime.GOOS != "linux":
+		return noThreadCounters
+	}
+	return ""
 }
 
 // names returns the names of all operations in the plan, starting with the primary one.

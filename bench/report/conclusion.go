@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -23,7 +24,24 @@ func (r *Report) Conclude(w io.Writer) error {
 
 // concludes reports whether the Conclusions section has any content. Even a study with one
 // configuration can have some, from the checks of its own noise and sensitivity.
-func (r *Report) concludes() bool { return len(r.Conclusions)+len(checkNotes(r.Analysis)) > 0 }
+func (r *Report) concludes() bool {
+	return len(r.Conclusions)+len(checkNotes(r.Analysis))+len(r.noVerdicts()) > 0
+}
+
+// noVerdicts names the scenarios that have no conclusion, in one sentence for each reason.
+func (r *Report) noVerdicts() []string {
+	headings := map[string][]string{}
+	for _, g := range r.groups {
+		if why := r.NoVerdict(g.Group); why != "" {
+			headings[why] = append(headings[why], g.heading())
+		}
+	}
+	var out []string
+	for _, why := range slices.Sorted(maps.Keys(headings)) {
+		out = append(out, fmt.Sprintf("No verdict, because %s: %s.", why, strings.Join(headings[why], "; ")))
+	}
+	return out
+}
 
 // floorNote returns a warning if the measurement noise is unknown, or if the compared results were
 // measured separately. Otherwise it returns "".
@@ -74,7 +92,7 @@ func (r *Report) conclusionText() string {
 		}
 		b.WriteString("    " + conclusionLine(c) + "\n")
 	}
-	for _, s := range checkNotes(r.Analysis) {
+	for _, s := range append(r.noVerdicts(), checkNotes(r.Analysis)...) {
 		b.WriteString(s + "\n")
 	}
 	if note := floorNote(r.Analysis); note != "" {

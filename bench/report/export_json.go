@@ -22,7 +22,7 @@ type object = map[string]any
 
 func (r *Report) exportJSON(w io.Writer, o ExportOptions) error {
 	return encode(w, object{
-		"schema": reportSchema, "sources": r.Sources, "unpaired": r.Unpaired, "problems": r.Problems,
+		"schema": reportSchema, "sources": r.Sources, "unpaired": r.Unpaired, "problems": r.Problems, "warnings": r.Warnings(),
 		"conclusions": objects(r.Conclusions, r.conclusionJSON), "ratios": objects(r.Ratios, ratioJSON),
 		"groups": objects(r.groups, func(g *group) object { return g.json(o) }),
 	})

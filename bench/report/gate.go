@@ -54,7 +54,7 @@ func gateTable(g *compare.Gate) table {
 	if note := floorNote(g.Analysis); note != "" {
 		t.Notes = append(t.Notes, note)
 	}
-	t.Notes = append(t.Notes, r.Problems...)
+	t.Notes = slices.Concat(t.Notes, r.Warnings(), r.Problems)
 	return t
 }
 

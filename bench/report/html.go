@@ -33,8 +33,8 @@ var page = template.Must(template.New("page").Parse(pageText))
 // result files must still exist, because the charts over time are drawn from them.
 func (r *Report) HTML(w io.Writer) error {
 	p := pageData{
-		Title: r.title(), CSS: Style(), Script: template.JS(compareJS), Notes: checkNotes(r.Analysis),
-		Conditions: r.conditions(), Problems: r.Problems, Limits: r.caveats(), Definitions: r.definitions(),
+		Title: r.title(), CSS: Style(), Script: template.JS(compareJS), Notes: append(r.noVerdicts(), checkNotes(r.Analysis)...),
+		Conditions: r.conditions(), Problems: append(r.Warnings(), r.Problems...), Limits: r.caveats(), Definitions: r.definitions(),
 	}
 	for _, s := range r.Studies {
 		p.Dates = append(p.Dates, s.Start.Format(time.RFC3339))
@@ -42,7 +42,7 @@ func (r *Report) HTML(w io.Writer) error {
 	if note := floorNote(r.Analysis); note != "" {
 		p.Notes = append(p.Notes, note)
 	}
-	if r.concludes() {
+	if len(r.Conclusions) > 0 {
 		p.Tables = append(p.Tables, r.conclusionTable())
 	}
 	p.Tables = append(p.Tables, r.tables()...)

@@ -48,8 +48,6 @@ func (g *group) runsTable(all bool) table {
 	}
 	if all {
 		t.Notes = append(t.Notes, warnings...)
-	} else if len(warnings) > 0 {
-		t.Notes = append(t.Notes, fmt.Sprintf("Individual runs produced %s; to list them, run: report RESULT --runs", plural(len(warnings), "warning")))
 	}
 	return t
 }

@@ -27,6 +27,9 @@ func (r *Report) text(runs bool, width int) string {
 	}
 	fmt.Fprintf(b, "\n%s\n", strings.Join(r.definitions(), "\n"))
 	b.WriteString(r.conclusionText())
+	if warnings := r.Warnings(); len(warnings) > 0 {
+		fmt.Fprintf(b, "\nWarnings\n  - %s\n", strings.Join(warnings, "\n  - "))
+	}
 	for _, t := range r.tables() {
 		t.text(b, width)
 	}

@@ -53,6 +53,21 @@ func CreateStudy(root string, s Study) (*Dir, error) {
 	return &Dir{Path: path, Study: &s}, nil
 }
 
+// AddWarnings saves those of the warnings that the study does not have yet in its study.json. The
+// caller must be the only writer of the directory.
+func (d *Dir) AddWarnings(warnings []string) error {
+	before := len(d.Study.Warnings)
+	for _, w := range warnings {
+		if !slices.Contains(d.Study.Warnings, w) {
+			d.Study.Warnings = append(d.Study.Warnings, w)
+		}
+	}
+	if len(d.Study.Warnings) == before {
+		return nil
+	}
+	return writeJSON(filepath.Join(d.Path, StudyFile), d.Study)
+}
+
 // MakeDir creates the result directory root/<utc>-<name> and returns its path. If that directory
 // already exists, a number is appended to the name.
 func MakeDir(root string, start time.Time, name string) (string, error) {

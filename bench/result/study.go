@@ -46,6 +46,9 @@ type Study struct {
 	// study can be repeated.
 	Spec json.RawMessage `json:"spec,omitempty"`
 	Host host.Facts      `json:"host"`
+	// Warnings lists the conditions of the machine that may have distorted all runs, as observed
+	// when the study was started or resumed.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Shard identifies one part of a study that is split across machines. Each machine runs whole
@@ -93,6 +96,7 @@ func (s Study) SamePlan(o Study) bool {
 			s.Program = &Binary{SHA256: s.Program.SHA256}
 		}
 		s.Schema, s.Start, s.Order, s.Command, s.Host = "", time.Time{}, nil, nil, host.Facts{}
+		s.Warnings = nil
 		text, _ := json.Marshal(s) // cannot fail: the raw JSON fields are known to be valid
 		return string(text)
 	}
@@ -110,6 +114,10 @@ type Cell struct {
 	Config   string `json:"config"`
 	Pace     string `json:"pace"`
 	Pressure string `json:"pressure,omitempty"` // background load; see Manifest
+
+	// Primary lists the metrics of Study.Primary on which this cell's scenario gets a verdict. If it
+	// is empty, as in older results, they are all those that the scenario measured.
+	Primary []string `json:"primary,omitempty"`
 
 	WarmupNs   int64 `json:"warmup_ns,omitempty"`
 	DurationNs int64 `json:"duration_ns"` // length of the measurement window

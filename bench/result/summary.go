@@ -212,6 +212,9 @@ func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) 
 		s.Steadiness, s.Disturbed, s.Pressure = e.Steadiness, e.Disturbed, e.Pressure
 		s.Load, s.Accounting, s.Tail, s.Cost = e.Load, e.Accounting, e.Tail, e.Cost
 		s.Warnings = append(s.Warnings, e.Warnings...)
+		if e.Status == OK && e.Reason != "" {
+			s.Warnings = append(s.Warnings, "ended early: "+e.Reason)
+		}
 	} else {
 		primary := Tag(man.Primary, Service)
 		if rate, ok := m.Rate(primary); ok {

@@ -85,13 +85,36 @@ func (c Calibration) Check(facts host.Facts) []host.Finding {
 	return host.Check(facts, c.Recent)
 }
 
+// Warnings returns what a reader of the results must know about the machine: one line if it is busy,
+// and one that lists the findings of Check that distort results.
+func (c Calibration) Warnings(facts host.Facts) []string {
+	var out, found []string
+	if c.busy() {
+		out = append(out, fmt.Sprintf("the machine was busy before the runs (other processes used %.1f of %d CPUs, wake-up delay %s at p99), so response times may reflect the machine rather than the store",
+			c.Recent.Others, c.CPUs, c.HiccupP99.Round(10*time.Microsecond)))
+	}
+	for _, f := range c.Check(facts) {
+		if f.Severity >= host.Warning {
+			found = append(found, f.What)
+		}
+	}
+	if len(found) > 0 {
+		out = append(out, strings.Join(found, "; ")+" (run loadgen doctor for details)")
+	}
+	return out
+}
+
+func (c Calibration) busy() bool {
+	return c.HiccupP99 > quietHiccup || c.Recent.Others > 0.5*float64(c.CPUs)
+}
+
 // String summarizes the calibration in one line and says whether the machine is idle enough for
 // precise measurements.
 func (c Calibration) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "calibration: %d CPUs, %.1f of them used by other processes; CPU steal %.1f %%; wake-up delay %s at p99, %s at most; the time of a fixed computation varies by %+.0f to %+.0f %%. ",
 		c.CPUs, c.Recent.Others, 100*c.Steal, c.HiccupP99.Round(10*time.Microsecond), c.HiccupMax.Round(10*time.Microsecond), 100*(c.WorkLow-1), 100*(c.WorkHigh-1))
-	if c.HiccupP99 > quietHiccup || c.Recent.Others > 0.5*float64(c.CPUs) {
+	if c.busy() {
 		b.WriteString("This machine is busy: response times will reflect the machine rather than the store, and other metrics can show only differences well above this noise.")
 	} else {
 		b.WriteString("This machine is idle: all metrics can be compared, and differences above this noise can be detected.")

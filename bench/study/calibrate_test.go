@@ -29,3 +29,11 @@ func TestCalibration_ReportsABusyMachine(t *testing.T) {
 		}
 	}
 }
+
+func TestCalibration_WarnsOnlyIfTheMachineIsBusy(t *testing.T) {
+	facts := host.Facts{CPUs: 8}
+	idle, busy := Calibration{CPUs: 8}, Calibration{CPUs: 8, HiccupP99: 10 * quietHiccup}
+	if a, b := idle.Warnings(facts), busy.Warnings(facts); len(b) != len(a)+1 {
+		t.Errorf("warnings %q when idle and %q when busy, want one more", a, b)
+	}
+}

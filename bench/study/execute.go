@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"commitlab/bench/host"
@@ -133,7 +134,9 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 			end.Warnings = append(end.Warnings, "pressure "+p.Kind+": "+note)
 		}
 	}
-	end.Warnings = append(end.Warnings, log.warnings()...)
+	for _, w := range log.warnings() { // the temporary path would differ in every run
+		end.Warnings = append(end.Warnings, strings.ReplaceAll(w, r.Spec.Dir, "STORE"))
+	}
 	if runErr != nil && errors.Is(runErr, context.Canceled) {
 		end.Status = result.Interrupted // interrupted during setup
 	}

@@ -89,22 +89,16 @@ func (s Spec) Plan(resources Resources) (result.Study, error) {
 	if err := errors.Join(errs...); err != nil {
 		return result.Study{}, fmt.Errorf("study %s: %w", s.Name, err)
 	}
-	if len(s.Primary) == 0 {
-		s.Primary = []string{defaultPrimary(s.Scenarios[0])}
+	if err := s.choosePrimary(&study); err != nil {
+		return result.Study{}, fmt.Errorf("study %s: primary: %w", s.Name, err)
 	}
-	study.Primary = s.Primary
-	for _, metric := range s.Primary {
-		if err := checkMetric(metric, study.Cells); err != nil {
-			return result.Study{}, fmt.Errorf("study %s: primary: %w", s.Name, err)
-		}
+	if study.Spec, err = json.Marshal(s); err != nil {
+		return result.Study{}, err
 	}
 	if err := CheckBlocks(study); err != nil && !s.Exploratory {
 		return result.Study{}, fmt.Errorf("study %s: %w", s.Name, err)
 	}
 	study.Order = s.slots(byScenario)
-	if study.Spec, err = json.Marshal(s); err != nil {
-		return result.Study{}, err
-	}
 	return study, study.Validate()
 }
 
@@ -342,20 +336,6 @@ func (sc ScenarioSpec) withControl(cells []result.Cell) ([]result.Cell, error) {
 	delayed.Name += controlSuffix
 	delayed.Label += " (delayed)"
 	return append(cells, delayed), nil
-}
-
-// defaultPrimary returns the metric on which conclusions are based by default. It is the p99.9 of
-// the main operation's own time, the duration excluding waits for a CPU. Own time is not measured
-// for an operation nested in another, so service time is used there.
-func defaultPrimary(sc ScenarioSpec) string {
-	found, err := scenario.Find(sc.Scenario)
-	switch {
-	case err != nil:
-		return result.Tag(sc.Scenario, result.Service) + ".p99.9"
-	case found.Primary == found.Ops[0]:
-		return result.Tag(found.Primary, result.Own) + ".p99.9"
-	}
-	return result.Tag(found.Primary, result.Service) + ".p99.9"
 }
 
 // only returns the configurations listed in sc.Only, in that order, or all configurations if the

@@ -56,25 +56,15 @@ func familySize(study result.Study) int {
 		}
 	}
 	most := 1
-	for cell, n := range perCell {
+	spec, _ := SpecOf(&study) // the caller has planned or validated it
+	for _, c := range study.Cells {
 		metrics := 0
-		for _, metric := range study.Primary {
-			if err := (CellMetricSpec{Cell: cell, Metric: metric}).check(study.Cells); err == nil {
+		for _, metric := range c.Primary {
+			if spec.unavailable(c, metric) == "" {
 				metrics++
 			}
 		}
-		most = max(most, n*metrics)
+		most = max(most, perCell[c.Name]*metrics)
 	}
 	return most
-}
-
-// checkMetric returns an error if none of the planned runs would measure the metric.
-func checkMetric(metric string, cells []result.Cell) error {
-	var err error
-	for _, c := range cells {
-		if err = (CellMetricSpec{Cell: c.Name, Metric: metric}).check(cells); err == nil {
-			return nil
-		}
-	}
-	return err
 }

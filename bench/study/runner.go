@@ -24,6 +24,9 @@ type Runner struct {
 	Launch   Launch
 	Cooldown time.Duration
 	Limit    time.Duration // time limit for one call of Run (see Spec.Limit); 0 for none
+	// Warnings describe the current state of the machine. Run saves them with the study, unless no
+	// run is left.
+	Warnings []string
 	// Begin, if not nil, is called before each benchmark run. Its second argument is the number of
 	// earlier runs in the plan, including skipped ones.
 	Begin func(slot result.Slot, done int)
@@ -67,6 +70,11 @@ func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err err
 		return tally, fmt.Errorf("run study %s: %w", dir.Path, err)
 	}
 	defer func() { err = errors.Join(err, lock.Release()) }()
+	if len(Remaining(dir)) > 0 {
+		if err := dir.AddWarnings(r.Warnings); err != nil {
+			return tally, err
+		}
+	}
 	watch := blockTimer{limit: r.Limit, start: time.Now()}
 	blocks := slices.Collect(byBlock(dir.Study.Order))
 	planned := len(blocks)

@@ -58,8 +58,8 @@ type Spec struct {
 	// Exploratory allows a study to run even if it has too few repetitions to reach any conclusion.
 	Exploratory bool `yaml:"exploratory" json:"exploratory,omitempty"`
 	// Primary lists the metrics on which conclusions are based, such as append.own.p99.9. Each must
-	// be measured by a scenario of the study. The default is the p99.9 latency of the first
-	// scenario's main operation, excluding waits for a CPU where these can be measured.
+	// be measured by a scenario of the study. By default each scenario is judged on the p99.9
+	// latency of its main operation, excluding waits for a CPU where these can be measured.
 	Primary []string `yaml:"primary" json:"primary,omitempty"`
 	// Ratios lists additional ratios between two metrics for the report to show. Unlike the
 	// standard comparisons, they can relate different scenarios, or two metrics of the same run.

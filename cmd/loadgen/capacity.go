@@ -16,6 +16,7 @@ import (
 	"commitlab/bench/capacity"
 	"commitlab/bench/host"
 	"commitlab/bench/pace"
+	"commitlab/bench/report"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
@@ -71,12 +72,12 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	for _, o := range study.Peers(&plan) {
 		preparePeer(ctx, p, o)
 	}
-	err = c.search(ctx, p, s, out)
+	rounds, err := c.search(ctx, p, s, out)
 	p.close()
 	if errors.Is(err, context.Canceled) {
 		err = codedError{exitInterrupted, errors.New("interrupted")}
 	}
-	return errors.Join(err, c.print(con, s, out))
+	return errors.Join(err, c.print(con, s, out, rounds))
 }
 
 // spec loads the study file, or builds a spec from the flags if no file was given.
@@ -117,43 +118,46 @@ func (c *capacityCommand) plan(round study.Spec) (result.Study, error) {
 }
 
 // search executes benchmark runs until the capacity of every configuration has been found. Each
-// round, which is one run per configuration, gets its own result directory.
-func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.Study, out string) error {
-	begun, rounds := time.Now(), int64(0)
+// round, which is one run per configuration, gets its own result directory. It returns the
+// directories of the completed rounds, even with an error.
+func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.Study, out string) (rounds []string, err error) {
+	begun := time.Now()
 	process := study.Process{Program: program(), Store: cmp.Or(c.Dir, out)}
 	for round, ok := s.Round(); ok; round, ok = s.Round() {
 		if time.Since(begun) > c.Limit {
-			return codedError{exitInvalid, fmt.Errorf("the search did not finish within %s; use a longer --limit", c.Limit)}
+			return rounds, codedError{exitInvalid, fmt.Errorf("the search did not finish within %s; use a longer --limit", c.Limit)}
 		}
 		plan, err := c.plan(round)
 		if err != nil {
-			return err
+			return rounds, err
 		}
 		dir, err := result.CreateStudy(out, plan)
 		if err != nil {
-			return err
+			return rounds, err
 		}
 		runner := study.Runner{
 			Launch: process.Launch, Cooldown: time.Duration(*round.Cooldown),
 			Begin: func(slot result.Slot, _ int) {
 				cell, _ := plan.Cell(slot.Cell)
-				p.step(min(rounds, usualRounds-1), plan.Name, fmt.Sprintf("running configuration %s at rate %s", cell.Config, cell.Pace))
+				p.step(min(int64(len(rounds)), usualRounds-1), plan.Name, fmt.Sprintf("running configuration %s at rate %s", cell.Config, cell.Pace))
 			},
 			Dropped: func(_ int, why string) { p.note("%s was dropped and will be repeated: %s", plan.Name, why) },
 		}
 		if _, err := runner.Run(ctx, dir); err != nil {
-			return err
+			return rounds, err
 		}
-		rounds++
 		runs, err := summaries(dir)
+		if err == nil && len(runs) > 0 {
+			rounds = append(rounds, dir.Path)
+		}
 		if err == nil {
 			err = s.Observe(runs)
 		}
 		if err != nil {
-			return err
+			return rounds, err
 		}
 	}
-	return nil
+	return rounds, nil
 }
 
 // summaries returns the summaries of the benchmark runs from one step of a capacity search. It
@@ -178,9 +182,17 @@ func summaries(dir *result.Dir) (all []result.Summary, err error) {
 }
 
 // print writes the results to standard output and to capacity.json in the result directory.
-func (c *capacityCommand) print(con console, s *capacity.Study, out string) error {
+func (c *capacityCommand) print(con console, s *capacity.Study, out string, rounds []string) error {
+	var warnings []string
+	if len(rounds) > 0 {
+		a, err := report.Load(rounds...)
+		if err != nil {
+			return err
+		}
+		warnings = a.Warnings()
+	}
 	var data bytes.Buffer
-	if err := encode(&data, map[string]any{"condition": s.Condition.String(), "window_ns": s.Window, "answers": s.Answers()}); err != nil {
+	if err := encode(&data, map[string]any{"condition": s.Condition.String(), "window_ns": s.Window, "answers": s.Answers(), "warnings": warnings}); err != nil {
 		return err
 	}
 	keepErr := os.WriteFile(filepath.Join(out, "capacity.json"), data.Bytes(), 0o666)
@@ -188,10 +200,10 @@ func (c *capacityCommand) print(con console, s *capacity.Study, out string) erro
 		_, err := data.WriteTo(con.stdout)
 		return errors.Join(keepErr, err)
 	}
-	return errors.Join(keepErr, con.text(func(w io.Writer) error { return printCapacity(w, s) }))
+	return errors.Join(keepErr, con.text(func(w io.Writer) error { return printCapacity(w, s, warnings) }))
 }
 
-func printCapacity(out io.Writer, s *capacity.Study) error {
+func printCapacity(out io.Writer, s *capacity.Study, warnings []string) error {
 	rate := func(perSecond float64) string {
 		if perSecond == 0 {
 			return chart.NoData
@@ -215,6 +227,9 @@ func printCapacity(out io.Writer, s *capacity.Study) error {
 		if slices.ContainsFunc(a.Probes, func(p capacity.Probe) bool { return p.Lagging && p.Rate == a.High }) {
 			fmt.Fprintf(w, "%s: at the upper limit, some runs met the latency bound but did not keep up with the schedule; the load generator may be the bottleneck.\n", a.Config)
 		}
+	}
+	for _, warning := range warnings {
+		fmt.Fprintf(w, "Warning: %s\n", warning)
 	}
 	return w.Flush()
 }

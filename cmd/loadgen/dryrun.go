@@ -53,6 +53,10 @@ func printPlan(w io.Writer, dir *result.Dir, spec study.Spec) error {
 		fmt.Fprintf(w, "; no block starts that would end after %s", limit)
 	}
 	fmt.Fprintf(w, ".\nData written: at most %s per run, %s in total.\n", host.Size(largest), host.Size(written))
+	fmt.Fprintln(w, "Conclusions by scenario:")
+	for _, line := range spec.Outlook(s) {
+		fmt.Fprintf(w, "  %s\n", line)
+	}
 	if err := study.CheckBlocks(*s); err != nil {
 		fmt.Fprintf(w, "No conclusions are possible: %v.\n", err)
 		return nil

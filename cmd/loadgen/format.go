@@ -82,6 +82,9 @@ func printMarkdown(w io.Writer, dir, unit string) error {
 		}
 	}
 	row(result.HiccupTag, s.Hiccup)
+	for _, warning := range s.Warnings {
+		fmt.Fprintf(w, "\n**Warning**: %s\n", warning)
+	}
 	return nil
 }
 

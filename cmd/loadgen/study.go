@@ -62,7 +62,7 @@ func (c *studyCommand) Run(ctx context.Context, con console) error {
 	view.Plan("study "+dir.Study.Title(), dir.Study.Cells, dir.Study.Blocks, total)
 	con.printURL(view)
 	p := newProgress(con.stderr, c.Quiet, int64(total), 0)
-	c.announce(ctx, p, dir)
+	warnings := c.announce(ctx, p, dir)
 	removeStaleStores(p, cmp.Or(c.Dir, filepath.Dir(dir.Path)))
 	missing, err := study.PressureWarnings(dir.Study, c.store(dir))
 	if err != nil {
@@ -74,7 +74,9 @@ func (c *studyCommand) Run(ctx context.Context, con console) error {
 	for _, o := range study.Peers(dir.Study) {
 		preparePeer(ctx, p, o)
 	}
-	tally, runErr := c.runner(p, dir, spec, view).Run(ctx, dir)
+	runner := c.runner(p, dir, spec, view)
+	runner.Warnings = warnings
+	tally, runErr := runner.Run(ctx, dir)
 	view.Done()
 	if tally.Skipped > 0 {
 		p.note("%d of %d runs were skipped to finish within %s; resume with: %s", tally.Skipped, total, spec.Limit, report.Quote(c.resume(dir)))
@@ -253,18 +255,18 @@ func (c *studyCommand) resume(dir *result.Dir) []string {
 }
 
 // announce calibrates the machine and prints the calibration, the size of the study and any
-// warnings, before the first run.
-func (c *studyCommand) announce(ctx context.Context, p *progress, dir *result.Dir) {
+// warnings, before the first run. It returns the warnings.
+func (c *studyCommand) announce(ctx context.Context, p *progress, dir *result.Dir) []string {
 	s := dir.Study
 	p.at(0, "calibrating the machine")
 	now := study.Calibrate(ctx, s.Host)
 	p.note("%s", now)
 	p.note("study %s: %d cells in %d blocks; writing results to %s", s.Title(), len(s.Cells), s.OwnBlocks(), dir.Path)
-	for _, f := range now.Check(s.Host) {
-		if f.Severity >= host.Warning {
-			p.note("%s: %s (run loadgen doctor for details)", f.Severity, f.What)
-		}
+	warnings := now.Warnings(s.Host)
+	for _, w := range warnings {
+		p.note("warning: %s", w)
 	}
+	return warnings
 }
 
 // store returns the parent directory of the study's temporary stores.

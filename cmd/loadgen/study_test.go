@@ -3,11 +3,13 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"commitlab/bench/capacity"
+	"commitlab/bench/report"
 )
 
 // studyFile writes a study file and returns its path.
@@ -76,6 +78,78 @@ func TestStudy_PrintsOneLinePerBlockWithoutATerminal(t *testing.T) {
 	for _, block := range []string{"block 1 of 2", "block 2 of 2"} {
 		if n := strings.Count(stderr, block); n != 1 {
 			t.Errorf("%d lines for %s, want 1:\n%s", n, block, stderr)
+		}
+	}
+}
+
+// With procs: 1, two writers have no own time.
+func TestStudy_GivesEveryScenarioAVerdictOrAReason(t *testing.T) {
+	const scenarios = `
+blocks: 1
+procs: 1
+scenarios:
+  - {scenario: append, writers: 2, maxBytes: 4MiB}
+  - {scenario: get, writers: 1, maxBytes: 1MiB}
+  - {scenario: append, name: alone, writers: 1, maxBytes: 2MiB, only: [a]}
+`
+	for primary, want := range map[string][]string{
+		"":                          {"append.service.p99.9", "get.own.p99.9"},
+		"primary: [append.own.p50]": {"append.own.p50"},
+	} {
+		file, out := studyFile(t, twoSmallConfigs+scenarios+primary), t.TempDir()
+		plan, _, _ := call(t, time.Hour, "study", file, "--dry-run", "--out", out)
+		for _, metric := range want {
+			if !strings.Contains(plan, metric) {
+				t.Errorf("%q: --dry-run does not mention %s:\n%s", primary, metric, plan)
+			}
+		}
+		if !strings.Contains(plan, "alone: no verdict") || strings.Contains(plan, "more workers") != (primary != "") || strings.Contains(plan, "get: no verdict") != (primary != "") {
+			t.Errorf("%q: --dry-run gives the wrong reasons for missing verdicts:\n%s", primary, plan)
+		}
+		stdout, r := runStudy(t, file, out)
+		var got []string
+		for _, c := range r.Conclusions {
+			if got = append(got, c.Metric.String()); c.Reason == "" {
+				t.Errorf("%q: %s has a verdict from one block", primary, c.Metric)
+			}
+		}
+		if !slices.Equal(got, want) || !strings.Contains(stdout, "no second configuration") || strings.Contains(stdout, "no primary metric") != (primary != "") {
+			t.Errorf("%q: conclusions on %v, want %v and a reason for each other scenario:\n%s", primary, got, want, stdout)
+		}
+	}
+}
+
+// runStudy runs a study quietly. It returns the standard output without line breaks, and the report
+// loaded from the result directory.
+func runStudy(t *testing.T, file, out string) (string, *report.Report) {
+	t.Helper()
+	stdout, stderr, code := call(t, time.Hour, "study", file, "--out", out, "--quiet")
+	dirs, _ := filepath.Glob(filepath.Join(out, "*"))
+	if !measured(code) || len(dirs) != 1 {
+		t.Fatalf("exit code %d, results %v: %s", code, dirs, stderr)
+	}
+	r, err := report.Load(dirs[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(strings.Fields(stdout), " "), r
+}
+
+// GOMAXPROCS=1 causes a warning about the machine, and the write limit one about the run.
+func TestStudy_KeepsWarningsWithTheResult(t *testing.T) {
+	t.Setenv("GOMAXPROCS", "1")
+	file, out := studyFile(t, twoSmallConfigs+"blocks: 1\nscenarios: [{scenario: append, duration: 1m, maxBytes: 1MiB}]"), t.TempDir()
+	cmd, stdout, stderr := command(t, "study", file, "--out", out, "--quiet")
+	if err := cmd.Wait(); !measured(cmd.ProcessState.ExitCode()) {
+		t.Fatalf("%v: %s", err, stderr)
+	}
+	dirs, _ := filepath.Glob(filepath.Join(out, "*"))
+	again, _, _ := call(t, time.Hour, append([]string{"study", "--quiet"}, dirs...)...)
+	for _, text := range []string{stdout.String(), again} {
+		for _, want := range []string{"GOMAXPROCS is 1", "ended early"} {
+			if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
+				t.Errorf("the report does not say %q:\n%s", want, text)
+			}
 		}
 	}
 }
