@@ -16,6 +16,9 @@ type Phases struct {
 	Steady time.Duration
 	// BusyAfter is the response time above which a put counts as busy.
 	BusyAfter time.Duration
+	// Meter supplies the machine's hiccups. A PhaseSink needs it. Without it, Run attributes no delay
+	// to a hiccup.
+	Meter *Meter
 }
 
 // stages returns the phases of a window that lasts from start to end.
@@ -116,4 +119,15 @@ func (r *run) traffic(now sampled) *result.Traffic {
 	}
 	r.deviceAtTick = device
 	return &t
+}
+
+// meterHiccups returns the hiccups that the plan's Meter saw in the reporting interval that ends now.
+func (r *run) meterHiccups(now time.Duration) (hiccups []slowOp) {
+	if r.broker == nil || r.plan.Phases.Meter == nil {
+		return nil
+	}
+	for _, h := range r.plan.Phases.Meter.interval(r.date(r.lastTick), r.date(now)).long { // the sink reports an error
+		hiccups = append(hiccups, slowOp{times: times{start: h.from.Sub(r.wallStart), end: h.to.Sub(r.wallStart)}})
+	}
+	return hiccups
 }

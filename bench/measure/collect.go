@@ -39,7 +39,6 @@ type progress struct {
 	stages                   []stageTotals // indexed like run.schedule
 	concurrentEvents         concurrentEvents
 	collections              collections
-	throttledBefore          time.Duration
 	sampled                  sampled // system counters at the end of the last reporting interval
 	cache                    map[string]result.Cached
 	cacheAt                  time.Duration // when the page cache was last counted
@@ -101,13 +100,22 @@ func (r *run) discardHiccups() {
 func (r *run) collect(now time.Duration, last bool) {
 	failedBefore, endedBefore := r.sum.failed, r.sum.ended
 	var slow []result.Outlier
-	hiccups := r.hiccup.exchange()
+	full := make([]*buffer, len(r.workers))
+	for i, w := range r.workers {
+		full[i] = w.rec.exchange()
+	}
 	sampled := sample()
-	m := r.updateConcurrentEvents(hiccups.slow, sampled.machine.throttled)
+	var stages []result.OpTimes
+	var traffic *result.Traffic
+	if r.broker != nil {
+		stages, traffic = r.actors.take(r.tickOps), r.traffic(sampled)
+	}
+	hiccups := r.hiccup.exchange()
+	m := r.updateConcurrentEvents(append(r.meterHiccups(now), hiccups.slow...), sampled)
 	r.tickHiccup.Take(hiccups.ops[0][service])
 	hiccups.reset()
-	for _, w := range r.workers {
-		b := w.rec.exchange()
+	for id, w := range r.workers {
+		b := full[id]
 		for i := range b.slow {
 			r.tail.add(&b.slow[i], m)
 		}
@@ -117,10 +125,7 @@ func (r *run) collect(now time.Duration, last bool) {
 		r.sum.workerCPU += b.workerCPU
 		slow = r.takeBuffer(w, b, m, slow)
 	}
-	stages := r.joinStages()
-	if r.actors != nil {
-		stages = append(stages, r.actors.take(r.tickOps)...)
-	}
+	stages = append(r.joinStages(), stages...)
 	if r.events != nil {
 		r.events.take(r.plan, r.tickOps)
 	}
@@ -134,10 +139,7 @@ func (r *run) collect(now time.Duration, last bool) {
 	}
 	r.noteWall(r.plan.Wall(), now)
 	tick := r.makeTick(now, failed)
-	tick.Stages, tick.Bystanders = stages, bystanders
-	if r.broker != nil {
-		tick.Traffic = r.traffic(sampled)
-	}
+	tick.Stages, tick.Bystanders, tick.Traffic = stages, bystanders, traffic
 	tick.System, r.sampled = sampled.since(r.sampled), sampled
 	if r.cache == nil || now-r.cacheAt >= cacheCountPeriod {
 		r.cache, r.cacheAt = pageCache(r.plan.Files), now
@@ -195,7 +197,7 @@ func (r *run) outlier(w *Worker, raw *rawOutlier, m *concurrentEvents) result.Ou
 	}
 	if raw.inspected {
 		own, a := int64(raw.own), &raw.account
-		op := slowOp{raw.times, rolled(raw.notes[:raw.noteCount])}
+		op := slowOp{times: raw.times, roll: rolled(raw.notes[:raw.noteCount])}
 		o.OwnNs, o.Cause = &own, m.class(&op)
 		o.Voluntary, o.Involuntary, o.MinorFaults, o.MajorFaults = a.voluntary, a.involuntary, a.minor, a.major
 	}

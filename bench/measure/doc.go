@@ -116,6 +116,14 @@
 // short stalls of the machine. The estimate is made separately for operations above and below 20
 // µs. The rest is reported as unexplained.
 //
+// # Broker runs
+//
+// A Broker is a target with further actors, such as consumers, and a window of two phases. Own time
+// cannot evaluate it, because own time leaves out the delay that the store's other threads cause.
+// Its results are therefore response times, and its workers sleep instead of spinning. A Meter in a
+// separate process measures the machine's share of the delay; see PhaseSink for the rules. The
+// causes of its tail include the workers' late wake-ups; see result.Tail.
+//
 // # Invalid runs
 //
 // Whether a run is valid depends only on the load generator and the machine (result.Load), never on

@@ -138,7 +138,9 @@ func (r *run) record(w *Worker, b *buffer, t *times) {
 	} else {
 		staged[service].Record(int64(end - start))
 	}
-	if t.inspected || t.sampled || t.cold {
+	if r.broker != nil && r.accounting {
+		b.keepHeldUp(w, t)
+	} else if t.inspected || t.sampled || t.cold {
 		b.keepSlow(w, t)
 	}
 	if r.accounting {

@@ -27,7 +27,8 @@ type Meter struct {
 	stdin   io.Closer
 	wakeUps *bufio.Reader
 	zero    time.Time // the time at which CLOCK_MONOTONIC was zero
-	next    wakeUp    // read, but not yet taken
+	next    wakeUp    // read, but not yet part of an interval
+	last    meterInterval
 }
 
 // A wakeUp is one sample of the meter, in nanoseconds of CLOCK_MONOTONIC.
@@ -81,32 +82,46 @@ func (m *Meter) Close() {
 func (m *Meter) read() error {
 	var b [16]byte
 	_, err := io.ReadFull(m.wakeUps, b[:])
+	if err != nil {
+		return err
+	}
 	m.next = wakeUp{time.Duration(binary.LittleEndian.Uint64(b[:])), time.Duration(binary.LittleEndian.Uint64(b[8:]))}
-	return err
+	return nil
 }
 
 // A hiccup is a period in which the meter should have run but did not.
 type hiccup struct{ from, to time.Time }
 
-// take consumes the samples that were due before the given end, and waits for them if necessary. It
-// returns the delays of those that woke up after the given start, and the hiccups among them that
-// were longer than one period. Every missed period gets a sample, so a 50 ms delay produces fifty.
-func (m *Meter) take(start, end time.Time) (delays *hist.Dist, long []hiccup, err error) {
-	delays = new(hist.Dist)
-	for from, to := start.Sub(m.zero), end.Sub(m.zero); m.next.Due < to; {
+// meterInterval holds the samples of one reporting interval.
+type meterInterval struct {
+	end    time.Time
+	delays *hist.Dist // every missed period has a sample, so a 50 ms delay produces fifty
+	long   []hiccup   // the delays longer than heldUpAfter
+	err    error
+}
+
+// interval returns the samples between start and end, and waits for them if necessary. Intervals
+// must be requested in order. The latest one may be requested again.
+func (m *Meter) interval(start, end time.Time) meterInterval {
+	if end.Equal(m.last.end) {
+		return m.last
+	}
+	in := meterInterval{end: end, delays: new(hist.Dist)}
+	for from, to := start.Sub(m.zero), end.Sub(m.zero); in.err == nil && m.next.Due < to; {
 		if w := m.next; w.Woke >= from {
 			for late := w.Woke - max(w.Due, from); late >= 0; late -= hiccupPeriod {
-				delays.Record(int64(late), 1)
+				in.delays.Record(int64(late), 1)
 			}
-			if w.Woke-w.Due > hiccupPeriod {
-				long = append(long, hiccup{m.zero.Add(w.Due), m.zero.Add(w.Woke)})
+			if w.Woke-w.Due > heldUpAfter {
+				in.long = append(in.long, hiccup{m.zero.Add(w.Due), m.zero.Add(w.Woke)})
 			}
 		}
 		if err := m.read(); err != nil {
-			return nil, nil, fmt.Errorf("the hiccup meter's process has stopped: %w", err)
+			in.err = fmt.Errorf("the hiccup meter's process has stopped: %w", err)
 		}
 	}
-	return delays, long, nil
+	m.last = in
+	return in
 }
 
 func monotonic() time.Duration {

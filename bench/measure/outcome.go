@@ -102,7 +102,7 @@ func (r *run) outcome() Outcome {
 	case r.tally != nil:
 		o.Tail, o.Cost = r.tally.Tail, r.tally.Cost
 	case r.accounting:
-		o.Tail = r.tail.result(o.Ops[0].Service)
+		o.Tail = r.tailOf(&r.tail, o.Ops[0].Service)
 		fallthrough
 	default:
 		o.Cost = r.cost()

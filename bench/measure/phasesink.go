@@ -20,7 +20,6 @@ import (
 type PhaseSink struct {
 	Sink
 	plan         Plan
-	meter        *Meter
 	stages       []pace.Stage // relative to the start of the window
 	phases       []phaseTotals
 	hiccups      hist.Dist
@@ -33,9 +32,9 @@ type phaseTotals struct {
 	reached bool // the run lasted into this phase
 }
 
-// NewPhaseSink returns a PhaseSink for a plan that has Phases.
-func NewPhaseSink(plan Plan, meter *Meter, next Sink) *PhaseSink {
-	s := &PhaseSink{Sink: next, plan: plan, meter: meter, stages: plan.Phases.stages(0, plan.Duration)}
+// NewPhaseSink returns a PhaseSink for a plan that has Phases with a Meter.
+func NewPhaseSink(plan Plan, next Sink) *PhaseSink {
+	s := &PhaseSink{Sink: next, plan: plan, stages: plan.Phases.stages(0, plan.Duration)}
 	for _, stage := range s.stages {
 		s.phases = append(s.phases, phaseTotals{BrokerPhase: result.BrokerPhase{
 			Name: stage.Name, FromNs: int64(stage.From), ToNs: int64(stage.To), BusyAfterNs: int64(plan.Phases.BusyAfter),
@@ -46,17 +45,18 @@ func NewPhaseSink(plan Plan, meter *Meter, next Sink) *PhaseSink {
 
 // Tick implements Sink.
 func (s *PhaseSink) Tick(t result.Tick) error {
-	delays, long, err := s.meter.take(t.Start, t.End)
-	if err != nil {
-		return err
+	in := s.plan.Phases.Meter.interval(t.Start, t.End)
+	if in.err != nil {
+		return in.err
 	}
+	delays := in.delays
 	current := &s.phases[0]
 	if (t.From+t.To)/2 >= s.stages[0].To {
 		current = &s.phases[len(s.phases)-1]
 	}
 	t.Hiccup, current.reached = delays, true
 	s.hiccups.Add(delays)
-	for _, h := range long {
+	for _, h := range in.long {
 		if length := h.to.Sub(h.from); length >= s.plan.Phases.BusyAfter/2 {
 			current.StalledNs += int64(length)
 			s.stalledUntil = h.to.Add(length)

@@ -102,7 +102,7 @@ func (r *run) stageResults(end time.Duration) (all []result.Stage) {
 			Due: pace.Count(r.plan.Pacer, s.To) - pace.Count(r.plan.Pacer, s.From), InTime: sum.inTime,
 		}
 		if r.accounting {
-			stage.Tail = sum.tail.result(&sum.service)
+			stage.Tail = r.tailOf(&sum.tail, &sum.service)
 		}
 		all = append(all, stage)
 	}

@@ -13,7 +13,10 @@ import (
 type waits struct {
 	cpu, memory, io  time.Duration
 	dirty, writeback int64
+	dirtyLimit       int64 // bytes above which the kernel pauses writers; 0 if unknown
 }
+
+func (w waits) tooDirty() bool { return w.dirtyLimit > 0 && w.dirty+w.writeback > w.dirtyLimit }
 
 // sampled is a snapshot of all counters reported in result.System, except for page cache usage.
 type sampled struct {

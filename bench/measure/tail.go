@@ -13,7 +13,8 @@ import (
 // these include periodic samples and operations that probably ran with cold CPU caches.
 type slowOp struct {
 	times
-	roll bool
+	roll   bool
+	wakeUp bool // not an operation, but the time by which a broker's producer woke up late
 }
 
 const (
@@ -40,9 +41,27 @@ func (b *buffer) keepSlow(w *Worker, t *times) {
 	}
 	switch {
 	case len(b.slow) < room:
-		b.slow = append(b.slow, slowOp{*t, rolled(w.notes[:w.noteCount])})
+		b.slow = append(b.slow, slowOp{times: *t, roll: rolled(w.notes[:w.noteCount])})
 	case t.inspected:
 		b.slowLost++
+	}
+}
+
+// heldUpAfter is the shortest delay of a broker's producer that is attributed to a cause. It is
+// well above the time that an idle machine needs to wake a producer.
+const heldUpAfter = 250 * time.Microsecond
+
+// keepHeldUp is like keepSlow for a broker's producer. It also stores a late wake-up.
+func (b *buffer) keepHeldUp(w *Worker, t *times) {
+	if t.start-t.from > heldUpAfter {
+		if len(b.slow) < cap(b.slow) {
+			b.slow = append(b.slow, slowOp{times: times{due: t.due, start: t.from, end: t.start}, wakeUp: true})
+		} else {
+			b.slowLost++
+		}
+	}
+	if t.end-t.start > heldUpAfter || t.sampled {
+		b.keepSlow(w, t)
 	}
 }
 
@@ -52,6 +71,9 @@ type concurrentEvents struct {
 	during    map[string][]timeRange // by cause
 	marks     map[string][]timeRange // by name; current reporting interval only
 	throttled bool
+	// These fields describe the whole machine in the current reporting interval.
+	memoryWait time.Duration
+	tooDirty   bool
 }
 
 // eventHistory is how long events such as GC pauses are remembered from earlier reporting
@@ -65,20 +87,49 @@ func (m *concurrentEvents) overlaps(cause string, op *slowOp) bool {
 	})
 }
 
+// covers reports whether events with the given cause overlapped at least half of op.
+func (m *concurrentEvents) covers(cause string, op *slowOp) bool {
+	var sum time.Duration
+	for _, i := range m.during[cause] {
+		sum += max(min(i.end, op.end)-max(i.start, op.start), 0)
+	}
+	return sum >= (op.end-op.start)/2
+}
+
+// wakeUpCause returns the reason why a broker's producer woke up late.
+func (m *concurrentEvents) wakeUpCause(op *slowOp) string {
+	for _, cause := range []string{result.MachineHiccup, result.GarbageCollection} {
+		if m.covers(cause, op) {
+			return cause
+		}
+	}
+	if m.throttled {
+		return result.Throttled
+	}
+	return result.WaitingForP
+}
+
 type causeSet [len(result.Causes)]bool
 
 // causes reports which possible causes of slowness, such as preemption or a page fault, apply to
 // op. The result has one flag for each entry of result.Causes.
-func (m *concurrentEvents) causes(op *slowOp) causeSet {
+func (m *concurrentEvents) causes(op *slowOp) (set causeSet) {
+	if op.wakeUp {
+		set[classOf(m.wakeUpCause(op))] = true
+		return set
+	}
 	a := &op.account
 	lost := op.end-op.start-op.own >= (op.end-op.start)/2
 	switched, blocked := a.voluntary+a.involuntary > 0, a.voluntary > 0
 	return causeSet{
+		false, // only a wake-up waits for a P
 		lost && m.throttled,
 		lost && !switched,
 		lost && switched,
 		op.roll,
 		m.overlaps(result.GarbageCollection, op) && a.major == 0,
+		m.tooDirty && blocked && a.minor+a.major > 0,
+		m.memoryWait > 0 && m.memoryWait >= (op.end-op.start)/2 && a.minor+a.major > 0,
 		m.overlaps(result.DestroyStep, op) && a.major == 0,
 		m.overlaps(result.Overtaken, op) && a.minor > 0,
 		a.major > 0 || blocked && a.minor > 0,
@@ -190,6 +241,32 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 	withoutCause(max(count-counts[cold], 0), max(ns-times[cold], 0), 0, int64(slowAfter))
 	count, ns = beyond(&t.classes[unexplained], threshold, int64(slowAfter), math.MaxInt64)
 	withoutCause(count, ns, int64(slowAfter), math.MaxInt64)
+	r.Classes = t.shares(counts, times)
+	return r
+}
+
+// heldUp attributes the delays of a broker's producers to their causes.
+func (t *tail) heldUp() *result.Tail {
+	r := &result.Tail{ThresholdNs: int64(heldUpAfter), Lost: t.lost, Sampled: t.sampled}
+	var times, counts [len(result.Causes)]int64
+	for i := range t.classes {
+		counts[i], times[i] = beyond(&t.classes[i], r.ThresholdNs, 0, math.MaxInt64)
+		r.Count, r.TimeNs = r.Count+counts[i], r.TimeNs+times[i]
+	}
+	r.Classes = t.shares(counts, times)
+	return r
+}
+
+// tailOf returns the causes of the tail latency that t has accumulated.
+func (r *run) tailOf(t *tail, service *hist.Dist) *result.Tail {
+	if r.broker != nil {
+		return t.heldUp()
+	}
+	return t.result(service)
+}
+
+// shares returns the causes that have operations, each with its share of the given times.
+func (t *tail) shares(counts, times [len(result.Causes)]int64) (classes []result.TailClass) {
 	recorded := int64(0)
 	for _, ns := range times {
 		recorded += ns
@@ -202,13 +279,13 @@ func (t *tail) result(service *hist.Dist) *result.Tail {
 		if recorded > 0 {
 			c.Share = float64(times[i]) / float64(recorded)
 		}
-		if t.sampled > 0 && cause != result.Unexplained && cause != result.ShortStall {
+		if t.sampled > 0 && cause != result.Unexplained && cause != result.ShortStall && cause != result.WaitingForP {
 			base := float64(t.base[i]) / float64(t.sampled)
 			c.Base = &base
 		}
-		r.Classes = append(r.Classes, c)
+		classes = append(classes, c)
 	}
-	return r
+	return classes
 }
 
 // beyond returns how many values of d exceed the threshold, and the sum of their excess over it.
@@ -225,7 +302,7 @@ func beyond(d *hist.Dist, threshold, from, to int64) (count, ns int64) {
 
 // updateConcurrentEvents refreshes the list of recent events that may explain slow operations, such
 // as GC pauses. It adds the events of the current reporting interval and drops old ones.
-func (r *run) updateConcurrentEvents(hiccups []slowOp, throttled time.Duration) *concurrentEvents {
+func (r *run) updateConcurrentEvents(hiccups []slowOp, now sampled) *concurrentEvents {
 	m, oldest := &r.concurrentEvents, r.lastTick-eventHistory
 	if m.during == nil {
 		m.during = make(map[string][]timeRange)
@@ -250,7 +327,8 @@ func (r *run) updateConcurrentEvents(hiccups []slowOp, throttled time.Duration) 
 			m.marks[result.GarbageCollection] = append(m.marks[result.GarbageCollection], i)
 		}
 	}
-	m.throttled = throttled > r.throttledBefore
-	r.throttledBefore = throttled
+	m.throttled = now.machine.throttled > r.sampled.machine.throttled
+	m.memoryWait = now.waits.memory - r.sampled.waits.memory
+	m.tooDirty = now.waits.tooDirty() || r.sampled.waits.tooDirty()
 	return m
 }

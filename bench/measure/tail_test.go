@@ -132,7 +132,10 @@ func TestTail_DetectsFirstThrottling(t *testing.T) {
 		sum  time.Duration
 		want bool
 	}{{0, false}, {time.Millisecond, true}, {time.Millisecond, false}} {
-		if got := r.updateConcurrentEvents(nil, c.sum).throttled; got != c.want {
+		now := sampled{machine: Machine{quota: quota{throttled: c.sum}}}
+		m := r.updateConcurrentEvents(nil, now)
+		r.sampled = now
+		if got := m.throttled; got != c.want {
 			t.Errorf("tick %d: throttled is %v, want %v", i, got, c.want)
 		}
 	}

@@ -196,7 +196,7 @@ func TestRun_WallClockJumpsDoNotAffectDurations(t *testing.T) {
 // (RickStrahl/WestWindWebSurge#76).
 func TestDefaultTick_GrowsWithTheWindow(t *testing.T) {
 	for window, want := range map[time.Duration]time.Duration{
-		time.Second: 100 * time.Millisecond, 10 * time.Second: 500 * time.Millisecond,
+		time.Second: 100 * time.Millisecond, 10 * time.Second: 200 * time.Millisecond,
 		20 * time.Minute: time.Second, time.Hour: 3 * time.Second, 24 * time.Hour: time.Minute,
 	} {
 		if got := measure.DefaultTick(window); got != want {

@@ -82,7 +82,6 @@ func (r *run) window(ctx context.Context) {
 	if r.broker != nil {
 		r.traffic(r.sampled) // discards the traffic of Setup and the warm-up
 	}
-	r.throttledBefore = r.machineStart.throttled
 	defer func() { r.machineEnd = ReadMachine() }()
 	r.lastTick = r.opened
 	end := r.opened + r.plan.Duration

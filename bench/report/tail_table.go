@@ -15,6 +15,10 @@ func (g *group) tailTable() table {
 		Caption: fmt.Sprintf("%s operations whose service time exceeded the p99.9 of their run. \"Share of time\" is each cause's part of the time above that threshold. \"Base rate\" is how often ordinary operations met the same condition; a cause that is equally common there is a coincidence.", g.repeated()),
 		Columns: []string{"configuration, cause", "operations", "share of time", "base rate", "highest p99.9"},
 	}
+	if g.Scenario == "broker" {
+		t.Caption += fmt.Sprintf(" For this engine under a broker workload, the table instead covers every put and every late wake-up that held a producer up for longer than the threshold. A P is one of the GOMAXPROCS slots in which Go runs goroutines; a page fault blocks it, and the producer is then %q.", result.WaitingForP)
+		t.Columns[len(t.Columns)-1] = "threshold"
+	}
 	for _, c := range g.Cells {
 		tail := c.Tail()
 		if tail == nil {

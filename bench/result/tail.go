@@ -3,6 +3,9 @@ package result
 // The causes to which package measure attributes a slow operation. Each operation is assigned the
 // first cause in this list that applies.
 const (
+	// WaitingForP means that a broker's producer woke up late although the machine did not stall:
+	// the Go scheduler had no free P, for example because page faults of readers blocked them all.
+	WaitingForP = "waiting for a P"
 	// Throttled means that the cgroup had exhausted its CPU quota.
 	Throttled = "throttled"
 	// Stolen means that the hypervisor took the CPU: the thread lost time without a context switch.
@@ -13,6 +16,12 @@ const (
 	FileRoll = "file roll"
 	// GarbageCollection means that the operation overlapped a garbage collector pause.
 	GarbageCollection = "garbage collection"
+	// DirtyThrottling means that the operation blocked in a page fault while the machine had so many
+	// dirty pages that the kernel pauses writers. The dirty limit of a cgroup is not detected.
+	DirtyThrottling = "dirty throttling"
+	// Reclaim means that the operation had a page fault in a reporting interval in which tasks waited
+	// for memory (pressure stall information) for at least half as long as the operation took.
+	Reclaim = "memory reclaim"
 	// DestroyStep means that the slow operation ran while the store was deleting a file.
 	DestroyStep = "destroy step in progress"
 	// Overtaken means that the writer took page faults because the background thread that
@@ -43,11 +52,14 @@ const (
 
 // Causes lists the causes of slow operations in order of precedence.
 var Causes = [...]string{
-	Throttled, Stolen, Preempted, FileRoll, GarbageCollection, DestroyStep, Overtaken,
+	WaitingForP, Throttled, Stolen, Preempted, FileRoll, GarbageCollection, DirtyThrottling, Reclaim, DestroyStep, Overtaken,
 	BlockedDisk, SyncInProgress, BlockedLock, MinorFaults, MachineHiccup, AfterYield, ShortStall, Unexplained,
 }
 
 // Tail breaks down the slowest 0.1 % of a benchmark run's operations by cause.
+//
+// In the engine's broker scenario it instead covers everything that held a producer up for longer
+// than a fixed threshold, including late wake-ups, because later puts queue up meanwhile.
 type Tail struct {
 	// ThresholdNs is the 99.9th percentile of the service time. Count is the number of slower
 	// operations, and TimeNs is the total time by which they exceeded the threshold. Lost is the

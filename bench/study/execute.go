@@ -175,7 +175,8 @@ func (m measureFunc) withPhases() measureFunc {
 			return measure.Outcome{Status: result.Failed, Reason: err.Error()}, nil, err
 		}
 		defer meter.Close()
-		phases := measure.NewPhaseSink(p, meter, s)
+		p.Phases.Meter = meter
+		phases := measure.NewPhaseSink(p, s)
 		o, facts, err := m(ctx, p, phases)
 		phases.Finish(&o)
 		return o, facts, err
