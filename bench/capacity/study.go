@@ -10,6 +10,7 @@ import (
 	"commitlab/bench/result"
 	"commitlab/bench/scenario"
 	"commitlab/bench/study"
+	"commitlab/bench/workload"
 )
 
 // Study holds a capacity search for each configuration of a study file. The caller repeats three
@@ -37,7 +38,7 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 			len(spec.Scenarios), len(spec.Configs), len(spec.Factors))
 	}
 	load := spec.Scenarios[0]
-	found, err := scenario.Find(load.Scenario)
+	found, err := scenario.Find(load.ScenarioName())
 	if err != nil {
 		return nil, err
 	}
@@ -48,8 +49,8 @@ func New(spec study.Spec, condition string, r Range) (*Study, error) {
 	if s.Condition, err = parseCondition(condition, found.Ops[0]); err != nil {
 		return nil, err
 	}
-	if s.Window <= 0 || s.Window > study.MaxDuration {
-		return nil, fmt.Errorf("duration is %s, want more than 0 and at most %v", s.Window, study.MaxDuration)
+	if s.Window <= 0 || s.Window > workload.MaxDuration {
+		return nil, fmt.Errorf("duration is %s, want more than 0 and at most %v", s.Window, workload.MaxDuration)
 	}
 	s.Min = s.Condition.minRate(s.Window)
 	if r.First < s.Min || r.First > r.Max {

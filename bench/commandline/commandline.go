@@ -31,8 +31,8 @@ type Program struct {
 	Name, Description string
 	Commands          any // pointer to the struct that kong fills in
 	// Words lists the shell completions for each kind of argument. The key is the value of the
-	// argument's predictor struct tag. The keys "file" and "dir" always complete paths, and any
-	// words under "file" are offered as well.
+	// argument's predictor struct tag. The keys "file", "workload" and "dir" always complete paths,
+	// and any words under the first two are offered as well.
 	Words          map[string][]string
 	Stdout, Stderr io.Writer
 }
@@ -59,7 +59,9 @@ func (p Program) Parse(args []string) (parsed *kong.Context, err error) {
 	for name, words := range p.Words {
 		predictors[name] = complete.PredictSet(words...)
 	}
-	predictors["file"] = complete.PredictOr(complete.PredictFiles("*"), complete.PredictSet(p.Words["file"]...))
+	for _, name := range []string{"file", "workload"} {
+		predictors[name] = complete.PredictOr(complete.PredictFiles("*"), complete.PredictSet(p.Words[name]...))
+	}
 	kongplete.Complete(parser, kongplete.WithPredictors(predictors))
 	return parser.Parse(args)
 }

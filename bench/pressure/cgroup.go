@@ -4,10 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"time"
 
 	"commitlab/bench/host"
 )
@@ -21,19 +25,81 @@ type memoryCgroup struct {
 }
 
 // cgroupFiles holds the names of a cgroup's memory files for each cgroup version.
-var cgroupFiles = map[int]struct{ limit, peak, hits string }{
-	1: {"memory.limit_in_bytes", "memory.max_usage_in_bytes", "memory.failcnt"},
-	2: {"memory.max", "memory.peak", ""},
+var cgroupFiles = map[int]struct{ limit, peak, hits, kills string }{
+	1: {"memory.limit_in_bytes", "memory.max_usage_in_bytes", "memory.failcnt", "memory.oom_control"},
+	2: {"memory.max", "memory.peak", "", "memory.events"},
 }
 
 const cgroupPrefix = "commitlab-"
+
+// dirOf returns the directory of the cgroup that confine creates for a process.
+func (g memoryCgroup) dirOf(pid int) string {
+	return filepath.Join(g.parent, cgroupPrefix+strconv.Itoa(pid))
+}
+
+// CanLimitMemory returns nil if this process and its children can limit their memory with a cgroup,
+// and otherwise the reason. If this process may not create cgroups where it is, it tries to move to
+// a scope of the user's systemd instance, where it stays. Only the first call does any work.
+var CanLimitMemory = sync.OnceValue(func() error {
+	err := tryCgroup()
+	if err == nil || enterUserScope() != nil {
+		return err
+	}
+	for range 50 { // systemd moves the process asynchronously
+		if err = tryCgroup(); err == nil {
+			break
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	return err
+})
+
+// tryCgroup moves this process into a new cgroup with a limit that has no effect, and back again.
+func tryCgroup() error {
+	g, err := ownMemoryCgroup()
+	if err != nil {
+		return err
+	}
+	r, err := g.confine(os.Getpid(), 1<<60)
+	if err == nil {
+		_, err = r.stop()
+	}
+	return err
+}
+
+// enterUserScope asks the user's systemd instance to move this process into a delegated scope. It
+// makes the same request as "systemd-run --user --scope", which can only start a new process.
+func enterUserScope() error {
+	pid := strconv.Itoa(os.Getpid())
+	return exec.Command("busctl", "--user", "--timeout=2", "call",
+		"org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
+		"StartTransientUnit", "ssa(sv)a(sa(sv))", "loadgen-"+pid+".scope", "fail",
+		"2", "PIDs", "au", "1", pid, "Delegate", "b", "true", "0").Run()
+}
+
+// OutOfMemory reports whether the kernel killed a child process for exceeding the memory limit that
+// the child had set for itself, and returns that limit in bytes. Call it after the child has
+// exited. It removes the child's cgroup.
+func OutOfMemory(pid int) (limit int64, killed bool) {
+	g, err := ownMemoryCgroup()
+	if err != nil {
+		return 0, false
+	}
+	dir, files := g.dirOf(pid), cgroupFiles[g.version]
+	defer os.Remove(dir) // if this fails, removeAbandoned tries again
+	events, _ := os.ReadFile(filepath.Join(dir, files.kills))
+	bytes, _ := readNumber(filepath.Join(dir, files.limit))
+	return int64(bytes), oomKills.Match(events)
+}
+
+var oomKills = regexp.MustCompile(`(?m)^oom_kill [1-9]`)
 
 // confine moves a process into a new cgroup with a memory limit. Memory that the process already
 // uses stays charged to the old cgroup. New memory, including page cache, is charged to the new
 // one.
 func (g memoryCgroup) confine(pid int, bytes int64) (running, error) {
 	g.removeAbandoned()
-	r := &confined{memoryCgroup: g, pid: pid, bytes: bytes, dir: filepath.Join(g.parent, cgroupPrefix+strconv.Itoa(pid))}
+	r := &confined{memoryCgroup: g, pid: pid, bytes: bytes, dir: g.dirOf(pid)}
 	if err := os.Mkdir(r.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create a memory cgroup: %w", err)
 	}

@@ -12,18 +12,27 @@ import (
 
 // memoryLimit limits the memory of this process, including the page cache that it fills, without
 // affecting other processes.
-type memoryLimit struct{ bytes int64 }
+type memoryLimit struct {
+	bytes     int64
+	noBallast bool // fail if no cgroup can be created
+}
 
-// minMemoryLimit is the smallest memory limit under which a load generator with one worker and
+// WithCgroup returns s preceded by a memory limit for this process, in bytes. Unlike the kind
+// memory-limit, it fails to start if no cgroup can be created; see CanLimitMemory.
+func (s Set) WithCgroup(bytes int64) Set {
+	return append(Set{{Kind: "memory-limit", Asked: host.Size(bytes), source: memoryLimit{bytes, true}}}, s...)
+}
+
+// MinMemoryLimit is the smallest memory limit under which a load generator with one worker and
 // small files can run.
-const minMemoryLimit = 64 * mib
+const MinMemoryLimit = 64 * mib
 
 func parseMemoryLimit(argument string) (source, error) {
 	n, err := workload.ParseBytes(argument)
-	if err != nil || n < minMemoryLimit {
-		return nil, fmt.Errorf("a size of %s or more, such as 2GiB", host.Size(minMemoryLimit))
+	if err != nil || n < MinMemoryLimit {
+		return nil, fmt.Errorf("a size of %s or more, such as 2GiB", host.Size(MinMemoryLimit))
 	}
-	return memoryLimit{n}, nil
+	return memoryLimit{bytes: n}, nil
 }
 
 func (p memoryLimit) missing(env Env) string {
@@ -68,6 +77,9 @@ func (p memoryLimit) ballast() (ballast, error) {
 // fallBack is used when a cgroup memory limit cannot be set. It allocates memory to create a
 // similar shortage, and adds the reason to the report.
 func (p memoryLimit) fallBack(ctx context.Context, env Env, why error) (running, error) {
+	if p.noBallast {
+		return nil, why
+	}
 	b, err := p.ballast()
 	if err != nil {
 		return nil, errors.Join(why, err)

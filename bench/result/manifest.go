@@ -33,6 +33,9 @@ const (
 	Failed      Status = "failed"      // setup, an operation or verification failed
 	Invalid     Status = "invalid"     // measured, but unusable (e.g. the generator was too slow)
 	Unavailable Status = "unavailable" // skipped because this machine cannot run the configuration
+	// OutOfMemory means that the kernel killed the store's process at its memory limit. This is a
+	// finding about the configuration, not an error.
+	OutOfMemory Status = "out-of-memory"
 )
 
 // Manifest describes one benchmark run, with everything needed to interpret and repeat it. It is

@@ -120,7 +120,7 @@ func (r *Run) addExtremes(m *Merged) error {
 // Extremes returns the exact maximum and the number of out-of-range values of each latency
 // histogram. The second result is true if the last line of counters.jsonl was incomplete.
 func (r *Run) Extremes() (all map[string]hist.Extremes, torn bool, err error) {
-	if r.Manifest.End != nil {
+	if r.Manifest.End != nil && r.Manifest.Status() != OutOfMemory {
 		return r.Manifest.End.Extremes, false, nil
 	}
 	all = make(map[string]hist.Extremes)

@@ -214,3 +214,14 @@ func (w *Writer) close() error {
 		w.counters.close(), w.outliers.close(),
 	)
 }
+
+// EndKilled records how the run in dir ended, on behalf of its process, which was killed. The other
+// files stay as that process left them, without checksums.
+func EndKilled(dir string, status Status, reason string) error {
+	m, err := ReadManifest(dir)
+	if err != nil {
+		return fmt.Errorf("record that %s: %w", reason, err)
+	}
+	m.End = &End{Time: time.Now(), Status: status, Reason: reason}
+	return writeJSON(filepath.Join(dir, ManifestFile), &m)
+}

@@ -41,6 +41,21 @@ type Spec struct {
 	PrefaultBytes int64 `json:"prefaultBytes,omitempty"`
 }
 
+// WorkloadNotes says, in one line each, how a run of the broker scenario differs from the workload
+// that was requested.
+func (s Spec) WorkloadNotes() (notes []string) {
+	if s.Broker == nil {
+		return nil
+	}
+	for _, note := range s.Broker.Notes {
+		notes = append(notes, fmt.Sprintf("The workload %q was %s.", s.Broker.Name, note))
+	}
+	if s.EvictBacklog {
+		notes = append(notes, "Memory was not limited (that needs a cgroup); the backlog was evicted instead.")
+	}
+	return notes
+}
+
 // A Scenario describes one benchmark: the operations it times and how to create an instance.
 type Scenario struct {
 	Name string

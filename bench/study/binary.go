@@ -21,6 +21,7 @@ import (
 	"commitlab/bench/peer"
 	"commitlab/bench/result"
 	"commitlab/bench/scenario"
+	"commitlab/bench/workload"
 )
 
 // binary describes another build of loadgen, which a study file can select in order to compare two
@@ -202,7 +203,7 @@ func binaryStudy(study *result.Study, cell result.Cell) (result.Study, error) {
 	}
 	own := Spec{
 		Name: spec.Name, Seed: spec.Seed, Blocks: spec.Blocks, Procs: spec.Procs, CPUs: spec.CPUs,
-		Warmup: new(Duration(cell.WarmupNs)), Duration: Duration(cell.DurationNs), Cooldown: spec.Cooldown,
+		Warmup: new(workload.Duration(cell.WarmupNs)), Duration: workload.Duration(cell.DurationNs), Cooldown: spec.Cooldown,
 	}
 	cell.Binary = nil
 	s := result.Study{

@@ -28,6 +28,7 @@ func TestLoad_AcceptsByteOrderMarks(t *testing.T) {
 		if err := os.WriteFile(path, content, 0o666); err != nil {
 			t.Fatal(err)
 		}
+		want.Dir = filepath.Dir(path)
 		if got, err := Load(path); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, %v, want %+v", encoding, got, err, want)
 		}

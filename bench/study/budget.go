@@ -13,7 +13,7 @@ import (
 	"commitlab/bench/workload"
 )
 
-// ResourcesAt returns the available memory and the free disk space in dir. If dir does not exist,
+// ResourcesAt returns the resources of a run whose store is in dir. If dir does not exist,
 // it uses the nearest parent directory that does.
 func ResourcesAt(dir string) (Resources, error) {
 	dir, err := filepath.Abs(dir)
@@ -23,7 +23,10 @@ func ResourcesAt(dir string) (Resources, error) {
 	for {
 		facts := host.Collect(dir)
 		if facts.Dir.TotalBytes > 0 {
-			return Resources{Disk: int64(facts.Dir.AvailableBytes), Memory: int64(facts.AvailableBytes)}, nil
+			return Resources{
+				Disk: int64(facts.Dir.AvailableBytes), Memory: int64(facts.AvailableBytes),
+				Files: facts.OpenFiles, Mappings: facts.MaxMapCount, InMemory: facts.Dir.FileSystem == "tmpfs",
+			}, nil
 		}
 		parent := filepath.Dir(dir)
 		if parent == dir {

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// builtinFiles holds the built-in studies. They are ordinary study files, which users can copy and
-// adapt.
+// builtinFiles holds the built-in studies and workloads. They are ordinary files, which users can
+// copy and adapt.
 //
-//go:embed studies/*.yaml folklore/*.yaml
+//go:embed studies/*.yaml folklore/*.yaml workloads/*.yaml
 var builtinFiles embed.FS
 
 // builtinNames lists the built-in studies in display order.

@@ -15,6 +15,7 @@ import (
 // compares two binaries.
 type Catalog struct {
 	Scenarios      []Entry       `json:"scenarios"`
+	Workloads      []Entry       `json:"workloads"`
 	Operations     []Entry       `json:"operations"` // operations that the scenarios time
 	Configurations []ConfigEntry `json:"configurations"`
 	Options        []OptionEntry `json:"options"`
@@ -30,6 +31,7 @@ type Entry struct {
 	Name    string `json:"name"`
 	Example string `json:"example,omitempty"` // example value for NAME=VALUE
 	Doc     string `json:"doc"`
+	Micro   bool   `json:"microbenchmark,omitempty"` // a scenario that measures one operation alone
 }
 
 // ConfigEntry describes a named configuration in the Catalog.
@@ -47,15 +49,15 @@ type OptionEntry struct {
 
 // NewCatalog returns the catalog of this build of loadgen.
 func NewCatalog() (Catalog, error) {
-	var c Catalog
+	c := Catalog{Workloads: Workloads}
 	for _, s := range scenario.All {
-		c.Scenarios = append(c.Scenarios, Entry{Name: s.Name, Doc: s.Doc})
+		c.Scenarios = append(c.Scenarios, Entry{Name: s.Name, Doc: s.Doc, Micro: !s.Whole})
 	}
 	for _, o := range scenario.Operations {
 		c.Operations = append(c.Operations, Entry{Name: o.Name, Doc: o.Doc})
 	}
 	for _, k := range pressure.Kinds {
-		c.Pressure = append(c.Pressure, Entry{k.Name, k.Example, k.Doc})
+		c.Pressure = append(c.Pressure, Entry{Name: k.Name, Example: k.Example, Doc: k.Doc})
 	}
 	for _, s := range builtins() {
 		c.Studies = append(c.Studies, Entry{Name: s.Name, Doc: s.Doc})

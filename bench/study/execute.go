@@ -108,7 +108,7 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 		defer restore()
 	}
 	var underPressure []result.Pressure
-	limits, others := r.Pressure.Split()
+	limits, others := r.pressures().Split()
 	plan.Background = r.withPrefault(r.pressureStarter(others, instance, &underPressure))
 	outcome, facts, runErr := measureRun.withPressure(r.pressureStarter(limits, instance, &underPressure)).withPhases()(ctx, plan, out)
 	// Remove the store first, because it may have filled the disk that holds the results.

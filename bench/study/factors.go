@@ -6,8 +6,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-
-	"github.com/goccy/go-yaml"
 )
 
 // withFactors expands the factors of a study file, which are parameters with several values to try.
@@ -73,11 +71,10 @@ func (c ConfigSpec) with(name, value string) (ConfigSpec, error) {
 // with returns a copy of the scenario entry with one field set, parsing value as in a study file.
 func (sc ScenarioSpec) with(name, value string) (ScenarioSpec, error) {
 	sc.Name = factorName(sc.name(), name, value)
-	text := []byte(name + ": " + value)
-	if err := yaml.Unmarshal(text, &sc); err != nil {
+	if err := decodeYAML([]byte(name+": "+value), &sc); err != nil {
 		return sc, fmt.Errorf("%s: %w", value, err)
 	}
-	return sc, checkValues(text)
+	return sc, nil
 }
 
 // isLoad reports whether the named parameter describes the load (a field of ScenarioSpec) rather

@@ -20,10 +20,13 @@ import (
 	"commitlab/bench/workload"
 )
 
-// Resources is the disk space and memory available to one benchmark run, in bytes.
+// Resources describes what is available to one benchmark run. Sizes are in bytes.
 type Resources struct {
 	Disk   int64 // free space in the store's file system
 	Memory int64 // memory available without paging; 0 if unknown
+	// Files and Mappings are the limits on open files and memory mappings; 0 if unknown.
+	Files, Mappings uint64
+	InMemory        bool // the store's file system keeps its files in memory
 }
 
 // maxProcs is the largest allowed value of Spec.Procs.
@@ -53,7 +56,7 @@ func (s Spec) Plan(resources Resources) (result.Study, error) {
 	if s.Blocks < 1 {
 		errs = append(errs, fmt.Errorf("blocks is %d, want 1 or more", s.Blocks))
 	}
-	if s.Duration <= 0 {
+	if s.Duration < 0 {
 		errs = append(errs, fmt.Errorf("duration is %s, want more than 0", s.Duration))
 	}
 	if s.Procs < 0 || s.Procs > maxProcs {
@@ -96,6 +99,9 @@ func (s Spec) Plan(resources Resources) (result.Study, error) {
 		return result.Study{}, err
 	}
 	if err := CheckBlocks(study); err != nil && !s.Exploratory {
+		return result.Study{}, fmt.Errorf("study %s: %w", s.Name, err)
+	}
+	if err := s.checkTime(study); err != nil {
 		return result.Study{}, fmt.Errorf("study %s: %w", s.Name, err)
 	}
 	study.Order = s.slots(byScenario)
@@ -192,8 +198,8 @@ func ResolvePeer(o peer.Options, of scenario.Scenario, spec scenario.Spec, p pac
 // cells combines one scenario entry of the study file with each configuration. Each combination is
 // a result.Cell.
 func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resources) ([]result.Cell, error) {
-	found, err := scenario.Find(sc.Scenario)
-	if err != nil {
+	found, err := scenario.Find(sc.ScenarioName())
+	if err = cmp.Or(err, sc.checkFields()); err != nil {
 		return nil, err
 	}
 	pacer, err := pace.Parse(sc.Rate)
@@ -208,8 +214,15 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resourc
 		return nil, err
 	}
 	spec := sc.spec(s.Seed)
+	if sc.IsBroker() {
+		sc.Duration = cmp.Or(sc.Duration, s.Duration)
+		if spec.Broker, pacer, err = sc.Broker(s.Dir, resources); err != nil {
+			return nil, err
+		}
+		sc.Duration = workload.Duration(spec.Broker.Duration())
+	}
 	warmup, duration := s.lengths(sc, found, pacer)
-	if spec.MaxBytes == 0 {
+	if spec.MaxBytes == 0 && !sc.IsBroker() {
 		if spec.MaxBytes, err = Budget(found, spec.Workload, pacer, warmup+duration, resources); err != nil {
 			return nil, err
 		}
@@ -230,6 +243,9 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resourc
 		if err == nil {
 			err = CheckRun(pacer, warmup, duration, resolved.Writers, resources)
 		}
+		if err == nil {
+			resolved, err = AdmitBroker(resolved, pressures, resources)
+		}
 		var set any = resolved.Options
 		switch {
 		case err != nil:
@@ -244,7 +260,7 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resourc
 		}
 		cell := result.Cell{
 			Name: sc.name() + "." + c.name, Label: c.name,
-			Scenario: sc.Scenario, Config: c.name, Pace: pacer.String(), Pressure: pressures.String(),
+			Scenario: found.Name, Config: c.name, Pace: pacer.String(), Pressure: pressures.String(),
 			WarmupNs: warmup.Nanoseconds(), DurationNs: duration.Nanoseconds(),
 		}
 		if c.binary != nil {
@@ -267,7 +283,7 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resourc
 	return cells, errors.Join(errs...)
 }
 
-func (sc ScenarioSpec) name() string { return cmp.Or(sc.Name, sc.Scenario) }
+func (sc ScenarioSpec) name() string { return cmp.Or(sc.Name, sc.ScenarioName()) }
 
 func (sc ScenarioSpec) spec(seed uint64) scenario.Spec {
 	return scenario.Spec{
@@ -290,8 +306,11 @@ func (s Spec) lengths(sc ScenarioSpec, of scenario.Scenario, p pace.Pacer) (warm
 	default:
 		warmup = time.Duration(*own)
 	}
-	return warmup, time.Duration(cmp.Or(sc.Duration, s.Duration))
+	return warmup, time.Duration(cmp.Or(sc.Duration, s.Duration, workload.Duration(DefaultDuration)))
 }
+
+// DefaultDuration is the measurement window of a microbenchmark that does not specify one.
+const DefaultDuration = 10 * time.Second
 
 // DefaultWarmup returns the warm-up time for a run that does not specify one. A closed loop gets a
 // short warm-up, because it can reach its write limit within a second. Scenarios with very slow
@@ -308,7 +327,7 @@ func DefaultWarmup(of scenario.Scenario, p pace.Pacer) time.Duration {
 }
 
 // comparisons pairs each configuration of a scenario with the first one, which is the baseline.
-func comparisons(cells []result.Cell, control Duration) []result.Comparison {
+func comparisons(cells []result.Cell, control workload.Duration) []result.Comparison {
 	var out []result.Comparison
 	for _, c := range cells[1:] {
 		against := result.Comparison{Kind: result.Claim, A: cells[0].Name, B: c.Name}

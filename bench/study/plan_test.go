@@ -196,9 +196,9 @@ func TestCheckRun_RejectsEmptyWindowsAndTooManyWriters(t *testing.T) {
 	}
 }
 
-// The default study must have enough blocks to distinguish its configurations and enough operations
-// for a p99.9, and must fit within its time limit on a typical machine.
-func TestBuiltin_QuickHasEnoughSamplesAndFitsItsLimit(t *testing.T) {
+// The default study must have enough blocks to distinguish its configurations, delete files in both
+// phases, and plan no more than three minutes.
+func TestBuiltin_QuickComparesBrokersWithinThreeMinutes(t *testing.T) {
 	spec, ok := Builtin("quick")
 	if !ok {
 		t.Fatal("there is no study quick")
@@ -209,33 +209,25 @@ func TestBuiltin_QuickHasEnoughSamplesAndFitsItsLimit(t *testing.T) {
 	}
 	wantEnoughBlocks(t, study)
 	var whole time.Duration
-	configs := map[string]int{} // by scenario
+	configs := map[string]int{}
 	for _, slot := range study.Order {
 		r, err := slotRun(&study, slot)
 		if err != nil {
 			t.Fatal(err)
 		}
-		const beyond = 9.0 / (1 - 0.999) // operations needed for nine samples above p99.9
-		if n := pace.Count(r.Pacer, r.Duration); !pace.IsClosed(r.Pacer) && float64(n) < beyond {
-			t.Errorf("%s has %d operations, want %.0f or more", slot.Cell, n, beyond)
+		b := r.Spec.Broker
+		if written := time.Duration(min(b.Steady, b.CatchUp)).Seconds() * b.Rate * b.RecordBytes(); written < float64(b.File) {
+			t.Errorf("%s writes %.0f bytes in a phase, too few to delete a file of %d", slot.Cell, written, b.File)
 		}
-		if file := r.Spec.Options.CommitLogFileBytes; r.Spec.MaxBytes > file {
-			t.Errorf("%s writes up to %d bytes, more than a file of %d: it would measure a roll", slot.Cell, r.Spec.MaxBytes, file)
-		}
-		overhead := 300 * time.Millisecond // process start, setup, verification, removal
-		if strings.Contains(slot.Cell, "transient") {
-			overhead += 300 * time.Millisecond // allocating and locking the buffer pool
-		}
-		whole += r.Warmup + r.Duration + time.Duration(*spec.Cooldown) + overhead
-		if slot.Block == 1 && !strings.HasSuffix(slot.Cell, aaSuffix) && !strings.HasSuffix(slot.Cell, controlSuffix) {
-			configs[r.Scenario.Name]++
-		}
+		const overhead = 350 * time.Millisecond // process start, verification, removal
+		whole += FillTime(*b) + r.Warmup + r.Duration + time.Duration(*spec.Cooldown) + overhead
+		configs[r.Config]++
 	}
-	if want := map[string]int{"append": 3, "dispatch": 3, "lookup": 3, "destroy": 3}; !maps.Equal(configs, want) {
-		t.Errorf("it has the configurations %v, want %v", configs, want)
+	if n := study.Blocks; !maps.Equal(configs, map[string]int{"rocketmq": 2 * n, "rocketmq-transient": n, "tuned": n}) {
+		t.Errorf("it runs the configurations %v in %d blocks, want three and an A/A pair", configs, n)
 	}
-	if limit := time.Duration(spec.Limit); whole > limit || limit > 95*time.Second {
-		t.Errorf("quick takes about %s and has a limit of %s, want all blocks to fit within 95 s", whole, limit)
+	if whole > 3*time.Minute {
+		t.Errorf("quick takes about %s, want at most 3 minutes", whole)
 	}
 }
 

@@ -54,7 +54,7 @@ func checkPrimary(c result.Cell, metric string) error {
 	}
 	m, err := result.ParseMetric(metric)
 	switch closed := c.Pace == (pace.Closed{}).String(); {
-	case closed && m.Kind == result.Response:
+	case closed && m.Kind == result.Response && c.Scenario != result.BrokerScenario: // see checkBrokerMetric
 		return fmt.Errorf("metric %s: cell %s runs in a closed loop, and response time needs a scheduled rate", metric, c.Name)
 	case !closed && (m.Kind == result.Rate || m.Kind == result.Period):
 		return fmt.Errorf("metric %s: cell %s has a scheduled rate, and throughput can be compared only in a closed loop", metric, c.Name)
@@ -64,8 +64,11 @@ func checkPrimary(c result.Cell, metric string) error {
 
 // defaultPrimary returns the metric on which conclusions are based by default. It is the p99.9 of
 // the main operation's own time, the duration excluding waits for a CPU. Where own time is not
-// measured, service time is used.
+// measured, service time is used. For the broker scenario, see brokerPrimary.
 func (s Spec) defaultPrimary(c result.Cell) (string, error) {
+	if b := specOf(c).Broker; b != nil {
+		return brokerPrimary(*b), nil
+	}
 	found, err := scenario.Find(c.Scenario)
 	if err != nil {
 		return "", err

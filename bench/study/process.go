@@ -81,10 +81,16 @@ func (p *Process) launch(ctx context.Context, program, root string, dir *result.
 	if p.Watch != nil && program == p.Program {
 		defer p.watch(cmd)()
 	}
-	if stderr, err := peer.RunChild(ctx, cmd); err != nil {
-		return fmt.Errorf("%s: %w: %s", cmd, err, stderr)
+	stderr, err := peer.RunChild(ctx, cmd)
+	if err == nil {
+		return nil
 	}
-	return nil
+	if cmd.Process != nil {
+		if killed, err := RecordOutOfMemory(cmd.Process.Pid, dir.RunPath(slot.Cell, slot.Block), store); killed {
+			return err
+		}
+	}
+	return fmt.Errorf("%s: %w: %s", cmd, err, stderr)
 }
 
 // watch connects the standard output of cmd to p.Watch. The returned function closes the pipe and

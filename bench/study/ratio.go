@@ -51,6 +51,11 @@ func (c CellMetricSpec) check(cells []result.Cell) error {
 	if err != nil {
 		return err
 	}
+	if b := specOf(cells[i]).Broker; b != nil {
+		if err := checkBrokerMetric(*b, m); err != nil {
+			return err
+		}
+	}
 	found, err := scenario.Find(cells[i].Scenario)
 	phase := m.Phase()
 	if phase != "" {

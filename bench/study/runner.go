@@ -48,6 +48,7 @@ const studyLock = "study.lock"
 // Tally counts the runs of a study by their final status.
 type Tally struct {
 	OK, Invalid, Failed int
+	OutOfMemory         int // killed at the memory limit
 	Unavailable         int // not measured because required software is missing
 	Resumed             int // runs above that were completed before resuming
 	Skipped             int // over the time limit, or discarded twice
@@ -324,6 +325,7 @@ func (t *Tally) add(o Tally) {
 	t.OK += o.OK
 	t.Invalid += o.Invalid
 	t.Failed += o.Failed
+	t.OutOfMemory += o.OutOfMemory
 	t.Unavailable += o.Unavailable
 	t.Resumed += o.Resumed
 	t.Skipped += o.Skipped
@@ -337,6 +339,8 @@ func (t *Tally) count(slot result.Slot, m result.Manifest) {
 		return
 	case result.Invalid:
 		t.Invalid++
+	case result.OutOfMemory:
+		t.OutOfMemory++
 	case result.Unavailable:
 		t.Unavailable++
 	default:

@@ -215,7 +215,13 @@ func TestScenariosThatFit_DependsOnTheTimeLeft(t *testing.T) {
 
 // When time is short, a study skips its optional blocks before it skips a scenario.
 func TestRunner_SkipsOptionalBlocksBeforeScenarios(t *testing.T) {
-	spec, _ := Builtin("quick")
+	spec, err := Parse([]byte(`
+blocks: 8
+configs: [{name: tuned}, {name: rocketmq}, {name: rocketmq-warm}]
+scenarios: [{scenario: append}, {scenario: dispatch}, {scenario: lookup}, {scenario: destroy}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
 	study, err := spec.Plan(Resources{Disk: 20 << 30, Memory: 4 << 30})
 	if err != nil {
 		t.Fatal(err)

@@ -1,26 +1,14 @@
 package study
 
 import (
-	"bytes"
 	"cmp"
-	"encoding"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
-	"strconv"
 	"time"
 
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/lexer"
-	"github.com/goccy/go-yaml/token"
-
-	"commitlab/bench/scenario"
-	"commitlab/bench/textfile"
 	"commitlab/bench/workload"
 )
 
@@ -36,21 +24,22 @@ type Spec struct {
 	Seed uint64 `yaml:"seed" json:"seed"`
 	// Blocks is the number of times that each configuration runs each scenario. Plan rejects a
 	// number that is too small to give statistically significant results. The default is 10.
-	Blocks int `yaml:"blocks" json:"blocks"`
+	Blocks int `yaml:"blocks" json:"blocks" check:"positive"`
 	// Warmup is the time at the start of each run whose measurements are discarded. The default is
 	// 1s. In a closed loop it is 100ms, because data written during warm-up counts toward the run's
 	// size limit. Scenarios whose operations take seconds have no warm-up by default.
-	Warmup *Duration `yaml:"warmup" json:"warmup,omitempty"`
-	// Duration is the measurement window of each run. The default is 10s.
-	Duration Duration `yaml:"duration" json:"duration"`
+	Warmup *workload.Duration `yaml:"warmup" json:"warmup,omitempty"`
+	// Duration is the measurement window of each run. The default is 10s, or the phases of the
+	// workload in the broker scenario.
+	Duration workload.Duration `yaml:"duration" json:"duration,omitempty" check:"positive"`
 	// Cooldown is the idle time between two runs, after the previous store has been removed and the
 	// file systems have been synced. The default is 500ms.
-	Cooldown *Duration `yaml:"cooldown" json:"cooldown,omitempty"`
+	Cooldown *workload.Duration `yaml:"cooldown" json:"cooldown,omitempty"`
 	// Limit is a time limit for the whole study. A repetition (block) is not started if it is
 	// expected to end after the limit. If too few repetitions for a conclusion would fit, the last
 	// scenarios are skipped. Resuming the study executes the skipped runs. By default there is no
 	// limit.
-	Limit Duration `yaml:"limit" json:"limit,omitempty"`
+	Limit workload.Duration `yaml:"limit" json:"limit,omitempty"`
 	// AA enables an A/A test: the first configuration is run a second time under another name. The
 	// difference between the two copies shows the measurement noise. A scenario that is restricted
 	// to a single configuration has no A/A test. The default is true.
@@ -80,6 +69,9 @@ type Spec struct {
 	// with each other. A load parameter creates additional scenarios.
 	Factors   map[string][]string `yaml:"factors" json:"-"`
 	Scenarios []ScenarioSpec      `yaml:"scenarios" json:"scenarios"`
+
+	// Dir is the directory at which relative paths of workload files start. Load sets it.
+	Dir string `yaml:"-" json:"-"`
 }
 
 // ConfigSpec is an entry under configs in a study file: a named configuration, optionally with some
@@ -106,20 +98,27 @@ type ScenarioSpec struct {
 	Scenario string `yaml:"scenario" json:"scenario"`
 	// Name distinguishes entries that use the same scenario. The default is Scenario.
 	Name string `yaml:"name" json:"name,omitempty"`
+	// Workload is the load of the broker scenario, which it implies. Rate (a constant number of
+	// messages per second, or max), Writers and Duration override its values. It excludes the fields
+	// from Size to UniqueKeys, and MaxBytes.
+	Workload WorkloadSpec `yaml:"workload" json:"workload,omitzero"`
+	// Fit, if not zero, allows the workload to be scaled down until it fits this machine and its
+	// phases together take at most this long.
+	Fit workload.Duration `yaml:"fit" json:"fit,omitempty" check:"positive"`
 	// Rate is the load schedule, in the syntax of pace.Parse. An empty value or "max" selects a
 	// closed loop.
 	Rate    string `yaml:"rate" json:"rate,omitempty"`
-	Writers int    `yaml:"writers" json:"writers,omitempty"`
+	Writers int    `yaml:"writers" json:"writers,omitempty" check:"positive"`
 	// Size is the distribution of message body sizes, in the syntax of workload.ParseSizes.
 	Size workload.Sizes `yaml:"size" json:"size"`
 	// Compressible is the compression ratio of message bodies, such as 2:1. By default they are
 	// incompressible.
 	Compressible   workload.Ratio `yaml:"compressible" json:"compressible,omitempty"`
-	Topics         int            `yaml:"topics" json:"topics,omitempty"`
-	Queues         int            `yaml:"queues" json:"queues,omitempty"`
+	Topics         int            `yaml:"topics" json:"topics,omitempty" check:"positive"`
+	Queues         int            `yaml:"queues" json:"queues,omitempty" check:"positive"`
 	Tags           int            `yaml:"tags" json:"tags,omitempty"`
 	Keys           int            `yaml:"keys" json:"keys,omitempty"`
-	KeysPerMessage int            `yaml:"keysPerMessage" json:"keysPerMessage,omitempty"`
+	KeysPerMessage int            `yaml:"keysPerMessage" json:"keysPerMessage,omitempty" check:"positive"`
 	UniqueKeys     bool           `yaml:"uniqueKeys" json:"uniqueKeys,omitempty"`
 	// Pressure is the interference applied during each run, such as
 	// held-readers=8,page-writer=200MB/s. See package pressure.
@@ -131,31 +130,31 @@ type ScenarioSpec struct {
 	Only []string `yaml:"only" json:"only,omitempty"`
 	// MaxBytes is the byte budget of a run, such as 8GiB. The run ends when it has written this
 	// much. See Budget for the default.
-	MaxBytes Bytes `yaml:"maxBytes" json:"maxBytes,omitempty"`
+	MaxBytes workload.Bytes `yaml:"maxBytes" json:"maxBytes,omitempty" check:"positive"`
 	// Prefault is the amount of free memory to touch and release just before each run, such as
 	// 512MiB. It should match the amount that the run writes; see pressure.Prefault. It is not
 	// supported for external stores. The default is 0.
-	Prefault Bytes `yaml:"prefault" json:"prefault,omitempty"`
+	Prefault workload.Bytes `yaml:"prefault" json:"prefault,omitempty"`
 	// Control, if not zero, runs the first configuration once more with this delay added to each
 	// operation. This is a positive control: a difference of known size that the study should
 	// detect.
-	Control Duration `yaml:"control" json:"control,omitempty"`
+	Control workload.Duration `yaml:"control" json:"control,omitempty"`
 	// Warmup and Duration override the study's values for this scenario.
-	Warmup   *Duration `yaml:"warmup" json:"warmup,omitempty"`
-	Duration Duration  `yaml:"duration" json:"duration,omitempty"`
+	Warmup   *workload.Duration `yaml:"warmup" json:"warmup,omitempty"`
+	Duration workload.Duration  `yaml:"duration" json:"duration,omitempty" check:"positive"`
 }
 
 // RatioSpec is an entry under ratios in a study file. See result.Ratio for the meaning of its
 // fields.
 type RatioSpec struct {
-	Name      string         `yaml:"name" json:"name"`
-	Of        CellMetricSpec `yaml:"of" json:"of"`
-	To        CellMetricSpec `yaml:"to" json:"to"`                         // optional with Plus
-	Plus      Duration       `yaml:"plus" json:"plus,omitempty"`           // added to To
-	PlusBytes Bytes          `yaml:"plusBytes" json:"plusBytes,omitempty"` // like Plus, for sizes
-	AtLeast   float64        `yaml:"atLeast" json:"atLeast,omitempty"`
-	AtMost    float64        `yaml:"atMost" json:"atMost,omitempty"`
-	Note      string         `yaml:"note" json:"note,omitempty"` // printed below the ratio
+	Name      string            `yaml:"name" json:"name"`
+	Of        CellMetricSpec    `yaml:"of" json:"of"`
+	To        CellMetricSpec    `yaml:"to" json:"to"`                         // optional with Plus
+	Plus      workload.Duration `yaml:"plus" json:"plus,omitempty"`           // added to To
+	PlusBytes workload.Bytes    `yaml:"plusBytes" json:"plusBytes,omitempty"` // like Plus, for sizes
+	AtLeast   float64           `yaml:"atLeast" json:"atLeast,omitempty"`
+	AtMost    float64           `yaml:"atMost" json:"atMost,omitempty"`
+	Note      string            `yaml:"note" json:"note,omitempty"` // printed below the ratio
 }
 
 // CellMetricSpec selects one metric of one configuration in one scenario. Cell has the form
@@ -165,31 +164,10 @@ type CellMetricSpec struct {
 	Metric string `yaml:"metric" json:"metric"`
 }
 
-// Duration and Bytes are values that a study file gives with a unit.
-type (
-	Duration = workload.Duration
-	Bytes    = workload.Bytes
-)
-
-// MaxDuration is the longest allowed warm-up, measurement or drain time of a run.
-const MaxDuration = workload.MaxDuration
-
-// maxFileBytes limits the size of a study file, so that reading the wrong file or an endless device
-// fails quickly.
-const maxFileBytes = 1 << 20
-
 // Load reads and parses a study file, and makes the paths of programs in it absolute. See Parse for
 // the errors.
 func Load(path string) (Spec, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return Spec{}, err
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(textfile.NewReader(f), maxFileBytes+1))
-	if err == nil && len(text) > maxFileBytes {
-		err = fmt.Errorf("study file %s is too large: it has more than %d bytes", path, maxFileBytes)
-	}
+	text, err := readFile(path)
 	if err != nil {
 		return Spec{}, err
 	}
@@ -197,6 +175,7 @@ func Load(path string) (Spec, error) {
 	if err != nil {
 		return Spec{}, fmt.Errorf("study file %s: %w", path, err)
 	}
+	s.Dir = filepath.Dir(path)
 	for i := range s.Configs {
 		if err := s.Configs[i].Command.anchor(filepath.Dir(path)); err != nil {
 			return Spec{}, fmt.Errorf("study file %s: configs[%d]: command: %w", path, i, err)
@@ -219,106 +198,8 @@ func Load(path string) (Spec, error) {
 // errors that include the line number. A second YAML document is also an error.
 func Parse(text []byte) (Spec, error) {
 	var s Spec
-	d := yaml.NewDecoder(bytes.NewReader(text), yaml.DisallowUnknownField())
-	if err := d.Decode(&s); errors.Is(err, io.EOF) {
-		return Spec{}, errors.New("the file is empty")
-	} else if err != nil {
-		return Spec{}, cmp.Or(checkValues(text), withSuggestion(err))
-	}
-	if err := d.Decode(new(any)); !errors.Is(err, io.EOF) {
-		return Spec{}, errors.New("the file contains more than one document")
-	}
-	return s, checkValues(text)
-}
-
-// withSuggestion adds the most similar valid field name to an error about an unknown field.
-func withSuggestion(err error) error {
-	var unknown *yaml.UnknownFieldError
-	if !errors.As(err, &unknown) {
-		return err
-	}
-	section := unknown.Token
-	for section.Prev != nil && (section.Position.Column > 1 || section.Type == token.SequenceEntryType) {
-		section = section.Prev
-	}
-	of, ok := map[string]reflect.Type{
-		"configs": reflect.TypeFor[ConfigSpec](), "scenarios": reflect.TypeFor[ScenarioSpec](), "ratios": reflect.TypeFor[RatioSpec](),
-	}[section.Value]
-	if !ok {
-		of = reflect.TypeFor[Spec]()
-	}
-	var fields []string
-	for field := range of.Fields() {
-		fields = append(fields, field.Tag.Get("yaml"))
-	}
-	return fmt.Errorf("%w\nunknown field %q%s", err, unknown.Token.Value, scenario.Suggestion(unknown.Token.Value, fields))
-}
-
-// positiveFields lists the fields that a study file must not set to 0, because in a Spec 0 means
-// that the field was omitted and the default applies.
-var positiveFields = []string{"blocks", "duration", "writers", "topics", "queues", "keysPerMessage", "maxBytes"}
-
-// checkValues finds the mistakes in a study file that the YAML decoder handles poorly, and reports
-// them with line numbers. The decoder would silently truncate a fraction or treat zero as the
-// default, and it rejects some values without giving their line.
-func checkValues(text []byte) error {
-	fields := make(map[string]reflect.Type)
-	for _, t := range []reflect.Type{reflect.TypeFor[Spec](), reflect.TypeFor[ScenarioSpec]()} {
-		for i := range t.NumField() {
-			fields[t.Field(i).Tag.Get("yaml")] = t.Field(i).Type
-		}
-	}
-	var errs []error
-	section := "" // current top-level key
-	for _, t := range lexer.Tokenize(string(text)) {
-		if t.Position.Column == 1 {
-			section = t.Value
-		}
-		colon := t.Prev
-		if colon == nil || colon.Type != token.MappingValueType || colon.Position.Line != t.Position.Line || colon.Prev == nil {
-			continue
-		}
-		key := colon.Prev.Value
-		// Factors are checked on expansion.
-		if field, ok := fields[key]; ok && section != "factors" {
-			if err := checkValue(key, field, t); err != nil {
-				errs = append(errs, fmt.Errorf("line %d: %s: %w", t.Position.Line, key, err))
-			}
-		}
-	}
-	return errors.Join(errs...)
-}
-
-func checkValue(key string, field reflect.Type, t *token.Token) error {
-	if t.Type == token.NullType {
-		return nil
-	}
-	if field.Kind() == reflect.Pointer {
-		field = field.Elem()
-	}
-	value := reflect.New(field).Elem()
-	var err error
-	switch u, isText := value.Addr().Interface().(encoding.TextUnmarshaler); {
-	case isText:
-		if err := u.UnmarshalText([]byte(t.Value)); err != nil {
-			return err
-		}
-	case value.CanInt():
-		var n int64
-		n, err = strconv.ParseInt(t.Value, 0, 64)
-		value.SetInt(n)
-	case value.CanUint():
-		var n uint64
-		n, err = strconv.ParseUint(t.Value, 0, 64)
-		value.SetUint(n)
-	}
-	if err != nil {
-		return fmt.Errorf("got %s, want a whole number", t.Value)
-	}
-	if value.IsZero() && slices.Contains(positiveFields, key) {
-		return fmt.Errorf("got %s, want more than 0; omit the field to use the default", t.Value)
-	}
-	return nil
+	err := decodeYAML(text, &s)
+	return s, err
 }
 
 // withDefaults fills in the fields that the study file omitted.
@@ -329,11 +210,8 @@ func (s Spec) withDefaults() Spec {
 	if s.Blocks == 0 {
 		s.Blocks = 10
 	}
-	if s.Duration == 0 {
-		s.Duration = Duration(10 * time.Second)
-	}
 	if s.Cooldown == nil {
-		s.Cooldown = new(Duration(500 * time.Millisecond))
+		s.Cooldown = new(workload.Duration(500 * time.Millisecond))
 	}
 	if s.AA == nil {
 		s.AA = new(true)
@@ -343,11 +221,37 @@ func (s Spec) withDefaults() Spec {
 
 // WithDuration returns a copy of s in which every run has the measurement window d. It replaces the
 // durations of the study, of its scenario entries and of its factors.
-func (s Spec) WithDuration(d Duration) Spec {
+func (s Spec) WithDuration(d workload.Duration) Spec {
 	s.Duration, s.Scenarios, s.Factors = d, slices.Clone(s.Scenarios), maps.Clone(s.Factors)
 	for i := range s.Scenarios {
 		s.Scenarios[i].Duration = 0
 	}
 	delete(s.Factors, "duration")
 	return s
+}
+
+// WithWorkload returns a copy of s in which every entry of the broker scenario has the given
+// workload and, if it is not zero, the given ScenarioSpec.Fit. An empty source keeps the workloads.
+// A relative path starts at the working directory. Primary metrics are adapted to the workload's
+// phases and actors.
+func (s Spec) WithWorkload(source string, fit workload.Duration) (Spec, error) {
+	if !slices.ContainsFunc(s.Scenarios, ScenarioSpec.IsBroker) {
+		return s, errors.New("a workload applies only to the scenario broker, which this study does not run")
+	}
+	var w WorkloadSpec
+	if source != "" {
+		b, err := WorkloadSpec{Source: source}.load("")
+		if err != nil {
+			return s, err
+		}
+		w.Inline, s.Factors, s.Primary = &b, maps.Clone(s.Factors), adaptPrimary(s.Primary, b)
+		delete(s.Factors, "workload")
+	}
+	s.Scenarios = slices.Clone(s.Scenarios)
+	for i := range s.Scenarios {
+		if sc := &s.Scenarios[i]; sc.IsBroker() {
+			sc.Workload, sc.Fit = cmp.Or(w, sc.Workload), cmp.Or(fit, sc.Fit)
+		}
+	}
+	return s, nil
 }

@@ -95,7 +95,7 @@ func TestSpec_RoundTripsThroughJSON(t *testing.T) {
 func TestParse_RejectsInvalidFiles(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"empty", "", "is empty"},
-		{"unknown field", strings.Replace(sample, "blocks:", "block:", 1), "[4:1]"},
+		{"unknown field", strings.Replace(sample, "blocks:", "block:", 1), "line 4: "},
 		{"unknown inner field", strings.Replace(sample, "base:", "basis:", 1), "basis"},
 		{"proposal", strings.Replace(sample, "blocks:", "blokcs:", 1), `did you mean "blocks"?`},
 		{"inner proposal", strings.Replace(sample, "writers:", "writer:", 1), `did you mean "writers"?`},

@@ -12,10 +12,13 @@ import (
 // and memory there is. It is the content of a workload file. A zero field selects its default.
 type Broker struct {
 	Name string `yaml:"name" json:"name"`
+	// Notes says how this workload differs from the one that was requested, for example because it
+	// was scaled down. A file cannot set it.
+	Notes []string `yaml:"-" json:"notes,omitempty"`
 
 	// Topics is the number of topics, and Queues the number of queues per topic. Default: 1 each.
-	Topics int `yaml:"topics" json:"topics"`
-	Queues int `yaml:"queues" json:"queues"`
+	Topics int `yaml:"topics" json:"topics" check:"positive"`
+	Queues int `yaml:"queues" json:"queues" check:"positive"`
 	// Skew is the exponent of a Zipf distribution over the topics: topic i, counted from 1, gets a
 	// share proportional to i^-Skew. The queues of a topic get equal shares. Default: no skew.
 	Skew float64 `yaml:"skew" json:"skew,omitempty"`
@@ -25,42 +28,42 @@ type Broker struct {
 	// Tags is the number of distinct tags, which are equally frequent. Default: no tags.
 	Tags int `yaml:"tags" json:"tags,omitempty"`
 	// Batch is the number of messages per put. They go to the same queue. Default: 1.
-	Batch int `yaml:"batch" json:"batch"`
+	Batch int `yaml:"batch" json:"batch" check:"positive"`
 	// Delayed is the fraction of messages that are sent with the first delay level (1 s). They have
 	// no end-to-end latency, but their delivery is verified. Batches cannot be delayed.
 	Delayed float64 `yaml:"delayed" json:"delayed,omitempty"`
 
 	// Rate is the offered number of messages per second. Zero means as fast as possible.
-	Rate float64 `yaml:"rate" json:"rate"`
+	Rate float64 `yaml:"rate" json:"rate" check:"rate"`
 	// Arrivals is the interval at which puts reach the broker: all puts that are due within one
 	// interval arrive together at its start. Default: 1ms.
-	Arrivals Duration `yaml:"arrivals" json:"arrivals"`
+	Arrivals Duration `yaml:"arrivals" json:"arrivals" check:"positive"`
 	// Producers is the number of concurrent puts. Default: 1, or 64 if Sync is set.
-	Producers int `yaml:"producers" json:"producers"`
+	Producers int `yaml:"producers" json:"producers" check:"positive"`
 	// Sync makes each put wait until its messages are on disk.
 	Sync bool `yaml:"sync" json:"sync,omitempty"`
 	// BusyAfter is the response time above which a put counts as busy. Default: 200ms, which is
 	// RocketMQ's waitTimeMillsInSendQueue.
-	BusyAfter Duration `yaml:"busyAfter" json:"busyAfter"`
+	BusyAfter Duration `yaml:"busyAfter" json:"busyAfter" check:"positive"`
 
 	Groups []Group `yaml:"groups" json:"groups"`
 	// Lookups is the offered number of lookups per second. Each asks for the unique key of a
 	// message that is chosen uniformly from the retained log. Every message has a unique key.
-	Lookups float64 `yaml:"lookups" json:"lookups,omitempty"`
+	Lookups float64 `yaml:"lookups" json:"lookups,omitempty" check:"rate"`
 
 	// Log is the size of the commit log. It is written before the run, and retention then keeps the
 	// log at this size. Default: four files.
-	Log Bytes `yaml:"log" json:"log"`
+	Log Bytes `yaml:"log" json:"log" check:"positive"`
 	// File is the size of a commit log file, unless the configuration sets one. Default: 256 MiB.
-	File Bytes `yaml:"file" json:"file"`
+	File Bytes `yaml:"file" json:"file" check:"positive"`
 	// Memory limits the store's process and its page cache. A transient pool and a JVM's own memory
 	// are granted in addition. Default: no limit.
 	Memory Bytes `yaml:"memory" json:"memory,omitempty"`
 
 	// Steady and CatchUp are the lengths of the two phases. Default: 10s each. CatchUp is zero if
 	// no group has a lag.
-	Steady  Duration `yaml:"steady" json:"steady"`
-	CatchUp Duration `yaml:"catchUp" json:"catchUp"`
+	Steady  Duration `yaml:"steady" json:"steady" check:"positive"`
+	CatchUp Duration `yaml:"catchUp" json:"catchUp" check:"positive"`
 }
 
 // A Group is a consumer group. It reads each of its messages once and verifies the body.
@@ -68,18 +71,18 @@ type Group struct {
 	Name string `yaml:"name" json:"name"` // default: group-1, group-2 and so on
 	// Topics is the number of topics that the group subscribes to, starting with the first one.
 	// Default: all.
-	Topics int `yaml:"topics" json:"topics"`
+	Topics int `yaml:"topics" json:"topics" check:"positive"`
 	// Tags is the number of tags that the group's filter accepts, starting with the first one.
 	// Default: no filter.
 	Tags int `yaml:"tags" json:"tags,omitempty"`
 	// Consumers is the number of concurrent reads. Default: 4.
-	Consumers int `yaml:"consumers" json:"consumers"`
+	Consumers int `yaml:"consumers" json:"consumers" check:"positive"`
 	// Lag is the group's backlog. A group without one reads each message as soon as it is visible.
 	// A group with one is idle during the steady phase, and then reads until it has caught up.
 	Lag Lag `yaml:"lag" json:"lag,omitzero"`
 	// Rate is the number of bytes per second at which the group tries to read its backlog. Zero
 	// means as fast as possible.
-	Rate Bytes `yaml:"rate" json:"rate,omitempty"`
+	Rate Bytes `yaml:"rate" json:"rate,omitempty" check:"rate"`
 }
 
 // Lag is the distance from the end of the commit log at which a consumer group starts. Its text

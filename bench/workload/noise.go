@@ -11,9 +11,9 @@ import (
 // incompressible.
 type Ratio float64
 
-// maxRatio is the highest supported compression ratio. At this ratio, only 4 of every 256 bytes of
+// MaxRatio is the highest supported compression ratio. At this ratio, only 4 of every 256 bytes of
 // a message body are random.
-const maxRatio = spanBytes / 4
+const MaxRatio = spanBytes / 4
 
 func (r Ratio) String() string { return strconv.FormatFloat(float64(r), 'g', -1, 64) + ":1" }
 
@@ -24,8 +24,8 @@ func (r Ratio) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 func (r *Ratio) UnmarshalText(text []byte) error {
 	number, isRatio := strings.CutSuffix(string(text), ":1")
 	f, err := strconv.ParseFloat(number, 64)
-	if !isRatio || err != nil || !(f >= 1 && f <= maxRatio) {
-		return fmt.Errorf("invalid compression ratio %q: use a value from 1:1 to %d:1, such as 2:1", text, maxRatio)
+	if !isRatio || err != nil || !(f >= 1 && f <= MaxRatio) {
+		return fmt.Errorf("invalid compression ratio %q: use a value from 1:1 to %d:1, such as 2:1", text, MaxRatio)
 	}
 	*r = Ratio(f)
 	return nil

@@ -121,6 +121,9 @@ func (s *Sizes) UnmarshalText(text []byte) error {
 	return err
 }
 
+// IsSet reports whether s was parsed from text, as opposed to being the zero value.
+func (s Sizes) IsSet() bool { return len(s.parts) > 0 }
+
 // Max returns the largest possible body size in bytes.
 func (s Sizes) Max() int {
 	if len(s.parts) == 0 {

@@ -20,15 +20,17 @@ import (
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
+	"commitlab/bench/workload"
 )
 
 // capacityCommand searches for the highest rate at which a latency condition is met.
 type capacityCommand struct {
-	Study      string        `arg:"" optional:"" predictor:"file" help:"Study file with one scenario. Use it for options and loads that the flags do not cover."`
+	Study string `arg:"" optional:"" predictor:"file" help:"Study file with one scenario. Use it for options and loads that the flags do not cover."`
+	workloadFlags
 	Until      string        `required:"" placeholder:"CONDITION" help:"Latency condition that a run must meet, such as 'sojourn.p99<1ms'."`
 	Config     []string      `predictor:"config" help:"Named configurations to measure. Default: tuned,rocketmq."`
-	Scenario   string        `predictor:"scenario" help:"Scenario to run. Default: append."`
-	Duration   time.Duration `placeholder:"2s" help:"Measurement window of each run. Default: the value in the study file, or 2s. The default warm-up is a fifth of the window."`
+	Scenario   string        `predictor:"scenario" help:"Scenario to run. Default: broker with --workload, otherwise append."`
+	Duration   time.Duration `placeholder:"2s" help:"Measurement window of each run. Default: the value in the study file, the phases of the workload, or 2s. The default warm-up is a fifth of the window."`
 	From       uint          `default:"100000" help:"First rate to try, in operations per second."`
 	To         uint          `default:"10000000" help:"Highest rate to try, in operations per second."`
 	Resolution float64       `default:"1.2" help:"Stop bisecting when the upper and lower rates differ by this factor (1.1 to 2). A larger factor needs fewer runs."`
@@ -68,6 +70,9 @@ func (c *capacityCommand) Run(ctx context.Context, con console) error {
 	}
 	p := newProgress(con.stderr, c.Quiet, usualRounds, 0)
 	p.note("capacity search for %s with a time limit of %s; writing results to %s", s.Condition, c.Limit, out)
+	for _, note := range study.WorkloadNotes(&plan) {
+		p.note("%s", note)
+	}
 	removeStaleStores(p, cmp.Or(c.Dir, c.Out))
 	for _, o := range study.Peers(&plan) {
 		preparePeer(ctx, p, o)
@@ -86,7 +91,7 @@ func (c *capacityCommand) spec() (spec study.Spec, err error) {
 	case c.Limit <= 0:
 		return spec, fmt.Errorf("--limit: got %s, want more than 0", c.Limit)
 	case c.Study == "":
-		spec.Scenarios = []study.ScenarioSpec{{Scenario: cmp.Or(c.Scenario, "append")}}
+		spec.Scenarios = []study.ScenarioSpec{{Scenario: c.scenario(c.Scenario)}}
 		if len(c.Config) == 0 {
 			c.Config = []string{"tuned", "rocketmq"}
 		}
@@ -99,11 +104,32 @@ func (c *capacityCommand) spec() (spec study.Spec, err error) {
 		spec, err = study.Load(c.Study)
 	}
 	if c.Duration != 0 {
-		spec = spec.WithDuration(study.Duration(c.Duration))
+		spec = spec.WithDuration(workload.Duration(c.Duration))
 	}
-	spec.Duration = cmp.Or(spec.Duration, study.Duration(2*time.Second))
+	if err == nil {
+		spec, err = c.apply(spec)
+	}
+	if err == nil && len(spec.Scenarios) == 1 && spec.Scenarios[0].IsBroker() {
+		err = c.useWorkloadWindow(&spec)
+	}
+	spec.Duration = cmp.Or(spec.Duration, workload.Duration(2*time.Second))
 	spec.Warmup, spec.Cooldown = cmp.Or(spec.Warmup, new(spec.Duration/5)), cmp.Or(spec.Cooldown, new(spec.Duration/20))
 	return spec, err
+}
+
+// useWorkloadWindow sets the duration of a study to that of the runs of its only scenario, broker.
+func (c *capacityCommand) useWorkloadWindow(spec *study.Spec) error {
+	resources, err := study.ResourcesAt(cmp.Or(c.Dir, c.Out))
+	if err != nil {
+		return err
+	}
+	entry := spec.Scenarios[0]
+	entry.Duration, entry.Rate = cmp.Or(entry.Duration, spec.Duration), fmt.Sprint(c.From)
+	b, _, err := entry.Broker(spec.Dir, resources)
+	if err == nil {
+		spec.Duration = workload.Duration(b.Duration())
+	}
+	return err
 }
 
 func (c *capacityCommand) plan(round study.Spec) (result.Study, error) {
@@ -161,7 +187,7 @@ func (c *capacityCommand) search(ctx context.Context, p *progress, s *capacity.S
 }
 
 // summaries returns the summaries of the benchmark runs from one step of a capacity search. It
-// returns an error if a run has a status other than OK or Invalid.
+// returns an error if a run has a status other than OK, Invalid or OutOfMemory.
 func summaries(dir *result.Dir) (all []result.Summary, err error) {
 	runs, err := dir.Runs()
 	if err != nil {
@@ -169,7 +195,7 @@ func summaries(dir *result.Dir) (all []result.Summary, err error) {
 	}
 	for _, r := range runs {
 		m := r.Manifest
-		if err := statusError(m.Status(), m.Reason()); err != nil && m.Status() != result.Invalid {
+		if err := statusError(m.Status(), m.Reason()); err != nil && m.Status() != result.Invalid && m.Status() != result.OutOfMemory {
 			return nil, fmt.Errorf("configuration %s at rate %s: %w", m.Config, m.Pace, err)
 		}
 		s, err := r.Summary()

@@ -22,7 +22,7 @@ type commandLine struct {
 	Study        studyCommand        `cmd:"" help:"Run or resume a study that compares configurations. The default is the built-in study named quick."`
 	Run          runCommand          `cmd:"" help:"Measure one scenario with one configuration."`
 	Capacity     capacityCommand     `cmd:"" help:"Find the highest rate at which each configuration keeps a latency below a bound."`
-	List         listCommand         `cmd:"" help:"List scenarios, configurations, options and built-in studies."`
+	List         listCommand         `cmd:"" help:"List scenarios, workloads, configurations, options and built-in studies."`
 	Doctor       doctorCommand       `cmd:"" help:"Check this machine for conditions that distort measurements, and suggest fixes."`
 	Store        storeCommand        `cmd:"" help:"Inspect or maintain a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`
 	Torture      tortureCommand      `cmd:"" help:"Crash a store repeatedly (kill signal, simulated power failure, full disk, failed sync) and check every acknowledged message. Exits with 1 if data was lost or corrupted."`
@@ -70,13 +70,16 @@ func (c console) run(ctx context.Context, args []string) error {
 func (c console) program() commandline.Program {
 	p := commandline.Program{
 		Name:        "loadgen",
-		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which takes about 60 s. Add --listen 127.0.0.1:6060 to watch the runs in a browser.",
+		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which takes about 3 minutes. Add --listen 127.0.0.1:6060 to watch the runs in a browser.",
 		Commands:    &commandLine{},
 		Words:       map[string][]string{"file": study.BuiltinNames()},
 		Stdout:      c.stdout, Stderr: c.stderr,
 	}
 	for _, s := range scenario.All {
 		p.Words["scenario"] = append(p.Words["scenario"], s.Name)
+	}
+	for _, w := range study.Workloads {
+		p.Words["workload"] = append(p.Words["workload"], w.Name)
 	}
 	for _, named := range scenario.Configs {
 		p.Words["config"] = append(p.Words["config"], named.Name)

@@ -29,6 +29,7 @@ func printPlan(w io.Writer, dir *result.Dir, spec study.Spec) error {
 	var rows [][]string
 	var length time.Duration
 	var written, largest int64
+	var unpaced string
 	for _, cell := range s.Cells {
 		var load scenario.Spec
 		if err := json.Unmarshal(cell.Spec, &load); err != nil {
@@ -36,6 +37,13 @@ func printPlan(w io.Writer, dir *result.Dir, spec study.Spec) error {
 		}
 		warmup, window := time.Duration(cell.WarmupNs), time.Duration(cell.DurationNs)
 		run := warmup + window + perRun
+		if b := load.Broker; b != nil {
+			run += study.FillTime(*b)
+			load.MaxBytes = int64(b.Log) + int64(b.Rate*b.RecordBytes()*(warmup+window).Seconds())
+			if b.Rate == 0 {
+				unpaced = ", plus what the producers of a broker can write in a closed loop"
+			}
+		}
 		if spec.Cooldown != nil {
 			run += time.Duration(*spec.Cooldown)
 		}
@@ -48,11 +56,14 @@ func printPlan(w io.Writer, dir *result.Dir, spec study.Spec) error {
 	}
 	report.Tabulate(w, "Runs in each block (the order is randomized per block)", []string{"cell", "rate", "warm-up", "window", "at most"}, rows)
 
+	for _, note := range study.WorkloadNotes(s) {
+		fmt.Fprintf(w, "\n%s\n", note)
+	}
 	fmt.Fprintf(w, "\nDuration: about %s", length.Round(time.Second))
 	if limit := time.Duration(spec.Limit); limit > 0 {
 		fmt.Fprintf(w, "; no block starts that would end after %s", limit)
 	}
-	fmt.Fprintf(w, ".\nData written: at most %s per run, %s in total.\n", host.Size(largest), host.Size(written))
+	fmt.Fprintf(w, ".\nData written: at most %s per run, %s in total%s.\n", host.Size(largest), host.Size(written), unpaced)
 	fmt.Fprintln(w, "Conclusions by scenario:")
 	for _, line := range spec.Outlook(s) {
 		fmt.Fprintf(w, "  %s\n", line)

@@ -37,7 +37,9 @@ func printCatalog(out io.Writer, c study.Catalog) error {
 			fmt.Fprintf(w, "  %s\t%s\n", strings.Join(strings.Fields(e.Name+" "+e.Example), "="), e.Doc)
 		}
 	}
-	entries("Scenarios (--scenario)", c.Scenarios)
+	entries("Scenarios (--scenario)", slices.DeleteFunc(slices.Clone(c.Scenarios), func(e study.Entry) bool { return e.Micro }))
+	entries("\nWorkloads of the scenario broker (--workload NAME or FILE)", c.Workloads)
+	entries("\nMicrobenchmarks, which measure one operation alone (--scenario)", slices.DeleteFunc(slices.Clone(c.Scenarios), func(e study.Entry) bool { return !e.Micro }))
 	entries("\nOperations that the scenarios measure, as named in reports", c.Operations)
 	var configs []study.Entry
 	for _, named := range c.Configurations {

@@ -640,7 +640,7 @@ func TestRun_AcceptsSymlinksSpacesAndUnicodeInPaths(t *testing.T) {
 // before it allocates, because its store path is under a regular file.
 func TestRun_WarnsAboutMemoryForManyWriters(t *testing.T) {
 	for writers, want := range map[int]bool{1023: false, 1024: true} {
-		c := runCommand{Scenario: "append", Config: "tuned", Rate: "max", Duration: time.Second, Topics: 1, Queues: 1}
+		c := runCommand{Scenario: "append", Config: "tuned", Rate: "max", Duration: new(time.Second), Topics: 1, Queues: 1}
 		r, err := c.plan()
 		if err != nil {
 			t.Fatal(err)

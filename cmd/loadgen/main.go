@@ -1,11 +1,12 @@
 // Loadgen measures the message store under a controlled load and compares configurations.
 //
-//	loadgen                      run the built-in study "quick" (about 60 s)
+//	loadgen                      run the built-in study "quick" (about 3 minutes)
 //	loadgen study FILE|NAME      run a study file or a built-in study
 //	loadgen study RESULT         resume an interrupted study
-//	loadgen run --rate 200000    measure one scenario with one configuration
+//	loadgen run --workload FILE  measure a broker's workload with one configuration
+//	loadgen run --rate 200000    measure a microbenchmark with one configuration
 //	loadgen capacity --until …   find the highest rate that keeps a latency below a bound
-//	loadgen list                 list scenarios, configurations, options and studies
+//	loadgen list                 list scenarios, workloads, configurations, options and studies
 //	loadgen doctor               check the machine for conditions that distort measurements
 //	loadgen store stat DIR       inspect a store directory; the other store commands are
 //	                             query, verify, dump, delete-expired, delete-topic and repair
@@ -21,8 +22,9 @@
 //
 //	0    success
 //	1    an operation or a verification failed, a store is corrupt or has lost data,
-//	     or another error occurred
-//	2    the command line or the study file is invalid
+//	     a single run was killed at its memory limit, or another error occurred
+//	2    the command line, the study file or the workload is invalid, or the workload
+//	     does not fit this machine
 //	4    the requested load was not reached, nothing could be compared, or a capacity
 //	     search reached its time limit
 //	5    software that a configuration needs (Java, Maven) is not installed
@@ -41,7 +43,7 @@ func main() {
 	runtime.MemProfileRate = 0 // off unless requested; see profile.SampleAllocations
 	ctx, stdout, stderr := untilSignal()
 	err := run(ctx, os.Args[1:], os.Stdin, stdout, stderr)
-	if err != nil && !errors.Is(err, errNoReader) {
+	if err != nil && !errors.Is(err, errNoReader) && !errors.Is(err, errReported) {
 		fmt.Fprintln(os.Stderr, "loadgen:", err)
 	}
 	os.Exit(exitCode(err))

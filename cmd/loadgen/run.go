@@ -8,8 +8,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/alecthomas/kong"
 
 	"commitlab/bench/host"
 	"commitlab/bench/live"
@@ -24,7 +27,8 @@ import (
 
 // runCommand measures one scenario with one configuration, in this process.
 type runCommand struct {
-	Scenario     string         `default:"append" predictor:"scenario" help:"Scenario to run; see loadgen list."`
+	workloadFlags
+	Scenario     string         `predictor:"scenario" help:"Scenario to run; see loadgen list. Default: broker with --workload, otherwise append."`
 	Config       string         `default:"tuned" predictor:"config" help:"Named configuration to start from; see loadgen list."`
 	Set          []string       `sep:"none" placeholder:"KEY=VALUE" help:"Override an option of the configuration. May be repeated: --set populate=none --set commitLogFileBytes=256MiB."`
 	Size         workload.Sizes `default:"1024" placeholder:"SIZES" help:"Message body size: fixed (1024), a range (256-4KiB) or a weighted mix (128x6,1KiBx3,16KiB). Default: 1024."`
@@ -33,13 +37,13 @@ type runCommand struct {
 	Queues       int            `default:"1" help:"Number of queues per topic."`
 	Tags         int            `help:"Number of distinct tags; 0 for none."`
 	Keys         int            `help:"Number of distinct keys; 0 for none."`
-	Writers      int            `help:"Number of concurrent writers; 0 for the scenario's default."`
-	Rate         string         `default:"max" help:"Operations per second: 200000, 200k, ramp:1k-100k/10s, step:1k,5k/10s, poisson:5k, burst:100/10ms, or max for a closed loop."`
-	Duration     time.Duration  `default:"10s" help:"Length of the measurement window."`
+	Writers      int            `help:"Number of concurrent writers; 0 for the default of the scenario or workload."`
+	Rate         string         `help:"Operations per second: 200000, 200k, ramp:1k-100k/10s, step:1k,5k/10s, poisson:5k, burst:100/10ms, or max for a closed loop. A workload accepts only a constant number of messages per second, or max. Default: the workload's rate, or max."`
+	Duration     *time.Duration `placeholder:"10s" help:"Length of the measurement window, which the phases of a workload share. Default: the workload's phases, or 10s."`
 	Warmup       *time.Duration `placeholder:"1s" help:"Warm-up time before the measurement. Default: 1s; 100ms in a closed loop; 0 if operations take seconds."`
 	Drain        time.Duration  `placeholder:"5s" help:"How long to wait for unfinished operations after the measurement window. Default: 5s or twice the longest operation; 45s if operations take seconds."`
 	MaxBytes     string         `placeholder:"SIZE" help:"End the run early after writing this much, such as 8GiB. Default: enough for the requested rate, or the scenario's default in a closed loop."`
-	Prefault     study.Bytes    `placeholder:"SIZE" help:"Touch and free this much memory just before the run, such as 512MiB, so that the host of a virtual machine has already allocated the pages. The effect lasts about two seconds."`
+	Prefault     workload.Bytes `placeholder:"SIZE" help:"Touch and free this much memory just before the run, such as 512MiB, so that the host of a virtual machine has already allocated the pages. The effect lasts about two seconds."`
 	CPUs         string         `name:"cpus" placeholder:"LIST" help:"Pin the workers to these CPUs, such as 0-1, and all other threads to the remaining CPUs; none disables pinning. Default: dedicated CPUs on machines with four or more."`
 	Seed         uint64         `default:"1" help:"Seed for all random choices."`
 	Dir          string         `placeholder:"DIR" predictor:"dir" help:"Directory for the temporary store, on the disk to be measured. Default: inside --out."`
@@ -50,6 +54,22 @@ type runCommand struct {
 	Profile      string         `placeholder:"KINDS" help:"Repeat the run with these profiles enabled: cpu, wall, heap, mutex, block, trace or all. The profiled run is saved separately."`
 	Listen       string         `placeholder:"ADDRESS" help:"Serve live results at this address, such as 127.0.0.1:6060: a web page, Prometheus metrics, pprof and fgprof. Default: off."`
 	Quiet        bool           `short:"q" help:"Do not show progress."`
+	Supervised   bool           `hidden:"" help:"Stop when standard input is closed. Used internally for a run with a memory limit."`
+
+	args  []string // the whole command line
+	given []string // names of the flags on it
+}
+
+// AfterApply is called by the parser. It records which flags were given, and selects the scenario.
+func (c *runCommand) AfterApply(parsed *kong.Context) error {
+	c.args = parsed.Args
+	for _, p := range parsed.Path {
+		if p.Flag != nil {
+			c.given = append(c.given, p.Flag.Name)
+		}
+	}
+	c.Scenario = c.scenario(c.Scenario)
+	return nil
 }
 
 // Run performs the measurement and prints the result. With --profile, it then repeats the run with
@@ -68,6 +88,11 @@ func (c *runCommand) Run(ctx context.Context, con console) error {
 	}
 	if err := checkDir(c.Dir); err != nil {
 		return err
+	}
+	if c.Supervised {
+		ctx = study.UntilClosed(ctx, con.stdin)
+	} else if r.LimitsMemory() {
+		return c.supervise(ctx, con)
 	}
 	view, err := listen(c.Listen)
 	if err != nil {
@@ -160,23 +185,23 @@ func (c *runCommand) plan() (study.Run, error) {
 	if rateErr != nil {
 		rateErr = fmt.Errorf("--rate: %w", rateErr)
 	}
+	duration := study.DefaultDuration
+	if c.Duration != nil {
+		duration = *c.Duration
+	}
 	var durationErr error
-	if c.Duration <= 0 || c.Drain < 0 || c.Warmup != nil && *c.Warmup < 0 {
+	if duration <= 0 || c.Drain < 0 || c.Warmup != nil && *c.Warmup < 0 {
 		durationErr = fmt.Errorf("--duration must be positive, and --warmup and --drain must not be negative")
-	} else if max(c.Duration, c.Drain) > study.MaxDuration || c.Warmup != nil && *c.Warmup > study.MaxDuration {
-		durationErr = fmt.Errorf("--duration, --warmup and --drain must each be at most %v", study.MaxDuration)
+	} else if max(duration, c.Drain) > workload.MaxDuration || c.Warmup != nil && *c.Warmup > workload.MaxDuration {
+		durationErr = fmt.Errorf("--duration, --warmup and --drain must each be at most %v", workload.MaxDuration)
 	}
 	var topicsErr error
 	if c.Topics < 1 || c.Queues < 1 {
 		topicsErr = fmt.Errorf("--topics and --queues: got %d and %d, want 1 or more of each", c.Topics, c.Queues)
 	}
 	pressures, pressureErr := pressure.Parse(c.Pressure)
-	if err := errors.Join(scenarioErr, setErr, rateErr, durationErr, topicsErr, pressureErr); err != nil {
+	if err := errors.Join(scenarioErr, setErr, rateErr, durationErr, topicsErr, pressureErr, c.checkFlags()); err != nil {
 		return study.Run{}, err
-	}
-	warmup := study.DefaultWarmup(found, pacer)
-	if c.Warmup != nil {
-		warmup = *c.Warmup
 	}
 	spec := scenario.Spec{
 		Options:       options,
@@ -186,20 +211,39 @@ func (c *runCommand) plan() (study.Run, error) {
 			Seed: c.Seed, Body: c.Size, Compressible: c.Compressible, Topics: c.Topics, Queues: c.Queues, Tags: c.Tags, Keys: c.Keys,
 		},
 	}
-	resources, err := study.ResourcesAt(cmp.Or(c.Dir, "."))
+	resources, err := study.ResourcesAt(cmp.Or(c.Dir, c.Out, "."))
 	if err != nil {
 		return study.Run{}, err
 	}
-	if spec.MaxBytes, err = c.budget(found, spec.Workload, pacer, warmup+c.Duration, resources); err != nil {
-		return study.Run{}, err
+	if found.Name == result.BrokerScenario {
+		entry := study.ScenarioSpec{Workload: study.WorkloadSpec{Source: c.Workload}, Fit: c.Fit, Rate: c.Rate, Writers: c.Writers}
+		if c.Duration != nil {
+			entry.Duration = workload.Duration(duration)
+		}
+		if spec.Broker, pacer, err = entry.Broker("", resources); err != nil {
+			return study.Run{}, err
+		}
+		duration = spec.Broker.Duration()
+	}
+	warmup := study.DefaultWarmup(found, pacer)
+	if c.Warmup != nil {
+		warmup = *c.Warmup
+	}
+	if spec.Broker == nil {
+		if spec.MaxBytes, err = c.budget(found, spec.Workload, pacer, warmup+duration, resources); err != nil {
+			return study.Run{}, err
+		}
 	}
 	if spec, err = found.Resolve(spec); err != nil {
+		return study.Run{}, err
+	}
+	if spec, err = study.AdmitBroker(spec, pressures, resources); err != nil {
 		return study.Run{}, err
 	}
 	if _, err := host.Place(c.CPUs, spec.Writers); err != nil {
 		return study.Run{}, fmt.Errorf("--cpus: %w", err)
 	}
-	if err := study.CheckRun(pacer, warmup, c.Duration, spec.Writers, resources); err != nil {
+	if err := study.CheckRun(pacer, warmup, duration, spec.Writers, resources); err != nil {
 		return study.Run{}, err
 	}
 	if peerOptions != nil {
@@ -211,8 +255,24 @@ func (c *runCommand) plan() (study.Run, error) {
 	}
 	return study.Run{
 		Scenario: found, Spec: spec, Config: c.configName(), Peer: peerOptions, Pacer: pacer,
-		Warmup: warmup, Duration: c.Duration, Drain: c.Drain, Seed: c.Seed, Pressure: pressures, CPUs: c.CPUs, Command: c.command(),
+		Warmup: warmup, Duration: duration, Drain: c.Drain, Seed: c.Seed, Pressure: pressures, CPUs: c.CPUs, Command: c.command(),
 	}, nil
+}
+
+// checkFlags returns an error if the command line has flags that the scenario would ignore.
+func (c *runCommand) checkFlags() error {
+	wrong, why := []string{"workload", "fit"}, "applies only to the scenario broker, not to the microbenchmark "+c.Scenario
+	if c.Scenario == result.BrokerScenario {
+		wrong = []string{"size", "compressible", "topics", "queues", "tags", "keys", "max-bytes"}
+		why = "does not apply to the scenario broker, whose workload describes the messages and the log"
+	}
+	var errs []error
+	for _, name := range wrong {
+		if slices.Contains(c.given, name) {
+			errs = append(errs, fmt.Errorf("--%s %s", name, why))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 func (c *runCommand) budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Duration, resources study.Resources) (int64, error) {
@@ -242,7 +302,18 @@ func (c *runCommand) command() []string {
 	for _, s := range c.Set {
 		words = append(words, "--set", s)
 	}
-	words = append(words, "--size", c.Size.String(), "--rate", c.Rate, "--duration", c.Duration.String())
+	words = append(words, c.words()...)
+	rate, duration := c.Rate, c.Duration
+	if c.Scenario != result.BrokerScenario { // a workload has its own defaults
+		words = append(words, "--size", c.Size.String())
+		rate, duration = cmp.Or(rate, "max"), cmp.Or(duration, new(study.DefaultDuration))
+	}
+	if rate != "" {
+		words = append(words, "--rate", rate)
+	}
+	if duration != nil {
+		words = append(words, "--duration", duration.String())
+	}
 	if c.Compressible != 0 {
 		words = append(words, "--compressible", c.Compressible.String())
 	}
@@ -290,6 +361,9 @@ func (c *runCommand) measure(ctx context.Context, con console, view *live.View, 
 	p.note("%s: rate %s for %s after %s of warm-up; writing results to %s", what, r.Pacer, r.Duration, r.Warmup, out)
 	if need := r.Spec.Writers * study.WriterBytes; need >= 1<<30 {
 		p.note("warning: %d writers need %d MiB of memory for their histograms", r.Spec.Writers, need>>20)
+	}
+	for _, note := range r.Spec.WorkloadNotes() {
+		p.note("%s", note)
 	}
 	if r.Peer != nil {
 		preparePeer(ctx, p, *r.Peer)

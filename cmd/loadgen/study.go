@@ -21,12 +21,14 @@ import (
 	"commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
+	"commitlab/bench/workload"
 	"commitlab/engine/fsutil"
 )
 
 // studyCommand runs a new study or resumes an existing one.
 type studyCommand struct {
-	Study    string         `arg:"" default:"quick" predictor:"file" help:"A study file (YAML), the name of a built-in study, or the result directory of a study to resume."`
+	Study string `arg:"" default:"quick" predictor:"file" help:"A study file (YAML), the name of a built-in study, or the result directory of a study to resume."`
+	workloadFlags
 	Dir      string         `placeholder:"DIR" predictor:"dir" help:"Directory for the temporary stores, on the disk to be measured. Default: inside the result directory."`
 	Blocks   *int           `placeholder:"N" help:"Number of blocks (repetitions of every run). Overrides the study file and lifts its time limit."`
 	Duration *time.Duration `placeholder:"TIME" help:"Measurement window of each run. Overrides every duration in the study file and lifts its time limit."`
@@ -124,8 +126,8 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 		if err != nil {
 			return nil, study.Spec{}, usage(err)
 		}
-		if c.Blocks != nil || c.Duration != nil || c.CPUs != "" || c.Shard != "" {
-			return nil, study.Spec{}, usage(fmt.Errorf("cannot change the plan of %s when resuming it: omit --blocks, --duration, --cpus and --shard, or start a new study from its study file", c.Study))
+		if c.Blocks != nil || c.Duration != nil || c.CPUs != "" || c.Shard != "" || c.workloadFlags != (workloadFlags{}) {
+			return nil, study.Spec{}, usage(fmt.Errorf("cannot change the plan of %s when resuming it: omit --workload, --fit, --blocks, --duration, --cpus and --shard, or start a new study from its study file", c.Study))
 		}
 		spec, err := study.SpecOf(dir.Study)
 		if err := errors.Join(err, checkDir(c.Dir)); err != nil {
@@ -159,13 +161,17 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 		spec.CPUs = c.CPUs
 	}
 	if c.Duration != nil {
-		var d study.Duration
+		var d workload.Duration
 		if err := d.UnmarshalText([]byte(c.Duration.String())); err != nil {
 			return nil, spec, usage(fmt.Errorf("--duration: %w", err))
 		}
 		spec = spec.WithDuration(d)
 	}
-	if c.Blocks != nil || c.Duration != nil {
+	spec, err := c.apply(spec)
+	if err != nil {
+		return nil, spec, usage(err)
+	}
+	if c.Blocks != nil || c.Duration != nil || c.Fit != 0 {
 		spec.Limit = 0 // it was chosen for another plan, and would skip the requested runs
 	}
 	where := c.Dir
@@ -180,7 +186,7 @@ func (c *studyCommand) open() (*result.Dir, study.Spec, error) {
 	if err != nil {
 		return nil, spec, usage(err)
 	}
-	plan.Command = commandOf("study", c.Study)
+	plan.Command = append(commandOf("study", c.Study), c.words()...)
 	if c.Blocks != nil {
 		plan.Command = append(plan.Command, "--blocks", fmt.Sprint(*c.Blocks))
 	}
@@ -262,6 +268,9 @@ func (c *studyCommand) announce(ctx context.Context, p *progress, dir *result.Di
 	now := study.Calibrate(ctx, s.Host)
 	p.note("%s", now)
 	p.note("study %s: %d cells in %d blocks; writing results to %s", s.Title(), len(s.Cells), s.OwnBlocks(), dir.Path)
+	for _, note := range study.WorkloadNotes(s) {
+		p.note("%s", note)
+	}
 	warnings := now.Warnings(s.Host)
 	for _, w := range warnings {
 		p.note("warning: %s", w)
@@ -318,7 +327,7 @@ func program() string {
 // print writes the text report to standard output and the HTML report to the result directory, and
 // then suggests a next step. It returns a nil report if no run has completed.
 func (c *studyCommand) print(con console, dir *result.Dir, tally study.Tally) (*report.Report, error) {
-	if tally.OK+tally.Invalid+tally.Failed+tally.Unavailable == 0 {
+	if tally.OK+tally.Invalid+tally.Failed+tally.Unavailable+tally.OutOfMemory == 0 {
 		return nil, nil
 	}
 	r, err := report.Load(dir.Path)
@@ -374,6 +383,8 @@ func (c *studyCommand) verdict(t study.Tally, total int, spec study.Spec, r *rep
 		return codedError{exitFailed, fmt.Errorf("%d of %d runs failed; first problem: %s", t.Failed, total, t.Reasons[0])}
 	case t.Unavailable > 0:
 		return codedError{exitUnavailable, fmt.Errorf("%d of %d runs could not be performed on this machine; first problem: %s", t.Unavailable, total, t.Reasons[0])}
+	case t.OutOfMemory > 0: // a finding, even if it leaves nothing to compare
+		return nil
 	case t.OK+t.Invalid == 0:
 		return codedError{exitInvalid, errors.New("nothing could be compared: every block was dropped because of CPU steal by the hypervisor; see loadgen doctor")}
 	case t.OK == 0:

@@ -108,7 +108,7 @@ func TestUsage_RejectsInvalidRunAndStudyFlags(t *testing.T) {
 		{"--dir file", "--dir: "},
 	} {
 		t.Run("study "+c.flags, func(t *testing.T) {
-			wantUsageError(t, c.want, append([]string{"study", "quick"}, strings.Fields(c.flags)...)...)
+			wantUsageError(t, c.want, append([]string{"study", "recovery"}, strings.Fields(c.flags)...)...)
 		})
 	}
 }
@@ -148,7 +148,7 @@ func TestUsage_RejectsReadOnlyDirectories(t *testing.T) {
 		t.Skip("needs /proc")
 	}
 	t.Chdir(t.TempDir())
-	for _, command := range []string{"run", "study quick", "capacity --until service.p50<1ms"} {
+	for _, command := range []string{"run", "study recovery", "capacity --until service.p50<1ms"} {
 		for _, flag := range []string{"--out", "--dir"} {
 			wantUsageError(t, flag+": ", append(strings.Fields(command), flag, "/proc")...)
 		}

@@ -1,0 +1,242 @@
+package study
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"commitlab/bench/host"
+	"commitlab/bench/pace"
+	"commitlab/bench/pressure"
+	"commitlab/bench/result"
+	"commitlab/bench/scenario"
+	"commitlab/bench/workload"
+	"commitlab/engine"
+)
+
+// IsBroker reports whether the entry runs the broker scenario, which a workload implies.
+func (sc ScenarioSpec) IsBroker() bool { return sc.ScenarioName() == result.BrokerScenario }
+
+// ScenarioName returns the name of the scenario that the entry runs.
+func (sc ScenarioSpec) ScenarioName() string {
+	if sc.Scenario == "" && sc.Workload != (WorkloadSpec{}) {
+		return result.BrokerScenario
+	}
+	return sc.Scenario
+}
+
+// checkFields returns an error if the entry sets fields that its scenario would ignore.
+func (sc ScenarioSpec) checkFields() error {
+	if !sc.IsBroker() {
+		if sc.Workload != (WorkloadSpec{}) || sc.Fit != 0 {
+			return fmt.Errorf("workload and fit apply only to the scenario broker, not to the microbenchmark %s", sc.Scenario)
+		}
+		return nil
+	}
+	var set []string
+	for name, isSet := range map[string]bool{
+		"size": sc.Size.IsSet(), "compressible": sc.Compressible != 0, "topics": sc.Topics != 0, "queues": sc.Queues != 0, "tags": sc.Tags != 0,
+		"keys": sc.Keys != 0, "keysPerMessage": sc.KeysPerMessage != 0, "uniqueKeys": sc.UniqueKeys, "maxBytes": sc.MaxBytes != 0,
+	} {
+		if isSet {
+			set = append(set, name)
+		}
+	}
+	if len(set) > 0 {
+		slices.Sort(set)
+		return fmt.Errorf("%s: not allowed in the scenario broker, whose workload describes the messages and the log", strings.Join(set, ", "))
+	}
+	return nil
+}
+
+// Broker returns the resolved workload of an entry of the broker scenario, and the schedule of its
+// puts. The entry's Rate, Writers and Duration override the workload's values; the phases keep their
+// proportions. If Fit is set, the workload is then scaled down to the resources. A relative path of
+// a workload file starts at dir.
+func (sc ScenarioSpec) Broker(dir string, resources Resources) (*workload.Broker, pace.Pacer, error) {
+	b, err := sc.Workload.load(dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	b.Producers = cmp.Or(sc.Writers, b.Producers)
+	if sc.Rate != "" {
+		if b.Rate, err = parseRate(sc.Rate, false); err != nil {
+			return nil, nil, fmt.Errorf("rate of the scenario broker: %w", err)
+		}
+	}
+	b, err = b.Resolve()
+	if sc.Duration > 0 && b.Duration() > 0 {
+		b = withDuration(b, sc.Duration)
+	}
+	if sc.Fit > 0 && b.Duration() > 0 {
+		b, err = scaleDown(b, sc.Fit, resources).Resolve() // scaling can bring it within the limits
+	}
+	if b.Memory > 0 && b.Memory < pressure.MinMemoryLimit {
+		err = errors.Join(err, fmt.Errorf("memory: got %s, want at least %s", host.Size(int64(b.Memory)), host.Size(pressure.MinMemoryLimit)))
+	}
+	var pacer pace.Pacer = pace.Closed{}
+	if err == nil && b.Rate > 0 {
+		pacer, err = pace.NewConstant(b.Rate / float64(b.Batch))
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("workload %s: %w", b.Name, err)
+	}
+	return &b, pacer, nil
+}
+
+// withDuration returns b with both phases stretched or shortened to a total length of d.
+func withDuration(b workload.Broker, d workload.Duration) workload.Broker {
+	b.CatchUp = workload.Duration(float64(d) * float64(b.CatchUp) / float64(b.Duration()))
+	b.Steady = d - b.CatchUp
+	return b
+}
+
+// AdmitBroker checks that this machine can run a resolved spec of the broker scenario, and decides
+// how its memory is limited. The error says what the workload would need. A spec of another scenario
+// is returned unchanged.
+func AdmitBroker(spec scenario.Spec, others pressure.Set, resources Resources) (scenario.Spec, error) {
+	if spec.Broker == nil {
+		return spec, nil
+	}
+	b := *spec.Broker
+	if b.Memory > 0 && slices.ContainsFunc(others, func(p pressure.Spec) bool { return p.Kind == "memory-limit" }) {
+		return spec, fmt.Errorf("pressure memory-limit: the workload %s has its own memory limit; change that instead", b.Name)
+	}
+	b.File, b.Log = workload.Bytes(spec.Options.CommitLogFileBytes), workload.Bytes(spec.Options.MaxLogBytes)
+	if short := slices.Concat(spaceShortage(b, transientPool(spec.Options), resources), fileShortage(b, resources)); len(short) > 0 {
+		return spec, fmt.Errorf("workload %s does not fit this machine: it needs %s; %s", b.Name, strings.Join(short, "; and "), fitAdvice)
+	}
+	spec.EvictBacklog = b.Memory > 0 && pressure.CanLimitMemory() != nil
+	return spec, nil
+}
+
+// transientPool returns the size in bytes of a configuration's write buffers.
+func transientPool(o scenario.Options) int64 {
+	if o.SyncPath != engine.SyncPwrite {
+		return 0
+	}
+	return int64(o.TransientBuffers) * o.TransientBufferBytes
+}
+
+// pressures returns the interference that the run applies, including the memory limit of its
+// workload. An external store limits its own process.
+func (r Run) pressures() pressure.Set {
+	if b := r.Spec.Broker; b != nil && b.Memory > 0 && !r.Spec.EvictBacklog && r.Peer == nil {
+		return r.Pressure.WithCgroup(int64(b.Memory) + transientPool(r.Spec.Options))
+	}
+	return r.Pressure
+}
+
+// LimitsMemory reports whether Execute limits the memory of this process, so that the kernel may
+// kill it. A parent process should then call RecordOutOfMemory.
+func (r Run) LimitsMemory() bool {
+	return slices.ContainsFunc(r.pressures(), func(p pressure.Spec) bool { return p.Kind == "memory-limit" })
+}
+
+// RecordOutOfMemory checks whether the exited child process with the given ID was killed at its
+// memory limit. If so, it records that outcome in the run's result directory, and removes the run's
+// cgroup and its store under root.
+func RecordOutOfMemory(pid int, run, root string) (killed bool, err error) {
+	limit, killed := pressure.OutOfMemory(pid)
+	if !killed {
+		return false, nil
+	}
+	_, err = RemoveStaleStores(root)
+	reason := fmt.Sprintf("the kernel killed the store's process because it did not fit in its memory limit of %s", host.Size(limit))
+	return true, errors.Join(err, result.EndKilled(run, result.OutOfMemory, reason))
+}
+
+// specOf returns the load of a cell.
+func specOf(c result.Cell) (spec scenario.Spec) {
+	_ = json.Unmarshal(c.Spec, &spec) // cellRun rejects an invalid spec
+	return spec
+}
+
+// lastPhase returns the name of the phase with which a workload ends.
+func lastPhase(b workload.Broker) string {
+	if slices.ContainsFunc(b.Groups, func(g workload.Group) bool { return !g.Lag.IsZero() }) {
+		return result.CatchUp
+	}
+	return result.Steady
+}
+
+// checkBrokerMetric returns an error if a workload lacks the phase or the actor that a metric
+// measures.
+func checkBrokerMetric(b workload.Broker, m result.Metric) error {
+	var missing string
+	switch op, _, _ := result.StageOf(m.Op); {
+	case m.Phase() == result.CatchUp && lastPhase(b) != result.CatchUp:
+		missing = "group with a lag, and so no catch-up phase"
+	case op == result.OpLookup && b.Lookups == 0:
+		missing = "lookups"
+	case op == result.OpEndToEnd && !slices.ContainsFunc(b.Groups, func(g workload.Group) bool { return g.Lag.IsZero() }):
+		missing = "group without a lag"
+	case op == result.OpAppend && m.Kind == result.Response && b.Rate == 0:
+		missing = "rate, so its puts have only service times"
+	default:
+		return nil
+	}
+	return fmt.Errorf("metric %s: the workload %s has no %s", m, b.Name, missing)
+}
+
+// adaptPrimary returns the nearest equivalents, for workload b, of primary metrics that were chosen
+// for another workload. It omits metrics that have none.
+func adaptPrimary(metrics []string, b workload.Broker) (adapted []string) {
+	for _, text := range metrics {
+		if m, err := result.ParseMetric(strings.Replace(text, result.CatchUp, lastPhase(b), 1)); err == nil {
+			if op, _, _ := result.StageOf(m.Op); op == result.OpAppend && m.Kind == result.Response && b.Rate == 0 {
+				m.Kind = result.Service
+			}
+			if checkBrokerMetric(b, m) != nil {
+				continue
+			}
+			text = m.String()
+		}
+		if !slices.Contains(adapted, text) {
+			adapted = append(adapted, text)
+		}
+	}
+	return adapted
+}
+
+// brokerPrimary returns the default primary metric of a workload: the p99 of puts in its last phase.
+func brokerPrimary(b workload.Broker) string {
+	return adaptPrimary([]string{result.Tag(result.StageOp(result.OpAppend, result.CatchUp), result.Response) + ".p99"}, b)[0]
+}
+
+// checkTime returns an error if the broker runs that a study needs for a conclusion cannot end
+// within its time limit.
+func (s Spec) checkTime(study result.Study) error {
+	blocks := 1
+	if !s.Exploratory {
+		blocks = blocksNeeded(study)
+	}
+	var seconds float64
+	for _, c := range study.Cells {
+		if b := specOf(c).Broker; b != nil {
+			seconds += float64(blocks) * (time.Duration(c.WarmupNs+c.DurationNs) + FillTime(*b)).Seconds()
+		}
+	}
+	if s.Limit > 0 && seconds > time.Duration(s.Limit).Seconds() {
+		return fmt.Errorf("the workload does not fit the time limit of %s: %d blocks need about %.0f minutes; to run them anyway, add --blocks %d; %s",
+			s.Limit, blocks, math.Ceil(seconds/60), study.Blocks, fitAdvice)
+	}
+	return nil
+}
+
+// WorkloadNotes returns the distinct notes of a study's cells; see scenario.Spec.WorkloadNotes.
+func WorkloadNotes(study *result.Study) (notes []string) {
+	for _, c := range study.Cells {
+		for _, note := range specOf(c).WorkloadNotes() {
+			if !slices.Contains(notes, note) {
+				notes = append(notes, note)
+			}
+		}
+	}
+	return notes
+}

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"commitlab/bench/result"
+	"commitlab/bench/study"
+	"commitlab/bench/workload"
+)
+
+// workloadFlags select the workload of the broker scenario.
+type workloadFlags struct {
+	Workload string            `placeholder:"FILE|NAME" predictor:"workload" help:"Workload of the scenario broker: a workload file, an OpenMessaging Benchmark file, or a built-in workload; see loadgen list. Default: that of the study file, or small."`
+	Fit      workload.Duration `placeholder:"TIME" help:"Scale the workload down until it fits this machine and each run measures for at most this long, such as 10s. Lifts the time limit of a study. Without it, a workload that is too large is rejected."`
+}
+
+// scenario returns the named scenario, or the default one if the name is empty.
+func (f workloadFlags) scenario(named string) string {
+	switch {
+	case named != "":
+		return named
+	case f.Workload != "":
+		return result.BrokerScenario
+	}
+	return "append"
+}
+
+// apply overrides the workloads of a study.
+func (f workloadFlags) apply(s study.Spec) (study.Spec, error) {
+	if f == (workloadFlags{}) {
+		return s, nil
+	}
+	return s.WithWorkload(f.Workload, f.Fit)
+}
+
+// words returns the flags as they appear on a command line.
+func (f workloadFlags) words() (words []string) {
+	if f.Workload != "" {
+		words = append(words, "--workload", f.Workload)
+	}
+	if f.Fit != 0 {
+		words = append(words, "--fit", f.Fit.String())
+	}
+	return words
+}
