@@ -108,17 +108,24 @@ func readTrack(c *compare.Cell, tags []string, step time.Duration) (chart.Track,
 	var t chart.Track
 	runs := make([][][]float64, len(tags)) // by tag, run and interval
 	for _, r := range c.ShownRuns() {
-		lines, err := readP99s(r.Files, tags, step)
-		if err == nil && lines != nil {
-			var deletions []chart.Event
-			deletions, err = readDeletions(r.Files)
-			t.Deletions = append(t.Deletions, deletions...)
-		}
+		// Deletions come from their histogram, because other stores than ours record no marks.
+		series, err := readSeries(r.Files, append(slices.Clone(tags), result.Tag(result.OpDestroy, result.Response)), step)
 		if err != nil && !r.Corrupt && !errors.Is(err, result.ErrTorn) { // both are reported elsewhere
 			return t, err
 		}
-		for i, line := range lines {
-			runs[i] = append(runs[i], line)
+		if series == nil {
+			continue
+		}
+		for i := range tags {
+			runs[i] = append(runs[i], series[i].p99s(r.Manifest.End != nil && r.Manifest.End.NeverSent > 0))
+		}
+		for i, deleting := range series[len(tags)].running() {
+			if i == len(t.Deleting) {
+				t.Deleting = append(t.Deleting, 0)
+			}
+			if deleting {
+				t.Deleting[i] += 1 / float64(len(c.ShownRuns()))
+			}
 		}
 	}
 	for _, lines := range runs {
@@ -149,12 +156,11 @@ func spreads(runs [][]float64) []chart.Spread {
 	return out
 }
 
-// readP99s returns the p99 of each named distribution in each interval of a run; see
-// [p99Series.finish]. It returns nil if the run has no time series. After an error, it returns the
-// part that could be read.
-func readP99s(r *result.Run, tags []string, step time.Duration) (lines [][]float64, err error) {
+// readSeries reads the named distributions of a run. It returns nil if the run has no time series.
+// After an error, it returns the part that could be read.
+func readSeries(r *result.Run, tags []string, step time.Duration) (series []p99Series, err error) {
 	m := r.Manifest
-	series := make([]p99Series, len(tags))
+	series = make([]p99Series, len(tags))
 	for i := range series {
 		series[i] = p99Series{step: step, tick: time.Duration(m.TickNs), limit: max(1, int((time.Duration(m.DurationNs)+step-1)/step))}
 	}
@@ -172,9 +178,9 @@ func readP99s(r *result.Run, tags []string, step time.Duration) (lines [][]float
 		return nil, err
 	}
 	for i := range series {
-		lines = append(lines, series[i].finish(m.End != nil && m.End.NeverSent > 0))
+		series[i].close()
 	}
-	return lines, err
+	return series, err
 }
 
 // p99Series computes the p99 of one distribution in consecutive intervals of a run. Times are
@@ -205,6 +211,7 @@ func (s *p99Series) add(from, to time.Duration, cells hist.Cells) {
 	s.open.AddCells(cells)
 }
 
+// close summarizes the latencies of the last interval.
 func (s *p99Series) close() {
 	if s.open.Count() == 0 {
 		return
@@ -217,12 +224,11 @@ func (s *p99Series) close() {
 	s.open.Reset()
 }
 
-// finish returns the p99 of each interval in nanoseconds. An interval in which no operation finished
+// p99s returns the p99 of each interval in nanoseconds. An interval in which no operation finished
 // gets the latency of the one that was waiting, so that a stall is neither a gap nor a dip. It gets
 // 0 if none was waiting. The parameter "abandoned" says that some operations never finished; they
 // count with the time that the oldest had waited when the run ended.
-func (s *p99Series) finish(abandoned bool) []float64 {
-	s.close()
+func (s *p99Series) p99s(abandoned bool) []float64 {
 	next, waited := len(s.intervals), time.Duration(0) // of the next interval with operations
 	for i := next - 1; abandoned && i >= 0; i-- {
 		if s.intervals[i].p99 > 0 {
@@ -243,25 +249,13 @@ func (s *p99Series) finish(abandoned bool) []float64 {
 	return out
 }
 
-// readDeletions returns the deletions of log files during a run. Of those that start within the
-// same hundredth of the run, it keeps only the longest.
-func readDeletions(r *result.Run) ([]chart.Event, error) {
-	var out []chart.Event
-	part := func(e chart.Event) int {
-		return int(maxStorySteps * e.At / max(time.Duration(r.Manifest.DurationNs), 1).Seconds())
-	}
-	for line, err := range r.Counters() {
-		if err != nil {
-			return out, err
-		}
-		for _, m := range line.Marks["destroy.total"] {
-			e := eventOf(m)
-			if n := len(out) - 1; n < 0 || part(out[n]) != part(e) {
-				out = append(out, e)
-			} else if e.Length > out[n].Length {
-				out[n] = e
-			}
+// running reports for each interval whether an operation was in progress during it.
+func (s *p99Series) running() []bool {
+	out := make([]bool, len(s.intervals))
+	for i, in := range s.intervals {
+		for j := max(0, i-int(in.longest/s.step)); j <= i && in.p99 > 0; j++ {
+			out[j] = true
 		}
 	}
-	return out, nil
+	return out
 }

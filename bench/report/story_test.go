@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -100,7 +101,9 @@ func (s stallingBroker) writeRun(t *testing.T, w *result.Writer, service, from, 
 			}
 		}
 		if at%time.Second == 5*storyTick {
-			tick.Marks = map[string][]result.Mark{"destroy.total": {{at.Microseconds(), 20_000}}}
+			deletion := new(hist.Dist)
+			deletion.Record(150e6, 1)
+			tick.Ops = append(tick.Ops, result.OpTimes{Name: result.OpDestroy, Response: deletion})
 		}
 		if err := w.Tick(tick); err != nil {
 			t.Fatal(err)
@@ -139,8 +142,11 @@ func about(ns float64, want time.Duration) bool {
 
 func TestStory_ShowsAStallAsMedianAndRangeOfAllRuns(t *testing.T) {
 	f := storyOf(t, stalledBroker(3))
-	if f.CatchUp != 2 || f.BusyNs != 200e6 || f.Step != 0.1 || len(f.Tracks[0].Deletions) != 3*4 {
-		t.Errorf("catch-up at %v s, busy after %v ns, intervals of %v s and %d deletions; want 2, 2e8, 0.1 and 12", f.CatchUp, f.BusyNs, f.Step, len(f.Tracks[0].Deletions))
+	if f.CatchUp != 2 || f.BusyNs != 200e6 || f.Step != 0.1 {
+		t.Errorf("catch-up at %v s, busy after %v ns and intervals of %v s; want 2, 2e8 and 0.1", f.CatchUp, f.BusyNs, f.Step)
+	}
+	if got, want := f.Tracks[0].Deleting[13:17], []float64{0, 1, 1, 0}; !slices.Equal(got, want) {
+		t.Errorf("a deletion of 150 ms ended in interval 15 of each run; intervals 13 to 16 have %v, want %v", got, want)
 	}
 	for _, line := range f.Tracks[0].Lines {
 		for i, s := range line {

@@ -174,19 +174,16 @@ func (c *timeColumn) addSystem(s result.System) {
 // mark records events of one type, keeping only the longest event in each column.
 func (t *Timeline) mark(name string, marks []result.Mark) {
 	for _, m := range marks {
-		i := min(int(time.Duration(max(0, m[0]))*time.Microsecond/t.width), maxColumns-1)
+		at := time.Duration(max(0, m[0])) * time.Microsecond
+		i := min(int(at/t.width), maxColumns-1)
 		for len(t.events[name]) <= i {
 			t.events[name] = append(t.events[name], chart.Event{At: -1})
 		}
-		e := eventOf(m)
+		e := chart.Event{At: at.Seconds(), Length: float64(m[1]) / 1e6}
 		if old := t.events[name][i]; old.At < 0 || e.Length > old.Length {
 			t.events[name][i] = e
 		}
 	}
-}
-
-func eventOf(m result.Mark) chart.Event {
-	return chart.Event{At: float64(max(0, m[0])) / 1e6, Length: float64(m[1]) / 1e6}
 }
 
 // strips returns one chart row for each type of event, such as a file roll.

@@ -3,6 +3,7 @@ package chart
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -24,7 +25,7 @@ type Story struct {
 type Track struct {
 	Name, Class string
 	Lines       [][]Spread // for each panel, one value per interval
-	Deletions   []Event
+	Deleting    []float64  // for each interval, the share of runs in which a log file was being deleted
 }
 
 // Spread is the median and the range of a latency over several runs, in nanoseconds. All fields are
@@ -168,19 +169,17 @@ func timeLabels(c *canvas, x func(float64) float64, seconds, y float64) {
 
 // deletions draws one row of marks per configuration below y, and returns the lower edge.
 func (f Story) deletions(c *canvas, x func(float64) float64, y, em float64) float64 {
-	n := 0
-	for _, t := range f.Tracks {
-		n += len(t.Deletions)
-	}
-	if n == 0 {
+	if !slices.ContainsFunc(f.Tracks, func(t Track) bool { return most(t.Deleting) > 0 }) {
 		return y
 	}
-	c.text("axis", storyLeft, y+1.4*em, start, "deletions of log files, all runs")
+	c.text("axis", storyLeft, y+1.4*em, start, "log files deleted (stronger color: in more runs)")
 	y += 1.8 * em
 	for _, t := range f.Tracks {
 		c.line("grid", x(0), y+deletionRow/2, x(math.Inf(1)), y+deletionRow/2)
-		for _, e := range t.Deletions {
-			c.rect("deletion "+t.Class, x(e.At), y, max(2, x(e.At+e.Length)-x(e.At)), deletionRow-2)
+		for i, share := range t.Deleting {
+			if from, to := x(float64(i)*f.Step), x(float64(i+1)*f.Step); share > 0 {
+				c.rect(fmt.Sprintf("deletion d%d %s", min(2, int(3*share)), t.Class), from, y+1, to-from, deletionRow-2)
+			}
 		}
 		y += deletionRow
 	}
