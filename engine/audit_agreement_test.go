@@ -1,12 +1,15 @@
 package engine
 
 import (
+	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	auditor "commitlab/engine/audit"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -100,6 +103,42 @@ func TestVerify_AgreesWithOpenOnATornTail(t *testing.T) {
 		})
 		if got != want {
 			t.Errorf("durable %v: severity %q, want %q", durable, got, want)
+		}
+	}
+}
+
+// A stray file is empty, short, zeroed or a copy of a real file. Its name may be misaligned, far
+// from the other files, at the end of the range of numbers, or another spelling of a real name.
+func TestVerify_AgreesWithOpenOnStrayFiles(t *testing.T) {
+	w := newFuzzStore(t)
+	const far, last = 100 * fileBytes << 30, math.MaxInt64 / 100 * 100
+	queue, log := "consumequeue/t/0/"+segment.FileName(0), "commitlog/"+segment.FileName(0)
+	index := slices.Max(slices.Collect(maps.Keys(w.closed)))
+	for _, c := range []struct{ like, name string }{
+		{log, segment.FileName(7)},
+		{log, segment.FileName(far)},
+		{log, segment.FileName(last)},
+		{queue, segment.FileName(7)},
+		{queue, segment.FileName(1 << 40)},
+		{queue, segment.FileName(far)},
+		{queue, segment.FileName(last)},
+		{queue, "../00/" + segment.FileName(0)},
+		{queue, "../+0/" + segment.FileName(7)},
+		{queue, "../../SCHEDULE_TOPIC_XXXX/7/" + segment.FileName(last)},
+		{queue, "../../SCHEDULE_TOPIC_XXXX/7/" + segment.FileName(500)},
+		{index, "99991231235959999"},
+		{index, "99999999999999999"},
+	} {
+		name, content := filepath.Join(filepath.Dir(c.like), c.name), w.closed[c.like]
+		part, _, _ := strings.Cut(name, "/")
+		for kind, content := range map[string][]byte{"empty": {}, "short": content[:40], "zeros": make([]byte, len(content)), "copy": content} {
+			for way, state := range []string{"closed", "killed"} {
+				t.Run(name+","+kind+","+state, func(t *testing.T) {
+					m := mutate(w.state(byte(way)), nil)
+					m.files[name], m.names[part] = content, true
+					w.check(t, byte(way), m)
+				})
+			}
 		}
 	}
 }

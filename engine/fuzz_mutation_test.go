@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -90,6 +91,19 @@ func mutate(original files, input []byte) mutation {
 		input = input[mutationBytes:]
 	}
 	return m
+}
+
+// randomInput returns an input for FuzzOpen with one to three mutations. Their parameters are of
+// all magnitudes, so that empty files and file headers are well covered.
+func randomInput(random *rand.Rand) []byte {
+	input := []byte{byte(random.Uint32())}
+	for range 1 + random.IntN(3) {
+		input = append(input, byte(random.Uint32()), byte(random.Uint32()))
+		for range 2 {
+			input = binary.BigEndian.AppendUint16(input, uint16(random.Uint32())>>random.IntN(17))
+		}
+	}
+	return input
 }
 
 // words are boundary values that tend to break decoders.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,14 +25,36 @@ import (
 // describe the modifications; see mutation.
 func FuzzOpen(f *testing.F) {
 	w := newFuzzStore(f)
+	// The corpus in testdata is extended by a fixed sequence of pseudo-random inputs.
+	inputs, random := 50, rand.New(rand.NewPCG(1, 0))
+	if *long {
+		inputs = 5000
+	}
+	for range inputs {
+		f.Add(randomInput(random))
+	}
 	f.Fuzz(func(t *testing.T, input []byte) {
 		if len(input) == 0 {
 			return
 		}
-		u := newFuzzRun(t, w, input[0], input[1:])
-		u.run(t)
-		u.checkAgreement(t)
+		t.Logf("input: []byte(%+q)", input)
+		w.check(t, input[0], mutate(w.state(input[0]), input[1:]))
 	})
+}
+
+// state returns the files that the first byte of a fuzz input selects.
+func (w *fuzzStore) state(way byte) files {
+	if way&1 != 0 {
+		return w.killed
+	}
+	return w.closed
+}
+
+// check checks the properties listed at FuzzOpen for a mutation of w.state(way).
+func (w *fuzzStore) check(t *testing.T, way byte, m mutation) {
+	u := newFuzzRun(t, w, way, m)
+	u.run(t)
+	u.checkAgreement(t)
 }
 
 // A fuzzRun is one store and the mutations applied to it.
@@ -49,12 +72,8 @@ type fuzzRun struct {
 	intactPrefix int
 }
 
-func newFuzzRun(t *testing.T, w *fuzzStore, way byte, mutations []byte) *fuzzRun {
-	state := w.closed
-	if way&1 != 0 {
-		state = w.killed
-	}
-	u := &fuzzRun{fuzzStore: w, mutation: mutate(state, mutations), opt: w.opt, dir: filepath.Join(scratch(t), "store")}
+func newFuzzRun(t *testing.T, w *fuzzStore, way byte, m mutation) *fuzzRun {
+	u := &fuzzRun{fuzzStore: w, mutation: m, opt: w.opt, dir: filepath.Join(scratch(t), "store")}
 	u.opt.OnCorruption = []CorruptionPolicy{CorruptionReject, CorruptionSkip, CorruptionTruncate}[way>>1%3]
 	u.opt.RecoverFrom = RecoverFirst // other rules would not verify the files that they trust
 	u.opt.RecoveryWorkers = 1 + int(way>>4%3)

@@ -189,7 +189,7 @@ func (d Dump) Entries(ctx context.Context, dir string, line func(fmt.Stringer) e
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		for offset := q.first; offset < q.limit; offset++ {
+		for offset := range q.offsets() {
 			e, _, _, ok, err := q.read(offset)
 			if err != nil {
 				return err

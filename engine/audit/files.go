@@ -7,14 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/segment"
 )
-
-// nameDigits is the length of a commit log or consume queue file name.
-const nameDigits = 20
 
 // recycleMarker is the name of a file in the commit log directory. It exists while a store that
 // reuses expired log files is open, and remains after a crash.
@@ -49,6 +45,9 @@ func (c chain) at(offset int64) int {
 // listChain returns the commit log or consume queue files in root/dir, or none if that directory
 // does not exist. It adds a note to the report for any other directory entry, and a fault for each
 // gap or overlap between files.
+//
+// Like engine.Open, it leaves out an empty last file, whatever offset its name has. A crash during
+// file creation leaves such a file, and it holds no data.
 func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	entries, err := fsutil.ReadDir(filepath.Join(root, dir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -64,8 +63,8 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 			r.note("%s: reused log files may contain stale records; RocketMQ rejects the directory until commitlab has opened and closed it, for example with `loadgen store repair`", name)
 			continue
 		}
-		base, err := strconv.ParseUint(e.Name(), 10, 63) // rejects a leading sign
-		if err != nil || len(e.Name()) != nameDigits || !e.Type().IsRegular() {
+		base, ok := segment.ParseFileName(e.Name())
+		if !ok || !e.Type().IsRegular() {
 			r.note("ignoring %s, which is not a store file", name)
 			continue
 		}
@@ -73,9 +72,13 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 		if err != nil {
 			return nil, fmt.Errorf("audit: stat %s: %w", name, err)
 		}
-		files = append(files, numbered{name: name, path: filepath.Join(root, name), base: int64(base), size: info.Size()})
+		files = append(files, numbered{name: name, path: filepath.Join(root, name), base: base, size: info.Size()})
 	}
 	// File names are zero-padded to 20 digits, so sorting by name also sorts by base offset.
+	if n := len(files); n > 0 && files[n-1].size == 0 {
+		r.note("ignoring %s, which is empty and the last file in its directory", files[n-1].name)
+		files = files[:n-1]
+	}
 	for i := 1; i < len(files); i++ {
 		if before, f := files[i-1], files[i]; before.end() != f.base {
 			// findEnd may raise the severity.
@@ -88,12 +91,10 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 
 // auditSizes reports a fault for each file whose size or offset engine.Open would reject. Each file
 // must have the given size, or may be smaller if the parameter "short" is true. File offsets must
-// be a multiple of that size apart. An empty last file is allowed, because a crash during file
-// creation leaves one.
+// be a multiple of that size apart.
 func (c chain) auditSizes(r *Report, part Part, size int64, short bool) {
 	for i, f := range c {
 		switch {
-		case f.size == 0 && i == len(c)-1:
 		case f.size > size || f.size < size && !short:
 			r.fault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, size)
 		case i > 0 && size > 0 && ((f.base-c[0].base)%size != 0 || (f.base-c[i-1].base)/size > segment.MaxMissing+1):

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -171,11 +172,14 @@ func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *mes
 	o := message.CheckOptions{Position: true, PhysicalOffset: f.base + at}
 	_, _, bad := message.Check(b, o)
 	rec, undecodable := message.Decode(b)
-	if undecodable == nil && bad == nil {
+	if undecodable == nil && bad == nil && bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
+		// engine.Open finds the record CRC by its position, even if the separator before it is
+		// corrupt. A CRC property that is malformed or misplaced is a fault too.
+		o.Checksum = message.ChecksumStrongest
 		if _, sealed := rec.Properties.Get(message.PropertyRecordCRC); sealed {
 			o.Checksum = message.ChecksumRecord
-			_, _, bad = message.Check(b, o)
 		}
+		_, _, bad = message.Check(b, o)
 	}
 	if bad != nil {
 		fault = bad.(*message.CheckError)

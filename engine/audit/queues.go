@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"math"
 	"path/filepath"
 	"slices"
@@ -30,8 +31,8 @@ type queue struct {
 	files        chain  // same as listed, or nil if a file is misaligned
 	first, limit int64  // range of queue offsets that the files cover
 	src          window
-	seen         []uint64        // bitmap of the entries matched with a record; nil if none
-	end          int64           // queue offset after the last entry; set by checkUnmatched
+	seen         [][]uint64      // for each file, a bitmap of the entries matched with a record
+	end          int64           // offset after the last entry, or first; set by checkUnmatched
 	covers       commitlog.Range // log range that the entries refer to; set by checkUnmatched
 	trusted      int64           // engine.Open does not verify entries below this offset
 
@@ -41,17 +42,40 @@ type queue struct {
 	extMissing bool // a missing extension entry has been reported
 }
 
-func (q *queue) mark(offset int64) {
-	if q.seen == nil {
-		q.seen = make([]uint64, (q.limit-q.first+63)/64)
+// offsets iterates over the queue offsets that the files cover, in ascending order. It skips the
+// gaps between files, which a stray file can make arbitrarily large.
+func (q *queue) offsets() iter.Seq[int64] {
+	return func(yield func(int64) bool) {
+		var at int64
+		for _, f := range q.files {
+			for at = max(at, f.base); at < f.end(); at += consumequeue.EntryBytes {
+				if !yield(at / consumequeue.EntryBytes) {
+					return
+				}
+			}
+		}
 	}
-	n := offset - q.first
-	q.seen[n/64] |= 1 << (n % 64)
+}
+
+// seenBit returns the word of q.seen and the mask for a queue offset, which a file must cover.
+func (q *queue) seenBit(offset int64) (word *uint64, mask uint64) {
+	i := q.files.at(offset * consumequeue.EntryBytes)
+	f := q.files[i]
+	if q.seen[i] == nil {
+		q.seen[i] = make([]uint64, (f.size/consumequeue.EntryBytes+63)/64)
+	}
+	n := offset - f.base/consumequeue.EntryBytes
+	return &q.seen[i][n/64], 1 << (n % 64)
+}
+
+func (q *queue) mark(offset int64) {
+	word, mask := q.seenBit(offset)
+	*word |= mask
 }
 
 func (q *queue) marked(offset int64) bool {
-	n := offset - q.first
-	return q.seen != nil && q.seen[n/64]&(1<<(n%64)) != 0
+	word, mask := q.seenBit(offset)
+	return *word&mask != 0
 }
 
 // read returns the entry at a queue offset, with its file and its position in that file. It returns
@@ -117,8 +141,8 @@ func loadQueues(r *Report, root string) (*queueTable, error) {
 }
 
 func (t *queueTable) load(root, topic, dir string) error {
-	id, err := strconv.ParseInt(filepath.Base(dir), 10, 32)
-	if err != nil || id < 0 {
+	id, ok := consumequeue.ParseID(filepath.Base(dir))
+	if !ok {
 		t.r.note("ignoring directory %s, whose name is not a queue id", dir)
 		return nil
 	}
@@ -139,9 +163,10 @@ func (t *queueTable) load(root, topic, dir string) error {
 			break
 		}
 	}
-	q := &queue{topic: topic, id: int32(id), dir: dir, listed: listed, files: files, src: window{chunk: queueChunk}}
+	q := &queue{topic: topic, id: id, dir: dir, listed: listed, files: files, seen: make([][]uint64, len(files)), src: window{chunk: queueChunk}}
 	if n := len(files); n > 0 {
 		q.first, q.limit = files[0].base/consumequeue.EntryBytes, files[n-1].end()/consumequeue.EntryBytes
+		q.end = q.first
 	}
 	t.byName[topic][q.id] = q
 	t.all = append(t.all, q)
@@ -340,13 +365,10 @@ func (t *queueTable) checkUnmatched(q *queue, l *logWalk) error {
 	empty := int64(-1)  // queue offset of the first empty entry in the current gap
 	var used, live bool // whether any earlier entry is a message, and one still in the log
 	var pastEnd bool    // an earlier entry points past the end of the log
-	for offset := q.first; offset < q.limit; offset++ {
-		e, f, position, ok, err := q.read(offset)
+	for offset := range q.offsets() {
+		e, f, position, _, err := q.read(offset)
 		if err != nil {
 			return err
-		}
-		if !ok {
-			continue // a gap between files, which listChain has reported
 		}
 		if e == (consumequeue.Entry{}) {
 			if empty < 0 {

@@ -67,7 +67,7 @@ func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
 
 // eachMessage calls visit for each valid entry of the queue, except pre-fill entries.
 func (q *queue) eachMessage(visit func(offset int64, e consumequeue.Entry) error) error {
-	for offset := q.first; offset < q.limit; offset++ {
+	for offset := range q.offsets() {
 		e, _, _, ok, err := q.read(offset)
 		if ok && e.Valid() && !e.IsPrefill() {
 			err = visit(offset, e)

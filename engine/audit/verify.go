@@ -122,7 +122,7 @@ func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) 
 		l.limit = *logEnd
 	}
 	l.history = r.State.history(dir)
-	l.files.auditSizes(r, CommitLog, l.files.usualSize(), false)
+	l.files.auditSizes(r, CommitLog, max(l.files.usualSize(), storedir.LeastLogBytes), false)
 	queues, err := loadQueues(r, dir)
 	if err != nil {
 		return nil, nil, err

@@ -112,14 +112,21 @@ func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (found []Nam
 	}
 	entries, err := fsutil.ReadDir(dir)
 	for _, e := range entries {
-		id, err := strconv.ParseInt(e.Name(), 10, 32)
-		if err != nil || !e.IsDir() || id < 0 || strconv.FormatInt(id, 10) != e.Name() {
+		id, ok := ParseID(e.Name())
+		if !ok || !e.IsDir() {
 			logger.Warn("ignoring a file or directory whose name is not a consume queue id", "path", filepath.Join(dir, e.Name()))
 			continue
 		}
-		found = append(found, NamedQueue{Topic: topic.Name(), ID: int32(id)})
+		found = append(found, NamedQueue{Topic: topic.Name(), ID: id})
 	}
 	return found, err
+}
+
+// ParseID returns the queue id in the name of a queue's directory. ok is false unless the name is
+// a decimal number without a sign or leading zeros, so that each queue has only one directory.
+func ParseID(name string) (id int32, ok bool) {
+	n, err := strconv.ParseInt(name, 10, 32)
+	return int32(n), err == nil && n >= 0 && strconv.FormatInt(n, 10) == name
 }
 
 // progressInterval is the time between progress messages while queues are loaded.

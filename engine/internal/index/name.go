@@ -16,9 +16,19 @@ func fileName(t time.Time) string {
 	return strings.Replace(t.Format(nameLayout), ".", "", 1)
 }
 
-// isFileName reports whether name has the form of an index file name.
+// isFileName reports whether name is a time in the format of an index file name. Other numbers and
+// the last year do not count, because nextName must be able to continue after any index file.
 func isFileName(name string) bool {
-	return len(name) == nameDigits && strings.Trim(name, "0123456789") == ""
+	if len(name) != nameDigits || strings.Trim(name, "0123456789") != "" {
+		return false
+	}
+	t, err := parseName(name)
+	return err == nil && t.Year() < 9999
+}
+
+// parseName returns the time in a name of nameDigits digits.
+func parseName(name string) (time.Time, error) {
+	return time.Parse(nameLayout, name[:nameDigits-3]+"."+name[nameDigits-3:])
 }
 
 // nextName returns the name for a new index file. Names are timestamps and must increase. The
@@ -33,7 +43,7 @@ func nextName(newest string, now time.Time) (string, error) {
 	if len(newest) != nameDigits {
 		return "", fmt.Errorf("index: the time %v cannot be formatted as a 17-digit file name", now)
 	}
-	t, err := time.Parse(nameLayout, newest[:nameDigits-3]+"."+newest[nameDigits-3:])
+	t, err := parseName(newest)
 	if err != nil {
 		return "", fmt.Errorf("index: cannot choose a file name that sorts after %s: %w", newest, err)
 	}

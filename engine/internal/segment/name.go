@@ -11,14 +11,18 @@ func FileName(base int64) string {
 	return fmt.Sprintf("%0*d", fileNameDigits, base)
 }
 
-const fileNameDigits = 20
+const (
+	fileNameDigits = 20
+	// maxBase is beyond any real log, and low enough that the end offset of a file cannot overflow.
+	maxBase = 1 << 62
+)
 
 // ParseFileName returns the log offset encoded in a file name. ok is false unless the name consists
-// of 20 decimal digits.
+// of 20 decimal digits and the offset is at most maxBase.
 func ParseFileName(name string) (base int64, ok bool) {
 	if len(name) != fileNameDigits || name[0] < '0' { // reject a sign
 		return 0, false
 	}
 	base, err := strconv.ParseInt(name, 10, 64)
-	return base, err == nil
+	return base, err == nil && base <= maxBase
 }

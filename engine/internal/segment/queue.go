@@ -141,7 +141,7 @@ func list(dir string, logger *slog.Logger) ([]entry, error) {
 		}
 		path := filepath.Join(dir, e.Name())
 		base, ok := ParseFileName(e.Name())
-		if !ok || e.IsDir() {
+		if !ok || !e.Type().IsRegular() {
 			logger.Warn("ignoring a directory entry that is not a log file", "path", path)
 			continue
 		}

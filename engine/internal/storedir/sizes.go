@@ -37,7 +37,7 @@ type Sizes struct {
 func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
 	log := func(yield func([]numbered, error) bool) { yield(listNumbered(l.CommitLog())) }
 	var errs [4]error
-	s.CommitLog, errs[0] = largest(log, func(size int64) bool { return size >= leastLogBytes })
+	s.CommitLog, errs[0] = largest(log, func(size int64) bool { return size >= LeastLogBytes })
 	s.ConsumeQueue, errs[1] = largest(queues(l.ConsumeQueue()), func(size int64) bool { return size%consumequeue.EntryBytes == 0 })
 	s.ConsumeQueueExt, errs[2] = largest(queues(l.ConsumeQueueExt()), func(int64) bool { return true })
 	s.IndexSlots, s.IndexItems, errs[3] = l.indexLayout(guess)
@@ -47,10 +47,10 @@ func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
 	return s, nil
 }
 
-const (
-	leastLogBytes = 4096 // a smaller log file must have been truncated
-	sampleFiles   = 16   // files that largest examines; loading rejects any larger file later
-)
+// LeastLogBytes is the smallest size of a commit log file. A smaller file has been truncated.
+const LeastLogBytes = 4096
+
+const sampleFiles = 16 // files that largest examines; loading rejects any larger file later
 
 // largest returns the size and path of the largest file in dirs, ignoring sizes that valid rejects.
 // To save time, it reads no further directories once it has seen at least sampleFiles files.
