@@ -35,8 +35,9 @@ func TestCounts_MatchHdrHistogramLayout(t *testing.T) {
 		record(next - 1)
 		v = next
 	}
+	random := rand.New(rand.NewPCG(1, 0))
 	for range 100_000 {
-		record(rand.Int64N(HighestNs) >> rand.IntN(36))
+		record(random.Int64N(HighestNs) >> random.IntN(36))
 	}
 	var sum Dist
 	sum.Take(own)

@@ -115,9 +115,10 @@ func TestPercentile_TakesAPercentage(t *testing.T) {
 func TestAdd_LosesNoValues(t *testing.T) {
 	var sum, total Dist
 	part := NewCounts()
+	random := rand.New(rand.NewPCG(1, 0))
 	for range 10 {
 		for range 100 {
-			part.Record(rand.Int64N(2 * HighestNs))
+			part.Record(random.Int64N(2 * HighestNs))
 		}
 		sum.Take(part)
 		if *part != (Counts{}) {

@@ -3,8 +3,10 @@ package consumequeue
 import (
 	"bytes"
 	"errors"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"commitlab/engine/internal/segment"
@@ -23,6 +25,17 @@ func unsynced() *mmaptest.Faults {
 		return nil
 	})
 	return d
+}
+
+// damaged returns a prefix of b in which a few ranges are overwritten with zeros, with ones or with
+// other bytes of b.
+func damaged(random *rand.Rand, b []byte) []byte {
+	b = bytes.Clone(b[:1+random.IntN(len(b))])
+	for range random.IntN(4) {
+		sources := [][]byte{make([]byte, 1+random.IntN(40)), {0xFF}, b[random.IntN(len(b)):]}
+		copy(b[random.IntN(len(b)):], sources[random.IntN(len(sources))])
+	}
+	return b
 }
 
 // For any file contents, Open must either fail or return a consistent queue that reopens
@@ -45,6 +58,11 @@ func FuzzRecover(f *testing.F) {
 	f.Add(byte(7), byte(9), false, bytes.Repeat([]byte{0xFF}, 333))
 	f.Add(byte(3), byte(0), true, make([]byte, 100))
 	f.Add(byte(1), byte(0), false, image(entryAt(0))[:15])
+	random := rand.New(rand.NewPCG(1, 0))
+	for range 300 {
+		content := image(append(slices.Repeat([]Entry{prefill}, random.IntN(4)), entriesOf(4, 20)...)...)
+		f.Add(byte(1+random.IntN(8)), byte(random.IntN(3)), random.IntN(2) == 0, damaged(random, content))
+	}
 	f.Fuzz(func(t *testing.T, perFile, firstFile byte, clean bool, content []byte) {
 		if perFile == 0 || len(content) > 4000 {
 			t.Skip()
@@ -140,6 +158,10 @@ func FuzzExtRecover(f *testing.F) {
 	f.Add(byte(44), append(encode(0), 0xFF, 0xFF))
 	f.Add(byte(0), encode(0)[:19])
 	f.Add(byte(1), bytes.Repeat([]byte{0x7F}, 200))
+	random := rand.New(rand.NewPCG(1, 0))
+	for range 300 {
+		f.Add(byte(random.Uint32()), damaged(random, encode(random.Perm(10)...)))
+	}
 	f.Fuzz(func(t *testing.T, size byte, content []byte) {
 		o := onDisk(1)
 		o.Files.FileBytes = extHeadBytes + extSpareBytes + int64(size)

@@ -3,6 +3,7 @@ package index
 import (
 	"bytes"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
@@ -32,6 +33,14 @@ func FuzzFile(f *testing.F) {
 				f.Add(bad, unclean)
 			}
 		}
+	}
+	random := rand.New(rand.NewPCG(1, 0))
+	for range 300 {
+		bad := bytes.Clone(recoverable)
+		for range 1 + random.IntN(4) {
+			copy(bad[4*random.IntN(len(bad)/4):], word(int32(random.Uint32())>>random.IntN(32)))
+		}
+		f.Add(bad, random.IntN(2) == 0)
 	}
 	f.Fuzz(func(t *testing.T, content []byte, unclean bool) {
 		b := newFixture(t)
