@@ -15,7 +15,7 @@ case $study in *.yaml) study_file=$(realpath "$study") ;; esac
 (
   cd "$work"
   ./report archive out/* "$name"
-  ./report "$name" > report.txt
+  ./report "$name" --full > report.txt
   cd "$name"
   mv ../report.txt .
   [ -z "${study_file:-}" ] || cp "$study_file" .

@@ -15,7 +15,7 @@ usage() { echo "usage: $0 equal N | control N DELAY" >&2; exit 2; }
 cd "$(dirname "$0")/.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-go build -o "$work/loadgen" ./cmd/loadgen
+go build -o "$work/" ./cmd/loadgen ./cmd/report
 
 append='scenario: append, maxBytes: 60MiB, set: {commitLogFileBytes: 64MiB}'
 lookup='scenario: lookup, maxBytes: 16MiB, set: {commitLogFileBytes: 32MiB, indexSlots: "100000"}'
@@ -29,7 +29,7 @@ for seed in $(seq "$2"); do
     *) usage ;;
   esac
   echo "{name: $1, seed: $seed, blocks: $blocks, warmup: 20ms, cooldown: 10ms, primary: [$metric], configs: [$configs], scenarios: [{$load}]}" > "$work/study.yaml"
-  "$work/loadgen" study "$work/study.yaml" --quiet --out "$work/$seed" > "$work/report.txt" || echo "exit code $?"
-  sed -n '/^Conclusions/,/^$/p' "$work/report.txt" | tail -n +3 | tr -s ' \n' ' '
+  "$work/loadgen" study "$work/study.yaml" --quiet --out "$work/$seed" > /dev/null || echo "exit code $?"
+  "$work/report" "$work/$seed"/* --full | sed -n '/^Conclusions/,/^$/p' | tail -n +3 | tr -s ' \n' ' '
   echo
 done

@@ -9,8 +9,8 @@ import (
 type Probe struct {
 	Rate float64 `json:"rate_per_s"`
 	Met  bool    `json:"met"`
-	// LatencyNs is the measured value of the condition's metric, or 0 if no operation completed.
-	LatencyNs float64 `json:"latency_ns"`
+	// Value is the condition's metric in its own unit, or 0 if no operation completed.
+	Value float64 `json:"value"`
 	// Lagging is true if the run met the latency bound but did not deliver its load on schedule.
 	Lagging bool `json:"behind,omitempty"`
 }

@@ -86,7 +86,8 @@ func (r *Analysis) FailedAA(p *Comparison) bool {
 type ControlOutcome int
 
 const (
-	// ControlUnknown means that there are too few blocks to evaluate the control.
+	// ControlUnknown means that there are too few blocks to evaluate the control, or that the metric
+	// has no ratio.
 	ControlUnknown ControlOutcome = iota
 	// ControlFound means that the injected delay was detected: the slowdown is significant and
 	// larger than the measurement noise.
@@ -115,7 +116,7 @@ type Control struct {
 // Control evaluates whether the comparison p detected a deliberately injected delay. p.Kind must be
 // result.Control.
 func (g *Group) Control(p *Comparison) Control {
-	if !p.Enough {
+	if !p.Enough || p.Shift != nil {
 		return Control{Outcome: ControlUnknown}
 	}
 	c := Control{Added: float64(p.InjectedNs) / stat.Median(p.ToValues)}

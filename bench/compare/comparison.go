@@ -28,6 +28,9 @@ type Comparison struct {
 	// are no such pairs, all runs are compared as independent samples and Paired is false. Ratios
 	// requested in a study file are always paired.
 	stat.Comparison
+	// Shift is set if the metric is often zero. The ratio and its interval are then NaN, and the
+	// p-value is that of the differences.
+	Shift *Shift
 	// Adjusted is the p-value corrected for the other comparisons in the group. The correction is
 	// Holm's for primary metrics and Benjamini–Hochberg for all other metrics.
 	Adjusted   float64
@@ -54,17 +57,19 @@ const (
 func (p *Comparison) evaluate(of, to []*Run) {
 	base := map[Block]float64{}
 	var allOf, allTo []float64
+	oftenZero := p.OfMetric.OftenZero() || p.ToMetric.OftenZero()
+	usable := func(v float64) bool { return v > 0 || v == 0 && oftenZero }
 	for _, r := range to {
 		v := p.divisor(r)
 		allTo = append(allTo, v)
-		if v > 0 && r.Block.Study != "" {
+		if usable(v) && r.Block.Study != "" {
 			base[r.Block] = v
 		}
 	}
 	for _, r := range of {
-		v := r.value(p.OfMetric)
+		v := r.Value(p.OfMetric)
 		allOf = append(allOf, v)
-		if u := base[r.Block]; u > 0 && v > 0 {
+		if u, ok := base[r.Block]; ok && usable(v) {
 			p.OfValues, p.ToValues = append(p.OfValues, v), append(p.ToValues, u)
 		}
 	}
@@ -72,6 +77,9 @@ func (p *Comparison) evaluate(of, to []*Run) {
 		p.Comparison = stat.Paired(p.ToValues, p.OfValues, Confidence)
 	} else {
 		p.Comparison = stat.Unpaired(allTo, allOf, Confidence)
+	}
+	if oftenZero {
+		p.evaluateShift(allOf, allTo)
 	}
 	p.Adjusted = p.P
 }
@@ -81,15 +89,18 @@ func (p *Comparison) evaluate(of, to []*Run) {
 func (p *Comparison) divisor(r *Run) float64 {
 	switch {
 	case p.Asked == nil:
-		return r.value(p.ToMetric)
+		return r.Value(p.ToMetric)
 	case p.To == nil:
 		return p.Asked.Plus()
 	}
-	return r.value(p.ToMetric) + p.Asked.Plus()
+	return r.Value(p.ToMetric) + p.Asked.Plus()
 }
 
-// BlockRatios returns one ratio for each block of benchmark runs.
+// BlockRatios returns one ratio for each block of benchmark runs, or nil if p.Shift is set.
 func (p *Comparison) BlockRatios() []float64 {
+	if p.Shift != nil {
+		return nil
+	}
 	out := make([]float64, len(p.OfValues))
 	for i := range out {
 		out[i] = p.OfValues[i] / p.ToValues[i]
@@ -109,8 +120,14 @@ func (p *Comparison) Interval() (low, high float64) {
 // Differs reports whether the difference is significant after correction for multiple comparisons.
 func (p *Comparison) Differs() bool { return p.Significant(p.Adjusted, alpha) }
 
-// ExcludesNoChange reports whether there is a confidence interval and the ratio 1 lies outside it.
-func (p *Comparison) ExcludesNoChange() bool { return p.Enough && (p.Low > 1 || p.High < 1) }
+// ExcludesNoChange reports whether there is a confidence interval and the ratio 1, or the
+// difference 0, lies outside it.
+func (p *Comparison) ExcludesNoChange() bool {
+	if p.Shift != nil {
+		return p.Enough && (p.Shift.Low > 0 || p.Shift.High < 0)
+	}
+	return p.Enough && (p.Low > 1 || p.High < 1)
+}
 
 // change returns the ratio or its reciprocal, whichever is larger.
 func (p *Comparison) change() float64 { return max(p.Ratio, 1/p.Ratio) }
@@ -290,8 +307,8 @@ func adjust(all []*Comparison) {
 	}
 }
 
-// value returns the run's value of metric m in the metric's unit, or NaN if the run has none.
-func (r *Run) value(m result.Metric) float64 {
+// Value returns the run's value of metric m in the metric's unit, or NaN if the run has none.
+func (r *Run) Value(m result.Metric) float64 {
 	switch m.Kind {
 	case result.Rate, result.Period:
 		_, achieved := r.Rates()

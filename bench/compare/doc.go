@@ -33,6 +33,8 @@
 //     cell. Percentiles are never averaged, and the pauses between runs never enter a rate.
 //   - The statistical unit is the run, never the single operation. With too few runs, the result
 //     is inconclusive.
+//   - A metric that is often zero, such as the share of busy puts, is compared by differences
+//     instead of ratios, so that no run is left out for having measured zero.
 //   - No exclusion rule depends on how well a configuration performed. If a run is invalid or
 //     interrupted, its block is excluded for all configurations. Response times are compared only
 //     in blocks in which the load generator kept to its schedule.

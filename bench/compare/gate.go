@@ -90,7 +90,8 @@ type BudgetResult struct {
 	Budget  Budget
 	Outcome Outcome
 	// BlocksNeeded estimates how many repetitions (blocks) the study would need to turn an
-	// inconclusive outcome into a decision. It is at most MaxBlocks, and 0 for other outcomes.
+	// inconclusive outcome into a decision. It is at most MaxBlocks. It is 0 for other outcomes, and
+	// if the metric has no ratio to estimate from.
 	BlocksNeeded int
 }
 
@@ -195,6 +196,10 @@ func (g *Group) checkBudget(b Budget, c Conclusion) (o Outcome, needed int) {
 	if b.Metric.HigherIsBetter() { // a lower rate is worse
 		low, high, limit = 1/high, 1/low, 1/limit
 	}
+	if p := c.Comparison; p != nil && p.Shift != nil && p.Enough {
+		low, high = p.beyond(limit)
+		limit = 0
+	}
 	switch {
 	case c.Reason == reasonNoCommonBlock:
 		return GateNotComparable, 0
@@ -227,6 +232,9 @@ func (g *Group) blocksFor(b Budget, c Conclusion) int {
 	}
 	if p == nil || !p.Enough {
 		return least
+	}
+	if p.Shift != nil {
+		return 0
 	}
 	const power = 1.4 // (1.96 + 0.84) / 1.96, for 95 % confidence and 80 % power
 	distance := func(ratio float64) float64 { return max(math.Abs(math.Log(p.Ratio/ratio)), 1e-9) }

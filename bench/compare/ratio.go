@@ -76,12 +76,15 @@ const (
 // Target checks a ratio against the target range given in the study file. p.Kind must be Asked.
 func (p *Comparison) Target() TargetOutcome {
 	low, high := p.Asked.AtLeast, p.Asked.AtMost
-	switch {
-	case low == 0 && high == 0 || !p.Enough || len(p.WithoutValidRuns) > 0:
+	if low == 0 && high == 0 || !p.Enough || len(p.WithoutValidRuns) > 0 {
 		return TargetNotEvaluated
-	case p.Low >= low && (high == 0 || p.High <= high):
+	}
+	leastLow, leastHigh := p.beyond(low)
+	mostLow, mostHigh := p.beyond(high)
+	switch {
+	case leastLow >= 0 && (high == 0 || mostHigh <= 0):
 		return TargetMet
-	case p.High < low || high > 0 && p.Low > high:
+	case leastHigh < 0 || high > 0 && mostLow > 0:
 		return TargetMissed
 	}
 	return TargetInconclusive

@@ -68,9 +68,17 @@ func StagedOp[T any](latency map[string]T) string {
 }
 
 // StageTags returns the names of the latency distributions that each cover one part of a varying
-// load, such as one rate step. They are in schedule order.
+// load, such as one rate step or one phase of a broker run. They are in schedule order.
 func (g *Group) StageTags() []string {
 	var tags []string
+	for _, phase := range g.Phases() {
+		for _, tag := range g.Tags() {
+			op, kind := SplitTag(tag)
+			if tag = result.Tag(result.StageOp(op, phase), kind); g.HasTag(tag) {
+				tags = append(tags, tag)
+			}
+		}
+	}
 	for _, c := range g.Cells {
 		op := StagedOp(c.Latency)
 		for _, s := range c.Stages() {

@@ -67,6 +67,12 @@ func NewTrend(metrics []string, paths ...string) (*Trend, error) {
 // configurations with each other.
 func (b *builder) trend() *Trend {
 	metrics := b.primary()
+	metrics = slices.DeleteFunc(metrics, func(m result.Metric) bool {
+		if m.OftenZero() {
+			b.problem("no trend for %s: change points are found from ratios, and this metric is often zero", m)
+		}
+		return m.OftenZero()
+	})
 	t := &Trend{Groups: b.analysis.Groups, Problems: b.analysis.Problems}
 	for _, g := range b.analysis.Groups {
 		b.separateChecks(g)
@@ -104,7 +110,7 @@ func (b *builder) collect(g *Group, config string, m result.Metric) Series {
 	for _, path := range order {
 		var values []float64
 		for _, r := range byStudy[path] {
-			if v := r.value(m); v > 0 {
+			if v := r.Value(m); v > 0 {
 				values = append(values, v)
 			}
 		}

@@ -19,6 +19,8 @@ type Verdict string
 // NoDifference requires an interval that lies within Margin, or within both the measurement noise
 // and MaxNoise. The study must also not have missed a deliberately injected delay.
 //
+// A metric that is often zero is judged by its differences instead of its ratios; see Shift.
+//
 // All other cases are Inconclusive, and Conclusion.Reason gives the cause.
 const (
 	Better       Verdict = "better"
@@ -95,7 +97,7 @@ func (g *Group) hasMetric(m result.Metric) bool {
 	}
 	for _, c := range g.Cells {
 		for _, r := range c.Runs {
-			if !math.IsNaN(r.value(m)) && (m.Statistic != "" || m.Op == g.Primary || m.Phase() != "") {
+			if !math.IsNaN(r.Value(m)) && (m.Statistic != "" || m.Op == g.Primary || m.Phase() != "") {
 				return true
 			}
 		}
@@ -141,6 +143,10 @@ func (g *Group) conclusion(c, base *Cell, m result.Metric) Conclusion {
 		}
 		return out
 	}
+	if p.Shift != nil {
+		out.Verdict, out.Reason = decideShift(p, g.NoiseFloor(base, m))
+		return out
+	}
 	out.Low, out.High = p.Low, p.High
 	if floor := g.NoiseFloor(base, m); floor != nil {
 		out.FloorLow, out.FloorHigh = NoiseRange(floor.Low, floor.High)
@@ -179,14 +185,18 @@ func decide(p *Comparison, floorLow, floorHigh float64) (Verdict, string) {
 	case p.Low >= 1/(1+Margin) && p.High <= 1+Margin, p.Low >= max(floorLow, 1/(1+MaxNoise)) && p.High <= min(floorHigh, 1+MaxNoise):
 		return NoDifference, ""
 	case excludes && !p.Differs():
-		return Inconclusive, fmt.Sprintf("p is %.2g after correction for multiple comparisons", p.Adjusted)
+		return Inconclusive, fmt.Sprintf(reasonAdjusted, p.Adjusted)
 	case excludes:
-		return Inconclusive, "the confidence interval overlaps the noise floor"
+		return Inconclusive, reasonWithinNoise
 	}
 	return Inconclusive, reasonIncludesNoChange
 }
 
-const reasonIncludesNoChange = "the confidence interval includes zero change"
+const (
+	reasonIncludesNoChange = "the confidence interval includes zero change"
+	reasonWithinNoise      = "the confidence interval overlaps the noise floor"
+	reasonAdjusted         = "p is %.2g after correction for multiple comparisons"
+)
 
 // whyNotCompared explains why two configurations could not be compared on metric m.
 func (g *Group) whyNotCompared(c, base *Cell, m result.Metric) string {

@@ -13,6 +13,7 @@ type brokerPage struct {
 	ID, Heading string
 	Story       []template.HTML
 	Caption     string
+	Answer      table // the table and the notes of the short answer
 	Verdicts    summary
 	Quantities  []*pageChart // percentiles of each quantity, with one panel per phase
 	Times       *pageTimes
@@ -33,6 +34,8 @@ func (r *Report) brokerPage(s section, id string) (*brokerPage, error) {
 		return nil, err
 	}
 	p := &brokerPage{ID: id, Heading: story.Title, Caption: s.storyCaption(story), Verdicts: r.summary(s.group)}
+	p.Answer = s.answerTable()
+	p.Answer.Notes = append(p.Answer.Notes, r.groupNotes(s.group)...)
 	if len(r.groups) > 1 {
 		p.Heading += ": " + s.Heading
 	}
@@ -68,5 +71,3 @@ func (g *group) phaseTags(op string) []string {
 	}
 	return tags
 }
-
-func (g *group) isBroker() bool { return g.Scenario == "broker" }

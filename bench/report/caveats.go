@@ -2,7 +2,10 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+
+	"commitlab/bench/compare"
 )
 
 // caveats lists the limitations that apply to the results in this report.
@@ -22,6 +25,9 @@ func (r *Report) caveats() []string {
 			async = async || strings.Contains(c.Options["flush"], "async")
 			peers = peers || c.IsPeer()
 		}
+	}
+	if slices.ContainsFunc(r.groups, func(g *group) bool { return !g.IsBroker() }) {
+		out = append(out, microbenchmarkNote)
 	}
 	if compared {
 		out = append(out, "Ratios are Hodges–Lehmann estimates over the blocks, with the exact 95 % confidence interval of the signed-rank test. They apply only to the conditions under which these blocks ran.")
@@ -43,7 +49,7 @@ func (r *Report) caveats() []string {
 	if pressed {
 		return append(out, "The background pressure consisted only of what the Pressure table lists. The real workload that it simulates may behave differently.")
 	}
-	if met.hits > 0 || met.shortOfMemory() {
+	if met.hits > 0 || met.shortOfMemory() || slices.ContainsFunc(r.Groups, (*compare.Group).IsBroker) {
 		return out
 	}
 	return append(out, "Nothing here was measured under memory pressure, on a full disk, or concurrently with other load, unless the scenario says so.")

@@ -27,7 +27,7 @@ type chartSeries struct {
 func (g *group) chartData() chartGroup {
 	out := chartGroup{Name: g.heading()}
 	tags := g.Tags()
-	if g.isBroker() { // distributions over a whole run would mix the phases
+	if g.IsBroker() { // distributions over a whole run would mix the phases
 		tags = nil
 		for _, op := range result.BrokerOps {
 			tags = append(tags, g.phaseTags(op)...)

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"io"
 	"maps"
 	"math"
 	"slices"
@@ -13,14 +12,6 @@ import (
 	"commitlab/bench/result"
 	"commitlab/bench/stat"
 )
-
-// Conclude writes only the Conclusions section of the text report, wrapped at 80 columns. The
-// section has one entry for each compared configuration and primary metric. Nothing is written if
-// it is empty.
-func (r *Report) Conclude(w io.Writer) error {
-	_, err := io.WriteString(w, Wrap(r.conclusionText()))
-	return err
-}
 
 // concludes reports whether the Conclusions section has any content. Even a study with one
 // configuration can have some, from the checks of its own noise and sensitivity.
@@ -113,10 +104,18 @@ func conclusionLine(c compare.Conclusion) string {
 // measuredText formats the medians of both sides of a comparison, followed by the change between
 // them. It returns "" if p is nil.
 func measuredText(p *compare.Comparison) string {
-	if p == nil || len(p.OfValues) == 0 {
+	if p == nil || len(p.OfValues) == 0 || p.Shift != nil {
 		return changeText(p)
 	}
-	return valueText(p.OfMetric, stat.Median(p.OfValues)) + " vs " + valueText(p.ToMetric, stat.Median(p.ToValues)) + ", " + changeText(p)
+	return mediansText(p) + ", " + changeText(p)
+}
+
+// mediansText formats the medians of both sides of a comparison, or returns "" if it is unpaired.
+func mediansText(p *compare.Comparison) string {
+	if len(p.OfValues) == 0 {
+		return ""
+	}
+	return valueText(p.OfMetric, stat.Median(p.OfValues)) + " vs " + valueText(p.ToMetric, stat.Median(p.ToValues))
 }
 
 // detectableText states the smallest change that the study could have detected. It applies only if
@@ -169,19 +168,28 @@ func checkNotes(a *compare.Analysis) []string {
 	for _, g := range a.Groups {
 		for _, p := range g.Comparisons {
 			switch {
-			case p.Primary && p.Kind == result.Control:
-				out = append(out, fmt.Sprintf("Control: a delay of %s was added to each %s of %s. Effect on %s: %s. %s.",
-					chart.Duration(float64(p.InjectedNs)), g.Primary, p.To.Label, metricText(p.OfMetric), changeText(p), controlText(g, p)))
+			case p.Kind == result.Control:
+				out = append(out, controlNote(g, p))
 			case a.FailedAA(p):
 				out = append(out, fmt.Sprintf("UNTRUSTED: two measurements of %s (an A/A pair) differ in %s: %s. Something other than the configuration affects the results of this study.",
 					p.To.Label, metricText(p.OfMetric), changeText(p)))
-			case p.Primary && p.Kind == result.AA && p.ExcludesNoChange():
+			case p.Primary && p.Kind == result.AA && p.Shift == nil && p.ExcludesNoChange():
 				out = append(out, fmt.Sprintf("WARNING: two measurements of %s (an A/A pair) differ in %s: %s. This may be chance; changes from %s count as noise.",
 					p.To.Label, metricText(p.OfMetric), changeText(p), rangeText(compare.NoiseRange(p.Low, p.High))))
 			}
 		}
 	}
-	return out
+	return slices.DeleteFunc(out, func(s string) bool { return s == "" })
+}
+
+// controlNote describes the effect of an injected delay. It returns "" unless the metric is primary
+// and has a ratio.
+func controlNote(g *compare.Group, p *compare.Comparison) string {
+	if !p.Primary || p.Shift != nil {
+		return ""
+	}
+	return fmt.Sprintf("Control: a delay of %s was added to each %s of %s. Effect on %s: %s. %s.",
+		chart.Duration(float64(p.InjectedNs)), g.Primary, p.To.Label, metricText(p.OfMetric), changeText(p), controlText(g, p))
 }
 
 // controlText states whether the comparison p detected the delay that was deliberately injected.

@@ -173,7 +173,11 @@ func (g *group) parameters() []string {
 		if v == "" || v == "0" || v == "false" || name == "writers" || strings.HasSuffix(name, "maxBytes") {
 			continue
 		}
-		out = append(out, parameter(name[strings.LastIndexByte(name, '.')+1:], v))
+		if inBroker, ok := strings.CutPrefix(name, "broker."); ok {
+			out = append(out, parameter(inBroker, v))
+		} else if !g.IsBroker() { // a broker takes its load from its workload alone
+			out = append(out, parameter(name[strings.LastIndexByte(name, '.')+1:], v))
+		}
 	}
 	return out
 }

@@ -3,6 +3,7 @@
 // renders gates and trends, and scales profiles so that pprof can compare them. The loadgen and
 // report commands both use it, so they print the same report for the same results.
 //
+// [Report.Answer] is the short answer that ends a study, and [Report.Text] is the full report.
 // Text and HTML are generated from the same tables and therefore show the same numbers. The HTML
 // page adds charts and is readable without JavaScript. A value that does not exist appears as "–"
 // in text and HTML, as an empty field in CSV and as null in JSON; it never appears as 0.

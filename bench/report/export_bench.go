@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -31,6 +32,10 @@ func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 	out := benchfmt.NewWriter(w)
 	higher := benchfmt.UnitMetadata{UnitMetadataKey: benchfmt.UnitMetadataKey{Unit: "ops/s", Key: "better"}, OrigUnit: "ops/s", Value: "higher"}
 	errs := []error{out.Write(&higher)}
+	if slices.ContainsFunc(r.Groups, (*compare.Group).IsBroker) {
+		higher.Unit, higher.OrigUnit = string(result.CatchUpRate), string(result.CatchUpRate)
+		errs = append(errs, out.Write(&higher))
+	}
 	comment := func(format string, args ...any) {
 		_, err := fmt.Fprintf(w, "# %s\n", oneLine(fmt.Sprintf(format, args...)))
 		errs = append(errs, err)
@@ -62,6 +67,9 @@ func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 					op := compare.StagedOp(run.Latency)
 					all = append(all, benchLine(run, c, name+"/stage="+s.Name, []benchOp{g.benchOp(op, result.StageOp(op, s.Name))}, rate, o))
 				}
+				for _, phase := range g.Phases() {
+					all = append(all, g.benchPhase(run, c, name, phase, o))
+				}
 				for _, res := range all {
 					if len(res.Values) > 0 {
 						errs = append(errs, out.Write(res))
@@ -71,6 +79,22 @@ func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// benchPhase returns the benchmark line of one phase of a broker run. The quantities of the phase
+// have their metric names as units.
+func (g *group) benchPhase(r *compare.Run, c *compare.Cell, name, phase string, o ExportOptions) *benchfmt.Result {
+	var ops []benchOp
+	for _, op := range g.operations() {
+		ops = append(ops, g.benchOp(op, result.StageOp(op, phase)))
+	}
+	res := benchLine(r, c, name+"/phase="+phase, ops, math.NaN(), o)
+	for _, kind := range result.PhaseKinds {
+		if v := r.Value(result.Metric{Op: phase, Kind: kind}); !math.IsNaN(v) && o.Tag == "" {
+			res.Values = append(res.Values, benchfmt.Value{Value: v, Unit: string(kind)})
+		}
+	}
+	return res
 }
 
 // operations returns the operations of the group, with the main operation first.

@@ -4,16 +4,19 @@ import (
 	"encoding/csv"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/hist"
+	"commitlab/bench/result"
 )
 
 // exportCSV writes one row per run and distribution, plus a row with the block "all" for the merged
 // runs. Fields are quoted as in RFC 4180. Numbers use a decimal point and no digit grouping,
-// regardless of the locale. A missing value is an empty field.
+// regardless of the locale. A missing value is an empty field. For a broker, each row of a phase
+// ends with the quantities of that phase, in nanoseconds and bytes.
 //
 // Lines end with LF instead of the RFC's CRLF. In CRLF mode, package csv also converts line endings
 // inside fields, which would change their values.
@@ -21,6 +24,13 @@ func exportCSV(w io.Writer, all []distribution, unit string, scale float64) erro
 	header := []string{"scenario", "pace", "workers", "pressure", "parameters", "config", "operation", "kind", "block", "status", "counted", "offered_per_s", "achieved_per_s", "count", "over_range"}
 	for _, s := range compare.Statistics {
 		header = append(header, s.Name+"_"+unit)
+	}
+	var phaseKinds []result.Kind
+	if slices.ContainsFunc(all, func(d distribution) bool { return d.group.IsBroker() }) {
+		phaseKinds = result.PhaseKinds
+	}
+	for _, kind := range phaseKinds {
+		header = append(header, string(kind))
 	}
 	records := [][]string{header}
 	for _, d := range all {
@@ -31,7 +41,7 @@ func exportCSV(w io.Writer, all []distribution, unit string, scale float64) erro
 				parameters = append(parameters, k.Name+"="+k.Value)
 			}
 		}
-		add := func(block, status string, valid bool, offered, achieved float64, count int64, e hist.Extremes, ns []float64) {
+		add := func(block, status string, valid bool, offered, achieved float64, count int64, e hist.Extremes, ns []float64, value func(result.Metric) float64) {
 			record := []string{
 				d.group.Scenario, d.group.Pace, strconv.Itoa(d.group.Workers), d.group.Pressure, strings.Join(parameters, " "), d.cell.Label, op, string(kind), block, status, strconv.FormatBool(valid),
 				number(offered), number(achieved), strconv.FormatInt(count, 10), strconv.FormatInt(e.OverRange, 10),
@@ -39,16 +49,20 @@ func exportCSV(w io.Writer, all []distribution, unit string, scale float64) erro
 			for _, v := range ns {
 				record = append(record, number(v/scale))
 			}
+			_, phase, _ := result.StageOf(op)
+			for _, kind := range phaseKinds {
+				record = append(record, number(value(result.Metric{Op: phase, Kind: kind})))
+			}
 			records = append(records, record)
 		}
 		for _, run := range d.cell.Runs {
 			if l := run.Latency[d.tag]; l != nil {
 				offered, achieved := run.RatesOf(op)
-				add(strconv.Itoa(run.Block.Number), runStatus(run), run.Excluded == "", offered, achieved, l.Count, l.Extremes, l.Values)
+				add(strconv.Itoa(run.Block.Number), runStatus(run), run.Excluded == "", offered, achieved, l.Count, l.Extremes, l.Values, run.Value)
 			}
 		}
 		offered, achieved := d.cell.RatesOf(op)
-		add("all", d.cell.State(), !d.cell.NoValidRuns, offered, achieved, d.Count(), d.Extremes, compare.Percentiles(d.Dist))
+		add("all", d.cell.State(), !d.cell.NoValidRuns, offered, achieved, d.Count(), d.Extremes, compare.Percentiles(d.Dist), d.cell.Value)
 	}
 	return csv.NewWriter(w).WriteAll(records)
 }

@@ -132,8 +132,21 @@ func comparisonJSON(p *compare.Comparison) object {
 	return object{
 		"kind": p.Kind, "injected_ns": p.InjectedNs, "primary": p.Primary, "metric": p.OfMetric.String(),
 		"base": p.To.Label, "other": p.Of.Label, "paired": p.Paired, "runs": p.SampleSize(), "needed": p.Needed, "enough": p.Enough,
-		"ratio": p.Ratio, "low": null(low), "high": null(high), "p": null(pValue), "p_adjusted": null(adjusted), "block_ratios": p.BlockRatios(),
+		"shift": shiftJSON(p), "ratio": null(p.Ratio), "low": null(low), "high": null(high), "p": null(pValue), "p_adjusted": null(adjusted), "block_ratios": p.BlockRatios(),
 	}
+}
+
+// shiftJSON returns the differences that replace the ratio of a metric that is often zero, or nil.
+func shiftJSON(p *compare.Comparison) any {
+	s := p.Shift
+	if s == nil {
+		return nil
+	}
+	out := object{"base_values": s.To, "other_values": s.Of, "estimate": s.Estimate, "interval": nil}
+	if p.Enough {
+		out["interval"] = nullRange(s.Low, s.High)
+	}
+	return out
 }
 
 // nullRange returns the two bounds as an array, or nil if either is not a finite number.

@@ -54,7 +54,7 @@ func (r *Report) HTML(w io.Writer) error {
 		if g.Short = s.Scenario; slices.ContainsFunc(r.groups, func(o *group) bool { return o != s.group && o.Scenario == s.Scenario }) {
 			g.Short = s.Heading
 		}
-		if s.isBroker() {
+		if s.IsBroker() {
 			b, err := r.brokerPage(s, g.ID)
 			if err != nil {
 				return err
@@ -136,12 +136,12 @@ type pageChart struct {
 }
 
 func (s section) page(number int) (*pageGroup, error) {
-	out := &pageGroup{ID: fmt.Sprintf("group-%d", number+1), Heading: s.Heading, Collapsed: s.isBroker()}
+	out := &pageGroup{ID: fmt.Sprintf("group-%d", number+1), Heading: s.Heading, Collapsed: s.IsBroker()}
 	drawn := map[string]bool{"": true}
 	first := "" // title of the first panel of the most recent chart
 	for _, t := range s.Tables {
 		p := pagePart{table: t}
-		if !drawn[t.op] && !s.isBroker() { // a broker's charts are by phase; see brokerPage
+		if !drawn[t.op] && !s.IsBroker() { // a broker's charts are by phase; see brokerPage
 			drawn[t.op] = true
 			tags := s.panels(t.op)
 			p.Operation, p.Percentiles = t.op, s.chart(tags)

@@ -14,7 +14,7 @@ import (
 func (g *group) latencyTable(tag string) table {
 	op, kind := compare.SplitTag(tag)
 	t := table{
-		ID: "latency-" + op + "-" + string(kind), Title: op + " " + string(kind) + " time", Caption: "The time " + explain(kind) + ".",
+		ID: "latency-" + op + "-" + string(kind), Title: opText(op) + " " + string(kind) + " time", Caption: "The time " + g.explain(op, kind) + ".",
 		Columns: latencyColumns(), op: op,
 	}
 	for i, s := range compare.Statistics {
@@ -40,7 +40,7 @@ func (g *group) latencyTable(tag string) table {
 		if s, ok := spreadRow(c, tag); ok {
 			t.Rows = append(t.Rows, s)
 		}
-		t.Rows = append(t.Rows, stageLatencyRows(c, tag, fewSamples)...)
+		t.Rows = append(t.Rows, g.stageLatencyRows(c, tag, fewSamples)...)
 		t.Rows = append(t.Rows, g.ratioRows(c, tag)...)
 		if d := c.Latency[tag]; d != nil && d.Extremes.OverRange > 0 {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s operations exceeded the histogram limit of %s; the maximum shown is still exact.",
@@ -82,7 +82,7 @@ func (g *group) isPrimary(m result.Metric) bool { return slices.Contains(g.Prima
 
 const (
 	fewSamplesMark = "†"
-	fewSamplesNote = "† Too few independent samples: slow operations were rare or came in clusters. The value was measured, but a repeat of the study may give a different one."
+	fewSamplesNote = "† Too few independent samples (slow operations were rare or clustered); a repeat may differ."
 )
 
 // latencyRow returns a table row with the percentiles of one configuration. A percentile based on

@@ -33,7 +33,10 @@ func (r *Report) ratioTable() table {
 	}
 	for _, p := range r.Ratios {
 		estimate, interval, spread := chart.NoData, chart.NoData, "none"
-		if p.N > 0 {
+		if p.Shift != nil {
+			spread = fmt.Sprint(p.N)
+			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s. Values that are often zero have no ratio, so the target is checked on differences.", p.Asked.Name, shiftText(p)))
+		} else if p.N > 0 {
 			ratios := p.BlockRatios()
 			estimate = chart.Ratio(p.Ratio)
 			spread = fmt.Sprintf("%d, %s", len(ratios), ratioRange(slices.Min(ratios), slices.Max(ratios)))

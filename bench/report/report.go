@@ -69,6 +69,9 @@ func (r *Report) headingOf(g *compare.Group) string {
 // the parameters that distinguish it from similar groups.
 func (g *group) heading() string {
 	parts := []string{g.shortHeading(), plural(g.Workers, "worker")}
+	if name := g.Parameters["broker.name"]; name != "" {
+		parts[1] = "workload " + name
+	}
 	for _, name := range g.headingParameters {
 		if name == "maxBytes" && !g.Closed && len(g.headingParameters) > 1 {
 			continue // it follows from the other parameters

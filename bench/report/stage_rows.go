@@ -35,18 +35,22 @@ func stageLoadRows(c *compare.Cell) []row {
 }
 
 // stageLatencyRows returns one row of latency percentiles for each part of a varying load, such as
-// each rate step.
-func stageLatencyRows(c *compare.Cell, tag string, fewSamples map[string]bool) []row {
+// each rate step, and for each phase of a broker run.
+func (g *group) stageLatencyRows(c *compare.Cell, tag string, fewSamples map[string]bool) []row {
 	op, kind := compare.SplitTag(tag)
 	var rows []row
-	for _, s := range c.Stages() {
-		staged := result.Tag(result.StageOp(op, s.Name), kind)
-		if c.Latency[staged].Count() == 0 {
-			continue
+	add := func(stage, label string) {
+		if staged := result.Tag(result.StageOp(op, stage), kind); c.Latency[staged].Count() > 0 {
+			r := latencyRow(c, staged, fewSamples)
+			r.Kind, r.Label = spread, label
+			rows = append(rows, r)
 		}
-		r := latencyRow(c, staged, fewSamples)
-		r.Kind, r.Label = spread, stageLabel(s)
-		rows = append(rows, r)
+	}
+	for _, s := range c.Stages() {
+		add(s.Name, stageLabel(s))
+	}
+	for _, phase := range g.Phases() {
+		add(phase, phaseText(phase))
 	}
 	return rows
 }

@@ -19,7 +19,7 @@ type summaryLine struct {
 }
 
 // maxSummaryLines limits the number of sentences per group, to keep the summary short.
-const maxSummaryLines = 8
+const maxSummaryLines = 16
 
 func (r *Report) summary(g *group) summary {
 	out := summary{Heading: g.heading()}

@@ -10,7 +10,7 @@ import (
 	"commitlab/bench/compare"
 )
 
-// Text writes the report as plain text without control sequences, wrapped at 80 columns. If the
+// Text writes the full report as plain text without control sequences, wrapped at 80 columns. If the
 // parameter "runs" is true, it also lists each benchmark run and the slowest operations, which it
 // reads from the result files.
 func (r *Report) Text(w io.Writer, runs bool) error {
@@ -132,7 +132,7 @@ func (r *Report) tables() []table {
 
 // tables returns the tables of a group in display order.
 func (g *group) tables(runs bool) []table {
-	tables := []table{g.loadTable()}
+	tables := []table{g.loadTable(), g.phaseTable()}
 	for _, tag := range g.Tags() {
 		if _, kind := compare.SplitTag(tag); !compare.IsGeneratorDelay(kind) {
 			tables = append(tables, g.latencyTable(tag))

@@ -12,12 +12,52 @@ import (
 	"commitlab/bench/result"
 )
 
-// metricText returns the display name of a metric, such as "append own p99.99".
+// metricText returns the display name of a metric, such as "append own p99.99" or "catch-up busy
+// puts". The latencies of a broker's phase are response times unless the name says otherwise.
 func metricText(m result.Metric) string {
 	if m.Op == "" {
 		return result.HiccupTag + " " + m.Statistic
 	}
-	return strings.TrimSpace(m.Op + " " + string(m.Kind) + " " + m.Statistic)
+	if phase := m.Phase(); phase != "" {
+		return phaseText(phase) + " " + strings.TrimPrefix(inPhaseText(m), phaseText(phase)+" ")
+	}
+	return strings.TrimSpace(opText(m.Op) + " " + string(m.Kind) + " " + m.Statistic)
+}
+
+// inPhaseText returns the display name of a metric without its phase, such as "append p99".
+func inPhaseText(m result.Metric) string {
+	if m.Statistic == "" {
+		return phaseKindNames[m.Kind]
+	}
+	op, _, _ := result.StageOf(m.Op)
+	if m.Kind == result.Response {
+		return opText(op) + " " + m.Statistic
+	}
+	return opText(op) + " " + string(m.Kind) + " " + m.Statistic
+}
+
+var phaseKindNames = map[result.Kind]string{
+	result.BusyShare: "busy puts", result.CatchUpRate: "catch-up rate", result.Backlog: "final backlog",
+	result.Expired: "expired messages", result.WrittenPerStored: "written per byte stored",
+	result.ReadPerUseful: "read per useful byte", result.CPUPerMessage: "CPU per message",
+	result.PhaseMemory: "anonymous memory", result.PhaseHiccup: "hiccup p99",
+}
+
+func phaseText(phase string) string {
+	if phase == result.CatchUp {
+		return "catch-up"
+	}
+	return phase
+}
+
+func opText(op string) string {
+	switch op {
+	case result.OpEndToEnd:
+		return "end-to-end"
+	case result.OpDestroyWait:
+		return "destroy wait"
+	}
+	return op
 }
 
 func orNoData(text string) string {
@@ -89,6 +129,22 @@ func explain(k result.Kind) string {
 	}
 }
 
+// explain is like the function explain, but knows where the times of a broker's operations start
+// and end.
+func (g *group) explain(op string, k result.Kind) string {
+	if g.IsBroker() && k == result.Response {
+		for _, q := range quantities {
+			if q.op == op {
+				return q.meaning
+			}
+		}
+	}
+	if op == result.OpDestroyWait {
+		return "that a deletion waited for readers and for retry timers"
+	}
+	return explain(k)
+}
+
 // paceText describes the arrival rate of operations for a heading.
 func paceText(pace string, closed bool) string {
 	if closed {
@@ -139,6 +195,9 @@ func rangeText(low, high float64) string {
 // changeText formats a ratio with its confidence interval, such as "33 times higher (95 % CI
 // 22–46)". It omits an interval that is NaN, and returns "" if p is nil or compared no runs.
 func changeText(p *compare.Comparison) string {
+	if p != nil && p.Shift != nil {
+		return shiftText(p)
+	}
 	if p == nil || p.SampleSize() == 0 || math.IsNaN(p.Ratio) {
 		return ""
 	}
@@ -155,6 +214,18 @@ func changeText(p *compare.Comparison) string {
 		interval = rangeText(low, high)
 	}
 	return ratioText(p.Ratio) + " (95 % CI " + interval + ")"
+}
+
+// shiftText describes a comparison that has no ratio, such as "12.0 % (in 8 of 9 runs) vs none in
+// 9 runs". A value is the mean of all runs, followed by the number of runs in which it was not 0.
+func shiftText(p *compare.Comparison) string {
+	side := func(m result.Metric, values []float64) string {
+		if n := compare.Nonzero(values); n > 0 {
+			return fmt.Sprintf("%s (in %d of %s)", valueText(m, compare.Mean(values)), n, plural(len(values), "run"))
+		}
+		return "none in " + plural(len(values), "run")
+	}
+	return side(p.OfMetric, p.Shift.Of) + " vs " + side(p.ToMetric, p.Shift.To)
 }
 
 // effectText formats the size of a change in either direction, given as a ratio above 1: "12 %" or

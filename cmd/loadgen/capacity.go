@@ -27,7 +27,7 @@ import (
 type capacityCommand struct {
 	Study string `arg:"" optional:"" predictor:"file" help:"Study file with one scenario. Use it for options and loads that the flags do not cover."`
 	workloadFlags
-	Until      string        `required:"" placeholder:"CONDITION" help:"Latency condition that a run must meet, such as 'sojourn.p99<1ms'."`
+	Until      string        `required:"" placeholder:"CONDITION" help:"Condition that a run must meet, such as 'sojourn.p99<1ms' or 'catchup.busy_share<1%'."`
 	Config     []string      `predictor:"config" help:"Named configurations to measure. Default: tuned,rocketmq."`
 	Scenario   string        `predictor:"scenario" help:"Scenario to run. Default: broker with --workload, otherwise append."`
 	Duration   time.Duration `placeholder:"2s" help:"Measurement window of each run. Default: the value in the study file, the phases of the workload, or 2s. The default warm-up is a fifth of the window."`

@@ -14,18 +14,26 @@ import (
 
 // print writes the result of one run to w in the format selected by --format.
 func (c *runCommand) print(w io.Writer, dir string) error {
-	switch c.Format {
-	case "json":
+	if c.Format == "json" {
 		return printJSON(w, dir)
-	case "md":
-		return printMarkdown(w, dir, c.Unit)
 	}
 	r, err := report.Load(dir)
 	if err != nil {
 		return err
 	}
+	if c.Format == "md" {
+		if err := printMarkdown(w, dir, c.Unit); err != nil {
+			return err
+		}
+		return r.PhasesMarkdown(w)
+	}
 	if c.Format == "text" {
-		if err := r.Text(w, false); err != nil {
+		if r.Groups[0].IsBroker() {
+			err = r.Phases(w)
+		} else {
+			err = r.Text(w, false)
+		}
+		if err != nil {
 			return err
 		}
 		_, err := fmt.Fprintf(w, "\nresult: %s\n", dir)
@@ -78,7 +86,9 @@ func printMarkdown(w io.Writer, dir, unit string) error {
 	}
 	for _, op := range slices.Sorted(maps.Keys(s.Ops)) {
 		for _, kind := range result.Kinds {
-			row(result.Tag(op, kind), s.Ops[op].Of(kind))
+			if stats := s.Ops[op].Of(kind); stats.Count > 0 || op == s.Primary {
+				row(result.Tag(op, kind), stats)
+			}
 		}
 	}
 	row(result.HiccupTag, s.Hiccup)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -324,8 +323,8 @@ func program() string {
 	return path
 }
 
-// print writes the text report to standard output and the HTML report to the result directory, and
-// then suggests a next step. It returns a nil report if no run has completed.
+// print writes the HTML report to the result directory and the short answer to standard output.
+// It returns a nil report if no run has completed.
 func (c *studyCommand) print(con console, dir *result.Dir, tally study.Tally) (*report.Report, error) {
 	if tally.OK+tally.Invalid+tally.Failed+tally.Unavailable+tally.OutOfMemory == 0 {
 		return nil, nil
@@ -334,23 +333,14 @@ func (c *studyCommand) print(con console, dir *result.Dir, tally study.Tally) (*
 	if err != nil {
 		return nil, err
 	}
-	if err := r.Text(con.stdout, false); err != nil {
-		return r, err
+	pageErr := r.WriteHTML(filepath.Join(dir.Path, report.PageFile))
+	if next := c.next(dir, tally, r); next != "" {
+		fmt.Fprintln(con.stderr, "next:", next)
 	}
-	if isTerminal(con.stdout) { // the conclusions have scrolled off the screen
-		if err := r.Conclude(con.stdout); err != nil {
-			return r, err
-		}
-	}
-	page := filepath.Join(dir.Path, "report.html")
-	if err := r.WriteHTML(page); err != nil {
-		return r, err
-	}
-	_, err = fmt.Fprintf(con.stdout, "\nreport: %s\nnext: %s\n", page, c.next(dir, tally, r))
-	return r, err
+	return r, errors.Join(r.Answer(con.stdout), pageErr)
 }
 
-// next returns the suggested next step after a study.
+// next returns the suggested next step after a study, or "" if its answer is complete.
 func (c *studyCommand) next(dir *result.Dir, tally study.Tally, r *report.Report) string {
 	inconclusive := 0
 	for _, conclusion := range r.Conclusions {
@@ -371,7 +361,7 @@ func (c *studyCommand) next(dir *result.Dir, tally study.Tally, r *report.Report
 		again = append(again, "--blocks", fmt.Sprint(2*dir.Study.Blocks))
 		return fmt.Sprintf("%d of %d comparisons are inconclusive; to repeat the study with twice as many blocks, preferably on an idle machine (see loadgen doctor): %s", inconclusive, len(r.Conclusions), report.Quote(again))
 	}
-	return "open the HTML report for charts and details; loadgen list shows other scenarios and studies"
+	return ""
 }
 
 // verdict returns the error that determines the exit code of a completed study. It returns nil if
@@ -399,7 +389,7 @@ func (c *studyCommand) verdict(t study.Tally, total int, spec study.Spec, r *rep
 // confidence interval.
 func nothingCompared(r *report.Report) bool {
 	for _, c := range r.Conclusions {
-		if !math.IsNaN(c.Low) {
+		if c.Comparison != nil && c.Comparison.Enough {
 			return false
 		}
 	}

@@ -14,7 +14,7 @@ import (
 type commandLine struct {
 	commandline.Flags
 
-	Text    textCommand    `cmd:"" default:"withargs" help:"Print the report as text (the default)."`
+	Text    textCommand    `cmd:"" default:"withargs" help:"Print the short answer of a study, or the full report as text (the default)."`
 	HTML    htmlCommand    `cmd:"" name:"html" help:"Write the report as a self-contained HTML page."`
 	Export  exportCommand  `cmd:"" help:"Export the results in a format for other programs."`
 	Compare compareCommand `cmd:"" help:"Compare two results that were not run together (unpaired), or HdrHistogram logs of any tool."`
@@ -33,7 +33,8 @@ type choiceFlags struct {
 type textCommand struct {
 	choiceFlags
 	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of studies or runs."`
-	Runs    bool     `help:"Also list the individual runs."`
+	Full    bool     `help:"Print all tables and conditions instead of the short answer."`
+	Runs    bool     `help:"Like --full, and also list the individual runs."`
 }
 
 type htmlCommand struct {
@@ -110,11 +111,14 @@ func run(args []string, stdout, stderr io.Writer) error {
 	return parsed.Run()
 }
 
-// Run prints the text report.
+// Run prints the short answer or the full text report.
 func (c *textCommand) Run(stdout io.Writer) error {
 	r, err := report.LoadWith(compare.Options(c.choiceFlags), c.Results...)
 	if err != nil {
 		return err
+	}
+	if !c.Full && !c.Runs {
+		return errors.Join(r.Answer(stdout), corruptionError(r))
 	}
 	return errors.Join(r.Text(stdout, c.Runs), corruptionError(r))
 }

@@ -52,6 +52,6 @@ configs: [{name: tuned}, {name: rocketmq}]
 scenarios: [{scenario: append, maxBytes: 64MiB}]
 STUDY
 sbatch --wait --output "$work/task-%a.txt" scripts/cluster/array.sh "$work/tiny.yaml" "$work/results" || { tail -n 5 "$work"/*.log "$work"/task-*.txt; exit 1; }
-report "$work"/results/* > "$work/report.txt"
+report "$work"/results/* --full > "$work/report.txt"
 head -n 12 "$work/report.txt"
 [ "$(ls "$work/results" | wc -l)" = 3 ] && ! grep '(shards) of study' "$work/report.txt"

@@ -7,8 +7,9 @@ doc: a whole broker while consumers catch up on a log that is larger than memory
 #                       are still in its buffers, and the buffers get memory in addition.
 #   tuned               This engine's defaults.
 #
-# Two comparisons on four metrics are eight tests. With Holm's correction they need nine blocks,
-# because 8 * 2/2^9 < 0.05. The time limit only stops the study on a very slow machine.
+# Two comparisons on six metrics are twelve tests. With Holm's correction they need nine blocks,
+# because 12 * 2/2^9 < 0.05. The time limit only stops the study on a very slow machine. A run
+# has too few lookups and deletions for a p99, so they are judged by their medians over both phases.
 seed: 1
 blocks: 9
 warmup: 200ms
@@ -19,6 +20,8 @@ primary:
   - end_to_end/catchup.response.p99
   - dispatch/catchup.response.p99
   - lookup.response.p50
+  - destroy.response.p50
+  - catchup.busy_share
 configs:
   - {name: rocketmq}
   - {name: rocketmq-transient}

@@ -1,0 +1,207 @@
+package report
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/hist"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+	"commitlab/bench/scenario"
+)
+
+const microbenchmarkNote = "Microbenchmarks time one operation in isolation and do not predict a broker's behavior."
+
+// answerNotes lists what a reader must know before quoting the short answer, one sentence each.
+// If clipped is set, warnings and problems, which can have any length, are cut to one line.
+func (r *Report) answerNotes(clipped bool) []string {
+	var notes []string
+	for _, g := range r.groups {
+		notes = append(notes, r.groupNotes(g)...)
+	}
+	for _, text := range append(r.Warnings(), r.Problems...) {
+		if lines := wrapLines(oneLine(text), answerWidth-len("- ...")); clipped && len(lines) > 1 {
+			text = lines[0] + " …"
+		}
+		notes = append(notes, text)
+	}
+	return distinct(slices.Concat(notes, r.noVerdicts(), r.shortCheckNotes(), []string{floorNote(r.Analysis), r.machineNote()}))
+}
+
+// shortCheckNotes is like checkNotes, but has one note for all metrics in which an A/A pair differs.
+func (r *Report) shortCheckNotes() []string {
+	var notes []string
+	for _, g := range r.groups {
+		var differ []string
+		level, meaning := "WARNING", "This may be chance."
+		for _, p := range g.Comparisons {
+			if p.Kind == result.Control {
+				notes = append(notes, controlNote(g.Group, p))
+			}
+			if p.Kind == result.AA && p.Primary && p.ExcludesNoChange() {
+				differ = append(differ, metricText(p.OfMetric))
+			}
+			if r.FailedAA(p) {
+				level, meaning = "UNTRUSTED", "Something else affects these results."
+			}
+		}
+		if len(differ) > 0 {
+			notes = append(notes, r.inGroup(g, fmt.Sprintf("%s: two identical configurations differ in %s. %s", level, strings.Join(differ, ", "), meaning)))
+		}
+	}
+	return notes
+}
+
+// groupNotes lists the notes that concern the configurations and the load of one group.
+func (r *Report) groupNotes(g *group) []string {
+	var notes, models []string
+	for _, c := range g.Cells {
+		notes = append(notes, transientNote(c))
+		if strings.HasPrefix(c.Config, "rocketmq") && !c.IsPeer() {
+			models = append(models, c.Config)
+		}
+	}
+	if len(models) > 0 {
+		notes = append(notes, strings.Join(distinct(models), ", ")+": this Go engine with RocketMQ's settings, not RocketMQ itself.")
+	}
+	notes = append(notes, g.loadNotes()...)
+	for _, c := range g.Cells {
+		notes = append(notes, r.inGroup(g, excludedNote(c)), r.inGroup(g, shortfallNote(c)))
+	}
+	for _, check := range g.Checks {
+		notes = append(notes, r.inGroup(g, excludedNote(check.Of)))
+	}
+	return distinct(notes)
+}
+
+// distinct returns the first occurrence of each text that is not empty.
+func distinct(texts []string) []string {
+	var out []string
+	for _, text := range texts {
+		if text != "" && !slices.Contains(out, text) {
+			out = append(out, text)
+		}
+	}
+	return out
+}
+
+// inGroup prefixes a note with the load that it concerns, if the report has several.
+func (r *Report) inGroup(g *group, note string) string {
+	if len(r.groups) == 1 {
+		return note
+	}
+	return prefixed(g.shortHeading()+": ", note)
+}
+
+// transientMark follows the label of a configuration that buffers messages in its own memory, and
+// the names of the metrics that wait for these buffers.
+const transientMark = "*"
+
+// commitInterval returns the time between two writes of a configuration's transient buffers to the
+// log. It returns "" if puts do not return before that write.
+func commitInterval(c *compare.Cell) string {
+	o := c.Options
+	switch {
+	case o["flush"] != "async":
+		return ""
+	case o["syncPath"] == "pwrite":
+		return o["commitInterval"]
+	case o["store.transientStorePoolEnable"] == "true":
+		return cmp.Or(o["store.commitIntervalCommitLog"], "200") + "ms" // RocketMQ's default
+	}
+	return ""
+}
+
+func transientNote(c *compare.Cell) string {
+	interval := commitInterval(c)
+	if interval == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s Weaker durability: a process crash loses acknowledged messages until a %s commit timer writes them. Dispatch and end-to-end latency follow that timer, not the speed of the store.", transientMark, interval)
+}
+
+// timerMark returns transientMark if the compared latency follows the commit timer of either side.
+func timerMark(c compare.Conclusion) string {
+	op, _, _ := result.StageOf(c.Metric.Op)
+	waits := op == result.OpDispatch || op == result.OpEndToEnd || op == "readable"
+	if p := c.Comparison; waits && p != nil && commitInterval(p.Of)+commitInterval(p.To) != "" {
+		return transientMark
+	}
+	return ""
+}
+
+// loadNotes says how the load of a group falls short of that of a real or of the requested broker.
+func (g *group) loadNotes() []string {
+	if !g.IsBroker() {
+		return []string{microbenchmarkNote}
+	}
+	spec, err := g.spec()
+	switch {
+	case err != nil:
+		return []string{"The workload cannot be read from the results: " + err.Error()}
+	case spec.Broker.Memory == 0 && !spec.EvictBacklog:
+		return append(spec.WorkloadNotes(), "The workload sets no memory limit.")
+	}
+	return spec.WorkloadNotes()
+}
+
+// spec returns the scenario parameters of a broker's group, which are the same in all its runs. The
+// field Broker is set unless there is an error.
+func (g *group) spec() (scenario.Spec, error) {
+	var spec scenario.Spec
+	err := json.Unmarshal(g.Cells[0].Runs[0].Manifest.Spec, &spec)
+	if err == nil && spec.Broker == nil {
+		err = errors.New("the manifest has no workload")
+	}
+	return spec, err
+}
+
+// excludedNote counts the runs of a configuration that ended badly, and gives the first reason.
+func excludedNote(c *compare.Cell) string {
+	bad := slices.DeleteFunc(slices.Clone(c.Runs), func(r *compare.Run) bool {
+		return r.Excluded == "" || r.Manifest.Status() == result.OK && len(r.Manifest.Profiles) == 0
+	})
+	if len(bad) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s: %d of %s not compared; %s", c.Label, len(bad), plural(len(c.Runs), "run"), bad[0].Excluded)
+}
+
+// shortfallNote warns if a configuration did not keep up with the offered rate.
+func shortfallNote(c *compare.Cell) string {
+	if t := c.Throughput(); t.AchievedPerSecond < 0.99*t.OfferedPerSecond {
+		return fmt.Sprintf("%s achieved only %s of the offered rate.", c.Label, percent(t.AchievedPerSecond/t.OfferedPerSecond))
+	}
+	return ""
+}
+
+// machineNote gives the machine's own noise, and the stalls that were left out of a broker's phases.
+func (r *Report) machineNote() string {
+	var hiccup hist.Dist
+	var stalledNs, stalledPuts int64
+	for _, g := range r.groups {
+		for _, c := range g.Cells {
+			if d := c.Latency[result.HiccupTag]; d != nil {
+				hiccup.Add(d)
+			}
+			for _, phase := range g.Phases() {
+				for _, p := range c.Phase(phase) {
+					stalledNs, stalledPuts = stalledNs+p.StalledNs, stalledPuts+p.StalledPuts
+				}
+			}
+		}
+	}
+	if hiccup.Count() == 0 {
+		return ""
+	}
+	note := fmt.Sprintf("The machine's own delays (hiccups): p99 %s, max %s.", chart.Duration(compare.Percentile(&hiccup, 99)), chart.Duration(compare.Percentile(&hiccup, 100)))
+	if stalledNs > 0 {
+		note += fmt.Sprintf(" It stalled for %s, so %s puts are left out.", chart.Duration(float64(stalledNs)), chart.Count(stalledPuts))
+	}
+	return note
+}
