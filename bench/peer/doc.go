@@ -67,8 +67,6 @@
 //	lookup                Finds a random message by its unique key and copies it.
 //	destroy               "round" fills files and deletes all but the last. "expire" times the
 //	                      deletion alone.
-//	retention, retention_sync   Like append and append_sync, but the oldest quarter of the log is
-//	                      deleted whenever the log exceeds 256 MiB.
 //	recover_killed        "restart" opens, checks and closes a store of maxBytes whose process
 //	                      was killed. "recover.open" times the opening, and "recover.mib" is
 //	                      that time per MiB.

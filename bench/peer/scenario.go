@@ -29,8 +29,6 @@ var scenarios = []needs{
 	{scenario: "lookup", dispatch: on, reads: true},
 	{scenario: "get", dispatch: on, reads: true},
 	{scenario: "recover_killed", reads: true},
-	{scenario: "retention", flush: async},
-	{scenario: "retention_sync", flush: sync},
 	{scenario: "destroy", store: map[string]string{"mappedFileSizeCommitLog": "268435456"}},
 }
 

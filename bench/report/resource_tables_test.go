@@ -33,7 +33,7 @@ func TestText_ShowsPageCacheState(t *testing.T) {
 	wantText(t, cold("cachestat is missing"), "tuned 2 GiB 8,192 3 tuned: some values are missing: cachestat is missing.")
 }
 
-// destroying writes a retention study with six blocks and three configurations. One keeps all
+// destroying writes a study of deletions with six blocks and three configurations. One keeps all
 // files, and two delete files. In one of these two, deletion slows down the appends.
 func destroying(t *testing.T, pressure string) string {
 	t.Helper()
@@ -41,7 +41,7 @@ func destroying(t *testing.T, pressure string) string {
 	tails := map[string]int64{"kept": 10_000, "inline": 90_000, "recycle": 12_000}
 	names := []string{"kept", "inline", "recycle"}
 	for _, name := range names {
-		study.Cells = append(study.Cells, result.Cell{Name: name, Scenario: "retention", Config: name, Pace: "1000", Pressure: pressure})
+		study.Cells = append(study.Cells, result.Cell{Name: name, Scenario: "append", Config: name, Pace: "1000", Pressure: pressure})
 	}
 	dir, err := result.CreateStudy(t.TempDir(), study)
 	if err != nil {
@@ -51,7 +51,7 @@ func destroying(t *testing.T, pressure string) string {
 		for _, name := range names {
 			start := epoch.Add(time.Duration(block) * time.Minute)
 			w, err := dir.CreateRun(result.Manifest{
-				Cell: name, Block: block, Scenario: "retention", Config: name, Primary: "append", Pace: "1000",
+				Cell: name, Block: block, Scenario: "append", Config: name, Primary: "append", Pace: "1000",
 				Workers: 1, Start: start, Pressure: pressure, Host: testHost("", 0), TickNs: int64(time.Second), DurationNs: int64(time.Second),
 			})
 			if err != nil {

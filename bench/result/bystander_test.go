@@ -9,7 +9,7 @@ import (
 // Service times inside and outside of disturbances appear under Bystander in the summary, not as
 // operations of their own.
 func TestSummary_GroupsBystanders(t *testing.T) {
-	w := create(t, Manifest{Scenario: "retention", Pressure: "cpu-hog=1"})
+	w := create(t, Manifest{Scenario: "broker", Pressure: "cpu-hog=1"})
 	must(t, w.Tick(Tick{Start: start, End: start.Add(time.Second), Ops: []OpTimes{
 		{Name: "append", Service: times(100, 900)},
 		{Name: InsideOp("append"), Service: times(20, 5000)},

@@ -107,7 +107,9 @@ func AdmitBroker(spec scenario.Spec, others pressure.Set, resources Resources) (
 	if b.Memory > 0 && slices.ContainsFunc(others, func(p pressure.Spec) bool { return p.Kind == "memory-limit" }) {
 		return spec, fmt.Errorf("pressure memory-limit: the workload %s has its own memory limit; change that instead", b.Name)
 	}
-	b.File, b.Log = workload.Bytes(spec.Options.CommitLogFileBytes), workload.Bytes(spec.Options.MaxLogBytes)
+	// The configuration may have its own file size, and may let the log grow during the run.
+	growth := cmp.Or(b.Rate*b.RecordBytes(), fillBytesPerSecond) * b.Duration().Seconds()
+	b.File, b.Log = workload.Bytes(spec.Options.CommitLogFileBytes), workload.Bytes(min(float64(spec.Options.MaxLogBytes), float64(b.Log)+growth))
 	if short := slices.Concat(spaceShortage(b, transientPool(spec.Options), resources), fileShortage(b, resources)); len(short) > 0 {
 		return spec, fmt.Errorf("workload %s does not fit this machine: it needs %s; %s", b.Name, strings.Join(short, "; and "), fitAdvice)
 	}

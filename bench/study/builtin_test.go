@@ -8,12 +8,13 @@ import (
 
 	"commitlab/bench/pace"
 	"commitlab/bench/result"
+	"commitlab/bench/workload"
 )
 
 // These built-in studies must have enough blocks for a conclusion, fit within their time limits,
 // and define ratios of existing cells.
 func TestBuiltin_StudiesFitTheirTimeLimits(t *testing.T) {
-	for name, ratios := range map[string]int{"dispatch": 2, "cold-paths": 4, "recovery": 4} {
+	for name, ratios := range map[string]int{"dispatch": 2, "cold-paths": 3, "recovery": 4} {
 		t.Run(name, func(t *testing.T) {
 			spec, ok := Builtin(name)
 			if !ok {
@@ -35,6 +36,9 @@ func TestBuiltin_StudiesFitTheirTimeLimits(t *testing.T) {
 				r, err := slotRun(&study, slot)
 				if err != nil {
 					t.Fatal(err)
+				}
+				if b := r.Spec.Broker; b != nil {
+					r.Spec.MaxBytes = int64(b.Log)
 				}
 				files := time.Duration(float64(r.Spec.MaxBytes) / bytesPerSecond * float64(time.Second))
 				whole += r.Warmup + r.Duration + time.Duration(*spec.Cooldown) + start + files
@@ -79,6 +83,9 @@ func TestBuiltin_RatioMetricsAreMeasured(t *testing.T) {
 				o := &r.Spec.Options
 				o.CommitLogFileBytes, o.MaxBodyBytes, o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 1<<20, 32<<10, 20_000, 1000, 20_000
 				r.Spec.MaxBytes, r.Warmup, r.Duration = 4<<20, 0, 200*time.Millisecond
+				if b := r.Spec.Broker; b != nil { // this process must not limit its own memory
+					b.Log, b.File, b.Memory, b.Steady, o.MaxLogBytes = 4<<20, 1<<20, 0, workload.Duration(r.Duration), 4<<20
+				}
 				if !pace.IsClosed(r.Pacer) {
 					r.Pacer = slow
 				}

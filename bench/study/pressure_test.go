@@ -91,14 +91,14 @@ blocks: 7
 duration: 1s
 configs: [{name: rocketmq}, {name: tuned}, {name: recycle, base: tuned, set: {destroy: recycle}}]
 scenarios:
-  - {scenario: retention, rate: 1000, pressure: "held-readers=8, cpu-hog=1", set: {commitLogFileBytes: 4MiB}}
-  - {scenario: retention, name: closed, only: [recycle, tuned]}
+  - {workload: {file: 8MiB, log: 16MiB}, rate: 1000, pressure: "held-readers=8, cpu-hog=1", set: {commitLogFileBytes: 4MiB}}
+  - {scenario: append, name: closed, only: [recycle, tuned]}
 `)
 	var names []string
 	for _, c := range study.Cells {
 		names = append(names, c.Name)
 	}
-	const want = "retention.rocketmq retention.tuned retention.recycle retention.rocketmq+aa closed.recycle closed.tuned closed.recycle+aa"
+	const want = "broker.rocketmq broker.tuned broker.recycle broker.rocketmq+aa closed.recycle closed.tuned closed.recycle+aa"
 	if got := strings.Join(names, " "); got != want {
 		t.Errorf("cells are %q, want %q", got, want)
 	}
@@ -109,7 +109,7 @@ scenarios:
 	if got := len(study.Order); got != 7*7 {
 		t.Errorf("%d runs, want each of 7 cells in 7 blocks", got)
 	}
-	r, err := slotRun(&study, result.Slot{Block: 1, Position: 1, Cell: "retention.tuned"})
+	r, err := slotRun(&study, result.Slot{Block: 1, Position: 1, Cell: "broker.tuned"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,8 +147,8 @@ func TestBuiltin_DestroyStrategiesCoversAllModes(t *testing.T) {
 			ways[load] = map[string]bool{}
 		}
 		ways[load][string(r.Spec.Options.Destroy)] = true
-		if kept := r.Spec.Options.MaxLogBytes > r.Spec.MaxBytes; kept != (c.Config == "kept") {
-			t.Errorf("%s: a log of at most %d bytes of which %d are written", c.Name, r.Spec.Options.MaxLogBytes, r.Spec.MaxBytes)
+		if kept := r.Spec.Options.MaxLogBytes > int64(r.Spec.Broker.Log); kept != (c.Config == "kept") {
+			t.Errorf("%s: a log of at most %d bytes that starts with %d", c.Name, r.Spec.Options.MaxLogBytes, r.Spec.Broker.Log)
 		}
 	}
 	for _, load := range []string{"async", "sync"} {

@@ -65,9 +65,15 @@ func checkStudyCommand(t *testing.T, args []string) {
 	}
 }
 
+const tinyWorkload = "{rate: 2k, groups: [{}, {lag: oldest}], lookups: 50, log: 4MiB, file: 1MiB, steady: 100ms, catchUp: 100ms}"
+
 // shortened changes a command so that it finishes quickly and writes to temporary directories.
 func shortened(t *testing.T, args []string) []string {
 	shorter := map[string]string{"200000": "2000", "5s": "200ms", "200": "1", "/tmp/torture": filepath.Join(t.TempDir(), "torture")}
+	shorter["small"] = filepath.Join(t.TempDir(), "tiny.yaml")
+	if err := os.WriteFile(shorter["small"], []byte(tinyWorkload), 0o666); err != nil {
+		t.Fatal(err)
+	}
 	for i, arg := range args {
 		if short, ok := shorter[arg]; ok {
 			args[i] = short

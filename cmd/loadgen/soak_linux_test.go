@@ -21,10 +21,10 @@ func TestRun_MemoryDoesNotGrow(t *testing.T) {
 	if *soak == 0 {
 		t.Skip("takes 20 minutes: -soak is not set")
 	}
-	for scenario, size := range map[string]string{"append": "16", "retention": "1024"} {
+	for scenario, load := range map[string]string{"append": "--size=16", "broker": "--workload=reference"} {
 		t.Run(scenario, func(t *testing.T) {
 			t.Parallel()
-			cmd := process(t, "run", "--scenario", scenario, "--size", size, "--rate", "100k", "--duration", soak.String(), "--out", "soak", "-q")
+			cmd := process(t, "run", "--scenario", scenario, load, "--rate", "100k", "--duration", soak.String(), "--out", "soak", "-q")
 			if out, err := cmd.CombinedOutput(); !measured(cmd.ProcessState.ExitCode()) {
 				t.Fatalf("%v: %s", err, out)
 			}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"time"
 
 	"commitlab/bench/host"
@@ -33,7 +32,6 @@ type plan struct {
 	library, dir string
 	data         *workload.Workload
 	settings     settings
-	maxLogBytes  int64 // size limit of the log in the retention scenarios
 }
 
 func readPlan(library, dir string) (*plan, error) {
@@ -65,18 +63,13 @@ func (p *plan) resolve() (err error) {
 		return fmt.Errorf("the get scenario needs exactly 1 queue, got %d: %s is a single log", p.Workload.Topics*p.Workload.Queues, p.library)
 	}
 	p.settings = settings{dir: filepath.Join(p.dir, "store"), durable: p.Flush == "sync"}
-	p.maxLogBytes = 256 << 20
 	for key, value := range p.Store {
-		field := map[string]*int64{"maxLogBytes": &p.maxLogBytes, "segmentBytes": &p.settings.segmentBytes}[key]
-		if field == nil || key == "segmentBytes" && !libraries[p.library].segments {
-			return fmt.Errorf("unsupported setting %s: want maxLogBytes or, for a WAL library, segmentBytes", key)
+		if key != "segmentBytes" || !libraries[p.library].segments {
+			return fmt.Errorf("unsupported setting %s: the only setting is segmentBytes, for a WAL library", key)
 		}
-		if *field, err = workload.ParseBytes(value); err != nil || *field < 1 {
+		if p.settings.segmentBytes, err = workload.ParseBytes(value); err != nil || p.settings.segmentBytes < 1 {
 			return fmt.Errorf("setting %s: got %q, want a size such as 64MiB", key, value)
 		}
-	}
-	if strings.HasPrefix(p.Scenario, "retention") {
-		p.settings.segmentBytes = cmp.Or(p.settings.segmentBytes, p.maxLogBytes/logParts)
 	}
 	if reads {
 		p.settings.cacheBytes = 2 * p.MaxBytes

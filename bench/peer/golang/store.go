@@ -30,12 +30,6 @@ type finder interface {
 	find(key []byte, visit visitor) error
 }
 
-// trimmer is implemented by stores that can delete their oldest records, [from, to), while appends
-// continue.
-type trimmer interface {
-	trim(from, to uint64) error
-}
-
 // compacter is implemented by stores whose reads are faster after they have merged their files.
 type compacter interface {
 	compact() error

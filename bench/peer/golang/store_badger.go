@@ -64,15 +64,3 @@ func (b *badgerStore) find(key []byte, visit visitor) error {
 		return item.Value(visit)
 	})
 }
-
-// trim deletes records with tombstones, because DropPrefix would reject concurrent appends.
-func (b *badgerStore) trim(from, to uint64) error {
-	batch := b.NewWriteBatch()
-	defer batch.Cancel()
-	for ; from < to; from++ {
-		if err := batch.Delete(positionKey(from)); err != nil {
-			return err
-		}
-	}
-	return batch.Flush()
-}

@@ -56,18 +56,3 @@ func (b boltStore) find(key []byte, visit visitor) error {
 		return errors.New("not found")
 	})
 }
-
-// trim deletes records in several small transactions, as etcd's compaction does, because each
-// transaction blocks appends.
-func (b boltStore) trim(from, to uint64) (err error) {
-	const keysAtOnce = 1000
-	for err == nil && from < to {
-		err = b.Update(func(tx *bbolt.Tx) (err error) {
-			for end := min(from+keysAtOnce, to); err == nil && from < end; from++ {
-				err = tx.Bucket(boltBucket).Delete(positionKey(from))
-			}
-			return err
-		})
-	}
-	return err
-}

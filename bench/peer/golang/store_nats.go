@@ -95,9 +95,4 @@ func (n natsStore) find(key []byte, visit visitor) error {
 	return visit(natsBody(m))
 }
 
-func (n natsStore) trim(_, to uint64) error {
-	_, err := natsCompact(n.fs, to)
-	return err
-}
-
 func (n natsStore) Close() error { return natsStop(n.fs) }

@@ -70,7 +70,3 @@ func (p pebbleStore) find(key []byte, visit visitor) error {
 	}
 	return errors.Join(visit(body), held.Close())
 }
-
-func (p pebbleStore) trim(from, to uint64) error {
-	return p.DeleteRange(positionKey(from), positionKey(to), p.write)
-}

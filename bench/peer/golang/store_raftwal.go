@@ -33,5 +33,3 @@ func (w raftWAL) read(from, to uint64, visit visitor) error {
 	}
 	return err
 }
-
-func (w raftWAL) trim(from, to uint64) error { return w.DeleteRange(from, to-1) }

@@ -40,5 +40,3 @@ func (w *tidwallWAL) read(from, to uint64, visit visitor) error {
 	}
 	return err
 }
-
-func (w *tidwallWAL) trim(_, to uint64) error { return w.TruncateFront(to) }

@@ -21,8 +21,6 @@ type target struct {
 	// These fields are written by one appender at a time.
 	last, batches atomic.Uint64 // the last position, and the number of appends
 	stored        atomic.Int64  // total bytes of all bodies
-	// These fields are written by the goroutine that deletes old records.
-	deleted, deletions atomic.Uint64 // the last deleted position, and the number of trims
 }
 
 // scenario returns the implementation of the plan's scenario.
@@ -30,8 +28,6 @@ func (t *target) scenario() (measure.Instance, error) {
 	switch t.plan.Scenario {
 	case "append", "append_sync":
 		return &appender{target: t}, nil
-	case "retention", "retention_sync":
-		return &retainer{appender: appender{target: t}}, nil
 	case "get":
 		return &getter{t}, nil
 	case "lookup":
@@ -39,7 +35,7 @@ func (t *target) scenario() (measure.Instance, error) {
 	case "recover_killed":
 		return &restarter{target: t}, nil
 	}
-	return nil, fmt.Errorf("unsupported scenario %s: want append, append_sync, retention, retention_sync, get, lookup or recover_killed", t.plan.Scenario)
+	return nil, fmt.Errorf("unsupported scenario %s: want append, append_sync, get, lookup or recover_killed", t.plan.Scenario)
 }
 
 // fillRecords and fillBytes limit the size of a batch while a store is filled during setup.
@@ -103,9 +99,9 @@ func (t *target) commit(batch []record) error {
 	return nil
 }
 
-// compare reads all records that were not deleted and compares them with the workload.
+// compare reads all records and compares them with the workload.
 func (t *target) compare() error {
-	position := t.deleted.Load()
+	position := uint64(0)
 	generators, next := map[int]*workload.Generator{}, map[int]uint64{} // by worker
 	err := t.read(position+1, endOfLog, func(body []byte) error {
 		position++
@@ -128,16 +124,9 @@ func (t *target) compare() error {
 	return err
 }
 
-// held estimates the total size of the bodies that were not deleted, assuming that all bodies have
-// the same size.
-func (t *target) held() int64 {
-	deletedShare := float64(t.deleted.Load()) / float64(max(t.last.Load(), 1))
-	return int64(float64(t.stored.Load()) * (1 - deletedShare))
-}
-
 // Storage implements measure.StorageSource.
 func (t *target) Storage() measure.Storage {
-	s := measure.Storage{Stored: t.stored.Load(), Held: t.held()}
+	s := measure.Storage{Stored: t.stored.Load(), Held: t.stored.Load()}
 	if onDisk, err := fsutil.Allocated(t.plan.settings.dir); err == nil {
 		s.OnDisk = onDisk
 	}
@@ -146,5 +135,5 @@ func (t *target) Storage() measure.Storage {
 
 // Counters implements measure.CounterSource.
 func (t *target) Counters() any {
-	return object{"messages": t.last.Load(), "batches": t.batches.Load(), "deleted": t.deleted.Load(), "deletions": t.deletions.Load()}
+	return object{"messages": t.last.Load(), "batches": t.batches.Load()}
 }

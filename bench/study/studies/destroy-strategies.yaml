@@ -26,5 +26,5 @@ configs:
   - {name: background, base: tuned, set: {destroy: background}}
   - {name: recycle, base: tuned, set: {destroy: recycle}}
 scenarios:
-  - {scenario: retention, name: async, rate: 40000, set: {commitLogFileBytes: 16MiB}}
-  - {scenario: retention_sync, name: sync, writers: 1, set: {commitLogFileBytes: 2MiB, maxBodyBytes: 64KiB}}
+  - {name: async, workload: {rate: 40k, lookups: 100, file: 16MiB}}
+  - {name: sync, workload: {sync: true, producers: 1, rate: max, lookups: 100, file: 2MiB}, set: {maxBodyBytes: 64KiB}}

@@ -47,15 +47,12 @@ ratios:
   - {name: "get time, to pebble", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.pebble, metric: get.own.p50}, atMost: 0.2}
   - {name: "get time, to badger", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.badger, metric: get.own.p50}, atMost: 0.2}
   - {name: "get time, to bbolt", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.bbolt, metric: get.own.p50}, atMost: 0.2}
-  - {name: "longest put while old data is deleted, to 1 ms", of: {cell: retention.tuned-64MiB, metric: append.own.max}, plus: 1ms, atMost: 1}
   - {name: "noise: append rate, to tuned again", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.tuned-again, metric: append.rate}}
   - {name: "noise: sync-64 rate, to tuned again", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.tuned-256MiB-again, metric: append.rate}}
 configs:
   - {name: tuned}
   - {name: tuned-again, base: tuned}
   - {name: tuned-dispatch, base: tuned, set: {dispatch: "on"}}
-  - {name: tuned-64MiB, base: tuned, set: {dispatch: "off", commitLogFileBytes: 16MiB}}
-  - {name: tuned-8MiB, base: tuned, set: {dispatch: "off", commitLogFileBytes: 2MiB, maxBodyBytes: 64KiB}}
   # With flush=sync, two files are zero-filled before each run, so smaller files save time.
   - {name: tuned-256MiB, base: tuned, set: {commitLogFileBytes: 256MiB}}
   - {name: tuned-256MiB-again, base: tuned, set: {commitLogFileBytes: 256MiB}}
@@ -64,14 +61,13 @@ configs:
   - {name: chronicle-pretouch}
   - {name: uring}
   - {name: file}
-  # maxLogBytes matters in the retention scenarios only.
-  - {name: raft-wal, set: {maxLogBytes: 8MiB}}
-  - {name: etcd-wal, set: {maxLogBytes: 64MiB}}
-  - {name: tidwall-wal, set: {maxLogBytes: 64MiB}}
-  - {name: nats, set: {maxLogBytes: 64MiB}}
-  - {name: pebble, set: {maxLogBytes: 64MiB}}
-  - {name: badger, set: {maxLogBytes: 64MiB}}
-  - {name: bbolt, set: {maxLogBytes: 8MiB}}
+  - {name: raft-wal}
+  - {name: etcd-wal}
+  - {name: tidwall-wal}
+  - {name: nats}
+  - {name: pebble}
+  - {name: badger}
+  - {name: bbolt}
 scenarios:
   - {scenario: append, maxBytes: 1GiB,
      only: [tuned, tuned-again, tuned-dispatch, rocketmq-java, file, raft-wal, etcd-wal, tidwall-wal, nats, pebble, badger, bbolt, chronicle, uring]}
@@ -87,7 +83,3 @@ scenarios:
   - {scenario: lookup, maxBytes: 64MiB, duration: 300ms, only: [tuned, rocketmq-java, nats, pebble, badger, bbolt]}
   - {scenario: recover_killed, name: killed, maxBytes: 64MiB, duration: 100ms,
      only: [tuned, file, raft-wal, etcd-wal, tidwall-wal, nats, pebble, badger, bbolt]}
-  # The log is nearly full after the warm-up, so three deletions happen during the measurement.
-  - {scenario: retention, rate: 10k, size: 5KiB, warmup: 1200ms, duration: 1s,
-     only: [tuned-64MiB, etcd-wal, tidwall-wal, nats, pebble, badger]}
-  - {scenario: retention_sync, warmup: 300ms, only: [tuned-8MiB, raft-wal, bbolt]}

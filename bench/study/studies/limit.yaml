@@ -85,26 +85,22 @@ ratios:
     of: {cell: durable.recycle, metric: append.written}
     to: {cell: durable.recycle, metric: append.stored}
     atMost: 1.3
-  - name: "bounded log alone, to baseline_device"
-    of: {cell: log-alone.tuned, metric: append.rate}
+  - name: "bounded log, to baseline_device"
+    of: {cell: bounded.tuned, metric: append.rate}
     to: {cell: device.tuned, metric: write.rate}
     atLeast: 0.8
-    note: "The target applies to the slower of baseline_device and baseline_memcpy."
-  - name: "recycled log alone, to baseline_device"
-    of: {cell: log-alone.recycle, metric: append.rate}
+    note: "The store also builds its queue and its index."
+  - name: "recycled log, to baseline_device"
+    of: {cell: bounded.recycle, metric: append.rate}
     to: {cell: device.tuned, metric: write.rate}
-    atLeast: 0.8
-  - name: "bounded log alone, to baseline_memcpy"
-    of: {cell: log-alone.tuned, metric: append.rate}
-    to: {cell: memcpy.tuned, metric: write.rate}
     atLeast: 0.8
   - name: "bounded log, rate to kept"
-    of: {cell: retention.tuned, metric: append.rate}
-    to: {cell: retention.kept, metric: append.rate}
+    of: {cell: bounded.tuned, metric: append.rate}
+    to: {cell: bounded.kept, metric: append.rate}
     atLeast: 0.85
   - name: "bounded log, own p99.99 to kept"
-    of: {cell: retention.tuned, metric: append.own.p99.99}
-    to: {cell: retention.kept, metric: append.own.p99.99}
+    of: {cell: bounded.tuned, metric: append.own.p99.99}
+    to: {cell: bounded.kept, metric: append.own.p99.99}
     atMost: 1.1
   - name: "rebuild time, rocketmq-java to tuned"
     of: {cell: rebuild.rocketmq-java, metric: dispatch_message.service.p50}
@@ -159,9 +155,8 @@ scenarios:
   - {scenario: append, name: append-1M, rate: 1M, warmup: 100ms, only: [tuned]}
   - {scenario: append_sync, name: sync, writers: 64, only: [rocketmq-java, tuned]}
   - {scenario: baseline_fsync, name: fsync, writers: 64, maxBytes: 512MiB, only: [tuned]}
-  - {scenario: retention_sync, name: durable, warmup: 1s, set: {commitLogFileBytes: 8MiB, dispatch: "off"}, only: [tuned, recycle]}
-  - {scenario: retention, uniqueKeys: true, only: [kept, tuned]}
-  - {scenario: retention, name: log-alone, warmup: 1s, set: {dispatch: "off"}, only: [tuned, recycle]}
+  - {name: durable, workload: {sync: true, rate: max, file: 8MiB}, warmup: 1s, only: [tuned, recycle]}
+  - {name: bounded, workload: {rate: max, file: 64MiB}, warmup: 1s, only: [kept, tuned, recycle]}
   - {scenario: baseline_device, name: device, warmup: 0s, duration: 500ms, maxBytes: 1GiB, only: [tuned]}
   - {scenario: append, name: queues, rate: 50k, warmup: 1s, duration: 500ms, topics: 10, queues: 100, uniqueKeys: true, set: {dispatch: "on"}, only: [tuned]}
   - {scenario: dispatch, rate: 200k, warmup: 300ms, only: [tuned]}
