@@ -8,7 +8,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// brokerPage is the part of the HTML page that opens the report of a broker workload, in page order.
+// brokerPage is the part of the HTML page that opens the report of a broker, in page order.
 type brokerPage struct {
 	ID, Heading string
 	Story       []template.HTML
@@ -36,9 +36,6 @@ func (r *Report) brokerPage(s section, id string) (*brokerPage, error) {
 	p := &brokerPage{ID: id, Heading: story.Title, Caption: s.storyCaption(story), Verdicts: r.summary(s.group)}
 	p.Answer = s.answerTable()
 	p.Answer.Notes = append(p.Answer.Notes, r.groupNotes(s.group)...)
-	if len(r.groups) > 1 {
-		p.Heading += ": " + s.Heading
-	}
 	p.Story = chartRow([]chart.Story{story}, func(f chart.Story, wide bool) string {
 		f.Wide = wide
 		return f.SVG()

@@ -122,8 +122,9 @@ type pagePart struct {
 
 // pageTimes is a row of heat maps, each of which shows one run of a configuration.
 type pageTimes struct {
-	Latency string // name of the distribution
-	Panels  []template.HTML
+	Latency  string // name of the distribution
+	Panels   []template.HTML
+	Overview []template.HTML // the same without events and counters; may be nil
 }
 
 // pageChart is a row of percentile charts with a shared legend and caption.
@@ -202,6 +203,7 @@ func (g *pageGroup) lead() *pageChart {
 // It returns nil if there is nothing to draw.
 func (s section) timelines(kind result.Kind) (*pageTimes, error) {
 	var charts []chart.Heat
+	var all []chart.Levels
 	for _, c := range s.Cells {
 		runs := c.ShownRuns()
 		if len(runs) == 0 {
@@ -211,14 +213,23 @@ func (s section) timelines(kind result.Kind) (*pageTimes, error) {
 		if err != nil && !runs[0].Corrupt { // corruption is already listed among the problems
 			return nil, err
 		}
-		charts = append(charts, t.Chart(c.Label+", "+runs[0].Name(), s.styles[c.Label], 8))
+		f := t.Chart(c.Label+", "+runs[0].Name(), s.styles[c.Label], 8)
+		charts, all = append(charts, f), append(all, f.Columns...)
 	}
-	panels := chartRow(charts, func(f chart.Heat, wide bool) string {
-		f.Wide = wide
-		return f.SVG()
-	})
-	if panels == nil {
+	draw := func(details bool) []template.HTML {
+		return chartRow(charts, func(f chart.Heat, wide bool) string {
+			if f.Wide, f.Shared = wide, all; !details {
+				f.Strips, f.Lanes = nil, nil
+			}
+			return f.SVG()
+		})
+	}
+	p := &pageTimes{Latency: tagText(result.Tag(s.Primary, kind)), Panels: draw(true)}
+	if p.Panels == nil {
 		return nil, nil
 	}
-	return &pageTimes{tagText(result.Tag(s.Primary, kind)), panels}, nil
+	if s.IsBroker() { // its many counters would fill several screens
+		p.Overview = draw(false)
+	}
+	return p, nil
 }

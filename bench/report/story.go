@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"commitlab/bench/compare"
@@ -15,7 +16,7 @@ import (
 	"commitlab/bench/stat"
 )
 
-// maxStorySteps limits the number of intervals in the story chart. Longer runs get longer intervals.
+// maxStorySteps limits the number of intervals in the story. Longer runs get longer intervals.
 const maxStorySteps = 100
 
 // story returns the chart of a broker's put and end-to-end latency over time. It reads the files of
@@ -25,7 +26,7 @@ func (g *group) story() (chart.Story, error) {
 	f := chart.Story{Title: "Latency over time"}
 	var tags []string
 	for _, p := range []struct{ op, heading string }{
-		{result.OpAppend, "Put latency, p99"}, {result.OpEndToEnd, "End-to-end latency, p99"},
+		{result.OpAppend, "Put (append) latency, p99"}, {result.OpEndToEnd, "End-to-end latency, p99"},
 	} {
 		if tag := g.waitTag(p.op); tag != "" {
 			tags, f.Panels = append(tags, tag), append(f.Panels, p.heading)
@@ -49,10 +50,8 @@ func (g *group) story() (chart.Story, error) {
 		if err != nil {
 			return f, err
 		}
-		t.Name, t.Class = c.Label, g.styles[c.Label]
-		if c.NoValidRuns {
-			t.Name += " (no valid run)"
-		}
+		// The chart may appear without the footnote that explains the mark.
+		t.Name, t.Class = c.Label+strings.Replace(g.markedLabel(c)[len(c.Label):], transientMark, " (less durable)", 1), g.styles[c.Label]
 		f.Tracks = append(f.Tracks, t)
 	}
 	return f, nil
@@ -69,7 +68,7 @@ func (g *group) storyCaption(f chart.Story) string {
 			}
 		}
 	}
-	text := fmt.Sprintf("Lower is better; the axis is logarithmic. A line is the p99 of the operations that finished in each interval of %s", chart.Duration(1e9*f.Step))
+	text := fmt.Sprintf("A line is the p99 of the operations that finished in each interval of %s", chart.Duration(1e9*f.Step))
 	if runs > 1 {
 		count := fmt.Sprint(runs)
 		if fewest < runs {
@@ -77,9 +76,9 @@ func (g *group) storyCaption(f chart.Story) string {
 		}
 		text += fmt.Sprintf(", as the median over %s runs. Its band spans the best to the worst run", count)
 	}
-	text += ". An interval in which nothing finished counts with the latency of the operation that was waiting."
+	text += ". An interval in which nothing finished counts with the latency of the operation that was waiting, and intervals that a run reported late share one value. The numbers below count an operation in the phase in which it began."
 	if stalled > 0 {
-		text += fmt.Sprintf(" The chart includes stalls of the whole machine (%s in all runs together), which the numbers below leave out.", chart.Duration(float64(stalled)))
+		text += fmt.Sprintf(" The chart includes stalls of the whole machine (%s in all runs together), which those numbers leave out.", chart.Duration(float64(stalled)))
 	}
 	return text
 }

@@ -215,8 +215,9 @@ func TestHTML_BrokerReportOpensWithTheStory(t *testing.T) {
 	for _, m := range regexp.MustCompile(`<svg class="chart (\w+)( c\d)?" role="img"`).FindAllStringSubmatch(page, -1) {
 		got = append(got, m[1])
 	}
-	// Two quantities were measured in two phases, for three configurations.
-	if want := "story percentiles percentiles percentiles percentiles heat heat heat"; strings.Join(got, " ") != want {
+	// Two quantities were measured in two phases, for three configurations. Each heat map appears
+	// with and without its counters.
+	if want := "story percentiles percentiles percentiles percentiles heat heat heat heat heat heat"; strings.Join(got, " ") != want {
 		t.Errorf("the charts are %v, want %s", got, want)
 	}
 	if strings.Index(page, "<table") < strings.Index(page, `class="chart story`) {
@@ -244,5 +245,23 @@ func TestHTML_SingleChartIsAlsoDrawnAtFullWidth(t *testing.T) {
 		if wide := strings.Contains(pageOf(t, s.load(t)), `class="chart percentiles wide"`); wide != s.closed {
 			t.Errorf("closed loop: %v, but full width: %v", s.closed, wide)
 		}
+	}
+}
+
+func TestStory_SpreadsALateTickOverItsIntervals(t *testing.T) {
+	s := p99Series{step: storyTick, tick: storyTick, limit: 5}
+	encoder, decoder := new(hist.Encoder), new(hist.Decoder)
+	for _, tick := range [][3]time.Duration{{0, 103, 1}, {103, 410, 2}, {410, 900, 3}} { // from, to and latency in ms
+		var d hist.Dist
+		d.Record(int64(tick[2]*time.Millisecond), 1)
+		cells, err := decoder.Decode(encoder.Encode(&d))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.add(tick[0]*time.Millisecond, tick[1]*time.Millisecond, cells)
+	}
+	s.close()
+	if got, want := s.p99s(false), []time.Duration{1e6, 2e6, 2e6, 2e6, 3e6}; !slices.EqualFunc(got, want, about) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -80,6 +80,9 @@ func tagText(tag string) string {
 	if kind == "" {
 		return "hiccup: wake-up delay of an idle thread"
 	}
+	if name, phase, _ := result.StageOf(op); slices.Contains(result.BrokerPhases, phase) {
+		op = phaseText(phase) + " " + opText(name)
+	}
 	return fmt.Sprintf("%s %s time", op, kind)
 }
 

@@ -139,10 +139,8 @@ func percentilesOf(d *hist.Dist) LatencyStats {
 	if d.Count() == 0 {
 		return f
 	}
-	at := func(p float64) *int64 {
-		v, _ := d.Percentile(p)
-		return &v
-	}
+	ascend := d.Ascend()
+	at := func(p float64) *int64 { return new(ascend(p)) }
 	f.P50, f.P90, f.P99, f.P999, f.P9999, f.Max = at(50), at(90), at(99), at(99.9), at(99.99), at(100)
 	f.Count, f.OverRange, f.dist = d.Count(), d.Extremes.OverRange, d.Clone()
 	return f

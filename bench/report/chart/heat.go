@@ -25,9 +25,11 @@ type Heat struct {
 	Class   string
 	Seconds float64 // total duration of all columns
 	Columns []Levels
-	Strips  []Strip
-	Lanes   []Lane
-	Wide    bool // see [Width]
+	// Shared holds the columns of adjacent heat maps, which the latency axis covers too.
+	Shared []Levels
+	Strips []Strip
+	Lanes  []Lane
+	Wide   bool // see [Width]
 }
 
 // Strip is a row of individual events on the time axis. The height of each mark shows the event's
@@ -70,6 +72,13 @@ func (f Heat) SVG() string {
 	}
 	if last < 0 {
 		return ""
+	}
+	for _, column := range f.Shared {
+		for i, n := range column {
+			if n > 0 {
+				first, last = min(first, i), max(last, i)
+			}
+		}
 	}
 	var lanes []Lane
 	for _, l := range f.Lanes {

@@ -55,10 +55,10 @@ func (f Story) SVG() string {
 		return ""
 	}
 	e.add(2 * f.BusyNs) // leaves room for the label above the line
-	low, high := e.rounded()
+	low, high := min(e.min/1.1, e.max/10), e.max*1.1
 	width, em, panel := Width(f.Wide), 17.0, 210.0
 	if f.Wide {
-		em, panel = 13, 165
+		em, panel = 13, 175
 	}
 	right, seconds := width-2*storyMargin, f.Step*float64(intervals)
 	x := func(at float64) float64 { return storyLeft + (right-storyLeft)*min(at/seconds, 1) }
