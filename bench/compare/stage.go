@@ -55,12 +55,12 @@ func (r *Run) Stages() []result.Stage {
 	return r.Manifest.End.Stages
 }
 
-// StagedOp returns the name of the operation whose latency is recorded separately for each part of
-// a varying load, such as each rate step. It returns "" if there is no such operation.
+// StagedOp returns the name of the operation whose service time is recorded separately for each part
+// of a varying load, such as each rate step. It returns "" if there is no such operation.
 func StagedOp[T any](latency map[string]T) string {
 	for tag := range latency {
-		name, _ := SplitTag(tag)
-		if op, _, ok := result.StageOf(name); ok {
+		name, kind := SplitTag(tag)
+		if op, _, ok := result.StageOf(name); ok && kind == result.Service {
 			return op
 		}
 	}
@@ -94,21 +94,28 @@ func (g *Group) StageTags() []string {
 }
 
 // RatesOf returns the offered and achieved operations per second of the run. If the name op refers
-// to one part of a varying load, such as a rate step, the rates cover only that part.
+// to one part of a varying load, such as a rate step, the rates cover only that part, and are NaN
+// unless op is the scheduled operation.
 func (r *Run) RatesOf(op string) (offered, achieved float64) {
-	_, name, ok := result.StageOf(op)
-	if !ok {
+	staged, name, ok := result.StageOf(op)
+	switch {
+	case !ok:
 		return r.Rates()
+	case staged != StagedOp(r.Latency):
+		return math.NaN(), math.NaN()
 	}
 	return stageRates([]*Run{r}, name)
 }
 
 // RatesOf is like [Run.RatesOf], but combines the runs of one configuration.
 func (c *Cell) RatesOf(op string) (offered, achieved float64) {
-	_, name, ok := result.StageOf(op)
-	if !ok {
+	staged, name, ok := result.StageOf(op)
+	switch {
+	case !ok:
 		t := c.Throughput()
 		return t.OfferedPerSecond, t.AchievedPerSecond
+	case staged != StagedOp(c.Latency):
+		return math.NaN(), math.NaN()
 	}
 	return stageRates(c.ShownRuns(), name)
 }

@@ -196,8 +196,8 @@ func (r *Report) verdictText(g *group, fold bool) string {
 			lines = append(lines, "inconclusive"+reason+": "+strings.Join(open[reason], ", "))
 		}
 		legend := ""
-		if b.Len() == 0 && first.Comparison != nil && first.Comparison.Enough {
-			legend = fmt.Sprintf(" (medians of %d runs; ratio with its 95 %% interval)", first.Blocks)
+		if b.Len() == 0 && first.Comparison != nil && first.Comparison.Enough && first.Comparison.Paired {
+			legend = fmt.Sprintf(" (medians of %d runs; paired ratio and 95 %% interval)", first.Blocks)
 		}
 		fmt.Fprintf(&b, "%s compared with %s%s:\n  %s\n", cell.Label, first.Base, legend, strings.Join(lines, "\n  "))
 	}

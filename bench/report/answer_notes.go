@@ -172,9 +172,10 @@ func excludedNote(c *compare.Cell) string {
 	return fmt.Sprintf("%s: %d of %s not compared; %s", c.Label, len(bad), plural(len(c.Runs), "run"), bad[0].Excluded)
 }
 
-// shortfallNote warns if a configuration did not keep up with the offered rate.
+// shortfallNote warns if an external store did not keep up with the offered rate. The engine's
+// runs record a warning of their own.
 func shortfallNote(c *compare.Cell) string {
-	if t := c.Throughput(); t.AchievedPerSecond < 0.99*t.OfferedPerSecond {
+	if t := c.Throughput(); c.IsPeer() && t.AchievedPerSecond < 0.99*t.OfferedPerSecond {
 		return fmt.Sprintf("%s achieved only %s of the offered rate.", c.Label, percent(t.AchievedPerSecond/t.OfferedPerSecond))
 	}
 	return ""

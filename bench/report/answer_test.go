@@ -92,7 +92,7 @@ func (s phasedStudy) writeRun(dir *result.Dir, c result.Cell, block int, noise f
 				p.BusyPuts = int64(200 + block)
 			}
 		}
-		e.Phases = append(e.Phases, p)
+		e.Phases, e.Stages = append(e.Phases, p), append(e.Stages, result.Stage{Name: phase, ToNs: 1e9})
 	}
 	if s.end != nil {
 		s.end(c.Config, block, &e)
@@ -163,6 +163,9 @@ func TestAnswer_OfABrokerStudyFitsOneScreen(t *testing.T) {
 			return written(t, func(w io.Writer) error { return r.Export(w, f, ExportOptions{}) })
 		}
 		hasLine(t, export(Bench), "config=rocketmq/", "phase=catchup", "0.201 busy_share", "lookup-p99-response-ns/op")
+		if n := strings.Count(export(Bench), "=catchup"); n != 3*9 {
+			t.Errorf("the benchmark export has %d lines for the catch-up phase, want one for each of the 27 runs", n)
+		}
 		hasLine(t, export(JSON), `"busy_share": 0.201`)
 		records, err := csv.NewReader(strings.NewReader(export(CSV))).ReadAll()
 		if err != nil {

@@ -63,6 +63,9 @@ func (r *Report) exportBench(w io.Writer, o ExportOptions) error {
 				_, achieved := run.Rates()
 				all := []*benchfmt.Result{benchLine(run, c, name, ops, achieved, o)}
 				for _, s := range run.Stages() {
+					if g.IsBroker() { // its stages are its phases
+						break
+					}
 					rate := float64(s.InTime) / float64(s.ToNs-s.FromNs) * 1e9
 					op := compare.StagedOp(run.Latency)
 					all = append(all, benchLine(run, c, name+"/stage="+s.Name, []benchOp{g.benchOp(op, result.StageOp(op, s.Name))}, rate, o))

@@ -16,7 +16,7 @@ func (r *Report) Phases(w io.Writer) error {
 	var b strings.Builder
 	for _, g := range r.groups {
 		t := g.phaseTable()
-		t.Title, t.Caption = g.Cells[0].Label+": "+g.answerHeading(), ""
+		t.Title, t.Caption = g.Cells[0].Label+": "+g.answerHeading(), g.busyText()
 		t.text(&b, answerWidth)
 	}
 	b.WriteString(list(r.answerNotes(false)))

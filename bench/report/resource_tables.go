@@ -1,7 +1,6 @@
 package report
 
 import (
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -16,11 +15,8 @@ import (
 // shown only if its first column has data. If byAny is set, data in any column is enough.
 type resourceTable struct {
 	id, title, caption string
-	// unknown is the JSON path of a field in which a run records why it could not take a
-	// measurement. The table prints that reason and leaves the affected columns empty.
-	unknown string
-	columns []column
-	byAny   bool
+	columns            []column
+	byAny              bool
 }
 
 // column defines one column of a resourceTable. Its source takes one of three forms:
@@ -34,14 +30,12 @@ type column struct {
 	head, source string
 	over         merge // how an end-of-run field is combined across runs
 	unit         unit
-	measured     bool // has no value if the table's unknown field is set
 }
 
 type merge int
 
 const (
 	sum merge = iota
-	largest
 	average
 )
 
@@ -57,90 +51,77 @@ var resourceTables = []resourceTable{
 		id: "machine", title: "Generator and machine",
 		caption: "These values describe the load generator and the machine, not the configuration. Hiccup is the wake-up delay of an idle thread. \"Started late\" is the share of the schedule for which the generator was late. Lag is the delay before an operation started although it was due and its worker was free. Steal is CPU time taken by the hypervisor. Throttled is time lost to the cgroup's CPU quota. Hiccup and lag are percentiles over all runs; the other values are means.",
 		columns: []column{
-			{"hiccup p99", "hiccup.p99", sum, chart.Duration, false},
-			{"hiccup p99.9", "hiccup.p99.9", sum, chart.Duration, false},
-			{"hiccup max", "hiccup.max", sum, chart.Duration, false},
-			{"started late", "end load.started_late", average, percent, false},
-			{"lag p50", "{op}.lag.p50", sum, chart.Duration, false},
-			{"lag p99.9", "{op}.lag.p99.9", sum, chart.Duration, false},
-			{"steal", "end load.steal", average, percent, false},
-			{"throttled", "end load.throttled", average, percent, false},
+			{"hiccup p99", "hiccup.p99", sum, chart.Duration},
+			{"hiccup p99.9", "hiccup.p99.9", sum, chart.Duration},
+			{"hiccup max", "hiccup.max", sum, chart.Duration},
+			{"started late", "end load.started_late", average, percent},
+			{"lag p50", "{op}.lag.p50", sum, chart.Duration},
+			{"lag p99.9", "{op}.lag.p99.9", sum, chart.Duration},
+			{"steal", "end load.steal", average, percent},
+			{"throttled", "end load.throttled", average, percent},
 		},
 	},
 	{
 		id: "cpu", title: "CPU time per operation", byAny: true,
 		caption: "Mean CPU time of the workers (operations and load generation), of each background service of the store, of JVM garbage collection (gc), and of everything else (rest). \"Services\" is the total for a store that does not report its services separately. \"Process\" is the whole process, used when the workers have no dedicated threads.",
 		columns: []column{
-			{"workers", "end cost.cpu_ns.workers", average, chart.Duration, false},
-			{"flush", "end cost.cpu_ns.flush", average, chart.Duration, false},
-			{"populate", "end cost.cpu_ns.populate", average, chart.Duration, false},
-			{"dispatch", "end cost.cpu_ns.dispatch", average, chart.Duration, false},
-			{"destroy", "end cost.cpu_ns.destroy", average, chart.Duration, false},
-			{"gc", "end cost.cpu_ns.gc", average, chart.Duration, false},
-			{"rest", "end cost.cpu_ns.rest", average, chart.Duration, false},
-			{"services", "end cost.cpu_ns.services", average, chart.Duration, false},
-			{"process", "end cost.cpu_ns.process", average, chart.Duration, false},
+			{"workers", "end cost.cpu_ns.workers", average, chart.Duration},
+			{"flush", "end cost.cpu_ns.flush", average, chart.Duration},
+			{"populate", "end cost.cpu_ns.populate", average, chart.Duration},
+			{"dispatch", "end cost.cpu_ns.dispatch", average, chart.Duration},
+			{"destroy", "end cost.cpu_ns.destroy", average, chart.Duration},
+			{"gc", "end cost.cpu_ns.gc", average, chart.Duration},
+			{"rest", "end cost.cpu_ns.rest", average, chart.Duration},
+			{"services", "end cost.cpu_ns.services", average, chart.Duration},
+			{"process", "end cost.cpu_ns.process", average, chart.Duration},
 		},
 	},
 	{
 		id: "cost", title: "Cost",
 		caption: "Page faults and dirtied bytes are means per operation. Dirtied bytes and final size on disk are also shown per byte stored. The kernel counts a whole page, which can be a huge page, each time it becomes dirty, so with synchronous puts the device receives fewer bytes than shown.",
 		columns: []column{
-			{"operations", "end cost.operations", sum, countOf, false},
-			{"minor faults", "end cost.minor_faults", average, chart.PerSecond, false},
-			{"major faults", "end cost.major_faults", average, chart.PerSecond, false},
-			{"dirtied", "end cost.device_bytes", average, bytesOf, false},
-			{"dirtied per byte", "end cost.device_bytes_per_stored_byte", average, chart.PerSecond, false},
-			{"on disk per byte", "end cost.disk_bytes_per_stored_byte", average, chart.PerSecond, false},
-			{"GC cycles", "end cost.gcs", sum, countOf, false},
-			{"GC pauses", "end cost.gc_pause_ns", sum, chart.Duration, false},
+			{"operations", "end cost.operations", sum, countOf},
+			{"minor faults", "end cost.minor_faults", average, chart.PerSecond},
+			{"major faults", "end cost.major_faults", average, chart.PerSecond},
+			{"dirtied", "end cost.device_bytes", average, bytesOf},
+			{"dirtied per byte", "end cost.device_bytes_per_stored_byte", average, chart.PerSecond},
+			{"on disk per byte", "end cost.disk_bytes_per_stored_byte", average, chart.PerSecond},
+			{"GC cycles", "end cost.gcs", sum, countOf},
+			{"GC pauses", "end cost.gc_pause_ns", sum, chart.Duration},
 		},
 	},
 	{
 		id: "io", title: "Device and page cache",
 		caption: "\"Written\" is the bytes per operation that the block device wrote for all processes, and \"read\" is the bytes per operation that this process read from it. The other columns show how much of the commit log was in the page cache or had been evicted at the end. All values are means over the runs.",
 		columns: []column{
-			{"written", "end cost.io.written_bytes", average, bytesOf, false},
-			{"read", "end cost.io.read_bytes", average, bytesOf, false},
-			{"log cached", "end cost.io.log_cached_bytes", average, bytesOf, false},
-			{"log evicted", "end cost.io.log_evicted_bytes", average, bytesOf, false},
+			{"written", "end cost.io.written_bytes", average, bytesOf},
+			{"read", "end cost.io.read_bytes", average, bytesOf},
+			{"log cached", "end cost.io.log_cached_bytes", average, bytesOf},
+			{"log evicted", "end cost.io.log_evicted_bytes", average, bytesOf},
 		},
 	},
 	{
 		id: "bystanders", title: "Latency during and outside file deletion",
 		caption: "Service time of operations that overlapped the deletion of a file or closely followed it (inside), and of all other operations (outside).",
 		columns: []column{
-			{"inside", "count {op}.inside.service", sum, countOf, false},
-			{"inside p50", "{op}.inside.service.p50", sum, chart.Duration, false}, {"inside p99", "{op}.inside.service.p99", sum, chart.Duration, false},
-			{"inside p99.99", "{op}.inside.service.p99.99", sum, chart.Duration, false},
-			{"outside", "count {op}.outside.service", sum, countOf, false},
-			{"outside p50", "{op}.outside.service.p50", sum, chart.Duration, false}, {"outside p99", "{op}.outside.service.p99", sum, chart.Duration, false},
-			{"outside p99.99", "{op}.outside.service.p99.99", sum, chart.Duration, false},
-			{"disturbances", "end disturbed.count", sum, countOf, false}, {"time disturbed", "end disturbed.time_ns", sum, chart.Duration, false},
-			{"reported too late", "end disturbed.unsorted_ns", sum, chart.Duration, false}, {"unclassified", "end disturbed.lost", sum, countOf, false},
+			{"inside", "count {op}.inside.service", sum, countOf},
+			{"inside p50", "{op}.inside.service.p50", sum, chart.Duration}, {"inside p99", "{op}.inside.service.p99", sum, chart.Duration},
+			{"inside p99.99", "{op}.inside.service.p99.99", sum, chart.Duration},
+			{"outside", "count {op}.outside.service", sum, countOf},
+			{"outside p50", "{op}.outside.service.p50", sum, chart.Duration}, {"outside p99", "{op}.outside.service.p99", sum, chart.Duration},
+			{"outside p99.99", "{op}.outside.service.p99.99", sum, chart.Duration},
+			{"disturbances", "end disturbed.count", sum, countOf}, {"time disturbed", "end disturbed.time_ns", sum, chart.Duration},
+			{"reported too late", "end disturbed.unsorted_ns", sum, chart.Duration}, {"unclassified", "end disturbed.lost", sum, countOf},
 		},
 	},
 	{
 		id: "destruction", title: "File deletion time",
 		caption: "Time from the first attempt to delete a file until all its resources were released.",
 		columns: []column{
-			{"files", "count destroy.total.service", sum, countOf, false},
-			{"total p50", "destroy.total.service.p50", sum, chart.Duration, false},
-			{"total p99", "destroy.total.service.p99", sum, chart.Duration, false},
-			{"total max", "destroy.total.service.max", sum, chart.Duration, false},
-		},
-	},
-	{
-		id: "cold", title: "Page cache state of the commit log",
-		caption: "The benchmark repeatedly drops the commit log from the page cache and then reads one record from every block of it; each such pass is a round. This simulates a log that is larger than memory; no memory limit is applied.",
-		unknown: "counters.cache.unknown",
-		columns: []column{
-			{"log", "end counters.cache.logBytes", largest, bytesOf, false},
-			{"reads per round", "end counters.cache.blocks", largest, countOf, false},
-			{"rounds", "end counters.cache.rounds", sum, countOf, false},
-			{"cached after fill", "end counters.cache.filledBytes", largest, bytesOf, true},
-			{"max after round", "end counters.cache.roundBytes", largest, bytesOf, true},
-			{"max after drop", "end counters.cache.leftBytes", largest, bytesOf, true},
+			{"files", "count destroy.total.service", sum, countOf},
+			{"total p50", "destroy.total.service.p50", sum, chart.Duration},
+			{"total p99", "destroy.total.service.p99", sum, chart.Duration},
+			{"total max", "destroy.total.service.max", sum, chart.Duration},
 		},
 	},
 }
@@ -162,15 +143,11 @@ func (g *group) resourceTable(d resourceTable) (t table, ok bool) {
 		t.Columns = append(t.Columns, col.head)
 	}
 	for _, c := range g.Cells {
-		unknown := endText(c, d.unknown)
-		if unknown != "" {
-			t.Notes = append(t.Notes, fmt.Sprintf("%s: some values are missing: %s.", c.Label, unknown))
-		}
 		r := row{Kind: value, Colour: g.styles[c.Label], Label: c.Label}
 		for j, col := range d.columns {
 			v := columnValue(c, g.Primary, col)
 			ok = ok || (j == 0 || d.byAny) && !math.IsNaN(v)
-			if math.IsNaN(v) || col.measured && unknown != "" {
+			if math.IsNaN(v) {
 				r.Cells = append(r.Cells, chart.NoData)
 			} else {
 				r.Cells = append(r.Cells, col.unit(v))
@@ -179,17 +156,6 @@ func (g *group) resourceTable(d resourceTable) (t table, ok bool) {
 		t.Rows = append(t.Rows, r)
 	}
 	return t, ok
-}
-
-// endText returns a field of the statistics recorded at the end of a run. It uses the first of the
-// configuration's runs in which that field is not empty.
-func endText(c *compare.Cell, name string) string {
-	for _, r := range c.ShownRuns() {
-		if s := r.EndValues[name]; s != "" {
-			return s
-		}
-	}
-	return ""
 }
 
 // columnValue returns the value that a table column shows for a configuration, or NaN if there is
@@ -209,15 +175,10 @@ func columnValue(c *compare.Cell, primary string, col column) float64 {
 	if err != nil {
 		return math.NaN()
 	}
-	for _, s := range compare.Statistics {
-		if s.Name == m.Statistic {
-			return compare.Percentile(c.Latency[compare.TagOf(m)], s.Percent)
-		}
-	}
-	return math.NaN()
+	return c.Value(m)
 }
 
-// endValue returns the sum, maximum or mean of an end-of-run statistic over the configuration's
+// endValue returns the sum or mean of an end-of-run statistic over the configuration's
 // runs. It returns NaN if no run recorded that statistic.
 func endValue(c *compare.Cell, name string, over merge) float64 {
 	total, n := math.NaN(), 0.0
@@ -228,8 +189,6 @@ func endValue(c *compare.Cell, name string, over merge) float64 {
 			continue
 		case n == 0:
 			total = v
-		case over == largest:
-			total = max(total, v)
 		default:
 			total += v
 		}

@@ -2,7 +2,6 @@ package report
 
 import (
 	"bytes"
-	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,27 +10,6 @@ import (
 	"commitlab/bench/hist"
 	"commitlab/bench/result"
 )
-
-// For a scenario that reads from disk, the report shows how much of the log was cached, or why that
-// is unknown.
-func TestText_ShowsPageCacheState(t *testing.T) {
-	cold := func(unknown string) string {
-		rounds := 0
-		_, text := ratioLines(t, asking(t, 2, func(cell string, _ *result.Manifest, e *result.End) {
-			if cell == "append.tuned" {
-				rounds++
-				e.Counters = fmt.Appendf(nil, `{"other":1,"cache":{"logBytes":2147483648,"blocks":8192,"rounds":%d,"filledBytes":1073741824,"roundBytes":%d,"leftBytes":0,"unknown":%q}}`,
-					rounds, rounds<<20, unknown)
-			}
-		}))
-		if strings.Count(text, "Page cache state of the commit log") != 1 {
-			t.Error("want exactly one page cache table, because the other scenario records no cache counters")
-		}
-		return strings.Join(strings.Fields(text), " ")
-	}
-	wantText(t, cold(""), "tuned 2 GiB 8,192 3 1 GiB 2 MiB 0 B")
-	wantText(t, cold("cachestat is missing"), "tuned 2 GiB 8,192 3 tuned: some values are missing: cachestat is missing.")
-}
 
 // destroying writes a study of deletions with six blocks and three configurations. One keeps all
 // files, and two delete files. In one of these two, deletion slows down the appends.

@@ -46,11 +46,13 @@ func (g *group) stageLatencyRows(c *compare.Cell, tag string, fewSamples map[str
 			rows = append(rows, r)
 		}
 	}
-	for _, s := range c.Stages() {
-		add(s.Name, stageLabel(s))
-	}
 	for _, phase := range g.Phases() {
 		add(phase, phaseText(phase))
+	}
+	if !g.IsBroker() { // a broker's stages are its phases
+		for _, s := range c.Stages() {
+			add(s.Name, stageLabel(s))
+		}
 	}
 	return rows
 }

@@ -12,8 +12,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// metricText returns the display name of a metric, such as "append own p99.99" or "catch-up busy
-// puts". The latencies of a broker's phase are response times unless the name says otherwise.
+// metricText returns the display name of a metric, such as "append own p99.99" or "catch-up append
+// p99". The latencies of a broker's phase are response times unless the name says otherwise.
 func metricText(m result.Metric) string {
 	if m.Op == "" {
 		return result.HiccupTag + " " + m.Statistic
@@ -37,7 +37,7 @@ func inPhaseText(m result.Metric) string {
 }
 
 var phaseKindNames = map[result.Kind]string{
-	result.BusyShare: "busy puts", result.CatchUpRate: "catch-up rate", result.Backlog: "final backlog",
+	result.BusyShare: "share of busy puts", result.CatchUpRate: "catch-up rate", result.Backlog: "final backlog",
 	result.Expired: "expired messages", result.WrittenPerStored: "written per byte stored",
 	result.ReadPerUseful: "read per useful byte", result.CPUPerMessage: "CPU per message",
 	result.PhaseMemory: "anonymous memory", result.PhaseHiccup: "hiccup p99",
