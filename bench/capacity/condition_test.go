@@ -7,9 +7,9 @@ import (
 )
 
 func TestCondition_BoundsTheMetricsOfAPhase(t *testing.T) {
-	run := result.Summary{Status: result.OK, Due: 10, Done: 10, CatchUp: &result.PhaseSummary{
-		BusyShare: new(0.02), CatchUpBytesPerS: new(60e6), WrittenPerStored: new(1.2),
-	}, Steady: &result.PhaseSummary{BusyShare: new(0.0)}}
+	run := result.Summary{Status: result.OK, Due: 10, Done: 10}
+	run.Phases.Steady = &result.PhaseSummary{BusyShare: new(0.0)}
+	run.Phases.CatchUp = &result.PhaseSummary{BusyShare: new(0.02), CatchUpBytesPerS: new(60e6), WrittenPerStored: new(1.2)}
 	for text, want := range map[string]bool{
 		"catchup.busy_share<1%": false, "catchup.busy_share<0.03": true, "steady.busy_share<0.1%": true, "catchup.written_per_stored<1.5": true,
 		"catchup.catchup_bytes_per_s>50MiB/s": true, "catchup.catchup_bytes_per_s>64MiB": false,

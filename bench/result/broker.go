@@ -101,6 +101,12 @@ type BrokerPhase struct {
 	Traffic     Traffic `json:"traffic"`
 }
 
+// PhaseSummaries holds the main metrics of a broker run. A phase that the run did not have is nil.
+type PhaseSummaries struct {
+	Steady  *PhaseSummary `json:"steady,omitempty"`
+	CatchUp *PhaseSummary `json:"catchup,omitempty"`
+}
+
 // PhaseSummary holds the main metrics of one phase of a broker run. Latencies are response times. A
 // metric that was not measured is nil. Summary.Ops has the other percentiles.
 type PhaseSummary struct {

@@ -37,9 +37,9 @@ func (m Metric) Phase() string {
 func (s *Summary) Phase(name string) *PhaseSummary {
 	switch name {
 	case Steady:
-		return s.Steady
+		return s.Phases.Steady
 	case CatchUp:
-		return s.CatchUp
+		return s.Phases.CatchUp
 	}
 	return nil
 }

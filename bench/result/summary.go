@@ -30,9 +30,8 @@ type Summary struct {
 	NeverSent         uint64   `json:"never_sent"`
 	Errors            uint64   `json:"errors"`
 
-	// Steady and CatchUp are the phases of the broker scenario. They are nil for other scenarios.
-	Steady  *PhaseSummary `json:"steady,omitempty"`
-	CatchUp *PhaseSummary `json:"catchup,omitempty"`
+	// Phases is empty unless the scenario is broker.
+	Phases PhaseSummaries `json:"summary,omitzero"`
 
 	Ops map[string]OpSummary `json:"ops"`
 	// Stages lists the steps, ramp sections or bursts of a varying load. Their latencies are in the
@@ -202,9 +201,9 @@ func summarize(man *Manifest, m *Merged, samples map[string]map[string]Samples) 
 		s.Stages = e.Stages
 		for _, p := range e.Phases {
 			if p.Name == Steady {
-				s.Steady = summarizePhase(p, s.Ops)
+				s.Phases.Steady = summarizePhase(p, s.Ops)
 			} else {
-				s.CatchUp = summarizePhase(p, s.Ops)
+				s.Phases.CatchUp = summarizePhase(p, s.Ops)
 			}
 		}
 		s.Steadiness, s.Disturbed, s.Pressure = e.Steadiness, e.Disturbed, e.Pressure
