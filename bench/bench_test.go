@@ -57,11 +57,7 @@ func BenchmarkAppendSync(b *testing.B)     { benchmark(b, "append_sync") }
 func BenchmarkRoll(b *testing.B)           { benchmark(b, "roll") }
 func BenchmarkLookupBatch(b *testing.B)    { benchmark(b, "lookup_batch") }
 func BenchmarkLookupMiss(b *testing.B)     { benchmark(b, "lookup_miss") }
-func BenchmarkLookupCold(b *testing.B)     { benchmark(b, "lookup_cold") }
 func BenchmarkGet(b *testing.B)            { benchmark(b, "get") }
-func BenchmarkMixed(b *testing.B)          { benchmark(b, "mixed") }
-func BenchmarkRetention(b *testing.B)      { benchmark(b, "retention") }
-func BenchmarkRetentionSync(b *testing.B)  { benchmark(b, "retention_sync") }
 func BenchmarkBaselineMap(b *testing.B)    { benchmark(b, "baseline_map") }
 func BenchmarkBaselineScan(b *testing.B)   { benchmark(b, "baseline_scan") }
 func BenchmarkBaselineMemcpy(b *testing.B) { benchmark(b, "baseline_memcpy") }

@@ -12,7 +12,7 @@ import (
 	"commitlab/bench/hist"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
-	"commitlab/bench/scenario"
+	"commitlab/bench/workload"
 )
 
 const microbenchmarkNote = "Microbenchmarks time one operation in isolation and do not predict a broker's behavior."
@@ -145,15 +145,21 @@ func (g *group) loadNotes() []string {
 	case err != nil:
 		return []string{"The workload cannot be read from the results: " + err.Error()}
 	case spec.Broker.Memory == 0 && !spec.EvictBacklog:
-		return append(spec.WorkloadNotes(), "The workload sets no memory limit.")
+		return append(spec.Broker.Deviations(spec.EvictBacklog), "The workload sets no memory limit.")
 	}
-	return spec.WorkloadNotes()
+	return spec.Broker.Deviations(spec.EvictBacklog)
+}
+
+// brokerSpec is the part of a manifest's scenario parameters that describes a broker's load.
+type brokerSpec struct {
+	Broker       *workload.Broker `json:"broker"`
+	EvictBacklog bool             `json:"evictBacklog"`
 }
 
 // spec returns the scenario parameters of a broker's group, which are the same in all its runs. The
 // field Broker is set unless there is an error.
-func (g *group) spec() (scenario.Spec, error) {
-	var spec scenario.Spec
+func (g *group) spec() (brokerSpec, error) {
+	var spec brokerSpec
 	err := json.Unmarshal(g.Cells[0].Runs[0].Manifest.Spec, &spec)
 	if err == nil && spec.Broker == nil {
 		err = errors.New("the manifest has no workload")

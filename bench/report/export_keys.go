@@ -23,6 +23,8 @@ func (g *group) keys() []fact {
 		short, ofWorkload := strings.CutPrefix(name, "workload.")
 		switch {
 		case g.Scenario == "destroy" && name == "maxBytes":
+		case name == "broker.name":
+			short = "workload"
 		case ofWorkload && value == defaultParameters[short], !ofWorkload && !slices.Contains(g.exportParameters, name):
 			continue
 		case short == "body":

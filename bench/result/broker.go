@@ -14,7 +14,8 @@ const (
 
 // The operations of the broker scenario. Each has a Response histogram for the whole run, and one
 // for each phase under a name such as "append/steady"; see StageOp. An operation belongs to the
-// phase in which its measured time begins. In a closed loop, OpAppend has only service times.
+// phase in which its put or lookup was due, or in which its deletion began. In a closed loop,
+// OpAppend has only service times.
 const (
 	OpAppend      = "append"       // from the due time of a put until it returns
 	OpDispatch    = "dispatch"     // from the return of a put until it is visible in its queue

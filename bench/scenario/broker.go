@@ -175,14 +175,14 @@ func (b *broker) put(ctx context.Context, p *producer, due time.Duration) (engin
 	}
 	last := stamps[len(stamps)-1]
 	b.acknowledged.Add(int64(len(batch)))
-	b.watch.add(watchedPut{since: time.Now(), end: r.End(), offset: r.PhysicalOffset, sequence: last.Sequence, delayed: last.Delayed})
+	b.watch.add(watchedPut{due: due, since: time.Now(), end: r.End(), offset: r.PhysicalOffset, sequence: last.Sequence, delayed: last.Delayed})
 	return r, nil
 }
 
 // dispatched records the dispatch latency of a put, and offers its key for lookups.
 func (b *broker) dispatched(p watchedPut, at time.Time) {
 	if a := b.actors.Load(); a != nil {
-		a.Record(result.OpDispatch, a.Clock.At(p.since), at.Sub(p.since))
+		a.Record(result.OpDispatch, p.due, at.Sub(p.since))
 	}
 	if b.load.Lookups > 0 && !p.delayed {
 		b.keys.offer(p)

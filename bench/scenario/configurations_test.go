@@ -28,15 +28,6 @@ func enumerated(t *testing.T) map[string][]string {
 // Every named configuration passes a small verified run of every scenario, and every value of an
 // enumerated option passes one of append.
 func TestConfigs_RunInEveryScenario(t *testing.T) {
-	smallOptions := func(p *Spec, s Scenario) {
-		if p.Options.TransientBufferBytes > 0 {
-			p.Options.TransientBufferBytes = 256 << 10
-		}
-		if s.Rolling {
-			p.Options.CommitLogFileBytes, p.Options.FlushInterval, p.Options.DeleteFileInterval = 64<<10, time.Millisecond, time.Millisecond
-			p.Options.CommitInterval = time.Millisecond
-		}
-	}
 	for _, c := range Configs {
 		for _, s := range All[len(whole):] {
 			if !s.Engine {
@@ -49,7 +40,7 @@ func TestConfigs_RunInEveryScenario(t *testing.T) {
 					p.Options.CommitLogFileBytes, p.Options.MaxBodyBytes = keep.CommitLogFileBytes, keep.MaxBodyBytes
 					p.Options.ConsumeQueueFileBytes = keep.ConsumeQueueFileBytes
 					p.Options.IndexSlots, p.Options.IndexItems, p.Options.Logger = keep.IndexSlots, keep.IndexItems, keep.Logger
-					smallOptions(p, s)
+					p.Options.TransientBufferBytes = min(p.Options.TransientBufferBytes, 256<<10)
 				})
 			})
 		}
@@ -74,9 +65,7 @@ func TestConfigs_RunInEveryScenario(t *testing.T) {
 func runSmall(t *testing.T, s Scenario, change func(*Spec)) {
 	t.Helper()
 	o, err := runFor(t, s, small(t, s, func(p *Spec) {
-		if !s.Rolling {
-			p.MaxBytes, p.Options.CommitLogFileBytes = 256<<10, 64<<10
-		}
+		p.MaxBytes, p.Options.CommitLogFileBytes = 256<<10, 64<<10
 		change(p)
 	}), 20*time.Millisecond)
 	if err != nil || o.Status == result.Failed {

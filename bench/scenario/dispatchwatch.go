@@ -25,10 +25,11 @@ type dispatchWatch struct {
 
 // A watchedPut is an acknowledged put.
 type watchedPut struct {
-	since    time.Time // start of the measured time
-	end      int64     // commit log offset after the last record
-	offset   int64     // commit log offset of the last record
-	sequence uint64    // of the last message
+	since    time.Time     // start of the measured time
+	due      time.Duration // on the run's clock; decides the phase
+	end      int64         // commit log offset after the last record
+	offset   int64         // commit log offset of the last record
+	sequence uint64        // of the last message
 	delayed  bool
 }
 

@@ -17,16 +17,10 @@ const (
 	opLookup = "lookup"
 	opGet    = "get"
 
-	opBatch   = "batch"
-	opTurn    = "turn"
-	opRead    = "read"
-	opTicker  = "ticker"
-	opMix     = "mix"
-	opTailGet = "tail_get"
+	opBatch = "batch"
 
 	opFollow   = "follow"
 	opReadable = "readable"
-	opDispatch = "dispatch"
 	opRound    = "round"
 	opExpire   = "expire"
 
@@ -48,14 +42,11 @@ var Operations = []struct{ Name, Doc string }{
 	{opLookup, "finding one message by key and copying it"},
 	{opBatch, "finding and copying 16 messages by key in one call; lookup is then the time per key"},
 	{opGet, "reading up to 32 consecutive messages from a queue"},
-	{opTurn, "one cold read, including any wait while the commit log is evicted from the page cache"},
-	{opRead, "finding and copying one message by key when the commit log is not in the page cache"},
-	{opTicker, "the wake-up delay of a goroutine that is scheduled every millisecond"},
-	{opMix, "one put, plus a lookup by key after every 16th put"},
-	{opTailGet, "reading the messages that have just arrived at the end of a queue"},
-	{opFollow, "one put, plus checking which earlier messages have been dispatched"},
+	{opFollow, "one put, plus the bookkeeping for its dispatch latency"},
 	{opReadable, "dispatch latency, from the start of a put until its message can be read by queue and key"},
-	{opDispatch, "dispatch latency, from the return of a put until its message can be read; sampled for 1 put in 64"},
+	{result.OpDispatch, "the time from the return of a put until its message is visible in its queue"},
+	{result.OpEndToEnd, "the time from the due time of a put until a tailing consumer has read its body"},
+	{result.OpDestroy, "the time from the start of a log file's deletion until its space is free, without destroy.wait"},
 	{opRound, "filling, flushing and deleting a set of commit log files"},
 	{opExpire, "the time from the DeleteExpired call until the files are completely deleted"},
 	{opRebuild, "a restart that rebuilds the consume queues and the index"},
@@ -76,14 +67,14 @@ const (
 )
 
 // All lists the scenarios in display order.
-var All = slices.Concat(whole, appends, restarts, reads, mixtures, baselines)
+var All = slices.Concat(whole, appends, restarts, reads, deletions, baselines)
 
 var whole = []Scenario{{
 	Name:       "broker",
 	Doc:        "producers, tailing and lagging consumers, lookups and retention at once, as a workload describes them",
 	Ops:        result.BrokerOps,
 	Bystanders: []string{opAppend},
-	Primary:    opAppend, Writers: 1, MaxBytes: math.MaxInt64, Engine: true, Whole: true, Rolling: true,
+	Primary:    opAppend, Writers: 1, MaxBytes: math.MaxInt64, Engine: true, Whole: true,
 	New: newBroker,
 }}
 
@@ -154,13 +145,6 @@ var reads = []Scenario{
 		New: newBatchLookup, needs: needDispatch, durability: readOnly,
 	},
 	{
-		Name:    "lookup_cold",
-		Doc:     "look up keys while the commit log is kept out of the page cache, and measure how late a 1 ms ticker runs",
-		Ops:     []string{opTurn, opRead, opTicker},
-		Primary: opRead, Writers: 64, MaxBytes: 2 << 30, Engine: true, Reads: true,
-		New: newColdLookup, needs: needCold, durability: readOnly,
-	},
-	{
 		Name:    "get",
 		Doc:     "read up to 32 consecutive messages from a random offset of a queue",
 		Ops:     []string{opGet},
@@ -179,14 +163,7 @@ func byKey(name, doc string, choose chooser) Scenario {
 	}
 }
 
-var mixtures = []Scenario{
-	{
-		Name:    "mixed",
-		Doc:     "put and dispatch messages while a reader consumes each queue, with a lookup by key every 16 puts",
-		Ops:     []string{opMix, opAppend, opTailGet, opLookup},
-		Primary: opAppend, Writers: 1, MaxBytes: 2 << 30, Engine: true,
-		New: newMixer, needs: needDispatch,
-	},
+var deletions = []Scenario{
 	{
 		Name:    "destroy",
 		Doc:     "fill 256 MiB files, delete them and time each step; --pressure held-readers adds readers that hold them",
@@ -194,20 +171,6 @@ var mixtures = []Scenario{
 		Primary: opExpire, Writers: 1, MaxBytes: 512 << 20, Engine: true, Reads: true, Slow: true,
 		New: newDestroyer, needs: needDestroy,
 	},
-	retention("retention", "put, dispatch and look up messages in a log limited to four 64 MiB files, which are continually created and deleted",
-		engine.FlushAsync, 1, 16<<30),
-	retention("retention_sync", "like retention, but each put waits until its message is on disk",
-		engine.FlushSync, 64, 4<<30),
-}
-
-func retention(name, doc string, flush engine.FlushMode, writers int, maxBytes int64) Scenario {
-	return Scenario{
-		Name: name, Doc: doc, Ops: append([]string{opAppend, opRoll, opDispatch, opLookup}, destroyOps...),
-		Bystanders: []string{opAppend, opDispatch, opLookup},
-		Primary:    opAppend, Writers: writers, MaxBytes: maxBytes, Engine: true, Rolling: true,
-		New:   newRetainer,
-		needs: func(o *Options) error { return needRolling(o, flush) },
-	}
 }
 
 var baselines = []Scenario{
@@ -240,7 +203,7 @@ var baselines = []Scenario{
 	},
 	{
 		Name:    "baseline_device",
-		Doc:     "lower bound for retention: write records with direct I/O, 4 MiB at a time",
+		Doc:     "lower bound for sustained appends: write records with direct I/O, 4 MiB at a time",
 		Ops:     []string{opWrite},
 		Primary: opWrite, Writers: 4, MaxBytes: 2 << 30,
 		New: newBaselineDevice, durability: "direct I/O without a sync: a power failure loses data in the device's cache",

@@ -54,14 +54,6 @@ func needRecovery(o *Options) error {
 	return needDispatch(o)
 }
 
-// needCold makes the store treat every record as cold, so that the coldRead option applies to all
-// reads. It also turns read-ahead off.
-func needCold(o *Options) error {
-	o.Advise = cmp.Or(o.Advise, engine.AdviseRandom)
-	o.ColdAfterBytes = cmp.Or(o.ColdAfterBytes, 1)
-	return needDispatch(o)
-}
-
 // needDestroy makes files expire immediately but keeps the store from deleting them until the
 // scenario asks.
 func needDestroy(o *Options) error {
@@ -73,19 +65,4 @@ func needDestroy(o *Options) error {
 	o.CleanInterval = cmp.Or(o.CleanInterval, 100*time.Millisecond) // retry interval for files that readers hold
 	o.DestroyForceAfter = cmp.Or(o.DestroyForceAfter, 500*time.Millisecond)
 	return nil
-}
-
-// rollingFiles is the default size limit of the commit log in the retention scenarios, in files.
-const rollingFiles = 4
-
-// needRolling limits the commit log to a few small files. Dispatch may be off, in which case the
-// scenario measures only appends and deletions.
-func needRolling(o *Options, flush engine.FlushMode) error {
-	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, 64<<20)
-	o.MaxLogBytes = cmp.Or(o.MaxLogBytes, rollingFiles*o.CommitLogFileBytes)
-	o.DeleteFileInterval = cmp.Or(o.DeleteFileInterval, 10*time.Millisecond)
-	if err := needFlush(o, flush); err != nil || o.DisableDispatch {
-		return err
-	}
-	return needDispatch(o)
 }

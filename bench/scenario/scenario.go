@@ -43,18 +43,7 @@ type Spec struct {
 
 // WorkloadNotes says, in one line each, how a run of the broker scenario differs from the workload
 // that was requested.
-func (s Spec) WorkloadNotes() (notes []string) {
-	if s.Broker == nil {
-		return nil
-	}
-	for _, note := range s.Broker.Notes {
-		notes = append(notes, fmt.Sprintf("The workload %q was %s.", s.Broker.Name, note))
-	}
-	if s.EvictBacklog {
-		notes = append(notes, "Memory was not limited (that needs a cgroup); the backlog was evicted instead.")
-	}
-	return notes
-}
+func (s Spec) WorkloadNotes() []string { return s.Broker.Deviations(s.EvictBacklog) }
 
 // A Scenario describes one benchmark: the operations it times and how to create an instance.
 type Scenario struct {
@@ -79,9 +68,6 @@ type Scenario struct {
 	// Reads is true if MaxBytes is the size of the data set that operations read or refill, rather
 	// than a limit on writes. Only the duration or operation count then ends a run.
 	Reads bool
-	// Rolling is true if old files are deleted during the run. MaxBytes then limits the total bytes
-	// written, and disk usage stays lower.
-	Rolling bool
 	// Slow is true if one operation takes about a second. Such a scenario has no warm-up by
 	// default.
 	Slow bool

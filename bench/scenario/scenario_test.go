@@ -70,12 +70,9 @@ func runFor(t testing.TB, s Scenario, spec Spec, reading time.Duration) (measure
 }
 
 // paced returns the put rate for scenarios that measure background work, and 0 for the others. The
-// rate is low enough for deletion or dispatch to happen before the byte budget is used up.
+// rate is low enough for dispatch to happen before the byte budget is used up.
 func paced(s Scenario) float64 {
-	switch {
-	case s.Rolling:
-		return 2000
-	case s.Name == "dispatch":
+	if s.Name == "dispatch" {
 		return 300
 	}
 	return 0
@@ -87,9 +84,7 @@ func TestScenarios_RunUntilTheByteBudgetIsUsed(t *testing.T) {
 	for _, s := range All[len(whole):] {
 		t.Run(s.Name, func(t *testing.T) {
 			spec := small(t, s, func(p *Spec) {
-				if s.Rolling {
-					p.Options.CommitLogFileBytes, p.Options.FlushInterval, p.Options.DeleteFileInterval = 64<<10, time.Millisecond, time.Millisecond
-				} else if paced(s) > 0 {
+				if paced(s) > 0 {
 					p.MaxBytes, p.Options.CommitLogFileBytes = 256<<10, 64<<10
 				}
 			})

@@ -45,13 +45,8 @@ func ResourcesAt(dir string) (Resources, error) {
 // the budget is the size of the data set. To avoid paging, the default is capped at half of the
 // free disk space and a quarter of the available memory. A capped budget is rounded down to a power
 // of two, so that repeated runs get the same value.
-//
-// The disk and memory limits do not apply to scenarios that delete old files as they write.
 func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Duration, resources Resources) (int64, error) {
 	if s.Reads || pace.IsClosed(p) {
-		if s.Rolling {
-			return s.MaxBytes, nil
-		}
 		most := resources.Disk / 2
 		if resources.Memory > 0 {
 			most = min(most, resources.Memory/4)
@@ -66,7 +61,7 @@ func Budget(s scenario.Scenario, w workload.Spec, p pace.Pacer, length time.Dura
 		return 0, err
 	}
 	need := int64(float64(pace.Count(p, length))*record*1.05) + 1<<20
-	if need > resources.Disk/2 && !s.Rolling {
+	if need > resources.Disk/2 {
 		return 0, fmt.Errorf("rate %s for %s would write %d MiB, more than half of the %d MiB of free disk space; shorten the run, lower the rate or set maxBytes to end the run early",
 			p, length, need>>20, resources.Disk>>20)
 	}

@@ -223,3 +223,18 @@ func (b Broker) LagBytes(g Group) int64 {
 
 // Duration returns the length of both phases together.
 func (b Broker) Duration() time.Duration { return time.Duration(b.Steady + b.CatchUp) }
+
+// Deviations says, in one line each, how a run of b differs from the workload that was requested.
+// The argument reports whether the run evicted its backlog instead of limiting memory. b may be nil.
+func (b *Broker) Deviations(evicted bool) (notes []string) {
+	if b == nil {
+		return nil
+	}
+	for _, note := range b.Notes {
+		notes = append(notes, fmt.Sprintf("The workload %q was %s.", b.Name, note))
+	}
+	if evicted {
+		notes = append(notes, "Memory was not limited (that needs a cgroup); the backlog was evicted instead.")
+	}
+	return notes
+}
