@@ -72,9 +72,19 @@ func (s *PhaseSink) Tick(t result.Tick) error {
 		current.hiccups.Add(delays)
 	}
 	if t.Traffic != nil {
-		current.Traffic.Add(*t.Traffic)
+		s.addTraffic(current, *t.Traffic)
 	}
 	return s.Sink.Tick(t)
+}
+
+// addTraffic adds the traffic of a reporting interval to its phase. The last interval of the steady
+// phase ends slightly late, so it may contain the first reads and the backlog of the catch-up.
+func (s *PhaseSink) addTraffic(p *phaseTotals, t result.Traffic) {
+	if last := &s.phases[len(s.phases)-1]; p != last && t.CatchUpNs > 0 {
+		last.Traffic.Add(result.Traffic{CatchUpBytes: t.CatchUpBytes, CatchUpNs: t.CatchUpNs})
+		t.CatchUpBytes, t.CatchUpNs, t.BacklogBytes = 0, 0, p.Traffic.BacklogBytes
+	}
+	p.Traffic.Add(t)
 }
 
 // countPuts counts the phase's puts among the operations of one reporting interval.

@@ -39,6 +39,7 @@ type broker struct {
 	watch     dispatchWatch
 	keys      keySample
 	groups    []*consumerGroup
+	deletions deletionTimer
 
 	actors  atomic.Pointer[measure.Actors] // nil until Start
 	ctx     context.Context                // ends the actors
@@ -101,7 +102,15 @@ func needBroker(spec *Spec) error {
 func newBroker(spec Spec) measure.Instance {
 	b := &broker{spec: spec, load: *spec.Broker, calls: storeCalls{putMessages, (*engine.Store).Get}}
 	b.background = observe(&b.spec.Options, spec.Dir)
-	b.spec.Options.OnDestroy = b.deletionTimer()
+	b.spec.Options.OnDestroy = func(step engine.DestroyStep) {
+		b.destroyed(step)
+		if a := b.actors.Load(); a != nil && b.ofLog(step) {
+			if work, wait, done := b.deletions.add(step); done {
+				a.Record(result.OpDestroy, a.Clock.At(step.Start), work)
+				a.Record(result.OpDestroyWait, a.Clock.At(step.Start), wait)
+			}
+		}
+	}
 	b.spec.Options.OnDispatched, b.spec.Options.OnArrived = b.watch.dispatched, b.arrived
 	b.watch.visible = b.dispatched
 	b.ctx, b.stop = context.WithCancel(context.Background())
@@ -198,25 +207,6 @@ func (b *broker) arrived(topic []byte, id int32, offset int64) {
 	b.visible[queue].Store(offset + 1)
 	for _, g := range b.groups {
 		g.wake(queue)
-	}
-}
-
-// deletionTimer returns an engine.Options.OnDestroy callback that records how long the deletion of
-// each commit log file takes, and separately how long it waits for readers.
-func (b *broker) deletionTimer() func(engine.DestroyStep) {
-	var waits sync.Map // by path
-	return func(step engine.DestroyStep) {
-		b.destroyed(step)
-		switch a := b.actors.Load(); {
-		case a == nil || !b.ofLog(step):
-		case step.Name == engine.StepWait:
-			waits.Store(step.Path, step.Duration)
-		case step.Name == engine.StepTotal:
-			stored, _ := waits.LoadAndDelete(step.Path)
-			wait, _ := stored.(time.Duration)
-			a.Record(result.OpDestroy, a.Clock.At(step.Start), step.Duration-wait)
-			a.Record(result.OpDestroyWait, a.Clock.At(step.Start), wait)
-		}
 	}
 }
 
