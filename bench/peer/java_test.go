@@ -187,7 +187,7 @@ func TestJava_RunsEveryScenario(t *testing.T) {
 		t.Skip("needs a JVM, and Maven for the first build; run with -java")
 	}
 	for _, generation := range []string{"v4", "v5"} {
-		for _, name := range []string{"append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "retention", "destroy"} {
+		for _, name := range []string{"append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "destroy"} {
 			t.Run(generation+"/"+name, func(t *testing.T) { runJavaScenario(t, generation, name) })
 		}
 	}
@@ -222,7 +222,7 @@ func runJavaScenario(t *testing.T, generation, name string) {
 	for _, op := range o.Ops {
 		// The peer cannot time the individual steps of a deletion, and polls the progress of a
 		// rebuild only once per second.
-		cannot := strings.HasPrefix(op.Name, "destroy.") || op.Name == "rebuild.mib" || name == "retention" && op.Name != "append"
+		cannot := strings.HasPrefix(op.Name, "destroy.") || op.Name == "rebuild.mib"
 		if (op.Service.Count() == 0) != cannot {
 			t.Errorf("%s was timed %d times", op.Name, op.Service.Count())
 		}

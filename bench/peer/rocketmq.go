@@ -9,7 +9,7 @@ import (
 var rocketMQProgram = program{
 	name:       RocketMQ,
 	command:    []string{"bench/peer/rocketmq/run.sh"},
-	scenarios:  []string{"append", "append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "retention", "destroy"},
+	scenarios:  []string{"append", "append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "destroy"},
 	durability: rocketMQDurability,
 	configs:    rocketMQConfigs,
 }

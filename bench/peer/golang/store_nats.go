@@ -33,9 +33,6 @@ func natsLoad(fs unsafe.Pointer, sequence uint64, into *server.StoreMsg) (*serve
 //go:linkname natsLoadLast github.com/nats-io/nats-server/v2/server.(*fileStore).LoadLastMsg
 func natsLoadLast(fs unsafe.Pointer, subject string, into *server.StoreMsg) (*server.StoreMsg, error)
 
-//go:linkname natsCompact github.com/nats-io/nats-server/v2/server.(*fileStore).Compact
-func natsCompact(fs unsafe.Pointer, first uint64) (uint64, error)
-
 //go:linkname natsStop github.com/nats-io/nats-server/v2/server.(*fileStore).Stop
 func natsStop(fs unsafe.Pointer) error
 

@@ -30,8 +30,6 @@ final class BenchRocketMQ implements BenchPeer {
                 return new BenchLookup(plan, dir);
             case "get":
                 return new BenchGet(plan, dir);
-            case "retention":
-                return new BenchRetention(plan, dir);
             case "destroy":
                 return new BenchDestroy(plan, dir);
             default:
