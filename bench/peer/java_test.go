@@ -117,6 +117,50 @@ func TestJava_ComputesOwnTimeLikeGo(t *testing.T) {
 	}
 }
 
+// A setting must either reach the store or fail the run.
+func TestJava_RejectsSettingsWithoutEffect(t *testing.T) {
+	for _, settings := range [][]string{
+		{"generation=v5", "storeType=defaultRocksDB"},        // only a broker reads it
+		{"generation=v4", "fileReservedTime=1"},              // the benchmark replaces this service
+		{"generation=v4", "flushDiskType=SYNC_FLUSH"},        // the benchmark sets it
+		{"generation=v4", "mappedFileSizeConsumeQueue=1001"}, // RocketMQ rounds it
+	} {
+		job := javaJob(t, "append", nil, settings...)
+		job.Plan = measure.Plan{Primary: "append", Workers: 1, Duration: time.Millisecond}
+		key, _, _ := strings.Cut(settings[1], "=")
+		if o, _, err := peer.Run(t.Context(), job, &collector{}); o.Status != result.Failed || !strings.Contains(o.Reason, key) {
+			t.Errorf("%v: status %s, error %v; want a failure that names the setting", settings, o.Status, err)
+		}
+	}
+}
+
+// javaJob returns a job for a small RocketMQ store, without a plan. It skips the test if Java is
+// not wanted or not installed.
+func javaJob(t *testing.T, scenario string, pacer pace.Pacer, settings ...string) peer.Job {
+	t.Helper()
+	if !*java {
+		t.Skip("needs a JVM, and Maven for the first build; run with -java")
+	}
+	small := []string{"jvm=-Xmx512m", "mappedFileSizeCommitLog=4MiB", "maxIndexNum=20000", "maxHashSlotNum=5000"}
+	options, err := peer.Configs[0].With(append(small, settings...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if options, err = options.Resolve(scenario, pacer); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := options.Ask(t.Context()); errors.Is(err, peer.ErrUnavailable) {
+		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	data, err := workload.New(workload.Spec{Seed: 3, Topics: 2, Queues: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return peer.Job{Options: options, Scenario: scenario, Workload: data.Spec(), MaxBytes: 8 << 20, Dir: filepath.Join(t.TempDir(), "run")}
+}
+
 // checkStore compares every message in a store with the workload and returns the number of
 // messages.
 func checkStore(t *testing.T, data *workload.Workload, dir string) (found uint64) {
@@ -198,24 +242,9 @@ func runJavaScenario(t *testing.T, generation, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	options, err := peer.Configs[0].With("generation="+generation, "jvm=-Xmx512m", "mappedFileSizeCommitLog=4MiB", "maxIndexNum=20000", "maxHashSlotNum=5000")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if options, err = options.Resolve(name, nil); err != nil {
-		t.Fatal(err)
-	}
-	data, err := workload.New(workload.Spec{Seed: 3, Topics: 2, Queues: 2})
-	if err != nil {
-		t.Fatal(err)
-	}
-	o, _, err := peer.Run(t.Context(), peer.Job{
-		Options: options, Scenario: name, Workload: data.Spec(), MaxBytes: 8 << 20, Dir: filepath.Join(t.TempDir(), "run"),
-		Plan: measure.Plan{Primary: found.Ops[0], Ops: found.Ops[1:], Workers: min(found.Writers, 4), Duration: 300 * time.Millisecond, Drain: time.Minute},
-	}, &collector{})
-	if errors.Is(err, peer.ErrUnavailable) {
-		t.Skip(err)
-	}
+	job := javaJob(t, name, nil, "generation="+generation)
+	job.Plan = measure.Plan{Primary: found.Ops[0], Ops: found.Ops[1:], Workers: min(found.Writers, 4), Duration: 300 * time.Millisecond, Drain: time.Minute}
+	o, _, err := peer.Run(t.Context(), job, &collector{})
 	if err != nil || o.Done+o.Late == 0 {
 		t.Fatalf("status %s: %s, %d done, error %v", o.Status, o.Reason, o.Done+o.Late, err)
 	}

@@ -170,6 +170,27 @@ func TestRun_ReportsMissingRuntimeAsUnavailable(t *testing.T) {
 	}
 }
 
+// An installed loadgen must find the Java peers without the repository. A stand-in for java shows
+// that the peer's script was reached.
+func TestCheck_UsesEmbeddedSourcesOutsideTheRepository(t *testing.T) {
+	home, tools := t.TempDir(), t.TempDir()
+	for _, name := range []string{"java", "javac", "mvn"} {
+		if err := os.WriteFile(filepath.Join(tools, name), []byte("#!/bin/sh\necho 'openjdk version \"17\"'\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
+	t.Setenv("HOME", home)
+	t.Setenv("XDG_CACHE_HOME", home)
+	t.Chdir(t.TempDir())
+	for _, name := range []string{"rocketmq-java", "chronicle"} {
+		config, _ := peer.FindConfig(name)
+		if state, err := config.Options.Check(t.Context()); err != nil || state == "" {
+			t.Errorf("%s: got %q, error %v", name, state, err)
+		}
+	}
+}
+
 func TestRun_KeepsMeasurementsWhenInterrupted(t *testing.T) {
 	peertest.Use(t, peertest.Waits)
 	ctx, cancel := context.WithCancel(t.Context())

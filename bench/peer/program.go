@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,6 +28,7 @@ const exitMissing = 3
 
 // locate returns the path of the peer's program. Unless ProgramVariable overrides it, the program
 // is searched for in the repository that contains the working directory or the executable.
+// Outside a repository, the embedded copy is used.
 func (p program) locate() (string, error) {
 	if p.external {
 		path, err := exec.LookPath(p.command[0])
@@ -35,16 +37,13 @@ func (p program) locate() (string, error) {
 		}
 		return path, nil
 	}
-	script, remedy := p.command[0], "run the command inside the repository"
-	if p.name == RocketMQ {
-		remedy += " or set " + ProgramVariable
-	}
 	if path := os.Getenv(ProgramVariable); path != "" && p.name == RocketMQ {
 		if _, err := os.Stat(path); err != nil {
 			return "", fmt.Errorf("%w: %s: %w", ErrUnavailable, ProgramVariable, err)
 		}
 		return path, nil
 	}
+	script := p.command[0]
 	var tried []string
 	executable, _ := os.Executable() // on error, only the working directory is useful
 	working, _ := os.Getwd()
@@ -60,8 +59,16 @@ func (p program) locate() (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("%w: cannot find %s in %s or their parent directories; %s",
-		ErrUnavailable, script, strings.Join(tried, " or "), remedy)
+	embedded := strings.TrimPrefix(script, "bench/peer/")
+	if _, err := fs.Stat(sources, embedded); err != nil {
+		return "", fmt.Errorf("%w: cannot find %s in %s or their parent directories; run the command inside the repository",
+			ErrUnavailable, script, strings.Join(tried, " or "))
+	}
+	dir, err := unpackSources()
+	if err != nil {
+		return "", fmt.Errorf("%w: copy the sources of peer %s to the user's cache directory: %w", ErrUnavailable, p.name, err)
+	}
+	return filepath.Join(dir, embedded), nil
 }
 
 // command returns the command that runs the peer with the given arguments.

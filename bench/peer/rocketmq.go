@@ -32,7 +32,7 @@ var rocketMQConfigs = []Config{
 	},
 	{
 		Name:    "rocketmq-java-transient",
-		Doc:     "rocketmq-java with transientStorePoolEnable, which appends to 5 off-heap buffers of 1 GiB",
+		Doc:     "rocketmq-java with transientStorePoolEnable, which appends to 5 off-heap buffers of the size of a log file",
 		Options: rocketMQ(map[string]string{"transientStorePoolEnable": "true"}),
 	},
 }
@@ -45,10 +45,7 @@ func rocketMQ(store map[string]string) Options {
 
 func rocketMQDurability(o Options) string {
 	transient := o.Store["transientStorePoolEnable"] == "true"
-	switch {
-	case o.Flush == sync && transient:
-		return "sync flush (force): durable when put returns; the transient pool is not used"
-	case o.Flush == sync:
+	if o.Flush == sync {
 		return "sync flush (force): durable when put returns"
 	}
 	interval := func(key, byDefault string) string {

@@ -34,6 +34,11 @@
       <artifactId>rocketmq-store</artifactId>
       <version>${rocketmq.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.ow2.asm</groupId>
+      <artifactId>asm</artifactId>
+      <version>9.7</version>
+    </dependency>
   </dependencies>
 
   <build>

@@ -25,13 +25,11 @@ import java.util.stream.Collectors;
  */
 final class Bench {
     /**
-     * How long the operation is repeated to warm up the JIT compiler. Scenarios that write use a
-     * temporary store for this, and scenarios that read use the real one. The remaining scenarios
-     * repeat their work for seconds and are compiled during setup.
+     * How long the operation is repeated to warm up the JIT compiler. The scenarios in READ use the
+     * real store for this, because they do not change it. All others use a temporary store.
      */
     private static final long COMPILE_NS = 1_500_000_000L;
-    private static final List<String> WRITE = List.of("append", "append_sync", "dispatch");
-    private static final List<String> READ = List.of("lookup", "get");
+    private static final List<String> READ = List.of("lookup", "get", "dispatch_rebuild");
 
     private final BenchPeer peer;
     private final Path dir;
@@ -83,7 +81,7 @@ final class Bench {
 
     /** Runs the plan. Returns null if the run was cancelled before it started. */
     private BenchLoad measure() throws Exception {
-        if (WRITE.contains(plan.scenario)) {
+        if (!READ.contains(plan.scenario)) {
             Path warmUpDir = dir.resolve("warm-up");
             BenchScenario first = peer.scenario(plan.warmUp(COMPILE_NS), warmUpDir, true);
             first.setUp();

@@ -63,7 +63,7 @@ final class BenchPlan {
         plan.ops = ops;
         plan.workers = workers;
         plan.durationNs = lengthNs;
-        plan.drainNs = drainNs;
+        plan.drainNs = Math.max(drainNs, 30_000_000_000L); // a cold operation may take long
         plan.tickNs = tickNs;
         plan.outlierOverNs = outlierOverNs;
         plan.outlierLimit = outlierLimit;

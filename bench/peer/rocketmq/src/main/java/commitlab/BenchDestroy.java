@@ -19,9 +19,9 @@ final class BenchDestroy extends BenchAppend {
 
     private final long fill; // bytes to put in each round
 
-    BenchDestroy(BenchPlan plan, Path dir) {
-        super(plan, dir, 0);
-        fill = Math.max(plan.maxBytes, Long.parseLong(plan.store.get("mappedFileSizeCommitLog")));
+    BenchDestroy(BenchPlan plan, Path dir, int fileBytes) {
+        super(plan, dir, fileBytes);
+        fill = fileBytes > 0 ? fileBytes : Math.max(plan.maxBytes, Long.parseLong(plan.store.get("mappedFileSizeCommitLog")));
     }
 
     /** The run has no size limit, because each round deletes the files that it filled. */

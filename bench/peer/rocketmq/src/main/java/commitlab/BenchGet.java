@@ -1,5 +1,9 @@
 package commitlab;
 
+import static commitlab.BenchMessages.BODY_AT;
+import static commitlab.BenchMessages.QUEUE_OFFSET_AT;
+
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -38,6 +42,15 @@ final class BenchGet extends BenchFilled {
         try {
             if (r.getStatus() != GetMessageStatus.FOUND) {
                 throw new IllegalStateException("get " + q + " from " + from + ": " + r.getStatus());
+            }
+            // The engine parses each record, so read the same bytes: the header, and the topic and
+            // the length of the properties, which follow the body.
+            for (ByteBuffer record : r.getMessageBufferList()) {
+                int topicAt = BODY_AT + record.getInt(BODY_AT - 4);
+                int propertiesAt = topicAt + 1 + record.get(topicAt);
+                if (record.getLong(QUEUE_OFFSET_AT) != from++ || propertiesAt + 2 + record.getShort(propertiesAt) != record.getInt(0)) {
+                    throw new IllegalStateException("get " + q + ": wrong record at offset " + (from - 1));
+                }
             }
         } finally {
             r.release();

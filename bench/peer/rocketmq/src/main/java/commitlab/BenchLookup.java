@@ -7,7 +7,6 @@ import org.apache.rocketmq.store.QueryMessageResult;
 /** The lookup scenario, which finds a random message by its unique key and copies it. */
 final class BenchLookup extends BenchFilled {
     private static final int ROOM_BYTES = 8 << 20;
-    private static final int PHYSICAL_OFFSET_AT = 28; // byte position within a record
 
     private final byte[][] copies;
     private final Stored[] asked; // by worker
@@ -53,7 +52,7 @@ final class BenchLookup extends BenchFilled {
         try {
             for (ByteBuffer found : r.getMessageBufferList()) {
                 found.get(0, copy, 0, found.limit());
-                if (found.getLong(PHYSICAL_OFFSET_AT) == wanted.offset()) {
+                if (found.getLong(BenchMessages.PHYSICAL_OFFSET_AT) == wanted.offset()) {
                     return true;
                 }
             }

@@ -16,6 +16,11 @@ import org.apache.rocketmq.common.message.MessageExt;
  * has its own {@link Generator}.
  */
 final class BenchMessages {
+    // Byte positions within a commit log record whose hosts have IPv4 addresses.
+    static final int QUEUE_OFFSET_AT = 20;
+    static final int PHYSICAL_OFFSET_AT = 28;
+    static final int BODY_AT = 88; // follows the body's length
+
     private static final char NAME_END = 1;
     private static final char VALUE_END = 2;
     private static final InetSocketAddress BORN_HOST = new InetSocketAddress("127.0.0.1", 54321);

@@ -31,7 +31,7 @@ final class BenchRocketMQ implements BenchPeer {
             case "get":
                 return new BenchGet(plan, dir);
             case "destroy":
-                return new BenchDestroy(plan, dir);
+                return new BenchDestroy(plan, dir, fileBytes);
             default:
                 throw new IllegalArgumentException("scenario " + plan.scenario + " is not supported by the RocketMQ peer");
         }

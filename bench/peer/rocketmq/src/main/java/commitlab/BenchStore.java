@@ -4,7 +4,6 @@ import com.google.gson.JsonObject;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Field;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Map;
@@ -59,14 +58,7 @@ final class BenchStore {
     }
 
     private static BenchStore load(BenchPlan plan, Path dir, int fileBytes, MessageArrivingListener arrivals) throws Exception {
-        MessageStoreConfig config = new MessageStoreConfig();
-        config.setStorePathRootDir(dir.toString());
-        config.setStorePathCommitLog(dir.resolve("commitlog").toString());
-        config.setHaListenPort(0); // any free port
-        set(config, "flushDiskType", plan.flush.equals("sync") ? "SYNC_FLUSH" : "ASYNC_FLUSH");
-        for (Map.Entry<String, String> setting : plan.store.entrySet()) {
-            set(config, setting.getKey(), setting.getValue());
-        }
+        MessageStoreConfig config = BenchSettings.of(plan, dir);
         if (fileBytes > 0) {
             config.setMappedFileSizeCommitLog(fileBytes);
         }
@@ -75,48 +67,6 @@ final class BenchStore {
             throw new IllegalStateException("the store in " + dir + " failed to load");
         }
         return new BenchStore(store, plan.dispatches());
-    }
-
-    private static void set(MessageStoreConfig config, String key, String value) throws ReflectiveOperationException {
-        String setter = "set" + Character.toUpperCase(key.charAt(0)) + key.substring(1);
-        for (Method m : MessageStoreConfig.class.getMethods()) {
-            if (!m.getName().equals(setter) || m.getParameterCount() != 1) {
-                continue;
-            }
-            Object parsed = parse(m.getParameterTypes()[0], key, value);
-            if (parsed != null) {
-                try {
-                    m.invoke(config, parsed);
-                } catch (InvocationTargetException e) {
-                    throw new IllegalArgumentException("setting " + key + "=" + value + ": " + e.getCause().getMessage());
-                }
-                return;
-            }
-        }
-        throw new IllegalArgumentException("setting " + key + ": this version of RocketMQ has no such setting");
-    }
-
-    /** Converts a setting's value to the given type. Returns null if the type is not supported. */
-    private static Object parse(Class<?> type, String key, String value) {
-        try {
-            if (type == int.class) {
-                return Integer.valueOf(value);
-            } else if (type == long.class) {
-                return Long.valueOf(value);
-            } else if (type == double.class) {
-                return Double.valueOf(value);
-            } else if (type == boolean.class && (value.equals("true") || value.equals("false"))) {
-                return Boolean.valueOf(value);
-            } else if (type == String.class) {
-                return value;
-            }
-        } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("setting " + key + "=" + value + ": want a number");
-        }
-        if (type == boolean.class) {
-            throw new IllegalArgumentException("setting " + key + "=" + value + ": want true or false");
-        }
-        return null;
     }
 
     private static Field field(Class<?> of, String name) throws ReflectiveOperationException {

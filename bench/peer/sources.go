@@ -1,0 +1,71 @@
+package peer
+
+import (
+	"crypto/sha256"
+	"embed"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// sources holds the peers that can be built without this repository, so that an installed loadgen
+// can run them. The Go peer is not among them, because it imports this module.
+//
+//go:embed java/build.sh java/pom.xml java/commitlab
+//go:embed rocketmq/run.sh rocketmq/pom.xml rocketmq/src
+//go:embed chronicle/run.sh chronicle/pom.xml chronicle/src
+//go:embed uring/run.sh uring/Cargo.toml uring/Cargo.lock uring/src
+var sources embed.FS
+
+// unpackSources copies the embedded sources to the user's cache directory, unless they are there
+// already, and returns their directory. Its name depends on their content, so different builds of
+// loadgen do not disturb each other.
+func unpackSources() (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	sum := sha256.New()
+	err = fs.WalkDir(sources, ".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		content, err := sources.ReadFile(path)
+		fmt.Fprintf(sum, "%s %d\n%s", path, len(content), content)
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
+	dir := filepath.Join(cache, "commitlab", fmt.Sprintf("peers-%x", sum.Sum(nil)[:8]))
+	if isDir(dir) {
+		return dir, nil
+	}
+	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
+		return "", err
+	}
+	partial, err := os.MkdirTemp(filepath.Dir(dir), "partial-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(partial)
+	if err := os.CopyFS(partial, sources); err != nil {
+		return "", err
+	}
+	scripts, _ := fs.Glob(sources, "*/run.sh") // the pattern is valid
+	for _, script := range scripts {
+		if err := os.Chmod(filepath.Join(partial, script), 0o755); err != nil {
+			return "", err
+		}
+	}
+	if err := os.Rename(partial, dir); err != nil && !isDir(dir) { // another process may be faster
+		return "", err
+	}
+	return dir, nil
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
