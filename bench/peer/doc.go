@@ -53,11 +53,14 @@
 //	maxBytes        the log size at which the run ends early
 //	flush           "sync" if a message must be durable when its put returns, else "async"
 //	dispatch        "on" if messages must also be readable by queue and by key, else "off"
-//	store           settings of the peer's store, as an object with string values
+//	store           settings of the peer's store, as an object with string values. A peer
+//	                fails if a setting would have no effect.
+//	broker          see "The broker scenario"
 //
 // The scenarios and their operations are listed below. A peer fails if it does not support the
 // requested scenario.
 //
+//	broker                See "The broker scenario".
 //	append, append_sync   Puts the worker's next message, with async or sync flush.
 //	dispatch              "follow" puts a message and waits until it is readable. "append" times
 //	                      the put, and "readable" the span from its start until it can be read.
@@ -128,6 +131,7 @@
 //	failed          the number of operations that returned an error
 //	counters        an object with any counters of the store
 //	facts           see "Own time, tail and cost"
+//	traffic, marks  see "The broker scenario"
 //
 // outliers.jsonl has one line for each operation whose response time (service time in a closed
 // loop) is at least outlierOverNs:
@@ -157,6 +161,7 @@
 //	delayedNs          the time in the window during which at least one operation had been
 //	                   delayed in that way by more than 20 µs
 //	target*            the output of info, plus the runtime's flags
+//	warnings           sentences about anything that makes the results incomplete
 //	accounting*        {"own": false, "why": "not read"}, or see "Own time, tail and cost"
 //	factsLost, pauses, used   see "Own time, tail and cost"
 //
@@ -194,6 +199,39 @@
 // positions wrap around, and b advances by one extra byte whenever a wraps. If compressible is R:1,
 // only the first floor(256/R) bytes of every 256 are noise. The rest are zero and do not advance a
 // or b.
+//
+// # The broker scenario
+//
+// The workers are producers, ratePerSecond counts their puts, and maxBytes does not apply. The
+// scenario of the same name in package scenario defines what each actor does and verifies, and
+// workload.BrokerMessages defines the messages. They are those of worker 0 under "Messages", with
+// another choice of queue and another header. The object broker has these fields:
+//
+//	skew, batch, delayed   as in workload.Broker
+//	arrivalsNs        due times are rounded down to a multiple of it; producers sleep until then
+//	steadyNs          the length of the phase steady; the rest of the window is the phase catchup
+//	groups            the consumer groups, each with a name, the number of topics and tags that it
+//	                  reads (0 tags means no filter), the number of its consumers, its lagBytes of
+//	                  log (0 for a tailing group) and its bytesPerSecond (0 for no limit)
+//	lookupsPerSecond  the rate of lookups by key
+//	logBytes          the size to which the log is filled before the run, and then kept
+//	fileBytes         the size of a log file, unless store sets one
+//	recordBytes       the size of a message, for converting a backlog to bytes
+//	memoryCgroup      optional directory of a cgroup. The peer writes its process ID to the file
+//	                  cgroup.procs there, after warming up its runtime and opening the empty
+//	                  store, and before filling it. Memory that it has touched by then stays
+//	                  outside the limit.
+//	evict             whether to drop the log from the page cache after filling it
+//
+// A put that the store rejects as busy is repeated every 20 ms. The operations are those of
+// result.BrokerOps. All but the primary one record response instead of service. Each latency is
+// also recorded under the phase in which it was due, with a tag such as "lookup/steady.response".
+// loadgen measures the hiccups itself. Each line of ticks.jsonl has two more fields:
+//
+//	traffic*  a result.Traffic for the interval: messages, stored_bytes, tail_bytes, catchup_bytes,
+//	          lookup_bytes, catchup_ns, expired, cpu_ns, device_read_bytes, device_written_bytes,
+//	          and the levels backlog_bytes and memory_bytes
+//	marks     by name, the [start, duration] of events: "roll", "destroy.wait", "destroy.total"
 //
 // # Own time, tail and cost
 //

@@ -32,6 +32,10 @@ type Job struct {
 	Scenario string
 	Workload workload.Spec // with defaults filled in
 	MaxBytes int64         // maximum size of the log
+	// Broker must be set for the broker scenario, which uses only the seed of Workload.
+	Broker *Broker
+	// Warn, if not nil, receives each warning of the peer.
+	Warn func(string)
 	// Plan is the measurement plan. Its fields Wait, Window, Wall, WarmupOps and MaxErrors are
 	// ignored.
 	Plan measure.Plan
@@ -64,6 +68,7 @@ type plan struct {
 
 	Workload workload.Spec `json:"workload"`
 	MaxBytes int64         `json:"maxBytes"`
+	Broker   *brokerPlan   `json:"broker,omitempty"`
 
 	Flush    string            `json:"flush"`
 	Dispatch string            `json:"dispatch"`
@@ -84,14 +89,18 @@ func (j Job) plan(p measure.Plan) (plan, error) {
 	}
 	store := make(map[string]string) // encodes as {} instead of null when empty
 	maps.Copy(store, j.Options.Store)
-	return plan{
+	out := plan{
 		Schema: Schema, Scenario: j.Scenario, Ops: append([]string{p.Primary}, p.Ops...), Workers: p.Workers,
 		RatePerSecond: rate, WarmupNs: int64(p.Warmup), DurationNs: int64(p.Duration), DrainNs: int64(p.Drain), TickNs: int64(p.Tick),
 		OutlierOverNs: int64(p.OutlierOver), OutlierLimit: p.OutlierLimit, Seed: p.Seed,
 		WorkerCPUs: workers, ServiceCPUs: services,
 		Workload: j.Workload, MaxBytes: j.MaxBytes,
 		Flush: j.Options.Flush, Dispatch: j.Options.Dispatch, Store: store,
-	}, nil
+	}
+	if j.Broker != nil {
+		j.Broker.addTo(&out)
+	}
+	return out, nil
 }
 
 // write creates the run's directory and writes plan.json to it.

@@ -53,7 +53,8 @@ type outcomeJSON struct {
 	Tail *result.Tail `json:"tail"`
 	Cost *result.Cost `json:"cost"`
 
-	Target Facts `json:"target"`
+	Target   Facts    `json:"target"`
+	Warnings []string `json:"warnings"`
 }
 
 // tickJSON is one line of ticks.jsonl and describes one interval. Tags lists the interval's lines
@@ -69,6 +70,10 @@ type tickJSON struct {
 	// and involuntary context switches, minor and major page faults, and whether the operation was
 	// a routine sample.
 	Facts [][8]int64 `json:"facts"`
+
+	// Only the broker scenario has these fields. A mark is a start and a duration.
+	Traffic *result.Traffic               `json:"traffic"`
+	Marks   map[string][][2]time.Duration `json:"marks"`
 }
 
 // outlierJSON is one line of outliers.jsonl and describes one slow operation.
@@ -88,8 +93,9 @@ type outlierJSON struct {
 
 // results holds the result files of a peer's run after they were checked against the plan.
 type results struct {
-	tally measure.Tally
-	facts Facts
+	tally    measure.Tally
+	facts    Facts
+	warnings []string
 	// acknowledged counts all acknowledged messages, including those put during warm-up.
 	acknowledged uint64
 
@@ -111,7 +117,7 @@ func read(dir string, p plan) (*results, error) {
 	if o.Schema != Schema {
 		return nil, fmt.Errorf("%s: schema is %q, want %q", outcomeFile, o.Schema, Schema)
 	}
-	in := &results{facts: o.Target, tally: o.tally(), acknowledged: o.Acknowledged}
+	in := &results{facts: o.Target, warnings: o.Warnings, tally: o.tally(), acknowledged: o.Acknowledged}
 	for _, p := range o.Pauses {
 		in.pauses = append(in.pauses, measure.Pause{Start: time.Duration(p[0]), End: time.Duration(p[1])})
 	}
@@ -206,7 +212,18 @@ func (in *results) readTicks(dir string, p plan) error {
 		for _, op := range p.Ops {
 			tick.Ops = append(tick.Ops, result.OpTimes{Name: op})
 		}
-		tick.Failed = line.Failed
+		tick.Failed, tick.Traffic = line.Failed, line.Traffic
+		if p.Broker != nil && line.Traffic == nil {
+			return fmt.Errorf("%s: an interval of the broker scenario has no traffic", ticksFile)
+		}
+		for name, marks := range line.Marks {
+			if tick.Marks == nil {
+				tick.Marks = make(map[string][]result.Mark)
+			}
+			for _, m := range marks {
+				tick.Marks[name] = append(tick.Marks[name], result.Mark{(m[0] - in.tally.Opened).Microseconds(), m[1].Microseconds()})
+			}
+		}
 		if len(line.Counters) > 0 {
 			tick.Counters = line.Counters
 		}
@@ -251,14 +268,25 @@ func setHistogram(t *result.Tick, ops []string, tag string, c hist.Cells, e hist
 	}
 	dot := max(strings.LastIndexByte(tag, '.'), 0)
 	name, kind := tag[:dot], result.Kind(strings.TrimPrefix(tag[dot:], "."))
-	i := slices.Index(ops, name)
+	op, phase, phased := result.StageOf(name)
+	i := slices.Index(ops, op)
 	if i < 0 {
 		return fmt.Errorf("tag %q does not match any of the plan's operations %q", tag, ops)
 	}
 	if !slices.Contains(result.Kinds, kind) {
 		return fmt.Errorf("tag %q must end in one of %q", tag, result.Kinds)
 	}
-	t.Ops[i].Set(kind, d)
+	if !phased {
+		t.Ops[i].Set(kind, d)
+		return nil
+	}
+	if phase != result.Steady && phase != result.CatchUp {
+		return fmt.Errorf("tag %q: the phase must be %s or %s", tag, result.Steady, result.CatchUp)
+	}
+	if i = slices.IndexFunc(t.Stages, func(s result.OpTimes) bool { return s.Name == name }); i < 0 {
+		i, t.Stages = len(t.Stages), append(t.Stages, result.OpTimes{Name: name})
+	}
+	t.Stages[i].Set(kind, d)
 	return nil
 }
 

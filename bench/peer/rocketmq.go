@@ -9,7 +9,7 @@ import (
 var rocketMQProgram = program{
 	name:       RocketMQ,
 	command:    []string{"bench/peer/rocketmq/run.sh"},
-	scenarios:  []string{"append", "append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "destroy"},
+	scenarios:  []string{"append", "append_sync", "dispatch", "dispatch_rebuild", "lookup", "get", "destroy", "broker"},
 	durability: rocketMQDurability,
 	configs:    rocketMQConfigs,
 }

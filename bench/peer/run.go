@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"commitlab/bench/measure"
+	"commitlab/bench/pace"
 	"commitlab/bench/result"
 )
 
@@ -49,6 +50,14 @@ func run(ctx context.Context, job Job, sink measure.Sink) (measure.Outcome, Fact
 		return measure.Outcome{}, nil, fmt.Errorf("peer: read results in %s: %w", job.Dir, err)
 	}
 	in.tally.Steal, in.tally.Throttled, in.tally.Limits = steal, throttled, after.Limits(before)
+	if job.Broker != nil { // the peer has grouped the puts of the plan's schedule
+		job.Plan.Pacer = pace.Grouped(resolved.Pacer, time.Duration(job.Broker.Load.Arrivals))
+	}
+	for _, warning := range in.warnings {
+		if job.Warn != nil {
+			job.Warn(warning)
+		}
+	}
 	outcome, err := in.tally.Outcome(job.Plan, in.ticks)
 	if err != nil {
 		return outcome, in.facts, err

@@ -22,6 +22,7 @@ type needs struct {
 
 // scenarios lists the scenarios that the peer protocol defines.
 var scenarios = []needs{
+	{scenario: "broker", dispatch: on},
 	{scenario: "append", flush: async},
 	{scenario: "append_sync", flush: sync},
 	{scenario: "dispatch", dispatch: on},

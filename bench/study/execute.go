@@ -191,6 +191,10 @@ func (r Run) target() (measure.Instance, measureFunc) {
 		job := peer.Job{
 			Options: *r.Peer, Scenario: r.Scenario.Name,
 			Workload: r.Spec.Workload, MaxBytes: r.Spec.MaxBytes, Dir: r.Spec.Dir, Placement: r.placement,
+			Warn: func(text string) { r.Spec.Options.Logger.Warn(text) },
+		}
+		if b := r.Spec.Broker; b != nil {
+			job.Broker = &peer.Broker{Load: *b, Evict: r.Spec.EvictBacklog}
 		}
 		alone := measureFunc(func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
 			job.Plan = p

@@ -192,6 +192,12 @@ func ResolvePeer(o peer.Options, of scenario.Scenario, spec scenario.Spec, p pac
 	if spec.PrefaultBytes > 0 {
 		return o, errors.New("prefault is not supported for external stores; remove it to measure this configuration")
 	}
+	if spec.Broker != nil {
+		var err error
+		if o, err = o.ForBroker(*spec.Broker); err != nil {
+			return o, err
+		}
+	}
 	return o.Resolve(of.Name, p)
 }
 

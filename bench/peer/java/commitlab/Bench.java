@@ -25,10 +25,9 @@ import java.util.stream.Collectors;
  */
 final class Bench {
     /**
-     * How long the operation is repeated to warm up the JIT compiler. The scenarios in READ use the
-     * real store for this, because they do not change it. All others use a temporary store.
+     * The scenarios that warm up the JIT compiler on the real store, because they do not change it.
+     * All others use a temporary store.
      */
-    private static final long COMPILE_NS = 1_500_000_000L;
     private static final List<String> READ = List.of("lookup", "get", "dispatch_rebuild");
 
     private final BenchPeer peer;
@@ -37,7 +36,8 @@ final class Bench {
     private final BenchOutput output;
     private final BenchPauses pauses = new BenchPauses();
     private volatile BenchLoad current;
-    private volatile boolean cancelled;
+    /** Whether standard input has been closed. A long setup checks it. */
+    static volatile boolean cancelled;
 
     private Bench(BenchPeer peer, Path dir) throws IOException {
         this.peer = peer;
@@ -59,7 +59,7 @@ final class Bench {
             load = bench.current;
             failure = e.getMessage() == null ? e.toString() : e.getMessage();
         }
-        bench.output.end(load, bench.pauses, bench.cancelled, failure, target(peer));
+        bench.output.end(load, bench.pauses, cancelled, failure, target(peer));
     }
 
     private void endWithStandardInput() {
@@ -83,10 +83,11 @@ final class Bench {
     private BenchLoad measure() throws Exception {
         if (!READ.contains(plan.scenario)) {
             Path warmUpDir = dir.resolve("warm-up");
-            BenchScenario first = peer.scenario(plan.warmUp(COMPILE_NS), warmUpDir, true);
+            BenchScenario first = peer.scenario(plan.warmUp(), warmUpDir, true);
             first.setUp();
             compile(first);
             first.close();
+            first = null; // its memory must not count as that of the real store
             remove(warmUpDir);
         }
         BenchScenario scenario = peer.scenario(plan, dir.resolve("store"), false);
@@ -111,7 +112,7 @@ final class Bench {
 
     /** Repeats the operation to warm up the JIT compiler. A failure here fails the whole run. */
     private void compile(BenchScenario scenario) throws Exception {
-        BenchLoad load = new BenchLoad(plan.warmUp(COMPILE_NS), scenario, null);
+        BenchLoad load = new BenchLoad(plan.warmUp(), scenario, null);
         if (!begin(load)) {
             return;
         }

@@ -60,7 +60,11 @@ final class BenchLoad {
     long lateNs;
     JsonObject used; // resource usage during the window and the drain; null if unavailable
 
+    final List<String> warnings = new ArrayList<>();
+
     final BenchDelays delays;
+    final BenchPhases phases; // null unless the scenario is broker
+    private JsonObject trafficBefore;
     private BenchUsage usedBefore;
     private long storedBefore;
 
@@ -77,6 +81,7 @@ final class BenchLoad {
         this.scenario = scenario;
         this.sink = sink;
         delays = new BenchDelays(plan);
+        phases = plan.broker == null ? null : new BenchPhases(plan);
         tickets = plan.isClosed() ? null : new BenchTickets(plan, this);
         windowStart = plan.warmupNs;
         end = plan.warmupNs + plan.durationNs;
@@ -177,7 +182,10 @@ final class BenchLoad {
         BenchPlacement.bindProcess(plan.serviceCpus);
         dateMs = System.currentTimeMillis();
         base = System.nanoTime();
-        hiccup.start();
+        if (phases == null) { // loadgen measures the hiccups of a broker run in another process
+            hiccup.start();
+        }
+        scenario.start(this);
         threads.forEach(Thread::start);
         if (until(windowStart, true)) {
             openedNs = windowStart;
@@ -214,6 +222,7 @@ final class BenchLoad {
         hiccup.recorder.exchange().reset(); // discard the warm-up
         usedBefore = BenchUsage.read();
         storedBefore = scenario.stored();
+        trafficBefore = scenario.traffic();
         lastTick = openedNs;
         if (sink != null) {
             System.out.println("{\"event\":\"open\"}");
@@ -306,6 +315,19 @@ final class BenchLoad {
         return base;
     }
 
+    /** Returns the traffic since the previous call. Backlog and memory are levels, not totals. */
+    private JsonObject trafficSince() {
+        JsonObject before = trafficBefore;
+        trafficBefore = scenario.traffic();
+        JsonObject traffic = trafficBefore.deepCopy();
+        for (String name : before.keySet()) {
+            if (!name.equals("backlog_bytes") && !name.equals("memory_bytes") && traffic.has(name)) {
+                traffic.addProperty(name, traffic.get(name).getAsLong() - before.get(name).getAsLong());
+            }
+        }
+        return traffic;
+    }
+
     /**
      * Collects the measurements since the previous call into one interval. The last interval, which
      * covers the drain, is omitted if it has no operations.
@@ -318,6 +340,10 @@ final class BenchLoad {
         BenchBuffer hiccups = hiccup.recorder.exchange();
         tick.take(BenchTick.HICCUP, hiccups.series[0][BenchBuffer.SERVICE]);
         hiccups.reset();
+        if (phases != null) {
+            phases.moveTo(tick);
+            tick.traffic = trafficSince();
+        }
         done += tick.done;
         late += tick.late;
         failed += tick.failed;

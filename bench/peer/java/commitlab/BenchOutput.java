@@ -1,5 +1,6 @@
 package commitlab;
 
+import com.google.gson.Gson;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import java.io.BufferedWriter;
@@ -9,17 +10,22 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramLogWriter;
 
 /**
  * Writes the result files of a run in the format that the Go package bench/peer reads. Encoding an
  * interval takes milliseconds of CPU time away from the measured threads, so intervals are buffered
- * and written after the run. A long run flushes the buffer periodically to limit memory use.
+ * and written after the run. Their histograms are kept in one large array, which the garbage
+ * collector does not copy. A long run writes the intervals whenever that array is full.
  */
 final class BenchOutput implements BenchLoad.Sink {
-    private static final int KEPT_TICKS = 64;
+    private static final int KEPT_TICKS = 1024;
+    private static final int KEPT_CELLS = 8 << 20;
 
     private final Path dir;
     private final PrintStream latency;
@@ -27,6 +33,9 @@ final class BenchOutput implements BenchLoad.Sink {
     private final BufferedWriter ticks;
     private final BufferedWriter outliers;
     private final List<BenchTick> kept = new ArrayList<>();
+    private long[] cells = new long[KEPT_CELLS];
+    private int cellCount;
+    private final Histogram histogram = new Histogram(BenchBuffer.LOWEST_NS, BenchBuffer.HIGHEST_NS, BenchBuffer.DIGITS);
     private int written;
     private BenchLoad load; // the source of the intervals
 
@@ -50,10 +59,23 @@ final class BenchOutput implements BenchLoad.Sink {
 
     @Override
     public void tick(BenchTick tick) throws IOException {
+        for (BenchTick.Sum sum : tick.sums.values()) {
+            sum.from = cellCount;
+            sum.cells.build().forEach(this::keep);
+            sum.to = cellCount;
+            sum.cells = null;
+        }
         kept.add(tick);
-        if (kept.size() == KEPT_TICKS) {
+        if (kept.size() == KEPT_TICKS || cellCount > KEPT_CELLS / 8 * 7) {
             flush();
         }
+    }
+
+    private void keep(long cell) {
+        if (cellCount == cells.length) {
+            cells = Arrays.copyOf(cells, 2 * cellCount);
+        }
+        cells[cellCount++] = cell;
     }
 
     private void flush() throws IOException {
@@ -61,6 +83,7 @@ final class BenchOutput implements BenchLoad.Sink {
             write(tick);
         }
         kept.clear();
+        cellCount = 0;
         latency.flush();
         ticks.flush();
         outliers.flush();
@@ -77,8 +100,12 @@ final class BenchOutput implements BenchLoad.Sink {
             extreme.addProperty("max_ns", sum.max);
             extreme.addProperty("over_range", sum.over);
             extremes.add(entry.getKey(), extreme);
-            sum.histogram.setTag(entry.getKey());
-            log.outputIntervalHistogram(date + tick.fromNs / 1e9, date + tick.toNs / 1e9, sum.histogram, 1e6);
+            histogram.reset();
+            for (int i = sum.from; i < sum.to; i++) {
+                histogram.recordValueWithCount(cells[i] >>> BenchTick.COUNT_BITS, cells[i] & (1 << BenchTick.COUNT_BITS) - 1);
+            }
+            histogram.setTag(entry.getKey());
+            log.outputIntervalHistogram(date + tick.fromNs / 1e9, date + tick.toNs / 1e9, histogram, 1e6);
         }
         JsonObject line = new JsonObject();
         line.addProperty("fromNs", tick.fromNs);
@@ -89,6 +116,13 @@ final class BenchOutput implements BenchLoad.Sink {
         line.add("facts", array(tick.facts));
         if (tick.counters != null) {
             line.add("counters", tick.counters);
+        }
+        if (tick.traffic != null) {
+            line.add("traffic", tick.traffic);
+            JsonObject marks = new JsonObject();
+            tick.marks.stream().collect(Collectors.groupingBy(BenchPhases.Mark::name))
+                .forEach((name, all) -> marks.add(name, array(all.stream().map(m -> new long[] {m.startNs(), m.lengthNs()}).toList())));
+            line.add("marks", marks);
         }
         ticks.append(line.toString()).append('\n');
         for (long[] o : tick.outliers) {
@@ -155,6 +189,7 @@ final class BenchOutput implements BenchLoad.Sink {
             o.add("accounting", load.accounting());
             o.addProperty("factsLost", load.factsLost);
             o.add("pauses", pauses.on(load.base()));
+            o.add("warnings", new Gson().toJsonTree(load.warnings));
             o.add("used", load.used);
             o.addProperty("started", load.started);
             o.addProperty("held", load.held);

@@ -34,6 +34,33 @@ final class BenchPlan {
     String flush;
     String dispatch;
     Map<String, String> store;
+    Broker broker; // null in other scenarios
+
+    /** The actors of the broker scenario, other than the producers. */
+    static final class Broker {
+        double skew;
+        int batch;
+        double delayed;
+        long arrivalsNs;
+        long steadyNs;
+        List<Group> groups;
+        double lookupsPerSecond;
+        long logBytes;
+        int fileBytes;
+        double recordBytes;
+        String memoryCgroup; // null without a memory limit
+        boolean evict;
+    }
+
+    /** A consumer group. */
+    static final class Group {
+        String name;
+        int topics;
+        int tags;
+        int consumers;
+        long lagBytes; // 0 for a tailing group
+        long bytesPerSecond; // 0 for no limit
+    }
 
     /** The description of the messages, which {@link BenchWorkload} generates. */
     static final class Workload {
@@ -56,23 +83,28 @@ final class BenchPlan {
         return plan;
     }
 
-    /** Returns a plan that runs the same operations in a closed loop for lengthNs, as a warm-up. */
-    BenchPlan warmUp(long lengthNs) {
-        BenchPlan plan = new BenchPlan();
-        plan.scenario = scenario;
-        plan.ops = ops;
-        plan.workers = workers;
-        plan.durationNs = lengthNs;
+    /** Returns a plan that repeats the same operations often enough to warm up the JIT compiler. */
+    BenchPlan warmUp() {
+        BenchPlan plan = new Gson().fromJson(new Gson().toJson(this), BenchPlan.class);
+        plan.ratePerSecond = 0;
+        plan.warmupNs = 0;
+        plan.durationNs = 1_500_000_000L;
         plan.drainNs = Math.max(drainNs, 30_000_000_000L); // a cold operation may take long
-        plan.tickNs = tickNs;
-        plan.outlierOverNs = outlierOverNs;
-        plan.outlierLimit = outlierLimit;
-        plan.seed = seed;
-        plan.workload = workload;
+        plan.workerCpus = plan.serviceCpus = null;
         plan.maxBytes = Long.MAX_VALUE;
-        plan.flush = flush;
-        plan.dispatch = dispatch;
-        plan.store = store;
+        if (broker != null) {
+            // A closed loop would starve the other actors and the compiler. The drain is short,
+            // because the store may be unable to reach these rates.
+            plan.ratePerSecond = Math.max(ratePerSecond, 20_000.0 / broker.batch);
+            plan.durationNs = 4_000_000_000L;
+            plan.drainNs = 1_000_000_000L;
+            plan.broker.steadyNs = plan.durationNs / 2;
+            plan.broker.lookupsPerSecond = broker.lookupsPerSecond > 0 ? 5_000 : 0;
+            plan.broker.logBytes = 32 << 20;
+            plan.broker.fileBytes = 16 << 20;
+            plan.broker.memoryCgroup = null;
+            plan.broker.evict = false;
+        }
         return plan;
     }
 
@@ -90,6 +122,6 @@ final class BenchPlan {
      */
     long due(long n) {
         double ns = n / ratePerSecond * 1e9;
-        return ns >= Long.MAX_VALUE ? Long.MAX_VALUE : (long) ns;
+        return broker == null ? (long) ns : (long) ns / broker.arrivalsNs * broker.arrivalsNs;
     }
 }

@@ -10,6 +10,18 @@ interface BenchScenario {
     /** Prepares the scenario before the measurement starts. */
     void setUp() throws Exception;
 
+    /** Starts the scenario's own threads, after the clock and before the first operation. */
+    default void start(BenchLoad load) {
+    }
+
+    /**
+     * Returns the totals so far of a broker, under the names of result.Traffic, or null in other
+     * scenarios. Runs concurrently with op.
+     */
+    default JsonObject traffic() {
+        return null;
+    }
+
     /**
      * Does the untimed preparation for the next operation, such as choosing a key. It is called on
      * the thread of w before each op. At that point w.n is not yet updated, and the operation may

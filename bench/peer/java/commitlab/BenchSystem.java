@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Calls clock_gettime and getrusage on 64-bit Linux through JNA, because Java has no API for them.
+ * Makes the system calls for which Java has no API, on 64-bit Linux through JNA.
  * Each instance owns the buffer that the kernel writes to and must be used by only one thread.
  */
 final class BenchSystem {
@@ -30,6 +30,28 @@ final class BenchSystem {
     private static native int clock_gettime(int clock, long address);
 
     private static native int getrusage(int who, long address);
+
+    private static native int madvise(Pointer address, long bytes, int advice);
+
+    private static native int open(String path, int flags);
+
+    private static native int posix_fadvise(int file, long offset, long bytes, int advice);
+
+    private static native int close(int file);
+
+    /** Removes a mapped file's clean pages from the page cache. */
+    static void evict(ByteBuffer mapping, String path) {
+        final int dontNeed = 4; // MADV_DONTNEED and POSIX_FADV_DONTNEED
+        int file = MISSING == null ? open(path, 0) : -1;
+        boolean done = file >= 0 && madvise(Native.getDirectBufferPointer(mapping), mapping.capacity(), dontNeed) == 0
+            && posix_fadvise(file, 0, 0, dontNeed) == 0;
+        if (file >= 0) {
+            close(file);
+        }
+        if (!done) {
+            throw new IllegalStateException("cannot evict " + path + " from the page cache: that needs Linux, and pages that are not locked");
+        }
+    }
 
     private static String load() {
         try {

@@ -6,7 +6,8 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.HdrHistogram.Histogram;
+import java.util.stream.LongStream;
+import org.HdrHistogram.IntCountsHistogram;
 
 /**
  * The combined measurements of all workers for one interval. The last interval also includes the
@@ -16,9 +17,14 @@ import org.HdrHistogram.Histogram;
 final class BenchTick {
     static final String HICCUP = "hiccup";
 
+    /** A cell is a value of a histogram, shifted left by this many bits, plus its count. */
+    static final int COUNT_BITS = 26;
+
     /** The merged histogram for one operation and one kind of latency. */
     static final class Sum {
-        final Histogram histogram = new Histogram(BenchBuffer.LOWEST_NS, BenchBuffer.HIGHEST_NS, BenchBuffer.DIGITS);
+        LongStream.Builder cells = LongStream.builder(); // null after BenchOutput has copied them
+        int from; // the range of that copy
+        int to;
         long max;
         long over;
     }
@@ -43,6 +49,8 @@ final class BenchTick {
     long busyNs;
     long outliersDropped;
     JsonObject counters;
+    JsonObject traffic;
+    final List<BenchPhases.Mark> marks = new ArrayList<>();
 
     BenchTick(long fromNs, long toNs) {
         this.fromNs = fromNs;
@@ -84,7 +92,13 @@ final class BenchTick {
             return;
         }
         Sum sum = sums.computeIfAbsent(tag, t -> new Sum());
-        sum.histogram.add(series.histogram);
+        IntCountsHistogram h = series.histogram;
+        for (long value = h.getMinValue(), last = h.getMaxValue(); value <= last; value = h.nextNonEquivalentValue(value)) {
+            for (long count = h.getCountAtValue(value), part; count > 0; count -= part) {
+                part = Math.min(count, (1 << COUNT_BITS) - 1);
+                sum.cells.add(value << COUNT_BITS | part);
+            }
+        }
         sum.max = Math.max(sum.max, series.max);
         sum.over += series.over;
     }

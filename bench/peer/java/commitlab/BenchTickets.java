@@ -89,6 +89,10 @@ final class BenchTickets {
             if (wait <= 0 || load.isStopped()) {
                 return now;
             }
+            if (plan.broker != null) { // spinning would take a CPU from the other actors
+                LockSupport.parkNanos(Math.min(wait, LONGEST_SLEEP_NS));
+                continue;
+            }
             if (wait > SLEEP_MARGIN_NS + SHORTEST_SLEEP_NS) {
                 LockSupport.parkNanos(Math.min(wait - SLEEP_MARGIN_NS, LONGEST_SLEEP_NS));
                 continue;

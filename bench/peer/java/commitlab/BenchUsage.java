@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** A snapshot of the resources that this process has used, as in the Go type measure.Usage. */
 final class BenchUsage {
@@ -18,6 +20,8 @@ final class BenchUsage {
         {"AllocateMapped", "populate"}, {"ReputMessage", "dispatch"}, {"StoreScheduled", "destroy"},
         {"pretoucher", "populate"}, {"GC Thread", "gc"}, {"G1 ", "gc"},
     };
+
+    private static final Pattern NUMBER = Pattern.compile("(?m)^(\\w+):\\s+(\\d{1,18})\\b");
 
     private long cpuNs;
     private long minor;
@@ -44,7 +48,8 @@ final class BenchUsage {
         u.cpuNs = system.usedNs();
         u.minor = system.minor();
         u.major = system.major();
-        u.readWritten();
+        Map<String, Long> io = numbers("/proc/self/io");
+        u.written = io.getOrDefault("write_bytes", -1L) - io.getOrDefault("cancelled_write_bytes", 0L);
         for (GarbageCollectorMXBean gc : BenchPauses.collectors()) {
             u.collections += gc.getCollectionCount();
             u.collectionMs += gc.getCollectionTime();
@@ -67,20 +72,42 @@ final class BenchUsage {
         }
     }
 
-    private void readWritten() {
+    /** Returns the numbers in a file with lines such as "name: 12 kB", or none if it is missing. */
+    private static Map<String, Long> numbers(String file) {
+        Map<String, Long> all = new HashMap<>();
         try {
-            long sum = 0;
-            for (String line : Files.readAllLines(Path.of("/proc/self/io"))) {
-                String[] words = line.split(": ");
-                if (words[0].equals("write_bytes")) {
-                    sum += Long.parseLong(words[1]);
-                } else if (words[0].equals("cancelled_write_bytes")) {
-                    sum -= Long.parseLong(words[1]);
-                }
+            for (Matcher m = NUMBER.matcher(Files.readString(Path.of(file))); m.find(); ) {
+                all.put(m.group(1), Long.parseLong(m.group(2)));
             }
-            written = sum;
         } catch (IOException e) {
-            // This kernel has no I/O accounting.
+            // This kernel does not have the file.
+        }
+        return all;
+    }
+
+    /**
+     * Adds the process's totals to traffic, under the names of result.Traffic, and the bytes written
+     * to the device that holds dir. Values that the system does not report are left out.
+     */
+    static void addTo(JsonObject traffic, Path dir) {
+        if (BenchSystem.missing() != null) {
+            return;
+        }
+        BenchSystem system = new BenchSystem();
+        system.use(BenchSystem.SELF);
+        traffic.addProperty("cpu_ns", system.usedNs());
+        traffic.addProperty("memory_bytes", numbers("/proc/self/status").getOrDefault("RssAnon", 0L) << 10);
+        Long read = numbers("/proc/self/io").get("read_bytes");
+        if (read != null) {
+            traffic.addProperty("device_read_bytes", read);
+        }
+        try {
+            long dev = (Long) Files.getAttribute(dir, "unix:dev");
+            String id = (dev >>> 8 & 0xfff) + ":" + (dev & 0xff | dev >>> 12 & 0xffffff00L);
+            String[] stat = Files.readString(Path.of("/sys/dev/block", id, "stat")).trim().split(" +");
+            traffic.addProperty("device_written_bytes", Long.parseLong(stat[6]) * 512);
+        } catch (IOException e) {
+            // The directory is not on a block device.
         }
     }
 

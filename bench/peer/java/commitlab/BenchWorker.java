@@ -47,7 +47,7 @@ final class BenchWorker implements Runnable {
         random = new SplittableRandom(plan.seed.longValue() * 31 + id);
         account = new BenchAccount(load);
         int facts = Math.min(Math.max(FACTS_KEPT / plan.workers, 16), 1024);
-        recorder = new BenchRecorder(plan.ops.size(), !plan.isClosed(), plan.outlierLimit, BenchSystem.missing() == null ? facts : 0);
+        recorder = new BenchRecorder(plan.broker == null ? plan.ops.size() : 1, !plan.isClosed(), plan.outlierLimit, BenchSystem.missing() == null ? facts : 0);
     }
 
     @Override
@@ -159,6 +159,15 @@ final class BenchWorker implements Runnable {
             series[BenchBuffer.RESPONSE].record(worst);
             series[BenchBuffer.SLIP].record(start - due);
             series[BenchBuffer.LAG].record(start - ideal);
+        }
+        if (load.phases != null) {
+            load.phases.record(0, BenchBuffer.SERVICE, due, end - start);
+            if (accounts) {
+                load.phases.record(0, BenchBuffer.OWN, due, own);
+            }
+            if (series.length > BenchBuffer.RESPONSE) {
+                load.phases.record(0, BenchBuffer.RESPONSE, due, worst);
+            }
         }
         if (load.isOutlier(worst)) {
             b.outlier(n, due, start, end, offset, facts);

@@ -103,6 +103,11 @@ final class BenchWorkload {
         }
     }
 
+    /** Returns the hash from which all contents of a message are derived. */
+    long hash(int worker, long number) {
+        return mix(mix(seed ^ worker * 0x9e3779b97f4a7c15L) + number);
+    }
+
     Bodies bodies(int worker) {
         return new Bodies(worker);
     }
@@ -110,22 +115,15 @@ final class BenchWorkload {
     /** Generates the bodies of one worker. */
     final class Bodies {
         private final int worker;
-        private final long stream;
         private byte[] body = new byte[0];
 
         private Bodies(int worker) {
             this.worker = worker;
-            stream = mix(seed ^ worker * 0x9e3779b97f4a7c15L);
-        }
-
-        /** Returns the hash from which all contents of a message are derived. */
-        long hash(long number) {
-            return mix(stream + number);
         }
 
         /** Returns the body of a message. The array is valid until the next call. */
         byte[] at(long number) {
-            long hash = hash(number);
+            long hash = hash(worker, number);
             int size = size(hash);
             byte[] head = size < HEAD_BYTES ? new byte[HEAD_BYTES] : body;
             if (size >= HEAD_BYTES && body.length != size) {

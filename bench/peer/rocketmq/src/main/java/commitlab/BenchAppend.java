@@ -21,7 +21,6 @@ class BenchAppend implements BenchScenario {
         final BenchMessages.Generator generator;
         final BenchSample sample = new BenchSample();
         MessageExt next; // the next message to put; null until prepare
-        MessageExt last; // the message that was put last
         long acknowledged;
         boolean full; // the log has reached maxBytes
 
@@ -71,19 +70,14 @@ class BenchAppend implements BenchScenario {
         return put(writers[worker]);
     }
 
-    /** Returns the message that a worker put last. */
-    final MessageExt last(int worker) {
-        return writers[worker].last;
-    }
-
     private AppendMessageResult put(Writer w) throws End {
         if (w.full && endsWhenFull()) {
             throw new End("the log has reached maxBytes");
         }
-        w.last = w.next == null ? w.generator.next() : w.next;
+        MessageExt message = w.next == null ? w.generator.next() : w.next;
         w.next = null;
         long sequence = w.generator.sequence() - 1;
-        AppendMessageResult r = store.put(w.last).getAppendMessageResult();
+        AppendMessageResult r = store.put(message).getAppendMessageResult();
         w.acknowledged++;
         w.sample.offer(sequence, r.getWroteOffset(), r.getLogicsOffset());
         w.full = r.getWroteOffset() + r.getWroteBytes() >= plan.maxBytes;

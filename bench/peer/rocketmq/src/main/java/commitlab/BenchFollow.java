@@ -1,78 +1,55 @@
 package commitlab;
 
 import java.nio.file.Path;
-import org.apache.rocketmq.common.message.MessageExt;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.rocketmq.store.AppendMessageResult;
 
 /**
  * The dispatch scenario, which measures the time from the start of a put until the message is
- * readable by queue and by key. The store's dispatch thread records when that happens, so delays of
+ * readable by queue and by key. The store's dispatch thread notes when that happens, so delays of
  * the worker do not affect the result. The operations are "follow", "append" and "readable".
  */
 final class BenchFollow extends BenchAppend {
     private static final int APPEND = 1;
     private static final int READABLE = 2;
-    private static final int MAX_PENDING = 1 << 14; // per worker; a power of two
 
-    private final BenchArrivals arrivals;
-    private final Pending[] pending;
-
-    /**
-     * A ring buffer of messages awaiting dispatch. While it is full, new messages are not tracked.
-     */
-    private static final class Pending {
-        final String[] topic = new String[MAX_PENDING];
-        final int[] queue = new int[MAX_PENDING];
-        final long[] offset = new long[MAX_PENDING]; // queue offset
-        final long[] at = new long[MAX_PENDING]; // start time of the put
-        long head;
-        long tail;
-    }
+    private final BenchDispatchWatch watch = new BenchDispatchWatch();
+    private final List<Queue<Long>> latencies = new ArrayList<>(); // by worker; not yet recorded
 
     BenchFollow(BenchPlan plan, Path dir, int fileBytes) {
         super(plan, dir, fileBytes);
-        arrivals = new BenchArrivals(plan.workload);
-        pending = new Pending[plan.workers];
-        for (int i = 0; i < pending.length; i++) {
-            pending[i] = new Pending();
+        for (int i = 0; i < plan.workers; i++) {
+            latencies.add(new ConcurrentLinkedQueue<>());
         }
     }
 
     @Override
     BenchStore open(BenchPlan plan, Path dir, int fileBytes) throws Exception {
-        return BenchStore.open(plan, dir, fileBytes, arrivals);
+        return BenchStore.load(plan, dir, fileBytes).start(watch);
     }
 
     @Override
     public void op(BenchWorker w) throws Exception {
-        long start = w.now();
-        long began = System.nanoTime();
+        long start = System.nanoTime();
         AppendMessageResult r = put(w.id);
-        w.observe(APPEND, w.now() - start);
-        Pending p = pending[w.id];
-        if (p.tail - p.head < MAX_PENDING) {
-            MessageExt message = last(w.id);
-            int i = (int) (p.tail++ % MAX_PENDING);
-            p.topic[i] = message.getTopic();
-            p.queue[i] = message.getQueueId();
-            p.offset[i] = r.getLogicsOffset();
-            p.at[i] = began;
-        }
-        finish(w);
+        w.observe(APPEND, System.nanoTime() - start);
+        watch.add(r, at -> latencies.get(w.id).add(at - start));
+        record(w);
     }
 
-    /** Records the dispatch latency of the messages that have become readable. */
+    private void record(BenchWorker w) {
+        for (Long ns; (ns = latencies.get(w.id).poll()) != null; ) {
+            w.observe(READABLE, ns);
+        }
+    }
+
     @Override
     public boolean finish(BenchWorker w) {
-        Pending p = pending[w.id];
-        for (; p.head < p.tail; p.head++) {
-            int i = (int) (p.head % MAX_PENDING);
-            long at = arrivals.when(p.topic[i], p.queue[i], p.offset[i]);
-            if (at == 0) {
-                return false;
-            }
-            w.observe(READABLE, at - p.at[i]);
-        }
-        return true;
+        boolean done = watch.isIdle();
+        record(w);
+        return done;
     }
 }

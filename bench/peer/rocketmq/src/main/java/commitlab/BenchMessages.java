@@ -27,10 +27,10 @@ final class BenchMessages {
     private static final InetSocketAddress STORE_HOST = new InetSocketAddress("127.0.0.1", 10911);
     private static final long BORN_MS = 1_700_000_000_000L;
 
-    private final BenchWorkload workload;
+    final BenchWorkload workload;
     private final BenchPlan.Workload spec;
     private final boolean uniqueKeys;
-    private final String[] topics;
+    final String[] topics;
 
     /** Messages get a unique key if the workload asks for one or needsUniqueKeys is set. */
     BenchMessages(BenchPlan.Workload spec, boolean needsUniqueKeys) {
@@ -38,11 +38,7 @@ final class BenchMessages {
         workload = new BenchWorkload(spec);
         uniqueKeys = spec.uniqueKeys || needsUniqueKeys;
         topics = new String[spec.topics];
-        Arrays.setAll(topics, BenchMessages::topic);
-    }
-
-    static String topic(int number) {
-        return "topic-" + number;
+        Arrays.setAll(topics, i -> "topic-" + i);
     }
 
     /** Scales 64 random bits to [0, n). n must be less than 2^63. */
@@ -52,13 +48,23 @@ final class BenchMessages {
 
     private static final char[] DIGITS = "0123456789ABCDEF".toCharArray();
 
-    private static String hex(long high, long low) {
+    /** Returns the unique key of the message with the given hash. */
+    static String uniqueKey(long high) {
+        long low = mix(high ^ 0xff);
         char[] text = new char[32];
         for (int i = 0; i < 16; i++) {
             text[i] = DIGITS[(int) (high >>> 60 - 4 * i) & 15];
             text[16 + i] = DIGITS[(int) (low >>> 60 - 4 * i) & 15];
         }
         return new String(text);
+    }
+
+    /** Sets the fields that a broker takes from the connection, and returns the message. */
+    static MessageExt addressed(MessageExt message) {
+        message.setBornTimestamp(BORN_MS);
+        message.setBornHost(BORN_HOST);
+        message.setStoreHost(STORE_HOST);
+        return message;
     }
 
     Generator generator(int worker) {
@@ -97,7 +103,7 @@ final class BenchMessages {
         }
 
         MessageExt at(long number) {
-            long hash = bodies.hash(number);
+            long hash = workload.hash(worker, number);
             int topic = 0;
             int queue = 0;
             long pairs = (long) spec.topics * spec.queues;
@@ -113,16 +119,13 @@ final class BenchMessages {
             message.setTopic(topics[topic]);
             message.setQueueId(queue);
             message.setBody(bodies.at(number));
-            message.setBornTimestamp(BORN_MS);
-            message.setBornHost(BORN_HOST);
-            message.setStoreHost(STORE_HOST);
-            return message;
+            return addressed(message);
         }
 
         private String properties(long hash) {
             properties.setLength(0);
             if (uniqueKeys) {
-                uniqueKey = hex(hash, mix(hash ^ 0xff));
+                uniqueKey = BenchMessages.uniqueKey(hash);
                 property("UNIQ_KEY").append(uniqueKey).append(VALUE_END);
             }
             if (spec.keys > 0) {

@@ -19,6 +19,8 @@ final class BenchRocketMQ implements BenchPeer {
     public BenchScenario scenario(BenchPlan plan, Path dir, boolean throwAway) {
         int fileBytes = throwAway ? THROW_AWAY_FILE_BYTES : 0;
         switch (plan.scenario) {
+            case "broker":
+                return new BenchBroker(plan, dir, throwAway);
             case "append":
             case "append_sync":
                 return new BenchAppend(plan, dir, fileBytes);

@@ -31,7 +31,7 @@ final class BenchSettings {
      * starts, and deletion by age and disk usage, which the scenarios replace.
      */
     private static final Pattern IDLE = Pattern.compile(
-        "org/apache/rocketmq/store/(config/MessageStoreConfig|timer/|transaction/|plugin/|ha/autoswitch/"
+        "org/apache/rocketmq/store/(config/MessageStoreConfig|dledger/|timer/|transaction/|plugin/|ha/autoswitch/"
             + "|RocksDBMessageStore|DefaultMessageStore\\$CleanCommitLogService)");
     private static final int METHOD_REFERENCE = 10; // a tag in a class file's constant pool
 

@@ -6,10 +6,13 @@ import java.lang.management.ManagementFactory;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.apache.rocketmq.common.ServiceThread;
 import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.common.message.MessageExtBatch;
 import org.apache.rocketmq.store.CommitLog;
+import org.apache.rocketmq.store.CommitLogDispatcher;
 import org.apache.rocketmq.store.DefaultMessageStore;
 import org.apache.rocketmq.store.MappedFileQueue;
 import org.apache.rocketmq.store.MessageArrivingListener;
@@ -39,17 +42,17 @@ final class BenchStore {
      * Opens and starts the store in dir. A positive fileBytes overrides the commit log file size.
      */
     static BenchStore open(BenchPlan plan, Path dir, int fileBytes) throws Exception {
-        return open(plan, dir, fileBytes, NO_LISTENER);
+        return load(plan, dir, fileBytes).start();
     }
 
-    /** Opens and starts the store in dir, and notifies arrivals of each dispatched message. */
-    static BenchStore open(BenchPlan plan, Path dir, int fileBytes, MessageArrivingListener arrivals) throws Exception {
-        BenchStore s = load(plan, dir, fileBytes, arrivals);
-        s.store.start();
-        if (!s.dispatches) {
-            ((ServiceThread) s.dispatcher).shutdown();
+    /** Starts the store. The observers see each message after the consume queue and the index. */
+    BenchStore start(CommitLogDispatcher... observers) throws Exception {
+        store.getDispatcherList().addAll(List.of(observers));
+        store.start();
+        if (!dispatches) {
+            ((ServiceThread) dispatcher).shutdown();
         }
-        return s;
+        return this;
     }
 
     /** Opens the store in dir without starting it. */
@@ -57,7 +60,8 @@ final class BenchStore {
         return load(plan, dir, fileBytes, NO_LISTENER);
     }
 
-    private static BenchStore load(BenchPlan plan, Path dir, int fileBytes, MessageArrivingListener arrivals) throws Exception {
+    /** Opens the store in dir without starting it. It reports each visible message to arrivals. */
+    static BenchStore load(BenchPlan plan, Path dir, int fileBytes, MessageArrivingListener arrivals) throws Exception {
         MessageStoreConfig config = BenchSettings.of(plan, dir);
         if (fileBytes > 0) {
             config.setMappedFileSizeCommitLog(fileBytes);
@@ -69,7 +73,7 @@ final class BenchStore {
         return new BenchStore(store, plan.dispatches());
     }
 
-    private static Field field(Class<?> of, String name) throws ReflectiveOperationException {
+    static Field field(Class<?> of, String name) throws ReflectiveOperationException {
         Field f = of.getDeclaredField(name);
         f.setAccessible(true);
         return f;
@@ -80,9 +84,14 @@ final class BenchStore {
         return (MappedFileQueue) field(CommitLog.class, "mappedFileQueue").get(store.getCommitLog());
     }
 
+    /** Puts a message or a batch. */
+    PutMessageResult tryPut(MessageExt message) {
+        return message instanceof MessageExtBatch batch ? store.putMessages(batch) : Generation.put(store, message);
+    }
+
     /** Puts a message. Throws IllegalStateException unless the store reports success. */
     PutMessageResult put(MessageExt message) {
-        PutMessageResult r = Generation.put(store, message);
+        PutMessageResult r = tryPut(message);
         if (!r.isOk()) {
             throw new IllegalStateException("put: " + r.getPutMessageStatus());
         }
@@ -143,6 +152,7 @@ final class BenchStore {
         }
         jvm.addProperty("collections", collections);
         jvm.addProperty("collectionMs", milliseconds);
+        jvm.addProperty("compilationMs", ManagementFactory.getCompilationMXBean().getTotalCompilationTime());
         jvm.addProperty("heapUsedBytes", Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory());
         JsonObject all = new JsonObject();
         all.add("commitLog", log);

@@ -1,6 +1,7 @@
 package commitlab;
 
 import java.nio.ByteBuffer;
+import java.util.Set;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.store.ConsumeQueue;
@@ -9,6 +10,7 @@ import org.apache.rocketmq.store.DefaultMessageStore;
 import org.apache.rocketmq.store.MessageArrivingListener;
 import org.apache.rocketmq.store.MessageExtBrokerInner;
 import org.apache.rocketmq.store.PutMessageResult;
+import org.apache.rocketmq.store.PutMessageStatus;
 import org.apache.rocketmq.store.SelectMappedBufferResult;
 import org.apache.rocketmq.store.config.BrokerRole;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
@@ -18,11 +20,22 @@ import org.apache.rocketmq.store.stats.BrokerStatsManager;
 final class Generation {
     static final String NAME = "v4";
 
+    /** Whether the store delivers delayed messages without a broker. */
+    static final boolean DELIVERS_DELAYED = true;
+
+    /** The results of a put that stored nothing because the store was too slow. */
+    static final Set<PutMessageStatus> BUSY = Set.of(PutMessageStatus.OS_PAGECACHE_BUSY, PutMessageStatus.CREATE_MAPEDFILE_FAILED);
+
     private Generation() {}
 
     /** Creates a store. The caller must load and start it. */
     static DefaultMessageStore open(MessageStoreConfig config, MessageArrivingListener listener) throws Exception {
         return new DefaultMessageStore(config, new BrokerStatsManager("peer", false), listener, new BrokerConfig());
+    }
+
+    /** Returns the object that manages the consume queues. */
+    static Object queueStore(DefaultMessageStore store) {
+        return store;
     }
 
     /** Creates an empty message with the given encoded properties. */

@@ -1,5 +1,6 @@
 package commitlab;
 
+import java.util.Set;
 import org.apache.rocketmq.common.BoundaryType;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.message.MessageAccessor;
@@ -14,6 +15,7 @@ import org.apache.rocketmq.store.ConsumeQueueExt;
 import org.apache.rocketmq.store.DefaultMessageStore;
 import org.apache.rocketmq.store.MessageArrivingListener;
 import org.apache.rocketmq.store.PutMessageResult;
+import org.apache.rocketmq.store.PutMessageStatus;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
 import org.apache.rocketmq.store.queue.CqUnit;
 import org.apache.rocketmq.store.stats.BrokerStatsManager;
@@ -21,6 +23,12 @@ import org.apache.rocketmq.store.stats.BrokerStatsManager;
 /** The RocketMQ 5.x implementation of the calls that differ between 4.x and 5.x. */
 final class Generation {
     static final String NAME = "v5";
+
+    /** Whether the store delivers delayed messages without a broker. */
+    static final boolean DELIVERS_DELAYED = false;
+
+    /** The results of a put that stored nothing because the store was too slow. */
+    static final Set<PutMessageStatus> BUSY = Set.of(PutMessageStatus.OS_PAGE_CACHE_BUSY, PutMessageStatus.CREATE_MAPPED_FILE_FAILED);
 
     private Generation() {}
 
@@ -31,6 +39,11 @@ final class Generation {
         broker.setAutoDeleteUnusedStats(false);
         return new DefaultMessageStore(config, new BrokerStatsManager("peer", false), listener, broker,
             new java.util.concurrent.ConcurrentHashMap<>());
+    }
+
+    /** Returns the object that manages the consume queues. */
+    static Object queueStore(DefaultMessageStore store) {
+        return store.getQueueStore();
     }
 
     /** Creates an empty message with the given encoded properties. */
