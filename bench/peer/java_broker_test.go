@@ -115,7 +115,8 @@ func checkBrokerStore(t *testing.T, job peer.Job) {
 		producer.Prepare(stamp.Sequence / batch)
 		put, _ := producer.Seal(0, sent)
 		want := put[stamp.Sequence%batch]
-		same := string(view.Topic) == want.Topic && view.QueueID == want.QueueID && bytes.Equal(view.Record.Properties, want.Properties)
+		same := string(view.Topic) == want.Topic && view.QueueID == want.QueueID &&
+			bytes.Equal(bytes.TrimRight(view.Record.Properties, "\x02"), bytes.TrimRight(want.Properties, "\x02")) // 4.x omits the last separator
 		if !bytes.Equal(view.Body[workload.MinBrokerBody:], want.Body[workload.MinBrokerBody:]) || !same && !stamp.Delayed {
 			t.Fatalf("offset %d: message %d in %s/%d with properties %q differs from the workload's in %s/%d with %q",
 				at, stamp.Sequence, view.Topic, view.QueueID, view.Record.Properties, want.Topic, want.QueueID, want.Properties)

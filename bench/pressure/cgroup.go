@@ -87,17 +87,54 @@ func OutOfMemory(pid int) (limit int64, killed bool) {
 	}
 	dir, files := g.dirOf(pid), cgroupFiles[g.version]
 	defer os.Remove(dir) // if this fails, removeAbandoned tries again
-	events, _ := os.ReadFile(filepath.Join(dir, files.kills))
 	bytes, _ := readNumber(filepath.Join(dir, files.limit))
-	return int64(bytes), oomKills.Match(events)
+	return int64(bytes), g.hasKilled(dir)
+}
+
+// hasKilled reports whether the kernel has killed a process at the limit of the cgroup in dir.
+func (g memoryCgroup) hasKilled(dir string) bool {
+	events, _ := os.ReadFile(filepath.Join(dir, cgroupFiles[g.version].kills))
+	return oomKills.Match(events)
 }
 
 var oomKills = regexp.MustCompile(`(?m)^oom_kill [1-9]`)
+
+// ChildCgroup creates an empty cgroup with a memory limit in bytes, for a child process to join, and
+// returns its directory. This process stays outside. Call remove after the child has exited; it
+// reports the cgroup's usage, and whether the kernel killed the child at the limit.
+func ChildCgroup(bytes int64) (dir string, remove func() (report Report, killed bool, err error), err error) {
+	g, err := ownMemoryCgroup()
+	if err != nil {
+		return "", nil, err
+	}
+	r, err := g.create(os.Getpid(), bytes)
+	if err != nil {
+		return "", nil, err
+	}
+	return r.dir, func() (Report, bool, error) {
+		killed := g.hasKilled(r.dir)
+		report, err := r.stop()
+		report.Kind, report.Asked = "memory-limit", host.Size(bytes)
+		return report, killed, err
+	}, nil
+}
 
 // confine moves a process into a new cgroup with a memory limit. Memory that the process already
 // uses stays charged to the old cgroup. New memory, including page cache, is charged to the new
 // one.
 func (g memoryCgroup) confine(pid int, bytes int64) (running, error) {
+	r, err := g.create(pid, bytes)
+	if err != nil {
+		return nil, err
+	}
+	if err := writeNumber(filepath.Join(r.dir, "cgroup.procs"), int64(pid)); err != nil {
+		return nil, errors.Join(err, os.Remove(r.dir))
+	}
+	return r, nil
+}
+
+// create makes an empty cgroup with a memory limit, named after a process.
+func (g memoryCgroup) create(pid int, bytes int64) (*confined, error) {
 	g.removeAbandoned()
 	r := &confined{memoryCgroup: g, pid: pid, bytes: bytes, dir: g.dirOf(pid)}
 	if err := os.Mkdir(r.dir, 0o755); err != nil {
@@ -106,9 +143,6 @@ func (g memoryCgroup) confine(pid int, bytes int64) (running, error) {
 	err := writeNumber(filepath.Join(r.dir, cgroupFiles[g.version].limit), bytes)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrPermission) && !exists(filepath.Join(r.dir, cgroupFiles[g.version].limit)) {
 		err = fmt.Errorf("%w: the memory controller is not enabled for cgroups in %s", errNoCgroup, g.parent)
-	}
-	if err == nil {
-		err = writeNumber(filepath.Join(r.dir, "cgroup.procs"), int64(pid))
 	}
 	if err != nil {
 		return nil, errors.Join(err, os.Remove(r.dir))

@@ -2,6 +2,7 @@ package study
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,7 +12,9 @@ import (
 	"time"
 
 	"commitlab/bench/host"
+	"commitlab/bench/measure"
 	"commitlab/bench/pace"
+	"commitlab/bench/peer"
 	"commitlab/bench/pressure"
 	"commitlab/bench/result"
 	"commitlab/bench/scenario"
@@ -126,7 +129,7 @@ func transientPool(o scenario.Options) int64 {
 }
 
 // pressures returns the interference that the run applies, including the memory limit of its
-// workload. An external store limits its own process.
+// workload. An external store is limited by runPeer instead.
 func (r Run) pressures() pressure.Set {
 	if b := r.Spec.Broker; b != nil && b.Memory > 0 && !r.Spec.EvictBacklog && r.Peer == nil {
 		return r.Pressure.WithCgroup(int64(b.Memory) + transientPool(r.Spec.Options))
@@ -149,8 +152,39 @@ func RecordOutOfMemory(pid int, run, root string) (killed bool, err error) {
 		return false, nil
 	}
 	_, err = RemoveStaleStores(root)
-	reason := fmt.Sprintf("the kernel killed the store's process because it did not fit in its memory limit of %s", host.Size(limit))
-	return true, errors.Join(err, result.EndKilled(run, result.OutOfMemory, reason))
+	return true, errors.Join(err, result.EndKilled(run, result.OutOfMemory, killedAt(limit).Error()))
+}
+
+// killedAt is the error of a run whose store was killed at a memory limit of that many bytes.
+type killedAt int64
+
+func (limit killedAt) Error() string {
+	return "the kernel killed the store's process because it did not fit in its memory limit of " + host.Size(int64(limit))
+}
+
+// runPeer runs the job of an external store, under the memory limit of its workload if it has one.
+// It appends a report about that limit to *reports.
+func (r Run) runPeer(ctx context.Context, job peer.Job, s measure.Sink, reports *[]result.Pressure) (measure.Outcome, peer.Facts, error) {
+	b := r.Spec.Broker
+	if b != nil {
+		job.Broker = &peer.Broker{Load: *b, Evict: r.Spec.EvictBacklog}
+	}
+	if b == nil || b.Memory == 0 || r.Spec.EvictBacklog {
+		return peer.Run(ctx, job, s)
+	}
+	dir, remove, err := pressure.ChildCgroup(int64(b.Memory))
+	if err != nil {
+		return measure.Outcome{}, nil, err
+	}
+	job.Broker.MemoryCgroup = dir
+	o, facts, err := peer.Run(ctx, job, s)
+	report, killed, removeErr := remove()
+	report.Did += "; the memory that the store had before its log was filled, such as a JVM's heap, came on top"
+	*reports = append(*reports, result.Pressure(report))
+	if killed {
+		err = killedAt(b.Memory)
+	}
+	return o, facts, errors.Join(err, removeErr)
 }
 
 // specOf returns the load of a cell.

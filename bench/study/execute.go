@@ -91,7 +91,8 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	if r.placement != nil {
 		manifest.Placement = r.placement.String()
 	}
-	instance, measureRun := r.target()
+	var underPressure []result.Pressure
+	instance, measureRun := r.target(&underPressure)
 	w, err := create(manifest)
 	if err != nil {
 		return result.End{}, err
@@ -107,7 +108,6 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 		}
 		defer restore()
 	}
-	var underPressure []result.Pressure
 	limits, others := r.pressures().Split()
 	plan.Background = r.withPrefault(r.pressureStarter(others, instance, &underPressure))
 	outcome, facts, runErr := measureRun.withPressure(r.pressureStarter(limits, instance, &underPressure)).withPhases()(ctx, plan, out)
@@ -142,6 +142,9 @@ func (r Run) Execute(ctx context.Context, create func(result.Manifest) (*result.
 	}
 	if errors.Is(runErr, peer.ErrUnavailable) {
 		end.Status = result.Unavailable
+	}
+	if errors.As(runErr, new(killedAt)) {
+		end.Status = result.OutOfMemory
 	}
 	return end, w.End(end)
 }
@@ -185,21 +188,18 @@ func (m measureFunc) withPhases() measureFunc {
 
 // target returns the scenario instance to measure and the function that measures it. An external
 // store has no instance in this process, so the function runs that store's benchmark program
-// instead.
-func (r Run) target() (measure.Instance, measureFunc) {
+// instead, and appends a report about its memory limit to *reports.
+func (r Run) target(reports *[]result.Pressure) (measure.Instance, measureFunc) {
 	if r.Peer != nil {
 		job := peer.Job{
 			Options: *r.Peer, Scenario: r.Scenario.Name,
 			Workload: r.Spec.Workload, MaxBytes: r.Spec.MaxBytes, Dir: r.Spec.Dir, Placement: r.placement,
 			Warn: func(text string) { r.Spec.Options.Logger.Warn(text) },
 		}
-		if b := r.Spec.Broker; b != nil {
-			job.Broker = &peer.Broker{Load: *b, Evict: r.Spec.EvictBacklog}
-		}
 		alone := measureFunc(func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
 			job.Plan = p
 			job.Plan.Background, job.Plan.Bystanders = nil, nil // external stores do not report file deletions
-			return peer.Run(ctx, job, s)
+			return r.runPeer(ctx, job, s, reports)
 		})
 		return nil, func(ctx context.Context, p measure.Plan, s measure.Sink) (measure.Outcome, peer.Facts, error) {
 			// Start pressure before the peer's process.

@@ -97,7 +97,7 @@ func pressureEnv(instance measure.Instance, dir string) pressure.Env {
 // PressureWarnings returns an explanation for each kind of pressure in the run that cannot be
 // applied as requested on this machine.
 func (r Run) PressureWarnings() []string {
-	instance, _ := r.target()
+	instance, _ := r.target(nil)
 	return r.Pressure.Missing(pressureEnv(instance, r.Root))
 }
 
