@@ -10,6 +10,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.stream.Collectors;
+import javax.management.ObjectName;
 
 /**
  * Implements the bench command: runs the plan in a directory and writes the results there. The Go
@@ -95,6 +96,7 @@ final class Bench {
         if (READ.contains(plan.scenario)) {
             compile(scenario);
         }
+        awaitCompiler();
         pauses.begin();
         BenchLoad load = new BenchLoad(plan, scenario, output);
         output.of(load);
@@ -120,6 +122,19 @@ final class Bench {
         current = null;
         if (load.failure() != null) {
             throw new IllegalStateException("JIT warm-up failed: " + load.failure());
+        }
+    }
+
+    /** Waits for the compilations that the warm-up and the setup have requested, for at most 30 s. */
+    private static void awaitCompiler() throws Exception {
+        ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
+        for (int polls = 0; polls < 600 && !cancelled; polls++) {
+            Object queue = ManagementFactory.getPlatformMBeanServer()
+                .invoke(commands, "compilerQueue", new Object[] {null}, new String[] {String[].class.getName()});
+            if (!queue.toString().contains("::")) { // methods are listed as Class::method
+                return;
+            }
+            Thread.sleep(50);
         }
     }
 

@@ -87,7 +87,7 @@ final class BenchPlan {
     BenchPlan warmUp() {
         BenchPlan plan = new Gson().fromJson(new Gson().toJson(this), BenchPlan.class);
         plan.ratePerSecond = 0;
-        plan.warmupNs = 0;
+        plan.warmupNs = 100_000_000; // the compiler must also see the code for unmeasured operations
         plan.durationNs = 1_500_000_000L;
         plan.drainNs = Math.max(drainNs, 30_000_000_000L); // a cold operation may take long
         plan.workerCpus = plan.serviceCpus = null;
