@@ -108,6 +108,7 @@ final class Bench {
             load.fail(new IllegalStateException("some operations had not returned by the end of the drain period"));
         } else if (load.failure() == null) {
             scenario.verify();
+            load.warnings.addAll(peer.warnings(plan));
         }
         return load; // exiting closes the store; loadgen deletes its files
     }

@@ -1,6 +1,7 @@
 package commitlab;
 
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * A store that {@link Bench} can measure. The classes in this directory do not depend on any store.
@@ -10,6 +11,11 @@ import java.nio.file.Path;
 interface BenchPeer {
     /** Returns the name and version of the store. */
     String store();
+
+    /** Returns the reasons, after a run, to doubt that the store worked as the plan asked. */
+    default List<String> warnings(BenchPlan plan) {
+        return List.of();
+    }
 
     /**
      * Returns the plan's scenario for a store in dir, without setting it up. If throwAway is set,

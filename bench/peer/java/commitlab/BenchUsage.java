@@ -73,7 +73,7 @@ final class BenchUsage {
     }
 
     /** Returns the numbers in a file with lines such as "name: 12 kB", or none if it is missing. */
-    private static Map<String, Long> numbers(String file) {
+    static Map<String, Long> numbers(String file) {
         Map<String, Long> all = new HashMap<>();
         try {
             for (Matcher m = NUMBER.matcher(Files.readString(Path.of(file))); m.find(); ) {

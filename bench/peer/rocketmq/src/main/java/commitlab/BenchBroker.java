@@ -90,7 +90,8 @@ final class BenchBroker implements BenchScenario {
 
     /**
      * Writes the log that exists before the run. To take seconds instead of minutes, it does not
-     * wait for a synchronous flush and shortens the store's flush and commit timers.
+     * wait for a synchronous flush and shortens the store's flush and commit timers. It also unlocks
+     * a full file at once: the store does so after 6 s, in which the fill can exceed the memory.
      */
     private void fill() throws Exception {
         MessageStoreConfig config = store.store.getMessageStoreConfig();
@@ -104,6 +105,9 @@ final class BenchBroker implements BenchScenario {
         for (long n = 0, end = 0; end < plan.broker.logBytes && !Bench.cancelled; n++) {
             AppendMessageResult r = put(prepared((int) (n % plan.workers)), -1);
             end = r.getWroteOffset() + r.getWroteBytes();
+            if (config.isWarmMapedFileEnable() && r.getWroteOffset() > 0 && r.getWroteOffset() % log.getMappedFileSize() == 0) {
+                log.findMappedFileByOffset(r.getWroteOffset() - 1).munlock();
+            }
             long needed = r.getWroteOffset() - MAX_UNFLUSHED_BYTES;
             await("flush and dispatch the log", () -> Math.min(log.getFlushedWhere(), watch.passed()) > needed);
         }

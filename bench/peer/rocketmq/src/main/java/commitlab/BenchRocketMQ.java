@@ -2,6 +2,8 @@ package commitlab;
 
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 import org.apache.rocketmq.common.MQVersion;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.store.MessageStore;
@@ -37,6 +39,14 @@ final class BenchRocketMQ implements BenchPeer {
             default:
                 throw new IllegalArgumentException("scenario " + plan.scenario + " is not supported by the RocketMQ peer");
         }
+    }
+
+    /** RocketMQ ignores a failure of mlock. */
+    @Override
+    public List<String> warnings(BenchPlan plan) {
+        boolean unlocked = BenchUsage.numbers("/proc/self/status").getOrDefault("VmLck", -1L) == 0;
+        return Stream.of("warmMapedFileEnable", "transientStorePoolEnable").filter(key -> unlocked && "true".equals(plan.store.get(key)))
+            .map(key -> key + " is set, but no memory is locked; raise the limit on locked memory (ulimit -l)").toList();
     }
 
     /** Writes the bodies of all messages in a run's store to out, in commit log order. */
