@@ -120,13 +120,13 @@ func TestJava_ComputesOwnTimeLikeGo(t *testing.T) {
 // A setting must either reach the store or fail the run.
 func TestJava_RejectsSettingsWithoutEffect(t *testing.T) {
 	for _, settings := range [][]string{
-		{"generation=v5", "storeType=defaultRocksDB"},        // only a broker reads it
-		{"generation=v4", "fileReservedTime=1"},              // the benchmark replaces this service
-		{"generation=v4", "flushDiskType=SYNC_FLUSH"},        // the benchmark sets it
-		{"generation=v4", "mappedFileSizeConsumeQueue=1001"}, // RocketMQ rounds it
+		{"generation=v5", "storeType=defaultRocksDB"},   // only a broker reads it
+		{"generation=v4", "fileReservedTime=1"},         // the benchmark replaces this service
+		{"generation=v4", "flushDiskType=SYNC_FLUSH"},   // the benchmark sets it
+		{"flush=sync", "transientStorePoolEnable=true"}, // 4.x turns it off
 	} {
-		job := javaJob(t, "append", nil, settings...)
-		job.Plan = measure.Plan{Primary: "append", Workers: 1, Duration: time.Millisecond}
+		job := javaJob(t, "dispatch", nil, settings...)
+		job.Plan = measure.Plan{Primary: "follow", Ops: []string{"append", "readable"}, Workers: 1, Duration: time.Millisecond}
 		key, _, _ := strings.Cut(settings[1], "=")
 		if o, _, err := peer.Run(t.Context(), job, &collector{}); o.Status != result.Failed || !strings.Contains(o.Reason, key) {
 			t.Errorf("%v: status %s, error %v; want a failure that names the setting", settings, o.Status, err)

@@ -271,6 +271,28 @@ func TestWith_AppliesPeerAndStoreSettings(t *testing.T) {
 	}
 }
 
+func TestForBroker_FollowsTheWorkloadOrFails(t *testing.T) {
+	for _, c := range []struct {
+		setting string
+		load    workload.Broker
+		flush   string // empty for an error
+	}{
+		{"generation=v5", workload.Broker{Sync: true}, "sync"},
+		{"generation=v4", workload.Broker{Delayed: 0.1}, "async"},
+		{"generation=v5", workload.Broker{Delayed: 0.1}, ""},
+		{"flush=async", workload.Broker{Sync: true}, ""},
+	} {
+		o, _ := peer.Configs[0].With(c.setting)
+		o, err := o.ForBroker(c.load)
+		if err == nil {
+			o, err = o.Resolve("broker", nil)
+		}
+		if (err != nil) != (c.flush == "") || err == nil && o.Flush != c.flush {
+			t.Errorf("%+v: flush %q, error %v", c, o.Flush, err)
+		}
+	}
+}
+
 func TestDurability_ReflectsSettings(t *testing.T) {
 	for i, want := range []string{"async flush every 500 ms if at least 4 pages", "async flush every 500 ms", "transient buffers committed every 200 ms"} {
 		o, err := peer.Configs[i].Options.Resolve("append", nil)
@@ -279,7 +301,7 @@ func TestDurability_ReflectsSettings(t *testing.T) {
 		}
 	}
 	o, _ := peer.Configs[2].Options.Resolve("append_sync", nil)
-	if got := o.Durability("append_sync"); !strings.Contains(got, "transient pool is not used") {
+	if got := o.Durability("append_sync"); !strings.Contains(got, "durable when put returns") {
 		t.Errorf("synchronous with a transient pool: %q", got)
 	}
 	if got := o.Durability("lookup"); got != "nothing is written during the measurement" {
