@@ -2,6 +2,7 @@ package study
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -108,7 +109,7 @@ func scaleDown(b workload.Broker, longest workload.Duration, r Resources) worklo
 	var changes []string
 	change := func(what string, from, to float64, format func(float64) string) {
 		if to < from {
-			changes = append(changes, fmt.Sprintf("%s from %s to %s (1/%.4g)", what, format(from), format(to), from/to))
+			changes = append(changes, fmt.Sprintf("%s from %s to %s (1/%.10g)", what, format(from), format(to), math.Round(10*from/to)/10))
 		}
 	}
 	size := func(n float64) string { return host.Size(int64(n)) }
