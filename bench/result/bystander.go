@@ -1,6 +1,9 @@
 package result
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // These suffixes split an operation's latencies into two groups: calls that overlapped a file
 // deletion (inside) and calls that did not (outside). They appear in histogram names such as
@@ -52,7 +55,7 @@ func AroundOp(op string, p Phase, event string) string { return op + "." + strin
 func AroundOf(part string) (op string, p Phase, event string, ok bool) {
 	part, event, ok = strings.Cut(part, "/")
 	dot := strings.LastIndexByte(part, '.')
-	if !ok || dot < 0 {
+	if !ok || dot < 0 || !slices.Contains(Phases[:], Phase(part[dot+1:])) {
 		return "", "", "", false
 	}
 	return part[:dot], Phase(part[dot+1:]), event, true

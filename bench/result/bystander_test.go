@@ -43,3 +43,12 @@ func TestSummary_GroupsBystanders(t *testing.T) {
 		t.Errorf("JSON is %s, want bystander.append with inside_ns and outside_ns", text)
 	}
 }
+
+func TestAroundOf_IgnoresThePhasesOfABroker(t *testing.T) {
+	for _, op := range BrokerOps {
+		name := StageOp(op, Steady)
+		if _, _, _, ok := AroundOf(name); ok {
+			t.Errorf("%s was taken for the latencies around an event", name)
+		}
+	}
+}
