@@ -33,8 +33,7 @@ func (d *Dist) UnmarshalBinary(b []byte) error {
 		if pair[0] < 0 || pair[0] >= cellCount {
 			return errTruncated
 		}
-		d.cell[pair[0]] += pair[1]
-		d.count += pair[1]
+		d.addCell(int(pair[0]), pair[1])
 	}
 	return nil
 }

@@ -43,8 +43,7 @@ func (d *Dist) AddCells(c Cells) {
 	}
 	d.grow()
 	for _, e := range c {
-		d.cell[e.cell] += e.n
-		d.count += e.n
+		d.addCell(e.cell, e.n)
 	}
 	d.Extremes.Add(Extremes{MaxNs: upperEnd(c[len(c)-1].cell)})
 }

@@ -13,7 +13,7 @@ type cursor struct {
 }
 
 // cursor returns an iterator that is positioned before the histogram's first bucket.
-func (d *Dist) cursor() cursor { return cursor{filledCell{cell: -1}, d.cell, d.packed} }
+func (d *Dist) cursor() cursor { return cursor{filledCell{cell: -1}, d.cell[:d.top], d.packed} }
 
 // next advances to the next non-empty bucket and reports whether there is one.
 func (c *cursor) next() bool {

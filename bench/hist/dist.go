@@ -36,6 +36,7 @@ type Dist struct {
 	cell   []int64 // cellCount elements; nil until a value is added
 	packed []byte  // compact form of a clone, until it is modified; see pack
 	count  int64
+	top    int // the cells from this index on are empty
 }
 
 // Count returns the number of recorded values.
@@ -60,8 +61,14 @@ func (d *Dist) Record(ns, n int64) {
 		d.Extremes.ExcessNs += n * (ns - HighestNs)
 		ns = HighestNs
 	}
-	d.cell[cellOf(uint64(ns))] += n
+	d.addCell(cellOf(uint64(ns)), n)
+}
+
+// addCell adds n values to one bucket of a writable histogram.
+func (d *Dist) addCell(cell int, n int64) {
+	d.cell[cell] += n
 	d.count += n
+	d.top = max(d.top, cell+1)
 }
 
 // grow makes the histogram writable. It allocates the full array of buckets if necessary, and
@@ -73,7 +80,7 @@ func (d *Dist) grow() {
 	c := d.cursor()
 	d.cell, d.packed = make([]int64, cellCount), nil
 	for c.next() {
-		d.cell[c.cell] = c.n
+		d.cell[c.cell], d.top = c.n, c.cell+1
 	}
 }
 
@@ -81,6 +88,7 @@ func (d *Dist) grow() {
 // fault.
 func (d *Dist) Prefault() {
 	d.grow()
+	clear(d.cell)
 	d.Reset()
 }
 
@@ -89,17 +97,18 @@ func (d *Dist) Take(c *Counts) { Move(c, d) }
 
 // Move adds the values in c to each of the given distributions and empties c.
 func Move(c *Counts, into ...*Dist) {
+	used := c.cell[:cellOf(uint64(min(c.max, HighestNs)))+1]
 	for _, d := range into {
 		d.grow()
 		d.Extremes.Add(Extremes{c.max, c.over, c.excessNs})
-		for i, n := range c.cell {
+		for i, n := range used {
 			if n != 0 {
-				d.cell[i] += int64(n)
-				d.count += int64(n)
+				d.addCell(i, int64(n))
 			}
 		}
 	}
-	*c = Counts{}
+	clear(used)
+	c.max, c.over, c.excessNs = 0, 0, 0
 }
 
 // Add adds the values of o to d. o may be nil.
@@ -109,9 +118,8 @@ func (d *Dist) Add(o *Dist) {
 	}
 	d.grow()
 	for c := o.cursor(); c.next(); {
-		d.cell[c.cell] += c.n
+		d.addCell(c.cell, c.n)
 	}
-	d.count += o.count
 	d.Extremes.Add(o.Extremes)
 }
 
@@ -125,7 +133,7 @@ func (d *Dist) SetExtremes(e Extremes) {
 
 // Reset empties d but keeps its memory.
 func (d *Dist) Reset() {
-	clear(d.cell)
+	clear(d.cell[:d.top])
 	*d = Dist{cell: d.cell}
 }
 

@@ -51,6 +51,7 @@ type Actors struct {
 	names     []string // as in Plan.names
 	phases    []pace.Stage
 	responses []responses // indexed like names; the first is unused
+	taken     hist.Dist   // scratch space of the controlling goroutine
 }
 
 // responses holds the response times of one operation in the current reporting interval.
@@ -97,9 +98,12 @@ func (a *Actors) take(totals []opTotals) (byPhase []result.OpTimes) {
 		r.byPhase, r.spare = r.spare, r.byPhase
 		r.mu.Unlock()
 		for phase, counts := range r.spare {
-			d := new(hist.Dist)
-			if hist.Move(counts, d, &totals[i][response]); d.Count() > 0 {
+			if a.taken.Take(counts); a.taken.Count() > 0 {
+				d := a.taken.Clone()
+				totals[i][response].Add(d)
 				byPhase = append(byPhase, result.OpTimes{Name: result.StageOp(a.names[i], a.phases[phase].Name), Response: d})
+				a.taken.Reset()
+				letOthersRun()
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package measure
 
 import (
+	"runtime"
 	"slices"
 	"time"
 
@@ -105,6 +106,7 @@ func (r *run) collect(now time.Duration, last bool) {
 		full[i] = w.rec.exchange()
 	}
 	sampled := sample()
+	letOthersRun()
 	var stages []result.OpTimes
 	var traffic *result.Traffic
 	if r.broker != nil {
@@ -122,6 +124,7 @@ func (r *run) collect(now time.Duration, last bool) {
 		r.tail.lost += b.slowLost
 		r.tail.addWaits(b)
 		r.takeStages(b, m)
+		letOthersRun()
 		r.sum.workerCPU += b.workerCPU
 		slow = r.takeBuffer(w, b, m, slow)
 	}
@@ -155,11 +158,16 @@ func (r *run) collect(now time.Duration, last bool) {
 			r.ops[i][kind].Add(&r.tickOps[i][kind])
 			r.tickOps[i][kind].Reset()
 		}
+		letOthersRun()
 	}
 	r.hiccups.Add(&r.tickHiccup)
 	r.tickHiccup.Reset()
 	r.lastTick = now
 }
+
+// letOthersRun is called between the steps of ending a reporting interval. Together they take
+// several milliseconds, for which the target's goroutines would otherwise lose a P.
+func letOthersRun() { runtime.Gosched() }
 
 // takeBuffer adds one worker's measurements to the current reporting interval and to the overall
 // totals, and empties the worker's buffer. It appends the worker's latency outliers to the given

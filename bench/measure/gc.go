@@ -30,6 +30,23 @@ func collectGarbage(measured time.Duration) {
 	}
 }
 
+// limitGarbage makes the runtime collect garbage after about brokerGarbage bytes, and returns the
+// function that undoes this. The histograms would otherwise let as much garbage accumulate as they
+// occupy themselves, within a broker's memory limit. Unlike collectGarbage, it treats all parts of
+// the run alike. Call it just after a collection.
+func limitGarbage() (restore func()) {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	before := debug.SetGCPercent(int(min(max(100*brokerGarbage/(live[0].Value.Uint64()+1), 10), 100)))
+	return func() { debug.SetGCPercent(before) }
+}
+
+const brokerGarbage = 12 << 20
+
+// BrokerMemory returns approximately how many bytes Run needs for the histograms and buffers of a
+// broker with the given number of workers. A memory limit should grant them in addition.
+func BrokerMemory(workers int) int64 { return 20<<20 + brokerGarbage + int64(workers)*(2200<<10) }
+
 // collections is a reusable 10 KB buffer for the runtime's garbage collection statistics.
 type collections struct{ debug.GCStats }
 

@@ -29,6 +29,7 @@ type Meter struct {
 	zero    time.Time // the time at which CLOCK_MONOTONIC was zero
 	next    wakeUp    // read, but not yet part of an interval
 	last    meterInterval
+	delays  hist.Dist // scratch space
 }
 
 // A wakeUp is one sample of the meter, in nanoseconds of CLOCK_MONOTONIC.
@@ -106,11 +107,12 @@ func (m *Meter) interval(start, end time.Time) meterInterval {
 	if end.Equal(m.last.end) {
 		return m.last
 	}
-	in := meterInterval{end: end, delays: new(hist.Dist)}
+	in := meterInterval{end: end}
+	m.delays.Reset()
 	for from, to := start.Sub(m.zero), end.Sub(m.zero); in.err == nil && m.next.Due < to; {
 		if w := m.next; w.Woke >= from {
 			for late := w.Woke - max(w.Due, from); late >= 0; late -= hiccupPeriod {
-				in.delays.Record(int64(late), 1)
+				m.delays.Record(int64(late), 1)
 			}
 			if w.Woke-w.Due > heldUpAfter {
 				in.long = append(in.long, hiccup{m.zero.Add(w.Due), m.zero.Add(w.Woke)})
@@ -120,6 +122,7 @@ func (m *Meter) interval(start, end time.Time) meterInterval {
 			in.err = fmt.Errorf("the hiccup meter's process has stopped: %w", err)
 		}
 	}
+	in.delays = m.delays.Clone()
 	m.last = in
 	return in
 }

@@ -41,6 +41,7 @@ func (t *opTotals) times(name string) result.OpTimes {
 	for i, kind := range result.Kinds {
 		op.Set(kind, t[i].Clone())
 	}
+	letOthersRun()
 	return op
 }
 

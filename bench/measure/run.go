@@ -45,6 +45,9 @@ func Run(ctx context.Context, inst Instance, plan Plan, sink Sink) (Outcome, err
 	ended = sync.OnceValue(ended)
 	defer ended() // stop the background load even after a panic
 	r := newRun(inst, plan, sink)
+	if r.broker != nil {
+		defer limitGarbage()()
+	}
 	r.start()
 	r.control(ctx)
 	if err = ended(); err != nil {

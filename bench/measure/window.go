@@ -98,7 +98,9 @@ func (r *run) window(ctx context.Context) {
 		if target == end {
 			return
 		}
-		collectGarbage(now - r.opened)
+		if r.broker == nil { // see limitGarbage
+			collectGarbage(now - r.opened)
+		}
 		for next <= now {
 			next += r.plan.Tick
 		}

@@ -132,7 +132,7 @@ func transientPool(o scenario.Options) int64 {
 // workload. An external store is limited by runPeer instead.
 func (r Run) pressures() pressure.Set {
 	if b := r.Spec.Broker; b != nil && b.Memory > 0 && !r.Spec.EvictBacklog && r.Peer == nil {
-		return r.Pressure.WithCgroup(int64(b.Memory) + transientPool(r.Spec.Options))
+		return r.Pressure.WithCgroup(int64(b.Memory) + transientPool(r.Spec.Options) + measure.BrokerMemory(b.Producers))
 	}
 	return r.Pressure
 }

@@ -56,8 +56,9 @@ type Broker struct {
 	Log Bytes `yaml:"log" json:"log" check:"positive"`
 	// File is the size of a commit log file, unless the configuration sets one. Default: 256 MiB.
 	File Bytes `yaml:"file" json:"file" check:"positive"`
-	// Memory limits the store's process and its page cache. A transient pool and a JVM's own memory
-	// are granted in addition. Default: no limit.
+	// Memory limits the store's process and its page cache. A transient pool, the load
+	// generator's histograms and a JVM's own memory are granted in addition.
+	// Default: no limit.
 	Memory Bytes `yaml:"memory" json:"memory,omitempty"`
 
 	// Steady and CatchUp are the lengths of the two phases. Default: 10s each. CatchUp is zero if
