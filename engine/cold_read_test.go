@@ -16,7 +16,7 @@ import (
 	"commitlab/engine/mmap"
 )
 
-var coldReads = []ColdRead{ColdPopulate, ColdFault, ColdPread}
+var coldReads = []ColdRead{ColdPopulate, ColdFault, ColdDirect}
 
 // A cold read returns the record unchanged, whether it is shorter or longer than the initial read,
 // at the start or end of a file, and cached or not.
@@ -91,10 +91,10 @@ func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
 }
 
 // A reading is a mapper that counts the calls made on its mappings. It can simulate a system that
-// does not support Populate.
+// does not support Populate or direct reads, and reports no page as resident.
 type reading struct {
-	populates, preads atomic.Int64
-	refuse            error // returned by Populate; immutable
+	populates, direct atomic.Int64
+	refuse            error // returned by Populate and ReadDirect; immutable
 }
 
 type readingRegion struct {
@@ -117,10 +117,14 @@ func (r *readingRegion) Populate(off, n int64, m mmap.PopulateMode) error {
 	return r.Region.Populate(off, n, m)
 }
 
-func (r *readingRegion) ReadAt(p []byte, off int64) (int, error) {
-	r.calls.preads.Add(1)
-	return r.Region.ReadAt(p, off)
+func (r *readingRegion) ReadDirect(_ string, p []byte, off int64) (int, error) {
+	if r.calls.direct.Add(1); r.calls.refuse != nil {
+		return 0, r.calls.refuse
+	}
+	return copy(p, r.Bytes()[off:]), nil
 }
+
+func (r *readingRegion) Resident(int64, int64) (bool, error) { return false, nil }
 
 // In couchbase/moss#31 a page fault kept other goroutines off the CPU, so cold readers stalled the
 // whole process. A system call lets the Go scheduler run other goroutines instead. The store makes
@@ -129,8 +133,8 @@ func (r *readingRegion) ReadAt(p []byte, off int64) (int, error) {
 func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 	for how, calls := range map[ColdRead]func(*reading) int64{
 		ColdPopulate: func(r *reading) int64 { return r.populates.Load() },
-		ColdFault:    func(r *reading) int64 { return r.populates.Load() + r.preads.Load() },
-		ColdPread:    func(r *reading) int64 { return r.preads.Load() },
+		ColdFault:    func(r *reading) int64 { return r.populates.Load() + r.direct.Load() },
+		ColdDirect:   func(r *reading) int64 { return r.direct.Load() },
 	} {
 		t.Run(string(how), func(t *testing.T) {
 			var counted reading
@@ -138,7 +142,7 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 			o.Populate = PopulateNone // otherwise populating ahead of the writer would be counted too
 			s := openStore(t, scratch(t), o)
 			short := put(t, s, newMessage("t", 0, "short"))
-			long := put(t, s, newMessage("t", 0, text("long", 5000)))
+			long := put(t, s, newMessage("t", 0, text("long", 9000)))
 			recent := short
 			for s.log.Committed()-long.PhysicalOffset <= 10_000 {
 				recent = put(t, s, newMessage("t", 0, text("more", 500)))
@@ -162,9 +166,9 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 	}
 }
 
-// Without MADV_POPULATE_READ, cold records are still readable. The store logs one warning and
-// reports the failure in its snapshot.
-func TestColdRead_WorksWithoutPopulate(t *testing.T) {
+// Without direct I/O and MADV_POPULATE_READ, cold records are still readable. The store logs one
+// warning for each and reports the failure in its snapshot.
+func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
 	var log warnings
 	o := logOnly(Options{ColdAfterBytes: 1})
 	o.mapper, o.Logger = &reading{refuse: errors.ErrUnsupported}, log.logger()
@@ -175,32 +179,13 @@ func TestColdRead_WorksWithoutPopulate(t *testing.T) {
 			t.Errorf("record %d differs from what was put", i)
 		}
 	}
-	if n := log.count("populate cold record"); n != 1 {
-		t.Errorf("%d warnings, want 1:\n%s", n, log.String())
-	}
-	if got := s.Snapshot().SystemCalls["populate cold record"]; !strings.HasPrefix(got, "failed: ") {
-		t.Errorf("the snapshot reports %q", got)
-	}
-}
-
-// A copied record belongs to the caller. It outlives the store and can safely be released twice.
-func TestColdRead_CopyOutlivesTheStore(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{ColdRead: ColdPread, ColdAfterBytes: 1}))
-	p := put(t, s, newMessage("t", 0, text("kept", 5000)))
-	v, err := s.At(p.PhysicalOffset)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if got := string(v.Body); got != text("kept", 5000) || v.Revoked() {
-		t.Errorf("after Close the body has %d bytes, revoked: %v", len(got), v.Revoked())
-	}
-	v.Release()
-	v.Release()
-	if v.Bytes() != nil {
-		t.Error("a released view has bytes")
+	for _, call := range []string{"direct read", "populate cold record"} {
+		if n := log.count(call); n != 1 {
+			t.Errorf("%d warnings with %s, want 1:\n%s", n, call, log.String())
+		}
+		if got := s.Snapshot().SystemCalls[call]; !strings.HasPrefix(got, "failed: ") {
+			t.Errorf("the snapshot reports %q for %s", got, call)
+		}
 	}
 }
 

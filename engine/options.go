@@ -76,6 +76,10 @@ type Options struct {
 
 	// Commit log files and the page cache
 
+	// MemoryBytes is the memory that the store and its page cache can count on. It only determines
+	// the defaults of PopulateWindowBytes and ColdAfterBytes. Default: the memory of the machine or
+	// the cgroup, whichever is less.
+	MemoryBytes int64
 	// DisablePreallocate creates each file only when it is needed. By default the next file is
 	// created in the background while the current one is written.
 	DisablePreallocate bool
@@ -86,7 +90,7 @@ type Options struct {
 	// Default: PopulateWindow, or PopulateNone with SyncPwrite.
 	Populate PopulateMode
 	// PopulateWindowBytes is how far ahead of the writer pages are faulted in with PopulateWindow.
-	// The default is 1/16 of the smaller of the file size and the memory size, but at least 16 MiB
+	// The default is 1/16 of the smaller of the file size and MemoryBytes, but at least 16 MiB
 	// and at most 64 MiB.
 	PopulateWindowBytes int64
 	// WarmUp writes one byte to every page of a new file. RocketMQ: warmMapedFileEnable, which
@@ -103,11 +107,11 @@ type Options struct {
 	// will occupy. It has no effect with SyncPwrite.
 	DisablePrefetch bool
 	// ColdRead selects how to read records that are probably not in the page cache; see
-	// ColdAfterBytes. Default: ColdPopulate.
+	// ColdAfterBytes. Default: ColdDirect.
 	ColdRead ColdRead
 	// ColdAfterBytes is the distance from the end of the commit log beyond which a record is cold,
-	// that is, assumed not to be in the page cache. Default: 40% of the memory of the machine or
-	// the cgroup, whichever is less. RocketMQ: accessMessageInMemoryMaxRatio.
+	// that is, assumed not to be in the page cache. Default: 40% of MemoryBytes, from which
+	// ColdDirect first subtracts 96 MiB for other needs. RocketMQ: accessMessageInMemoryMaxRatio.
 	ColdAfterBytes int64
 
 	// Dispatch and consume queues
@@ -346,14 +350,18 @@ const (
 type ColdRead string
 
 const (
+	// ColdDirect keeps old data out of the page cache, so that reading it cannot slow down puts or
+	// the readers of recent data. The store writes new data back continuously, drops it from the
+	// page cache after Options.ColdAfterBytes, and reads it with O_DIRECT from then on. Consumers
+	// that catch up share a cache of a quarter of that size, between 4 and 128 MiB. If the file
+	// system has no direct I/O, the store logs a warning and reads as with ColdPopulate.
+	ColdDirect ColdRead = "direct"
 	// ColdPopulate loads the pages with MADV_POPULATE_READ first. The wait for the disk is then a
 	// system call, during which the Go scheduler can run other goroutines.
 	ColdPopulate ColdRead = "populate"
 	// ColdFault reads the mapping directly, as RocketMQ does. The Go scheduler cannot see the page
 	// fault, so one of the GOMAXPROCS threads stalls until the disk answers.
 	ColdFault ColdRead = "fault"
-	// ColdPread copies the record to the heap with pread(2) and does not touch the mapping.
-	ColdPread ColdRead = "pread"
 )
 
 // DestroyMode selects how a deleted file is unmapped and closed once no reader holds it.

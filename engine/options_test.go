@@ -29,15 +29,15 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 		Flush: FlushAsync, SyncPath: SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4,
 		FlushThoroughInterval: 10 * time.Second, SyncFlushTimeout: 5 * time.Second,
 		TransientBuffers: 4, TransientBufferBytes: 8 << 20, CommitInterval: 200 * time.Millisecond,
-		Allocate: AllocateFallocate, Populate: PopulateWindow, PopulateWindowBytes: 64 << 20, Advise: AdviseHugePage, ColdRead: ColdPopulate,
+		Allocate: AllocateFallocate, Populate: PopulateWindow, PopulateWindowBytes: 64 << 20, Advise: AdviseHugePage, ColdRead: ColdDirect,
 		ConsumeQueueFileBytes: 6_000_000, ConsumeQueueExtFileBytes: 48 << 20, DelayLevels: message.DefaultDelayLevels,
 		FlushIntervalConsumeQueue: time.Second, FlushConsumeQueueThoroughInterval: time.Minute,
 		IndexSlots: 5_000_000, IndexItems: 20_000_000,
 		FileReserved: 72 * time.Hour, DeleteWhen: "04", DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90,
 		CleanInterval: 10 * time.Second, DeleteFileInterval: 100 * time.Millisecond, Destroy: DestroyBackground, DestroyForceAfter: 2 * time.Minute,
 		OnCorruption: CorruptionReject, RecoverFrom: RecoverDurable, RecoveryWorkers: runtime.GOMAXPROCS(0),
-		ColdAfterBytes: got.ColdAfterBytes, // depends on the machine's memory
-		Logger:         slog.Default(), mapper: mmap.OS, disk: segment.OSDisk{},
+		MemoryBytes: got.MemoryBytes, ColdAfterBytes: (got.MemoryBytes - fixedMemoryBytes) / 100 * 40, // depends on the machine's memory
+		Logger: slog.Default(), mapper: mmap.OS, disk: segment.OSDisk{},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

@@ -87,17 +87,26 @@ func (o *Options) resolveFiles(r *resolver) {
 	oneOf(r, "allocate", &o.Allocate, AllocateFallocate, AllocateZeroFill, AllocateSparse)
 	oneOf(r, "populate", &o.Populate, PopulateWindow, PopulateFile, PopulateNone)
 	oneOf(r, "advise", &o.Advise, AdviseHugePage, AdviseNormal, AdviseRandom, AdviseWillNeed)
-	oneOf(r, "coldRead", &o.ColdRead, ColdPopulate, ColdFault, ColdPread)
+	oneOf(r, "coldRead", &o.ColdRead, ColdDirect, ColdPopulate, ColdFault)
 
 	// A writer that was preempted catches up in a burst and can overtake a 16 MiB window, so the
 	// window is wider where possible (see results/DECISIONS.md). Small files get a narrow window,
 	// because a file cannot be used until its first window is populated.
 	memory, _ := mmap.Memory()
-	window := min(o.CommitLogFileBytes, cmp.Or(memory, o.CommitLogFileBytes)) / 16
+	inRange(r, "memoryBytes", &o.MemoryBytes, cmp.Or(memory, 4<<30), 1<<20, 1<<50)
+	window := min(o.CommitLogFileBytes, o.MemoryBytes) / 16
 	window = min(max(window&^(segment.WindowStepBytes-1), 16<<20), 64<<20)
 	inRange(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.WindowStepBytes, 1<<31)
-	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cmp.Or(memory/100*40, 1<<30), 1, 1<<50)
+	cacheable := o.MemoryBytes
+	if o.ColdRead == ColdDirect {
+		cacheable = max(cacheable-fixedMemoryBytes, cacheable/4)
+	}
+	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cacheable/100*40, 1, 1<<50)
 }
+
+// fixedMemoryBytes is about what a small store needs for its two populate windows, the slots of its
+// index, the ends of its consume queues and the Go runtime.
+const fixedMemoryBytes = 96 << 20
 
 func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	const entry = consumequeue.EntryBytes
@@ -230,7 +239,7 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		FileBytes: o.CommitLogFileBytes, Allocate: segment.Allocation(o.Allocate),
 		Populate: segment.Populate(o.Populate), PopulateWindowBytes: o.PopulateWindowBytes,
 		WarmUp: o.WarmUp, MemoryLock: o.MemoryLock, Advise: segment.Advice(o.Advise),
-		Prefetch: !o.DisablePrefetch, CloseFullFiles: o.ColdRead != ColdPread,
+		Prefetch: !o.DisablePrefetch, CloseFullFiles: true,
 		Mapper: o.mapper, Disk: o.disk, Optional: optional, Reaper: reaper,
 	}
 	if o.Advise == AdviseHugePage { // only while writing: a cold read should not load 2 MiB
@@ -249,7 +258,8 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		WarmTransientBuffers: o.WarmTransientBuffers, CommitInterval: o.CommitInterval,
 
 		ColdRead: segment.ColdRead(o.ColdRead), ColdAfterBytes: o.ColdAfterBytes,
-		Logger: o.Logger, OnStep: o.stepObserver(),
+		ColdCacheBytes: min(max(o.ColdAfterBytes/4, 4<<20), 128<<20),
+		Logger:         o.Logger, OnStep: o.stepObserver(),
 	}
 }
 

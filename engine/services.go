@@ -2,9 +2,11 @@ package engine
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"time"
 
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/service"
 )
@@ -56,10 +58,19 @@ func newServices(s *Store) services {
 		{on: dispatching, loop: loop(s.dispatch, service.Options{Interval: dispatch.Interval, Nap: dispatch.Nap}), finish: s.dispatch.Finish},
 		{on: dispatching, loop: loop(s.lagWatch, every(lagInterval))},
 		{on: true, start: s.log.Start, finish: s.log.Stop},
+		{on: s.opt.ColdRead == ColdDirect, loop: loop(s.log.PageCache(s.neededFrom), every(commitlog.PageCacheInterval))},
 		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, every(deliveryInterval)), finish: s.delivery.Finish},
 		{on: true, loop: loop(s.disk, every(s.opt.CleanInterval))},
 		{on: true, loop: loop(s.cleaner, every(s.cleaner.tick())), finish: s.cleaner.end},
 	}
+}
+
+// neededFrom returns the log offset from which the dispatcher still has to read the mapping.
+func (s *Store) neededFrom() int64 {
+	if s.dispatch == nil {
+		return math.MaxInt64
+	}
+	return s.dispatch.Offset()
 }
 
 // start starts all enabled jobs.

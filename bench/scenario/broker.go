@@ -90,7 +90,8 @@ func needBroker(spec *Spec) error {
 	o := &spec.Options
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, int64(load.File))
 	o.MaxLogBytes = cmp.Or(o.MaxLogBytes, int64(load.Log))
-	if o.TransientBufferBytes > o.CommitLogFileBytes { // in RocketMQ, a buffer has the size of a file
+	o.MemoryBytes = cmp.Or(o.MemoryBytes, int64(load.Memory)) // options are resolved outside the limit
+	if o.TransientBufferBytes > o.CommitLogFileBytes {        // in RocketMQ, a buffer has the size of a file
 		o.TransientBufferBytes = o.CommitLogFileBytes
 	}
 	if load.Sync {

@@ -30,7 +30,8 @@ var optionDocs = map[string]struct{ rocketMQ, doc string }{
 	"memoryLock":          {"warmMapedFileEnable", "Locks the current and the next commit log file in memory with mlock."},
 	"advise":              {"", "The madvise hint for commit log files."},
 	"prefetch":            {"", "Prefetches the CPU cache lines that the next record will occupy."},
-	"coldRead":            {"", "How records outside the page cache are read: with madvise (populate), by page fault, or with pread."},
+	"memoryBytes":         {"", "The memory from which the defaults of populateWindowBytes and coldAfterBytes are derived."},
+	"coldRead":            {"", "How old records are read: past the page cache, from which they are also dropped (direct), with madvise (populate), or by page fault."},
 	"coldAfterBytes":      {"accessMessageInMemoryMaxRatio", "Distance from the end of the commit log beyond which records are assumed not to be in the page cache."},
 
 	"dispatch":                          {"", "Builds the consume queues and the key index from the commit log."},

@@ -69,6 +69,19 @@ type Region interface {
 	// fault: it returns an error for an unreadable block, and io.EOF if the file was truncated.
 	ReadAt(p []byte, off int64) (int, error)
 
+	// ReadDirect is like ReadAt, but bypasses the page cache (O_DIRECT). It opens the file again,
+	// under the given path. The offset and the length and address of p must be multiples of
+	// DirectAlignment, but p may extend past the end of the mapping. If the file system has no
+	// direct I/O, the error wraps errors.ErrUnsupported.
+	ReadDirect(path string, p []byte, off int64) (int, error)
+
+	// StartWriteback starts writing the dirty pages of [off,off+n) to storage and does not wait for
+	// them (sync_file_range). It makes nothing durable, and leaves any error for Sync to report.
+	StartWriteback(off, n int64) error
+
+	// Resident reports whether all pages of [off,off+n) are in memory (mincore).
+	Resident(off, n int64) (bool, error)
+
 	// Advise tells the kernel how [off,off+n) will be used (madvise).
 	Advise(off, n int64, a Advice) error
 

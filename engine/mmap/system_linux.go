@@ -1,6 +1,8 @@
 package mmap
 
 import (
+	"unsafe"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -32,4 +34,21 @@ func cachestat(fd int, off, n int64) (CacheStat, error) {
 		EvictedPages:         int64(counts.Evicted),
 		RecentlyEvictedPages: int64(counts.Recently_evicted),
 	}, nil
+}
+
+func openDirect(path string) (int, error) {
+	return unix.Open(path, unix.O_RDONLY|unix.O_DIRECT|unix.O_CLOEXEC, 0)
+}
+
+func startWriteback(fd int, off, n int64) error {
+	return unix.SyncFileRange(fd, off, n, unix.SYNC_FILE_RANGE_WRITE)
+}
+
+// mincore sets the lowest bit of one byte in resident for each page of mem that is in memory.
+func mincore(mem, resident []byte) error {
+	_, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)), uintptr(unsafe.Pointer(&resident[0])))
+	if errno != 0 {
+		return errno
+	}
+	return nil
 }

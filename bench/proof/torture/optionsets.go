@@ -22,10 +22,10 @@ type optionSet struct {
 var optionSets = []optionSet{
 	{"async-msync", engine.DestroyBackground, engine.Options{
 		Flush: engine.FlushAsync, SyncPath: engine.SyncMsync,
-		ConsumeQueueExt: true,
+		ConsumeQueueExt: true, ColdAfterBytes: 1 << 16,
 	}},
 	{"sync-pwrite", engine.DestroyRecycle, engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncPwrite}},
-	{"async-transient", engine.DestroyRecycle, engine.Options{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite}},
+	{"async-transient", engine.DestroyRecycle, engine.Options{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, ColdAfterBytes: 1 << 16}},
 	{"sync-msync-crc", engine.DestroyBackground, engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, AppendCRC: true}},
 	{"async-fdatasync-crc", engine.DestroyInline, engine.Options{
 		Flush:      engine.FlushAsync,
@@ -45,7 +45,7 @@ var optionSets = []optionSet{
 		Allocate: engine.AllocateSparse,
 	}},
 	{"sync-msync-warm", engine.DestroyRecycle, engine.Options{
-		Flush: engine.FlushSync, SyncPath: engine.SyncMsync, ColdRead: engine.ColdPread, ColdAfterBytes: 1 << 16,
+		Flush: engine.FlushSync, SyncPath: engine.SyncMsync, ColdAfterBytes: 1 << 16,
 		Allocate: engine.AllocateZeroFill, WarmUp: true, Populate: engine.PopulateNone,
 	}},
 }

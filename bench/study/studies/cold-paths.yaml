@@ -6,7 +6,7 @@ doc: how lookups of uncached data delay puts on two CPUs, for three read methods
 #   fault      Readers touch the mapped pages. The Go runtime cannot tell that they are blocked.
 #   populate   Readers first load the pages with a system call, so the runtime knows that they are
 #              blocked.
-#   pread      Readers copy the records to the heap.
+#   direct     Readers bypass the page cache, and the store drops old data from it.
 #
 # GOMAXPROCS is 2, which makes the difference visible and is typical of a small machine. Most of the
 # log is not in memory. Read-ahead is off, so that the lookups do not saturate the disk.
@@ -23,8 +23,8 @@ ratios:
   - name: lookup p50, populate to fault
     of: {cell: cold.populate, metric: lookup.response.p50}
     to: {cell: cold.fault, metric: lookup.response.p50}
-  - name: lookup p50, pread to fault
-    of: {cell: cold.pread, metric: lookup.response.p50}
+  - name: lookup p50, direct to fault
+    of: {cell: cold.direct, metric: lookup.response.p50}
     to: {cell: cold.fault, metric: lookup.response.p50}
   - name: put to hiccup, p99, populate
     of: {cell: cold.populate, metric: append.response.p99}
@@ -33,7 +33,7 @@ ratios:
 configs:
   - {name: fault, base: tuned, set: {coldRead: fault}}
   - {name: populate, base: tuned, set: {coldRead: populate}}
-  - {name: pread, base: tuned, set: {coldRead: pread}}
+  - {name: direct, base: tuned, set: {coldRead: direct}}
 scenarios:
   - name: cold
     workload: {rate: 2k, lookups: 4k, log: 512MiB, file: 32MiB, memory: 192MiB, steady: 2s}

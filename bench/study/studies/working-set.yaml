@@ -7,7 +7,7 @@ doc: append, get and lookup with a log of 0.5, 1 and 2 times the available memor
 #   fault      Readers touch the mapped pages, and the kernel reads ahead around each missing page.
 #   random     Like fault, but with MADV_RANDOM, so the kernel reads only the missing page.
 #   populate   Readers first load the pages with MADV_POPULATE_READ.
-#   pread      Readers copy the records with pread.
+#   direct     Readers bypass the page cache, and the store drops old data from it.
 #   mlock      Like fault, but the current and the next file are locked in memory.
 #
 # The report shows the major page faults and the bytes read and evicted. The cost of a cache miss
@@ -49,7 +49,7 @@ configs:
   - {name: fault, base: tuned, set: {advise: normal, coldRead: fault}}
   - {name: random, base: tuned, set: {advise: random, coldRead: fault}}
   - {name: populate, base: tuned, set: {advise: normal, coldRead: populate}}
-  - {name: pread, base: tuned, set: {advise: normal, coldRead: pread}}
+  - {name: direct, base: tuned, set: {advise: normal, coldRead: direct}}
   - {name: mlock, base: tuned, set: {advise: normal, coldRead: fault, memoryLock: "on"}}
 scenarios:
   - scenario: append

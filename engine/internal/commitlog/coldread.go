@@ -1,7 +1,7 @@
 package commitlog
 
 import (
-	"fmt"
+	"errors"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
@@ -19,32 +19,51 @@ func coldProbe(pos, readable int64) int64 {
 	return min(n, readable)
 }
 
-// coldView returns a view of a record that is probably not in the page cache. The record starts at
-// byte pos of f, and the view covers at most the given number of readable bytes. The ColdRead
-// option selects how the data is loaded.
-func (l *Log) coldView(f *segment.File, pos, readable int64) (segment.View, error) {
-	switch l.opt.ColdRead {
-	case segment.ColdPread:
-		return copied(f, pos, readable)
-	case segment.ColdPopulate:
+// view returns a view that starts with the record at byte pos of f, and covers at most the given
+// number of readable bytes. It chooses how to read the record by its age and the ColdRead option.
+func (l *Log) view(f *segment.File, pos, readable int64) (segment.View, error) {
+	offset := f.Base() + pos
+	old := l.Committed()-offset > l.opt.ColdAfterBytes
+	switch {
+	case !old && offset >= l.writtenFrom.Load(), l.opt.ColdRead == segment.ColdFault:
+	case old && l.blocks != nil && !l.noDirect.Load():
+		return l.direct(f, pos, readable)
+	case old || !f.ProbablyResident(pos):
 		return l.populated(f, pos, readable)
 	}
 	return f.View(pos, readable)
 }
 
-// copied reads the record at pos into a heap buffer with pread.
-func copied(f *segment.File, pos, readable int64) (segment.View, error) {
-	probe := coldProbe(pos, readable)
-	view, err := f.Copy(pos, probe)
-	if err != nil {
-		return segment.View{}, err
+// direct reads an old record without bringing it into the page cache.
+func (l *Log) direct(f *segment.File, pos, readable int64) (segment.View, error) {
+	view, ok := l.blocks.Cached(f, pos)
+	if !ok {
+		f.EndReadAhead()
+		if resident, _ := f.Resident(pos, min(pageBytes, readable)); resident {
+			return f.View(pos, readable)
+		}
+		view, ok = l.blocks.Touch(f, pos)
 	}
-	if size, err := statedSize(&view, readable); err != nil || size <= probe {
-		return view, err
-	} else if err := f.Extend(&view, pos, size); err != nil {
-		return segment.View{}, err
+	if size := recordSize(view.Bytes()); ok && size > 0 && size <= int64(len(view.Bytes())) {
+		return view, nil
 	}
-	return view, nil
+	view.Release() // the record continues in the next block
+	view, err := l.blocks.Copy(f, pos, readable, recordSize)
+	if errors.Is(err, errors.ErrUnsupported) {
+		l.noDirect.Store(true)
+		l.opt.Files.Optional.Record("direct read", err, "old records are read through the page cache")
+		return l.populated(f, pos, readable)
+	}
+	return view, err
+}
+
+// recordSize returns the size field of the record at the start of b, or 0 if none starts there.
+func recordSize(b []byte) int64 {
+	size, magic := message.PeekHeader(b)
+	if magic != message.MagicV1 && magic != message.MagicV2 {
+		return 0
+	}
+	return size
 }
 
 // populated loads the pages of the record at pos and returns a view of the mapping. If they cannot
@@ -76,34 +95,4 @@ func statedSize(view *segment.View, limit int64) (size int64, err error) {
 		size = n
 	}
 	return size, nil
-}
-
-// Evict flushes the log and asks the kernel to drop its files from the page cache, so that
-// benchmarks can measure cold reads. CacheStat shows how many pages remain cached.
-func (l *Log) Evict() error {
-	if err := l.Flush(); err != nil {
-		return err
-	}
-	for _, f := range l.queue.Files() {
-		if err := f.Evict(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// CacheStat returns page cache statistics summed over all files of the log.
-func (l *Log) CacheStat() (sum mmap.CacheStat, err error) {
-	for _, f := range l.queue.Files() {
-		s, err := f.CacheStat()
-		if err != nil {
-			return mmap.CacheStat{}, fmt.Errorf("count the cached pages of %s: %w", f.Path(), err)
-		}
-		sum.CachedPages += s.CachedPages
-		sum.DirtyPages += s.DirtyPages
-		sum.WritebackPages += s.WritebackPages
-		sum.EvictedPages += s.EvictedPages
-		sum.RecentlyEvictedPages += s.RecentlyEvictedPages
-	}
-	return sum, nil
 }

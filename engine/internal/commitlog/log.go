@@ -39,8 +39,9 @@ type Log struct {
 	opt      Options
 	queue    *segment.Queue
 	prealloc *segment.Prealloc
-	window   *segment.Window // nil unless pages are populated ahead of the writer
-	pool     *segment.Pool   // nil unless appends go to transient buffers
+	window   *segment.Window     // nil unless pages are populated ahead of the writer
+	pool     *segment.Pool       // nil unless appends go to transient buffers
+	blocks   *segment.BlockCache // nil unless old records are read with direct I/O
 	clock    *clock
 	largest  int64  // immutable; maximum size of one append in bytes
 	skipped  Ranges // immutable after ApplyRecovery
@@ -56,6 +57,10 @@ type Log struct {
 	storedMs atomic.Int64 // store time of the last published append; written under lock
 
 	failedReads atomic.Int64
+	// writtenFrom is the offset from which the log was written since it was opened or evicted.
+	// Recent records after it are assumed to be in the page cache.
+	writtenFrom atomic.Int64
+	noDirect    atomic.Bool // the file system has rejected a direct read
 
 	retired retired
 
@@ -105,6 +110,9 @@ func Open(dir string, o Options) (*Log, error) {
 		return nil, errors.Join(err, l.closePool())
 	}
 	l.queue = queue
+	if o.ColdRead == segment.ColdDirect {
+		l.blocks = segment.NewBlockCache(o.ColdCacheBytes)
+	}
 	wanted := service.NewWaker()
 	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, !o.Preallocate, wanted.Wake)
 	l.loops = append(l.loops, loop(l.prealloc, service.Options{Interval: time.Second, Waker: wanted}))
@@ -125,6 +133,7 @@ func Open(dir string, o Options) (*Log, error) {
 // Start starts the log's background services and requests the next file.
 func (l *Log) Start() {
 	l.clock.set(time.Now()) // recovery may have taken a long time
+	l.writtenFrom.Store(l.Committed())
 	for _, loop := range l.loops {
 		loop.Start()
 	}
@@ -214,6 +223,9 @@ func (l *Log) eraseRecycled() error {
 // Close unmaps all files of the log, which must be stopped or never have been started. Views that
 // are still held remain valid until they are released.
 func (l *Log) Close() error {
+	if l.blocks != nil {
+		l.blocks.Close()
+	}
 	l.queue.Close()
 	return l.closePool()
 }

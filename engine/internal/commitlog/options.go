@@ -39,6 +39,7 @@ type Options struct {
 	CommitInterval        time.Duration
 	ColdRead              segment.ColdRead
 	ColdAfterBytes        int64
+	ColdCacheBytes        int64 // size of the segment.BlockCache
 
 	// Checkpoint, if not nil, is updated with the durable offset after each sync.
 	Checkpoint Checkpoint

@@ -15,9 +15,8 @@ import (
 // undefined.
 //
 // The parameter "likely" is the expected record size in bytes, for prefetching, or 0 if unknown.
-// Records more than ColdAfterBytes before the end of the log are assumed to be uncached, and are
-// read as the ColdRead option specifies. A successful call does not allocate, except with
-// ColdPread.
+// Records more than ColdAfterBytes before the end of the log are read as the ColdRead option
+// specifies. A successful call does not allocate, except for such records with ColdDirect.
 func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, error) {
 	if len(l.skipped) > 0 {
 		if gap, ok := l.skipped.At(offset); ok && gap.Contains(offset) {
@@ -34,12 +33,7 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 	if readable <= 0 {
 		return segment.View{}, fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
 	}
-	view, err := segment.View{}, error(nil)
-	if l.Committed()-offset > l.opt.ColdAfterBytes {
-		view, err = l.coldView(f, pos, readable)
-	} else {
-		view, err = f.View(pos, readable)
-	}
+	view, err := l.view(f, pos, readable)
 	if errors.Is(err, segment.ErrClosed) {
 		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, err)
 	}

@@ -32,6 +32,9 @@ type Snapshot struct {
 	RetiredBytes int64 `json:"retiredBytes"`
 
 	FailedReads int64 `json:"failedReads"` // reads that failed with an I/O error
+	// Old records that are read with direct I/O come from whole blocks or from small reads.
+	DirectBlockBytes int64 `json:"directBlockBytes"`
+	DirectSmallBytes int64 `json:"directSmallBytes"`
 
 	PopulatedBytes int64 `json:"populatedBytes"`
 	OvertakenBytes int64 `json:"overtakenBytes"` // bytes written before their pages were populated
@@ -73,6 +76,9 @@ func (l *Log) Snapshot() Snapshot {
 	}
 	if l.pool != nil {
 		s.BufferWaits = l.pool.Waits()
+	}
+	if l.blocks != nil {
+		s.DirectBlockBytes, s.DirectSmallBytes = l.blocks.ReadBytes()
 	}
 	if l.window != nil {
 		s.PopulatedBytes, s.OvertakenBytes = l.window.Populated(), l.window.Overtaken()

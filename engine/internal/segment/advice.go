@@ -35,3 +35,12 @@ func (f *File) endWriting() {
 		_ = f.region.Advise(0, f.size, mmap.Normal)
 	}
 }
+
+// EndReadAhead turns read-ahead off for a full file that is being kept out of the page cache.
+// Otherwise a single page fault would start read-ahead, and each reader that found those pages
+// resident would continue it. Only the first call makes a system call.
+func (f *File) EndReadAhead() {
+	if !f.noReadAhead.Load() && !f.writing.Load() && f.Full() && !f.noReadAhead.Swap(true) {
+		_ = f.whileMapped(func() error { return f.region.Advise(0, f.size, mmap.Random) }) // only a hint
+	}
+}

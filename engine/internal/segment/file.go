@@ -44,11 +44,14 @@ type File struct {
 	missing bool
 	unnamed *fsutil.NewFile // placeholder for a missing file, once opened
 
-	name    nameState
-	writing atomic.Bool // Options.WriteAdvice is in effect
+	name        nameState
+	noReadAhead atomic.Bool // see EndReadAhead
+	writing     atomic.Bool // Options.WriteAdvice is in effect
 
 	life    lifetime
 	revoked atomic.Bool
+
+	seenResident []atomic.Bool // see ProbablyResident
 
 	short bool // the file on disk is too short; cleared by RestoreLength and on first use
 
@@ -71,6 +74,7 @@ func newFile(path string, base int64, o *Options) *File {
 	if o.Allocate != Stepwise {
 		f.allocated = f.size
 	}
+	f.seenResident = make([]atomic.Bool, f.size/residencyBytes+1)
 	f.teardown.reaper = o.Reaper
 	f.life.init(f.lastRelease)
 	f.prefetch = o.Prefetch && o.Transient == nil

@@ -71,8 +71,8 @@ const (
 	// ColdFault reads directly from the mapping. The Go scheduler is not aware of page faults, so
 	// one of its GOMAXPROCS slots is blocked while the disk is read.
 	ColdFault ColdRead = "fault"
-	// ColdPread copies the record to the heap with pread and does not touch the mapping.
-	ColdPread ColdRead = "pread"
+	// ColdDirect reads through a BlockCache and does not touch the mapping.
+	ColdDirect ColdRead = "direct"
 )
 
 // Destruction selects how a deleted file is unmapped and closed after its last reference is
@@ -115,8 +115,7 @@ type Options struct {
 	// so that the writer does not wait for the disk. Use it for files that can be rebuilt.
 	SyncLater bool
 	// CloseFullFiles closes the descriptors of files that are full and durable, but keeps their
-	// mappings. Do not combine it with readers that use pread, which would have to reopen the file
-	// and cannot do so once it is deleted.
+	// mappings.
 	CloseFullFiles bool
 	// Unclean means that the previous process did not shut down cleanly, so the metadata of files
 	// that it created may not be durable.

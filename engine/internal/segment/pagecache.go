@@ -15,69 +15,86 @@ func (f *File) LoadPages(pos, n int64) error {
 	return f.region.Populate(pos, n, mmap.PopulateRead)
 }
 
-// Copy reads [pos, pos+n) with pread and returns a View of the copy. The View holds no reference to
-// the file and remains valid after the file is closed. Copy fails in the same cases as View, and on
-// a read error.
-func (f *File) Copy(pos, n int64) (View, error) {
-	var v View
-	if err := f.Extend(&v, pos, n); err != nil {
-		return View{}, err
-	}
-	return v, nil
-}
-
-// Extend grows v, a copy of the file's data starting at byte pos, to a length of n bytes. It reads
-// only the additional bytes. v must have been returned by Copy.
-func (f *File) Extend(v *View, pos, n int64) error {
-	if err := f.readable(pos, n); err != nil {
+// Resident reports whether the pages of [pos, pos+n) are in the page cache.
+func (f *File) Resident(pos, n int64) (resident bool, err error) {
+	err = f.whileMapped(func() (err error) {
+		resident, err = f.region.Resident(pos, n)
 		return err
-	}
-	have := min(int64(len(v.bytes)), n)
-	b := make([]byte, n)
-	copy(b, v.bytes[:have])
-	if _, err := f.ReadAt(b[have:], pos+have); err != nil { // io.EOF if the file was truncated
-		return fmt.Errorf("segment: read at byte %d (length %d) of %s: %w", pos, n, f.path, err)
-	}
-	v.bytes = b
-	return nil
+	})
+	return resident, err
 }
 
-// Evict syncs the file, unlocks its pages and asks the kernel to drop them from the page cache.
-// Pages in use may remain cached, which CacheStat shows. Benchmarks use Evict to measure cold
-// reads.
-func (f *File) Evict() error {
+// ProbablyResident reports whether the data around byte pos was in the page cache at some time since
+// the file was opened or evicted. It makes no system call once it has returned true for that range.
+// If the system cannot tell, it returns true.
+func (f *File) ProbablyResident(pos int64) bool {
+	seen := &f.seenResident[pos/residencyBytes]
+	if !seen.Load() {
+		first := pos &^ (residencyBytes - 1)
+		resident, err := f.Resident(first, min(residencyBytes, f.ReadPosition()-first))
+		seen.Store(resident || err != nil)
+	}
+	return seen.Load()
+}
+
+// residencyBytes is the size of the ranges for which ProbablyResident remembers its answer.
+const residencyBytes = 2 << 20
+
+// StartWriteback starts writing [pos, pos+n) to the disk without waiting for it.
+func (f *File) StartWriteback(pos, n int64) error {
+	return f.whileMapped(func() error {
+		return f.withFile(func(*os.File) error { return f.region.StartWriteback(pos, n) })
+	})
+}
+
+// Drop removes the pages of [pos, pos+n) from the page cache, except those that are dirty or locked.
+// Views of them remain valid, and fault the pages in again.
+func (f *File) Drop(pos, n int64) error {
+	return f.whileMapped(func() error {
+		// Mapped pages cannot be evicted, so remove them from the page tables first.
+		if err := f.region.Advise(pos, n, mmap.DontNeed); err != nil {
+			return err
+		}
+		return f.withFile(func(file *os.File) error { return fsutil.Evict(file, pos, n) })
+	})
+}
+
+// whileMapped calls do while it holds a reference to the open file.
+func (f *File) whileMapped(do func() error) error {
 	if !f.life.hold() {
 		return ErrClosed
 	}
 	defer f.life.release()
-	if err := f.SyncAll(); err != nil { // dirty pages cannot be evicted
+	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	// Mapped pages cannot be evicted either, so remove them from the page tables first.
-	if err := f.region.Unlock(0, f.size); err != nil {
-		return fmt.Errorf("unlock pages of %s: %w", f.path, err)
-	}
-	if err := f.region.Advise(0, f.size, mmap.DontNeed); err != nil {
-		return fmt.Errorf("unmap pages of %s: %w", f.path, err)
-	}
-	if err := f.withFile(func(file *os.File) error { return fsutil.Evict(file, 0, f.size) }); err != nil {
-		return fmt.Errorf("evict %s: %w", f.path, err)
-	}
-	return nil
+	return do()
+}
+
+// Evict syncs the file, unlocks its pages and drops them from the page cache. Pages in use may
+// remain cached, which CacheStat shows. Benchmarks use Evict to measure cold reads.
+func (f *File) Evict() error {
+	return f.whileMapped(func() error {
+		if err := f.SyncAll(); err != nil { // dirty pages cannot be evicted
+			return err
+		}
+		if err := f.region.Unlock(0, f.size); err != nil {
+			return fmt.Errorf("unlock pages of %s: %w", f.path, err)
+		}
+		for i := range f.seenResident {
+			f.seenResident[i].Store(false)
+		}
+		return f.Drop(0, f.size)
+	})
 }
 
 // CacheStat returns page cache statistics for the whole file.
 func (f *File) CacheStat() (stat mmap.CacheStat, err error) {
-	if !f.life.hold() {
-		return mmap.CacheStat{}, ErrClosed
-	}
-	defer f.life.release()
-	if err := f.ensureOpen(); err != nil {
-		return mmap.CacheStat{}, err
-	}
-	err = f.withFile(func(*os.File) (err error) {
-		stat, err = f.region.CacheStat(0, f.size)
-		return err
+	err = f.whileMapped(func() error {
+		return f.withFile(func(*os.File) (err error) {
+			stat, err = f.region.CacheStat(0, f.size)
+			return err
+		})
 	})
 	return stat, err
 }

@@ -3,12 +3,14 @@ package segment
 import "commitlab/engine/mmap"
 
 // A View is a read-only range of a mapped file, which holds a reference to that file, or a copy of
-// such a range. Its bytes are valid until Release. The zero View is empty.
+// such a range in a BlockCache or on the heap.
+// Its bytes are valid until Release. The zero View is empty.
 //
 // A View has a single owner. Copying the struct does not add a reference, so only one of the copies
 // may be released. For that reason package engine does not expose Views to its users.
 type View struct {
-	file  *File // nil if bytes is a copy on the heap
+	file  *File  // nil if bytes is a copy
+	block *block // nil unless the copy is in a BlockCache
 	bytes []byte
 }
 
@@ -23,10 +25,12 @@ func (v *View) Revoked() bool { return v.file != nil && v.file.revoked.Load() }
 // Release releases the view's reference to its file. A second call on the same View does nothing,
 // but releasing a copy of an already released View panics.
 func (v *View) Release() {
-	f := v.file
-	v.file, v.bytes = nil, nil
+	f, b := v.file, v.block
+	*v = View{}
 	if f != nil {
 		f.life.release()
+	} else if b != nil {
+		b.unpin()
 	}
 }
 

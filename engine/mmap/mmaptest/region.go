@@ -64,6 +64,17 @@ func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
 	return read, err
 }
 
+func (r *region) ReadDirect(_ string, p []byte, off int64) (int, error) {
+	return r.ReadAt(p[:max(min(int64(len(p)), int64(len(r.Bytes()))-off), 0)], off)
+}
+
+// StartWriteback does nothing, because it makes nothing durable.
+func (r *region) StartWriteback(off, n int64) error { return r.do(off, n, nothing) }
+
+func (r *region) Resident(off, n int64) (bool, error) {
+	return false, r.do(off, n, func([]byte) error { return errors.ErrUnsupported })
+}
+
 func (r *region) SetFile(*os.File) {}
 func (r *region) SetName(string)   {}
 

@@ -8,8 +8,8 @@ import (
 // Op identifies the kind of a traced call.
 type Op string
 
-// These are the traced methods of Disk, Mapper and Region. NextData, NextHole, ReadAt and CacheStat
-// are not traced because they change nothing.
+// These are the traced methods of Disk, Mapper and Region. The others are not traced,
+// because they change neither the contents of a file nor what is durable.
 const (
 	OpAllocate  Op = "allocate"
 	OpZeroFill  Op = "zerofill"

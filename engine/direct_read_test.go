@@ -1,0 +1,162 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"commitlab/engine/internal/segment"
+)
+
+// directOptions make every record old. The block cache then has its smallest size, 4 MiB.
+func directOptions(o Options) Options {
+	o.CommitLogFileBytes, o.ColdAfterBytes = 1<<20, 1
+	return o
+}
+
+// putMiB puts about the given number of MiB in messages of 100 to 3,000 bytes, and a few that are
+// longer than the pooled buffers for small reads.
+func putMiB(t *testing.T, s *Store, mib int64) (all []stored) {
+	t.Helper()
+	for i, end := 0, s.log.Appended()+mib<<20; s.log.Appended() < end; i++ {
+		size := 100 + i*37%2900
+		if i%500 == 499 {
+			size = 40_000
+		}
+		m := newMessage("t", 0, text(fmt.Sprint(s.log.Appended()), size))
+		all = append(all, asStored(m, put(t, s, m)))
+	}
+	return all
+}
+
+// The log is larger than the block cache, so blocks are replaced while other readers use theirs.
+func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
+	s := openStore(t, scratch(t), newSeam().options(directOptions(Options{DisableDispatch: true})))
+	all := putMiB(t, s, 6)
+	var readers sync.WaitGroup
+	for reader := range 4 {
+		readers.Go(func() {
+			for i := range all {
+				want := all[(i+reader*len(all)/3)%len(all)]
+				if reader == 3 {
+					want = all[rand.IntN(len(all))]
+				}
+				v, err := s.At(want.offset)
+				if err != nil || string(v.Body) != want.body {
+					t.Errorf("the record at %d differs from what was put (error %v)", want.offset, err)
+					return
+				}
+				v.Release()
+			}
+		})
+	}
+	readers.Wait()
+}
+
+// A scan reads each block once, and a single lookup reads only a few pages.
+func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
+	s := openStore(t, scratch(t), logOnly(directOptions(Options{mapper: new(reading)})))
+	all := putMiB(t, s, 3)
+	read(t, s, all[len(all)/2].offset)
+	if log := s.Snapshot().CommitLog; log.DirectBlockBytes > 0 || log.DirectSmallBytes > 16<<10 {
+		t.Errorf("one lookup read %d bytes in blocks and %d in small reads", log.DirectBlockBytes, log.DirectSmallBytes)
+	}
+	// A block is loaded only if it is read often enough, which a stalled test might not achieve.
+	for range 2 {
+		for _, r := range all {
+			read(t, s, r.offset)
+		}
+	}
+	if log := s.Snapshot().CommitLog; log.DirectBlockBytes != log.AppendedOffset&^(segment.BlockBytes-1) {
+		t.Errorf("two scans of %d bytes read %d bytes in blocks, want each whole block once", log.AppendedOffset, log.DirectBlockBytes)
+	}
+}
+
+// A reader that holds all buffers of the block cache does not stop other readers, and its messages
+// stay intact when their file is deleted or recycled and when the store is closed.
+func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
+	for _, mode := range []DestroyMode{DestroyBackground, DestroyRecycle} {
+		t.Run(string(mode), func(t *testing.T) {
+			o := directOptions(Options{DisableDispatch: true, Destroy: mode, MaxLogBytes: 8 << 20, DeleteFileInterval: time.Millisecond, FlushInterval: time.Millisecond})
+			s := openStore(t, scratch(t), newSeam().options(o))
+			all := putMiB(t, s, 6)
+			held := make([]View, len(all))
+			for i := range all {
+				var err error
+				if held[i], err = s.At(all[i].offset); err != nil {
+					t.Fatal(err)
+				}
+			}
+			var later []stored
+			for s.log.Min() <= all[len(all)/2].offset {
+				later = putMiB(t, s, 1)
+			}
+			if _, err := s.At(all[0].offset); !errors.Is(err, ErrNotFound) {
+				t.Errorf("a deleted record whose block is cached: got %v, want ErrNotFound", err)
+			}
+			if got := read(t, s, later[0].offset); got.body != later[0].body {
+				t.Errorf("the record at %d differs from what was put", later[0].offset)
+			}
+			if err := s.Close(); err != nil {
+				t.Fatal(err)
+			}
+			for i := range held {
+				if string(held[i].Body) != all[i].body || held[i].Revoked() {
+					t.Fatalf("the held record at %d has changed", all[i].offset)
+				}
+				held[i].Release()
+			}
+		})
+	}
+}
+
+// With real files, old data leaves the page cache, and reading it does not bring it back.
+func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
+	const fileBytes = 4 << 20
+	skipWithoutDirectIO(t, t.TempDir())
+	s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: fileBytes, ColdAfterBytes: 2 << 20}))
+	all := putMiB(t, s, 13)
+	if err := s.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	cached := func() int64 {
+		stat, err := s.LogCache()
+		if errors.Is(err, errors.ErrUnsupported) {
+			t.Skipf("no cachestat: %v", err)
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		return stat.CachedPages * int64(os.Getpagesize())
+	}
+	const most = 2*fileBytes + 2<<20 // the current file, the next one, and the end of the previous one
+	for deadline := time.Now().Add(time.Minute); !s.Snapshot().CommitLog.Prepared || cached() > most; time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("%d bytes are still cached, want at most %d", cached(), most)
+		}
+	}
+	for _, want := range all {
+		if got := read(t, s, want.offset); got != want {
+			t.Fatalf("the record at %d differs from what was put", want.offset)
+		}
+	}
+	if s.log.Snapshot().DirectBlockBytes == 0 || cached() > most {
+		t.Errorf("after a scan, %d bytes are cached and the snapshot is %+v; want direct reads", cached(), s.Snapshot())
+	}
+}
+
+// skipWithoutDirectIO skips the test if the file system of dir cannot drop pages, as tmpfs cannot,
+// or has no direct I/O.
+func skipWithoutDirectIO(t *testing.T, dir string) {
+	t.Helper()
+	s := openStore(t, filepath.Join(dir, "probe"), logOnly(directOptions(Options{})))
+	first := putMiB(t, s, 2)[0]
+	err := s.EvictLog()
+	if read(t, s, first.offset); err != nil || s.Snapshot().CommitLog.DirectSmallBytes == 0 {
+		t.Skipf("the file system of %s cannot drop pages or has no direct I/O (error %v)", dir, err)
+	}
+}

@@ -1,0 +1,127 @@
+package commitlog
+
+import (
+	"fmt"
+	"time"
+
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap"
+)
+
+// PageCacheInterval is how often a PageCache needs to run.
+const PageCacheInterval = 10 * time.Millisecond
+
+const (
+	// pageCacheStep is the size and alignment of the ranges that are written back and dropped. It is
+	// one huge page, which the kernel can only write or drop as a whole.
+	pageCacheStep = segment.WindowStepBytes
+	// leastUnflushed is the smallest amount of unflushed data that makes a PageCache flush.
+	leastUnflushed = 16 << 20
+)
+
+// A PageCache is the background service that keeps the log's part of the page cache small and
+// clean. The kernel then rarely has to reclaim memory, which would stall the threads that need it.
+//
+//	    on disk only     │            in the page cache              │
+//	─────────────────────┼───────────────────┬───────────────┬───────┼──► log
+//	                  dropped             flushed       written back  appended
+//	                     │◄────────────── ColdAfterBytes ───────────►│
+type PageCache struct {
+	log *Log
+	// needed returns the log offset from which a reader in the store still needs the mapping.
+	needed               func() int64
+	writtenBack, dropped int64 // log offsets
+}
+
+// PageCache returns the service that manages the page cache of a recovered log. It drops nothing at
+// or after the offset that the needed function returns.
+func (l *Log) PageCache(needed func() int64) *PageCache {
+	return &PageCache{log: l, needed: needed, writtenBack: l.Committed(), dropped: l.Committed() - l.opt.ColdAfterBytes}
+}
+
+// Name implements service.Service.
+func (c *PageCache) Name() string { return "page-cache" }
+
+// Step starts the writeback of new data, so that a flush finds little to do, and drops old data.
+// Only flushed data is dropped, so it also flushes if a writer is too fast for the flush interval.
+// It returns the number of bytes that it has handled.
+func (c *PageCache) Step(time.Time) (int, error) {
+	l := c.log
+	if l.rejected.Load() != nil {
+		return 0, nil
+	}
+	c.writtenBack = max(c.writtenBack, l.Flushed())
+	worked := c.advance(&c.writtenBack, l.Committed(), "start writeback", "the next flush writes the data", (*segment.File).StartWriteback)
+	if l.Committed()-l.Flushed() > max(l.opt.ColdAfterBytes/2, leastUnflushed) {
+		if err := l.Flush(); err != nil {
+			return worked, err
+		}
+	}
+	if l.noDirect.Load() { // old data can only be read through the page cache
+		return worked, nil
+	}
+	limit := min(l.Committed()-l.opt.ColdAfterBytes, l.Flushed(), c.needed())
+	if tail := l.queue.Last(); tail != nil && l.opt.Files.MemoryLock {
+		limit = min(limit, tail.Base()-tail.Size()) // the last two files may be locked
+	}
+	return worked + c.advance(&c.dropped, limit, "drop old pages", "the kernel reclaims them when memory is short", drop), nil
+}
+
+func drop(f *segment.File, pos, n int64) error {
+	f.EndReadAhead()
+	return f.Drop(pos, n)
+}
+
+// advance applies an optional system call to a few whole steps between the log offsets *from and
+// limit, and moves *from past them. It returns their size in bytes.
+func (c *PageCache) advance(from *int64, limit int64, name, fallback string, call func(f *segment.File, pos, n int64) error) int {
+	*from = max(*from, c.log.Min())
+	f := c.log.queue.Find(*from)
+	if f == nil {
+		return 0
+	}
+	pos, end := *from-f.Base(), min(limit-f.Base(), f.Size())
+	if end = min(end, pos+8*pageCacheStep); end < f.Size() {
+		end &^= pageCacheStep - 1
+	}
+	if end <= pos {
+		return 0
+	}
+	first := pos &^ (pageCacheStep - 1)
+	if err := call(f, first, end-first); !f.Destroying() {
+		c.log.opt.Files.Optional.Record(name, err, fallback)
+	}
+	*from = f.Base() + end
+	return int(end - pos)
+}
+
+// Evict flushes the log and asks the kernel to drop its files from the page cache, so that
+// benchmarks can measure cold reads. CacheStat shows how many pages remain cached.
+func (l *Log) Evict() error {
+	if err := l.Flush(); err != nil {
+		return err
+	}
+	l.writtenFrom.Store(l.Committed())
+	for _, f := range l.queue.Files() {
+		if err := f.Evict(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CacheStat returns page cache statistics summed over all files of the log.
+func (l *Log) CacheStat() (sum mmap.CacheStat, err error) {
+	for _, f := range l.queue.Files() {
+		s, err := f.CacheStat()
+		if err != nil {
+			return mmap.CacheStat{}, fmt.Errorf("count the cached pages of %s: %w", f.Path(), err)
+		}
+		sum.CachedPages += s.CachedPages
+		sum.DirtyPages += s.DirtyPages
+		sum.WritebackPages += s.WritebackPages
+		sum.EvictedPages += s.EvictedPages
+		sum.RecentlyEvictedPages += s.RecentlyEvictedPages
+	}
+	return sum, nil
+}

@@ -1,0 +1,274 @@
+package segment
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"commitlab/engine/mmap"
+)
+
+// BlockBytes is the size and alignment of the blocks in a BlockCache.
+const BlockBytes = 256 << 10
+
+const (
+	// worthLoading is the number of reads within touchWindow after which a block is loaded. Loading
+	// a block costs about as much as that many small reads, so neither scattered lookups nor scans
+	// pay more than about twice the minimum.
+	worthLoading = 8
+	touchWindow  = 100 * time.Millisecond
+	// blocksAhead is the number of blocks that are loaded after one that has proved worth loading.
+	blocksAhead = 3
+	// These limits on the reads in flight leave room in the device's queue for the log's writes.
+	blockReads = 2
+	smallReads = 16
+)
+
+// A BlockCache reads old data of one Queue with direct I/O, so that it takes no page cache from
+// recent data. All readers share it, and it is safe for concurrent use.
+//
+// A reader first gets a copy of only the bytes that it needs. When several reads fall into one
+// block, as they do when consumers catch up, the whole block is loaded and the following ones are
+// read ahead. Blocks are replaced in the order in which they were loaded.
+type BlockCache struct {
+	size       int64 // bytes; a multiple of BlockBytes
+	loadSlots  chan struct{}
+	smallSlots chan struct{}
+	loading    sync.WaitGroup
+	life       lifetime // one reference for the owner and one for each pinned block
+
+	mu      sync.Mutex
+	memory  mmap.Region      // guarded by mu; nil until the first block is loaded
+	blocks  []block          // guarded by mu; nil until then too
+	byStart map[int64]*block // guarded by mu; by log offset
+	hand    int              // guarded by mu; the next block to replace
+	touches [1024]touches    // guarded by mu; indexed by block number, modulo the length
+
+	blockBytes, smallBytes atomic.Int64
+}
+
+// A block is one buffer of a BlockCache. Its fields do not change while it is pinned, except as
+// noted.
+type block struct {
+	cache  *BlockCache
+	buffer []byte
+	pins   atomic.Int32 // views and loads; incremented only under the cache's mu
+
+	start  int64         // log offset
+	data   []byte        // the part of buffer that the file fills
+	loaded chan struct{} // closed when the load has ended
+	err    error         // written before loaded is closed
+	reads  int           // guarded by the cache's mu
+}
+
+// touches counts the recent reads in a block that is not cached.
+type touches struct {
+	start int64
+	since time.Time
+	count int
+}
+
+// NewBlockCache returns a cache of at most the given size in bytes. It takes memory only as it loads
+// blocks.
+func NewBlockCache(size int64) *BlockCache {
+	c := &BlockCache{
+		size: max(size/BlockBytes, 1) * BlockBytes, byStart: make(map[int64]*block),
+		loadSlots: make(chan struct{}, blockReads), smallSlots: make(chan struct{}, smallReads),
+	}
+	c.life.init(func() {
+		if c.memory != nil {
+			_ = c.memory.Unmap() // cannot fail for a whole anonymous mapping
+		}
+	})
+	return c
+}
+
+// Close waits for the loads in progress. The cache's memory is released with the last view of it.
+func (c *BlockCache) Close() {
+	c.mu.Lock()
+	c.life.shutdown()
+	c.mu.Unlock()
+	c.loading.Wait()
+}
+
+// ReadBytes returns the number of bytes that have been read as whole blocks, and as small copies.
+func (c *BlockCache) ReadBytes() (blocks, small int64) {
+	return c.blockBytes.Load(), c.smallBytes.Load()
+}
+
+// Cached returns a view from byte pos of f to the end of its block, if the block is cached or being
+// loaded. The view does not keep f from being deleted.
+func (c *BlockCache) Cached(f *File, pos int64) (v View, ok bool) { return c.view(f, pos, false) }
+
+// Touch is like Cached for a read that will otherwise go to the disk. It loads the block if that
+// has happened repeatedly.
+func (c *BlockCache) Touch(f *File, pos int64) (v View, ok bool) { return c.view(f, pos, true) }
+
+func (c *BlockCache) view(f *File, pos int64, touch bool) (v View, ok bool) {
+	first := pos &^ (BlockBytes - 1)
+	b := c.pin(f, first, touch)
+	if b == nil {
+		return View{}, false
+	}
+	if <-b.loaded; b.err != nil { // the small read that follows reports the error if it persists
+		b.unpin()
+		return View{}, false
+	}
+	return View{block: b, bytes: b.data[pos-first:]}, true
+}
+
+// pin returns the block that starts at byte first of f, or nil if it is not worth loading.
+func (c *BlockCache) pin(f *File, first int64, touch bool) *block {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	start := f.base + first
+	b := c.byStart[start]
+	if b == nil && touch {
+		t, now := &c.touches[start/BlockBytes%int64(len(c.touches))], time.Now()
+		if t.start != start || now.Sub(t.since) > touchWindow {
+			*t = touches{start: start, since: now}
+		}
+		if t.count++; t.count >= worthLoading {
+			t.count, b = 0, c.load(f, first)
+		}
+	}
+	if b == nil || !f.Available() || !b.pin() {
+		return nil
+	}
+	if b.reads++; b.reads == worthLoading {
+		for next := first + BlockBytes; next <= first+blocksAhead*BlockBytes && next < f.size; next += BlockBytes {
+			if c.byStart[f.base+next] == nil {
+				c.load(f, next)
+			}
+		}
+	}
+	return b
+}
+
+// load starts to load the block at byte first of f. It returns nil if the block is still being
+// written, all buffers are pinned, or f or the cache is closed. The caller holds mu.
+func (c *BlockCache) load(f *File, first int64) *block {
+	end := min(first+BlockBytes, f.size)
+	if end > f.ReadPosition() || !c.life.available() {
+		return nil
+	}
+	b := c.free()
+	if b == nil || !b.pin() {
+		return nil
+	}
+	b.start, b.data, b.loaded, b.err, b.reads = f.base+first, b.buffer[:end-first], make(chan struct{}), nil, 0
+	c.byStart[b.start] = b
+	c.loading.Go(func() {
+		defer b.unpin()
+		defer close(b.loaded)
+		c.loadSlots <- struct{}{}
+		n, err := f.readDirect(b.buffer, first)
+		<-c.loadSlots
+		if c.blockBytes.Add(int64(n)); err != nil {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			b.err = err
+			delete(c.byStart, b.start)
+		}
+	})
+	return b
+}
+
+// free empties the oldest buffer that is not pinned and returns it. The caller holds mu.
+func (c *BlockCache) free() *block {
+	if c.memory == nil {
+		memory, err := mmap.Anonymous(c.size)
+		if err != nil {
+			return nil // readers continue with small reads
+		}
+		_ = memory.Advise(0, c.size, mmap.HugePage) // makes direct reads cheaper, if it works
+		c.memory, c.blocks = memory, make([]block, c.size/BlockBytes)
+		for i := range c.blocks {
+			c.blocks[i].cache, c.blocks[i].buffer = c, memory.Bytes()[i*BlockBytes:][:BlockBytes]
+		}
+	}
+	for range c.blocks {
+		b := &c.blocks[c.hand]
+		c.hand = (c.hand + 1) % len(c.blocks)
+		if b.pins.Load() == 0 {
+			if c.byStart[b.start] == b {
+				delete(c.byStart, b.start)
+			}
+			return b
+		}
+	}
+	return nil
+}
+
+// pin fails if the cache is closed. The caller holds the cache's mu.
+func (b *block) pin() bool {
+	if !b.cache.life.hold() {
+		return false
+	}
+	b.pins.Add(1)
+	return true
+}
+
+func (b *block) unpin() {
+	b.pins.Add(-1)
+	b.cache.life.release()
+}
+
+// scratchBytes is the size of a small read. It covers any item of up to one page, and a longer item
+// may need a second read.
+const scratchBytes = 2 * mmap.DirectAlignment
+
+var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(scratchBytes)) }}
+
+// Copy returns a view of a copy of the item at byte pos of f, which ends within the given number of
+// readable bytes. The sizeOf function returns the item's size from its first 8 bytes, or 0 if they
+// are invalid. The error wraps errors.ErrUnsupported if the file system has no direct I/O.
+func (c *BlockCache) Copy(f *File, pos, readable int64, sizeOf func(head []byte) int64) (View, error) {
+	if err := f.readable(pos, readable); err != nil {
+		return View{}, err
+	}
+	c.smallSlots <- struct{}{}
+	defer func() { <-c.smallSlots }()
+	pooled := scratch.Get().(*[]byte)
+	defer scratch.Put(pooled)
+	skip := pos % mmap.DirectAlignment
+	read := func(buffer []byte) ([]byte, error) {
+		n, err := f.readDirect(buffer, pos-skip)
+		c.smallBytes.Add(int64(n))
+		return buffer[skip:max(skip, min(int64(n), skip+readable))], err
+	}
+	// A read that a truncated file cuts short may still hold the whole item.
+	b, err := read(*pooled)
+	size := sizeOf(b)
+	if size > int64(len(b)) && size <= readable && err == nil {
+		if b, err = read(mmap.Aligned(int(skip+size+mmap.DirectAlignment-1) &^ (mmap.DirectAlignment - 1))); int64(len(b)) >= size {
+			return View{bytes: b[:size:size]}, nil
+		}
+	}
+	if size > 0 && size <= int64(len(b)) {
+		b, err = b[:size], nil
+	}
+	if err != nil {
+		return View{}, err
+	}
+	return View{bytes: append([]byte(nil), b...)}, nil
+}
+
+// readDirect reads from the file without using the page cache; see mmap.Region.ReadDirect.
+func (f *File) readDirect(p []byte, pos int64) (int, error) {
+	if !f.life.hold() { // also keeps the file from being recycled and overwritten
+		return 0, ErrClosed
+	}
+	defer f.life.release()
+	if err := f.ensureOpen(); err != nil {
+		return 0, err
+	}
+	n, err := f.region.ReadDirect(f.path, p, pos)
+	if f.Destroying() && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, mmap.ErrReplaced)) {
+		return 0, fmt.Errorf("%w: %w", ErrClosed, err)
+	}
+	return n, err
+}
