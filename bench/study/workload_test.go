@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/host"
+	"commitlab/bench/measure"
 	"commitlab/bench/pace"
 	"commitlab/bench/pressure"
 	"commitlab/bench/result"
@@ -114,8 +116,9 @@ func TestWorkload_IsScaledDownOnlyOnRequest(t *testing.T) {
 }
 
 func TestWorkload_MemoryLimitIncludesTheTransientPool(t *testing.T) {
-	for config, want := range map[string]string{"tuned": "memory-limit=320 MiB", "rocketmq-transient": "memory-limit=480 MiB"} {
-		r, err := brokerRun(config, "workload: small", ordinary)
+	for config, pool := range map[string]int64{"tuned": 0, "rocketmq-transient": 5 * 32 << 20} {
+		r, err := brokerRun(config, "workload: {memory: 320MiB, file: 32MiB}", ordinary)
+		want := "memory-limit=" + host.Size(320<<20+pool+measure.BrokerMemory(1))
 		if err != nil || r.Spec.EvictBacklog != (pressure.CanLimitMemory() != nil) {
 			t.Fatalf("EvictBacklog is %v, %v; want it only without a cgroup", r.Spec.EvictBacklog, err)
 		}

@@ -49,6 +49,9 @@ func (l *Log) direct(f *segment.File, pos, readable int64) (segment.View, error)
 	}
 	view.Release() // the record continues in the next block
 	view, err := l.blocks.Copy(f, pos, readable, recordSize)
+	if errors.Is(err, segment.ErrStillWritten) {
+		return f.View(pos, readable)
+	}
 	if errors.Is(err, errors.ErrUnsupported) {
 		l.noDirect.Store(true)
 		l.opt.Files.Optional.Record("direct read", err, "old records are read through the page cache")

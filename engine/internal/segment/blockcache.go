@@ -152,7 +152,7 @@ func (c *BlockCache) pin(f *File, first int64, touch bool) *block {
 // written, all buffers are pinned, or f or the cache is closed. The caller holds mu.
 func (c *BlockCache) load(f *File, first int64) *block {
 	end := min(first+BlockBytes, f.size)
-	if end > f.ReadPosition() || !c.life.available() {
+	if !f.settled(end) || !c.life.available() {
 		return nil
 	}
 	b := c.free()
@@ -225,7 +225,8 @@ var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(scratchBytes))
 
 // Copy returns a view of a copy of the item at byte pos of f, which ends within the given number of
 // readable bytes. The sizeOf function returns the item's size from its first 8 bytes, or 0 if they
-// are invalid. The error wraps errors.ErrUnsupported if the file system has no direct I/O.
+// are invalid. The error wraps errors.ErrUnsupported if the file system has no direct I/O, and
+// is ErrStillWritten for an item at the end of the log.
 func (c *BlockCache) Copy(f *File, pos, readable int64, sizeOf func(head []byte) int64) (View, error) {
 	if err := f.readable(pos, readable); err != nil {
 		return View{}, err
@@ -257,8 +258,18 @@ func (c *BlockCache) Copy(f *File, pos, readable int64, sizeOf func(head []byte)
 	return View{bytes: append([]byte(nil), b...)}, nil
 }
 
+// ErrStillWritten means that a direct read would include a page that the appender may be changing.
+// Such a page is in the page cache.
+var ErrStillWritten = errors.New("segment: the range is still being written")
+
+// settled reports whether the file's bytes before the given position will no longer change.
+func (f *File) settled(end int64) bool { return min(end, f.size) <= f.ReadPosition() }
+
 // readDirect reads from the file without using the page cache; see mmap.Region.ReadDirect.
 func (f *File) readDirect(p []byte, pos int64) (int, error) {
+	if !f.settled(pos + int64(len(p))) {
+		return 0, ErrStillWritten
+	}
 	if !f.life.hold() { // also keeps the file from being recycled and overwritten
 		return 0, ErrClosed
 	}
