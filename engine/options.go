@@ -73,6 +73,9 @@ type Options struct {
 	// CommitInterval is the time between writes of the buffers to the file with FlushAsync.
 	// Default: 200ms. RocketMQ: commitIntervalCommitLog.
 	CommitInterval time.Duration
+	// WakeCommit also writes the buffers within a millisecond of their holding 16 KiB, so that under
+	// load messages do not wait for CommitInterval. RocketMQ: wakeCommitWhenPutMessage.
+	WakeCommit bool
 
 	// Commit log files and the page cache
 

@@ -255,7 +255,7 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		FlushThoroughInterval: o.FlushThoroughInterval,
 
 		TransientBuffers: o.TransientBuffers, TransientBufferBytes: o.TransientBufferBytes,
-		WarmTransientBuffers: o.WarmTransientBuffers, CommitInterval: o.CommitInterval,
+		WarmTransientBuffers: o.WarmTransientBuffers, CommitInterval: o.CommitInterval, WakeCommit: o.WakeCommit,
 
 		ColdRead: segment.ColdRead(o.ColdRead), ColdAfterBytes: o.ColdAfterBytes,
 		ColdCacheBytes: min(max(o.ColdAfterBytes/4, 4<<20), 128<<20),

@@ -294,7 +294,7 @@ func TestForBroker_FollowsTheWorkloadOrFails(t *testing.T) {
 }
 
 func TestDurability_ReflectsSettings(t *testing.T) {
-	for i, want := range []string{"async flush every 500 ms if at least 4 pages", "async flush every 500 ms", "transient buffers committed every 200 ms"} {
+	for i, want := range []string{"async flush every 500 ms if at least 4 pages", "async flush every 500 ms", "transient buffers committed at least every 200 ms"} {
 		o, err := peer.Configs[i].Options.Resolve("append", nil)
 		if got := o.Durability("append"); err != nil || !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %q, want %q", peer.Configs[i].Name, got, want)

@@ -57,7 +57,7 @@ func rocketMQDurability(o Options) string {
 	text := fmt.Sprintf("async flush every %s ms if at least %s pages are dirty, and always every %s ms",
 		interval("flushIntervalCommitLog", "500"), interval("flushCommitLogLeastPages", "4"), interval("flushCommitLogThoroughInterval", "10000"))
 	if transient {
-		text = fmt.Sprintf("transient buffers committed every %s ms (a process crash loses their contents); ", interval("commitIntervalCommitLog", "200")) + text
+		text = fmt.Sprintf("transient buffers committed at least every %s ms (a process crash loses their contents); ", interval("commitIntervalCommitLog", "200")) + text
 	}
 	return text
 }

@@ -122,14 +122,26 @@ func transientNote(c *compare.Cell) string {
 	if interval == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s Weaker durability: a process crash loses acknowledged messages until a %s commit timer writes them. Dispatch and end-to-end latency follow that timer, not the speed of the store.", transientMark, interval)
+	note := transientMark + " Weaker durability: a process crash loses acknowledged messages that are still in the pool."
+	if followsTimer(c) {
+		note += fmt.Sprintf(" Dispatch and end-to-end latency follow its %s commit timer, not the speed of the store.", interval)
+	}
+	return note
+}
+
+// followsTimer reports whether only a timer writes a configuration's transient buffers. RocketMQ's
+// puts also wake the thread that writes them, unless that is turned off.
+func followsTimer(c *compare.Cell) bool {
+	o := c.Options
+	woken := o["wakeCommit"] == "on" || o["syncPath"] == "" && o["store.wakeCommitWhenPutMessage"] != "false"
+	return commitInterval(c) != "" && !woken
 }
 
 // timerMark returns transientMark if the compared latency follows the commit timer of either side.
 func timerMark(c compare.Conclusion) string {
 	op, _, _ := result.StageOf(c.Metric.Op)
 	waits := op == result.OpDispatch || op == result.OpEndToEnd || op == "readable"
-	if p := c.Comparison; waits && p != nil && commitInterval(p.Of)+commitInterval(p.To) != "" {
+	if p := c.Comparison; waits && p != nil && (followsTimer(p.Of) || followsTimer(p.To)) {
 		return transientMark
 	}
 	return ""

@@ -70,7 +70,7 @@ var Configs = []Config{
 	},
 	{
 		Name:    "rocketmq-transient",
-		Doc:     "rocketmq with transientStorePoolEnable: appends go to 5 buffers of 1 GiB that are committed every 200 ms",
+		Doc:     "rocketmq with transientStorePoolEnable: appends go to 5 buffers of 1 GiB that another thread writes to the file",
 		Options: rocketMQTransient(),
 	},
 	{
@@ -93,6 +93,7 @@ func rocketMQTransient() engine.Options {
 	o.TransientBuffers = 5
 	o.TransientBufferBytes = 1 << 30
 	o.WarmTransientBuffers = true
+	o.WakeCommit = true
 	return o
 }
 

@@ -136,7 +136,7 @@ func (s Scenario) Durability(o Options) string {
 	text := fmt.Sprintf("async flush every %v if at least %d pages are dirty, and always every %v",
 		o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval)
 	if o.SyncPath == engine.SyncPwrite {
-		text = fmt.Sprintf("transient buffers committed every %v (a process crash loses their contents); ", o.CommitInterval) + text
+		text = fmt.Sprintf("transient buffers committed at least every %v (a process crash loses their contents); ", o.CommitInterval) + text
 	}
 	return text
 }

@@ -6,11 +6,13 @@ import (
 )
 
 // commit writes all appended data from the transient buffers to the page cache and returns the
-// number of bytes written. The caller holds syncMu.
+// number of bytes written.
 func (l *Log) commit() (int64, error) {
 	if l.pool == nil {
 		return 0, nil
 	}
+	l.commitMu.Lock()
+	defer l.commitMu.Unlock()
 	var moved int64
 	for {
 		at := l.committed.Load()
@@ -43,6 +45,10 @@ const (
 	commitThorough   = 200 * time.Millisecond
 )
 
+func (l *Log) worthCommitting() bool {
+	return l.Appended()/pageBytes-l.committed.Load()/pageBytes >= commitLeastPages
+}
+
 // committer is the background service that periodically writes the transient buffers to the page
 // cache. It runs only with asynchronous flush, because a synchronous flush commits the buffers
 // itself.
@@ -58,14 +64,11 @@ func (c *committer) Name() string { return "commit" }
 // append is waiting for a buffer.
 func (c *committer) Step(now time.Time) (int, error) {
 	l := c.log
-	pending := l.Appended()/pageBytes - l.committed.Load()/pageBytes
 	if now.Sub(c.thorough) >= commitThorough || l.pool.Starved() {
 		c.thorough = now
-	} else if pending < commitLeastPages {
+	} else if !l.worthCommitting() {
 		return 0, nil
 	}
-	l.syncMu.Lock()
-	defer l.syncMu.Unlock()
 	moved, err := l.commit()
 	return int(moved), err
 }

@@ -21,7 +21,7 @@
 // # Concurrency
 //
 // Append, AppendBatch, Record, Flush and Snapshot are safe for concurrent use. One lock serializes
-// appends, and another serializes commits and syncs. Reads take neither.
+// appends, and commits and syncs each have their own. Reads take none.
 //
 // # Errors
 //

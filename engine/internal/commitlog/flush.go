@@ -8,7 +8,7 @@ import (
 )
 
 // syncCounts holds the commit and sync counters since the log was opened. The two group commit
-// counters are written by the flush service, and the others under Log.syncMu.
+// counters are written by the flush service, and the others under Log.syncMu or Log.commitMu.
 type syncCounts struct {
 	commitBytes atomic.Int64
 	syncs       atomic.Int64
@@ -60,7 +60,9 @@ func (l *Log) Flush() (err error) {
 			l.syncs.syncNs.Add(ns)
 			l.syncs.syncMax.Store(max(l.syncs.syncMax.Load(), ns))
 		}
+		l.commitMu.Lock() // the sync may have covered a commit that has not been published yet
 		l.flushed.Store(f.Base() + f.Flushed())
+		l.commitMu.Unlock()
 		if f.Flushed() < f.Size() {
 			break
 		}

@@ -66,8 +66,9 @@ type Log struct {
 
 	rejected atomic.Pointer[error] // why appends are rejected; nil while they are accepted
 
-	syncMu    sync.Mutex   // serializes commits and syncs
-	committed atomic.Int64 // written under syncMu
+	syncMu    sync.Mutex   // serializes syncs
+	commitMu  sync.Mutex   // serializes commits, which continue during a sync; acquired after syncMu
+	committed atomic.Int64 // written under commitMu
 	flushed   atomic.Int64 // written under syncMu
 	durableMs atomic.Int64 // written under syncMu; see DurableMs
 	syncs     syncCounts

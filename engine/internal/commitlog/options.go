@@ -36,6 +36,7 @@ type Options struct {
 	TransientBuffers      int
 	TransientBufferBytes  int64
 	WarmTransientBuffers  bool
+	WakeCommit            bool
 	CommitInterval        time.Duration
 	ColdRead              segment.ColdRead
 	ColdAfterBytes        int64

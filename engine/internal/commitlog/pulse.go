@@ -41,6 +41,9 @@ func (p *pulse) Step(now time.Time) (int, error) {
 			p.second.Wake()
 		}
 	}
+	if l := p.log; l.opt.WakeCommit && l.commitLoop != nil && l.worthCommitting() {
+		l.commitLoop.Wake()
+	}
 	if p.log.lock.tryLock() {
 		p.log.lock.unlock()
 		p.since = time.Time{}
