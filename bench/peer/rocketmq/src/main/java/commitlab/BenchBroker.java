@@ -203,7 +203,7 @@ final class BenchBroker implements BenchScenario {
         acknowledged.addAndGet(plan.broker.batch);
         watch.add(r.getAppendMessageResult(), at -> {
             if (due >= 0) {
-                load.phases.record("dispatch", returned - load.base(), at - returned);
+                load.phases.record("dispatch", due, at - returned);
             }
             if (sequence >= 0) {
                 lookups.offer(sequence, offset);
