@@ -144,7 +144,7 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 			short := put(t, s, newMessage("t", 0, "short"))
 			long := put(t, s, newMessage("t", 0, text("long", 9000)))
 			recent := short
-			for s.log.Committed()-long.PhysicalOffset <= 10_000 {
+			for s.log.Committed()-long.End() <= 10_000 {
 				recent = put(t, s, newMessage("t", 0, text("more", 500)))
 			}
 			for _, c := range []struct {

@@ -59,7 +59,9 @@ const (
 func (o *Outcome) warnings() []string {
 	var w []string
 	add := func(format string, args ...any) { w = append(w, fmt.Sprintf(format, args...)) }
-	if !o.Closed && o.Window > 0 && o.AchievedPerS < shortfall*o.OfferedPerS {
+	// A broker's last puts may end late without overload, and their response times show it.
+	justSlow := o.Phases != nil && o.Due == o.Done+o.Late && o.AchievedPerS >= 0.9*o.OfferedPerS
+	if !o.Closed && o.Window > 0 && o.AchievedPerS < shortfall*o.OfferedPerS && !justSlow {
 		add("achieved %.1f %% of the offered rate: of %d scheduled operations, %d completed within the measured window, %d completed after it, %d failed, %d never returned and %d were never sent",
 			100*o.AchievedPerS/o.OfferedPerS, o.Due, o.Done, o.Late, o.Failed, o.Unfinished, o.NeverSent)
 	}

@@ -122,11 +122,10 @@ func transientNote(c *compare.Cell) string {
 	if interval == "" {
 		return ""
 	}
-	note := transientMark + " Weaker durability: a process crash loses acknowledged messages that are still in the pool."
 	if followsTimer(c) {
-		note += fmt.Sprintf(" Dispatch and end-to-end latency follow its %s commit timer, not the speed of the store.", interval)
+		return fmt.Sprintf("%s Weaker durability: a process crash loses acknowledged messages until a %s commit timer writes them. Dispatch and end-to-end latency follow that timer, not the speed of the store.", transientMark, interval)
 	}
-	return note
+	return transientMark + " Weaker durability: a process crash loses acknowledged messages that are still in the pool."
 }
 
 // followsTimer reports whether only a timer writes a configuration's transient buffers. RocketMQ's

@@ -12,7 +12,7 @@ doc: a whole broker while consumers catch up on a log that is larger than memory
 # has too few lookups and deletions for a p99, so they are judged by their medians over both phases.
 seed: 1
 blocks: 9
-warmup: 200ms
+warmup: 100ms
 cooldown: 10ms
 limit: 5m
 primary:

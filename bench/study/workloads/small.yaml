@@ -1,5 +1,6 @@
 # The workload of the default study. It has the rates of reference.yaml, which explains the fields,
-# but a quarter of its log and much shorter phases.
+# and like it a log of twice the memory, but both are smaller and the phases are much shorter. That
+# lets 36 runs end within three minutes.
 name: small
 
 topics: 16
@@ -12,9 +13,9 @@ groups:
   - {name: lagging, topics: 4, lag: oldest, rate: 100MB/s}
 lookups: 100
 
-log: 512MiB
+log: 320MiB
 file: 32MiB  # small enough that retention deletes files in both phases
-memory: 320MiB
+memory: 160MiB
 
-steady: 1200ms
-catchUp: 1600ms
+steady: 1s
+catchUp: 1300ms
