@@ -4,22 +4,24 @@
 // # Benchmarks
 //
 // The benchmarks run the same scenarios as loadgen, and use the names and units of
-// "report export --format bench". This runs the four main operations ten times and compares the
-// configurations:
+// "report export --format bench". The first command measures a whole broker, under the workload
+// that the flag -workload selects. The second runs the four main operations alone, ten times, and
+// the third compares their configurations:
 //
+//	go test ./bench -run '^$' -bench Broker -count 6 > broker.txt
 //	go test ./bench -run '^$' -bench 'Append$|Dispatch$|Lookup$|Destroy$' -count 10 > all.txt
 //	go tool benchstat -col /config all.txt
 //
-// The flag -dir selects the disk. One operation in sixteen is timed individually, and ns/op is the
-// mean of those times. Generating a message is included in ops/s but not in ns/op. Setting up and
-// verifying the store is included in neither. Scenarios whose operation is a whole restart run only
-// in loadgen.
+// The flag -dir selects the disk. In the microbenchmarks, one operation in sixteen is timed
+// individually, and ns/op is the mean of those times. Generating a message is included in ops/s but
+// not in ns/op. Setting up and verifying the store is included in neither. Scenarios whose
+// operation is a whole restart run only in loadgen.
 //
 // # Packages
 //
 // These packages define what is run:
 //
-//	workload     generates the messages
+//	workload     describes a broker's load and generates the messages
 //	pace         schedules the operations
 //	scenario     defines the operations and the named store configurations
 //	pressure     runs competing work, such as other writers or a memory limit

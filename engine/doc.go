@@ -40,8 +40,10 @@
 //   - [Store.At] reads the message at an offset in the commit log.
 //   - [Store.OffsetByTime] finds the queue offset for a point in time.
 //
-// Get, Query and At do not copy. Their messages point into the mapped files and are valid only
-// until the result is released; see [Result]. The store does not track the offsets of consumers.
+// Get, Query and At do not copy recent messages, which point into the mapped files. Old messages
+// are read with direct I/O into the store's buffers, so that they do not evict recent data from the
+// page cache; see [ColdDirect]. In both cases a message is valid only until the result is released;
+// see [Result]. The store does not track the offsets of consumers.
 //
 // # Retention and tuning
 //

@@ -11,7 +11,7 @@
 //
 // Every histogram covers 1 ns to 100 s with three significant digits. All histograms have the same
 // cells (HdrHistogram's buckets), so merging loses no precision. Decoding a histogram with a
-// different range or resolution is an error.
+// different range or resolution is an error; Foreign imports such histograms from other tools.
 //
 // # Percentiles
 //

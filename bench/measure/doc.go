@@ -1,7 +1,7 @@
 // Package measure runs a benchmark against a target (an Instance) and records the latency of every
 // operation. All scenarios use this package, and it does not depend on any storage engine.
 //
-// A run has three phases: warm-up, measured window and drain.
+// A run has three parts: warm-up, measured window and drain.
 //
 //	run's clock  0       windowStart                     end         limit
 //	             |  warm-up  |  measured window           |   drain   |
@@ -119,7 +119,7 @@
 // # Broker runs
 //
 // A Broker is a target with further actors, such as consumers, and a window of two phases. Own time
-// cannot evaluate it, because own time leaves out the delay that the store's other threads cause.
+// is unsuitable for it, because own time excludes the delay that the store's other threads cause.
 // Its results are therefore response times, and its workers sleep instead of spinning. A Meter in a
 // separate process measures the machine's share of the delay; see PhaseSink for the rules. The
 // causes of its tail include the workers' late wake-ups; see result.Tail.

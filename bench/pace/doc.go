@@ -14,6 +14,6 @@
 //
 // A Waiter blocks until a due time. Go's timers fire up to about a millisecond late in an idle
 // process, so a Waiter uses a timer only while the due time is far away. It then sleeps in the
-// kernel, and finally spins on the clock. It never returns early. If the due time has already
-// passed, it returns immediately.
+// kernel, and finally spins on the clock. The modes Timer and Precise do not spin. A Waiter never
+// returns early. If the due time has already passed, it returns immediately.
 package pace

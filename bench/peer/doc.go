@@ -204,8 +204,8 @@
 //
 // The workers are producers, ratePerSecond counts their puts, and maxBytes does not apply. The
 // scenario of the same name in package scenario defines what each actor does and verifies, and
-// workload.BrokerMessages defines the messages. They are those of worker 0 under "Messages", with
-// another choice of queue and another header. The object broker has these fields:
+// workload.BrokerMessages defines the messages. They are those of worker 0 under "Messages", except
+// for the choice of queue and the header. The object broker has these fields:
 //
 //	skew, batch, delayed   as in workload.Broker
 //	arrivalsNs        due times are rounded down to a multiple of it; producers sleep until then

@@ -49,6 +49,8 @@
 // Other programs should read a run's Summary (loadgen run --format json). A value that was not
 // measured is null, never 0. The main fields are:
 //
+//	summary.PHASE   for a broker, steady and catchup: append_p99_ns, end_to_end_p99_ns,
+//	                lookup_p99_ns, busy_share and others                       (see PhaseSummary)
 //	ops.OPERATION   count; service_ns, own_ns, sojourn_ns, response_ns, slip_ns and
 //	                lag_ns, each with p50 to p99.99 and max
 //	load            started_late, held_back, steal, throttled, hiccup_p99_ns   (see Load)

@@ -13,6 +13,9 @@
 // other metric of the same block, for example the throughput of two scenarios. A peer is an
 // external store, such as RocketMQ itself, that is measured through package peer.
 //
+// A run of the broker scenario gets its load from a workload; see WorkloadSpec. AdmitBroker checks
+// that the workload fits the machine, and decides how the run's memory is limited.
+//
 // Own time is the duration of an operation minus the time during which the operating system did not
 // let its thread run. Sojourn is the response time that the store's own time alone would cause,
 // including queueing. Package measure has the exact definitions.

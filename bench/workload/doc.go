@@ -17,6 +17,10 @@
 // shorter than 32 bytes has no tail, and one shorter than 24 bytes has only the first n bytes of
 // the header.
 //
+// [Broker] describes the load of the broker scenario and is the content of a workload file. Its
+// messages come from [BrokerMessages] and have a different header, which lets consumers verify
+// their order.
+//
 // A Workload is immutable and is shared by all workers. Each worker has its own Generator, which
 // reuses one message.Message and its buffers, so that it does not allocate in the steady state.
 package workload
