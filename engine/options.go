@@ -73,8 +73,8 @@ type Options struct {
 	// CommitInterval is the time between writes of the buffers to the file with FlushAsync.
 	// Default: 200ms. RocketMQ: commitIntervalCommitLog.
 	CommitInterval time.Duration
-	// WakeCommit also writes the buffers within a millisecond of their holding 16 KiB, so that under
-	// load messages do not wait for CommitInterval. RocketMQ: wakeCommitWhenPutMessage.
+	// WakeCommit also writes the buffers once they hold 16 KiB, within about a millisecond. Under
+	// load, messages then do not wait for CommitInterval. RocketMQ: wakeCommitWhenPutMessage.
 	WakeCommit bool
 
 	// Commit log files and the page cache
@@ -113,8 +113,9 @@ type Options struct {
 	// ColdAfterBytes. Default: ColdDirect.
 	ColdRead ColdRead
 	// ColdAfterBytes is the distance from the end of the commit log beyond which a record is cold,
-	// that is, assumed not to be in the page cache. Default: 40% of MemoryBytes, from which
-	// ColdDirect first subtracts 96 MiB for other needs. RocketMQ: accessMessageInMemoryMaxRatio.
+	// that is, assumed not to be in the page cache. Default: 40% of MemoryBytes. With ColdDirect,
+	// 96 MiB for the store's other needs is subtracted from MemoryBytes first. RocketMQ:
+	// accessMessageInMemoryMaxRatio.
 	ColdAfterBytes int64
 
 	// Dispatch and consume queues

@@ -86,8 +86,8 @@ func (r *Analysis) FailedAA(p *Comparison) bool {
 type ControlOutcome int
 
 const (
-	// ControlUnknown means that there are too few blocks to evaluate the control, or that the metric
-	// has no ratio.
+	// ControlUnknown means that there are too few blocks to evaluate the control, or that the
+	// metric has no ratio.
 	ControlUnknown ControlOutcome = iota
 	// ControlFound means that the injected delay was detected: the slowdown is significant and
 	// larger than the measurement noise.

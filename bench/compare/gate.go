@@ -90,8 +90,8 @@ type BudgetResult struct {
 	Budget  Budget
 	Outcome Outcome
 	// BlocksNeeded estimates how many repetitions (blocks) the study would need to turn an
-	// inconclusive outcome into a decision. It is at most MaxBlocks. It is 0 for other outcomes, and
-	// if the metric has no ratio to estimate from.
+	// inconclusive outcome into a decision. It is at most MaxBlocks. It is 0 for other outcomes,
+	// and if the metric has no ratio to estimate from.
 	BlocksNeeded int
 }
 

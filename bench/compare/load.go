@@ -387,7 +387,7 @@ func (b *builder) primary() (metrics []result.Metric) {
 }
 
 // plannedPrimary returns the metrics on which the studies planned a verdict for group g, or nil if
-// they do not say or the caller has chosen other metrics.
+// the studies did not record them or the caller has chosen other metrics.
 func (b *builder) plannedPrimary(g *Group) (metrics []result.Metric) {
 	if len(b.metrics) > 0 {
 		return nil

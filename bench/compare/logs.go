@@ -16,7 +16,7 @@ import (
 	"commitlab/bench/stat"
 )
 
-// Untagged stands for the tag of the log lines that have none.
+// Untagged is the name given to log lines that have no tag.
 const Untagged = "untagged"
 
 // LogSource selects one side of a comparison of HdrHistogram interval logs.
@@ -69,8 +69,8 @@ type LogChange struct {
 	Reason     string // why the verdict is Inconclusive
 }
 
-// IsLog reports whether path can only be meant as HdrHistogram logs. It is true for a file that is
-// not part of a result, and for a directory that holds *.hlog files but no result.
+// IsLog reports whether path refers to HdrHistogram logs rather than a result. It is true for a
+// file that is not part of a result, and for a directory that holds *.hlog files but no result.
 func IsLog(path string) bool {
 	files, err := logFiles(path)
 	if err != nil || files[0] == path && !slices.Contains(resultFiles, filepath.Base(path)) {
@@ -210,7 +210,7 @@ func tagList(series map[string]LogSeries) string {
 	return strings.Join(slices.Sorted(maps.Keys(series)), ", ")
 }
 
-// matchTags pairs the distributions of the two sides, and reports those that remain.
+// matchTags pairs the distributions of the two sides, and reports those without a match.
 func (l *Logs) matchTags(series [2]map[string]LogSeries) error {
 	a, b := series[0], series[1]
 	if len(a) == 1 && len(b) == 1 {
@@ -272,8 +272,8 @@ func (p *LogPair) change(statistic string) LogChange {
 	return c
 }
 
-// maxCountRatio is the largest ratio between the numbers of values in the runs of two sides at
-// which their extreme values are still compared.
+// maxCountRatio limits how much the two sides may differ in their number of values per run. Above
+// this ratio, their extreme values are not compared.
 const maxCountRatio = 1.25
 
 // conclude sets the verdict of c, whose p-value must already be adjusted.

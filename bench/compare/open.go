@@ -12,7 +12,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// resultFiles names the files that stand for the result directory that holds them.
+// resultFiles lists the files whose path is accepted in place of their result directory.
 var resultFiles = []string{result.StudyFile, result.ManifestFile, result.LatencyFile}
 
 // Open opens the study or run directory at path. The path may also be the study file, manifest or

@@ -82,8 +82,8 @@ func (p *Comparison) beyond(limit float64) (low, high float64) {
 }
 
 // decideShift returns the verdict for a comparison of differences and, if it is Inconclusive, the
-// reason. floor is the A/A pair on the same metric, or nil. No margin is negligible next to zero,
-// so NoDifference requires that every run measured zero.
+// reason. floor is the A/A pair on the same metric, or nil. A relative margin has no meaning at
+// zero, so NoDifference requires that every run measured zero.
 func decideShift(p, floor *Comparison) (Verdict, string) {
 	s, noise := p.Shift, 0.0
 	if floor != nil {

@@ -55,8 +55,8 @@ func (r *Run) Stages() []result.Stage {
 	return r.Manifest.End.Stages
 }
 
-// StagedOp returns the name of the operation whose service time is recorded separately for each part
-// of a varying load, such as each rate step. It returns "" if there is no such operation.
+// StagedOp returns the name of the operation whose service time is recorded separately for each
+// part of a varying load, such as each rate step. It returns "" if there is no such operation.
 func StagedOp[T any](latency map[string]T) string {
 	for tag := range latency {
 		name, kind := SplitTag(tag)

@@ -19,7 +19,7 @@ type Verdict string
 // NoDifference requires an interval that lies within Margin, or within both the measurement noise
 // and MaxNoise. The study must also not have missed a deliberately injected delay.
 //
-// A metric that is often zero is judged by its differences instead of its ratios; see Shift.
+// A metric that is often zero is evaluated by its differences instead of its ratios; see Shift.
 //
 // All other cases are Inconclusive, and Conclusion.Reason gives the cause.
 const (

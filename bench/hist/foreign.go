@@ -24,7 +24,7 @@ type Foreign struct {
 // Relative of itself or by SmallestNs nanoseconds, whichever is more.
 type Resolution struct{ Relative, SmallestNs float64 }
 
-// Coarser returns the resolution that holds for both r and o.
+// Coarser returns a resolution that is at least as coarse as both r and o.
 func (r Resolution) Coarser(o Resolution) Resolution {
 	return Resolution{max(r.Relative, o.Relative), max(r.SmallestNs, o.SmallestNs)}
 }

@@ -148,7 +148,7 @@ func (c *cell) add(t result.Tick) {
 
 // displayKinds chooses which latencies to display for an operation: one that excludes queueing and,
 // if recorded, one that includes it. It prefers own time and sojourn time, because they exclude
-// waits for a CPU. A broker is judged by its response times alone.
+// waits for a CPU. A broker is evaluated by its response times alone.
 func displayKinds(op result.OpTimes, broker bool) []result.Kind {
 	if broker && op.Response != nil {
 		return []result.Kind{result.Response}

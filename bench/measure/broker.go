@@ -16,8 +16,8 @@ type Phases struct {
 	Steady time.Duration
 	// BusyAfter is the response time above which a put counts as busy.
 	BusyAfter time.Duration
-	// Meter supplies the machine's hiccups. A PhaseSink needs it. Without it, Run attributes no delay
-	// to a hiccup.
+	// Meter supplies the machine's hiccups. A PhaseSink needs it. Without it, Run attributes no
+	// delay to a hiccup.
 	Meter *Meter
 }
 
@@ -125,7 +125,8 @@ func (r *run) traffic(now sampled) *result.Traffic {
 	return &t
 }
 
-// meterHiccups returns the hiccups that the plan's Meter saw in the reporting interval that ends now.
+// meterHiccups returns the hiccups that the plan's Meter saw in the reporting interval that ends
+// now.
 func (r *run) meterHiccups(now time.Duration) (hiccups []slowOp) {
 	if r.broker == nil || r.plan.Phases.Meter == nil {
 		return nil

@@ -31,9 +31,9 @@ func collectGarbage(measured time.Duration) {
 }
 
 // limitGarbage makes the runtime collect garbage after about brokerGarbage bytes, and returns the
-// function that undoes this. The histograms would otherwise let as much garbage accumulate as they
-// occupy themselves, within a broker's memory limit. Unlike collectGarbage, it treats all parts of
-// the run alike. Call it just after a collection.
+// function that undoes this. By default the runtime allows as much garbage as live heap, and the
+// large histograms would make that a significant part of a broker's memory limit. Unlike
+// collectGarbage, it treats all parts of the run alike. Call it just after a collection.
 func limitGarbage() (restore func()) {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)

@@ -105,8 +105,8 @@ func (p *phaseTotals) countPuts(ops []result.OpTimes, stalled bool) {
 	p.BusyPuts += times.Above(p.BusyAfterNs)
 }
 
-// Finish adds the phases to the outcome of the run, and replaces what the load generator has
-// concluded about its own punctuality.
+// Finish adds the phases to the outcome of the run, and overrides the load generator's own
+// assessment of whether it kept to its schedule.
 func (s *PhaseSink) Finish(o *Outcome) {
 	if o.Load == nil || o.Window == 0 {
 		return

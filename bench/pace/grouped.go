@@ -3,8 +3,8 @@ package pace
 import "time"
 
 // Grouped makes all operations that p schedules within one interval due at the start of that
-// interval, as requests are that a server reads from the network together. The result prints as p.
-// A closed loop is returned unchanged.
+// interval, like requests that a server reads from the network together. The result has the same
+// text form as p. A closed loop is returned unchanged.
 func Grouped(p Pacer, interval time.Duration) Pacer {
 	if IsClosed(p) {
 		return p

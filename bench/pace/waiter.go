@@ -15,8 +15,8 @@ const (
 	// Timer uses only Go timers. It never spins, but may be up to about a millisecond late. It
 	// suits machines with no spare CPU, and is the only mode that works in virtual time.
 	Timer
-	// Precise never spins, and leaves its thread and its P to other goroutines while it waits. It
-	// is as late as the Go scheduler is in running a goroutine whose socket has become readable.
+	// Precise never spins, and leaves its thread and its P to other goroutines while it waits. Its
+	// wake-up delay is that of a goroutine whose socket has become readable.
 	Precise
 )
 

@@ -7,11 +7,12 @@ import (
 	"commitlab/bench/workload"
 )
 
-// Broker holds what a job of the broker scenario needs in addition to other jobs.
+// Broker holds the settings of a job that are specific to the broker scenario.
 type Broker struct {
 	Load workload.Broker // resolved
 	// MemoryCgroup is the directory of the cgroup that limits the peer's memory, or empty. The peer
-	// joins it after its runtime and its write buffers are allocated, so these come on top.
+	// joins it after its runtime and its write buffers are allocated, so these do not count toward
+	// the limit.
 	MemoryCgroup string
 	// Evict makes the peer drop the log from the page cache before the run.
 	Evict bool

@@ -88,8 +88,8 @@ func TestJava_RunsABroker(t *testing.T) {
 	}
 }
 
-// checkBrokerStore compares the messages in the first retained file with those that package workload
-// generates.
+// checkBrokerStore compares the messages in the first retained file with those that package
+// workload generates.
 func checkBrokerStore(t *testing.T, job peer.Job) {
 	t.Helper()
 	messages, err := job.Broker.Load.Messages(job.Workload.Seed)

@@ -99,8 +99,8 @@ func (g memoryCgroup) hasKilled(dir string) bool {
 
 var oomKills = regexp.MustCompile(`(?m)^oom_kill [1-9]`)
 
-// ChildCgroup creates an empty cgroup with a memory limit in bytes, for a child process to join, and
-// returns its directory. This process stays outside. Call remove after the child has exited; it
+// ChildCgroup creates an empty cgroup with a memory limit in bytes, for a child process to join,
+// and returns its directory. This process stays outside. Call remove after the child has exited; it
 // reports the cgroup's usage, and whether the kernel killed the child at the limit.
 func ChildCgroup(bytes int64) (dir string, remove func() (report Report, killed bool, err error), err error) {
 	g, err := ownMemoryCgroup()

@@ -23,10 +23,10 @@ const (
 	answerWidth = 100
 )
 
-// Answer writes the short answer: for each load one table and the verdicts, then what limits the
-// results, and last the path of the HTML report if there is one. Lines are wrapped at 100 columns,
-// except for paths. An answer that would exceed 40 lines is condensed, but no verdict or limitation
-// is left out, so that of a large study can be longer.
+// Answer writes the short answer: for each load one table and the verdicts, then the limitations of
+// the results, and last the path of the HTML report if there is one. Lines are wrapped at 100
+// columns, except for paths. An answer that would exceed 40 lines is condensed, but no verdict or
+// limitation is left out, so the answer of a large study can be longer.
 func (r *Report) Answer(w io.Writer) error {
 	text := r.answer(spacious)
 	for d := clipped; d <= folded && strings.Count(text, "\n") > answerLines; d++ {

@@ -17,8 +17,8 @@ import (
 
 const microbenchmarkNote = "Microbenchmarks time one operation in isolation and do not predict a broker's behavior."
 
-// answerNotes lists what a reader must know before quoting the short answer, one sentence each.
-// If clipped is set, warnings and problems, which can have any length, are cut to one line.
+// answerNotes lists what a reader must know before quoting the short answer, one sentence each. If
+// clipped is set, warnings and problems, which can have any length, are truncated to one line.
 func (r *Report) answerNotes(clipped bool) []string {
 	var notes []string
 	for _, g := range r.groups {
@@ -33,7 +33,8 @@ func (r *Report) answerNotes(clipped bool) []string {
 	return distinct(slices.Concat(notes, r.noVerdicts(), r.shortCheckNotes(), []string{floorNote(r.Analysis), r.machineNote()}))
 }
 
-// shortCheckNotes is like checkNotes, but has one note for all metrics in which an A/A pair differs.
+// shortCheckNotes is like checkNotes, but has one note for all metrics in which an A/A pair
+// differs.
 func (r *Report) shortCheckNotes() []string {
 	var notes []string
 	for _, g := range r.groups {
@@ -146,7 +147,7 @@ func timerMark(c compare.Conclusion) string {
 	return ""
 }
 
-// loadNotes says how the load of a group falls short of that of a real or of the requested broker.
+// loadNotes says how the load of a group differs from a real broker or from the requested workload.
 func (g *group) loadNotes() []string {
 	if !g.IsBroker() {
 		return []string{microbenchmarkNote}
@@ -198,7 +199,8 @@ func shortfallNote(c *compare.Cell) string {
 	return ""
 }
 
-// machineNote gives the machine's own noise, and the stalls that were left out of a broker's phases.
+// machineNote gives the machine's own noise, and the stalls that were left out of a broker's
+// phases.
 func (r *Report) machineNote() string {
 	var hiccup hist.Dist
 	var stalledNs, stalledPuts int64

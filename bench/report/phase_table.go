@@ -11,7 +11,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// Phases writes the metrics of each phase of a broker run, followed by what limits them.
+// Phases writes the metrics of each phase of a broker run, followed by their limitations.
 func (r *Report) Phases(w io.Writer) error {
 	var b strings.Builder
 	for _, g := range r.groups {
@@ -110,8 +110,8 @@ func (g *group) busyText() string {
 	return ""
 }
 
-// mergedText formats metric m over all runs of a configuration. A percentile that rests on too few
-// independent samples is marked.
+// mergedText formats metric m over all runs of a configuration. A percentile that is based on too
+// few independent samples is marked.
 func mergedText(c *compare.Cell, m result.Metric) string {
 	text := valueText(m, c.Value(m))
 	if c.TooFewSamples(compare.TagOf(m), m.Statistic) {

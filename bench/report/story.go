@@ -107,7 +107,7 @@ func readTrack(c *compare.Cell, tags []string, step time.Duration) (chart.Track,
 	var t chart.Track
 	runs := make([][][]float64, len(tags)) // by tag, run and interval
 	for _, r := range c.ShownRuns() {
-		// Deletions come from their histogram, because other stores than ours record no marks.
+		// Deletions come from their histogram, because a peer may record no marks.
 		series, err := readSeries(r.Files, append(slices.Clone(tags), result.Tag(result.OpDestroy, result.Response)), step)
 		if err != nil && !r.Corrupt && !errors.Is(err, result.ErrTorn) { // both are reported elsewhere
 			return t, err
@@ -225,8 +225,8 @@ func (s *p99Series) close() {
 
 // p99s returns the p99 of each interval in nanoseconds. An interval in which no operation finished
 // gets the latency of the one that was waiting, so that a stall is neither a gap nor a dip. It gets
-// 0 if none was waiting. The parameter "abandoned" says that some operations never finished; they
-// count with the time that the oldest had waited when the run ended.
+// 0 if none was waiting. The parameter "abandoned" says that some operations never finished; their
+// latency is taken to be the time that the oldest had waited when the run ended.
 func (s *p99Series) p99s(abandoned bool) []float64 {
 	next, waited := len(s.intervals), time.Duration(0) // of the next interval with operations
 	for i := next - 1; abandoned && i >= 0; i-- {

@@ -10,9 +10,9 @@ import (
 	"commitlab/bench/compare"
 )
 
-// Text writes the full report as plain text without control sequences, wrapped at 80 columns. If the
-// parameter "runs" is true, it also lists each benchmark run and the slowest operations, which it
-// reads from the result files.
+// Text writes the full report as plain text without control sequences, wrapped at 80 columns. If
+// the parameter "runs" is true, it also lists each benchmark run and the slowest operations, which
+// it reads from the result files.
 func (r *Report) Text(w io.Writer, runs bool) error {
 	_, err := io.WriteString(w, r.text(runs, lineWidth))
 	return err

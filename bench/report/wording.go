@@ -132,8 +132,8 @@ func explain(k result.Kind) string {
 	}
 }
 
-// explain is like the function explain, but knows where the times of a broker's operations start
-// and end.
+// explain is like the function explain, but also defines the start and end of a broker's
+// operations.
 func (g *group) explain(op string, k result.Kind) string {
 	if g.IsBroker() && k == result.Response {
 		for _, q := range quantities {

@@ -53,8 +53,8 @@ func CreateStudy(root string, s Study) (*Dir, error) {
 	return &Dir{Path: path, Study: &s}, nil
 }
 
-// AddWarnings saves those of the warnings that the study does not have yet in its study.json. The
-// caller must be the only writer of the directory.
+// AddWarnings adds the warnings to the study's study.json, skipping duplicates. The caller must be
+// the only writer of the directory.
 func (d *Dir) AddWarnings(warnings []string) error {
 	before := len(d.Study.Warnings)
 	for _, w := range warnings {

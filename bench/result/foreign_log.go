@@ -17,8 +17,8 @@ type ForeignLog struct {
 
 // ReadForeignLog reads an interval log whose histograms may have any range and precision, in the
 // compressed V2 encoding. A log does not record the unit of its values, so the caller must give it.
-// A line that cannot be parsed is an error, unless it is an incomplete last line. So is a log
-// without values.
+// A line that cannot be parsed is an error, unless it is an incomplete last line. A log without
+// values is also an error.
 func ReadForeignLog(path string, unit time.Duration) (*ForeignLog, error) {
 	log := &ForeignLog{Tags: map[string]*hist.Foreign{}}
 	var decoder hist.Decoder

@@ -124,7 +124,8 @@ type End struct {
 	// Stages lists the steps, ramp sections or bursts of a varying load. It is empty for a constant
 	// load.
 	Stages []Stage `json:"stages,omitempty"`
-	// Phases holds the totals of each phase of the broker scenario. It is empty for other scenarios.
+	// Phases holds the totals of each phase of the broker scenario. It is empty for other
+	// scenarios.
 	Phases []BrokerPhase `json:"phases,omitempty"`
 	// Disturbed summarizes the file deletions that ran concurrently with the measured operations.
 	// It is nil if they were not tracked.

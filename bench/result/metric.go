@@ -19,7 +19,8 @@ import (
 //	append.memory          anonymous memory of the process at the end of the run, in bytes
 //	catchup.busy_share     one of PhaseKinds in a phase of the broker scenario
 //
-// The latencies of one phase have names such as append/catchup.response.p99. Times are in nanoseconds.
+// The latencies of one phase have names such as append/catchup.response.p99. Times are in
+// nanoseconds.
 type Metric struct {
 	Op        string // operation or phase; empty for scheduling delay ("hiccup")
 	Kind      Kind   // such as Service or Rate; empty for scheduling delay

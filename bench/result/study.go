@@ -115,8 +115,8 @@ type Cell struct {
 	Pace     string `json:"pace"`
 	Pressure string `json:"pressure,omitempty"` // background load; see Manifest
 
-	// Primary lists the metrics of Study.Primary on which this cell's scenario gets a verdict. If it
-	// is empty, as in older results, they are all those that the scenario measured.
+	// Primary lists the metrics of Study.Primary on which this cell's scenario gets a verdict. If
+	// it is empty, as in older results, all of Study.Primary that the scenario measured apply.
 	Primary []string `json:"primary,omitempty"`
 
 	WarmupNs   int64 `json:"warmup_ns,omitempty"`

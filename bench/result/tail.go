@@ -16,11 +16,12 @@ const (
 	FileRoll = "file roll"
 	// GarbageCollection means that the operation overlapped a garbage collector pause.
 	GarbageCollection = "garbage collection"
-	// DirtyThrottling means that the operation blocked in a page fault while the machine had so many
-	// dirty pages that the kernel pauses writers. The dirty limit of a cgroup is not detected.
+	// DirtyThrottling means that the operation blocked in a page fault while the machine had so
+	// many dirty pages that the kernel pauses writers. The dirty limit of a cgroup is not detected.
 	DirtyThrottling = "dirty throttling"
-	// Reclaim means that the operation had a page fault in a reporting interval in which tasks waited
-	// for memory (pressure stall information) for at least half as long as the operation took.
+	// Reclaim means that the operation had a page fault in a reporting interval in which tasks
+	// waited for memory (pressure stall information) for at least half as long as the operation
+	// took.
 	Reclaim = "memory reclaim"
 	// DestroyStep means that the slow operation ran while the store was deleting a file.
 	DestroyStep = "destroy step in progress"

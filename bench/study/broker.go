@@ -22,7 +22,8 @@ import (
 	"commitlab/engine"
 )
 
-// IsBroker reports whether the entry runs the broker scenario, which a workload implies.
+// IsBroker reports whether the entry runs the broker scenario. An entry with a workload does so by
+// default.
 func (sc ScenarioSpec) IsBroker() bool { return sc.ScenarioName() == result.BrokerScenario }
 
 // ScenarioName returns the name of the scenario that the entry runs.
@@ -58,9 +59,9 @@ func (sc ScenarioSpec) checkFields() error {
 }
 
 // Broker returns the resolved workload of an entry of the broker scenario, and the schedule of its
-// puts. The entry's Rate, Writers and Duration override the workload's values; the phases keep their
-// proportions. If Fit is set, the workload is then scaled down to the resources. A relative path of
-// a workload file starts at dir.
+// puts. The entry's Rate, Writers and Duration override the workload's values; the phases keep
+// their proportions. If Fit is set, the workload is then scaled down to the resources. A relative
+// path of a workload file starts at dir.
 func (sc ScenarioSpec) Broker(dir string, resources Resources) (*workload.Broker, pace.Pacer, error) {
 	b, err := sc.Workload.load(dir)
 	if err != nil {
@@ -100,8 +101,8 @@ func withDuration(b workload.Broker, d workload.Duration) workload.Broker {
 }
 
 // AdmitBroker checks that this machine can run a resolved spec of the broker scenario, and decides
-// how its memory is limited. The error says what the workload would need. A spec of another scenario
-// is returned unchanged.
+// how its memory is limited. The error says what the workload would need. A spec of another
+// scenario is returned unchanged.
 func AdmitBroker(spec scenario.Spec, others pressure.Set, resources Resources) (scenario.Spec, error) {
 	if spec.Broker == nil {
 		return spec, nil
@@ -179,7 +180,7 @@ func (r Run) runPeer(ctx context.Context, job peer.Job, s measure.Sink, reports 
 	job.Broker.MemoryCgroup = dir
 	o, facts, err := peer.Run(ctx, job, s)
 	report, killed, removeErr := remove()
-	report.Did += "; the memory that the store had before its log was filled, such as a JVM's heap, came on top"
+	report.Did += "; the memory that the store had before its log was filled, such as a JVM's heap, did not count toward the limit"
 	*reports = append(*reports, result.Pressure(report))
 	if killed {
 		err = killedAt(b.Memory)
@@ -240,7 +241,8 @@ func adaptPrimary(metrics []string, b workload.Broker) (adapted []string) {
 	return adapted
 }
 
-// brokerPrimary returns the default primary metric of a workload: the p99 of puts in its last phase.
+// brokerPrimary returns the default primary metric of a workload: the p99 of puts in its last
+// phase.
 func brokerPrimary(b workload.Broker) string {
 	return adaptPrimary([]string{result.Tag(result.StageOp(result.OpAppend, result.CatchUp), result.Response) + ".p99"}, b)[0]
 }

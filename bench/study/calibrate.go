@@ -85,8 +85,8 @@ func (c Calibration) Check(facts host.Facts) []host.Finding {
 	return host.Check(facts, c.Recent)
 }
 
-// Warnings returns what a reader of the results must know about the machine: one line if it is busy,
-// and one that lists the findings of Check that distort results.
+// Warnings returns what a reader of the results must know about the machine: one line if it is
+// busy, and one that lists the findings of Check that distort results.
 func (c Calibration) Warnings(facts host.Facts) []string {
 	var out, found []string
 	if c.busy() {

@@ -257,8 +257,8 @@ func ExistingParent(dir string) string {
 }
 
 // slowDrain is how long a run waits for unfinished operations after the measurement, in scenarios
-// whose operations can take seconds. It must be under one minute, because peer.RunChild waits only that
-// long for an interrupted process.
+// whose operations can take seconds. It must be under one minute, because peer.RunChild waits only
+// that long for an interrupted process.
 const slowDrain = 45 * time.Second
 
 func (r Run) drain() time.Duration {

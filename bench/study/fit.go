@@ -39,7 +39,8 @@ func queuesOf(b workload.Broker) float64 { return float64(b.Topics) * float64(b.
 // not enough. The parameter "pool" is the size of the transient pool in bytes.
 func spaceShortage(b workload.Broker, pool int64, r Resources) (short []string) {
 	size := func(bytes float64) string { return host.Size(int64(min(bytes, 1<<62))) }
-	// Beside the retained log, there are files that are allocated ahead or are being deleted.
+	// In addition to the retained log, there are files that are allocated ahead or are being
+	// deleted.
 	disk := float64(b.Log)*(1+entryBytes/b.RecordBytes()) + 4*float64(b.File) + indexFileBytes + queuesOf(b)*queueDiskBytes
 	if disk > float64(r.Disk/2) {
 		short = append(short, fmt.Sprintf("%s of disk space, but may use only half of the %s that are free", size(disk), host.Size(r.Disk)))
@@ -54,8 +55,8 @@ func spaceShortage(b workload.Broker, pool int64, r Resources) (short []string) 
 	return short
 }
 
-// fileShortage describes the file descriptors and memory mappings that a resolved workload needs, if
-// the limits are too low.
+// fileShortage describes the file descriptors and memory mappings that a resolved workload needs,
+// if the limits are too low.
 func fileShortage(b workload.Broker, r Resources) (short []string) {
 	open := queuesOf(b) + programFiles // a full file needs no descriptor
 	if r.Files > 0 && open > float64(r.Files) {
@@ -68,7 +69,7 @@ func fileShortage(b workload.Broker, r Resources) (short []string) {
 	return short
 }
 
-// A workload is not scaled down to a smaller log or to less memory than this.
+// These are the smallest log and memory sizes to which a workload is scaled down.
 const (
 	minScaledLog    = 64 << 20
 	minScaledMemory = 128 << 20

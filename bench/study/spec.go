@@ -47,8 +47,9 @@ type Spec struct {
 	// Exploratory allows a study to run even if it has too few repetitions to reach any conclusion.
 	Exploratory bool `yaml:"exploratory" json:"exploratory,omitempty"`
 	// Primary lists the metrics on which conclusions are based, such as append.own.p99.9. Each must
-	// be measured by a scenario of the study. By default each scenario is judged on the p99.9
-	// latency of its main operation, excluding waits for a CPU where these can be measured.
+	// be measured by a scenario of the study. By default each scenario is evaluated on the p99.9
+	// latency of its main operation, excluding waits for a CPU where these can be measured. A
+	// broker is evaluated on the p99 response time of puts in its last phase.
 	Primary []string `yaml:"primary" json:"primary,omitempty"`
 	// Ratios lists additional ratios between two metrics for the report to show. Unlike the
 	// standard comparisons, they can relate different scenarios, or two metrics of the same run.
@@ -87,9 +88,9 @@ type ConfigSpec struct {
 	// build's configurations and options. The default is this program.
 	Binary string `yaml:"binary" json:"binary,omitempty"`
 	// Command runs this configuration with any program that implements the protocol of package
-	// peer. It excludes Base and Binary, and Set then holds flush, dispatch and the settings of that
-	// program's store. The program's path, and arguments that start with ./ or ../, are relative to
-	// the study file.
+	// peer. It cannot be combined with Base or Binary. Set then holds flush, dispatch and the
+	// settings of that program's store. The program's path, and arguments that start with ./ or
+	// ../, are relative to the study file.
 	Command Command `yaml:"command" json:"command,omitempty"`
 }
 
@@ -98,9 +99,9 @@ type ScenarioSpec struct {
 	Scenario string `yaml:"scenario" json:"scenario"`
 	// Name distinguishes entries that use the same scenario. The default is Scenario.
 	Name string `yaml:"name" json:"name,omitempty"`
-	// Workload is the load of the broker scenario, which it implies. Rate (a constant number of
-	// messages per second, or max), Writers and Duration override its values. It excludes the fields
-	// from Size to UniqueKeys, and MaxBytes.
+	// Workload is the load of the broker scenario. Setting it selects that scenario by default.
+	// Rate (a constant number of messages per second, or max), Writers and Duration override its
+	// values. It cannot be combined with the fields from Size to UniqueKeys, and MaxBytes.
 	Workload WorkloadSpec `yaml:"workload" json:"workload,omitzero"`
 	// Fit, if not zero, allows the workload to be scaled down until it fits this machine and its
 	// phases together take at most this long.

@@ -39,7 +39,7 @@ func (w *WorkloadSpec) UnmarshalYAML(decode func(any) error) error {
 // Workloads lists the built-in workloads, starting with the default. Their files are in the
 // directory named workloads.
 var Workloads = []Entry{
-	{Name: "small", Doc: "the reference workload at a quarter of its size, with phases of a few seconds"},
+	{Name: "small", Doc: "the reference workload with a smaller log, less memory and phases of about a second"},
 	{Name: "reference", Doc: "50,000 messages/s on 64 queues, and a group that catches up on a log twice the size of memory"},
 	{Name: "many-queues", Doc: "200 queues with skewed topics, mixed sizes, a tag filter and delayed messages, in 192 MiB"},
 	{Name: "durable", Doc: "64 producers whose puts wait for the disk, while a group catches up"},

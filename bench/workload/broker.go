@@ -226,7 +226,7 @@ func (b Broker) LagBytes(g Group) int64 {
 func (b Broker) Duration() time.Duration { return time.Duration(b.Steady + b.CatchUp) }
 
 // Deviations says, in one line each, how a run of b differs from the workload that was requested.
-// The argument reports whether the run evicted its backlog instead of limiting memory. b may be nil.
+// The argument says whether the run evicted its backlog instead of limiting memory. b may be nil.
 func (b *Broker) Deviations(evicted bool) (notes []string) {
 	if b == nil {
 		return nil

@@ -70,7 +70,7 @@ func (c console) run(ctx context.Context, args []string) error {
 func (c console) program() commandline.Program {
 	p := commandline.Program{
 		Name:        "loadgen",
-		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which takes about 3 minutes. Add --listen 127.0.0.1:6060 to watch the runs in a browser.",
+		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which takes about 2.5 minutes. Add --listen 127.0.0.1:6060 to watch the runs in a browser.",
 		Commands:    &commandLine{},
 		Words:       map[string][]string{"file": study.BuiltinNames()},
 		Stdout:      c.stdout, Stderr: c.stderr,

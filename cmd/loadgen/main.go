@@ -1,6 +1,6 @@
 // Loadgen measures the message store under a controlled load and compares configurations.
 //
-//	loadgen                      run the built-in study "quick" (about 3 minutes)
+//	loadgen                      run the built-in study "quick" (about 2.5 minutes)
 //	loadgen study FILE|NAME      run a study file or a built-in study
 //	loadgen study RESULT         resume an interrupted study
 //	loadgen run --workload FILE  measure a broker's workload with one configuration

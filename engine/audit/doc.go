@@ -49,8 +49,9 @@
 // whereas Open checks that CRC only if it is configured to write it. Neither can detect a change
 // that no checksum covers, or distinguish lost log files at the start of the log from expired ones.
 // After a RocketMQ crash, only the checkpoint's timestamp shows which records were durable, so a
-// partly written record is rated fatal if the clock was set back. Verify takes the most common file size to be the right
-// one, so it is misled if most log or queue files were resized to the same length.
+// partly written record is rated fatal if the clock was set back. Verify takes the most common file
+// size to be the right one, so it is misled if most log or queue files were resized to the same
+// length.
 //
 // Verify shares with Open the rules that determine the end of the log and the deleted topics. It
 // reads and compares records, queues and the index with independent code.

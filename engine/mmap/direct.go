@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// DirectAlignment is the multiple that the offset, length and buffer address of a direct read must
-// be. It covers the block size of all common devices.
+// DirectAlignment is the required alignment, in bytes, of the offset, length and buffer address of
+// a direct read. It covers the block size of all common devices.
 const DirectAlignment = 4096
 
 // Aligned returns a zeroed buffer of n bytes whose address suits Region.ReadDirect.

@@ -1,5 +1,5 @@
 name: quick
-doc: a whole broker while consumers catch up on a log that is larger than memory; about 3 minutes
+doc: a whole broker while consumers catch up on a log that is larger than memory; about 2.5 minutes
 # The default study. It runs the workload small (see ../workloads) with three configurations:
 #
 #   rocketmq            RocketMQ's defaults, the baseline. It runs twice, which shows the noise.
@@ -9,7 +9,7 @@ doc: a whole broker while consumers catch up on a log that is larger than memory
 #
 # Two comparisons on six metrics are twelve tests. With Holm's correction they need nine blocks,
 # because 12 * 2/2^9 < 0.05. The time limit only stops the study on a very slow machine. A run
-# has too few lookups and deletions for a p99, so they are judged by their medians over both phases.
+# has too few lookups and deletions for a p99, so their medians over both phases are compared.
 seed: 1
 blocks: 9
 warmup: 100ms

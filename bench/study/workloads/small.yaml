@@ -1,6 +1,6 @@
-# The workload of the default study. It has the rates of reference.yaml, which explains the fields,
-# and like it a log of twice the memory, but both are smaller and the phases are much shorter. That
-# lets 36 runs end within three minutes.
+# The workload of the default study. It has the rates of reference.yaml, which explains the fields.
+# Its log is also twice the size of its memory, but both are smaller and the phases are much
+# shorter, so that 36 runs end within three minutes.
 name: small
 
 topics: 16

@@ -12,8 +12,8 @@ import (
 const PageCacheInterval = 10 * time.Millisecond
 
 const (
-	// pageCacheStep is the size and alignment of the ranges that are written back and dropped. It is
-	// one huge page, which the kernel can only write or drop as a whole.
+	// pageCacheStep is the size and alignment of the ranges that are written back and dropped. It
+	// is one huge page, which the kernel can only write or drop as a whole.
 	pageCacheStep = segment.WindowStepBytes
 	// leastUnflushed is the smallest amount of unflushed data that makes a PageCache flush.
 	leastUnflushed = 16 << 20

@@ -16,8 +16,9 @@ func fileName(t time.Time) string {
 	return strings.Replace(t.Format(nameLayout), ".", "", 1)
 }
 
-// isFileName reports whether name is a time in the format of an index file name. Other numbers and
-// the last year do not count, because nextName must be able to continue after any index file.
+// isFileName reports whether name is a time in the format of an index file name. Other numbers, and
+// times in the year 9999, are rejected because nextName must be able to continue after any index
+// file.
 func isFileName(name string) bool {
 	if len(name) != nameDigits || strings.Trim(name, "0123456789") != "" {
 		return false

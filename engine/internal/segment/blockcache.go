@@ -71,8 +71,8 @@ type touches struct {
 	count int
 }
 
-// NewBlockCache returns a cache of at most the given size in bytes. It takes memory only as it loads
-// blocks.
+// NewBlockCache returns a cache of at most the given size in bytes. It takes memory only as it
+// loads blocks.
 func NewBlockCache(size int64) *BlockCache {
 	c := &BlockCache{
 		size: max(size/BlockBytes, 1) * BlockBytes, byStart: make(map[int64]*block),

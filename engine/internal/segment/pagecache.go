@@ -24,9 +24,9 @@ func (f *File) Resident(pos, n int64) (resident bool, err error) {
 	return resident, err
 }
 
-// ProbablyResident reports whether the data around byte pos was in the page cache at some time since
-// the file was opened or evicted. It makes no system call once it has returned true for that range.
-// If the system cannot tell, it returns true.
+// ProbablyResident reports whether the data around byte pos was in the page cache at some time
+// since the file was opened or evicted. It makes no system call once it has returned true for that
+// range. If the system cannot tell, it returns true.
 func (f *File) ProbablyResident(pos int64) bool {
 	seen := &f.seenResident[pos/residencyBytes]
 	if !seen.Load() {
@@ -47,8 +47,8 @@ func (f *File) StartWriteback(pos, n int64) error {
 	})
 }
 
-// Drop removes the pages of [pos, pos+n) from the page cache, except those that are dirty or locked.
-// Views of them remain valid, and fault the pages in again.
+// Drop removes the pages of [pos, pos+n) from the page cache, except those that are dirty or
+// locked. Views of them remain valid, and fault the pages in again.
 func (f *File) Drop(pos, n int64) error {
 	return f.whileMapped(func() error {
 		// Mapped pages cannot be evicted, so remove them from the page tables first.

@@ -126,7 +126,9 @@ final class Bench {
         }
     }
 
-    /** Waits for the compilations that the warm-up and the setup have requested, for at most 30 s. */
+    /**
+     * Waits for the compilations that the warm-up and the setup have requested, for at most 30 s.
+     */
     private static void awaitCompiler() throws Exception {
         ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
         for (int polls = 0; polls < 600 && !cancelled; polls++) {

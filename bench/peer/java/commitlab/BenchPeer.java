@@ -12,7 +12,7 @@ interface BenchPeer {
     /** Returns the name and version of the store. */
     String store();
 
-    /** Returns the reasons, after a run, to doubt that the store worked as the plan asked. */
+    /** Returns warnings, after a run, that the store may not have followed the plan. */
     default List<String> warnings(BenchPlan plan) {
         return List.of();
     }

@@ -17,7 +17,7 @@ import org.HdrHistogram.IntCountsHistogram;
 final class BenchTick {
     static final String HICCUP = "hiccup";
 
-    /** A cell is a value of a histogram, shifted left by this many bits, plus its count. */
+    /** A cell packs a histogram value, shifted left by this many bits, with its count. */
     static final int COUNT_BITS = 26;
 
     /** The merged histogram for one operation and one kind of latency. */

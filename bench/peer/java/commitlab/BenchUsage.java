@@ -86,8 +86,8 @@ final class BenchUsage {
     }
 
     /**
-     * Adds the process's totals to traffic, under the names of result.Traffic, and the bytes written
-     * to the device that holds dir. Values that the system does not report are left out.
+     * Adds the process's totals to traffic, under the names of result.Traffic, and the bytes
+     * written to the device that holds dir. Values that the system does not report are left out.
      */
     static void addTo(JsonObject traffic, Path dir) {
         if (BenchSystem.missing() != null) {

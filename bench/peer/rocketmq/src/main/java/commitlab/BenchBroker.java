@@ -23,7 +23,10 @@ import org.apache.rocketmq.store.config.MessageStoreConfig;
  * BenchBrokerRetention} are the other actors and have their own threads.
  */
 final class BenchBroker implements BenchScenario {
-    /** Dirty pages cannot be reclaimed, so the fill stays this close to the disk and dispatch. */
+    /**
+     * Dirty pages cannot be reclaimed, so this limits how far the fill runs ahead of the disk and
+     * the dispatcher.
+     */
     private static final long MAX_UNFLUSHED_BYTES = 32 << 20;
     private static final long RETRY_PAUSE_NS = 20_000_000;
     /** How long the store may make no progress before the run fails. */
@@ -90,8 +93,9 @@ final class BenchBroker implements BenchScenario {
 
     /**
      * Writes the log that exists before the run. To take seconds instead of minutes, it does not
-     * wait for a synchronous flush and shortens the store's flush and commit timers. It also unlocks
-     * a full file at once: the store does so after 6 s, in which the fill can exceed the memory.
+     * wait for a synchronous flush and shortens the store's flush and commit timers. It also
+     * unlocks each full file immediately. The store would wait 6 s, during which the fill could
+     * exceed the memory limit.
      */
     private void fill() throws Exception {
         MessageStoreConfig config = store.store.getMessageStoreConfig();

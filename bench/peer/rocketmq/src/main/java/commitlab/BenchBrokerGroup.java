@@ -185,8 +185,8 @@ final class BenchBrokerGroup {
     }
 
     /**
-     * Returns whether retention has taken a message. The queue's minimum offset does not tell,
-     * because the store corrects it only some time after it has begun to skip such messages.
+     * Returns whether retention has deleted a message. The queue's minimum offset is unreliable,
+     * because the store updates it only some time after it has begun to skip such messages.
      */
     private boolean isDeleted(int queue, long offset) {
         return broker.store.store.getCommitLogOffsetInQueue(messages.topic(queue), messages.queueId(queue), offset) < broker.retention.deleted();

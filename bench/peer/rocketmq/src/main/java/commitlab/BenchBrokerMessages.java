@@ -80,7 +80,7 @@ final class BenchBrokerMessages {
 
     /**
      * Reads the whole body of a commit log record and returns its stamp. Throws
-     * IllegalStateException if the body is damaged.
+     * IllegalStateException if the body is corrupt.
      */
     Stamp verify(ByteBuffer record) {
         int size = record.getInt(BenchMessages.BODY_AT - 4);

@@ -53,7 +53,7 @@ final class BenchBrokerRetention {
         });
     }
 
-    /** Whoever releases the file last unmaps it. That counts as deletion time on any thread. */
+    /** The last thread to release the file unmaps it, which always counts as deletion time. */
     private void deleteFirst(MappedFileQueue log) {
         BenchLoad load = broker.load;
         ReferenceResource file = (ReferenceResource) log.getFirstMappedFile();

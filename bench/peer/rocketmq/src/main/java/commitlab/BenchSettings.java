@@ -39,7 +39,10 @@ final class BenchSettings {
 
     private BenchSettings() {}
 
-    /** Returns the configuration of a store in dir. Throws IllegalArgumentException for a setting. */
+    /**
+     * Returns the configuration of a store in dir. Throws IllegalArgumentException if a setting is
+     * invalid or would have no effect.
+     */
     static MessageStoreConfig of(BenchPlan plan, Path dir) throws Exception {
         MessageStoreConfig config = new MessageStoreConfig();
         config.setStorePathRootDir(dir.toString());
