@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"commitlab/engine/internal/segment"
@@ -185,6 +186,20 @@ func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
 		}
 		if got := s.Snapshot().SystemCalls[call]; !strings.HasPrefix(got, "failed: ") {
 			t.Errorf("the snapshot reports %q for %s", got, call)
+		}
+	}
+}
+
+// A direct read opens its file, which fails if the process has no descriptor left.
+func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
+	counted := &reading{refuse: syscall.EMFILE}
+	s := openStore(t, scratch(t), logOnly(Options{ColdAfterBytes: 1, mapper: counted}))
+	m := newMessage("t", 0, "old")
+	want := asStored(m, put(t, s, m))
+	put(t, s, newMessage("t", 0, text("new", 9000)))
+	for reads := range int64(2) {
+		if read(t, s, want.offset) != want || counted.direct.Load() != reads+1 {
+			t.Errorf("read %d: wrong record, or %d direct reads were tried; want one each time", reads+1, counted.direct.Load())
 		}
 	}
 }

@@ -119,7 +119,7 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
 	const fileBytes = 4 << 20
 	skipWithoutDirectIO(t, t.TempDir())
-	s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: fileBytes, ColdAfterBytes: 2 << 20}))
+	s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: fileBytes, ColdAfterBytes: 2 << 20, Populate: PopulateNone}))
 	all := putMiB(t, s, 13)
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)

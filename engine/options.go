@@ -381,7 +381,8 @@ const (
 	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.
 	DestroyBlocking DestroyMode = "blocking"
 	// DestroyRecycle reuses a deleted commit log file as a new one. If enough files are already
-	// waiting for reuse, it acts like DestroyBackground.
+	// waiting for reuse, it acts like DestroyBackground. Writing through the mapping first reads the
+	// old contents of such a file, unless they are still in the page cache.
 	//
 	// After a crash in this mode, open and close the directory with this package before RocketMQ
 	// uses it. Until then, RocketMQ 4.5 and later reject the directory, and earlier releases would

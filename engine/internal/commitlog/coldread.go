@@ -26,7 +26,7 @@ func (l *Log) view(f *segment.File, pos, readable int64) (segment.View, error) {
 	old := l.Committed()-offset > l.opt.ColdAfterBytes
 	switch {
 	case !old && offset >= l.writtenFrom.Load(), l.opt.ColdRead == segment.ColdFault:
-	case old && l.blocks != nil && !l.noDirect.Load():
+	case old && l.readsDirectly.Load():
 		return l.direct(f, pos, readable)
 	case old || !f.ProbablyResident(pos):
 		return l.populated(f, pos, readable)
@@ -49,15 +49,17 @@ func (l *Log) direct(f *segment.File, pos, readable int64) (segment.View, error)
 	}
 	view.Release() // the record continues in the next block
 	view, err := l.blocks.Copy(f, pos, readable, recordSize)
-	if errors.Is(err, segment.ErrStillWritten) {
+	switch {
+	case err == nil, errors.Is(err, segment.ErrClosed):
+		return view, err
+	case errors.Is(err, segment.ErrStillWritten):
 		return f.View(pos, readable)
+	case errors.Is(err, errors.ErrUnsupported):
+		l.readsDirectly.Store(false)
 	}
-	if errors.Is(err, errors.ErrUnsupported) {
-		l.noDirect.Store(true)
-		l.opt.Files.Optional.Record("direct read", err, "old records are read through the page cache")
-		return l.populated(f, pos, readable)
-	}
-	return view, err
+	// The mapping needs no descriptor. If the disk has failed, reading it fails too.
+	l.opt.Files.Optional.Record("direct read", err, "old records are read through the page cache")
+	return l.populated(f, pos, readable)
 }
 
 // recordSize returns the size field of the record at the start of b, or 0 if none starts there.

@@ -60,7 +60,9 @@ type Log struct {
 	// writtenFrom is the offset from which the log was written since it was opened or evicted.
 	// Recent records after it are assumed to be in the page cache.
 	writtenFrom atomic.Int64
-	noDirect    atomic.Bool // the file system has rejected a direct read
+	// readsDirectly is true from Start, because recovery may change data that the block cache would
+	// keep, until the file system rejects a direct read.
+	readsDirectly atomic.Bool
 
 	retired retired
 
@@ -135,6 +137,7 @@ func Open(dir string, o Options) (*Log, error) {
 func (l *Log) Start() {
 	l.clock.set(time.Now()) // recovery may have taken a long time
 	l.writtenFrom.Store(l.Committed())
+	l.readsDirectly.Store(l.blocks != nil)
 	for _, loop := range l.loops {
 		loop.Start()
 	}

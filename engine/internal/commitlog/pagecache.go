@@ -57,7 +57,7 @@ func (c *PageCache) Step(time.Time) (int, error) {
 			return worked, err
 		}
 	}
-	if l.noDirect.Load() { // old data can only be read through the page cache
+	if !l.readsDirectly.Load() { // old data can only be read through the page cache
 		return worked, nil
 	}
 	limit := min(l.Committed()-l.opt.ColdAfterBytes, l.Flushed(), c.needed())

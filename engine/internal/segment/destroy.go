@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"commitlab/engine/mmap"
 )
 
 // Never is an unlimited grace period for File.Destroy. Readers may then keep a deleted file mapped
@@ -138,6 +140,9 @@ func (f *File) perform(due action, recycled string) (freed int64, err error) {
 		}
 	case recycle:
 		f.endWriting()
+		if f.noReadAhead.Load() {
+			_ = f.region.Advise(0, f.size, mmap.Normal) // only a hint
+		}
 		o := &f.teardown.reaper.opt
 		left := recycledFile{path: recycled, file: f.file.Load(), region: f.region}
 		if left.file == nil { // closeDescriptor has closed it
