@@ -59,7 +59,9 @@ func (s *PhaseSink) Tick(t result.Tick) error {
 	for _, h := range in.long {
 		if length := h.to.Sub(h.from); length >= s.plan.Phases.BusyAfter/2 {
 			current.StalledNs += int64(length)
-			s.stalledUntil = h.to.Add(length)
+			if until := h.to.Add(length); until.After(s.stalledUntil) {
+				s.stalledUntil = until
+			}
 		}
 	}
 	stalled := t.Start.Before(s.stalledUntil)

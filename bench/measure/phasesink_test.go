@@ -1,7 +1,10 @@
 package measure
 
 import (
+	"bufio"
+	"bytes"
 	"context"
+	"encoding/binary"
 	"math"
 	"os"
 	"os/exec"
@@ -9,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/hist"
 	"commitlab/bench/pace"
 	"commitlab/bench/result"
 )
@@ -106,11 +110,39 @@ func TestPhases_AStallOfTheMachineIsNotBlamedOnTheStore(t *testing.T) {
 	for _, p := range o.Phases {
 		sum.BusyPuts, sum.StalledPuts, sum.StalledNs = sum.BusyPuts+p.BusyPuts, sum.StalledPuts+p.StalledPuts, sum.StalledNs+p.StalledNs
 	}
-	slow := o.Ops[0].Response.Above(int64(brokerBusyAfter))
-	if slow == 0 || sum.BusyPuts > 0 || sum.StalledPuts < slow || time.Duration(sum.StalledNs) < brokerStall*9/10 {
-		t.Errorf("%d puts were slow, and the phases have %+v; want all of them left out because of the stall", slow, sum)
+	// On an overloaded machine, this process may also be late when the meter is not. The next test
+	// checks the exact counts.
+	if sum.StalledPuts == 0 || time.Duration(sum.StalledNs) < brokerStall*9/10 {
+		t.Errorf("the phases have %+v; want the stall and the puts that it delayed", sum)
 	}
 	if end, err := o.End(); err != nil || len(end.Warnings) == 0 {
 		t.Errorf("no warning about the stall (error %v)", err)
+	}
+	t.Logf("%d puts waited too long, and %d count as busy", o.Ops[0].Response.Above(int64(brokerBusyAfter)), sum.BusyPuts)
+}
+
+// Every interval has one slow put. The machine stalls from 0.25 to 0.65 s, which affects the time
+// until 1.05 s, and once more briefly.
+func TestPhases_LeaveOutTheIntervalsThatAStallAffects(t *testing.T) {
+	const ms = time.Millisecond
+	var samples []byte
+	for _, w := range []wakeUp{{250 * ms, 650 * ms}, {660 * ms, 760 * ms}, {1200 * ms, 1290 * ms}, {time.Hour, time.Hour}} {
+		samples = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(samples, uint64(w.Due)), uint64(w.Woke))
+	}
+	meter := &Meter{zero: time.Now(), wakeUps: bufio.NewReader(bytes.NewReader(samples))}
+	sink := NewPhaseSink(Plan{Duration: 1500 * ms, Phases: &Phases{Steady: 1500 * ms, BusyAfter: brokerBusyAfter, Meter: meter}}, new(tickCounter))
+	slow := new(hist.Dist)
+	slow.Record(int64(brokerStall), 1)
+	for from := time.Duration(0); from < 1500*ms; from += 100 * ms {
+		err := sink.Tick(result.Tick{
+			Start: meter.zero.Add(from), End: meter.zero.Add(from + 100*ms), From: from, To: from + 100*ms,
+			Stages: []result.OpTimes{{Name: result.StageOp(result.OpAppend, result.Steady), Response: slow}},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if p := sink.phases[0]; p.StalledPuts != 9 || p.BusyPuts != 6 || p.Puts != 6 || p.StalledNs != int64(500*ms) {
+		t.Errorf("got %+v, want 9 puts left out, 6 busy ones and stalls of 500 ms", p.BrokerPhase)
 	}
 }

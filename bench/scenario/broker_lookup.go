@@ -40,10 +40,11 @@ func (b *broker) startLookups(a *measure.Actors) {
 				if _, ok := waiter.Until(due); !ok {
 					break
 				}
-				if key, ok := b.keys.pick(random); ok {
-					if err := b.lookUp(&r, key); err != nil {
-						return err
-					}
+				found, err := b.lookUp(&r, random)
+				if err != nil {
+					return err
+				}
+				if found {
 					a.Record(result.OpLookup, due, a.Clock.Now()-due)
 				}
 			}
@@ -52,20 +53,32 @@ func (b *broker) startLookups(a *measure.Actors) {
 	}
 }
 
-// lookUp finds a message by its unique key and verifies its body. The message may be missing only
-// if retention has deleted it since it was picked.
-func (b *broker) lookUp(r *engine.QueryResult, want sampledKey) error {
+// lookUp finds a random retained message. found is false if the log has no message with a known key.
+func (b *broker) lookUp(r *engine.QueryResult, random *rand.Rand) (found bool, err error) {
+	for !found && err == nil {
+		key, ok := b.keys.pick(random)
+		if !ok {
+			break
+		}
+		found, err = b.find(r, key)
+	}
+	return found, err
+}
+
+// find finds a message by its unique key and verifies its body. The message may be missing only if
+// retention has deleted it.
+func (b *broker) find(r *engine.QueryResult, want sampledKey) (found bool, err error) {
 	topic, key := b.messages.Key(want.sequence)
 	if err := b.store.Query(r, engine.Query{Topic: topic, Key: key, Limit: 1}); err != nil {
-		return err
+		return false, err
 	}
 	defer r.Release()
 	if len(r.Messages) == 0 {
 		if first := b.store.Snapshot().CommitLog.MinOffset; want.offset < first {
 			b.keys.dropBefore(first)
-			return nil
+			return false, nil
 		}
-		return fmt.Errorf("%w: key %s of topic %s was not found, want the message at offset %d", errWrongResult, key, topic, want.offset)
+		return false, fmt.Errorf("%w: key %s of topic %s was not found, want the message at offset %d", errWrongResult, key, topic, want.offset)
 	}
 	m := &r.Messages[0]
 	s, err := b.messages.Verify(m.Body)
@@ -73,10 +86,10 @@ func (b *broker) lookUp(r *engine.QueryResult, want sampledKey) error {
 		err = fmt.Errorf("got message %d, want message %d", s.Sequence, want.sequence)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: key %s of topic %s: %w", errWrongResult, key, topic, err)
+		return false, fmt.Errorf("%w: key %s of topic %s: %w", errWrongResult, key, topic, err)
 	}
 	b.lookupBytes.Add(int64(m.Size))
-	return nil
+	return true, nil
 }
 
 // A keySample holds one in sampleKeysEvery of the visible messages that retention has not deleted.
@@ -84,7 +97,7 @@ func (b *broker) lookUp(r *engine.QueryResult, want sampledKey) error {
 type keySample struct {
 	offered atomic.Uint64
 	mu      sync.Mutex
-	keys    []sampledKey // guarded by mu; in log order, except for concurrent puts
+	keys    []sampledKey // guarded by mu; in log order
 }
 
 type sampledKey struct {
@@ -100,7 +113,9 @@ func (s *keySample) offer(p watchedPut) {
 	if s.offered.Add(1)%sampleKeysEvery == 1 {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.keys = append(s.keys, sampledKey{p.sequence, p.offset})
+		if n := len(s.keys); n == 0 || s.keys[n-1].offset < p.offset {
+			s.keys = append(s.keys, sampledKey{p.sequence, p.offset})
+		}
 	}
 }
 

@@ -53,6 +53,7 @@ var RocketMQDifferences = []string{
 	"Disk blocks are reserved for consume queue and index files; RocketMQ creates them sparse.",
 	"The dispatcher polls for new records every 0.05 to 1 ms instead of every 1 ms, and reads them in batches.",
 	"Checkpoint and progress files store durable offsets as well as timestamps, and are rewritten when those offsets change.",
+	"A goroutine that waits in a page fault blocks one of the GOMAXPROCS slots of the Go scheduler, which delays other goroutines; a JVM thread blocks only itself.",
 	"An append waits if no transient buffer is free; RocketMQ writes to the file's mapping instead.",
 }
 
