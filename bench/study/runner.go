@@ -28,7 +28,7 @@ type Runner struct {
 	// run is left.
 	Warnings []string
 	// Begin, if not nil, is called before each benchmark run. Its second argument is the number of
-	// earlier runs in the plan, including skipped ones.
+	// planned runs that are not still to come. A discarded block is still to come.
 	Begin func(slot result.Slot, done int)
 	// Ended, if not nil, is called after each run.
 	Ended func(slot result.Slot, m result.Manifest)
@@ -82,7 +82,11 @@ func (r *Runner) Run(ctx context.Context, dir *result.Dir) (tally Tally, err err
 	took := make(map[string]time.Duration) // time spent per scenario
 	for i := 0; i < len(blocks); i++ {
 		slots := blocks[i]
-		counted, loads, err := r.block(ctx, dir, slots, took, func() bool { return watch.mayBegin(i+1, time.Since(watch.start)) })
+		done := len(dir.Study.Order)
+		for _, later := range blocks[i:] {
+			done -= len(later)
+		}
+		counted, loads, err := r.block(ctx, dir, slots, done, took, func() bool { return watch.mayBegin(i+1, time.Since(watch.start)) })
 		if i == 0 && r.Limit > 0 && counted.Resumed == 0 {
 			tally.Skipped += r.skipScenarios(dir.Study, blocks[1:], took, r.Limit-time.Since(watch.start))
 		}
@@ -172,14 +176,14 @@ func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 // block executes the remaining benchmark runs of one repetition of the study. It skips a run if the
 // mayBegin function returns false. It adds the time spent on each scenario to the took map. It
 // returns the runs' status counts and their measurements of machine noise.
-func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot, took map[string]time.Duration, mayBegin func() bool) (tally Tally, loads []*result.Load, err error) {
+func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot, done int, took map[string]time.Duration, mayBegin func() bool) (tally Tally, loads []*result.Load, err error) {
 	count := func(slot result.Slot, m result.Manifest) {
 		tally.count(slot, m)
 		if m.End != nil && time.Duration(m.DurationNs)*time.Duration(len(slots)) >= minBlockLength {
 			loads = append(loads, m.End.Load)
 		}
 	}
-	for _, slot := range slots {
+	for i, slot := range slots {
 		m, err := result.ReadManifest(dir.RunPath(slot.Cell, slot.Block))
 		if err == nil && isFinal(m) {
 			tally.Resumed++
@@ -195,7 +199,7 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 		}
 		begun := time.Now()
 		if r.Begin != nil {
-			r.Begin(slot, slices.Index(dir.Study.Order, slot))
+			r.Begin(slot, done+i)
 		}
 		if m, err = r.run(ctx, dir, slot); err != nil {
 			return tally, loads, err
