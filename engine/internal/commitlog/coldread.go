@@ -19,13 +19,12 @@ func coldProbe(pos, readable int64) int64 {
 	return min(n, readable)
 }
 
-// view returns a view that starts with the record at byte pos of f, and covers at most the given
-// number of readable bytes. It chooses how to read the record by its age and the ColdRead option.
-func (l *Log) view(f *segment.File, pos, readable int64) (segment.View, error) {
-	offset := f.Base() + pos
-	old := l.Committed()-offset > l.opt.ColdAfterBytes
+// coldView returns a view that starts with the record at byte pos of f, and covers at most the given
+// number of readable bytes. The record may be missing from the page cache, because it is old (see
+// ColdAfterBytes) or was written before the log was opened.
+func (l *Log) coldView(f *segment.File, pos, readable int64, old bool) (segment.View, error) {
 	switch {
-	case !old && offset >= l.writtenFrom.Load(), l.opt.ColdRead == segment.ColdFault:
+	case l.opt.ColdRead == segment.ColdFault:
 	case old && l.readsDirectly.Load():
 		return l.direct(f, pos, readable)
 	case old || !f.ProbablyResident(pos):

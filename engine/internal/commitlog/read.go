@@ -33,7 +33,12 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 	if readable <= 0 {
 		return segment.View{}, fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
 	}
-	view, err := l.view(f, pos, readable)
+	view, err := segment.View{}, error(nil)
+	if old := l.Committed()-offset > l.opt.ColdAfterBytes; old || offset < l.writtenFrom.Load() {
+		view, err = l.coldView(f, pos, readable, old)
+	} else {
+		view, err = f.View(pos, readable)
+	}
 	if errors.Is(err, segment.ErrClosed) {
 		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, err)
 	}

@@ -53,6 +53,7 @@ type BlockCache struct {
 // A block is one buffer of a BlockCache. Its fields do not change while it is pinned, except as
 // noted.
 type block struct {
+	owner  owner // points to this block
 	cache  *BlockCache
 	buffer []byte
 	pins   atomic.Int32 // views and loads; incremented only under the cache's mu
@@ -117,7 +118,7 @@ func (c *BlockCache) view(f *File, pos int64, touch bool) (v View, ok bool) {
 		b.unpin()
 		return View{}, false
 	}
-	return View{block: b, bytes: b.data[pos-first:]}, true
+	return View{owner: &b.owner, bytes: b.data[pos-first:]}, true
 }
 
 // pin returns the block that starts at byte first of f, or nil if it is not worth loading.
@@ -187,7 +188,8 @@ func (c *BlockCache) free() *block {
 		_ = memory.Advise(0, c.size, mmap.HugePage) // makes direct reads cheaper, if it works
 		c.memory, c.blocks = memory, make([]block, c.size/BlockBytes)
 		for i := range c.blocks {
-			c.blocks[i].cache, c.blocks[i].buffer = c, memory.Bytes()[i*BlockBytes:][:BlockBytes]
+			b := &c.blocks[i]
+			b.owner.block, b.cache, b.buffer = b, c, memory.Bytes()[i*BlockBytes:][:BlockBytes]
 		}
 	}
 	for range c.blocks {

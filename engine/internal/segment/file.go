@@ -48,6 +48,7 @@ type File struct {
 	noReadAhead atomic.Bool // see EndReadAhead
 	writing     atomic.Bool // Options.WriteAdvice is in effect
 
+	owner   owner // immutable; points to this file
 	life    lifetime
 	revoked atomic.Bool
 
@@ -75,7 +76,7 @@ func newFile(path string, base int64, o *Options) *File {
 		f.allocated = f.size
 	}
 	f.seenResident = make([]atomic.Bool, f.size/residencyBytes+1)
-	f.teardown.reaper = o.Reaper
+	f.owner.file, f.teardown.reaper = f, o.Reaper
 	f.life.init(f.lastRelease)
 	f.prefetch = o.Prefetch && o.Transient == nil
 	if o.Transient != nil {
@@ -176,7 +177,7 @@ func (f *File) View(pos, n int64) (View, error) {
 		f.life.release()
 		return View{}, err
 	}
-	return View{file: f, bytes: f.data[pos : pos+n : pos+n]}, nil
+	return View{owner: &f.owner, bytes: f.data[pos : pos+n : pos+n]}, nil
 }
 
 // PrefetchLines asks the CPU to load the cache lines of [pos, pos+n) for an upcoming read. It never

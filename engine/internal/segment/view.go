@@ -9,9 +9,15 @@ import "commitlab/engine/mmap"
 // A View has a single owner. Copying the struct does not add a reference, so only one of the copies
 // may be released. For that reason package engine does not expose Views to its users.
 type View struct {
-	file  *File  // nil if bytes is a copy
-	block *block // nil unless the copy is in a BlockCache
+	// The compiler keeps a struct in registers only up to four words. A fifth made Get much slower.
+	owner *owner // nil if bytes is a copy on the heap
 	bytes []byte
+}
+
+// An owner is what a View holds a reference to. Exactly one field is set.
+type owner struct {
+	file  *File
+	block *block
 }
 
 // Bytes returns the contents of the view. The slice is valid until Release and must not be
@@ -20,17 +26,21 @@ func (v *View) Bytes() []byte { return v.bytes }
 
 // Revoked reports whether the view's file was deleted and its pages were replaced with zeros while
 // the view was still held. If so, the view's bytes may read as zeros.
-func (v *View) Revoked() bool { return v.file != nil && v.file.revoked.Load() }
+func (v *View) Revoked() bool {
+	return v.owner != nil && v.owner.file != nil && v.owner.file.revoked.Load()
+}
 
 // Release releases the view's reference to its file. A second call on the same View does nothing,
 // but releasing a copy of an already released View panics.
 func (v *View) Release() {
-	f, b := v.file, v.block
-	*v = View{}
-	if f != nil {
-		f.life.release()
-	} else if b != nil {
-		b.unpin()
+	o := v.owner
+	v.owner, v.bytes = nil, nil
+	switch {
+	case o == nil:
+	case o.file != nil:
+		o.file.life.release()
+	default:
+		o.block.unpin()
 	}
 }
 
