@@ -179,7 +179,7 @@ func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot, done int, took map[string]time.Duration, mayBegin func() bool) (tally Tally, loads []*result.Load, err error) {
 	count := func(slot result.Slot, m result.Manifest) {
 		tally.count(slot, m)
-		if m.End != nil && time.Duration(m.DurationNs)*time.Duration(len(slots)) >= minBlockLength {
+		if m.End != nil && m.Scenario != result.BrokerScenario && time.Duration(m.DurationNs)*time.Duration(len(slots)) >= minBlockLength {
 			loads = append(loads, m.End.Load)
 		}
 	}
@@ -230,6 +230,9 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 //
 // There is no such limit for cgroup CPU throttling. The quota would be the same in a repeated
 // block, and its effect depends on the configuration. The report shows throttled time separately.
+//
+// Runs of a broker are exempt too. Their threads sleep, and a busy host delays each wake-up, so their
+// steal depends on the configuration. They are evaluated against a hiccup meter instead.
 const maxSteal = 0.25
 
 // minBlockLength is the shortest total measurement time for which a block of benchmark runs is
