@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -294,5 +295,26 @@ func TestEvictLog_EmptiesThePageCache(t *testing.T) {
 	}
 	if before.CachedPages < 150 || after.CachedPages > before.CachedPages/4 {
 		t.Errorf("%d pages cached before, %d after", before.CachedPages, after.CachedPages)
+	}
+}
+
+// With DestroyBlocking, a file that a reader holds stays in the log while it is being deleted.
+func TestEvictLog_SkipsAFileThatIsBeingDeleted(t *testing.T) {
+	o := logOnly(Options{CommitLogFileBytes: 64 << 10, MaxLogBytes: 128 << 10, Destroy: DestroyBlocking})
+	o.FlushInterval, o.DeleteFileInterval = time.Millisecond, time.Millisecond
+	s := openStore(t, scratch(t), o)
+	held, err := s.At(put(t, s, newMessage("t", 0, "held")).PhysicalOffset)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer held.Release()
+	for ; s.log.Min() == 0; time.Sleep(time.Millisecond) {
+		put(t, s, newMessage("t", 0, text("more", 3000)))
+		if err := s.Flush(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := s.EvictLog(); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		t.Error(err)
 	}
 }

@@ -103,7 +103,7 @@ func (l *Log) Evict() error {
 	}
 	l.writtenFrom.Store(l.Committed())
 	for _, f := range l.queue.Files() {
-		if err := f.Evict(); err != nil {
+		if err := f.Evict(); err != nil && !f.Destroying() {
 			return err
 		}
 	}
@@ -114,7 +114,7 @@ func (l *Log) Evict() error {
 func (l *Log) CacheStat() (sum mmap.CacheStat, err error) {
 	for _, f := range l.queue.Files() {
 		s, err := f.CacheStat()
-		if err != nil {
+		if err != nil && !f.Destroying() {
 			return mmap.CacheStat{}, fmt.Errorf("count the cached pages of %s: %w", f.Path(), err)
 		}
 		sum.CachedPages += s.CachedPages
