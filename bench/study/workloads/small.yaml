@@ -17,5 +17,5 @@ log: 320MiB
 file: 32MiB  # small enough that retention deletes files in both phases
 memory: 160MiB
 
-steady: 1s
-catchUp: 1300ms
+steady: 800ms
+catchUp: 1200ms
