@@ -90,8 +90,8 @@ func (a *Actors) Record(op string, due, took time.Duration) {
 }
 
 // take adds the response times of the current reporting interval to the totals, which are indexed
-// like Plan.names. It also returns them by phase.
-func (a *Actors) take(totals []opTotals) (byPhase []result.OpTimes) {
+// like Plan.names. It also returns them by phase. It calls yield between two histograms.
+func (a *Actors) take(totals []opTotals, yield func()) (byPhase []result.OpTimes) {
 	for i := range a.responses {
 		r := &a.responses[i]
 		r.mu.Lock()
@@ -103,7 +103,7 @@ func (a *Actors) take(totals []opTotals) (byPhase []result.OpTimes) {
 				totals[i][response].Add(d)
 				byPhase = append(byPhase, result.OpTimes{Name: result.StageOp(a.names[i], a.phases[phase].Name), Response: d})
 				a.taken.Reset()
-				letOthersRun()
+				yield()
 			}
 		}
 	}

@@ -106,11 +106,11 @@ func (r *run) collect(now time.Duration, last bool) {
 		full[i] = w.rec.exchange()
 	}
 	sampled := sample()
-	letOthersRun()
+	r.letOthersRun()
 	var stages []result.OpTimes
 	var traffic *result.Traffic
 	if r.broker != nil {
-		stages, traffic = r.actors.take(r.tickOps), r.traffic(sampled)
+		stages, traffic = r.actors.take(r.tickOps, r.letOthersRun), r.traffic(sampled)
 	}
 	hiccups := r.hiccup.exchange()
 	m := r.updateConcurrentEvents(append(r.meterHiccups(now), hiccups.slow...), sampled)
@@ -124,7 +124,7 @@ func (r *run) collect(now time.Duration, last bool) {
 		r.tail.lost += b.slowLost
 		r.tail.addWaits(b)
 		r.takeStages(b, m)
-		letOthersRun()
+		r.letOthersRun()
 		r.sum.workerCPU += b.workerCPU
 		slow = r.takeBuffer(w, b, m, slow)
 	}
@@ -158,7 +158,7 @@ func (r *run) collect(now time.Duration, last bool) {
 			r.ops[i][kind].Add(&r.tickOps[i][kind])
 			r.tickOps[i][kind].Reset()
 		}
-		letOthersRun()
+		r.letOthersRun()
 	}
 	r.hiccups.Add(&r.tickHiccup)
 	r.tickHiccup.Reset()
@@ -166,8 +166,13 @@ func (r *run) collect(now time.Duration, last bool) {
 }
 
 // letOthersRun is called between the steps of ending a reporting interval. Together they take
-// several milliseconds, for which the target's goroutines would otherwise lose a P.
-func letOthersRun() { runtime.Gosched() }
+// several milliseconds, for which the target's goroutines would otherwise lose a P. It stops
+// yielding once that has delayed the interval, because a busy scheduler can take long to come back.
+func (r *run) letOthersRun() {
+	if r.clock.Now() < r.lastTick+r.plan.Tick+r.plan.Tick/10 {
+		runtime.Gosched()
+	}
+}
 
 // takeBuffer adds one worker's measurements to the current reporting interval and to the overall
 // totals, and empties the worker's buffer. It appends the worker's latency outliers to the given
@@ -243,6 +248,7 @@ func (r *run) makeTick(now time.Duration, failed uint64) result.Tick {
 	}
 	for i, name := range r.plan.names() {
 		t.Ops = append(t.Ops, r.tickOps[i].times(name))
+		r.letOthersRun()
 	}
 	if source, ok := r.inst.(CounterSource); ok {
 		t.Counters = source.Counters()

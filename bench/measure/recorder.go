@@ -41,7 +41,6 @@ func (t *opTotals) times(name string) result.OpTimes {
 	for i, kind := range result.Kinds {
 		op.Set(kind, t[i].Clone())
 	}
-	letOthersRun()
 	return op
 }
 

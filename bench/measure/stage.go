@@ -84,7 +84,7 @@ func (r *run) joinStages() (byStage []result.OpTimes) {
 			r.tickOps[0][kind].Add(&s.tick[kind])
 			s.tick[kind].Reset()
 		}
-		letOthersRun()
+		r.letOthersRun()
 	}
 	return byStage
 }
