@@ -328,7 +328,11 @@ func (r *run) updateConcurrentEvents(hiccups []slowOp, now sampled) *concurrentE
 		}
 	}
 	m.throttled = now.machine.throttled > r.sampled.machine.throttled
-	m.memoryWait = now.waits.memory - r.sampled.waits.memory
-	m.tooDirty = now.waits.tooDirty() || r.sampled.waits.tooDirty()
+	// These counters cover the whole machine. A microbenchmark hardly moves them, so its page faults
+	// would be blamed on what other processes do.
+	if r.broker != nil {
+		m.memoryWait = now.waits.memory - r.sampled.waits.memory
+		m.tooDirty = now.waits.tooDirty() || r.sampled.waits.tooDirty()
+	}
 	return m
 }

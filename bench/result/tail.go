@@ -18,6 +18,7 @@ const (
 	GarbageCollection = "garbage collection"
 	// DirtyThrottling means that the operation blocked in a page fault while the machine had so
 	// many dirty pages that the kernel pauses writers. The dirty limit of a cgroup is not detected.
+	// This cause and the next are used only in the engine's broker scenario.
 	DirtyThrottling = "dirty throttling"
 	// Reclaim means that the operation had a page fault in a reporting interval in which tasks
 	// waited for memory (pressure stall information) for at least half as long as the operation
