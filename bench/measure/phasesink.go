@@ -29,7 +29,6 @@ type PhaseSink struct {
 type phaseTotals struct {
 	result.BrokerPhase
 	hiccups hist.Dist
-	reached bool // the run lasted into this phase
 }
 
 // NewPhaseSink returns a PhaseSink for a plan that has Phases with a Meter.
@@ -54,7 +53,7 @@ func (s *PhaseSink) Tick(t result.Tick) error {
 	if (t.From+t.To)/2 >= s.stages[0].To {
 		current = &s.phases[len(s.phases)-1]
 	}
-	t.Hiccup, current.reached = delays, true
+	t.Hiccup = delays
 	s.hiccups.Add(delays)
 	for _, h := range in.long {
 		if length := h.to.Sub(h.from); length >= s.plan.Phases.BusyAfter/2 {
@@ -134,7 +133,7 @@ func (s *PhaseSink) Finish(o *Outcome) {
 		waiting -= n
 	}
 	for i := range s.phases {
-		if p := &s.phases[i]; p.reached {
+		if p := &s.phases[i]; p.FromNs < int64(o.Window) {
 			p.HiccupP99Ns, p.ToNs = nsAt(&p.hiccups, 99), min(p.ToNs, int64(o.Window))
 			o.Phases = append(o.Phases, p.BrokerPhase)
 		}
