@@ -173,7 +173,7 @@ func TestAnswer_OfABrokerStudyFitsOneScreen(t *testing.T) {
 		}
 		busy := slices.Index(records[0], "busy_share")
 		if !slices.ContainsFunc(records, func(r []string) bool { return slices.Contains(r, "append/catchup") && r[busy] == "0.201" }) {
-			t.Error("the CSV export lacks the busy share of a run")
+			t.Error("the busy share of a run is missing from the CSV export")
 		}
 	})
 }

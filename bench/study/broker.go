@@ -202,8 +202,8 @@ func lastPhase(b workload.Broker) string {
 	return result.Steady
 }
 
-// checkBrokerMetric returns an error if a workload lacks the phase or the actor that a metric
-// measures.
+// checkBrokerMetric returns an error if a metric measures a phase or an actor that is missing from
+// the workload.
 func checkBrokerMetric(b workload.Broker, m result.Metric) error {
 	var missing string
 	switch op, _, _ := result.StageOf(m.Op); {

@@ -123,7 +123,7 @@ func TestCompareLogs_ShowsWhatItAssumedAndOmitted(t *testing.T) {
 	html := string(readFile(t, page))
 	for _, want := range []string{"--unit", "verdict", "incomplete", "WRITE-st", "READ-st", "end.to.end"} {
 		if !strings.Contains(text, want) || !strings.Contains(html, want) {
-			t.Errorf("the text or the page lacks %q:\n%s", want, text)
+			t.Errorf("%q is missing from the text or the page:\n%s", want, text)
 		}
 	}
 	if n := strings.Count(html, `class="chart`); n != 1 {
