@@ -10,7 +10,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// The measurements are saved even if the store fills the disk that holds the result directory.
+// The measurements are saved even if the store fills the disk that holds the result directory. There
+// is no warm-up, because a fast machine would fill the disk before the first measurement.
 func TestRun_SavesResultsIfTheStoreFillsTheDisk(t *testing.T) {
 	disk := t.TempDir()
 	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=16m"); err != nil {
@@ -21,7 +22,7 @@ func TestRun_SavesResultsIfTheStoreFillsTheDisk(t *testing.T) {
 			t.Errorf("unmount: %v", err)
 		}
 	})
-	stdout, stderr, code := call(t, time.Hour, smallRun(filepath.Join(disk, "run"), "--max-bytes", "64MiB", "--duration", "10s", "--format", "json")...)
+	stdout, stderr, code := call(t, time.Hour, smallRun(filepath.Join(disk, "run"), "--max-bytes", "64MiB", "--warmup", "0s", "--duration", "1m", "--format", "json")...)
 	var s result.Summary
 	if err := json.Unmarshal([]byte(stdout), &s); err != nil {
 		t.Fatalf("%v; stdout: %s\nstderr: %s", err, stdout, stderr)
