@@ -15,8 +15,9 @@
 //
 // An operation belongs to the window if its due time does, regardless of when it ends. A closed
 // loop has no due times, so the start time decides, and response time, sojourn, slip and lag are
-// not recorded. If the schedule has stages (steps, ramps or bursts), each stage is also recorded
-// separately; see result.Stage.
+// not recorded. There, a worker that started nothing in the window starts one operation after it,
+// which counts as late. If the schedule has stages (steps, ramps or bursts), each stage is also
+// recorded separately; see result.Stage.
 //
 // # Latency metrics
 //

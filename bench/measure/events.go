@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"commitlab/bench/hist"
@@ -34,6 +35,7 @@ type Events struct {
 
 	mu    sync.Mutex
 	clock *pace.Clock    // the run's clock; nil while not recording
+	from  *atomic.Int64  // time on that clock at which recording begins
 	ops   []*hist.Counts // in the order of names
 	split []int          // index of each name in Plan.Bystanders, or -1
 	taken eventSpans
@@ -76,7 +78,7 @@ func (e *Events) Record(name string, start time.Time, d time.Duration) {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.clock == nil {
+	if !e.recording() {
 		return
 	}
 	e.ops[i].Record(int64(d))
@@ -96,7 +98,7 @@ func (e *Events) Record(name string, start time.Time, d time.Duration) {
 func (e *Events) Disturb(cause, name string, start time.Time, d time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.clock == nil {
+	if !e.recording() {
 		return
 	}
 	i := e.mark(name, start, d)
@@ -111,7 +113,7 @@ func (e *Events) Disturb(cause, name string, start time.Time, d time.Duration) {
 func (e *Events) Mark(name string, start time.Time, d time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.clock != nil {
+	if e.recording() {
 		e.mark(name, start, d)
 	}
 }
@@ -130,16 +132,20 @@ func (e *Events) mark(name string, start time.Time, d time.Duration) timeRange {
 func (e *Events) AddCPUTime(role string, cpu time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.clock != nil {
+	if e.recording() {
 		e.cpu[role] += cpu
 	}
 }
 
-// open starts recording, using the given clock for all times.
-func (e *Events) open(clock *pace.Clock, plan Plan) {
+// recording reports whether events are recorded now. The caller must hold mu.
+func (e *Events) recording() bool { return e.clock != nil && int64(e.clock.Now()) >= e.from.Load() }
+
+// open makes recording begin when the clock reaches from. It is called before the workers start, so
+// that no event is lost if the controlling goroutine is late for the end of the warm-up.
+func (e *Events) open(clock *pace.Clock, from *atomic.Int64, plan Plan) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.clock, e.split = clock, nil
+	e.clock, e.from, e.split = clock, from, nil
 	e.cpu = make(map[string]time.Duration)
 	e.disturbances, e.marks = make(map[string][]timeRange), make(map[string][]timeRange)
 	for _, name := range e.names {
@@ -156,7 +162,7 @@ func (e *Events) close() {
 
 // Start starts recording events. It is needed only by callers that run their own benchmark loop
 // with NewWorker instead of calling Run.
-func (e *Events) Start() { e.open(pace.NewClock(), Plan{}) }
+func (e *Events) Start() { e.open(pace.NewClock(), new(atomic.Int64), Plan{}) }
 
 // Observed stops the recording begun by Start and returns the recorded service times, in the order
 // of the names given to NewEvents.

@@ -2,6 +2,7 @@ package measure
 
 import (
 	"errors"
+	"fmt"
 	"time"
 )
 
@@ -93,7 +94,8 @@ func (r *run) begin(w *Worker) (due, start time.Duration, ok bool) {
 		start = w.account.ready(r.clock.Now(), w.operations%sampleEvery == 0)
 		w.N = w.taken
 		w.taken++
-		return start, start, start < time.Duration(r.end.Load())
+		// A worker that was stalled throughout the window still measures one operation.
+		return start, start, start < time.Duration(r.end.Load()) || !w.measuring && !isClosed(r.stop)
 	}
 	if w.N, due, start, ok = r.sequencer.claim(w, &r.end, r.stop); ok {
 		start = w.account.ready(start, w.operations%sampleEvery == 0)
@@ -199,6 +201,9 @@ func (r *run) endsRun(w *Worker, b *buffer, err error) bool {
 		}
 		if r.errors.Add(1) <= r.plan.MaxErrors {
 			return false
+		}
+		if !w.measuring {
+			err = fmt.Errorf("during the warm-up: %w", err)
 		}
 	}
 	w.rec.gate.Store(gateIdle)

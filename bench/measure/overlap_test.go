@@ -194,6 +194,30 @@ func TestEvents_AreRecordedOnlyInTheWindow(t *testing.T) {
 	})
 }
 
+// lateContext delays the first caller of Done, which is the goroutine that controls the run.
+type lateContext struct {
+	context.Context
+	delay time.Duration
+}
+
+func (c *lateContext) Done() <-chan struct{} {
+	time.Sleep(c.delay)
+	c.delay = 0
+	return c.Context.Done()
+}
+
+// Regression test: recording began only when the controlling goroutine noticed the open window.
+func TestEvents_AreRecordedWhileTheControllerIsStalled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		inst := &disturbing{events: measure.NewEvents("step"), every: 100 * time.Millisecond, lasting: 10 * time.Millisecond}
+		plan := measure.Plan{Primary: "op", Ops: []string{"step"}, Pacer: constant(t, 100), Warmup: 150 * time.Millisecond, Duration: time.Second}
+		o, err := measure.Run(&lateContext{t.Context(), 550 * time.Millisecond}, inst, plan.InVirtualTime(), nil)
+		if n := o.Ops[1].Service.Count(); err != nil || n != 10 {
+			t.Errorf("%d steps, error %v; want the 10 of the window", n, err)
+		}
+	})
+}
+
 func TestEvents_MustBeListedInThePlan(t *testing.T) {
 	inst := &disturbing{events: measure.NewEvents("step"), every: time.Second}
 	runInVirtualTime(t, inst, measure.Plan{Duration: time.Second}, nil, func(t *testing.T, o measure.Outcome, err error) {

@@ -243,6 +243,9 @@ func (r *run) setWindow(windowStart, end time.Duration) {
 }
 
 func (r *run) start() {
+	if r.events != nil {
+		r.events.open(r.clock, &r.windowStart, r.plan)
+	}
 	if r.broker != nil {
 		r.actors.Clock = r.clock
 		r.broker.Start(r.actors)

@@ -251,6 +251,28 @@ func TestWarmup_ExcludesOperationsByDueTime(t *testing.T) {
 	})
 }
 
+func TestWarmup_IsNamedInTheReasonOfAFailure(t *testing.T) {
+	full := errors.New("the disk is full")
+	for warmup, want := range map[time.Duration]string{0: "the disk is full", time.Second: "during the warm-up: the disk is full"} {
+		inst := &target{op: func(*measure.Worker) error { return full }}
+		runInVirtualTime(t, inst, measure.Plan{Warmup: warmup, Duration: time.Second}, nil, func(t *testing.T, o measure.Outcome, err error) {
+			if o.Status != result.Failed || o.Reason != want || !errors.Is(err, full) {
+				t.Errorf("status %q (%s), error %v: want failed (%s)", o.Status, o.Reason, err, want)
+			}
+		})
+	}
+}
+
+// Regression test: a stall that covered the window gave a valid run without any operation.
+func TestClosedLoop_MeasuresAnOperationAfterAStall(t *testing.T) {
+	inst := &preparing{target: target{op: serving(time.Millisecond)}, d: 400 * time.Millisecond}
+	runInVirtualTime(t, inst, measure.Plan{Duration: 50 * time.Millisecond}, nil, func(t *testing.T, o measure.Outcome, err error) {
+		if n := o.Ops[0].Service.Count(); err != nil || o.Done != 0 || o.Late != 1 || n != 1 {
+			t.Errorf("done %d, late %d, %d service times, error %v: want one late operation", o.Done, o.Late, n, err)
+		}
+	})
+}
+
 func TestWarmup_LastsUntilEnoughOperations(t *testing.T) {
 	for name, pacer := range map[string]pace.Pacer{"open": constant(t, 100), "closed": nil} {
 		t.Run(name, func(t *testing.T) {

@@ -107,13 +107,10 @@ func (r *run) window(ctx context.Context) {
 	}
 }
 
-// openWindow starts event recording and calls the Plan.Window hook when the warm-up ends. It
-// returns the function to call when measurement ends.
+// openWindow calls the Plan.Window hook when the warm-up ends. It returns the function to call when
+// measurement ends.
 func (r *run) openWindow() (closeWindow func()) {
 	r.discardHiccups()
-	if r.events != nil {
-		r.events.open(r.clock, r.plan)
-	}
 	if r.sorter != nil {
 		r.helpers.Go(func() { r.sorter.run(r.clock.Now, r.stop) })
 	}
