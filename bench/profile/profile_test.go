@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/pprof"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	pprofile "github.com/google/pprof/profile"
@@ -82,7 +84,9 @@ func sleepInTarget(d time.Duration) { time.Sleep(d) }
 
 // A wall-clock profile must state its period type, unit and duration, or tools mistake it for a CPU
 // profile (felixge/fgprof#16).
-func TestWallProfile_HasPeriodTypeAndDuration(t *testing.T) {
+func TestWallProfile_HasPeriodTypeAndDuration(t *testing.T) { synctest.Test(t, checkWallProfile) }
+
+func checkWallProfile(t *testing.T) {
 	before := time.Now()
 	files, length := take(t, func() { sleepInTarget(300 * time.Millisecond) }, Wall)
 	p := parse(t, files[Wall])
@@ -108,15 +112,14 @@ func TestWallProfile_HasPeriodTypeAndDuration(t *testing.T) {
 	}
 }
 
-func TestWallProfile_FailsIfTheWindowIsTooShort(t *testing.T) {
-	dir := t.TempDir()
-	s, err := startSession(dir, label, []Kind{Wall})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.Stop(); err == nil || !strings.Contains(err.Error(), "too short") {
-		t.Errorf("error %v, want one that says the window was too short", err)
-	}
+// Regression test: a run failed if its byte budget or a stall left no time for a sample.
+func TestWallProfile_IsEmptyIfTheWindowIsTooShort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		files, _ := take(t, func() { time.Sleep(time.Millisecond) }, Wall)
+		if p := parse(t, files[Wall]); len(p.Sample) > 0 || !strings.Contains(p.Comments[0], "too short") {
+			t.Errorf("%d samples, comments %q; want none, and the reason", len(p.Sample), p.Comments)
+		}
+	})
 }
 
 func TestCPUProfile_CoversTheWindow(t *testing.T) {
@@ -166,7 +169,9 @@ func contend() {
 	for range 4 {
 		done.Go(func() { mu.Lock(); defer mu.Unlock() })
 	}
-	time.Sleep(20 * time.Millisecond)
+	for stacks := make([]byte, 1<<16); bytes.Count(stacks[:runtime.Stack(stacks, true)], []byte("[sync.Mutex.Lock")) < 4; {
+		time.Sleep(time.Millisecond)
+	}
 	mu.Unlock()
 	done.Wait()
 }

@@ -2,7 +2,6 @@ package profile
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"runtime/pprof"
 	"runtime/trace"
@@ -32,10 +31,7 @@ func beginWall(out io.Writer, w *window) (func() error, error) {
 	var raw bytes.Buffer
 	stop := fgprof.Start(&raw, fgprof.FormatPprof)
 	return func() error {
-		if err := stopWall(stop); err != nil {
-			return fmt.Errorf("the measured window lasted %v: %w", w.length(), err)
-		}
-		p, err := profile.Parse(&raw)
+		p, err := stopWall(stop, &raw)
 		if err != nil {
 			return err
 		}
@@ -45,15 +41,22 @@ func beginWall(out io.Writer, w *window) (func() error, error) {
 	}, nil
 }
 
-// stopWall stops the wall-clock profiler and converts a panic into an error. fgprof v0.9.5 panics
-// with a division by zero if it is stopped before its first sample.
-func stopWall(stop func() error) (err error) {
+// stopWall stops the wall-clock profiler and parses its output. If the window was too short for a
+// sample, fgprof v0.9.5 panics with a division by zero. The profile is then empty, as a CPU profile
+// would be.
+func stopWall(stop func() error, raw io.Reader) (p *profile.Profile, err error) {
 	defer func() {
 		if recover() != nil {
-			err = fmt.Errorf("too short for the wall-clock profiler to take a sample")
+			p = &profile.Profile{
+				SampleType: []*profile.ValueType{{Type: "samples", Unit: "count"}, {Type: "time", Unit: "nanoseconds"}},
+				Comments:   []string{"the window was too short for a sample"},
+			}
 		}
 	}()
-	return stop()
+	if err := stop(); err != nil {
+		return nil, err
+	}
+	return profile.Parse(raw)
 }
 
 func beginTrace(out io.Writer, _ *window) (func() error, error) {
