@@ -51,9 +51,10 @@ func (p fsyncStorm) start(_ context.Context, env Env) (_ running, err error) {
 	return &p, nil
 }
 
+// sync writes and syncs one block, and then further ones until the loop is stopped.
 func (r *fsyncStorm) sync() {
 	block := make([]byte, syncBlock)
-	for n := int64(0); r.pause(r.wait(n)); n++ {
+	for n := int64(0); n == 0 || r.pause(r.wait(n)); n++ {
 		block[0] = byte(n)
 		start := time.Now()
 		_, err := r.file.WriteAt(block, n*syncBlock%syncSpan)

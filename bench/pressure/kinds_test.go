@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"commitlab/bench/host"
@@ -35,7 +36,9 @@ type heldRecord struct{ of *records }
 func (h heldRecord) Revoked() bool { return h.of.revoke }
 func (h heldRecord) Release()      { h.of.released.Add(1) }
 
-func TestHeldReaders_HoldAndReleaseRecords(t *testing.T) {
+func TestHeldReaders_HoldAndReleaseRecords(t *testing.T) { synctest.Test(t, checkHeldReaders) }
+
+func checkHeldReaders(t *testing.T) {
 	r := &records{revoke: true}
 	report := apply(t, "held-readers=4/20ms", Env{Holder: r}, 100*time.Millisecond)[0]
 	if held := r.held.Load(); held != r.released.Load() || r.peak.Load() != 4 || report.Values["holds"] != float64(held) || report.Values["mostHeld"] != 4 {
@@ -59,12 +62,14 @@ func TestHeldReaders_HoldAndReleaseRecords(t *testing.T) {
 	}
 }
 
-func TestPageWriter_KeepsItsRateAndLeavesNoFile(t *testing.T) {
+func TestPageWriter_KeepsItsRateAndLeavesNoFile(t *testing.T) { synctest.Test(t, checkPageWriter) }
+
+func checkPageWriter(t *testing.T) {
 	dir := t.TempDir()
 	const rate, d = 40e6, 300 * time.Millisecond
 	report := apply(t, "page-writer=40MB/s", Env{Dir: dir}, d)[0]
 	v := report.Values
-	if v["writtenBytes"] < writeBlock || v["writtenBytes"] > rate*v["seconds"]+writeBlock {
+	if v["writtenBytes"] < rate*(d-writePause).Seconds() || v["writtenBytes"] > rate*v["seconds"]+writeBlock {
 		t.Errorf("wrote %v bytes in %v s at 40 MB/s", v["writtenBytes"], v["seconds"])
 	}
 	if got := v["bytesPerSecond"] * v["seconds"]; got < v["writtenBytes"]*0.99 || got > v["writtenBytes"]*1.01 {
@@ -75,15 +80,17 @@ func TestPageWriter_KeepsItsRateAndLeavesNoFile(t *testing.T) {
 	}
 }
 
-func TestPageWriter_TruncatesItsFile(t *testing.T) {
+func TestPageWriter_TruncatesItsFile(t *testing.T) { synctest.Test(t, checkTruncation) }
+
+func checkTruncation(t *testing.T) {
 	dir := t.TempDir()
 	f, err := unlinkedFile(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &pageWriter{loop: newLoop(), bytesPerSecond: 1 << 30, file: f, maxBytes: 2 * writeBlock}
+	r := &pageWriter{loop: newLoop(), bytesPerSecond: 100 << 20, file: f, maxBytes: 2 * writeBlock}
 	r.run(r.write)
-	for deadline := time.Now().Add(20 * time.Second); time.Since(r.begun) < 50*time.Millisecond && time.Now().Before(deadline); {
+	for range 10 {
 		time.Sleep(5 * time.Millisecond)
 		if info, err := f.Stat(); err != nil || info.Size() > r.maxBytes {
 			t.Fatalf("the file has %v bytes, %v; want at most %d", info.Size(), err, r.maxBytes)
@@ -175,6 +182,13 @@ func TestFsyncStorm_CountsItsSyncs(t *testing.T) {
 	}
 	if left := listDir(t, dir); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
+	}
+}
+
+func TestDiskLoads_DoSomeWorkIfStoppedAtOnce(t *testing.T) {
+	r := apply(t, "page-writer=1MB/s,fsync-storm=1/s", Env{Dir: t.TempDir()}, 0)
+	if r[0].Values["writtenBytes"] < writeBlock || r[1].Values["syncs"] < 1 {
+		t.Errorf("reports are %+v, want a block and a sync", r)
 	}
 }
 

@@ -61,15 +61,15 @@ func (p pageWriter) start(_ context.Context, env Env) (running, error) {
 	return &p, nil
 }
 
-// write writes blocks at the requested rate until the loop is stopped.
+// write writes one block, and then further ones at the requested rate until the loop is stopped.
 func (r *pageWriter) write() {
 	block := make([]byte, writeBlock)
 	for i := range block {
 		block[i] = byte(i)
 	}
-	for at := int64(0); r.pause(writePause); {
+	for at, more := int64(0), true; more; more = r.pause(writePause) {
 		due := int64(time.Since(r.begun).Seconds() * float64(r.bytesPerSecond))
-		for r.written < due && r.pause(0) {
+		for r.written == 0 || r.written < due && r.pause(0) {
 			if at+writeBlock > r.maxBytes {
 				r.drop(&at)
 			}
