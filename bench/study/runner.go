@@ -179,7 +179,7 @@ func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot, done int, took map[string]time.Duration, mayBegin func() bool) (tally Tally, loads []*result.Load, err error) {
 	count := func(slot result.Slot, m result.Manifest) {
 		tally.count(slot, m)
-		if m.End != nil && m.Scenario != result.BrokerScenario && time.Duration(m.DurationNs)*time.Duration(len(slots)) >= minBlockLength {
+		if m.End != nil && m.Scenario != result.BrokerScenario && time.Duration(m.End.WindowNs)*time.Duration(len(slots)) >= minBlockLength {
 			loads = append(loads, m.End.Load)
 		}
 	}
@@ -236,8 +236,8 @@ func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot
 const maxSteal = 0.25
 
 // minBlockLength is the shortest total measurement time for which a block of benchmark runs is
-// checked for CPU steal. The total is estimated as one run's duration times the number of runs. The
-// kernel counts steal in steps of 10 ms, which is too coarse for shorter blocks.
+// checked for CPU steal. The total is estimated as one run's actual window times the number of
+// runs. The kernel counts steal in steps of 10 ms, which is too coarse for shorter blocks.
 const minBlockLength = 500 * time.Millisecond
 
 // dropReason returns the reason for discarding a block of benchmark runs, or "" if the block is

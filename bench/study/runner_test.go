@@ -355,7 +355,7 @@ func TestRunner_DropsAndRepeatsABlockWithHighSteal(t *testing.T) {
 	window := time.Second
 	r := Runner{
 		Launch: func(_ context.Context, dir *result.Dir, slot result.Slot) error {
-			w, err := dir.CreateRun(result.Manifest{Cell: slot.Cell, Block: slot.Block, Position: slot.Position, DurationNs: int64(window)})
+			w, err := dir.CreateRun(result.Manifest{Cell: slot.Cell, Block: slot.Block, Position: slot.Position, DurationNs: int64(time.Minute)})
 			if err != nil {
 				return err
 			}
@@ -363,7 +363,7 @@ func TestRunner_DropsAndRepeatsABlockWithHighSteal(t *testing.T) {
 			if stolen[slot.Block] > 0 {
 				steal = 0.9
 			}
-			return w.End(result.End{Status: result.OK, Load: &result.Load{Steal: &steal, Made: true}})
+			return w.End(result.End{Status: result.OK, WindowNs: int64(window), Load: &result.Load{Steal: &steal, Made: true}})
 		},
 		Dropped: func(block int, why string) {
 			if !strings.Contains(why, "hypervisor was 90 %") {
