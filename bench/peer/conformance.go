@@ -186,11 +186,11 @@ type stalledRun struct {
 const enoughStalled = 8
 
 // measure runs the program and pauses it for a quarter of the measurement window. If the machine is
-// so busy that the pause comes too late, measure retries with a longer window.
+// so busy that the pause comes too late or lasts too long, measure retries with a longer window.
 func (c Conformance) measure(ctx context.Context) (*stalledRun, error) {
 	for window := c.Window; ; window *= 2 {
 		r, err := c.measureFor(ctx, window)
-		if err != nil || r.dueWhilePaused() >= enoughStalled || window >= 8*c.Window {
+		if err != nil || r.dueWhilePaused() >= enoughStalled && r.to < window*3/4 || window >= 8*c.Window {
 			return r, err
 		}
 		if err := os.RemoveAll(filepath.Join(c.Dir, "run")); err != nil {

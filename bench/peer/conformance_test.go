@@ -35,7 +35,7 @@ func TestConformance_DetectsDefects(t *testing.T) {
 				t.Fatal(err)
 			}
 			checks := 0
-			for name, err := range (peer.Conformance{Command: command, Dir: t.TempDir(), Window: 300 * time.Millisecond}).Checks(t.Context()) {
+			for name, err := range (peer.Conformance{Command: command, Dir: t.TempDir(), Window: time.Second}).Checks(t.Context()) {
 				checks++
 				if (err != nil) != (name == fails) {
 					t.Errorf("%s: %v", name, err)
