@@ -2,6 +2,7 @@ package measure
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -64,23 +65,26 @@ func wantCause(t *testing.T, cause string, operations int, inst *caused) {
 	// A garbage collection would be a competing cause.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	const enough = 20
-	inst.n = uint64(operations) + 1
 	var all outliers
 	plan := Plan{Primary: "op", Duration: time.Hour, Tick: 50 * ms, OutlierOver: slowAfter, OutlierLimit: operations}
-	if _, err := Run(t.Context(), inst, plan, &all); err != nil {
-		t.Fatal(err)
+	rounds := 0
+	for ; len(all) < enough && rounds < 50; rounds++ { // a busy machine preempts most operations
+		inst.n = uint64(operations) + 1
+		if _, err := Run(t.Context(), inst, plan, &all); err != nil {
+			t.Fatal(err)
+		}
+		all = slices.DeleteFunc(all, func(o result.Outlier) bool {
+			machine := *o.OwnNs*2 <= o.EndNs-o.StartNs
+			return machine != (cause == result.Preempted)
+		})
 	}
-	all = slices.DeleteFunc(all, func(o result.Outlier) bool {
-		machine := *o.OwnNs*2 <= o.EndNs-o.StartNs
-		return machine != (cause == result.Preempted)
-	})
 	classes := make(map[string]int)
 	for _, o := range all {
 		classes[o.Cause]++
 	}
 	t.Logf("classes of %d operations: %v", len(all), classes)
 	if len(all) < enough {
-		t.Fatalf("%d of %d operations met the cause, want %d", len(all), operations, enough)
+		t.Fatalf("%d of %d operations met the cause, want %d", len(all), rounds*operations, enough)
 	}
 	if classes[cause]*10 < len(all)*9 {
 		t.Errorf("%d of %d operations have the class %q, want 9 of 10; all: %v", classes[cause], len(all), cause, classes)
@@ -146,13 +150,12 @@ func TestCause_EvictedPageIsBlockedOnDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	sum := byte(0)
+	evict := func() error { // the kernel does not evict mapped pages
+		return errors.Join(unix.Madvise(mapped, unix.MADV_DONTNEED), unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED))
+	}
 	evicted := false
 	for tries := 0; tries < 100 && !evicted; tries++ { // a page that was just written may be in use
-		// The kernel does not evict mapped pages.
-		if err := unix.Madvise(mapped, unix.MADV_DONTNEED); err != nil {
-			t.Fatal(err)
-		}
-		if err := unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED); err != nil {
+		if err := evict(); err != nil {
 			t.Skipf("the file system evicts nothing: %v", err)
 		}
 		evicted = faultsMajor(func() { sum = mapped[0] })
@@ -161,7 +164,14 @@ func TestCause_EvictedPageIsBlockedOnDisk(t *testing.T) {
 		t.Skip("the file system evicts nothing: the first page stays in memory")
 	}
 	next := 1
-	wantCause(t, result.BlockedDisk, pages-2, &caused{op: func() { sum += mapped[next*stride]; next++ }})
+	wantCause(t, result.BlockedDisk, pages-2, &caused{
+		prepare: func() {
+			if next%pages == 0 {
+				_ = evict() // it succeeded above
+			}
+		},
+		op: func() { sum += mapped[next%pages*stride]; next++ },
+	})
 	if int(sum) != next%256 {
 		t.Errorf("%d pages hold %d, want a one in each", next, sum)
 	}

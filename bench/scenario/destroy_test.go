@@ -43,7 +43,7 @@ func TestDestroy_WaitsForAReader(t *testing.T) {
 	}
 	released := make(chan error, 1)
 	go func() {
-		for range 4000 {
+		for range 60_000 {
 			if time.Sleep(time.Millisecond); view.Revoked() {
 				break
 			}

@@ -56,7 +56,7 @@ func run(t testing.TB, s Scenario, spec Spec) (measure.Outcome, error) {
 func runFor(t testing.TB, s Scenario, spec Spec, reading time.Duration) (measure.Outcome, error) {
 	t.Helper()
 	instance := s.New(spec)
-	plan := measure.Plan{Primary: s.Ops[0], Ops: s.Ops[1:], Workers: spec.Writers, Duration: 10 * time.Minute} // the byte budget ends the run earlier
+	plan := measure.Plan{Primary: s.Ops[0], Ops: s.Ops[1:], Workers: spec.Writers, Drain: time.Minute, Duration: 10 * time.Minute} // the byte budget ends the run earlier
 	if s.Reads {
 		plan.Workers, plan.Duration = 1, reading
 	}

@@ -91,6 +91,10 @@ func TestBuiltin_RatioMetricsAreMeasured(t *testing.T) {
 				}
 				r.Root = t.TempDir()
 				run, s := execute(t, t.Context(), r)
+				for s.Closed && s.AchievedPerSecond == nil && r.Duration < time.Minute { // no operation ended in the window
+					r.Duration *= 4
+					run, s = execute(t, t.Context(), r)
+				}
 				if s.Status != result.OK && s.Status != result.Invalid {
 					t.Fatalf("run is %s: %s", s.Status, s.Reason)
 				}

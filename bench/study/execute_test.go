@@ -92,8 +92,9 @@ func TestExecute_ClosedLoopHasNoResponseTime(t *testing.T) {
 func TestExecute_KeepsMeasurementsWhenInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r := smallRun(t, "1000", time.Minute)
+	var done int64
 	r.Observe = func(tick result.Tick) {
-		if tick.To > 300*time.Millisecond {
+		if done += tick.Ops[0].Service.Count(); done >= 300 {
 			cancel()
 		}
 	}
@@ -101,7 +102,7 @@ func TestExecute_KeepsMeasurementsWhenInterrupted(t *testing.T) {
 	if s.Status != result.Interrupted || s.Reason == "" {
 		t.Errorf("run is %s: %q, want interrupted with a reason", s.Status, s.Reason)
 	}
-	if s.Done < 100 || s.Ops["append"].Count != int64(s.Done) || s.Due >= 60_000 {
+	if s.Done < 300 || s.Ops["append"].Count != int64(s.Done) || s.Due >= 60_000 {
 		t.Errorf("%d of %d operations were kept and %d counted; want those of the time before the interrupt", s.Done, s.Due, s.Ops["append"].Count)
 	}
 	if run.Manifest.End == nil || run.Manifest.End.WindowNs >= time.Minute.Nanoseconds() {

@@ -34,7 +34,15 @@ func TestExecute_AppliesPressure(t *testing.T) {
 		}
 		if interrupted {
 			r.Duration = time.Minute
-			r.Observe = func(result.Tick) { cancel() }
+		}
+		r.Observe = func(result.Tick) {
+			// The readers retry every 5 ms. A stall can swallow one sleep, but not all of them.
+			for range 10 {
+				time.Sleep(5 * time.Millisecond)
+			}
+			if interrupted {
+				cancel()
+			}
 		}
 		run, summary := execute(t, ctx, r)
 		cancel()

@@ -102,7 +102,7 @@ scenarios: [{scenario: append, rate: 2000}]
 		interrupted bool
 		args        []string
 	}{
-		{"run", run, true, smallRun(run, "--rate", "2000", "--duration", "5s", "--listen", "127.0.0.1:0")},
+		{"run", run, true, smallRun(run, "--rate", "2000", "--duration", "1m", "--listen", "127.0.0.1:0")},
 		{"without a command", filepath.Join(bare, "*-watched/runs/*/001"), false, []string{"--listen", ":0", "--out", bare, file}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

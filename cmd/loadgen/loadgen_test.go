@@ -287,21 +287,13 @@ func TestProgress_HasNoControlCharactersWithoutATerminal(t *testing.T) {
 // oclif/cli-ux#137: without a terminal, nothing was printed for minutes. Status lines must appear
 // at the configured interval, unless --quiet is given.
 func TestProgress_PrintsStatusLinesWithoutATerminal(t *testing.T) {
-	const every = 20 * time.Millisecond
-	_, stderr, code := call(t, every, smallRun(filepath.Join(t.TempDir(), "run"), "--rate", "500")...)
-	if !measured(code) {
-		t.Fatalf("exit code is %d: %s", code, stderr)
+	cmd, _, stderr := command(t, endless()...)
+	awaitStatus(t, stderr, 5)
+	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
+		t.Fatal(err)
 	}
-	status := 0
-	for line := range strings.Lines(stderr) {
-		if strings.Contains(line, " of 300ms, ") && strings.Contains(line, "/s, service p50") {
-			status++
-		}
-	}
-	if status == 0 || strings.Count(stderr, "\n") < 5 {
-		t.Errorf("in 320 ms with a line every %s, stderr has %d lines, %d of them with metrics:\n%s", every, strings.Count(stderr, "\n"), status, stderr)
-	}
-	if _, stderr, _ := call(t, every, smallRun(filepath.Join(t.TempDir(), "run"), "--rate", "500", "--quiet")...); stderr != "" {
+	wantInterrupted(t, cmd, stderr)
+	if _, stderr, _ := call(t, time.Millisecond, smallRun(filepath.Join(t.TempDir(), "run"), "--rate", "500", "--quiet")...); stderr != "" {
 		t.Errorf("output with --quiet:\n%s", stderr)
 	}
 }
@@ -374,16 +366,27 @@ func process(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// command starts loadgen as a child process and captures its output.
+// command starts loadgen as a child process with frequent status lines, and captures its output.
 func command(t *testing.T, args ...string) (cmd *exec.Cmd, stdout, stderr *syncBuffer) {
 	t.Helper()
 	stdout, stderr = &syncBuffer{}, &syncBuffer{}
 	cmd = process(t, args...)
-	cmd.Stdout, cmd.Stderr = stdout, stderr
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(cmd.Env, everyStatus+"=1"), stdout, stderr
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	return cmd, stdout, stderr
+}
+
+// awaitStatus waits until an endless run has printed n status lines with metrics.
+func awaitStatus(t *testing.T, stderr *syncBuffer, n int) {
+	t.Helper()
+	status := regexp.MustCompile(` of 1m0s, .*/s, service p50`)
+	for start := time.Now(); len(status.FindAllString(stderr.String(), n)) < n; time.Sleep(5 * time.Millisecond) {
+		if time.Since(start) > time.Minute {
+			t.Fatalf("the run printed fewer than %d status lines with metrics:\n%s", n, stderr)
+		}
+	}
 }
 
 // awaitFiles waits until n non-empty files match the pattern.
@@ -413,7 +416,7 @@ func awaitFiles(t *testing.T, pattern string, n int) {
 // PragmaticFlow/NBomber#606: SIGINT in the middle of a run lost its results.
 func TestRun_KeepsResultsAfterSIGINT(t *testing.T) {
 	cmd, stdout, stderr := command(t, endless("--format", "json")...)
-	awaitFiles(t, filepath.Join(cmd.Dir, "run", result.CountersFile), 1)
+	awaitStatus(t, stderr, 1)
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,9 @@ import (
 // escape matches a terminal escape sequence.
 var escape = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 
+// timeLeft matches the estimate of a progress bar that is half full.
+var timeLeft = regexp.MustCompile(`50 %, (\w+) left`)
+
 // terminal opens a pseudo-terminal of 200 columns and returns the program's side and the user's
 // side.
 func terminal(t *testing.T) (program, user *os.File) {
@@ -55,18 +58,21 @@ func TestProgress_DrawsABarOnATerminal(t *testing.T) {
 		p.note("warning: %s", "the disk is slow")
 		p.at(50, "50 of 100: %s, block 3", strings.Repeat("name", 20))
 		var seen []byte
-		for !bytes.Contains(seen, []byte(", block 3")) || !bytes.Contains(seen, []byte("warning")) {
+		defer time.AfterFunc(time.Minute, func() { program.Close() }).Stop() // ends a hopeless read
+		for !bytes.Contains(seen, []byte(", block 3")) || !bytes.Contains(seen, []byte("warning")) || !timeLeft.Match(seen) {
 			b := make([]byte, 4096)
 			n, err := user.Read(b)
 			if err != nil {
-				t.Fatal(err)
+				t.Fatalf("%v after %q", err, seen)
 			}
 			seen = append(seen, b[:n]...)
 		}
 		p.close()
 		plain := escape.ReplaceAllString(string(seen), "")
-		if !strings.Contains(plain, "50 %, 1m0s left") {
-			t.Errorf("no time left in %q", plain)
+		// After half of the work, as much time is left as has passed.
+		left, err := time.ParseDuration(string(timeLeft.FindSubmatch(seen)[1]))
+		if passed := time.Since(p.began).Round(time.Second); err != nil || left < time.Minute || left > passed {
+			t.Errorf("want 1m0s to %v left in %q", passed, plain)
 		}
 		for line := range strings.FieldsFuncSeq(plain, func(r rune) bool { return r == '\n' || r == '\r' }) {
 			if utf8.RuneCountInString(line) > 80 {

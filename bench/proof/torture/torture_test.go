@@ -200,7 +200,7 @@ func TestRun_ResumesInterruptedRound(t *testing.T) {
 	t.Parallel()
 	dir := scratch(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	o := Options{Dir: dir, Seed: 5, Rounds: 10, Acks: 50, Command: childCommand}
+	o := Options{Dir: dir, Seed: 5, Rounds: 1000, Acks: 50, Command: childCommand}
 	o.Progress = func(done int, _ Round) {
 		if done == 1 {
 			time.AfterFunc(20*time.Millisecond, cancel)
