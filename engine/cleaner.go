@@ -30,7 +30,6 @@ type cleaner struct {
 	log      *commitlog.Log
 	disk     *diskWatch
 	reaper   *segment.Reaper
-	recycler *segment.Recycler    // nil unless files are recycled
 	queues   *consumequeue.Table  // nil if dispatch is disabled
 	dispatch *dispatch.Dispatcher // nil if dispatch is disabled
 	delivery *schedule.Service    // nil if dispatch is disabled
@@ -134,13 +133,6 @@ func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, e
 		c.logger.Warn("the system clock jumped forward; for one hour, retention computes file ages as if it had not, in case the jump is a mistake", "now", now, "untilThen", settled)
 	}
 	disks, _ := c.disk.measure() // the disk watch logs measurement errors
-	// On a full disk, free the space instead of keeping files for recycling.
-	reuse := retention.Fullest(disks).Percent <= c.policy.DiskMaxUsedPercent
-	if c.recycler != nil && !reuse {
-		if err := c.recycler.Drop(); err != nil {
-			return 0, err
-		}
-	}
 	if c.backlogged() {
 		return 0, nil
 	}
@@ -168,7 +160,7 @@ func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, e
 	if c.blocked = c.blocking && c.log.Withdraw(now, c.grace); c.blocked {
 		return 0, nil
 	}
-	retired, err := c.log.Retire(r.Base, now, reuse)
+	retired, err := c.log.Retire(r.Base, now)
 	if !retired {
 		c.failedAt = now
 		return 0, err
@@ -391,7 +383,7 @@ func (c *cleaner) end() (err error) {
 	defer c.mu.Unlock()
 	c.stopped = true
 	if c.blocked {
-		_, err = c.log.Retire(c.log.FileStates()[0].Base, time.Now(), false)
+		_, err = c.log.Retire(c.log.FileStates()[0].Base, time.Now())
 	}
 	return err
 }

@@ -54,7 +54,7 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	for _, way := range []DestroyMode{DestroyInline, DestroyBackground, DestroyBlocking, DestroyRecycle} {
+	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(way), func(t *testing.T) {
 			dir := mountMemory(t, "64m")
 			log := &lines{}
@@ -146,7 +146,7 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 		DiskCleanForciblyPercent: 85,
 		DiskWarningPercent:       90,
 		DisableCleanFileForcibly: true,
-		Destroy:                  DestroyInline,
+		Destroy:                  DestroyBlocking,
 	}))
 	for i := 0; s.log.End() < 20*size; i++ {
 		put(t, s, newMessage("t", 0, text(body(i), 10_000)))
@@ -204,7 +204,7 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	for _, way := range []DestroyMode{DestroyInline, DestroyBackground} {
+	for _, way := range []DestroyMode{DestroyBlocking, DestroyBackground} {
 		dir := mountMemory(t, "64m")
 		const size = 8 << 20
 		s := openStore(t, filepath.Join(dir, "store"), logOnly(Options{

@@ -19,7 +19,7 @@ import (
 // together with the queue and index files that point to them.
 func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
 	const size = 16 << 10
-	for _, way := range []DestroyMode{DestroyInline, DestroyBackground, DestroyBlocking, DestroyRecycle} {
+	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 			t.Run(string(way)+" "+string(flush), func(t *testing.T) {
 				s := openStore(t, scratch(t), logOnly(Options{
@@ -27,8 +27,7 @@ func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
 					MaxLogBytes: 4 * size, DeleteFileInterval: time.Millisecond, Destroy: way,
 				}))
 				var all []PutResult
-				recycled := func() bool { return way != DestroyRecycle || s.Snapshot().Retention.RecycledFiles > 0 }
-				for i := 0; i < 300 || i < 30_000 && !recycled(); i++ {
+				for i := range 300 {
 					all = append(all, put(t, s, newMessage("t", int32(i%3), text(body(i), 500))))
 				}
 				eventually(t, "the log has four files", func() bool { return s.log.End()-s.log.Min() <= 4*size })
@@ -37,9 +36,6 @@ func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
 					if left[i].offset != kept.PhysicalOffset {
 						t.Fatalf("%d records are left of %d; number %d is at %d, want %d", len(left), len(all), i, left[i].offset, kept.PhysicalOffset)
 					}
-				}
-				if !recycled() {
-					t.Error("no file was recycled")
 				}
 			})
 		}
@@ -258,7 +254,7 @@ func TestDeleteExpired_RunsAtAnyHour(t *testing.T) {
 // is logged, and later files are deleted too.
 func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
 	disk, log := newSeam(), &lines{}
-	o := Options{DisableDispatch: true, FileReserved: time.Millisecond, Destroy: DestroyInline}
+	o := Options{DisableDispatch: true, FileReserved: time.Millisecond, Destroy: DestroyBlocking}
 	o.mapper, o.disk, o.Logger = disk, disk, log.logger()
 	s, _ := storeForRetention(t, o, 5)
 	expire(t)
@@ -279,7 +275,7 @@ func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
 func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	disk := &fakeDisk{percent: 88}
 	log := &lines{}
-	o := Options{DisableDispatch: true, diskUsage: disk.usage, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, Destroy: DestroyInline}
+	o := Options{DisableDispatch: true, diskUsage: disk.usage, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, Destroy: DestroyBlocking}
 	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 16)
 	now := time.Now()
@@ -343,7 +339,7 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 			disk := &fakeDisk{percent: 50}
 			o := c.retention
 			o.DelayLevels, o.diskUsage, o.Logger = "1h 2h", disk.usage, w.logger()
-			o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent, o.Destroy = 75, 85, 90, DestroyInline
+			o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent, o.Destroy = 75, 85, 90, DestroyBlocking
 			o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 			s := openStore(t, scratch(t), small(o))
 			stopService(s, "clean")

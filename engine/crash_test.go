@@ -26,9 +26,6 @@ func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	if err := m.CrashClone(string(s.dir), clone, rng); err != nil {
 		t.Fatal(err)
 	}
-	if hasRecycleMarker(string(s.dir)) && !hasRecycleMarker(clone) {
-		t.Error("the recycle marker was lost in the power cut, so RocketMQ would replay old records")
-	}
 	file, c, err := storedir.Layout(clone).OpenCheckpoint()
 	if err == nil {
 		c.CommitLogMs = max(c.CommitLogMs, durableMs)

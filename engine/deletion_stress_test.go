@@ -60,7 +60,7 @@ func mapped(t testing.TB, dir string) (n int) {
 // period, and a topic is deleted and recreated every 50 ms. The heap mapper makes all accesses
 // visible to the race detector.
 func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
-	for _, way := range []DestroyMode{DestroyInline, DestroyBackground, DestroyBlocking, DestroyRecycle} {
+	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		for _, memory := range []string{"heap", "os"} {
 			t.Run(string(way)+" "+memory, func(t *testing.T) {
 				const size = 256 << 10
@@ -89,7 +89,7 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 				if n := mapped(t, string(s.dir)); n != 0 {
 					t.Errorf("%d mappings of the store are left", n)
 				}
-				if began, ended := taken.of(segment.StepUnlink, segment.StepRecycle), taken.of(segment.StepTotal); began != ended || ended == 0 {
+				if began, ended := taken.of(segment.StepUnlink), taken.of(segment.StepTotal); began != ended || ended == 0 {
 					t.Errorf("%d files were deleted, %d were destroyed: %v", began, ended, taken.count)
 				}
 				if taken.of(segment.StepReplace) == 0 {

@@ -78,9 +78,9 @@ func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
 }
 
 // A reader that holds all buffers of the block cache does not stop other readers, and its messages
-// stay intact when their file is deleted or recycled and when the store is closed.
+// stay intact when their file is deleted and when the store is closed.
 func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
-	for _, mode := range []DestroyMode{DestroyBackground, DestroyRecycle} {
+	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(mode), func(t *testing.T) {
 			o := directOptions(Options{DisableDispatch: true, Destroy: mode, MaxLogBytes: 8 << 20, DeleteFileInterval: time.Millisecond, FlushInterval: time.Millisecond})
 			s := openStore(t, scratch(t), newSeam().options(o))

@@ -119,7 +119,7 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 		}
 	}
 	o := &j.Options
-	o.manual, o.DisableDispatch, o.DisablePreallocate, o.Populate, o.Destroy = true, false, true, PopulateNone, DestroyInline
+	o.manual, o.DisableDispatch, o.DisablePreallocate, o.Populate, o.Destroy = true, false, true, PopulateNone, DestroyBlocking
 	// Opening the queues reports any error.
 	if topics, _ := os.ReadDir(j.dir.ConsumeQueueExt()); len(topics) > 0 {
 		o.ConsumeQueueExt = true

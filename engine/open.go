@@ -101,7 +101,7 @@ func (s *Store) connect() {
 		},
 	}
 	s.cleaner = &cleaner{
-		log: s.log, disk: s.disk, reaper: s.reaper, recycler: s.recycler,
+		log: s.log, disk: s.disk, reaper: s.reaper,
 		queues: s.queues, dispatch: s.dispatch, index: s.index, logger: o.Logger,
 		cleanerSettings: o.cleanerSettings(), began: time.Now(), warned: make(map[int64]bool),
 	}

@@ -276,8 +276,7 @@ func TestOpen_RejectionChangesNothing(t *testing.T) {
 			dir, _ := written(t, o, false, fiveFiles()...)
 			remove(t, filepath.Join(dir, "lock"))
 			remove(t, filepath.Join(dir, "checkpoint"))
-			create(t, dir, "recycle/"+firstFile, "left by a killed process")
-			o.DisableDispatch, o.Destroy = false, DestroyRecycle
+			o.DisableDispatch = false
 			change(t, dir, &o)
 			mustReject(t, dir, o)
 		})
@@ -331,8 +330,25 @@ func TestOpen_FollowsSymbolicLinks(t *testing.T) {
 	}
 }
 
+// An earlier version reused log files. After a crash they can hold torn records that are mixed with
+// old ones, which this version would not detect.
+func TestOpen_RejectsRecycledFiles(t *testing.T) {
+	for name, leave := range map[string]func(dir string){
+		"marker":    func(dir string) { create(t, dir, "commitlog/recycled-open-with-commitlab-first", "\x00") },
+		"directory": func(dir string) { noErrors(t, os.Mkdir(filepath.Join(dir, "recycle"), 0o755)) },
+	} {
+		o := logOnly(Options{})
+		dir, _ := written(t, o, false, fiveFiles()...)
+		leave(dir)
+		var unsupported *UnsupportedError
+		if err := mustReject(t, dir, o); !errors.As(err, &unsupported) || unsupported.Feature != storedir.RecycledFiles {
+			t.Errorf("%s: got %v, want an error about reused log files", name, err)
+		}
+	}
+}
+
 func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
-	for _, destroy := range []DestroyMode{DestroyInline, DestroyRecycle} {
+	for _, destroy := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(destroy), func(t *testing.T) {
 			dir := brokerStore(t, "default")
 			link := filepath.Join(dir, "commitlog", firstFile)

@@ -27,7 +27,7 @@ type Options struct {
 	// RocketMQ: maxMessageSize.
 	MaxBodyBytes int64
 	// AppendCRC ends each record with a checksum of the whole record, not only of its body.
-	// DestroyRecycle always turns it on. RocketMQ: enabledAppendPropCRC.
+	// RocketMQ: enabledAppendPropCRC.
 	AppendCRC bool
 	// AppendLock is the kind of lock that serializes appends. Default: LockMutex.
 	// RocketMQ: useReentrantLockWhenPutMessage.
@@ -86,8 +86,7 @@ type Options struct {
 	// DisablePreallocate creates each file only when it is needed. By default the next file is
 	// created in the background while the current one is written.
 	DisablePreallocate bool
-	// Allocate selects how a new file gets its disk blocks. Default: AllocateFallocate, or
-	// AllocateZeroFill with FlushSync and SyncPwrite.
+	// Allocate selects how a new file gets its disk blocks. Default: AllocateFallocate.
 	Allocate Allocation
 	// Populate selects which pages are faulted in before the writer reaches them.
 	// Default: PopulateWindow, or PopulateNone with SyncPwrite.
@@ -316,6 +315,7 @@ const (
 	// not support that call.
 	AllocateFallocate Allocation = "fallocate"
 	// AllocateZeroFill writes and syncs zeros, so later syncs need not convert unwritten extents.
+	// Puts with FlushSync are then faster, but the disk writes every byte of the log twice.
 	AllocateZeroFill Allocation = "zerofill"
 	// AllocateSparse only sets the file's length, as RocketMQ does. A full disk is then detected
 	// only when a record is written.
@@ -374,20 +374,9 @@ type DestroyMode string
 const (
 	// DestroyBackground unmaps and closes the file on a background goroutine.
 	DestroyBackground DestroyMode = "background"
-	// DestroyInline unmaps and closes the file on the goroutine that releases it last, which may be
-	// a reader.
-	DestroyInline DestroyMode = "inline"
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
 	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.
 	DestroyBlocking DestroyMode = "blocking"
-	// DestroyRecycle reuses a deleted commit log file as a new one. If enough files are already
-	// waiting for reuse, it acts like DestroyBackground. Writing through the mapping first reads the
-	// old contents of such a file, unless they are still in the page cache.
-	//
-	// After a crash in this mode, open and close the directory with this package before RocketMQ
-	// uses it. Until then, RocketMQ 4.5 and later reject the directory, and earlier releases would
-	// read the old contents of a reused file as records.
-	DestroyRecycle DestroyMode = "recycle"
 )
 
 // CorruptionPolicy selects what Open does if flushed commit log data is corrupt or missing.

@@ -46,7 +46,7 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 
 func TestResolve_SyncFlushChangesFileDefaults(t *testing.T) {
 	o, err := Options{Flush: FlushSync}.Resolve()
-	if err != nil || o.SyncPath != SyncPwrite || o.Allocate != AllocateZeroFill || o.Populate != PopulateNone || o.Advise != AdviseNormal {
+	if err != nil || o.SyncPath != SyncPwrite || o.Allocate != AllocateFallocate || o.Populate != PopulateNone || o.Advise != AdviseNormal {
 		t.Errorf("sync: %s, %s, %s, %s, %v", o.SyncPath, o.Allocate, o.Populate, o.Advise, err)
 	}
 	o, err = Options{Flush: FlushSync, SyncPath: SyncMsync}.Resolve()
@@ -91,7 +91,7 @@ func TestResolve_ReportsEveryInvalidOption(t *testing.T) {
 	if !errors.Is(err, ErrOption) {
 		t.Fatalf("got %v, want ErrOption", err)
 	}
-	want := []string{"commitLogFileBytes: got 100", "destroy: got ?, expected background, inline, blocking, recycle"}
+	want := []string{"commitLogFileBytes: got 100", "destroy: got ?, expected background, blocking"}
 	for name := range fields {
 		want = append(want, " "+name+": got ")
 	}
@@ -104,15 +104,6 @@ func TestResolve_ReportsEveryInvalidOption(t *testing.T) {
 	for _, o := range []Options{{Flush: "never"}, {FlushInterval: 500}, {TransientBuffers: 1}, {DiskMaxUsedPercent: 101}} {
 		if _, err := Open(t.TempDir(), o); !errors.Is(err, ErrOption) {
 			t.Errorf("open: got %v, want ErrOption", err)
-		}
-	}
-}
-
-func TestResolve_RecyclingTurnsOnAppendCRC(t *testing.T) {
-	for _, mode := range []DestroyMode{DestroyInline, DestroyBackground, DestroyRecycle} {
-		o, err := Options{Destroy: mode}.Resolve()
-		if err != nil || o.AppendCRC != (mode == DestroyRecycle) {
-			t.Errorf("%s: appendCRC %v, %v", mode, o.AppendCRC, err)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func TestOpen_CreatesFilesWithOwnerAndModeOfTheirDirectory(t *testing.T) {
 	check(os.Chown(dir, uid, gid))
 	check(os.Chmod(dir, 0o770))
 	o := Options{}
-	o.ConsumeQueueExt, o.Destroy = true, DestroyRecycle
+	o.ConsumeQueueExt = true
 	s := openUnaudited(t, dir, small(o), "a deleted topic has records without a queue")
 	for _, topic := range []string{"kept", "deleted"} {
 		m := newMessage(topic, 0, "body")

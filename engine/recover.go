@@ -53,7 +53,6 @@ type (
 type opener struct {
 	store      *Store
 	clean      bool
-	reused     bool // log files may be recycled ones; see commitlog.History
 	saved      storedir.Checkpoint
 	skipped    commitlog.Ranges // corrupt ranges that an earlier Open skipped
 	delays     storedir.DelayOffsets
@@ -71,10 +70,7 @@ func (s *Store) load() error {
 	if err != nil {
 		return err
 	}
-	reused, err := s.prepareRetention()
-	if err != nil {
-		return err
-	}
+	s.prepareRetention()
 	saved, err := s.dir.ReadCheckpoint()
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
@@ -84,7 +80,7 @@ func (s *Store) load() error {
 	}
 	s.checkpoint = &checkpointer{dir: s.dir, replicated: s.opt.Replicated, saved: saved}
 	o := &opener{
-		store: s, clean: !unclean, reused: reused, saved: saved,
+		store: s, clean: !unclean, saved: saved,
 		deliveries: new(recovery.Deliveries), meter: recovery.NewMeter(s.opt.OnProgress, s.opt.Logger),
 	}
 	s.recovery.Clean = o.clean
@@ -139,19 +135,8 @@ func (s *Store) load() error {
 	if err := o.complete(); err != nil {
 		return err
 	}
-	if s.recycler == nil && reused && !s.isStaged() { // settle has erased stale recycled data
-		if err := segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.disk); err != nil {
-			return err
-		}
-	}
 	s.recovery.TotalNs = time.Since(began).Nanoseconds()
-	if err := s.checkpoint.save(s.checkpoint.now()); err != nil {
-		return err
-	}
-	if s.recycler != nil { // must come last; see segment.Recycler.Prepare
-		return s.recycler.Prepare(s.dir.CommitLog())
-	}
-	return nil
+	return s.checkpoint.save(s.checkpoint.now())
 }
 
 // claim makes the first changes to a store directory, after Open has found it acceptable. It
@@ -177,12 +162,6 @@ func (o *opener) claim() error {
 	}
 	if s.index != nil {
 		_ = fsutil.MkdirAll(s.dir.Index()) // not fatal; the index retries later
-	}
-	if s.recycler != nil {
-		// Remove recycled files that a crash has left over.
-		if err := segment.RemoveRecycled(s.dir.Recycle(), s.opt.disk); err != nil {
-			return err
-		}
 	}
 	file, _, err := s.dir.OpenCheckpoint()
 	s.checkpoint.file = file
@@ -292,7 +271,7 @@ func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 // log. The parameter "files" is the total number of log files.
 func (o *opener) scan(files int) error {
 	s := o.store
-	h := commitlog.History{Dir: s.dir.CommitLog(), Clean: o.clean, Durable: -1, DurableMs: o.saved.CommitLogMs, Reused: o.reused, Skipped: o.skipped}
+	h := commitlog.History{Dir: s.dir.CommitLog(), Clean: o.clean, Durable: -1, DurableMs: o.saved.CommitLogMs, Skipped: o.skipped}
 	if o.saved.Positions.Known {
 		h.Durable = o.saved.Positions.LogDurable
 	}

@@ -75,9 +75,6 @@ func (o *Options) resolveLog(r *resolver) {
 // resolveFiles must run after resolveLog, because its defaults depend on Flush and SyncPath.
 func (o *Options) resolveFiles(r *resolver) {
 	sync, pwrite := o.Flush == FlushSync, o.SyncPath == SyncPwrite
-	if sync && pwrite {
-		o.Allocate = cmp.Or(o.Allocate, AllocateZeroFill)
-	}
 	if sync || pwrite {
 		o.Advise = cmp.Or(o.Advise, AdviseNormal)
 	}
@@ -143,10 +140,7 @@ func (o *Options) resolveRetention(r *resolver) {
 	r.duration("cleanDelay", &o.CleanDelay, 0)
 	r.duration("deleteFileInterval", &o.DeleteFileInterval, 100*time.Millisecond)
 	r.duration("destroyForceAfter", &o.DestroyForceAfter, 2*time.Minute)
-	oneOf(r, "destroy", &o.Destroy, DestroyBackground, DestroyInline, DestroyBlocking, DestroyRecycle)
-	// Only a checksum of the whole record distinguishes a torn record from the old contents of a
-	// recycled file.
-	o.AppendCRC = o.AppendCRC || o.Destroy == DestroyRecycle
+	oneOf(r, "destroy", &o.Destroy, DestroyBackground, DestroyBlocking)
 }
 
 // ResolveFor is like Resolve for the store in dir, which it reads but does not change. File sizes

@@ -25,22 +25,12 @@ func (o Options) cleanerSettings() cleanerSettings {
 	}
 }
 
-// prepareRetention creates the components that unmap deleted files, recycle them and monitor disk
-// usage. The reused result reports that the store crashed with file recycling enabled, so log files
-// may contain stale data.
-func (s *Store) prepareRetention() (reused bool, err error) {
-	if reused, err = segment.WasRecycling(s.dir.Recycle(), s.dir.CommitLog()); err != nil {
-		return false, err
-	}
-	if s.opt.Destroy == DestroyRecycle {
-		s.recycler = segment.NewRecycler(s.dir.Recycle(), s.opt.disk, s.opt.CommitLogFileBytes)
-	}
+// prepareRetention creates the components that unmap deleted files and monitor disk usage.
+func (s *Store) prepareRetention() {
 	s.reaper = segment.NewReaper(segment.ReaperOptions{
-		Destroy: segment.Destruction(s.opt.Destroy), Observe: s.opt.destroyObserver(),
-		Recycler: s.recycler, Wake: s.wakers.reaper.Wake, Optional: s.optional,
+		Destroy: segment.Destruction(s.opt.Destroy), Observe: s.opt.destroyObserver(), Wake: s.wakers.reaper.Wake,
 	})
 	s.disk = newDiskWatch(s.opt, s.diskPaths()...)
-	return reused, nil
 }
 
 // logRetention logs the retention settings.

@@ -69,11 +69,9 @@ type RetentionSnapshot struct {
 	ForcedFiles   int64 `json:"forcedFiles"`   // unexpired files deleted on a full disk
 	LostDelayed   int64 `json:"lostDelayed"`   // delayed messages deleted before delivery
 	KeptFiles     int64 `json:"keptFiles"`     // files kept only for delayed messages
-	RecycledFiles int64 `json:"recycledFiles"` // deleted files reused as new log files
 	FreedBytes    int64 `json:"freedBytes"`    // disk space freed by all deletions
 	HeldFiles     int64 `json:"heldFiles"`     // deleted files that readers held in the last pass
 	ReaperBacklog int   `json:"reaperBacklog"` // deleted files waiting to be unmapped
-	WaitingFiles  int   `json:"waitingFiles"`  // deleted files waiting to be recycled
 	DiskPercent   int   `json:"diskPercent"`   // last usage of the fullest disk; 0 if unknown
 	// PutRejection is the reason why puts are rejected (a full disk or dispatch lag), or empty.
 	PutRejection string `json:"putRejection,omitempty"`
@@ -83,9 +81,6 @@ func (s *Store) retentionSnapshot() RetentionSnapshot {
 	r := RetentionSnapshot{
 		ForcedFiles: s.cleaner.forced.Load(), LostDelayed: s.cleaner.lost.Load(), KeptFiles: s.cleaner.kept.Load(), HeldFiles: s.cleaner.held.Load(), DiskPercent: int(s.disk.percent.Load()),
 		FreedBytes: s.reaper.FreedBytes(), ReaperBacklog: s.reaper.Backlog(),
-	}
-	if s.recycler != nil {
-		r.RecycledFiles, r.WaitingFiles = s.recycler.Used(), s.recycler.Waiting()
 	}
 	if err := s.writer.check(); err != nil {
 		r.PutRejection = err.Error()

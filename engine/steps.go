@@ -33,7 +33,6 @@ type DestroyStep struct {
 const (
 	StepWait    = segment.StepWait    // waiting for the last reader to release the file
 	StepUnlink  = segment.StepUnlink  // unlinking the file and syncing its directory
-	StepRecycle = segment.StepRecycle // renaming the file for reuse instead of unlinking it
 	StepReplace = segment.StepReplace // replacing the pages that readers still hold with zeros
 	StepUnmap   = segment.StepUnmap   // unmapping the file
 	StepClose   = segment.StepClose   // closing the file, which frees its disk blocks

@@ -26,18 +26,17 @@ type Store struct {
 	reads    readLimits // not modified once the store is in use
 	optional *segment.OptionalCalls
 
-	lock     *fsutil.DirLock
-	offline  *offlineOpen      // nil unless an Offline operation opened the store
-	recycler *segment.Recycler // nil unless deleted files are recycled
-	reaper   *segment.Reaper
-	disk     *diskWatch
-	cleaner  *cleaner
-	log      *commitlog.Log
-	queues   *consumequeue.Table // nil if dispatch is disabled
-	index    *index.Set          // nil if dispatch or the index is disabled
-	waiters  *dispatch.Waiters
-	reader   logReader
-	writer   logWriter
+	lock    *fsutil.DirLock
+	offline *offlineOpen // nil unless an Offline operation opened the store
+	reaper  *segment.Reaper
+	disk    *diskWatch
+	cleaner *cleaner
+	log     *commitlog.Log
+	queues  *consumequeue.Table // nil if dispatch is disabled
+	index   *index.Set          // nil if dispatch or the index is disabled
+	waiters *dispatch.Waiters
+	reader  logReader
+	writer  logWriter
 
 	dispatch   *dispatch.Dispatcher  // nil if dispatch is disabled
 	queueFlush *consumequeue.Flusher // nil if dispatch is disabled
@@ -70,9 +69,6 @@ func (s *Store) release() error {
 	}
 	if s.reaper != nil {
 		s.reaper.Stop()
-	}
-	if s.recycler != nil {
-		errs = append(errs, s.recycler.Close())
 	}
 	if s.checkpoint != nil && s.checkpoint.file != nil {
 		errs = append(errs, s.checkpoint.file.Close())
@@ -117,9 +113,6 @@ func (s *Store) close() error {
 	close(s.closing)
 	err := s.services.stop()
 	err = errors.Join(err, s.release())
-	if err == nil && s.recycler != nil {
-		err = segment.EndRecycling(s.dir.Recycle(), s.dir.CommitLog(), s.opt.disk)
-	}
 	if err == nil && !s.indexIncomplete {
 		err = s.dir.AbortMarker().Clear()
 	}

@@ -35,7 +35,7 @@ func (o *opener) settle() error {
 	if err := s.checkpoint.save(next); err != nil {
 		return err
 	}
-	plan := commitlog.RecoveryPlan{End: end, Skipped: skipped, Erase: !o.clean, Reused: o.reused, Durable: end, ReadOnly: s.isStaged()}
+	plan := commitlog.RecoveryPlan{End: end, Skipped: skipped, Erase: !o.clean, Durable: end, ReadOnly: s.isStaged()}
 	if !o.clean {
 		plan.Durable = next.Positions.LogDurable
 	}

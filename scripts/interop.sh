@@ -9,7 +9,6 @@
 #   - each store can continue a directory that the other closed cleanly or left after a kill, also
 #     with different delay levels;
 #   - after every step both stores read the same data, including every acknowledged message;
-#   - Java rejects a directory that Go left after a kill with destroy=recycle;
 #   - after topics were deleted and recreated, `loadgen store repair` rebuilds the same queues as
 #     Java has.
 #
@@ -91,18 +90,6 @@ turns() {
   put "$2" b.script "$3"
   same $state
   put "$1" c.script close
-  same closed
-}
-
-# recycled checks that Java rejects a store that was killed with destroy=recycle, until Go has
-# recovered it.
-recycled() {
-  puts=()
-  put go a.script kill --recycle
-  timeout 180 "$peer" "$g" read --dir "$PWD/store" --script a.script > /dev/null 2> log || true
-  grep -q 'the store failed to load' log || fail "java did not reject recycled files, which may contain stale records" log
-  log_step "java rejects the store"
-  put go b.script close
   same closed
 }
 
@@ -190,7 +177,6 @@ all() {
   run java-killed turns java go kill
   run go-first turns go java close
   run go-killed turns go java kill
-  run go-recycled recycled
   run java-deletes deleted go java
   run java-expired deleted java java expire
   # Go continues the queue offsets of a deleted topic. Until a log file has expired, RocketMQ

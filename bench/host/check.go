@@ -107,7 +107,7 @@ func (c *findings) cpu() {
 		"CPUs and memory are shared with the host, so page fault costs and absolute latencies drift from hour to hour, and hardware performance counters are unavailable",
 		"compare only configurations that ran interleaved in the same study")
 	c.when(c.FreePageReporting, Warning, "this virtual machine returns free memory to the hypervisor (free page reporting)",
-		"touching a page that has been free for a few seconds costs up to ten times as much as usual, which slows down writes to new files but not to recycled ones",
+		"touching a page that has been free for a few seconds costs up to ten times as much as usual, which slows down writes to new files",
 		"use --prefault 512MiB for runs of up to two seconds, or disable free page reporting in the hypervisor")
 }
 

@@ -202,7 +202,7 @@ func (t *Timeline) strips() []chart.Strip {
 func compareEvents(a, b string) int {
 	order := []string{
 		"roll", result.SyncInProgress, result.Overtaken, result.GarbageCollection,
-		"destroy.unlink", "destroy.recycle", "destroy.wait", "destroy.replace", "destroy.munmap", "destroy.close", "destroy.total",
+		"destroy.unlink", "destroy.wait", "destroy.replace", "destroy.munmap", "destroy.close", "destroy.total",
 	}
 	return cmp.Or(cmp.Compare(slices.Index(order, a), slices.Index(order, b)), strings.Compare(a, b))
 }

@@ -15,13 +15,12 @@ var stepOps = map[string]string{
 	engine.StepReplace: "destroy.replace",
 	engine.StepUnmap:   "destroy.munmap",
 	engine.StepClose:   "destroy.close",
-	engine.StepRecycle: "destroy.recycle",
 	engine.StepTotal:   "destroy.total",
 }
 
 // destroyOps lists the operation names of the deletion steps in the order in which they occur.
 var destroyOps = []string{
-	stepOps[engine.StepUnlink], stepOps[engine.StepRecycle], stepOps[engine.StepWait], stepOps[engine.StepReplace],
+	stepOps[engine.StepUnlink], stepOps[engine.StepWait], stepOps[engine.StepReplace],
 	stepOps[engine.StepUnmap], stepOps[engine.StepClose], stepOps[engine.StepTotal],
 }
 
@@ -45,7 +44,7 @@ func (t *deletionTimer) add(step engine.DestroyStep) (work, wait time.Duration, 
 	defer t.mu.Unlock()
 	d := t.files[step.Path]
 	switch end := step.Start.Add(step.Duration); step.Name {
-	case engine.StepUnlink, engine.StepRecycle:
+	case engine.StepUnlink:
 		if d.unlinkStart.IsZero() {
 			d.unlinkStart, d.unlinkEnd = step.Start, end
 		}

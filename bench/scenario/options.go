@@ -22,8 +22,8 @@ import (
 // the on/off option x.
 type Options struct {
 	engine.Options
-	// A false field may be unset or explicitly set. These record the cases where that matters.
-	dispatchOn, appendCRCOff bool
+	// A false field may be unset or explicitly set. This records the case where that matters.
+	dispatchOn bool
 }
 
 // A field is a field of engine.Options that can be set by name.
@@ -77,11 +77,8 @@ func (o *Options) Set(name, value string) error {
 			return badValue(name, value, "on or off")
 		}
 		v.SetBool(on != f.inverted)
-		switch name {
-		case "dispatch":
+		if name == "dispatch" {
 			o.dispatchOn = on
-		case "appendCRC":
-			o.appendCRCOff = !on
 		}
 	default:
 		v.SetString(value)
@@ -120,9 +117,6 @@ func ParseNumber(name, value string) (int64, error) {
 func (o Options) Resolve() (Options, error) {
 	var err error
 	o.Options, err = o.Options.Resolve()
-	if o.appendCRCOff && o.Destroy == engine.DestroyRecycle {
-		err = errors.Join(err, badValue("appendCRC", "off", "on, because destroy=recycle needs it to detect torn records"))
-	}
 	return o, err
 }
 

@@ -67,12 +67,6 @@ func TestResolve_DistinguishesUnsetFromSet(t *testing.T) {
 	if o, err := resolve("dispatch=on"); err != nil || o.DisableDispatch {
 		t.Errorf("append ignores dispatch=on; error %v", err)
 	}
-	if o, err := resolve("destroy=recycle"); err != nil || !o.AppendCRC {
-		t.Errorf("recycling leaves appendCRC off; error %v", err)
-	}
-	if _, err := resolve("destroy=recycle", "appendCRC=off"); err == nil || !strings.Contains(err.Error(), "appendCRC") {
-		t.Errorf("recycling with appendCRC=off: got %v, want an error about appendCRC", err)
-	}
 }
 
 // A study stores resolved options as JSON, and its child process resolves them again.

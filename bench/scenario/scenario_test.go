@@ -124,7 +124,7 @@ func TestScenarios_RunUntilTheByteBudgetIsUsed(t *testing.T) {
 // sometimes lists the deletion steps that occur only in other destroy modes or when readers hold a
 // file.
 var sometimes = map[string]bool{
-	"destroy.replace": true, "destroy.recycle": true,
+	"destroy.replace": true,
 }
 
 func TestRoll_IsRecordedOncePerFile(t *testing.T) {

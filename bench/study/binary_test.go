@@ -105,7 +105,7 @@ func TestBinary_ResolvesItsOwnOptions(t *testing.T) {
 func TestPlan_RejectsNamesUnknownToABinary(t *testing.T) {
 	path := otherBinary(t)
 	for text, want := range map[string]string{
-		withBinary(path, "{destroy: inline}"):                                                                                `binary loadgen-old has no option "destroy"`,
+		withBinary(path, "{destroy: blocking}"):                                                                              `binary loadgen-old has no option "destroy"`,
 		withBinary(path, "{oldKnobMs: soon}"):                                                                                `binary loadgen-old: option oldKnobMs: got "soon", want whole milliseconds`,
 		strings.Replace(withBinary(path, "{}"), "scenario: append", "scenario: lookup", 1):                                   `binary loadgen-old has no scenario "lookup"`,
 		strings.Replace(withBinary(path, "{}"), "name: old, base: tuned", "name: old, base: populated", 1):                   `binary loadgen-old has no configuration "populated"`,

@@ -57,7 +57,7 @@ func TestBuiltin_RatioMetricsAreMeasured(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"dispatch", "cold-paths", "recovery", "recycling"} {
+	for _, name := range []string{"dispatch", "cold-paths", "recovery"} {
 		spec, ok := Builtin(name)
 		if !ok {
 			t.Fatalf("there is no study %s", name)

@@ -97,21 +97,21 @@ func TestPlan_AppliesPressureSetAndOnlyPerScenario(t *testing.T) {
 name: choice
 blocks: 7
 duration: 1s
-configs: [{name: rocketmq}, {name: tuned}, {name: recycle, base: tuned, set: {destroy: recycle}}]
+configs: [{name: rocketmq}, {name: tuned}, {name: blocking, base: tuned, set: {destroy: blocking}}]
 scenarios:
   - {workload: {file: 8MiB, log: 16MiB}, rate: 1000, pressure: "held-readers=8, cpu-hog=1", set: {commitLogFileBytes: 4MiB}}
-  - {scenario: append, name: closed, only: [recycle, tuned]}
+  - {scenario: append, name: closed, only: [blocking, tuned]}
 `)
 	var names []string
 	for _, c := range study.Cells {
 		names = append(names, c.Name)
 	}
-	const want = "broker.rocketmq broker.tuned broker.recycle broker.rocketmq+aa closed.recycle closed.tuned closed.recycle+aa"
+	const want = "broker.rocketmq broker.tuned broker.blocking broker.rocketmq+aa closed.blocking closed.tuned closed.blocking+aa"
 	if got := strings.Join(names, " "); got != want {
 		t.Errorf("cells are %q, want %q", got, want)
 	}
 	last := study.Comparisons[len(study.Comparisons)-1]
-	if last != (result.Comparison{Kind: result.AA, A: "closed.recycle", B: "closed.recycle+aa"}) {
+	if last != (result.Comparison{Kind: result.AA, A: "closed.blocking", B: "closed.blocking+aa"}) {
 		t.Errorf("the last comparison is %+v, want the first of the chosen ones with itself", last)
 	}
 	if got := len(study.Order); got != 7*7 {
@@ -160,8 +160,8 @@ func TestBuiltin_DestroyStrategiesCoversAllModes(t *testing.T) {
 		}
 	}
 	for _, load := range []string{"async", "sync"} {
-		if len(ways[load]) != 3 {
-			t.Errorf("%s has the destroy modes %v, want all three", load, ways[load])
+		if len(ways[load]) != 2 {
+			t.Errorf("%s has the destroy modes %v, want both", load, ways[load])
 		}
 	}
 	wantEnoughBlocks(t, study)

@@ -297,32 +297,6 @@ func TestStoreCommands_DoNotExposeUnconfirmedMessages(t *testing.T) {
 	}
 }
 
-// Regression test: repair mistook the old records in a recycled file for corruption.
-func TestStoreRepair_ErasesOldRecordsInARecycledFile(t *testing.T) {
-	dir, crashed := sampleStore(t), t.TempDir()
-	o := enginetest.Manual(engine.Options{})
-	o.Destroy, o.DisablePreallocate = "recycle", true
-	s := openStore(t, dir, o)
-	end := s.Snapshot().CommitLog.AppendedOffset
-	if err := errors.Join(os.CopyFS(crashed, os.DirFS(dir)), s.Close()); err != nil {
-		t.Fatal(err)
-	}
-	files, _ := filepath.Glob(filepath.Join(crashed, "commitlog", "0*"))
-	older, olderErr := os.ReadFile(files[0])
-	tail, tailErr := os.ReadFile(files[len(files)-1])
-	copy(tail[int(end)%len(tail):], older)
-	if err := errors.Join(olderErr, tailErr, os.WriteFile(files[len(files)-1], tail, 0o644)); err != nil {
-		t.Fatal(err)
-	}
-	if out := runStore(t, exitOK, "repair", crashed, "--delay-levels", "0s 1s", "--index-slots", "3", "--index-items", "50"); !strings.Contains(out, "of 301 records") {
-		t.Errorf("repair found other records than 301: %s", out)
-	}
-	if left, _ := filepath.Glob(filepath.Join(crashed, "commitlog", "recycle*")); len(left) > 0 {
-		t.Errorf("repair left %v", left)
-	}
-	runStore(t, exitOK, "verify", crashed, "--delay-levels", "0s 1s")
-}
-
 // Garbage after the end of the commit log is a torn write that Open repairs. The same garbage
 // before the end is a lost record.
 func TestStoreVerify_FailsOnlyForWhatOpenDoesNotRepair(t *testing.T) {

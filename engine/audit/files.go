@@ -12,18 +12,6 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// recycleMarker is the name of a file in the commit log directory. It exists while a store that
-// reuses expired log files is open, and remains after a crash.
-const recycleMarker = "recycled-open-with-commitlab-first"
-
-// recycled reports whether the store in dir reuses log files, in which case stale records may
-// follow the end of the log. They are reported as faults until engine.Open has erased them.
-func recycled(dir string) bool {
-	_, markerErr := os.Stat(filepath.Join(dir, "commitlog", recycleMarker))
-	_, filesErr := os.Stat(filepath.Join(dir, "recycle"))
-	return markerErr == nil || filesErr == nil // as in engine.Open, either one is sufficient
-}
-
 // A numbered is a commit log or consume queue file. Its name is the offset of its first byte.
 type numbered struct {
 	name string // path relative to the store directory, for reports
@@ -59,10 +47,6 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	var files chain
 	for _, e := range entries {
 		name := filepath.Join(dir, e.Name())
-		if e.Name() == recycleMarker {
-			r.note("%s: reused log files may contain stale records; RocketMQ rejects the directory until commitlab has opened and closed it, for example with `loadgen store repair`", name)
-			continue
-		}
 		base, ok := segment.ParseFileName(e.Name())
 		if !ok || !e.Type().IsRegular() {
 			r.note("ignoring %s, which is not a store file", name)

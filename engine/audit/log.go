@@ -185,7 +185,7 @@ func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *mes
 		fault = bad.(*message.CheckError)
 	}
 	if fault == nil && undecodable == nil {
-		l.addToRun(f, at, &rec, b)
+		l.addToRun(f, at, &rec)
 	} else if len(b) >= physicalOffsetEnd && int64(binary.BigEndian.Uint64(b[physicalOffsetAt:])) == f.base+at {
 		l.durableCorrupt[f.base+at] = l.history.Clean || undecodable == nil && rec.StoreTimestamp < l.history.DurableMs
 	}

@@ -9,8 +9,8 @@ import (
 
 // history returns the information about the last shutdown that engine.Open would use to find the
 // end of the commit log.
-func (s *State) history(dir string) commitlog.History {
-	h := commitlog.History{Dir: "commitlog", Clean: !s.Abort, Durable: -1, Reused: recycled(dir)}
+func (s *State) history() commitlog.History {
+	h := commitlog.History{Dir: "commitlog", Clean: !s.Abort, Durable: -1}
 	if c := s.Checkpoint; c != nil {
 		if h.DurableMs = c.CommitLogMs; c.Positions.Known {
 			h.Durable = c.Positions.LogDurable
@@ -35,9 +35,9 @@ func (l *logWalk) runAt(f numbered, at int64) *commitlog.Run {
 
 // addToRun appends a record to the current sequence of consecutive valid records. It reports a
 // fault instead if a power failure left the record incomplete.
-func (l *logWalk) addToRun(f numbered, at int64, rec *message.Record, b []byte) {
+func (l *logWalk) addToRun(f numbered, at int64, rec *message.Record) {
 	end := at + int64(rec.Size)
-	if err := l.history.Torn(rec, b[:rec.Size], end); err != nil {
+	if err := l.history.Torn(rec, end); err != nil {
 		l.fault(f, at, "offset %d: %v", f.base+at, err)
 		return
 	}

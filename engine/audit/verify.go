@@ -121,7 +121,7 @@ func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) 
 	if logEnd != nil {
 		l.limit = *logEnd
 	}
-	l.history = r.State.history(dir)
+	l.history = r.State.history()
 	l.files.auditSizes(r, CommitLog, max(l.files.usualSize(), storedir.LeastLogBytes), false)
 	queues, err := loadQueues(r, dir)
 	if err != nil {

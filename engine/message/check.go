@@ -41,7 +41,7 @@ type CheckOptions struct {
 	Checksum Checksum
 
 	// If Position is true, the physical offset stored in the record must equal PhysicalOffset. This
-	// check rejects well-formed records left over from a reused file or copied from elsewhere.
+	// check rejects well-formed records that were copied from elsewhere.
 	Position       bool
 	PhysicalOffset int64
 

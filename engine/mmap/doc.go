@@ -21,8 +21,8 @@
 //
 // # Concurrency
 //
-// The methods of a Region are safe for concurrent use, except for SetName. ReplaceWithZeros and
-// Unmap wait for calls in progress and make later calls fail. They do not protect slices returned
+// The methods of a Region are safe for concurrent use. ReplaceWithZeros and Unmap
+// wait for calls in progress and make later calls fail. They do not protect slices returned
 // by Bytes: the caller of Unmap must make sure, for example by counting references, that those
 // slices are no longer in use.
 //

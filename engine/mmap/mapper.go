@@ -107,10 +107,6 @@ type Region interface {
 	// file.
 	SetFile(f *os.File)
 
-	// SetName changes the file name used in errors and traces. It must not be called concurrently
-	// with other methods.
-	SetName(name string)
-
 	// ReplaceWithZeros detaches the mapping from its file by mapping private zero pages over it.
 	// Concurrent readers do not fault; they start to see zeros. The mapping then no longer prevents
 	// the file's blocks from being freed, and its memory locks are released. On error the mapping

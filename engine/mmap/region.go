@@ -13,7 +13,7 @@ import (
 
 // region implements Region with a real memory mapping.
 type region struct {
-	// These fields are set by Map. Only name can change later, through SetName.
+	// These fields are set by Map.
 	mem        []byte // the mapping; starts on a page boundary
 	name       string // file name for error messages
 	protection int    // PROT_*
@@ -70,8 +70,6 @@ func (r *region) SetFile(f *os.File) {
 		r.file, r.conn = f, conn
 	}
 }
-
-func (r *region) SetName(name string) { r.name = name }
 
 func (r *region) ReplaceWithZeros() error {
 	r.mu.Lock()

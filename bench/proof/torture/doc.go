@@ -51,7 +51,7 @@
 // survive that session's crash. A put that failed without storing anything must not appear in the
 // store, and a lost message must not reappear.
 //
-// If the size of the commit log is limited, the store deletes or recycles its oldest files during
+// If the size of the commit log is limited, the store deletes its oldest files during
 // the sessions. Only the messages in those files may disappear.
 //
 // # Maintenance commands

@@ -19,7 +19,7 @@ func TestImage_HoldsOnlySyncedData(t *testing.T) {
 	i := directory(root).image()
 	const size = 4 * mmaptest.SectorBytes
 	old, fresh, unnamed := "commitlog/old", "commitlog/fresh", "index/unnamed"
-	moved, movedTo, removed := "commitlog/moved", "commitlog/movedto", "index/removed"
+	removed := "index/removed"
 	for _, name := range []string{"commitlog", "index"} {
 		if err := os.MkdirAll(filepath.Join(i.Store, name), 0o755); err != nil {
 			t.Fatal(err)
@@ -66,12 +66,6 @@ func TestImage_HoldsOnlySyncedData(t *testing.T) {
 		copy(region.Bytes()[1000:], "cached")
 		return err
 	})
-	withMapping(moved, func(f *os.File, region mmap.Region) error {
-		to := filepath.Join(i.Store, movedTo)
-		err := errors.Join(r.SyncFile(f), r.Rename(f.Name(), to), r.SyncDir(filepath.Dir(to)))
-		copy(region.Bytes(), "synced") // the mapping was created under the old name
-		return errors.Join(err, region.Sync(0, 6))
-	})
 	withMapping(removed, func(f *os.File, region mmap.Region) error {
 		copy(region.Bytes(), "synced")
 		return errors.Join(region.Sync(0, 6), r.SyncDir(filepath.Dir(f.Name())), r.Remove(f.Name()))
@@ -106,9 +100,6 @@ func TestImage_HoldsOnlySyncedData(t *testing.T) {
 	}
 	if got := afterPowerFailure(h, fresh); !bytes.Equal(got, make([]byte, size)) {
 		t.Errorf("after the power failure, %s has the wrong contents %q", fresh, got)
-	}
-	if got := afterPowerFailure(h, movedTo); !bytes.HasPrefix(got, []byte("synced\x00")) {
-		t.Errorf("after the power failure, %s has the wrong contents %q", movedTo, got)
 	}
 	for _, name := range []string{unnamed, removed} {
 		if got := afterPowerFailure(h, name); got != nil {

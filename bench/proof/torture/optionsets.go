@@ -24,10 +24,10 @@ var optionSets = []optionSet{
 		Flush: engine.FlushAsync, SyncPath: engine.SyncMsync,
 		ConsumeQueueExt: true, ColdAfterBytes: 1 << 16,
 	}},
-	{"sync-pwrite", engine.DestroyRecycle, engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncPwrite}},
-	{"async-transient", engine.DestroyRecycle, engine.Options{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, ColdAfterBytes: 1 << 16}},
+	{"sync-pwrite", engine.DestroyBackground, engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncPwrite}},
+	{"async-transient", engine.DestroyBackground, engine.Options{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, ColdAfterBytes: 1 << 16}},
 	{"sync-msync-crc", engine.DestroyBackground, engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, AppendCRC: true}},
-	{"async-fdatasync-crc", engine.DestroyInline, engine.Options{
+	{"async-fdatasync-crc", engine.DestroyBlocking, engine.Options{
 		Flush:      engine.FlushAsync,
 		SyncPath:   engine.SyncFdatasync,
 		AppendCRC:  true,
@@ -44,7 +44,7 @@ var optionSets = []optionSet{
 		Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, AppendCRC: true,
 		Allocate: engine.AllocateSparse,
 	}},
-	{"sync-msync-warm", engine.DestroyRecycle, engine.Options{
+	{"sync-msync-warm", engine.DestroyBackground, engine.Options{
 		Flush: engine.FlushSync, SyncPath: engine.SyncMsync, ColdAfterBytes: 1 << 16,
 		Allocate: engine.AllocateZeroFill, WarmUp: true, Populate: engine.PopulateNone,
 	}},

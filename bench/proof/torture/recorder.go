@@ -70,15 +70,6 @@ func (r *recorder) SyncDir(dir string) error {
 	return err
 }
 
-// Rename implements enginetest.Disk. The old name is treated as gone for good, even if the
-// directory is not synced. A later simulated power failure can only restore files that still exist.
-func (r *recorder) Rename(from, to string) error {
-	if err := r.OSDisk.Rename(from, to); err != nil {
-		return err
-	}
-	return os.RemoveAll(r.image.marker(from))
-}
-
 // Remove implements enginetest.Disk.
 func (r *recorder) Remove(path string) error {
 	f, err := os.Open(path)

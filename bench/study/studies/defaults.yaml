@@ -21,7 +21,7 @@ ratios:
   - {name: "own p50, A/A", of: {cell: max.tuned+aa, metric: append.own.p50}, to: {cell: max.tuned, metric: append.own.p50}}
   - {name: "durable rate, msync", of: {cell: sync.msync, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
   - {name: "durable rate, fdatasync", of: {cell: sync.fdatasync, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
-  - {name: "durable rate, fallocate", of: {cell: sync.fallocate, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
+  - {name: "durable rate, zerofill", of: {cell: sync.zerofill, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
   - {name: "durable rate, A/A", of: {cell: sync.tuned+aa, metric: append.rate}, to: {cell: sync.tuned, metric: append.rate}}
 configs:
   - {name: tuned}
@@ -35,10 +35,10 @@ configs:
   - {name: no-prefetch, base: tuned, set: {prefetch: "off"}}
   - {name: msync, base: tuned, set: {syncPath: msync}}
   - {name: fdatasync, base: tuned, set: {syncPath: fdatasync}}
-  - {name: fallocate, base: tuned, set: {allocate: fallocate}}
+  - {name: zerofill, base: tuned, set: {allocate: zerofill}}
   - {name: one-worker, base: tuned, set: {recoveryWorkers: "1"}}
 scenarios:
   - {scenario: append, name: paced, rate: 200k, set: {commitLogFileBytes: 400MiB}, only: [tuned, no-window, wide, small-pages, sparse, often]}
   - {scenario: append, name: max, duration: 300ms, maxBytes: 1GiB, only: [tuned, exact, spin, no-prefetch]}
-  - {scenario: append_sync, name: sync, writers: 64, duration: 400ms, set: {commitLogFileBytes: 128MiB}, only: [tuned, msync, fdatasync, fallocate]}
+  - {scenario: append_sync, name: sync, writers: 64, duration: 400ms, set: {commitLogFileBytes: 128MiB}, only: [tuned, msync, fdatasync, zerofill]}
   - {scenario: recover_bare, name: start, maxBytes: 128MiB, warmup: 0s, duration: 400ms, only: [tuned, one-worker]}

@@ -27,7 +27,7 @@ ratios:
   - {name: "append rate, to badger", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.badger, metric: append.rate}, atLeast: 3}
   - {name: "append rate, to bbolt", of: {cell: append.tuned, metric: append.rate}, to: {cell: append.bbolt, metric: append.rate}, atLeast: 3}
   - {name: "sync-64 rate, to file", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.file, metric: append.rate}, atLeast: 1.5,
-     note: "Each Go store receives the puts of all waiting writers as one batch, but nats still syncs each message. tuned zero-fills its files before the measurement, whereas the other stores allocate space during it."}
+     note: "Each Go store receives the puts of all waiting writers as one batch, but nats still syncs each message."}
   - {name: "sync-64 rate, to raft-wal", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.raft-wal, metric: append.rate}, atLeast: 1.5}
   - {name: "sync-64 rate, to etcd-wal", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.etcd-wal, metric: append.rate}, atLeast: 1.5}
   - {name: "sync-64 rate, to tidwall-wal", of: {cell: sync-64.tuned-256MiB, metric: append.rate}, to: {cell: sync-64.tidwall-wal, metric: append.rate}, atLeast: 1.5}
@@ -53,7 +53,7 @@ configs:
   - {name: tuned}
   - {name: tuned-again, base: tuned}
   - {name: tuned-dispatch, base: tuned, set: {dispatch: "on"}}
-  # With flush=sync, two files are zero-filled before each run, so smaller files save time.
+  # The synchronous scenarios write little, so smaller files suffice.
   - {name: tuned-256MiB, base: tuned, set: {commitLogFileBytes: 256MiB}}
   - {name: tuned-256MiB-again, base: tuned, set: {commitLogFileBytes: 256MiB}}
   - {name: rocketmq-java}

@@ -81,19 +81,11 @@ ratios:
     of: {cell: durable.tuned, metric: append.written}
     to: {cell: durable.tuned, metric: append.stored}
     atMost: 1.3
-  - name: "recycled durable log, written to stored"
-    of: {cell: durable.recycle, metric: append.written}
-    to: {cell: durable.recycle, metric: append.stored}
-    atMost: 1.3
   - name: "bounded log, to baseline_device"
     of: {cell: bounded.tuned, metric: append.rate}
     to: {cell: device.tuned, metric: write.rate}
     atLeast: 0.8
     note: "The store also builds its queue and its index."
-  - name: "recycled log, to baseline_device"
-    of: {cell: bounded.recycle, metric: append.rate}
-    to: {cell: device.tuned, metric: write.rate}
-    atLeast: 0.8
   - name: "bounded log, rate to kept"
     of: {cell: bounded.tuned, metric: append.rate}
     to: {cell: bounded.kept, metric: append.rate}
@@ -143,7 +135,6 @@ configs:
   - {name: rocketmq}
   - {name: tuned}
   - {name: kept, base: tuned, set: {maxLogBytes: 1TiB}}
-  - {name: recycle, base: tuned, set: {destroy: recycle}}
 scenarios:
   - {scenario: append, maxBytes: 2GiB, only: [rocketmq-java, tuned]}
   - {scenario: append, name: append-8, writers: 8, maxBytes: 2GiB, only: [tuned]}
@@ -155,8 +146,8 @@ scenarios:
   - {scenario: append, name: append-1M, rate: 1M, warmup: 100ms, only: [tuned]}
   - {scenario: append_sync, name: sync, writers: 64, only: [rocketmq-java, tuned]}
   - {scenario: baseline_fsync, name: fsync, writers: 64, maxBytes: 512MiB, only: [tuned]}
-  - {name: durable, workload: {sync: true, rate: max, file: 8MiB}, warmup: 1s, only: [tuned, recycle]}
-  - {name: bounded, workload: {rate: max, file: 64MiB}, warmup: 1s, only: [kept, tuned, recycle]}
+  - {name: durable, workload: {sync: true, rate: max, file: 8MiB}, warmup: 1s, only: [tuned]}
+  - {name: bounded, workload: {rate: max, file: 64MiB}, warmup: 1s, only: [kept, tuned]}
   - {scenario: baseline_device, name: device, warmup: 0s, duration: 500ms, maxBytes: 1GiB, only: [tuned]}
   - {scenario: append, name: queues, rate: 50k, warmup: 1s, duration: 500ms, topics: 10, queues: 100, uniqueKeys: true, set: {dispatch: "on"}, only: [tuned]}
   - {scenario: dispatch, rate: 200k, warmup: 300ms, only: [tuned]}

@@ -208,20 +208,8 @@ func (l *Log) Stop() error {
 	l.group.close(err)
 	if err != nil {
 		errs = append(errs, fmt.Errorf("final flush: %w", err))
-	} else {
-		errs = append(errs, l.eraseRecycled())
 	}
 	return errors.Join(errs...)
-}
-
-// eraseRecycled zeroes the stale records after the end of the log if the last file was recycled.
-// After a clean shutdown, the log must be followed by zeros only.
-func (l *Log) eraseRecycled() error {
-	tail := l.queue.Last()
-	if tail == nil || !tail.Recycled() {
-		return nil
-	}
-	return tail.Erase(tail.Wrote(), true, &l.opt.Files)
 }
 
 // Close unmaps all files of the log, which must be stopped or never have been started. Views that

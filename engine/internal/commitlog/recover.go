@@ -66,10 +66,6 @@ type RecoveryPlan struct {
 	// If true, the whole rest of the last file is checked. Otherwise only the bytes just after the
 	// end are checked.
 	Erase bool
-	// Reused means that the log may contain recycled files, which hold stale records. It implies
-	// Erase. It also forces a sync of the last file, because a killed process may have erased stale
-	// records without syncing.
-	Reused bool
 	// ReadOnly applies the plan in memory only. The log must then not be appended to.
 	ReadOnly bool
 }
@@ -95,13 +91,7 @@ func (l *Log) ApplyRecovery(s RecoveryPlan) error {
 		l.opt.Logger.Info("removed commit log files past the end of the log", "files", n, "end", s.End)
 	}
 	if tail := l.queue.Last(); tail != nil {
-		err := tail.Erase(s.End-tail.Base(), s.Erase || s.Reused, &l.opt.Files)
-		if err == nil && s.Reused {
-			err = tail.SyncAll()
-		}
-		if err != nil {
-			return err
-		}
+		return tail.Erase(s.End-tail.Base(), s.Erase, &l.opt.Files)
 	}
 	return nil
 }

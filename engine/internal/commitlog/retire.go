@@ -67,13 +67,12 @@ func (l *Log) Withdraw(now time.Time, grace time.Duration) (held bool) {
 
 // Retire deletes the oldest commit log file, so that the log begins at the next one. The file must
 // start at the given base offset, must be durable and dispatched, and must not be the only file.
-// Existing readers keep it mapped; see Reap. If recycle is true and recycling is enabled, the file
-// may be reused instead of deleted.
+// Existing readers keep it mapped; see Reap.
 //
 // The first result reports whether the file was removed from the log. If true, any error comes from
 // unmapping or closing the file, and there is nothing to retry. A file that cannot be unlinked
 // stays in the log, unreadable, until a later call succeeds.
-func (l *Log) Retire(base int64, now time.Time, recycle bool) (retired bool, err error) {
+func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	files := l.queue.Files()
@@ -81,9 +80,6 @@ func (l *Log) Retire(base int64, now time.Time, recycle bool) (retired bool, err
 		return false, fmt.Errorf("delete the commit log file at offset %d: %w: the log's range is [%d, %d)", base, ErrNotFound, l.Min(), l.Appended())
 	}
 	f := files[0]
-	if recycle {
-		f.OfferRecycling()
-	}
 	done, err := f.Destroy(now, segment.Never)
 	if err != nil {
 		err = fmt.Errorf("delete commit log file %s: %w", f.Path(), err)

@@ -25,9 +25,6 @@ type History struct {
 	// DurableMs is a Unix time in milliseconds before which all stored records are durable. It is
 	// used only if Durable is unknown.
 	DurableMs int64
-	// Reused is true if the log may contain recycled files, whose unwritten parts hold stale
-	// records. All records written since recycling began have a whole-record checksum.
-	Reused bool
 	// Skipped lists the corrupt ranges that an earlier recovery skipped. A scan resumes after each
 	// of them.
 	Skipped Ranges
@@ -83,8 +80,7 @@ type ScanOptions struct {
 	// Light makes the scan also collect the offsets of RocketMQ light message queues (LMQ), which
 	// are stored in each record's properties.
 	Light bool
-	// Unchecked skips checksum verification. It is ignored if the log may contain recycled files,
-	// because only checksums can detect partly written records there.
+	// Unchecked skips checksum verification.
 	Unchecked bool
 	// Visit, if not nil, is called for every valid record, concurrently and in no particular order.
 	// It must not retain the record.
@@ -203,7 +199,7 @@ func (s *scanner) walk(pos int64) (run Run, err error) {
 			break
 		}
 		next := pos + int64(rec.Size)
-		if run.Reason = s.opt.History.Torn(rec, s.data[pos:next], next); run.Reason != nil {
+		if run.Reason = s.opt.History.Torn(rec, next); run.Reason != nil {
 			break
 		}
 		run.Add(rec, s.opt.Light)
@@ -288,7 +284,7 @@ func (s *scanner) valid(pos int64) (bool, error) {
 // checks returns the options for validating the record at pos.
 func (s *scanner) checks(pos int64) message.CheckOptions {
 	o := message.CheckOptions{Checksum: s.log.opt.checksum(), Position: true, PhysicalOffset: s.file.Base() + pos, BlankSize: int64(len(s.data)) - pos}
-	if s.opt.Unchecked && !s.opt.History.Reused {
+	if s.opt.Unchecked {
 		o.Checksum = message.ChecksumNone
 	}
 	return o

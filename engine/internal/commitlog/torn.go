@@ -12,20 +12,12 @@ import (
 var errTorn = errors.New("the record is incomplete: a disk sector of its topic or properties was never written")
 
 // Torn returns an error if a power failure left an otherwise valid record partly written. Records
-// that are known to be durable are not checked. b holds the record's bytes, and end is the file
-// position just past the record.
-func (h *History) Torn(rec *message.Record, b []byte, end int64) error {
-	if !h.covers(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp) && (torn(rec, end) || h.Reused && !whole(b)) {
+// that are known to be durable are not checked. end is the file position just past the record.
+func (h *History) Torn(rec *message.Record, end int64) error {
+	if !h.covers(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp) && torn(rec, end) {
 		return errTorn
 	}
 	return nil
-}
-
-// whole reports whether a record passes the whole-record checksum. In a recycled file an unwritten
-// sector holds old data rather than zeros, so only that checksum can detect it.
-func whole(record []byte) bool {
-	_, kind, _ := message.Check(record, message.CheckOptions{Checksum: message.ChecksumRecord})
-	return kind == message.KindRecord
 }
 
 // sectorBytes is the size of the blocks that a disk writes atomically.

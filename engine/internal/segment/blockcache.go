@@ -272,7 +272,7 @@ func (f *File) readDirect(p []byte, pos int64) (int, error) {
 	if !f.settled(pos + int64(len(p))) {
 		return 0, ErrStillWritten
 	}
-	if !f.life.hold() { // also keeps the file from being recycled and overwritten
+	if !f.life.hold() {
 		return 0, ErrClosed
 	}
 	defer f.life.release()

@@ -38,7 +38,6 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 	if err := file.attach(f.File); err != nil {
 		return fail(err)
 	}
-	file.origin = created
 	file.name.pending.Store(o.SyncLater)
 	if o.Allocate == Stepwise {
 		file.allocated = o.blocks(1)
@@ -70,41 +69,6 @@ func publish(f *fsutil.NewFile, head []byte, o *Options) error {
 		return err
 	}
 	return o.Disk.SyncDir(filepath.Dir(f.Name()))
-}
-
-// Next returns the next file of a log at path. It reuses a recycled file if one is available, and
-// otherwise calls Create.
-func Next(path string, base int64, o *Options) (*File, error) {
-	if o.Reaper == nil || o.Reaper.opt.Recycler == nil {
-		return Create(path, base, o)
-	}
-	taken, ok, err := o.Reaper.opt.Recycler.take(path)
-	if err == nil && ok {
-		var file *File
-		if file, err = reuse(taken, base, o); err == nil {
-			return file, nil
-		}
-		err = errors.Join(err, o.Disk.Remove(path))
-	}
-	if err != nil {
-		o.Optional.Record("recycle a file", err, "a new file is created")
-	}
-	return Create(path, base, o)
-}
-
-// reuse prepares a recycled file for appending. It takes ownership of the mapping and the
-// descriptor, even on failure.
-func reuse(s recycledFile, base int64, o *Options) (file *File, err error) {
-	file = newFile(s.path, base, o)
-	file.adopt(s.file, s.region)
-	file.origin = recycled
-	file.setPositions(0)
-	file.adviseWriting(o)
-	if err := file.warm(o); err != nil {
-		file.Shutdown()
-		return nil, err
-	}
-	return file, nil
 }
 
 // Open maps an existing file of o.FileBytes bytes. The file is treated as completely written and

@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"time"
-
-	"commitlab/engine/mmap"
 )
 
 // Never is an unlimited grace period for File.Destroy. Readers may then keep a deleted file mapped
@@ -100,23 +98,14 @@ func (f *File) Waiting() bool {
 	return f.teardown.state != closed && f.life.idle()
 }
 
-// OfferRecycling allows the file to be kept for reuse when it is later destroyed. It has no effect
-// on a file that existed when the log was opened, because such a file may contain arbitrary bytes.
-func (f *File) OfferRecycling() {
-	f.teardown.mu.Lock()
-	defer f.teardown.mu.Unlock()
-	f.teardown.offered = f.origin != found
-}
-
 // perform executes one cleanup action on the file, such as deleting, unmapping or closing it. It
-// returns the number of disk bytes freed. The parameter "recycled" is the file's path in the
-// recycle directory, or empty if it was not moved there.
-func (f *File) perform(due action, recycled string) (freed int64, err error) {
+// returns the number of disk bytes freed.
+func (f *File) perform(due action) (freed int64, err error) {
 	start := time.Now()
 	step := StepClose
 	switch due {
 	case removeName:
-		step, err = f.removeName(recycled)
+		step, err = StepUnlink, f.removeName()
 	case replacePages:
 		step = StepReplace
 		f.revoked.Store(true) // before the pages turn into zeros
@@ -135,23 +124,7 @@ func (f *File) perform(due action, recycled string) (freed int64, err error) {
 				err = fmt.Errorf("close %s: %w", f.path, err)
 			}
 		}
-		if freed = f.size; recycled != "" { // a revoked file has no mapping to recycle
-			err = errors.Join(err, f.teardown.reaper.opt.Recycler.remove(recycled))
-		}
-	case recycle:
-		f.endWriting()
-		if f.noReadAhead.Load() {
-			_ = f.region.Advise(0, f.size, mmap.Normal) // only a hint
-		}
-		o := &f.teardown.reaper.opt
-		left := recycledFile{path: recycled, file: f.file.Load(), region: f.region}
-		if left.file == nil { // closeDescriptor has closed it
-			if left.file, err = openFile(recycled, os.O_RDWR); err != nil {
-				return 0, errors.Join(err, f.region.Unmap(), f.teardown.reaper.opt.Recycler.remove(recycled))
-			}
-			f.region.SetFile(left.file)
-		}
-		o.Optional.Record("keep a file for recycling", o.Recycler.add(left), "the file is deleted")
+		freed = f.size
 	case forget:
 		return f.size, nil
 	}
@@ -162,41 +135,15 @@ func (f *File) perform(due action, recycled string) (freed int64, err error) {
 	return freed, err
 }
 
-// removeName durably removes the file from the log's directory. It moves the file to the Recycler
-// if possible and deletes it otherwise. It returns StepRecycle or StepUnlink accordingly.
-func (f *File) removeName(recycled string) (step string, err error) {
-	step = StepRecycle
-	if recycled == "" && !f.rename() {
-		step = StepUnlink
-		if err := removeIfThere(f.disk, f.path); err != nil {
-			return step, err
-		}
+// removeName durably removes the file from the log's directory.
+func (f *File) removeName() error {
+	if err := f.disk.Remove(f.path); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("remove %s: %w", f.path, err)
 	}
 	if err := f.disk.SyncDir(filepath.Dir(f.path)); err != nil {
-		return step, fmt.Errorf("sync directory of %s: %w", f.path, err)
+		return fmt.Errorf("sync directory of %s: %w", f.path, err)
 	}
-	return step, nil
-}
-
-// rename moves the file to the Recycler's directory if it was offered for recycling and the
-// Recycler has room. It reports whether the file was moved.
-func (f *File) rename() bool {
-	e := &f.teardown
-	e.mu.Lock()
-	offered := e.offered
-	e.mu.Unlock()
-	if !offered || e.reaper == nil || e.reaper.opt.Recycler == nil {
-		return false
-	}
-	path, ok, err := e.reaper.opt.Recycler.accept(f.path)
-	if !ok {
-		e.reaper.opt.Optional.Record("recycle", err, "files are deleted")
-		return false
-	}
-	e.mu.Lock()
-	e.recycled = path
-	e.mu.Unlock()
-	return true
+	return nil
 }
 
 // observe reports a completed step of the file's destruction to ReaperOptions.Observe.

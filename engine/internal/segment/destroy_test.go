@@ -1,10 +1,6 @@
 package segment
 
 import (
-	"errors"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -30,19 +26,12 @@ func newDestroying(t *testing.T, way Destruction) *destroying {
 	d := &destroying{Options: o, heap: heap}
 	d.FileBytes = 1 << 20
 	ro := ReaperOptions{
-		Destroy: way, Wake: func() { d.woken.Add(1) }, Optional: o.Optional,
+		Destroy: way, Wake: func() { d.woken.Add(1) },
 		Observe: func(s DestroyStep) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			d.steps = append(d.steps, s)
 		},
-	}
-	if way == DestroyRecycle {
-		recycler := NewRecycler(filepath.Join(t.TempDir(), "recycle"), heap, recycleBytes/2)
-		if err := recycler.Prepare(t.TempDir()); err != nil {
-			t.Fatal(err)
-		}
-		ro.Recycler = recycler
 	}
 	d.Reaper = NewReaper(ro)
 	return d
@@ -74,19 +63,16 @@ func (d *destroying) run(t *testing.T) (calls int) {
 	}
 }
 
-// Each destroy mode performs its documented steps in order, and in the background modes only the
+// Each destroy mode performs its documented steps in order, and in the background mode only the
 // reaper performs the slow ones.
 func TestDestroy_PerformsTheStepsOfEachMode(t *testing.T) {
 	for way, want := range map[Destruction]struct{ caller, reaper string }{
-		DestroyInline:     {"unlink wait munmap close total", ""},
 		DestroyBlocking:   {"unlink wait munmap close total", ""},
 		DestroyBackground: {"unlink wait", " munmap close total"},
-		DestroyRecycle:    {"recycle wait", " close total"},
 	} {
 		t.Run(string(way), func(t *testing.T) {
 			d := newDestroying(t, way)
 			f := newFileAt(t, d.Options, 0)
-			f.OfferRecycling()
 			if _, err := f.Destroy(start, Never); err != nil {
 				t.Fatal(err)
 			}
@@ -100,9 +86,8 @@ func TestDestroy_PerformsTheStepsOfEachMode(t *testing.T) {
 			if gone, err := f.Destroy(start, Never); !gone || err != nil {
 				t.Errorf("gone %v, %v", gone, err)
 			}
-			freed := d.Reaper.FreedBytes()
-			if wantFreed := f.Size(); way == DestroyRecycle && freed != 0 || way != DestroyRecycle && freed != wantFreed {
-				t.Errorf("%d bytes freed of %d", freed, wantFreed)
+			if freed := d.Reaper.FreedBytes(); freed != f.Size() {
+				t.Errorf("%d bytes freed of %d", freed, f.Size())
 			}
 			if exists(f.Path()) {
 				t.Error("the name is still there")
@@ -148,7 +133,7 @@ func TestRelease_LeavesUnmappingToTheReaper(t *testing.T) {
 // A forced Destroy replaces the readers' pages with zeros and frees the disk blocks. The address
 // range is unmapped after the last reader releases it.
 func TestDestroy_FreesSpaceAfterTheGracePeriod(t *testing.T) {
-	for _, way := range []Destruction{DestroyInline, DestroyBackground} {
+	for _, way := range []Destruction{DestroyBlocking, DestroyBackground} {
 		d := newDestroying(t, way)
 		f := newFileAt(t, d.Options, 0)
 		appendBytes(t, f, 5000, 7)
@@ -203,185 +188,5 @@ func TestReaper_LeavesWorkToTheLastReaderAfterStop(t *testing.T) {
 	views[1].Release()
 	if n := count(d.heap, mmaptest.OpUnmap); n != 2 || d.Reaper.Backlog() != 0 {
 		t.Errorf("after the late release: unmapped %d times, backlog %d", n, d.Reaper.Backlog())
-	}
-}
-
-// At most two files wait for reuse. Further files, and files that this process did not create, are
-// deleted.
-func TestRecycler_AcceptsOnlyAFewFilesOfThisProcess(t *testing.T) {
-	d := newDestroying(t, DestroyRecycle)
-	dir := t.TempDir()
-	for i := range int64(4) {
-		base := i * d.FileBytes
-		f, err := Next(filepath.Join(dir, FileName(base)), base, d.Options)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if i == 0 { // as after a restart
-			f.Shutdown()
-			if f, err = Open(f.Path(), base, d.Options); err != nil {
-				t.Fatal(err)
-			}
-		}
-		f.OfferRecycling()
-		if _, err := f.Destroy(start, Never); err != nil {
-			t.Fatal(err)
-		}
-		defer d.run(t)
-		if i == 0 && len(entries(t, d.Reaper.opt.Recycler.dir)) != 0 {
-			t.Error("a file of an earlier process is recycled")
-		}
-	}
-	if got := entries(t, d.Reaper.opt.Recycler.dir); len(got) != 2 || len(entries(t, dir)) != 0 {
-		t.Errorf("recycle directory %v, log %v", got, entries(t, dir))
-	}
-}
-
-// A file is recycled once it has no readers. It then has the full size, a zeroed first page and all
-// positions at 0.
-func TestNext_ReusesARecycledFile(t *testing.T) {
-	d := newDestroying(t, DestroyRecycle)
-	dir := t.TempDir()
-	next := func(i int64) *File {
-		f, err := Next(filepath.Join(dir, FileName(i*d.FileBytes)), i*d.FileBytes, d.Options)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return f
-	}
-	f := next(0)
-	appendBytes(t, f, 3*pageBytes, 9)
-	f.OfferRecycling()
-	if _, err := f.Destroy(start, Never); err != nil {
-		t.Fatal(err)
-	}
-	if g := next(1); g.Recycled() {
-		t.Error("the file was recycled before it was closed")
-	} else {
-		g.Shutdown()
-	}
-	d.run(t)
-	g := next(2)
-	defer g.Shutdown()
-	if !g.Recycled() || g.Wrote() != 0 || g.Flushed() != 0 || g.ReadPosition() != 0 || g.Base() != 2*d.FileBytes {
-		t.Errorf("recycled %v, wrote %d, flushed %d, base %d", g.Recycled(), g.Wrote(), g.Flushed(), g.Base())
-	}
-	if zero, err := g.zeroUpTo(0, pageBytes); !zero || err != nil {
-		t.Errorf("first page is zero %v, %v", zero, err)
-	}
-	if zero, err := g.zeroUpTo(pageBytes, 2*pageBytes); zero || err != nil {
-		t.Errorf("second page is zero %v, %v: so nothing was recycled", zero, err)
-	}
-	if d.Reaper.opt.Recycler.Used() != 1 || len(entries(t, d.Reaper.opt.Recycler.dir)) != 0 {
-		t.Errorf("used %d, left %v", d.Reaper.opt.Recycler.Used(), entries(t, d.Reaper.opt.Recycler.dir))
-	}
-}
-
-// A failure while moving a file to or from the Recycler loses only that file, never part of the
-// log.
-func TestRecycler_DeletesAFileOnFailure(t *testing.T) {
-	for _, c := range []struct {
-		op    mmaptest.Op
-		first bool // fail when the file is destroyed rather than when it is reused
-	}{
-		{op: mmaptest.OpRename, first: true}, {op: mmaptest.OpWrite, first: true}, {op: mmaptest.OpSyncData, first: true},
-		{op: mmaptest.OpRename}, {op: mmaptest.OpSyncDir},
-	} {
-		d := newDestroying(t, DestroyRecycle)
-		d.Optional = NewOptionalCalls(quiet())
-		d.Reaper.opt.Optional = d.Optional
-		dir := t.TempDir()
-		f, err := Create(filepath.Join(dir, FileName(0)), 0, d.Options)
-		if err != nil {
-			t.Fatal(err)
-		}
-		appendBytes(t, f, 10, 1)
-		if c.first {
-			d.heap.Fail(errInjected, 1, c.op)
-		}
-		f.OfferRecycling()
-		if _, err := f.Destroy(start, Never); err != nil {
-			t.Fatal(err)
-		}
-		d.run(t)
-		if !c.first {
-			d.heap.Fail(errInjected, 1, c.op)
-		}
-		g, err := Next(filepath.Join(dir, FileName(d.FileBytes)), d.FileBytes, d.Options)
-		if err != nil {
-			t.Fatalf("%+v: %v", c, err)
-		}
-		if g.Recycled() {
-			t.Errorf("%+v: nothing failed", c)
-		}
-		if got := entries(t, dir); !slices.Equal(got, []string{FileName(d.FileBytes)}) || len(entries(t, d.Reaper.opt.Recycler.dir)) != 0 {
-			t.Errorf("%+v: log %v, recycle directory %v", c, got, entries(t, d.Reaper.opt.Recycler.dir))
-		}
-		g.Shutdown()
-	}
-}
-
-// A file that waits for reuse stays mapped until the Recycler is closed.
-func TestRecycler_KeepsFilesMapped(t *testing.T) {
-	d := newDestroying(t, DestroyRecycle)
-	dir := t.TempDir()
-	calls := func() [2]int { return [2]int{count(d.heap, mmaptest.OpMap), count(d.heap, mmaptest.OpUnmap)} }
-	for i := range int64(3) {
-		path := filepath.Join(dir, FileName(i*d.FileBytes))
-		f, err := Next(path, i*d.FileBytes, d.Options)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := f.region.Sync(-1, 1); err == nil || !strings.Contains(err.Error(), path) {
-			t.Errorf("the mapping's errors do not mention the new name %s: %v", path, err)
-		}
-		f.OfferRecycling()
-		if _, err := f.Destroy(start, Never); err != nil {
-			t.Fatal(err)
-		}
-		d.run(t)
-		if got := calls(); got != [2]int{1, 0} {
-			t.Errorf("life %d: %d times mapped, %d times unmapped", i, got[0], got[1])
-		}
-	}
-	if err := d.Reaper.opt.Recycler.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if got := calls(); got != [2]int{1, 1} {
-		t.Errorf("closed: %d times mapped, %d times unmapped", got[0], got[1])
-	}
-}
-
-// Recycled files left by a killed process are deleted, but other files in the directory are not.
-func TestRecycler_LeftoverFilesAreRemoved(t *testing.T) {
-	_, heap := newOptions()
-	dir := filepath.Join(t.TempDir(), "recycle")
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{FileName(0), FileName(1 << 40), "notes"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte("x"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := RemoveRecycled(dir, heap); err != nil {
-		t.Fatal(err)
-	}
-	if got := entries(t, dir); !slices.Equal(got, []string{"notes"}) {
-		t.Errorf("left: %v", got)
-	}
-	if err := EndRecycling(dir, t.TempDir(), heap); err == nil || !exists(dir) {
-		t.Errorf("a directory that is not empty was removed: %v", err)
-	}
-	if err := os.Remove(filepath.Join(dir, "notes")); err != nil {
-		t.Fatal(err)
-	}
-	for range 2 {
-		if err := EndRecycling(dir, t.TempDir(), heap); err != nil || exists(dir) {
-			t.Errorf("remove: %v", err)
-		}
-	}
-	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Error(err)
 	}
 }

@@ -24,8 +24,6 @@ const (
 	StepUnmap = "munmap"
 	// StepClose closes the file's descriptor, which frees its disk blocks.
 	StepClose = "close"
-	// StepRecycle moves the file to the Recycler's directory instead of deleting it.
-	StepRecycle = "recycle"
 	// StepTotal is the time from the first Destroy until all resources of the file are released.
 	StepTotal = "total"
 )

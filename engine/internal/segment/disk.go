@@ -25,8 +25,6 @@ type Disk interface {
 	// respectively. They return size, the length of the file, if there is none.
 	NextData(f *os.File, off, size int64) (int64, error)
 	NextHole(f *os.File, off, size int64) (int64, error)
-	// Rename moves a file within its file system to a path that must not exist.
-	Rename(from, to string) error
 	// Remove unlinks path.
 	Remove(path string) error
 }
@@ -48,5 +46,4 @@ func (OSDisk) NextData(f *os.File, off, size int64) (int64, error) {
 func (OSDisk) NextHole(f *os.File, off, size int64) (int64, error) {
 	return fsutil.NextHole(f, off, size)
 }
-func (OSDisk) Rename(from, to string) error { return os.Rename(from, to) }
-func (OSDisk) Remove(path string) error     { return os.Remove(path) }
+func (OSDisk) Remove(path string) error { return os.Remove(path) }

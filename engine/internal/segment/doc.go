@@ -24,12 +24,11 @@
 //
 // # Deleting files
 //
-//	serving ──Destroy──► retired ──deleted, or moved to the Recycler─────────► unnamed
+//	serving ──Destroy──► retired ──deleted───────────────────────────────────► unnamed
 //	   └──Shutdown: the file stays on disk─────────────────────────────────────┘ │
 //	                                                                             │
 //	   ┌──last Release───────────────────────────────────────────────────────────┤
 //	   ├─► unmap ─► unmapped ─► close ─► closed                                  │
-//	   ├─► pass mapping and descriptor to the Recycler ─► closed                 │
 //	   └─► never opened ─► closed                                                │
 //	                                                                             │
 //	   ┌──Destroy again after the grace period: replace the pages with zeros─────┘
@@ -43,9 +42,6 @@
 // A file is never unmapped while a reader holds a [View] of it. A reader that holds a View past the
 // grace period cannot keep the disk space in use, however: Destroy replaces the pages with zeros
 // and marks the View revoked. With a Reaper, Release never waits for a system call.
-//
-// A recycled file still contains old records wherever it has not been overwritten. [Recycler]
-// explains why they are not mistaken for new ones.
 //
 // # Concurrency
 //

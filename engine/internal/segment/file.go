@@ -33,9 +33,8 @@ type File struct {
 	file     atomic.Pointer[os.File] // nil before opening and after closeDescriptor
 	reopenMu sync.Mutex              // held while withFile has the file open temporarily
 
-	disk   Disk
-	stage  *stage // nil if appends write directly to the mapping
-	origin origin // immutable
+	disk  Disk
+	stage *stage // nil if appends write directly to the mapping
 
 	prefetch bool // immutable; prefetch cache lines for the next append
 
@@ -110,10 +109,6 @@ func (f *File) ReadPosition() int64 {
 	}
 	return f.committed.Load()
 }
-
-// Recycled reports whether the file reuses an expired file of the same log, and so contains old
-// records wherever it has not been overwritten.
-func (f *File) Recycled() bool { return f.origin == recycled }
 
 // Full reports whether the file has no room for further appends.
 func (f *File) Full() bool { return f.wrote.Load() >= f.size }

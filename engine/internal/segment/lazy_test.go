@@ -145,7 +145,7 @@ func TestLazy_RejectsAChangedFile(t *testing.T) {
 
 // In every destroy mode, a file that was never opened only needs to be unlinked.
 func TestLazy_OnlyUnlinksAnUnusedFile(t *testing.T) {
-	for _, way := range []Destruction{DestroyInline, DestroyBackground} {
+	for _, way := range []Destruction{DestroyBlocking, DestroyBackground} {
 		t.Run(string(way), func(t *testing.T) {
 			d := newDestroying(t, way)
 			d.FileBytes = testFileBytes

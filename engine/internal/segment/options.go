@@ -80,18 +80,12 @@ const (
 type Destruction string
 
 const (
-	// DestroyInline unmaps and closes the file on the goroutine that releases it last, which is
-	// either a reader or the cleaner.
-	DestroyInline Destruction = "inline"
 	// DestroyBackground lets the Reaper unmap and close the file.
 	DestroyBackground Destruction = "background"
 	// DestroyBlocking deletes files on the cleaner's goroutine, as RocketMQ does. If readers still
 	// hold the commit log file that is due for deletion, the deletion waits for them. Meanwhile,
 	// new reads of that file are rejected and no later file is deleted.
 	DestroyBlocking Destruction = "blocking"
-	// DestroyRecycle keeps the file for reuse as a later file of the log. If enough files are
-	// already kept, it behaves like DestroyBackground.
-	DestroyRecycle Destruction = "recycle"
 )
 
 // Options configure the files of a Queue. They must not be modified after the queue is loaded.

@@ -136,9 +136,6 @@ func list(dir string, logger *slog.Logger) ([]entry, error) {
 	}
 	var found []entry
 	for _, e := range names { // sorted by name, and therefore by offset
-		if e.Name() == RecycleMarker {
-			continue
-		}
 		path := filepath.Join(dir, e.Name())
 		base, ok := ParseFileName(e.Name())
 		if !ok || !e.Type().IsRegular() {

@@ -12,12 +12,8 @@ type ReaperOptions struct {
 	// Observe, if not nil, is called after each step of a file's deletion, on the goroutine that
 	// performed the step. It must not block.
 	Observe func(DestroyStep)
-	// Recycler, if not nil, receives the files marked with OfferRecycling.
-	Recycler *Recycler
 	// Wake is called when Reaper.Step has work to do.
 	Wake func()
-	// Optional records the outcomes of system calls whose failure is not fatal.
-	Optional *OptionalCalls
 }
 
 // A Reaper is the background service that unmaps and closes deleted files, which frees their disk
@@ -50,15 +46,15 @@ func (r *Reaper) Backlog() int {
 func (r *Reaper) FreedBytes() int64 { return r.bytes.Load() }
 
 // give hands a deleted file to the Reaper, to be unmapped and closed in the background. The calling
-// goroutine does that work itself if the Reaper is nil or stopped, or if the mode is DestroyInline
-// or DestroyBlocking.
+// goroutine does that work itself if the Reaper is nil or stopped, or if the mode is
+// DestroyBlocking.
 func (r *Reaper) give(f *File) {
 	if r == nil {
 		f.tearDown()
 		return
 	}
 	r.mu.Lock()
-	mine := r.stopped || r.opt.Destroy == DestroyInline || r.opt.Destroy == DestroyBlocking
+	mine := r.stopped || r.opt.Destroy == DestroyBlocking
 	if !mine {
 		r.queue = append(r.queue, f)
 	}

@@ -27,11 +27,10 @@ type action int
 
 const (
 	nothing      action = iota
-	removeName          // unlink or rename, and sync the directory
+	removeName          // unlink the file and sync the directory
 	replacePages        // replace the pages that readers hold with zeros
 	unmap               // remove the mapping
 	closeFile           // close the descriptor, which frees the blocks
-	recycle             // pass the mapping and descriptor to the Recycler
 	forget              // no system call, because the file was never opened
 )
 
@@ -43,7 +42,6 @@ func (a action) byCaller() bool { return a == removeName || a == replacePages }
 type conditions struct {
 	idle    bool // no references are left
 	opened  bool // the file is mapped; files of a Lazy queue may not be
-	renamed bool // the file was moved to the Recycler's directory
 	overdue bool // the readers' grace period has expired
 }
 
@@ -56,8 +54,6 @@ func next(s state, by conditions) (due action, to state) {
 		return removeName, unnamed
 	case s == unnamed && by.idle && !by.opened:
 		return forget, closed
-	case s == unnamed && by.idle && by.renamed:
-		return recycle, closed
 	case s == unnamed && by.idle:
 		return unmap, unmapped
 	case s == unnamed && by.overdue && by.opened:
@@ -83,8 +79,6 @@ type teardown struct {
 	state       state     // guarded by mu
 	acting      bool      // guarded by mu; an action is in progress
 	overdue     bool      // guarded by mu; the grace period has expired
-	offered     bool      // guarded by mu; see OfferRecycling
-	recycled    string    // guarded by mu; path in the Recycler's directory, if moved there
 	destroyedAt time.Time // guarded by mu; the time passed to the first Destroy
 	began       time.Time // guarded by mu; the real time of the first Destroy
 	err         error     // guarded by mu; errors from unmapping and closing
@@ -94,7 +88,7 @@ type teardown struct {
 // teardown mutex.
 func (f *File) due() (due action, to state) {
 	e := &f.teardown
-	return next(e.state, conditions{idle: f.life.idle(), opened: f.opened.Load(), renamed: e.recycled != "", overdue: e.overdue})
+	return next(e.state, conditions{idle: f.life.idle(), opened: f.opened.Load(), overdue: e.overdue})
 }
 
 // act performs the next action needed to release the file, such as deleting or unmapping it. It
@@ -113,10 +107,10 @@ func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
 		return false, 0, nil
 	}
 	e.acting = true
-	recycled, began := e.recycled, e.began
+	began := e.began
 	e.mu.Unlock()
 
-	freed, err = f.perform(due, recycled)
+	freed, err = f.perform(due)
 	e.mu.Lock()
 	e.acting = false
 	if asCaller && err != nil {

@@ -20,14 +20,14 @@ var stateNames = map[state]string{
 // without readers eventually reaches the closed state.
 func TestTeardown_IsSafeAndTerminates(t *testing.T) {
 	for s := serving; s <= closed; s++ {
-		for bits := range 16 {
-			by := conditions{idle: bits&1 > 0, opened: bits&2 > 0, renamed: bits&4 > 0, overdue: bits&8 > 0}
+		for bits := range 8 {
+			by := conditions{idle: bits&1 > 0, opened: bits&2 > 0, overdue: bits&4 > 0}
 			due, to := next(s, by)
 			at := fmt.Sprintf("%s, %+v: action %d to %s", stateNames[s], by, due, stateNames[to])
 			if due == nothing && to != s || due != nothing && to <= s {
 				t.Errorf("%s: a state is reached without an action, or again", at)
 			}
-			if (due == unmap || due == recycle || due == forget) && !by.idle {
+			if (due == unmap || due == forget) && !by.idle {
 				t.Errorf("%s: readers hold the mapping", at)
 			}
 			if due == closeFile && !by.idle && s != revoked && s != unmapped {
@@ -55,7 +55,7 @@ func TestTeardown_IsSafeAndTerminates(t *testing.T) {
 func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 	for _, c := range []struct {
 		name, script, states string
-		// left lists the directories that still contain the file at the end: log, recycle.
+		// left is "log" if the file is still in the log directory at the end.
 		left   string
 		failed bool // the last Destroy returns an error
 	}{
@@ -70,13 +70,6 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 		{"unmap fails", "fail:unmap destroy destroy", "closed closed", "", true},
 		{"close fails", "close destroy destroy", "closed closed", "", true},
 		{"close fails under a revoked reader", "hold close destroy destroy release destroy", "unnamed emptied closed closed", "", true},
-		{"recycled", "offer destroy", "closed", "recycle", false},
-		{"it cannot be moved", "offer fail:rename destroy", "closed", "", false},
-		{"it is moved, and the directory cannot be synced", "offer fail:syncdir destroy destroy", "retired closed", "recycle", false},
-		{"its first page cannot be erased", "offer fail:write destroy", "closed", "", false},
-		{"recycled after its reader", "offer hold destroy release", "unnamed closed", "recycle", false},
-		{"a revoked reader of a file that was to be recycled", "offer hold destroy destroy release", "unnamed emptied closed", "", false},
-		{"the Recycler closes before the reader finishes", "offer hold destroy drop release", "unnamed closed", "", false},
 		{"withdrawn", "withdraw destroy", "serving closed", "", false},
 		{"withdrawn from a reader", "hold withdraw release withdraw destroy", "serving serving serving closed", "", false},
 		{"withdrawn from a reader, who is revoked", "hold withdraw destroy destroy release", "serving unnamed emptied closed", "", false},
@@ -87,10 +80,9 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 		{"shutdown after the name could not be removed", "fail:remove destroy shutdown", "retired closed", "log", true},
 		{"shutdown of a destroyed file under its reader", "hold destroy shutdown release", "unnamed unnamed closed", "", false},
 	} {
-		for _, way := range []Destruction{DestroyInline, DestroyBackground, DestroyBlocking} {
+		for _, way := range []Destruction{DestroyBackground, DestroyBlocking} {
 			t.Run(c.name+" "+string(way), func(t *testing.T) {
-				d := newDestroying(t, DestroyRecycle)
-				d.Reaper.opt.Destroy = way
+				d := newDestroying(t, way)
 				dir := t.TempDir()
 				f, err := Create(filepath.Join(dir, FileName(0)), 0, d.Options)
 				if err != nil {
@@ -113,10 +105,6 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 						view, err = f.View(0, 10)
 					case "release":
 						view.Release()
-					case "offer":
-						f.OfferRecycling()
-					case "drop":
-						err = d.Reaper.opt.Recycler.Close()
 					case "close":
 						err = f.file.Load().Close()
 					default:
@@ -136,22 +124,15 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 					t.Errorf("destroy: %v", err)
 				}
 				if f.teardown.state == closed && !strings.Contains(c.script, "fail:unmap") {
-					if _, err := f.file.Load().Stat(); err == nil && c.left != "recycle" {
+					if _, err := f.file.Load().Stat(); err == nil {
 						t.Error("the descriptor is open")
 					}
-					if mapped := count(d.heap, mmaptest.OpMap) - count(d.heap, mmaptest.OpUnmap); mapped != 0 && c.left != "recycle" {
+					if mapped := count(d.heap, mmaptest.OpMap) - count(d.heap, mmaptest.OpUnmap); mapped != 0 {
 						t.Errorf("%d mappings are left", mapped)
 					}
 				}
-				var left []string
-				if exists(f.Path()) {
-					left = append(left, "log")
-				}
-				if len(entries(t, d.Reaper.opt.Recycler.dir)) > 0 {
-					left = append(left, "recycle")
-				}
-				if got := strings.Join(left, " "); got != c.left || (c.left == "recycle") != (d.Reaper.opt.Recycler.Waiting() == 1) {
-					t.Errorf("names in %q, want %q; %d files wait", got, c.left, d.Reaper.opt.Recycler.Waiting())
+				if left := exists(f.Path()); left != (c.left == "log") {
+					t.Errorf("the file is still in the log directory: %v", left)
 				}
 			})
 		}

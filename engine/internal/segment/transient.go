@@ -184,9 +184,6 @@ func (s *stage) commit(f *File) error {
 			if err := f.CheckLength(); err != nil {
 				return err
 			}
-			if err := f.zeroLastPage(pos, c.base+used); err != nil {
-				return err
-			}
 			if _, err := f.region.WriteAt(c.buf[pos-c.base:used], pos); err != nil {
 				return fmt.Errorf("write %d bytes at position %d of %s: %w", c.base+used-pos, pos, f.path, err)
 			}
@@ -200,21 +197,6 @@ func (s *stage) commit(f *File) error {
 		s.mu.Unlock()
 		s.pool.giveBack(c.buf)
 	}
-}
-
-// zeroLastPage avoids a disk read when the range [pos, end) is about to be written to a reused log
-// file. A partial write to an uncached page would make the kernel read that page first.
-// zeroLastPage therefore fills the last page of the range with zeros, unless that page holds
-// earlier data.
-func (f *File) zeroLastPage(pos, end int64) error {
-	page := end / pageBytes * pageBytes
-	if f.origin != recycled || page < pos || page == end {
-		return nil
-	}
-	if _, err := f.region.WriteAt(make([]byte, min(pageBytes, f.size-page)), page); err != nil {
-		return fmt.Errorf("write zeros to the page at position %d of %s: %w", page, f.path, err)
-	}
-	return nil
 }
 
 // drop returns all buffers to the pool without committing them. It is called when the file is

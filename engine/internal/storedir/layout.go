@@ -50,10 +50,6 @@ func (l Layout) ConsumeQueueExt() string { return l.at("consumequeue_ext") }
 // Index returns the directory of the index files.
 func (l Layout) Index() string { return l.at("index") }
 
-// Recycle returns the directory of expired log files that are waiting to be reused. It exists while
-// a store that recycles files is open, and remains after a crash.
-func (l Layout) Recycle() string { return l.at("recycle") }
-
 // Abort returns the path of the abort marker.
 func (l Layout) Abort() string { return l.at("abort") }
 

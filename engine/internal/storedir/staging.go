@@ -109,9 +109,6 @@ func (l Layout) Stage() error {
 			return err
 		}
 	}
-	if _, err := os.Stat(l.Recycle()); err == nil { // tells recovery that log files may be reused
-		return fsutil.Mkdir(staging.Recycle())
-	}
 	return nil
 }
 

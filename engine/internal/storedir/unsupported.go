@@ -28,6 +28,7 @@ const (
 	Controller      Feature = "replication epochs (enableControllerMode)"
 	TieredStorage   Feature = "tiered storage (messageStorePlugIn)"
 	LogElsewhere    Feature = "commit log files that are in another directory (storePathCommitLog) or lost"
+	RecycledFiles   Feature = "reused log files, which may hold old records (destroy=recycle); open and close the store once with the version of commitlab that wrote it"
 	Unknown         Feature = "unknown file or directory"
 )
 
@@ -54,9 +55,9 @@ type rule struct {
 // rules covers everything that RocketMQ 4.9, RocketMQ 5 and this store create in the root
 // directory. An entry that matches no rule is rejected unless it is empty.
 var rules = []rule{
-	{pattern: "abort"}, {pattern: "checkpoint"}, {pattern: "lock"}, {pattern: "recycle"}, {pattern: stagingName},
+	{pattern: "abort"}, {pattern: "checkpoint"}, {pattern: "lock"}, {pattern: stagingName},
 	{pattern: "index"}, {pattern: "consumequeue_ext"},
-	{pattern: "commitlog"}, // checked separately by findExternalLog
+	{pattern: "commitlog"}, // also checked by findExternalLog
 	{"consumequeue", RocksDBQueues, file("CURRENT")},
 
 	// The other files in config, and those in kvStore, are broker metadata such as topics, groups
@@ -79,6 +80,11 @@ var rules = []rule{
 	{"epochFileCheckpoint*", Controller, dataExcept()},
 	{"brokerIdentity*", Controller, dataExcept()},
 	{"tiered_index_file", TieredStorage, dataExcept()},
+
+	// An earlier version of this store could reuse expired log files, and left these after a crash.
+	// Either is sufficient, because a copy of a store may omit empty directories.
+	{"recycle", RecycledFiles, func(_ Layout, path string) (string, error) { return path, nil }},
+	{"commitlog", RecycledFiles, file("recycled-open-with-commitlab-first")},
 
 	// These belong to the file system or to other tools. RocketMQ creates no hidden files.
 	{pattern: "lost+found"}, {pattern: ".*"},

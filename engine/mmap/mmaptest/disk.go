@@ -59,13 +59,6 @@ func (m *memory) NextData(_ *os.File, off, _ int64) (int64, error) { return off,
 // NextHole always returns size, as if the file had no holes.
 func (m *memory) NextHole(_ *os.File, _, size int64) (int64, error) { return size, nil }
 
-// Rename renames a file. Until SyncDir is called, a simulated crash may undo the rename.
-func (m *memory) Rename(from, to string) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return os.Rename(from, to)
-}
-
 // Remove deletes a file. Until SyncDir is called, a simulated crash may undo the deletion.
 func (m *memory) Remove(path string) error {
 	m.mu.Lock()

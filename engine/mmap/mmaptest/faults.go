@@ -21,7 +21,6 @@ type Disk interface {
 	PunchHole(f *os.File, off, n int64) error
 	NextData(f *os.File, off, size int64) (int64, error)
 	NextHole(f *os.File, off, size int64) (int64, error)
-	Rename(from, to string) error
 	Remove(path string) error
 }
 
@@ -118,11 +117,6 @@ func (f *Faults) PunchHole(file *os.File, off, n int64) error {
 	return f.call(Event{Op: OpPunchHole, Path: file.Name(), Off: off, N: n}, func() error { return f.Disk.PunchHole(file, off, n) })
 }
 
-// Rename implements Disk.
-func (f *Faults) Rename(from, to string) error {
-	return f.call(Event{Op: OpRename, Path: to}, func() error { return f.Disk.Rename(from, to) })
-}
-
 // Remove implements Disk.
 func (f *Faults) Remove(path string) error {
 	return f.call(Event{Op: OpRemove, Path: path}, func() error { return f.Disk.Remove(path) })
@@ -163,11 +157,6 @@ func (r *faultyRegion) Populate(off, n int64, m mmap.PopulateMode) error {
 
 func (r *faultyRegion) Lock(off, n int64) error {
 	return r.call(OpLock, off, n, r.Region.Lock)
-}
-
-func (r *faultyRegion) SetName(name string) {
-	r.path = name
-	r.Region.SetName(name)
 }
 
 func (r *faultyRegion) ReplaceWithZeros() error {

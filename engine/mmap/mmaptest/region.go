@@ -76,7 +76,6 @@ func (r *region) Resident(off, n int64) (bool, error) {
 }
 
 func (r *region) SetFile(*os.File) {}
-func (r *region) SetName(string)   {}
 
 func (r *region) Advise(off, n int64, _ mmap.Advice) error         { return r.do(off, n, nothing) }
 func (r *region) Populate(off, n int64, _ mmap.PopulateMode) error { return r.do(off, n, nothing) }

@@ -16,7 +16,6 @@ const (
 	OpSyncFile  Op = "syncfile"
 	OpSyncDir   Op = "syncdir"
 	OpPunchHole Op = "punchhole"
-	OpRename    Op = "rename"
 	OpRemove    Op = "remove"
 	OpMap       Op = "map"
 	OpSync      Op = "sync"
@@ -46,7 +45,7 @@ type Event struct {
 
 func (e Event) String() string {
 	switch e.Op {
-	case OpSyncFile, OpSyncDir, OpRemove, OpRename:
+	case OpSyncFile, OpSyncDir, OpRemove:
 		return fmt.Sprintf("%s %s", e.Op, e.Path)
 	}
 	return fmt.Sprintf("%s %s [%d,%d)", e.Op, e.Path, e.Off, e.Off+e.N)

@@ -94,7 +94,6 @@ type storeDir struct {
 	scriptFile `embed:""`
 	Dir        string          `arg:"" help:"Directory of the store."`
 	Release    interop.Release `default:"v5" enum:"v4,v5" help:"RocketMQ release that the store must be compatible with."`
-	Recycle    bool            `help:"Reuse expired commit log files instead of deleting them (store option destroy=recycle)."`
 }
 
 // open reads the test script, opens the store with the script's settings, passes both to the
@@ -104,11 +103,7 @@ func (d storeDir) open(use func(*interop.Script, *engine.Store) error) error {
 	if err != nil {
 		return err
 	}
-	var o engine.Options
-	if d.Recycle {
-		o.Destroy = "recycle"
-	}
-	s, err := engine.Open(d.Dir, script.Header.Options(o))
+	s, err := engine.Open(d.Dir, script.Header.Options(engine.Options{}))
 	if err != nil {
 		return err
 	}
