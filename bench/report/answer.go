@@ -25,14 +25,14 @@ const (
 
 // Answer writes the short answer: for each load one table and the verdicts, then the limitations of
 // the results, and last the path of the HTML report if there is one. Lines are wrapped at 100
-// columns, except for paths. An answer that would exceed 40 lines is condensed, but no verdict or
-// limitation is left out, so the answer of a large study can be longer.
+// columns, except for paths. An answer that would exceed 40 lines is condensed, and as a last resort
+// some warnings are only counted. No verdict is left out, so a large study's answer can be longer.
 func (r *Report) Answer(w io.Writer) error {
 	text := r.answer(spacious)
 	for d := clipped; d <= folded && strings.Count(text, "\n") > answerLines; d++ {
 		text = r.answer(d)
 	}
-	_, err := io.WriteString(w, text)
+	_, err := io.WriteString(w, r.countExcessWarnings(text))
 	return err
 }
 

@@ -25,12 +25,38 @@ func (r *Report) answerNotes(clipped bool) []string {
 		notes = append(notes, r.groupNotes(g)...)
 	}
 	for _, text := range append(r.Warnings(), r.Problems...) {
-		if lines := wrapLines(oneLine(text), answerWidth-len("- ...")); clipped && len(lines) > 1 {
-			text = lines[0] + " …"
+		if clipped {
+			text = clip(text)
 		}
 		notes = append(notes, text)
 	}
 	return distinct(slices.Concat(notes, r.noVerdicts(), r.shortCheckNotes(), []string{floorNote(r.Analysis), r.machineNote()}))
+}
+
+// clip truncates a note to one line of a list.
+func clip(note string) string {
+	if lines := wrapLines(oneLine(note), answerWidth-len("- ...")); len(lines) > 1 {
+		return lines[0] + " …"
+	}
+	return note
+}
+
+// countExcessWarnings replaces the last warnings of an answer that is too long by their number, if
+// that makes it fit. A noisy machine can cause any number of warnings.
+func (r *Report) countExcessWarnings(answer string) string {
+	excess := strings.Count(answer, "\n") - answerLines
+	var lines []string
+	for _, w := range r.Warnings() {
+		lines = append(lines, list([]string{clip(w)}))
+	}
+	if lines = distinct(lines); excess <= 0 || excess >= len(lines) {
+		return answer
+	}
+	replacement := fmt.Sprintf("- %d more warnings are listed with all tables.\n", excess+1)
+	for _, line := range lines[len(lines)-excess-1:] {
+		answer, replacement = strings.Replace(answer, line, replacement, 1), ""
+	}
+	return answer
 }
 
 // shortCheckNotes is like checkNotes, but has one note for all metrics in which an A/A pair

@@ -3,6 +3,7 @@ package report
 import (
 	"encoding/csv"
 	"encoding/json"
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -193,6 +194,20 @@ func TestAnswer_StatesEveryLimitAndStillFits(t *testing.T) {
 	for _, parts := range [][]string{{"scaled to a tenth"}, {"mlock failed"}, {"not limited"}, {"disk is shared"}, {"rocketmq-transient", "1 of 9", "killed"}, {"345 ms", "678"}} {
 		hasLine(t, text, parts...)
 	}
+}
+
+func TestAnswer_CountsTheWarningsThatDoNotFit(t *testing.T) {
+	const warnings = 26
+	r := phasedStudy{end: func(_ string, _ int, e *result.End) {
+		for c := range rune(warnings) {
+			e.Warnings = append(e.Warnings, "noise "+string('a'+c)+strings.Repeat(" again", int(c)))
+		}
+	}}.load(t)
+	text := written(t, r.Answer)
+	fitsOneScreen(t, r, text)
+	hasLine(t, text, "noise a")
+	hasLine(t, text, fmt.Sprint(warnings-strings.Count(text, "): noise ")), "more warnings")
+	hasLine(t, r.text(false, 1000), "noise z")
 }
 
 func TestAnswer_LabelsMicrobenchmarks(t *testing.T) {
