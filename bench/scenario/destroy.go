@@ -25,6 +25,10 @@ type destroyer struct {
 // including the time that readers hold them.
 const deleteTimeout = time.Minute
 
+// expiryWait lets the files of a round expire, even on a disk that flushes them within the
+// retention time. Store times have a resolution of one millisecond.
+const expiryWait = 3 * time.Millisecond
+
 func newDestroyer(spec Spec) measure.Instance {
 	fill := max(spec.MaxBytes, spec.Options.CommitLogFileBytes)
 	spec.MaxBytes = math.MaxInt64 // only the duration or operation count ends the run
@@ -44,6 +48,7 @@ func (d *destroyer) Op(w *measure.Worker) error {
 	if err := d.store.Flush(); err != nil { // the store deletes only flushed files
 		return err
 	}
+	time.Sleep(expiryWait)
 	before := d.files.Load()
 	start := w.Now()
 	deleted, err := d.expire(deleteTimeout)
