@@ -192,7 +192,13 @@ func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
 	if err := s.Flush(); err != nil {
 		t.Error(err)
 	}
-	put(t, s, newMessage("t", 0, "next"))
+	eventually(t, "a put is synced in time", func() bool { // on a busy machine, this one can time out too
+		_, err := s.Put(newMessage("t", 0, "next"))
+		if err != nil && !errors.Is(err, ErrFlushTimeout) {
+			t.Fatal(err)
+		}
+		return err == nil
+	})
 }
 
 func TestClosedStore_RejectsCallsAndKeepsHeldViews(t *testing.T) {

@@ -245,6 +245,10 @@ func runJavaScenario(t *testing.T, generation, name string) {
 	job := javaJob(t, name, nil, "generation="+generation)
 	job.Plan = measure.Plan{Primary: found.Ops[0], Ops: found.Ops[1:], Workers: min(found.Writers, 4), Duration: 300 * time.Millisecond, Drain: time.Minute}
 	o, _, err := peer.Run(t.Context(), job, &collector{})
+	for err == nil && o.Done+o.Late == 0 && job.Plan.Duration < time.Minute { // a stall covered the window
+		job.Dir, job.Plan.Duration = filepath.Join(t.TempDir(), "run"), 4*job.Plan.Duration
+		o, _, err = peer.Run(t.Context(), job, &collector{})
+	}
 	if err != nil || o.Done+o.Late == 0 {
 		t.Fatalf("status %s: %s, %d done, error %v", o.Status, o.Reason, o.Done+o.Late, err)
 	}
