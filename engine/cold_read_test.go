@@ -95,8 +95,8 @@ func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
 // A reading is a mapper that counts the calls made on its mappings. It can simulate a system that
 // does not support Populate or direct reads, and reports no page as resident.
 type reading struct {
-	populates, direct atomic.Int64
-	refuse            error // returned by Populate and ReadDirect; immutable
+	populates, direct, gathers atomic.Int64
+	refuse                     error // returned by Populate, ReadDirect and Gather; immutable
 }
 
 type readingRegion struct {
@@ -124,6 +124,14 @@ func (r *readingRegion) ReadDirect(_ string, p []byte, off int64) (int, error) {
 		return 0, r.calls.refuse
 	}
 	return copy(p, r.Bytes()[off:]), nil
+}
+
+func (r *readingRegion) Gather(_ string, reads []mmap.Read) error {
+	r.calls.gathers.Add(1)
+	for _, read := range reads {
+		copy(read.P, r.Bytes()[read.Off:])
+	}
+	return r.calls.refuse
 }
 
 func (r *readingRegion) Resident(int64, int64) (bool, error) { return false, nil }

@@ -6,7 +6,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -74,6 +76,34 @@ func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
 	}
 	if log := s.Snapshot().CommitLog; log.DirectBlockBytes != log.AppendedOffset&^(segment.BlockBytes-1) {
 		t.Errorf("two scans of %d bytes read %d bytes in blocks, want each whole block once", log.AppendedOffset, log.DirectBlockBytes)
+	}
+}
+
+// A Get reads its old records with one call, whether they share pages or lie far apart. If that call
+// fails, it reads them one by one.
+func TestDirectRead_GetReadsItsRecordsTogether(t *testing.T) {
+	for _, refuse := range []error{nil, syscall.EMFILE} {
+		counted := &reading{refuse: refuse}
+		s := openStore(t, scratch(t), directOptions(Options{mapper: counted, IndexSlots: 10, IndexItems: 100}))
+		var bodies []string
+		for i, size := range []int{10, 3000, 3000, 20_000, 10, 10, 5000, 100} {
+			bodies = append(bodies, text(body(i), size))
+			put(t, s, newMessage("t", 0, bodies[i]))
+			put(t, s, newMessage("other", 0, text("gap", []int{10, 5000, 60_000}[i%3])))
+		}
+		put(t, s, newMessage("other", 0, text("end", 9000)))
+		dispatched(t, s)
+		var r GetResult
+		if err := s.Get(&r, "t", 0, 0, 32, nil); err != nil {
+			t.Fatal(err)
+		}
+		defer r.Release()
+		if !slices.EqualFunc(r.Messages, bodies, func(m StoredMessage, want string) bool { return string(m.Body) == want }) {
+			t.Errorf("error %v: the %d messages differ from the %d that were put", refuse, len(r.Messages), len(bodies))
+		}
+		if gathers, single := counted.gathers.Load(), counted.direct.Load(); gathers != 1 || (single > 0) != (refuse != nil) {
+			t.Errorf("error %v: %d gathered and %d single reads", refuse, gathers, single)
+		}
 	}
 }
 

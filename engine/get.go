@@ -6,6 +6,8 @@ import (
 
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap"
 )
 
 // A GetStatus describes the outcome of [Store.Get]. The values are RocketMQ's status names.
@@ -52,7 +54,7 @@ type GetResult struct {
 type readLimits struct {
 	filterEntries int      // queue entries to examine, unless the caller's limit is higher
 	cached        transfer // for messages that are probably in memory
-	cold          transfer // for messages more than ColdAfterBytes before the end of the log
+	cold          transfer // for messages that are probably not; see ColdAfterBytes
 }
 
 // A transfer is a limit on the number and total size of the messages that one Get call returns.
@@ -131,26 +133,64 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.orClosing(err))
 	}
 	defer entries.Release()
-	if filter == nil { // a filter may reject most records without reading them
-		s.prefetch(&entries, min(limit, s.reads.cached.messages))
-	}
 	r.Status = NoMatchedMessage
-	for at, u := range entries.All() {
-		if !s.fits(r, u, limit) {
-			break
+	err = s.collect(r, q, &entries, topic, queueID, limit, filter)
+	if fault, ok := err.(*mmap.FaultError); ok {
+		if r.next().dropBytes(); r.Status != Found {
+			return fmt.Errorf("get from queue %s: read the message at queue offset %d: %w: %w", q.Dir(), r.Next, ErrUnreadable, fault)
 		}
-		if isMissing(q, &entries, at, u) {
+		return nil
+	}
+	return err
+}
+
+// collect adds the messages of entries, which start at r.Next, to r. Messages that lie in the same
+// part of the log share one reference to it. After a memory fault, collect returns a bare
+// *mmap.FaultError, and r.Next is the offset of the message that caused it.
+func (s *Store) collect(r *GetResult, q *consumequeue.Queue, entries *consumequeue.Entries, topic string, queueID int32, limit int, filter Filter) (err error) {
+	defer mmap.Recover(&err, mmap.GuardFaults())
+	var gathered []segment.Item
+	if entries.Len() > 0 && s.log.Gathers(entries.At(0).PhysicalOffset) {
+		gathered = s.gather(r, q, entries, min(limit, s.reads.cold.messages), filter)
+	} else if filter == nil { // a filter may reject most records without reading them
+		s.prefetch(entries, min(limit, s.reads.cached.messages))
+	}
+	var held logSpan
+	offset := r.Next
+	for i := range entries.Len() {
+		at := offset + int64(i)
+		r.Next = at
+		u := entries.At(i)
+		if !s.fits(r, u, limit) {
+			return nil
+		}
+		if isMissing(q, entries, at, u) {
 			err := restore(s.dispatch, topic, queueID, at)
 			if r.Status == Found {
 				return nil
 			}
 			return fmt.Errorf("get from queue %s: %w", q.Dir(), err)
 		}
-		r.Next = at + 1
 		if u.IsPrefill() || filter != nil && !matchEntry(q, u.TagsCode, filter) {
 			continue
 		}
-		m := r.next()
+		m, span := r.next(), held
+		if len(gathered) > 0 && gathered[0].Offset == u.PhysicalOffset {
+			if b := gathered[0].Bytes; b != nil {
+				span = logSpan{u.PhysicalOffset, b}
+			}
+			gathered = gathered[1:]
+		}
+		if span.read(m, u.PhysicalOffset) && m.isAt(topic, queueID, at) {
+			if filter != nil && !filter.MatchRecord(&m.Record) {
+				m.dropBytes()
+				continue
+			}
+			r.keepShared()
+			r.Bytes += int64(u.Size)
+			r.Status = Found
+			continue
+		}
 		view, err := s.reader.queued(m, u.PhysicalOffset, topic, queueID, at)
 		// A read that fails because of Close must not make the reader skip the message.
 		if err != nil && s.reader.isClosing() {
@@ -159,8 +199,7 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 			return fmt.Errorf("get from queue %s: %w", q.Dir(), ErrClosing)
 		}
 		if err != nil && !errors.Is(err, ErrNotFound) {
-			r.Next = at // the message may still exist
-			if r.Status == Found {
+			if r.Status == Found { // the message may still exist, so r.Next stays on it
 				return nil
 			}
 			return fmt.Errorf("get from queue %s: read the message at queue offset %d: %w", q.Dir(), at, err)
@@ -177,9 +216,32 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 		}
 		r.keep(view)
 		r.Bytes += int64(u.Size)
-		r.Status = Found
+		r.Status, held = Found, logSpan{u.PhysicalOffset, view.Bytes()}
 	}
+	r.Next = offset + int64(entries.Len())
 	return nil
+}
+
+// gather reads the old records of the first n entries that the filter accepts, so that their waits
+// for the disk overlap. The copies belong to r.
+func (s *Store) gather(r *GetResult, q *consumequeue.Queue, entries *consumequeue.Entries, n int, filter Filter) []segment.Item {
+	r.acquire()
+	h := r.lease.holder
+	items, bytes := h.gathered[:0], int64(0)
+	for i := 0; i < entries.Len() && len(items) < n; i++ {
+		u := entries.At(i)
+		if !u.Valid() || u.IsPrefill() || filter != nil && !matchEntry(q, u.TagsCode, filter) {
+			continue
+		}
+		if bytes += int64(u.Size); bytes > s.reads.cold.bytes && len(items) > 0 {
+			break
+		}
+		items = append(items, segment.Item{Offset: u.PhysicalOffset, Size: int64(u.Size)})
+	}
+	if h.gathered = items; len(items) > 0 {
+		h.copies = s.log.Gather(items, h.copies[:0])
+	}
+	return items
 }
 
 // prefetch loads the first n records of a Get into the CPU cache, so that their cache misses
@@ -217,7 +279,7 @@ func (s *Store) fits(r *GetResult, u consumequeue.Entry, limit int) bool {
 		return true
 	}
 	most := s.reads.cached
-	if s.log.Committed()-u.PhysicalOffset > s.opt.ColdAfterBytes {
+	if s.log.IsOld(u.PhysicalOffset) {
 		most = s.reads.cold
 	}
 	return n < limit && n < most.messages && r.Bytes+int64(u.Size) <= most.bytes

@@ -117,6 +117,24 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 	}
 }
 
+func TestGet_TakesOneReferencePerFile(t *testing.T) {
+	const fileBytes = 64 << 10
+	s := openStore(t, scratch(t), Options{CommitLogFileBytes: fileBytes, DisableIndex: true})
+	var last PutResult
+	for i := range 32 {
+		last = put(t, s, newMessage("t", 0, text(body(i), 5000)))
+	}
+	dispatched(t, s)
+	var r GetResult
+	defer r.Release()
+	if err := s.Get(&r, "t", 0, 0, 32, nil); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := len(r.lease.holder.views), int(last.PhysicalOffset/fileBytes)+1; len(r.Messages) != 32 || got != want {
+		t.Errorf("%d messages hold %d references, want 32 messages and %d references", len(r.Messages), got, want)
+	}
+}
+
 // A tag filter matches messages with the tag, but not those whose tag only has the same hash. The
 // reader advances past messages that do not match.
 func TestGet_FiltersByTag(t *testing.T) {

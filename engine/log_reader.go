@@ -34,13 +34,13 @@ func (r *logReader) orClosing(err error) error {
 	return err
 }
 
-// at reads the record at a log offset into m. It returns a view of the record's bytes, which the
-// caller must release. The parameter "likely" is the expected record size in bytes, or 0 if
-// unknown.
+// at reads the record at a log offset into m. It returns a view that starts with the record's
+// bytes, which the caller must release. The parameter "likely" is the expected record size in bytes,
+// or 0 if unknown.
 func (r *logReader) at(m *StoredMessage, offset, likely int64) (segment.View, error) {
 	view, err := r.log.Record(&m.Record, offset, likely)
 	if err == nil {
-		m.bytes = view.Bytes()
+		m.bytes = view.Bytes()[:m.Size:m.Size]
 		return view, nil
 	}
 	m.dropBytes()
@@ -58,7 +58,7 @@ func (r *logReader) queued(m *StoredMessage, physical int64, topic string, queue
 	if err != nil {
 		return segment.View{}, err
 	}
-	if (m.QueueOffset != offset || m.QueueID != queueID || string(m.Topic) != topic) && !isLight(m.Record, topic, queueID) {
+	if !m.isAt(topic, queueID, offset) {
 		err := fmt.Errorf("%w: entry %d of queue %s/%d points to commit log offset %d, which holds message %d of queue %s/%d",
 			ErrNotFound, offset, topic, queueID, physical, m.QueueOffset, m.Topic, m.QueueID)
 		discard(m, view)
@@ -67,9 +67,34 @@ func (r *logReader) queued(m *StoredMessage, physical int64, topic string, queue
 	return view, nil
 }
 
+// A logSpan is a part of the commit log that is in memory and to which a Result holds a reference.
+type logSpan struct {
+	from  int64 // log offset
+	bytes []byte
+}
+
+// read reads the record at a log offset into m, and reports whether the span holds a valid one. The
+// caller must guard against memory faults.
+func (s logSpan) read(m *StoredMessage, offset int64) bool {
+	if offset < s.from || offset-s.from >= int64(len(s.bytes)) {
+		return false
+	}
+	b := s.bytes[offset-s.from:]
+	if commitlog.Decode(&m.Record, b, offset) != nil {
+		return false
+	}
+	m.bytes = b[:m.Size:m.Size]
+	return true
+}
+
+// isAt reports whether m is the message at the given offset of a queue.
+func (m *StoredMessage) isAt(topic string, queueID int32, offset int64) bool {
+	return m.QueueOffset == offset && m.QueueID == queueID && string(m.Topic) == topic || isLight(&m.Record, topic, queueID)
+}
+
 // isLight reports whether a record lists the given queue as one of its light message queues
 // (RocketMQ's LMQ).
-func isLight(rec message.Record, topic string, queueID int32) bool {
+func isLight(rec *message.Record, topic string, queueID int32) bool {
 	for place := range rec.LightPositions() {
 		if place.QueueID == queueID && string(place.Topic) == topic {
 			return true

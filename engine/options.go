@@ -112,8 +112,9 @@ type Options struct {
 	// ColdAfterBytes. Default: ColdDirect.
 	ColdRead ColdRead
 	// ColdAfterBytes is the distance from the end of the commit log beyond which a record is cold,
-	// that is, assumed not to be in the page cache. Default: 40% of MemoryBytes. With ColdDirect,
-	// 96 MiB for the store's other needs is subtracted from MemoryBytes first. RocketMQ:
+	// that is, assumed not to be in the page cache. With ColdDirect, records become cold at as
+	// little as half that distance while free memory is short. Default: 40% of MemoryBytes, or with
+	// ColdDirect 80% of what remains after 96 MiB for the store's other needs. RocketMQ:
 	// accessMessageInMemoryMaxRatio.
 	ColdAfterBytes int64
 
@@ -357,8 +358,9 @@ const (
 	// ColdDirect keeps old data out of the page cache, so that reading it cannot slow down puts or
 	// the readers of recent data. The store writes new data back continuously, drops it from the
 	// page cache after Options.ColdAfterBytes, and reads it with O_DIRECT from then on. Consumers
-	// that catch up share a cache of a quarter of that size, between 4 and 128 MiB. If the file
-	// system has no direct I/O, the store logs a warning and reads as with ColdPopulate.
+	// that catch up share a cache of an eighth of that size, between 4 and 128 MiB. The index keeps
+	// another eighth, but at least 4 MiB, of its newest items in the page cache. If the file system
+	// has no direct I/O, the store logs a warning and reads as with ColdPopulate.
 	ColdDirect ColdRead = "direct"
 	// ColdPopulate loads the pages with MADV_POPULATE_READ first. The wait for the disk is then a
 	// system call, during which the Go scheduler can run other goroutines.

@@ -94,11 +94,11 @@ func (o *Options) resolveFiles(r *resolver) {
 	window := min(o.CommitLogFileBytes, o.MemoryBytes) / 16
 	window = min(max(window&^(segment.WindowStepBytes-1), 16<<20), 64<<20)
 	inRange(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.WindowStepBytes, 1<<31)
-	cacheable := o.MemoryBytes
+	cached := o.MemoryBytes / 100 * 40
 	if o.ColdRead == ColdDirect {
-		cacheable = max(cacheable-fixedMemoryBytes, cacheable/4)
+		cached = max(o.MemoryBytes-fixedMemoryBytes, o.MemoryBytes/4) / 100 * 80
 	}
-	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cacheable/100*40, 1, 1<<50)
+	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cached, 1, 1<<50)
 }
 
 // fixedMemoryBytes is about what a small store needs for its two populate windows, the slots of its
@@ -252,7 +252,7 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		WarmTransientBuffers: o.WarmTransientBuffers, CommitInterval: o.CommitInterval, WakeCommit: o.WakeCommit,
 
 		ColdRead: segment.ColdRead(o.ColdRead), ColdAfterBytes: o.ColdAfterBytes,
-		ColdCacheBytes: min(max(o.ColdAfterBytes/4, 4<<20), 128<<20),
+		ColdCacheBytes: min(max(o.ColdAfterBytes/8, 4<<20), 128<<20),
 		Logger:         o.Logger, OnStep: o.stepObserver(),
 	}
 }
@@ -279,8 +279,12 @@ func (o Options) consumeQueue(optional *segment.OptionalCalls, reaper *segment.R
 func (o Options) index(optional *segment.OptionalCalls, reaper *segment.Reaper, clean bool, durableMs int64, wake func()) index.Options {
 	files := o.derivedFiles(optional, reaper)
 	files.WriteAdvice, files.Unclean = "", !clean
+	var cached int64
+	if o.ColdRead == ColdDirect {
+		cached = max(o.ColdAfterBytes/8, 4<<20)
+	}
 	return index.Options{
-		Slots: o.IndexSlots, Items: o.IndexItems, Files: files,
+		Slots: o.IndexSlots, Items: o.IndexItems, Files: files, CachedBytes: cached,
 		Unclean: !clean, DurableMs: durableMs, Wake: wake, Logger: o.Logger,
 	}
 }

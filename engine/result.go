@@ -130,9 +130,14 @@ func (r *Result) acquire() {
 // [Result.next]. It takes ownership of the view of that message's bytes.
 func (r *Result) keep(view segment.View) {
 	r.acquire()
+	r.lease.holder.views = append(r.lease.holder.views, view)
+	r.keepShared()
+}
+
+// keepShared is like keep for a message whose bytes r already owns.
+func (r *Result) keepShared() {
 	r.Messages = r.Messages[:len(r.Messages)+1]
-	h := r.lease.holder
-	h.views, h.messages = append(h.views, view), r.Messages
+	r.lease.holder.messages = r.Messages
 }
 
 // discard releases the view of a message that is not returned to the caller.
@@ -156,6 +161,8 @@ type holder struct {
 	generation atomic.Uint64
 	views      []segment.View
 	messages   []StoredMessage // a copy of Result.Messages, which the caller may change
+	gathered   []segment.Item  // the old records that Get has read together
+	copies     []byte          // their bytes
 }
 
 var holders = sync.Pool{New: func() any {
@@ -196,7 +203,7 @@ func (h *holder) free() {
 func (h *holder) checkRevoked() error {
 	for i := range h.views {
 		if h.views[i].Revoked() {
-			return fmt.Errorf("copy message %d of %d: %w", i+1, len(h.views), ErrRevoked)
+			return fmt.Errorf("copy messages: %w", ErrRevoked)
 		}
 	}
 	return nil

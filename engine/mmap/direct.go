@@ -1,9 +1,11 @@
 package mmap
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -20,25 +22,54 @@ func Aligned(n int) []byte {
 	return b[skip : skip+n : skip+n]
 }
 
-func (r *region) ReadDirect(path string, p []byte, off int64) (read int, err error) {
-	want := min(int64(len(p)), int64(len(r.mem))-off)
-	err = r.withFile("read directly", off, want, func([]byte) error {
+func (r *region) ReadDirect(path string, p []byte, off int64) (int, error) {
+	return r.readDirect(path, []Read{{p, off}})
+}
+
+// A Read is one range for Region.Gather, which fills P with the file's bytes at Off.
+type Read struct {
+	P   []byte
+	Off int64
+}
+
+func (r *region) Gather(path string, reads []Read) error {
+	for part := range slices.Chunk(reads, concurrentReads) {
+		if _, err := r.readDirect(path, part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readDirect performs between one and concurrentReads reads, and returns the number of bytes read.
+func (r *region) readDirect(path string, reads []Read) (total int, err error) {
+	want := func(read Read) int { return int(min(int64(len(read.P)), int64(len(r.mem))-read.Off)) }
+	err = r.withFile("read directly", reads[0].Off, int64(want(reads[0])), func([]byte) error {
 		var fd int
 		err := retry(func() (err error) { fd, err = openDirect(path); return err })
 		if err != nil {
 			return err
 		}
 		defer unix.Close(fd)
-		return retry(func() (err error) { read, err = unix.Pread(fd, p, off); return err })
+		got := readConcurrently(fd, reads)
+		for i, read := range reads {
+			if got[i] < want(read) { // not submitted, or failed for a reason that pread will report
+				err = retry(func() (err error) { got[i], err = unix.Pread(fd, read.P, read.Off); return err })
+			}
+			if total += max(got[i], 0); got[i] < want(read) {
+				return cmp.Or(err, io.ErrUnexpectedEOF)
+			}
+		}
+		return nil
 	})
 	if errors.Is(err, unix.EINVAL) {
 		err = fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
 	}
-	if read = max(read, 0); err == nil && int64(read) < want {
-		err = r.wrapError("read directly", off, want, io.ErrUnexpectedEOF)
-	}
-	return read, err
+	return total, err
 }
+
+// concurrentReads is the number of reads that Gather has in flight.
+const concurrentReads = 8
 
 func (r *region) StartWriteback(off, n int64) error {
 	return r.withFile("start writeback", off, n, func([]byte) error {

@@ -75,6 +75,10 @@ type Region interface {
 	// direct I/O, the error wraps errors.ErrUnsupported.
 	ReadDirect(path string, p []byte, off int64) (int, error)
 
+	// Gather is like ReadDirect for several ranges, which it reads concurrently where the system
+	// allows. It fails unless it has read all bytes of the ranges that lie within the mapping.
+	Gather(path string, reads []Read) error
+
 	// StartWriteback starts writing the dirty pages of [off,off+n) to storage and does not wait for
 	// them (sync_file_range). It makes nothing durable, and leaves any error for Sync to report.
 	StartWriteback(off, n int64) error

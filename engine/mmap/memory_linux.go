@@ -1,6 +1,7 @@
 package mmap
 
 import (
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,6 +26,45 @@ func Memory() (bytes int64, limit string) {
 	return bytes, "machine"
 }
 
+// FreeMemory returns a function that reports how many more bytes this process and its page cache
+// can use before the kernel has to reclaim memory. The function returns 0 if that is unknown.
+func FreeMemory() func() int64 {
+	_, limitFile := cgroupMemory("/")
+	return func() int64 {
+		var info unix.Sysinfo_t
+		if err := unix.Sysinfo(&info); err != nil {
+			return 0
+		}
+		return min(int64(info.Freeram)*int64(info.Unit), cgroupFree(limitFile))
+	}
+}
+
+// cgroupFree returns the unused part of the limit in the given cgroup file, which may be "".
+func cgroupFree(limitFile string) int64 {
+	limit, err := readNumber(limitFile)
+	if err != nil {
+		return math.MaxInt64
+	}
+	dir, name := filepath.Split(limitFile)
+	usage := "memory.current"
+	if name != "memory.max" {
+		usage = "memory.usage_in_bytes"
+	}
+	used, err := readNumber(dir + usage)
+	if err != nil {
+		return 0
+	}
+	return max(limit-used, 0)
+}
+
+func readNumber(path string) (int64, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+}
+
 // cgroupMemory returns the lowest memory limit among this process's cgroups (v1 and v2) and their
 // ancestors. It also returns the path of the file that sets the limit, or "" if there is no limit.
 // The parameter "root" is the directory that contains /proc and /sys.
@@ -45,8 +85,7 @@ func cgroupMemory(root string) (least int64, file string) {
 		}
 		top := filepath.Join(root, from[4])
 		for dir := filepath.Join(top, within(from[3], cgroupOf(string(groups), controller))); ; dir = filepath.Dir(dir) {
-			text, _ := os.ReadFile(filepath.Join(dir, name))
-			if n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && (file == "" || n < least) {
+			if n, err := readNumber(filepath.Join(dir, name)); err == nil && (file == "" || n < least) {
 				least, file = n, filepath.Join(dir, name)
 			}
 			if len(dir) <= len(top) {

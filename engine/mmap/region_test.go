@@ -234,3 +234,31 @@ func TestMap_ExplainsENOMEM(t *testing.T) {
 		t.Errorf("got %v, want ENOMEM and a hint at vm.max_map_count", err)
 	}
 }
+
+func TestGather_FillsEveryRange(t *testing.T) {
+	const pages = 3 * concurrentReads
+	r, f := newRegion(t, pages*DirectAlignment)
+	var reads []Read
+	for page := range pages {
+		r.Bytes()[page*DirectAlignment+7] = byte(page + 1)
+		if page%2 == 1 {
+			reads = append(reads, Read{Aligned(DirectAlignment), int64(page) * DirectAlignment})
+		}
+	}
+	if err := r.Gather(f.Name(), reads); errors.Is(err, errors.ErrUnsupported) {
+		t.Skipf("no direct I/O: %v", err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	for _, read := range reads {
+		if want := byte(read.Off/DirectAlignment + 1); read.P[7] != want {
+			t.Errorf("the range at %d has the mark %d, want %d", read.Off, read.P[7], want)
+		}
+	}
+	if err := f.Truncate((pages - 1) * DirectAlignment); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.Gather(f.Name(), reads); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("with the last range truncated: got %v, want io.ErrUnexpectedEOF", err)
+	}
+}

@@ -25,3 +25,5 @@ func openDirect(string) (int, error) { return -1, errors.ErrUnsupported }
 func startWriteback(int, int64, int64) error { return errors.ErrUnsupported }
 
 func mincore(_, _ []byte) error { return errors.ErrUnsupported }
+
+func readConcurrently(int, []Read) (got [concurrentReads]int) { return got }

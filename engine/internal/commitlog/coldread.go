@@ -19,46 +19,71 @@ func coldProbe(pos, readable int64) int64 {
 	return min(n, readable)
 }
 
-// coldView returns a view that starts with the record at byte pos of f, and covers at most the given
-// number of readable bytes. The record may be missing from the page cache, because it is old (see
-// ColdAfterBytes) or was written before the log was opened.
-func (l *Log) coldView(f *segment.File, pos, readable int64, old bool) (segment.View, error) {
-	switch {
-	case l.opt.ColdRead == segment.ColdFault:
-	case old && l.readsDirectly.Load():
-		return l.direct(f, pos, readable)
-	case old || !f.ProbablyResident(pos):
-		return l.populated(f, pos, readable)
-	}
-	return f.View(pos, readable)
+// IsOld reports whether the record at a log offset has probably left the page cache.
+func (l *Log) IsOld(offset int64) bool {
+	return l.Committed()-offset > l.opt.ColdAfterBytes || offset < l.dropped.Load()
 }
 
-// direct reads an old record without bringing it into the page cache.
-func (l *Log) direct(f *segment.File, pos, readable int64) (segment.View, error) {
+// Gathers reports whether the record at a log offset and those after it should be read with Gather.
+func (l *Log) Gathers(offset int64) bool {
+	return l.readsDirectly.Load() && l.IsOld(offset) && len(l.skipped) == 0
+}
+
+// Gather reads several old records of known size concurrently; see segment.BlockCache.Gather. It
+// reads nothing if the first is in the page cache. The copies are not verified.
+func (l *Log) Gather(records []segment.Item, copies []byte) []byte {
+	f := l.queue.Find(records[0].Offset)
+	if f == nil {
+		return copies
+	}
+	return l.blocks.Gather(f, records, copies)
+}
+
+// coldView returns a view that starts with the record at byte pos of f, and covers at most the given
+// number of readable bytes. The record may be missing from the page cache, because it is old or was
+// written before the log was opened. The record and the first inMemory bytes of the view can be read
+// without waiting for the disk.
+func (l *Log) coldView(f *segment.File, pos, readable int64, old bool) (view segment.View, inMemory int64, err error) {
+	if old && l.readsDirectly.Load() {
+		return l.direct(f, pos, readable)
+	}
+	if !old && f.ProbablyResident(pos) {
+		view, err = f.View(pos, readable)
+		return view, segment.ResidencyBytes - pos%segment.ResidencyBytes, err
+	}
+	view, err = l.populated(f, pos, readable)
+	return view, 0, err
+}
+
+// direct is like coldView, but does not bring the record into the page cache.
+func (l *Log) direct(f *segment.File, pos, readable int64) (view segment.View, inMemory int64, err error) {
 	view, ok := l.blocks.Cached(f, pos)
 	if !ok {
 		f.EndReadAhead()
 		if resident, _ := f.Resident(pos, min(pageBytes, readable)); resident {
-			return f.View(pos, readable)
+			view, err = f.View(pos, readable)
+			return view, 0, err
 		}
 		view, ok = l.blocks.Touch(f, pos)
 	}
 	if size := recordSize(view.Bytes()); ok && size > 0 && size <= int64(len(view.Bytes())) {
-		return view, nil
+		return view, readable, nil
 	}
 	view.Release() // the record continues in the next block
-	view, err := l.blocks.Copy(f, pos, readable, recordSize)
+	view, err = l.blocks.Copy(f, pos, readable, recordSize)
 	switch {
 	case err == nil, errors.Is(err, segment.ErrClosed):
-		return view, err
+		return view, 0, err
 	case errors.Is(err, segment.ErrStillWritten):
-		return f.View(pos, readable)
+		view, err = f.View(pos, readable)
+		return view, 0, err
 	case errors.Is(err, errors.ErrUnsupported):
 		l.readsDirectly.Store(false)
 	}
 	// The mapping needs no descriptor. If the disk has failed, reading it fails too.
 	l.opt.Files.Optional.Record("direct read", err, "old records are read through the page cache")
-	return l.populated(f, pos, readable)
+	view, err = l.populated(f, pos, readable)
+	return view, 0, err
 }
 
 // recordSize returns the size field of the record at the start of b, or 0 if none starts there.

@@ -60,6 +60,7 @@ type Log struct {
 	// writtenFrom is the offset from which the log was written since it was opened or evicted.
 	// Recent records after it are assumed to be in the page cache.
 	writtenFrom atomic.Int64
+	dropped     atomic.Int64 // offset before which the PageCache has dropped the log
 	// readsDirectly is true from Start, because recovery may change data that the block cache would
 	// keep, until the file system rejects a direct read.
 	readsDirectly atomic.Bool

@@ -17,6 +17,9 @@ const (
 	pageCacheStep = segment.WindowStepBytes
 	// leastUnflushed is the smallest amount of unflushed data that makes a PageCache flush.
 	leastUnflushed = 16 << 20
+	// leastFree is the smallest amount of free memory that a PageCache tries to maintain. It covers
+	// the pages that a new file takes at once.
+	leastFree = 32 << 20
 )
 
 // A PageCache is the background service that keeps the log's part of the page cache small and
@@ -26,17 +29,21 @@ const (
 //	─────────────────────┼───────────────────┬───────────────┬───────┼──► log
 //	                  dropped             flushed       written back  appended
 //	                     │◄────────────── ColdAfterBytes ───────────►│
+//
+// While free memory is short, the cached part shrinks to as little as half of ColdAfterBytes.
 type PageCache struct {
 	log *Log
 	// needed returns the log offset from which a reader in the store still needs the mapping.
 	needed               func() int64
-	writtenBack, dropped int64 // log offsets
+	free                 func() int64 // see mmap.FreeMemory
+	writtenBack, dropped int64        // log offsets
 }
 
 // PageCache returns the service that manages the page cache of a recovered log. It drops nothing at
-// or after the offset that the needed function returns.
-func (l *Log) PageCache(needed func() int64) *PageCache {
-	return &PageCache{log: l, needed: needed, writtenBack: l.Committed(), dropped: l.Committed() - l.opt.ColdAfterBytes}
+// or after the offset that the needed function returns. The free function returns the bytes of free
+// memory.
+func (l *Log) PageCache(needed, free func() int64) *PageCache {
+	return &PageCache{log: l, needed: needed, free: free, writtenBack: l.Committed(), dropped: l.Committed() - l.opt.ColdAfterBytes}
 }
 
 // Name implements service.Service.
@@ -52,7 +59,7 @@ func (c *PageCache) Step(time.Time) (int, error) {
 	}
 	c.writtenBack = max(c.writtenBack, l.Flushed())
 	worked := c.advance(&c.writtenBack, l.Committed(), "start writeback", "the next flush writes the data", (*segment.File).StartWriteback)
-	if l.Committed()-l.Flushed() > max(l.opt.ColdAfterBytes/2, leastUnflushed) {
+	if l.Committed()-l.Flushed() > max(l.opt.ColdAfterBytes/4, leastUnflushed) {
 		if err := l.Flush(); err != nil {
 			return worked, err
 		}
@@ -60,14 +67,26 @@ func (c *PageCache) Step(time.Time) (int, error) {
 	if !l.readsDirectly.Load() { // old data can only be read through the page cache
 		return worked, nil
 	}
-	limit := min(l.Committed()-l.opt.ColdAfterBytes, l.Flushed(), c.needed())
+	limit := min(c.keepFrom(), l.Flushed(), c.needed())
 	if tail := l.queue.Last(); tail != nil && l.opt.Files.MemoryLock {
 		limit = min(limit, tail.Base()-tail.Size()) // the last two files may be locked
 	}
-	return worked + c.advance(&c.dropped, limit, "drop old pages", "the kernel reclaims them when memory is short", drop), nil
+	return worked + c.advance(&c.dropped, limit, "drop old pages", "the kernel reclaims them when memory is short", c.drop), nil
 }
 
-func drop(f *segment.File, pos, n int64) error {
+// keepFrom returns the log offset from which data should stay in the page cache.
+func (c *PageCache) keepFrom() int64 {
+	end, most := c.log.Committed(), c.log.opt.ColdAfterBytes
+	from := max(c.dropped, c.log.Min(), end-most)
+	if from+pageCacheStep > end-most/2 {
+		return from
+	}
+	missing := max(most/8, leastFree) - c.free()
+	return min(from+max(missing, 0), end-most/2)
+}
+
+func (c *PageCache) drop(f *segment.File, pos, n int64) error {
+	c.log.dropped.Store(f.Base() + pos + n) // first, so that readers do not fault the pages back in
 	f.EndReadAhead()
 	return f.Drop(pos, n)
 }

@@ -3,6 +3,7 @@ package commitlog
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
@@ -14,13 +15,19 @@ import (
 // is released. An I/O error is returned as ErrUnreadable. After any error, the contents of rec are
 // undefined.
 //
+// The view starts with the record. It also covers the following records that are just as cheap to
+// read, so that the caller can pass them to Decode without taking another reference.
+//
 // The parameter "likely" is the expected record size in bytes, for prefetching, or 0 if unknown.
 // Records more than ColdAfterBytes before the end of the log are read as the ColdRead option
 // specifies. A successful call does not allocate, except for such records with ColdDirect.
 func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, error) {
+	span := int64(math.MaxInt64) // how much the view may cover if the record is shorter
 	if len(l.skipped) > 0 {
 		if gap, ok := l.skipped.At(offset); ok && gap.Contains(offset) {
 			return segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped", ErrNotFound, offset, gap.From, gap.To)
+		} else if ok {
+			span = gap.From - offset
 		}
 	}
 	f := l.queue.Find(offset)
@@ -34,8 +41,10 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 		return segment.View{}, fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
 	}
 	view, err := segment.View{}, error(nil)
-	if old := l.Committed()-offset > l.opt.ColdAfterBytes; old || offset < l.writtenFrom.Load() {
-		view, err = l.coldView(f, pos, readable, old)
+	if old := l.IsOld(offset); l.opt.ColdRead != segment.ColdFault && (old || offset < l.writtenFrom.Load()) {
+		var inMemory int64
+		view, inMemory, err = l.coldView(f, pos, readable, old)
+		span = min(span, inMemory)
 	} else {
 		view, err = f.View(pos, readable)
 	}
@@ -45,8 +54,10 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 	if err != nil {
 		return segment.View{}, l.unreadable(offset, f, err)
 	}
-	err = decode(rec, &view, offset)
-	if err == nil {
+	if err = decodeGuarded(rec, view.Bytes(), offset); err == nil {
+		if span < int64(len(view.Bytes())) {
+			view.Clip(max(int(span), rec.Size))
+		}
 		return view, nil
 	}
 	view.Release()
@@ -87,17 +98,23 @@ func (l *Log) unreadable(offset int64, f *segment.File, err error) error {
 	return fmt.Errorf("%w: log offset %d (file %s, byte %d): %w", ErrUnreadable, offset, f.Path(), offset-f.Base(), err)
 }
 
-// decode decodes the record at the start of view and shortens the view to that record.
-func decode(rec *message.Record, view *segment.View, offset int64) (err error) {
-	defer mmap.Recover(&err, mmap.GuardFaults())
-	if err := message.DecodeInto(rec, view.Bytes()); err != nil {
+// Decode decodes and verifies the record at the start of b, which must have the given log offset.
+// It reads every page of the record, so that an unreadable one causes a memory fault now rather than
+// later. The caller must guard against that fault.
+func Decode(rec *message.Record, b []byte, offset int64) error {
+	if err := message.DecodeInto(rec, b); err != nil {
 		return err
 	}
 	if rec.PhysicalOffset != offset {
 		return &message.CheckError{Step: message.StepPosition, Got: rec.PhysicalOffset, Want: offset}
 	}
-	view.Clip(rec.Size)
-	return view.Touch()
+	segment.Touch(b[:rec.Size])
+	return nil
+}
+
+func decodeGuarded(rec *message.Record, b []byte, offset int64) (err error) {
+	defer mmap.Recover(&err, mmap.GuardFaults())
+	return Decode(rec, b, offset)
 }
 
 // Readable returns a view of the committed log data in the range [offset, limit), cut off at the

@@ -17,8 +17,8 @@ import (
 //	}
 //	if err := c.Err(); err != nil { … }
 //
-// A Cursor does not allocate and is not safe for concurrent use. It may or may not see items added
-// after Search. It must not be copied after first use.
+// A Cursor allocates only for items that are not cached, and is not safe for concurrent use. It may
+// or may not see items added after Search. It must not be copied after first use.
 type Cursor struct {
 	set            *Set
 	hash           int32
@@ -86,6 +86,10 @@ func (c *Cursor) Next() (ok bool) {
 		n := c.next
 		item := c.view.Bytes()[c.file.layout.itemAt(int(n)):]
 		item = item[:ItemBytes:ItemBytes]
+		cold := c.file.isCold(c.file.layout.itemAt(int(n)))
+		if cold {
+			item = c.file.readCold(item, c.file.layout.itemAt(int(n)))
+		}
 		c.next = int32(binary.BigEndian.Uint32(item[previousAt:]))
 		if c.next < 0 || c.next >= n {
 			c.abandonChain("item", n, c.next)
@@ -104,7 +108,9 @@ func (c *Cursor) Next() (ok bool) {
 		if physical == c.physical {
 			continue
 		}
-		c.physical, c.reach = physical, c.reachOf(n, physical)
+		if c.physical, c.reach = physical, 0; !cold {
+			c.reach = c.reachOf(n, physical)
+		}
 		return true
 	}
 }
@@ -144,7 +150,11 @@ func (c *Cursor) older() bool {
 		}
 		c.view, c.file = view, f
 		slot := f.layout.SlotOf(c.hash)
-		c.next = int32(mmap.LoadUint32BE(view.Bytes(), f.layout.slotAt(slot)))
+		if at := f.layout.slotAt(slot); f.isCold(at) && f.full.Load() {
+			c.next = int32(binary.BigEndian.Uint32(f.readCold(view.Bytes()[at:at+SlotBytes], at)))
+		} else {
+			c.next = int32(mmap.LoadUint32BE(view.Bytes(), at))
+		}
 		if c.next < 0 || c.next >= f.count.Load() {
 			c.abandonChain("slot", int32(slot), c.next)
 		}

@@ -33,6 +33,13 @@ type File struct {
 
 	used int32 // number of non-empty slots; used only by the writer and recovery
 
+	// cold is the position in the file before which pages are probably not in the page cache. The
+	// slots of a file that is not full are an exception, because the writer keeps using them.
+	cold atomic.Int64
+	// Only Step uses the following fields once the file is in the set.
+	writtenBack, dropped int64 // positions in the file
+	inherited            bool  // the file existed before Load, and its residency has not been checked
+
 	durable atomic.Bool // the file is full and synced, or recovery found it durable
 	corrupt atomic.Bool // a corrupt link has been reported
 }

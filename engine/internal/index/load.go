@@ -38,6 +38,7 @@ func (s *Set) load() (files []*File, err error) {
 		if err != nil {
 			return files, err
 		}
+		f.inherited = true
 		files = append(files, f)
 	}
 	slices.SortStableFunc(files, func(a, b *File) int {

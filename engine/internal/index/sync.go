@@ -15,7 +15,12 @@ func (s *Set) Name() string { return "index-sync" }
 //
 // Once a sync has failed, Step always fails, because a later sync would not restore the lost pages.
 // The next recovery repairs the file.
-func (s *Set) Step(time.Time) (int, error) { return s.syncFiles(1, true) }
+//
+// Step also drops old parts of the index from the page cache; see Options.CachedBytes.
+func (s *Set) Step(time.Time) (int, error) {
+	s.trimCache()
+	return s.syncFiles(1, true)
+}
 
 // Sync makes all index files durable, including the one still being filled. It must not run
 // concurrently with Add, Put or Step.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,12 +17,13 @@ const BlockBytes = 256 << 10
 
 const (
 	// worthLoading is the number of reads within touchWindow after which a block is loaded. Loading
-	// a block costs about as much as that many small reads, so neither scattered lookups nor scans
+	// a block costs about as much as that many gathered reads, so neither scattered reads nor scans
 	// pay more than about twice the minimum.
-	worthLoading = 8
+	worthLoading = 16
 	touchWindow  = 100 * time.Millisecond
-	// blocksAhead is the number of blocks that are loaded after one that has proved worth loading.
-	blocksAhead = 3
+	// Once a block has been used readAheadAfter times, the next blocksAhead blocks are loaded.
+	readAheadAfter = 4
+	blocksAhead    = 3
 	// These limits on the reads in flight leave room in the device's queue for the log's writes.
 	blockReads = 2
 	smallReads = 16
@@ -125,21 +127,14 @@ func (c *BlockCache) view(f *File, pos int64, touch bool) (v View, ok bool) {
 func (c *BlockCache) pin(f *File, first int64, touch bool) *block {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	start := f.base + first
-	b := c.byStart[start]
+	b := c.byStart[f.base+first]
 	if b == nil && touch {
-		t, now := &c.touches[start/BlockBytes%int64(len(c.touches))], time.Now()
-		if t.start != start || now.Sub(t.since) > touchWindow {
-			*t = touches{start: start, since: now}
-		}
-		if t.count++; t.count >= worthLoading {
-			t.count, b = 0, c.load(f, first)
-		}
+		b = c.touch(f, first)
 	}
 	if b == nil || !f.Available() || !b.pin() {
 		return nil
 	}
-	if b.reads++; b.reads == worthLoading {
+	if b.reads++; b.reads == readAheadAfter {
 		for next := first + BlockBytes; next <= first+blocksAhead*BlockBytes && next < f.size; next += BlockBytes {
 			if c.byStart[f.base+next] == nil {
 				c.load(f, next)
@@ -147,6 +142,21 @@ func (c *BlockCache) pin(f *File, first int64, touch bool) *block {
 		}
 	}
 	return b
+}
+
+// touch counts a read in the uncached block at byte first of f. It returns the block if it has
+// started to load it. The caller holds mu.
+func (c *BlockCache) touch(f *File, first int64) *block {
+	start := f.base + first
+	t, now := &c.touches[start/BlockBytes%int64(len(c.touches))], time.Now()
+	if t.start != start || now.Sub(t.since) > touchWindow {
+		*t = touches{start: start, since: now}
+	}
+	if t.count++; t.count < worthLoading {
+		return nil
+	}
+	t.count = 0
+	return c.load(f, first)
 }
 
 // load starts to load the block at byte first of f. It returns nil if the block is still being
@@ -258,6 +268,88 @@ func (c *BlockCache) Copy(f *File, pos, readable int64, sizeOf func(head []byte)
 		return View{}, err
 	}
 	return View{bytes: append([]byte(nil), b...)}, nil
+}
+
+// An Item is a range of a log that Gather is asked to read.
+type Item struct {
+	Offset, Size int64
+	Bytes        []byte // a copy of the range; nil if it was not read
+}
+
+// gatherBytes is the most that one call of Gather reads from the disk.
+const gatherBytes = 128 << 10
+
+type gatherScratch struct {
+	buffer []byte
+	reads  []mmap.Read
+}
+
+var gatherScratches = sync.Pool{New: func() any { return &gatherScratch{buffer: mmap.Aligned(gatherBytes)} }}
+
+// Gather reads the items that lie in f and in no cached block, all at once. It appends their copies
+// to the given buffer and returns it. Items must be in log order. Gather is only an optimization: it
+// skips the items that it cannot read, and the caller then reads those one by one.
+func (c *BlockCache) Gather(f *File, items []Item, copies []byte) []byte {
+	c.mu.Lock()
+	cached := !slices.ContainsFunc(items, func(it Item) bool { return c.byStart[f.base+(it.Offset-f.base)&^(BlockBytes-1)] == nil })
+	c.mu.Unlock()
+	if cached {
+		return copies
+	}
+	if resident, _ := f.Resident(items[0].Offset-f.base, 1); resident {
+		return copies
+	}
+	s := gatherScratches.Get().(*gatherScratch)
+	defer gatherScratches.Put(s)
+	if c.plan(s, f, items); len(s.reads) == 0 {
+		return copies
+	}
+	c.smallSlots <- struct{}{}
+	err := f.whileMapped(func() error { return f.region.Gather(f.path, s.reads) })
+	<-c.smallSlots
+	for i := range items {
+		if it := &items[i]; err != nil {
+			it.Bytes = nil
+		} else if it.Bytes != nil {
+			copies = append(copies, it.Bytes...)
+			it.Bytes = copies[len(copies)-len(it.Bytes):]
+		}
+	}
+	for _, read := range s.reads {
+		if err == nil {
+			c.smallBytes.Add(int64(len(read.P)))
+		}
+	}
+	return copies
+}
+
+// plan sets s.reads to the reads for Gather, and points the items that they cover into s.buffer.
+// Items in the same or adjacent pages share a read.
+func (c *BlockCache) plan(s *gatherScratch, f *File, items []Item) {
+	const page = mmap.DirectAlignment
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s.reads = s.reads[:0]
+	var used, end int64 // bytes of s.buffer; position in f at which the last read ends
+	for i := range items {
+		it := &items[i]
+		pos := it.Offset - f.base
+		from, to, first := pos&^(page-1), (pos+it.Size+page-1)&^(page-1), pos&^(BlockBytes-1)
+		if f.readable(pos, it.Size) != nil || !f.settled(to) || used+to-from > gatherBytes || c.byStart[f.base+first] != nil {
+			continue
+		}
+		if n := len(s.reads); n == 0 || from > end || from < s.reads[n-1].Off {
+			if c.touch(f, first) != nil {
+				continue
+			}
+			s.reads, end = append(s.reads, mmap.Read{P: s.buffer[used:used], Off: from}), from
+		}
+		read := &s.reads[len(s.reads)-1]
+		if to > end {
+			read.P, used, end = read.P[:to-read.Off], used+to-end, to
+		}
+		it.Bytes = read.P[pos-read.Off:][:it.Size]
+	}
 }
 
 // ErrStillWritten means that a direct read would include a page that the appender may be changing.

@@ -74,7 +74,7 @@ func newFile(path string, base int64, o *Options) *File {
 	if o.Allocate != Stepwise {
 		f.allocated = f.size
 	}
-	f.seenResident = make([]atomic.Bool, f.size/residencyBytes+1)
+	f.seenResident = make([]atomic.Bool, f.size/ResidencyBytes+1)
 	f.owner.file, f.teardown.reaper = f, o.Reaper
 	f.life.init(f.lastRelease)
 	f.prefetch = o.Prefetch && o.Transient == nil

@@ -28,17 +28,17 @@ func (f *File) Resident(pos, n int64) (resident bool, err error) {
 // since the file was opened or evicted. It makes no system call once it has returned true for that
 // range. If the system cannot tell, it returns true.
 func (f *File) ProbablyResident(pos int64) bool {
-	seen := &f.seenResident[pos/residencyBytes]
+	seen := &f.seenResident[pos/ResidencyBytes]
 	if !seen.Load() {
-		first := pos &^ (residencyBytes - 1)
-		resident, err := f.Resident(first, min(residencyBytes, f.ReadPosition()-first))
+		first := pos &^ (ResidencyBytes - 1)
+		resident, err := f.Resident(first, min(ResidencyBytes, f.ReadPosition()-first))
 		seen.Store(resident || err != nil)
 	}
 	return seen.Load()
 }
 
-// residencyBytes is the size of the ranges for which ProbablyResident remembers its answer.
-const residencyBytes = 2 << 20
+// ResidencyBytes is the size of the ranges for which ProbablyResident remembers its answer.
+const ResidencyBytes = 2 << 20
 
 // StartWriteback starts writing [pos, pos+n) to the disk without waiting for it.
 func (f *File) StartWriteback(pos, n int64) error {

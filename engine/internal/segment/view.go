@@ -51,15 +51,15 @@ func (v *View) Clip(n int) { v.bytes = v.bytes[:n:n] }
 // rather than a fault later.
 func (v *View) Touch() (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	touch(v.bytes)
+	Touch(v.bytes)
 	return nil
 }
 
-// touch reads one byte from every page of b to fault the pages in. It must not be inlined, or the
+// Touch reads one byte from every page of b to fault the pages in. It must not be inlined, or the
 // compiler could remove the reads.
 //
 //go:noinline
-func touch(b []byte) (sum byte) {
+func Touch(b []byte) (sum byte) {
 	for i := 0; i < len(b); i += pageBytes {
 		sum ^= b[i]
 	}

@@ -69,6 +69,15 @@ func (r *region) ReadDirect(_ string, p []byte, off int64) (int, error) {
 }
 
 // StartWriteback does nothing, because it makes nothing durable.
+func (r *region) Gather(path string, reads []mmap.Read) error {
+	for _, read := range reads {
+		if _, err := r.ReadDirect(path, read.P, read.Off); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (r *region) StartWriteback(off, n int64) error { return r.do(off, n, nothing) }
 
 func (r *region) Resident(off, n int64) (bool, error) {

@@ -1,0 +1,37 @@
+package commitlog
+
+import (
+	"math"
+	"testing"
+
+	"commitlab/engine/internal/segment"
+)
+
+// Up to ColdAfterBytes of the log stay cached while there is free memory. Only what is missing is
+// dropped, and never more than half.
+func TestPageCache_DropsOnlyWhatFreeMemoryRequires(t *testing.T) {
+	const mib = 1 << 20
+	l, _ := newLog(t, func(o *Options) {
+		o.Files.FileBytes, o.ColdRead, o.ColdAfterBytes = 4*mib, segment.ColdDirect, 16*mib
+	})
+	l.readsDirectly.Store(true)
+	var free int64 // with nothing dropped
+	cache := l.PageCache(func() int64 { return math.MaxInt64 }, func() int64 { return free + l.dropped.Load() })
+	for l.Committed() < 19*mib {
+		mustAppend(t, l, 100_000)
+	}
+	if err := l.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ free, dropped int64 }{{1 << 30, 2 * mib}, {leastFree - 6*mib, 6 * mib}, {0, 10 * mib}} {
+		free = c.free
+		for range 10 {
+			if _, err := cache.Step(start); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := l.dropped.Load(); got != c.dropped || !l.IsOld(got-1) {
+			t.Errorf("with %d bytes free, the log was dropped up to offset %d, want %d", c.free, got, c.dropped)
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package mmap
+
+import (
+	"os"
+	"runtime"
+	"sync"
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// An aioContext is a kernel context for asynchronous I/O (io_setup) and the arguments of its calls.
+// It has two advantages over pread:
+//
+//   - The reader waits in Go's network poller. A goroutine in a short system call keeps its P, and Go
+//     polls the network only every 10 ms while all Ps are taken, so a few readers that call pread in
+//     a loop would delay every request that arrives on a socket.
+//   - Reads that are submitted together share one notification of the device and few interrupts, so
+//     each takes a fraction of the CPU time.
+type aioContext struct {
+	id       uintptr
+	signal   *os.File // an eventfd that announces completed reads
+	signals  syscall.RawConn
+	signalFD uint32
+	requests [concurrentReads]aioRequest
+	pointers [concurrentReads]*aioRequest
+	events   [concurrentReads]aioEvent
+}
+
+// An aioRequest is the kernel's struct iocb. The operation 0 is a read.
+type aioRequest struct {
+	data                   uint64
+	_                      [3]uint32 // key, flags of the read, operation and priority
+	fd                     uint32
+	buffer, length, offset uint64
+	_                      uint64
+	flags, signalFD        uint32
+}
+
+// An aioEvent is the kernel's struct io_event.
+type aioEvent struct {
+	data, _   uint64
+	result, _ int64
+}
+
+// aioNotify is the flag of a request that signals its completion on an eventfd (IOCB_FLAG_RESFD).
+const aioNotify = 1
+
+// idleContexts holds the contexts that are not in use. They are kept until the process ends, because
+// destroying one takes tens of milliseconds.
+var idleContexts struct {
+	sync.Mutex
+	all []*aioContext
+}
+
+// takeContext returns an idle or new context, or nil if the system provides none.
+func takeContext() *aioContext {
+	idleContexts.Lock()
+	defer idleContexts.Unlock()
+	if n := len(idleContexts.all); n > 0 {
+		c := idleContexts.all[n-1]
+		idleContexts.all = idleContexts.all[:n-1]
+		return c
+	}
+	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
+	if err != nil {
+		return nil
+	}
+	c := &aioContext{signalFD: uint32(fd), signal: os.NewFile(uintptr(fd), "eventfd")}
+	if c.signals, err = c.signal.SyscallConn(); err == nil {
+		if _, _, errno := unix.Syscall(unix.SYS_IO_SETUP, concurrentReads, uintptr(unsafe.Pointer(&c.id)), 0); errno == 0 {
+			return c
+		}
+	}
+	_ = c.signal.Close() // nothing was written
+	return nil
+}
+
+// readConcurrently performs at most concurrentReads reads and returns the number of bytes that each
+// has read. That number is 0 or less for a read that failed or could not be submitted.
+func readConcurrently(fd int, reads []Read) (got [concurrentReads]int) {
+	c := takeContext()
+	if c == nil {
+		return got
+	}
+	var buffers runtime.Pinner
+	defer buffers.Unpin()
+	for i, r := range reads {
+		buffer := unsafe.SliceData(r.P)
+		buffers.Pin(buffer)
+		c.requests[i] = aioRequest{
+			data: uint64(i), fd: uint32(fd), flags: aioNotify, signalFD: c.signalFD,
+			buffer: uint64(uintptr(unsafe.Pointer(buffer))), length: uint64(len(r.P)), offset: uint64(r.Off),
+		}
+		c.pointers[i] = &c.requests[i]
+	}
+	n, _, errno := unix.Syscall(unix.SYS_IO_SUBMIT, c.id, uintptr(len(reads)), uintptr(unsafe.Pointer(&c.pointers)))
+	if errno == 0 {
+		if !c.await(n) {
+			_, _, _ = unix.Syscall(unix.SYS_IO_DESTROY, c.id, 0, 0) // waits until the buffers are unused
+			_ = c.signal.Close()
+			return got
+		}
+		for _, e := range c.events[:n] {
+			got[e.data] = int(e.result)
+		}
+	}
+	idleContexts.Lock()
+	defer idleContexts.Unlock()
+	idleContexts.all = append(idleContexts.all, c)
+	return got
+}
+
+// await stores the events of n submitted reads in c.events, and reports whether it succeeded. Go's
+// poller is edge-triggered, so the eventfd's counter never has to be read.
+func (c *aioContext) await(n uintptr) bool {
+	var done uintptr
+	err := c.signals.Read(func(uintptr) bool {
+		var noWait unix.Timespec
+		more, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, 0, n-done, uintptr(unsafe.Pointer(&c.events[done])), uintptr(unsafe.Pointer(&noWait)), 0)
+		if errno == 0 {
+			done += more
+		}
+		return done == n || errno != 0 && errno != unix.EINTR
+	})
+	return err == nil && done == n
+}
