@@ -144,6 +144,7 @@ func (c *child) runSession() {
 		c.fillDisk(c.Session.NoSpaceCalls)
 	}
 	go c.watch(s)
+	c.startReader(s)
 	c.startWriters(s)
 	select {
 	case <-c.crashDue:

@@ -38,6 +38,10 @@
 // Delayed messages become due throughout a run, including at the moment of a crash. The summary
 // reports how often each disturbance took effect.
 //
+// With some option sets, a reader in the child process checks the oldest records while the writers
+// run. It reads them with direct I/O and through the block cache, and holds one of them until its
+// file has been deleted.
+//
 // # Which messages must survive
 //
 //	flush   if the page cache survives           if power fails

@@ -22,6 +22,7 @@ const (
 	closed    eventKind = "closed"    // the store was closed without error
 	cloned    eventKind = "cloned"    // power failed, and the surviving files are in the clone directory
 	dying     eventKind = "dying"     // the process is about to kill itself
+	tested    eventKind = "tested"    // the condition described in Text has occurred
 	violation eventKind = "violation" // the child detected a violation, described in Text
 )
 

@@ -9,10 +9,11 @@ type history struct {
 
 	puts               map[messageID]eventKind // latest event for each message
 	acks               []put
-	waited             int64 // end offset of the last acknowledged put that waited for a sync
-	committed, flushed int64 // last reported committed and flushed log offsets
-	recovered          int64 // end of the commit log after recovery, or -1 if Open never finished
-	noSpace            int64 // disk calls that failed with ENOSPC during Open
+	conditions         []string // reported by the reader of old records
+	waited             int64    // end offset of the last acknowledged put that waited for a sync
+	committed, flushed int64    // last reported committed and flushed log offsets
+	recovered          int64    // end of the commit log after recovery, or -1 if Open never finished
+	noSpace            int64    // disk calls that failed with ENOSPC during Open
 
 	removed               int  // files deleted or truncated before the session
 	closed, cloned, dying bool // whether these events were reported
@@ -36,6 +37,8 @@ func (h *history) add(e event, c *content) {
 		h.recovered, h.committed, h.flushed, h.noSpace = e.Committed, e.Committed, e.Committed, e.NoSpace
 	case watermark:
 		h.committed, h.flushed = max(h.committed, e.Committed), max(h.flushed, e.Flushed)
+	case tested:
+		h.conditions = append(h.conditions, e.Text)
 	case closed:
 		h.closed = true
 	case cloned:

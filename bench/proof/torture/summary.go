@@ -99,6 +99,9 @@ func (s *Summary) countDisturbances(round Round, sessions []*history, records []
 		if h.removed > 0 {
 			s.Disturbances[string(h.Session.FileLoss)]++
 		}
+		for _, condition := range h.conditions {
+			s.Disturbances[condition]++
+		}
 		if h.noSpace > 0 {
 			s.Disturbances["disk full while opening the store"]++
 		}

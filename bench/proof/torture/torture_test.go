@@ -100,7 +100,7 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 	}
 	for name, n := range map[string]int64{
 		"acknowledged": r.Acked, "records read": r.Checks.Records - int64(r.Stored), "found by queue": r.Checks.ByQueue - int64(r.Stored),
-		"queries by key": r.Checks.ByKey - int64(r.Stored), "found by tag": r.Checks.ByTag, "audits": r.Checks.Audits - rounds,
+		"queries by key": r.Checks.ByKey - int64(r.Stored), "found by tag": r.Checks.ByTag, readDirectly: int64(r.Disturbances[readDirectly]), "audits": r.Checks.Audits - rounds,
 		// Depending on machine load, the disk may have space again before any put needs it, so also
 		// count a full disk during Open.
 		"failed on a full disk": r.FailedPuts[endDiskFull] + int64(r.Disturbances["disk full while opening the store"]), "failed after a failed sync": r.FailedPuts[endSyncFail], "delayed": int64(r.Delivered),
@@ -109,8 +109,8 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 			t.Errorf("counter %q is too low by %d", name, 1-n)
 		}
 	}
-	if len(r.Disturbances) < 6 {
-		t.Errorf("got disturbances %v, want at least 6 kinds", r.Disturbances)
+	if len(r.Disturbances) < 7 {
+		t.Errorf("got disturbances %v, want at least 7 kinds", r.Disturbances)
 	}
 	for _, w := range r.Losses {
 		if strings.HasPrefix(w.Set, "async-") && !strings.Contains(w.Set, "transient") && w.CacheKept && w.Lost > 0 {
