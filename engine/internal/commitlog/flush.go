@@ -99,6 +99,9 @@ func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
 	starved := l.pool != nil && l.pool.Starved()
 	if l.opt.SyncFlush {
+		if !l.groupReady() && !starved {
+			return 0, nil // the last writer to leave wakes the loop
+		}
 		if members, err := l.group.sync(l.Flush); members > 0 {
 			l.syncs.groups.Add(1)
 			l.syncs.grouped.Add(int64(members))
@@ -131,6 +134,15 @@ func (l *Log) WaitDurable(end int64, timeout time.Duration) error {
 		return nil
 	}
 	r := l.group.join(timeout)
-	l.flushLoop.Wake()
-	return r.wait(timeout)
+	if l.groupReady() {
+		l.flushLoop.Wake()
+	}
+	err := r.wait(timeout)
+	if r.leave() && l.pool != nil {
+		l.flushLoop.Wake()
+	}
+	return err
 }
+
+// groupReady reports whether the next group commit may begin.
+func (l *Log) groupReady() bool { return l.pool == nil || l.group.dispersed() }

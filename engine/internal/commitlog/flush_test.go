@@ -2,6 +2,7 @@ package commitlog
 
 import (
 	"errors"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -92,6 +93,55 @@ func TestGroupSync_ServesAllWaitersWithOneSync(t *testing.T) {
 	}
 	if n, err := f.Step(start.Add(time.Millisecond)); n != 0 || err != nil {
 		t.Errorf("nobody waits: %d, %v", n, err)
+	}
+}
+
+// A sync waits until the writers that the previous one has woken have run, so that they can share it.
+func TestGroupSync_WaitsForTheWritersOfThePreviousSync(t *testing.T) {
+	l, _ := newLog(t, func(o *Options) { o.SyncFlush, o.SyncPath = true, segment.SyncPwrite })
+	f := &flusher{log: l, thorough: start}
+	put := func() *round {
+		mustAppend(t, l, 100)
+		return l.group.join(time.Hour)
+	}
+	step := func(want int) {
+		t.Helper()
+		if n, err := f.Step(start); n != want || err != nil {
+			t.Fatalf("served %d, %v, want %d", n, err, want)
+		}
+	}
+	first, second := put(), put()
+	step(2)
+	first.leave()
+	put()
+	step(0)
+	second.leave()
+	put()
+	step(2)
+}
+
+// Without periodic flushes, every sync depends on a wake-up. None may be lost.
+func TestWaitDurable_NeedsNoPeriodicFlush(t *testing.T) {
+	l, _ := newLog(t, func(o *Options) { o.SyncFlush, o.SyncPath, o.FlushInterval = true, segment.SyncPwrite, time.Hour })
+	l.Start()
+	var writers sync.WaitGroup
+	for w := range 8 {
+		writers.Go(func() {
+			for range 20 * w { // they finish at different times
+				p, err := tryAppend(t, l, 10)
+				if err == nil {
+					err = l.WaitDurable(p.End(), time.Minute)
+				}
+				if err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	writers.Wait()
+	if err := l.Stop(); err != nil {
+		t.Error(err)
 	}
 }
 

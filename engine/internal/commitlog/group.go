@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -13,6 +14,8 @@ type group struct {
 	mu   sync.Mutex
 	next *round // guarded by mu; nil while nobody waits
 	last *round // guarded by mu; set by close, and returned to all later callers
+
+	taken atomic.Pointer[round] // the round whose sync began last
 }
 
 // A round is one group commit: a single sync and the appends that are waiting for it.
@@ -20,6 +23,7 @@ type round struct {
 	members int           // guarded by group.mu until the round is taken
 	done    chan struct{} // closed when err is final
 	err     error
+	present atomic.Int64 // members that have not called leave
 	// woken is closed when the sync finishes or the first waiter's timeout expires. Waiting appends
 	// block on this one channel, so they need not each create a timer.
 	woken chan struct{}
@@ -42,7 +46,20 @@ func (g *group) join(timeout time.Duration) *round {
 		g.next = r
 	}
 	g.next.members++
+	g.next.present.Add(1)
 	return g.next
+}
+
+// leave records that a member has stopped waiting, and reports whether it was the last one.
+func (r *round) leave() bool { return r.present.Add(-1) == 0 }
+
+// dispersed reports whether all members of the previous group commit have stopped waiting. A sync
+// that begins only then also serves the next appends of those writers. Otherwise the writers split
+// into groups that take turns, and each sync costs the same but serves fewer of them. The delay is
+// only the time that it takes to run goroutines that are already runnable.
+func (g *group) dispersed() bool {
+	r := g.taken.Load()
+	return r == nil || r.present.Load() == 0
 }
 
 // waiting returns the number of appends that are waiting for the next sync.
@@ -84,10 +101,10 @@ func (r *round) end(err error) {
 	}
 }
 
-// gather yields the CPU before a sync, so that the writers woken by the previous sync can append
-// again and share this one. Otherwise the first writer would get a sync to itself, and the rest
-// would wait for two syncs. Sleeping instead of yielding increased put latency at a fixed request
-// rate; see results/DECISIONS.md.
+// gather yields the CPU once before a sync of the mapping, so that the first writer to wake the
+// flusher does not get a sync to itself. As in RocketMQ, that sync does not wait for other writers.
+// Sleeping instead of yielding increased put latency at a fixed request rate; see
+// results/DECISIONS.md.
 func (g *group) gather() {
 	if g.waiting() > 0 {
 		runtime.Gosched()
@@ -104,6 +121,7 @@ func (g *group) sync(flush func() error) (members int, err error) {
 	if r == nil {
 		return 0, nil
 	}
+	g.taken.Store(r)
 	err = flush()
 	r.end(err)
 	return r.members, err

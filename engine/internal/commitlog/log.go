@@ -91,7 +91,11 @@ func Open(dir string, o Options) (*Log, error) {
 		so.OnError, so.OnStep = onError, o.OnStep
 		return service.New(svc, so)
 	}
-	l.flushLoop = loop(&flusher{log: l}, service.Options{Interval: o.FlushInterval, Timed: !o.SyncFlush, Before: l.group.gather})
+	flushing := service.Options{Interval: o.FlushInterval, Timed: !o.SyncFlush}
+	if o.SyncPath != segment.SyncPwrite { // see groupReady
+		flushing.Before = l.group.gather
+	}
+	l.flushLoop = loop(&flusher{log: l}, flushing)
 	l.retired.firstMs = make(map[int64]int64)
 	l.lock.spin = o.SpinLock
 	l.storedMs.Store(l.clock.nowMs())
