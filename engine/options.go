@@ -398,8 +398,10 @@ const (
 type RecoveryStart string
 
 const (
-	// RecoverDurable starts at the first file that may hold data that was not flushed. After a
-	// clean shutdown it verifies the last three files.
+	// RecoverDurable starts at the first record that may not have been flushed, in the log, the
+	// queues or the index. To keep that work small, the store also flushes after every 32 MiB of log
+	// (queues: at least 4 MiB for each queue). After a clean shutdown it verifies the last three
+	// files.
 	RecoverDurable RecoveryStart = "durable"
 	// RecoverFirst verifies the whole commit log.
 	RecoverFirst RecoveryStart = "first"

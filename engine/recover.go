@@ -288,7 +288,8 @@ func (o *opener) scan(files int) error {
 		}
 	}
 	scans, err := s.log.Scan(commitlog.ScanOptions{
-		From: o.start.File, Workers: s.opt.RecoveryWorkers, History: h, Unchecked: s.opt.DisableRecoverCRC, Visit: visit, Read: o.meter.Add,
+		From: o.start.File, Offset: o.start.Offset, Workers: s.opt.RecoveryWorkers,
+		History: h, Unchecked: s.opt.DisableRecoverCRC, Visit: visit, Read: o.meter.Add,
 		// Light queue offsets are collected only in the cases that use them.
 		Light: s.queues == nil || o.start.Partial || !o.saved.Positions.Known,
 	})
@@ -308,7 +309,7 @@ func (o *opener) scan(files int) error {
 		}
 	}
 	if len(scans) > 0 {
-		r.StartOffset = scans[0].Base
+		r.StartOffset = scans[0].Base + scans[0].Omitted
 	}
 	if o.end, err = recovery.FindEnd(scans, h, string(s.opt.OnCorruption)); err != nil {
 		return err

@@ -60,6 +60,7 @@ func newServices(s *Store) services {
 		{on: dispatching, loop: loop(s.lagWatch, every(lagInterval))},
 		{on: true, start: s.log.Start, finish: s.log.Stop},
 		{on: s.opt.ColdRead == ColdDirect, loop: loop(s.log.PageCache(s.neededFrom, mmap.FreeMemory()), every(commitlog.PageCacheInterval))},
+		{on: dispatching && s.opt.RecoverFrom == RecoverDurable, loop: loop(newVolumeFlusher(s), every(volumeInterval))},
 		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, every(deliveryInterval)), finish: s.delivery.Finish},
 		{on: true, loop: loop(s.disk, every(s.opt.CleanInterval))},
 		{on: true, loop: loop(s.cleaner, every(s.cleaner.tick())), finish: s.cleaner.end},

@@ -39,7 +39,8 @@ func (b *background) Events() *measure.Events { return b.events }
 // time.
 var roles = map[string]string{
 	"flush": result.RoleFlush, "commit": result.RoleFlush, "queue-flush": result.RoleFlush,
-	"index-sync": result.RoleFlush, "checkpoint": result.RoleFlush, "page-cache": result.RoleFlush,
+	"volume-flush": result.RoleFlush,
+	"index-sync":   result.RoleFlush, "checkpoint": result.RoleFlush, "page-cache": result.RoleFlush,
 	"window": result.RolePopulate, "window-2": result.RolePopulate, "prealloc": result.RolePopulate,
 	"dispatch": result.RoleDispatch, "schedule": result.RoleDispatch,
 	"reaper": result.RoleDestroy, "clean": result.RoleDestroy,

@@ -42,9 +42,11 @@ func (h History) covers(end, storeMs int64) bool {
 type FileScan struct {
 	Path      string
 	Base, End int64 // range of log offsets that the file covers
+	// Omitted is the number of bytes at the beginning of the file that were not scanned; see
+	// ScanOptions.Offset.
+	Omitted int64
 	// Runs lists the sequences of consecutive valid records in the file, in ascending order. The
-	// first sequence always starts at the beginning of the file, and is empty if no valid record is
-	// there.
+	// first sequence always starts where the scan did, and is empty if no valid record is there.
 	Runs []Run
 }
 
@@ -76,6 +78,9 @@ type RecordInfo struct {
 type ScanOptions struct {
 	From    int // index of the first file to scan
 	Workers int // number of files to scan concurrently
+	// Offset is a log offset before which nothing needs to be verified. The scan starts there if
+	// that saves much work and a valid record is there, and otherwise at the beginning of the file.
+	Offset  int64
 	History History
 	// Light makes the scan also collect the offsets of RocketMQ light message queues (LMQ), which
 	// are stored in each record's properties.
@@ -143,7 +148,12 @@ func (s *scanner) run() (scan FileScan, err error) {
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	s.data = view.Bytes()
-	for pos := int64(0); ; {
+	if pos := s.opt.Offset - scan.Base; pos >= leastOmittedBytes && pos < s.file.Size() && len(s.opt.History.Skipped) == 0 {
+		if valid, _ := s.valid(pos); valid { // after an error, walk reports the cause
+			scan.Omitted = pos
+		}
+	}
+	for pos := scan.Omitted; ; {
 		run, err := s.walk(pos)
 		if err != nil {
 			return FileScan{}, err
@@ -166,6 +176,10 @@ func (s *scanner) run() (scan FileScan, err error) {
 	}
 	return scan, nil
 }
+
+// leastOmittedBytes is the shortest beginning of a file that a scan omits. Verifying less takes
+// about a millisecond and may still find corruption.
+const leastOmittedBytes = 8 << 20
 
 // progressBytes is the number of bytes between progress reports during a scan, and the number of
 // bytes loaded into memory at a time.

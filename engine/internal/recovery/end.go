@@ -63,7 +63,7 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 		e.Corruptions = append(e.Corruptions, lost)
 		return e, nil
 	}
-	e.Offset = scans[0].Base
+	e.Offset = scans[0].Base + scans[0].Omitted
 	for runs := flatten(scans); len(runs) > 0; {
 		if r := runs[0]; r.From == e.Offset { // the run continues the log
 			runs = runs[1:]

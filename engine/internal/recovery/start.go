@@ -40,6 +40,7 @@ type Directory struct {
 // A Start says where recovery begins to verify and dispatch the commit log.
 type Start struct {
 	File     int   // index of the first log file to verify
+	Offset   int64 // log offset before which that file need not be verified, or 0
 	Dispatch int64 // log offset from which records are dispatched again
 	Queues   int64 // log offset from which records are added to the queues again
 	// Partial reports that the queues may still be missing entries after recovery. This happens
@@ -58,7 +59,7 @@ func FindStart(d Directory) Start {
 	start := d.start()
 	for i, h := range d.Heads[:start.File] {
 		if h.Missing {
-			start.File, start.Reason = i, "a commit log file is missing"
+			start.File, start.Offset, start.Reason = i, 0, "a commit log file is missing"
 			break
 		}
 	}
@@ -119,6 +120,9 @@ func (d *Directory) start() Start {
 	require(delays, "the delivery progress of delayed messages was saved up to here")
 	for start.File < len(d.Heads)-1 && d.Heads[start.File].End <= need {
 		start.File++
+	}
+	if !d.Clean {
+		start.Offset = need
 	}
 	start.Reason = reason
 	return start

@@ -93,8 +93,8 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 			t.Errorf("%s: starts at file %d, dispatches from %d, queues from %d (%s); want %d, %d, %d",
 				c.name, got.File, got.Dispatch, got.Queues, got.Reason, c.file, c.at, c.queues)
 		}
-		if got.Dispatch < d.Heads[got.File].Base {
-			t.Errorf("%s: dispatches from %d what is verified only from %d", c.name, got.Dispatch, d.Heads[got.File].Base)
+		if from := max(d.Heads[got.File].Base, got.Offset); got.Dispatch < from {
+			t.Errorf("%s: dispatches from %d what is verified only from %d", c.name, got.Dispatch, from)
 		}
 	}
 	if got := FindStart(Directory{Rule: Durable}); got.File != 0 || got.Dispatch != 0 {

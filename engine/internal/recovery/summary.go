@@ -10,7 +10,7 @@ type Summary struct {
 	// Reason explains why verification started at StartOffset.
 	Reason string `json:"reason"`
 
-	// StartOffset is the start of the first log file that was verified. EndOffset is the end of the
+	// StartOffset is the log offset at which the verification started. EndOffset is the end of the
 	// log.
 	StartOffset int64 `json:"startOffset"`
 	EndOffset   int64 `json:"endOffset"`

@@ -1,0 +1,50 @@
+package engine
+
+import (
+	"errors"
+	"time"
+)
+
+const (
+	// volumeInterval is how often the volumeFlusher checks how far the log has grown.
+	volumeInterval = 10 * time.Millisecond
+	// flushAfterBytes is how far the log may grow between two flushes.
+	flushAfterBytes = 32 << 20
+	// flushAfterBytesPerQueue raises that distance for the consume queues, each of which needs a sync
+	// of its own. Writing this much takes several times as long as such a sync.
+	flushAfterBytesPerQueue = 4 << 20
+)
+
+// A volumeFlusher is the service that flushes the commit log and the consume queues whenever the log
+// has grown by a certain number of bytes. Recovery repeats all work since the last checkpoint, and
+// with flushes by time alone that would be more, the faster the log is written.
+type volumeFlusher struct {
+	store      *Store
+	queuesAt   int64 // log offset up to which the queues were last seen to be durable
+	queuesStep int64 // distance from queuesAt at which to flush them
+}
+
+func newVolumeFlusher(s *Store) *volumeFlusher {
+	return &volumeFlusher{store: s, queuesAt: s.log.Committed(), queuesStep: flushAfterBytes}
+}
+
+// Name implements service.Service.
+func (v *volumeFlusher) Name() string { return "volume-flush" }
+
+// Step flushes what is due. Each flush also updates the checkpoint.
+func (v *volumeFlusher) Step(time.Time) (_ int, err error) {
+	s := v.store
+	if d := s.queueFlush.Durable(); d != nil {
+		v.queuesAt = d.Offset
+	}
+	if unflushed := s.dispatch.Offset() - v.queuesAt; unflushed >= v.queuesStep {
+		v.queuesStep = max(flushAfterBytes, int64(len(s.queues.All()))*flushAfterBytesPerQueue)
+		if unflushed >= v.queuesStep {
+			err = s.queueFlush.SyncAll()
+		}
+	}
+	if s.log.Committed()-s.log.Flushed() >= flushAfterBytes && !s.log.Failed() {
+		err = errors.Join(err, s.log.Flush())
+	}
+	return 0, err
+}

@@ -1,0 +1,43 @@
+package engine
+
+import (
+	"os"
+	"testing"
+)
+
+// Even if no flush is ever due by time, recovery after a kill verifies and dispatches only the end
+// of the log, and not the whole last file.
+func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
+	const fileBytes = flushAfterBytes + 4<<20
+	o := small(Options{CommitLogFileBytes: fileBytes, DisablePreallocate: true, Populate: PopulateNone})
+	o.FlushInterval, o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never, never
+	o.ColdRead = ColdPopulate // the page cache service would flush too
+	s := openUnaudited(t, scratch(t), o, "the log is large")
+	m := newMessage("t", 0, text("large", 1<<20))
+	for s.log.Appended() < flushAfterBytes {
+		put(t, s, m)
+	}
+	durable := s.log.Appended()
+	eventually(t, "a checkpoint that covers the log", func() bool {
+		p := checkpointNow(t, s).Positions
+		return min(p.LogDurable, p.QueuesDurable, p.DelaysSaved) == durable
+	})
+	last := put(t, s, newMessage("t", 0, body(0)))
+	dir := kill(t, s)
+
+	reopen := func(dir string) Recovery {
+		s := openUnaudited(t, dir, o, "the log is large")
+		defer s.Close()
+		return s.Snapshot().Recovery
+	}
+	torn := scratch(t) + "/torn"
+	noErrors(t, os.CopyFS(torn, os.DirFS(dir)))
+	if r := reopen(dir); r.StartOffset != durable || r.RecordsScanned != 1 || r.EndOffset != last.End() {
+		t.Errorf("verified %d records in [%d, %d), want 1 in [%d, %d)", r.RecordsScanned, r.StartOffset, r.EndOffset, durable, last.End())
+	}
+	// Without a record at the checkpointed offset, nothing shows that the file reaches that far.
+	patch(t, torn, fileBytes, durable, func(b []byte) { clear(b[:last.Size]) })
+	if r := reopen(torn); r.StartOffset != 0 || r.EndOffset != durable {
+		t.Errorf("without the last record: verified [%d, %d), want [0, %d)", r.StartOffset, r.EndOffset, durable)
+	}
+}
