@@ -374,7 +374,9 @@ const (
 type DestroyMode string
 
 const (
-	// DestroyBackground unmaps and closes the file on a background goroutine.
+	// DestroyBackground unmaps and closes the file on a background goroutine. With FlushSync, it
+	// truncates a file larger than 64 MiB in small steps first, so that puts never wait long for the
+	// disk. Another process that still has the deleted file open sees it shrink.
 	DestroyBackground DestroyMode = "background"
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
 	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.

@@ -29,6 +29,7 @@ func (o Options) cleanerSettings() cleanerSettings {
 func (s *Store) prepareRetention() {
 	s.reaper = segment.NewReaper(segment.ReaperOptions{
 		Destroy: segment.Destruction(s.opt.Destroy), Observe: s.opt.destroyObserver(), Wake: s.wakers.reaper.Wake,
+		Gradual: s.opt.Flush == FlushSync && s.opt.Destroy == DestroyBackground,
 	})
 	s.disk = newDiskWatch(s.opt, s.diskPaths()...)
 }

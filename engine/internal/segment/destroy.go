@@ -124,7 +124,7 @@ func (f *File) perform(due action) (freed int64, err error) {
 				err = fmt.Errorf("close %s: %w", f.path, err)
 			}
 		}
-		freed = f.size
+		freed, err = f.size, errors.Join(err, f.shrink())
 	case forget:
 		return f.size, nil
 	}
@@ -137,6 +137,7 @@ func (f *File) perform(due action) (freed int64, err error) {
 
 // removeName durably removes the file from the log's directory.
 func (f *File) removeName() error {
+	f.openForShrink()
 	if err := f.disk.Remove(f.path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("remove %s: %w", f.path, err)
 	}

@@ -9,6 +9,8 @@ import (
 // ReaperOptions configure how a Reaper releases deleted files.
 type ReaperOptions struct {
 	Destroy Destruction
+	// Gradual makes Reaper.Step free a large file in pieces; see shrink.
+	Gradual bool
 	// Observe, if not nil, is called after each step of a file's deletion, on the goroutine that
 	// performed the step. It must not block.
 	Observe func(DestroyStep)

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"errors"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -74,6 +75,7 @@ func next(s state, by conditions) (due action, to state) {
 type teardown struct {
 	reaper    *Reaper     // immutable; if nil, the last Release tears the file down
 	destroyed atomic.Bool // Destroy or Withdraw was called
+	shrinking *os.File    // used only by the action in progress; see openForShrink
 
 	mu          sync.Mutex
 	state       state     // guarded by mu

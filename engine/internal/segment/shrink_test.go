@@ -1,0 +1,56 @@
+package segment
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"commitlab/engine/mmap"
+)
+
+// The reaper truncates a large deleted file, but not one that is still reachable under another name.
+func TestReaper_ShrinksOnlyFilesWithoutAName(t *testing.T) {
+	const size = mostFreedAtOnce + pageBytes
+	for name, c := range map[string]struct {
+		link func(path, other string) error
+		left int64
+	}{
+		"no other name": {func(_, _ string) error { return nil }, 0},
+		"hard link":     {os.Link, size},
+		"symbolic link": {func(path, other string) error {
+			if err := os.Rename(path, other); err != nil {
+				return err
+			}
+			return os.Symlink(other, path)
+		}, size},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newDestroying(t, DestroyBackground)
+			d.FileBytes, d.Allocate, d.Populate, d.Mapper, d.Disk = size, Sparse, PopulateNone, mmap.OS, OSDisk{}
+			d.Reaper.opt.Gradual = true
+			f := newFileAt(t, d.Options, 0)
+			witness, err := os.Open(f.Path())
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer witness.Close()
+			if err := c.link(f.Path(), filepath.Join(t.TempDir(), "other")); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := f.Destroy(start, Never); err != nil {
+				t.Fatal(err)
+			}
+			d.run(t)
+			if gone, err := f.Destroy(start, Never); !gone || err != nil {
+				t.Errorf("gone %v, %v", gone, err)
+			}
+			info, err := witness.Stat()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if info.Size() != c.left {
+				t.Errorf("%d bytes are left, want %d", info.Size(), c.left)
+			}
+		})
+	}
+}
