@@ -18,7 +18,7 @@ import (
 	"commitlab/engine/mmap"
 )
 
-var coldReads = []ColdRead{ColdPopulate, ColdFault, ColdDirect}
+var coldReads = []ColdRead{ColdFault, ColdDirect}
 
 // A cold read returns the record unchanged, whether it is shorter or longer than the initial read,
 // at the start or end of a file, and cached or not.
@@ -97,6 +97,7 @@ func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
 type reading struct {
 	populates, direct, gathers atomic.Int64
 	refuse                     error // returned by Populate, ReadDirect and Gather; immutable
+	noDirect                   bool  // only ReadDirect is unsupported; immutable
 }
 
 type readingRegion struct {
@@ -122,6 +123,8 @@ func (r *readingRegion) Populate(off, n int64, m mmap.PopulateMode) error {
 func (r *readingRegion) ReadDirect(_ string, p []byte, off int64) (int, error) {
 	if r.calls.direct.Add(1); r.calls.refuse != nil {
 		return 0, r.calls.refuse
+	} else if r.calls.noDirect {
+		return 0, errors.ErrUnsupported
 	}
 	return copy(p, r.Bytes()[off:]), nil
 }
@@ -141,13 +144,14 @@ func (r *readingRegion) Resident(int64, int64) (bool, error) { return false, nil
 // one only for records that are cold according to ColdAfterBytes, or two if the record ends in
 // another page.
 func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
-	for how, calls := range map[ColdRead]func(*reading) int64{
-		ColdPopulate: func(r *reading) int64 { return r.populates.Load() },
-		ColdFault:    func(r *reading) int64 { return r.populates.Load() + r.direct.Load() },
-		ColdDirect:   func(r *reading) int64 { return r.direct.Load() },
+	for name, calls := range map[string]func(*reading) int64{
+		"fault":              func(r *reading) int64 { return r.populates.Load() + r.direct.Load() },
+		"direct":             func(r *reading) int64 { return r.direct.Load() },
+		"direct unsupported": func(r *reading) int64 { return r.populates.Load() },
 	} {
-		t.Run(string(how), func(t *testing.T) {
-			var counted reading
+		t.Run(name, func(t *testing.T) {
+			mode, _, noDirect := strings.Cut(name, " ")
+			how, counted := ColdRead(mode), reading{noDirect: noDirect}
 			o := logOnly(Options{mapper: &counted, ColdRead: how, ColdAfterBytes: 10_000})
 			o.Populate = PopulateNone // otherwise populating ahead of the writer would be counted too
 			s := openStore(t, scratch(t), o)
@@ -214,9 +218,9 @@ func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
 }
 
 func TestColdRead_InPlaceDoesNotAllocate(t *testing.T) {
-	for _, how := range []ColdRead{ColdPopulate, ColdFault} {
-		s := openStore(t, scratch(t), logOnly(Options{ColdRead: how, ColdAfterBytes: 1}))
-		p := put(t, s, newMessage("t", 0, text("long", 5000)))
+	for _, how := range coldReads { // the first read finds that direct I/O is unsupported
+		s := openStore(t, scratch(t), logOnly(Options{ColdRead: how, ColdAfterBytes: 1, mapper: &reading{noDirect: true}}))
+		p := put(t, s, newMessage("t", 0, text("long", 9000)))
 		if n := testing.AllocsPerRun(100, func() {
 			v, err := s.At(p.PhysicalOffset)
 			if err != nil {

@@ -360,11 +360,9 @@ const (
 	// page cache after Options.ColdAfterBytes, and reads it with O_DIRECT from then on. Consumers
 	// that catch up share a cache of an eighth of that size, between 4 and 128 MiB. The index keeps
 	// another eighth, but at least 4 MiB, of its newest items in the page cache. If the file system
-	// has no direct I/O, the store logs a warning and reads as with ColdPopulate.
+	// has no direct I/O, the store logs a warning and loads old records into the page cache with a
+	// system call (MADV_POPULATE_READ).
 	ColdDirect ColdRead = "direct"
-	// ColdPopulate loads the pages with MADV_POPULATE_READ first. The wait for the disk is then a
-	// system call, during which the Go scheduler can run other goroutines.
-	ColdPopulate ColdRead = "populate"
 	// ColdFault reads the mapping directly, as RocketMQ does. The Go scheduler cannot see the page
 	// fault, so one of the GOMAXPROCS threads stalls until the disk answers.
 	ColdFault ColdRead = "fault"

@@ -84,7 +84,7 @@ func (o *Options) resolveFiles(r *resolver) {
 	oneOf(r, "allocate", &o.Allocate, AllocateFallocate, AllocateZeroFill, AllocateSparse)
 	oneOf(r, "populate", &o.Populate, PopulateWindow, PopulateFile, PopulateNone)
 	oneOf(r, "advise", &o.Advise, AdviseHugePage, AdviseNormal, AdviseRandom, AdviseWillNeed)
-	oneOf(r, "coldRead", &o.ColdRead, ColdDirect, ColdPopulate, ColdFault)
+	oneOf(r, "coldRead", &o.ColdRead, ColdDirect, ColdFault)
 
 	// A writer that was preempted catches up in a burst and can overtake a 16 MiB window, so the
 	// window is wider where possible (see results/DECISIONS.md). Small files get a narrow window,

@@ -11,7 +11,7 @@ func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 	const fileBytes = flushAfterBytes + 4<<20
 	o := small(Options{CommitLogFileBytes: fileBytes, DisablePreallocate: true, Populate: PopulateNone})
 	o.FlushInterval, o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never, never
-	o.ColdRead = ColdPopulate // the page cache service would flush too
+	o.ColdRead = ColdFault // the page cache service would flush too
 	s := openUnaudited(t, scratch(t), o, "the log is large")
 	m := newMessage("t", 0, text("large", 1<<20))
 	for s.log.Appended() < flushAfterBytes {

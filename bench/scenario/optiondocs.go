@@ -32,7 +32,7 @@ var optionDocs = map[string]struct{ rocketMQ, doc string }{
 	"prefetch":            {"", "Prefetches the CPU cache lines that the next record will occupy."},
 	"memoryBytes":         {"", "The memory from which the defaults of populateWindowBytes and coldAfterBytes are derived."},
 	"wakeCommit":          {"wakeCommitWhenPutMessage", "Also commits the transient buffers as soon as they hold 16 KiB."},
-	"coldRead":            {"", "How old records are read: with direct I/O, which keeps them out of the page cache (direct), with madvise (populate), or by page fault."},
+	"coldRead":            {"", "How old records are read: with direct I/O, which keeps them out of the page cache (direct), or by page fault (fault)."},
 	"coldAfterBytes":      {"accessMessageInMemoryMaxRatio", "Distance from the end of the commit log beyond which records are assumed not to be in the page cache."},
 
 	"dispatch":                          {"", "Builds the consume queues and the key index from the commit log."},

@@ -14,7 +14,7 @@ import (
 // These built-in studies must have enough blocks for a conclusion, fit within their time limits,
 // and define ratios of existing cells.
 func TestBuiltin_StudiesFitTheirTimeLimits(t *testing.T) {
-	for name, ratios := range map[string]int{"dispatch": 2, "cold-paths": 3, "recovery": 4} {
+	for name, ratios := range map[string]int{"dispatch": 2, "cold-paths": 2, "recovery": 4} {
 		t.Run(name, func(t *testing.T) {
 			spec, ok := Builtin(name)
 			if !ok {

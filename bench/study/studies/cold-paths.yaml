@@ -1,17 +1,13 @@
 name: cold-paths
-doc: how lookups of uncached data delay puts on two CPUs, for three read methods; about 2 min
+doc: how lookups of uncached data delay puts on two CPUs, for two read methods; about 2 min
 # Measures how readers that wait for the disk delay the producer, which reads nothing. The read
 # methods are:
 #
 #   fault      Readers touch the mapped pages. The Go runtime cannot tell that they are blocked.
-#   populate   Readers first load the pages with a system call, so the runtime knows that they are
-#              blocked.
 #   direct     Readers bypass the page cache, and the store drops old data from it.
 #
 # GOMAXPROCS is 2, which makes the difference visible and is typical of a small machine. Most of the
 # log is not in memory. Read-ahead is off, so that the lookups do not saturate the disk.
-#
-# With Holm's correction, two comparisons against one baseline need at least seven blocks.
 seed: 1
 blocks: 7
 warmup: 200ms
@@ -20,19 +16,15 @@ limit: 220s
 primary: [append.response.p99]
 procs: 2
 ratios:
-  - name: lookup p50, populate to fault
-    of: {cell: cold.populate, metric: lookup.response.p50}
-    to: {cell: cold.fault, metric: lookup.response.p50}
   - name: lookup p50, direct to fault
     of: {cell: cold.direct, metric: lookup.response.p50}
     to: {cell: cold.fault, metric: lookup.response.p50}
-  - name: put to hiccup, p99, populate
-    of: {cell: cold.populate, metric: append.response.p99}
-    to: {cell: cold.populate, metric: hiccup.p99}
+  - name: put to hiccup, p99, direct
+    of: {cell: cold.direct, metric: append.response.p99}
+    to: {cell: cold.direct, metric: hiccup.p99}
     note: "A ratio near 1 means that the producer is no later than a sleeping process. It is then delayed by the load on the machine, not by blocked reader goroutines."
 configs:
   - {name: fault, base: tuned, set: {coldRead: fault}}
-  - {name: populate, base: tuned, set: {coldRead: populate}}
   - {name: direct, base: tuned, set: {coldRead: direct}}
 scenarios:
   - name: cold

@@ -1,12 +1,11 @@
 name: working-set
-doc: append, get and lookup with a log of 0.5, 1 and 2 times the available memory, and four ways to reduce the slowdown; about 5 min
+doc: append, get and lookup with a log of 0.5, 1 and 2 times the available memory, and three ways to reduce the slowdown; about 5 min
 # Every commit log grows to about 128 MiB. A memory cgroup (which needs root or a delegated cgroup)
 # limits the process to 256, 128 or 64 MiB, including its heap, queues and index. Reads are
 # uniformly distributed. The configurations are:
 #
 #   fault      Readers touch the mapped pages, and the kernel reads ahead around each missing page.
 #   random     Like fault, but with MADV_RANDOM, so the kernel reads only the missing page.
-#   populate   Readers first load the pages with MADV_POPULATE_READ.
 #   direct     Readers bypass the page cache, and the store drops old data from it.
 #   mlock      Like fault, but the current and the next file are locked in memory.
 #
@@ -15,8 +14,8 @@ doc: append, get and lookup with a log of 0.5, 1 and 2 times the available memor
 # returns the same reduced batch size in every run. Appends never read old pages, so they are
 # delayed only by page reclaim.
 #
-# With Holm's correction, four comparisons against one baseline need at least eight blocks (4 *
-# 2/2^8 < 0.05).
+# With Holm's correction, three comparisons against one baseline need at least seven blocks (3 *
+# 2/2^7 < 0.05).
 seed: 1
 blocks: 8
 warmup: 100ms
@@ -48,7 +47,6 @@ ratios:
 configs:
   - {name: fault, base: tuned, set: {advise: normal, coldRead: fault}}
   - {name: random, base: tuned, set: {advise: random, coldRead: fault}}
-  - {name: populate, base: tuned, set: {advise: normal, coldRead: populate}}
   - {name: direct, base: tuned, set: {advise: normal, coldRead: direct}}
   - {name: mlock, base: tuned, set: {advise: normal, coldRead: fault, memoryLock: "on"}}
 scenarios:

@@ -65,9 +65,6 @@ const (
 type ColdRead string
 
 const (
-	// ColdPopulate loads the pages with MADV_POPULATE_READ before reading them. The Go scheduler
-	// can run other goroutines while that system call waits for the disk.
-	ColdPopulate ColdRead = "populate"
 	// ColdFault reads directly from the mapping. The Go scheduler is not aware of page faults, so
 	// one of its GOMAXPROCS slots is blocked while the disk is read.
 	ColdFault ColdRead = "fault"
