@@ -252,7 +252,7 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		WarmTransientBuffers: o.WarmTransientBuffers, CommitInterval: o.CommitInterval, WakeCommit: o.WakeCommit,
 
 		ColdRead: segment.ColdRead(o.ColdRead), ColdAfterBytes: o.ColdAfterBytes,
-		ColdCacheBytes: min(max(o.ColdAfterBytes/8, 4<<20), 128<<20),
+		ColdCacheBytes: min(max(o.ColdAfterBytes/4, 4<<20), 64<<20),
 		Logger:         o.Logger, OnStep: o.stepObserver(),
 	}
 }
