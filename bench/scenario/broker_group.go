@@ -3,6 +3,7 @@ package scenario
 import (
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -129,6 +130,11 @@ func (g *consumerGroup) consume(a *measure.Actors) error {
 				topic, id := b.messages.Queue(queue)
 				return fmt.Errorf("queue %s/%d: %w", topic, id, err)
 			}
+		}
+		if !g.tailing() {
+			// A broker waits for the next request here. Without that, consumers that find their
+			// messages in memory would keep every P for Go's whole time slice of 10 ms.
+			runtime.Gosched()
 		}
 		// Release the queue before looking for more messages, so that no arrival is missed.
 		q := &g.queues[queue]
