@@ -27,14 +27,15 @@ import (
 // unmaps and closes it later. Deletion is suspended while maxBacklog files are waiting to be
 // unmapped.
 type cleaner struct {
-	log      *commitlog.Log
-	disk     *diskWatch
-	reaper   *segment.Reaper
-	queues   *consumequeue.Table  // nil if dispatch is disabled
-	dispatch *dispatch.Dispatcher // nil if dispatch is disabled
-	delivery *schedule.Service    // nil if dispatch is disabled
-	index    *index.Set           // nil if the index is disabled
-	logger   *slog.Logger
+	log        *commitlog.Log
+	disk       *diskWatch
+	reaper     *segment.Reaper
+	queueFlush *consumequeue.Flusher // nil if dispatch is disabled, and during Open
+	queues     *consumequeue.Table   // nil if dispatch is disabled
+	dispatch   *dispatch.Dispatcher  // nil if dispatch is disabled
+	delivery   *schedule.Service     // nil if dispatch is disabled
+	index      *index.Set            // nil if the index is disabled
+	logger     *slog.Logger
 
 	cleanerSettings
 	began time.Time // includes a monotonic clock reading
@@ -156,6 +157,11 @@ func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, e
 	}
 	if !r.DeletePending {
 		c.reportLostDelayed(r)
+		if c.queueFlush != nil {
+			if err := c.queueFlush.SyncBelow(r.End); err != nil { // a full disk needs the deletion
+				c.logger.Warn("deleting a commit log file although its consume queue entries could not be synced", "file", r.Path, "err", err)
+			}
+		}
 	}
 	if c.blocked = c.blocking && c.log.Withdraw(now, c.grace); c.blocked {
 		return 0, nil
@@ -325,6 +331,9 @@ func (c *cleaner) cleanDerived(first int64, now time.Time) (err error) {
 	return errors.Join(err, c.cleanQueues(now))
 }
 
+// maxQueuesChecked limits the queues that one call of cleanQueues checks. Each may cost a read.
+const maxQueuesChecked = 2048
+
 // cleanQueues deletes consume queue files whose records have all been deleted. One call deletes
 // files from at most policy.Batch queues, so that cleaning thousands of queues does not monopolize
 // the disk. The caller holds mu.
@@ -334,7 +343,8 @@ func (c *cleaner) cleanQueues(now time.Time) error {
 		return nil
 	}
 	var errs []error
-	for cleaned := 0; len(b.queues) > 0 && cleaned < c.policy.Batch; b.queues = b.queues[1:] {
+	rest := len(b.queues) - maxQueuesChecked
+	for cleaned := 0; len(b.queues) > max(rest, 0) && cleaned < c.policy.Batch; b.queues = b.queues[1:] {
 		e := b.queues[0]
 		if c.queues.Get(e.Topic, e.ID) != e.Queue {
 			continue // the queue's topic has been deleted

@@ -122,7 +122,7 @@ func limitError(limit int) error {
 
 // scan reads messages for Get, starting at offset and staying within one consume queue file.
 func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID int32, offset int64, limit int, filter Filter) error {
-	entries, err := q.Entries(offset, max(s.reads.filterEntries, limit))
+	entries, err := s.entries(r, q, offset, limit, filter)
 	// The entries may have been deleted after Get read the queue's bounds.
 	if errors.Is(err, consumequeue.ErrNotFound) && !s.reader.isClosing() {
 		r.Status, r.Next = OffsetFoundNull, max(q.Min(), offset)
@@ -242,6 +242,21 @@ func (s *Store) gather(r *GetResult, q *consumequeue.Queue, entries *consumequeu
 		h.copies = s.log.Gather(items, h.copies[:0])
 	}
 	return items
+}
+
+// entries returns the queue entries that one Get examines. r has the bounds of the queue.
+//
+// Whether the entries are old must be estimated without reading them. The estimate assumes that the
+// queue's messages are spread evenly over the log.
+func (s *Store) entries(r *GetResult, q *consumequeue.Queue, offset int64, limit int, filter Filter) (consumequeue.Entries, error) {
+	end, share := s.log.Committed(), float64(r.Max-offset)/float64(r.Max-r.Min)
+	if s.opt.ColdRead == ColdFault || !s.log.IsOld(end-int64(share*float64(end-s.log.Min()))) {
+		return q.Entries(offset, max(s.reads.filterEntries, limit))
+	}
+	if filter == nil {
+		return q.ColdEntries(offset, min(limit, s.reads.cached.messages))
+	}
+	return q.ColdEntries(offset, s.reads.filterEntries)
 }
 
 // prefetch loads the first n records of a Get into the CPU cache, so that their cache misses

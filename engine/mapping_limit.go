@@ -10,7 +10,7 @@ import (
 // A mappingNeed is an estimate of how many memory mappings a process needs for a store.
 type mappingNeed struct {
 	Log     int // commit log files
-	Queues  int // consume queue files
+	Queues  int // files of mapped consume queues
 	Index   int // index files
 	Ahead   int // new files that may be created before old ones are deleted
 	Program int // mappings of the rest of the program

@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"commitlab/engine/fsutil"
@@ -54,7 +55,10 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 	if err != nil {
 		panic("engine: resolved options have invalid delayLevels: " + opt.DelayLevels)
 	}
+	logger, warnings := opt.Logger, newWarningLimiter(opt.Logger.Handler())
+	opt.Logger = slog.New(warnings)
 	s := &Store{
+		logger: logger, warnings: warnings,
 		dir: storedir.Layout(dir), opt: opt, delays: delays, lock: lock, offline: offline,
 		reads:    rocketMQReads,
 		optional: segment.NewOptionalCalls(opt.Logger),
@@ -74,7 +78,7 @@ func openLocked(dir string, o Options, lock *fsutil.DirLock, offline *offlineOpe
 			Synced:    s.wakers.checkpoint.Wake,
 			Truncated: s.dispatch.QuarantineAfterSync,
 		})
-		s.checkpoint.queueFlush = s.queueFlush
+		s.checkpoint.queueFlush, s.cleaner.queueFlush = s.queueFlush, s.queueFlush
 	}
 	// Measure the disks now, so that a full disk rejects even the first put. The disk watch service
 	// logs any error when it runs.

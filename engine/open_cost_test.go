@@ -58,6 +58,9 @@ func manyQueues(t testing.TB, dir string, queues int, o Options) (closed, killed
 		put(t, s, newMessage(fmt.Sprint("topic", n/100), int32(n%100), text(body(i), 200)))
 	}
 	dispatched(t, s)
+	if _, err := s.queues.Sync(0, s.dispatch.QuarantineAfterSync); err != nil { // creates all files
+		t.Fatal(err)
+	}
 	saveCheckpoint(t, s)
 	if err := os.CopyFS(killed, os.DirFS(closed)); err != nil {
 		t.Fatal(err)

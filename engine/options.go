@@ -142,6 +142,11 @@ type Options struct {
 	// FlushConsumeQueueThoroughInterval is the time between flushes of all consume queue files.
 	// Default: 1m. RocketMQ: flushConsumeQueueThoroughInterval.
 	FlushConsumeQueueThoroughInterval time.Duration
+	// MaxMappedQueues is the number of consume queues that may keep their files open and mapped. The
+	// others collect new entries in memory and write them in batches. A queue that is idle for
+	// FlushConsumeQueueThoroughInterval gives up its place. With [AllQueues] or ConsumeQueueExt,
+	// every queue that has been used stays mapped, as in RocketMQ. Default: 256.
+	MaxMappedQueues int
 	// DelayLevels lists the delays of delayed messages, starting with level 1, in the form
 	// "1s 5m 2h 3d". Default: message.DefaultDelayLevels. RocketMQ: messageDelayLevel.
 	DelayLevels string
@@ -234,7 +239,8 @@ type Options struct {
 
 	// Logging and callbacks. A callback may be nil. It must not block or call the store.
 
-	// Logger receives the store's log messages. Default: slog.Default().
+	// Logger receives the store's log messages. Warnings with the same message are limited to 10 per
+	// minute, and the number of the others is logged later. Default: slog.Default().
 	Logger *slog.Logger
 	// OnProgress reports the progress of recovery during Open. It is called at most a few times per
 	// second and never concurrently.
@@ -264,6 +270,9 @@ type Options struct {
 	diskUsage     func(path string) (fsutil.DiskUsage, error)
 	mapCountLimit func() (int, error)
 }
+
+// AllQueues is the value of Options.MaxMappedQueues that sets no limit.
+const AllQueues = 1<<31 - 1
 
 // FlushMode selects when a put returns: [FlushAsync] or [FlushSync].
 type FlushMode string

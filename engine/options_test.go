@@ -31,7 +31,7 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 		TransientBuffers: 4, TransientBufferBytes: 8 << 20, CommitInterval: 200 * time.Millisecond,
 		Allocate: AllocateFallocate, Populate: PopulateWindow, PopulateWindowBytes: 64 << 20, Advise: AdviseHugePage, ColdRead: ColdDirect,
 		ConsumeQueueFileBytes: 6_000_000, ConsumeQueueExtFileBytes: 48 << 20, DelayLevels: message.DefaultDelayLevels,
-		FlushIntervalConsumeQueue: time.Second, FlushConsumeQueueThoroughInterval: time.Minute,
+		FlushIntervalConsumeQueue: time.Second, FlushConsumeQueueThoroughInterval: time.Minute, MaxMappedQueues: 256,
 		IndexSlots: 5_000_000, IndexItems: 20_000_000,
 		FileReserved: 72 * time.Hour, DeleteWhen: "04", DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90,
 		CleanInterval: 10 * time.Second, DeleteFileInterval: 100 * time.Millisecond, Destroy: DestroyBackground, DestroyForceAfter: 2 * time.Minute,

@@ -113,6 +113,7 @@ func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	inRange(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, 48<<20, consumequeue.MinExtFileBytes, math.MaxInt32)
 	r.duration("flushIntervalConsumeQueue", &o.FlushIntervalConsumeQueue, time.Second)
 	r.duration("flushConsumeQueueThoroughInterval", &o.FlushConsumeQueueThoroughInterval, time.Minute)
+	inRange(r, "maxMappedQueues", &o.MaxMappedQueues, 256, 1, AllQueues)
 	o.DelayLevels = cmp.Or(o.DelayLevels, message.DefaultDelayLevels)
 	if _, err := message.ParseDelayLevels(o.DelayLevels); err != nil {
 		r.reject("delayLevels", o.DelayLevels, "delays separated by single spaces, such as 1s 5m 2h 3d; "+err.Error())
@@ -272,7 +273,14 @@ func (o Options) derivedFiles(optional *segment.OptionalCalls, reaper *segment.R
 func (o Options) consumeQueue(optional *segment.OptionalCalls, reaper *segment.Reaper, clean bool) consumequeue.Options {
 	files := o.derivedFiles(optional, reaper)
 	files.FileBytes, files.Unclean = o.ConsumeQueueFileBytes, !clean
-	return consumequeue.Options{Files: files, SyncPath: segment.SyncMsync, Clean: clean, Logger: o.Logger}
+	if o.MaxMappedQueues == AllQueues {
+		o.MaxMappedQueues = 0
+	}
+	return consumequeue.Options{
+		Files: files, SyncPath: segment.SyncMsync, Clean: clean, Logger: o.Logger,
+		// The entries of delayed messages hold delivery times, which should survive a kill.
+		MaxMapped: o.MaxMappedQueues, AlwaysMapped: message.ScheduleTopic,
+	}
 }
 
 // index translates resolved options for the key index.

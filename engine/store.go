@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 
 	"commitlab/engine/fsutil"
@@ -23,7 +24,9 @@ type Store struct {
 	dir      storedir.Layout
 	opt      Options // with defaults filled in
 	delays   message.DelayLevels
-	reads    readLimits // not modified once the store is in use
+	reads    readLimits      // not modified once the store is in use
+	logger   *slog.Logger    // as it was passed to Open
+	warnings *warningLimiter // the handler of opt.Logger
 	optional *segment.OptionalCalls
 
 	lock    *fsutil.DirLock
@@ -57,6 +60,7 @@ type Store struct {
 
 // release closes all files and components of the store that are open, without flushing them.
 func (s *Store) release() error {
+	defer s.warnings.flush()
 	var errs []error
 	if s.index != nil {
 		s.warnIndexIncomplete(s.index.Close())
@@ -85,7 +89,11 @@ func (s *Store) diskPaths() []string {
 }
 
 // Options returns the store's options, with all defaults filled in.
-func (s *Store) Options() Options { return s.opt }
+func (s *Store) Options() Options {
+	o := s.opt
+	o.Logger = s.logger
+	return o
+}
 
 // Flush blocks until every message that was put before the call is on disk. It fails with
 // [ErrSyncFailed] or [ErrDiskFull] if the messages cannot be written, and with [ErrClosing] once
@@ -111,6 +119,9 @@ func (s *Store) Close() error {
 
 func (s *Store) close() error {
 	close(s.closing)
+	if s.queues != nil {
+		s.queues.Hurry()
+	}
 	err := s.services.stop()
 	err = errors.Join(err, s.release())
 	if err == nil && !s.indexIncomplete {

@@ -34,6 +34,7 @@ var rocketMQ = engine.Options{
 	Populate:                engine.PopulateNone,
 	Advise:                  engine.AdviseNormal,
 	DisablePrefetch:         true,
+	MaxMappedQueues:         engine.AllQueues,
 	MaxQueryMessages:        64,
 	CleanDelay:              time.Minute,
 	Destroy:                 engine.DestroyBlocking,

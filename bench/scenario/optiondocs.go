@@ -41,6 +41,7 @@ var optionDocs = map[string]struct{ rocketMQ, doc string }{
 	"consumeQueueExt":                   {"enableConsumeQueueExt", "Stores each message's store time, tags code and filter bitmap in extension files alongside its queue."},
 	"consumeQueueExtFileBytes":          {"mappedFileSizeConsumeQueueExt", "Size of each consume queue extension file."},
 	"flushIntervalConsumeQueue":         {"flushIntervalConsumeQueue", "Time between flushes of the consume queue files that have at least 2 dirty pages."},
+	"maxMappedQueues":                   {"", "Number of consume queues that keep their files mapped; the others are written in batches. 2147483647 keeps all queues mapped, as RocketMQ does."},
 	"flushConsumeQueueThoroughInterval": {"flushConsumeQueueThoroughInterval", "Time between flushes of all consume queue files."},
 	"delayLevels":                       {"messageDelayLevel", "Delays of delayed messages, starting with level 1."},
 

@@ -21,6 +21,18 @@ func punchHole(fd int, off, n int64) error {
 	return fallocateCall(fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, off, n)
 }
 
+func syncfs(fd int) error {
+	var name unix.Utsname
+	var major, minor int
+	if unix.Uname(&name) == nil {
+		_, _ = fmt.Sscanf(unix.ByteSliceToString(name.Release[:]), "%d.%d", &major, &minor) // 0.0 is too old
+	}
+	if major < 5 || major == 5 && minor < 8 { // these kernels do not report write errors
+		return errors.ErrUnsupported
+	}
+	return unix.Syncfs(fd)
+}
+
 func evict(fd int, off, n int64) error {
 	return unix.Fadvise(fd, off, n, unix.FADV_DONTNEED)
 }

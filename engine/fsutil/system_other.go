@@ -15,6 +15,8 @@ func fallocate(int, int64) error { return errors.ErrUnsupported }
 
 func punchHole(int, int64, int64) error { return errors.ErrUnsupported }
 
+func syncfs(int) error { return errors.ErrUnsupported }
+
 func evict(int, int64, int64) error { return errors.ErrUnsupported }
 
 func createUnnamed(string) (*os.File, error) { return nil, errors.ErrUnsupported }

@@ -68,6 +68,7 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine
 		o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval = 5*time.Millisecond, 2, 50*time.Millisecond
 		o.CommitInterval = 5 * time.Millisecond
 		o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = 20*time.Millisecond, 100*time.Millisecond
+		o.MaxMappedQueues = 3 // of 12; sets with extension files map all queues
 		o.TransientBuffers, o.TransientBufferBytes = 6, o.CommitLogFileBytes
 		// Use long timeouts, so that a process stalled on a busy machine does not fail the run.
 		o.PageCacheBusyTimeout, o.SyncFlushTimeout = time.Minute, time.Minute

@@ -3,6 +3,7 @@ package torture
 import (
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"sync"
@@ -68,6 +69,25 @@ func (r *recorder) SyncDir(dir string) error {
 		}
 	}
 	return err
+}
+
+// SyncFileSystem implements enginetest.Disk. It records only the files below dir, so it leaves out
+// the system call, which would sync those of every other process as well.
+func (r *recorder) SyncFileSystem(dir string) error {
+	return filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		var f *os.File
+		if err == nil && e.IsDir() {
+			err = r.SyncDir(path)
+		} else if err == nil {
+			if f, err = os.Open(path); err == nil {
+				err = errors.Join(r.recordFile(f, nil), f.Close())
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) { // deleted during the walk
+			return nil
+		}
+		return err
+	})
 }
 
 // Remove implements enginetest.Disk.

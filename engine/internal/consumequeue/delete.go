@@ -21,11 +21,12 @@ import (
 // A file that readers still hold is unlinked and counted. Its space is freed when the last reader
 // releases it, or forcibly by Reap.
 func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err error) {
-	first, err := q.CorrectMin(minPhysical)
-	if err != nil {
-		return 0, err
+	if !q.buffered.Load() || q.correctedFor.Load() != minPhysical { // spares the read if a reader was first
+		if _, err = q.CorrectMin(minPhysical); err != nil {
+			return 0, err
+		}
 	}
-	deleted, err = q.held.dropBelow(q.files, (first-1)*EntryBytes, now)
+	deleted, err = q.held.dropBelow(q.files, (q.min.Load()-1)*EntryBytes, now)
 	if err == nil {
 		err = q.trim()
 	}
@@ -43,8 +44,11 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 // trim frees the unused disk blocks in the last file of a queue whose messages have all expired. It
 // keeps the expired entries, because the queue's next offset is derived from them after a restart.
 func (q *Queue) trim() error {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
+	if q.min.Load() < q.max.Load() {
+		return nil // without waiting for writeBuffer, which would block Put
+	}
+	q.lockFiles()
+	defer q.unlockFiles()
 	last := q.files.Last()
 	if q.closed || last == nil || q.min.Load() < q.max.Load() {
 		return nil

@@ -10,6 +10,10 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
+// recentEntries is the number of entries at the end of a queue that EndBelow checks before it
+// searches the whole queue. In a queue with little traffic, the answer is among them.
+const recentEntries = 32
+
 // EndBelow returns the length that the queue had when the commit log ended at the given offset.
 // That is the queue offset after the last entry whose record ends at or before that log offset.
 // Expired entries count too.
@@ -35,14 +39,28 @@ func (q *Queue) EndBelow(physical int64) int64 {
 		if f.Short() { // Use would extend the truncated file, but Open may still reject the store
 			return 0
 		}
+		if q.opt.limited() {
+			continue // the cursor needs no mapping
+		}
 		if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
 			return 0
 		}
 	}
 	first := files[0].Base() / EntryBytes
+	c := q.cursor()
+	defer c.close()
+	for at := last - 1; at >= max(first, last-recentEntries); at-- {
+		e, err := c.at(at)
+		if err != nil || !(message{at, e}).ok() {
+			break
+		}
+		if e.End() <= physical {
+			return at + 1
+		}
+	}
 	// For the binary search, treat a pre-fill entry like the last message before it.
 	n := sort.Search(int(last-first), func(i int) bool {
-		e, err := q.at(first + int64(i))
+		e, err := c.at(first + int64(i))
 		if err != nil || !e.Valid() || e.IsPrefill() {
 			if _, e, ok = q.lastMessage(first + int64(i)); !ok {
 				return false
@@ -66,7 +84,7 @@ func (q *Queue) EndBelow(physical int64) int64 {
 // The digest is a sum of SHA-256 hashes. With a linear hash, errors in two queues could cancel out.
 func (t *Table) Sum(physical int64) uint64 {
 	var sum atomic.Uint64
-	eachParallel(t.All(), func(e *NamedQueue) error {
+	eachPaced(t, t.All(), func(e *NamedQueue) error {
 		if n := e.EndBelow(physical); n > 0 {
 			text := binary.BigEndian.AppendUint32([]byte(e.Topic), uint32(e.ID))
 			text = binary.BigEndian.AppendUint64(text, uint64(n))

@@ -48,6 +48,23 @@
 // is a [GapError]. Put stores the bytes before it advances MaxPhysical and Max, so a failed Put can
 // be retried.
 //
+// # Mapped and buffered queues
+//
+// At most [Options].MaxMapped queues are mapped: they keep their files open, and Put stores into the
+// mapping. The others are buffered and hold no descriptor and no mapping:
+//
+//	Put ─► buffer ─ pwrite ─► page cache ─ one syncfs for all queues ─► disk
+//	         │                    │ pread
+//	         ▼                    ▼
+//	  tailing readers       other readers
+//
+// The [Flusher] writes a buffer when it has filled a page, and all buffers when it syncs all queues.
+// It also creates the directories and files. A crash loses the buffers, and recovery dispatches their
+// records again, as it does for unsynced entries after a power failure. Rare operations, such as
+// truncation, first write the buffer and then map the files for a moment.
+//
+// A mapped queue that is idle becomes buffered, and a buffered queue in use takes the free place.
+//
 // # Opening
 //
 // A store may have thousands of queues, most of them idle, so [LoadTable] makes few system calls
@@ -57,7 +74,9 @@
 //
 //	LoadTable ─► Sum, CorrectMin, Settle ─► … ─► Sync, Sum, Close    opens no file
 //	                                        ├──► Read, Entries, Put  opens the file it needs
-//	                                        └──► search, truncation  opens all files of the queue
+//	                                        └──► truncation          opens all files of the queue
+//
+// Searches read single pages with pread, and so does the search for the end after a clean shutdown.
 //
 // LoadTable detects invalid names, sizes and entries. A later change to a file, or running out of
 // descriptors or mappings, makes the first use fail. That failure changes nothing, and the call may

@@ -1,6 +1,8 @@
 package consumequeue
 
 import (
+	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -8,6 +10,11 @@ import (
 // flushLeastPages is the number of dirty pages at which a queue file is synced without waiting for
 // the periodic sync of all queues.
 const flushLeastPages = 2
+
+// logBytesPerBuffered is how far the log may grow, for each buffered queue, between two syncs of all
+// queues. Such a sync writes at least one page for each queue with a new entry, so this keeps the
+// queues' share of the disk writes below a quarter.
+const logBytesPerBuffered = 4 * pageBytes
 
 // FlusherOptions configures a Flusher. All fields must be set.
 type FlusherOptions struct {
@@ -36,9 +43,12 @@ type Flusher struct {
 	table *Table
 	opt   FlusherOptions
 
-	// These fields describe the last time that all queues were synced. Only Step uses them.
+	mu       sync.Mutex // held while the queues are synced
+	lastIdle time.Time  // last time that idle queues were unmapped; guarded by mu
+
+	// These fields describe the last time that all queues were synced. They are guarded by mu.
 	lastFull  time.Time
-	file      int64 // index of the log file that dispatch had reached
+	offset    int64 // log offset that dispatch had reached
 	deletions int64
 
 	durable atomic.Pointer[DurableEntries]
@@ -55,35 +65,78 @@ type DurableEntries struct {
 // NewFlusher returns a Flusher for the queues of t. The first periodic sync of all queues is due
 // after o.Interval.
 func NewFlusher(t *Table, o FlusherOptions) *Flusher {
-	return &Flusher{table: t, opt: o, lastFull: time.Now()}
+	t.paced.Store(true)
+	return &Flusher{table: t, opt: o, lastFull: time.Now(), lastIdle: time.Now()}
 }
 
 // Name implements service.Service.
 func (f *Flusher) Name() string { return "queue-flush" }
 
-// Step syncs the queue files that have enough dirty pages. It syncs all queues instead in three
+// Step syncs the queue files that have enough dirty pages. It syncs all queues instead in four
 // cases:
 //
 //   - The configured interval has elapsed.
-//   - Dispatch has reached a new log file. This limits how much of the log recovery must read.
+//   - Dispatch has reached a new log file, and has advanced by logBytesPerBuffered for each buffered
+//     queue. This limits how much of the log recovery must read.
+//   - The buffers have reached tableBufferBytes.
 //   - A topic was deleted. Recovery would otherwise treat its queues as lost.
 //
-// Step always reports zero work, so that the service loop does not call it again at once.
-func (f *Flusher) Step(now time.Time) (int, error) {
-	d := f.opt.Dispatched()
-	file := d.Offset / f.opt.LogFileBytes
-	if now.Sub(f.lastFull) < f.opt.Interval && file == f.file && d.Deletions == f.deletions {
-		_, err := f.table.Sync(flushLeastPages, f.opt.Truncated)
-		return 0, err
+// It then maps buffered queues that are in use, and unmaps queues that were idle for the configured
+// interval. Step always reports zero work, so that the service loop does not call it again at once.
+func (f *Flusher) Step(now time.Time) (_ int, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	t, d := f.table, f.opt.Dispatched()
+	advanced := d.Offset/f.opt.LogFileBytes != f.offset/f.opt.LogFileBytes &&
+		max(d.Offset-f.offset, f.offset-d.Offset) >= t.opt.usage.buffered.Load()*logBytesPerBuffered
+	if now.Sub(f.lastFull) >= f.opt.Interval || advanced || t.opt.usage.bufferBytes.Load() >= tableBufferBytes || d.Deletions != f.deletions {
+		f.lastFull, f.deletions = now, d.Deletions
+		err = f.syncAll()
+	} else {
+		_, err = t.Sync(flushLeastPages, f.opt.Truncated)
 	}
-	f.lastFull, f.file, f.deletions = now, file, d.Deletions
-	return 0, f.SyncAll()
+	unmapIdle := now.Sub(f.lastIdle) >= f.opt.Interval
+	if unmapIdle {
+		f.lastIdle = now
+	}
+	if t.opt.limited() {
+		t.syncMu.Lock()
+		defer t.syncMu.Unlock()
+		err = errors.Join(err, t.rebalance(unmapIdle))
+	}
+	return 0, err
+}
+
+// SyncBelow makes the entries of buffered queues durable for the dispatched records below a log
+// offset. Call it before those records are deleted. A queue that lost its last entries in a crash
+// could not get them back from the log, and would use their queue offsets again.
+func (f *Flusher) SyncBelow(offset int64) error {
+	due := func() bool {
+		d := f.Durable()
+		return f.table.opt.usage.buffered.Load() > 0 && (d == nil || d.Offset < offset)
+	}
+	if !due() {
+		return nil
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !due() {
+		return nil
+	}
+	return f.syncAll()
 }
 
 // SyncAll syncs all queues, which makes the entries of all records dispatched before the call
 // durable. It then updates the value that [Flusher.Durable] returns.
 func (f *Flusher) SyncAll() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.syncAll()
+}
+
+func (f *Flusher) syncAll() error {
 	d := f.opt.Dispatched()
+	f.offset = d.Offset
 	if _, err := f.table.Sync(0, f.opt.Truncated); err != nil {
 		return err
 	}

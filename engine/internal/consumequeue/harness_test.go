@@ -209,14 +209,17 @@ func OpenTable(root string, o Options) (*Table, error) {
 	return t, nil
 }
 
-// Open loads and settles the queue in dir, creating the directory if necessary.
+// Open loads and settles the queue in dir, creating the directory if necessary. If o limits the
+// number of mapped queues, the queue is buffered.
 func Open(dir string, o Options) (*Queue, error) {
 	o.Files.Lazy = true
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	q, err := load(dir, &o)
-	if err != nil {
+	o.usage = new(usage)
+	q := &Queue{dir: dir, opt: &o, movable: o.limited()}
+	q.buffered.Store(q.movable)
+	if err := q.load(); err != nil {
 		return nil, err
 	}
 	if err := q.settle(); err != nil {

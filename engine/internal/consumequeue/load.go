@@ -26,15 +26,20 @@ func LoadTable(root string, o Options) (*Table, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	o.Files.Lazy = true
+	o.Files.Lazy, o.usage = true, new(usage)
 	t := &Table{root: root, opt: &o, queues: make(map[string]map[int32]*Queue), failed: make(map[string]map[int32]*Queue)}
 	found, err := list(root, o.Logger)
 	if err != nil {
 		return nil, fmt.Errorf("open consume queues: %w", err)
 	}
 	progress := progress{logger: o.Logger, total: len(found), last: time.Now()}
+	for i, e := range found {
+		found[i].Queue = t.newQueue(e.Topic, e.ID)
+	}
 	err = eachParallel(found, func(e *NamedQueue) (err error) {
-		e.Queue, err = load(t.dir(e.Topic, e.ID), t.opt)
+		if err = e.load(); err != nil {
+			e.Queue = nil
+		}
 		progress.done(time.Now())
 		return err
 	})
@@ -50,7 +55,7 @@ func LoadTable(root string, o Options) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.sorted = found
+	t.sorted, t.added = found, nil
 	return t, nil
 }
 
@@ -65,8 +70,8 @@ func LoadTable(root string, o Options) (*Table, error) {
 // positive. It is rebuilt at every startup until that message expires.
 func (t *Table) DiscardIncomplete(minPhysical int64) (lost bool) {
 	for _, e := range t.All() {
-		files := e.files.Files()
-		if len(files) == 0 || files[0].Base() == 0 || !e.first.ok() || e.first.offset*EntryBytes != files[0].Base() || e.first.entry.PhysicalOffset < minPhysical {
+		files, first := e.files.Files(), e.buffer.first
+		if len(files) == 0 || files[0].Base() == 0 || !first.ok() || first.offset*EntryBytes != files[0].Base() || first.entry.PhysicalOffset < minPhysical {
 			continue
 		}
 		t.opt.Logger.Warn("the oldest files of a consume queue are missing; rebuilding the queue from the commit log", "queue", e.dir, "firstFile", files[0].Path())
@@ -80,6 +85,9 @@ func (t *Table) DiscardIncomplete(minPhysical int64) (lost bool) {
 func (t *Table) Settle() error {
 	if err := fsutil.MkdirAll(t.root); err != nil {
 		return fmt.Errorf("open consume queues: %w", err)
+	}
+	if !t.opt.Clean && t.opt.limited() { // a buffered queue may have created a topic directory
+		t.opt.usage.rootUnsynced.Store(true)
 	}
 	return eachParallel(t.All(), func(e *NamedQueue) error { return e.settle() })
 }

@@ -106,6 +106,9 @@ func TestQueue_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m := &model{perFile: rapid.Int64Range(1, 6).Draw(rt, "perFile"), entries: map[int64]Entry{}}
 		o, _ := onHeap(m.perFile)
+		if rapid.Bool().Draw(rt, "limited") {
+			o.MaxMapped, o.Files.SyncLater = 1, true
+		}
 		q, err := Open(t.TempDir(), o)
 		if err != nil {
 			rt.Fatal(err)
@@ -196,6 +199,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 			},
 			"expire": func(rt *rapid.T) {
 				physical := inLog()
+				must(q.writeBuffer()) // as Flusher.SyncBelow does
 				deleted, err := q.DeleteBefore(physical, noon)
 				must(err)
 				to := m.min
@@ -220,7 +224,17 @@ func TestQueue_MatchesModel(t *testing.T) {
 				_, err := q.Sync(rapid.IntRange(0, 2).Draw(rt, "pages"))
 				must(err)
 			},
+			"write the buffer": func(*rapid.T) { must(q.writeBuffer()) },
+			"map or unmap": func(*rapid.T) {
+				if q.buffered.Load() {
+					q.becomeMapped()
+				} else if q.movable {
+					_, err := q.Sync(0)
+					must(errors.Join(err, q.becomeBuffered()))
+				}
+			},
 			"restart": func(rt *rapid.T) {
+				must(q.writeBuffer())
 				o.Clean = rapid.Bool().Draw(rt, "clean")
 				q.Close()
 				q, err = Open(q.Dir(), o)

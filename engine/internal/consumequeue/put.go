@@ -34,23 +34,38 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 		case q.maxPhysical.Load() > 0:
 			return &GapError{Dir: q.dir, QueueOffset: offset, Max: next}
 		}
-		if err := q.reset(offset); err != nil {
+		q.writeMu.Lock()
+		err := q.reset(offset)
+		q.writeMu.Unlock()
+		if err != nil {
 			return err
 		}
 	}
-	f, err := q.tail()
+	q.markUsed()
+	var err error
+	if q.buffered.Load() {
+		err = q.putBuffered(offset, e)
+	} else {
+		err = q.putMapped(offset, e, ext)
+	}
+	if err != nil {
+		return err
+	}
+	q.maxPhysical.Store(e.End())
+	q.max.Store(offset + 1)
+	return nil
+}
+
+// putMapped stores the entry at offset Max through the mapping.
+func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
+	f, err := q.tail(offset)
 	if err != nil {
 		return err
 	}
 	if ext != nil {
 		e.TagsCode = q.extend(ext)
 	}
-	if err := q.store(f, e, 1); err != nil {
-		return err
-	}
-	q.maxPhysical.Store(e.End())
-	q.max.Store(offset + 1)
-	return nil
+	return q.store(f, e, 1)
 }
 
 // maxQueueOffset keeps byte positions in a queue from overflowing an int64.
@@ -98,17 +113,17 @@ func (q *Queue) isTorn(offset, address int64) bool {
 // Skip fills the queue with placeholder entries up to the given queue offset, so that the next Put
 // is at that offset. One call can skip at most as many entries as one file holds.
 func (q *Queue) Skip(offset int64) error {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
-	if q.closed {
-		return ErrClosed
+	q.lockFiles()
+	defer q.unlockFiles()
+	if err := q.beginRewrite(); err != nil {
+		return err
 	}
 	next := q.max.Load()
 	if perFile := q.opt.Files.FileBytes / EntryBytes; offset < next || offset-next > perFile || offset > maxQueueOffset {
 		return fmt.Errorf("%w: cannot skip to queue offset %d in %s: the queue ends at offset %d and can skip forward by at most %d entries", errInvalid, offset, q.dir, next, perFile)
 	}
 	for next < offset {
-		f, err := q.tail()
+		f, err := q.tail(next)
 		if err != nil {
 			return err
 		}
@@ -130,8 +145,8 @@ func (q *Queue) Skip(offset int64) error {
 // readers hold stay valid. Only recovery may pass an offset below the current end, because readers
 // must never see a queue shrink.
 func (q *Queue) Reset(offset int64) error {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
+	q.lockFiles()
+	defer q.unlockFiles()
 	if q.closed {
 		return ErrClosed
 	}
@@ -141,7 +156,7 @@ func (q *Queue) Reset(offset int64) error {
 	if err := q.reset(offset); err != nil {
 		return err
 	}
-	f, err := q.tail()
+	f, err := q.tail(offset)
 	if err != nil {
 		return err
 	}
@@ -154,9 +169,11 @@ func (q *Queue) Reset(offset int64) error {
 // reset deletes all files of the queue and sets Min and Max to offset.
 func (q *Queue) reset(offset int64) error {
 	q.raiseMin(q.max.Load())
+	q.rewrites++
 	if err := q.held.dropAll(q.files, time.Now()); err != nil {
 		return fmt.Errorf("reset consume queue %s: %w", q.dir, err)
 	}
+	q.discardBuffer()
 	q.closeExt()
 	q.unerased = false
 	q.maxPhysical.Store(0)
@@ -168,17 +185,22 @@ func (q *Queue) reset(offset int64) error {
 	return nil
 }
 
-// tail returns the file in which the next entry belongs, creating it if necessary. If that entry is
-// not at the start of a new file, the positions before it are filled with placeholder entries.
-func (q *Queue) tail() (*segment.File, error) {
+// tail returns the file for the next entry to be written, which has the given queue offset. It
+// creates the file if necessary. If the entry is not at the start of a new file, the positions
+// before it are filled with placeholder entries.
+func (q *Queue) tail(offset int64) (*segment.File, error) {
 	if err := q.erase(); err != nil {
 		return nil, err
 	}
-	end := q.max.Load() * EntryBytes
+	end := offset * EntryBytes
 	f := q.files.Last()
 	if f == nil || f.Full() {
+		create := q.files.Create
+		if q.buffered.Load() {
+			create = q.createUnmapped
+		}
 		var err error
-		if f, err = q.files.Create(end - end%q.opt.Files.FileBytes); err != nil {
+		if f, err = create(end - end%q.opt.Files.FileBytes); err != nil {
 			return nil, fmt.Errorf("consume queue: %w", err)
 		}
 	}
@@ -193,6 +215,9 @@ func (q *Queue) tail() (*segment.File, error) {
 // store appends n copies of an entry to f. If the disk cannot allocate a page, store returns an
 // error and does not advance the file's write position.
 func (q *Queue) store(f *segment.File, e Entry, n int64) error {
+	if q.buffered.Load() {
+		return appendTimes(f, e, n)
+	}
 	b, err := f.Reserve(n * EntryBytes)
 	if err != nil {
 		return err

@@ -24,10 +24,18 @@ type Options struct {
 	Durable int64
 	Logger  *slog.Logger
 
+	// MaxMapped is the number of queues that may keep their files open and mapped; the others are
+	// buffered. If it is not positive, or extension files are enabled, all queues stay mapped. So do
+	// the queues of the topic AlwaysMapped. Buffering requires Files.SyncLater.
+	MaxMapped    int
+	AlwaysMapped string
+
 	// ExtRoot is the root directory of the extension files, or empty to disable them. ExtFileBytes
 	// is the size of each extension file.
 	ExtRoot      string
 	ExtFileBytes int64
+
+	usage *usage // set by LoadTable
 }
 
 func (o *Options) check() error {
@@ -46,16 +54,22 @@ type Queue struct {
 	opt   *Options       // immutable
 	files *segment.Queue // safe for concurrent use
 
-	// These fields cache the first and last message that the queue had when it was loaded, so that
-	// they can be read without opening a file. They never change.
-	first, last   message
-	firstPhysical int64
-	discard       bool // set by Discard; makes settle empty the queue
+	firstPhysical int64 // log offset in the first entry when the queue was loaded; immutable
+	discard       bool  // set by Discard; makes settle empty the queue
 
-	putMu    sync.Mutex // serializes writing, truncating and closing
-	closed   bool       // guarded by putMu
-	unerased bool       // stale bytes may follow Max; guarded by putMu
-	eraseErr error      // first error from erase; guarded by putMu
+	movable  bool        // immutable; the queue can change between mapped and buffered
+	buffered atomic.Bool // written with Table.syncMu, putMu and writeMu held
+	used     atomic.Bool // see Table.rebalance
+	buffer   buffer
+
+	// The files and the fields below are changed by Put if the queue is mapped, with putMu held, and
+	// by writeBuffer if it is buffered, with writeMu held. Everything else holds both; see lockFiles.
+	putMu    sync.Mutex
+	writeMu  sync.Mutex // acquired after putMu
+	closed   bool
+	unerased bool  // stale bytes may follow the last entry in the files
+	eraseErr error // first error from erase
+	rewrites int64 // number of calls of beginRewrite
 
 	// These fields are the bounds of the queue. They are written with putMu held, except that
 	// CorrectMin raises q.min without the lock.
@@ -73,19 +87,18 @@ type Queue struct {
 	held heldFiles // deleted files that readers still hold
 }
 
-// load opens a queue and finds its end without changing any file. The queue is read-only until its
-// settle method is called.
-func load(dir string, o *Options) (*Queue, error) {
-	files, err := segment.OpenQueue(dir, &o.Files, o.Logger)
-	if err != nil {
-		return nil, fmt.Errorf("open consume queue: %w", err)
+// load opens the queue's directory and finds its end without changing any file. The queue is
+// read-only until its settle method is called.
+func (q *Queue) load() (err error) {
+	if q.files, err = segment.OpenQueue(q.dir, &q.opt.Files, q.opt.Logger); err != nil {
+		q.leave()
+		return fmt.Errorf("open consume queue: %w", err)
 	}
-	q := &Queue{dir: dir, opt: o, files: files}
 	if err := q.recover(); err != nil {
-		files.Close()
-		return nil, fmt.Errorf("recover consume queue %s: %w", dir, err)
+		q.Close()
+		return fmt.Errorf("recover consume queue %s: %w", q.dir, err)
 	}
-	return q, nil
+	return nil
 }
 
 // Dir returns the queue's directory.
@@ -111,7 +124,7 @@ func (q *Queue) FirstPhysical() int64 { return q.firstPhysical }
 func (q *Queue) Discard() { q.discard = true }
 
 // Files returns the number of files in the queue and its open extension, including deleted files
-// that readers hold. Each file that has been used costs a mapping and a descriptor.
+// that readers hold. In a mapped queue, each file in use costs a mapping and a descriptor.
 func (q *Queue) Files() int {
 	n := len(q.files.Files()) + q.held.count()
 	if x := q.ext.open.Load(); x != nil {
@@ -130,12 +143,12 @@ func (q *Queue) raiseMin(offset int64) {
 	}
 }
 
-// Close closes the files without syncing them. Entries that readers hold stay valid until they are
-// released.
+// Close closes the files without writing the buffer or syncing. Entries that readers hold stay valid
+// until they are released.
 func (q *Queue) Close() {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
-	q.closed = true
+	q.lockFiles()
+	defer q.unlockFiles()
+	q.leave()
 	q.closeExt()
 	q.files.Close()
 }
@@ -143,13 +156,14 @@ func (q *Queue) Close() {
 // Destroy closes the queue and deletes its files, and its directory if that is then empty. Files
 // that readers hold are unlinked at once and freed by the last Release or by Reap.
 func (q *Queue) Destroy(now time.Time) error {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
-	q.closed = true
+	q.lockFiles()
+	defer q.unlockFiles()
+	q.leave()
 	if err := q.destroyExt(now); err != nil {
 		return err
 	}
 	q.raiseMin(q.max.Load())
+	q.discardBuffer()
 	if err := q.held.dropAll(q.files, now); err != nil {
 		return fmt.Errorf("destroy consume queue %s: %w", q.dir, err)
 	}

@@ -11,7 +11,7 @@ import (
 
 // Read returns the entry of the message at a queue offset. It returns false if the offset is
 // outside [Min, Max), the entry is a pre-fill entry, or the file has been deleted or cannot be
-// read. It allocates only when it opens a file.
+// read. A mapped queue allocates only when it opens a file.
 func (q *Queue) Read(offset int64) (Entry, bool) {
 	if offset < q.min.Load() || offset >= q.max.Load() {
 		return Entry{}, false
@@ -22,29 +22,43 @@ func (q *Queue) Read(offset int64) (Entry, bool) {
 
 // at reads the entry at an offset below Max, even if the entry has expired.
 func (q *Queue) at(offset int64) (Entry, error) {
-	f := q.files.Find(offset * EntryBytes)
-	if f == nil || !f.Available() {
-		return Entry{}, ErrNotFound
+	e, f, err := q.locate(offset)
+	if f == nil {
+		return e, err
 	}
-	if !f.Opened() { // an unopened file has not changed since load
-		for _, known := range [...]message{q.first, q.last} {
-			if known.offset == offset && known.ok() {
-				return known.entry, nil
-			}
-		}
-	}
-	view, err := viewOf(f, offset*EntryBytes-f.Base(), EntryBytes)
+	view, err := viewOf(f, offset*EntryBytes-f.Base(), EntryBytes, q.buffered.Load())
 	if err != nil {
 		return Entry{}, err
 	}
-	e, err := decode(view.Bytes())
+	e, err = decode(view.Bytes())
 	view.Release()
 	return e, err
 }
 
-// viewOf returns a view of n bytes of f, opening the file if necessary. It returns ErrNotFound if
-// the file is being deleted.
-func viewOf(f *segment.File, pos, n int64) (segment.View, error) {
+// locate returns the entry at an offset below Max if it is in memory, and otherwise its file.
+func (q *Queue) locate(offset int64) (Entry, *segment.File, error) {
+	if b := q.inBuffer(offset); b != nil {
+		return DecodeEntry(b), nil, nil
+	}
+	f := q.files.Find(offset * EntryBytes)
+	if f == nil || !f.Available() {
+		return Entry{}, nil, ErrNotFound
+	}
+	if !f.Opened() {
+		if e, ok := q.buffer.known(offset); ok {
+			return e, nil, nil
+		}
+	}
+	return Entry{}, f, nil
+}
+
+// viewOf returns a view of n bytes of f. It either reads a copy of them, or uses the mapping and
+// opens the file if necessary. It returns ErrNotFound if the file is being deleted.
+func viewOf(f *segment.File, pos, n int64, copied bool) (segment.View, error) {
+	if copied && n >= 0 {
+		b := make([]byte, n)
+		return segment.HeapView(b), readFile(f, b, pos)
+	}
 	if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
 		return segment.View{}, fmt.Errorf("consume queue: %w", err)
 	}
@@ -61,8 +75,8 @@ func decode(b []byte) (e Entry, err error) {
 	return DecodeEntry(b), nil
 }
 
-// Entries is a view of consecutive entries in one mapped queue file. It must not be used after
-// Release. The zero value is empty.
+// Entries is a view of consecutive entries in one queue file or in a queue's buffer. It must not be
+// used after Release. The zero value is empty.
 type Entries struct {
 	view  segment.View
 	first int64
@@ -72,25 +86,44 @@ type Entries struct {
 // stops at the end of the file or at Max, and may include pre-fill entries.
 //
 // It returns ErrNotFound if from is outside [Min, Max) or the file is being deleted. It touches
-// every page of the view, so that a disk read error is returned here and does not fault later. It
-// allocates only when it fails or opens a file.
+// every page of the view, so that a disk read error is returned here and does not fault later. A
+// mapped queue allocates only when it fails or opens a file.
 func (q *Queue) Entries(from int64, limit int) (Entries, error) {
+	return q.entries(from, limit, q.buffered.Load())
+}
+
+// ColdEntries is like Entries, for entries that may not be in the page cache. It copies them with a
+// system call, during which the Go scheduler can run other goroutines. A page fault would block one
+// of its Ps.
+func (q *Queue) ColdEntries(from int64, limit int) (Entries, error) {
+	return q.entries(from, limit, true)
+}
+
+func (q *Queue) entries(from int64, limit int, copied bool) (Entries, error) {
 	end := q.max.Load()
 	if from < q.min.Load() || from >= end || limit <= 0 {
 		return Entries{}, ErrNotFound
 	}
-	return q.span(from, from+min(end-from, int64(limit)))
+	if q.markUsed(); copied {
+		limit = min(limit, pageBytes/EntryBytes)
+	}
+	return q.spanOf(from, from+min(end-from, int64(limit)), copied)
 }
 
 // span returns a view of the entries at the queue offsets [from, to), or fewer if their file ends
 // earlier. The range must not extend past the end of the queue.
-func (q *Queue) span(from, to int64) (Entries, error) {
+func (q *Queue) span(from, to int64) (Entries, error) { return q.spanOf(from, to, q.buffered.Load()) }
+
+func (q *Queue) spanOf(from, to int64, copied bool) (Entries, error) {
+	if b := q.inBuffer(from); b != nil {
+		return Entries{view: segment.HeapView(b[:min(int64(len(b)), (to-from)*EntryBytes)]), first: from}, nil
+	}
 	f := q.files.Find(from * EntryBytes)
 	if f == nil || !f.Available() {
 		return Entries{}, ErrNotFound
 	}
 	pos := from*EntryBytes - f.Base()
-	view, err := viewOf(f, pos, min((to-from)*EntryBytes, f.ReadPosition()-pos))
+	view, err := viewOf(f, pos, min((to-from)*EntryBytes, f.ReadPosition()-pos), copied)
 	if err != nil {
 		return Entries{}, err
 	}
@@ -105,6 +138,9 @@ func (q *Queue) span(from, to int64) (Entries, error) {
 // Callers use it to diagnose an entry that cannot be read.
 func (q *Queue) CheckLength(offset int64) error {
 	f := q.files.Find(offset * EntryBytes)
+	if f != nil && f.Available() && !f.Opened() && q.opt.limited() {
+		return asTruncated(f.CheckLength())
+	}
 	if f == nil || !f.Opened() {
 		return nil
 	}
@@ -139,7 +175,9 @@ func (e *Entries) Release() { e.view.Release() }
 // lastMessage returns the last entry before the given queue offset that refers to a message. It
 // skips invalid entries and placeholders.
 func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
-	if e, err := q.at(below - 1); below > 0 && err == nil && e.Valid() && !e.IsPrefill() {
+	c := q.cursor()
+	defer c.close()
+	if e, err := c.at(below - 1); below > 0 && err == nil && e.Valid() && !e.IsPrefill() {
 		return below - 1, e, true // fast path that touches only one page
 	}
 	for below > 0 {
@@ -167,7 +205,17 @@ func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
 // firstMessage returns the first queue offset in [from, to) whose entry is not a placeholder. If
 // there is none, it returns the end of that range.
 func (q *Queue) firstMessage(from, to int64) int64 {
-	if e, err := q.at(from); from < to && err == nil && e.Valid() && !e.IsPrefill() {
+	c := q.cursor()
+	defer c.close()
+	return c.firstMessage(from, to)
+}
+
+func (c *cursor) firstMessage(from, to int64) int64 {
+	q := c.q
+	if from >= to {
+		return to
+	}
+	if e, err := c.at(from); err == nil && e.Valid() && !e.IsPrefill() {
 		return from
 	}
 	for from < to {

@@ -42,7 +42,7 @@ func (q *Queue) recover() error {
 	if slices.ContainsFunc(files, func(f *segment.File) bool { return f.Short() || f.Missing() }) {
 		from = 0 // scan everything, because opening the files below would extend or create them
 	}
-	s, err := scan(files, from, q.opt.Logger)
+	s, err := scan(files, from, q.opt.Clean && q.opt.limited(), q.opt.Logger)
 	if err != nil {
 		return err
 	}
@@ -53,12 +53,14 @@ func (q *Queue) recover() error {
 		}
 		s.first = message{offset: files[0].Base() / EntryBytes, entry: e}
 	}
-	q.first, q.last, q.unerased = s.first, s.last, !q.opt.Clean && !s.zeros
+	q.buffer.first, q.buffer.last, q.unerased = s.first, s.last, !q.opt.Clean && !s.zeros
 	end := s.end / EntryBytes
 	if from > 0 && (!s.first.ok() || !s.last.ok()) {
 		// The first or last message is in an unscanned file.
-		if err := q.files.EnsureOpen(); err != nil {
-			return err
+		if !q.buffered.Load() {
+			if err := q.files.EnsureOpen(); err != nil {
+				return err
+			}
 		}
 		q.min.Store(files[0].Base() / EntryBytes)
 		q.setBounds(end)
@@ -95,7 +97,7 @@ func (q *Queue) settle() error {
 
 // erase durably zeroes the last file from the end of the queue on, because an unclean shutdown may
 // have left stale entries there. It must run before the next entry is stored, or the stale entries
-// could be mistaken for valid ones. The caller must hold putMu.
+// could be mistaken for valid ones. The caller must be the writer of the files.
 func (q *Queue) erase() error {
 	last := q.files.Last()
 	if !q.unerased || last == nil {
@@ -104,7 +106,7 @@ func (q *Queue) erase() error {
 	if err := last.EnsureOpen(); err != nil {
 		return fmt.Errorf("consume queue: %w", err)
 	}
-	if err := last.Erase(q.max.Load()*EntryBytes-last.Base(), true, &q.opt.Files); err != nil {
+	if err := last.Erase(last.Wrote(), true, &q.opt.Files); err != nil {
 		err = fmt.Errorf("erase stale entries after the end of consume queue %s: %w", q.dir, err)
 		q.eraseErr = cmp.Or(q.eraseErr, err)
 		return err
@@ -125,10 +127,13 @@ func (q *Queue) setBounds(end int64) {
 // TruncateTo durably removes the entries whose records extend past a log offset. Recovery calls it
 // after truncating the commit log. Pre-fill entries before the first message are kept.
 func (q *Queue) TruncateTo(physical int64) error {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
+	q.lockFiles()
+	defer q.unlockFiles()
 	if q.maxPhysical.Load() <= physical {
 		return nil
+	}
+	if err := q.beginRewrite(); err != nil {
+		return err
 	}
 	if err := q.files.EnsureOpen(); err != nil {
 		return fmt.Errorf("truncate consume queue %s: %w", q.dir, err)
@@ -149,10 +154,13 @@ func (q *Queue) TruncateTo(physical int64) error {
 // TruncateAt durably removes the entries at and after a queue offset, so that they can be put
 // again. Recovery calls it after a [ConflictError].
 func (q *Queue) TruncateAt(offset int64) error {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
+	q.lockFiles()
+	defer q.unlockFiles()
 	if offset >= q.max.Load() {
 		return nil
+	}
+	if err := q.beginRewrite(); err != nil {
+		return err
 	}
 	if err := q.files.EnsureOpen(); err != nil {
 		return fmt.Errorf("truncate consume queue %s: %w", q.dir, err)
@@ -160,13 +168,10 @@ func (q *Queue) TruncateAt(offset int64) error {
 	return q.truncate(offset)
 }
 
-// truncate truncates the queue at a queue offset. The files must be open, and the caller must hold
-// putMu.
+// truncate truncates the queue at a queue offset. The files must be open, and the caller must have
+// called beginRewrite.
 func (q *Queue) truncate(offset int64) error {
 	files := q.files.Files()
-	if q.closed {
-		return ErrClosed
-	}
 	if len(files) == 0 || offset*EntryBytes < files[0].Base() {
 		return fmt.Errorf("%w: cannot truncate %s at queue offset %d, which precedes its first file", errInvalid, q.dir, offset)
 	}

@@ -14,11 +14,13 @@ import (
 // It returns the log offset from which the caller must dispatch records to the queue again. When
 // Put returns a [ConflictError], the caller overwrites that entry with Replace.
 func (q *Queue) Repair() (from int64, err error) {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
+	q.lockFiles()
+	defer q.unlockFiles()
 	if q.closed {
 		return 0, ErrClosed
 	}
+	q.rewrites++
+	q.buffer.forget()
 	if err := fsutil.MkdirAll(q.dir); err != nil {
 		return 0, fmt.Errorf("repair consume queue: %w", err)
 	}
@@ -52,10 +54,13 @@ func (q *Queue) Repair() (from int64, err error) {
 func (q *Queue) Replace(offset int64, e Entry) error {
 	q.syncMu.Lock()
 	defer q.syncMu.Unlock()
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
+	q.lockFiles()
+	defer q.unlockFiles()
+	if err := q.beginRewrite(); err != nil {
+		return err
+	}
 	f := q.files.Find(offset * EntryBytes)
-	if q.closed || f == nil {
+	if f == nil {
 		return ErrClosed
 	}
 	var b [EntryBytes]byte

@@ -46,10 +46,11 @@ func lastTrusted(files []*segment.File, durable int64) (int, error) {
 	return 0, nil
 }
 
-// scan reads the entries of files[from:] up to the first invalid one.
-func scan(files []*segment.File, from int, logger *slog.Logger) (s scanned, err error) {
+// scan reads the entries of files[from:] up to the first invalid one. If the files are known to be
+// complete, it skips the middle of each.
+func scan(files []*segment.File, from int, complete bool, logger *slog.Logger) (s scanned, err error) {
 	for i, f := range files[from:] {
-		if err := s.walk(f); err != nil {
+		if err := s.walk(f, complete); err != nil {
 			return s, err
 		}
 		if s.end == f.End() {
@@ -78,7 +79,7 @@ var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 
 // walk continues the scan in f, the next file of the queue. It stops at the first entry that is
 // invalid or not in log order.
-func (s *scanned) walk(f *segment.File) error {
+func (s *scanned) walk(f *segment.File, complete bool) error {
 	room := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(room)
 	s.end, s.zeros = f.Base(), true
@@ -91,6 +92,30 @@ func (s *scanned) walk(f *segment.File) error {
 		if len(rest) > 0 {
 			s.zeros = s.end+int64(len(rest)) == f.End() && bytes.Count(rest, []byte{0}) == len(rest)
 			return nil
+		}
+		if complete && s.first.ok() {
+			if err := s.skip(f); err != nil {
+				return err
+			}
+			complete, size = false, firstPieceBytes/pieceGrowth
+		}
+	}
+	return nil
+}
+
+// skip advances the scan to less than a page before the last message of f, with a binary search.
+// Corrupt entries that it passes are found and rebuilt when they are read, as in earlier files.
+func (s *scanned) skip(f *segment.File) error {
+	for end := f.End(); end-s.end > firstPieceBytes; {
+		var b [EntryBytes]byte
+		mid := s.end + (end-s.end)/EntryBytes/2*EntryBytes
+		if err := peek(f, b[:], mid-f.Base()); err != nil {
+			return err
+		}
+		if m := (message{mid / EntryBytes, DecodeEntry(b[:])}); m.ok() && m.entry.PhysicalOffset >= s.logEnd {
+			s.end, s.logEnd, s.last = mid+EntryBytes, m.entry.End(), m
+		} else {
+			end = mid
 		}
 	}
 	return nil

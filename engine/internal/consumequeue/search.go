@@ -66,7 +66,9 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 // in the log range [from, to), in which store times never decrease.
 func (q *Queue) searchRun(lo, hi, from, to int64, s *TimeSearch) (offset int64, found bool, err error) {
 	var lastInRun, firstInRun bool // whether each result of search lies in this run
-	last, first, err := q.search(lo, hi, func(e Entry) (bool, error) {
+	c := q.cursor()
+	defer c.close()
+	last, first, err := c.search(lo, hi, func(e Entry) (bool, error) {
 		if !e.Valid() {
 			return false, ErrLost
 		}
@@ -108,10 +110,14 @@ func (q *Queue) MinIn(minPhysical int64) int64 {
 func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
 	first := hi
-	if e, ok := q.Read(lo); ok && e.PhysicalOffset >= minPhysical { // the usual case; opens no file
-		first = lo
-	} else if lo < hi && q.maxPhysical.Load() > minPhysical {
-		last, live, err := q.search(lo, hi, func(e Entry) (bool, error) {
+	c := q.cursor()
+	defer c.close()
+	if lo >= hi || q.maxPhysical.Load() <= minPhysical {
+		// All entries have expired.
+	} else if e, err := c.at(lo); err == nil && (message{lo, e}).ok() && e.PhysicalOffset >= minPhysical {
+		first = lo // the usual case
+	} else {
+		last, live, err := c.search(lo, hi, func(e Entry) (bool, error) {
 			if !e.Valid() {
 				return false, ErrNotFound
 			}
@@ -121,7 +127,7 @@ func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 			return lo, fmt.Errorf("find the first unexpired entry of consume queue %s: %w", q.dir, err)
 		}
 		// The log may still have the records of lost entries.
-		first = q.firstMessage(max(last+1, lo), live)
+		first = c.firstMessage(max(last+1, lo), live)
 	}
 	q.raiseMin(first)
 	q.correctedFor.Store(minPhysical)
@@ -133,11 +139,11 @@ func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 // offset of the last true entry (or -1) and of the first false entry (or hi).
 //
 // It skips placeholders, deleted files, and entries for which the predicate returns ErrNotFound.
-func (q *Queue) search(lo, hi int64, before func(Entry) (bool, error)) (last, first int64, err error) {
+func (c *cursor) search(lo, hi int64, before func(Entry) (bool, error)) (last, first int64, err error) {
 	last, first = -1, hi
 	for lo < hi {
 		mid := lo + (hi-lo)/2
-		at, isBefore, err := q.probe(mid, hi, before)
+		at, isBefore, err := c.probe(mid, hi, before)
 		switch {
 		case err != nil:
 			return 0, 0, err
@@ -155,10 +161,10 @@ func (q *Queue) search(lo, hi int64, before func(Entry) (bool, error)) (last, fi
 // probe is one step of a binary search. It applies the predicate to the first usable entry in
 // [from, to), and returns that entry's offset and the result. If no entry is usable, it returns the
 // end of the range.
-func (q *Queue) probe(from, to int64, before func(Entry) (bool, error)) (at int64, isBefore bool, err error) {
+func (c *cursor) probe(from, to int64, before func(Entry) (bool, error)) (at int64, isBefore bool, err error) {
 	for at = from; at < to; at++ {
-		e, err := q.at(at)
-		if at < q.min.Load() || err == nil && e.IsPrefill() {
+		e, err := c.at(at)
+		if at < c.q.min.Load() || err == nil && e.IsPrefill() {
 			continue
 		}
 		if err == nil {

@@ -1,9 +1,11 @@
 package consumequeue
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"syscall"
 
 	"commitlab/engine/internal/segment"
@@ -15,7 +17,7 @@ const pageBytes = 4096
 
 // Sync syncs each file that is full or has at least leastPages dirty 4 KiB pages, and returns the
 // number of bytes made durable. If leastPages is 0, it syncs all entries and erases any stale data
-// after them.
+// after them. It does not write the buffer.
 //
 // A failed sync is permanent, and every later call returns errSyncFailed. No checkpoint then
 // records the queue as durable, so the next startup rebuilds its entries. The exceptions are a
@@ -25,6 +27,13 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 	defer q.syncMu.Unlock()
 	if q.syncErr != nil {
 		return 0, q.syncErr
+	}
+	if q.buffered.Load() {
+		defer func() {
+			q.writeMu.Lock()
+			defer q.writeMu.Unlock()
+			err = errors.Join(err, q.unmap())
+		}()
 	}
 	if leastPages <= 0 {
 		if err := q.finishErase(); err != nil {
@@ -41,6 +50,12 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 					q.syncErr = err
 				}
 				return synced, err
+			}
+		}
+		if q.buffered.Load() { // unlike a failed sync, a failure to open the file loses nothing
+			err := cmp.Or(q.CheckLength(f.Base()/EntryBytes), f.EnsureOpen())
+			if err != nil && f.Available() && !f.Destroying() {
+				return synced, fmt.Errorf("sync consume queue: %w", err)
 			}
 		}
 		n, err := f.Sync(q.opt.SyncPath)
@@ -70,8 +85,8 @@ func isMissingDir(err error) bool {
 // Put has already done so. Zeroing includes a sync, so a failure counts as a failed sync. The
 // caller must hold syncMu.
 func (q *Queue) finishErase() error {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
+	q.lockFiles()
+	defer q.unlockFiles()
 	if q.closed {
 		return nil
 	}
@@ -81,6 +96,11 @@ func (q *Queue) finishErase() error {
 		return q.syncErr
 	}
 	return err
+}
+
+// unsynced reports whether the files have entries that are not durable.
+func (q *Queue) unsynced() bool {
+	return slices.ContainsFunc(unsyncedFiles(q.files), func(f *segment.File) bool { return f.Flushed() < f.Wrote() })
 }
 
 // unsyncedFiles returns the files that follow the last completely synced file of list.

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/segment"
 )
 
 // A Table holds all queues of a store. It is safe for concurrent use.
@@ -29,7 +28,15 @@ type Table struct {
 
 	mu     sync.RWMutex
 	queues map[string]map[int32]*Queue // by topic and queue id; written under changeMu and mu
-	sorted []NamedQueue                // cached result of All, or nil; guarded by mu
+	added  []NamedQueue                // queues that are not in sorted yet; guarded by mu
+
+	sortMu sync.Mutex   // acquired before mu
+	sorted []NamedQueue // last result of All; guarded by sortMu
+
+	paced atomic.Bool // the store is in service; see eachPaced
+
+	syncMu  sync.Mutex // serializes Sync and rebalance
+	syncErr error      // first failed sync of the file system; guarded by syncMu
 }
 
 // A NamedQueue is a queue together with its topic and queue id.
@@ -58,7 +65,7 @@ func (t *Table) insert(e NamedQueue) {
 		t.queues[e.Topic] = make(map[int32]*Queue)
 	}
 	t.queues[e.Topic][e.ID] = e.Queue
-	t.sorted = nil
+	t.added = append(t.added, e)
 }
 
 // Get returns the queue for a topic and queue id, or nil if it does not exist.
@@ -68,9 +75,10 @@ func (t *Table) Get(topic string, id int32) *Queue {
 	return t.queues[topic][id]
 }
 
-// GetOrCreate returns a queue, durably creating its directories if it does not exist. Only the
-// dispatcher may call it. The topic must be a valid directory name. It returns ErrClosed if the
-// table is closed or a failed Delete of the topic has not been completed.
+// GetOrCreate returns a queue, creating it if it does not exist. A new buffered queue exists only in
+// memory until its buffer is written. Only the dispatcher may call it. The topic must be a valid
+// directory name. It returns ErrClosed if the table is closed or a failed Delete of the topic has
+// not been completed.
 func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	if q := t.Get(topic, id); q != nil {
 		return q, nil
@@ -86,51 +94,51 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	if !filepath.IsLocal(topic) || filepath.Base(topic) != topic || topic == "." || id < 0 {
 		return nil, fmt.Errorf("%w: cannot create a queue for topic %q and queue id %d", errInvalid, topic, id)
 	}
-	err := fsutil.Mkdir(filepath.Join(t.root, topic))
-	if err == nil {
-		err = t.opt.Files.Disk.SyncDir(t.root) // load syncs the topic directory
-	}
-	if err != nil && !errors.Is(err, os.ErrExist) {
-		return nil, fmt.Errorf("create consume queue: %w", err)
-	}
-	q, err := load(t.dir(topic, id), t.opt)
-	if err != nil {
-		return nil, err
-	}
-	if err := q.settle(); err != nil {
-		q.files.Close()
-		return nil, err
+	q := t.newQueue(topic, id)
+	if !q.buffered.Load() {
+		if err := t.createMapped(q); err != nil {
+			return nil, err
+		}
 	}
 	t.insert(NamedQueue{Topic: topic, ID: id, Queue: q})
 	return q, nil
 }
 
+// createMapped creates the directories of a new mapped queue.
+func (t *Table) createMapped(q *Queue) error {
+	err := fsutil.Mkdir(filepath.Dir(q.dir))
+	if err == nil {
+		err = t.opt.Files.Disk.SyncDir(t.root) // load syncs the topic directory
+	}
+	if err != nil && !errors.Is(err, os.ErrExist) {
+		q.leave()
+		return fmt.Errorf("create consume queue: %w", err)
+	}
+	if err := q.load(); err != nil {
+		return err
+	}
+	if err := q.settle(); err != nil {
+		q.Close()
+		return err
+	}
+	return nil
+}
+
 // All returns the current queues, sorted by topic and queue id. The caller must not modify the
 // slice.
 func (t *Table) All() []NamedQueue {
-	t.mu.RLock()
-	all := t.sorted
-	t.mu.RUnlock()
-	if all != nil {
-		return all
-	}
+	t.sortMu.Lock()
+	defer t.sortMu.Unlock()
 	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.sorted == nil {
-		t.sorted = t.sort()
+	added := t.added
+	t.added = nil
+	t.mu.Unlock()
+	if len(added) > 0 { // sorting takes long, so it must not block Get and GetOrCreate
+		all := slices.Concat(t.sorted, added)
+		slices.SortFunc(all, byName)
+		t.sorted = all
 	}
 	return t.sorted
-}
-
-// sort builds the sorted list that All returns. The caller must hold mu.
-func (t *Table) sort() (all []NamedQueue) {
-	for topic, queues := range t.queues {
-		for id, q := range queues {
-			all = append(all, NamedQueue{Topic: topic, ID: id, Queue: q})
-		}
-	}
-	slices.SortFunc(all, byName)
-	return all
 }
 
 // byName orders queues by topic and queue id.
@@ -138,13 +146,14 @@ func byName(a, b NamedQueue) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 }
 
-// Files returns the total of [Queue.Files] over all queues, and the number of queues.
+// Files returns the total of [Queue.Files] over the mapped queues, and the number of those queues.
 func (t *Table) Files() (files, queues int) {
-	all := t.All()
-	for _, e := range all {
-		files += e.Files()
+	for _, e := range t.All() {
+		if !e.buffered.Load() {
+			files, queues = files+e.Files(), queues+1
+		}
 	}
-	return files, len(all)
+	return files, queues
 }
 
 // MaxPhysical returns the largest [Queue.MaxPhysical] of all queues, or 0 if there are none.
@@ -161,36 +170,21 @@ func (t *Table) TruncateTo(physical int64) error {
 	return eachParallel(t.All(), func(e *NamedQueue) error { return e.TruncateTo(physical) })
 }
 
-// Sync calls [Queue.Sync] on all queues, even if some fail. It syncs them in parallel so that the
-// file system can combine their writes. For each queue whose file another process has truncated, it
-// calls the given callback, never concurrently.
-func (t *Table) Sync(leastPages int, truncated func(e NamedQueue, err error)) (synced int64, err error) {
-	var sum atomic.Int64
-	var mu sync.Mutex // serializes the calls of truncated
-	err = eachParallel(t.All(), func(e *NamedQueue) error {
-		n, err := e.Sync(leastPages)
-		sum.Add(n)
-		if errors.Is(err, segment.ErrTruncated) {
-			mu.Lock()
-			defer mu.Unlock()
-			truncated(*e, err)
-		}
-		return err
-	})
-	return sum.Load(), err
-}
-
 // Delete deletes all queues of a topic. It does nothing if the topic does not exist. If a file
 // cannot be removed, Delete may be retried, and the topic cannot be created again until a retry
 // succeeds.
 func (t *Table) Delete(topic string, now time.Time) error {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
+	ofTopic := func(e NamedQueue) bool { return e.Topic == topic }
+	t.sortMu.Lock()
 	t.mu.Lock()
 	queues := t.queues[topic]
 	delete(t.queues, topic)
-	t.sorted = nil
+	t.added = slices.DeleteFunc(t.added, ofTopic)
 	t.mu.Unlock()
+	t.sorted = slices.DeleteFunc(slices.Clone(t.sorted), ofTopic)
+	t.sortMu.Unlock()
 	if queues == nil {
 		queues = t.failed[topic]
 	}
@@ -237,8 +231,9 @@ func (t *Table) Reap(now time.Time, force time.Duration) (held int, err error) {
 	var errs []error
 	for _, e := range t.All() {
 		n, err := e.Reap(now, force)
-		held += n
-		errs = append(errs, err)
+		if held += n; err != nil {
+			errs = append(errs, err)
+		}
 	}
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()

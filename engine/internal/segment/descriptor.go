@@ -32,7 +32,7 @@ func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 	if err != nil {
 		return err
 	}
-	if f.Opened() {
+	if f.opt.CloseFullFiles && f.Opened() {
 		f.region.SetFile(file)
 	}
 	return errors.Join(do(file), file.Close())

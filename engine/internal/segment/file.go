@@ -24,8 +24,8 @@ type File struct {
 	size int64    // immutable
 	opt  *Options // immutable
 
-	// opened is true once the file is open and mapped. The region and data fields do not change
-	// after that.
+	// opened is true once the file is open and mapped. The region and data fields then do not
+	// change while a reference is held; see Unmap.
 	opened atomic.Bool
 	region mmap.Region
 	data   []byte // region.Bytes()
@@ -249,11 +249,11 @@ var ErrTruncated = errors.New("truncated by another process")
 // CheckLength returns an error that wraps ErrTruncated if another process has shortened the open
 // file. Accessing the mapping past the new end would fault, and pwrite there would leave a hole.
 func (f *File) CheckLength() error {
-	var info os.FileInfo
-	err := f.withFile(func(file *os.File) (err error) {
-		info, err = file.Stat()
-		return err
-	})
+	return f.withFile(f.checkLength)
+}
+
+func (f *File) checkLength(file *os.File) error {
+	info, err := file.Stat()
 	if err != nil {
 		return fmt.Errorf("stat %s: %w", f.path, err)
 	}

@@ -85,7 +85,11 @@ func (f *File) open() error {
 	if err := f.attach(file); err != nil {
 		return err
 	}
-	f.advise(f.opt.Advise, f.opt)
+	if f.Full() {
+		f.advise(f.opt.Advise, f.opt)
+	} else {
+		f.adviseWriting(f.opt)
+	}
 	return nil
 }
 

@@ -66,5 +66,8 @@ func (l *lifetime) shutdown() bool {
 // available reports whether the file still accepts new references.
 func (l *lifetime) available() bool { return l.state.Load()&closedBit == 0 }
 
+// onlyOwner reports whether the file is in use and only its owner holds a reference.
+func (l *lifetime) onlyOwner() bool { return l.state.Load() == oneReference }
+
 // idle reports whether the file has been shut down and all references have been released.
 func (l *lifetime) idle() bool { return l.state.Load() == closedBit }

@@ -67,8 +67,7 @@ func (q *Queue) MakeDir() error {
 // The offsets in the file names must differ by multiples of the file size. Files missing from the
 // middle of the log get placeholders; see File.Missing.
 func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
-	q := &Queue{dir: dir, opt: o, logger: logger}
-	q.files.Store(&[]*File{})
+	q := NewQueue(dir, o, logger)
 	found, err := list(dir, logger)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("open log directory: %w", err)
@@ -219,13 +218,15 @@ func (q *Queue) removeUnfinished() error {
 }
 
 // Create creates the file that starts at the log offset base and appends it to the queue.
-func (q *Queue) Create(base int64) (*File, error) {
+func (q *Queue) Create(base int64) (*File, error) { return q.create(base, Create) }
+
+func (q *Queue) create(base int64, create func(string, int64, *Options) (*File, error)) (*File, error) {
 	if last := q.Last(); last != nil {
 		if err := last.SyncName(); err != nil {
 			return nil, err
 		}
 	}
-	f, err := Create(filepath.Join(q.dir, FileName(base)), base, q.opt)
+	f, err := create(filepath.Join(q.dir, FileName(base)), base, q.opt)
 	if err != nil {
 		return nil, err
 	}

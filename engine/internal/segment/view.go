@@ -20,6 +20,9 @@ type owner struct {
 	block *block
 }
 
+// HeapView returns a view of bytes on the heap, which must not be modified afterwards.
+func HeapView(b []byte) View { return View{bytes: b} }
+
 // Bytes returns the contents of the view. The slice is valid until Release and must not be
 // modified.
 func (v *View) Bytes() []byte { return v.bytes }

@@ -2,6 +2,7 @@ package mmaptest
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -39,6 +40,55 @@ func (m *memory) ZeroFill(f *os.File, size int64) error {
 // SyncFile makes the length of f and its contents in the simulated page cache durable. Data that
 // was only written through a mapping is not included.
 func (m *memory) SyncFile(f *os.File) error { return m.onFile(f, (*file).sync) }
+
+// SyncFileSystem is like SyncFile and SyncDir for everything below dir. Unlike the system call, it
+// leaves the rest of the file system alone.
+func (m *memory) SyncFileSystem(dir string) error {
+	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() {
+			err = m.SyncDir(path)
+		} else if err == nil {
+			err = m.syncPath(path)
+		}
+		if errors.Is(err, fs.ErrNotExist) { // deleted during the walk
+			return nil
+		}
+		return err
+	})
+}
+
+// syncPath syncs a file if it is tracked. The other files count as durable anyway.
+func (m *memory) syncPath(path string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if known := m.find(info); known != nil {
+		return known.sync()
+	}
+	return nil
+}
+
+// WriteAt writes p to the page cache and to all mappings of f. The data is not durable until it is
+// synced. As with Map, the previous contents of a file that was not tracked count as durable.
+func (m *memory) WriteAt(f *os.File, p []byte, off int64) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	known, isNew, err := m.track(f)
+	if err == nil && isNew {
+		err = known.sync()
+	}
+	if err != nil {
+		return err
+	}
+	if off < int64(len(known.live)) {
+		copy(known.live[off:], p)
+	}
+	_, err = f.WriteAt(p, off)
+	return err
+}
 
 // PunchHole zeroes a range of f in the page cache and in all mappings. The change is not durable
 // until it is synced.
@@ -81,6 +131,9 @@ func (m *memory) SyncDir(dir string) error {
 	durable := make(map[string]*file)
 	for _, entry := range entries {
 		info, err := entry.Info()
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
 		if err != nil {
 			return err
 		}

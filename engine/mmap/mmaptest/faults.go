@@ -18,6 +18,8 @@ type Disk interface {
 	ZeroFill(f *os.File, size int64) error
 	SyncFile(f *os.File) error
 	SyncDir(dir string) error
+	SyncFileSystem(dir string) error
+	WriteAt(f *os.File, p []byte, off int64) error
 	PunchHole(f *os.File, off, n int64) error
 	NextData(f *os.File, off, size int64) (int64, error)
 	NextHole(f *os.File, off, size int64) (int64, error)
@@ -110,6 +112,16 @@ func (f *Faults) SyncFile(file *os.File) error {
 // SyncDir implements Disk.
 func (f *Faults) SyncDir(dir string) error {
 	return f.call(Event{Op: OpSyncDir, Path: dir}, func() error { return f.Disk.SyncDir(dir) })
+}
+
+// SyncFileSystem implements Disk.
+func (f *Faults) SyncFileSystem(dir string) error {
+	return f.call(Event{Op: OpSyncFS, Path: dir}, func() error { return f.Disk.SyncFileSystem(dir) })
+}
+
+// WriteAt implements Disk.
+func (f *Faults) WriteAt(file *os.File, p []byte, off int64) error {
+	return f.call(Event{Op: OpWrite, Path: file.Name(), Off: off, N: int64(len(p))}, func() error { return f.Disk.WriteAt(file, p, off) })
 }
 
 // PunchHole implements Disk.

@@ -15,6 +15,7 @@ const (
 	OpZeroFill  Op = "zerofill"
 	OpSyncFile  Op = "syncfile"
 	OpSyncDir   Op = "syncdir"
+	OpSyncFS    Op = "syncfs"
 	OpPunchHole Op = "punchhole"
 	OpRemove    Op = "remove"
 	OpMap       Op = "map"
@@ -45,7 +46,7 @@ type Event struct {
 
 func (e Event) String() string {
 	switch e.Op {
-	case OpSyncFile, OpSyncDir, OpRemove:
+	case OpSyncFile, OpSyncDir, OpSyncFS, OpRemove:
 		return fmt.Sprintf("%s %s", e.Op, e.Path)
 	}
 	return fmt.Sprintf("%s %s [%d,%d)", e.Op, e.Path, e.Off, e.Off+e.N)

@@ -1,0 +1,138 @@
+package consumequeue
+
+import (
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"commitlab/engine/internal/segment"
+)
+
+// A usage counts the resources that the queues of a Table share.
+type usage struct {
+	mapped       atomic.Int64 // queues that count toward Options.MaxMapped
+	buffered     atomic.Int64 // queues that are buffered
+	bufferBytes  atomic.Int64 // entries in all buffers
+	rootUnsynced atomic.Bool  // a buffered queue may have created a topic directory
+}
+
+// limited reports whether the number of mapped queues is limited.
+func (o *Options) limited() bool { return o.MaxMapped > 0 && o.ExtRoot == "" }
+
+// reserveMapping counts one more mapped queue, unless the limit has been reached.
+func (o *Options) reserveMapping() bool {
+	if o.usage.mapped.Add(1) <= int64(o.MaxMapped) {
+		return true
+	}
+	o.usage.mapped.Add(-1)
+	return false
+}
+
+// newQueue returns a queue without files. It is mapped if the limit allows, and otherwise buffered.
+func (t *Table) newQueue(topic string, id int32) *Queue {
+	o := t.opt
+	q := &Queue{dir: t.dir(topic, id), opt: o, movable: o.limited() && topic != o.AlwaysMapped}
+	if q.movable && !o.reserveMapping() {
+		q.buffered.Store(true)
+		o.usage.buffered.Add(1)
+		q.files = segment.NewQueue(q.dir, &o.Files, o.Logger)
+	}
+	return q
+}
+
+// leave removes a queue from the counts when it is closed. The caller must have called lockFiles.
+func (q *Queue) leave() {
+	switch {
+	case q.closed || !q.movable:
+	case q.buffered.Load():
+		q.opt.usage.buffered.Add(-1)
+	default:
+		q.opt.usage.mapped.Add(-1)
+	}
+	q.closed = true
+}
+
+// markUsed notes a write or a read for rebalance.
+func (q *Queue) markUsed() {
+	if !q.used.Load() {
+		q.used.Store(true)
+	}
+}
+
+// rebalance maps the buffered queues that are in use, as far as the limit allows. If unmapIdle is
+// set, it also turns the queues that have not been used since the last such call into buffered
+// ones. The caller must hold syncMu.
+func (t *Table) rebalance(unmapIdle bool) (err error) {
+	for _, e := range t.All() {
+		switch used, buffered := e.used.Load(), e.buffered.Load(); {
+		case !e.movable:
+		case buffered && used && t.opt.usage.mapped.Load() < int64(t.opt.MaxMapped):
+			e.becomeMapped()
+		case unmapIdle && used:
+			e.used.Store(false)
+		case unmapIdle && !buffered:
+			err = errors.Join(err, e.becomeBuffered())
+		}
+	}
+	return err
+}
+
+// becomeMapped makes a buffered queue write and read through mappings. The queue stays buffered if
+// its buffer cannot be written; the next sync reports that.
+func (q *Queue) becomeMapped() {
+	if q.writeBuffer() != nil { // do the slow part without blocking Put
+		return
+	}
+	q.lockFiles()
+	defer q.unlockFiles()
+	if !q.closed && q.drain() == nil && len(q.files.Files()) > 0 && q.opt.reserveMapping() {
+		q.opt.usage.buffered.Add(-1)
+		q.buffered.Store(false)
+	}
+}
+
+// becomeBuffered releases the descriptors and mappings of a queue whose entries are all synced.
+func (q *Queue) becomeBuffered() error {
+	q.lockFiles()
+	defer q.unlockFiles()
+	if q.closed || q.unsynced() {
+		return nil
+	}
+	q.opt.usage.mapped.Add(-1)
+	q.opt.usage.buffered.Add(1)
+	q.buffered.Store(true)
+	return q.unmap()
+}
+
+// paceSlice is how long background work on buffered queues runs before it pauses for as long.
+const paceSlice = time.Millisecond
+
+// Hurry lets syncs use all CPUs from now on, including one that is in progress. Call it when the
+// store closes.
+func (t *Table) Hurry() { t.paced.Store(false) }
+
+// eachPaced is like eachParallel, for work that takes seconds if there are very many queues. While
+// the store is in service it uses half of one CPU, so that producers and consumers are not delayed.
+// It returns only the first error, because a full disk can fail thousands of queues.
+func eachPaced[T any](t *Table, items []T, f func(*T) error) error {
+	var first atomic.Pointer[error]
+	do := func(item *T) error {
+		if err := f(item); err != nil {
+			failed := err // allocates only on this path
+			first.CompareAndSwap(nil, &failed)
+		}
+		return nil
+	}
+	for began := time.Now(); len(items) > 0 && t.paced.Load() && t.opt.usage.buffered.Load() > 0; items = items[1:] {
+		if time.Since(began) >= paceSlice {
+			time.Sleep(paceSlice)
+			began = time.Now()
+		}
+		do(&items[0])
+	}
+	eachParallel(items, do)
+	if err := first.Load(); err != nil {
+		return *err
+	}
+	return nil
+}

@@ -1,0 +1,215 @@
+package consumequeue
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/segment"
+)
+
+// These limit the entries that buffered queues keep in memory.
+const (
+	// At these sizes the Flusher writes the buffer of one queue, or those of all queues.
+	queueBufferBytes = pageBytes
+	tableBufferBytes = 16 << 20
+	// At these sizes Put writes the queue's buffer itself, because the Flusher is not keeping up.
+	maxQueueBufferBytes = 16 * queueBufferBytes
+	maxTableBufferBytes = 3 * tableBufferBytes
+)
+
+// A buffer holds the entries of a queue that can be read without accessing a file.
+type buffer struct {
+	mu sync.Mutex
+	// entries are the encoded entries that follow those in the files, starting at the queue offset
+	// in from. Readers keep slices of it, so its bytes are never overwritten.
+	entries []byte
+	from    int64
+	// first and last are copies of two entries in files that have not been mapped since.
+	first, last message
+}
+
+// unwritten returns the entries that are not in the files yet, and the queue offset of the first.
+func (b *buffer) unwritten() (from int64, entries []byte) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.from, b.entries
+}
+
+// known returns the copy of the entry at a queue offset, if there is one.
+func (b *buffer) known(offset int64) (Entry, bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, m := range [...]message{b.first, b.last} {
+		if m.offset == offset && m.ok() {
+			return m.entry, true
+		}
+	}
+	return Entry{}, false
+}
+
+// forget drops the copies of entries in the files.
+func (b *buffer) forget() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.first, b.last = message{}, message{}
+}
+
+// inBuffer returns the unwritten entries from a queue offset on. If there are none, an offset that
+// was below Max before the call is in the files.
+func (q *Queue) inBuffer(offset int64) []byte {
+	if !q.buffered.Load() {
+		return nil
+	}
+	from, entries := q.buffer.unwritten()
+	if offset < from || offset-from >= int64(len(entries)/EntryBytes) {
+		return nil
+	}
+	return entries[(offset-from)*EntryBytes:]
+}
+
+// putBuffered adds the entry at offset Max to the buffer. The caller must hold putMu.
+func (q *Queue) putBuffered(offset int64, e Entry) error {
+	b := &q.buffer
+	b.mu.Lock()
+	if len(b.entries) >= maxQueueBufferBytes || q.opt.usage.bufferBytes.Load() >= maxTableBufferBytes {
+		b.mu.Unlock()
+		if err := q.writeBuffer(); err != nil {
+			return err
+		}
+		b.mu.Lock()
+	}
+	n := len(b.entries)
+	if n == 0 {
+		b.from = offset
+	}
+	b.entries = slices.Grow(b.entries, EntryBytes)[:n+EntryBytes]
+	EncodeEntry(b.entries[n:], e)
+	b.mu.Unlock()
+	q.opt.usage.bufferBytes.Add(EntryBytes)
+	return nil
+}
+
+// writeBuffer moves the entries in the buffer to the files of a buffered queue, without syncing
+// them. It does not block Put. After an error, the entries that were not written stay in the buffer.
+func (q *Queue) writeBuffer() error {
+	q.writeMu.Lock()
+	defer q.writeMu.Unlock()
+	if q.closed || !q.buffered.Load() {
+		return nil
+	}
+	if q.eraseErr != nil { // erasing includes a sync
+		return fmt.Errorf("%w: %w", errSyncFailed, q.eraseErr)
+	}
+	return errors.Join(asTruncated(q.drain()), q.unmap())
+}
+
+// drain implements writeBuffer for a caller that holds writeMu.
+func (q *Queue) drain() error {
+	if err := q.erase(); err != nil {
+		return err
+	}
+	for offset, entries := q.buffer.unwritten(); len(entries) > 0; {
+		f, err := q.tail(offset)
+		if err != nil {
+			return err
+		}
+		n := min(int64(len(entries)), f.Size()-f.Wrote())
+		if err := f.Append(entries[:n]); err != nil {
+			return fmt.Errorf("consume queue: %w", err)
+		}
+		q.dropBuffered(n, message{offset + n/EntryBytes - 1, DecodeEntry(entries[n-EntryBytes:])})
+		offset, entries = offset+n/EntryBytes, entries[n:]
+	}
+	return nil
+}
+
+// dropBuffered removes the first n bytes from the buffer. last is the last entry in the files.
+func (q *Queue) dropBuffered(n int64, last message) {
+	b := &q.buffer
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.entries, b.from, b.last = append([]byte(nil), b.entries[n:]...), b.from+n/EntryBytes, last
+	q.opt.usage.bufferBytes.Add(-n)
+}
+
+// discardBuffer forgets all entries in memory. The caller must have called lockFiles.
+func (q *Queue) discardBuffer() {
+	if _, entries := q.buffer.unwritten(); len(entries) > 0 {
+		q.dropBuffered(int64(len(entries)), message{})
+	}
+	q.buffer.forget()
+}
+
+// createUnmapped creates a file of a buffered queue, and its directories if it is the first.
+func (q *Queue) createUnmapped(base int64) (*segment.File, error) {
+	if len(q.files.Files()) == 0 {
+		defer q.opt.usage.rootUnsynced.Store(true)
+		if err := fsutil.MkdirAll(q.dir); err != nil {
+			return nil, err
+		}
+	}
+	return q.files.CreateUnmapped(base)
+}
+
+// appendTimes appends n copies of an entry to f without mapping it.
+func appendTimes(f *segment.File, e Entry, n int64) error {
+	var b [EntryBytes]byte
+	EncodeEntry(b[:], e)
+	return f.Append(bytes.Repeat(b[:], int(n)))
+}
+
+// asTruncated reports a missing file as a truncated one, so that the queue is repaired. A buffered
+// queue has no descriptor that would keep a file usable after another process has removed it.
+func asTruncated(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w: %w", segment.ErrTruncated, err)
+	}
+	return err
+}
+
+// lockFiles excludes Put and writeBuffer, for a change to the files other than an append.
+func (q *Queue) lockFiles() {
+	q.putMu.Lock()
+	q.writeMu.Lock()
+}
+
+// unlockFiles undoes lockFiles, and closes the files that a buffered queue has opened meanwhile.
+func (q *Queue) unlockFiles() {
+	_ = q.unmap() // the next sync of all queues tries again and reports a failure
+	q.writeMu.Unlock()
+	q.putMu.Unlock()
+}
+
+// beginRewrite prepares for a change to entries that may already have been written or synced. It
+// writes the buffer to the files. The caller must have called lockFiles.
+func (q *Queue) beginRewrite() error {
+	if q.closed {
+		return ErrClosed
+	}
+	if !q.buffered.Load() {
+		return nil
+	}
+	q.rewrites++
+	defer q.buffer.forget()
+	return q.drain()
+}
+
+// unmap closes the open files of a buffered queue, except those that readers hold. The caller must
+// hold writeMu.
+func (q *Queue) unmap() (err error) {
+	if !q.buffered.Load() {
+		return nil
+	}
+	for _, f := range q.files.Files() {
+		if f.Opened() {
+			q.buffer.forget()
+			err = errors.Join(err, f.Unmap())
+		}
+	}
+	return err
+}

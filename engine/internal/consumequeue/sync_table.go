@@ -1,0 +1,132 @@
+package consumequeue
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/segment"
+)
+
+// Sync calls [Queue.Sync] on all mapped queues, even if some fail. It syncs them in parallel so that
+// the file system can combine their writes. If leastPages is 0, it also writes and syncs all entries
+// of the buffered queues. Otherwise it only writes their buffers that have filled a page.
+//
+// For each queue whose file another process has truncated, it calls the given callback, never
+// concurrently.
+func (t *Table) Sync(leastPages int, truncated func(e NamedQueue, err error)) (synced int64, err error) {
+	t.syncMu.Lock()
+	defer t.syncMu.Unlock()
+	var mu sync.Mutex // serializes the calls of truncated
+	report := func(e *NamedQueue, err error) error {
+		if errors.Is(err, segment.ErrTruncated) {
+			mu.Lock()
+			defer mu.Unlock()
+			truncated(*e, err)
+		}
+		return err
+	}
+
+	var single, written []*NamedQueue
+	all := t.All()
+	for i := range all {
+		e := &all[i]
+		if !e.buffered.Load() {
+			single = append(single, e)
+		} else if _, entries := e.buffer.unwritten(); leastPages <= 0 || len(entries) >= queueBufferBytes {
+			written = append(written, e)
+		}
+	}
+	err = eachPaced(t, written, func(e **NamedQueue) error { return report(*e, (*e).writeBuffer()) })
+	written = slices.DeleteFunc(written, func(e *NamedQueue) bool { return leastPages > 0 || !e.unsynced() })
+	if len(written) > t.opt.MaxMapped {
+		synced, written = t.syncTogether(written)
+	}
+
+	var sum atomic.Int64
+	err = errors.Join(err, eachParallel(append(single, written...), func(e **NamedQueue) error {
+		n, err := (*e).Sync(leastPages)
+		sum.Add(n)
+		return report(*e, err)
+	}))
+	if leastPages <= 0 && t.opt.usage.rootUnsynced.Swap(false) {
+		if failed := t.opt.Files.Disk.SyncDir(t.root); failed != nil {
+			t.opt.usage.rootUnsynced.Store(true)
+			err = errors.Join(err, fmt.Errorf("sync the consume queue directory: %w", failed))
+		}
+	}
+	if t.syncErr != nil {
+		err = errors.Join(err, t.syncErr)
+	}
+	return synced + sum.Load(), err
+}
+
+// syncTogether makes the files of buffered queues durable with one sync of the file system. It
+// returns the number of bytes synced, and the queues that still need a sync of their own, for
+// example because they are on another file system. The caller must hold syncMu.
+//
+// As in [Queue.Sync], a failed sync is permanent. It is recorded in t.syncErr.
+func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, rest []*NamedQueue) {
+	device, _, err := fsutil.DeviceAndSize(t.root)
+	if err != nil {
+		return 0, queues
+	}
+	type state struct {
+		*NamedQueue
+		end, rewrites, synced int64
+		ok                    bool
+	}
+	states := make([]state, len(queues))
+	for i, e := range queues {
+		e.writeMu.Lock()
+		states[i] = state{NamedQueue: e, rewrites: e.rewrites}
+		if last := e.files.Last(); last != nil {
+			states[i].end = last.Base() + last.Wrote()
+		}
+		e.writeMu.Unlock()
+	}
+	var failed *fs.PathError
+	switch err := t.opt.Files.Disk.SyncFileSystem(t.root); {
+	case errors.Is(err, errors.ErrUnsupported), errors.As(err, &failed) && failed.Op == "open":
+		return 0, queues // no sync was attempted
+	case err != nil:
+		t.syncErr = cmp.Or(t.syncErr, fmt.Errorf("%w: %w", errSyncFailed, err))
+		return 0, nil
+	}
+	eachPaced(t, states, func(s *state) error {
+		s.synced, s.ok = s.markSynced(s.end, s.rewrites, device)
+		return nil
+	})
+	for _, s := range states {
+		if synced += s.synced; !s.ok {
+			rest = append(rest, s.NamedQueue)
+		}
+	}
+	return synced, rest
+}
+
+// markSynced records that a sync of the file system on device has made the queue durable up to the
+// byte offset end. It reports false if the sync may have missed a part of that, or if an earlier
+// sync of the queue has failed. rewrites is the value of q.rewrites before the sync.
+func (q *Queue) markSynced(end, rewrites int64, device uint64) (synced int64, ok bool) {
+	q.syncMu.Lock()
+	defer q.syncMu.Unlock()
+	q.writeMu.Lock()
+	defer q.writeMu.Unlock()
+	if q.syncErr != nil || q.eraseErr != nil || q.rewrites != rewrites {
+		return 0, false
+	}
+	for _, f := range unsyncedFiles(q.files) {
+		from, to := f.Flushed(), min(end-f.Base(), f.Size())
+		if to > from && !f.MarkSynced(to, device) {
+			return synced, false
+		}
+		synced += max(to-from, 0)
+	}
+	return synced, true
+}

@@ -1,0 +1,102 @@
+package segment
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"commitlab/engine/fsutil"
+)
+
+// The files of a Lazy queue can also be written without holding a descriptor or a mapping: they are
+// created by CreateUnmapped, written by Append, read by Peek and synced together with their file
+// system. Methods that need the mapping still open the file, and Unmap closes it again.
+
+// NewQueue returns an empty queue without accessing its directory, which need not exist yet.
+func NewQueue(dir string, o *Options, logger *slog.Logger) *Queue {
+	q := &Queue{dir: dir, opt: o, logger: logger}
+	q.files.Store(&[]*File{})
+	return q
+}
+
+// CreateUnmapped is like Create, but leaves the new file closed. It requires Options.SyncLater.
+func (q *Queue) CreateUnmapped(base int64) (*File, error) { return q.create(base, createUnmapped) }
+
+func createUnmapped(path string, base int64, o *Options) (*File, error) {
+	f, err := fsutil.CreateNew(path)
+	if err != nil {
+		return nil, fmt.Errorf("create log file: %w", err)
+	}
+	if err := errors.Join(publish(f, nil, o), f.Close()); err != nil {
+		if f.Named() {
+			err = errors.Join(err, o.Disk.Remove(path))
+		}
+		return nil, fmt.Errorf("create log file %s: %w", path, err)
+	}
+	file := newFile(path, base, o)
+	file.name.pending.Store(true)
+	return file, nil
+}
+
+// Append writes p at the append position with pwrite and publishes it. A file that is not open is
+// opened only for the duration of the call. After an error the position is unchanged, but a part of
+// p may have been written. Only the appending goroutine may call it.
+func (f *File) Append(p []byte) error {
+	pos := f.wrote.Load()
+	err := f.withFile(func(file *os.File) error {
+		if err := f.checkLength(file); err != nil { // pwrite would extend the file and hide the loss
+			return err
+		}
+		return f.disk.WriteAt(file, p, pos)
+	})
+	if err != nil {
+		return fmt.Errorf("append %d bytes at byte %d of %s: %w", len(p), pos, f.path, err)
+	}
+	f.wrote.Store(pos + int64(len(p)))
+	return nil
+}
+
+// MarkSynced records that the file's name and its data before byte pos are durable, because the
+// given device's file system was synced after they were written. It returns false and records
+// nothing if the file is on another device or is no longer intact; the caller must then call Sync.
+func (f *File) MarkSynced(pos int64, device uint64) bool {
+	for _, path := range [...]string{f.path, filepath.Dir(f.path)} {
+		on, size, err := fsutil.DeviceAndSize(path)
+		if err != nil || on != device || path == f.path && size < f.size || f.name.lost.Load() != nil {
+			return false
+		}
+		if !f.name.pending.Load() {
+			break // the directory does not matter
+		}
+	}
+	f.name.pending.Store(false)
+	f.flushed.Store(pos)
+	return true
+}
+
+// Unmap releases the mapping and the descriptor of a file, which is opened again on its next use.
+// It does nothing while the file has a reader or is being closed. It must not run concurrently
+// with a method that writes to the file.
+func (f *File) Unmap() error {
+	f.teardown.mu.Lock()
+	defer f.teardown.mu.Unlock()
+	if !f.opened.Load() || f.teardown.state != serving || f.missing {
+		return nil
+	}
+	// A reader takes its reference first and checks opened second, and this does the reverse. So
+	// either the reader is seen here, or it sees a closed file and waits for the mutex to open it.
+	f.opened.Store(false)
+	if !f.life.onlyOwner() {
+		f.opened.Store(true)
+		return nil
+	}
+	if err := f.region.Unmap(); err != nil {
+		f.opened.Store(true)
+		return fmt.Errorf("unmap %s: %w", f.path, err)
+	}
+	f.region, f.data = nil, nil
+	f.writing.Store(false)
+	return f.file.Swap(nil).Close()
+}
