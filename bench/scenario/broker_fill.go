@@ -3,6 +3,7 @@ package scenario
 import (
 	"context"
 	"errors"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,13 +22,16 @@ func (b *broker) openFilled(ctx context.Context) (err error) {
 		return err
 	}
 	err = b.fill(ctx)
-	if err == nil && wanted.Flush != filling.Flush {
+	// Buffered queues get their files in the background. Close finishes that, so that the run
+	// measures queues that exist.
+	if err == nil && (wanted.Flush != filling.Flush || len(b.visible) > b.store.Options().MaxMappedQueues) {
 		if err := b.store.Close(); err != nil {
 			return err
 		}
 		if b.store, err = engine.Open(b.spec.Dir, wanted); err != nil {
 			return err
 		}
+		debug.FreeOSMemory() // the memory of the first store must not count toward the run
 	}
 	if err == nil && b.spec.EvictBacklog {
 		err = b.store.EvictLog()

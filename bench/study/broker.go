@@ -114,7 +114,11 @@ func AdmitBroker(spec scenario.Spec, others pressure.Set, resources Resources) (
 	// The configuration may have its own file size, and may let the log grow during the run.
 	growth := cmp.Or(b.Rate*b.RecordBytes(), fillBytesPerSecond) * b.Duration().Seconds()
 	b.File, b.Log = workload.Bytes(spec.Options.CommitLogFileBytes), workload.Bytes(min(float64(spec.Options.MaxLogBytes), float64(b.Log)+growth))
-	if short := slices.Concat(spaceShortage(b, transientPool(spec.Options), resources), fileShortage(b, resources)); len(short) > 0 {
+	maxMapped := spec.Options.MaxMappedQueues
+	if spec.Options.ConsumeQueueExt {
+		maxMapped = engine.AllQueues
+	}
+	if short := slices.Concat(spaceShortage(b, transientPool(spec.Options), resources), fileShortage(b, maxMapped, resources)); len(short) > 0 {
 		return spec, fmt.Errorf("workload %q does not fit this machine: it needs %s; %s", b.Name, strings.Join(short, "; and "), fitAdvice)
 	}
 	spec.EvictBacklog = b.Memory > 0 && pressure.CanLimitMemory() != nil

@@ -9,6 +9,7 @@ import (
 
 	"commitlab/bench/host"
 	"commitlab/bench/workload"
+	"commitlab/engine"
 )
 
 // fitAdvice ends the error about a workload that is too large.
@@ -56,9 +57,9 @@ func spaceShortage(b workload.Broker, pool int64, r Resources) (short []string) 
 }
 
 // fileShortage describes the file descriptors and memory mappings that a resolved workload needs,
-// if the limits are too low.
-func fileShortage(b workload.Broker, r Resources) (short []string) {
-	open := queuesOf(b) + programFiles // a full file needs no descriptor
+// if the limits are too low. maxMapped is engine.Options.MaxMappedQueues.
+func fileShortage(b workload.Broker, maxMapped int, r Resources) (short []string) {
+	open := min(queuesOf(b), float64(maxMapped)) + programFiles // a full file needs no descriptor
 	if r.Files > 0 && open > float64(r.Files) {
 		short = append(short, fmt.Sprintf("%.0f open files for its %.0f queues, but the limit is %d (ulimit -n)", open, queuesOf(b), r.Files))
 	}
@@ -96,7 +97,8 @@ func scaleDown(b workload.Broker, longest workload.Duration, r Resources) worklo
 			lag.Bytes, lag.Time = lag.Bytes-lag.Bytes/2, lag.Time-lag.Time/2
 		}
 	}
-	for queuesOf(b) > 1 && len(fileShortage(b, r)) > 0 {
+	// All configurations of a study get the same workload, and some of them map every queue.
+	for queuesOf(b) > 1 && len(fileShortage(b, engine.AllQueues, r)) > 0 {
 		if b.Queues > b.Topics {
 			b.Queues /= 2
 			continue

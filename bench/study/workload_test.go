@@ -98,7 +98,7 @@ func TestWorkload_IsScaledDownOnlyOnRequest(t *testing.T) {
 		"{topics: 30000, groups: [{topics: 20000}]}": {"open files", "queues"},
 		"{queues: 100000}":                           {"mappings", "queues"},
 	} {
-		if _, err := brokerRun("tuned", "workload: "+text, ordinary); err == nil || !strings.Contains(err.Error(), c.need) {
+		if _, err := brokerRun("rocketmq", "workload: "+text, ordinary); err == nil || !strings.Contains(err.Error(), c.need) {
 			t.Errorf("%s: got %v, want an error about %s", text, err, c.need)
 		}
 		r, err := brokerRun("rocketmq-transient", "{fit: 1h, workload: "+text+"}", ordinary)
@@ -112,6 +112,14 @@ func TestWorkload_IsScaledDownOnlyOnRequest(t *testing.T) {
 	r, err := brokerRun("tuned", "{fit: 2s, workload: reference}", ordinary)
 	if b := r.Spec.Broker; err != nil || r.Duration != 2*time.Second || FillTime(*b) > 2*time.Second || b.Log != 2*b.Memory || b.Rate != 50_000 {
 		t.Errorf("got %+v, %v; want 2 s at the same rate and with the same proportions", b, err)
+	}
+}
+
+func TestWorkload_BufferedQueuesNeedNoDescriptors(t *testing.T) {
+	few := ordinary
+	few.Files = 4096
+	if _, err := brokerRun("tuned", "workload: {topics: 1000, queues: 100}", few); err != nil {
+		t.Error(err)
 	}
 }
 
