@@ -24,6 +24,11 @@ const (
 	// Once a block has been used readAheadAfter times, the next blocksAhead blocks are loaded.
 	readAheadAfter = 4
 	blocksAhead    = 3
+	// The cache starts with firstBytes and then grows by one block per growEvery, in small pages. The
+	// first touch of memory is slow, above all in a virtual machine, and would otherwise occupy every
+	// CPU when consumers begin to catch up.
+	firstBytes = 4 << 20
+	growEvery  = 8 * time.Millisecond
 	// These limits on the reads in flight leave room in the device's queue for the log's writes.
 	blockReads = 2
 	smallReads = 16
@@ -44,9 +49,9 @@ type BlockCache struct {
 
 	mu      sync.Mutex
 	memory  mmap.Region      // guarded by mu; nil until the first block is loaded
-	blocks  []block          // guarded by mu; nil until then too
+	blocks  []*block         // guarded by mu; in the order in which they were loaded
 	byStart map[int64]*block // guarded by mu; by log offset
-	hand    int              // guarded by mu; the next block to replace
+	grown   time.Time        // guarded by mu; when the last buffer was added
 	touches [1024]touches    // guarded by mu; indexed by block number, modulo the length
 
 	blockBytes, smallBytes atomic.Int64
@@ -188,31 +193,33 @@ func (c *BlockCache) load(f *File, first int64) *block {
 	return b
 }
 
-// free empties the oldest buffer that is not pinned and returns it. The caller holds mu.
+// free returns an empty buffer: a new one if the cache may grow, and otherwise the oldest that is
+// not pinned. The caller holds mu.
 func (c *BlockCache) free() *block {
-	if c.memory == nil {
-		memory, err := mmap.Anonymous(c.size)
-		if err != nil {
-			return nil // readers continue with small reads
-		}
-		_ = memory.Advise(0, c.size, mmap.HugePage) // makes direct reads cheaper, if it works
-		c.memory, c.blocks = memory, make([]block, c.size/BlockBytes)
-		for i := range c.blocks {
-			b := &c.blocks[i]
-			b.owner.block, b.cache, b.buffer = b, c, memory.Bytes()[i*BlockBytes:][:BlockBytes]
-		}
-	}
-	for range c.blocks {
-		b := &c.blocks[c.hand]
-		c.hand = (c.hand + 1) % len(c.blocks)
-		if b.pins.Load() == 0 {
-			if c.byStart[b.start] == b {
-				delete(c.byStart, b.start)
+	i := slices.IndexFunc(c.blocks, func(b *block) bool { return b.pins.Load() == 0 })
+	used := int64(len(c.blocks)) * BlockBytes
+	if used < c.size && (i < 0 || used < firstBytes || time.Since(c.grown) >= growEvery) {
+		if c.memory == nil {
+			memory, err := mmap.Anonymous(c.size)
+			if err != nil {
+				return nil // readers continue with small reads
 			}
-			return b
+			_ = memory.Advise(0, c.size, mmap.SmallPage) // only a hint
+			c.memory = memory
 		}
+		b := &block{cache: c, buffer: c.memory.Bytes()[used:][:BlockBytes]}
+		b.owner.block, c.blocks, c.grown = b, append(c.blocks, b), time.Now()
+		return b
 	}
-	return nil
+	if i < 0 {
+		return nil
+	}
+	b := c.blocks[i]
+	c.blocks = append(slices.Delete(c.blocks, i, i+1), b)
+	if c.byStart[b.start] == b {
+		delete(c.byStart, b.start)
+	}
+	return b
 }
 
 // pin fails if the cache is closed. The caller holds the cache's mu.
