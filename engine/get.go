@@ -250,13 +250,14 @@ func (s *Store) gather(r *GetResult, q *consumequeue.Queue, entries *consumequeu
 // queue's messages are spread evenly over the log.
 func (s *Store) entries(r *GetResult, q *consumequeue.Queue, offset int64, limit int, filter Filter) (consumequeue.Entries, error) {
 	end, share := s.log.Committed(), float64(r.Max-offset)/float64(r.Max-r.Min)
+	n := max(s.reads.filterEntries, limit)
 	if s.opt.ColdRead == ColdFault || !s.log.IsOld(end-int64(share*float64(end-s.log.Min()))) {
-		return q.Entries(offset, max(s.reads.filterEntries, limit))
+		return q.Entries(offset, n)
 	}
 	if filter == nil {
-		return q.ColdEntries(offset, min(limit, s.reads.cached.messages))
+		n = min(limit, s.reads.cached.messages)
 	}
-	return q.ColdEntries(offset, s.reads.filterEntries)
+	return q.ColdEntries(offset, n)
 }
 
 // prefetch loads the first n records of a Get into the CPU cache, so that their cache misses
