@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// The measurements are saved even if the store fills the disk that holds the result directory. There
-// is no warm-up, because a fast machine would fill the disk before the first measurement.
+// The measurements are saved even if the store fills the disk that holds the result directory.
+// There is no warm-up, because a fast machine would fill the disk before the first measurement.
 func TestRun_SavesResultsIfTheStoreFillsTheDisk(t *testing.T) {
 	disk := t.TempDir()
 	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=16m"); err != nil {
