@@ -112,7 +112,7 @@ func (c *findings) cpu() {
 }
 
 func (c *findings) contention() {
-	c.when(c.StealFraction > 0.01, Warning, fmt.Sprintf("the hypervisor has stolen %.1f %% of the busy CPU time since boot", 100*c.StealFraction),
+	c.when(c.StealFraction > 0.01, Warning, fmt.Sprintf("the hypervisor has stolen %.1f %% of the busy CPU time", 100*c.StealFraction),
 		"the hypervisor pauses this virtual machine at unpredictable times; the histogram of scheduling delay (hiccup) shows for how long",
 		"use a dedicated machine, or repeat the benchmark more often (more blocks)")
 	if p := c.PSI; p == nil {
