@@ -55,14 +55,9 @@ func BenchmarkLookup(b *testing.B)         { benchmark(b, "lookup") }
 func BenchmarkDestroy(b *testing.B)        { benchmark(b, "destroy") }
 func BenchmarkAppendSync(b *testing.B)     { benchmark(b, "append_sync") }
 func BenchmarkRoll(b *testing.B)           { benchmark(b, "roll") }
-func BenchmarkLookupBatch(b *testing.B)    { benchmark(b, "lookup_batch") }
 func BenchmarkLookupMiss(b *testing.B)     { benchmark(b, "lookup_miss") }
 func BenchmarkGet(b *testing.B)            { benchmark(b, "get") }
-func BenchmarkBaselineMap(b *testing.B)    { benchmark(b, "baseline_map") }
 func BenchmarkBaselineScan(b *testing.B)   { benchmark(b, "baseline_scan") }
-func BenchmarkBaselineMemcpy(b *testing.B) { benchmark(b, "baseline_memcpy") }
-func BenchmarkBaselineMmap(b *testing.B)   { benchmark(b, "baseline_mmap") }
-func BenchmarkBaselinePwrite(b *testing.B) { benchmark(b, "baseline_pwrite") }
 func BenchmarkBaselineDevice(b *testing.B) { benchmark(b, "baseline_device") }
 func BenchmarkBaselineFsync(b *testing.B)  { benchmark(b, "baseline_fsync") }
 

@@ -39,6 +39,12 @@ type Comparison struct {
 	// then uses their excluded runs and supports no conclusion. It is set only for ratios requested
 	// in a study file.
 	WithoutValidRuns []string
+	// Noise is the upper end of the noise floor that Asked.Again requests, or 0 if it is unknown.
+	Noise float64
+
+	family   int           // number of ratios in the same target
+	orMetric result.Metric // of Asked.Or
+	orRuns   []*Run
 }
 
 // Asked marks a comparison that a study file explicitly requests in its ratios section.
@@ -84,14 +90,22 @@ func (p *Comparison) evaluate(of, to []*Run) {
 	p.Adjusted = p.P
 }
 
-// divisor returns the denominator of the ratio: the metric's value in run r, plus any constant that
-// the study file adds to it.
+// divisor returns the denominator of the ratio: the metric's value in run r, or what the study file
+// derives from it.
 func (p *Comparison) divisor(r *Run) float64 {
 	switch {
 	case p.Asked == nil:
 		return r.Value(p.ToMetric)
+	case !p.Asked.HasDivisor():
+		return 1
 	case p.To == nil:
 		return p.Asked.Plus()
+	case p.Asked.Or != result.CellMetric{}:
+		i := slices.IndexFunc(p.orRuns, func(o *Run) bool { return o.Block == r.Block })
+		if i < 0 {
+			return math.NaN()
+		}
+		return max(r.Value(p.ToMetric), p.orRuns[i].Value(p.orMetric)+p.Asked.Plus())
 	}
 	return r.Value(p.ToMetric) + p.Asked.Plus()
 }

@@ -14,22 +14,47 @@ func (b *builder) ratios() {
 	}
 	for i, s := range b.analysis.Studies {
 		for _, asked := range s.Ratios {
-			p := &Comparison{Kind: Asked, Asked: &asked}
-			var err error
-			var of, to []*Run
-			p.Of, p.OfMetric, of, err = b.askedRuns(b.studyPaths[i], asked.Of, p)
-			p.ToMetric, to = p.OfMetric, of // without a To cell, each run is divided by a constant
-			if err == nil && asked.To != (result.CellMetric{}) {
-				p.To, p.ToMetric, to, err = b.askedRuns(b.studyPaths[i], asked.To, p)
-			}
+			p, err := b.ratio(b.studyPaths[i], asked)
 			if err != nil {
 				b.problem("study %s: ratio %q: %v", s.Name, asked.Name, err)
 				continue
 			}
-			p.evaluate(of, to)
 			b.analysis.Ratios = append(b.analysis.Ratios, p)
 		}
 	}
+	for _, t := range b.analysis.Targets() {
+		for _, p := range t.Ratios {
+			p.family = len(t.Ratios)
+		}
+	}
+}
+
+// ratio computes one ratio from the runs of a study.
+func (b *builder) ratio(study string, asked result.Ratio) (p *Comparison, err error) {
+	p = &Comparison{Kind: Asked, Asked: &asked, family: 1}
+	var of, to []*Run
+	p.Of, p.OfMetric, of, err = b.askedRuns(study, asked.Of, p)
+	p.ToMetric, to = p.OfMetric, of // without a To cell, each run is divided by a constant
+	if err == nil && asked.To != (result.CellMetric{}) {
+		p.To, p.ToMetric, to, err = b.askedRuns(study, asked.To, p)
+	}
+	if err == nil && asked.Or != (result.CellMetric{}) {
+		_, p.orMetric, p.orRuns, err = b.askedRuns(study, asked.Or, p)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.evaluate(of, to)
+	if asked.Again != "" {
+		aa, err := b.ratio(study, result.Ratio{Of: result.CellMetric{Cell: asked.Again, Metric: asked.To.Metric}, To: asked.To})
+		if err != nil {
+			return nil, err
+		}
+		if aa.Enough && len(aa.WithoutValidRuns) == 0 {
+			_, p.Noise = NoiseRange(aa.Low, aa.High)
+		}
+	}
+	return p, nil
 }
 
 // askedRuns returns the runs that supply the numerator or denominator of a ratio requested in a
@@ -56,36 +81,4 @@ func (b *builder) askedRuns(study string, asked result.CellMetric, p *Comparison
 	}
 	slices.SortStableFunc(runs, func(x, y *Run) int { return x.Block.compare(y.Block) })
 	return cell, m, runs, nil
-}
-
-// TargetOutcome says whether a ratio that a study requested is within its target range.
-type TargetOutcome int
-
-const (
-	// TargetNotEvaluated means that the ratio has no target range, or too few valid runs to
-	// evaluate it.
-	TargetNotEvaluated TargetOutcome = iota
-	// TargetMet means that the whole confidence interval is inside the target range.
-	TargetMet
-	// TargetMissed means that the whole confidence interval is outside the target range.
-	TargetMissed
-	// TargetInconclusive means that the confidence interval contains a bound of the target range.
-	TargetInconclusive
-)
-
-// Target checks a ratio against the target range given in the study file. p.Kind must be Asked.
-func (p *Comparison) Target() TargetOutcome {
-	low, high := p.Asked.AtLeast, p.Asked.AtMost
-	if low == 0 && high == 0 || !p.Enough || len(p.WithoutValidRuns) > 0 {
-		return TargetNotEvaluated
-	}
-	leastLow, leastHigh := p.beyond(low)
-	mostLow, mostHigh := p.beyond(high)
-	switch {
-	case leastLow >= 0 && (high == 0 || mostHigh <= 0):
-		return TargetMet
-	case leastHigh < 0 || high > 0 && mostLow > 0:
-		return TargetMissed
-	}
-	return TargetInconclusive
 }

@@ -66,7 +66,8 @@
 //	                      the put, and "readable" the span from its start until it can be read.
 //	dispatch_rebuild      "rebuild" starts a store that has only its commit log.
 //	                      "dispatch_message" is that time per message.
-//	get                   Reads up to 32 consecutive messages of a queue from a random offset.
+//	get                   Reads up to 32 consecutive messages of a queue from a random offset,
+//	                      and copies each body.
 //	lookup                Finds a random message by its unique key and copies it.
 //	destroy               "round" fills files and deletes all but the last. "expire" times the
 //	                      deletion alone.

@@ -228,7 +228,7 @@ func TestResolve_AppliesScenarioRequirements(t *testing.T) {
 		{java.Options, "lookup", nil, "async", "on", nil},
 		{synced, "append", closed, "", "", []string{"option flush: got sync, want async"}},
 		{synced, "lookup", pace.Pacer(mustParse(t, "poisson:5k")), "", "", []string{"constant rate or a closed loop", "option dispatch: got off, want on"}},
-		{java.Options, "baseline_map", closed, "", "", []string{"not supported by peer rocketmq, which supports append, append_sync"}},
+		{java.Options, "baseline_scan", closed, "", "", []string{"not supported by peer rocketmq, which supports append, append_sync"}},
 	} {
 		got, err := c.options.Resolve(c.scenario, c.pacer)
 		if len(c.problems) == 0 && (err != nil || got.Flush != c.flush || got.Dispatch != c.dispatch) {

@@ -23,6 +23,7 @@ var Kinds = []Kind{
 	{"page-writer", "200MB/s", "write to a separate file at this rate, and truncate it when it gets large", parsePageWriter},
 	{"ballast", "2GiB/locked", "allocate and touch this much memory, and optionally lock it", parseBallast},
 	{"memory-limit", "2GiB", "limit this process's memory with a cgroup, or fall back to ballast", parseMemoryLimit},
+	{"open-files", "4096", "limit the number of open files, like ulimit -n", parseOpenFiles},
 	{"dirty-limit", "16MiB", "throttle writers at this many dirty bytes; the store must be on a loop device", parseDirtyLimit},
 	{"disk-filler", "85%", "allocate disk space until the disk is this full (at most 95%)", parseDiskFiller},
 	{"fsync-storm", "100/s", "write and sync 4 KiB blocks at this rate, or as fast as possible with max", parseFsyncStorm},
@@ -120,13 +121,13 @@ func (s Set) String() string {
 	return strings.Join(items, ",")
 }
 
-// Split separates the memory and dirty page limits from the other background loads, because the
-// limits must be applied before the store is set up. A cached page stays charged to the cgroup that
-// first used it, so data written earlier would escape the memory limit.
+// Split separates the limits on memory, dirty pages and open files from the other background loads,
+// because they must be applied before the store is set up. A cached page stays charged to the
+// cgroup that first used it, so data written earlier would escape the memory limit.
 func (s Set) Split() (limits, others Set) {
 	for _, spec := range s {
 		switch spec.source.(type) {
-		case memoryLimit, dirtyLimit:
+		case memoryLimit, dirtyLimit, openFiles:
 			limits = append(limits, spec)
 		default:
 			others = append(others, spec)

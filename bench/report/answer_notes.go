@@ -30,6 +30,9 @@ func (r *Report) answerNotes(clipped bool) []string {
 		}
 		notes = append(notes, text)
 	}
+	if len(r.Targets()) > 0 { // the answer shows no verdicts
+		return distinct(slices.Concat(notes, r.shortCheckNotes(), []string{r.machineNote()}))
+	}
 	return distinct(slices.Concat(notes, r.noVerdicts(), r.shortCheckNotes(), []string{floorNote(r.Analysis), r.machineNote()}))
 }
 

@@ -62,7 +62,8 @@ func ratioJSON(p *compare.Comparison) object {
 	// The field is null if there is no target or no conclusion.
 	shown := map[compare.TargetOutcome]any{compare.TargetMet: true, compare.TargetMissed: false}[p.Target()]
 	return object{
-		"name": p.Asked.Name, "of": p.Asked.Of, "to": p.Asked.To, "plus_ns": p.Asked.PlusNs, "plus_bytes": p.Asked.PlusBytes,
+		"target": p.Asked.Target, "rule": p.Asked.Rule, "noise_floor": bound(p.Noise),
+		"name": p.Asked.Name, "of": p.Asked.Of, "to": p.Asked.To, "or": p.Asked.Or, "plus_ns": p.Asked.PlusNs, "plus_bytes": p.Asked.PlusBytes,
 		"at_least": bound(p.Asked.AtLeast), "at_most": bound(p.Asked.AtMost), "note": p.Asked.Note,
 		"of_values": p.OfValues, "to_values": p.ToValues, "uncounted": p.WithoutValidRuns,
 		"ratio": null(estimate), "low": null(low), "high": null(high), "shown": shown,

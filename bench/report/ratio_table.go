@@ -6,6 +6,7 @@ import (
 
 	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
 	"commitlab/bench/stat"
 )
 
@@ -14,6 +15,14 @@ func targetText(p *compare.Comparison) string {
 	least := "at least " + chart.Significant(p.Asked.AtLeast, 3)
 	most := "at most " + chart.Significant(p.Asked.AtMost, 3)
 	switch {
+	case p.Asked.Rule == result.Zero:
+		return "always zero"
+	case p.Asked.Rule == result.NotWorse:
+		return "margin " + chart.Significant(p.Asked.AtMost, 3)
+	case p.Noise > 0:
+		return "noise floor ×" + shortNumber(p.Noise)
+	case p.Asked.Again != "":
+		return "noise floor"
 	case p.Asked.AtLeast > 0 && p.Asked.AtMost > 0:
 		return least + ", " + most
 	case p.Asked.AtLeast > 0:
@@ -44,8 +53,12 @@ func (r *Report) ratioTable() table {
 		if p.Enough {
 			interval = ratioRange(p.Low, p.High)
 		}
+		divisor := chart.NoData
+		if p.Asked.HasDivisor() {
+			divisor = valueText(p.ToMetric, stat.Median(p.ToValues))
+		}
 		t.Rows = append(t.Rows, row{Kind: value, Label: p.Asked.Name, Cells: []string{
-			valueText(p.OfMetric, stat.Median(p.OfValues)), valueText(p.ToMetric, stat.Median(p.ToValues)),
+			valueText(p.OfMetric, stat.Median(p.OfValues)), divisor,
 			estimate, interval, spread, targetText(p), targetOutcomes[p.Target()],
 		}})
 		t.Notes = append(t.Notes, fmt.Sprintf("%s: %s, divided by %s.", p.Asked.Name, p.Asked.Of, p.Asked.Divisor()))
@@ -65,4 +78,5 @@ var targetOutcomes = map[compare.TargetOutcome]string{
 	compare.TargetMet:          "yes",
 	compare.TargetMissed:       "no",
 	compare.TargetInconclusive: string(compare.Inconclusive),
+	compare.TargetUnresolved:   "unresolved",
 }

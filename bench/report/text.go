@@ -26,6 +26,7 @@ func (r *Report) text(runs bool, width int) string {
 		fmt.Fprintf(b, "from %s\n", filepath.Base(s))
 	}
 	fmt.Fprintf(b, "\n%s\n", strings.Join(r.definitions(), "\n"))
+	b.WriteString(prefixed("\nTargets\n", r.targetsText()))
 	b.WriteString(r.conclusionText())
 	if warnings := r.Warnings(); len(warnings) > 0 {
 		fmt.Fprintf(b, "\nWarnings\n  - %s\n", strings.Join(warnings, "\n  - "))

@@ -228,6 +228,9 @@ func shiftText(p *compare.Comparison) string {
 		}
 		return "none in " + plural(len(values), "run")
 	}
+	if p.Asked != nil && !p.Asked.HasDivisor() {
+		return side(p.OfMetric, p.Shift.Of)
+	}
 	return side(p.OfMetric, p.Shift.Of) + " vs " + side(p.ToMetric, p.Shift.To)
 }
 

@@ -21,12 +21,13 @@ const (
 	OpDispatch    = "dispatch"     // from the return of a put until it is visible in its queue
 	OpEndToEnd    = "end_to_end"   // from the due time of a put until a tailing consumer has read the body
 	OpLookup      = "lookup"       // from the due time of a lookup by key until the body has been read
+	OpRoll        = "roll"         // from the start of a put that begins a new log file until it returns
 	OpDestroy     = "destroy"      // from the start of a log file's deletion until its space is free, without OpDestroyWait
 	OpDestroyWait = "destroy.wait" // the time that a deletion waited for readers and for retry timers
 )
 
 // BrokerOps lists the operations of the broker scenario, starting with the primary one.
-var BrokerOps = []string{OpAppend, OpDispatch, OpEndToEnd, OpLookup, OpDestroy, OpDestroyWait}
+var BrokerOps = []string{OpAppend, OpDispatch, OpEndToEnd, OpLookup, OpRoll, OpDestroy, OpDestroyWait}
 
 // Traffic is the work that a broker did in one period, and the resources that it used for it.
 // Message bytes are the sizes of whole commit log records.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 
 	"commitlab/bench/measure"
 	"commitlab/engine/fsutil"
@@ -13,28 +12,40 @@ import (
 )
 
 // baselineDevice measures the disk's write throughput, which limits a log that outgrows the page
-// cache. Each worker buffers the records of one extent and writes them with direct I/O into blocks
-// that were written before. Several workers keep the device busy.
+// cache. Each worker collects records in a buffer and writes it with direct I/O into blocks that
+// were written before. Several workers keep the device busy. They take turns in the volume and
+// start again at its beginning, so a run can last longer than the disk has space for.
 type baselineDevice struct {
 	*baseline
-	direct  []*os.File    // the volume's files, opened for direct I/O
-	buffers []mmap.Region // one per worker; holds its current extent
+	extentBytes int64      // size of one write
+	direct      []*os.File // the volume's files, opened for direct I/O
+	buffers     []*deviceBuffer
 }
 
-// directBlockBytes is the alignment that direct I/O requires.
-const directBlockBytes = 4096
+// A deviceBuffer holds the records that one worker will write next.
+type deviceBuffer struct {
+	mmap.Region
+	used   int
+	writes int64
+}
+
+const (
+	directBlockBytes = 4096 // the alignment that direct I/O requires
+	maxExtentBytes   = 4 << 20
+)
 
 func newBaselineDevice(spec Spec) measure.Instance {
 	file := &spec.Options.CommitLogFileBytes
-	extentBytes := min(*file&^(directBlockBytes-1), workerExtentBytes)
+	extentBytes := min(*file&^(directBlockBytes-1), maxExtentBytes)
 	*file -= *file % extentBytes // make the file a whole number of extents
-	return &baselineDevice{baseline: newBaseline(spec, written, extentBytes, nil)}
+	spec.MaxBytes = max(spec.MaxBytes, int64(spec.Writers)*extentBytes)
+	return &baselineDevice{baseline: newBaseline(spec), extentBytes: extentBytes}
 }
 
 // Setup prepares the files and evicts them from the page cache.
 func (b *baselineDevice) Setup(ctx context.Context) error {
-	if largest := int64(b.spec.Workload.Body.Max()); largest+recordRoomBytes > b.volume.extentBytes {
-		return fmt.Errorf("size: the largest body has %d bytes, but baseline_device accepts at most %d", largest, b.volume.extentBytes-recordRoomBytes)
+	if largest := int64(b.spec.Workload.Body.Max()); largest+recordRoomBytes > b.extentBytes {
+		return fmt.Errorf("size: the largest body has %d bytes, but baseline_device accepts at most %d", largest, b.extentBytes-recordRoomBytes)
 	}
 	if err := b.baseline.Setup(ctx); err != nil {
 		return err
@@ -50,12 +61,12 @@ func (b *baselineDevice) Setup(ctx context.Context) error {
 		}
 	}
 	for range b.writers {
-		buffer, err := mmap.Anonymous(b.volume.extentBytes)
+		buffer, err := mmap.Anonymous(b.extentBytes)
 		if err != nil {
 			return errors.Join(err, b.Close())
 		}
-		_ = buffer.Advise(0, b.volume.extentBytes, mmap.HugePage) // huge pages allow larger I/O requests
-		b.buffers = append(b.buffers, buffer)
+		_ = buffer.Advise(0, b.extentBytes, mmap.HugePage) // huge pages allow larger I/O requests
+		b.buffers = append(b.buffers, &deviceBuffer{Region: buffer})
 	}
 	return nil
 }
@@ -63,32 +74,42 @@ func (b *baselineDevice) Setup(ctx context.Context) error {
 // Op adds the worker's next record to its buffer. If the buffer is full, Op first writes it to
 // disk.
 func (b *baselineDevice) Op(mw *measure.Worker) error {
-	w := b.writers[mw.ID]
-	i := w.turn % recordsPerWorker
-	record, buffer := w.records[i].bytes, b.buffers[mw.ID].Bytes()
-	if e := w.extent; e.end > 0 && e.at+int64(len(record)) > e.end {
-		if _, err := b.direct[e.file].WriteAt(buffer, e.end-b.volume.extentBytes); err != nil {
+	w, buffer := b.writers[mw.ID], b.buffers[mw.ID]
+	record := w.records[w.turn%recordsPerWorker].bytes
+	if int64(buffer.used+len(record)) > b.extentBytes {
+		clear(buffer.Bytes()[buffer.used:])
+		file, at := b.place(mw.ID, buffer.writes)
+		if _, err := b.direct[file].WriteAt(buffer.Bytes(), at); err != nil {
 			return err
 		}
+		buffer.used, buffer.writes = 0, buffer.writes+1
 	}
-	file, at, err := b.volume.place(&w.extent, int64(len(record)))
-	if err != nil {
-		return err
-	}
-	copy(buffer[at%b.volume.extentBytes:], record)
-	w.written.offer(placed{file: file, at: at, record: i})
+	buffer.used += copy(buffer.Bytes()[buffer.used:], record)
 	w.turn++
 	return nil
 }
 
-// Verify reads a sample of the records back, except those that are still in a buffer.
-func (b *baselineDevice) Verify(ctx context.Context) error {
-	for _, w := range b.writers {
-		w.written.kept = slices.DeleteFunc(w.written.kept, func(p placed) bool {
-			return p.file == w.extent.file && p.at >= w.extent.end-b.volume.extentBytes
-		})
+// place returns the position of a worker's write with the given number. No two workers share one.
+func (b *baselineDevice) place(worker int, write int64) (file int, at int64) {
+	workers := int64(len(b.writers))
+	each := int64(b.volume.files) * b.volume.fileBytes / b.extentBytes / workers
+	offset := (write%each*workers + int64(worker)) * b.extentBytes
+	return int(offset / b.volume.fileBytes), offset % b.volume.fileBytes
+}
+
+// Verify checks that each worker's last write has filled its extent with valid records.
+func (b *baselineDevice) Verify(context.Context) error {
+	for id, buffer := range b.buffers {
+		if buffer.writes == 0 {
+			continue
+		}
+		file, at := b.place(id, buffer.writes-1)
+		least := int(b.extentBytes) / (b.spec.Workload.Body.Max() + recordRoomBytes)
+		if n := countRecords(b.volume.regions[file].Bytes()[at:][:b.extentBytes]); n < least {
+			return fmt.Errorf("verify worker %d, file %d, offset %d: found %d valid records, want at least %d", id, file, at, n, least)
+		}
 	}
-	return b.baseline.Verify(ctx)
+	return nil
 }
 
 // Close closes the files and unmaps the buffers.

@@ -14,12 +14,14 @@ import (
 // have been written before, so the sync allocates nothing.
 type baselineFsync struct {
 	*baseline
-	group  *groupWriter
-	extent extent // shared by all writers; used only by the group leader
+	group *groupWriter
+	// file and at are the position of the next group. Only the group leader uses them.
+	file int
+	at   int64
 }
 
 func newBaselineFsync(spec Spec) measure.Instance {
-	b := &baselineFsync{baseline: newBaseline(spec, written, spec.Options.CommitLogFileBytes, nil)}
+	b := &baselineFsync{baseline: newBaseline(spec)}
 	b.group = newGroupWriter(b.writeGroup)
 	return b
 }
@@ -37,15 +39,22 @@ func (b *baselineFsync) Op(mw *measure.Worker) error {
 }
 
 func (b *baselineFsync) writeGroup(records []byte) error {
-	file, at, err := b.volume.place(&b.extent, int64(len(records)))
-	if err != nil {
-		return err
+	n := int64(len(records))
+	if n > b.volume.fileBytes {
+		return fmt.Errorf("a group of %d bytes does not fit in a file of %d bytes; increase commitLogFileBytes", n, b.volume.fileBytes)
 	}
-	region := b.volume.regions[file]
+	if b.at+n > b.volume.fileBytes {
+		b.file, b.at = b.file+1, 0
+	}
+	if b.file >= b.volume.files {
+		return errBudgetUsed
+	}
+	region, at := b.volume.regions[b.file], b.at
+	b.at += n
 	if _, err := region.WriteAt(records, at); err != nil {
 		return err
 	}
-	return region.SyncData(at, int64(len(records)))
+	return region.SyncData(at, n)
 }
 
 // Verify checks that the files hold at least as many valid records as were acknowledged.

@@ -41,13 +41,6 @@ func encodeRecords(w *workload.Workload, worker int) ([]record, error) {
 	return records, nil
 }
 
-// placed records the file and offset at which a baseline wrote one of a worker's records.
-type placed struct {
-	file   int
-	at     int64
-	record int
-}
-
 // RecordBytes returns the mean size of a workload's encoded records. The overhead per record is
 // estimated from the first messages.
 func RecordBytes(spec workload.Spec) (float64, error) {

@@ -56,20 +56,22 @@ type broker struct {
 // storeCalls are the calls through which messages enter and leave the store. Tests replace them
 // with faulty ones.
 type storeCalls struct {
-	put func(*engine.Store, []message.Message) (engine.PutResult, error)
+	put func(*engine.Store, []message.Message) (first, last engine.PutResult, err error)
 	get func(s *engine.Store, r *engine.GetResult, topic string, id int32, offset int64, limit int, filter engine.Filter) error
 }
 
-// putMessages puts one message or a batch, and returns the result of the last message.
-func putMessages(s *engine.Store, batch []message.Message) (engine.PutResult, error) {
+// putMessages puts one message or a batch, and returns the results of the first and the last
+// message.
+func putMessages(s *engine.Store, batch []message.Message) (first, last engine.PutResult, err error) {
 	if len(batch) == 1 {
-		return s.Put(&batch[0])
+		first, err = s.Put(&batch[0])
+		return first, first, err
 	}
 	results, err := s.PutBatch(batch)
 	if len(results) == 0 {
-		return engine.PutResult{}, err
+		return first, last, err
 	}
-	return results[len(results)-1], err
+	return results[0], results[len(results)-1], err
 }
 
 type producer struct {
@@ -166,27 +168,35 @@ func (b *broker) Op(w *measure.Worker) error {
 	if err := b.failure.get(); err != nil {
 		return err
 	}
+	start := w.Now()
 	r, err := b.put(b.ctx, b.producers[w.ID], w.Due)
-	if err == nil {
-		w.Note(noteOffset, r.PhysicalOffset)
-		b.noteRoll(w, r, b.spec.Options.CommitLogFileBytes)
+	if err != nil {
+		return err
 	}
-	return err
+	w.Note(noteOffset, r.PhysicalOffset)
+	if fileBytes := b.spec.Options.CommitLogFileBytes; startsFile(r, fileBytes) {
+		b.actors.Load().Record(result.OpRoll, w.Due, w.Now()-start)
+		b.noteRoll(w, r, fileBytes)
+	}
+	return nil
 }
 
 // put sends the prepared messages of p. Like a client, it repeats a put that the store rejects as
-// busy, so a rejection appears as a long response time.
-func (b *broker) put(ctx context.Context, p *producer, due time.Duration) (engine.PutResult, error) {
+// busy, so a rejection appears as a long response time. It returns the result of the first message.
+func (b *broker) put(ctx context.Context, p *producer, due time.Duration) (first engine.PutResult, err error) {
 	batch, stamps := p.Seal(due, b.sent)
 	p.prepared = false
-	r, err := busyRetry.put(ctx, func() (engine.PutResult, error) { return b.calls.put(b.store, batch) })
+	r, err := busyRetry.put(ctx, func() (last engine.PutResult, err error) {
+		first, last, err = b.calls.put(b.store, batch)
+		return last, err
+	})
 	if err != nil && !errors.Is(err, engine.ErrFlushTimeout) { // after a timeout the message is stored
-		return r, err
+		return first, err
 	}
 	last := stamps[len(stamps)-1]
 	b.acknowledged.Add(int64(len(batch)))
 	b.watch.add(watchedPut{due: due, since: time.Now(), end: r.End(), offset: r.PhysicalOffset, sequence: last.Sequence, delayed: last.Delayed})
-	return r, nil
+	return first, nil
 }
 
 // dispatched records the dispatch latency of a put, and offers its key for lookups.

@@ -118,6 +118,10 @@ func TestBroker_MeasuresEveryOperationOnce(t *testing.T) {
 			if got, want := count(o.Ops, result.OpDispatch), count(o.Ops, result.OpAppend); got != want {
 				t.Errorf("%d puts have a dispatch latency, want all %d", got, want)
 			}
+			// The puts fill about seven files.
+			if got := count(o.Ops, result.OpRoll); got < 6 || got > 8 {
+				t.Errorf("%d puts were timed as rolls, want 6 to 8", got)
+			}
 			wantAudited(t, r.spec.Dir)
 		})
 	}
@@ -187,8 +191,8 @@ func TestBroker_TimesDeletionsAndCatchUpUntilItIsInterrupted(t *testing.T) {
 }
 
 func TestBroker_FailsIfTheStoreMishandlesOneMessage(t *testing.T) {
-	type putFunc = func(*engine.Store, []message.Message) (engine.PutResult, error)
-	drop := func(*engine.Store, []message.Message) (engine.PutResult, error) { return engine.PutResult{}, nil }
+	type putFunc = func(*engine.Store, []message.Message) (first, last engine.PutResult, err error)
+	drop := func(*engine.Store, []message.Message) (first, last engine.PutResult, err error) { return }
 	for name, c := range map[string]struct {
 		nth int64 // the put or the read of the run that is faulty
 		put putFunc
@@ -196,14 +200,14 @@ func TestBroker_FailsIfTheStoreMishandlesOneMessage(t *testing.T) {
 	}{
 		"drops a put":        {nth: 100, put: drop},
 		"drops the last put": {nth: 800, put: drop},
-		"stores a put twice": {nth: 100, put: func(s *engine.Store, batch []message.Message) (engine.PutResult, error) {
+		"stores a put twice": {nth: 100, put: func(s *engine.Store, batch []message.Message) (first, last engine.PutResult, err error) {
 			return putMessages(s, slices.Concat(batch, batch))
 		}},
-		"corrupts a body": {nth: 100, put: func(s *engine.Store, batch []message.Message) (engine.PutResult, error) {
+		"corrupts a body": {nth: 100, put: func(s *engine.Store, batch []message.Message) (first, last engine.PutResult, err error) {
 			batch[0].Body[500] ^= 1
 			return putMessages(s, batch)
 		}},
-		"uses the wrong queue": {nth: 100, put: func(s *engine.Store, batch []message.Message) (engine.PutResult, error) {
+		"uses the wrong queue": {nth: 100, put: func(s *engine.Store, batch []message.Message) (first, last engine.PutResult, err error) {
 			batch[0].QueueID ^= 1
 			return putMessages(s, batch)
 		}},
@@ -215,7 +219,7 @@ func TestBroker_FailsIfTheStoreMishandlesOneMessage(t *testing.T) {
 			load.Groups, load.CatchUp, load.Steady = load.Groups[:1], 0, 2*load.Steady
 			r := newBrokerRun(t, "tuned", load)
 			var calls atomic.Int64
-			r.calls.put = func(s *engine.Store, batch []message.Message) (engine.PutResult, error) {
+			r.calls.put = func(s *engine.Store, batch []message.Message) (first, last engine.PutResult, err error) {
 				if c.put != nil && r.actors.Load() != nil && calls.Add(1) == c.nth {
 					return c.put(s, batch)
 				}

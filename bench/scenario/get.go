@@ -8,10 +8,12 @@ import (
 	"commitlab/engine"
 )
 
-// A getter reads batches of consecutive messages from random positions in the consume queues.
+// A getter reads batches of consecutive messages from random positions in the consume queues, and
+// copies their bodies.
 type getter struct {
 	filledStore
 	results []*engine.GetResult
+	bodies  [][]byte        // one per worker
 	counts  map[queue]int64 // number of messages in each queue
 	queues  []queue
 }
@@ -39,6 +41,7 @@ func (g *getter) Setup(ctx context.Context) error {
 	}
 	for range g.spec.Writers {
 		g.results = append(g.results, &engine.GetResult{})
+		g.bodies = append(g.bodies, make([]byte, g.spec.Workload.Body.Max()))
 	}
 	return nil
 }
@@ -54,6 +57,9 @@ func (g *getter) Op(w *measure.Worker) error {
 	defer r.Release()
 	if r.Status != engine.Found || r.Messages[0].QueueOffset != from {
 		return fmt.Errorf("%w: get from queue %s/%d at offset %d returned status %v", errWrongResult, q.topic, q.id, from, r.Status)
+	}
+	for i := range r.Messages {
+		copy(g.bodies[w.ID], r.Messages[i].Body)
 	}
 	return nil
 }

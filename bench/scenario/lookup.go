@@ -61,16 +61,12 @@ func (r *keyReader) find(s *engine.Store, topic, key string) (offset int64, err 
 	}
 	offset = -1
 	if len(r.found.Messages) > 0 {
-		offset = r.consume(&r.found.Messages[0])
+		m := &r.found.Messages[0]
+		copy(r.copy, m.Bytes())
+		offset = m.PhysicalOffset
 	}
 	r.found.Release()
 	return offset, nil
-}
-
-// consume copies a record and returns its physical offset.
-func (r *keyReader) consume(m *engine.StoredMessage) (offset int64) {
-	copy(r.copy, m.Bytes())
-	return m.PhysicalOffset
 }
 
 // check looks up the key of q and returns an error unless it leads to the expected offset.

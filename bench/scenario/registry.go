@@ -12,12 +12,10 @@ import (
 // These are the names of the operations that scenarios time. Operations describes each one.
 const (
 	opAppend = "append"
-	opRoll   = "roll"
+	opRoll   = result.OpRoll
 	opWrite  = "write"
 	opLookup = "lookup"
 	opGet    = "get"
-
-	opBatch = "batch"
 
 	opFollow   = "follow"
 	opReadable = "readable"
@@ -40,8 +38,7 @@ var Operations = []struct{ Name, Doc string }{
 	{opRoll, "a put that started a new commit log file"},
 	{opWrite, "writing one record without the engine, in a baseline scenario"},
 	{opLookup, "finding one message by key and copying it"},
-	{opBatch, "finding and copying 16 messages by key in one call; lookup is then the time per key"},
-	{opGet, "reading up to 32 consecutive messages from a queue"},
+	{opGet, "reading up to 32 consecutive messages from a queue and copying their bodies"},
 	{opFollow, "one put, plus the bookkeeping for its dispatch latency"},
 	{opReadable, "dispatch latency, from the start of a put until its message can be read by queue and key"},
 	{result.OpDispatch, "the time from the return of a put until its message is visible in its queue"},
@@ -59,12 +56,8 @@ var Operations = []struct{ Name, Doc string }{
 	{"destroy.…", "one step of deleting a file; destroy.total covers all steps from the first attempt"},
 }
 
-// These durability descriptions go into the run manifest of scenarios whose durability does not
-// depend on the engine options.
-const (
-	readOnly      = "nothing is written during the measurement"
-	pageCacheOnly = "page cache only: a power failure loses data that the kernel has not written back"
-)
+// readOnly is the durability in the run manifest of scenarios that only read.
+const readOnly = "nothing is written during the measurement"
 
 // All lists the scenarios in display order.
 var All = slices.Concat(whole, appends, restarts, reads, deletions, baselines)
@@ -138,15 +131,8 @@ var reads = []Scenario{
 	byKey("lookup", "find a random stored message by its unique key and copy it", chooseUniform),
 	byKey("lookup_miss", "look up keys that were never stored", chooseMiss),
 	{
-		Name:    "lookup_batch",
-		Doc:     "find and copy 16 messages by key in one call",
-		Ops:     []string{opBatch, opLookup},
-		Primary: opLookup, Writers: 1, MaxBytes: 1200 << 20, Engine: true, Reads: true,
-		New: newBatchLookup, needs: needDispatch, durability: readOnly,
-	},
-	{
 		Name:    "get",
-		Doc:     "read up to 32 consecutive messages from a random offset of a queue",
+		Doc:     "read up to 32 consecutive messages from a random offset of a queue, and copy their bodies",
 		Ops:     []string{opGet},
 		Primary: opGet, Writers: 1, MaxBytes: 1200 << 20, Engine: true, Reads: true,
 		New:   func(s Spec) measure.Instance { return &getter{filledStore: filledStore{spec: s}} },
@@ -175,13 +161,6 @@ var deletions = []Scenario{
 
 var baselines = []Scenario{
 	{
-		Name:    "baseline_map",
-		Doc:     "lower bound for lookup: find the offset in a Go map and copy the record",
-		Ops:     []string{opLookup},
-		Primary: opLookup, Writers: 1, MaxBytes: 1200 << 20, Reads: true,
-		New: newBaselineMap, needs: needDispatch, durability: readOnly,
-	},
-	{
 		Name:    "baseline_scan",
 		Doc:     "lower bound for recover: read the cached commit log sequentially and compute its CRC, 1 MiB at a time",
 		Ops:     []string{opScan},
@@ -191,9 +170,6 @@ var baselines = []Scenario{
 		},
 		needs: needRecovery, durability: readOnly,
 	},
-	writes("baseline_memcpy", "lower bound for append: compute the body CRC and copy an encoded record into a prefaulted mapping", populated, storeMapped),
-	writes("baseline_mmap", "like baseline_memcpy, but into a sparse file, so the writer takes the page faults", sparse, storeMapped),
-	writes("baseline_pwrite", "compute the body CRC and write an encoded record with one pwrite", sparse, storePwrite),
 	{
 		Name:    "baseline_fsync",
 		Doc:     "lower bound for append_sync: group commit with pwrite and fdatasync into preinitialized blocks",
@@ -203,17 +179,9 @@ var baselines = []Scenario{
 	},
 	{
 		Name:    "baseline_device",
-		Doc:     "lower bound for sustained appends: write records with direct I/O, 4 MiB at a time",
+		Doc:     "lower bound for sustained appends: write records with direct I/O, 4 MiB at a time, reusing its files",
 		Ops:     []string{opWrite},
-		Primary: opWrite, Writers: 4, MaxBytes: 2 << 30,
+		Primary: opWrite, Writers: 4, MaxBytes: 1 << 30, Reads: true,
 		New: newBaselineDevice, durability: "direct I/O without a sync: a power failure loses data in the device's cache",
 	},
-}
-
-func writes(name, doc string, how preparation, store storeFunc) Scenario {
-	return Scenario{
-		Name: name, Doc: doc, Ops: []string{opWrite}, Primary: opWrite, Writers: 1, MaxBytes: 4 << 30,
-		New:        func(s Spec) measure.Instance { return newBaseline(s, how, workerExtentBytes, store) },
-		durability: pageCacheOnly,
-	}
 }

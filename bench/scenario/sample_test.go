@@ -34,8 +34,8 @@ func TestSample_SpansTheRunEvenly(t *testing.T) {
 }
 
 func TestSample_DoesNotAllocate(t *testing.T) {
-	s := newSample[placed]()
-	if allocs := testing.AllocsPerRun(10_000, func() { s.offer(placed{}) }); allocs != 0 {
+	s := newSample[int]()
+	if allocs := testing.AllocsPerRun(10_000, func() { s.offer(0) }); allocs != 0 {
 		t.Errorf("%v allocations per operation, want 0", allocs)
 	}
 }

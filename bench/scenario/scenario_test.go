@@ -260,7 +260,7 @@ func flipBodies(t *testing.T, dir string) {
 }
 
 func TestOp_DoesNotAllocate(t *testing.T) {
-	for _, name := range []string{"append", "baseline_memcpy", "baseline_mmap", "baseline_pwrite", "dispatch", "lookup", "lookup_batch", "get"} {
+	for _, name := range []string{"append", "dispatch", "lookup", "get"} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Find(name)
 			if err != nil {

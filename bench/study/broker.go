@@ -37,8 +37,8 @@ func (sc ScenarioSpec) ScenarioName() string {
 // checkFields returns an error if the entry sets fields that its scenario would ignore.
 func (sc ScenarioSpec) checkFields() error {
 	if !sc.IsBroker() {
-		if sc.Workload != (WorkloadSpec{}) || sc.Fit != 0 {
-			return fmt.Errorf("workload and fit apply only to the scenario broker, not to the microbenchmark %s", sc.Scenario)
+		if sc.Workload != (WorkloadSpec{}) || sc.Fit != 0 || sc.Memory != "" {
+			return fmt.Errorf("memory, workload and fit apply only to the scenario broker, not to the microbenchmark %s", sc.Scenario)
 		}
 		return nil
 	}
@@ -59,9 +59,9 @@ func (sc ScenarioSpec) checkFields() error {
 }
 
 // Broker returns the resolved workload of an entry of the broker scenario, and the schedule of its
-// puts. The entry's Rate, Writers and Duration override the workload's values; the phases keep
-// their proportions. If Fit is set, the workload is then scaled down to the resources. A relative
-// path of a workload file starts at dir.
+// puts. The entry's Rate, Writers, Memory and Duration override the workload's values; the phases
+// keep their proportions. If Fit is set, the workload is then scaled down to the resources. A
+// relative path of a workload file starts at dir.
 func (sc ScenarioSpec) Broker(dir string, resources Resources) (*workload.Broker, pace.Pacer, error) {
 	b, err := sc.Workload.load(dir)
 	if err != nil {
@@ -71,6 +71,13 @@ func (sc ScenarioSpec) Broker(dir string, resources Resources) (*workload.Broker
 	if sc.Rate != "" {
 		if b.Rate, err = parseRate(sc.Rate, false); err != nil {
 			return nil, nil, fmt.Errorf("rate of the scenario broker: %w", err)
+		}
+	}
+	if sc.Memory == "none" {
+		b.Memory = 0
+	} else if sc.Memory != "" {
+		if err := b.Memory.UnmarshalText([]byte(sc.Memory)); err != nil {
+			return nil, nil, fmt.Errorf("memory: %w; none removes the limit", err)
 		}
 	}
 	b, err = b.Resolve()

@@ -15,7 +15,8 @@ var builtinFiles embed.FS
 
 // builtinNames lists the built-in studies in display order.
 var builtinNames = []string{
-	"quick", "dispatch", "cold-paths", "recovery", "limit", "destroy-strategies", "defaults", "working-set",
+	"quick", "reference", "never-worse", "limit", "queues",
+	"dispatch", "cold-paths", "recovery", "destroy-strategies", "defaults", "working-set",
 	"landscape",
 	"folklore-warm-up-io", "folklore-touch-and-mlock", "folklore-mlock-starves", "folklore-pre-touch",
 	"folklore-dirty-ratio", "folklore-transient-pool", "folklore-spin-lock", "folklore-deletion",

@@ -114,7 +114,7 @@ func TestExecute_InterruptDuringSetupIsNotAFailure(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	r := smallRun(t, "1000", time.Minute)
-	s, err := scenario.Find("baseline_mmap")
+	s, err := scenario.Find("baseline_fsync")
 	if err != nil {
 		t.Fatal(err)
 	}

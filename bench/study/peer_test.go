@@ -52,7 +52,7 @@ func TestPlan_ResolvesPeerOptions(t *testing.T) {
 func TestPlan_RejectsLoadsThatAPeerDoesNotSupport(t *testing.T) {
 	for text, want := range map[string]string{
 		"{scenario: append, rate: poisson:5k}": "not supported by peer rocketmq; use a constant rate or a closed loop",
-		"{scenario: lookup_batch}":             "not supported by peer rocketmq, which supports append",
+		"{scenario: lookup_miss}":              "not supported by peer rocketmq, which supports append",
 	} {
 		s, err := Parse([]byte(strings.Replace(withPeer, "{scenario: append, rate: 10000}", text, 1)))
 		if err != nil {

@@ -63,7 +63,7 @@ func TestExecute_AppliesPressure(t *testing.T) {
 func TestExecute_FailsIfPressureCannotBeApplied(t *testing.T) {
 	r := withPressure(t, smallRun(t, "max", 200*time.Millisecond), "held-readers=1")
 	var err error
-	if r.Scenario, err = scenario.Find("baseline_mmap"); err != nil {
+	if r.Scenario, err = scenario.Find("baseline_fsync"); err != nil {
 		t.Fatal(err)
 	}
 	if missing := r.PressureWarnings(); len(missing) != 1 || !strings.Contains(missing[0], "no records") {
@@ -83,7 +83,7 @@ blocks: 6
 duration: 1s
 configs: [{name: tuned}, {name: populated, base: tuned, set: {populate: file}}]
 scenarios:
-  - {scenario: baseline_mmap, pressure: held-readers=1}
+  - {scenario: baseline_fsync, pressure: held-readers=1}
   - {scenario: append, pressure: held-readers=1}
 `)
 	missing, err := PressureWarnings(&study, t.TempDir())

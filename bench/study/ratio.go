@@ -5,37 +5,80 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"commitlab/bench/pace"
 	"commitlab/bench/result"
 	"commitlab/bench/scenario"
 )
 
-// ratios validates and returns the ratios that the study file requests. Each must refer to a
-// planned scenario and configuration, and to a metric that the scenario measures.
+// ratios validates and returns the ratios that the study file requests, including those of its
+// targets. Each must refer to a planned scenario and configuration, and to a metric that the
+// scenario measures. Study.Validate checks their other fields.
 func (s Spec) ratios(cells []result.Cell) ([]result.Ratio, error) {
 	var all []result.Ratio
 	var errs []error
-	for i, r := range s.Ratios {
-		for _, c := range []CellMetricSpec{r.Of, r.To} {
-			if c == (CellMetricSpec{}) && (r.Plus > 0 || r.PlusBytes > 0) {
-				continue // the denominator is Plus alone; Study.Validate rejects an empty Of
-			}
-			if err := c.check(cells); err != nil {
-				errs = append(errs, fmt.Errorf("ratios[%d]: %w", i, err))
+	add := func(where, target string, specs []RatioSpec) {
+		for i, pattern := range specs {
+			for _, r := range pattern.expand(cells) {
+				if err := r.check(cells); err != nil {
+					errs = append(errs, fmt.Errorf("%sratios[%d]: %w", where, i, err))
+				}
+				all = append(all, result.Ratio{
+					Name: r.Name, Target: target, Of: result.CellMetric(r.Of), To: result.CellMetric(r.To), Or: result.CellMetric(r.Or),
+					PlusNs: int64(r.Plus), PlusBytes: int64(r.PlusBytes),
+					AtLeast: r.AtLeast, AtMost: r.AtMost, Again: r.Again, Rule: result.Rule(r.Rule), Note: r.Note,
+				})
 			}
 		}
-		for _, bound := range []float64{r.AtLeast, r.AtMost} {
-			if !(bound >= 0 && bound <= math.MaxFloat64) {
-				errs = append(errs, fmt.Errorf("ratios[%d]: atLeast and atMost: got %g, want a finite number, 0 or more", i, bound))
-			}
-		}
-		all = append(all, result.Ratio{
-			Name: r.Name, Of: result.CellMetric(r.Of), To: result.CellMetric(r.To), PlusNs: int64(r.Plus), PlusBytes: int64(r.PlusBytes),
-			AtLeast: r.AtLeast, AtMost: r.AtMost, Note: r.Note,
-		})
 	}
+	for i, t := range s.Targets {
+		first := len(all)
+		add(fmt.Sprintf("targets[%d]: ", i), t.Name, t.Ratios)
+		if t.Name == "" || !slices.ContainsFunc(all[first:], result.Ratio.HasBound) {
+			errs = append(errs, fmt.Errorf("targets[%d]: want a name and at least one ratio with a bound or a rule", i))
+		}
+	}
+	add("", "", s.Ratios)
 	return all, errors.Join(errs...)
+}
+
+// expand returns the ratios for which r stands. That is r itself, unless it has a * that matches.
+func (r RatioSpec) expand(cells []result.Cell) (all []RatioSpec) {
+	config, isPattern := strings.CutPrefix(r.Of.Cell, "*.")
+	for _, c := range cells {
+		name, matches := strings.CutSuffix(c.Name, "."+config)
+		if !isPattern || !matches {
+			continue
+		}
+		one := r
+		one.Name = name + " " + r.Name
+		for _, cell := range []*string{&one.Of.Cell, &one.To.Cell, &one.Or.Cell, &one.Again} {
+			*cell = strings.Replace(*cell, "*", name, 1)
+		}
+		if one.To.Cell == "" || slices.ContainsFunc(cells, func(c result.Cell) bool { return c.Name == one.To.Cell }) {
+			all = append(all, one)
+		}
+	}
+	if len(all) == 0 {
+		return []RatioSpec{r}
+	}
+	return all
+}
+
+func (r RatioSpec) check(cells []result.Cell) error {
+	errs := []error{r.Of.check(cells)}
+	for _, c := range []CellMetricSpec{r.To, r.Or} {
+		if c != (CellMetricSpec{}) {
+			errs = append(errs, c.check(cells))
+		}
+	}
+	for _, bound := range []float64{r.AtLeast, r.AtMost} {
+		if !(bound >= 0 && bound <= math.MaxFloat64) {
+			errs = append(errs, fmt.Errorf("atLeast and atMost: got %g, want a finite number, 0 or more", bound))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 func (c CellMetricSpec) check(cells []result.Cell) error {

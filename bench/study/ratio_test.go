@@ -1,7 +1,9 @@
 package study
 
 import (
+	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,7 +44,12 @@ func TestPlan_RejectsRatiosOfUnmeasuredMetrics(t *testing.T) {
 		{"log.tuned, metric: append.period", "log.tuned, metric: roll.service.p50", "scenario append does not measure the operation roll"},
 		{"roll.tuned, metric: append.period", "roll.tuned, metric: roll.period", "period is measured in scenario roll only for the operation append"},
 		{"log.tuned, metric: append.period", "log.tuned, metric: append", `invalid metric "append"`},
-		{"to: {cell: log.tuned, metric: append.period}, ", "", `ratios[0]: cell "" does not exist`},
+		{"to: {cell: log.tuned, metric: append.period}, ", "", "is a time, so it needs a divisor"},
+		{"atMost: 1.5", "rule: zero", "the rule zero needs"},
+		{"atMost: 1.5", "rule: best", `got the rule "best"`},
+		{"atMost: 1.5", "again: log.other", "again needs an existing cell"},
+		{"of: {cell: roll.tuned", `of: {cell: "*.other"`, `cell "*.other" does not exist`},
+		{"procs: 3", "targets: [{name: empty}]", "targets[0]: want a name and at least one ratio"},
 		{"to: {cell: log.tuned, metric: append.period}", "plus: 1s, to: {cell: log.tuned, metric: append.rate}", "have different units"},
 		{"procs: 3", "procs: -1", "procs is -1"},
 	} {
@@ -67,5 +74,23 @@ func TestExecute_SetsGOMAXPROCS(t *testing.T) {
 	}
 	if got := runtime.GOMAXPROCS(0); got != before {
 		t.Errorf("after the run GOMAXPROCS is %d, want %d", got, before)
+	}
+}
+
+func TestPlan_ExpandsATargetOverScenariosWithTheirOwnMemory(t *testing.T) {
+	study := plan(t, `
+blocks: 6
+aa: false
+configs: [{name: rocketmq}, {name: tuned}]
+scenarios: [{name: a, workload: small, memory: 1GiB}, {name: b, workload: small, memory: none}, {name: c, workload: small, only: [tuned]}]
+targets: [{name: fast, ratios: [{name: roll, of: {cell: "*.tuned", metric: roll.response.p50}, to: {cell: "*.rocketmq", metric: roll.response.p50}, atMost: 1}]}]
+`)
+	var got []string
+	for _, r := range study.Ratios {
+		cell, _ := study.Cell(r.Of.Cell)
+		got = append(got, fmt.Sprint(r.Target, ", ", r.Name, ", ", r.To.Cell, ", ", int64(specOf(cell).Broker.Memory)>>20))
+	}
+	if want := []string{"fast, a roll, a.rocketmq, 1024", "fast, b roll, b.rocketmq, 0"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

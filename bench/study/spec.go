@@ -55,6 +55,8 @@ type Spec struct {
 	// standard comparisons, they can relate different scenarios, or two metrics of the same run.
 	// They are shown even if a configuration has no valid run.
 	Ratios []RatioSpec `yaml:"ratios" json:"ratios,omitempty"`
+	// Targets lists the claims that the study checks. They replace the verdicts in the short answer.
+	Targets []TargetSpec `yaml:"targets" json:"targets,omitempty"`
 	// Procs is the GOMAXPROCS value for each run. The default comes from the environment variable
 	// or, if that is unset, from the Go runtime. It does not apply to external stores.
 	Procs int `yaml:"procs" json:"procs,omitempty"`
@@ -103,6 +105,8 @@ type ScenarioSpec struct {
 	// Rate (a constant number of messages per second, or max), Writers and Duration override its
 	// values. It cannot be combined with the fields from Size to UniqueKeys, and MaxBytes.
 	Workload WorkloadSpec `yaml:"workload" json:"workload,omitzero"`
+	// Memory overrides the workload's memory limit. It is a size, or "none" for no limit.
+	Memory string `yaml:"memory" json:"memory,omitempty"`
 	// Fit, if not zero, allows the workload to be scaled down until it fits this machine and its
 	// phases together take at most this long.
 	Fit workload.Duration `yaml:"fit" json:"fit,omitempty" check:"positive"`
@@ -145,16 +149,26 @@ type ScenarioSpec struct {
 	Duration workload.Duration  `yaml:"duration" json:"duration,omitempty" check:"positive"`
 }
 
+// TargetSpec is an entry under targets in a study file: a claim that is met if all its ratios are.
+type TargetSpec struct {
+	Name   string      `yaml:"name" json:"name"`
+	Ratios []RatioSpec `yaml:"ratios" json:"ratios"`
+}
+
 // RatioSpec is an entry under ratios in a study file. See result.Ratio for the meaning of its
-// fields.
+// fields. If the cell of Of has the form *.configuration, the entry stands for one ratio for each
+// scenario that runs the configurations of Of and To, and each * for the name of that scenario.
 type RatioSpec struct {
 	Name      string            `yaml:"name" json:"name"`
 	Of        CellMetricSpec    `yaml:"of" json:"of"`
-	To        CellMetricSpec    `yaml:"to" json:"to"`                         // optional with Plus
-	Plus      workload.Duration `yaml:"plus" json:"plus,omitempty"`           // added to To
+	To        CellMetricSpec    `yaml:"to" json:"to"`
+	Or        CellMetricSpec    `yaml:"or" json:"or,omitzero"`
+	Plus      workload.Duration `yaml:"plus" json:"plus,omitempty"`           // added to Or, or else to To
 	PlusBytes workload.Bytes    `yaml:"plusBytes" json:"plusBytes,omitempty"` // like Plus, for sizes
 	AtLeast   float64           `yaml:"atLeast" json:"atLeast,omitempty"`
 	AtMost    float64           `yaml:"atMost" json:"atMost,omitempty"`
+	Again     string            `yaml:"again" json:"again,omitempty"`
+	Rule      string            `yaml:"rule" json:"rule,omitempty"`
 	Note      string            `yaml:"note" json:"note,omitempty"` // printed below the ratio
 }
 

@@ -73,7 +73,7 @@ func TestUsage_RejectsInvalidRunAndStudyFlags(t *testing.T) {
 		{"--size 1x0", `weight "0"`},
 		{"--max-bytes 0", "want a size such as 8GiB"},
 		{"--max-bytes 99999999999GiB", "want a size such as 8GiB"},
-		{"--scenario baseline_memcpy --max-bytes 1000000GiB", "writes its byte budget of"},
+		{"--scenario baseline_fsync --max-bytes 1000000GiB", "writes its byte budget of"},
 		{"--prefault=-1", "is not a size"},
 		{"--prefault 99999999999GiB", "--prefault: "},
 		{"--listen :99999", "--listen :99999: "},

@@ -7,9 +7,11 @@ import (
 	"commitlab/bench/measure"
 )
 
-// getter implements the scenario get. As with commitlab's engine, an operation obtains the message
-// bodies but does not read their bytes.
-type getter struct{ *target }
+// getter implements the scenario get. As with commitlab's engine, an operation copies each body.
+type getter struct {
+	*target
+	bodies [][]byte // one per worker
+}
 
 const getMessages = 32
 
@@ -18,6 +20,7 @@ func (g *getter) Setup(context.Context) error {
 	if err := g.create(g.plan.MaxBytes); err != nil {
 		return err
 	}
+	g.bodies = make([][]byte, g.plan.Workers)
 	return g.closeIf(g.compare())
 }
 
@@ -26,7 +29,8 @@ func (g *getter) Op(w *measure.Worker) error {
 	last := g.last.Load()
 	from := 1 + w.Rand.Uint64N(last)
 	to, got := min(from+getMessages, last+1), uint64(0)
-	err := g.read(from, to, func([]byte) error {
+	err := g.read(from, to, func(body []byte) error {
+		g.bodies[w.ID] = append(g.bodies[w.ID][:0], body...)
 		got++
 		return nil
 	})

@@ -29,7 +29,7 @@ func (t *target) scenario() (measure.Instance, error) {
 	case "append", "append_sync":
 		return &appender{target: t}, nil
 	case "get":
-		return &getter{t}, nil
+		return &getter{target: t}, nil
 	case "lookup":
 		return &lookup{target: t}, nil
 	case "recover_killed":

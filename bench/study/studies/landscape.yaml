@@ -41,7 +41,7 @@ ratios:
   - {name: "lookup time, to badger", of: {cell: lookup.tuned, metric: lookup.own.p50}, to: {cell: lookup.badger, metric: lookup.own.p50}, atMost: 0.333}
   - {name: "lookup time, to bbolt", of: {cell: lookup.tuned, metric: lookup.own.p50}, to: {cell: lookup.bbolt, metric: lookup.own.p50}, atMost: 0.333}
   - {name: "get time, to raft-wal", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.raft-wal, metric: get.own.p50}, atMost: 0.2,
-     note: "In all get ratios, the message bodies are not read. tuned parses the headers and returns views of its mapping; raft-wal and nats return copies."}
+     note: "In all get ratios, each body is copied into a buffer. tuned parses the headers and returns views of its mapping; raft-wal and nats return copies."}
   - {name: "get time, to tidwall-wal", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.tidwall-wal, metric: get.own.p50}, atMost: 0.2}
   - {name: "get time, to nats", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.nats, metric: get.own.p50}, atMost: 0.2}
   - {name: "get time, to pebble", of: {cell: get.tuned, metric: get.own.p50}, to: {cell: get.pebble, metric: get.own.p50}, atMost: 0.2}

@@ -1,46 +1,58 @@
 name: reference
-doc: the reference workload on RocketMQ 5.5.1, on its Go model and on tuned; about 20 min, needs Java and Maven
-# Shows whether the real RocketMQ has busy puts while consumers catch up, how far the Go model of its
-# settings is from it, and whether tuned keeps producers and tailing consumers unaffected.
+doc: the latency targets of tuned under the reference workload, against RocketMQ 5.5.1; about 13 min, needs Java and Maven
+# Shows whether tuned keeps producers and tailing consumers unaffected while a group catches up.
 #
-# There is no A/A pair, which would add five minutes. The default study shows the noise of the same
-# metrics. With Holm's correction, three comparisons against one baseline need seven blocks.
+# "At most 2 times its steady value" is also met within the machine's own noise, which is 2 times
+# the hiccup p99 of the same phase plus 1 ms. That is 2 times the sum of the hiccup p99 and 0.5 ms.
+#
+# The scenario sync has small files, so that the cost of preparing a file falls into the run.
 seed: 1
-blocks: 7
+blocks: 6
 warmup: 1s
-cooldown: 200ms
+cooldown: 50ms
 aa: false
 primary: [append/catchup.response.p99]
 configs:
   - {name: java, base: rocketmq-java, set: {generation: v5}}
   - {name: java-transient, base: rocketmq-java-transient, set: {generation: v5}}
-  - {name: rocketmq}
   - {name: tuned}
 scenarios:
-  - {scenario: broker, workload: reference}
-ratios:
-  - name: "tuned: put p99, catch-up to steady"
-    of: {cell: broker.tuned, metric: append/catchup.response.p99}
-    to: {cell: broker.tuned, metric: append/steady.response.p99}
-    atMost: 2
-  - name: "tuned: end-to-end p99, catch-up to steady"
-    of: {cell: broker.tuned, metric: end_to_end/catchup.response.p99}
-    to: {cell: broker.tuned, metric: end_to_end/steady.response.p99}
-    atMost: 2
-  - name: "tuned: steady put p99, to the hiccup p99 plus 0.5 ms"
-    of: {cell: broker.tuned, metric: append/steady.response.p99}
-    to: {cell: broker.tuned, metric: steady.hiccup_p99}
-    plus: 500us
-    atMost: 2
-  - name: "catch-up put p99, tuned to java"
-    of: {cell: broker.tuned, metric: append/catchup.response.p99}
-    to: {cell: broker.java, metric: append/catchup.response.p99}
-    atMost: 0.0333
-  - name: "catch-up put p99, tuned to java-transient"
-    of: {cell: broker.tuned, metric: append/catchup.response.p99}
-    to: {cell: broker.java-transient, metric: append/catchup.response.p99}
-    atMost: 0.125
-  - name: "steady lookup p99, tuned to java"
-    of: {cell: broker.tuned, metric: lookup/steady.response.p99}
-    to: {cell: broker.java, metric: lookup/steady.response.p99}
-    atMost: 0.2
+  - {name: broker, workload: reference}
+  - {name: sync, workload: {name: sync, topics: 16, queues: 4, sync: true, producers: 64, rate: max, file: 16MiB}, duration: 2s, only: [tuned]}
+targets:
+  - name: no busy puts
+    ratios:
+      - {name: steady, of: {cell: broker.tuned, metric: steady.busy_share}, rule: zero}
+      - {name: catch-up, of: {cell: broker.tuned, metric: catchup.busy_share}, rule: zero}
+  - name: append p99 during catch-up
+    ratios:
+      - name: to its steady value, or the noise
+        of: &append {cell: broker.tuned, metric: append/catchup.response.p99}
+        to: &steady {cell: broker.tuned, metric: append/steady.response.p99}
+        or: &hiccup {cell: broker.tuned, metric: catchup.hiccup_p99}
+        plus: 500us
+        atMost: 2
+      - {name: to RocketMQ, of: *append, to: {cell: broker.java, metric: append/catchup.response.p99}, atMost: 0.0333}
+      - {name: to its transient pool, of: *append, to: {cell: broker.java-transient, metric: append/catchup.response.p99}, atMost: 0.125}
+  - name: end-to-end p99 during catch-up
+    ratios:
+      - name: to its steady value, or the noise
+        of: {cell: broker.tuned, metric: end_to_end/catchup.response.p99}
+        to: {cell: broker.tuned, metric: end_to_end/steady.response.p99}
+        or: *hiccup
+        plus: 500us
+        atMost: 2
+  - name: append p99, steady
+    ratios:
+      - {name: to the hiccup p99 plus 0.5 ms, of: *steady, to: {cell: broker.tuned, metric: steady.hiccup_p99}, plus: 500us, atMost: 2}
+  - name: lookup p99, steady
+    ratios:
+      - name: to RocketMQ
+        of: {cell: broker.tuned, metric: lookup/steady.response.p99}
+        to: {cell: broker.java, metric: lookup/steady.response.p99}
+        atMost: 0.2
+  - name: device bytes per stored byte
+    ratios:
+      - {name: "asynchronous, steady", of: {cell: broker.tuned, metric: steady.written_per_stored}, atMost: 1.2}
+      - {name: "asynchronous, catch-up", of: {cell: broker.tuned, metric: catchup.written_per_stored}, atMost: 1.2}
+      - {name: "durable, 64 writers", of: {cell: sync.tuned, metric: steady.written_per_stored}, atMost: 1.2}

@@ -7,7 +7,7 @@ import net.openhft.chronicle.wire.DocumentContext;
 
 /**
  * The get scenario, which reads up to 32 consecutive messages starting at a random index. As with
- * the other memory-mapped stores, it locates each message in the mapping without copying it.
+ * the other memory-mapped stores, it copies each body out of the mapping.
  */
 final class ChronicleGet implements BenchScenario {
     private static final int MESSAGES = 32;
@@ -16,6 +16,7 @@ final class ChronicleGet implements BenchScenario {
     private final ChronicleLog log;
     private final ChronicleLog.Writer writer;
     private final ExcerptTailer[] tailers; // by worker
+    private final byte[][] bodies; // by worker; grows to the largest body
     private long[] indexes; // of all messages; not contiguous if the queue rolled at midnight
 
     ChronicleGet(BenchPlan plan, ChronicleLog log) {
@@ -23,6 +24,7 @@ final class ChronicleGet implements BenchScenario {
         maxBytes = plan.maxBytes;
         writer = log.new Writer(0);
         tailers = new ExcerptTailer[plan.workers];
+        bodies = new byte[plan.workers][0];
     }
 
     /** Fills the store with maxBytes of worker 0's messages. */
@@ -51,6 +53,11 @@ final class ChronicleGet implements BenchScenario {
                 if (!found || !message.isPresent() || message.index() != indexes[i]) {
                     throw new IllegalStateException("get: message " + i + " is not at index " + indexes[i]);
                 }
+                int bodyBytes = (int) message.wire().bytes().readRemaining();
+                if (bodies[w.id].length < bodyBytes) {
+                    bodies[w.id] = new byte[bodyBytes];
+                }
+                message.wire().bytes().read(bodies[w.id], 0, bodyBytes);
             }
         }
     }
