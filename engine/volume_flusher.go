@@ -10,14 +10,14 @@ const (
 	volumeInterval = 10 * time.Millisecond
 	// flushAfterBytes is how far the log may grow between two flushes.
 	flushAfterBytes = 32 << 20
-	// flushAfterBytesPerQueue raises that distance for the consume queues, each of which needs a sync
-	// of its own. Writing this much takes several times as long as such a sync.
+	// flushAfterBytesPerQueue raises that distance for the consume queues, each of which needs a
+	// sync of its own. Writing this much takes several times as long as such a sync.
 	flushAfterBytesPerQueue = 4 << 20
 )
 
-// A volumeFlusher is the service that flushes the commit log and the consume queues whenever the log
-// has grown by a certain number of bytes. Recovery repeats all work since the last checkpoint, and
-// with flushes by time alone that would be more, the faster the log is written.
+// A volumeFlusher is the service that flushes the commit log and the consume queues whenever the
+// log has grown by a certain number of bytes. Recovery repeats all work since the last checkpoint.
+// With flushes by time alone, that work would grow with the write rate.
 type volumeFlusher struct {
 	store      *Store
 	queuesAt   int64 // log offset up to which the queues were last seen to be durable

@@ -96,7 +96,7 @@ func TestGroupSync_ServesAllWaitersWithOneSync(t *testing.T) {
 	}
 }
 
-// A sync waits until the writers that the previous one has woken have run, so that they can share it.
+// A sync waits until the writers that the previous one woke have run, so that they can share it.
 func TestGroupSync_WaitsForTheWritersOfThePreviousSync(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.SyncFlush, o.SyncPath = true, segment.SyncPwrite })
 	f := &flusher{log: l, thorough: start}

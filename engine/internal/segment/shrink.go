@@ -7,8 +7,8 @@ import (
 )
 
 // A disk that discards freed blocks serves little else meanwhile. Freeing 1 GiB at once can
-// therefore stall durable appends for tens of milliseconds. With ReaperOptions.Gradual, a large file
-// is truncated in pieces instead, with pauses that leave most of the disk's time to the appends.
+// therefore stall durable appends for tens of milliseconds. With ReaperOptions.Gradual, a large
+// file is truncated in pieces instead, with pauses that leave most of the disk's time to appends.
 const (
 	// mostFreedAtOnce is the size of the largest file that is simply closed.
 	mostFreedAtOnce = 64 << 20

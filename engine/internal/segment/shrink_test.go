@@ -8,7 +8,7 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// The reaper truncates a large deleted file, but not one that is still reachable under another name.
+// The reaper truncates a large deleted file, but not one that still has another name.
 func TestReaper_ShrinksOnlyFilesWithoutAName(t *testing.T) {
 	const size = mostFreedAtOnce + pageBytes
 	for name, c := range map[string]struct {
