@@ -35,8 +35,8 @@ func (r *logReader) orClosing(err error) error {
 }
 
 // at reads the record at a log offset into m. It returns a view that starts with the record's
-// bytes, which the caller must release. The parameter "likely" is the expected record size in bytes,
-// or 0 if unknown.
+// bytes, which the caller must release. The parameter "likely" is the expected record size in
+// bytes, or 0 if unknown.
 func (r *logReader) at(m *StoredMessage, offset, likely int64) (segment.View, error) {
 	view, err := r.log.Record(&m.Record, offset, likely)
 	if err == nil {

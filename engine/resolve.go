@@ -276,8 +276,13 @@ func (o Options) consumeQueue(optional *segment.OptionalCalls, reaper *segment.R
 	if o.MaxMappedQueues == AllQueues {
 		o.MaxMappedQueues = 0
 	}
+	var cached int64
+	if o.ColdRead == ColdDirect {
+		cached = 2 * o.ColdAfterBytes
+	}
 	return consumequeue.Options{
-		Files: files, SyncPath: segment.SyncMsync, Clean: clean, Logger: o.Logger,
+		CachedLogBytes: cached,
+		Files:          files, SyncPath: segment.SyncMsync, Clean: clean, Logger: o.Logger,
 		// The entries of delayed messages hold delivery times, which should survive a kill.
 		MaxMapped: o.MaxMappedQueues, AlwaysMapped: message.ScheduleTopic,
 	}

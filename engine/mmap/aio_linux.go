@@ -13,9 +13,9 @@ import (
 // An aioContext is a kernel context for asynchronous I/O (io_setup) and the arguments of its calls.
 // It has two advantages over pread:
 //
-//   - The reader waits in Go's network poller. A goroutine in a short system call keeps its P, and Go
-//     polls the network only every 10 ms while all Ps are taken, so a few readers that call pread in
-//     a loop would delay every request that arrives on a socket.
+//   - The reader waits in Go's network poller. A goroutine in a short system call keeps its P, and
+//     Go polls the network only every 10 ms while all Ps are taken, so a few readers that call
+//     pread in a loop would delay every request that arrives on a socket.
 //   - Reads that are submitted together share one notification of the device and few interrupts, so
 //     each takes a fraction of the CPU time.
 type aioContext struct {
@@ -47,8 +47,8 @@ type aioEvent struct {
 // aioNotify is the flag of a request that signals its completion on an eventfd (IOCB_FLAG_RESFD).
 const aioNotify = 1
 
-// idleContexts holds the contexts that are not in use. They are kept until the process ends, because
-// destroying one takes tens of milliseconds.
+// idleContexts holds the contexts that are not in use. They are kept until the process ends,
+// because destroying one takes tens of milliseconds.
 var idleContexts struct {
 	sync.Mutex
 	all []*aioContext

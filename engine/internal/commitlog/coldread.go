@@ -39,10 +39,10 @@ func (l *Log) Gather(records []segment.Item, copies []byte) []byte {
 	return l.blocks.Gather(f, records, copies)
 }
 
-// coldView returns a view that starts with the record at byte pos of f, and covers at most the given
-// number of readable bytes. The record may be missing from the page cache, because it is old or was
-// written before the log was opened. The record and the first inMemory bytes of the view can be read
-// without waiting for the disk.
+// coldView returns a view that starts with the record at byte pos of f, and covers at most the
+// given number of readable bytes. The record may be missing from the page cache, because it is old
+// or was written before the log was opened. The record and the first inMemory bytes of the view can
+// be read without waiting for the disk.
 func (l *Log) coldView(f *segment.File, pos, readable int64, old bool) (view segment.View, inMemory int64, err error) {
 	if old && l.readsDirectly.Load() {
 		return l.direct(f, pos, readable)

@@ -99,8 +99,8 @@ func (l *Log) unreadable(offset int64, f *segment.File, err error) error {
 }
 
 // Decode decodes and verifies the record at the start of b, which must have the given log offset.
-// It reads every page of the record, so that an unreadable one causes a memory fault now rather than
-// later. The caller must guard against that fault.
+// It reads every page of the record, so that an unreadable one causes a memory fault now rather
+// than later. The caller must guard against that fault.
 func Decode(rec *message.Record, b []byte, offset int64) error {
 	if err := message.DecodeInto(rec, b); err != nil {
 		return err

@@ -30,6 +30,10 @@ type Options struct {
 	MaxMapped    int
 	AlwaysMapped string
 
+	// CachedLogBytes is how far before a queue's last record the records may lie whose entries stay
+	// in the page cache. If it is 0, that is left to the kernel.
+	CachedLogBytes int64
+
 	// ExtRoot is the root directory of the extension files, or empty to disable them. ExtFileBytes
 	// is the size of each extension file.
 	ExtRoot      string
@@ -81,6 +85,7 @@ type Queue struct {
 
 	syncMu  sync.Mutex // acquired before putMu
 	syncErr error      // first sync failure; guarded by syncMu
+	dropped int64      // guarded by syncMu; byte position up to which dropOld has worked
 
 	ext extension
 

@@ -72,6 +72,7 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 			return synced, q.syncErr
 		}
 	}
+	q.dropOld(synced)
 	return synced, nil
 }
 

@@ -38,8 +38,8 @@ type Options struct {
 	// layout, and Transient must be nil. Index files are sparse, so populating or locking one costs
 	// its full size in memory.
 	Files segment.Options
-	// CachedBytes is how much of the index Step keeps in the page cache, apart from the slots of the
-	// file being filled. If it is 0, that is left to the kernel.
+	// CachedBytes is how much of the index Step keeps in the page cache, apart from the slots of
+	// the file being filled. If it is 0, that is left to the kernel.
 	CachedBytes int64
 
 	// Unclean reports that the store was not shut down cleanly, so Recover must check and repair

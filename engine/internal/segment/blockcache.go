@@ -24,9 +24,9 @@ const (
 	// Once a block has been used readAheadAfter times, the next blocksAhead blocks are loaded.
 	readAheadAfter = 4
 	blocksAhead    = 3
-	// The cache starts with firstBytes and then grows by one block per growEvery, in small pages. The
-	// first touch of memory is slow, above all in a virtual machine, and would otherwise occupy every
-	// CPU when consumers begin to catch up.
+	// The cache starts with firstBytes and then grows by one block per growEvery, in small pages.
+	// The first touch of memory is slow, above all in a virtual machine, and would otherwise occupy
+	// every CPU when consumers begin to catch up.
 	firstBytes = 4 << 20
 	growEvery  = 8 * time.Millisecond
 	// These limits on the reads in flight leave room in the device's queue for the log's writes.
@@ -294,8 +294,8 @@ type gatherScratch struct {
 var gatherScratches = sync.Pool{New: func() any { return &gatherScratch{buffer: mmap.Aligned(gatherBytes)} }}
 
 // Gather reads the items that lie in f and in no cached block, all at once. It appends their copies
-// to the given buffer and returns it. Items must be in log order. Gather is only an optimization: it
-// skips the items that it cannot read, and the caller then reads those one by one.
+// to the given buffer and returns it. Items must be in log order. Gather is only an optimization:
+// it skips the items that it cannot read, and the caller then reads those one by one.
 func (c *BlockCache) Gather(f *File, items []Item, copies []byte) []byte {
 	c.mu.Lock()
 	cached := !slices.ContainsFunc(items, func(it Item) bool { return c.byStart[f.base+(it.Offset-f.base)&^(BlockBytes-1)] == nil })
