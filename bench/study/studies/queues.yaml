@@ -1,5 +1,5 @@
 name: queues
-doc: whether tuned sustains 50,000 messages/s on 100,000 queues with 4,096 open files; about 4 min
+doc: whether tuned sustains 50,000 messages/s on 100,000 queues with 4,096 open files; about 9 min
 # Filling the log creates the queues, so they all exist when the measurement begins. The run is long
 # enough for every queue to be written to disk once. The memory is all anonymous memory of the
 # process at the end of the run, which includes the heap and the load generator.
