@@ -119,6 +119,7 @@ func (s *Store) Close() error {
 
 func (s *Store) close() error {
 	close(s.closing)
+	s.reaper.Hurry()
 	if s.queues != nil {
 		s.queues.Hurry()
 	}

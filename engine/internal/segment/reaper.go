@@ -26,6 +26,7 @@ type Reaper struct {
 	mu      sync.Mutex
 	queue   []*File // guarded by mu; the first file is in progress
 	stopped bool    // guarded by mu
+	hurried bool    // guarded by mu
 
 	bytes atomic.Int64 // disk bytes freed so far
 }

@@ -16,6 +16,9 @@ const (
 	shrinkBytes = 4 << 20
 	// shrinkPause is the length of a pause, as a multiple of the time that the last piece took.
 	shrinkPause = 2
+	// mostWaiting is the number of large files in the backlog above which they are freed at once.
+	// It is the number that one retention pass deletes.
+	mostWaiting = 10
 )
 
 // openForShrink opens a file that is about to be unlinked, if it is to be freed gradually. If that
@@ -28,8 +31,8 @@ func (f *File) openForShrink() {
 }
 
 // shrink frees the blocks of a file that is no longer mapped, and closes the descriptor from
-// openForShrink. It frees the rest at once if other files are waiting. It never truncates a file
-// that still has a name, such as a hard link or the target of a symbolic link.
+// openForShrink. It never truncates a file that still has a name, such as a hard link or the target
+// of a symbolic link.
 func (f *File) shrink() error {
 	e := &f.teardown
 	file := e.shrinking
@@ -38,7 +41,7 @@ func (f *File) shrink() error {
 	}
 	e.shrinking = nil
 	if info, err := file.Stat(); err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0 {
-		for size := f.size; size > 0 && e.reaper.onlyHas(f); {
+		for size := f.size; size > 0 && e.reaper.hasTimeFor(f); {
 			size = max(size-shrinkBytes, 0)
 			start := time.Now()
 			if file.Truncate(size) != nil {
@@ -50,9 +53,24 @@ func (f *File) shrink() error {
 	return file.Close()
 }
 
-// onlyHas reports whether f is the only file in the backlog.
-func (r *Reaper) onlyHas(f *File) bool {
+// hasTimeFor reports whether f may be freed in pieces. That is the case while Step is working on it,
+// unless too many large files are waiting or Hurry has been called.
+func (r *Reaper) hasTimeFor(f *File) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.queue) == 1 && r.queue[0] == f
+	large := 0
+	for _, waiting := range r.queue {
+		if waiting.size > mostFreedAtOnce {
+			large++
+		}
+	}
+	return !r.hurried && large <= mostWaiting && len(r.queue) > 0 && r.queue[0] == f
+}
+
+// Hurry makes the Reaper free all files at once from now on, so that closing the store does not
+// wait for the pauses between pieces.
+func (r *Reaper) Hurry() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.hurried = true
 }

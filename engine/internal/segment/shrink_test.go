@@ -54,3 +54,36 @@ func TestReaper_ShrinksOnlyFilesWithoutAName(t *testing.T) {
 		})
 	}
 }
+
+// A retention pass deletes several files, and each of them is freed in pieces. A file that is freed
+// at once keeps its size for a process that still has it open.
+func TestReaper_ShrinksEveryFileOfAPassUnlessHurried(t *testing.T) {
+	const size = mostFreedAtOnce + pageBytes
+	for hurry, want := range map[bool]int64{false: 0, true: size} {
+		d := newDestroying(t, DestroyBackground)
+		d.FileBytes, d.Allocate, d.Populate, d.Mapper, d.Disk = size, Sparse, PopulateNone, mmap.OS, OSDisk{}
+		d.Reaper.opt.Gradual = true
+		var witnesses []*os.File
+		for i := range int64(2) {
+			f := newFileAt(t, d.Options, i*size)
+			witness, err := os.Open(f.Path())
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer witness.Close()
+			witnesses = append(witnesses, witness)
+			if _, err := f.Destroy(start, Never); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if hurry {
+			d.Reaper.Hurry()
+		}
+		d.run(t)
+		for i, witness := range witnesses {
+			if info, err := witness.Stat(); err != nil || info.Size() != want {
+				t.Errorf("hurry %v, file %d: got %v, %v; want %d bytes", hurry, i, info, err, want)
+			}
+		}
+	}
+}
