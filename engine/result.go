@@ -209,7 +209,7 @@ func (h *holder) checkRevoked() error {
 	return nil
 }
 
-// copy returns deep copies of messages, which must point into h's views.
+// copy returns deep copies of messages, whose bytes h must still hold.
 func (h *holder) copy(messages []StoredMessage) ([]StoredMessage, error) {
 	copies := make([]StoredMessage, len(messages))
 	var err error

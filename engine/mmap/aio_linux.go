@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"sync"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -51,10 +52,12 @@ const aioNotify = 1
 // because destroying one takes tens of milliseconds.
 var idleContexts struct {
 	sync.Mutex
-	all []*aioContext
+	all      []*aioContext
+	failedAt time.Time // when the system last refused a new context
 }
 
-// takeContext returns an idle or new context, or nil if the system provides none.
+// takeContext returns an idle or new context, or nil if the system provides none. After a refusal,
+// for example by a seccomp filter or at fs.aio-max-nr, it does not ask again for a minute.
 func takeContext() *aioContext {
 	idleContexts.Lock()
 	defer idleContexts.Unlock()
@@ -62,6 +65,9 @@ func takeContext() *aioContext {
 		c := idleContexts.all[n-1]
 		idleContexts.all = idleContexts.all[:n-1]
 		return c
+	}
+	if time.Since(idleContexts.failedAt) < time.Minute {
+		return nil
 	}
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
 	if err != nil {
@@ -74,6 +80,7 @@ func takeContext() *aioContext {
 		}
 	}
 	_ = c.signal.Close() // nothing was written
+	idleContexts.failedAt = time.Now()
 	return nil
 }
 

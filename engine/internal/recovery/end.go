@@ -26,9 +26,9 @@ type End struct {
 	// Corruptions lists the corruption found by this scan. Each one is either skipped or is where
 	// the log is truncated.
 	Corruptions []*commitlog.CorruptionError
-	// Queues summarizes each queue's records below Offset.
+	// Queues summarizes each queue's verified records below Offset.
 	Queues map[commitlog.QueueKey]commitlog.Span
-	// LatestMs is the latest store time of any record below Offset, in Unix milliseconds.
+	// LatestMs is the latest store time of those records, in Unix milliseconds.
 	LatestMs int64
 }
 

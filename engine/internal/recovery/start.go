@@ -40,7 +40,7 @@ type Directory struct {
 // A Start says where recovery begins to verify and dispatch the commit log.
 type Start struct {
 	File     int   // index of the first log file to verify
-	Offset   int64 // log offset before which that file need not be verified, or 0
+	Offset   int64 // log offset at which verification may start; 0 for the start of the file
 	Dispatch int64 // log offset from which records are dispatched again
 	Queues   int64 // log offset from which records are added to the queues again
 	// Partial reports that the queues may still be missing entries after recovery. This happens

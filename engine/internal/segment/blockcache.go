@@ -39,7 +39,7 @@ const (
 //
 // A reader first gets a copy of only the bytes that it needs. When several reads fall into one
 // block, as they do when consumers catch up, the whole block is loaded and the following ones are
-// read ahead. Blocks are replaced in the order in which they were loaded.
+// read ahead. Blocks are replaced oldest first.
 type BlockCache struct {
 	size       int64 // bytes; a multiple of BlockBytes
 	loadSlots  chan struct{}

@@ -68,7 +68,6 @@ func (r *region) ReadDirect(_ string, p []byte, off int64) (int, error) {
 	return r.ReadAt(p[:max(min(int64(len(p)), int64(len(r.Bytes()))-off), 0)], off)
 }
 
-// StartWriteback does nothing, because it makes nothing durable.
 func (r *region) Gather(path string, reads []mmap.Read) error {
 	for _, read := range reads {
 		if _, err := r.ReadDirect(path, read.P, read.Off); err != nil {
@@ -78,6 +77,7 @@ func (r *region) Gather(path string, reads []mmap.Read) error {
 	return nil
 }
 
+// StartWriteback does nothing, because it makes nothing durable.
 func (r *region) StartWriteback(off, n int64) error { return r.do(off, n, nothing) }
 
 func (r *region) Resident(off, n int64) (bool, error) {
