@@ -1,7 +1,6 @@
 package fsutil
 
 import (
-	"errors"
 	"os"
 
 	"golang.org/x/sys/unix"
@@ -10,15 +9,15 @@ import (
 // SyncFileSystem makes all files and directories of the file system that holds dir durable
 // (syncfs). It is much cheaper than syncing thousands of files one by one. The error wraps
 // errors.ErrUnsupported if the system has no such call, or one that does not report write errors.
-func SyncFileSystem(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
+//
+// It reports the write errors of any file on the file system since dir was opened, or since the
+// last call. Open dir before writing: a new descriptor misses an error that another process has
+// already been told about.
+func SyncFileSystem(dir *os.File) error {
+	if err := syncfs(int(dir.Fd())); err != nil {
+		return &os.PathError{Op: "syncfs", Path: dir.Name(), Err: err}
 	}
-	if err = syncfs(int(f.Fd())); err != nil {
-		err = &os.PathError{Op: "syncfs", Path: dir, Err: err}
-	}
-	return errors.Join(err, f.Close())
+	return nil
 }
 
 // DeviceAndSize returns the device that holds a file, and the file's length in bytes. It follows

@@ -73,8 +73,8 @@ func (r *recorder) SyncDir(dir string) error {
 
 // SyncFileSystem implements enginetest.Disk. It records only the files below dir, so it leaves out
 // the system call, which would sync those of every other process as well.
-func (r *recorder) SyncFileSystem(dir string) error {
-	return filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+func (r *recorder) SyncFileSystem(dir *os.File) error {
+	return filepath.WalkDir(dir.Name(), func(path string, e fs.DirEntry, err error) error {
 		var f *os.File
 		if err == nil && e.IsDir() {
 			err = r.SyncDir(path)

@@ -83,7 +83,11 @@ func (t *Table) DiscardIncomplete(minPhysical int64) (lost bool) {
 // Settle makes the loaded queues writable by durably truncating each one at its end. It creates the
 // root directory if it is missing.
 func (t *Table) Settle() error {
-	if err := fsutil.MkdirAll(t.root); err != nil {
+	err := fsutil.MkdirAll(t.root)
+	if err == nil && t.opt.limited() && t.rootDir == nil {
+		t.rootDir, err = os.Open(t.root)
+	}
+	if err != nil {
 		return fmt.Errorf("open consume queues: %w", err)
 	}
 	if !t.opt.Clean && t.opt.limited() { // a buffered queue may have created a topic directory

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -70,7 +69,9 @@ func (t *Table) Sync(leastPages int, truncated func(e NamedQueue, err error)) (s
 // returns the number of bytes synced, and the queues that still need a sync of their own, for
 // example because they are on another file system. The caller must hold syncMu.
 //
-// As in [Queue.Sync], a failed sync is permanent. It is recorded in t.syncErr.
+// As in [Queue.Sync], a failed sync is permanent. It is recorded in t.syncErr. That includes a
+// write error in an unrelated file on the same file system, because the kernel does not say which
+// file failed.
 func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, rest []*NamedQueue) {
 	device, _, err := fsutil.DeviceAndSize(t.root)
 	if err != nil {
@@ -90,9 +91,8 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, rest []*NamedQ
 		}
 		e.writeMu.Unlock()
 	}
-	var failed *fs.PathError
-	switch err := t.opt.Files.Disk.SyncFileSystem(t.root); {
-	case errors.Is(err, errors.ErrUnsupported), errors.As(err, &failed) && failed.Op == "open":
+	switch err := t.opt.Files.Disk.SyncFileSystem(t.rootDir); {
+	case errors.Is(err, errors.ErrUnsupported):
 		return 0, queues // no sync was attempted
 	case err != nil:
 		t.syncErr = cmp.Or(t.syncErr, fmt.Errorf("%w: %w", errSyncFailed, err))

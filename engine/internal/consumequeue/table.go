@@ -37,6 +37,9 @@ type Table struct {
 
 	syncMu  sync.Mutex // serializes Sync and rebalance
 	syncErr error      // first failed sync of the file system; guarded by syncMu
+	// rootDir is the descriptor for that sync, if queues may be buffered. Settle opens it before any
+	// entry is written, so that it misses no write error.
+	rootDir *os.File
 }
 
 // A NamedQueue is a queue together with its topic and queue id.
@@ -251,6 +254,9 @@ func (t *Table) Close() {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
 	t.closed = true
+	if t.rootDir != nil {
+		_ = t.rootDir.Close() // nothing is written through it
+	}
 	for _, e := range t.All() {
 		e.Close()
 	}

@@ -20,7 +20,7 @@ type Disk interface {
 	SyncDir(dir string) error
 	// SyncFileSystem makes all files and directories below dir durable, as far as they are on the
 	// same file system as dir. The error wraps errors.ErrUnsupported if the system cannot do that.
-	SyncFileSystem(dir string) error
+	SyncFileSystem(dir *os.File) error
 	// WriteAt writes p at offset off of f, which need not be mapped.
 	WriteAt(f *os.File, p []byte, off int64) error
 	// PunchHole frees the blocks of [off, off+n), which then read as zeros. The error wraps
@@ -51,8 +51,8 @@ func (OSDisk) NextData(f *os.File, off, size int64) (int64, error) {
 func (OSDisk) NextHole(f *os.File, off, size int64) (int64, error) {
 	return fsutil.NextHole(f, off, size)
 }
-func (OSDisk) Remove(path string) error        { return os.Remove(path) }
-func (OSDisk) SyncFileSystem(dir string) error { return fsutil.SyncFileSystem(dir) }
+func (OSDisk) Remove(path string) error          { return os.Remove(path) }
+func (OSDisk) SyncFileSystem(dir *os.File) error { return fsutil.SyncFileSystem(dir) }
 func (OSDisk) WriteAt(f *os.File, p []byte, off int64) error {
 	_, err := f.WriteAt(p, off)
 	return err

@@ -43,8 +43,8 @@ func (m *memory) SyncFile(f *os.File) error { return m.onFile(f, (*file).sync) }
 
 // SyncFileSystem is like SyncFile and SyncDir for everything below dir. Unlike the system call, it
 // leaves the rest of the file system alone.
-func (m *memory) SyncFileSystem(dir string) error {
-	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+func (m *memory) SyncFileSystem(dir *os.File) error {
+	return filepath.WalkDir(dir.Name(), func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.IsDir() {
 			err = m.SyncDir(path)
 		} else if err == nil {

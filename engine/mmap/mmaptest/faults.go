@@ -18,7 +18,7 @@ type Disk interface {
 	ZeroFill(f *os.File, size int64) error
 	SyncFile(f *os.File) error
 	SyncDir(dir string) error
-	SyncFileSystem(dir string) error
+	SyncFileSystem(dir *os.File) error
 	WriteAt(f *os.File, p []byte, off int64) error
 	PunchHole(f *os.File, off, n int64) error
 	NextData(f *os.File, off, size int64) (int64, error)
@@ -115,8 +115,8 @@ func (f *Faults) SyncDir(dir string) error {
 }
 
 // SyncFileSystem implements Disk.
-func (f *Faults) SyncFileSystem(dir string) error {
-	return f.call(Event{Op: OpSyncFS, Path: dir}, func() error { return f.Disk.SyncFileSystem(dir) })
+func (f *Faults) SyncFileSystem(dir *os.File) error {
+	return f.call(Event{Op: OpSyncFS, Path: dir.Name()}, func() error { return f.Disk.SyncFileSystem(dir) })
 }
 
 // WriteAt implements Disk.
