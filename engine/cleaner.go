@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
@@ -46,6 +47,7 @@ type cleaner struct {
 	left     int             // guarded by mu; files this pass may still delete; 0 between passes
 	nextAt   time.Time       // guarded by mu; end of the current pause
 	failedAt time.Time       // guarded by mu; time of the last failed deletion
+	syncAt   time.Time       // guarded by mu; when a failed sync of the queues may be retried
 	minAt    int64           // guarded by mu; start of the log when the queues were last cleaned
 	pending  pendingQueues   // guarded by mu
 	blocked  bool            // guarded by mu; DestroyBlocking waits for readers of the first file
@@ -156,12 +158,10 @@ func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, e
 		return 0, nil
 	}
 	if !r.DeletePending {
-		c.reportLostDelayed(r)
-		if c.queueFlush != nil {
-			if err := c.queueFlush.SyncBelow(r.End); err != nil { // a full disk needs the deletion
-				c.logger.Warn("deleting a commit log file although its consume queue entries could not be synced", "file", r.Path, "err", err)
-			}
+		if ok, err := c.syncQueues(r, present); !ok {
+			return 0, err
 		}
+		c.reportLostDelayed(r)
 	}
 	if c.blocked = c.blocking && c.log.Withdraw(now, c.grace); c.blocked {
 		return 0, nil
@@ -183,6 +183,27 @@ func (c *cleaner) retire(now time.Time, manual bool, limit int64) (size int64, e
 		c.logger.Info("commit log file deleted", "file", r.Path, "reason", r.Reason)
 	}
 	return r.End - r.Base, nil
+}
+
+// syncQueues makes the queue entries of a commit log file durable, and reports whether the file may
+// be deleted. If the sync fails, the file is kept unless the disk is full. The caller holds mu.
+func (c *cleaner) syncQueues(r retention.Deletion, present retention.State) (ok bool, err error) {
+	if c.queueFlush == nil {
+		return true, nil
+	}
+	full := retention.Fullest(present.Disks).Percent > c.policy.DiskCleanForciblyPercent
+	if !full && !present.Manual && present.Now.Before(c.syncAt) {
+		return false, nil
+	}
+	if err = c.queueFlush.SyncBelow(r.End); err == nil {
+		return true, nil
+	}
+	if full || fsutil.IsDiskFull(err) {
+		c.logger.Warn("the disk is full, so a commit log file is deleted although its consume queue entries could not be synced", "file", r.Path, "err", err)
+		return true, nil
+	}
+	c.syncAt = present.Now.Add(min(c.interval, retryDeleteInterval))
+	return false, fmt.Errorf("keep %s, because its consume queue entries cannot be synced: %w", r.Path, err)
 }
 
 // reportKept counts the files that are kept only because they hold or follow undelivered delayed
@@ -248,12 +269,13 @@ func (c *cleaner) startClock(now time.Time, storeMs ...int64) {
 }
 
 // makeRoom frees disk space during Open, because recovery needs space to write. It deletes expired
-// files while disk usage is above DiskMaxUsedPercent. The parameter "end" is the end offset of the
-// recovered log. A failed deletion is only logged.
+// files while disk usage is above DiskMaxUsedPercent. A failed deletion is only logged. The consume
+// queues are complete up to the log offset in "queued", and the recovered log ends at "end".
 //
-// Retention normally waits an hour before it counts downtime toward the age of a file. Above
-// DiskCleanForciblyPercent makeRoom counts it at once, since the store might not open otherwise.
-func (c *cleaner) makeRoom(now time.Time, end int64) {
+// It normally keeps the files that the queues must be rebuilt from, and retention waits an hour
+// before it counts downtime toward the age of a file. Above DiskCleanForciblyPercent neither holds,
+// since the store might not open otherwise.
+func (c *cleaner) makeRoom(now time.Time, queued, end int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	policy, clock := c.policy, c.clock
@@ -265,10 +287,11 @@ func (c *cleaner) makeRoom(now time.Time, end int64) {
 		if used <= c.policy.DiskMaxUsedPercent {
 			return
 		}
+		limit := queued
 		if c.clock = clock; used > c.policy.DiskCleanForciblyPercent {
-			c.clock = retention.Clock{}
+			c.clock, limit = retention.Clock{}, end
 		}
-		size, err := c.retire(now, false, end)
+		size, err := c.retire(now, false, limit)
 		if err != nil {
 			c.logger.Warn("the disk is full and an expired commit log file cannot be deleted; the store opens anyway", "percent", used, "err", err)
 		}

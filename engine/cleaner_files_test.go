@@ -139,6 +139,8 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 		s, _ := storeForRetention(t, Options{}, 6)
 		dir, size := string(s.dir), s.opt.CommitLogFileBytes
 		if killed {
+			noErrors(t, s.queueFlush.SyncAll()) // Open keeps the files that the queues may need
+			eventually(t, "the checkpoint", func() bool { return checkpointNow(t, s).Positions.QueuesDurable > 5*size })
 			dir = kill(t, s)
 		} else if err := s.Close(); err != nil {
 			t.Fatal(err)

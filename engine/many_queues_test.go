@@ -1,11 +1,18 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
+
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap"
+	"commitlab/engine/mmap/mmaptest"
 )
 
 // oneMapped returns options with which all queues but the first are buffered, and are written only
@@ -70,6 +77,106 @@ func TestBufferedQueues_KeepTheirOffsetsIfKilledAfterADeletion(t *testing.T) {
 	killed := openStore(t, kill(t, s), o)
 	if got := put(t, killed, newMessage("quiet", 0, body(1))).QueueOffset; got != 1 {
 		t.Errorf("the second message of the queue got offset %d", got)
+	}
+}
+
+// withUnsyncedQueues returns a store with several log files, whose queues only the test or the
+// cleaner syncs. The queue "quiet" has two messages in the first file, of which the given number
+// are synced.
+func withUnsyncedQueues(t *testing.T, o Options, synced int) *Store {
+	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
+	s := openUnaudited(t, scratch(t), o, "syncs fail")
+	for _, name := range []string{"clean", "queue-flush", "volume-flush"} {
+		stopService(s, name)
+	}
+	put(t, s, newMessage("busy", 0, body(0)))
+	for i := range 2 {
+		put(t, s, newMessage("quiet", 0, body(i)))
+		if dispatched(t, s); i < synced {
+			noErrors(t, s.queueFlush.SyncAll())
+		}
+	}
+	for s.log.End() < 4*o.CommitLogFileBytes {
+		put(t, s, newMessage("busy", 0, text("filler", 1000)))
+	}
+	dispatched(t, s)
+	noErrors(t, s.log.Flush())
+	expire(t)
+	return s
+}
+
+func TestBufferedQueues_KeepTheirOffsetsIfOpenNeedsRoom(t *testing.T) {
+	for synced := range 2 {
+		s := withUnsyncedQueues(t, oneMapped(Options{}), synced)
+		for percent, deletes := range map[int]bool{80: false, 88: true} {
+			o := thresholds(s.opt, &fakeDisk{percent: percent})
+			o.FileReserved, o.CleanDelay = time.Millisecond, never
+			killed := openStore(t, kill(t, s), o)
+			if deleted := killed.log.Min() > 0; deleted != deletes {
+				t.Errorf("%d%% full: Open deleted files: %v", percent, deleted)
+			}
+			for _, s := range []*Store{openStore(t, kill(t, killed), s.opt), killed} {
+				if got := put(t, s, newMessage("quiet", 0, body(2))).QueueOffset; got != 2 {
+					t.Errorf("%d%% full, %d synced: the third message of the queue got offset %d", percent, synced, got)
+				}
+				dispatched(t, s)
+			}
+		}
+	}
+}
+
+// failQueueWrites returns a fault rule that fails the writes of buffered queues.
+func failQueueWrites(err error) mmaptest.Rule {
+	return func(op mmaptest.Op, path string) error {
+		if op == mmaptest.OpWrite && strings.Contains(path, "consumequeue") {
+			return err
+		}
+		return nil
+	}
+}
+
+func TestRetention_KeepsFilesWhoseEntriesCannotBeSyncedUnlessTheDiskIsFull(t *testing.T) {
+	for _, c := range []struct {
+		err     error
+		percent int
+		deletes bool
+	}{{syscall.EMFILE, 80, false}, {syscall.EMFILE, 88, true}, {syscall.ENOSPC, 80, true}} {
+		disk, usage := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &fakeDisk{}
+		o := thresholds(oneMapped(Options{FileReserved: time.Millisecond}), usage)
+		o.disk = disk
+		s := withUnsyncedQueues(t, o, 0)
+		disk.SetRule(failQueueWrites(c.err))
+		usage.set(c.percent, nil)
+		deleted, err := s.DeleteExpired()
+		if (deleted.Files > 0) != c.deletes || errors.Is(err, c.err) == c.deletes {
+			t.Errorf("%v, %d%% full: deleted %d files, error %v", c.err, c.percent, deleted.Files, err)
+		}
+		disk.SetRule(nil)
+		if _, err := s.DeleteExpired(); err != nil || s.log.Min() == 0 {
+			t.Errorf("%v, %d%% full: afterwards the log starts at %d, error %v", c.err, c.percent, s.log.Min(), err)
+		}
+	}
+}
+
+func TestRetention_SyncsMappedQueuesFirst(t *testing.T) {
+	s := withUnsyncedQueues(t, small(Options{FileReserved: time.Millisecond}), 1)
+	_, err := s.DeleteExpired()
+	if durable := s.queueFlush.Durable().Offset; err != nil || s.log.Min() == 0 || durable < s.log.Min() {
+		t.Errorf("the log starts at %d and the queues are durable up to %d, error %v", s.log.Min(), durable, err)
+	}
+}
+
+func TestVolumeFlush_WaitsForMoreDataAfterAFailedSync(t *testing.T) {
+	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	s := withUnsyncedQueues(t, oneMapped(Options{disk: disk}), 0)
+	disk.SetRule(failQueueWrites(syscall.EMFILE))
+	defer disk.SetRule(nil)
+	v := newVolumeFlusher(s)
+	v.queuesAt -= flushAfterBytes // as if that much had been written since
+	for _, want := range []error{syscall.EMFILE, nil} {
+		if _, err := v.Step(time.Now()); !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
 	}
 }
 

@@ -57,6 +57,7 @@ type opener struct {
 	skipped    commitlog.Ranges // corrupt ranges that an earlier Open skipped
 	delays     storedir.DelayOffsets
 	start      recovery.Start
+	unqueued   bool // makeRoom deleted records that may not be in the queues
 	deliveries *recovery.Deliveries
 	end        recovery.End
 	meter      *recovery.Meter
@@ -120,7 +121,12 @@ func (s *Store) load() error {
 	}
 	if !s.opt.manual {
 		s.cleaner.startClock(time.Now(), storeMs...)
-		s.cleaner.makeRoom(time.Now(), o.end.Offset)
+		queued := o.end.Offset
+		if s.queues != nil {
+			queued = min(queued, o.start.Queues)
+		}
+		s.cleaner.makeRoom(time.Now(), queued, o.end.Offset)
+		o.unqueued = s.log.Min() > queued
 	}
 	if err := o.recordDeletions(deleted); err != nil {
 		return err

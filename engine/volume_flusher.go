@@ -20,7 +20,7 @@ const (
 // With flushes by time alone, that work would grow with the write rate.
 type volumeFlusher struct {
 	store      *Store
-	queuesAt   int64 // log offset up to which the queues were last seen to be durable
+	queuesAt   int64 // log offset of the last sync of all queues, even if it failed
 	queuesStep int64 // distance from queuesAt at which to flush them
 }
 
@@ -35,12 +35,14 @@ func (v *volumeFlusher) Name() string { return "volume-flush" }
 func (v *volumeFlusher) Step(time.Time) (_ int, err error) {
 	s := v.store
 	if d := s.queueFlush.Durable(); d != nil {
-		v.queuesAt = d.Offset
+		v.queuesAt = max(v.queuesAt, d.Offset)
 	}
-	if unflushed := s.dispatch.Offset() - v.queuesAt; unflushed >= v.queuesStep {
+	dispatched := s.dispatch.Offset()
+	v.queuesAt = min(v.queuesAt, dispatched)
+	if unflushed := dispatched - v.queuesAt; unflushed >= v.queuesStep {
 		v.queuesStep = max(flushAfterBytes, int64(len(s.queues.All()))*flushAfterBytesPerQueue)
 		if unflushed >= v.queuesStep {
-			err = s.queueFlush.SyncAll()
+			v.queuesAt, err = dispatched, s.queueFlush.SyncAll()
 		}
 	}
 	if s.log.Committed()-s.log.Flushed() >= flushAfterBytes && !s.log.Failed() {

@@ -107,13 +107,15 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	return 0, err
 }
 
-// SyncBelow makes the entries of buffered queues durable for the dispatched records below a log
-// offset. Call it before those records are deleted. A queue that lost its last entries in a crash
-// could not get them back from the log, and would use their queue offsets again.
+// SyncBelow makes the entries durable for the dispatched records below a log offset, unless they
+// already are. Call it before those records are deleted. A queue that lost its last entries in a
+// crash could not get them back from the log, and would use their queue offsets again.
+//
+// Without a limit on mapped queues it does nothing, as in RocketMQ.
 func (f *Flusher) SyncBelow(offset int64) error {
 	due := func() bool {
 		d := f.Durable()
-		return f.table.opt.usage.buffered.Load() > 0 && (d == nil || d.Offset < offset)
+		return f.table.opt.MaxMapped > 0 && (d == nil || d.Offset < offset)
 	}
 	if !due() {
 		return nil
