@@ -18,7 +18,7 @@ func (o *opener) findDeletions() (all storedir.DeletedTopics, err error) {
 		if o.saved.Positions.Known || !mayExist(s.dir.ConsumeQueue()) {
 			return nil, nil
 		}
-		if queues, err = o.loadQueues(); err != nil { // the commit log is still usable
+		if queues, err = o.loadQueues(false); err != nil { // the commit log is still usable
 			s.opt.Logger.Warn("cannot read the consume queues, so topics that RocketMQ has deleted are not detected", "err", err)
 			return nil, nil
 		}

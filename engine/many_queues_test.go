@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
@@ -202,6 +203,35 @@ func TestBufferedQueues_AreRebuiltIfTheirDirectoryIsRemoved(t *testing.T) {
 	}
 	eventually(t, "the repair", func() bool { return s.Snapshot().Quarantined == nil })
 	wantBodies(t, s, "t", 0, 4)
+}
+
+// RocketMQ truncates a queue without erasing the entries after its new end.
+func TestOpen_IgnoresStaleEntriesAfterTheEndOfAQueue(t *testing.T) {
+	const live, entry = 250, consumequeue.EntryBytes
+	o := small(Options{CommitLogFileBytes: 1 << 20, ConsumeQueueFileBytes: 1000 * entry})
+	s := openStore(t, scratch(t), o)
+	for i := range live {
+		put(t, s, unwaited("t", 0, body(i)))
+	}
+	for i := range 400 {
+		put(t, s, unwaited("other", 0, body(i)))
+	}
+	dispatched(t, s)
+	noErrors(t, s.Close())
+	other, err := os.ReadFile(filepath.Join(s.dir.ConsumeQueue(), "other", "0", segment.FileName(0)))
+	noErrors(t, err)
+	f, err := os.OpenFile(filepath.Join(s.dir.ConsumeQueue(), "t", "0", segment.FileName(0)), os.O_WRONLY, 0)
+	noErrors(t, err)
+	_, err = f.WriteAt(other[:400*entry], 300*entry)
+	noErrors(t, err, f.Close())
+	for _, ownCheckpoint := range []bool{true, false} {
+		if !ownCheckpoint {
+			forgetDurable(t, string(s.dir))
+		}
+		again := openUnaudited(t, string(s.dir), o, "a queue has stale entries")
+		wantBodies(t, again, "t", 0, live)
+		noErrors(t, again.Close())
+	}
 }
 
 func TestLogger_CountsRepeatedWarnings(t *testing.T) {

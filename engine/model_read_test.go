@@ -56,6 +56,7 @@ func readVariants() map[string]Options {
 	entryBytes := func(n int64) int64 { return n * consumequeue.EntryBytes }
 	all := map[string]Options{
 		"default":          {},
+		"one mapped queue": {MaxMappedQueues: 1, ConsumeQueueFileBytes: entryBytes(7)},
 		"a file for each":  {CommitLogFileBytes: 4096, ConsumeQueueFileBytes: entryBytes(1), IndexSlots: 1, IndexItems: 2},
 		"few per file":     {CommitLogFileBytes: 4096, Flush: FlushSync, ConsumeQueueFileBytes: entryBytes(3), IndexSlots: 3, IndexItems: 5},
 		"transient, sync":  {CommitLogFileBytes: 4096, Flush: FlushSync, SyncPath: SyncPwrite, ConsumeQueueFileBytes: entryBytes(2), IndexSlots: 2, IndexItems: 4},

@@ -45,7 +45,7 @@ type (
 // An opener recovers a store directory. Package recovery makes the decisions, and the opener
 // applies them:
 //
-//	open ─► FindStart ─► scan ─► FindEnd ─► FindDeletions ─► settle ─► rebuild and flush
+//	open ─► FindStart ─► scan ─► FindEnd ─► FindDeletions ─► makeRoom ─► settle ─► rebuild, flush
 //
 // The opener changes nothing until the end of the log is known, so a rejected directory is left as
 // it was. It then creates missing directories, deletes expired files if the disk is full and sets
@@ -184,10 +184,17 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	}
 	if d.Dispatch {
 		began := time.Now()
-		if s.queues, err = o.loadQueues(); err != nil {
-			return d, err
+		// Search for the ends of the queues only if the checkpoint can confirm the result.
+		for search := o.clean && p.Known && s.opt.MaxMappedQueues != AllQueues; ; search = false {
+			if s.queues, err = o.loadQueues(search); err != nil {
+				return d, err
+			}
+			d.QueuesComplete, d.QueuesEnd = s.queues.Sum(p.QueuesDurable) == p.QueuesSum, s.queues.MaxPhysical()
+			if !search || d.QueuesComplete && d.QueuesEnd <= p.QueuesDurable {
+				break
+			}
+			s.queues.Close()
 		}
-		d.QueuesComplete, d.QueuesEnd = s.queues.Sum(p.QueuesDurable) == p.QueuesSum, s.queues.MaxPhysical()
 		s.recovery.Queues, s.recovery.QueuesNs = len(s.queues.All()), time.Since(began).Nanoseconds()
 	}
 	s.warnMappings()
@@ -248,10 +255,10 @@ func (s *Store) dispatchConfig() dispatch.Config {
 	return c
 }
 
-func (o *opener) loadQueues() (*consumequeue.Table, error) {
+func (o *opener) loadQueues(searchEnd bool) (*consumequeue.Table, error) {
 	s := o.store
 	options := s.opt.consumeQueue(s.optional, s.reaper, o.clean)
-	options.Durable = o.saved.Positions.QueuesDurable
+	options.Durable, options.SearchEnd = o.saved.Positions.QueuesDurable, searchEnd
 	if s.opt.ConsumeQueueExt {
 		options.ExtRoot, options.ExtFileBytes = s.dir.ConsumeQueueExt(), s.opt.ConsumeQueueExtFileBytes
 	}

@@ -111,7 +111,7 @@ func (o *opener) checkDisabled() error {
 	if err != nil || o.store.queues != nil {
 		return err
 	}
-	queues, err := o.loadQueues()
+	queues, err := o.loadQueues(false)
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (o *opener) truncateDisabled(next *storedir.Checkpoint) error {
 	if !mayExist(s.dir.ConsumeQueue()) {
 		return nil
 	}
-	queues, err := o.loadQueues()
+	queues, err := o.loadQueues(false)
 	if err != nil {
 		return err
 	}

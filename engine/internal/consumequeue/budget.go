@@ -104,7 +104,7 @@ func (q *Queue) becomeBuffered() error {
 	return q.unmap()
 }
 
-// paceSlice is how long background work on buffered queues runs before it pauses for as long.
+// paceSlice is the length of both the work and the pauses between which eachPaced alternates.
 const paceSlice = time.Millisecond
 
 // Hurry lets syncs use all CPUs from now on, including one that is in progress. Call it when the

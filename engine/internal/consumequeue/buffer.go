@@ -29,7 +29,8 @@ type buffer struct {
 	// in from. Readers keep slices of it, so its bytes are never overwritten.
 	entries []byte
 	from    int64
-	// first and last are copies of two entries in files that have not been mapped since.
+	// first and last are copies of the first entry that loading found and of the last one loaded
+	// or written. They spare a read, and are ignored while their file is mapped.
 	first, last message
 }
 
@@ -59,8 +60,9 @@ func (b *buffer) forget() {
 	b.first, b.last = message{}, message{}
 }
 
-// inBuffer returns the unwritten entries from a queue offset on. If there are none, an offset that
-// was below Max before the call is in the files.
+// inBuffer returns the unwritten entries from a queue offset on, or nil if the entry at that offset
+// is not in the buffer. Entries leave the buffer only after they are written, so a caller that has
+// seen the offset below Max then finds the entry in the files.
 func (q *Queue) inBuffer(offset int64) []byte {
 	if !q.buffered.Load() {
 		return nil
@@ -95,7 +97,8 @@ func (q *Queue) putBuffered(offset int64, e Entry) error {
 }
 
 // writeBuffer moves the entries in the buffer to the files of a buffered queue, without syncing
-// them. It does not block Put. After an error, the entries that were not written stay in the buffer.
+// them. Put waits for it only if the buffers are full or the queue must restart at another offset.
+// After an error, the entries that were not written stay in the buffer.
 func (q *Queue) writeBuffer() error {
 	q.writeMu.Lock()
 	defer q.writeMu.Unlock()
@@ -176,6 +179,7 @@ func asTruncated(err error) error {
 func (q *Queue) lockFiles() {
 	q.putMu.Lock()
 	q.writeMu.Lock()
+	q.ahead = readAhead{}
 }
 
 // unlockFiles undoes lockFiles, and closes the files that a buffered queue has opened meanwhile.

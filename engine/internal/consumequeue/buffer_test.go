@@ -169,6 +169,33 @@ func TestBuffered_FailedWriteIsRetriedAndFailedSyncIsPermanent(t *testing.T) {
 	}
 }
 
+func TestBuffered_EntriesContinueFromTheFileIntoTheBuffer(t *testing.T) {
+	c := newCrowd(t, 2, 1, 10)
+	c.put(2 * 4)
+	c.step(1)
+	c.put(2 * 9)
+	for id, q := range c.queues { // one is mapped
+		entries, err := q.Entries(2, 32)
+		if err != nil || entries.Len() != 8 || entries.At(7) != entryAt(int64(2*9+id)) {
+			t.Errorf("queue %d: %d entries, %v; want the 8 up to the end of the file", id, entries.Len(), err)
+		}
+		entries.Release()
+	}
+}
+
+func TestBuffered_ReplaceNeedsNoMappingAndIsSeenByPut(t *testing.T) {
+	c := newCrowd(t, 2, 1, 10)
+	c.put(2 * 8)
+	q, other := c.queues[1], entryAt(100)
+	if err := errors.Join(q.writeBuffer(), q.Put(0, entryAt(1))); err != nil {
+		t.Fatal(err)
+	}
+	maps := c.calls(mmaptest.OpMap)
+	if err := errors.Join(q.Replace(1, other), q.Put(1, other), q.Put(2, entryAt(5))); err != nil || c.calls(mmaptest.OpMap) != maps {
+		t.Errorf("got %v and %d new mappings", err, c.calls(mmaptest.OpMap)-maps)
+	}
+}
+
 func TestBuffered_PutLimitsTheBuffer(t *testing.T) {
 	const limit = maxQueueBufferBytes/EntryBytes + 1
 	c := newCrowd(t, 2, 1, 2*limit)

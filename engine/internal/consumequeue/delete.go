@@ -21,7 +21,8 @@ import (
 // A file that readers still hold is unlinked and counted. Its space is freed when the last reader
 // releases it, or forcibly by Reap.
 func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err error) {
-	if !q.buffered.Load() || q.correctedFor.Load() != minPhysical { // spares the read if a reader was first
+	// CorrectMin costs a buffered queue a read, so skip it if a reader has already called it.
+	if !q.buffered.Load() || q.correctedFor.Load() != minPhysical {
 		if _, err = q.CorrectMin(minPhysical); err != nil {
 			return 0, err
 		}

@@ -53,7 +53,7 @@
 // At most [Options].MaxMapped queues are mapped: they keep their files open, and Put stores into the
 // mapping. The others are buffered and hold no descriptor and no mapping:
 //
-//	Put ─► buffer ─ pwrite ─► page cache ─ one syncfs for all queues ─► disk
+//	Put ─► buffer ─ pwrite ─► page cache ─ sync (one syncfs if many are dirty) ─► disk
 //	         │                    │ pread
 //	         ▼                    ▼
 //	  tailing readers       other readers
@@ -73,7 +73,7 @@
 // opened and mapped on first use:
 //
 //	LoadTable ─► Sum, CorrectMin, Settle ─► … ─► Sync, Sum, Close    opens no file
-//	                                        ├──► Read, Entries, Put  opens the file it needs
+//	                                        ├──► Read, Entries, Put  a mapped queue opens the file
 //	                                        └──► truncation          opens all files of the queue
 //
 // Searches read single pages with pread, and so does the search for the end after a clean shutdown.

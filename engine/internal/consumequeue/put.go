@@ -74,7 +74,7 @@ const maxQueueOffset = 1<<63/EntryBytes - 1<<32
 // compare checks that the existing entry at a queue offset equals e, and returns a [ConflictError]
 // if not. If ext is not nil, it also compares the entry's data in the extension files with ext.
 func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
-	have, err := q.at(offset)
+	have, err := q.existing(offset)
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return nil // the entry's file has been deleted
@@ -93,6 +93,38 @@ func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
 		}
 	}
 	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: e}
+}
+
+// readAheadEntries is the number of entries that a buffered queue reads at once for compare. It is
+// less than a page, because all queues hold that many at the same time during recovery.
+const readAheadEntries = 64
+
+// existing is like at, for a caller that holds putMu and goes on to the following offsets.
+func (q *Queue) existing(offset int64) (Entry, error) {
+	ahead := &q.ahead
+	if offset != ahead.from || len(ahead.entries) == 0 {
+		q.ahead = readAhead{}
+		end := min(q.max.Load(), offset+readAheadEntries)
+		if !q.buffered.Load() || end == offset+1 {
+			return q.at(offset)
+		}
+		read, err := q.spanOf(offset, end, true)
+		if err != nil || read.Len() == 0 {
+			return q.at(offset)
+		}
+		q.ahead = readAhead{offset, read.view.Bytes()} // a copy, which needs no release
+	}
+	e := DecodeEntry(ahead.entries)
+	if q.ahead = (readAhead{offset + 1, ahead.entries[EntryBytes:]}); len(ahead.entries) == 0 {
+		q.ahead = readAhead{}
+	}
+	return e, nil
+}
+
+// A readAhead is a copy of the entries that start at a queue offset.
+type readAhead struct {
+	from    int64
+	entries []byte
 }
 
 // isTorn reports whether the extension file address in a queue entry was only half written before a
@@ -170,6 +202,7 @@ func (q *Queue) Reset(offset int64) error {
 func (q *Queue) reset(offset int64) error {
 	q.raiseMin(q.max.Load())
 	q.rewrites++
+	q.ahead = readAhead{}
 	if err := q.held.dropAll(q.files, time.Now()); err != nil {
 		return fmt.Errorf("reset consume queue %s: %w", q.dir, err)
 	}

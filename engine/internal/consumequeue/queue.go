@@ -19,6 +19,9 @@ type Options struct {
 	SyncPath segment.SyncPath
 	// Clean reports that the store was shut down cleanly, so all entries in the files are durable.
 	Clean bool
+	// SearchEnd lets loading find the end of a clean queue with a binary search. The caller must check
+	// the result: a search can pass the end if stale entries follow it, as RocketMQ may leave them.
+	SearchEnd bool
 	// Durable is the log offset below which all queue entries are known to be durable after an
 	// unclean shutdown. Loading trusts those entries and validates the later ones.
 	Durable int64
@@ -73,7 +76,9 @@ type Queue struct {
 	closed   bool
 	unerased bool  // stale bytes may follow the last entry in the files
 	eraseErr error // first error from erase
-	rewrites int64 // number of calls of beginRewrite
+	rewrites int64 // counts changes other than appends, which a concurrent syncfs may have missed
+
+	ahead readAhead // guarded by putMu; see existing
 
 	// These fields are the bounds of the queue. They are written with putMu held, except that
 	// CorrectMin raises q.min without the lock.

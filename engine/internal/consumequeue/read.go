@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -75,7 +76,7 @@ func decode(b []byte) (e Entry, err error) {
 	return DecodeEntry(b), nil
 }
 
-// Entries is a view of consecutive entries in one queue file or in a queue's buffer. It must not be
+// Entries is a view of consecutive entries of one queue file, written or not. It must not be
 // used after Release. The zero value is empty.
 type Entries struct {
 	view  segment.View
@@ -107,7 +108,27 @@ func (q *Queue) entries(from int64, limit int, copied bool) (Entries, error) {
 	if q.markUsed(); copied {
 		limit = min(limit, pageBytes/EntryBytes)
 	}
-	return q.spanOf(from, from+min(end-from, int64(limit)), copied)
+	to := from + min(end-from, int64(limit))
+	if copied {
+		return q.copyOf(from, to)
+	}
+	return q.spanOf(from, to, false)
+}
+
+// copyOf returns a copy of the entries at the queue offsets [from, to), or fewer if their file ends
+// earlier. The result does not depend on how many of them are still in the buffer.
+func (q *Queue) copyOf(from, to int64) (Entries, error) {
+	perFile := q.opt.Files.FileBytes / EntryBytes
+	to = min(to, from-from%perFile+perFile)
+	all, err := q.spanOf(from, to, true)
+	for err == nil && from+int64(all.Len()) < to {
+		more, err := q.spanOf(from+int64(all.Len()), to, true)
+		if err != nil || more.Len() == 0 {
+			break // the next call reports the error
+		}
+		all.view = segment.HeapView(slices.Concat(all.view.Bytes(), more.view.Bytes()))
+	}
+	return all, err
 }
 
 // span returns a view of the entries at the queue offsets [from, to), or fewer if their file ends

@@ -42,7 +42,7 @@ func (q *Queue) recover() error {
 	if slices.ContainsFunc(files, func(f *segment.File) bool { return f.Short() || f.Missing() }) {
 		from = 0 // scan everything, because opening the files below would extend or create them
 	}
-	s, err := scan(files, from, q.opt.Clean && q.opt.limited(), q.opt.Logger)
+	s, err := scan(files, from, q.opt.Clean && q.opt.SearchEnd && q.opt.limited(), q.opt.Logger)
 	if err != nil {
 		return err
 	}

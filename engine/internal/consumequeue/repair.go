@@ -65,7 +65,11 @@ func (q *Queue) Replace(offset int64, e Entry) error {
 	}
 	var b [EntryBytes]byte
 	EncodeEntry(b[:], e)
-	if err := f.Write(b[:], offset*EntryBytes-f.Base()); err != nil {
+	write := f.Write
+	if q.buffered.Load() && !f.Short() && !f.Missing() {
+		write = f.Overwrite
+	}
+	if err := write(b[:], offset*EntryBytes-f.Base()); err != nil {
 		return fmt.Errorf("replace entry %d of consume queue %s: %w", offset, q.dir, err)
 	}
 	q.files.MarkUnsynced(offset * EntryBytes)

@@ -45,6 +45,15 @@ func createUnmapped(path string, base int64, o *Options) (*File, error) {
 // p may have been written. Only the appending goroutine may call it.
 func (f *File) Append(p []byte) error {
 	pos := f.wrote.Load()
+	if err := f.Overwrite(p, pos); err != nil {
+		return err
+	}
+	f.wrote.Store(pos + int64(len(p)))
+	return nil
+}
+
+// Overwrite is like Write, but does not map the file.
+func (f *File) Overwrite(p []byte, pos int64) error {
 	err := f.withFile(func(file *os.File) error {
 		if err := f.checkLength(file); err != nil { // pwrite would extend the file and hide the loss
 			return err
@@ -52,9 +61,8 @@ func (f *File) Append(p []byte) error {
 		return f.disk.WriteAt(file, p, pos)
 	})
 	if err != nil {
-		return fmt.Errorf("append %d bytes at byte %d of %s: %w", len(p), pos, f.path, err)
+		return fmt.Errorf("write %d bytes at byte %d of %s: %w", len(p), pos, f.path, err)
 	}
-	f.wrote.Store(pos + int64(len(p)))
 	return nil
 }
 
