@@ -41,19 +41,20 @@ type cleaner struct {
 	cleanerSettings
 	began time.Time // includes a monotonic clock reading
 
-	mu       sync.Mutex
-	clock    retention.Clock // guarded by mu
-	passAt   time.Time       // guarded by mu; start of the next pass
-	left     int             // guarded by mu; files this pass may still delete; 0 between passes
-	nextAt   time.Time       // guarded by mu; end of the current pause
-	failedAt time.Time       // guarded by mu; time of the last failed deletion
-	syncAt   time.Time       // guarded by mu; when a failed sync of the queues may be retried
-	minAt    int64           // guarded by mu; start of the log when the queues were last cleaned
-	pending  pendingQueues   // guarded by mu
-	blocked  bool            // guarded by mu; DestroyBlocking waits for readers of the first file
-	filling  bool            // guarded by mu; warnFilling has logged its warning
-	warned   map[int64]bool  // guarded by mu; files, by base offset, with a logged AgeWarning
-	stopped  bool            // guarded by mu; Close has ended all deletion
+	mu         sync.Mutex
+	clock      retention.Clock // guarded by mu
+	passAt     time.Time       // guarded by mu; start of the next pass
+	left       int             // guarded by mu; files this pass may still delete; 0 between passes
+	nextAt     time.Time       // guarded by mu; end of the current pause
+	failedAt   time.Time       // guarded by mu; time of the last failed deletion
+	syncAt     time.Time       // guarded by mu; when a failed sync of the queues may be retried
+	warnedKept bool            // guarded by mu; see reportKept
+	minAt      int64           // guarded by mu; start of the log when the queues were last cleaned
+	pending    pendingQueues   // guarded by mu
+	blocked    bool            // guarded by mu; DestroyBlocking waits for readers of the first file
+	filling    bool            // guarded by mu; warnFilling has logged its warning
+	warned     map[int64]bool  // guarded by mu; files, by base offset, with a logged AgeWarning
+	stopped    bool            // guarded by mu; Close has ended all deletion
 
 	forced atomic.Int64 // unexpired files deleted because the disk was full
 	held   atomic.Int64 // deleted files that readers still hold
@@ -191,7 +192,7 @@ func (c *cleaner) syncQueues(r retention.Deletion, present retention.State) (ok 
 	if c.queueFlush == nil {
 		return true, nil
 	}
-	full := retention.Fullest(present.Disks).Percent > c.policy.DiskCleanForciblyPercent
+	full := c.full(retention.Fullest(present.Disks).Percent)
 	if !full && !present.Manual && present.Now.Before(c.syncAt) {
 		return false, nil
 	}
@@ -207,15 +208,19 @@ func (c *cleaner) syncQueues(r retention.Deletion, present retention.State) (ok 
 }
 
 // reportKept counts the files that are kept only because they hold or follow undelivered delayed
-// messages. It logs a warning when that count rises from zero. The caller holds mu.
+// messages. It logs one warning until that count is zero again. The caller holds mu.
 func (c *cleaner) reportKept(present retention.State) {
 	without := c.policy
 	without.KeepDelayed, without.Batch = false, len(present.Files)
 	kept := without.Plan(present)
-	if c.kept.Swap(int64(len(kept))) > 0 || len(kept) == 0 {
+	c.kept.Store(int64(len(kept)))
+	if c.warnedKept = c.warnedKept && len(kept) > 0; c.warnedKept || len(kept) == 0 {
 		return
 	}
 	messages, _, dueMs := waitingDelayed(c.delivery, kept[0].Base, kept[len(kept)-1].End)
+	if c.warnedKept = messages > 0; !c.warnedKept {
+		return // all are delivered, and the files are deleted once that progress is saved
+	}
 	c.logger.Warn("commit log files are kept past their retention because they hold undelivered delayed messages; keepDelayed=off deletes the files and loses those messages",
 		"firstFile", kept[0].Path, "files", len(kept), "messages", messages, "firstDue", time.UnixMilli(dueMs), "reason", kept[0].Reason)
 }
@@ -288,7 +293,7 @@ func (c *cleaner) makeRoom(now time.Time, queued, end int64) {
 			return
 		}
 		limit := queued
-		if c.clock = clock; used > c.policy.DiskCleanForciblyPercent {
+		if c.clock = clock; c.full(used) {
 			c.clock, limit = retention.Clock{}, end
 		}
 		size, err := c.retire(now, false, limit)
@@ -300,6 +305,12 @@ func (c *cleaner) makeRoom(now time.Time, queued, end int64) {
 		}
 		c.reaper.Drain()
 	}
+}
+
+// full reports whether a disk usage is so high that deleting files takes precedence. Usage may never
+// exceed a DiskCleanForciblyPercent of 100, or one above the level at which puts are rejected.
+func (c *cleaner) full(percent int) bool {
+	return percent > min(c.policy.DiskCleanForciblyPercent, c.disk.warning, 99)
 }
 
 // limit returns the log offset below which all records are flushed and dispatched. Only files below

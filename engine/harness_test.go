@@ -441,7 +441,7 @@ func forgetDurable(t testing.TB, dir string) {
 	}
 }
 
-// checkpointNow saves the checkpoint immediately and returns it as read from disk.
+// checkpointNow asks for a checkpoint and returns the one on disk, which may still be the previous one.
 func checkpointNow(t testing.TB, s *Store) storedir.Checkpoint {
 	t.Helper()
 	for _, d := range s.services {

@@ -126,6 +126,25 @@ func TestBufferedQueues_KeepTheirOffsetsIfOpenNeedsRoom(t *testing.T) {
 	}
 }
 
+// Open cannot dispatch the unconfirmed records of a replicated store. Their queue must not be
+// mistaken for one whose records Open has deleted.
+func TestOpen_KeepsUndispatchedQueuesIfItNeedsRoom(t *testing.T) {
+	s := withUnsyncedQueues(t, oneMapped(Options{}), 0)
+	confirmed := s.log.Committed()
+	put(t, s, newMessage("late", 0, body(0)))
+	o := thresholds(s.opt, &fakeDisk{percent: 88})
+	o.FileReserved, o.CleanDelay, o.Replicated = time.Millisecond, never, true
+	killed := openStore(t, kill(t, s), o)
+	if killed.log.Min() == 0 || killed.dispatch.Offset() > confirmed {
+		t.Fatalf("the log starts at %d and is dispatched up to %d", killed.log.Min(), killed.dispatch.Offset())
+	}
+	noErrors(t, killed.Confirm(killed.log.Committed()))
+	dispatched(t, killed)
+	if q := killed.queues.Get("late", 0); q == nil || q.Min() != 0 || q.Max() != 1 {
+		t.Errorf("the queue has lost its message: %+v", q)
+	}
+}
+
 // failQueueWrites returns a fault rule that fails the writes of buffered queues.
 func failQueueWrites(err error) mmaptest.Rule {
 	return func(op mmaptest.Op, path string) error {
@@ -138,13 +157,13 @@ func failQueueWrites(err error) mmaptest.Rule {
 
 func TestRetention_KeepsFilesWhoseEntriesCannotBeSyncedUnlessTheDiskIsFull(t *testing.T) {
 	for _, c := range []struct {
-		err     error
-		percent int
-		deletes bool
-	}{{syscall.EMFILE, 80, false}, {syscall.EMFILE, 88, true}, {syscall.ENOSPC, 80, true}} {
+		err               error
+		percent, forcibly int
+		deletes           bool
+	}{{syscall.EMFILE, 80, 85, false}, {syscall.EMFILE, 88, 85, true}, {syscall.ENOSPC, 80, 85, true}, {syscall.EMFILE, 91, 100, true}} {
 		disk, usage := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &fakeDisk{}
 		o := thresholds(oneMapped(Options{FileReserved: time.Millisecond}), usage)
-		o.disk = disk
+		o.disk, o.DiskCleanForciblyPercent = disk, c.forcibly
 		s := withUnsyncedQueues(t, o, 0)
 		disk.SetRule(failQueueWrites(c.err))
 		usage.set(c.percent, nil)

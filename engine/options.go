@@ -407,8 +407,8 @@ const (
 type RecoveryStart string
 
 const (
-	// RecoverDurable starts at the first record that may not have been flushed, in the log, the
-	// queues or the index. To keep that work small, the store also flushes after every 32 MiB of log
+	// RecoverDurable starts at or before the first record that may not have been flushed, in the log,
+	// the queues or the index. To keep that work small, the store also flushes after every 32 MiB of log
 	// (queues: at least 4 MiB for each queue). After a clean shutdown it verifies the last three
 	// files.
 	RecoverDurable RecoveryStart = "durable"

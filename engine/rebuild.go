@@ -33,7 +33,9 @@ func (o *opener) derive() error {
 	}
 	if o.unqueued {
 		for key, span := range o.end.Queues {
-			d.ResumeExpired(key.Topic, key.ID, span.Next)
+			if span.To <= s.log.Min() {
+				d.ResumeExpired(key.Topic, key.ID, span.Next)
+			}
 		}
 	}
 	if err := d.Resume(o.start.Queues <= s.log.Min()); err != nil {

@@ -30,7 +30,11 @@ func syncfs(fd int) error {
 	if major < 5 || major == 5 && minor < 8 { // these kernels do not report write errors
 		return errors.ErrUnsupported
 	}
-	return unix.Syncfs(fd)
+	err := unix.Syncfs(fd)
+	if errors.Is(err, unix.EPERM) { // forbidden by a seccomp filter
+		return errors.ErrUnsupported
+	}
+	return err
 }
 
 func evict(fd int, off, n int64) error {

@@ -27,8 +27,8 @@ func (d *Dispatcher) Resume(wholeLog bool) error {
 	return nil
 }
 
-// ResumeExpired makes a queue continue at the offset next if all its records were deleted from the
-// log before the rebuild could dispatch them. It does nothing for other queues.
+// ResumeExpired makes a queue continue at the offset next. All its records must have been deleted
+// from the log. It does nothing if they had been dispatched before that.
 func (d *Dispatcher) ResumeExpired(topic string, id int32, next int64) {
 	q := d.queues.Get(topic, id)
 	if q != nil && (q.Max() >= next || q.MaxPhysical() > d.log.Min()) {
