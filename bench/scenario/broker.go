@@ -47,6 +47,7 @@ type broker struct {
 	running sync.WaitGroup
 	failure firstError
 	lookups atomic.Int64 // goroutines that still have lookups to do
+	drained atomic.Bool  // the last result of Finish; delayed messages may still arrive after it
 
 	acknowledged atomic.Int64 // messages, including those of Setup
 	lookupBytes  atomic.Int64
@@ -228,6 +229,7 @@ func (b *broker) Finish(*measure.Worker) (done bool) {
 	for _, g := range b.groups {
 		done = done && g.unread.Load() == 0
 	}
+	b.drained.Store(done)
 	return done || b.failure.get() != nil
 }
 
@@ -265,7 +267,7 @@ func (b *broker) Verify(ctx context.Context) error {
 	if err := b.failure.get(); err != nil {
 		return err
 	}
-	if a := b.actors.Load(); a.Clock.Now() >= a.End && !b.Finish(nil) {
+	if a := b.actors.Load(); a.Clock.Now() >= a.End && !b.drained.Load() && !b.Finish(nil) {
 		b.store.Options().Logger.Warn("dispatch, consumers or lookups were still behind when the run ended, so their slowest operations are missing from the results; increase the drain time")
 	}
 	if err := b.awaitVisible(ctx); err != nil {

@@ -124,7 +124,7 @@ func TestExitCode_MatchesTheOutcome(t *testing.T) {
 		{"nothing due", smallRun(filepath.Join(t.TempDir(), "run"), "--rate", "0.1"), 2},
 		{"result in a file", smallRun("loadgen_test.go"), 2},
 		{"result in a file's place", smallRun("loadgen_test.go/run"), 2},
-		{"failed run", smallRun(filepath.Join(t.TempDir(), "run"), "--scenario", "baseline_fsync", "--pressure", "held-readers=1", "--quiet"), 1},
+		{"failed run", smallRun(filepath.Join(t.TempDir(), "run"), "--scenario", "baseline_fsync", "--max-bytes", "2MiB", "--pressure", "held-readers=1", "--quiet"), 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if _, stderr, code := call(t, time.Hour, c.args...); code != c.want {
