@@ -20,11 +20,11 @@ const (
 	// TargetMissed means that the whole confidence interval is outside the target range.
 	TargetMissed
 	// TargetInconclusive means that the confidence interval contains a bound of the target range.
-	// Under the rule result.NotWorse, it means that the interval is above the bound, but that this
-	// may be chance among so many comparisons.
+	// Under the rule result.NotWorse, it means that the estimate is above the bound, but that this
+	// may be chance.
 	TargetInconclusive
-	// TargetUnresolved means that the confidence interval contains the bound of the rule
-	// result.NotWorse.
+	// TargetUnresolved means that the estimate is within the bound of the rule result.NotWorse, but
+	// the confidence interval is not.
 	TargetUnresolved
 )
 
@@ -62,8 +62,10 @@ func (p *Comparison) notWorse() TargetOutcome {
 	switch low, high := p.beyond(p.Asked.AtMost); {
 	case high <= 0:
 		return TargetMet
-	case low <= 0:
+	case p.Ratio <= p.Asked.AtMost:
 		return TargetUnresolved
+	case low <= 0:
+		return TargetInconclusive
 	}
 	excess := p.BlockRatios()
 	for i := range excess {
@@ -75,13 +77,17 @@ func (p *Comparison) notWorse() TargetOutcome {
 	return TargetInconclusive
 }
 
+// widestNoise is the largest slowdown that a noise floor may excuse.
+const widestNoise = 1.5
+
 // withinNoise evaluates a ratio whose bound is a noise floor. The floor already describes how much
-// an estimate varies, so the estimate is compared with it.
+// an estimate varies, so the estimate is compared with it. A noisy study must not pass more easily
+// than a quiet one, so the floor counts only up to widestNoise.
 func (p *Comparison) withinNoise() TargetOutcome {
 	switch {
 	case p.Noise == 0:
 		return TargetNotEvaluated
-	case p.Ratio <= p.Noise:
+	case p.Ratio <= min(p.Noise, widestNoise):
 		return TargetMet
 	case p.Low > p.Noise:
 		return TargetMissed

@@ -51,7 +51,7 @@ func zeroText(all []*compare.Comparison) string {
 }
 
 // notWorseText summarizes comparisons under the rule result.NotWorse. It lists every one that is
-// higher than 1 with confidence or has too few runs, and the highest unresolved ones.
+// inconclusive, is higher than 1 with confidence or has too few runs, and the highest unresolved ones.
 func notWorseText(all []*compare.Comparison) string {
 	if len(all) == 0 {
 		return ""
@@ -61,14 +61,14 @@ func notWorseText(all []*compare.Comparison) string {
 	for _, p := range all {
 		o := p.Target()
 		count[o]++
-		if o == compare.TargetNotEvaluated || p.Low > 1 {
+		if o == compare.TargetNotEvaluated || o == compare.TargetInconclusive || p.Low > 1 {
 			listed = append(listed, p)
 		} else if o == compare.TargetUnresolved {
 			unresolved = append(unresolved, p)
 		}
 	}
 	slices.SortStableFunc(unresolved, func(p, q *compare.Comparison) int { return cmp.Compare(q.Ratio, p.Ratio) })
-	text := fmt.Sprintf("  %s: %d within the margin, %d unresolved, %d worse, %d worse but possibly by chance, %d with too few runs\n",
+	text := fmt.Sprintf("  %s: %d within the margin, %d unresolved, %d worse, %d above the margin but possibly by chance, %d with too few runs\n",
 		plural(len(all), "comparison"), count[compare.TargetMet], count[compare.TargetUnresolved], count[compare.TargetMissed],
 		count[compare.TargetInconclusive], count[compare.TargetNotEvaluated])
 	text += ratioLinesText(append(listed, unresolved[:min(len(unresolved), unresolvedShown)]...))

@@ -51,13 +51,18 @@ func TestTargets_AreEvaluatedByTheirRules(t *testing.T) {
 		{"one of many is clearly worse", append(notWorse(late, 99), notWorse(lookup, 1)...), compare.TargetMissed},
 		{"erratic and alone", notWorse(memory, 1), compare.TargetMissed},
 		{"erratic among many", append(notWorse(late, 99), notWorse(memory, 1)...), compare.TargetInconclusive},
+		{"worse in most blocks", notWorse("catchup.memory_bytes", 1), compare.TargetInconclusive},
 		{"not measured", append(notWorse(late, 1), notWorse("steady.hiccup_p99", 1)...), compare.TargetInconclusive},
 	}
 	s := phasedStudy{end: func(config string, block int, e *result.End) {
 		p := &e.Phases[0]
 		p.Traffic.MemoryBytes, p.Traffic.DeviceWrittenBytes = 100, new(int64(1.1e6))
+		e.Phases[1].Traffic.MemoryBytes = 100
 		if config != "tuned" {
 			return
+		}
+		if block > 3 {
+			e.Phases[1].Traffic.MemoryBytes = 1000
 		}
 		p.Traffic.CPUNs = []int64{5e6, 2e7}[block%2]
 		p.Traffic.MemoryBytes = []int64{130, 140, 500}[block%3]

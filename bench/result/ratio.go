@@ -40,7 +40,7 @@ const (
 	Zero Rule = "zero"
 	// NotWorse is for many comparisons that may be equal. AtMost is the margin. A ratio misses its
 	// target only if it is significantly above the margin, allowing for the number of ratios in the
-	// target. A confidence interval that contains the margin does not count against the target.
+	// target. Any other estimate above the margin makes the target inconclusive.
 	NotWorse Rule = "notWorse"
 )
 

@@ -5,8 +5,10 @@ doc: the targets of tuned at the limits of the machine, against the device, Rock
 #             need not meet any latency target at its rate.
 # async, sync The log fills its first file of 1 GiB early in a run of 1.5 s. That file is then
 #             deleted, while its recent part is still cached. kept deletes nothing, and runs twice
-#             for the noise floor. The deletion time shows that the deletion fell into the run.
+#             for the noise floor. The deletion starts about 0.25 s into the run.
 # durable     The files are small, so that the cost of preparing them falls into the run.
+# killed      A store is filled at full speed and closed, and its last checkpoint from before the
+#             close is put back. Unlike after a real kill, the queues are complete and no page is dirty.
 # sustained   One producer never pauses, with dispatch and retention. The JVM is warmed up first.
 seed: 1
 blocks: 6
@@ -93,7 +95,7 @@ targets:
     ratios:
       - {name: to RocketMQ, of: &get {cell: get.tuned, metric: get.service.p50}, to: {cell: get.java, metric: get.service.p50}, atMost: 1}
       - {name: to bbolt, of: *get, to: {cell: get.bbolt, metric: get.service.p50}, atMost: 1}
-  - name: start after a kill at full speed
+  - name: start after a simulated kill
     ratios:
       - name: to a clean start
         of: {cell: killed.tuned, metric: recover.open.service.p50}

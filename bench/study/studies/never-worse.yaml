@@ -8,13 +8,17 @@ doc: tuned against the rocketmq configuration in every built-in workload, at 192
 # Each of the 120 comparisons has a margin of 25 %, and one of these outcomes:
 #
 #   within the margin   The whole 95 % interval is below the margin.
-#   unresolved          The interval contains the margin.
+#   unresolved          The estimate is below the margin, but the interval contains it.
 #   worse               The interval is above the margin, and a t-test on the logarithms of the
 #                       ratios confirms that at 5 % for all comparisons together (Bonferroni).
-#   possibly by chance  The interval is above the margin, but the t-test does not confirm it.
+#   possibly by chance  The estimate is above the margin, but that is not confirmed.
 #
-# The target is missed if a comparison is worse. It is inconclusive if one is worse but possibly by
-# chance, or has too few runs. Otherwise it is met, which says nothing about the unresolved ones.
+# The target is missed if a comparison is worse. It is inconclusive if one is above the margin
+# possibly by chance, or has too few runs. Otherwise it is met, although an unresolved comparison can
+# still hide a loss. A run has only two to four rolls and deletions, and 200 to 300 lookups.
+#
+# The load generator's histograms and any transient buffers come on top of the memory limit. With
+# the 64 producers of durable, the histograms take 170 MiB, and tuned has 32 MiB of buffers.
 seed: 1
 blocks: 6
 warmup: 200ms

@@ -34,6 +34,8 @@ targets:
         atMost: 2
       - {name: to RocketMQ, of: *append, to: {cell: broker.java, metric: append/catchup.response.p99}, atMost: 0.0333}
       - {name: to its transient pool, of: *append, to: {cell: broker.java-transient, metric: append/catchup.response.p99}, atMost: 0.125}
+      - {name: "RocketMQ's rate, to that of tuned", of: {cell: broker.java, metric: append.rate}, to: {cell: broker.tuned, metric: append.rate},
+         note: "If this is clearly below 1, RocketMQ was overloaded and its latency grows with the length of the run."}
   - name: end-to-end p99 during catch-up
     ratios:
       - name: to its steady value, or the noise
