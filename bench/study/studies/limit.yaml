@@ -1,9 +1,9 @@
 name: limit
-doc: the targets of tuned at the limits of the machine, against the device, RocketMQ 5.5.1 and Go stores; about 17 min, needs Java and Maven
+doc: the targets of tuned at the limits of the machine, against the device, RocketMQ 5.5.1 and Go stores; about 18 min, needs Java and Maven
 # catch-up    The reference workload with a lagging group that reads as fast as it can. The phase is
 #             short, because an idle remainder would hide the latency during the catch-up. RocketMQ
 #             need not meet any latency target at its rate.
-# async, sync The log fills its first file of 1 GiB early in a run of 1.5 s. That file is then
+# async, sync The log fills its first file of 1 GiB early in a run of 3 s. That file is then
 #             deleted, while its recent part is still cached. kept deletes nothing, and runs twice
 #             for the noise floor. The deletion starts about 0.25 s into the run.
 # durable     The files are small, so that the cost of preparing them falls into the run.
@@ -39,11 +39,11 @@ scenarios:
   - name: async
     only: [kept, kept-again, deleting]
     set: {commitLogFileBytes: 1GiB}
-    workload: {<<: *broker, name: async, rate: 50k, groups: [{name: tailing}], log: 1000MiB, steady: 1500ms}
+    workload: {<<: *broker, name: async, rate: 50k, groups: [{name: tailing}], log: 1000MiB, steady: 3s}
   - name: sync
     only: [kept, kept-again, deleting]
     set: {commitLogFileBytes: 1GiB}
-    workload: {<<: *broker, name: sync, sync: true, batch: 4, rate: 50k, groups: [{name: tailing}], log: 1000MiB, steady: 1500ms}
+    workload: {<<: *broker, name: sync, sync: true, batch: 4, rate: 50k, groups: [{name: tailing}], log: 1000MiB, steady: 3s}
   - name: sustained
     only: [java, tuned]
     workload: {<<: *broker, name: sustained, rate: max, log: 512MiB, steady: 20s}
@@ -79,7 +79,7 @@ targets:
         of: {cell: "*.deleting", metric: append/steady.response.p99}
         to: {cell: "*.kept", metric: append/steady.response.p99}
         again: "*.kept-again"
-      - {name: "deletion time, to the length of the run", of: {cell: "*.deleting", metric: destroy.response.max}, plus: 1500ms, atMost: 1}
+      - {name: "deletion time, to the rest of the run", of: {cell: "*.deleting", metric: destroy.response.max}, plus: 2750ms, atMost: 1}
   - name: sustained append with dispatch and retention, 20 s
     ratios:
       - {name: to baseline_device, of: &rate {cell: sustained.tuned, metric: append.rate}, to: {cell: device.tuned, metric: write.rate}, atLeast: 0.8}
