@@ -211,3 +211,23 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 		return s.log.End()-s.log.Min() == s.opt.CommitLogFileBytes
 	})
 }
+
+func TestAt_FindsNothingBelowTheMinimumWhileAFileIsUnlinked(t *testing.T) {
+	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	s := withUnsyncedQueues(t, small(Options{FileReserved: time.Millisecond, disk: disk}), 0)
+	first, unlinked := s.log.FileStates()[0], false
+	disk.SetRule(func(op mmaptest.Op, path string) error {
+		if op == mmaptest.OpRemove && path == first.Path {
+			unlinked = true
+			v, err := s.At(first.Base)
+			if v.Release(); s.log.Min() > first.Base && !errors.Is(err, ErrNotFound) {
+				t.Errorf("the log starts at %d, and At(%d) returned %v", s.log.Min(), first.Base, err)
+			}
+		}
+		return nil
+	})
+	defer disk.SetRule(nil)
+	if _, err := s.DeleteExpired(); err != nil || !unlinked {
+		t.Errorf("unlinked %v, error %v", unlinked, err)
+	}
+}

@@ -34,6 +34,9 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 	if f == nil {
 		return segment.View{}, fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
 	}
+	if f.Destroying() { // Min has advanced, although the file accepts readers until it is unlinked
+		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, segment.ErrClosed)
+	}
 	pos := offset - f.Base()
 	fetch(f, pos, likely)
 	readable := f.ReadPosition() - pos
