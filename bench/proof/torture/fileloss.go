@@ -1,12 +1,14 @@
 package torture
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 )
 
@@ -28,7 +30,7 @@ var fileLosses = []FileLoss{indexDeleted, indexFileDeleted, indexFileTruncated, 
 
 // loseFiles deletes or truncates index or consume queue files, both in the store and in the copy of
 // its synced data. It returns the number of files affected, which is zero if the store has no such
-// files yet.
+// files yet, or if the chosen queue could not be rebuilt.
 func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
 	dir := "consumequeue"
 	if strings.HasPrefix(string(r), "index") {
@@ -45,6 +47,9 @@ func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
 		return 0, nil
 	}
 	one := all[rng.IntN(len(all))]
+	if dir == "consumequeue" && !i.rebuildable(filepath.Dir(one)) {
+		return 0, nil
+	}
 	for _, path := range all {
 		whole := r == indexDeleted || r == queueDeleted && filepath.Dir(path) == filepath.Dir(one)
 		if err != nil || path != one && !whole {
@@ -61,6 +66,27 @@ func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
 		return 0, fmt.Errorf("torture: %s: %w", r, err)
 	}
 	return files, nil
+}
+
+// rebuildable reports whether the queue in dir has an entry whose record has not expired. Otherwise
+// its files are the only record of its next offset, and no store could recover from their loss.
+func (i image) rebuildable(dir string) bool {
+	const entryBytes = 20 // log offset, size and tags code
+	logFiles, _ := os.ReadDir(filepath.Join(i.Store, "commitlog"))
+	if len(logFiles) == 0 {
+		return false
+	}
+	first, _ := strconv.ParseUint(logFiles[0].Name(), 10, 64)
+	files, _ := os.ReadDir(dir)
+	for _, f := range files {
+		entries, _ := os.ReadFile(filepath.Join(dir, f.Name()))
+		for ; len(entries) >= entryBytes; entries = entries[entryBytes:] {
+			if binary.BigEndian.Uint64(entries) >= first {
+				return true
+			}
+		}
+	}
+	return first == 0
 }
 
 // truncate shortens a store file to a random length. It also shortens the saved copy of the file's
