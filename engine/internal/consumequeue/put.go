@@ -99,7 +99,7 @@ func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
 // less than a page, because all queues hold that many at the same time during recovery.
 const readAheadEntries = 64
 
-// existing is like at, for a caller that holds putMu and goes on to the following offsets.
+// existing is like at, but expects to be called for consecutive offsets. The caller holds putMu.
 func (q *Queue) existing(offset int64) (Entry, error) {
 	ahead := &q.ahead
 	if offset != ahead.from || len(ahead.entries) == 0 {
