@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,7 +12,7 @@ import (
 	"commitlab/bench/host"
 )
 
-// Severity says how much a finding matters.
+// Severity indicates how serious a problem in broker.conf is.
 type Severity string
 
 const (
@@ -65,9 +64,9 @@ func (f *File) Check(v Version, memoryBytes int64) []Finding {
 	return f.Examine(v, memoryBytes).Findings
 }
 
-// Examine reports the problems in the file and the store settings that a broker of version v would
-// use. It also checks that the memory that the store locks fits in memoryBytes, unless memoryBytes
-// is zero.
+// Examine checks the file for a broker of version v. The report lists the problems in the file and
+// the store settings that the broker would use. If memoryBytes is positive, Examine also warns if
+// the store needs at least that much locked memory.
 func (f *File) Examine(v Version, memoryBytes int64) Report {
 	c := checker{File: f, v: v, used: f.resolve(v), others: make(map[string]int)}
 	c.Report = Report{RocketMQ: v, MemoryBytes: memoryBytes, Findings: []Finding{}, NotExamined: []OtherKey{}}
@@ -105,8 +104,9 @@ type checker struct {
 // DLedger creates and flushes its own files.
 const dledger = "enableDLegerCommitLog"
 
-// applyBrokerRules updates c.used with the values that a broker overrides or limits after it has
-// read the file, either at start-up or in the store's background services.
+// applyBrokerRules adjusts the effective settings (c.used) as a running broker does. After reading
+// broker.conf, a broker overrides or limits some values, either at start-up or in the store's
+// background services.
 func (c *checker) applyBrokerRules() {
 	set := func(key string, n int64) { c.used[key] = strconv.FormatInt(n, 10) }
 	if c.used.on("writeWithoutMmap") || c.used.on(dledger) {
@@ -129,8 +129,8 @@ func (c *checker) applyBrokerRules() {
 	}
 }
 
-// adjustments maps each key whose value RocketMQ limits or rounds to the explanation that the user
-// sees. The functions clamp and applyBrokerRules compute the adjusted values.
+// adjustments holds, by key, the message that is shown when RocketMQ limits or rounds the value of
+// a setting. The functions clamp and applyBrokerRules compute the adjusted values.
 var adjustments = map[string]string{
 	"diskMaxUsedSpaceRatio":       "the value is limited to between 10 and 95",
 	"diskSpaceWarningLevelRatio":  "the value is limited to between 35 and 90",
@@ -161,8 +161,8 @@ func (c *checker) add(e entry, f Finding) {
 var oneWord = regexp.MustCompile(`^[!-~]{0,200}$`)
 
 // show returns the value that RocketMQ uses for key, in a form that is safe to print. A string
-// value can accidentally include other text, such as a password on the next line. If that is
-// possible, show returns a reference to the line number instead of the value.
+// value can accidentally include other text, such as a password on the next line. If the value may
+// contain such text, show returns "(see line N)" instead.
 func (c *checker) show(key string) string {
 	value, e := c.used[key], c.last[key]
 	if e.line == 0 && strings.HasPrefix(key, "storePath") && value != "" {
@@ -226,17 +226,17 @@ func (c *checker) checkSetting(e entry, k storeKey) {
 	case e.key == "transientStorePoolEnable" && value != used:
 		by := c.poolDisabledBy(c.v, c.used)
 		c.add(e, Finding{
-			Severity: Ineffective, Problem: fmt.Sprintf("%s=%s in line %d turns the pool off", by, c.used[by], c.last[by].line),
+			Severity: Ineffective, Problem: fmt.Sprintf("%s=%s in line %d disables the transient store pool", by, c.used[by], c.last[by].line),
 			Effect: c.uses(e.key), Fix: e.key + "=false",
 		})
 	case e.key == "transientStorePoolEnable" && used == "true" && c.used.on(dledger):
 		c.add(e, Finding{
-			Severity: Ineffective, Problem: fmt.Sprintf("line %d turns DLedger on, which does not use the pool", c.last[dledger].line),
+			Severity: Ineffective, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger does not use the transient store pool", c.last[dledger].line),
 			Effect: "the pool takes its memory, but no message passes through it", Fix: e.key + "=false",
 		})
 	case e.key == "flushDiskType" && value != used:
 		c.add(e, Finding{
-			Severity: Ineffective, Problem: fmt.Sprintf("line %d turns DLedger on, which always flushes in the background", c.last[dledger].line),
+			Severity: Ineffective, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger always flushes asynchronously", c.last[dledger].line),
 			Effect: "an acknowledged message has reached most of the replicas, but perhaps none of their disks",
 			Advice: "delete the line; synchronous flush needs a broker without DLedger",
 		})
@@ -246,7 +246,7 @@ func (c *checker) checkSetting(e entry, k storeKey) {
 			by = dledger
 		}
 		c.add(e, Finding{
-			Severity: Ineffective, Problem: fmt.Sprintf("%s=true in line %d turns the warm-up off", by, c.last[by].line),
+			Severity: Ineffective, Problem: fmt.Sprintf("%s=true in line %d disables the warm-up of new commit log files", by, c.last[by].line),
 			Effect: c.uses(e.key), Fix: e.key + "=false",
 		})
 	case e.key == "haListenPort" && c.v == V4 && value != used:
@@ -259,7 +259,7 @@ func (c *checker) checkSetting(e entry, k storeKey) {
 		for _, n := range needs {
 			if other, ok := c.used[n.key]; ok && other != n.value && slices.Contains(n.dependents, e.key) {
 				c.add(e, Finding{
-					Severity: Warning, Problem: fmt.Sprintf("the setting matters only with %s=%s", n.key, n.value),
+					Severity: Warning, Problem: fmt.Sprintf("this setting takes effect only if %s=%s", n.key, n.value),
 					Effect: fmt.Sprintf("the line changes nothing, because RocketMQ uses %s=%s", n.key, other),
 					Advice: "delete the line, or check " + n.key,
 				})
@@ -269,182 +269,8 @@ func (c *checker) checkSetting(e entry, k storeKey) {
 	}
 }
 
-var trailingComment = regexp.MustCompile(`(?s)(^|\s+)(#|//\s|!).*|\s+//.*`)
-
-// misread explains why RocketMQ reads the value of e differently from what the author intended. It
-// returns "" if RocketMQ reads the value correctly. The arguments value and ok are the results of
-// k.parse.
-func (c *checker) misread(e entry, k storeKey, value string, ok bool) string {
-	format := textFormats[e.key]
-	switch {
-	case k.kind == "boolean":
-		ok = strings.EqualFold(e.value, value)
-	case format != nil:
-		ok = format.MatchString(value)
-	case k.kind == "string":
-		ok = value == javaTrim(value) && !trailingComment.MatchString(value) && !quoted(value) &&
-			!losesBackslash(e.rawValue) && isASCII(e.rawValue)
-	}
-	switch _, err := strconv.ParseFloat(e.value, 64); {
-	case ok:
-		return ""
-	case javaTrim(e.value) == "":
-		return "the value is empty"
-	case trailingComment.MatchString(e.value), k.kind != "string" && strings.Contains(e.value, "#"):
-		return "a comment must be on a line of its own; here it is part of the value"
-	case quoted(e.value):
-		return "the quotation marks are part of the value"
-	case !isASCII(e.rawValue):
-		return "the value has characters outside ASCII, and RocketMQ reads the file as ISO 8859-1"
-	case k.kind == "string" && losesBackslash(e.rawValue):
-		return "a single backslash starts an escape sequence and is dropped"
-	case e.value != javaTrim(e.value) && (k.kind == "string" && format == nil || c.valid(e.key, k, javaTrim(e.value))):
-		return "the white space at the end of the line is part of the value"
-	case k.kind == "boolean":
-		return "every value other than true means false"
-	case k.kind == "int" && err == nil && !strings.ContainsAny(e.value, ".eEnN"):
-		return "the number does not fit in 32 bits"
-	}
-	return "the value is not " + expected(e.key, k)
-}
-
-func quoted(text string) bool { return strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "'") }
-
-func isASCII(text string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool { return r > 0x7f })
-}
-
-var deliberateEscape = regexp.MustCompile(`\\[\\:=#! u]`)
-
-func losesBackslash(raw string) bool {
-	return strings.Contains(deliberateEscape.ReplaceAllString(raw, ""), `\`)
-}
-
-// valid reports whether text is a correct value for the key.
-func (c *checker) valid(key string, k storeKey, text string) bool {
-	if format := textFormats[key]; format != nil {
-		return format.MatchString(text)
-	}
-	value, ok := k.parse(c.v, text)
-	switch k.kind {
-	case "boolean":
-		return strings.EqualFold(text, value)
-	case "string":
-		return text != "" && oneWord.MatchString(text)
-	}
-	return ok
-}
-
-// expected describes the correct values of a key.
-func expected(key string, k storeKey) string {
-	return cmp.Or(map[string]string{
-		"deleteWhen":        "a list of hours such as 04 or 04;16",
-		"messageDelayLevel": "a list of delays such as 1s 5m 2h, with single spaces",
-		"storeType":         "default or defaultRocksDB",
-	}[key], map[string]string{
-		"int":     fmt.Sprintf("a whole number up to %d, without a unit", math.MaxInt32),
-		"long":    "a whole number without a unit",
-		"double":  "a number",
-		"boolean": "true or false",
-		"string":  `plain ASCII text, with \uXXXX for other characters and / in paths`,
-	}[k.kind], "one of "+strings.ReplaceAll(k.kind, ",", ", "))
-}
-
-// correct guesses which value the author of line e intended, sets f.Fix to the line "key=value",
-// and returns the value. If no valid value can be guessed, correct describes the valid values in
-// f.Advice and returns "".
-func (c *checker) correct(f *Finding, key string, k storeKey, e entry) string {
-	text := e.value
-	if k.kind == "string" && losesBackslash(e.rawValue) {
-		text = strings.NewReplacer(`\\`, "/", `\`, "/").Replace(e.rawValue)
-	}
-	text = trailingComment.ReplaceAllString(text, "")
-	if k.kind != "string" {
-		text, _, _ = strings.Cut(text, "#")
-		text = strings.TrimFunc(text, func(r rune) bool { return r > 0x7f || r == ';' || r == ',' || r <= ' ' })
-	}
-	text = strings.Trim(javaTrim(text), `"'`)
-	switch lower := strings.ToLower(text); k.kind {
-	case "boolean":
-		text = lower
-		if slices.Contains([]string{"1", "y", "yes", "on", "enable", "enabled"}, lower) || distance(lower, "true", 1) <= 1 {
-			text = "true"
-		} else if slices.Contains([]string{"0", "n", "no", "off", "disable", "disabled"}, lower) || distance(lower, "false", 1) <= 1 {
-			text = "false"
-		}
-	case "int", "long":
-		text = guessNumber(key, lower)
-	case "string":
-		if key == "deleteWhen" {
-			text = strings.NewReplacer(", ", ";", ",", ";", "; ", ";", ":00", "").Replace(text)
-		} else if key == "messageDelayLevel" {
-			text = strings.Join(strings.Fields(strings.ReplaceAll(text, ",", " ")), " ")
-		}
-	default: // only an exact match, because SYNC and ASYNC differ by one letter
-		for constant := range strings.SplitSeq(k.kind, ",") {
-			if n := normalize(text); n == normalize(constant) || n+"flush" == normalize(constant) {
-				text = constant
-			}
-		}
-	}
-	if e.continued && k.kind == "string" || !c.valid(key, k, text) {
-		f.Advice = fmt.Sprintf("set %s to %s", key, expected(key, k))
-		return ""
-	}
-	var note string
-	switch {
-	case key == "mappedFileSizeConsumeQueue" && text == "300000": // as in many guides
-		text, note = k.standard, "the size is in bytes, and 300000 entries take "+k.standard
-	case text == c.used[key]:
-	case strings.HasPrefix(key, "storePath"):
-		note = "if the broker already has messages, stop it and move its files to the new path first"
-	case strings.HasPrefix(key, "mappedFileSize"):
-		note = "only for a new store: RocketMQ cannot load existing files of another size, so otherwise delete the line"
-	}
-	f.Fix, f.Advice = key+"="+escape(text), strings.Trim(f.Advice+"; "+note, "; ")
-	return text
-}
-
-var numberWithUnit = regexp.MustCompile(`^(\d+(?:\.\d+)?) *([a-z]*)$`)
-
-// guessNumber converts text such as "4*1024", "0.75", "1,000" or "1g" to the plain integer that
-// RocketMQ expects for key. It returns text if no conversion applies.
-func guessNumber(key, text string) string {
-	units := map[string]float64{"": 1, "l": 1}
-	switch {
-	case key == "fileReservedTime":
-		units["h"], units["d"] = 1, 24
-	case strings.HasSuffix(key, "Ratio"):
-		if x, err := strconv.ParseFloat(text, 64); err == nil && x > 0 && x < 1 {
-			return strconv.Itoa(int(math.Round(100 * x)))
-		}
-		text = strings.TrimSuffix(text, "%")
-	case strings.Contains(key, "FileSize"), strings.Contains(key, "Bytes"), key == "maxMessageSize":
-		for i, prefix := range []string{"k", "m", "g"} {
-			size := math.Pow(1024, float64(i+1))
-			units[prefix], units[prefix+"b"], units[prefix+"ib"] = size, size, size
-		}
-	case strings.HasPrefix(key, "flushInterval"), strings.HasPrefix(key, "commitInterval"),
-		strings.HasSuffix(key, "Interval"), strings.HasSuffix(key, "Timeout"), strings.HasSuffix(key, "Mills"):
-		units["ms"], units["s"] = 1, 1000
-	}
-	product := 1.0
-	for factor := range strings.SplitSeq(strings.NewReplacer(",", "", "_", "").Replace(text), "*") {
-		m := numberWithUnit.FindStringSubmatch(strings.TrimSpace(factor))
-		if m == nil || units[m[2]] == 0 {
-			return text
-		}
-		x, _ := strconv.ParseFloat(m[1], 64)
-		product *= x * units[m[2]]
-	}
-	if product >= 1<<53 {
-		return text
-	}
-	return strconv.FormatFloat(math.Ceil(product), 'f', 0, 64)
-}
-
-// checkContinuation adds a finding for each continuation line of e that looks like a store setting.
-// Because the line before ends with a backslash, RocketMQ reads such a line as part of e's value.
+// checkContinuation reports store settings that are lost because the previous line ends with a
+// backslash. RocketMQ reads such a setting as a continuation of the value of entry e.
 func (c *checker) checkContinuation(e entry) {
 	_, offset := cutLine(c.data, e.start)
 	for number := e.line + 1; offset < e.end; number++ {
@@ -454,7 +280,7 @@ func (c *checker) checkContinuation(e entry) {
 		key = strings.TrimSpace(key)
 		if _, ok := c.used[key]; ok {
 			c.add(entry{key: key, line: number}, Finding{
-				Severity: Ineffective, Problem: fmt.Sprintf("line %d ends with a backslash, so this line is part of its value", number-1),
+				Severity: Ineffective, Problem: fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value", number-1),
 				Effect: c.uses(key), Advice: fmt.Sprintf("remove the backslash at the end of line %d", number-1),
 			})
 		}
@@ -481,7 +307,7 @@ func (c *checker) checkMemory() {
 	}
 	f := Finding{
 		Severity: Warning,
-		Problem: fmt.Sprintf("%s (%s each) need %s of locked memory, but there is only %s",
+		Problem: fmt.Sprintf("%s (%s each) need %s of locked memory, but the broker has only %s of memory",
 			strings.Join(parts, " and "), host.Size(size), host.Size(c.LockedBytes), host.Size(c.MemoryBytes)),
 		Effect: "the broker may fail to start or be killed; its heap and the page cache need memory too",
 		Advice: "set " + key + "=false or, for a new store, reduce mappedFileSizeCommitLog",

@@ -63,9 +63,9 @@ func Load(path string) (*File, error) {
 	return f, nil
 }
 
-// Parse parses the contents of a broker.conf. It does not retain data. It returns an error if the
-// file is UTF-16, binary or larger than 1 MiB, or has a malformed \u escape, which would prevent a
-// broker from starting.
+// Parse parses the contents of a broker.conf. It keeps no reference to the data slice. It returns
+// an error if the file is UTF-16, binary or larger than 1 MiB. A malformed \u escape sequence is
+// also an error, because it would prevent a broker from starting.
 func Parse(data []byte) (*File, error) {
 	switch nul := bytes.IndexByte(data, 0); {
 	case len(data) > maxBytes:
@@ -115,7 +115,8 @@ func Parse(data []byte) (*File, error) {
 // blanks are the characters that Java properties treat as white space within a line.
 const blanks = " \t\f"
 
-// cutLine returns the line at offset without its ending (LF, CR or CRLF), and the next offset.
+// cutLine returns the line that starts at offset in data, and the offset of the next line. The line
+// ending (LF, CR or CRLF) is removed.
 func cutLine(data []byte, offset int) (line string, next int) {
 	rest := data[offset:]
 	n := bytes.IndexAny(rest, "\r\n")
@@ -128,7 +129,8 @@ func cutLine(data []byte, offset int) (line string, next int) {
 	return string(rest[:n]), offset + n + 1
 }
 
-// decode splits text into the key and the value, and reports whether its escapes are well formed.
+// decode splits a line of broker.conf into a key and a value, and stores them in e. It reports
+// whether all backslash escape sequences in the line are valid.
 func (e *entry) decode(text string) bool {
 	n := 0
 	for ; n < len(text) && strings.IndexByte("=:"+blanks, text[n]) < 0; n++ {
@@ -146,7 +148,9 @@ func (e *entry) decode(text string) bool {
 	return keyOK && valueOK
 }
 
-// unescape decodes ISO 8859-1 with Java's escapes. The text must not end with an unpaired backslash.
+// unescape converts text from ISO 8859-1 to UTF-8 and decodes Java escape sequences such as \t and
+// \uXXXX. It returns false if a \u sequence is malformed. The text must not end with an unpaired
+// backslash.
 func unescape(text string) (string, bool) {
 	units := make([]uint16, 0, len(text))
 	for i := 0; i < len(text); i++ {
@@ -169,7 +173,7 @@ func unescape(text string) (string, bool) {
 	return string(utf16.Decode(units)), true
 }
 
-// escape is the inverse of unescape for a value.
+// escape encodes a value for a Java properties file. It is the inverse of unescape.
 func escape(value string) string {
 	var b strings.Builder
 	for i, c := range utf16.Encode([]rune(value)) {

@@ -80,8 +80,8 @@ func parseTable(text string) table {
 	return t
 }
 
-// Default returns the default of a store setting, and whether the version has that setting. In a
-// path, ~ stands for the home directory of the broker's user.
+// Default returns the default value of a store setting, and reports whether RocketMQ version v has
+// that setting. In a default path, ~ stands for the home directory of the user who runs the broker.
 func Default(v Version, key string) (value string, ok bool) {
 	k, ok := v.keys().store[key]
 	return k.standard, ok

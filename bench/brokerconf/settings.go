@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// values maps every store key of a version to its canonical value.
+// values maps the name of each RocketMQ store setting to its value. The values are in canonical
+// form, for example "true" instead of "TRUE", and "72" instead of "072".
 type values map[string]string
 
 func (s values) number(key string) int64 {
@@ -65,7 +66,8 @@ func clamp(v Version, key, value string) string {
 	return strconv.FormatInt(n, 10)
 }
 
-// poolDisabledBy returns the key whose value rules out the transient pool, or "".
+// poolDisabledBy returns the name of the setting that prevents RocketMQ from using the transient
+// pool, such as brokerRole on a slave. It returns "" if there is no such setting.
 func (f *File) poolDisabledBy(v Version, s values) string {
 	controller := v != V4 && strings.EqualFold(f.last["enableControllerMode"].value, "true")
 	switch {
@@ -79,8 +81,8 @@ func (f *File) poolDisabledBy(v Version, s values) string {
 	return ""
 }
 
-// textFormats maps each string setting that has a fixed syntax to a pattern that matches its valid
-// values. Paths and addresses have no pattern.
+// textFormats holds the regular expressions that validate string settings with a fixed syntax, such
+// as deleteWhen. Paths and addresses are not included.
 var textFormats = map[string]*regexp.Regexp{
 	"deleteWhen":        regexp.MustCompile(`^([01]?\d|2[0-3])(;([01]?\d|2[0-3]))*;?$`),
 	"messageDelayLevel": regexp.MustCompile(`^\d+[smhd]( \d+[smhd])* *$`),

@@ -24,9 +24,9 @@ var (
 	keyLike          = regexp.MustCompile(`^[a-z]{2,}(\.?[A-Za-z]+\d?){0,12}$`)
 )
 
-// checkKey checks a line whose key is not a store setting, and adds a finding if, for example, the
-// key is a misspelled store setting. It returns false if the caller should list the line in
-// Report.NotExamined.
+// checkKey checks a line whose key is not a known store setting. It adds a finding if the key has a
+// mistake, such as a misspelling of a store setting. It returns false if the key seems unrelated to
+// the store; the caller then lists the line in Report.NotExamined.
 func (c *checker) checkKey(e entry) bool {
 	key, marked := strings.CutPrefix(e.key, byteOrderMark)
 	if marked && (key == "" || key[0] == '#' || key[0] == '!') {
@@ -53,7 +53,7 @@ func (c *checker) checkKey(e entry) bool {
 	case meant == "", c.v.keys().broker[meant]:
 		return false
 	case !known:
-		f.Problem = fmt.Sprintf("RocketMQ %s has no such key; %s belongs to RocketMQ %s", c.v, meant, map[Version]Version{V4: V5, V5: V4}[c.v])
+		f.Problem = fmt.Sprintf("RocketMQ %s has no such key; %s exists only in RocketMQ %s", c.v, meant, map[Version]Version{V4: V5, V5: V4}[c.v])
 		f.Effect, f.Advice = "the line is ignored", "delete the line, or check the version given with --rocketmq"
 	case !isASCII(f.Key):
 		f.Problem = "the line has an invisible or full-width character in or after the key"
@@ -119,9 +119,9 @@ var spellings = sync.OnceValue(func() (all []spelling) {
 	return all
 })
 
-// nearestStoreKey returns the store key, from either RocketMQ version, whose spelling is closest to
-// key. It returns "" if no store key is similar enough, or if key is at least as similar to a
-// broker key that is not a store setting.
+// nearestStoreKey returns the name of the store setting that is spelled most like key. It searches
+// both RocketMQ versions. It returns "" if no name is similar enough, or if a setting for another
+// part of the broker matches at least as well.
 func nearestStoreKey(key string) string {
 	if strings.HasPrefix(key, "/") || strings.HasPrefix(key, ";") || len(key) > 100 {
 		return "" // meant as a comment, or not a key at all
