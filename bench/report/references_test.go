@@ -221,29 +221,33 @@ var resultRows = []resultRow{
 	{"end-to-end p99, catch-up", "reference", "broker", "end_to_end/catchup.response.p99", "tuned", []string{realRocketMQ}},
 	{"lookup p99, steady", "reference", "broker", "lookup/steady.response.p99", "tuned", []string{realRocketMQ}},
 	{"device bytes written per stored byte, steady", "reference", "broker", "steady.written_per_stored", "tuned", []string{realRocketMQ}},
-	{"**Highest rates**²: catch-up, for 1.5 s", "limit", "catch-up", "catchup.catchup_bytes_per_s", "tuned", []string{realRocketMQ}},
+	{"**Highest rates**²: catch-up, in a burst of at most 1.5 s", "limit", "catch-up", "catchup.catchup_bytes_per_s", "tuned", []string{realRocketMQ}},
 	{"puts for 20 s; no consumers, log of 512 MiB", "limit", "sustained", "append.rate", "tuned", []string{realRocketMQ}},
 	{"**Microbenchmarks**³: put rate into memory, one writer, log only", "landscape", "append", "append.rate", "tuned", []string{"file", "etcd-wal"}},
 	{"the same, indexed by position (`tuned`: in the background)", "landscape", "append", "append.rate", "tuned-dispatch", []string{"tidwall-wal", "nats", "pebble"}},
-	{"durable put rate, 64 writers", "landscape", "durable", "append.rate", "tuned-64MiB", []string{realRocketMQ, "file", "raft-wal", "etcd-wal", "tidwall-wal", "pebble"}},
+	{"durable put rate, 64 writers (`tuned`: files of 64 MiB)", "landscape", "durable", "append.rate", "tuned-64MiB", []string{realRocketMQ, "file", "raft-wal", "etcd-wal", "tidwall-wal", "pebble"}},
 	{"get of 32 messages, p50", "landscape", "get", "get.service.p50", "tuned", []string{realRocketMQ, "raft-wal", "tidwall-wal", "nats", "pebble", "bbolt"}},
 	{"lookup by key, p50", "landscape", "lookup", "lookup.service.p50", "tuned", []string{realRocketMQ, "nats", "pebble", "bbolt"}},
 }
 
-const resultsNotes = `Values are medians of the runs. Ratios are paired by block, and are not corrected for the number of
-rows. Bodies have 1 KiB. Measured at commit %.8s on %d CPUs (%s, %s, Linux %s, read-ahead %d KiB).
+const resultsNotes = `Values are medians of the runs. Ratios compare runs of the same repetition, without a correction for
+multiple comparisons. With 6 runs, an interval spans the lowest to the highest of the six ratios. Repeating
+a study has changed a ratio by up to a third, so ratios between 0.75 and 1.33 are called inconclusive. Bodies have 1 KiB.
+Measured at commit %.8s on %d CPUs (%s, %s, Linux %s, read-ahead %d KiB).
 
 ¹ The store alone, with asynchronous flush; RocketMQ has its default settings and a warm JVM. One
 producer offers 50,000 puts/s to 64 queues, and the slowest store achieved %s. The log has 2 GiB in
-files of 256 MiB, and memory is 1 GiB plus the JVM's heap and pool. Each phase lasts 10 s and has 1,000
-lookups; a group catches up at 100 MB/s. Latencies count from the scheduled time, so they include the
-machine's own delays (p99 %s while ` + "`tuned`" + ` ran the catch-up phase). In that phase, some puts took over
+files of 256 MiB, and the memory limit is 1 GiB plus the JVM's heap and pool. Each phase lasts 10 s and has 1,000
+lookups. The lagging group reads a quarter of the topics at 100 MB/s, and catches up in about 6 s.
+Latencies are measured from the scheduled start, so they include delays caused by the machine. In the
+catch-up phase, the p99 of those delays was %s. In that phase, some puts took over
 200 ms ("busy") in %s.
 [Report](results/reference-reference/report.txt), %d runs per store.
 
-² As in note 1, but the group or the producer never pauses.
-In the catch-up runs, puts reached %s.
-The put rate does not wait for dispatch, whose p99 was %s.
+² As in note 1, but the group or the producer never pauses. The burst is not a sustained rate from
+the disk: in most runs, this store reached the cached end of the backlog, and RocketMQ did not. In its
+slowest burst, RocketMQ fell behind the offered put rate, to %s. In the runs of 20 s, puts do not wait
+for dispatch, and the p99 latency of dispatch was %s.
 [Report](results/reference-limit/report.txt), %d runs per store.
 
 ³ One operation alone for at most 1 s, against the store with the best median. Reads use 64 MiB of
@@ -261,17 +265,26 @@ func (refs references) resultsTable(t *testing.T) string {
 			runs[row.study] = len(p.OfValues)
 		}
 		fmt.Fprintf(&b, "| %s | %s | `%s` %s | %s | %s |\n", row.what, valueText(p.OfMetric, stat.Median(p.OfValues)),
-			other, valueText(p.OfMetric, stat.Median(p.ToValues)), shortRatio(p),
-			strings.Replace(string(compare.PairedVerdict(p.OfMetric, p.OfValues, p.ToValues)), "difference", "different", 1))
+			other, valueText(p.OfMetric, stat.Median(p.ToValues)), shortRatio(p), tableVerdict(p))
 	}
 	host := referencePlan(t, "reference").Host
 	kernel, _, _ := strings.Cut(host.Kernel, "-")
 	fmt.Fprintf(&b, "\n"+resultsNotes, committedFile(t, referenceDir("reference"), "commit"),
 		host.CPUs, host.CPUModel, host.Dir.FileSystem, kernel, host.Dir.ReadAheadKiB,
-		refs.slowestRate(t), chart.Duration(refs.median(t, "reference", "broker.tuned", "catchup.hiccup_p99")), refs.busyRuns(t), runs["reference"],
-		refs.ofBoth(t, "catch-up", "append.rate"), refs.ofBoth(t, "sustained", "dispatch.response.p99"), runs["limit"],
+		refs.slowestRate(t), refs.ofBoth(t, "reference", "broker", "catchup.hiccup_p99"), refs.busyRuns(t), runs["reference"],
+		refs.slowestBurst(t), refs.ofBoth(t, "limit", "sustained", "dispatch.response.p99"), runs["limit"],
 		runs["landscape"])
 	return b.String()
+}
+
+// tableVerdict returns the verdict for a row of the table. The studies have no A/A pair to measure
+// a noise floor, so the observed difference between two studies of the same thing is used instead.
+func tableVerdict(p *compare.Comparison) compare.Verdict {
+	const betweenStudies = 4.0 / 3
+	if p.Ratio > 1/betweenStudies && p.Ratio < betweenStudies {
+		return compare.Inconclusive
+	}
+	return compare.PairedVerdict(p.OfMetric, p.OfValues, p.ToValues)
 }
 
 func parsedMetric(t *testing.T, text string) result.Metric {
@@ -299,10 +312,16 @@ func (refs references) slowestRate(t *testing.T) string {
 	return valueText(parsedMetric(t, "append.rate"), slices.Min(rates))
 }
 
-// ofBoth gives a metric of tuned and of RocketMQ in a scenario of the study limit.
-func (refs references) ofBoth(t *testing.T, scenario, metric string) string {
+// slowestBurst returns the lowest put rate of any run of RocketMQ at the highest catch-up rate.
+func (refs references) slowestBurst(t *testing.T) string {
+	rate := parsedMetric(t, "append.rate")
+	return valueText(rate, slices.Min(slices.Collect(maps.Values(refs.values(t, "limit", "catch-up."+realRocketMQ, rate)))))
+}
+
+// ofBoth returns the medians of a metric for tuned and for RocketMQ, as text.
+func (refs references) ofBoth(t *testing.T, study, scenario, metric string) string {
 	of := func(config string) string {
-		return valueText(parsedMetric(t, metric), refs.median(t, "limit", scenario+"."+config, metric))
+		return valueText(parsedMetric(t, metric), refs.median(t, study, scenario+"."+config, metric))
 	}
 	return fmt.Sprintf("%s (`tuned`) and %s (RocketMQ)", of("tuned"), of(realRocketMQ))
 }
