@@ -279,7 +279,8 @@ const (
 	prefetchEnd   = 96
 )
 
-// prefetch starts loading the record that the queue entry u points to into the CPU cache.
+// prefetch starts loading a commit log record into the CPU cache. The queue entry u gives the
+// record's offset and size.
 func (s *Store) prefetch(u consumequeue.Entry) {
 	if u.Size <= prefetchWhole {
 		s.log.Prefetch(u.PhysicalOffset, int64(u.Size))

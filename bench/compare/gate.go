@@ -118,7 +118,7 @@ func NewGate(budgets []string, paths ...string) (*Gate, error) {
 		return nil, fmt.Errorf("got %d separate results; specify one study (or all its parts, if it was split with --shard), or a base result and a new result", len(paths))
 	}
 	if len(paths) == 2 && !inShards && first.Study != nil && slices.ContainsFunc(first.Study.Cells, func(c result.Cell) bool { return c.Binary != nil }) {
-		return nil, fmt.Errorf("study %s already compares two builds, but %s was given too; specify only the study to check", paths[0], paths[1])
+		return nil, fmt.Errorf("study %s already compares two builds, so it cannot be compared with %s; specify only one study", paths[0], paths[1])
 	}
 	b, err := read(len(paths) == 2 && !inShards, paths)
 	if err == nil && inShards {

@@ -171,9 +171,10 @@ func detectable(p *Comparison, floorHigh float64) float64 {
 	return math.Sqrt(p.High/p.Low) * floorHigh
 }
 
-// PairedVerdict compares a configuration with its baseline on metric m. In block i, of[i] is the
-// configuration's value and to[i] is the baseline's value. Unlike a full study, PairedVerdict
-// applies no correction for multiple comparisons and no noise floor from an A/A pair.
+// PairedVerdict compares a configuration with its baseline on metric m. The slice "of" holds the
+// configuration's measurements, and the slice "to" holds the baseline's measurements, paired by
+// index. Unlike the analysis of a full study, PairedVerdict does not correct for multiple
+// comparisons, and does not require the difference to exceed the noise measured by an A/A test.
 func PairedVerdict(m result.Metric, of, to []float64) Verdict {
 	p := &Comparison{OfMetric: m, Comparison: stat.Paired(to, of, Confidence)}
 	if !p.Enough {

@@ -180,7 +180,8 @@ func (e *Events) places(plan Plan) []int {
 }
 
 // takeUnsorted returns the file deletions and file rolls that were reported since the last call,
-// and removes them from e. The sorter checks which operations overlapped these events.
+// and removes them from e. The caller uses them to find the operations that ran during a deletion
+// or a roll.
 func (e *Events) takeUnsorted() []disturbance {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -306,7 +306,8 @@ func (s *sorter) take(last bool) []result.OpTimes {
 }
 
 // disturbed returns the number and total duration of the periods in which the store was deleting a
-// file, including the margin after each period. The finish method must have been called first.
+// file. Each period is extended by a short time (Plan.Margin) past the end of the deletion. Call
+// disturbed only after sorter.finish.
 func (s *sorter) disturbed() *result.Disturbed {
 	s.mu.Lock()
 	defer s.mu.Unlock()

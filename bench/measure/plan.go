@@ -116,7 +116,7 @@ func (p Plan) Resolve() (Plan, error) {
 		problems = append(problems, fmt.Errorf("operation names must be distinct, got primary operation %q and other operations %q", p.Primary, p.Ops))
 	}
 	if p.Phases != nil && (p.Phases.Steady <= 0 || p.Phases.BusyAfter <= 0) {
-		problems = append(problems, fmt.Errorf("phases must have positive times in the fields Steady and BusyAfter, got %+v", *p.Phases))
+		problems = append(problems, fmt.Errorf("the plan's Phases.Steady and Phases.BusyAfter fields must be positive durations, got %+v", *p.Phases))
 	}
 	if p.Margin < 0 {
 		problems = append(problems, fmt.Errorf("the plan's Margin field must not be negative, got %v", p.Margin))

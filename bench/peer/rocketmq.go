@@ -18,9 +18,9 @@ var rocketMQProgram = program{
 }
 
 // jvm holds the default JVM flags. As in RocketMQ's start script, the heap has a fixed size and is
-// pre-touched. The heap is a quarter as large as in that script, because these benchmarks keep only
-// a few MiB on the heap. MaxDirectMemorySize allocates nothing; it only allows a large transient
-// pool.
+// pre-touched. The heap is 2 GiB instead of RocketMQ's usual 8 GiB, because these benchmarks keep
+// only a few MiB on the heap. MaxDirectMemorySize allocates nothing; it only raises the limit on
+// off-heap memory so that a large transient pool fits.
 const jvm = "-server -Xms2g -Xmx2g -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=64g"
 
 // HeapBytes is the size of the heap with the default JVM flags.
@@ -50,10 +50,10 @@ func rocketMQ(store map[string]string) Options {
 	return Options{Generation: generation4, JVM: jvm, Store: all}
 }
 
-// followed lists the store settings that the RocketMQ peer applies in every scenario, provided that
-// the RocketMQ version has the setting. The list omits settings for retention, for parts of a
-// broker other than the store, and for features that the scenarios do not support, such as
-// replication and DLedger.
+// followed lists the store settings that take effect in every benchmark of RocketMQ's Java store.
+// Some of them exist in only one RocketMQ version. The list omits retention settings, settings for
+// other parts of the broker, and features that the benchmarks do not support, such as replication
+// and DLedger.
 var followed = []string{
 	"mappedFileSizeCommitLog", "maxMessageSize", "useReentrantLockWhenPutMessage", "useABSLock", "osPageCacheBusyTimeOutMills",
 	"flushDiskType", "syncFlushTimeout", "flushCommitLogTimed", "wakeFlushWhenPutMessage",
@@ -68,14 +68,16 @@ var followed = []string{
 	"maxHashSlotNum", "maxIndexNum", "messageIndexSafe", "checkCRCOnRecover",
 }
 
-// Follows reports whether the RocketMQ peer is known to apply a store setting. The answer is for
-// the broker scenario if broker is true, and for the microbenchmarks otherwise.
+// Follows reports whether a store setting is known to take effect in a benchmark of RocketMQ's Java
+// store. Set broker to true for the benchmark that simulates a broker's workload, and to false for
+// the microbenchmarks.
 func Follows(setting string, broker bool) bool {
 	return slices.Contains(followed, setting) || broker && setting == "deleteCommitLogFilesInterval"
 }
 
 // Sizes returns the sizes in bytes of a commit log file and of RocketMQ's transient pool. The file
-// size is workloadFile unless o sets mappedFileSizeCommitLog. A disabled pool has size 0.
+// size comes from the setting mappedFileSizeCommitLog, and defaults to the argument workloadFile.
+// The pool size is 0 if the pool is disabled.
 func (o Options) Sizes(workloadFile int64) (file, pool int64) {
 	number := func(key string, byDefault int64) int64 {
 		n, _ := strconv.ParseInt(o.Store[key], 10, 32) // the peer reports an invalid number

@@ -31,7 +31,7 @@ func ParseKinds(list string) ([]Kind, error) {
 	for word := range strings.SplitSeq(list, ",") {
 		k := Kind(strings.TrimSpace(word))
 		if k != CPU && k != Wall {
-			return nil, fmt.Errorf("unknown kind of profile %q; use cpu, wall or cpu,wall", word)
+			return nil, fmt.Errorf("unknown kind of profile %q; use cpu, wall (wall-clock time), or both separated by a comma", word)
 		}
 		if !slices.Contains(kinds, k) {
 			kinds = append(kinds, k)

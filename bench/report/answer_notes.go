@@ -60,7 +60,9 @@ func (r *Report) countExcessWarnings(answer string) string {
 	return answer
 }
 
-// groupNotes lists the notes that concern the configurations, the load and the runs of one group.
+// groupNotes returns the caveats that the report prints for g, a group of configurations that were
+// measured under the same load. The caveats cover the configurations' settings, the load, and runs
+// that were excluded or did not reach the requested rate.
 func (r *Report) groupNotes(g *group) []string {
 	notes := g.configurationNotes()
 	for _, c := range g.Cells {

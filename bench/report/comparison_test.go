@@ -44,7 +44,7 @@ func TestText_SingleRunsSupportNoConclusion(t *testing.T) {
 		t.Errorf("ratio %.3f, enough %v; want 0.700 and not enough", p.Ratio, p.Enough)
 	}
 	got := text(t, r, false)
-	wantText(t, got, "×0.700", "not enough blocks (1 of 6)")
+	wantText(t, got, "×0.700", "not enough blocks (1 of 6 required)")
 	for _, claim := range []string{"95 % CI", "p (adjusted)"} {
 		if strings.Contains(got, claim) {
 			t.Errorf("one block shows %q:\n%s", claim, got)

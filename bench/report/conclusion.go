@@ -13,8 +13,9 @@ import (
 	"commitlab/bench/stat"
 )
 
-// conclusionNotes returns the notes that follow the conclusions. They list the scenarios without a
-// verdict, give the results of the study's self-checks, and warn if the noise is unknown.
+// conclusionNotes returns the notes that the report prints after its conclusions. The notes list
+// the scenarios that have no verdict, give the results of the study's self-checks (A/A comparisons
+// and injected delays), and warn if the measurement noise is unknown.
 func (r *Report) conclusionNotes() []string {
 	return distinct(slices.Concat(r.noVerdicts(), r.checkNotes(), []string{floorNote(r.Analysis)}))
 }

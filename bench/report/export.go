@@ -88,7 +88,7 @@ func (r *Report) Export(w io.Writer, f Format, o ExportOptions) error {
 // points in JSON. The report must contain exactly one broker scenario with a time series.
 func (r *Report) exportStory(w io.Writer, f Format, o ExportOptions) error {
 	if o.Config != "" || o.Tag != "" {
-		return errors.New("export: the chart shows all configurations; do not select a configuration or a tag with the formats svg and series")
+		return errors.New("export: the formats svg and series always export the whole chart; remove the option that selects a configuration or a tag")
 	}
 	var charts []chart.Story
 	for _, g := range r.groups {
@@ -105,7 +105,7 @@ func (r *Report) exportStory(w io.Writer, f Format, o ExportOptions) error {
 		}
 	}
 	if len(charts) != 1 {
-		return fmt.Errorf("export: got %d broker scenarios with a time series, want 1; note that archived results do not keep their time series", len(charts))
+		return fmt.Errorf("export: the chart needs exactly one broker scenario with a time series, but the results contain %d (archived results have no time series)", len(charts))
 	}
 	if f == Series {
 		return json.NewEncoder(w).Encode(charts[0])

@@ -157,8 +157,9 @@ func (g *group) noiseRows(tag string) []row {
 	return rows
 }
 
-// checkLabel returns the row label for a self-check of the study, which compares a configuration
-// with an identical or a deliberately delayed copy.
+// checkLabel returns the label of the table row that shows a self-check. A self-check tests the
+// measurement itself: it compares a configuration with an identical copy (A/A), or with a copy that
+// is slowed down by a known delay.
 func checkLabel(p *compare.Comparison) string {
 	if p.Kind == result.AA {
 		return "noise floor (A/A " + p.To.Label + ")"
@@ -186,7 +187,7 @@ func (g *group) comparisonNotes() []string {
 		if unpaired {
 			what = "runs"
 		}
-		notes = append(notes, fmt.Sprintf("There are not enough %s (%d of %d) to distinguish a difference from chance. Ratios are shown without a confidence interval and support no conclusion.", what, few.SampleSize(), stat.MinRuns))
+		notes = append(notes, fmt.Sprintf("There are not enough %s (%d of %d required) to distinguish a difference from chance. Ratios are shown without a confidence interval and support no conclusion.", what, few.SampleSize(), stat.MinRuns))
 	}
 	if unpaired {
 		notes = append(notes, "Unpaired: the runs have no blocks in common, so the ratios include any change on the machine between the runs.")

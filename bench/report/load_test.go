@@ -290,7 +290,7 @@ func TestLoad_DoesNotPairStandaloneRuns(t *testing.T) {
 	if p := of(t, r, "append.service", "p50"); p.Paired || p.Enough {
 		t.Errorf("paired %v, enough %v; want neither", p.Paired, p.Enough)
 	}
-	wantText(t, text(t, r, true), "Report on 2 runs", "not enough runs (1 of 6)", "Unpaired:", "a run only-a", "×2.00")
+	wantText(t, text(t, r, true), "Report on 2 runs", "not enough runs (1 of 6 required)", "Unpaired:", "a run only-a", "×2.00")
 }
 
 // An incomplete study must not look complete by showing "1 of 1" blocks.

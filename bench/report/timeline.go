@@ -222,7 +222,8 @@ func (t *Timeline) Chart(title, class string, fewest int) chart.Heat {
 }
 
 // lanes returns the bar charts that appear below the heat map: the store's activity, page faults,
-// the page cache and system-wide pressure. A column without data repeats the previous one.
+// page cache use and system-wide resource pressure. Each bar covers one time interval. If an
+// interval has no data, its bar repeats the value of the previous interval.
 func (t *Timeline) lanes() []chart.Lane {
 	values := func(value func(*timeColumn) int64, rate bool) (out []float64) {
 		shown := &t.columns[0]

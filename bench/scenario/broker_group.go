@@ -80,8 +80,9 @@ func (g *consumerGroup) start(a *measure.Actors) {
 	})
 }
 
-// repeatCatchUps makes a lagging group catch up repeatedly until the run ends. After each catch-up,
-// the group pauses for the duration of the workload's steady phase and then starts again.
+// repeatCatchUps makes a lagging consumer group read a backlog of old messages repeatedly, until
+// the run ends. Each time the group has caught up, it pauses for the duration of the workload's
+// steady phase. Then it moves back in the queues and catches up again.
 func (g *consumerGroup) repeatCatchUps(a *measure.Actors) {
 	b := g.broker
 	waiter := pace.NewWaiter(a.Clock, pace.Timer, 1, b.ctx.Done())
@@ -97,8 +98,8 @@ func (g *consumerGroup) repeatCatchUps(a *measure.Actors) {
 	}
 }
 
-// readingTime returns the number of bytes read so far divided by the group's rate limit, which is
-// the time that those reads should have taken. It returns 0 if the group has no rate limit.
+// readingTime returns how long the consumer group's reads so far should have taken at its rate
+// limit (bytes read divided by bytes per second). It returns 0 if the group has no rate limit.
 func (g *consumerGroup) readingTime() time.Duration {
 	if g.Rate == 0 {
 		return 0

@@ -14,21 +14,25 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A Ledger records which messages the store has acknowledged. Messages are numbered consecutively
-// within each stream (see workload.Stamp), so it holds only the last acknowledged number of each
-// stream. The caller keeps the Ledger in shared memory, outside the store, so that it survives when
-// the process is killed. A new Ledger is all zeros.
+// A Ledger records which messages the store has acknowledged. The caller keeps the Ledger in shared
+// memory, outside the store, so that it survives when the process is killed.
+//
+// The messages that one producer sends to one queue with the same tag form a stream, and are
+// numbered consecutively (see workload.Stamp). The Ledger therefore holds only the number of the
+// last acknowledged message of each stream. A new Ledger is all zeros.
 type Ledger []byte
 
-// LedgerBytes returns the size of a Ledger for a resolved workload.
+// LedgerBytes returns the size in bytes of the Ledger for a workload. The workload must come from a
+// spec that [Scenario.Resolve] has returned.
 func LedgerBytes(load workload.Broker) int64 { return 4 * int64(load.Streams()) }
 
 func (l Ledger) get(stream int) uint32          { return binary.BigEndian.Uint32(l[4*stream:]) }
 func (l Ledger) set(stream int, ordinal uint32) { mmap.StoreUint32BE(l, 4*stream, ordinal) }
 
 // A SoakBroker is the broker scenario for a run in which the process is killed and restarted. It
-// records acknowledgements in a Ledger, and its lagging groups catch up again and again. The
-// workload must not have delayed messages, because a restart may deliver them twice.
+// records acknowledged messages in a Ledger. Its lagging consumer groups read a backlog repeatedly
+// instead of only once. The workload must not have delayed messages, because the store may deliver
+// them twice after a restart.
 type SoakBroker struct {
 	*broker
 	// Restart is set by Setup if the store already existed.
@@ -71,12 +75,12 @@ func (b *SoakBroker) Setup(ctx context.Context) (err error) {
 	return nil
 }
 
-// readBackStep is the size in bytes of the sections in which readBack verifies the commit log. It
-// reads the messages of all queues in one section before it starts the next section, so that a disk
-// block with messages of several queues is read only once.
+// readBackStep is the number of commit log bytes that are verified in one step after a restart.
+// Each step reads the messages of all queues in that part of the log. A disk block that holds
+// messages of several queues is therefore read only once, instead of once per queue.
 const readBackStep = 1 << 20
 
-// A queueReader is the position of readBack in one queue.
+// A queueReader records how far one queue has been read and verified after a restart.
 type queueReader struct {
 	next int64      // queue offset
 	last sampledKey // the last message that was read
@@ -114,7 +118,8 @@ func (b *SoakBroker) readBack(ctx context.Context) error {
 
 // readQueue reads and verifies the next messages of a queue. It stops at the end of the queue, or
 // once it has reached the commit log offset given by the parameter "until". It returns the total
-// size of the records read, and stores the last message number of each stream in b.sent.
+// size of the records read. It also restores the producers' message counters (b.sent) from the
+// numbers in the messages.
 func (b *SoakBroker) readQueue(r *engine.GetResult, queue int, reader *queueReader, until int64) (bytes int64, err error) {
 	topic, id := b.messages.Queue(queue)
 	for reader.last.offset < until {
@@ -133,7 +138,7 @@ func (b *SoakBroker) readQueue(r *engine.GetResult, queue int, reader *queueRead
 			m := &r.Messages[i]
 			s, err := b.messages.Verify(m.Body)
 			if before := b.sent[s.Stream]; err == nil && (s.Queue != queue || before != 0 && s.Ordinal != before+1) {
-				err = fmt.Errorf("a message was lost, repeated or misplaced: got number %d of its producer, want number %d", s.Ordinal, before+1)
+				err = fmt.Errorf("a message was lost, repeated or misplaced: read message number %d from a producer, but expected number %d", s.Ordinal, before+1)
 			}
 			if err != nil {
 				return bytes, fmt.Errorf("queue %s/%d: %w: offset %d: %w", topic, id, errWrongResult, m.QueueOffset, err)
@@ -149,8 +154,10 @@ func (b *SoakBroker) readQueue(r *engine.GetResult, queue int, reader *queueRead
 	return bytes, nil
 }
 
-// resumeQueue checks that the last messages in a queue match the ledger, and restores the queue's
-// counters. The process may have been killed after storing a message but before acknowledging it.
+// resumeQueue prepares a queue for use after a restart. It checks the queue's last messages against
+// the ledger of acknowledged messages, and restores the queue's counters.
+//
+// The previous process may have been killed after storing a message but before acknowledging it.
 // Such a message is added to the ledger, because consumers may already have read it.
 func (b *SoakBroker) resumeQueue(queue int, reader queueReader) error {
 	var sent uint32 // wraps around like the ordinals
@@ -158,13 +165,13 @@ func (b *SoakBroker) resumeQueue(queue int, reader queueReader) error {
 		acknowledged := b.ledger.get(stream)
 		got := cmp.Or(b.sent[stream], acknowledged) // retention may have deleted the whole stream
 		if got-acknowledged > uint32(b.load.Batch) {
-			return fmt.Errorf("%w: the last message of a producer is number %d, but the last acknowledged one was number %d", errWrongResult, got, acknowledged)
+			return fmt.Errorf("%w: a producer's last message in the queue is number %d, but its last acknowledged message was number %d", errWrongResult, got, acknowledged)
 		}
 		b.ledger.set(stream, got)
 		b.sent[stream], sent = got, sent+got
 	}
 	if uint32(reader.next) != sent {
-		return fmt.Errorf("%w: the queue ends at offset %d, but %d messages were put", errWrongResult, reader.next, sent)
+		return fmt.Errorf("%w: the queue's end offset is %d, but it should equal the number of messages written to the queue, %d", errWrongResult, reader.next, sent)
 	}
 	b.visible[queue].Store(reader.next)
 	b.acknowledged.Add(reader.next)
@@ -186,7 +193,7 @@ func (b *SoakBroker) checkRetained(bytes int64) error {
 	const maxRecordOverhead = 256
 	gaps := (retained/o.CommitLogFileBytes + 1) * int64(b.load.Batch) * int64(b.load.Size.Max()+maxRecordOverhead)
 	if bytes < retained-gaps {
-		return fmt.Errorf("%w: only %d bytes of records can be read through the queues, but retention must keep %d bytes", errWrongResult, bytes, retained-gaps)
+		return fmt.Errorf("%w: old messages are missing: only %d bytes of records can be read through the queues, but the retention settings require at least %d bytes", errWrongResult, bytes, retained-gaps)
 	}
 	return nil
 }

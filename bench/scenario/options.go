@@ -68,7 +68,7 @@ func (o *Options) Set(name, value string) error {
 func unknownOption(name string) error {
 	for _, v := range []brokerconf.Version{brokerconf.V4, brokerconf.V5} {
 		if _, ok := brokerconf.Default(v, name); ok {
-			return fmt.Errorf("option %s: this engine does not model that RocketMQ setting; use the configuration rocketmq-java", name)
+			return fmt.Errorf("option %s: this RocketMQ setting has no equivalent in the Go engine; to measure its effect, use the configuration rocketmq-java, which runs RocketMQ's own store", name)
 		}
 	}
 	known := slices.AppendSeq(slices.Collect(maps.Keys(optionDocs)), maps.Keys(rocketMQSettings))

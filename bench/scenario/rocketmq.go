@@ -69,9 +69,10 @@ var rocketMQSettings = map[string]translation{
 	"checkCRCOnRecover": {option: "recoverCRC"},
 }
 
-// setPool sets the additional options that transientStorePoolEnable implies. If on is true, the
-// engine's transient buffers match RocketMQ's transient pool: by default, five buffers of 1 GiB.
-// Otherwise the options for buffer size, warming and early commits are cleared.
+// setPool sets the engine options that depend on the RocketMQ setting transientStorePoolEnable. If
+// the setting is on, the engine's write buffers are configured like RocketMQ's transient pool,
+// which has five buffers of 1 GiB by default. If the setting is off, the options
+// TransientBufferBytes, WarmTransientBuffers and WakeCommit are reset to their defaults.
 func setPool(o *engine.Options, on bool) {
 	o.WarmTransientBuffers, o.WakeCommit, o.TransientBufferBytes = on, on, 0
 	if on {
@@ -79,9 +80,10 @@ func setPool(o *engine.Options, on bool) {
 	}
 }
 
-// setWarm sets the additional options that warmMapedFileEnable implies. When RocketMQ warms a new
-// file, it also calls mlock and madvise(MADV_WILLNEED), so setWarm turns both calls on or off. It
-// does not override advise=random.
+// setWarm sets the engine options that depend on the RocketMQ setting warmMapedFileEnable. With
+// that setting, RocketMQ also calls mlock and madvise(MADV_WILLNEED) for each new file, so setWarm
+// enables or disables both calls in the engine. If the option advise is set to random, it keeps
+// that value.
 func setWarm(o *engine.Options, on bool) {
 	o.MemoryLock = on
 	if on && o.Advise != engine.AdviseRandom {

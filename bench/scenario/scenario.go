@@ -40,7 +40,8 @@ type Spec struct {
 	Conf *Conf `json:"conf,omitempty"`
 }
 
-// Conf holds the notes for a run whose options were read from a RocketMQ broker.conf file.
+// Conf describes how a benchmark run differs from a real RocketMQ broker that uses the same
+// broker.conf file. Only runs whose options were read from such a file have a Conf.
 type Conf struct {
 	// Notes says, in one line each, where the run differs from a broker that uses the file.
 	Notes []string `json:"notes,omitempty"`

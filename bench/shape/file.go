@@ -15,8 +15,9 @@ import (
 	"commitlab/bench/workload"
 )
 
-// These limits keep a derived workload small enough to run on an ordinary machine. minLog and
-// maxLog are the commit log sizes of the built-in workloads "small" and "reference".
+// These constants limit the workload that is generated from a store's traffic, so that the workload
+// can run on an ordinary machine. minLog and maxLog are the commit log sizes of the built-in
+// workloads "small" and "reference".
 const (
 	minLog, maxLog = 320 << 20, 2 << 30
 	minFile        = 8 << 20 // holds the largest message
@@ -35,8 +36,8 @@ const (
 // adding this group if no lagging group was found in the store.
 const laggingGroup = "{name: lagging, lag: oldest, rate: 100MB/s}"
 
-// A writer builds the text of a workload file. It also builds the same workload as a struct, so that
-// the finished workload can be validated.
+// A writer builds the text of a workload file. It also builds the same workload as a struct, so
+// that the finished workload can be validated.
 type writer struct {
 	*shape
 	bytes.Buffer
@@ -203,11 +204,12 @@ type runGroup struct {
 	merged int
 }
 
-// mergeGroups converts the store's consumer groups into groups for the workload, and returns the
-// lagging groups first. The argument is the fraction of all messages that go to the busiest topic.
+// mergeGroups returns the consumer groups for the generated workload, with the lagging groups
+// first. It builds them from the store's consumer groups by merging groups that read few messages.
 //
-// In a workload, every group reads at least the busiest topic. Groups that read much less than that
-// are therefore merged. Small groups are also merged if there are more than maxRunGroups groups.
+// Merging is needed because every group in a workload reads at least the busiest topic, so a small
+// group would read too many messages. A workload is also limited to maxRunGroups groups. The
+// parameter busiest is the fraction of all messages that go to the busiest topic.
 func (s *shape) mergeGroups(busiest float64) (merged []runGroup) {
 	var total float64
 	for _, g := range s.groups {
@@ -249,7 +251,7 @@ func (w *writer) writeGroups() {
 	shares := zipf(b.Topics, b.Skew)
 	groups := w.mergeGroups(shares[0])
 	if len(groups) > maxRunGroups {
-		w.groupsNote += fmt.Sprintf("A run has at most %d groups, so %d were left out. ", maxRunGroups, len(groups)-maxRunGroups)
+		w.groupsNote += fmt.Sprintf("A generated workload has at most %d consumer groups, so %d more groups were omitted. ", maxRunGroups, len(groups)-maxRunGroups)
 		groups = groups[:maxRunGroups]
 	}
 	lagging := len(slices.DeleteFunc(slices.Clone(groups), func(g runGroup) bool { return g.lag == 0 }))
@@ -276,7 +278,7 @@ func (w *writer) writeGroups() {
 				run.Lag, lag = workload.Lag{Oldest: true}, "oldest"
 			}
 			fields = fmt.Sprintf(", lag: %s, rate: %dMB/s", lag, int(catchUpRate/1e6)/lagging)
-			state = fmt.Sprintf("lags by %s (%s at the typical rate)", host.Size(int64(g.lag)), roughly(time.Duration(g.lag/w.rates.typical*1e9)))
+			state = fmt.Sprintf("lags by %s, which producers write in %s at their typical rate", host.Size(int64(g.lag)), roughly(time.Duration(g.lag/w.rates.typical*1e9)))
 			if g.expired {
 				state = "its next messages have expired, so it may be abandoned"
 			}
@@ -284,7 +286,7 @@ func (w *writer) writeGroups() {
 		if g.merged > 1 {
 			state = fmt.Sprintf("%d groups merged, %s", g.merged, state)
 		}
-		fmt.Fprintf(w, "  # topics: %d, with %s of the messages; %s\n  - {name: group-%d, topics: %d%s}\n", g.topics, percent(g.share), state, i+1, run.Topics, fields)
+		fmt.Fprintf(w, "  # In the store, this group reads %d topic(s) and %s of the messages; %s\n  - {name: group-%d, topics: %d%s}\n", g.topics, percent(g.share), state, i+1, run.Topics, fields)
 		b.Groups = append(b.Groups, run)
 	}
 }

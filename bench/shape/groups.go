@@ -83,15 +83,15 @@ type group struct {
 	positions []position
 }
 
-// A position is the next message that a group reads in a queue.
+// A position identifies the next message that a consumer group will read from one consume queue.
 type position struct {
 	dir    string
 	offset int64
 	upTo   float64 // share of the messages in this queue and the group's earlier ones
 }
 
-// measureGroups fills s.groups from the saved consumer offsets and estimates each group's lag. The
-// groups that read the most messages come first.
+// measureGroups finds the consumer groups in the saved consumer offsets and estimates the lag of
+// each group. It stores them in s.groups, starting with the group that reads the most messages.
 func (s *shape) measureGroups(r *reader, o offsets, t timeline) error {
 	byName := map[string]*group{}
 	for _, key := range slices.Sorted(maps.Keys(o.Table)) {
@@ -113,14 +113,14 @@ func (s *shape) measureGroups(r *reader, o offsets, t timeline) error {
 	}
 	slices.SortStableFunc(s.groups, func(a, b group) int { return cmp.Compare(b.share, a.share) })
 	if len(s.groups) > maxGroups {
-		s.groupsNote += fmt.Sprintf("The lag was measured for the %d busiest of %d groups. ", maxGroups, len(s.groups))
+		s.groupsNote += fmt.Sprintf("Consumer lag was measured only for the %d groups that read the most messages; the store has %d groups. ", maxGroups, len(s.groups))
 	}
 
 	// A running broker saves the offsets every few seconds. Later messages are not part of a lag.
 	end := float64(s.log.end)
 	switch age := time.UnixMilli(s.log.last.ms).Sub(o.saved); {
 	case age >= time.Minute && len(s.groups) > 0:
-		s.groupsNote += fmt.Sprintf("The offsets were saved %s before the newest message, so the lags are probably too large. The broker may keep its offsets in RocksDB. ", roughly(age))
+		s.groupsNote += fmt.Sprintf("The consumer offset file is %s older than the newest message, so consumer lag is probably overestimated. One possible cause is that the broker now saves the offsets in RocksDB instead. ", roughly(age))
 	case age > 0:
 		end = t.offsetAt(t[len(t)-1].ms - age.Milliseconds())
 	}

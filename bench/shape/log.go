@@ -50,7 +50,7 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 		return nil, err
 	}
 	if len(bases) == 0 {
-		return nil, fmt.Errorf("%w: there are no log files in %s; if the broker sets storePathCommitLog, give that directory with --commit-log; a DLedger log is not supported", ErrNoTraffic, dir)
+		return nil, fmt.Errorf("%w: there are no commit log files in %s; if the broker keeps them in another directory (storePathCommitLog), specify that directory with --commit-log; brokers in DLedger mode are not supported", ErrNoTraffic, dir)
 	}
 	for _, base := range slices.Backward(bases) {
 		info, err := os.Stat(fileName(dir, base))
@@ -130,10 +130,12 @@ func (l *commitLog) scan(from, to int64, visit func(*message.Record)) error {
 	return nil
 }
 
-// sample collects statistics from a random sample of the log. It divides the log into at most the
-// given number of equal parts. In each part, it reads one window, which is a range of windowBytes
-// bytes at a random position. A record is counted only if it starts inside a window, so large and
-// small records are equally likely to be chosen. A small log is read completely.
+// sample collects statistics from up to the given number of windows. A window is a range of
+// windowBytes bytes of the commit log. The log is divided into equal parts, and each part has one
+// window at a random position. A small log is read completely.
+//
+// A record is counted only if its first byte is inside a window. Every record has exactly one first
+// byte, so large and small records are equally likely to be counted.
 func (l *commitLog) sample(windows int) (*sample, error) {
 	s := newSample()
 	s.points = append(s.points, l.last)

@@ -19,9 +19,12 @@ func pointOf(rec *message.Record) point { return point{rec.PhysicalOffset, rec.S
 // constant rate between two adjacent points.
 type timeline []point
 
-// sorted returns the points in order of offset, without duplicates. If the broker's clock was set
-// back, the jump would look like a peak in the write rate. sorted therefore shifts the later times
-// forward, as if the log had grown at its mean rate during the jump.
+// sorted returns a copy of the timeline that is sorted by log offset and has no duplicates.
+//
+// It also corrects the timestamps if the broker's clock was set back, which would otherwise look
+// like a peak in the write rate. Where a timestamp is earlier than the previous one, sorted assumes
+// that the log grew at its mean rate between the two. It moves that timestamp and all following
+// ones forward accordingly.
 func (t timeline) sorted() timeline {
 	t = slices.Compact(slices.SortedFunc(slices.Values(t), func(a, b point) int { return cmp.Compare(a.offset, b.offset) }))
 	var shift int64
@@ -45,14 +48,14 @@ func (t timeline) offsetAt(ms int64) float64 {
 	return float64(a.offset) + float64(b.offset-a.offset)*float64(ms-a.ms)/float64(b.ms-a.ms)
 }
 
-// A stretch is the part of the log between two points.
+// A stretch is the range of the commit log between two sampled records, with its write rate.
 type stretch struct {
 	from, to point
 	rate     float64 // bytes per second, during the second around its middle
 }
 
-// stretches returns the parts of the log between adjacent points, in descending order of write
-// rate. The timeline must be sorted.
+// stretches splits the commit log at the sampled records in t and returns the resulting ranges,
+// starting with the range that has the highest write rate. The timeline must be sorted by offset.
 func (t timeline) stretches() (all []stretch) {
 	first, last := t[0].ms, t[len(t)-1].ms
 	width := min(1000, last-first)

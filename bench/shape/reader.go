@@ -14,7 +14,7 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// These limit the load on the broker's disk.
+// These constants limit the load that reading a store puts on the broker's disk.
 const (
 	readsPerSecond = 400
 	bytesPerSecond = 32 << 20
@@ -34,7 +34,8 @@ type reader struct {
 // within reports whether the time elapsed since r.start is less than deadline.
 func (r *reader) within(deadline time.Duration) bool { return time.Since(r.start) < deadline }
 
-// wait delays a read of n bytes until the limits allow it.
+// wait sleeps before a read of n bytes, for as long as is needed to keep the read rate within
+// readsPerSecond and bytesPerSecond.
 func (r *reader) wait(n int64) error {
 	time.Sleep(time.Until(r.next))
 	r.next = time.Now().Add(max(time.Second/readsPerSecond, time.Duration(n)*time.Second/bytesPerSecond))
@@ -84,8 +85,8 @@ func (r *reader) names(path string) ([]string, error) {
 	return names, unlessMissing(err)
 }
 
-// numbers returns the names in a directory that are numbers, in ascending order. Those are the
-// offsets of log or queue files, or the IDs of a topic's queues.
+// numbers lists a directory and returns the numeric file names in ascending order. In a store,
+// such a name is either the start offset of a commit log or consume queue file, or a queue ID.
 func (r *reader) numbers(path string) (numbers []int64, err error) {
 	names, err := r.names(path)
 	for _, name := range names {

@@ -143,10 +143,12 @@ func (s *sample) endWindow(covered int64) {
 // share returns n divided by the number of sampled messages, excluding messages in system topics.
 func (s *sample) share(n int64) float64 { return float64(n) / float64(s.messages-s.system) }
 
-// batch estimates the number of messages per batch, as the median over all sampled messages. The
-// log does not mark batches, so they are inferred from adjacent records of the same queue. If a few
-// queues get most of the traffic, such records are often adjacent by chance. An estimate above 1 is
-// then unreliable, and batch returns 1 and false instead.
+// batch estimates how many messages the producers send in one batch. The log does not mark batches,
+// so adjacent records with the same queue, producer and timestamps are counted as one batch. The
+// estimate is the median batch size over all sampled messages.
+//
+// If a few queues get most of the traffic, single messages often look like a batch by chance. In
+// that case, batch does not trust an estimate above 1, and returns size 1 with known set to false.
 func (s *sample) batch() (size int, known bool) {
 	var sum int64
 	for _, size = range slices.Sorted(maps.Keys(s.batches)) {
@@ -167,9 +169,10 @@ func (s *sample) batch() (size int, known bool) {
 	return size, true
 }
 
-// skew estimates the Zipf exponent of the distribution of messages over topics. It computes the
-// probability that two sampled messages have the same topic, and returns the exponent that gives
-// the same probability. It does not fit the counts of the busiest topics, because a sample tends to
+// skew estimates how unevenly the messages are spread over the topics, as the exponent of a Zipf
+// distribution. It computes the probability that two sampled messages have the same topic, and
+// returns the exponent for which a Zipf distribution has that probability. Fitting a curve to the
+// message counts of the busiest topics would be less accurate, because a sample tends to
 // overestimate those counts.
 func (s *sample) skew(topics, batch int) float64 {
 	var same float64
@@ -205,7 +208,8 @@ func zipf(topics int, skew float64) []float64 {
 // more topics, the total number of queues is extrapolated.
 const maxListedTopics = 500
 
-// countQueues counts the topics that have messages in the log, and their queues.
+// countQueues estimates how many application topics the store has, and how many consume queues
+// those topics have in total.
 func (s *shape) countQueues(r *reader) error {
 	names, rare := slices.Sorted(maps.Keys(s.sample.topics)), 0
 	for _, t := range s.sample.topics {

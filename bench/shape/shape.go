@@ -19,9 +19,9 @@ import (
 // ErrNoTraffic means that the store holds too few messages to derive a workload.
 var ErrNoTraffic = errors.New("cannot derive a workload")
 
-// These are the deadlines for sampling the log, finding the peak rate, counting the queues and
-// measuring consumer lag. All are measured from the call of Derive. When a deadline passes, Derive
-// ends that task and continues with the data read so far.
+// Derive inspects a store in four steps: it samples the log, finds the peak rate, counts the queues
+// and measures consumer lag. Each step has one of these deadlines, counted from the start of
+// Derive. When a step reaches its deadline, Derive continues with the data read so far.
 const (
 	sampleDeadline = 30 * time.Second
 	peakDeadline   = 35 * time.Second
@@ -29,7 +29,8 @@ const (
 	lagDeadline    = 50 * time.Second
 )
 
-// A shape holds the measurements of a store's traffic from which the workload file is generated.
+// A shape holds the measurements of a store's traffic. The workload file is generated from these
+// measurements.
 type shape struct {
 	log      *commitLog
 	queueDir string
@@ -72,7 +73,7 @@ func measure(ctx context.Context, dir, logDir string, windows int) (*shape, erro
 		return nil, err
 	}
 	if s.rates = timeline.rates(); len(s.sample.topics) == 0 || s.rates.typical == 0 {
-		return nil, fmt.Errorf("%w: the commit log in %s holds too few messages of applications to measure a rate", ErrNoTraffic, logDir)
+		return nil, fmt.Errorf("%w: the commit log in %s holds too few application messages to measure a message rate", ErrNoTraffic, logDir)
 	}
 	if err := s.countQueues(r); err != nil {
 		return nil, err

@@ -67,7 +67,7 @@ func catalogOf(path string) (c Catalog, err error) {
 		return c, fmt.Errorf("run %s: %w: %s", cmd, err, stderr)
 	}
 	if err := json.Unmarshal(out, &c); err != nil {
-		return c, fmt.Errorf("run %s: %w; is the program a build of loadgen?", cmd, err)
+		return c, fmt.Errorf("run %s: cannot parse the output as JSON: %w; check that the program is a build of loadgen", cmd, err)
 	}
 	return c, nil
 }

@@ -37,8 +37,9 @@ func ResourcesAt(dir string) (Resources, error) {
 	}
 }
 
-// PlanAt is like Plan, but determines the available resources itself, for runs that create their
-// stores in dir. It also records a description of this machine in the Host field of the plan.
+// PlanAt plans the benchmark runs of a study whose stores will be created in dir. It determines the
+// available resources, such as free disk space and memory, and passes them to [Spec.Plan]. It also
+// records a description of this machine in the Host field of the plan.
 func (s Spec) PlanAt(dir string) (result.Study, error) {
 	resources, err := ResourcesAt(dir)
 	if err != nil {

@@ -51,8 +51,9 @@ func ParseConfig(arg string) ConfigSpec {
 	return ConfigSpec{Name: arg}
 }
 
-// brokerConf is a broker.conf that is used as a configuration. It keeps only the store settings of
-// the file (see brokerconf.File.Store). Any paths, addresses and secrets in the file are discarded.
+// brokerConf holds the settings of a RocketMQ broker.conf file that is to be benchmarked. It keeps
+// only the settings of the message store (see brokerconf.File.Store). Any paths, addresses and
+// secrets in the file are discarded.
 type brokerConf struct {
 	path      string
 	base      string
@@ -68,7 +69,7 @@ type brokerConf struct {
 // default.
 func loadConf(path, base string, settings []string) (*brokerConf, error) {
 	if base != realBase && base != modelBase {
-		return nil, fmt.Errorf("base: got %q, want %s or %s for a broker.conf", base, realBase, modelBase)
+		return nil, fmt.Errorf("a broker.conf cannot be applied to the base configuration %q; set the base field to %s or %s", base, realBase, modelBase)
 	}
 	c := &brokerConf{path: path, base: base, version: brokerconf.V5}
 	explicit := map[string]string{}
@@ -83,7 +84,7 @@ func loadConf(path, base string, settings []string) (*brokerConf, error) {
 		case value == brokerconf.V5.Generation():
 			c.version = brokerconf.V5
 		default:
-			return nil, fmt.Errorf("option generation: got %q, want v4 or v5", value)
+			return nil, fmt.Errorf("option generation: got %q, want v4 or v5 (the major version of RocketMQ)", value)
 		}
 	}
 	if base == realBase {
@@ -161,7 +162,8 @@ func (c *brokerConf) prepare(r Run, resources Resources) (Run, error) {
 }
 
 // checkPool returns an error if the transient pool of a run does not fit in the available memory.
-// It first subtracts the workload's memory limit and, for an external store, the JVM's heap.
+// The memory available to the pool is the machine's available memory minus the workload's memory
+// limit. For an external store, the size of the JVM's heap is subtracted too.
 func checkPool(r Run, resources Resources) error {
 	pool, file, left := transientPool(r.Spec.Options), int64(defaultFileBytes), resources.Memory
 	if b := r.Spec.Broker; b != nil {
@@ -172,7 +174,7 @@ func checkPool(r Run, resources Resources) error {
 		left -= peer.HeapBytes
 	}
 	if resources.Memory > 0 && pool > max(left, 0) {
-		return fmt.Errorf("the pool needs %s of memory, but only %s are left for it", host.Size(pool), host.Size(max(left, 0)))
+		return fmt.Errorf("the pool needs %s of memory, but only %s of memory are available for the pool", host.Size(pool), host.Size(max(left, 0)))
 	}
 	return nil
 }
@@ -212,7 +214,7 @@ func (c *brokerConf) whyNot(key string, spec scenario.Spec) string {
 
 // notes returns messages for the user about how the broker.conf was applied. They describe how the
 // run differs from a real broker with the same file, and which settings of the file override the
-// workload. The parameter "omitted" maps the key of each omitted setting to the reason.
+// workload. For each setting that was not applied, omitted[key] gives the reason.
 func (c *brokerConf) notes(spec scenario.Spec, omitted map[string]string) (notes []string) {
 	add := func(format string, args ...any) {
 		notes = append(notes, filepath.Base(c.path)+": "+fmt.Sprintf(format, args...))

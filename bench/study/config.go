@@ -10,15 +10,18 @@ import (
 	"commitlab/bench/scenario"
 )
 
-// Config is a configuration whose options have been looked up, but not yet adjusted to a scenario.
+// Config holds the store options of one configuration to be benchmarked. [ConfigSpec.Find] creates
+// a Config, and [Config.Prepare] adapts its options to the scenario of a run.
 type Config struct {
 	options scenario.Options
 	peer    *peer.Options // if not nil, used instead of options
 	conf    *brokerConf   // if not nil, Prepare adds the settings of this file
 }
 
-// Find looks up the options of the configuration. It then applies the settings in c.Set, followed
-// by the arguments, which have the form key=value. It ignores c.Binary.
+// Find returns the store options of the configuration that c describes. The settings in c.Set
+// override the options of the base configuration. Each argument is an additional setting of the
+// form key=value, and is applied last. Find always uses this build of loadgen, even if c.Binary
+// selects another build.
 func (c ConfigSpec) Find(more ...string) (found Config, err error) {
 	settings := append(settingsOf(c.Set), more...)
 	switch {

@@ -140,7 +140,7 @@ func (c ConfigSpec) resolve() (resolvedConfig, error) {
 		return resolved, errors.New("command cannot be combined with base or binary")
 	}
 	if c.Conf != "" && (len(c.Command) > 0 || c.Binary != "") {
-		return resolved, errors.New("conf cannot be combined with command or binary; keep only one of these three fields")
+		return resolved, errors.New("a configuration may have only one of the fields conf, command and binary; remove the others")
 	}
 	var err error
 	if c.Binary != "" {
@@ -153,8 +153,8 @@ func (c ConfigSpec) resolve() (resolvedConfig, error) {
 	return resolved, err
 }
 
-// load converts a scenario entry of the study file to a Run. The Run describes only the load;
-// Config.Prepare adds the options of a configuration later.
+// load converts a scenario entry of the study file to a Run. The returned Run describes the traffic
+// to generate, but has no store options yet. Config.Prepare adds those options later.
 func (s Spec) load(sc ScenarioSpec, resources Resources) (r Run, err error) {
 	r.Scenario, err = scenario.Find(sc.ScenarioName())
 	if err = cmp.Or(err, sc.checkFields()); err != nil {
@@ -208,7 +208,7 @@ func (s Spec) cells(sc ScenarioSpec, configs []resolvedConfig, resources Resourc
 		return nil, err
 	}
 	if time.Duration(sc.Control) >= load.Duration {
-		return nil, fmt.Errorf("the control delay is %s, want less than the measurement window of %s", sc.Control, load.Duration)
+		return nil, fmt.Errorf("the control delay is %s, want less than the measurement window of %s; lower the control field, which adds this delay to each operation", sc.Control, load.Duration)
 	}
 	var cells []result.Cell
 	var errs []error
@@ -356,7 +356,7 @@ func (sc ScenarioSpec) applyOptions(c resolvedConfig) (Config, error) {
 	case len(sc.Set) == 0 || c.binary != nil:
 		return c.Config, nil
 	case c.peer != nil:
-		return c.Config, errors.New("set: a scenario can set only engine options, but this configuration is an external store; move the set field from the scenario to the configurations that need it")
+		return c.Config, errors.New("set: a scenario can set only engine options, but this configuration is an external store; move the field 'set' from the scenario to the configurations that need it")
 	}
 	return c.spec.Find(settingsOf(sc.Set)...)
 }

@@ -122,9 +122,9 @@ func byBlock(order []result.Slot) iter.Seq[[]result.Slot] {
 	}
 }
 
-// block executes the remaining benchmark runs of one repetition of the study. It skips a run if the
-// mayBegin function returns false. It returns the runs' status counts and their measurements of
-// machine noise.
+// block executes the remaining benchmark runs of one repetition of the study. Before each run, it
+// calls mayBegin, and skips the run if the result is false. It returns the number of runs with each
+// status, and measurements of how much machine noise disturbed the runs.
 func (r *Runner) block(ctx context.Context, dir *result.Dir, slots []result.Slot, done int, mayBegin func() bool) (tally Tally, loads []*result.Load, err error) {
 	count := func(slot result.Slot, m result.Manifest) {
 		tally.count(slot, m)

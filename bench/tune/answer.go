@@ -20,11 +20,13 @@ import (
 	"commitlab/bench/study"
 )
 
-// enoughWork is the fraction of a target throughput that a store must achieve to be considered as
-// keeping up. The target is the workload's rate, or the throughput with the current settings.
+// enoughWork is the minimum acceptable throughput, as a fraction of a target. To check whether a
+// store keeps up with the load, the target is the workload's message rate. To check a proposed
+// change of settings, the target is the throughput with the current settings.
 const enoughWork = 0.9
 
-// answer builds the summary of a search that Session.Answer returns.
+// An answer builds the text that Session.Answer returns: a summary of the search for better
+// settings.
 type answer struct {
 	*Session
 	text strings.Builder
@@ -34,9 +36,10 @@ func (a *answer) say(format string, args ...any) {
 	a.text.WriteString(report.WrapAnswer(fmt.Sprintf(format, args...)) + "\n")
 }
 
-// Answer returns a summary of the results so far, for printing, or "" if nothing has been measured.
-// It also writes the summary and the HTML report to the result directory. If a change to a
-// broker.conf is recommended, it writes the changed copy of that file there too.
+// Answer returns a printable summary of the tuning results so far, or "" if nothing has been
+// measured. It also writes the summary and the HTML report to the result directory. If the summary
+// recommends a change to a broker.conf, Answer also writes a copy of that file with the change
+// applied.
 func (s *Session) Answer() (string, error) {
 	if len(s.valid(current)) == 0 {
 		return "", nil
@@ -66,9 +69,9 @@ func (s *Session) Answer() (string, error) {
 	case confirming:
 		err = a.conclusion(r)
 	case len(s.ranked()) == 0 && len(s.untried()) == 0:
-		a.say("No change is recommended: every candidate was dropped or was much worse.")
+		a.say("No change is recommended: every candidate was dropped or was much worse than the current settings.")
 	default:
-		a.say("No recommendation yet: nothing has been confirmed.")
+		a.say("No recommendation yet: no change has been confirmed by a comparison with the current settings.")
 	}
 	for _, note := range notes {
 		a.say("- %s", note)
@@ -110,9 +113,9 @@ func (a *answer) diagnosis(base *compare.Cell) {
 	}
 	a.say("%s, workload %s (%s messages/s, log %s)\n", subject, b.Name, chart.PerSecond(b.Rate), host.Size(int64(b.Log)))
 	if carried := workOf(base, a.phase()).Messages; carried < enoughWork*b.Rate {
-		a.say("With the current settings, this disk and these CPUs cannot carry this load; they carry %s messages per second in the %s phase.", chart.PerSecond(carried), phaseName(a.phase()))
+		a.say("With the current settings, this disk and these CPUs cannot carry this load. The store accepted only %s messages per second in the %s phase.", chart.PerSecond(carried), phaseName(a.phase()))
 		if a.waitsForDisk() {
-			a.say("Each of the %d producers waits for the disk. If your clients send more messages at once, raise producers or batch in the workload file.", b.Producers)
+			a.say("With synchronous flush, each of the %d producers waits for the disk after every put. If your clients send more messages concurrently, raise the field 'producers' or 'batch' in the workload file.", b.Producers)
 		}
 	}
 	shown, which := base, "In these runs"
@@ -156,8 +159,8 @@ func (a *answer) diagnosis(base *compare.Cell) {
 	}
 }
 
-// span formats the range from the shortest to the longest duration in ns. The durations are in
-// nanoseconds and must be sorted.
+// span formats a list of durations as a range from the shortest to the longest. The durations are
+// in nanoseconds and must be sorted in ascending order.
 func span(ns []float64) string {
 	if len(ns) == 1 {
 		return chart.Duration(ns[0])
@@ -165,8 +168,9 @@ func span(ns []float64) string {
 	return chart.DurationRange(ns[0], ns[len(ns)-1])
 }
 
-// screening writes a table with the results of the screening runs. After the table, it lists the
-// candidates that were dropped, skipped or not tried.
+// screening writes a table with the results of the first stage of the search, in which each
+// candidate (a proposed change of settings) gets a few benchmark runs. After the table, it lists
+// the candidates that were dropped, skipped or not tried.
 func (a *answer) screening() {
 	var rows [][]string
 	var footnotes, remarks, untried []string
@@ -221,20 +225,22 @@ func (a *answer) comparison(r *report.Report, m result.Metric) *compare.Comparis
 	return r.Groups[0].Comparison(cellOf(r, a.Selected), m)
 }
 
-// conclusion adds the result of the confirmation study to the summary. If the selected candidate is
-// recommended and a broker.conf is being tuned, it also writes the changed copy of that file.
+// conclusion adds the recommendation to the summary. The recommendation is based on the
+// confirmation study, which compares the best candidate with the current settings in new runs. If a
+// change to a broker.conf is recommended, conclusion also writes a copy of that file with the
+// change applied.
 func (a *answer) conclusion(r *report.Report) error {
 	c, metric := a.candidate(a.Selected), a.latency(result.OpAppend, a.phase())
 	base, cell := cellOf(r, current), cellOf(r, a.Selected)
 	for _, run := range cell.Runs {
 		if m := run.Manifest; m.Status() == result.Failed || m.Status() == result.OutOfMemory {
-			a.say("No change is recommended. The best candidate, %s, failed in %s of its confirmation: %s.", c, run.Name(), brief(m.Reason()))
+			a.say("No change is recommended. The best candidate was %s, but its confirmation run %s failed: %s.", c, run.Name(), brief(m.Reason()))
 			return nil
 		}
 	}
 	p := a.comparison(r, metric)
 	if p == nil || !p.Enough {
-		a.say("No recommendation yet: the confirmation of %s has too few valid blocks for a conclusion. If runs are left, --resume with a larger --budget completes it.", c)
+		a.say("No recommendation yet: the comparison of %s with the current settings has too few valid blocks (pairs of runs) for a conclusion. To complete any remaining runs, use --resume with a larger --budget.", c)
 		return nil
 	}
 	did := workOf(cell, a.phase())
@@ -244,7 +250,7 @@ func (a *answer) conclusion(r *report.Report) error {
 	case !better:
 		a.say("No change is better than noise. The best candidate was %s.", c)
 	case less != "":
-		a.say("No change is recommended. With %s puts were faster, but %s.", c, less)
+		a.say("No change is recommended. The change %s made puts faster, but %s.", c, less)
 	default:
 		a.say("Recommended: %s", c)
 	}
@@ -262,7 +268,7 @@ func (a *answer) conclusion(r *report.Report) error {
 	}
 	a.say("  runs with busy puts: %d of %d vs %d of %d%s", with, len(cell.ValidRuns()), without, len(base.ValidRuns()), remark)
 	if did.Messages < enoughWork*a.Workload.Rate {
-		a.say("  with the change, this machine cannot carry the load either; it carries %s messages per second", chart.PerSecond(did.Messages))
+		a.say("  with the change, this machine cannot carry the load either; the store accepted only %s messages per second", chart.PerSecond(did.Messages))
 	}
 	if !better {
 		if p.Low < 1 {
@@ -284,7 +290,7 @@ func (a *answer) conclusion(r *report.Report) error {
 	}
 	memory := result.Metric{Op: a.phase(), Kind: result.PhaseMemory}
 	if of, to := cell.Value(memory), base.Value(memory); of > 0 && to > 0 {
-		a.say("  memory without the page cache: %s vs %s", host.Size(int64(of)), host.Size(int64(to)))
+		a.say("  memory, excluding the page cache: %s vs %s", host.Size(int64(of)), host.Size(int64(to)))
 	}
 	a.say("  durability: %s", cmp.Or(c.Loss, "not weakened"))
 	if c.Price != "" {
@@ -302,7 +308,8 @@ func (a *answer) conclusion(r *report.Report) error {
 }
 
 // Warnings returns one message for each way in which the benchmark runs differ from the user's real
-// broker. The argument is the plan of a run with the current settings, such as Plan returns.
+// broker. The plan must describe a run with the user's current settings. [Session.Plan] returns
+// such a plan.
 func (s *Session) Warnings(plan *result.Study) []string {
 	notes := study.WorkloadNotes(plan)
 	b := s.Workload

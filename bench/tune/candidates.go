@@ -28,7 +28,7 @@ type Candidate struct {
 	Skipped string `json:"skipped,omitempty"`
 }
 
-// settings returns the changes in the form key=value.
+// settings returns the settings that the candidate changes, as key=value strings sorted by key.
 func (c Candidate) settings() (words []string) {
 	for _, key := range slices.Sorted(maps.Keys(c.Set)) {
 		words = append(words, key+"="+c.Set[key])
@@ -41,16 +41,17 @@ func (c Candidate) String() string { return strings.Join(c.settings(), " ") }
 const (
 	poolLoss  = "a crash of the process loses the acknowledged messages that are still in the pool"
 	flushLoss = "a power failure loses more acknowledged messages"
-	fileSize  = "it needs an empty store, because existing log files keep their size"
+	fileSize  = "this change needs an empty store, because existing log files keep their size"
 
 	// jvmBytes is the memory of the Java peer without a transient pool.
 	jvmBytes = 5 << 29
 )
 
-// allowed returns the candidates that the search may try. If allowDataLoss is false, it removes the
-// candidates that weaken durability, except for the first such candidate. That candidate is marked
-// MentionOnly, so that the user can see what weaker durability would gain. It is placed after the
-// first two safe candidates.
+// allowed returns the candidates (proposed changes of settings) that the search may try. If
+// allowDataLoss is true, it returns all of them. Otherwise it returns the candidates that do not
+// weaken durability, plus the first one that does, to show the user how much faster the store would
+// be. This extra candidate is marked MentionOnly, so it is measured but never recommended. It comes
+// third in the list, or last if the list is shorter.
 func allowed(all []Candidate, allowDataLoss bool) []Candidate {
 	i := slices.IndexFunc(all, func(c Candidate) bool { return c.Loss != "" })
 	if allowDataLoss || i < 0 {
@@ -103,7 +104,7 @@ func rocketMQCandidates(v brokerconf.Version, store map[string]string, b workloa
 	pool := func(name string, buffers int64) Candidate {
 		c := Candidate{Name: name, Group: "write", Loss: poolLoss, Price: fmt.Sprintf("on your broker, the pool locks %d buffers of %s in memory", buffers, host.Size(brokerFile))}
 		if need := buffers*runFile + int64(b.Memory) + jvmBytes; memory > 0 && need > memory {
-			c.Skipped = fmt.Sprintf("it needs %s of memory, but %s are available", host.Size(need), host.Size(memory))
+			c.Skipped = fmt.Sprintf("this change needs %s of memory, but only %s are available", host.Size(need), host.Size(memory))
 		}
 		return c
 	}
@@ -136,7 +137,7 @@ func rocketMQCandidates(v brokerconf.Version, store map[string]string, b workloa
 	}
 	warm := Candidate{Name: "warm-up", Group: "write"} // writeWithoutMmap turns it off
 	if !on("warmMapedFileEnable") {
-		warm.Price = fmt.Sprintf("on your broker, it locks at least 2 files of %s in memory", host.Size(brokerFile))
+		warm.Price = fmt.Sprintf("on your broker, warm-up locks at least 2 files of %s in memory", host.Size(brokerFile))
 	}
 	if !on("writeWithoutMmap") {
 		add(warm, "warmMapedFileEnable", !on("warmMapedFileEnable"))
@@ -150,7 +151,7 @@ func rocketMQCandidates(v brokerconf.Version, store map[string]string, b workloa
 		add(Candidate{Name: "flush-later", Group: "flush", Loss: flushLoss}, "flushIntervalCommitLog", min(4*flush, max(flush, 10_000)))
 	}
 	if smaller := runFile / 4; smaller >= 16<<20 {
-		add(Candidate{Name: "smaller-files", Group: "file", Price: fmt.Sprintf("%s; it was compared with files of %s", fileSize, host.Size(runFile))}, "mappedFileSizeCommitLog", smaller)
+		add(Candidate{Name: "smaller-files", Group: "file", Price: fmt.Sprintf("%s; the runs without the change used log files of %s", fileSize, host.Size(runFile))}, "mappedFileSizeCommitLog", smaller)
 	}
 	if mayPool && buffers > 3 {
 		add(pool("small-pool", 3), "transientStorePoolEnable", true, "transientStorePoolSize", 3)

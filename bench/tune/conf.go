@@ -33,9 +33,9 @@ func (s *Session) writeConf(changes map[string]string) (path, diff string, err e
 	return path, fmt.Sprintf("--- %s\n+++ %s\n%s", s.Conf, path, hunks(before, after)), nil
 }
 
-// hunks returns the hunks of a unified diff without context lines. It does not use udiff.ToUnified,
-// because that function, when asked for no context lines, writes hunk headers for insertions that
-// patch(1) rejects.
+// hunks returns the differences between two texts as the hunks of a unified diff, without context
+// lines. udiff.ToUnified cannot be used for this purpose: without context lines, it gives each
+// insertion a hunk header that patch(1) rejects.
 func hunks(before, after string) string {
 	var b strings.Builder
 	span := func(linesBefore, lines int) string { return fmt.Sprintf("%d,%d", linesBefore+min(lines, 1), lines) }
@@ -60,10 +60,13 @@ var (
 	lineKey = regexp.MustCompile(`^\s*(\w*)`)
 )
 
-// hider returns a function that replaces each line of a broker.conf with a placeholder, unless the
-// line sets one of the keys. Equal lines get equal placeholders, so two versions of a file can
-// still be compared, and their diff cannot reveal a secret. Without this, an unrelated last line
-// would appear in the diff if appending a setting added a line break to it.
+// hider returns a function that masks a broker.conf, so that a diff of the file cannot reveal a
+// secret. The function keeps the lines that set one of the given keys, and replaces every other
+// line with a placeholder. Equal lines get equal placeholders, so two versions of the file can
+// still be compared.
+//
+// Even a diff without context lines needs this masking. If the file does not end with a line break,
+// appending a setting also changes the last line, and the diff would show that line.
 func hider(keys map[string]string) func([]byte) string {
 	numbers := map[string]int{}
 	return func(file []byte) string {

@@ -11,10 +11,11 @@
 // many noisy results tends to look better than it really is.
 //
 // Confirmation compares the selected candidate with the current settings in a new study. Each block
-// of that study has one run of the candidate and one of the current settings, and the number of
-// blocks is fixed in advance. The candidate is recommended only if package compare finds it better
+// of that study has one run with the candidate and one run with the current settings. The number of
+// blocks is fixed in advance. The candidate is recommended only if its p99 is significantly lower
 // in this study, and if producers and consumers kept at least 90 % of their throughput. The study
-// has no A/A pair, because the extra runs would reduce the number of blocks by a third.
+// has no A/A pair (the same settings measured twice to show the noise), because the extra runs
+// would reduce the number of blocks by a third.
 //
 // The choice of the next run depends only on the results so far and on the remaining time. A
 // [Session] saves both in its result directory, so an interrupted search can be resumed.
@@ -26,11 +27,10 @@
 //
 //   - If no candidate is better than the current settings, at most 5 % of the searches recommend a
 //     change, at any noise level.
-//   - At a noise level of 0.2, at least 90 % of the searches recommend a candidate that halves the
-//     p99.
-//   - At a noise level of 0.6, only about 30 % of the searches recommend such a candidate (11 % if
-//     there is time for only 22 runs). About 90 % recommend a candidate that makes the p99 four
-//     times lower.
+//   - If one candidate halves the p99, at least 90 % of the searches recommend it at a noise level
+//     of 0.2. At a noise level of 0.6, only about 30 % do (11 % if there is time for only 22 runs).
+//   - If one candidate makes the p99 four times lower, about 90 % of the searches recommend it at a
+//     noise level of 0.6.
 //
 // A noise level of 0.6 was measured for RocketMQ 5.5.1 on 2 shared CPUs, with the workload named
 // "reference". The message "No change is better than noise" therefore does not prove that every

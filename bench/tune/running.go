@@ -28,10 +28,11 @@ func RunningBroker(dir string) string {
 	return runningBroker(os.DirFS("/proc"), device)
 }
 
-// runningBroker implements RunningBroker. It looks for a broker that holds a file lock on the given
-// device, which is written as major:minor, as in /proc/locks. If there is no such broker, it
-// reports any other running broker, which may still use the same disk: a broker's commit log and
-// lock file can be on different file systems, and two file systems can share a disk.
+// runningBroker returns a warning if proc, the /proc file system, lists a RocketMQ broker process,
+// and "" if not. If the broker holds a file lock on the given device (major:minor, as in
+// /proc/locks), the warning says that the broker uses that disk. Otherwise the warning says that
+// the broker may use the disk. The absence of a lock proves nothing, because a broker's commit log
+// and lock file can be on different file systems, and two file systems can share a disk.
 func runningBroker(proc fs.FS, device string) (found string) {
 	locks, _ := fs.ReadFile(proc, "locks")    // without it, the disk is unknown
 	commands, _ := fs.Glob(proc, "*/cmdline") // the pattern is valid
@@ -41,9 +42,9 @@ func runningBroker(proc fs.FS, device string) (found string) {
 		}
 		pid := path.Dir(name)
 		if bytes.Contains(locks, []byte(" "+pid+" "+device+":")) {
-			return fmt.Sprintf("a RocketMQ broker (process %s) is running on the disk that will be loaded", pid)
+			return fmt.Sprintf("a RocketMQ broker (process %s) is running and uses the disk that the benchmark will write to", pid)
 		}
-		found = fmt.Sprintf("a RocketMQ broker (process %s) is running on this machine, and may use the disk that will be loaded", pid)
+		found = fmt.Sprintf("a RocketMQ broker (process %s) is running on this machine and may be using the disk that the benchmark will write to", pid)
 	}
 	return found
 }

@@ -35,7 +35,8 @@ const (
 	gainFactor = 1.25
 )
 
-// A trial is the outcome of one screening run.
+// A trial holds the result of one benchmark run in the screening stage, in which the search looks
+// for the most promising change of settings.
 type trial struct {
 	Candidate string        `json:"candidate"`
 	Dir       string        `json:"dir,omitempty"` // of its study, within the session's directory
@@ -53,9 +54,11 @@ type search struct {
 	Trials     []trial     `json:"trials"`
 }
 
-// A step is the next action of a search. If blocks is 0, the action is one screening run of the
-// candidate. Otherwise it is a confirmation study of the candidate with that number of blocks. The
-// zero value means that the search must stop without confirming a candidate.
+// A step is the next action in a search for better settings. There are three actions:
+//
+//   - If candidate is empty, the search stops without confirming any candidate.
+//   - Otherwise, if blocks is 0, the candidate is measured in one screening run.
+//   - Otherwise, the candidate is compared with the current settings in that number of blocks.
 type step struct {
 	candidate string
 	blocks    int
@@ -123,10 +126,13 @@ func (s *search) nextTrial(left time.Duration, ranked []string) string {
 	return ""
 }
 
-// combination returns a name of the form "a+b", which stands for the two best candidates applied
-// together. It does so only if each of the two has run at least twice and has lowered the p99 by
-// gainFactor. It returns "" if the two are alternatives to each other (see Candidate.Group), or if
-// the search has already tried a combination.
+// combination proposes applying the settings of the two best candidates together, and returns a
+// name of the form "a+b" for the pair. It returns "" in any of these cases:
+//
+//   - The search has already tried a combination.
+//   - Fewer than two candidates remain.
+//   - Either candidate has run only once, or has lowered the p99 by a factor below gainFactor.
+//   - The two candidates are mutually exclusive (see Candidate.Group).
 func (s *search) combination(ranked []string) string {
 	if len(ranked) < 2 || slices.ContainsFunc(s.Trials, func(t trial) bool { return strings.Contains(t.Candidate, "+") }) {
 		return ""
@@ -172,7 +178,8 @@ func (s *search) untried() []Candidate {
 }
 
 // ranked returns the names of the candidates that have been measured and can still be recommended,
-// sorted by ascending p99. The p99 of a combination is multiplied by gainFactor for this purpose.
+// sorted by p99 put latency, lowest first. A combination of two candidates gets a penalty: its p99
+// is multiplied by gainFactor, so that it ranks above a single change only if it is clearly better.
 func (s *search) ranked() []string {
 	names := slices.DeleteFunc(s.tried(), func(name string) bool {
 		return name == current || s.dropped(name) != "" || s.candidate(name).MentionOnly || s.p99(name) > hopelessFactor*s.p99(current)
@@ -198,7 +205,8 @@ func (s *search) valid(name string) []trial {
 	return slices.DeleteFunc(slices.Clone(s.Trials), func(t trial) bool { return t.Candidate != name || t.Dropped != "" })
 }
 
-// mean returns the mean of a value over the valid screening runs of a configuration.
+// mean calls the given function for each valid screening run of the named configuration and returns
+// the mean of the results.
 func (s *search) mean(name string, value func(trial) float64) float64 {
 	var values []float64
 	for _, t := range s.valid(name) {
@@ -220,7 +228,8 @@ func (s *search) cost(name string) time.Duration {
 
 func (s *search) blockCost(name string) time.Duration { return s.cost(current) + s.cost(name) }
 
-// leastTime returns the minimum time needed to try one more candidate and then confirm it.
+// leastTime returns the minimum time that the search needs to measure one more candidate and then
+// compare it with the current settings in a confirmation study.
 func (s *search) leastTime() time.Duration { return leastRuns * s.cost(current) }
 
 // leastRuns is the minimum number of runs needed to try a candidate and confirm it: one screening
@@ -233,7 +242,7 @@ func confirmed(m result.Metric, candidate, current []float64) bool {
 	return compare.PairedVerdict(m, candidate, current) == compare.Better
 }
 
-// join joins the parts that are not empty.
+// join is like strings.Join, but omits empty strings.
 func join(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), separator)
 }

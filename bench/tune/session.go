@@ -27,7 +27,9 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Request says what to tune. Exactly one of Conf and Config is set.
+// A Request holds the user's parameters for a search for better settings. The settings to improve
+// come either from a broker.conf file (Conf) or from a named configuration of the Go engine
+// (Config). Exactly one of these two fields must be set.
 type Request struct {
 	Conf    string             `json:"conf,omitempty"` // path of a broker.conf
 	Version brokerconf.Version `json:"rocketmq,omitempty"`
@@ -62,14 +64,14 @@ const sessionFile = "tune.json"
 type BudgetError struct{ Budget, Need time.Duration }
 
 func (e BudgetError) Error() string {
-	return fmt.Sprintf("a budget of %s is too small to confirm a change under this workload", e.Budget)
+	return fmt.Sprintf("a budget of %s is too small to confirm that a change of settings helps under this workload", e.Budget)
 }
 
 // Suggestion returns a sufficient budget in whole minutes, such as "12m".
 func (e BudgetError) Suggestion() string { return fmt.Sprintf("%.0fm", math.Ceil(e.Need.Minutes())) }
 
-// New plans a search. The parameter "load" specifies the workload. New writes no files; the Create
-// method later creates the result directory inside the directory "out".
+// New returns a Session that will search for better settings under the given workload. New writes
+// no files. Call [Session.Create] to create the result directory, whose parent is given by out.
 func New(r Request, load study.ScenarioSpec, out string) (*Session, error) {
 	s := &Session{Request: r, dir: out}
 	var err error
@@ -123,9 +125,9 @@ func New(r Request, load study.ScenarioSpec, out string) (*Session, error) {
 
 var logFileName = regexp.MustCompile(`^\d{20}$`)
 
-// checkNotALog returns an error if dir contains commit log files. If dir does not exist yet, it
-// checks the nearest parent that does. The search must not create anything in such a directory,
-// because a broker treats every entry there as a log file.
+// checkNotALog returns an error if dir contains commit log files. The search must not create
+// anything in a commit log directory, because a broker treats every entry there as a log file. If
+// dir does not exist yet, its nearest existing parent is checked instead.
 func checkNotALog(dir string) error {
 	dir = study.ExistingParent(dir)
 	entries, _ := os.ReadDir(dir) // a directory that cannot be used is reported when it is written
@@ -140,7 +142,7 @@ func checkNotALog(dir string) error {
 func (s *Session) adaptWorkload() error {
 	b := &s.Workload
 	if b.Rate == 0 {
-		return fmt.Errorf("workload %s: rate is \"max\", want a number of messages per second; the search measures how late each put finishes, which needs a fixed schedule", b.Name)
+		return fmt.Errorf("workload %s: the rate \"max\" cannot be used for tuning, because latency is measured from the scheduled start of each put; set the rate to a number of messages per second", b.Name)
 	}
 	if b.Delayed > 0 && s.Conf != "" && s.Version == brokerconf.V5 {
 		b.Delayed = 0
@@ -208,7 +210,7 @@ func (s *Session) Create() (err error) {
 // Dir returns the result directory.
 func (s *Session) Dir() string { return s.dir }
 
-// StoreDir returns the directory in which the runs create their stores.
+// StoreDir returns the directory in which the benchmark runs create their temporary message stores.
 func (s *Session) StoreDir() string { return cmp.Or(s.Disk, s.dir) }
 
 func (s *Session) save() error {
@@ -273,9 +275,10 @@ type Lab struct {
 	Note  func(format string, args ...any)
 }
 
-// Run continues the search until it is complete or its time budget is used up. It reserves a small
-// part of the budget for the caller's call to Answer. The session can be resumed after any error,
-// including a BudgetError or the cancellation of ctx.
+// Run starts or resumes the search, and returns when the search is complete or its time budget is
+// used up. Run leaves a small part of the budget unused, so that the caller has time to produce the
+// summary with [Session.Answer]. The session can be resumed after any error, including a
+// BudgetError or the cancellation of ctx.
 func (s *Session) Run(ctx context.Context, lab Lab) (err error) {
 	lock, err := fsutil.AcquireLock(filepath.Join(s.dir, "tune.lock"))
 	if err != nil {
@@ -361,7 +364,7 @@ func (s *Session) screen(ctx context.Context, lab Lab, name string, left time.Du
 	case err != nil && limited.Err() != nil && name == current:
 		return BudgetError{s.Budget, s.Budget + (leastRuns+1)*max(t.Took, s.Workload.Duration())}
 	case err != nil && limited.Err() != nil:
-		err = fmt.Errorf("its run was stopped after %s; with the current settings, a run takes %s", limit.Round(time.Second), s.cost(current).Round(time.Second))
+		err = fmt.Errorf("the run with this change took too long and was stopped after %s; a run with the current settings takes %s", limit.Round(time.Second), s.cost(current).Round(time.Second))
 	case err == nil:
 		err = s.evaluate(&t)
 	}
@@ -389,7 +392,7 @@ func (s *Session) evaluate(t *trial) error {
 	}
 	p99, busy := cell.Value(s.latency(result.OpAppend, s.phase())), cell.Value(result.Metric{Op: s.phase(), Kind: result.BusyShare})
 	if !(p99 > 0 && busy >= 0) {
-		return errors.New("no put was measured in the last phase")
+		return errors.New("the run recorded no put latencies in the last phase of the workload")
 	}
 	t.P99, t.BusyShare, t.Work = p99, busy, workOf(cell, s.phase())
 	if base := s.valid(current); len(base) > 0 {
@@ -429,8 +432,8 @@ func (s *Session) confirm(ctx context.Context, lab Lab, left time.Duration, save
 	return errors.Join(err, saveErr)
 }
 
-// cellOf returns the cell of the report that holds the runs of the named configuration. It returns
-// an empty cell if the report does not contain that configuration.
+// cellOf finds the named configuration in a report and returns its benchmark runs as a
+// compare.Cell. It returns an empty Cell if the report does not contain that configuration.
 func cellOf(r *report.Report, name string) *compare.Cell {
 	for _, g := range r.Groups {
 		for _, c := range g.Cells {
@@ -442,7 +445,8 @@ func cellOf(r *report.Report, name string) *compare.Cell {
 	return &compare.Cell{}
 }
 
-// whyInvalid returns the reason why the first excluded run of a cell was excluded.
+// whyInvalid explains why c has no valid benchmark runs. It finds the first run that was excluded
+// from the analysis and returns the reason for the exclusion.
 func whyInvalid(c *compare.Cell) string {
 	for _, r := range c.Runs {
 		if r.Excluded != "" {

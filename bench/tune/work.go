@@ -35,9 +35,9 @@ func workOf(c *compare.Cell, phase string) work {
 	return w
 }
 
-// less compares the producer and consumer rates in w with the corresponding rates in base. It
-// returns a message about the first rate that is below share times its base rate, or "" if all
-// rates are high enough.
+// less checks whether the throughput in w is too low compared with a baseline. The share parameter
+// is the minimum acceptable fraction of the baseline, such as 0.9. The result is a message about
+// the first producer or consumer rate that is too low, or "" if all rates are acceptable.
 func (w work) less(base work, share float64) string {
 	for _, r := range []struct {
 		who      string
@@ -48,7 +48,7 @@ func (w work) less(base work, share float64) string {
 		{"consumers that catch up", w.CatchUpBytes, base.CatchUpBytes},
 	} {
 		if r.of < share*r.base {
-			return fmt.Sprintf("the %s reached only %s of their rate under the current settings", r.who, report.Percent(r.of/r.base))
+			return fmt.Sprintf("the %s reached only %s of the throughput that they had with the current settings", r.who, report.Percent(r.of/r.base))
 		}
 	}
 	return ""

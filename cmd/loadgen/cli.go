@@ -23,17 +23,17 @@ type commandLine struct {
 	Study        studyCommand        `cmd:"" help:"Run or resume a study that compares configurations. The default is the built-in study named quick."`
 	Run          runCommand          `cmd:"" help:"Measure one scenario with one configuration."`
 	Capacity     capacityCommand     `cmd:"" help:"Find the highest rate at which each configuration keeps a latency below a bound."`
-	Tune         tuneCommand         `cmd:"" help:"Find the store settings of a broker.conf that lower put latency, by measuring the real RocketMQ."`
+	Tune         tuneCommand         `cmd:"" help:"Search for changes to a broker.conf that lower put latency. Each change is measured with the real RocketMQ store."`
 	List         listCommand         `cmd:"" help:"List scenarios, workloads, configurations, options and built-in studies."`
 	Doctor       doctorCommand       `cmd:"" help:"Check a broker.conf for lines that RocketMQ ignores or misreads, and exit with 1 if there are any. Without a file, check this machine for conditions that distort measurements."`
-	Workload     workloadCommand     `cmd:"" help:"Analyze the messages in a store directory and write a workload file that describes similar traffic. The file holds no names, keys or payloads."`
+	Workload     workloadCommand     `cmd:"" help:"Analyze the messages in a store directory and write a workload file that describes similar traffic. The file contains no topic names, message keys or payloads."`
 	Store        storeCommand        `cmd:"" help:"Inspect or maintain a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`
 	Torture      tortureCommand      `cmd:"" help:"Crash a store repeatedly (kill signal, simulated power failure, full disk, failed sync) and check every acknowledged message. Exits with 1 if data was lost or corrupted."`
-	Soak         soakCommand         `cmd:"" help:"Run a broker's workload for a long time, periodically killing the store with kill -9 and restarting it. Exits with 1 if an acknowledged message is lost, a put is slow enough to count as busy, or resource usage keeps growing."`
+	Soak         soakCommand         `cmd:"" help:"Run a broker's workload for a long time, periodically killing the store with kill -9 and restarting it. Exits with 1 if an acknowledged message is lost, a put exceeds the 'broker busy' timeout, or resource usage keeps growing."`
 	Peer         peerCommand         `cmd:"" help:"Tools for developing a peer, a program that benchmarks another store for loadgen."`
 	Cell         cellCommand         `cmd:"" hidden:"" help:"Execute one run of a study. Used internally by the study command."`
 	TortureChild tortureChildCommand `cmd:"" hidden:"" help:"Run a store until it is killed. Used internally by the torture command."`
-	SoakChild    soakChildCommand    `cmd:"" hidden:"" help:"Run a broker's workload until it is killed. Used internally by the soak command."`
+	SoakChild    soakChildCommand    `cmd:"" hidden:"" help:"Run a broker's workload until this process is killed. Used internally by the soak command."`
 }
 
 // console holds the standard input, output and error streams of a command.

@@ -8,9 +8,9 @@ import (
 	"commitlab/bench/study"
 )
 
-// versionFlag selects the version of RocketMQ for the configurations on the command line.
+// versionFlag holds the --rocketmq flag, which selects the version of RocketMQ to run.
 type versionFlag struct {
-	RocketMQ string `name:"rocketmq" placeholder:"4.9|5" help:"Version of RocketMQ for a broker.conf (default: 5) or a rocketmq-java configuration (default: 4.9)."`
+	RocketMQ string `name:"rocketmq" placeholder:"4.9|5" help:"Version of RocketMQ to run. The default is 5 if --config gives a broker.conf, and 4.9 if it gives one of the rocketmq-java configurations."`
 }
 
 // config parses arg, a value of the --config flag. If the configuration uses the real RocketMQ,

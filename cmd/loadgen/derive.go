@@ -14,7 +14,8 @@ import (
 	"commitlab/engine/audit"
 )
 
-// workloadCommand derives a workload file from a store directory.
+// workloadCommand implements "loadgen workload". It samples the messages in a broker's store and
+// writes a workload file that describes the broker's traffic.
 type workloadCommand struct {
 	Dir       string `arg:"" name:"store-dir" predictor:"dir" help:"Store directory (storePathRootDir), which holds commitlog, consumequeue and config. The command only reads the store, so the broker can keep running."`
 	CommitLog string `placeholder:"DIR" predictor:"dir" help:"Directory of the commit log (storePathCommitLog), if it is not in the store directory."`
@@ -49,7 +50,7 @@ func (c *workloadCommand) Run(ctx context.Context, con console) error {
 }
 
 // check validates the arguments. c.Dir must be a store directory. The output file, if one is given,
-// must not exist yet and must be outside both the store directory and logDir.
+// must not exist yet and must be outside the store directory and the commit log directory, logDir.
 func (c *workloadCommand) check(logDir string) error {
 	if _, err := os.ReadDir(c.Dir); errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w; run this command as the broker's user", err)

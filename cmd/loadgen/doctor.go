@@ -19,7 +19,7 @@ import (
 type doctorCommand struct {
 	File     string         `arg:"" optional:"" predictor:"file" help:"A RocketMQ broker.conf to check. The file is not modified. Without a file, the command checks this machine."`
 	RocketMQ string         `name:"rocketmq" placeholder:"4.9|5" help:"The version of RocketMQ to check the broker.conf against (default: 5)."`
-	Memory   workload.Bytes `placeholder:"SIZE" help:"The memory available to the broker, such as 16GiB, for checking the broker.conf (default: the memory of this machine)."`
+	Memory   workload.Bytes `placeholder:"SIZE" help:"The broker's memory size, such as 16GiB. The command checks that the settings in the broker.conf fit in this much memory (default: the memory of this machine)."`
 	Dir      string         `default:"." predictor:"dir" help:"A directory on the disk that the benchmarks will use."`
 	Format   string         `default:"text" enum:"text,json" help:"Output format: text or json."`
 	Fix      bool           `help:"Print only the shell commands that would fix the findings, without running them."`
@@ -32,7 +32,7 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 		return c.checkFile(con)
 	}
 	if c.RocketMQ != "" || c.Memory != 0 {
-		return usage(errors.New("--rocketmq and --memory need a file, as in: loadgen doctor broker.conf"))
+		return usage(errors.New("--rocketmq and --memory apply only when a broker.conf is checked; give the file, as in: loadgen doctor broker.conf"))
 	}
 	facts := host.Collect(c.Dir)
 	findings := append(study.Calibrate(ctx, facts).Check(facts), peerFinding(ctx))

@@ -18,7 +18,7 @@ import (
 // the file has an ineffective line, that is, a setting that RocketMQ does not apply as written.
 func (c *doctorCommand) checkFile(con console) error {
 	if c.Fix {
-		return usage(errors.New("--fix applies to the check of the machine; omit it when checking a file, because the corrected lines are always printed"))
+		return usage(errors.New("--fix cannot be used with a broker.conf; run the command without --fix, and it prints the corrected lines of the file"))
 	}
 	version, err := rocketMQVersion(c.RocketMQ)
 	if err != nil {
@@ -69,7 +69,8 @@ var mainSettings = []string{
 	"brokerRole", "flushDiskType", "fileReservedTime", "mappedFileSizeCommitLog", "transientStorePoolEnable", "warmMapedFileEnable",
 }
 
-// maxListed is the maximum length of a list of findings, keys or line numbers in the text output.
+// maxListed is the maximum number of items that the text output shows in one list, such as the list
+// of findings. For a longer list, the output says how many items were omitted.
 const maxListed = 40
 
 // describe formats the report as text. The text lists the findings, the settings that differ from
@@ -87,7 +88,7 @@ func (c *doctorCommand) describe(r brokerconf.Report) string {
 	}
 	for i, f := range r.Findings {
 		if i == maxListed {
-			say("\n%d more findings are in the output of --format json.", len(r.Findings)-i)
+			say("\n%d more findings are not shown. Use --format json to see all findings.", len(r.Findings)-i)
 			break
 		}
 		say("\nline %d, %s: %s\n  why:     %s\n  effect:  %s", f.Line, f.Severity, f.Key, f.Problem, f.Effect)
@@ -101,13 +102,13 @@ func (c *doctorCommand) describe(r brokerconf.Report) string {
 		}
 	}
 
-	say("\nStore settings in use (the rest have their default; --format json lists all):")
+	say("\nMain and changed store settings (use --format json to list all settings):")
 	for _, s := range r.Settings {
 		switch changed := s.Value != s.Default; {
 		case changed && s.Line > 0:
 			fmt.Fprintf(&b, "  %-44s line %d, default %s\n", s.Key+"="+s.Value, s.Line, cmp.Or(s.Default, "empty"))
 		case changed && (s.Key == "storePathCommitLog" || !strings.HasPrefix(s.Key, "storePath")):
-			fmt.Fprintf(&b, "  %-44s follows from another setting\n", s.Key+"="+s.Value)
+			fmt.Fprintf(&b, "  %-44s derived from another setting\n", s.Key+"="+s.Value)
 		case slices.Contains(mainSettings, s.Key):
 			fmt.Fprintf(&b, "  %-44s default\n", s.Key+"="+s.Value)
 		}
@@ -117,9 +118,9 @@ func (c *doctorCommand) describe(r brokerconf.Report) string {
 		case c.Memory > 0:
 			say("\nThe store locks at least %s of memory, and the broker has %s.", locked, host.Size(r.MemoryBytes))
 		case r.MemoryBytes > 0:
-			say("\nThe store locks at least %s of memory, and this machine has %s. If the broker runs elsewhere, add --memory SIZE.", locked, host.Size(r.MemoryBytes))
+			say("\nThe store locks at least %s of memory, and this machine has %s. If the broker runs on another machine, give that machine's memory size with --memory.", locked, host.Size(r.MemoryBytes))
 		default:
-			say("\nThe store locks at least %s of memory. Add --memory SIZE to check that it fits.", locked)
+			say("\nThe store locks at least %s of memory. To check that the broker has enough memory, give its memory size with --memory.", locked)
 		}
 	}
 
@@ -139,7 +140,7 @@ func (c *doctorCommand) describe(r brokerconf.Report) string {
 		}
 	}
 	if len(others) > 0 {
-		say("\nNot examined, because they are not store settings: %s", joinLimited(others))
+		say("\nThese entries are not store settings and were not checked: %s", joinLimited(others))
 	}
 	return b.String()
 }

@@ -28,7 +28,7 @@ type runCommand struct {
 	workloadFlags
 	versionFlag
 	Scenario     string         `predictor:"scenario" help:"Scenario to run; see 'loadgen list'. The default is 'broker' if --workload or a broker.conf is given, and 'append' otherwise."`
-	Config       string         `default:"tuned" predictor:"config" placeholder:"NAME|FILE" help:"Configuration to measure: a name from 'loadgen list', or the path of a broker.conf. A broker.conf is measured with the real RocketMQ; write rocketmq:FILE to apply its settings to the Go model of RocketMQ instead. Default: tuned."`
+	Config       string         `default:"tuned" predictor:"config" placeholder:"NAME|FILE" help:"Configuration to measure: a name from 'loadgen list', or the path of a broker.conf. With a broker.conf, the command runs the real RocketMQ. To run the Go model of RocketMQ with the same settings, put 'rocketmq:' before the path. Default: tuned."`
 	Set          []string       `sep:"none" placeholder:"KEY=VALUE" help:"Override an option of the configuration. RocketMQ's setting names are also accepted, with values in RocketMQ's units. May be repeated: --set populate=none --set flushIntervalCommitLog=200."`
 	Size         workload.Sizes `default:"1024" placeholder:"SIZES" help:"Message body size: fixed (1024), a range (256-4KiB) or a weighted mix (128x6,1KiBx3,16KiB). Default: 1024."`
 	Compressible workload.Ratio `placeholder:"N:1" help:"Compression ratio of the message bodies, such as 2:1. Default: incompressible."`
@@ -203,8 +203,8 @@ func (c *runCommand) plan() (study.Run, error) {
 	return r, nil
 }
 
-// entry validates the flags that describe the load and converts them to a scenario entry, the form
-// in which a study file describes a load.
+// entry validates the flags that describe the load and converts them to a [study.ScenarioSpec], the
+// type that represents one entry in the scenario list of a study file.
 func (c *runCommand) entry() (study.ScenarioSpec, error) {
 	sc := study.ScenarioSpec{
 		Scenario: c.Scenario, Workload: study.WorkloadSpec{Source: c.Workload}, Fit: c.Fit,

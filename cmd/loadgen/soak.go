@@ -62,13 +62,14 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	return errors.Join(err, os.RemoveAll(o.Spec.Dir))
 }
 
-// options validates the flags and checks that the run fits this machine. It writes nothing.
+// options validates the flags and converts them to the options of a soak run. It also checks that
+// this machine has enough resources for the run. It does not write to the disk.
 func (c *soakCommand) options() (o soak.Options, err error) {
 	if runtime.GOOS != "linux" {
-		return o, errors.New("soak needs Linux, because it reads a process's resources from /proc")
+		return o, errors.New("soak needs Linux, because it reads the resource usage of the store's process from /proc")
 	}
 	if c.KillEvery < 100*time.Millisecond || c.Duration < c.KillEvery || c.Duration > workload.MaxDuration {
-		return o, fmt.Errorf("--kill-every %v, --duration %v: want at least 100ms between kills, and a --duration of at least --kill-every and at most %v", c.KillEvery, c.Duration, workload.MaxDuration)
+		return o, fmt.Errorf("got --kill-every %v and --duration %v; --kill-every must be at least 100ms and no longer than --duration, and --duration must be at most %v", c.KillEvery, c.Duration, workload.MaxDuration)
 	}
 	named := study.ParseConfig(c.Config)
 	config, configErr := named.Find(c.Set...)
@@ -86,7 +87,7 @@ func (c *soakCommand) options() (o soak.Options, err error) {
 		return o, err
 	}
 	if r.Peer != nil {
-		return o, fmt.Errorf("--config: %s runs in a separate program; want a configuration of the Go engine, such as tuned", c.Config)
+		return o, fmt.Errorf("--config: soak supports only the Go engine, but %s uses an external program; choose a configuration such as 'tuned'", c.Config)
 	}
 	o = soak.Options{
 		Spec: r.Spec, Config: strings.Join(append([]string{named.Name}, c.Set...), "+"),
@@ -95,8 +96,8 @@ func (c *soakCommand) options() (o soak.Options, err error) {
 	return o, o.Check(c.Dir)
 }
 
-// soakChildCommand is a hidden command that runs the store. "loadgen soak" starts it as a child
-// process, which it repeatedly kills and restarts.
+// soakChildCommand is a hidden command that runs the store in a child process of "loadgen soak".
+// The parent process repeatedly kills and restarts the child.
 type soakChildCommand struct{}
 
 // Run reads the parent process's instructions from standard input and runs a store accordingly.

@@ -16,7 +16,7 @@ import (
 
 // profileCommand passes all its arguments to the pprof driver.
 type profileCommand struct {
-	Args []string `arg:"" optional:"" passthrough:"" help:"[--kind cpu|wall] A [B] [pprof flags]"`
+	Args []string `arg:"" optional:"" passthrough:"" help:"The directory of a profiled run, or two such directories to compare. You can add --kind cpu, --kind wall or any pprof flag."`
 }
 
 // Run shows one profile, or the difference of two, using pprof. The output goes to standard output,

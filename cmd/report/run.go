@@ -46,7 +46,7 @@ type htmlCommand struct {
 type exportCommand struct {
 	choiceFlags
 	Results []string `arg:"" name:"result" predictor:"dir" help:"Directories of studies or runs."`
-	Format  string   `required:"" enum:"hgrm,csv,json,bench,svg,series" help:"Output format: hgrm (HdrHistogram), csv, json, bench (benchstat), svg (a broker's latency over time) or series (the points of that chart, as JSON)."`
+	Format  string   `required:"" enum:"hgrm,csv,json,bench,svg,series" help:"Output format: hgrm (HdrHistogram), csv, json, bench (benchstat), svg (a chart of a broker's latency over time) or series (the data points of the svg chart, as JSON)."`
 	Unit    string   `default:"us" enum:"ns,us,ms" help:"Unit of latencies in hgrm and csv: ns, us or ms."`
 	Config  string   `placeholder:"NAME" help:"Export only this configuration."`
 	Tag     string   `placeholder:"OP.KIND" help:"Export only this latency distribution, for example append.service."`

@@ -34,9 +34,9 @@ type job struct {
 // file that records which messages the store has acknowledged.
 const ledgerDescriptor = 3
 
-// A status is a progress report that a child process sends to its parent. The first status sets
-// Started. Each later status sets Elapsed and Puts, which are totals since the load began. If the
-// child fails, its last status sets only Error.
+// A status is a progress report that a child process sends to its parent. In the first report, the
+// field Started is set. Later reports contain Elapsed and Puts, which are totals since the load
+// began. If the child fails, its last report contains only Error.
 type status struct {
 	Started *scenario.Restart
 	Elapsed time.Duration
@@ -116,9 +116,11 @@ func (j job) run(ctx context.Context, statuses *json.Encoder) error {
 	return err
 }
 
-// A statusSink sends a status to the parent process at the end of each reporting interval. It must
-// be wrapped in a measure.PhaseSink, which clears Tick.Stages if the machine stalled during the
-// interval. The statusSink recognizes a stall by that empty field.
+// A statusSink sends a progress report to the parent process at the end of each reporting interval.
+//
+// Slow puts are counted separately if the whole machine stalled during the interval. To detect such
+// a stall, the statusSink must be wrapped in a measure.PhaseSink, which signals the stall by
+// passing on a Tick whose Stages field is empty.
 type statusSink struct {
 	load     workload.Broker
 	statuses *json.Encoder

@@ -66,8 +66,8 @@ func (r *Report) verdicts() []verdict {
 		readBack += l.restart.Messages
 	}
 	all := []verdict{
-		{"messages", passed, fmt.Sprintf("%s read back after %d kills; no acknowledged one is lost or corrupt", chart.Count(readBack), len(r.lives))},
-		{"busy puts", passedIf(sum.Busy == 0), fmt.Sprintf("%s of %s took over %v, and %s more while the whole machine stalled",
+		{"messages", passed, fmt.Sprintf("%s messages were read back after %d kills; no acknowledged message is lost or corrupt", chart.Count(readBack), len(r.lives))},
+		{"busy puts", passedIf(sum.Busy == 0), fmt.Sprintf("%s of %s puts took over %v, not counting %s slow puts during stalls of the whole machine",
 			chart.Count(sum.Busy), chart.Count(sum.Count), time.Duration(r.options.Spec.Broker.BusyAfter), chart.Count(sum.Stalled))},
 	}
 	if r.sampleErr != nil {
@@ -76,7 +76,7 @@ func (r *Report) verdicts() []verdict {
 	for _, of := range []resource{memory, descriptors, mappings} {
 		within, across := rise(of, r.lives)
 		v := verdict{resourceNames[of], passedIf(max(within, across) <= slack[of]),
-			fmt.Sprintf("the floor rose by %s within a life and %s across lives; the limit is %s", of.format(within), of.format(across), of.format(slack[of]))}
+			fmt.Sprintf("minimum usage grew by %s within one process and by %s across restarts; the allowed growth is %s", of.format(within), of.format(across), of.format(slack[of]))}
 		if need := r.options.shortestLife(of); r.options.KillEvery < need {
 			v.outcome, v.evidence = notEvaluated, fmt.Sprintf("this check needs at least %v between kills", need)
 		}
@@ -84,7 +84,7 @@ func (r *Report) verdicts() []verdict {
 	}
 	for _, of := range []resource{logDisk, queueDisk, indexDisk} {
 		most, bound := peak(of, r.lives...), r.options.diskBounds()[of]
-		all = append(all, verdict{resourceNames[of], passedIf(most <= bound), fmt.Sprintf("at most %s on disk; the bound is %s", of.format(most), of.format(bound))})
+		all = append(all, verdict{resourceNames[of], passedIf(most <= bound), fmt.Sprintf("the files used at most %s of disk space; the limit is %s", of.format(most), of.format(bound))})
 	}
 	a := r.audit
 	evidence := fmt.Sprintf("%d faults in %s records, %s queue entries and %s index items", a.FaultCount, chart.Count(a.CommitLog.Records), chart.Count(a.Queues.Entries), chart.Count(a.Index.Items))

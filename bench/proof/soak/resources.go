@@ -34,11 +34,13 @@ var resourceNames = [resourceCount]string{"memory", "descriptors", "mappings", "
 // A sample holds an amount of each resource.
 type sample [resourceCount]int64
 
-// slack is how much the minimum use of each resource may grow before the growth is reported as a
-// leak. Some growth is normal, because a process never releases the threads and asynchronous I/O
-// contexts that it creates, and each of those holds a descriptor and one or two mappings. With the
-// default options, leaking one descriptor or mapping per log file or queue file still exceeds the
-// slack before the process is killed.
+// slack holds the tolerances of the leak check. A leak is reported if a process's minimum use of
+// memory, file descriptors or mappings grows by more than these amounts.
+//
+// Some growth is normal, because a process never releases the threads and asynchronous I/O contexts
+// that it creates, and these hold descriptors and mappings. The tolerances are still small enough
+// that a run with the default options detects a leak of one descriptor or mapping per log file or
+// queue file.
 var slack = sample{memory: 16 << 20, descriptors: 32, mappings: 48}
 
 func (r resource) format(n int64) string {
@@ -96,10 +98,13 @@ func peak(r resource, lives ...life) (most int64) {
 	return most
 }
 
-// rise measures how much the minimum use of resource r grew. The result "within" is the largest
-// growth in a single process, from the second to the last quarter of its time under load. The first
-// quarter is ignored, because caches and buffers are still filling. The result "across" is the
-// largest growth from the last quarter of the first process to the last quarter of a later process.
+// rise measures how much the use of resource r grew, in order to detect leaks. It divides the time
+// that each child process spent under load into quarters, and compares the minimum use in two
+// quarters. Quarter 1 is ignored, because caches and buffers are still filling.
+//
+// It returns two values:
+//   - within: the largest growth from quarter 2 to quarter 4 of the same process.
+//   - across: the largest growth from quarter 4 of the first process to quarter 4 of a later one.
 func rise(r resource, lives []life) (within, across int64) {
 	for _, l := range lives {
 		within = max(within, l.floor(r, 4)-l.floor(r, 2))
@@ -108,12 +113,15 @@ func rise(r resource, lives []life) (within, across int64) {
 	return within, across
 }
 
-// shortestLife returns the minimum time between kills that the leak check for resource r needs.
+// shortestLife returns how long a child process must run under load before a leak of resource r can
+// be distinguished from a temporary increase in its use.
 //
-// The check compares quarters of that time, so each quarter must outlast any temporary growth.
-// A full queue file or index file remains open, in addition to the next file, until retention has
-// deleted its last message. Go's heap may also grow until the first garbage collection, which the
-// runtime forces after two minutes.
+// The leak check divides the running time into quarters and compares their minimum use, so a
+// quarter must be longer than any temporary increase. There are two such increases:
+//   - When a queue file or index file is full, the store opens the next file. The full file also
+//     remains open until retention has deleted all its messages.
+//   - Go's heap may grow until the first garbage collection, which the runtime forces after two
+//     minutes.
 func (o Options) shortestLife(r resource) time.Duration {
 	load, store := o.Spec.Broker, o.Spec.Options
 	seconds := float64(store.MaxLogBytes+store.CommitLogFileBytes)/(load.Rate*load.RecordBytes()) + store.CleanInterval.Seconds()

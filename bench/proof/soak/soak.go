@@ -3,16 +3,18 @@
 // spends under load is called a "life".
 //
 // A soak run checks that no acknowledged message is lost, that no put (append) takes longer than
-// the workload's BusyAfter, and that the use of memory, file descriptors, mappings and disk space
-// does not keep growing. The section "A long run with kills" in bench/README.md gives the rules.
+// the workload's latency limit (BusyAfter), and that the use of memory, file descriptors, mappings
+// and disk space does not keep growing. The section "A long run with kills" in bench/README.md
+// gives the rules.
 //
-//	Run ── job ──► Child: joins the cgroup, opens the store, reads it back, runs the load
-//	    ◄─ status ──┤ every second, at which Run samples the child's resources
-//	    ── SIGKILL ►┘
+// The parent process calls [Run], and each child process calls [Child]. A child joins the memory
+// cgroup, opens the store, verifies the stored messages and runs the load. It reports its status
+// every second. At each report, the parent samples the child's resource use. At the end of the
+// life, the parent kills the child with SIGKILL.
 //
-// Run creates the memory cgroup and the ledger, a file that records the acknowledged messages, so
-// both survive the death of a child process. Page cache that earlier child processes filled
-// therefore still counts toward the memory limit.
+// Acknowledged messages are recorded in a file called the ledger. The parent creates the ledger and
+// the memory cgroup, so both survive the death of a child process. Page cache that earlier child
+// processes filled therefore still counts toward the memory limit.
 package soak
 
 import (
@@ -60,7 +62,7 @@ func (o Options) Check(dir string) error {
 	case load.Rate == 0:
 		return fmt.Errorf("workload %s: rate is max, but a soak run needs a fixed rate; set rate to a number of messages per second", load.Name)
 	case load.Delayed > 0:
-		return fmt.Errorf("workload %s: delayed is %v; set it to 0 for a soak run, because a restart may deliver a delayed message twice", load.Name, load.Delayed)
+		return fmt.Errorf("workload %s: delayed is %v, but a soak run does not support delayed messages, because they may be delivered twice after a restart; set delayed to 0", load.Name, load.Delayed)
 	case need > free:
 		return fmt.Errorf("%s: the store may grow to %s, but only %s is free", dir, host.Size(need), host.Size(free))
 	}
@@ -95,7 +97,7 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 		defer func() {
 			_, killed, removeErr := remove()
 			if err = errors.Join(err, removeErr); killed {
-				r.failure = errors.Join(r.failure, errors.New("the kernel killed the process at its memory limit"))
+				r.failure = errors.Join(r.failure, errors.New("the kernel killed the process because it reached its memory limit"))
 			}
 		}()
 	}
@@ -131,12 +133,13 @@ func createLedger(size int64) (*os.File, error) {
 	return f, nil
 }
 
-// hungAfter is how long a child process may send no status before it is considered hung. The
-// timeout is long because a child fills the commit log, or reads it back, before its first status.
+// hungAfter is how long the parent waits for a status report before it considers the child process
+// hung. The timeout is long because a child must fill or verify the whole commit log before it
+// sends its first report.
 const hungAfter = 15 * time.Minute
 
-// runChild starts a child process for job j, and kills the process after j.Length under load. If
-// j.Length is 0, the process only checks the store and then exits by itself.
+// runChild starts a child process for job j, lets it run the load for the duration j.Length, and
+// then kills it. If j.Length is 0, the process only checks the store and then exits by itself.
 func (r *Report) runChild(ctx context.Context, j job, ledger *os.File) error {
 	ctx, kill := context.WithCancelCause(ctx)
 	defer kill(nil)

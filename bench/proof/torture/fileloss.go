@@ -68,9 +68,10 @@ func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
 	return files, nil
 }
 
-// rebuildable reports whether the consume queue in dir can be rebuilt from the commit log. That
-// requires at least one of the queue's messages to be still in the log. If all have expired, only
-// the queue's files hold its next offset, and no store could recover from losing those files.
+// rebuildable reports whether the consume queue in dir can be rebuilt from the commit log. A
+// rebuild needs at least one of the queue's messages in the log. If all those messages have
+// expired, the queue's next offset is recorded only in the queue files, so no store could recover
+// from the loss of these files.
 func (i image) rebuildable(dir string) bool {
 	const entryBytes = 20 // log offset, size and tags code
 	logFiles, _ := os.ReadDir(filepath.Join(i.Store, "commitlog"))

@@ -35,7 +35,7 @@ func openExtFiles(dir string, o Options) (*extFiles, error) {
 		return nil, fmt.Errorf("the consume queue extension file size is %d bytes; it must be at least %d", o.Files.FileBytes, extHeadBytes+extSpareBytes)
 	}
 	if o.Files.Transient != nil {
-		return nil, errors.New("consume queue extensions cannot use transient buffers")
+		return nil, errors.New("consume queue extension files cannot use the transient buffer pool; Options.Files.Transient must be nil")
 	}
 	x := &extFiles{opt: &o}
 	files, err := segment.OpenQueue(dir, &x.opt.Files, o.Logger)

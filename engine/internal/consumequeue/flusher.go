@@ -11,16 +11,18 @@ import (
 // the periodic sync of all queues.
 const flushLeastPages = 2
 
-// logBytesPerBuffered is how far the log may grow, for each buffered queue, between two syncs of all
-// queues. Such a sync writes at least one page for each queue with a new entry, so this keeps the
-// queues' share of the disk writes below a quarter.
+// logBytesPerBuffered is the number of bytes by which the commit log must grow, for each buffered
+// queue, before its growth triggers a sync of all queues. Such a sync writes at least one page for
+// each queue with a new entry, so this minimum keeps the queues below a quarter of the disk writes.
 const logBytesPerBuffered = 4 * pageBytes
 
-// logBytesPerMapped is how far the log may grow, for each mapped queue, between two syncs of all
-// queues. Each mapped queue needs a separate sync call, and a few hundred calls occupy two CPUs for
-// tens of milliseconds, which delays dispatch. The first minWorkers mapped queues are not counted,
-// because they are synced in parallel. The constant is not used if the table is configured to keep
-// all queues mapped.
+// logBytesPerMapped limits how often the growth of the commit log triggers a sync of all queues.
+// The log must first grow by this many bytes for each memory-mapped queue. The limit exists because
+// each mapped queue needs its own sync call. A few hundred calls occupy two CPUs for tens of
+// milliseconds, which delays dispatch.
+//
+// The first minWorkers mapped queues are not counted, because they are synced in parallel. The
+// limit does not apply if the queue table is configured to keep all queues mapped.
 const logBytesPerMapped = 1 << 20
 
 // FlusherOptions configures a Flusher. All fields must be set.

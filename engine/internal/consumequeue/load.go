@@ -164,7 +164,8 @@ func (p *progress) done(now time.Time) {
 	}
 }
 
-// minWorkers is the minimum number of goroutines that eachParallel uses if it has enough items.
+// minWorkers is the minimum number of goroutines that eachParallel starts to process a list of
+// items. If the list is shorter than minWorkers, eachParallel starts one goroutine per item.
 const minWorkers = 8
 
 // eachParallel calls f concurrently for all items and returns the joined errors.

@@ -49,7 +49,7 @@ func (o *Options) check() error {
 	case o.Files.FileBytes <= 0 || o.Files.FileBytes%EntryBytes != 0:
 		return fmt.Errorf("consume queue file size is %d bytes; it must be a positive multiple of %d", o.Files.FileBytes, EntryBytes)
 	case o.Files.Transient != nil:
-		return errors.New("consume queues cannot use transient buffers")
+		return errors.New("consume queues cannot use the transient buffer pool; Options.Files.Transient must be nil")
 	}
 	return nil
 }

@@ -92,9 +92,10 @@ func (f *File) Path() string {
 	return f.location
 }
 
-// shareDir saves memory by replacing the file's stored path with dir, a string that all files of
-// the queue share. Path then builds the full path on demand. shareDir does nothing unless
-// Options.Lazy is set. It must be called before the file is added to the queue.
+// shareDir makes f store only its directory, dir, instead of its full path. This saves memory,
+// because all files of a queue share the same directory string. The Path method then builds the
+// full path on demand. shareDir must be called before f is added to the queue. It does nothing
+// unless Options.Lazy is set.
 func (f *File) shareDir(dir string) {
 	if f.opt.Lazy {
 		f.location, f.inDir = dir, true

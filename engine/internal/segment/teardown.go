@@ -84,7 +84,8 @@ type teardown struct {
 	err     error        // guarded by mu; errors from unmapping and closing
 }
 
-// A destroyCall records when Destroy or Withdraw was first called.
+// A destroyCall records when the deletion of a file was first requested, by a call to Destroy or
+// Withdraw. The grace period for the file's readers starts at that time.
 type destroyCall struct {
 	now   time.Time // the time that the caller passed
 	began time.Time // the real time
