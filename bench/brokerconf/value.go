@@ -140,7 +140,7 @@ func (c *checker) correct(f *Finding, key string, k storeKey, e entry) string {
 		text, note = k.standard, "the size is in bytes, and 300000 entries take "+k.standard
 	case text == c.used[key]:
 	case strings.HasPrefix(key, "storePath"):
-		note = "if the broker already has messages, stop it and move its files to the new path first"
+		note = "if the broker already has messages, stop it and move its files to the new path first; otherwise it will not find them"
 	case strings.HasPrefix(key, "mappedFileSize"):
 		note = "only for a new store: RocketMQ cannot load existing files of another size, so otherwise delete the line"
 	}

@@ -130,6 +130,7 @@ func (a *answer) diagnosis(base *compare.Cell) {
 		shown, which = &compare.Cell{Runs: busy}, "In the runs with busy puts"
 	} else {
 		a.say("Busy puts (slower than %s) were not reproduced with the current settings (runs: %d).", b.BusyAfter, len(base.Runs))
+		a.say("This search can therefore show which settings lower latency, but not which prevent busy puts. To reproduce them, describe your own traffic with 'loadgen workload', and raise the rate or lower the memory in that file.")
 	}
 	var phases []string
 	for _, phase := range result.BrokerPhases {
@@ -301,10 +302,12 @@ func (a *answer) conclusion(r *report.Report) error {
 		return nil
 	}
 	path, diff, err := a.writeConf(c.Set)
-	if err == nil {
-		fmt.Fprintf(&a.text, "\n%s\nnew file: %s\n", diff, path)
+	if err != nil {
+		return err
 	}
-	return err
+	fmt.Fprintf(&a.text, "\n%s\nnew file: %s\n", diff, path)
+	a.say("The new file contains only this change, so any problems of the original remain. Check it with 'loadgen doctor' and your broker's --memory, and then restart the broker.")
+	return nil
 }
 
 // Warnings returns one message for each way in which the benchmark runs differ from the user's real

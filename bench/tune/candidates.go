@@ -102,7 +102,7 @@ func rocketMQCandidates(v brokerconf.Version, store map[string]string, b workloa
 		runFile = brokerFile
 	}
 	pool := func(name string, buffers int64) Candidate {
-		c := Candidate{Name: name, Group: "write", Loss: poolLoss, Price: fmt.Sprintf("on your broker, the pool locks %d buffers of %s in memory", buffers, host.Size(brokerFile))}
+		c := Candidate{Name: name, Group: "write", Loss: poolLoss, Price: fmt.Sprintf("on your broker, the pool locks %d buffers of %s in memory, which leaves less page cache; in these runs, the pool did not reduce the page cache", buffers, host.Size(brokerFile))}
 		if need := buffers*runFile + int64(b.Memory) + jvmBytes; memory > 0 && need > memory {
 			c.Skipped = fmt.Sprintf("this change needs %s of memory, but only %s are available", host.Size(need), host.Size(memory))
 		}
