@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures in about ten minutes how the working tree differs from an earlier commit:
+# Measures in five to ten minutes how the working tree differs from an earlier commit:
 #
 #   scripts/before-after.sh COMMIT [flags for loadgen study]
 #
@@ -46,4 +46,4 @@ scenarios:
   - {scenario: destroy, maxBytes: 128MiB, set: {commitLogFileBytes: 64MiB}}
 STUDY
 "$work/loadgen" study "$work/before-after.yaml" "$@"
-echo "The study file and the builds were temporary. For more blocks, run: $0 $commit --blocks N" >&2
+echo "The study file and the builds are now deleted. To measure more blocks, run this script again with --blocks N." >&2

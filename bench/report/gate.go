@@ -74,6 +74,17 @@ func budgetText(b compare.Budget) string {
 	return "at most " + signed(b.Limit) + " %"
 }
 
+// beyondBudget reports whether the whole confidence interval of a ratio is worse than the budget.
+func beyondBudget(c compare.BudgetResult) bool {
+	if c.Comparison.Shift != nil { // compared by differences, so there is no ratio
+		return false
+	}
+	if c.Budget.Metric.HigherIsBetter() {
+		return c.High < c.Budget.Limit
+	}
+	return c.Low > c.Budget.Limit
+}
+
 // outcomeText formats the outcome of checking one performance budget. If the check could not
 // decide, the text gives the reason or the number of repetitions (blocks) needed.
 func outcomeText(c compare.BudgetResult) string {
@@ -81,6 +92,8 @@ func outcomeText(c compare.BudgetResult) string {
 	switch {
 	case c.Outcome == compare.GateNotComparable, c.Outcome == compare.GateInconclusive && c.Comparison == nil:
 		text += ": " + c.Reason
+	case c.Outcome == compare.GateInconclusive && c.Reason != "" && beyondBudget(c):
+		text += fmt.Sprintf(": the change exceeds the budget, but %s; measure again with more blocks or on a quieter machine", c.Reason)
 	case c.BlocksNeeded == compare.MaxBlocks:
 		text += fmt.Sprintf(": the change is about as large as the budget; a decision needs %d blocks or more", compare.MaxBlocks)
 	case c.BlocksNeeded > 0:

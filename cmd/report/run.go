@@ -138,7 +138,7 @@ func (c *gateCommand) Run(stdout io.Writer) error {
 	if err := write(stdout, g); err != nil || g.Outcome == compare.GatePass {
 		return err
 	}
-	return outcomeError{g.Outcome, errors.New("the performance regression check did not pass")}
+	return outcomeError{g.Outcome, errors.New("the results do not show that every change is within its budget")}
 }
 
 // Run prints the trend.
