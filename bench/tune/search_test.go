@@ -78,7 +78,7 @@ func TestSearch_FindsACandidateThatIsTwiceAsGood(t *testing.T) {
 		runs         int
 		noise, gain  float64
 		leastPercent int
-	}{{30, 0.2, 2, 90}, {30, measuredNoise, 2, 0}, {22, measuredNoise, 2, 0}, {30, measuredNoise, 4, 0}} {
+	}{{30, 0.2, 2, 90}, {30, measuredNoise, 2, 25}, {22, measuredNoise, 2, 8}, {30, measuredNoise, 4, 85}} {
 		random, found := rand.New(rand.NewPCG(2, 2)), 0
 		for i := range searches {
 			factors := slices.Repeat([]float64{1}, 8)
