@@ -49,8 +49,14 @@
 // page cache; see [ColdDirect]. In both cases a message is valid only until the result is released;
 // see [Result].
 //
-// The store does not track the offsets of consumers. A consumer saves the next queue offset itself
-// and passes it to Follow after a restart; see the example of [Store.Follow].
+//	var found engine.QueryResult
+//	defer found.Release()
+//	err = store.Query(&found, engine.Query{Topic: "orders", Key: "order-7", Limit: 10})
+//	// found.Messages now holds the matches, newest first
+//
+// The store does not track the offsets of consumers. After it has processed a message m, a consumer
+// saves m.QueueOffset+1, and passes that offset to Follow after a restart. Call [Store.Flush] before
+// saving an offset, so that a power cut cannot leave the offset beyond the end of the queue.
 //
 // # Retention and disk space
 //
@@ -65,8 +71,9 @@
 //   - The size of the log is not limited unless MaxLogBytes is set.
 //
 // The current and the next log file each reserve 1 GiB of disk. For tests and small stores, set
-// CommitLogFileBytes to something like 16 MiB. Most other [Options] exist to imitate RocketMQ and
-// can be left at zero. The store logs to Options.Logger.
+// CommitLogFileBytes to something like 16 MiB. Each file of the key index is a sparse file of
+// 400 MiB; lower IndexSlots and IndexItems to make it smaller, or set DisableIndex. Most other
+// [Options] exist to imitate RocketMQ and can be left at zero. The store logs to Options.Logger.
 //
 // # Compatibility
 //

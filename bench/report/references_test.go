@@ -232,16 +232,16 @@ var resultRows = []resultRow{
 
 const resultsNotes = `Values are medians of the runs. Ratios compare runs of the same repetition, without a correction for
 multiple comparisons. With 6 runs, an interval spans the lowest to the highest of the six ratios. Repeating
-a study has changed a ratio by up to a third, so ratios between 0.75 and 1.33 are called inconclusive. Bodies have 1 KiB.
-Measured at commit %.8s on %d CPUs (%s, %s, Linux %s, read-ahead %d KiB).
+a study has changed a ratio by up to a third, so ratios between 0.75 and 1.33 are called inconclusive.
+Bodies have 1 KiB. Measured at commit %.8s on %d CPUs (%s, %s, Linux %s, read-ahead %d KiB).
 
 ¹ The store alone, with asynchronous flush; RocketMQ has its default settings and a warm JVM. One
 producer offers 50,000 puts/s to 64 queues, and the slowest store achieved %s. The log has 2 GiB in
-files of 256 MiB, and the memory limit is 1 GiB plus the JVM's heap and pool. Each phase lasts 10 s and has 1,000
-lookups. The lagging group reads a quarter of the topics at 100 MB/s, and catches up in about 6 s.
+files of 256 MiB, and the memory limit is 1 GiB plus the JVM's heap and pool. Each phase lasts 10 s and
+has 1,000 lookups. The lagging group reads a quarter of the topics at 100 MB/s, and catches up in about 6 s.
 Latencies are measured from the scheduled start, so they include delays caused by the machine. In the
-catch-up phase, the p99 of those delays was %s. In that phase, some puts took over
-200 ms ("busy") in %s.
+catch-up phase, the p99 of those delays was %s. In that phase, some
+puts took over 200 ms ("busy") in %s.
 [Report](results/reference-reference/report.txt), %d runs per store.
 
 ² As in note 1, but the group or the producer never pauses. The burst is not a sustained rate from
