@@ -21,6 +21,7 @@ const (
 // A Cache reads old records of one log. All readers share it, and it is safe for concurrent use.
 type Cache struct {
 	find        func(offset int64) *segment.File // immutable
+	syncing     func() bool                      // immutable
 	now         func() time.Time                 // immutable
 	size        int64                            // immutable; bytes
 	singleSlots chan struct{}
@@ -42,9 +43,10 @@ type Cache struct {
 }
 
 // New returns a cache of at most the given size in bytes, which it takes only while it is in use.
-// The find function returns the file that holds a log offset, or nil.
-func New(size int64, find func(offset int64) *segment.File) *Cache {
-	c := &Cache{find: find, now: time.Now, size: size, singleSlots: make(chan struct{}, singleReads)}
+// The find function returns the file that holds a log offset, or nil. The syncing function reports
+// whether puts are waiting for the disk, and must not block.
+func New(size int64, find func(offset int64) *segment.File, syncing func() bool) *Cache {
+	c := &Cache{find: find, syncing: syncing, now: time.Now, size: size, singleSlots: make(chan struct{}, singleReads)}
 	c.memory, c.unused.L = memory{mu: &c.mu, capacity: int(size / pageBytes)}, &c.mu
 	c.reset()
 	return c

@@ -17,10 +17,13 @@ const (
 	firstRequestBytes = 32 << 10
 	leastRequestBytes = 16 << 10
 
-	// backlogTime is how long the reads in flight may keep the disk busy, which is how long they
-	// delay a sync of the log. The least number of batches hides the latency of a slow disk.
+	// backlogTime is how long the reads in flight may keep the disk busy. The least number of batches
+	// hides the latency of a slow disk.
 	backlogTime               = 4 * time.Millisecond
 	leastBatches, mostBatches = 3, 16
+	// A sync of the log is several requests in a row, and each waits for the reads in flight. While
+	// puts are waiting for one, the backlog is therefore shorter, and may be a single batch.
+	yieldingTime = time.Millisecond
 )
 
 // A cost is an amount of work for the disk.
@@ -60,10 +63,13 @@ func (d *disk) requestBytes() int64 {
 	return max(int64(d.limit.bytes/d.limit.requests), leastRequestBytes)
 }
 
-// admits reports whether another batch may begin.
-func (d *disk) admits() bool {
-	backlog := backlogTime.Seconds()
-	return d.batches < leastBatches || d.batches < mostBatches &&
+// admits reports whether another batch may begin. yield says that puts are waiting for the disk.
+func (d *disk) admits(yield bool) bool {
+	least, backlog := leastBatches, backlogTime.Seconds()
+	if yield {
+		least, backlog = 1, yieldingTime.Seconds()
+	}
+	return d.batches < least || d.batches < mostBatches &&
 		float64(d.inFlight.requests) < d.limit.requests*backlog && float64(d.inFlight.bytes) < d.limit.bytes*backlog
 }
 

@@ -40,15 +40,18 @@ func TestDisk_AdmitsAShortBacklog(t *testing.T) {
 	for _, c := range []struct {
 		speed speed
 		batch cost
+		yield bool
 		want  int
 	}{
-		{cloudVolume, cost{1, BlockBytes}, leastBatches},
-		{speed{2900, 125 << 20}, cost{1, pageBytes}, 12},
-		{hardDisk, cost{1, pageBytes}, leastBatches},
-		{speed{100_000, 3e9}, cost{8, BlockBytes}, mostBatches},
+		{cloudVolume, cost{1, BlockBytes}, false, leastBatches},
+		{cloudVolume, cost{1, BlockBytes}, true, 1},
+		{speed{2900, 125 << 20}, cost{1, pageBytes}, false, 12},
+		{hardDisk, cost{1, pageBytes}, false, leastBatches},
+		{speed{100_000, 3e9}, cost{8, BlockBytes}, false, mostBatches},
+		{speed{100_000, 3e9}, cost{8, BlockBytes}, true, 12},
 	} {
 		var d disk
-		for learn(&d, c.speed, 2); d.admits(); {
+		for learn(&d, c.speed, 2); d.admits(c.yield); {
 			d.begin(d.changed, c.batch)
 		}
 		if d.batches != c.want {

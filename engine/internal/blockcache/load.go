@@ -34,7 +34,7 @@ func (c *Cache) need(b *block, pages pageSet) {
 // submit starts batches while the disk admits them. Requests are planned only now, when most is
 // known about the wanted pages. The caller holds mu.
 func (c *Cache) submit() {
-	for len(c.queue) > 0 && c.disk.admits() {
+	for len(c.queue) > 0 && c.disk.admits(c.syncing()) {
 		t := &batch{file: c.queue[0].file}
 		for len(c.queue) > 0 && c.queue[0].file == t.file && len(t.requests) < mmap.ConcurrentReads {
 			b := c.queue[0]

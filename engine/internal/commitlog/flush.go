@@ -148,6 +148,9 @@ func (l *Log) WaitDurable(end int64, timeout time.Duration) error {
 	if l.groupReady() {
 		l.flushLoop.Wake()
 	}
+	if l.pool != nil && (streamer{l}).due() {
+		l.commitLoop.Wake()
+	}
 	err := r.wait(timeout)
 	if r.leave() && l.pool != nil {
 		l.flushLoop.Wake()

@@ -82,7 +82,7 @@ type Log struct {
 	group     group
 
 	loops      []*service.Loop // in start order
-	commitLoop *service.Loop   // nil unless transient buffers are used with asynchronous flush
+	commitLoop *service.Loop   // nil unless transient buffers are used
 	flushLoop  *service.Loop
 	pulseLoop  *service.Loop
 }
@@ -106,7 +106,9 @@ func Open(dir string, o Options) (*Log, error) {
 	l.largest = o.Files.FileBytes - message.BlankBytes
 	if o.SyncPath == segment.SyncPwrite {
 		starved := l.flushLoop.Wake
-		if !o.SyncFlush {
+		if o.SyncFlush {
+			l.commitLoop = loop(streamer{l}, service.Options{Interval: time.Hour})
+		} else {
 			l.commitLoop = loop(&committer{log: l}, service.Options{Interval: o.CommitInterval})
 			starved = l.commitLoop.Wake
 		}
@@ -122,7 +124,7 @@ func Open(dir string, o Options) (*Log, error) {
 	}
 	l.queue = queue
 	if o.ColdRead == segment.ColdDirect {
-		l.blocks = blockcache.New(o.ColdCacheBytes, queue.Find)
+		l.blocks = blockcache.New(o.ColdCacheBytes, queue.Find, func() bool { return o.SyncFlush && l.Appended() > l.Flushed() })
 	}
 	wanted := service.NewWaker()
 	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, !o.Preallocate, wanted.Wake)
