@@ -13,7 +13,7 @@ import (
 // file is truncated in pieces instead, with pauses that leave most of the disk's time to appends.
 const (
 	// mostFreedAtOnce is the size of the largest file that is simply closed.
-	mostFreedAtOnce = 64 << 20
+	mostFreedAtOnce = 2 * shrinkBytes
 	// shrinkBytes is the size of one piece.
 	shrinkBytes = 4 << 20
 	// shrinkPause is the length of a pause, as a multiple of the time that the last piece took.
