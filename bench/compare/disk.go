@@ -15,8 +15,9 @@ const blockBytes = 4 << 10
 // diskLimit returns the highest rate along an axis that a disk allows; see Table.DiskLimit. The rate
 // along the other axis is the highest of the steps.
 //
-// Each message is written once, in the largest requests. A lagging group either makes one pass over
-// the log in such requests, or reads each of its records with one, whichever allows more.
+// Each message is written once, in the largest requests. The lagging groups read their records, and
+// the gaps between them up to the length that allows the highest rate. The extremes of that are one
+// request for each record, and one pass over the log.
 func diskLimit(d result.Disk, w result.Workload, axis Axis) (limit float64) {
 	if d.Model == nil {
 		return 0
@@ -26,16 +27,11 @@ func diskLimit(d result.Disk, w result.Workload, axis Axis) (limit float64) {
 		puts, catchUp = max(puts, s.Offered), max(catchUp, s.CatchUpOffered)
 	}
 	write := sequential(*d.Model, w.MessageBytes)
-	var pass, single diskTime // for all groups together, per byte of bodies that each reads
-	for _, share := range w.LaggingShares {
-		pass = pass.plus(sequential(*d.Model, w.RecordBytes/share), 1/w.BodyBytes)
-		// A record seldom starts at a block, so it spans one more on average.
-		record := sequential(*d.Model, w.RecordBytes+blockBytes)
-		record.requests = math.Ceil((w.RecordBytes+blockBytes)/result.RequestBytes) * requestTime(*d.Model)
-		record.transfer += d.Model.Seek.Seconds()
-		single = single.plus(record, 1/w.BodyBytes)
-	}
-	for _, read := range []diskTime{pass, single} {
+	for gap := 0.0; gap < 1e6; gap += 1 + math.Floor(gap/8) {
+		var read diskTime // for all groups together, per byte of bodies that each reads
+		for _, share := range w.LaggingShares {
+			read = read.plus(scattered(*d.Model, w.RecordBytes, share, gap), 1/w.BodyBytes)
+		}
 		if axis == PutAxis {
 			limit = max(limit, write.fitsBeside(read, catchUp))
 		} else {
@@ -58,6 +54,18 @@ func requestTime(m result.DiskModel) float64 {
 // sequential returns the cost of bytes that are part of the largest requests.
 func sequential(m result.DiskModel, bytes float64) diskTime {
 	return diskTime{bytes / result.RequestBytes * requestTime(m), bytes / m.BytesPerSecond}
+}
+
+// scattered returns the mean cost of a record for a reader that wants a random share of all records,
+// and continues a request past fewer than gap unwanted ones.
+func scattered(m result.DiskModel, recordBytes, share, gap float64) diskTime {
+	// The number of unwanted records before a wanted one has a geometric distribution. If it is at
+	// least gap, a new request starts, and those records are skipped.
+	starts := math.Pow(1-share, gap)
+	skipped := starts * (gap + (1-share)/share)
+	// A request seldom starts at a block, so it spans one more on average.
+	t := sequential(m, recordBytes*(1/share-skipped)+starts*blockBytes)
+	return diskTime{max(t.requests, starts*requestTime(m)), t.transfer + starts*m.Seek.Seconds()}
 }
 
 // plus adds n times other to t.

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"math"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -13,7 +14,8 @@ var (
 	spinning = result.DiskModel{BytesPerSecond: 100e6, Seek: 10 * ms}
 )
 
-func TestDiskLimit_TakesTheCheaperWayToCatchUp(t *testing.T) {
+func TestDiskLimit_TakesTheCheapestWayToCatchUp(t *testing.T) {
+	manyRequests := result.DiskModel{IOPS: 1e6, BytesPerSecond: 100e6}
 	for name, c := range map[string]struct {
 		model         result.DiskModel
 		bytes, share  float64
@@ -22,19 +24,40 @@ func TestDiskLimit_TakesTheCheaperWayToCatchUp(t *testing.T) {
 		want          float64
 	}{
 		"no catch-up":            {volume, 1000, 1, 1, 0, PutAxis, 100e3},
-		"one pass":               {volume, 1000, 0.25, 1, 10e6, PutAxis, 60e3},
-		"single records":         {volume, 4 * blockBytes, 0.05, 1, 8e6, PutAxis, 90e6 / (4 * blockBytes)},
-		"neither fits":           {volume, 1000, 0.05, 1, 10e6, PutAxis, 0},
+		"one pass":               {volume, 1000, 1, 1, 10e6, PutAxis, 90e3},
+		"single records":         {manyRequests, 4 * blockBytes, 1e-3, 1, 8e6, PutAxis, 90e6 / (4 * blockBytes)},
+		"nothing fits":           {volume, 1000, 0.05, 1, 20e6, PutAxis, 0},
 		"few requests":           {result.DiskModel{IOPS: 100, BytesPerSecond: 1e9}, 1024, 1, 1, 0, PutAxis, 25_600},
-		"seeks favor the pass":   {spinning, 4 * blockBytes, 0.05, 1, 1e6, PutAxis, 80e6 / (4 * blockBytes)},
-		"catch-up by a pass":     {volume, 1000, 0.25, 20e3, 1, CatchUpAxis, 20e6},
-		"catch-up by the record": {volume, 1000, 0.01, 0, 1, CatchUpAxis, 3e6},
+		"seeks favor the pass":   {spinning, 1000, 0.25, 1, 10e6, PutAxis, 60e3},
+		"catch-up by a pass":     {volume, 1000, 1, 20e3, 1, CatchUpAxis, 80e6},
+		"catch-up by the record": {volume, 1000, 1e-7, 0, 1, CatchUpAxis, 3e6},
 	} {
 		d := result.Disk{Model: &c.model, Steps: []result.Load{{Offered: c.puts, CatchUpOffered: c.catchUp}}}
 		w := result.Workload{BodyBytes: c.bytes, RecordBytes: c.bytes, MessageBytes: c.bytes, LaggingShares: []float64{c.share}}
-		if got := diskLimit(d, w, c.axis); !(math.Abs(got-c.want) <= 1e-6*c.want) {
+		if got := diskLimit(d, w, c.axis); !(math.Abs(got-c.want) <= 0.03*c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestScattered_AgreesWithASimulatedReader(t *testing.T) {
+	const recordBytes, share, gap, wanted = 8000, 0.25, 3, 100_000
+	rng := rand.New(rand.NewPCG(1, 2))
+	var requests, bytes float64
+	for range wanted {
+		unwanted := 0.0
+		for rng.Float64() >= share {
+			unwanted++
+		}
+		if bytes += recordBytes; unwanted < gap {
+			bytes += unwanted * recordBytes
+		} else {
+			requests, bytes = requests+1, bytes+blockBytes
+		}
+	}
+	got, want := scattered(volume, recordBytes, share, gap), diskTime{requests / wanted / volume.IOPS, bytes / wanted / volume.BytesPerSecond}
+	if math.Abs(got.requests/want.requests-1) > 0.02 || math.Abs(got.transfer/want.transfer-1) > 0.02 {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
