@@ -39,8 +39,14 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	case !slices.ContainsFunc(runs, valid):
 		return nil, fmt.Errorf("%w: no run is valid; the first, of %s, has the status %s: %s", ErrNothing, runs[0].Config, runs[0].Status, runs[0].Error)
 	}
+	// Distributions that were merged from only some of the runs would be misleading.
+	withoutLogs := slices.ContainsFunc(runs, func(run *result.Run) bool { return run.LogMissing })
+	for i := 0; withoutLogs && i < len(runs); i++ {
+		runs[i] = new(*runs[i])
+		runs[i].Intervals = nil
+	}
 	for _, d := range r.Study.Disks {
-		t := &Table{Dirs: r.Dirs, Study: r.Study, Disk: d, Axis: axisOf(d.Steps)}
+		t := &Table{Dirs: r.Dirs, Study: r.Study, Disk: d, Axis: axisOf(d.Steps), WithoutLogs: withoutLogs}
 		t.evaluate(names, slices.DeleteFunc(slices.Clone(runs), func(run *result.Run) bool { return run.Disk != d.Name }))
 		if len(tables) > 0 {
 			t.compareDisks(tables[0])
@@ -318,6 +324,9 @@ func (t *Table) addNotes() {
 	}
 	if len(cached) > 0 {
 		t.Notes = append(t.Notes, fmt.Sprintf("At the highest rate, the %s disk wrote only part of the stored bytes (%s), so that rate may not last in longer steps.", t.Disk, strings.Join(cached, ", ")))
+	}
+	if t.WithoutLogs {
+		t.Notes = append(t.Notes, "Latencies are not shown, because latency.hlog is missing in some runs. Each run.json has their percentiles.")
 	}
 	t.noteLateEmulator()
 }

@@ -22,6 +22,8 @@ type Table struct {
 	// the lagging groups find nothing in the page cache. It is 0 for the real disk, and if the other
 	// load alone exceeds the disk.
 	DiskLimit float64 `json:"disk_limit,omitempty"`
+	// WithoutLogs says that the result has no latency logs, so the table has no latencies.
+	WithoutLogs bool `json:"without_logs,omitempty"`
 	// Rows has the baseline first, and then the other configurations in the order of the study.
 	Rows []Row `json:"rows"`
 	// Effects has one element for each configuration that declares a technique.

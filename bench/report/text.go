@@ -36,7 +36,7 @@ func Text(w io.Writer, tables []*compare.Table) error {
 			if withEvidence {
 				all = append(all, wrapAll(evidence(t)...))
 			}
-			if withLatencies {
+			if withLatencies && !t.WithoutLogs {
 				all = append(all, latencyLines(t))
 			}
 		}

@@ -154,3 +154,13 @@ func FuzzScanLog(f *testing.F) {
 		}
 	})
 }
+
+func TestRead_MarksARunWithoutItsLog(t *testing.T) {
+	d := create(t, testStudy(), testRun("a", 1))
+	must(t, os.Remove(filepath.Join(d.RunDir("a", "", 1), logFile)))
+	r, err := Read(d.Path())
+	must(t, err)
+	if run := r.Runs[0]; !run.LogMissing || len(run.Steps) == 0 {
+		t.Errorf("got %+v, want the steps and LogMissing", run)
+	}
+}

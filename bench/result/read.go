@@ -146,7 +146,10 @@ func readRun(dir, name string, block int) (*Run, error) {
 		return nil, fmt.Errorf("read %s: got block %d of %q, want block %d of %q", path, stored.Block, got, block, name)
 	}
 	path = filepath.Join(dir, logFile)
-	if text, err = os.ReadFile(path); err != nil {
+	if text, err = os.ReadFile(path); errors.Is(err, fs.ErrNotExist) {
+		stored.LogMissing = true
+		return &stored.Run, nil // the logs are large, and may be left out when a result is published
+	} else if err != nil {
 		return nil, err
 	}
 	if crc := crc32.ChecksumIEEE(text); len(text) != stored.LogBytes || crc != stored.LogCRC {

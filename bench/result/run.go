@@ -27,6 +27,8 @@ type Run struct {
 	Steps []Step `json:"steps"`
 
 	Intervals []Interval `json:"-"` // in the order of their start
+	// LogMissing says that the run was read from a directory without latency.hlog.
+	LogMissing bool `json:"-"`
 }
 
 // Merged returns a new distribution with all values of a metric in one step, given by its index in
