@@ -33,6 +33,8 @@ type Spec struct {
 	Workload  workload.Spec
 	Objective result.Objective
 	Pressure  machine.Pressure
+
+	drawn bool // the workload follows from the seed
 }
 
 // studyFile is the form of a Spec in YAML.
@@ -86,7 +88,7 @@ func (w workloadField) load(dir string) (workload.Spec, error) {
 var builtin embed.FS
 
 // Builtin lists the names of the built-in studies, starting with the default.
-var Builtin = []string{"quick", "rocketmq", "techniques"}
+var Builtin = []string{"quick", "rocketmq", "techniques", "drawn"}
 
 // Load returns a built-in study, or reads a study file.
 func Load(nameOrPath string) (Spec, error) {
@@ -129,7 +131,11 @@ func parse(data []byte, dir string) (Spec, error) {
 		check("configs", s.Configs[i].anchor(dir))
 	}
 	var err error
-	s.Workload, err = f.Workload.load(dir)
+	if s.drawn = f.Workload.source == "drawn"; s.drawn {
+		err = s.SetSeed(f.Seed)
+	} else {
+		s.Workload, err = f.Workload.load(dir)
+	}
 	check("workload", err)
 	if f.Rate != nil {
 		s.SetRates(*f.Rate)
@@ -148,6 +154,15 @@ func CheckBlocks(n int) error {
 		return fmt.Errorf("got %d, want 1 to %d", n, most)
 	}
 	return nil
+}
+
+// SetSeed sets the seed. If the study file gives the workload as "drawn", it also replaces the
+// workload; see [workload.Draw].
+func (s *Spec) SetSeed(seed uint64) (err error) {
+	if s.Seed = seed; s.drawn {
+		s.Workload, err = workload.Draw(seed)
+	}
+	return err
 }
 
 // SetRates replaces the steps of the workload with one step for each rate. No rates select a ladder.

@@ -19,7 +19,7 @@ type planFlags struct {
 	Duration  *workload.Duration `placeholder:"TIME" help:"The duration of each step. Default: the workload's, or 1.5s."`
 	Objective string             `placeholder:"LIMITS" help:"The p99 latencies that a step must meet. Default: put=50ms,end-to-end=200ms."`
 	Pressure  string             `placeholder:"KINDS" help:"Interference during the runs, such as held-readers=8,page-writer=200MB/s; see loadgen list."`
-	Seed      *uint64            `placeholder:"N" help:"Seed for the messages and for the order of the runs."`
+	Seed      *uint64            `placeholder:"N" help:"Seed for the messages, the order of the runs, and the workload of the study drawn."`
 }
 
 // apply changes the fields of s for which a flag is given. The error names every invalid flag.
@@ -30,6 +30,9 @@ func (f *planFlags) apply(s *study.Spec) error {
 			errs = append(errs, fmt.Errorf("%s: %w", flag, err))
 		}
 		return err == nil
+	}
+	if f.Seed != nil {
+		valid("--seed", s.SetSeed(*f.Seed))
 	}
 	if f.Workload != "" {
 		if w, err := workload.Load(f.Workload); valid("--workload", err) {
@@ -63,9 +66,6 @@ func (f *planFlags) apply(s *study.Spec) error {
 	if f.Pressure != "" {
 		s.Pressure, err = machine.ParsePressure(f.Pressure)
 		valid("--pressure", err)
-	}
-	if f.Seed != nil {
-		s.Seed = *f.Seed
 	}
 	return errors.Join(errs...)
 }

@@ -1,0 +1,41 @@
+package workload
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"time"
+)
+
+// Draw returns the resolved workload for a seed, so that a store can be evaluated on workloads that
+// nobody chose. Odd seeds flush synchronously. The rest is random, and uniform on a logarithmic
+// scale unless stated:
+//
+//   - bodies of 128 B to 64 KiB;
+//   - 16 to 4,096 queues, with even or skewed shares;
+//   - one group that keeps up, and one that lags on 1 in 16 to all of the topics;
+//   - 192 to 512 MiB of memory, uniform, and a log that is half as large again.
+//
+// The lagging group advances through the log at 10 MB/s, whatever share of it the group reads.
+func Draw(seed uint64) (Spec, error) {
+	rng := rand.New(rand.NewPCG(seed, 0))
+	queuesLog2 := 4 + rng.IntN(9)
+	perTopic := 1 << rng.IntN(min(queuesLog2-4, 4)+1)
+	topics := 1 << queuesLog2 / perTopic
+	memory := Bytes(3+rng.IntN(6)) * 64 << 20
+	body := 64 * int(math.Round(math.Exp2(1+9*rng.Float64())))
+	s := Spec{
+		Name: fmt.Sprintf("drawn-%d", seed), Topics: topics, Queues: perTopic, Skew: float64(rng.IntN(2)),
+		Size:    Sizes{parts: []sizeRange{{body, body, 1}}, total: 1, max: body},
+		Groups:  []Group{{Name: "tailing"}, {Name: "lagging", Topics: topics >> rng.IntN(5), Lag: Lag{Oldest: true}}},
+		Lookups: 20, Memory: memory, Log: memory * 3 / 2, File: 32 << 20, Duration: Duration(2 * time.Second),
+	}
+	if seed%2 == 1 {
+		// Each producer waits for its sync. They can have about 2 MiB in flight, because with much less
+		// the result would be their number divided by the time of a sync, whatever the store.
+		s.Sync, s.Producers = true, min(max(2<<20/body, SyncProducers), 2048)
+	}
+	const logRate = 10e6
+	s.CatchUp = Bytes(math.Round(logRate*s.LaggingShares()[0]*s.Size.Mean()/s.RecordBytes()/1e3) * 1e3)
+	return s.Resolve()
+}
