@@ -86,6 +86,7 @@ func (c *Cache) resetIfIdle() {
 	case c.closed:
 	case c.used || c.users > 0:
 		c.used = false
+		c.streams.closeIfIdle(c.now())
 		c.idle.Reset(idleTime)
 	default:
 		c.reset()

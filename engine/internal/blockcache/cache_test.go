@@ -102,6 +102,41 @@ func TestCache_FreesItsMemoryWhenIdle(t *testing.T) {
 	}
 }
 
+// Lookups keep the cache in use, but never close a stream.
+func TestCache_ForgetsAbandonedStreamsWhileOnlyLookupsContinue(t *testing.T) {
+	l, m := backlog{4 << 20, 1200, 4, 4}, &model{speed: cloudVolume}
+	c := newCache(t, m, 4<<20, l.logBytes)
+	l.consumers()[0].get(t, c, m)
+	for _, wantKept := range []bool{true, false} {
+		c.Cached(0, func([]byte) int64 { return l.recordBytes })
+		c.resetIfIdle()
+		c.mu.Lock()
+		kept := c.memory.wanted > 0
+		c.mu.Unlock()
+		if kept != wantKept {
+			t.Fatalf("the announced pages are kept: got %v, want %v", kept, wantKept)
+		}
+		_ = m.serve(cost{bytes: int64(2 * idleTime.Seconds() * m.bytes)}) // advances the clock
+	}
+}
+
+type panickingConsumer struct{}
+
+func (panickingConsumer) Upcoming(int64, int64) ([]Item, int64) { panic("in a filter") }
+
+// The audit at cleanup checks that no page is still wanted.
+func TestGather_ReleasesItsPagesIfTheConsumerPanics(t *testing.T) {
+	l, m := backlog{4 << 20, 1200, 4, 4}, &model{speed: cloudVolume}
+	c, r := newCache(t, m, 4<<20, l.logBytes), l.consumers()[0]
+	r.get(t, c, m)
+	defer func() {
+		if recover() == nil {
+			t.Error("the consumer was not asked for its next records")
+		}
+	}()
+	c.Gather([2]int64{0, l.recordBytes}, panickingConsumer{}, slices.Clone(r.records[r.next:][:8]), 8, nil)
+}
+
 // Sizes and offsets come from queue entries, which may be corrupt.
 func TestGather_SkipsImpossibleRecords(t *testing.T) {
 	m := &model{speed: cloudVolume}

@@ -60,6 +60,12 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, fromDisk int,
 		c.readAhead(s, last)
 	}
 	c.submit()
+	defer func() { // the consumer may panic, in a filter or with a memory fault
+		for _, e := range extents {
+			c.memory.release(e)
+		}
+		c.streams.put(s, c.now())
+	}()
 	c.announce(s, consumer, last, reading)
 
 	for i, e := range extents {
@@ -68,8 +74,8 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, fromDisk int,
 			items[i].Bytes = copies[int64(len(copies))-e.size:]
 		}
 		c.memory.release(e)
+		extents[i] = extent{}
 	}
-	c.streams.put(s, c.now())
 	return copies, n
 }
 

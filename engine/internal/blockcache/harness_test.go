@@ -122,6 +122,9 @@ func audit(t *testing.T, c *Cache) {
 	for c.streams.byUse.Len() > 0 {
 		c.streams.close(c.streams.byUse.Front().Value.(*stream))
 	}
+	if n := len(c.streams.byQueue); n > 0 {
+		t.Errorf("%d queues are remembered without a stream", n)
+	}
 	m, present := &c.memory, 0
 	for _, b := range m.blocks {
 		if present += b.present.len(); !b.replaceable || b.wanted|b.needed|b.loading != 0 {

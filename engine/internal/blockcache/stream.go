@@ -66,6 +66,9 @@ func (all *streams) take(queue any, offset int64) *stream {
 func (all *streams) remove(s *stream) {
 	all.byUse.Remove(s.place)
 	all.byQueue[s.queue] = slices.DeleteFunc(all.byQueue[s.queue], func(other *stream) bool { return other == s })
+	if len(all.byQueue[s.queue]) == 0 { // the key would keep a deleted queue in memory
+		delete(all.byQueue, s.queue)
+	}
 }
 
 // put opens a stream that take has returned, unless it has no records, and closes abandoned ones.
@@ -83,6 +86,14 @@ func (all *streams) put(s *stream, now time.Time) {
 			return
 		}
 		all.close(oldest)
+	}
+}
+
+// closeIfIdle closes all streams if none has been used for idleTime. They would otherwise keep their
+// pages from the reads that are not announced, because only put closes abandoned streams.
+func (all *streams) closeIfIdle(now time.Time) {
+	for all.byUse.Len() > 0 && now.Sub(all.byUse.Back().Value.(*stream).usedAt) >= idleTime {
+		all.close(all.byUse.Front().Value.(*stream))
 	}
 }
 
