@@ -84,11 +84,11 @@
 //   - If the disk is more than 90% full (DiskWarningPercent), Put fails with [ErrDiskFull].
 //   - The size of the log is not limited unless MaxLogBytes is set.
 //
-// The current and the next log file each reserve 1 GiB of disk. For tests and small stores, set
-// CommitLogFileBytes to something like 16 MiB. Each file of the key index is a sparse file of
-// 400 MiB; lower IndexSlots and IndexItems to make it smaller, or set DisableIndex. Most other
-// [Options] can be left at zero. The store logs warnings and errors to slog.Default(), or everything
-// to Options.Logger if that is set.
+// A new store reserves 64 MiB of disk, and more as it fills, until the current and the next log file
+// each have 1 GiB (CommitLogFileBytes). Each file of the key index is a sparse file of 400 MiB;
+// lower IndexSlots and IndexItems to make it smaller, or set DisableIndex. Most other [Options] can
+// be left at zero. The store logs warnings and errors to slog.Default(), or everything to
+// Options.Logger if that is set.
 //
 // # Backup
 //

@@ -16,7 +16,7 @@
 //
 // # Creating and opening files
 //
-//	create ─► allocate ─► sync file and directory ─► map ─► advise ─► populate or touch ─► lock
+//	create ─► allocate ─► sync file and directory ─► map ─► advise ─► touch ─► lock
 //	   ─► append ─► full ─► unlock ─► read only ─► Destroy
 //
 // Existing files are mapped when their queue is opened or, with Options.Lazy, on first use. A file
