@@ -337,7 +337,7 @@ type DestroyMode string
 
 const (
 	// DestroyBackground unmaps and closes the file on a background goroutine. With FlushSync, it
-	// truncates a file larger than 64 MiB in small steps first, so that puts never wait long for the
+	// truncates a file larger than 8 MiB in small steps first, so that puts never wait long for the
 	// disk. Another process that still has the deleted file open sees it shrink.
 	DestroyBackground DestroyMode = "background"
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
