@@ -2,6 +2,7 @@ package bench
 
 import (
 	"testing"
+	"time"
 
 	"commitlab/bench/benchtest"
 	"commitlab/engine"
@@ -13,12 +14,20 @@ func BenchmarkAppend(b *testing.B) {
 	eachConfig(b, benchmarkPut)
 }
 
-// BenchmarkAppendSync measures a put that waits for the disk. There is one writer, so no two puts
-// share a sync.
+// BenchmarkAppendSync measures a put that waits for the disk. Concurrent writers share their
+// syncs.
 func BenchmarkAppendSync(b *testing.B) {
 	eachConfig(b, func(b *testing.B, options engine.Options) {
 		options.Flush = engine.FlushSync
-		benchmarkPut(b, options)
+		b.Run("writers=1", func(b *testing.B) { benchmarkPut(b, options) })
+		b.Run("writers=64", func(b *testing.B) {
+			store := newStore(b, options)
+			store.putFirst()
+			benchtest.RunWriters(b, 64, func(n int) error {
+				_, err := store.Put(nthMessage(n))
+				return err
+			})
+		})
 	})
 }
 
@@ -55,6 +64,39 @@ func BenchmarkDispatch(b *testing.B) {
 			err = store.Wait(b.Context(), topic, queueID, put.QueueOffset)
 			timer.Stop()
 			benchtest.Check(b, err)
+		}
+		timer.Report()
+	})
+}
+
+// BenchmarkFollow measures the time from the start of a put until Follow yields the message in
+// another goroutine. At 100 puts/s, the store falls asleep between the puts.
+func BenchmarkFollow(b *testing.B) {
+	eachConfig(b, func(b *testing.B, options engine.Options) {
+		store := newStore(b, options)
+		store.putFirst()
+		type arrival struct {
+			at  time.Time
+			err error
+		}
+		arrivals := make(chan arrival, 1) // has room for the error that ends Follow
+		followed := store.Follow(b.Context(), topic, queueID, 1)
+		go func() {
+			for _, err := range followed {
+				arrivals <- arrival{time.Now(), err}
+			}
+		}()
+
+		due := time.Tick(time.Second / 100)
+		timer := benchtest.NewTimer(b)
+		for i := 0; b.Loop(); i++ {
+			<-due
+			start := time.Now()
+			_, err := store.Put(nthMessage(i))
+			benchtest.Check(b, err)
+			arrived := <-arrivals
+			benchtest.Check(b, arrived.err)
+			timer.Record(arrived.at.Sub(start))
 		}
 		timer.Report()
 	})

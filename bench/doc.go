@@ -4,13 +4,14 @@
 // # Benchmarks
 //
 // The benchmarks are plain testing.B functions on the engine's public API: Append, AppendSync,
-// Dispatch, Lookup, Get, Destroy and Recover. Each runs with the configurations plain, locked and
-// tuned, which this command compares:
+// Dispatch, Follow, Lookup, Get, Destroy and Recover. Each runs with the configurations plain,
+// locked and tuned, which this command compares:
 //
 //	go test ./bench -run '^$' -bench . -count 6 | go tool benchstat -col /config -
 //
-// To write another, copy one from append_test.go. README.md explains the flags and the results.
-// These packages belong to the benchmarks:
+// Idle and NewStore measure the resources that tuned uses when it has little to do. To write another
+// benchmark, copy one from append_test.go. README.md explains the flags and the results. These
+// packages belong to the benchmarks:
 //
 //	configs    names the configurations, for loadgen too
 //	benchtest  provides the flags and a timer that reports percentiles

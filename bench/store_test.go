@@ -35,7 +35,7 @@ func (s *store) open() {
 
 // prepareForPut does the work before put number n that is not measured. It limits disk use by
 // starting again with an empty store after every benchtest.MaxMessages puts. It also gives an empty
-// store a first message, because that one waits for the files to be created.
+// store its first message.
 func (s *store) prepareForPut(n int) {
 	if n%benchtest.MaxMessages != 0 {
 		return
@@ -46,10 +46,15 @@ func (s *store) prepareForPut(n int) {
 		benchtest.Check(s.b, os.RemoveAll(s.dir))
 		s.open()
 	}
+	s.putFirst()
+	s.b.StartTimer()
+}
+
+// putFirst gives an empty store its first message, which waits for the files to be created.
+func (s *store) putFirst() {
 	_, err := s.Put(nthMessage(0))
 	benchtest.Check(s.b, err)
 	benchtest.Check(s.b, s.Wait(s.b.Context(), topic, queueID, 0))
-	s.b.StartTimer()
 }
 
 // fill puts one message for each key, and waits until all are readable and on disk.

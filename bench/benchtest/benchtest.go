@@ -18,7 +18,7 @@ const (
 	BodyBytes = 1024
 	// BatchMessages is the number of messages that one operation of the Get benchmark reads.
 	BatchMessages = 32
-	// MaxMessages limits disk use. A benchmark replaces a log that has this many messages.
+	// MaxMessages limits disk use. A single writer replaces a log that has this many messages.
 	MaxMessages = 500_000
 	// FileBytes is the size of a log's files. It is small, so that preparing them takes less time
 	// than the measurement.

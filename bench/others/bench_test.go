@@ -33,9 +33,16 @@ func BenchmarkAppend(b *testing.B) {
 }
 
 func BenchmarkAppendSync(b *testing.B) {
-	b.Run("config=file", func(b *testing.B) { benchmarkAppend(b, openFile, true) })
-	b.Run("config=raft-wal", func(b *testing.B) { benchmarkAppend(b, openRaftWAL, true) })
-	b.Run("config=pebble", func(b *testing.B) { benchmarkAppend(b, openPebble, true) })
+	b.Run("config=file/writers=1", func(b *testing.B) { benchmarkAppend(b, openFile, true) })
+	b.Run("config=file/writers=64", func(b *testing.B) {
+		f, err := openGroupFile(benchtest.Dir(b))
+		benchtest.Check(b, err)
+		body := benchtest.Body()
+		benchtest.RunWriters(b, 64, func(int) error { return f.append(body) })
+		benchtest.Check(b, f.file.Close())
+	})
+	b.Run("config=raft-wal/writers=1", func(b *testing.B) { benchmarkAppend(b, openRaftWAL, true) })
+	b.Run("config=pebble/writers=1", func(b *testing.B) { benchmarkAppend(b, openPebble, true) })
 }
 
 func BenchmarkGet(b *testing.B) {
