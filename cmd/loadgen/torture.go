@@ -22,6 +22,7 @@ type tortureCommand struct {
 	From     int           `help:"Number of the first round. By default, the test continues after the last round in the directory. A used directory can also repeat its last round, and a new one can start at any round."`
 	Acks     int           `default:"400" help:"Maximum number of puts before each crash."`
 	MaxLog   string        `placeholder:"SIZE" help:"Delete the oldest commit log files whenever the log exceeds this size, such as 16MiB. It must be larger than the data written in one round. Default: delete nothing."`
+	Large    bool          `help:"Write up to about 100 MiB to a new store in each round, to reach what a store does only with large files and at high rates. Ignores --acks."`
 	Commands bool          `help:"Kill the commands 'store repair', 'store delete-expired' and 'store delete-topic' instead of a running store. Each round uses a new store."`
 	Format   string        `default:"text" enum:"text,json" help:"Output format: text or json."`
 	Quiet    bool          `short:"q" help:"Do not show progress."`
@@ -40,6 +41,9 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	if c.Commands && c.MaxLog != "" {
 		return usage(errors.New("--max-log has no effect with --commands"))
 	}
+	if c.Large && (c.Commands || c.MaxLog != "") {
+		return usage(errors.New("--large cannot be combined with --commands or --max-log"))
+	}
 	var maxLogBytes int64
 	if c.MaxLog != "" {
 		var err error
@@ -52,7 +56,7 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	}
 	p := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
 	r, err := torture.Run(ctx, torture.Options{
-		Dir: c.Dir, Seed: c.Seed, From: c.From, Rounds: c.Rounds, Duration: c.Duration, Acks: c.Acks, MaxLogBytes: maxLogBytes, Commands: c.Commands, Fault: c.Fault,
+		Dir: c.Dir, Seed: c.Seed, From: c.From, Rounds: c.Rounds, Duration: c.Duration, Acks: c.Acks, MaxLogBytes: maxLogBytes, Large: c.Large, Commands: c.Commands, Fault: c.Fault,
 		Command: func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, program(), "torture-child") },
 		Progress: func(done int, r torture.Round) {
 			p.at(int64(done), "round %d (%d of %d): %s", r.Number, done+1, c.Rounds, r)
@@ -87,6 +91,9 @@ func (c *tortureCommand) words(from, rounds int) []string {
 		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds))
 	if c.MaxLog != "" {
 		words = append(words, "--max-log", c.MaxLog)
+	}
+	if c.Large {
+		words = append(words, "--large")
 	}
 	if c.Commands {
 		words = append(words, "--commands")

@@ -49,6 +49,7 @@ func TestUsage_RejectsInvalidFlagsBeforeWriting(t *testing.T) {
 		{"torture t --max-log 99999999999GiB", "--max-log: "},
 		{"torture t --rounds 0", "at least one round"},
 		{"torture t --max-log 1", ""},
+		{"torture t --large --max-log 4MiB", "--large"},
 	} {
 		t.Run(c.args, func(t *testing.T) { wantUsageError(t, c.want, strings.Fields(c.args)...) })
 	}

@@ -28,6 +28,7 @@ type childSpec struct {
 	Session     Session `json:"session"`
 	Seed        uint64  `json:"seed"`
 	MaxLogBytes int64   `json:"maxLogBytes,omitempty"`
+	Large       bool    `json:"large,omitempty"`
 	Image       image   `json:"image"` // includes the path of the store
 	Clone       string  `json:"clone"` // directory for the files that survive a power failure
 	// Record makes the child process keep a separate copy of the data that it syncs. That copy is
@@ -60,7 +61,7 @@ func Child(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	c := &child{childSpec: s, reporter: newReporter(out), options: options, content: &content{s.Seed}}
+	c := &child{childSpec: s, reporter: newReporter(out), options: options, content: &content{s.Seed, s.Large}}
 	c.crashDue, c.moreAcked, c.ended = make(chan struct{}), make(chan struct{}), make(chan struct{})
 	c.resumed = make(chan struct{})
 	if err := c.setUpDisk(); err != nil {
@@ -79,7 +80,9 @@ type child struct {
 	faults  *mmaptest.Faults // injects faults into the store's disk calls
 	heap    *mmaptest.Heap   // simulated disk; nil if the page cache survives the session
 	noSpace atomic.Int64     // disk calls that failed with ENOSPC
+	first   *firstFile       // follows the allocation of the first log file; nil unless the round is large
 
+	starved   atomic.Bool // a put has failed for lack of a resource
 	acks      atomic.Int64
 	crashDue  chan struct{} // closed after Session.Acks acknowledged puts, to trigger the crash
 	moreAcked chan struct{} // closed after Session.MoreAcks further acknowledged puts
@@ -110,7 +113,12 @@ func (c *child) setUpDisk() error {
 		c.faults = mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	}
 	c.setRule(allowAll)
-	c.options = enginetest.WithSystem(c.options, c.faults, c.faults)
+	var disk enginetest.Disk = c.faults
+	if c.Large {
+		c.first = &firstFile{Disk: disk, reporter: c.reporter}
+		disk = c.first
+	}
+	c.options = enginetest.WithSystem(c.options, c.faults, disk)
 	return nil
 }
 
@@ -201,9 +209,14 @@ func (c *child) triggerCrash() {
 		rule, happened = powerOff(c.Session.Calls)
 		c.setRule(rule)
 	}
+	var enough <-chan struct{}
+	if c.Large { // the store makes few disk calls for the amount that it writes
+		enough = c.moreAcked
+	}
 	go func() {
 		select {
 		case <-happened:
+		case <-enough:
 		case <-time.After(within):
 		}
 		next()
@@ -243,11 +256,13 @@ func (c *child) failPower() {
 	if !c.Session.SyncedOnly {
 		rng = rand.New(rand.NewPCG(c.Session.Seed, 1))
 	}
-	if err := c.heap.CrashClone(c.Image.Store, c.Clone, rng); err != nil {
-		c.violation("cannot simulate the power failure: %v", err)
-		os.Exit(1)
-	}
-	c.report(event{Kind: cloned})
+	// A sync that was already under way may complete after the copy, and must not be reported.
+	c.reportLast(func() event {
+		if err := c.heap.CrashClone(c.Image.Store, c.Clone, rng); err != nil {
+			return event{Kind: violation, Text: fmt.Sprintf("cannot simulate the power failure: %v", err)}
+		}
+		return event{Kind: cloned}
+	})
 	os.Exit(0)
 }
 

@@ -36,9 +36,21 @@ const (
 )
 
 // content generates the messages for the crash test. It is immutable and safe for concurrent use.
-type content struct{ seed uint64 }
+type content struct {
+	seed  uint64
+	large bool // the messages are for large rounds
+}
 
-// A body starts with these big-endian fields, and the rest is random:
+// scale returns the factor by which bodies are longer than bodySizes says.
+func (c *content) scale() int {
+	if c.large {
+		return largeScale
+	}
+	return 1
+}
+
+// A body starts with these big-endian fields, and the rest is random. In large rounds, all of that
+// is repeated, which is cheaper to generate.
 //
 //	0      8        12       16         24
 //	│ seed │ worker │ length │ sequence │
@@ -72,9 +84,10 @@ func (c *content) ordinary(id messageID) *message.Message {
 
 	span := bodySizes[random.IntN(len(bodySizes))]
 	body := make([]byte, span[0]+random.IntN(span[1]-span[0]+1))
-	binary.BigEndian.PutUint32(head[12:], uint32(len(body)))
+	binary.BigEndian.PutUint32(head[12:], uint32(len(body)*c.scale()))
 	copy(body, head[:bodyHeadBytes])
 	_, _ = source.Read(body[bodyHeadBytes:]) // never fails
+	body = bytes.Repeat(body, c.scale())
 
 	index := random.IntN(topics)
 	topic := "topic-" + strconv.Itoa(index)

@@ -64,6 +64,13 @@ func (r *reporter) report(e event) {
 	_ = r.out.Encode(e)
 }
 
+// reportLast calls last and sends the event that it returns. From the start of that call, all other
+// reports block forever.
+func (r *reporter) reportLast(last func() event) {
+	r.mu.Lock()
+	_ = r.out.Encode(last())
+}
+
 func (r *reporter) violation(format string, args ...any) {
 	r.report(event{Kind: violation, Text: fmt.Sprintf(format, args...)})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"time"
 
 	"commitlab/engine"
@@ -53,23 +54,27 @@ var optionSets = []optionSet{
 // optionsOf returns the engine options for the named option set. File sizes are small, so that the
 // store rolls over to new files often. They depend only on the seed, because they cannot change
 // once the store exists. If maxLogBytes is positive, the store deletes its oldest commit log files
-// above that size.
+// above that size. The sets of large rounds have their own log file size and the default intervals.
 func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine.Options, error) {
-	for _, s := range optionSets {
+	for _, s := range slices.Concat(optionSets, largeSets) {
 		if s.name != name {
 			continue
 		}
 		o := s.options
-		o.CommitLogFileBytes = LargestFileBytes / 4 << (seed % 3)
 		l.apply(&o)
 		o.ConsumeQueueFileBytes = 20 * int64(100+seed%50) // a queue entry takes 20 bytes
 		o.ConsumeQueueExtFileBytes = 3000 + int64(seed%50)
 		o.IndexSlots, o.IndexItems = 500, 2000+int(seed%1000)
-		o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval = 5*time.Millisecond, 2, 50*time.Millisecond
-		o.CommitInterval = 5 * time.Millisecond
-		o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = 20*time.Millisecond, 100*time.Millisecond
+		if o.CommitLogFileBytes == largeFileBytes {
+			o.IndexSlots = 500_000 // many pages, of which the keys leave some unused
+		} else {
+			o.CommitLogFileBytes = LargestFileBytes / 4 << (seed % 3)
+			o.TransientBuffers, o.TransientBufferBytes = 6, o.CommitLogFileBytes
+			o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval = 5*time.Millisecond, 2, 50*time.Millisecond
+			o.CommitInterval = 5 * time.Millisecond
+			o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = 20*time.Millisecond, 100*time.Millisecond
+		}
 		o.MaxMappedQueues = 3 // of 12; sets with extension files map all queues
-		o.TransientBuffers, o.TransientBufferBytes = 6, o.CommitLogFileBytes
 		// Use long timeouts, so that a process stalled on a busy machine does not fail the run.
 		o.PageCacheBusyTimeout, o.SyncFlushTimeout = time.Minute, time.Minute
 		o.MaxLogBytes, o.Destroy = maxLogBytes, s.destroy
@@ -84,5 +89,6 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine
 	return engine.Options{}, fmt.Errorf("torture: unknown option set %q", name)
 }
 
-// LargestFileBytes is the largest commit log file size that the crash test uses, for any seed.
+// LargestFileBytes is the largest commit log file size that the crash test uses, for any seed,
+// unless Options.Large is set.
 const LargestFileBytes = 256 << 10

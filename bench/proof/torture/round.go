@@ -42,6 +42,8 @@ type Session struct {
 	Writers int    `json:"writers"`
 	// PauseUs is the time in microseconds that a writer sleeps after each put.
 	PauseUs int `json:"pauseUs,omitempty"`
+	// RestAfter, if positive, is the number of acknowledged puts after which each writer pauses once.
+	RestAfter int `json:"restAfter,omitempty"`
 	// Acks is the number of acknowledged puts after which the crash is triggered. Two flags change
 	// that moment. InOpen triggers the crash while the store is opening, before any put. InClose
 	// triggers it while the store is closing, after the puts.
@@ -96,8 +98,14 @@ type Round struct {
 // arguments. Round numbers start at 1. The parameter "acks" is the maximum number of puts that a
 // child process makes before its crash is triggered.
 func planRound(seed uint64, number, acks int) Round {
+	return planWith(seed, number, optionSets, func(rng *rand.Rand, _ int) int { return logUniform(rng, acks) })
+}
+
+// planWith returns the plan for a round that uses one of the given option sets. The function acks
+// draws Session.Acks for the session with the given index.
+func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Rand, session int) int) Round {
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
-	r := Round{Number: number, Set: optionSets[number%len(optionSets)].name}
+	r := Round{Number: number, Set: sets[number%len(sets)].name}
 	sessions := 1
 	switch n := rng.IntN(8); {
 	case n == 0:
@@ -110,7 +118,8 @@ func planRound(seed uint64, number, acks int) Round {
 		if i > 0 {
 			ending = endings[rng.IntN(2)] // kill or power failure, to interrupt recovery
 		}
-		r.Sessions = append(r.Sessions, planSession(rng, ending, acks, hasRealDelays(seed, number)))
+		writers := 1 + rng.IntN(maxWriters)
+		r.Sessions = append(r.Sessions, planSession(rng, ending, writers, acks(rng, i), hasRealDelays(seed, number)))
 	}
 	r.Check = randomOverrides(rng, hasRealDelays(seed, number), false)
 	for i, s := range r.Sessions {
@@ -124,9 +133,9 @@ func planRound(seed uint64, number, acks int) Round {
 
 // planSession returns a random plan for a child process that terminates in the given way. If the
 // slow argument is true, its delayed messages may have nonzero delays.
-func planSession(rng *rand.Rand, ending Ending, acks int, slow bool) Session {
+func planSession(rng *rand.Rand, ending Ending, writers, acks int, slow bool) Session {
 	s := Session{
-		Ending: ending, Writers: 1 + rng.IntN(maxWriters), Acks: logUniform(rng, acks),
+		Ending: ending, Writers: writers, Acks: acks,
 		SyncedOnly: rng.IntN(4) == 0, Seed: rng.Uint64(), KeepCache: rng.IntN(2) == 0,
 		NoSpaceCalls: 1 + rng.IntN(12), MoreAcks: 100 + rng.IntN(300), Calls: logUniform(rng, 40), DelayUs: logUniform(rng, 3_000),
 	}

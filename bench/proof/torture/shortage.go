@@ -58,6 +58,10 @@ func (c *child) endureShortage(s *engine.Store) {
 	first := s.Snapshot().CommitLog.MinOffset
 	end, err := c.beginShortage(plan.Of)
 	if err == nil {
+		// A large log has so much space in reserve that a short shortage would go unnoticed.
+		for c.Large && !c.starved.Load() && c.acks.Load() < int64(c.Session.Acks) {
+			time.Sleep(shortPause)
+		}
 		time.Sleep(time.Duration(plan.Ms) * time.Millisecond)
 		err = end()
 	}

@@ -27,6 +27,9 @@ type Options struct {
 	// exceed the amount of data written between two checks of the store. Zero means that nothing is
 	// deleted.
 	MaxLogBytes int64
+	// Large makes each round write tens of megabytes to a new store with large log files. Acks is
+	// then ignored, and MaxLogBytes must be zero.
+	Large bool
 	// Commands makes the test kill maintenance commands (repair, delete-expired and delete-topic)
 	// instead of a store that is serving puts. The Acks and MaxLogBytes fields are then ignored.
 	Commands bool
@@ -60,10 +63,13 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	if o.Commands {
 		return runCommands(ctx, o)
 	}
-	content := &content{o.Seed}
+	content := &content{o.Seed, o.Large}
 	path, err := filepath.Abs(o.Dir) // the store names its files by absolute paths
 	if err != nil {
 		return nil, err
+	}
+	if o.Large {
+		path = filepath.Join(path, "large")
 	}
 	dir := directory(path)
 	from, ledger, err := dir.start(o.Seed, o.From)
@@ -78,13 +84,9 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	start := time.Now()
 	err = r.rounds(ctx, start)
 	s.Seconds = time.Since(start).Seconds()
-	s.Deleted = ledger.firstLive()
-	s.Stored, s.LogBytes = len(ledger.Records)-s.Deleted, ledger.end()-ledger.Min
-	for f := range ledger.byID {
-		if f.kind == delivered {
-			s.Delivered++
-		}
-	}
+	s.Deleted = r.ledger.firstLive()
+	s.Stored, s.LogBytes = len(r.ledger.Records)-s.Deleted, r.ledger.end()-r.ledger.Min
+	s.Delivered += r.ledger.deliveries()
 	return s, err
 }
 
@@ -102,7 +104,11 @@ type run struct {
 func (r *run) rounds(ctx context.Context, start time.Time) error {
 	var last Round
 	for n := 0; n < r.Rounds && (n == 0 || r.Duration == 0 || time.Since(start) < r.Duration); n++ {
-		last = planRound(r.Seed, r.summary.Next, r.Acks)
+		if r.Large {
+			last = planLargeRound(r.Seed, r.summary.Next)
+		} else {
+			last = planRound(r.Seed, r.summary.Next, r.Acks)
+		}
 		if r.Progress != nil {
 			r.Progress(n, last)
 		}
@@ -115,6 +121,9 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 			return r.recordViolation(v, last)
 		}
 		r.summary.Next++
+	}
+	if r.Large { // no store is left
+		return nil
 	}
 	var v violations
 	if err := r.check(ctx, &v, last, nil); err != nil || len(v) == 0 {
@@ -143,7 +152,7 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	for i, session := range round.Sessions {
 		h := &history{
 			childSpec: childSpec{
-				Round: round.Number, Number: i, Set: round.Set, Session: session, Seed: r.Seed, MaxLogBytes: r.MaxLogBytes,
+				Round: round.Number, Number: i, Set: round.Set, Session: session, Seed: r.Seed, MaxLogBytes: r.MaxLogBytes, Large: r.Large,
 				Image: r.dir.image(), Clone: r.dir.clone(), Record: session.keepsCache() && i < len(round.Sessions)-1, Fault: r.Fault,
 			},
 			puts: make(map[messageID]eventKind), recovered: -1,
@@ -173,6 +182,11 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	}
 	if err := r.corrupt(ctx, v, round, options); err != nil || len(*v) > 0 {
 		return err
+	}
+	if r.Large {
+		if err := r.discardStore(); err != nil {
+			return err
+		}
 	}
 	return r.dir.saveSnapshot(round.Number+1, r.ledger)
 }

@@ -30,6 +30,7 @@ type writer struct {
 	next         uint64
 	used         map[uint64]bool // upcoming sequence numbers that were already sent in a batch
 	short        bool            // the current put began before the store had recovered from a shortage
+	rested       bool            // the writer has paused as Session.RestAfter plans
 	syncFailures int             // puts rejected because a sync failed
 }
 
@@ -80,7 +81,7 @@ func (w *writer) putBatch(first messageID) {
 			continue
 		}
 		other := w.content.message(id)
-		if other.Topic == m.Topic && other.QueueID == m.QueueID && bytes+len(other.Body) <= maxBatchBytes {
+		if other.Topic == m.Topic && other.QueueID == m.QueueID && bytes+len(other.Body) <= maxBatchBytes*w.content.scale() {
 			batch, puts, bytes = append(batch, *other), append(puts, put{ID: id}), bytes+len(other.Body)
 			w.used[sequence] = true
 		}
@@ -99,6 +100,9 @@ func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
 	}
 	if err == nil {
 		e.Kind = acked
+		if w.first != nil {
+			w.first.checkAllocated(results[len(results)-1])
+		}
 		for i, r := range results {
 			puts[i].Offset, puts[i].QueueOffset, puts[i].Size = r.PhysicalOffset, r.QueueOffset, int64(r.Size)
 		}
@@ -120,6 +124,7 @@ func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
 	case errors.Is(err, engine.ErrSyncFailed) && w.Session.Ending == endSyncFail:
 		w.syncFailures++
 	case errors.Is(err, engine.ErrDiskFull) && w.Session.Ending == endDiskFull, w.short && causedBy(err, w.Session.Shortage.Of):
+		w.starved.Store(true)
 		time.Sleep(shortPause)
 	default:
 		w.violation("unexpected error from the put of %v: %v", puts[0].ID, err)
@@ -143,6 +148,9 @@ const shortPause = 200 * time.Microsecond
 // store has recovered from any shortage.
 func (w *writer) pause() {
 	pause := time.Duration(w.Session.PauseUs) * time.Microsecond
+	if after := w.Session.RestAfter; after > 0 && !w.rested && w.acks.Load() >= int64(after) {
+		w.rested, pause = true, restTime
+	}
 	if w.acks.Load() >= int64(w.Session.Acks) {
 		<-w.resumed
 		pause = max(pause, shortPause)

@@ -1,0 +1,135 @@
+package torture
+
+import (
+	"errors"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"commitlab/engine"
+	"commitlab/engine/enginetest"
+)
+
+const (
+	// largeFileBytes is the size of the log files in large rounds. It exceeds the 64 MiB that a new
+	// log allocates at first.
+	largeFileBytes = 72 << 20
+	// largeScale is the factor by which bodies are longer in large rounds. They average 60 KiB.
+	largeScale = 32
+	// largeAcks is the most puts before a crash is triggered. They reach into the second log file.
+	largeAcks = 1400
+	// restTime is a pause after which the store no longer takes the writers to be fast. The average
+	// rate decays within half a second, and the store looks at it at least once per second.
+	restTime = 1500 * time.Millisecond
+)
+
+// largeSets are the option sets of large rounds. Their number is coprime with that of the endings.
+var largeSets = []optionSet{
+	{"async-large", engine.DestroyBackground, engine.Options{
+		CommitLogFileBytes: largeFileBytes, Flush: engine.FlushAsync,
+	}},
+	{"async-large-cold", engine.DestroyBackground, engine.Options{
+		CommitLogFileBytes: largeFileBytes, Flush: engine.FlushAsync, ColdAfterBytes: 8 << 20,
+	}},
+	{"sync-large", engine.DestroyBackground, engine.Options{
+		CommitLogFileBytes: largeFileBytes, Flush: engine.FlushSync, SyncPath: engine.SyncPwrite,
+	}},
+}
+
+// planLargeRound is like planRound for a large round. The first session ends anywhere in the first
+// log file or early in the second. With asynchronous flush, its writers sometimes rest just before
+// that, so that the crash finds them slow but still within huge pages.
+func planLargeRound(seed uint64, number int) Round {
+	r := planWith(seed, number, largeSets, func(rng *rand.Rand, session int) int {
+		if session == 0 {
+			return 1 + rng.IntN(largeAcks)
+		}
+		return logUniform(rng, largeAcks/2)
+	})
+	r.Corruption = "" // needs more log files
+	r.Check.MaxBodyBytes = largeBody * largeScale
+	for i := range r.Sessions {
+		r.Sessions[i].Overrides.MaxBodyBytes = r.Check.MaxBodyBytes
+	}
+	if s := &r.Sessions[0]; s.Seed%3 == 0 && !s.InOpen && strings.HasPrefix(r.Set, "async") {
+		s.RestAfter = max(s.Acks-2*maxWriters, 0)
+	}
+	return r
+}
+
+// discardStore replaces the store with an empty one.
+func (r *run) discardStore() error {
+	r.summary.Delivered += r.ledger.deliveries()
+	r.ledger = newLedger(r.Seed)
+	return errors.Join(os.RemoveAll(r.dir.store()), os.Mkdir(r.dir.store(), 0o755))
+}
+
+// These conditions appear in the summary, with the number of sessions in which they occurred.
+const (
+	firstExtended = "allocation of the first log file extended"
+	firstStarved  = "no space to allocate blocks of the first log file"
+)
+
+// A firstFile is a Disk that follows how much of the first log file this process has allocated. The
+// store cannot rely on what an earlier process did, because a power failure may have undone it.
+type firstFile struct {
+	enginetest.Disk
+	*reporter
+
+	mu                sync.Mutex
+	allocated         int64 // guarded by mu; bytes from the start of the file
+	extended, starved bool  // guarded by mu; whether these conditions have been reported
+}
+
+func isFirstLogFile(f *os.File) bool {
+	return strings.HasSuffix(f.Name(), filepath.Join("commitlog", fileName(0)))
+}
+
+// Fallocate implements enginetest.Disk.
+func (d *firstFile) Fallocate(f *os.File, size int64) error {
+	err := d.Disk.Fallocate(f, size)
+	if !isFirstLogFile(f) {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err != nil {
+		d.note(firstStarved, &d.starved)
+		return err
+	}
+	if 0 < d.allocated && d.allocated < size {
+		d.note(firstExtended, &d.extended)
+	}
+	d.allocated = max(d.allocated, size)
+	return nil
+}
+
+// PunchHole implements enginetest.Disk.
+func (d *firstFile) PunchHole(f *os.File, off, n int64) error {
+	if isFirstLogFile(f) {
+		d.mu.Lock()
+		d.allocated = min(d.allocated, off)
+		d.mu.Unlock()
+	}
+	return d.Disk.PunchHole(f, off, n)
+}
+
+// note reports a condition unless that has been done. The caller holds mu.
+func (d *firstFile) note(condition string, reported *bool) {
+	if !*reported {
+		*reported = true
+		d.report(event{Kind: tested, Text: condition})
+	}
+}
+
+// checkAllocated reports a violation if a record was put where the first log file has no blocks.
+func (d *firstFile) checkAllocated(r engine.PutResult) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if end := r.PhysicalOffset + int64(r.Size); end <= largeFileBytes && end > d.allocated {
+		d.violation("a record ends at log offset %d, but only %d bytes of its file are allocated", end, d.allocated)
+	}
+}
