@@ -203,7 +203,7 @@ func (s *Session) progress(doing string) {
 func (s *Session) Pid() int { return s.store.Pid() }
 
 // Reopen starts a new process on the store's directory after StepAndKill, and returns how long it
-// took to open. Call ReadAll before the next step.
+// took to open. The consumer groups resume only after ReadAll.
 func (s *Session) Reopen(ctx context.Context) (opening time.Duration, err error) {
 	began := time.Now()
 	err = s.launch(ctx)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"commitlab/bench/load/driver"
+	"commitlab/bench/load/machine/disk"
 	"commitlab/bench/load/target/enginestore"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
@@ -19,13 +21,18 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if slices.Contains(os.Args, "serve") {
-		if enginestore.Serve(os.Stdin, os.Stdout) != nil {
-			os.Exit(1)
-		}
-		return
+	var err error
+	switch {
+	case slices.Contains(os.Args, "serve"):
+		err = enginestore.Serve(os.Stdin, os.Stdout)
+	case slices.Contains(os.Args, "emulate-disk"):
+		err = disk.Serve()
+	default:
+		os.Exit(m.Run())
 	}
-	os.Exit(m.Run())
+	if err != nil {
+		log.Fatal(err)
+	}
 }
 
 func optionsFor(t *testing.T, load workload.Spec, rate float64, set map[string]string) Options {
