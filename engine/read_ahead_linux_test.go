@@ -136,6 +136,25 @@ func TestReadAhead_Recovery(t *testing.T) {
 	}
 }
 
+func TestRecovery_DropsOldDataThatItHasRead(t *testing.T) {
+	const logBytes = 3 * scannedBytes
+	dir, o := t.TempDir(), scanned(Options{ColdAfterBytes: 2 << 20})
+	s := openStore(t, dir, o)
+	fillAndEvict(t, s, logBytes, 100_000)
+	if stat, err := s.log.CacheStat(); err != nil || stat.CachedPages*int64(os.Getpagesize()) > logBytes/2 {
+		t.Skipf("cannot evict the log or count its pages: %d are cached, %v", stat.CachedPages, err)
+	}
+	if err := errors.Join(s.Close(), os.RemoveAll(filepath.Join(dir, "consumequeue")), os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	s = openStore(t, dir, o)
+	stat, err := s.log.CacheStat()
+	if cached := stat.CachedPages * int64(os.Getpagesize()); err != nil || cached > logBytes*2/3 {
+		t.Errorf("%d of the log's %d bytes are cached: %v", cached, logBytes, err)
+	}
+	checkDerived(t, s)
+}
+
 // The repair of a queue reads all its entries, and is repeated every second until it succeeds.
 func TestReadAhead_RepairOfAQueue(t *testing.T) {
 	const entries = 30_000

@@ -79,8 +79,11 @@ func (o *opener) rebuild() error {
 // dispatched reports that the rebuild has processed the given number of additional bytes. It
 // returns an error if the rebuild belongs to an offline repair that has been canceled.
 func (o *opener) dispatched(bytes int64) error {
-	if o.meter.Add(bytes, false); o.store.isStaged() {
-		return o.store.offline.ctx.Err()
+	s := o.store
+	at := s.dispatch.Offset()
+	s.log.DropBehind(at-bytes, min(at, s.log.Flushed(), o.end.Offset-s.opt.ColdAfterBytes))
+	if o.meter.Add(bytes, false); s.isStaged() {
+		return s.offline.ctx.Err()
 	}
 	return nil
 }

@@ -300,8 +300,12 @@ func (o *opener) scan(files int) error {
 			s.offline.visit(rec)
 		}
 	}
+	var dropFrom int64
+	if !o.clean && s.dispatch != nil { // keep what the rebuild reads first
+		dropFrom = o.start.Dispatch + s.opt.ColdAfterBytes/2
+	}
 	scans, err := s.log.Scan(commitlog.ScanOptions{
-		From: o.start.File, Offset: o.start.Offset, Workers: s.opt.recoveryWorkers,
+		From: o.start.File, Offset: o.start.Offset, DropFrom: dropFrom, Workers: s.opt.recoveryWorkers,
 		History: h, Unchecked: s.opt.DisableRecoverCRC, Visit: visit, Read: o.meter.Add,
 		// Light queue offsets are collected only in the cases that use them.
 		Light: s.queues == nil || o.start.Partial || !o.saved.Positions.Known || o.full,

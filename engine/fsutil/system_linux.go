@@ -43,6 +43,10 @@ func evict(fd int, off, n int64) error {
 	return unix.Fadvise(fd, off, n, unix.FADV_DONTNEED)
 }
 
+func disableReadAhead(fd int) {
+	_ = unix.Fadvise(fd, 0, 0, unix.FADV_RANDOM) // only a hint
+}
+
 // createUnnamed creates an unnamed file (O_TMPFILE) in the directory of path.
 func createUnnamed(path string) (*os.File, error) {
 	fd, err := OpenDescriptor(filepath.Dir(path), unix.O_TMPFILE|unix.O_RDWR, 0o644)
@@ -127,7 +131,7 @@ func OpenUncached(path string) (f *os.File, direct bool, err error) {
 		return nil, false, err
 	}
 	err = withDescriptor(f, func(fd int) error {
-		_ = unix.Fadvise(fd, 0, 0, unix.FADV_RANDOM) // only a hint
+		disableReadAhead(fd)
 		set, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
 		if err == nil {
 			_, err = unix.FcntlInt(uintptr(fd), unix.F_SETFL, set|unix.O_DIRECT)

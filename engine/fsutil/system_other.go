@@ -19,6 +19,8 @@ func punchHole(int, int64, int64) error { return errors.ErrUnsupported }
 
 func syncfs(int) error { return errors.ErrUnsupported }
 
+func disableReadAhead(int) {}
+
 func evict(int, int64, int64) error { return errors.ErrUnsupported }
 
 func createUnnamed(string) (*os.File, error) { return nil, errors.ErrUnsupported }

@@ -133,6 +133,22 @@ func (c *PageCache) advance(from *int64, limit int64, name, fallback string, cal
 	return int(end - pos)
 }
 
+// DropBehind keeps a pass of recovery from filling memory, which would make the kernel evict the
+// consume queues that recovery needs next. The pass has just advanced from one log offset to
+// another. If it has completed any steps by that, they are dropped from the page cache, unless old
+// data can only be read through it. It is safe for concurrent use.
+func (l *Log) DropBehind(from, to int64) {
+	for f := l.queue.Find(from); f != nil && f.Base() < to && l.blocks != nil; f = l.queue.Find(f.End()) {
+		pos, end := max(from-f.Base(), 0)&^(pageCacheStep-1), f.Size()
+		if to < f.End() {
+			end = (to - f.Base()) &^ (pageCacheStep - 1)
+		}
+		if pos < end && !f.Missing() {
+			_ = f.Drop(pos, end-pos) // a failure only costs memory
+		}
+	}
+}
+
 // Evict flushes the log and asks the kernel to drop its files from the page cache, so that
 // tests can read from the disk. CacheStat shows how many pages remain cached.
 func (l *Log) Evict() error {

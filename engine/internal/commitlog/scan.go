@@ -81,8 +81,11 @@ type ScanOptions struct {
 	Workers int // number of files to scan concurrently
 	// Offset is a log offset before which nothing needs to be verified. The scan starts there if
 	// that saves much work and a valid record is there, and otherwise at the beginning of the file.
-	Offset  int64
-	History History
+	Offset int64
+	// DropFrom, if positive, is the log offset from which durable data leaves the page cache once it
+	// is verified.
+	DropFrom int64
+	History  History
 	// Light makes the scan also collect the offsets of RocketMQ light message queues (LMQ), which
 	// are stored in each record's properties.
 	Light bool
@@ -188,6 +191,9 @@ const progressBytes = 8 << 20
 func (s *scanner) progress(pos int64) {
 	if s.opt.Read != nil {
 		s.opt.Read(pos-s.read, false)
+	}
+	if base := s.file.Base(); s.opt.DropFrom > 0 {
+		s.log.DropBehind(max(base+s.read, s.opt.DropFrom), min(base+pos, s.opt.History.Durable))
 	}
 	s.read = pos
 }

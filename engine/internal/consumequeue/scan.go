@@ -68,11 +68,12 @@ func scan(files []*segment.File, from int, complete bool, logger *slog.Logger) (
 	return s, nil
 }
 
-// Read sizes for scanning a queue file. The first read is small, because most queues are short.
+// Read sizes for scanning a queue file. A search reads a page at a time. Otherwise the first read
+// covers a short queue in one request to the disk, and each further read is twice as large.
 const (
-	firstPieceBytes = 4096 / EntryBytes * EntryBytes
-	pieceGrowth     = 4
-	pieceBytes      = pieceGrowth * pieceGrowth * firstPieceBytes
+	searchPieceBytes = pageBytes / EntryBytes * EntryBytes
+	firstPieceBytes  = 4 * searchPieceBytes
+	pieceBytes       = 4 * firstPieceBytes
 )
 
 var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
@@ -83,7 +84,11 @@ func (s *scanned) walk(f *segment.File, complete bool) error {
 	room := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(room)
 	s.end, s.zeros = f.Base(), true
-	for size := int64(firstPieceBytes); s.end < f.End(); size = min(size*pieceGrowth, pieceBytes) {
+	size := int64(firstPieceBytes)
+	if complete {
+		size = searchPieceBytes
+	}
+	for ; s.end < f.End(); size = min(2*size, pieceBytes) {
 		piece := room[:min(size, f.End()-s.end)]
 		if err := peek(f, piece, s.end-f.Base()); err != nil {
 			return err
@@ -97,7 +102,7 @@ func (s *scanned) walk(f *segment.File, complete bool) error {
 			if err := s.skip(f); err != nil {
 				return err
 			}
-			complete, size = false, firstPieceBytes/pieceGrowth
+			complete, size = false, searchPieceBytes/2
 		}
 	}
 	return nil
@@ -106,7 +111,7 @@ func (s *scanned) walk(f *segment.File, complete bool) error {
 // skip advances the scan to less than a page before the last message of f, with a binary search.
 // Corrupt entries that it passes are found and rebuilt when they are read, as in earlier files.
 func (s *scanned) skip(f *segment.File) error {
-	for end := f.End(); end-s.end > firstPieceBytes; {
+	for end := f.End(); end-s.end > searchPieceBytes; {
 		var b [EntryBytes]byte
 		mid := s.end + (end-s.end)/EntryBytes/2*EntryBytes
 		if err := peek(f, b[:], mid-f.Base()); err != nil {
