@@ -60,6 +60,8 @@ func (t *Table) Hurry() { t.paced.Store(false) }
 
 // eachPaced is like eachParallel, for work that takes seconds if there are very many queues. While
 // the store is in service it uses half of one CPU, so that producers and consumers are not delayed.
+// On a busy disk, one item after the other can take any time, and recovery would have to repeat all
+// that the log gains meanwhile. Pacing therefore ends after an eighth of SyncDistance.
 // It returns only the first error, because a full disk can fail thousands of queues.
 func eachPaced[T any](t *Table, items []T, f func(*T) error) error {
 	var first atomic.Pointer[error]
@@ -70,12 +72,15 @@ func eachPaced[T any](t *Table, items []T, f func(*T) error) error {
 		}
 		return nil
 	}
-	for began := time.Now(); len(items) > 0 && t.paced.Load() && t.opt.usage.buffered.Load() > 0; items = items[1:] {
-		if time.Since(began) >= paceSlice {
-			time.Sleep(paceSlice)
-			began = time.Now()
+	if len(items) > 0 && t.paced.Load() && t.opt.usage.buffered.Load() > 0 {
+		deadline := t.logEnd() + t.SyncDistance()/8
+		for began := time.Now(); len(items) > 0 && t.paced.Load() && t.logEnd() < deadline; items = items[1:] {
+			if time.Since(began) >= paceSlice {
+				time.Sleep(paceSlice)
+				began = time.Now()
+			}
+			do(&items[0])
 		}
-		do(&items[0])
 	}
 	eachParallel(items, do)
 	if err := first.Load(); err != nil {

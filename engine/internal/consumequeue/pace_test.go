@@ -1,7 +1,10 @@
 package consumequeue
 
 import (
+	"errors"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -49,5 +52,28 @@ func TestFlusher_SyncsInBatchesThatFollowTheLog(t *testing.T) {
 		if seen-first != queues || c.calls(mmaptest.OpSyncFS) != 1 || largest != want.largest {
 			t.Errorf("%s: %d syncs, at most %d at once, and %d of the file system", name, seen-first, largest, c.calls(mmaptest.OpSyncFS))
 		}
+	}
+}
+
+// Each item takes as long as the log needs to grow by SyncDistance, as on a saturated disk.
+func TestEachPaced_EndsWhenTheLogHasGrownTooFar(t *testing.T) {
+	c := newCrowd(t, 2*leastBatch, 2, 100)
+	var started atomic.Int64
+	c.logEnd = func() int64 { return started.Load() * c.SyncDistance() }
+	together := make(chan struct{})
+	err := eachPaced(c.Table, make([]int, 3), func(*int) error {
+		if started.Add(1) == 1 {
+			return nil
+		}
+		select {
+		case together <- struct{}{}:
+		case <-together:
+		case <-time.After(time.Minute):
+			return errors.New("the remaining items still run one after the other")
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }
