@@ -13,10 +13,10 @@ import (
 const (
 	// Writing logBytesPerQueue takes several times as long as the sync of one queue.
 	logBytesPerQueue = 4 << 20
-	// mostLogBytes takes about two seconds to read from a slow disk.
-	mostLogBytes = 256 << 20
+	// Recovery reads up to twice mostLogBytes, two times. That takes four seconds on a slow disk.
+	mostLogBytes = 128 << 20
 	// leastLogBytesPerQueue keeps very many queues from taking much of the disk's throughput.
-	leastLogBytesPerQueue = 8 * pageBytes
+	leastLogBytesPerQueue = 16 * pageBytes
 )
 
 // SyncDistance returns the number of bytes by which the commit log should grow from one sync of all
