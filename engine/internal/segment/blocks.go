@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+
+	"commitlab/engine/fsutil"
 )
 
 // maxAheadBytes limits how far ahead of the writer the disk blocks of a Stepwise file are
@@ -54,6 +56,12 @@ func (f *File) reserveBlocks(end int64) error {
 		return err
 	}
 	to := f.opt.reserve(f.base, end)
+	// If fallocate fails on ext4, the file keeps all the space that was left. The queues need some.
+	if f.opt.Allocate == Fallocate {
+		if disk, err := fsutil.Usage(f.Path()); err == nil && disk.Total > 0 && to-end > int64(disk.Available/2) {
+			to = f.opt.blocks(end)
+		}
+	}
 	err := f.withFile(func(file *os.File) error {
 		err := f.opt.Disk.Fallocate(file, to)
 		if least := f.opt.blocks(end); err != nil && least < to { // the disk may be almost full

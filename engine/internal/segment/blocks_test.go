@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -111,6 +112,25 @@ func TestReserve_AllocatesTheFirstFileOfALog(t *testing.T) {
 				t.Errorf("with space: allocated %v, error %v", disk.sizes, err)
 			}
 		}
+	}
+}
+
+func TestAllocateTo_ReservesNothingAheadOnANearlyFullDisk(t *testing.T) {
+	usage, err := fsutil.Usage(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	end := min(int64(usage.Available), 1<<41)&^(hugePageBytes-1) + 2*leastReserveBytes
+	if end <= int64(usage.Available) {
+		t.Skip("the disk has more free space than a file can hold")
+	}
+	o, _ := newOptions()
+	disk := &allocations{}
+	o.FileBytes, o.Mapper, o.Disk = 2*end, mmap.OS, disk
+	f := newFileAt(t, o, 0)
+	disk.sizes = nil
+	if err := f.AllocateTo(end); err != nil || !slices.Equal(disk.sizes, []int64{end}) {
+		t.Errorf("allocated %v, want only %d; error %v", disk.sizes, end, err)
 	}
 }
 
