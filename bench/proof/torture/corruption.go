@@ -3,12 +3,14 @@ package torture
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 
 	"commitlab/engine"
+	"commitlab/engine/fsutil"
 	"commitlab/engine/message"
 )
 
@@ -31,7 +33,7 @@ const (
 )
 
 // corrupt applies the round's corruption to the closed store, checks what readers get, and restores
-// the original bytes. It does nothing while the log has no old file.
+// the original bytes. It does nothing while the log has no old file, or if Open would read the place.
 func (r *run) corrupt(ctx context.Context, v *violations, round Round, o engine.Options) error {
 	fileBytes := o.CommitLogFileBytes
 	live := r.ledger.Records[r.ledger.firstLive():]
@@ -57,6 +59,9 @@ func (r *run) corrupt(ctx context.Context, v *violations, round Round, o engine.
 	if round.Corruption == blockZeroed {
 		at, changed = at/blockBytes*blockBytes, make([]byte, blockBytes)
 	}
+	if between, err := betweenIndexFiles(r.dir.store(), base+at, base+at+int64(len(changed))); between || err != nil {
+		return err
+	}
 	if err := overwrite(path, at, changed); err != nil {
 		return err
 	}
@@ -70,6 +75,28 @@ func (r *run) corrupt(ctx context.Context, v *violations, round Round, o engine.
 		}
 		return restore() // before the audit
 	})
+}
+
+// betweenIndexFiles reports whether the log offsets [from, to) overlap the range from the last record
+// of one index file to the first of the next. Open reads those ranges to detect a missing index file,
+// and fails if it finds corruption there.
+func betweenIndexFiles(store string, from, to int64) (bool, error) {
+	paths, err := filepath.Glob(filepath.Join(store, "index", "*"))
+	if err != nil {
+		return false, err
+	}
+	var last int64
+	for _, path := range paths {
+		var header [32]byte // two times, then the log offsets of the first and the last record
+		if _, err := fsutil.Peek(path, header[:], 0); err != nil {
+			return false, err
+		}
+		if first := int64(binary.BigEndian.Uint64(header[16:])); from < first && to > last {
+			return true, nil
+		}
+		last = int64(binary.BigEndian.Uint64(header[24:]))
+	}
+	return false, nil
 }
 
 // checkNearCorruption reads a record of a corrupt file by queue, by log offset and by key. If the
