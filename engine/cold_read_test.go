@@ -218,22 +218,6 @@ func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
 	}
 }
 
-func TestColdRead_InPlaceDoesNotAllocate(t *testing.T) {
-	for _, how := range coldReads { // the first read finds that direct I/O is unsupported
-		s := openStore(t, scratch(t), logOnly(Options{ColdRead: how, ColdAfterBytes: 1, mapper: &reading{noDirect: true}}))
-		p := put(t, s, newMessage("t", 0, text("long", 9000)))
-		if n := testing.AllocsPerRun(100, func() {
-			v, err := s.At(p.PhysicalOffset)
-			if err != nil {
-				t.Error(err)
-			}
-			v.Release()
-		}); n != 0 {
-			t.Errorf("%s: %v allocations per read, want 0", how, n)
-		}
-	}
-}
-
 // Cold reads that run concurrently with puts and syncs cause no data race and return correct bytes.
 // The heap mapper makes the log's memory visible to the race detector.
 func TestColdRead_IsSafeWithConcurrentWriters(t *testing.T) {

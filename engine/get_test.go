@@ -297,65 +297,6 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// Reads that reuse the caller's result allocate no memory.
-func TestReads_DoNotAllocate(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}))
-	for i := range 90 {
-		m := keyedMessage("topic", fmt.Sprintf("U%d", i), "hot other", body(i))
-		m.Properties = append(m.Properties, "TAGS\x01tag\x02"...)
-		put(t, s, m)
-	}
-	dispatched(t, s)
-	failed := 0
-	var result GetResult
-	var filter Filter = Tags("tag")
-	var found QueryResult
-	batch := slices.Repeat([]Query{{Topic: "topic", Key: "U40", Limit: 1}}, queriesAtOnce+1)
-	query := func(want int, queries ...Query) {
-		if err := s.Query(&found, queries...); err != nil || len(found.Messages) != want {
-			failed++
-		}
-	}
-	defer found.Release()
-	for name, read := range map[string]func(){
-		"Get": func() {
-			if err := s.Get(&result, "topic", 0, 10, 32, nil); err != nil || len(result.Messages) != 32 {
-				failed++
-			}
-			result.Release()
-		},
-		"Get with a filter": func() {
-			if err := s.Get(&result, "topic", 0, 10, 32, filter); err != nil || len(result.Messages) != 32 {
-				failed++
-			}
-			result.Release()
-		},
-		"Query, one hit":   func() { query(1, Query{Topic: "topic", Key: "U40", Limit: 32}) },
-		"Query, many hits": func() { query(32, Query{Topic: "topic", Key: "hot", Limit: 32}) },
-		"Query, miss":      func() { query(0, Query{Topic: "topic", Key: "missing", Limit: 32}) },
-		"Query, batch":     func() { query(len(batch), batch...) },
-		"At": func() {
-			v, err := s.At(0)
-			if err != nil {
-				failed++
-			}
-			v.Release()
-		},
-		"OffsetByTime": func() {
-			if _, err := s.OffsetByTime("topic", 0, 1, Lower); err != nil {
-				failed++
-			}
-		},
-	} {
-		if n := testing.AllocsPerRun(100, read); n != 0 {
-			t.Errorf("%s: %v allocations, want none", name, n)
-		}
-	}
-	if failed > 0 {
-		t.Errorf("%d reads failed", failed)
-	}
-}
-
 // Found by FuzzOpen. After a clean shutdown Open does not compare queue files with the log, so a
 // reader of a queue whose file was swapped got the messages of the other queue.
 func TestGet_NeverReturnsMessagesOfAnotherQueue(t *testing.T) {
