@@ -185,14 +185,20 @@ func (l *Log) reserve(tail *segment.File, size int64) (dst []byte, bypass bool, 
 	if err != nil || l.window == nil || !l.window.Bypass(tail.Base()+tail.Wrote()) || l.pool != nil {
 		return dst, false, err
 	}
-	l.buffer = slices.Grow(l.buffer[:0], len(dst))
+	l.buffer = slices.Grow(l.buffer[:0], len(dst)+pageBytes)
 	return l.buffer[:size], true, nil
 }
 
 // writeRecords writes encoded records at the end of tail. As in message.Plan.Encode, the size and
 // the magic number come last, so that a killed process leaves no record that appears complete.
+//
+// It fills the last page with zeros, for which records must have capacity. If that page was prepared
+// long ago and has been evicted since, the kernel would otherwise read it while the puts wait.
 func writeRecords(tail *segment.File, records []byte) error {
 	const head = message.BlankBytes
+	n := int64(len(records))
+	records = records[:min((tail.Wrote()+n+pageBytes-1)&^(pageBytes-1), tail.Size())-tail.Wrote()]
+	clear(records[n:])
 	if err := tail.CheckLength(); err != nil {
 		return err
 	}

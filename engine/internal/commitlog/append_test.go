@@ -246,6 +246,9 @@ func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
 	if trace := heap.Trace(); trace[len(trace)-1] != (mmaptest.Event{Op: mmaptest.OpWrite, Path: l.queue.Last().Path(), Off: end, N: 8}) {
 		t.Errorf("the last call was %v", trace[len(trace)-1])
 	}
+	if trace := heap.Trace(); trace[len(trace)-2].Off+trace[len(trace)-2].N != pageBytes {
+		t.Errorf("%v does not end with its page, which the kernel would then have to read", trace[len(trace)-2])
+	}
 	batch, plans := []message.Message{*newMessage(20), *newMessage(30)}, make([]message.Plan, 2)
 	for i := range batch {
 		plans[i], _ = message.Prepare(&batch[i], message.Limits{})
