@@ -62,7 +62,7 @@ func newServices(s *Store) services {
 		{on: dispatching, loop: loop(s.dispatch, service.Options{Interval: dispatch.Interval, Nap: dispatch.Nap, Idle: s.dispatch.Idle, Waker: s.wakers.dispatch}), finish: s.dispatch.Finish},
 		{on: dispatching, loop: loop(s.lagWatch, service.Options{})},
 		{on: true, start: s.log.Start, finish: s.log.Stop},
-		{on: s.opt.ColdRead == ColdDirect, loop: loop(s.log.PageCache(s.neededFrom, mmap.FreeMemory()), service.Options{Interval: commitlog.PageCacheInterval, Idle: s.untilGrowth, Waker: s.wakers.pageCache})},
+		{on: s.opt.ColdRead == ColdDirect, loop: loop(s.log.PageCache(s.neededFrom, mmap.FreeMemory(), s.queueCacheBytes), service.Options{Interval: commitlog.PageCacheInterval, Idle: s.untilGrowth, Waker: s.wakers.pageCache})},
 		{on: dispatching && s.opt.RecoverFrom == RecoverDurable, loop: loop(newVolumeFlusher(s), service.Options{Interval: volumeInterval, Idle: s.untilGrowth, Waker: s.wakers.volume})},
 		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, service.Options{Interval: deliveryInterval, Idle: s.untilDelivery}), finish: s.delivery.Finish},
 		{on: true, loop: loop(s.disk, every(s.opt.CleanInterval))},
@@ -123,4 +123,12 @@ func (v services) stop() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// queueCacheBytes returns the page cache that the buffered consume queues need.
+func (s *Store) queueCacheBytes() int64 {
+	if s.queues == nil {
+		return 0
+	}
+	return s.queues.CacheBytes()
 }

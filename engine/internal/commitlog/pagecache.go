@@ -33,14 +33,15 @@ const (
 //	                  dropped             flushed       written back  appended
 //	                     │◄────────────── ColdAfterBytes ───────────►│
 //
-// While free memory is short, the cached part shrinks to as little as half of ColdAfterBytes. Old
-// data is then dropped even if it has not been dispatched, because the kernel would otherwise make
-// room by evicting the index and the queues as well.
+// While free memory is short, the cached part shrinks to as little as half of ColdAfterBytes, less
+// what the consume queues need. Old data is then dropped even if it has not been dispatched, because
+// the kernel would otherwise make room by evicting the index and the queues as well.
 type PageCache struct {
 	log *Log
 	// needed returns the log offset from which a reader in the store still needs the mapping.
 	needed               func() int64
 	free                 func() int64 // see mmap.FreeMemory
+	queueBytes           func() int64 // page cache that the consume queues need
 	writtenBack, dropped int64        // log offsets
 	// droppedAhead is the log offset up to which data that is still needed has been dropped. Its
 	// reader loads it again, so dropped passes over it a second time.
@@ -48,10 +49,13 @@ type PageCache struct {
 }
 
 // PageCache returns the service that manages the page cache of a recovered log. The needed function
-// returns the offset from which the log has yet to be scanned, and the free function the bytes of
-// free memory.
-func (l *Log) PageCache(needed, free func() int64) *PageCache {
-	return &PageCache{log: l, needed: needed, free: free, writtenBack: l.Committed(), dropped: l.Committed() - l.opt.ColdAfterBytes}
+// returns the offset from which the log has yet to be scanned, the free function the bytes of
+// free memory, and queueBytes the bytes of page cache that the consume queues need.
+func (l *Log) PageCache(needed, free, queueBytes func() int64) *PageCache {
+	return &PageCache{
+		log: l, needed: needed, free: free, queueBytes: queueBytes,
+		writtenBack: l.Committed(), dropped: l.Committed() - l.opt.ColdAfterBytes,
+	}
 }
 
 // Name implements service.Service.
@@ -92,10 +96,11 @@ func (c *PageCache) Step(time.Time) (int, error) {
 func (c *PageCache) keepFrom() int64 {
 	end, most := c.log.Committed(), c.log.opt.ColdAfterBytes
 	from := max(c.dropped, c.droppedAhead, c.log.Min(), end-most)
-	if from+pageCacheStep > end-most/2 {
+	least := max(most/2-c.queueBytes(), min(most/2, neededBytes))
+	if from+pageCacheStep > end-least {
 		return from
 	}
-	return min(from+c.missing(), end-most/2)
+	return min(from+c.missing(), end-least)
 }
 
 // missing returns the number of bytes by which free memory is short, or 0.

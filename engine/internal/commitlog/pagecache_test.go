@@ -16,7 +16,7 @@ func TestPageCache_DropsOnlyWhatFreeMemoryRequires(t *testing.T) {
 	})
 	l.readsDirectly.Store(true)
 	var free int64 // with nothing dropped
-	cache := l.PageCache(func() int64 { return math.MaxInt64 }, func() int64 { return free + l.dropped.Load() })
+	cache := l.PageCache(func() int64 { return math.MaxInt64 }, func() int64 { return free + l.dropped.Load() }, func() int64 { return 0 })
 	for l.Committed() < 19*mib {
 		mustAppend(t, l, 100_000)
 	}
@@ -45,7 +45,7 @@ func TestPageCache_DropsABacklogWhenMemoryIsShort(t *testing.T) {
 	})
 	l.readsDirectly.Store(true)
 	var needed, free int64
-	cache := l.PageCache(func() int64 { return needed }, func() int64 { return free })
+	cache := l.PageCache(func() int64 { return needed }, func() int64 { return free }, func() int64 { return 0 })
 	for l.Committed() < 25*mib {
 		mustAppend(t, l, 100_000)
 	}
@@ -66,6 +66,28 @@ func TestPageCache_DropsABacklogWhenMemoryIsShort(t *testing.T) {
 		if got := l.dropped.Load(); got != c.dropped || cache.dropped != c.behind {
 			t.Errorf("needed from %d with %d bytes free: dropped up to offset %d, and up to %d behind the reader; want %d and %d",
 				c.needed, c.free, got, cache.dropped, c.dropped, c.behind)
+		}
+	}
+}
+
+func TestPageCache_LeavesRoomForTheQueuesWhenMemoryIsShort(t *testing.T) {
+	const mib = 1 << 20
+	l, _ := newLog(t, func(o *Options) {
+		o.Files.FileBytes, o.ColdRead, o.ColdAfterBytes = 4*mib, segment.ColdDirect, 48*mib
+	})
+	var free, queues int64
+	cache := l.PageCache(func() int64 { return math.MaxInt64 }, func() int64 { return free }, func() int64 { return queues })
+	for l.Committed() < 25*mib {
+		mustAppend(t, l, 100_000)
+	}
+	for _, c := range []struct{ free, queues, kept int64 }{
+		{1 << 30, 1 << 30, l.Committed()},
+		{0, 4 * mib, 20 * mib},
+		{0, 1 << 30, neededBytes},
+	} {
+		free, queues = c.free, c.queues
+		if got := l.Committed() - cache.keepFrom(); got != c.kept {
+			t.Errorf("with %d bytes free and %d for the queues, the log keeps %d; want %d", c.free, c.queues, got, c.kept)
 		}
 	}
 }

@@ -4,6 +4,10 @@ package consumequeue
 // least that much, so small queues are never affected.
 const dropBytes = 128 << 10
 
+// CacheBytes returns the least page cache with which the buffered queues are used without reading
+// the disk. Each needs the page that its next entries go to, and one of its directory.
+func (t *Table) CacheBytes() int64 { return t.opt.usage.buffered.Load() * 2 * pageBytes }
+
 // dropOld removes old entries of a mapped queue from the page cache, so that the queues cannot fill
 // memory; see Options.CachedLogBytes. The argument is the number of bytes that Sync has just made
 // durable. Entries from before the first call are left to the kernel. The caller must hold syncMu.
