@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- The Java program, built against the published rocketmq-store. The profile v4 or v5 selects
-     the RocketMQ version and the matching source directory. run.sh builds and starts it. -->
+     the RocketMQ version and the matching source directory; v5 adds the whole broker.
+     run.sh builds and starts it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>commitlab</groupId>
@@ -26,6 +27,13 @@
         <generation>v5</generation>
         <rocketmq.version>5.5.1</rocketmq.version>
       </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.rocketmq</groupId>
+          <artifactId>rocketmq-broker</artifactId>
+          <version>${rocketmq.version}</version>
+        </dependency>
+      </dependencies>
     </profile>
   </profiles>
 

@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-mvn -B -q dependency:copy-dependencies -DoutputDirectory="$work/lib"
+lib=$(../run.sh v5 build)/lib
 only=" $* "
 
 # pack NAME SETTING… creates one archive. In a setting, @ stands for the archive's directory.
@@ -14,7 +14,7 @@ pack() {
   shift
   [[ $only = "  " || $only = *" $name "* ]] || return 0
   java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Duser.home="$dir" \
-    --add-opens=java.base/{java.nio,sun.nio.ch,jdk.internal.ref}=ALL-UNNAMED -cp "$work/lib/*" Broker.java \
+    --add-opens=java.base/{java.nio,sun.nio.ch,jdk.internal.ref}=ALL-UNNAMED -cp "$lib/*" Broker.java \
     brokerIP1=127.0.0.1 listenPort=20911 haListenPort=20912 puts=70 mappedFileSizeCommitLog=16384 \
     mappedFileSizeConsumeQueue=2000 maxHashSlotNum=100 maxIndexNum=400 "${@//@/$dir}" > "$work/log" 2>&1 ||
     { tail -n 25 "$work/log" >&2; return 1; }
