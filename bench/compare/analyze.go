@@ -202,6 +202,7 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 		steps, achieved, catchUp = append(steps, s), append(achieved, s.Achieved), append(catchUp, s.CatchUpAchieved)
 		merged.Missed = append(merged.Missed, s.Missed...)
 		merged.FailedPuts += s.FailedPuts
+		merged.Rejections.Merge(s.Rejections)
 		if s.Met {
 			merged.Met++
 		}

@@ -50,12 +50,14 @@ type Limit struct {
 	Evidence string `json:"evidence,omitempty"`
 	// Missed lists the conditions that those runs missed, the most frequent first.
 	Missed []result.Condition `json:"missed,omitempty"`
+	// Rejections counts the failed puts in the first failing steps of those runs.
+	Rejections result.Rejections `json:"rejections,omitempty"`
 }
 
 // limitOf returns what limited a failing step of a run. The model is nil for the real disk.
 func limitOf(model *result.DiskModel, run *result.Run, s *result.Step) Limit {
 	limit := func(r Resource, format string, args ...any) Limit {
-		return Limit{r, fmt.Sprintf(format, args...), s.Missed}
+		return Limit{r, fmt.Sprintf(format, args...), s.Missed, s.Rejections}
 	}
 	u, c := s.Usage, costOf(s)
 	requests, bytes := float64(u.Reads+u.Writes), float64(u.ReadBytes+u.WrittenBytes)
@@ -72,6 +74,8 @@ func limitOf(model *result.DiskModel, run *result.Run, s *result.Step) Limit {
 		return limit(Memory, "waiting for memory %.0f %% of the time", 100*c.MemoryStall)
 	case generator >= busyGenerator:
 		return limit(Generator, "the generator used %.0f %% of a CPU", 100*generator)
+	case run.Store.Remote:
+		return limit(CannotTell, "the lab does not see the broker's CPUs and disk")
 	case c.CPUBusy >= busyCPUs:
 		users := fmt.Sprintf("store %.0f %%, generator %.0f %%", 100*share(u.StoreCPU, u.TotalCPU), 100*share(u.GeneratorCPU, u.TotalCPU))
 		if model != nil {
@@ -101,7 +105,9 @@ func majorityLimit(knees []knee) Limit {
 		limit, agreeing = Limit{Resource: CannotTell, Evidence: fmt.Sprintf("the runs disagree: %s, %s", resources[0], resources[1])}, knees
 	}
 	var missed []result.Condition
+	limit.Rejections = nil
 	for _, k := range agreeing {
+		limit.Rejections.Merge(k.limit.Rejections)
 		missed = append(missed, k.limit.Missed...)
 	}
 	limit.Missed = byFrequency(missed)

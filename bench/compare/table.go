@@ -107,9 +107,10 @@ type Step struct {
 	// Missed lists the conditions that any run missed, the most frequent first.
 	Missed []result.Condition `json:"missed,omitempty"`
 	// These rates are medians of the runs, in the units of result.Step.
-	Achieved        float64 `json:"achieved"`
-	CatchUpAchieved float64 `json:"catch_up_achieved"`
-	FailedPuts      int64   `json:"failed_puts"` // in all runs together
+	Achieved        float64           `json:"achieved"`
+	CatchUpAchieved float64           `json:"catch_up_achieved"`
+	FailedPuts      int64             `json:"failed_puts"`          // in all runs together
+	Rejections      result.Rejections `json:"rejections,omitempty"` // the same by reason
 
 	// Latency omits the metrics that have no values. result.Lateness is the generator's own delay.
 	Latency map[result.Metric]Latency `json:"latency"`

@@ -125,7 +125,7 @@ func commonGrid(t *compare.Table) *grid {
 		}
 		texts := []string{achieved(t.Axis, row.Steps[t.CommonStep])}
 		for _, m := range headline {
-			texts = append(texts, p99(row.Common[m]))
+			texts = append(texts, p99Of(row, m, row.Common[m]))
 		}
 		g.addConfig(t, i, texts...)
 	}

@@ -22,10 +22,10 @@ type detail struct {
 func details(t *compare.Table) []detail {
 	return []detail{
 		{"Steps", "Rates are medians of the runs that reached the step.",
-			perStep(t, []string{"puts achieved", "catch-up offered", "catch-up achieved", "failed puts", "runs", "<met", "<missed"}, func(s compare.Step) []string {
+			perStep(t, []string{"puts achieved", "catch-up offered", "catch-up achieved", "failed puts", "runs", "<met", "<missed", "<rejections"}, func(s compare.Step) []string {
 				return []string{
 					rate(compare.PutAxis, s.Achieved), rate(compare.CatchUpAxis, s.CatchUpOffered), rate(compare.CatchUpAxis, s.CatchUpAchieved),
-					chart.Count(s.FailedPuts), fmt.Sprint(s.Reached), met(s), conditionList(s.Missed),
+					chart.Count(s.FailedPuts), fmt.Sprint(s.Reached), met(s), conditionList(s.Missed), rejections(s.Rejections),
 				}
 			})},
 		{"Resources", "CPU time and bytes are per message, and requests per 1,000 messages. A stall is the share of the time in which a task waited for the resource. " +
@@ -81,10 +81,13 @@ func stepGrid(t *compare.Table, step int) *grid {
 	for _, m := range headline {
 		for i, row := range t.Rows {
 			l := row.LatencyAt(step, m)
+			if slices.Contains(row.Store.Unmeasured, m) {
+				g.addConfig(t, i, metricName(m), notMeasured)
+			}
 			if l.Count == 0 {
 				continue
 			}
-			texts := slices.Concat([]string{metricName(m)}, statistics(l), []string{p99(row.LatencyAt(step, serviceOf[m]))})
+			texts := slices.Concat([]string{metricName(m)}, statistics(l), []string{p99Of(row, serviceOf[m], row.LatencyAt(step, serviceOf[m]))})
 			if compared && i > 0 {
 				texts = append(texts, ratio(row.CommonRatios[m]))
 			}

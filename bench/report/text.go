@@ -92,15 +92,20 @@ func stepLines(axis compare.Axis, row compare.Row) []string {
 			continue
 		}
 		outcome := met(s)
-		if len(s.Missed) > 0 {
+		if reasons := s.Rejections.Reasons(); len(reasons) > 0 {
+			outcome += ": " + shorten(oneLine(reasons[0]), 21)
+		} else if len(s.Missed) > 0 {
 			outcome += ": " + conditionList(s.Missed[:1])
 		}
-		g.add(rate(axis, axis.Of(s.Load)), achieved(axis, s), p99(s.Latency[result.Append]), p99(s.Latency[result.Dispatch]),
-			p99(s.Latency[result.Lookup]), p99(s.Latency[result.EndToEnd]), outcome)
+		at := func(m result.Metric) string { return p99Of(row, m, s.Latency[m]) }
+		g.add(rate(axis, axis.Of(s.Load)), achieved(axis, s), at(result.Append), at(result.Dispatch), at(result.Lookup), at(result.EndToEnd), outcome)
 	}
 	lines := g.lines()
 	if n := len(g.Rows) - mostSteps + 1; n > 1 {
 		lines = slices.Replace(lines, 1, 1+n, fmt.Sprintf("(%d earlier steps are in the HTML report)", n))
+	}
+	if slices.Contains(row.Store.Unmeasured, result.Destroy) {
+		return append(lines, "destroy: "+notMeasured)
 	}
 	if destroy := row.Pooled[result.Destroy]; destroy.Count > 0 {
 		return append(lines, fmt.Sprintf("destroy p99 over all steps: %s (%s)", p99(destroy), count(int(destroy.Count), "file")))

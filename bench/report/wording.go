@@ -148,6 +148,37 @@ func evidence(t *compare.Table) (sentences []string) {
 	return sentences
 }
 
+// rejections lists the reasons of failed puts with their numbers.
+func rejections(r result.Rejections) string {
+	var parts []string
+	for _, reason := range r.Reasons() {
+		parts = append(parts, chart.Count(r[reason])+" "+shorten(oneLine(reason), 60))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// firstRejections says, for each configuration that rejected puts, at which step it began and why.
+func firstRejections(t *compare.Table) (sentences []string) {
+	for _, row := range t.Rows {
+		if i := slices.IndexFunc(row.Steps, func(s compare.Step) bool { return len(s.Rejections) > 0 }); i >= 0 {
+			s := row.Steps[i]
+			sentences = append(sentences, fmt.Sprintf("%s first rejected puts at %s: %s", onDisk(row.Config, t), rate(t.Axis, t.Axis.Of(s.Load)), rejections(s.Rejections)))
+		}
+	}
+	return sentences
+}
+
+// notMeasured stands for a metric that cannot be observed from outside a store.
+const notMeasured = "not measured"
+
+// p99Of is like p99 for the latency l of a metric in a row.
+func p99Of(row compare.Row, m result.Metric, l compare.Latency) string {
+	if slices.Contains(row.Store.Unmeasured, m) {
+		return notMeasured
+	}
+	return p99(l)
+}
+
 // onDisk adds the disk to the name of a configuration, unless the study has only the real disk.
 func onDisk(config string, t *compare.Table) string {
 	switch {
@@ -159,11 +190,11 @@ func onDisk(config string, t *compare.Table) string {
 	return config
 }
 
-// warnings returns the failures of all tables, followed by their distinct notes.
+// warnings returns the failures and rejections of all tables, followed by their distinct notes.
 func warnings(tables []*compare.Table) (sentences []string) {
 	var notes []string
 	for _, t := range tables {
-		sentences = append(sentences, failures(t)...)
+		sentences = slices.Concat(sentences, failures(t), firstRejections(t))
 		for _, note := range t.Notes {
 			if !slices.Contains(notes, note) {
 				notes = append(notes, note)

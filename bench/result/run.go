@@ -63,6 +63,10 @@ type Store struct {
 	Name       string            `json:"name"`
 	Durability string            `json:"durability"`
 	Settings   map[string]string `json:"settings,omitempty"`
+	// Unmeasured lists the metrics that cannot be observed from outside this store.
+	Unmeasured []Metric `json:"unmeasured,omitempty"`
+	// Remote marks a broker that the lab did not start. Its use of resources is not known.
+	Remote bool `json:"remote,omitempty"`
 }
 
 // A Load is the plan for one step.
@@ -78,14 +82,17 @@ type Load struct {
 type Step struct {
 	Load
 	// Achieved is the rate of messages that were acknowledged during the step, and Dispatched the
-	// rate of those that became readable. Both are per second.
+	// rate of those that became readable. Both are per second. A broker shows no dispatch, so there a
+	// message counts as readable once it is acknowledged.
 	Achieved   float64 `json:"achieved"`
 	Dispatched float64 `json:"dispatched"`
 	// CatchUpAchieved is the rate of the slowest lagging group, in bytes of bodies per second.
 	CatchUpAchieved float64 `json:"catch_up_achieved"`
-	// FailedPuts counts the puts that the store rejected, and FirstFailure gives the first reason.
-	FailedPuts   int64  `json:"failed_puts"`
-	FirstFailure string `json:"first_failure,omitempty"`
+	// FailedPuts counts the puts that the store rejected, Rejections counts them by reason, and
+	// FirstFailure is the store's message for the first.
+	FailedPuts   int64      `json:"failed_puts"`
+	Rejections   Rejections `json:"rejections,omitempty"`
+	FirstFailure string     `json:"first_failure,omitempty"`
 	// Unfinished counts the operations that had no answer when the generator stopped waiting. They
 	// are in the histograms with the time that they had waited.
 	Unfinished int64 `json:"unfinished"`

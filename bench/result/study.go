@@ -75,9 +75,11 @@ func checkName(kind, name string) error {
 // A Config is a store together with its settings.
 type Config struct {
 	Name string `json:"name"`
-	// Either Base names a built-in configuration, or Command is a program that speaks the protocol.
+	// One of these is set: Base names a built-in configuration, Command is a program that speaks the
+	// protocol, and Target is the HOST:PORT of a running broker.
 	Base    string            `json:"base,omitempty"`
 	Command []string          `json:"command,omitempty"`
+	Target  string            `json:"target,omitempty"`
 	Set     map[string]string `json:"set,omitempty"`
 
 	Technique *Technique `json:"technique,omitempty"`

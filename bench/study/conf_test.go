@@ -8,12 +8,12 @@ import (
 )
 
 // The plan holds all that a store is given, so a path that is missing from it is not used.
-func TestConf_AppliesStoreSettingsButNoPathsOrSecrets(t *testing.T) {
+func TestConf_AppliesSettingsButNoPathsOrSecrets(t *testing.T) {
 	const sentinel, port = "SENTINEL", "1091123"
-	conf := "syncFlushTimeout=3456\nflushIntervalCommitLog=7\nbrokerRole=SYNC_MASTER\nmaxMessageSize=512\nflushDiskType=SYNC_FLUSH\n" +
+	conf := "syncFlushTimeout=3456\nflushIntervalCommitLog=7\nbrokerRole=SYNC_MASTER\nwaitTimeMillsInSendQueue=512\nflushDiskType=SYNC_FLUSH\n" +
 		"haListenPort=" + port + "\nlistenPort=" + port + "\n"
 	for key := range strings.FieldsSeq("storePathRootDir storePathCommitLog readOnlyCommitLogStorePaths storePathDLedgerCommitLog " +
-		"storePathEpochFile storePathBrokerIdentity storePathConsumeQueue haMasterAddress dLegerPeers secretKey deleteWhen messageDelayLevel") {
+		"storePathEpochFile storePathBrokerIdentity storePathConsumeQueue haMasterAddress dLegerPeers secretKey deleteWhen messageDelayLevel namesrvAddr brokerName") {
 		conf += key + "=/" + sentinel + "\n"
 	}
 	p := planOf(t, writeFiles(t, map[string]string{
@@ -21,10 +21,10 @@ func TestConf_AppliesStoreSettingsButNoPathsOrSecrets(t *testing.T) {
 		"study.yaml":  "configs: [{name: real, conf: broker.conf, set: {flushIntervalCommitLog: 9}}]\nworkload: {size: 1KiB}",
 	}), "ext4")
 
-	if c, want := p.Configs[0], map[string]string{"syncFlushTimeout": "3456", "flushIntervalCommitLog": "9"}; c.Base != "rocketmq" || !maps.Equal(c.Set, want) {
-		t.Errorf("got %+v, want rocketmq with %v", c, want)
+	if c, want := p.Configs[0], map[string]string{"syncFlushTimeout": "3456", "flushIntervalCommitLog": "9", "waitTimeMillsInSendQueue": "512", "flushDiskType": "SYNC_FLUSH"}; c.Base != "broker" || !maps.Equal(c.Set, want) {
+		t.Errorf("got %+v, want broker with %v", c, want)
 	}
-	for _, omitted := range []string{"brokerRole=SYNC_MASTER", "maxMessageSize=512", "flushDiskType"} {
+	for _, omitted := range []string{"brokerRole", "listenPort", "SYNC_FLUSH"} {
 		if !strings.Contains(strings.Join(p.Notes, "\n"), omitted) {
 			t.Errorf("the notes %q do not mention %s", p.Notes, omitted)
 		}

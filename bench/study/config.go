@@ -23,12 +23,14 @@ import (
 // A Config is a store together with its settings, as a study file gives it.
 type Config struct {
 	Name string `yaml:"name"`
-	// Base is a built-in configuration. Default: Name, or rocketmq if Conf is set.
+	// Base is a built-in configuration. Default: Name, or broker if Conf is set.
 	Base string `yaml:"base"`
 	// Command is a program that speaks the protocol of package target, in place of Base.
 	Command Command `yaml:"command"`
-	// Conf is the path of a broker.conf, whose store settings are applied to RocketMQ.
+	// Conf is the path of a broker.conf, with which a whole broker is started.
 	Conf string `yaml:"conf"`
+	// Target is the HOST:PORT of a running broker, in place of all of these.
+	Target string `yaml:"target"`
 	// Set overrides settings of the store.
 	Set map[string]string `yaml:"set"`
 	// Technique, if not nil, says how this configuration differs from another one.
@@ -126,13 +128,13 @@ func (c Config) renamed(name string) Config {
 	return c
 }
 
-// base returns the name of the built-in configuration, or "" if c has only a command.
+// base returns the name of the built-in configuration, or "" if c has only a command or a target.
 func (c Config) base() string {
 	switch {
-	case len(c.Command) > 0:
+	case len(c.Command) > 0 || c.Target != "":
 		return c.Base
 	case c.Conf != "":
-		return cmp.Or(c.Base, "rocketmq")
+		return cmp.Or(c.Base, rocketmq.Broker)
 	}
 	return cmp.Or(c.Base, c.Name)
 }
@@ -156,7 +158,7 @@ func (c *Config) anchor(dir string) (err error) {
 // resolve returns the form of c that is stored with the results, which refers to no broker.conf.
 // The notes name the settings of that file which do not apply.
 func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string, err error) {
-	resolved = result.Config{Name: c.Name, Base: c.base(), Command: c.Command, Set: c.Set, Technique: c.Technique}
+	resolved = result.Config{Name: c.Name, Base: c.base(), Command: c.Command, Target: c.Target, Set: c.Set, Technique: c.Technique}
 	if err := checkName(c.Name); err != nil {
 		return resolved, nil, err
 	}
@@ -164,7 +166,10 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 		return resolved, nil, errors.New("command cannot be combined with base or conf")
 	}
 	if resolved.Base == "rocketmq" && w.Delayed > 0 {
-		return resolved, nil, errors.New("the workload has delayed messages, which the store of RocketMQ 5 does not deliver; use rocketmq-4")
+		return resolved, nil, errors.New("the workload has delayed messages, which the store of RocketMQ 5 does not deliver; use broker or rocketmq-4")
+	}
+	if c.Target != "" {
+		return resolved, []string{c.Name + ": the broker's own memory, flush mode and retention apply, not the workload's"}, c.checkTarget()
 	}
 	if c.Conf != "" {
 		resolved.Set, notes, err = confSettings(c, w)
@@ -176,6 +181,9 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 // which serves the engine. The first call for a version of RocketMQ builds it, which takes about a
 // minute. The error wraps [target.ErrUnavailable] if the store cannot run on this machine.
 func Program(ctx context.Context, executable string, c result.Config) (target.Program, error) {
+	if c.Target != "" {
+		return target.Program{Address: c.Target, WarmUp: rocketmq.WarmUp}, nil
+	}
 	if len(c.Command) > 0 {
 		_, err := exec.LookPath(c.Command[0])
 		return target.Program{Command: c.Command, Settings: c.Set}, err

@@ -64,7 +64,9 @@ func (r *runner) onDisk(ctx context.Context, d result.Disk, p driver.Plan, drive
 	if !isReal(d) {
 		volume.FileSystem = d.Model.FileSystem
 	}
-	p.MemoryLimit, _ = MemoryLimit(r.workload, r.pressure, volume)
+	if p.Program.Address == "" {
+		p.MemoryLimit, _ = MemoryLimit(r.workload, r.pressure, volume)
+	}
 	if isReal(d) {
 		dir, err := newStoreDir(r.Dir)
 		if err != nil {

@@ -29,6 +29,9 @@ type Options struct {
 	// in the result directory and is not evaluated. It uses the first disk, and needs the engine.
 	Profiles []profile.Kind
 
+	// Confirm is told what the study will do to a running broker, before it connects. An error ends
+	// the study. Without the function, no such broker is loaded.
+	Confirm  func(description string) error
 	Progress func(Progress)
 	Note     func(line string) // something that the user should know
 	// Saved is called after each run with the result so far, which is valid during the call.

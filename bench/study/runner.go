@@ -54,6 +54,9 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	if len(r.slots()) == 0 {
 		return nil, InputError{fmt.Errorf("the plan of study %s has no runs", plan.Name)}
 	}
+	if err := r.confirmTargets(); err != nil {
+		return nil, err
+	}
 	r.progress = Progress{Total: len(r.slots()), Stage: "preparing"}
 	if err := r.prepareStores(ctx); err != nil {
 		return nil, err
@@ -71,7 +74,7 @@ func (r *runner) prepareStores(ctx context.Context) error {
 	var invalid, unavailable []error
 	for _, c := range r.plan.Configs {
 		base, err := findBase(c.Base)
-		if len(r.Profiles) > 0 && !base.Engine && (err == nil || len(c.Command) > 0) {
+		if len(r.Profiles) > 0 && !base.Engine && (err == nil || c.Base == "") {
 			return InputError{fmt.Errorf("configuration %s: only this module's engine can be profiled", c.Name)}
 		}
 		if err == nil && !base.Engine {

@@ -82,7 +82,7 @@ func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
 		one + "workload: {log: 1000TiB, file: 1GiB}":           "disk",
 		one + "disks: [floppy]":                                "floppy",
 		one + "disks: [gp3, gp3]":                              "twice",
-		"{configs: [{name: rocketmq}], workload: many-queues}": "rocketmq-4",
+		"{configs: [{name: rocketmq}], workload: many-queues}": "whole broker",
 		one + "rate: fast":                                     "fast",
 		one + "objective: 20ms":                                "objective",
 		"configs: [{name: a/b, base: tuned}]":                  "name",
@@ -138,7 +138,7 @@ func TestConfig_WithNamesTheSettingsAndKeepsTheBase(t *testing.T) {
 	if err != nil || changed.Name != "mine+b=2_3" || changed.base() != "plain" || len(changed.Set) != 2 || len(s.Configs[0].Set) != 1 {
 		t.Errorf("got %+v, %v from %+v", changed, err, s.Configs[0])
 	}
-	if again, conf := s.Configs[2], s.Configs[3]; again.Name != "tuned-2" || again.base() != "tuned" || conf.Name != "broker.conf" || conf.base() != "rocketmq" {
+	if again, conf := s.Configs[2], s.Configs[3]; again.Name != "tuned-2" || again.base() != "tuned" || conf.Name != "broker.conf" || conf.base() != "broker" {
 		t.Errorf("got %+v", s.Configs)
 	}
 }

@@ -12,7 +12,8 @@ import (
 // planFlags override what a study measures. The commands study and run share them.
 type planFlags struct {
 	Workload  string             `placeholder:"FILE|NAME" help:"A workload file, an OpenMessaging Benchmark file, or a built-in workload; see loadgen list. Default: small."`
-	Config    []string           `placeholder:"NAME|FILE" help:"The configurations, baseline first: names from loadgen list or the study file, or the path of a broker.conf, which runs on the real RocketMQ."`
+	Config    []string           `placeholder:"NAME|FILE" help:"The configurations, baseline first: names from loadgen list or the study file, or the path of a broker.conf, with which a whole RocketMQ 5.5.1 broker is started."`
+	Target    string             `placeholder:"HOST:PORT" help:"Load a RocketMQ broker that is already running, in place of --config. Describes the load and asks for confirmation first."`
 	Set       []string           `sep:"none" placeholder:"KEY=VALUE" help:"Change a setting of the last configuration. May be repeated. To see what a setting does: --config tuned,tuned --set populate=none."`
 	Disk      []string           `sep:"none" placeholder:"DISK" help:"Run on an emulated disk, which needs root: gp3, hdd or iops=6000,rate=250MiB/s,latency=1ms; see loadgen list. May be repeated, to compare disks. Default: real, the disk under --dir."`
 	Rate      string             `placeholder:"RATES" help:"The put rates of the steps, such as 5k, 5k,10k,20k or 50MB/s. With max, a pilot fits a ladder to this machine. Default: the workload's."`
@@ -41,6 +42,11 @@ func (f *planFlags) apply(s *study.Spec) error {
 	}
 	if len(f.Config) > 0 {
 		s.SelectConfigs(f.Config)
+	}
+	if f.Target != "" && len(f.Config) > 0 {
+		valid("--target", errors.New("cannot be combined with --config"))
+	} else if f.Target != "" {
+		s.SelectTarget(f.Target)
 	}
 	if len(f.Disk) > 0 {
 		s.Disks = f.Disk
@@ -76,6 +82,7 @@ type outputFlags struct {
 	Out    string `default:"results" placeholder:"DIR" help:"Parent of the result directory, which is named <utc>-<name>. Default: results."`
 	Format string `default:"text" enum:"text,json" help:"Output format: text or json."`
 	Quiet  bool   `short:"q" help:"Show neither progress nor notes on standard error."`
+	Yes    bool   `help:"Load a running broker without asking for confirmation."`
 }
 
 // checkDir returns an error if a store cannot be created in the directory given by --dir.

@@ -5,6 +5,7 @@
 //	loadgen study FILE|NAME      run a study file or a built-in study
 //	loadgen study RESULT         resume an interrupted study
 //	loadgen run --config NAME    find the highest rate of one configuration
+//	loadgen run --target ADDR    the same for a RocketMQ broker that is already running
 //	loadgen tune broker.conf     find the store settings that raise the highest rate
 //	loadgen list                 list workloads, configurations, options and studies
 //	loadgen doctor               check the machine for conditions that distort measurements

@@ -28,17 +28,23 @@ type measurement struct {
 }
 
 // perform calls start, which runs a study with the given options, and prints the result.
-func (m measurement) perform(start func(study.Options) (*result.Result, error)) error {
+func (m measurement) perform(ctx context.Context, start func(study.Options) (*result.Result, error)) error {
 	const whole = 1000
 	p := newProgress(m.stderr, m.Quiet, whole, 0)
+	note := func(line string) { p.note("%s", line) }
 	r, err := start(study.Options{
 		Out: m.Out, Dir: m.Dir, Executable: program(), Command: report.Quote(commandOf(m.args...)),
 		Progress: func(at study.Progress) {
 			// The bar starts again for a profiled run, which follows the last block.
 			p.step(int64(whole*at.Done/at.Total%whole), at.Stage, at.Activity)
 		},
-		Note:  func(line string) { p.note("%s", line) },
-		Saved: showFirstBlock(p),
+		Confirm: func(description string) error {
+			p.close() // the bar would overwrite the question
+			defer func() { p = newProgress(m.stderr, m.Quiet, whole, 0) }()
+			return m.confirm(ctx, description)
+		},
+		Note:  note,
+		Saved: showFirstBlock(note),
 	})
 	p.close()
 	if errors.Is(err, context.Canceled) {
@@ -60,9 +66,32 @@ func (m measurement) perform(start func(study.Options) (*result.Result, error)) 
 	return fmt.Errorf("%w; resume with: %s", err, report.Quote(resume))
 }
 
+// confirm shows what will be done to a running broker, and returns an error unless the user agrees.
+func (m measurement) confirm(ctx context.Context, description string) error {
+	if fmt.Fprint(m.stderr, description); m.Yes {
+		return nil
+	}
+	fmt.Fprint(m.stderr, "Continue? [y/N] ")
+	answered := make(chan string, 1)
+	go func() {
+		var answer string
+		_, _ = fmt.Fscanln(m.stdin, &answer) // no answer means no
+		answered <- strings.ToLower(answer)
+	}()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case answer := <-answered:
+		if answer != "y" && answer != "yes" {
+			return usage(errors.New("not confirmed, so the broker was not contacted; answer y, or give --yes"))
+		}
+		return nil
+	}
+}
+
 // showFirstBlock returns a function for study.Options.Saved that prints a provisional table after
 // the first block. If that block is slow, it also prints the last table that fits in the first minute.
-func showFirstBlock(p *progress) func(*result.Result, study.Progress) {
+func showFirstBlock(note func(string)) func(*result.Result, study.Progress) {
 	began, shown, complete := time.Now(), false, false
 	return func(r *result.Result, at study.Progress) {
 		if complete || at.Done == at.Total {
@@ -76,7 +105,7 @@ func showFirstBlock(p *progress) func(*result.Result, study.Progress) {
 		var text strings.Builder
 		// Without a valid run there is no table, and each failure has been reported.
 		if tables, err := compare.Analyze(r, ""); err == nil && report.Provisional(&text, tables) == nil {
-			p.note("%s", strings.TrimRight(text.String(), "\n"))
+			note(strings.TrimRight(text.String(), "\n"))
 			shown = true
 		}
 	}

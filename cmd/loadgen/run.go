@@ -40,7 +40,7 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 		return usage(err)
 	}
 	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, printJSON: printRun}
-	return m.perform(func(o study.Options) (*result.Result, error) {
+	return m.perform(ctx, func(o study.Options) (*result.Result, error) {
 		o.Profiles = profiles
 		return study.Run(ctx, spec, o)
 	})

@@ -34,9 +34,9 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, printJSON: exportJSON}
 	if _, err := os.Stat(filepath.Join(c.Study, result.StudyFile)); err == nil {
 		if c.Blocks != nil || c.Shard != "" || !reflect.ValueOf(c.planFlags).IsZero() {
-			return usage(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format and --quiet, or start a new study", c.Study))
+			return usage(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format, --quiet and --yes, or start a new study", c.Study))
 		}
-		return m.perform(func(o study.Options) (*result.Result, error) { return study.Resume(ctx, c.Study, o) })
+		return m.perform(ctx, func(o study.Options) (*result.Result, error) { return study.Resume(ctx, c.Study, o) })
 	}
 	spec, err := study.Load(c.Study)
 	if err != nil {
@@ -53,7 +53,7 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 	if err := errors.Join(c.apply(&spec), blocksErr, shardErr); err != nil {
 		return usage(err)
 	}
-	return m.perform(func(o study.Options) (*result.Result, error) {
+	return m.perform(ctx, func(o study.Options) (*result.Result, error) {
 		o.Shard, o.Resume = shard, c.Resume
 		return study.Run(ctx, spec, o)
 	})

@@ -131,7 +131,7 @@ func (c *tuneCommand) session() (*tune.Session, error) {
 		if r.Version, err = rocketMQVersion(c.RocketMQ); err != nil {
 			return nil, err
 		}
-		r.Base = map[brokerconf.Version]string{brokerconf.V5: "rocketmq", brokerconf.V4: "rocketmq-4"}[r.Version]
+		r.Base = map[brokerconf.Version]string{brokerconf.V5: "broker", brokerconf.V4: "rocketmq-4"}[r.Version]
 	case c.RocketMQ != "":
 		return nil, errors.New("--rocketmq applies only to a broker.conf")
 	}

@@ -104,3 +104,17 @@ func (f *File) Store(v Version) map[string]string {
 	}
 	return changed
 }
+
+var plainValue = regexp.MustCompile(`^(-?\d{1,18}|true|false)$`)
+
+// Broker returns the result of Store together with the other settings of a broker that the file
+// sets to a number or a boolean.
+func (f *File) Broker(v Version) map[string]string {
+	settings := f.Store(v)
+	for key, e := range f.last {
+		if value := strings.ToLower(e.value); v.keys().broker[key] && plainValue.MatchString(value) {
+			settings[key] = value
+		}
+	}
+	return settings
+}

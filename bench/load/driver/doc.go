@@ -14,6 +14,8 @@
 // store's answers or the next due time. The ledger (ledger.go) remembers which message was
 // acknowledged at which offset, and every read is checked against it.
 //
+// A whole RocketMQ broker gets the same requests over the network; broker.go has the differences.
+//
 // After each step, the generator waits for the outstanding answers, so that a step does not inherit
 // the backlog of the one before.
 package driver

@@ -18,6 +18,7 @@ import (
 type group struct {
 	*Session
 	workload.Group
+	number   int64 // in the workload
 	filter   []byte
 	checking bool // the group reads everything once, and discovers the ends of the queues by itself
 
@@ -27,6 +28,10 @@ type group struct {
 	ready    ring
 	inFlight int
 	received int64 // messages
+
+	// A group that polls must get as far as awaited in each queue, and has not in awaitedQueues.
+	awaited       []int64
+	awaitedQueues int
 
 	load      result.Load
 	start     time.Duration // of the step
@@ -56,10 +61,14 @@ func newGroup(s *Session, spec workload.Group) *group {
 // startGroups creates the workload's groups at the ends of their queues.
 func (s *Session) startGroups() {
 	s.groups = nil
-	for _, spec := range s.plan.Workload.Groups {
+	for i, spec := range s.plan.Workload.Groups {
 		g := newGroup(s, spec)
+		g.number, g.awaited = int64(i), make([]int64, len(g.next))
 		for queue := range g.next {
 			g.next[queue] = s.ledger.queues[queue].visible
+			if g.polls() {
+				g.claim(queue)
+			}
 		}
 		s.groups = append(s.groups, g)
 	}
@@ -75,6 +84,21 @@ func newCheckingGroup(s *Session) *group {
 }
 
 func (g *group) tailing() bool { return g.Lag.IsZero() }
+
+// polls reports whether the group always has a get in flight for each queue.
+func (g *group) polls() bool { return g.isBroker && g.tailing() }
+
+// await tells a group that polls where a message has been acknowledged. The end of the queue would
+// not do, because a broker does not answer for messages that the filter rejects.
+func (g *group) await(queue int, offset int64, sequence uint64) {
+	if !g.polls() || queue >= len(g.next) || offset < max(g.next[queue], g.awaited[queue]) || !g.accepts(sequence) {
+		return
+	}
+	if g.awaited[queue] <= g.next[queue] {
+		g.awaitedQueues++
+	}
+	g.awaited[queue] = offset + 1
+}
 
 func (g *group) begin(load result.Load, start time.Duration) {
 	g.load, g.start, g.bytes = load, start, 0
@@ -94,6 +118,10 @@ func (g *group) claim(queue int) {
 
 // act sends the gets that are due.
 func (g *group) act(now time.Duration) (next time.Duration) {
+	if g.polls() {
+		g.fetch(len(g.next))
+		return never
+	}
 	if g.tailing() {
 		g.fetch(maxTailGets)
 		return never
@@ -138,7 +166,7 @@ func (g *group) fetch(limit int) {
 		if !g.tailing() {
 			g.next[queue], flags = max(g.next[queue], g.retained(queue).first), target.Old
 		}
-		get := target.Frame{Op: target.OpGet, Flags: flags, Count: getMessages, Offset: g.next[queue], Payload: g.filter}
+		get := target.Frame{Op: target.OpGet, Flags: flags, Count: getMessages, Offset: g.next[queue], Position: g.number, Payload: g.filter}
 		g.send(&get, request{queue: queue, offset: get.Offset, group: g})
 	}
 }
@@ -154,9 +182,13 @@ func (g *group) answered(r *request, reply *target.Frame, now time.Duration) err
 	}
 	advanced := !failed && reply.Offset > r.offset
 	if advanced {
+		if g.polls() && r.offset < g.awaited[r.queue] && g.awaited[r.queue] <= reply.Offset {
+			g.awaitedQueues--
+		}
+		q.read = max(q.read, reply.Offset)
 		g.next[r.queue], g.moved = reply.Offset, now
 	}
-	more := g.next[r.queue] < q.visible-g.unread[r.queue]
+	more := g.polls() || g.next[r.queue] < q.visible-g.unread[r.queue]
 	if g.checking {
 		if more = advanced || failed; !more { // after a restart, no event says where the queue ends
 			g.ledger.visible += reply.Offset - q.visible

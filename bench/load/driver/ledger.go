@@ -24,6 +24,7 @@ type queue struct {
 	uncertain    int64 // messages that may have been stored, although their put failed or had no reply
 
 	visible   int64        // offset below which the store has said that messages can be read
+	read      int64        // offset below which a group has read them
 	arrivedNs int64        // when it said so, on its own clock
 	waiting   []waitingPut // acknowledged, but not yet visible
 }

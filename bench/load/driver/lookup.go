@@ -45,7 +45,8 @@ func (l *lookups) choose() (r request, ok bool) {
 		if q := l.retained(r.queue); q.first < q.visible {
 			r.offset = q.first + l.rng.Int64N(q.visible-q.first)
 			if e := q.at(r.offset); e.position > 0 {
-				r.sequence = e.sequence - 1
+				// A broker indexes a message after its queue has it, and before it dispatches the next.
+				r.sequence, r.indexed = e.sequence-1, !l.isBroker || r.offset+1 < q.read
 				return r, true
 			}
 		}
@@ -58,7 +59,12 @@ func (l *lookups) answered(r *request, reply *target.Frame, now time.Duration) e
 	l.inFlight--
 	l.moved = now
 	l.recorder.record(lookupResponse, now-r.due)
-	l.recorder.record(lookupService, time.Duration(reply.ServiceNs))
+	if !l.isBroker {
+		l.recorder.record(lookupService, time.Duration(reply.ServiceNs))
+	}
+	if !r.indexed && len(reply.Payload) == 0 {
+		return nil
+	}
 	if r.offset < l.retained(r.queue).first && (len(reply.Payload) == 0 || reply.Flags&target.Failed != 0) {
 		return nil // deleted in the meantime
 	}

@@ -41,14 +41,19 @@ func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next ti
 }
 
 // idle reports whether every request is answered, and every acknowledged message has been
-// dispatched and read by the tailing groups. Delayed messages and deletions may be outstanding.
+// dispatched and read by the tailing groups. Delayed messages, deletions and long polls may be
+// outstanding.
 func (s *Session) idle() bool {
+	inFlight := s.requests.inFlight
 	for _, g := range s.groups {
-		if g.tailing() && g.ready.len() > 0 {
+		if g.polls() {
+			inFlight -= g.inFlight
+		}
+		if g.tailing() && (g.ready.len() > 0 || g.awaitedQueues > 0) {
 			return false
 		}
 	}
-	return s.requests.inFlight == 0 && s.ledger.undispatched == 0
+	return inFlight == 0 && s.ledger.undispatched == 0
 }
 
 func (s *Session) hung() error {
@@ -69,7 +74,8 @@ type request struct {
 	offset   int64  // at which a get starts, or of the message that a query asks for
 	bytes    int    // of a put
 	delayed  bool
-	group    *group
+	indexed  bool   // the message that a query asks for must be in the index
+	group    *group // of a get, except in findDelayed
 }
 
 // requests holds the unanswered requests, indexed by their IDs.
@@ -126,6 +132,11 @@ func (s *Session) receive(f *target.Frame, at time.Time) error {
 	case target.OpPut:
 		return s.producer.answered(&r, f, now)
 	case target.OpGet:
+		if s.isBroker {
+			if err := s.sawInBroker(r.queue, f.Offset, now); err != nil || r.group == nil {
+				return err
+			}
+		}
 		return r.group.answered(&r, f, now)
 	case target.OpQuery:
 		return s.lookups.answered(&r, f, now)

@@ -3,6 +3,7 @@ package driver
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"commitlab/bench/load/target"
@@ -16,6 +17,11 @@ type producer struct {
 	schedule schedule
 	noticed  schedule // the same schedule, at the first put that the generator has not yet seen due
 	sequence uint64   // of the next message
+
+	// While the log is filled, these are the times of the last put that succeeded and of the last that
+	// found the store busy, and the reason of the last that failed otherwise.
+	acceptedAt, busyAt time.Duration
+	failure            string
 
 	inFlightBytes, maxBytes int
 	key, body, payload      []byte
@@ -54,12 +60,19 @@ func (p *producer) act(now time.Duration) (next time.Duration) {
 
 // fill sends puts that do not wait for the disk, until those in flight will take the log to the
 // position goal. It stays within a few MiB of the dispatcher.
-func (p *producer) fill(now time.Duration, goal int64) {
-	w := &p.plan.Workload
-	for p.retention.logEnd+int64(p.inFlightBytes) < goal && p.inFlightBytes < p.maxBytes &&
+func (p *producer) fill(now time.Duration, goal int64) (next time.Duration) {
+	w, maxBytes := &p.plan.Workload, p.maxBytes
+	if p.isBroker {
+		maxBytes = maxBrokerFillBytes
+	}
+	if p.busyAt > 0 && now < p.busyAt+brokerPause {
+		return p.busyAt + brokerPause
+	}
+	for p.retention.logEnd+int64(p.inFlightBytes) < goal && p.inFlightBytes < maxBytes &&
 		float64(p.ledger.undispatched*w.Batch)*w.RecordBytes() < 4*maxPutBytes {
 		p.put(now, target.NoWait)
 	}
+	return never
 }
 
 func (p *producer) put(due time.Duration, flags target.Flags) {
@@ -81,7 +94,9 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 	p.inFlightBytes -= r.bytes
 	p.moved = now
 	p.recorder.record(appendResponse, now-r.due)
-	p.recorder.record(appendService, time.Duration(reply.ServiceNs))
+	if !p.isBroker {
+		p.recorder.record(appendService, time.Duration(reply.ServiceNs))
+	}
 	if p.retention.deletedSince(r.due) {
 		p.recorder.record(appendDeleting, now-r.due)
 	} else {
@@ -89,11 +104,11 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 	}
 	q, count := p.retained(r.queue), int64(p.plan.Workload.Batch)
 	if reply.Flags&target.Failed != 0 {
-		p.step.FailedPuts++
-		p.step.FirstFailure = cmp.Or(p.step.FirstFailure, string(reply.Payload))
+		p.failed(reply, now)
 		q.uncertain += count
 		return nil
 	}
+	p.acceptedAt = now
 	if sent := float64(p.sequence) * (p.plan.Workload.RecordBytes() + float64(len(p.body))); float64(reply.Position) > 4*sent+float64(p.plan.Workload.Log) {
 		return fmt.Errorf("%w: a put has the position %d, but only %d messages were sent", errWrong, reply.Position, p.sequence)
 	}
@@ -107,6 +122,12 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 		if err := p.place(r.queue, reply.Offset+i, entry{r.sequence + uint64(i) + 1, reply.Position + 1}); err != nil {
 			return fmt.Errorf("the reply to a put: %w", err)
 		}
+		for _, g := range p.groups {
+			g.await(r.queue, reply.Offset+i, r.sequence+uint64(i))
+		}
+	}
+	if p.isBroker {
+		return p.sawInBroker(r.queue, reply.Offset+count, now)
 	}
 	if end := reply.Offset + count; end <= q.visible { // the event has overtaken the reply
 		p.recorder.record(dispatch, time.Duration(q.arrivedNs-reply.TimeNs))
@@ -115,4 +136,18 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 		p.ledger.undispatched++
 	}
 	return nil
+}
+
+// failed counts a put that has failed.
+func (p *producer) failed(reply *target.Frame, now time.Duration) {
+	text := string(reply.Payload)
+	reason, _, _ := strings.Cut(text, ":")
+	p.step.FailedPuts++
+	p.step.Rejections.Add(reason, 1)
+	p.step.FirstFailure = cmp.Or(p.step.FirstFailure, text)
+	if reply.Flags&target.Busy != 0 {
+		p.busyAt = now
+	} else {
+		p.failure = text
+	}
 }

@@ -35,6 +35,9 @@ func newRetention(s *Session) retention {
 // act notes the files that have become due, and asks for the deletion of the oldest. A file is due
 // when the log outgrows its size, even if the store is still deleting an earlier one.
 func (r *retention) act(now time.Duration) (next time.Duration) {
+	if r.run.Store.Remote { // its own retention applies
+		return never
+	}
 	w := &r.plan.Workload
 	for ; r.logEnd-r.due > int64(w.Log); r.due += int64(w.File) {
 		r.pending[r.due] = now

@@ -41,12 +41,13 @@ type Plan struct {
 
 // Run executes a plan. Failures and interruptions are reported in the status of the run, which keeps
 // the steps up to that point. If the steps are a ladder of rising load, the run ends when the store
-// is overloaded or has failed two steps in a row.
+// is overloaded or has failed two steps in a row. A broker that was already running gets no load after
+// its first failed step.
 func Run(ctx context.Context, plan Plan) *result.Run {
 	s, err := start(ctx, plan)
 	for i := 0; err == nil && i < len(plan.Steps); i++ {
 		s.progress(fmt.Sprintf("%.0f puts/s", plan.Steps[i].Offered))
-		if _, err = s.Step(ctx, plan.Steps[i]); err == nil && isLadder(plan.Steps) && s.pastKnee() {
+		if _, err = s.Step(ctx, plan.Steps[i]); err == nil && (isLadder(plan.Steps) || s.run.Store.Remote) && s.pastKnee() {
 			break
 		}
 	}
@@ -69,6 +70,9 @@ func isLadder(steps []result.Load) bool {
 func (s *Session) pastKnee() bool {
 	steps, limit := s.run.Steps, s.plan.Objective
 	last := &steps[len(steps)-1]
+	if s.run.Store.Remote {
+		return !last.Met
+	}
 	overloaded := last.Latency[result.Append].P50 > limit.Put && last.Achieved < result.RateShare*last.Offered ||
 		last.Latency[result.Dispatch].P50 > limit.EndToEnd
 	return overloaded || !last.Met && len(steps) > 1 && !steps[len(steps)-2].Met

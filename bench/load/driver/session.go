@@ -28,7 +28,10 @@ type Session struct {
 	origin   time.Time // all times of a session are durations since then
 	run      result.Run
 
-	store        *target.Process // nil while no process runs
+	store        store           // nil while none runs
+	process      *target.Process // of the store; nil for a broker that was already running
+	isBroker     bool            // see broker.go
+	address      string          // at which the process is a broker, or ""
 	log          io.Writer
 	cgroup       *machine.Cgroup // nil without a memory limit
 	meter        *machine.Meter
@@ -45,6 +48,15 @@ type Session struct {
 	lookups   lookups
 	retention retention
 	fillRate  float64 // messages per second
+
+	findDelayedAt time.Duration
+}
+
+// A store answers frames. It is a target.Process or a remoting.Broker.
+type store interface {
+	Send(*target.Frame)
+	Exchange(wait time.Duration, receive func(*target.Frame, time.Time) error) error
+	Stop(patience time.Duration) error
 }
 
 // Every store gets these numbers of workers for reading.
@@ -107,6 +119,9 @@ func open(ctx context.Context, plan Plan) (s *Session, err error) {
 
 // launch starts the store's process and waits until the store is open.
 func (s *Session) launch(ctx context.Context) (err error) {
+	if address := s.plan.Program.Address; address != "" {
+		return s.connect(ctx, address)
+	}
 	w, program, limits := &s.plan.Workload, s.plan.Program, target.Limits{OpenFiles: s.plan.Pressure.OpenFiles}
 	// A goroutine that waits for a page fault keeps its P. With one P for each worker that may do so,
 	// and some for the background work, a Go store stalls no more than a store with threads.
@@ -124,12 +139,18 @@ func (s *Session) launch(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if s.store, err = target.Start(program, limits, s.log); err != nil {
+	if s.process, err = target.Start(program, limits, s.log); err != nil {
 		return err
 	}
+	s.store = s.process
 	s.send(&target.Frame{Op: target.OpOpen, Payload: setup}, request{})
 	if err := s.loop(ctx, func(time.Duration) (time.Duration, bool) { return never, s.requests.inFlight == 0 }); err != nil {
 		return fmt.Errorf("open the store: %w", err)
+	}
+	if s.address != "" {
+		if err := s.connect(ctx, s.address); err != nil {
+			return err
+		}
 	}
 	return s.grantOwnMemory()
 }
@@ -144,6 +165,7 @@ func (s *Session) opened(reply *target.Frame) error {
 		return fmt.Errorf("%w: want a JSON object, got %.80q", target.ErrProtocol, reply.Payload)
 	}
 	s.run.Store = result.Store{Name: o.Store, Durability: o.Durability, Settings: o.Settings}
+	s.address = o.Address
 	s.note(o.Warnings...)
 	return nil
 }
@@ -199,8 +221,13 @@ func (s *Session) progress(doing string) {
 	}
 }
 
-// Pid returns the ID of the store's process.
-func (s *Session) Pid() int { return s.store.Pid() }
+// Pid returns the ID of the store's process, or 0 if the session has not started it.
+func (s *Session) Pid() int {
+	if s.process == nil {
+		return 0
+	}
+	return s.process.Pid()
+}
 
 // Reopen starts a new process on the store's directory after StepAndKill, and returns how long it
 // took to open. The consumer groups resume only after ReadAll.
@@ -222,7 +249,9 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 		err = cmp.Or(err, stopErr)
 	}
 	if s.store != nil && err != nil {
-		_ = s.store.Stop(0) // cannot fail
+		if stopErr := s.store.Stop(0); stopErr != nil {
+			err = fmt.Errorf("%w; %v", err, stopErr)
+		}
 	} else if s.store != nil {
 		err = s.store.Stop(s.plan.Timeout)
 	}

@@ -39,7 +39,7 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 		return *step, err
 	}
 	// Puts that the store acknowledged just before the kill must survive too, so read to the end.
-	s.store.Kill()
+	s.process.Kill()
 	for err == nil {
 		err = s.store.Exchange(maxWait, s.receive)
 	}
@@ -53,7 +53,7 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 		}
 	}
 	s.ledger.forgetUndispatched()
-	s.store, s.requests, s.groups = nil, requests{}, nil
+	s.store, s.process, s.requests, s.groups = nil, nil, requests{}, nil
 	s.producer.inFlightBytes, s.lookups.inFlight = 0, 0
 	s.retention.forget()
 	return s.evaluate(step), nil
@@ -81,7 +81,9 @@ func (s *Session) offer(ctx context.Context, load result.Load) (*result.Step, er
 	})
 	after := s.meter.Read(s.Pid())
 	seconds := max(s.now()-start, load.Duration).Seconds()
-	step.Usage = after.Since(before)
+	if step.Usage = after.Since(before); s.run.Store.Remote { // the other counters are not the broker's
+		step.Usage = result.Usage{Elapsed: step.Usage.Elapsed, GeneratorCPU: step.Usage.GeneratorCPU}
+	}
 	step.Usage.Messages, step.Usage.StoredBytes = s.ledger.acknowledged-acknowledged, s.retention.logEnd-logEnd
 	step.Achieved, step.Dispatched = float64(step.Usage.Messages)/seconds, float64(s.ledger.visible-dispatched)/seconds
 	var catchUp []float64
@@ -164,6 +166,7 @@ func (s *Session) evaluate(step *result.Step) result.Step {
 func (s *Session) fill(ctx context.Context) error {
 	began, size := s.now(), int64(s.plan.Workload.Log)
 	s.producer.begin(new(result.Step), began)
+	s.producer.acceptedAt = began
 	// Dirty pages cannot be reclaimed, so the fill writes one part while the disk takes the previous
 	// one. Smaller parts would be slower, because each sync rewrites the whole hash table of an index.
 	part := cmp.Or(s.plan.MemoryLimit/3, size)
@@ -172,8 +175,8 @@ func (s *Session) fill(ctx context.Context) error {
 	for s.retention.logEnd < size {
 		goal := min(s.retention.logEnd+part, size)
 		err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-			s.producer.fill(now, goal)
-			return never, s.idle() || s.checkFill() != nil
+			next := s.producer.fill(now, goal)
+			return next, next == never && s.idle() || s.checkFill() != nil
 		})
 		if err = cmp.Or(err, s.checkFill()); err != nil {
 			return err
@@ -187,8 +190,11 @@ func (s *Session) fill(ctx context.Context) error {
 
 // checkFill returns an error if the fill would never end.
 func (s *Session) checkFill() error {
-	if step := s.producer.step; step.FailedPuts > 0 {
-		return fmt.Errorf("a put failed: %s", step.FirstFailure)
+	switch p := &s.producer; {
+	case p.failure != "":
+		return fmt.Errorf("a put failed: %s", p.failure)
+	case p.busyAt-p.acceptedAt > s.plan.Timeout:
+		return fmt.Errorf("every put was rejected for %v: %s", s.plan.Timeout, p.step.FirstFailure)
 	}
 	if w := &s.plan.Workload; float64(s.ledger.acknowledged-int64(w.Batch))*float64(w.Size.Min()) > 2*float64(s.retention.logEnd+maxPutBytes) {
 		return fmt.Errorf("%w: %d messages are acknowledged, but their positions reach only %d", target.ErrProtocol, s.ledger.acknowledged, s.retention.logEnd)
@@ -202,6 +208,7 @@ func (s *Session) settle(ctx context.Context) error {
 	patience := s.now() + s.plan.Timeout
 	err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
 		s.retention.releaseReaders()
+		s.findDelayed(now)
 		return s.act(now, false), s.idle() && !s.retention.deleting() && (s.ledger.visible >= s.ledger.acknowledged || now > patience)
 	})
 	if last := len(s.run.Steps) - 1; last >= 0 {

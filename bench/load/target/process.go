@@ -12,8 +12,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // ErrExited means that a store's process has ended or closed its output.
@@ -25,18 +23,13 @@ type Limits struct {
 	OpenFiles int    // 0 keeps the limit of this process
 }
 
-// A Process is a running store. It is not safe for concurrent use. Its pipes are polled directly,
-// so that one thread can drive a store with few wake-ups and without Go's coarse timers.
+// A Process is a running store. It is not safe for concurrent use.
 type Process struct {
-	cmd      *exec.Cmd
-	exited   chan struct{} // closed when cmd.Wait has returned
-	stderr   stderrTail
-	in, out  *os.File // this end of the store's input and output
-	polled   [2]unix.PollFd
-	unsent   []byte // requests; the first "sent" bytes have been written
-	sent     int
-	received []byte // the start of a frame that is incomplete
-	frame    Frame
+	Link   *Link // its standard input and output
+	cmd    *exec.Cmd
+	exited chan struct{} // closed when cmd.Wait has returned
+	stderr stderrTail
+	frame  Frame
 }
 
 // applyLimits is a shell script that applies the Limits in $1 and $2, and then runs the program.
@@ -62,21 +55,20 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 		return nil, errors.Join(err, in.Close())
 	}
 	defer stdout.Close()
-	p := &Process{in: in, out: out, exited: make(chan struct{}), received: make([]byte, 0, pipeBytes)}
+	link, err := NewLink(in, out)
+	if err != nil {
+		return nil, err
+	}
+	enlargePipe(link.writeFd)
+	enlargePipe(link.readFd)
+	p := &Process{Link: link, exited: make(chan struct{})}
 	p.cmd = exec.Command("/bin/sh", append([]string{"-c", applyLimits, "sh", limits.Cgroup, strconv.Itoa(limits.OpenFiles)}, program.Command...)...)
 	p.cmd.Env = append(os.Environ(), program.Env...)
 	p.cmd.Stdin, p.cmd.Stdout, p.cmd.Stderr = stdin, stdout, io.MultiWriter(&p.stderr, log)
 	p.cmd.SysProcAttr, p.cmd.WaitDelay = childAttributes(), time.Second
-	for i, f := range []*os.File{out, in} {
-		fd := int(f.Fd())
-		p.polled[i].Fd, err = int32(fd), errors.Join(err, unix.SetNonblock(fd, true))
-		enlargePipe(fd)
-	}
-	if err == nil {
-		err = p.cmd.Start()
-	}
-	if err != nil {
-		return nil, errors.Join(err, in.Close(), out.Close())
+	if err := p.cmd.Start(); err != nil {
+		link.Close()
+		return nil, err
 	}
 	go func() {
 		_ = p.cmd.Wait() // the outcome is in ProcessState
@@ -89,66 +81,32 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
 // Send adds a request to those that the next Exchange writes.
-func (p *Process) Send(f *Frame) { p.unsent = f.Append(p.unsent) }
+func (p *Process) Send(f *Frame) { p.Link.Unsent = f.Append(p.Link.Unsent) }
 
 // Exchange writes as many requests as the pipe takes, and waits at most for the given time until the
 // store has sent something or can take more. It then calls receive for each whole frame, with the
 // time at which it was read. The frame is valid only during the call. Exchange returns the error of
 // receive, or one that wraps ErrExited or ErrProtocol.
 func (p *Process) Exchange(wait time.Duration, receive func(*Frame, time.Time) error) error {
-	p.write()
-	p.polled[0].Events, p.polled[1].Events = unix.POLLIN, unix.POLLOUT
-	polled := p.polled[:1]
-	if len(p.unsent) > 0 {
-		polled = p.polled[:]
+	if err := Wait(wait, p.Link); err != nil {
+		return err
 	}
-	if n, err := poll(polled, max(wait, 0)); err != nil && err != unix.EINTR {
-		return fmt.Errorf("wait for the store: %w", err)
-	} else if n <= 0 || polled[0].Revents == 0 {
-		return nil
-	}
-	n, err := unix.Read(int(polled[0].Fd), p.received[len(p.received):cap(p.received)])
-	switch {
-	case err == unix.EAGAIN || err == unix.EINTR:
-		return nil
-	case err != nil:
-		return fmt.Errorf("read from the store: %w", err)
-	case n == 0:
-		return p.exit()
-	}
-	now, rest := time.Now(), p.received[:len(p.received)+n]
-	for {
-		size, err := p.frame.Decode(rest)
-		if err == nil && size > len(rest) {
-			if size > cap(p.received) {
-				p.received = make([]byte, 0, size)
-			}
-			p.received = append(p.received[:0], rest...)
-			return nil
-		}
-		if err == nil {
-			err = receive(&p.frame, now)
-		}
-		if err != nil {
-			return err
-		}
-		rest = rest[size:]
-	}
+	return p.Receive(receive)
 }
 
-// write writes what the pipe takes. If the store has closed its input, the requests are dropped, and
-// the store shows as exited or hung.
-func (p *Process) write() {
-	if len(p.unsent) == 0 {
-		return
+// Receive is the part of Exchange that follows Wait.
+func (p *Process) Receive(receive func(*Frame, time.Time) error) error {
+	err := p.Link.Read(func(b []byte, at time.Time) (int, error) {
+		size, err := p.frame.Decode(b)
+		if err == nil && size <= len(b) {
+			err = receive(&p.frame, at)
+		}
+		return size, err
+	})
+	if err == io.EOF {
+		return p.exit()
 	}
-	n, err := unix.Write(int(p.polled[1].Fd), p.unsent[p.sent:])
-	if p.sent += max(n, 0); err == unix.EPIPE {
-		p.sent = len(p.unsent)
-	}
-	if p.sent > len(p.unsent)/2 {
-		p.unsent, p.sent = append(p.unsent[:0], p.unsent[p.sent:]...), 0
-	}
+	return err
 }
 
 // exit describes a store that has closed its output.
@@ -171,8 +129,8 @@ func (p *Process) Kill() {
 // exited by itself with code 0.
 func (p *Process) Stop(patience time.Duration) (err error) {
 	if patience > 0 {
-		_ = p.in.Close()
-		go io.Copy(io.Discard, p.out) // so that the last replies cannot block the store
+		_ = p.Link.in.Close()
+		go io.Copy(io.Discard, p.Link.out) // so that the last replies cannot block the store
 		select {
 		case <-p.exited:
 			if !p.cmd.ProcessState.Success() {
@@ -184,7 +142,7 @@ func (p *Process) Stop(patience time.Duration) (err error) {
 	}
 	p.Kill()
 	<-p.exited
-	_, _ = p.in.Close(), p.out.Close()
+	p.Link.Close()
 	return err
 }
 

@@ -12,8 +12,11 @@ var (
 	ErrProtocol = errors.New("protocol error")
 )
 
-// A Program says how to start a store.
+// A Program says how to start a store, or where one is running.
 type Program struct {
+	// Address is the HOST:PORT of a running RocketMQ broker. It replaces Command.
+	Address string
+
 	Command  []string
 	Env      []string          // added to this process's environment
 	Settings map[string]string // see Setup.Settings

@@ -49,6 +49,8 @@ const (
 	Delayed
 	// Old marks a get of a lagging consumer, which the workers for old data must serve.
 	Old
+	// Busy marks a failed put that may succeed later. It does not end the filling of the log.
+	Busy
 )
 
 // A Frame is one request, reply or event. On the wire, its fields are big-endian:
@@ -187,4 +189,6 @@ type Opened struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	// Warnings report what the store was asked to do and cannot, such as locking memory.
 	Warnings []string `json:"warnings,omitempty"`
+	// Address, if not empty, is the HOST:PORT of a RocketMQ broker that takes the puts, gets and queries.
+	Address string `json:"address,omitempty"`
 }

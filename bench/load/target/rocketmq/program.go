@@ -1,8 +1,9 @@
-// Package rocketmq runs the published store of Apache RocketMQ as a store of the lab. The Java program
-// in this directory, which run.sh builds and starts, also serves the compatibility tests.
+// Package rocketmq runs the published Apache RocketMQ in the lab: its store alone, or a whole broker.
+// The Java program in this directory, which run.sh builds and starts, also serves the compatibility
+// tests.
 //
-// The store has RocketMQ's defaults and gets the calls that a broker makes, without the network. Only
-// the decision when to delete a file is not RocketMQ's; the generator makes it for every store.
+// The store alone gets the calls that a broker makes, without the network. In both forms, the decision
+// when to delete a file is not RocketMQ's; the generator makes it for every store.
 package rocketmq
 
 import (
@@ -23,38 +24,48 @@ import (
 	"commitlab/bench/load/workload"
 )
 
-// A Config is a version of RocketMQ's store with its default settings.
+// A Config is a version of RocketMQ's store or broker with its default settings.
 type Config struct {
-	Name       string
-	Doc        string // one line for help texts
-	generation string // the first argument of run.sh
+	Name                string
+	Doc                 string // one line for help texts
+	generation, command string // the arguments of run.sh
 }
+
+// Broker is the name of the configuration that is a whole broker.
+const Broker = "broker"
 
 // Configs lists the configurations.
 var Configs = []Config{
-	{"rocketmq", "the Java store of Apache RocketMQ 5.5.1, with its defaults", "v5"},
-	{"rocketmq-4", "the Java store of Apache RocketMQ 4.9.8, with its defaults", "v4"},
+	{"rocketmq", "the Java store of Apache RocketMQ 5.5.1, with its defaults", "v5", "serve"},
+	{"rocketmq-4", "the Java store of Apache RocketMQ 4.9.8, with its defaults", "v4", "serve"},
+	{Broker, "a whole broker of Apache RocketMQ 5.5.1 with its defaults, over the network", "v5", "broker"},
 }
 
+// WarmUp is the time under load in which a JVM compiles most of its code.
+const WarmUp = 8 * time.Second
+
 // defaultJVM holds the JVM's flags. As in RocketMQ's start script, the heap has a fixed size and is
-// pre-touched. It is smaller than a broker's, because the store keeps only a few MiB there.
+// pre-touched. It is smaller than in that script, because the lab has at most 64 MiB of puts in flight.
 // MaxDirectMemorySize allocates nothing; it only allows a large transient pool.
 const defaultJVM = "-Xms512m -Xmx512m -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=64g"
 
 // Program returns the program for one of Configs. It first builds it with Maven if necessary, which
 // may take minutes. If that is not possible, the error wraps target.ErrUnavailable.
 //
-// The setting "jvm" replaces the JVM's flags. The others are fields of RocketMQ's MessageStoreConfig;
-// the store refuses to open if one is unknown or would have no effect. Those that start with
-// mappedFileSize may have a unit, as in 64MiB.
+// The setting "jvm" replaces the JVM's flags. The others are keys of broker.conf, which for the store
+// alone must be the store's. It refuses to open if one is unknown or would have no effect. Those that
+// start with mappedFileSize may have a unit, as in 64MiB.
 func Program(ctx context.Context, config string, set map[string]string) (target.Program, error) {
 	i := slices.IndexFunc(Configs, func(c Config) bool { return c.Name == config })
 	if i < 0 {
-		return target.Program{}, fmt.Errorf("RocketMQ has no configuration %q; want %s or %s", config, Configs[0].Name, Configs[1].Name)
+		return target.Program{}, fmt.Errorf("RocketMQ has no configuration %q; see loadgen list", config)
 	}
 	jvm, settings := cmp.Or(set["jvm"], defaultJVM), maps.Clone(set)
 	delete(settings, "jvm")
 	for name, value := range settings {
+		if config == Broker && Replaced(name) {
+			return target.Program{}, fmt.Errorf("setting %s cannot be set: the lab chooses a broker's %s", name, ReplacedKinds)
+		}
 		if strings.HasPrefix(name, "mappedFileSize") {
 			n, err := workload.ParseBytes(value)
 			if err != nil {
@@ -72,10 +83,21 @@ func Program(ctx context.Context, config string, set map[string]string) (target.
 		return target.Program{}, err
 	}
 	return target.Program{
-		Command: []string{script, Configs[i].generation, "serve"}, Env: []string{"JAVA_OPTIONS=" + jvm},
-		Settings: settings, StartupBytes: startup, WarmUp: 8 * time.Second,
+		Command: []string{script, Configs[i].generation, Configs[i].command}, Env: []string{"JAVA_OPTIONS=" + jvm},
+		Settings: settings, StartupBytes: startup, WarmUp: WarmUp,
 	}, nil
 }
+
+// ReplacedKinds says in words what Replaced matches.
+const ReplacedKinds = "paths, addresses, replication, authentication, retention, log file size and delay levels"
+
+var replaced = regexp.MustCompile(`(?i:path|addr|ip[12]$|rocketmqHome|plugin|^metrics|^acl|^authenti|^authori|usetls|` +
+	`dleger|controller|replica|slaveActing|duplicationEnable|allAckInSync)|Port$|` +
+	`^(brokerRole|brokerId|fileReservedTime|deleteWhen|cleanFileForciblyEnable|mappedFileSizeCommitLog|messageDelayLevel)$`)
+
+// Replaced reports whether the lab's broker has its own value for a key of broker.conf. That keeps
+// the broker in its directory and away from other machines, and leaves deletions to the generator.
+func Replaced(key string) bool { return replaced.MatchString(key) }
 
 // build builds the Java program unless that has been done, and returns the path of its run.sh.
 func build(ctx context.Context, generation string) (script string, err error) {

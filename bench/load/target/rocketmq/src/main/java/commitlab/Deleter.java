@@ -1,6 +1,7 @@
 package commitlab;
 
 import java.lang.reflect.Method;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -17,13 +18,16 @@ final class Deleter {
     private static final long NEVER_FORCE = Long.MAX_VALUE;
 
     private final DefaultMessageStore store;
+    private final Callable<Long> firstDelayed;
     private final Consumer<Frame> events;
     private final MappedFileQueue log;
     private final Object queueCleaner;
     private final Executor cleanUps = Executors.newSingleThreadExecutor(); // the cleaner pauses between files
 
-    Deleter(DefaultMessageStore store, Consumer<Frame> events) throws ReflectiveOperationException {
+    /** firstDelayed returns the position of the first delayed message that has not been delivered. */
+    Deleter(DefaultMessageStore store, Callable<Long> firstDelayed, Consumer<Frame> events) throws ReflectiveOperationException {
         this.store = store;
+        this.firstDelayed = firstDelayed;
         this.events = events;
         log = (MappedFileQueue) Conf.field(CommitLog.class, "mappedFileQueue").get(store.getCommitLog());
         Object queues = Generation.queueStore(store);
@@ -34,10 +38,10 @@ final class Deleter {
      * Deletes the oldest file if it ends at or before limit, and returns where the oldest file then
      * starts. A file that readers hold only becomes unreadable, and a later call deletes it.
      */
-    synchronized long deleteOldest(long limit) {
+    synchronized long deleteOldest(long limit) throws Exception {
         long first = Math.max(log.getMinOffset(), 0), end = first + log.getMappedFileSize();
         long dispatched = store.getMaxPhyOffset() - store.dispatchBehindBytes();
-        if (end > limit || end >= log.getFlushedWhere() || end >= dispatched || end > Generation.firstDelayed(store)) {
+        if (end > limit || end >= log.getFlushedWhere() || end >= dispatched || end > firstDelayed.call()) {
             return first;
         }
         ReferenceResource file = (ReferenceResource) log.getFirstMappedFile();

@@ -11,6 +11,7 @@ import org.apache.rocketmq.common.MQVersion;
  *
  * <pre>
  * serve                         runs a store for the lab; see {@link Serve}
+ * broker                        runs a whole broker for the lab; only in version 5
  * info                          prints the RocketMQ and Java versions as JSON
  * write DIR SCRIPT close|kill   creates a store and runs a script against it
  * append DIR SCRIPT close|kill  runs a script against an existing store
@@ -43,7 +44,8 @@ public final class Main {
 
     private static int run(String[] args) throws Exception {
         switch (args.length == 0 ? "" : args[0] + "/" + (args.length - 1)) { // with the number of arguments
-            case "serve/0" -> Serve.run();
+            case "serve/0" -> Serve.run(ServedStore::open);
+            case "broker/0" -> Serve.run(Generation::startBroker);
             case "info/0" -> System.out.println(new Gson().toJson(Map.of(
                 "rocketmq", MQVersion.getVersionDesc(MQVersion.CURRENT_VERSION), "java", Runtime.version().toString())));
             case "keys/0" -> Conf.printKeys(System.out);

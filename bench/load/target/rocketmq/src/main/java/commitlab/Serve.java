@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.apache.rocketmq.common.BrokerConfig;
 
 /** Runs a {@link ServedStore} behind the protocol in bench/load/target/PROTOCOL.md. */
@@ -30,6 +31,11 @@ final class Serve {
         Map<String, String> settings = Map.of();
     }
 
+    /** Opens the store that is served. */
+    interface Opener {
+        ServedStore open(Setup setup, Consumer<Frame> events) throws Exception;
+    }
+
     private final FileChannel in = new FileInputStream(FileDescriptor.in).getChannel();
     private final FileChannel out = new FileOutputStream(FileDescriptor.out).getChannel();
     private ByteBuffer received = ByteBuffer.allocateDirect(256 << 10).flip();
@@ -38,10 +44,10 @@ final class Serve {
     private Serve() {}
 
     /** Serves requests until the input ends. */
-    static void run() throws Exception {
+    static void run(Opener opener) throws Exception {
         System.setOut(System.err); // RocketMQ prints some messages
         Thread.setDefaultUncaughtExceptionHandler((thread, e) -> crash(e));
-        new Serve().serve();
+        new Serve().serve(opener);
     }
 
     static void crash(Throwable e) {
@@ -50,7 +56,7 @@ final class Serve {
         Runtime.getRuntime().halt(1);
     }
 
-    private void serve() throws Exception {
+    private void serve(Opener opener) throws Exception {
         Gson json = new GsonBuilder().setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES).create();
         Frame first = Objects.requireNonNull(read(), "the input ended before the first request");
         Setup setup = json.fromJson(new String(first.payload.array(), UTF_8), Setup.class);
@@ -58,7 +64,7 @@ final class Serve {
         long start = System.nanoTime();
         ServedStore store;
         try {
-            store = new ServedStore(setup, this::send);
+            store = opener.open(setup, this::send);
             opened.payload = UTF_8.encode(json.toJson(store.describe()));
         } catch (Exception e) {
             finish(opened, start, e);

@@ -40,8 +40,8 @@ final class ServedConfig {
 
     private ServedConfig() {}
 
-    /** Throws IllegalArgumentException if a setting is invalid or would have no effect. */
-    static MessageStoreConfig of(Serve.Setup setup) throws Exception {
+    /** Returns RocketMQ's defaults with the settings that the lab chooses. */
+    static MessageStoreConfig base(Serve.Setup setup) {
         MessageStoreConfig config = new MessageStoreConfig();
         config.setStorePathRootDir(setup.dir);
         config.setStorePathCommitLog(setup.dir + "/commitlog");
@@ -50,6 +50,12 @@ final class ServedConfig {
         config.setMappedFileSizeCommitLog(Math.toIntExact(setup.fileBytes));
         config.setFileReservedTime(10 * 365 * 24); // hours; the store deletes nothing by itself
         config.setCleanFileForciblyEnable(false);
+        return config;
+    }
+
+    /** Throws IllegalArgumentException if a setting is invalid or would have no effect. */
+    static MessageStoreConfig of(Serve.Setup setup) throws Exception {
+        MessageStoreConfig config = base(setup);
         Properties properties = new Properties();
         properties.putAll(setup.settings);
         MixAll.properties2Object(properties, config); // as a broker does; it ignores what it cannot use

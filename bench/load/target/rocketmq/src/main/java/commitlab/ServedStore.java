@@ -26,10 +26,11 @@ import org.apache.rocketmq.store.MessageFilter;
 import org.apache.rocketmq.store.PutMessageStatus;
 import org.apache.rocketmq.store.QueryMessageResult;
 import org.apache.rocketmq.store.SelectMappedBufferResult;
+import org.apache.rocketmq.store.config.FlushDiskType;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
 
 /** Turns requests into the calls that a broker makes to its store. It is safe for concurrent use. */
-final class ServedStore {
+class ServedStore {
     private static final InetSocketAddress HOST = new InetSocketAddress("127.0.0.1", 10911);
     /** Positions in a record whose hosts have IPv4 addresses. */
     private static final int QUEUE_OFFSET_AT = 20, BODY_LENGTH_AT = 84;
@@ -62,15 +63,22 @@ final class ServedStore {
         }
     }
 
-    ServedStore(Serve.Setup setup, Consumer<Frame> events) throws Exception {
+    /** Serves a store that has been started. */
+    ServedStore(Serve.Setup setup, DefaultMessageStore store, Deleter deleter) {
         this.setup = setup;
+        this.store = store;
+        this.deleter = deleter;
         topics = new String[setup.topics];
+        Arrays.setAll(topics, i -> "topic-" + i);
+    }
+
+    /** Starts a store without a broker. */
+    static ServedStore open(Serve.Setup setup, Consumer<Frame> events) throws Exception {
         Map<String, Integer> firstQueues = new HashMap<>();
-        for (int i = 0; i < topics.length; i++) {
-            topics[i] = "topic-" + i;
-            firstQueues.put(topics[i], i * setup.queues);
+        for (int i = 0; i < setup.topics; i++) {
+            firstQueues.put("topic-" + i, i * setup.queues);
         }
-        store = Generation.open(ServedConfig.of(setup), (topic, id, end, tags, time, filter, properties) -> {
+        DefaultMessageStore store = Generation.open(ServedConfig.of(setup), (topic, id, end, tags, time, filter, properties) -> {
             Integer first = firstQueues.get(topic);
             if (first != null) { // otherwise a delayed message that is not due
                 Frame arrived = new Frame(Frame.ARRIVED, first + id, 0);
@@ -82,14 +90,14 @@ final class ServedStore {
             throw new IllegalStateException("the store in " + setup.dir + " failed to load");
         }
         store.start();
-        deleter = new Deleter(store, events);
+        return new ServedStore(setup, store, new Deleter(store, () -> Generation.firstDelayed(store), events));
     }
 
     /** Returns the payload of the reply to the first request. */
     Map<String, Object> describe() {
         MessageStoreConfig config = store.getMessageStoreConfig();
         String flushed = "flushed every " + config.getFlushIntervalCommitLog() + "ms";
-        String durability = setup.sync ? "on disk when acknowledged"
+        String durability = config.getFlushDiskType() == FlushDiskType.SYNC_FLUSH ? "on disk when acknowledged"
             : !config.isTransientStorePoolEnable() ? "survives a crash of the process; " + flushed
             : "lost in a crash of the process until written, every " + config.getCommitIntervalCommitLog() + "ms; " + flushed;
         Map<String, String> settings = new HashMap<>(setup.settings);
@@ -103,7 +111,7 @@ final class ServedStore {
     CompletableFuture<Void> put(Frame request, Frame reply) {
         boolean delayed = (request.flags & Frame.DELAYED) != 0;
         if (delayed && !Generation.DELIVERS_DELAYED) {
-            throw new UnsupportedOperationException("delayed messages need the configuration rocketmq-4: in RocketMQ 5 the broker delivers them, not the store");
+            throw new UnsupportedOperationException("delayed messages need the configuration broker or rocketmq-4: in RocketMQ 5 the broker delivers them, not the store");
         }
         MessageExt message = request.count == 1 ? single(request.payload, delayed) : batch(request);
         message.setTopic(topics[request.queue / setup.queues]);
@@ -161,7 +169,7 @@ final class ServedStore {
     }
 
     /** Handles a request other than a put. The reply is valid until this thread's next call. */
-    void handle(Frame request, Frame reply) {
+    void handle(Frame request, Frame reply) throws Exception {
         String topic = topics[request.queue / setup.queues];
         switch (request.op) {
             case Frame.GET -> get(topic, request, reply);

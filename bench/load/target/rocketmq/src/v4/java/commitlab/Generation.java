@@ -2,6 +2,7 @@ package commitlab;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.topic.TopicValidator;
@@ -46,6 +47,10 @@ final class Generation {
     /** Puts a message that {@link #message} created. */
     static CompletableFuture<PutMessageResult> put(DefaultMessageStore store, MessageExt message) {
         return store.asyncPutMessage((MessageExtBrokerInner) message);
+    }
+
+    static ServedStore startBroker(Serve.Setup setup, Consumer<Frame> events) {
+        throw new IllegalArgumentException("a whole broker is supported only in version 5");
     }
 
     /** Returns the commit log offset of the first undelivered message of delay level 1, if any. */

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.rocketmq.common.BoundaryType;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.message.MessageAccessor;
@@ -41,6 +42,12 @@ final class Generation {
         broker.setAutoDeleteUnusedStats(false);
         return new DefaultMessageStore(config, new BrokerStatsManager("lab", false), listener, broker,
             new java.util.concurrent.ConcurrentHashMap<>());
+    }
+
+    static ServedStore startBroker(Serve.Setup setup, Consumer<Frame> events) throws Exception {
+        System.setProperty("user.home", setup.dir); // for the broker's logs and all its default paths
+        loadRocksDB();
+        return ServedBroker.start(setup, events);
     }
 
     /**

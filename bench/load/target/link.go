@@ -1,0 +1,108 @@
+package target
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A Link is a socket or a pair of pipes, with buffers for both directions. It is polled directly, so
+// that one thread can drive a store with few wake-ups and without Go's coarse timers. It is not safe
+// for concurrent use.
+type Link struct {
+	// Unsent holds the requests that Wait is to write. The owner only appends to it.
+	Unsent []byte
+
+	in, out         *os.File // this end of the store's input and output
+	writeFd, readFd int
+	sent            int    // bytes at the start of Unsent that have been written
+	received        []byte // the start of a frame that is incomplete
+	readable        bool   // according to the last Wait
+}
+
+// NewLink returns a link that writes to in and reads from out, which may be the same file. It owns
+// the files, and closes them if it fails.
+func NewLink(in, out *os.File) (*Link, error) {
+	l := &Link{in: in, out: out, writeFd: int(in.Fd()), readFd: int(out.Fd()), received: make([]byte, 0, pipeBytes)}
+	if err := errors.Join(unix.SetNonblock(l.writeFd, true), unix.SetNonblock(l.readFd, true)); err != nil {
+		l.Close()
+		return nil, err
+	}
+	return l, nil
+}
+
+// Wait writes as many requests as the links take, and waits at most for the given time until one of
+// them has received something or can take more.
+func Wait(wait time.Duration, links ...*Link) error {
+	polled := make([]unix.PollFd, 0, 8)
+	for _, l := range links {
+		polled = append(polled, unix.PollFd{Fd: int32(l.readFd), Events: unix.POLLIN})
+	}
+	for _, l := range links {
+		if l.write(); len(l.Unsent) > 0 {
+			polled = append(polled, unix.PollFd{Fd: int32(l.writeFd), Events: unix.POLLOUT})
+		}
+	}
+	if _, err := poll(polled, max(wait, 0)); err != nil && err != unix.EINTR {
+		return fmt.Errorf("wait for the store: %w", err)
+	}
+	for i, l := range links {
+		l.readable = polled[i].Revents != 0
+	}
+	return nil
+}
+
+// write writes what the link takes. If the other side has closed it, the requests are dropped, and
+// the store shows as ended or hung.
+func (l *Link) write() {
+	if len(l.Unsent) == 0 {
+		return
+	}
+	n, err := unix.Write(l.writeFd, l.Unsent[l.sent:])
+	if l.sent += max(n, 0); err == unix.EPIPE {
+		l.sent = len(l.Unsent)
+	}
+	if l.sent > len(l.Unsent)/2 {
+		l.Unsent, l.sent = append(l.Unsent[:0], l.Unsent[l.sent:]...), 0
+	}
+}
+
+// Read reads what Wait has found, and calls handle with the bytes from each frame on and the time at
+// which they were read. The function returns the size of the frame, and handles it unless that
+// exceeds the bytes. Read returns the error of handle, or io.EOF if the link was closed or reset.
+func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) error {
+	if !l.readable {
+		return nil
+	}
+	n, err := unix.Read(l.readFd, l.received[len(l.received):cap(l.received)])
+	switch {
+	case err == unix.EAGAIN || err == unix.EINTR:
+		return nil
+	case n == 0 || err == unix.ECONNRESET:
+		return io.EOF
+	case err != nil:
+		return fmt.Errorf("read from the store: %w", err)
+	}
+	now, rest := time.Now(), l.received[:len(l.received)+n]
+	for {
+		size, err := handle(rest, now)
+		if err != nil {
+			return err
+		}
+		if size > len(rest) {
+			if size > cap(l.received) {
+				l.received = make([]byte, 0, size)
+			}
+			l.received = append(l.received[:0], rest...)
+			return nil
+		}
+		rest = rest[size:]
+	}
+}
+
+// Close closes the files.
+func (l *Link) Close() { _, _ = l.in.Close(), l.out.Close() }
