@@ -26,8 +26,8 @@ func confSettings(c Config, w workload.Spec) (set map[string]string, notes []str
 	if err != nil {
 		return nil, nil, err
 	}
-	if slices.ContainsFunc(f.Check(brokerconf.V5, 0), func(f brokerconf.Finding) bool { return f.Severity == brokerconf.Ineffective }) {
-		note("some lines have no effect; see loadgen doctor %s", c.Conf)
+	if len(f.Examine(brokerconf.V5, 0).Problems()) > 0 {
+		note("some lines do not work as written; see loadgen doctor %s", c.Conf)
 	}
 	// An override can enable or disable a setting of the file.
 	if f, err = brokerconf.Parse(f.With(c.Set)); err != nil {

@@ -23,7 +23,7 @@ type commandLine struct {
 	Run          runCommand          `cmd:"" help:"Find the highest rate of one configuration, or measure it at given rates."`
 	Tune         tuneCommand         `cmd:"" help:"Search for a change to a broker.conf that raises the highest rate. Each change is measured with the real RocketMQ store."`
 	List         listCommand         `cmd:"" help:"List workloads, configurations, options and built-in studies."`
-	Doctor       doctorCommand       `cmd:"" help:"Check a broker.conf for lines that RocketMQ ignores or misreads, and exit with 1 if there are any. Without a file, check this machine for conditions that distort measurements."`
+	Doctor       doctorCommand       `cmd:"" help:"Check a broker.conf for settings that RocketMQ ignores, misreads or does not start with, and exit with 1 unless all are harmless. Without a file, check this machine for conditions that distort measurements."`
 	Workload     workloadCommand     `cmd:"" help:"Analyze the messages in a store directory and write a workload file that describes similar traffic. The file contains no topic names, message keys or payloads."`
 	Store        storeCommand        `cmd:"" help:"Inspect or maintain a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`
 	Torture      tortureCommand      `cmd:"" help:"Crash a store repeatedly (kill signal, simulated power failure, full disk, failed sync) and check every acknowledged message. Exits with 1 if data was lost or corrupted."`

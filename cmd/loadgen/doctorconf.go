@@ -15,7 +15,7 @@ import (
 )
 
 // checkFile examines a broker.conf and prints the findings. It returns an error (exit code 1) if
-// the file has an ineffective line, that is, a setting that RocketMQ does not apply as written.
+// a finding is not harmless.
 func (c *doctorCommand) checkFile(con console) error {
 	if c.Fix {
 		return usage(errors.New("--fix cannot be used with a broker.conf; run the command without --fix, and it prints the corrected lines of the file"))
@@ -38,8 +38,8 @@ func (c *doctorCommand) checkFile(con console) error {
 	} else {
 		_, err = io.WriteString(con.stdout, c.describe(r))
 	}
-	if lines := ineffectiveLines(r); err == nil && len(lines) > 0 {
-		return fmt.Errorf("%s has ineffective lines: %s", c.File, joinLimited(lines))
+	if problems := r.Problems(); err == nil && len(problems) > 0 {
+		return fmt.Errorf("%s has a problem in %s", c.File, lineList(problems))
 	}
 	return err
 }
@@ -53,45 +53,69 @@ func rocketMQVersion(flag string) (brokerconf.Version, error) {
 	return version, nil
 }
 
-// ineffectiveLines returns the line numbers of the findings whose severity is
-// [brokerconf.Ineffective], in ascending order.
-func ineffectiveLines(r brokerconf.Report) (lines []string) {
-	for _, f := range r.Findings {
-		if f.Severity == brokerconf.Ineffective {
-			lines = append(lines, strconv.Itoa(f.Line))
+// lineList returns the lines of the findings in ascending order, as in "lines 2, 5".
+func lineList(findings []brokerconf.Finding) string {
+	var lines []int
+	for _, f := range findings {
+		lines = append(lines, f.Line)
+	}
+	slices.Sort(lines)
+	if lines = slices.Compact(lines); len(lines) == 1 {
+		return fmt.Sprint("line ", lines[0])
+	}
+	var texts []string
+	for _, line := range lines[:min(len(lines), maxListed)] {
+		texts = append(texts, strconv.Itoa(line))
+	}
+	if len(lines) > maxListed {
+		texts = append(texts, "and more")
+	}
+	return "lines " + strings.Join(texts, ", ")
+}
+
+// summary returns one line that counts the problems by their consequence.
+func summary(r brokerconf.Report) string {
+	problems := r.Problems()
+	if len(problems) == 0 {
+		return fmt.Sprintf("No problem was found for RocketMQ %s.", r.RocketMQ)
+	}
+	var counts []string
+	for i, first := 1, 0; i <= len(problems); i++ {
+		if i == len(problems) || problems[i].Consequence != problems[first].Consequence {
+			counts = append(counts, fmt.Sprintf("%d %s", i-first, problems[first].Consequence))
+			first = i
 		}
 	}
-	return slices.Compact(lines)
+	return fmt.Sprintf("Problems with RocketMQ %s: %s.", r.RocketMQ, strings.Join(counts, ", "))
 }
 
 // mainSettings lists the settings that the text output shows even if they have the default value.
 var mainSettings = []string{
 	"brokerRole", "flushDiskType", "fileReservedTime", "mappedFileSizeCommitLog", "transientStorePoolEnable", "warmMapedFileEnable",
+	"waitTimeMillsInSendQueue",
 }
 
 // maxListed is the maximum number of items that the text output shows in one list, such as the list
 // of findings. For a longer list, the output says how many items were omitted.
 const maxListed = 40
 
-// describe formats the report as text. The text lists the findings, the settings that differ from
-// their defaults or are in mainSettings, and the keys that were not examined.
+// describe formats the report as text. The text has a summary, the problems, one line for the
+// harmless findings, and the settings that differ from their defaults or are in mainSettings.
 func (c *doctorCommand) describe(r brokerconf.Report) string {
 	var b strings.Builder
 	say := func(format string, args ...any) { b.WriteString(report.Wrap(fmt.Sprintf(format, args...)) + "\n") }
 
-	say("%s, as RocketMQ %s reads it", c.File, r.RocketMQ)
+	say("%s", summary(r))
 	if c.RocketMQ == "" {
 		say("(for a 4.x broker, add --rocketmq 4.9)")
 	}
-	if len(r.Findings) == 0 {
-		say("\nNo problem was found in the store settings.")
-	}
-	for i, f := range r.Findings {
+	problems := r.Problems()
+	for i, f := range problems {
 		if i == maxListed {
-			say("\n%d more findings are not shown. Use --format json to see all findings.", len(r.Findings)-i)
+			say("\n%d more findings are not shown. Use --format json to see all findings.", len(problems)-i)
 			break
 		}
-		say("\nline %d, %s: %s\n  why:     %s\n  effect:  %s", f.Line, f.Severity, f.Key, f.Problem, f.Effect)
+		say("\nline %d, %s: %s\n  why:     %s\n  effect:  %s", f.Line, f.Consequence, cmp.Or(f.Key, "unrecognized text"), f.Problem, f.Effect)
 		label := "fix: "
 		if f.Fix != "" {
 			fmt.Fprintf(&b, "  fix:     %s\n", f.Fix) // not wrapped, so that it can be copied
@@ -101,12 +125,17 @@ func (c *doctorCommand) describe(r brokerconf.Report) string {
 			say("  %s    %s", label, f.Advice)
 		}
 	}
+	if harmless := r.Findings[len(problems):]; len(harmless) > 0 {
+		say("\nHarmless mistakes, which --format json explains: %s.", lineList(harmless))
+	}
 
-	say("\nMain and changed store settings (use --format json to list all settings):")
+	say("\nMain and changed settings (use --format json to list all settings):")
 	for _, s := range r.Settings {
 		switch changed := s.Value != s.Default; {
+		case changed && s.Line > 0 && s.Default == "":
+			fmt.Fprintf(&b, "  %-44s line %d\n", s.Key+"="+s.Value, s.Line)
 		case changed && s.Line > 0:
-			fmt.Fprintf(&b, "  %-44s line %d, default %s\n", s.Key+"="+s.Value, s.Line, cmp.Or(s.Default, "empty"))
+			fmt.Fprintf(&b, "  %-44s line %d, default %s\n", s.Key+"="+s.Value, s.Line, s.Default)
 		case changed && (s.Key == "storePathCommitLog" || !strings.HasPrefix(s.Key, "storePath")):
 			fmt.Fprintf(&b, "  %-44s derived from another setting\n", s.Key+"="+s.Value)
 		case slices.Contains(mainSettings, s.Key):
@@ -123,31 +152,5 @@ func (c *doctorCommand) describe(r brokerconf.Report) string {
 			say("\nThe store locks at least %s of memory. To check that the broker has enough memory, give its memory size with --memory.", locked)
 		}
 	}
-
-	var others []string
-	for _, o := range r.NotExamined {
-		var lines []string
-		for _, line := range o.Lines {
-			lines = append(lines, strconv.Itoa(line))
-		}
-		switch {
-		case o.Key == "":
-			others = append(others, "unrecognized text (line "+joinLimited(lines)+")")
-		case len(lines) > 1:
-			others = append(others, o.Key+" (lines "+joinLimited(lines)+"; the last one counts)")
-		default:
-			others = append(others, o.Key)
-		}
-	}
-	if len(others) > 0 {
-		say("\nThese entries are not store settings and were not checked: %s", joinLimited(others))
-	}
 	return b.String()
-}
-
-func joinLimited(items []string) string {
-	if len(items) > maxListed {
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), len(items)-maxListed)
-	}
-	return strings.Join(items, ", ")
 }

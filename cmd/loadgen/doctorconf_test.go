@@ -11,7 +11,7 @@ import (
 	"commitlab/bench/advise/brokerconf"
 )
 
-func TestDoctor_ExitCodeSaysWhetherALineIsIneffective(t *testing.T) {
+func TestDoctor_ExitCodeSaysWhetherThereIsAProblem(t *testing.T) {
 	for _, c := range []struct {
 		text  string
 		flags []string
@@ -19,9 +19,13 @@ func TestDoctor_ExitCodeSaysWhetherALineIsIneffective(t *testing.T) {
 		shows string
 	}{
 		{"", nil, exitOK, "flushDiskType=ASYNC_FLUSH"},
-		{"secretKey=hunter2\r\nflushDiskType=SYNC_FLUSH \r\n", nil, exitOK, "secretKey"},
+		{"objectStoreSecretKey=hunter2\r\nflushDiskType=SYNC_FLUSH \r\n", nil, exitOK, "objectStoreSecretKey"},
+		{"secretKey=hunter2", nil, exitFailed, "secretKey"},
+		{"mapedFileSizeCommitLog=1073741824\nmapedFileSizeConsumeQueue=300000", nil, exitOK, "lines 1, 2"},
+		{"myKey=1\nflushDiskType=sync\nbrokerRole=sync", nil, exitFailed, "2 data loss, 1 other"},
+		{"2026-01-05 04:00:11 WARN main - broker busy", nil, exitUsage, ""},
 		{"flushDiskType=SYNC_FLUSH \r\n", []string{"--rocketmq", "4.9"}, exitFailed, "flushDiskType=SYNC_FLUSH\n"},
-		{"transientStorePoolEnable=true", []string{"--memory", "4GiB"}, exitOK, string(brokerconf.Warning)},
+		{"transientStorePoolEnable=true", []string{"--memory", "4GiB"}, exitFailed, string(brokerconf.NoStart)},
 		{"", []string{"--rocketmq", "3"}, exitUsage, ""},
 		{"\xff\xfea\x00", nil, exitUsage, ""},
 	} {

@@ -9,7 +9,7 @@
 //	loadgen tune broker.conf     find the store settings that raise the highest rate
 //	loadgen list                 list workloads, configurations, options and studies
 //	loadgen doctor               check the machine for conditions that distort measurements
-//	loadgen doctor broker.conf   show the store settings in use and the lines that have no effect
+//	loadgen doctor broker.conf   show the lines that do not work as written, and the settings in use
 //	loadgen workload DIR         write a workload file with the shape of a store's traffic
 //	loadgen store stat DIR       inspect a store directory; the other store commands are
 //	                             query, verify, dump, delete-expired, delete-topic and repair

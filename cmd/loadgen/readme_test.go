@@ -65,8 +65,8 @@ func wantedExitCodes(args []string) []int {
 	switch {
 	case args[0] == "tune", slices.Contains(args, "rocketmq"):
 		return []int{exitUnavailable}
-	case args[0] == "doctor" && slices.Contains(args, "broker.conf"):
-		return []int{exitFailed} // the example has ineffective lines
+	case args[0] == "doctor" && len(args) > 1 && strings.HasSuffix(args[1], ".conf"):
+		return []int{exitFailed} // the examples have problems
 	}
 	return []int{exitOK}
 }

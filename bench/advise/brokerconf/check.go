@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,30 +13,7 @@ import (
 	"commitlab/bench/host"
 )
 
-// Severity indicates how serious a problem in broker.conf is.
-type Severity string
-
-const (
-	// Ineffective marks a line that RocketMQ ignores, overrides or misreads.
-	Ineffective Severity = "ineffective"
-	// Warning marks a line that RocketMQ reads correctly, but adjusts, does not need, or cannot
-	// carry out with the available memory.
-	Warning Severity = "warning"
-)
-
-// Finding describes a line of broker.conf that does not have the effect its author intended.
-type Finding struct {
-	Line     int      `json:"line"`
-	Key      string   `json:"key"`
-	Severity Severity `json:"severity"`
-	Problem  string   `json:"problem"`
-	Effect   string   `json:"effect"`
-	// Fix is the corrected line. If there is none, Advice says what to do.
-	Fix    string `json:"fix,omitempty"`
-	Advice string `json:"advice,omitempty"`
-}
-
-// Setting is a store setting with the value that a broker uses after reading the file.
+// Setting is a setting with the value that a broker uses after reading the file.
 type Setting struct {
 	Key     string `json:"key"`
 	Value   string `json:"value"`
@@ -43,48 +21,47 @@ type Setting struct {
 	Line    int    `json:"line,omitempty"` // line that sets the key; 0 if absent or ignored
 }
 
-// OtherKey is a key in the file that is not a store setting. Its value is not checked.
-type OtherKey struct {
-	Key   string `json:"key,omitempty"` // empty if the text may be part of a secret instead of a key
-	Lines []int  `json:"lines"`         // lines that set the key; RocketMQ uses the last line
-}
-
 // Report is the result of checking a broker.conf with File.Examine.
 type Report struct {
-	RocketMQ    Version    `json:"rocketmq"`
-	MemoryBytes int64      `json:"memory_bytes"`
-	LockedBytes int64      `json:"locked_bytes"` // minimum that the pool and warmed files lock
-	Findings    []Finding  `json:"findings"`     // sorted by line
-	Settings    []Setting  `json:"settings"`     // all store settings, sorted by key
-	NotExamined []OtherKey `json:"not_examined"` // sorted by line
+	RocketMQ    Version   `json:"rocketmq"`
+	MemoryBytes int64     `json:"memory_bytes"`
+	LockedBytes int64     `json:"locked_bytes"` // minimum that the pool and warmed files lock
+	Findings    []Finding `json:"findings"`     // the worst consequence first, then by line
+	Settings    []Setting `json:"settings"`     // all settings, sorted by key
 }
 
-// Check is like Examine, but returns only the findings.
-func (f *File) Check(v Version, memoryBytes int64) []Finding {
-	return f.Examine(v, memoryBytes).Findings
+// Problems returns the findings that are not harmless. They are the start of r.Findings.
+func (r Report) Problems() []Finding {
+	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Consequence == Harmless }); i >= 0 {
+		return r.Findings[:i]
+	}
+	return r.Findings
 }
 
-// Examine checks the file for a broker of version v. The report lists the problems in the file and
-// the store settings that the broker would use. If memoryBytes is positive, Examine also warns if
-// the store needs at least that much locked memory.
+// Examine checks the file for a broker of version v. The report lists the mistakes in the file and
+// the settings that the broker would use. If memoryBytes is positive, Examine also checks that the
+// store locks less memory than that.
 func (f *File) Examine(v Version, memoryBytes int64) Report {
-	c := checker{File: f, v: v, used: f.resolve(v), others: make(map[string]int)}
-	c.Report = Report{RocketMQ: v, MemoryBytes: memoryBytes, Findings: []Finding{}, NotExamined: []OtherKey{}}
+	c := checker{File: f, v: v, used: f.resolve(v)}
+	c.Report = Report{RocketMQ: v, MemoryBytes: memoryBytes, Findings: []Finding{}}
 	c.applyBrokerRules()
 	for _, e := range f.entries {
-		if k, ok := v.keys().store[e.key]; ok {
+		if k, ok := v.keys()[e.key]; ok {
 			c.checkSetting(e, k)
-		} else if !c.checkKey(e) {
-			c.addOther(e)
+		} else {
+			c.checkKey(e)
 		}
 		c.checkContinuation(e)
 	}
+	c.checkStart()
+	c.checkThresholds()
 	c.checkMemory()
-	slices.SortStableFunc(c.Findings, func(a, b Finding) int { return a.Line - b.Line })
+	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
+		return cmp.Or(slices.Index(consequences, a.Consequence)-slices.Index(consequences, b.Consequence), a.Line-b.Line)
+	})
 	for _, key := range slices.Sorted(maps.Keys(c.used)) {
-		k := v.keys().store[key]
-		s := Setting{Key: key, Value: c.show(key), Default: k.standard}
-		if _, ok := k.parse(v, f.last[key].value); ok {
+		s := Setting{Key: key, Value: c.show(key), Default: v.keys()[key].standard}
+		if f.sets(v, key) {
 			s.Line = f.last[key].line
 		}
 		c.Settings = append(c.Settings, s)
@@ -95,9 +72,8 @@ func (f *File) Examine(v Version, memoryBytes int64) Report {
 type checker struct {
 	*File
 	Report
-	v      Version
-	used   values
-	others map[string]int // indexes into NotExamined
+	v    Version
+	used values
 }
 
 // dledger is the key that turns on DLedger, RocketMQ's Raft-based replacement for the commit log.
@@ -115,13 +91,13 @@ func (c *checker) applyBrokerRules() {
 	if c.used.on(dledger) {
 		c.used["flushDiskType"] = "ASYNC_FLUSH"
 	}
-	own, _ := strconv.ParseInt(c.last["haListenPort"].value, 10, 32)
-	if c.v == V4 || own <= 0 {
-		port, err := strconv.ParseInt(c.last["listenPort"].value, 10, 32)
-		if err != nil {
-			port = 10911
-		}
-		set("haListenPort", port+1)
+	if c.used.on(dledger) {
+		set("brokerId", -1) // until a leader is elected
+	} else if c.used["brokerRole"] != "SLAVE" && !c.used.on("enableControllerMode") {
+		set("brokerId", 0)
+	}
+	if c.v == V4 || !c.sets(c.v, "haListenPort") || c.used.number("haListenPort") <= 0 {
+		set("haListenPort", c.used.number("listenPort")+1)
 	}
 	if c.v != V4 {
 		set("diskSpaceWarningLevelRatio", min(max(c.used.number("diskSpaceWarningLevelRatio"), 35), 90))
@@ -150,6 +126,7 @@ var needs = []struct {
 	{"warmMapedFileEnable", "true", []string{"flushLeastPagesWhenWarmMapedFile"}},
 	{"flushDiskType", "SYNC_FLUSH", []string{"flushLeastPagesWhenWarmMapedFile"}},
 	{"enableConsumeQueueExt", "true", []string{"mappedFileSizeConsumeQueueExt", "bitMapLengthConsumeQueueExt"}},
+	{"brokerFastFailureEnable", "true", []string{"waitTimeMillsInSendQueue", "waitTimeMillsInPullQueue"}},
 	{"useABSLock", "false", []string{"useReentrantLockWhenPutMessage"}},
 }
 
@@ -158,18 +135,28 @@ func (c *checker) add(e entry, f Finding) {
 	c.Findings = append(c.Findings, f)
 }
 
+// firstSet returns the entry of the first of the keys that the file has a line for.
+func (c *checker) firstSet(keys ...string) entry {
+	for _, key := range keys {
+		if e, ok := c.last[key]; ok {
+			return e
+		}
+	}
+	return entry{}
+}
+
 var oneWord = regexp.MustCompile(`^[!-~]{0,200}$`)
 
 // show returns the value that RocketMQ uses for key, in a form that is safe to print. A string
 // value can accidentally include other text, such as a password on the next line. If the value may
-// contain such text, show returns "(see line N)" instead.
+// contain such text or be a secret itself, show returns "(see line N)" instead.
 func (c *checker) show(key string) string {
 	value, e := c.used[key], c.last[key]
 	if e.line == 0 && strings.HasPrefix(key, "storePath") && value != "" {
 		e = c.last["storePathRootDir"] // the path is derived from it
 	}
-	if format := textFormats[key]; c.v.keys().store[key].kind != "string" ||
-		format != nil && format.MatchString(value) || !e.continued && oneWord.MatchString(value) {
+	if k, format := c.v.keys()[key], textFormats[key]; k.kind != "string" || value == k.standard ||
+		!k.secret && (format != nil && format.MatchString(value) || !e.continued && oneWord.MatchString(value)) {
 		return value
 	}
 	return fmt.Sprintf("(see line %d)", e.line)
@@ -179,7 +166,13 @@ func (c *checker) show(key string) string {
 // states the consequence of that value.
 func (c *checker) uses(key string) string {
 	text := fmt.Sprintf("RocketMQ uses %s=%s", key, c.show(key))
-	if c.used[key] == c.v.keys().store[key].standard {
+	if c.used[key] == c.v.keys()[key].standard {
+		switch {
+		case c.used[key] == "":
+			return "RocketMQ uses the default of " + key
+		case cpuDefaults[key] > 0:
+			return fmt.Sprintf("%s, the default for %d CPUs", text, runtime.NumCPU())
+		}
 		text += ", the default"
 	}
 	switch {
@@ -191,30 +184,26 @@ func (c *checker) uses(key string) string {
 	return text
 }
 
-// checkSetting checks a line that sets a store setting, and adds a finding if there is a problem.
-func (c *checker) checkSetting(e entry, k storeKey) {
+// checkSetting checks a line that sets a known key, and adds a finding if there is a problem.
+func (c *checker) checkSetting(e entry, k keyInfo) {
 	value, ok := k.parse(c.v, e.value)
 	if last := c.last[e.key]; last.line != e.line {
-		f := Finding{Severity: Ineffective, Effect: c.uses(e.key), Advice: "delete one of the two lines"}
+		f := Finding{Consequence: Harmless, Effect: c.uses(e.key), Advice: "delete one of the two lines"}
 		f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", last.line)
-		if last.value == e.value {
-			f.Severity = Warning
+		if last.value != e.value {
+			f.Consequence = c.consequence(e.key, c.correct(new(Finding), e.key, k, e))
 		}
 		c.add(e, f)
 		return
 	}
 	if problem := c.misread(e, k, value, ok); problem != "" {
-		f := Finding{Severity: Ineffective, Problem: problem, Effect: c.uses(e.key)}
-		intended := c.correct(&f, e.key, k, e)
+		f := Finding{Problem: problem, Effect: c.uses(e.key)}
+		f.Consequence = c.consequence(e.key, c.correct(&f, e.key, k, e))
 		switch {
-		case k.kind == "boolean" && intended == value:
-			f.Severity = Warning
 		case !ok:
 			f.Effect = "the line is ignored; " + f.Effect
 		case e.key == "deleteWhen":
 			f.Effect = "expired files are not deleted on schedule, so the disk can fill up"
-		case e.key == "messageDelayLevel":
-			f.Effect = "the broker does not start"
 		case k.kind == "string":
 			f.Effect = "RocketMQ uses a different value than intended"
 		}
@@ -224,19 +213,19 @@ func (c *checker) checkSetting(e entry, k storeKey) {
 	used := c.used[e.key]
 	switch {
 	case e.key == "transientStorePoolEnable" && value != used:
-		by := c.poolDisabledBy(c.v, c.used)
+		by := c.used.poolDisabledBy(c.v)
 		c.add(e, Finding{
-			Severity: Ineffective, Problem: fmt.Sprintf("%s=%s in line %d disables the transient store pool", by, c.used[by], c.last[by].line),
+			Consequence: Performance, Problem: fmt.Sprintf("%s=%s in line %d disables the transient store pool", by, c.used[by], c.last[by].line),
 			Effect: c.uses(e.key), Fix: e.key + "=false",
 		})
 	case e.key == "transientStorePoolEnable" && used == "true" && c.used.on(dledger):
 		c.add(e, Finding{
-			Severity: Ineffective, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger does not use the transient store pool", c.last[dledger].line),
+			Consequence: Performance, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger does not use the transient store pool", c.last[dledger].line),
 			Effect: "the pool takes its memory, but no message passes through it", Fix: e.key + "=false",
 		})
 	case e.key == "flushDiskType" && value != used:
 		c.add(e, Finding{
-			Severity: Ineffective, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger always flushes asynchronously", c.last[dledger].line),
+			Consequence: DataLoss, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger always flushes asynchronously", c.last[dledger].line),
 			Effect: "an acknowledged message has reached most of the replicas, but perhaps none of their disks",
 			Advice: "delete the line; synchronous flush needs a broker without DLedger",
 		})
@@ -246,49 +235,68 @@ func (c *checker) checkSetting(e entry, k storeKey) {
 			by = dledger
 		}
 		c.add(e, Finding{
-			Severity: Ineffective, Problem: fmt.Sprintf("%s=true in line %d disables the warm-up of new commit log files", by, c.last[by].line),
+			Consequence: Performance, Problem: fmt.Sprintf("%s=true in line %d disables the warm-up of new commit log files", by, c.last[by].line),
 			Effect: c.uses(e.key), Fix: e.key + "=false",
 		})
 	case e.key == "haListenPort" && c.v == V4 && value != used:
-		c.add(e, Finding{Severity: Ineffective, Problem: "RocketMQ 4.9 always uses listenPort + 1", Effect: c.uses(e.key), Advice: "delete the line"})
+		c.add(e, Finding{Consequence: Other, Problem: "RocketMQ 4.9 always uses listenPort + 1", Effect: c.uses(e.key), Advice: "delete the line"})
+	case e.key == "brokerId" && value != used && !c.used.on(dledger):
+		c.add(e, Finding{
+			Consequence: Other, Problem: "the broker is a master, and a master always has the ID 0",
+			Effect: c.uses(e.key), Advice: "for a slave, set brokerRole=SLAVE; otherwise delete the line",
+		})
+	case e.key == "aclEnable" && c.v != V4 && used == "true":
+		c.add(e, Finding{
+			Consequence: Other, Problem: "RocketMQ 5.5 still has this key, but no longer the access control that it enabled",
+			Effect: "the line keeps no client out", Advice: "delete the line, and use authenticationEnabled and authorizationEnabled",
+		})
 	case strings.HasPrefix(e.key, "mappedFileSize") && c.used.number(e.key) <= 0:
-		c.add(e, Finding{Severity: Ineffective, Problem: "the size in use is not positive", Effect: "the store cannot create these files", Fix: e.key + "=" + k.standard})
+		c.add(e, Finding{Consequence: Other, Problem: "the size in use is not positive", Effect: "the store cannot create these files", Fix: e.key + "=" + k.standard})
 	case adjustments[e.key] != "" && value != used:
-		c.add(e, Finding{Severity: Warning, Problem: adjustments[e.key], Effect: c.uses(e.key), Fix: e.key + "=" + used})
+		f := Finding{Consequence: Harmless, Problem: adjustments[e.key], Effect: c.uses(e.key), Fix: e.key + "=" + used}
+		if strings.HasPrefix(e.key, "diskSpace") {
+			f.Consequence = c.consequence(e.key, value)
+		}
+		c.add(e, f)
 	case value != k.standard:
 		for _, n := range needs {
 			if other, ok := c.used[n.key]; ok && other != n.value && slices.Contains(n.dependents, e.key) {
-				c.add(e, Finding{
-					Severity: Warning, Problem: fmt.Sprintf("this setting takes effect only if %s=%s", n.key, n.value),
+				f := Finding{
+					Consequence: Harmless, Problem: fmt.Sprintf("this setting takes effect only if %s=%s", n.key, n.value),
 					Effect: fmt.Sprintf("the line changes nothing, because RocketMQ uses %s=%s", n.key, other),
 					Advice: "delete the line, or check " + n.key,
-				})
+				}
+				if n.key == dledger { // the author seems to expect replicas
+					f.Consequence = Other
+				}
+				c.add(e, f)
 				break
 			}
 		}
 	}
 }
 
-// checkContinuation reports store settings that are lost because the previous line ends with a
+// checkContinuation reports settings that are lost because the previous line ends with a
 // backslash. RocketMQ reads such a setting as a continuation of the value of entry e.
 func (c *checker) checkContinuation(e entry) {
 	_, offset := cutLine(c.data, e.start)
 	for number := e.line + 1; offset < e.end; number++ {
 		var line string
 		line, offset = cutLine(c.data, offset)
-		key, _, _ := strings.Cut(line, "=")
+		key, value, _ := strings.Cut(line, "=")
 		key = strings.TrimSpace(key)
 		if _, ok := c.used[key]; ok {
 			c.add(entry{key: key, line: number}, Finding{
-				Severity: Ineffective, Problem: fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value", number-1),
-				Effect: c.uses(key), Advice: fmt.Sprintf("remove the backslash at the end of line %d", number-1),
+				Consequence: c.consequence(key, strings.TrimSpace(value)),
+				Problem:     fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value", number-1),
+				Effect:      c.uses(key), Advice: fmt.Sprintf("remove the backslash at the end of line %d", number-1),
 			})
 		}
 	}
 }
 
 // checkMemory computes how much memory the store locks for the transient pool and for warmed files.
-// It adds a warning if that amount does not fit in the broker's memory.
+// It adds a finding if that amount does not fit in the broker's memory.
 func (c *checker) checkMemory() {
 	var buffers, files int64
 	var parts []string
@@ -306,11 +314,14 @@ func (c *checker) checkMemory() {
 		return
 	}
 	f := Finding{
-		Severity: Warning,
+		Consequence: Performance,
 		Problem: fmt.Sprintf("%s (%s each) need %s of locked memory, but the broker has only %s of memory",
 			strings.Join(parts, " and "), host.Size(size), host.Size(c.LockedBytes), host.Size(c.MemoryBytes)),
-		Effect: "the broker may fail to start or be killed; its heap and the page cache need memory too",
+		Effect: "the broker may be killed; its heap and the page cache need memory too",
 		Advice: "set " + key + "=false or, for a new store, reduce mappedFileSizeCommitLog",
+	}
+	if buffers*size >= c.MemoryBytes {
+		f.Consequence, f.Effect = NoStart, "the broker does not start, because it fills the pool's buffers first"
 	}
 	// Suggest a pool that fits in half of the memory. It needs three buffers when a file fills up:
 	// for that file until it is committed, for the new one, and for the one allocated in advance.

@@ -2,9 +2,9 @@
 //
 // A broker loads the file as Java properties in ISO 8859-1, and calls the setter that belongs to
 // each key. The broker silently ignores unknown keys and unparsable values. This package computes
-// the resulting store settings, finds lines that do not have their intended effect, and can change
-// settings in a file. The package never opens a path that appears in the file. It reports the
-// values of store settings only, because other values may be secrets.
+// the resulting settings, finds lines that do not have their intended effect, and can change
+// settings in a file. The package never opens a path that appears in the file, and never reports
+// a value that may be a secret.
 //
 // The files keys-v4.txt and keys-v5.txt list the keys, types and defaults. They are the output of
 // "bench/load/target/rocketmq/run.sh v4|v5 keys". The command "go test -java" checks that this package
@@ -45,7 +45,8 @@ type entry struct {
 	continued  bool
 }
 
-// Load reads and parses the file at path.
+// Load reads and parses the file at path. In addition to the errors of Parse, it refuses a file
+// that is evidently not a broker.conf, and says what the file seems to be.
 func Load(path string) (*File, error) {
 	in, err := os.Open(path)
 	if err != nil {
@@ -55,6 +56,9 @@ func Load(path string) (*File, error) {
 	data, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
 	if err != nil {
 		return nil, err
+	}
+	if guess := foreignFormat(data); guess != "" && bytes.IndexByte(data, 0) < 0 {
+		return nil, fmt.Errorf("%s looks like %s; want a broker.conf with lines such as brokerName=broker-a", path, guess)
 	}
 	f, err := Parse(data)
 	if err != nil {

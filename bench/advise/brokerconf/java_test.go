@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +27,7 @@ func runPeer(t *testing.T, v Version, args ...string) []byte {
 		t.Skip("needs a JVM, and Maven for the first build; run with -java")
 	}
 	cmd := exec.CommandContext(t.Context(), "../../load/target/rocketmq/run.sh", append([]string{v.Generation()}, args...)...)
-	cmd.Env = append(os.Environ(), "JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
+	cmd.Env = append(os.Environ(), fmt.Sprint("JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ActiveProcessorCount=", runtime.NumCPU()))
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -37,8 +38,15 @@ func runPeer(t *testing.T, v Version, args ...string) []byte {
 }
 
 func TestJava_HasTheSameKeysAndDefaults(t *testing.T) {
-	for v, embedded := range map[Version]string{V4: keysV4, V5: keysV5} {
-		if diff := cmp.Diff(string(runPeer(t, v, "keys")), embedded); diff != "" {
+	for _, v := range versions {
+		text := string(runPeer(t, v, "keys"))
+		jar := parseTable(text)
+		for key, n := range cpuDefaults { // parseTable has replaced the jar's values of these
+			if _, ok := jar[key]; ok && !strings.Contains(text, fmt.Sprintf("\n%s\tbroker\tint\t%d\n", key, n)) {
+				t.Errorf("the default of %s in %s is not %d", key, v, n)
+			}
+		}
+		if diff := cmp.Diff(jar, v.keys(), cmp.AllowUnexported(keyInfo{})); diff != "" {
 			t.Errorf("keys of %s (-jar +embedded):\n%s", v, diff)
 		}
 	}
@@ -82,7 +90,7 @@ func TestJava_ReadsTheSameSettings(t *testing.T) {
 					continue
 				}
 				got := f.resolve(v)
-				for key, k := range v.keys().store {
+				for key, k := range v.keys() {
 					if text, ok := want[key]; ok && k.kind == "double" {
 						want[key], _ = k.parse(v, text) // Java prints exponents
 					}
@@ -114,8 +122,8 @@ func generate(n int) (files [][]byte) {
 		}
 		return pick(from...)
 	}
-	all := maps.Clone(V4.keys().store)
-	maps.Copy(all, V5.keys().store)
+	all := maps.Clone(V4.keys())
+	maps.Copy(all, V5.keys())
 	keys := slices.Sorted(maps.Keys(all))
 	for range n {
 		text := rarely("\xef\xbb\xbf")
@@ -124,7 +132,7 @@ func generate(n int) (files [][]byte) {
 			key := pick(pick(keys...), pick(
 				"flushDiskType", "brokerRole", "transientStorePoolEnable", "transientStorePoolEnable", "writeWithoutMmap",
 				"enableControllerMode", "diskMaxUsedSpaceRatio", "mappedFileSizeConsumeQueue", "timerPrecisionMs",
-				"haListenPort", "storePathRootDir", "timerRocksDBRollMaxTps", "deleteWhen",
+				"haListenPort", "storePathRootDir", "timerRocksDBRollMaxTps", "deleteWhen", "metricsExporterType", "tieredStorageLevel",
 			))
 			var value string
 			switch kind := all[key].kind; kind {
@@ -140,7 +148,7 @@ func generate(n int) (files [][]byte) {
 			case "string":
 				value = pick("04", "4;16", "/srv/mq", `D:\mq\store`, `D:\\mq`, "1s 5s", "/数据", "/\xca\xfd\x95\\", `\u4e2d`)
 			default:
-				value = pick(strings.Split(kind, ",")...)
+				value = pick(append(strings.Split(kind, ","), fmt.Sprint(r.IntN(6)-1))...)
 			}
 			line := rarely(" ", "\t\f", "#", "!", "//", "\\"+ending) + key + rarely(" ", "s", `\ `) +
 				pick("=", "=", "=", " = ", ":", " ", pick("==", "=:", "\t:\t", "")) + rarely(`"`, `\ `, "\\"+ending+"  ") +

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,36 +55,53 @@ var (
 )
 
 // table holds the configuration keys that one RocketMQ version recognizes.
-type table struct {
-	store  map[string]storeKey
-	broker map[string]bool // broker keys that are not store settings
-}
+type table map[string]keyInfo
 
-// storeKey holds the type and the default value of a store setting.
-type storeKey struct {
+// keyInfo holds the type and the default value of a setting.
+type keyInfo struct {
+	part     string // what reads it: store, broker (with its network layer) or extension
 	kind     string // int, long, double, boolean, string, or an enumeration's constants with commas
-	standard string // the default
+	standard string // the default; empty if it comes from the host's name, address or environment
+	numbered bool   // an enumeration that also accepts the index of a constant
+	secret   bool   // free text that may hold a password, so it is neither checked nor shown
 }
 
 func (v Version) keys() table { return tables()[v.Generation()] }
 
+// cpuDefaults holds the defaults that depend on the number of CPUs, for this machine.
+var cpuDefaults = func(cpus int) map[string]int {
+	return map[string]int{
+		"sendMessageThreadPoolNums": min(cpus, 4), "putMessageFutureThreadPoolNums": min(cpus, 4),
+		"pullMessageThreadPoolNums": 16 + 2*cpus, "litePullMessageThreadPoolNums": 16 + 2*cpus,
+		"processReplyMessageThreadPoolNums": 16 + 2*cpus, "queryMessageThreadPoolNums": 8 + cpus,
+		"heartbeatThreadPoolNums": min(cpus, 32), "endTransactionThreadPoolNums": max(8+2*cpus, 4*min(cpus, 4)),
+		"clientCallbackExecutorThreads": cpus,
+	}
+}(runtime.NumCPU())
+
+// publicText matches the string settings outside the store that hold no secret.
+var publicText = regexp.MustCompile(`^(broker(Cluster)?Name|brokerIP\d|(namesrv|controller)Addr|bindAddress)$`)
+
 func parseTable(text string) table {
-	t := table{make(map[string]storeKey), make(map[string]bool)}
+	t := make(table)
 	for line := range strings.Lines(text) {
-		name, rest, isStore := strings.Cut(strings.TrimSpace(line), "\t")
-		if kind, standard, _ := strings.Cut(rest, "\t"); isStore {
-			t.store[name] = storeKey{kind, standard}
-		} else {
-			t.broker[name] = true
+		fields := append(strings.Split(strings.TrimSpace(line), "\t"), "")
+		key, k := fields[0], keyInfo{part: fields[1], kind: fields[2], standard: fields[3]}
+		k.numbered = key == "metricsExporterType" || key == "tieredStorageLevel"
+		k.secret = k.kind == "string" && k.part != "store" && !publicText.MatchString(key)
+		if n, ok := cpuDefaults[key]; ok {
+			k.standard = strconv.Itoa(n)
 		}
+		t[key] = k
 	}
 	return t
 }
 
-// Default returns the default value of a store setting, and reports whether RocketMQ version v has
-// that setting. In a default path, ~ stands for the home directory of the user who runs the broker.
+// Default returns the default value of a setting, and reports whether RocketMQ version v has that
+// setting. In a default path, ~ stands for the home directory of the user who runs the broker. The
+// default size of some thread pools depends on the number of CPUs; it is given for this machine.
 func Default(v Version, key string) (value string, ok bool) {
-	k, ok := v.keys().store[key]
+	k, ok := v.keys()[key]
 	return k.standard, ok
 }
 
@@ -92,7 +110,7 @@ var javaDouble = regexp.MustCompile(`^[+-]?(NaN|Infinity|((\d+\.?\d*|\.\d+)([eE]
 // parse converts text to the key's type in the same way as a broker, and returns the value in
 // canonical form. The second result is false if a broker cannot convert the text and therefore
 // ignores the line.
-func (k storeKey) parse(v Version, text string) (string, bool) {
+func (k keyInfo) parse(v Version, text string) (string, bool) {
 	switch k.kind {
 	case "boolean":
 		return strconv.FormatBool(strings.EqualFold(text, "true")), true
@@ -114,10 +132,17 @@ func (k storeKey) parse(v Version, text string) (string, bool) {
 		}
 		return text, true
 	}
+	constants := strings.Split(k.kind, ",")
+	if n, err := strconv.ParseInt(strings.Map(asciiDigit, text), 10, 32); err == nil && k.numbered {
+		if n < 0 || int(n) >= len(constants) {
+			n = 0
+		}
+		return constants[n], true
+	}
 	if v != V4 {
 		text = javaTrim(text)
 	}
-	return text, k.kind == "string" || slices.Contains(strings.Split(k.kind, ","), text)
+	return text, k.kind == "string" || slices.Contains(constants, text)
 }
 
 func javaTrim(text string) string {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// values maps the name of each RocketMQ store setting to its value. The values are in canonical
+// values maps the name of each RocketMQ setting to its value. The values are in canonical
 // form, for example "true" instead of "TRUE", and "72" instead of "072".
 type values map[string]string
 
@@ -18,12 +18,12 @@ func (s values) number(key string) int64 {
 
 func (s values) on(key string) bool { return s[key] == "true" }
 
-// resolve returns the value of every store setting after a broker has read the file, as the getters
-// of RocketMQ's MessageStoreConfig would report it. If another setting disables the transient pool,
+// resolve returns the value of every setting after a broker has read the file, as the getters of
+// RocketMQ's configuration classes would report it. If another setting disables the transient pool,
 // transientStorePoolEnable is false in the result.
 func (f *File) resolve(v Version) values {
 	s := make(values)
-	for key, k := range v.keys().store {
+	for key, k := range v.keys() {
 		s[key] = k.standard
 		if e, ok := f.last[key]; ok {
 			if value, ok := k.parse(v, e.value); ok {
@@ -36,7 +36,7 @@ func (f *File) resolve(v Version) values {
 			s[key] = s["storePathRootDir"] + strings.TrimPrefix(s[key], "~/store")
 		}
 	}
-	if f.poolDisabledBy(v, s) != "" {
+	if s.poolDisabledBy(v) != "" {
 		s["transientStorePoolEnable"] = "false"
 	}
 	return s
@@ -68,12 +68,11 @@ func clamp(v Version, key, value string) string {
 
 // poolDisabledBy returns the name of the setting that prevents RocketMQ from using the transient
 // pool, such as brokerRole on a slave. It returns "" if there is no such setting.
-func (f *File) poolDisabledBy(v Version, s values) string {
-	controller := v != V4 && strings.EqualFold(f.last["enableControllerMode"].value, "true")
+func (s values) poolDisabledBy(v Version) string {
 	switch {
 	case v == V4 && s["flushDiskType"] == "SYNC_FLUSH":
 		return "flushDiskType"
-	case s["brokerRole"] == "SLAVE" && !controller:
+	case s["brokerRole"] == "SLAVE" && !s.on("enableControllerMode"):
 		return "brokerRole"
 	case s.on("writeWithoutMmap"):
 		return "writeWithoutMmap"
@@ -82,39 +81,38 @@ func (f *File) poolDisabledBy(v Version, s values) string {
 }
 
 // textFormats holds the regular expressions that validate string settings with a fixed syntax, such
-// as deleteWhen. Paths and addresses are not included.
+// as deleteWhen.
 var textFormats = map[string]*regexp.Regexp{
 	"deleteWhen":        regexp.MustCompile(`^([01]?\d|2[0-3])(;([01]?\d|2[0-3]))*;?$`),
 	"messageDelayLevel": regexp.MustCompile(`^\d+[smhd]( \d+[smhd])* *$`),
+	"namesrvAddr":       regexp.MustCompile(`^([\w.:\[\]-]+:\d+(;|$))*$`),
 	"storeType":         regexp.MustCompile(`^(?i)default(RocksDB)?$`),
 }
 
-// Store returns the store settings that differ from RocketMQ's defaults. Each value is the one that
-// the store would use, in canonical form. Paths, addresses, ports and free text are omitted.
+// Broker returns the settings of the store, the broker and its network layer that differ from
+// RocketMQ's defaults, or whose default depends on the machine. Each value is the one that the
+// broker would use, in canonical form. Paths, addresses and free text are omitted.
 //
 // Settings depend on each other, so do not override a setting in the returned map. Instead, call
-// With, parse its result, and call Store on the new File.
-func (f *File) Store(v Version) map[string]string {
+// With, parse its result, and call Broker on the new File.
+func (f *File) Broker(v Version) map[string]string {
 	changed := make(map[string]string)
 	for key, value := range f.resolve(v) {
-		k, format := v.keys().store[key], textFormats[key]
-		if value != k.standard && key != "haListenPort" && (k.kind != "string" || format != nil && format.MatchString(value)) {
+		k, format := v.keys()[key], textFormats[key]
+		if k.part == "extension" || k.kind == "string" && (k.part != "store" || format == nil || !format.MatchString(value)) {
+			continue
+		}
+		if value != k.standard || cpuDefaults[key] > 0 && f.sets(v, key) {
 			changed[key] = value
 		}
 	}
 	return changed
 }
 
-var plainValue = regexp.MustCompile(`^(-?\d{1,18}|true|false)$`)
-
-// Broker returns the result of Store together with the other settings of a broker that the file
-// sets to a number or a boolean.
-func (f *File) Broker(v Version) map[string]string {
-	settings := f.Store(v)
-	for key, e := range f.last {
-		if value := strings.ToLower(e.value); v.keys().broker[key] && plainValue.MatchString(value) {
-			settings[key] = value
-		}
-	}
-	return settings
+// sets reports whether the file gives key a value that a broker of version v can parse.
+func (f *File) sets(v Version, key string) bool {
+	e, present := f.last[key]
+	k, known := v.keys()[key]
+	_, ok := k.parse(v, e.value)
+	return present && known && ok
 }

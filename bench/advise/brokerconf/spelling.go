@@ -1,8 +1,9 @@
 package brokerconf
 
 import (
-	"cmp"
 	"fmt"
+	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,38 +25,49 @@ var (
 	keyLike          = regexp.MustCompile(`^[a-z]{2,}(\.?[A-Za-z]+\d?){0,12}$`)
 )
 
-// checkKey checks a line whose key is not a known store setting. It adds a finding if the key has a
-// mistake, such as a misspelling of a store setting. It returns false if the key seems unrelated to
-// the store; the caller then lists the line in Report.NotExamined.
-func (c *checker) checkKey(e entry) bool {
+// checkKey checks a line whose key RocketMQ does not know, and adds a finding unless the line does
+// no more than a comment would.
+func (c *checker) checkKey(e entry) {
 	key, marked := strings.CutPrefix(e.key, byteOrderMark)
 	if marked && (key == "" || key[0] == '#' || key[0] == '!') {
-		return true // the mark hides only a comment or an empty line
+		return // the mark hides only a comment or an empty line
 	}
-	f := Finding{Key: key, Severity: Ineffective}
+	if e.key == "rmqAddressServerDomain" || e.key == "rmqAddressServerSubGroup" {
+		return // the start-up code reads these two itself, without a configuration class
+	}
+	plain := isASCII(key)
 	if m := foreignSeparator.FindStringSubmatch(key); m != nil && e.value == "" {
 		key, e.value, e.rawValue = m[1], m[2], m[2]
 	}
-	meant := nearestStoreKey(key)
-	k, known := c.v.keys().store[meant]
+	meant := nearestKey(key)
+	k, known := c.v.keys()[meant]
+	f := Finding{Key: printable(key, e.value), Consequence: Other, Effect: "the line is ignored"}
+	if meant != "" && f.Key == "" {
+		f.Key = meant
+	}
 	switch {
-	case marked:
-		f.Problem = "the file's byte order mark is read as part of the key"
-		f.Effect, f.Advice = "the line is ignored", "save the file as UTF-8 without a byte order mark"
-		if !known {
-			f.Key = printable(key, e.value)
-			c.add(entry{line: e.line}, f)
-			return true
-		}
 	case fixedPaths[key] != "":
 		f.Problem, f.Advice = "RocketMQ has no such key", "delete the line"
-		f.Effect = fmt.Sprintf("the line is ignored; RocketMQ always uses <storePathRootDir>/%s", fixedPaths[key])
-	case meant == "", c.v.keys().broker[meant]:
-		return false
+		f.Effect += "; RocketMQ always uses <storePathRootDir>/" + fixedPaths[key]
+		if path.Clean(javaTrim(e.value)) == path.Join(c.used["storePathRootDir"], fixedPaths[key]) {
+			f.Consequence = Harmless
+		}
+	case meant == "" && (e.value == "" || strings.IndexAny(key, "/;") == 0):
+		f.Consequence, f.Problem, f.Advice = Harmless, "the line is not a setting", "start a comment with #"
+	case meant == "":
+		f.Problem, f.Advice = "neither RocketMQ 4.9 nor 5 has such a key", "delete the line, unless a plug-in of yours reads it"
 	case !known:
-		f.Problem = fmt.Sprintf("RocketMQ %s has no such key; %s exists only in RocketMQ %s", c.v, meant, map[Version]Version{V4: V5, V5: V4}[c.v])
-		f.Effect, f.Advice = "the line is ignored", "delete the line, or check the version given with --rocketmq"
-	case !isASCII(f.Key):
+		other := map[Version]Version{V4: V5, V5: V4}[c.v]
+		f.Problem = fmt.Sprintf("RocketMQ %s has no such key; %s exists only in RocketMQ %s", c.v, meant, other)
+		f.Advice = "delete the line, or check the version given with --rocketmq"
+		if e.value == other.keys()[meant].standard {
+			f.Consequence = Harmless
+		} else if performanceKey.MatchString(meant) {
+			f.Consequence = Performance
+		}
+	case marked:
+		f.Problem, f.Advice = "the file's byte order mark is read as part of the key", "save the file as UTF-8 without a byte order mark"
+	case !plain:
 		f.Problem = "the line has an invisible or full-width character in or after the key"
 	case strings.HasPrefix(key, "mapedFileSize"):
 		f.Problem = "only old releases read this key; it was renamed to " + meant
@@ -63,66 +75,39 @@ func (c *checker) checkKey(e entry) bool {
 		f.Problem = "RocketMQ has no such key; it is spelled " + meant
 	}
 	if known {
-		f.Effect = "the line is ignored; " + c.uses(meant)
-		if c.correct(&f, meant, k, e) != "" && c.last[meant].line != 0 && !marked {
+		f.Effect += "; " + c.uses(meant)
+		f.Consequence = c.consequence(meant, c.correct(&f, meant, k, e))
+		if f.Fix != "" && c.last[meant].line != 0 && !marked {
 			f.Fix, f.Advice = "", fmt.Sprintf("delete the line, because line %d already sets %s", c.last[meant].line, meant)
 		}
 	}
-	if !oneWord.MatchString(f.Key) {
-		f.Key = cmp.Or(meant, key)
-	}
-	c.add(e, f)
-	return true
+	c.add(entry{line: e.line}, f)
 }
 
 // printable returns key if it is safe to print. It returns "" if the line does not look like a
 // setting, because such a line may be part of a secret, such as a password.
 func printable(key, value string) string {
-	if V4.keys().broker[key] || V5.keys().broker[key] || len(key) <= 64 && keyLike.MatchString(key) && strings.Trim(value, "=") != "" {
+	if len(key) <= 64 && keyLike.MatchString(key) && strings.Trim(value, "=") != "" {
 		return key
 	}
 	return ""
 }
 
-func (c *checker) addOther(e entry) {
-	key := printable(e.key, e.value)
-	i, ok := c.others[key]
-	if !ok {
-		i, c.others[key] = len(c.NotExamined), len(c.NotExamined)
-		c.NotExamined = append(c.NotExamined, OtherKey{Key: key})
-	}
-	c.NotExamined[i].Lines = append(c.NotExamined[i].Lines, e.line)
-}
+type spelling struct{ key, normal string }
 
-type spelling struct {
-	key, normal string
-	store       bool
-}
-
-// spellings returns the keys of both RocketMQ versions, with the store keys before the other keys.
+// spellings returns the keys of both RocketMQ versions in alphabetical order.
 var spellings = sync.OnceValue(func() (all []spelling) {
-	var store, broker []string
-	for _, t := range tables() {
-		for key := range t.store {
-			store = append(store, key)
-		}
-		for key := range t.broker {
-			broker = append(broker, key)
-		}
-	}
-	for i, keys := range [][]string{store, broker} {
-		slices.Sort(keys)
-		for _, key := range slices.Compact(keys) {
-			all = append(all, spelling{key, normalize(key), i == 0})
-		}
+	keys := maps.Clone(V4.keys())
+	maps.Copy(keys, V5.keys())
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		all = append(all, spelling{key, normalize(key)})
 	}
 	return all
 })
 
-// nearestStoreKey returns the name of the store setting that is spelled most like key. It searches
-// both RocketMQ versions. It returns "" if no name is similar enough, or if a setting for another
-// part of the broker matches at least as well.
-func nearestStoreKey(key string) string {
+// nearestKey returns the name of the setting that is spelled most like key. It searches both
+// RocketMQ versions. It returns "" if no name is similar enough.
+func nearestKey(key string) string {
 	if strings.HasPrefix(key, "/") || strings.HasPrefix(key, ";") || len(key) > 100 {
 		return "" // meant as a comment, or not a key at all
 	}
@@ -132,14 +117,10 @@ func nearestStoreKey(key string) string {
 		limit = 1
 	}
 	for _, s := range spellings() {
-		if s.store && s.key == key {
+		if s.key == key {
 			return key
 		}
-		switch d := distance(normal, s.normal, limit); {
-		case d > limit:
-		case !s.store:
-			return ""
-		case nearest == "" || d < limit:
+		if d := distance(normal, s.normal, limit); d < limit || d == limit && nearest == "" {
 			nearest, limit = s.key, d
 		}
 	}

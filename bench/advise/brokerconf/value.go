@@ -17,9 +17,10 @@ var trailingComment = regexp.MustCompile(`(?s)(^|\s+)(#|//\s|!).*|\s+//.*`)
 // misread returns the reason why RocketMQ misinterprets the value in the broker.conf entry e, for
 // example because the value is quoted. It returns "" if RocketMQ reads the value as intended. The
 // arguments value and ok are the results of parsing the entry's value with k.parse.
-func (c *checker) misread(e entry, k storeKey, value string, ok bool) string {
+func (c *checker) misread(e entry, k keyInfo, value string, ok bool) string {
 	format := textFormats[e.key]
 	switch {
+	case k.secret:
 	case k.kind == "boolean":
 		ok = strings.EqualFold(e.value, value)
 	case format != nil:
@@ -64,7 +65,7 @@ func losesBackslash(raw string) bool {
 }
 
 // valid reports whether text is a correct value for the key.
-func (c *checker) valid(key string, k storeKey, text string) bool {
+func (c *checker) valid(key string, k keyInfo, text string) bool {
 	if format := textFormats[key]; format != nil {
 		return format.MatchString(text)
 	}
@@ -79,10 +80,11 @@ func (c *checker) valid(key string, k storeKey, text string) bool {
 }
 
 // expected returns a description of the valid values for key, such as "true or false".
-func expected(key string, k storeKey) string {
+func expected(key string, k keyInfo) string {
 	return cmp.Or(map[string]string{
 		"deleteWhen":        "a list of hours such as 04 or 04;16",
 		"messageDelayLevel": "a list of delays such as 1s 5m 2h, with single spaces",
+		"namesrvAddr":       "a list such as host1:9876;host2:9876",
 		"storeType":         "default or defaultRocksDB",
 	}[key], map[string]string{
 		"int":     fmt.Sprintf("a whole number up to %d, without a unit", math.MaxInt32),
@@ -96,7 +98,11 @@ func expected(key string, k storeKey) string {
 // correct suggests a fix for the faulty broker.conf entry e. It guesses the intended value, stores
 // the corrected line in f.Fix, and returns the value. If it cannot guess a valid value, it stores a
 // description of the valid values in f.Advice and returns "".
-func (c *checker) correct(f *Finding, key string, k storeKey, e entry) string {
+func (c *checker) correct(f *Finding, key string, k keyInfo, e entry) string {
+	if k.secret {
+		f.Advice = cmp.Or(f.Advice, "write the key as "+key)
+		return ""
+	}
 	text := e.value
 	if k.kind == "string" && losesBackslash(e.rawValue) {
 		text = strings.NewReplacer(`\\`, "/", `\`, "/").Replace(e.rawValue)
@@ -118,7 +124,9 @@ func (c *checker) correct(f *Finding, key string, k storeKey, e entry) string {
 	case "int", "long":
 		text = guessNumber(key, lower)
 	case "string":
-		if key == "deleteWhen" {
+		if key == "namesrvAddr" {
+			text = strings.NewReplacer(",", ";", " ", "").Replace(text)
+		} else if key == "deleteWhen" {
 			text = strings.NewReplacer(", ", ";", ",", ";", "; ", ";", ":00", "").Replace(text)
 		} else if key == "messageDelayLevel" {
 			text = strings.Join(strings.Fields(strings.ReplaceAll(text, ",", " ")), " ")
@@ -168,7 +176,7 @@ func guessNumber(key, text string) string {
 			units[prefix], units[prefix+"b"], units[prefix+"ib"] = size, size, size
 		}
 	case strings.HasPrefix(key, "flushInterval"), strings.HasPrefix(key, "commitInterval"),
-		strings.HasSuffix(key, "Interval"), strings.HasSuffix(key, "Timeout"), strings.HasSuffix(key, "Mills"):
+		strings.HasSuffix(key, "Interval"), strings.HasSuffix(key, "Timeout"), strings.Contains(key, "Mills"):
 		units["ms"], units["s"] = 1, 1000
 	}
 	product := 1.0

@@ -141,7 +141,7 @@ func (s *Session) readConf() (store map[string]string, err error) {
 	if s.file, err = brokerconf.Load(s.Conf); err != nil {
 		return nil, err
 	}
-	return s.file.Store(s.Version), nil
+	return s.file.Broker(s.Version), nil
 }
 
 // Open returns the session that was saved in a result directory.

@@ -141,7 +141,7 @@ func recommended(t *testing.T, s *Session) map[string]string {
 	if err != nil {
 		return nil
 	}
-	return f.Store(s.Version)
+	return f.Broker(s.Version)
 }
 
 func TestSession_WeakensDurabilityOnlyIfAllowed(t *testing.T) {

@@ -8,12 +8,13 @@ import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.MixAll;
 import org.apache.rocketmq.remoting.netty.NettyClientConfig;
@@ -24,40 +25,46 @@ import org.apache.rocketmq.store.config.MessageStoreConfig;
 /** Shows how RocketMQ reads a broker.conf. It is the reference for the Go package brokerconf. */
 final class Conf {
     private static final Set<String> TYPES = Set.of("int", "long", "double", "float", "boolean", "string");
-    private static final Map<String, Method> GETTERS = new TreeMap<>();
+
+    /** Each key that a broker.conf can set. If several classes have a key, the first one stands for all. */
+    private static final Map<String, Key> KEYS = new TreeMap<>();
+
+    /** The values that a broker has before it reads the file. Those that depend on the host are left empty. */
+    private static final Properties PRESET = new Properties();
+
+    /** The getter is null if the class has only a field for the key. */
+    private record Key(String part, Class<?> owner, String type, Method getter) {}
+
+    static {
+        addKeys("store", List.of(MessageStoreConfig.class));
+        addKeys("broker", List.of(BrokerConfig.class, NettyServerConfig.class, NettyClientConfig.class));
+        addKeys("extension", Generation.EXTENSION_CONFIGS);
+        PRESET.putAll(Map.of("listenPort", "10911",
+            "brokerName", "", "brokerIP1", "", "brokerIP2", "", "namesrvAddr", "", "rocketmqHome", ""));
+    }
 
     private Conf() {}
 
     /**
-     * Prints the keys that a broker.conf can set, one per line. A key of the store is followed by its
-     * type and its default, separated by tabs. An enumeration's type is the list of its constants.
+     * Prints each key on a line, with the part of the broker that reads it, its type and its default,
+     * separated by tabs. An enumeration's type is the list of its constants.
      */
     static void printKeys(PrintStream out) throws Exception {
-        Map<String, String> store = setters(MessageStoreConfig.class);
-        Map<String, Object> defaults = values(new Properties(), store.keySet());
-        store.forEach((key, type) -> {
-            Object value = defaults.get(key);
+        values(new Properties()).forEach((name, value) -> {
+            String type = KEYS.get(name).type;
             if (value instanceof Enum<?> e) {
                 type = Arrays.toString(e.getDeclaringClass().getEnumConstants()).replaceAll("[\\[\\] ]", "");
             }
-            String text = value.toString().replace(System.getProperty("user.home"), "~");
-            out.println((key + "\t" + type + "\t" + text).strip());
+            out.println(String.join("\t", name, KEYS.get(name).part, type, text(value)).strip());
         });
-        Set<String> others = new TreeSet<>();
-        for (Class<?> c : new Class<?>[] {BrokerConfig.class, NettyServerConfig.class, NettyClientConfig.class}) {
-            others.addAll(setters(c).keySet());
-        }
-        others.removeAll(store.keySet());
-        others.forEach(out::println);
     }
 
     /**
      * Reads the files 0, 1, 2 … of a directory as a broker does. For each it prints a JSON object with
-     * the store settings that differ from the defaults, or null if a broker would not start.
+     * the settings that differ from the defaults, or null if a broker would not start.
      */
     static void printSettings(Path dir, PrintStream out) throws Exception {
-        Set<String> keys = setters(MessageStoreConfig.class).keySet();
-        Map<String, Object> defaults = values(new Properties(), keys);
+        Map<String, Object> defaults = values(new Properties());
         Gson gson = new Gson();
         for (int i = 0; Files.exists(dir.resolve("" + i)); i++) {
             Properties properties = new Properties();
@@ -68,61 +75,69 @@ final class Conf {
                 continue;
             }
             Map<String, String> changed = new TreeMap<>();
-            values(properties, keys).forEach((key, value) -> {
+            values(properties).forEach((key, value) -> {
                 if (!value.equals(defaults.get(key))) {
-                    changed.put(key, value.toString().replace(System.getProperty("user.home"), "~"));
+                    changed.put(key, text(value));
                 }
             });
             out.writeBytes((gson.toJson(changed) + "\n").getBytes("UTF-8"));
         }
     }
 
-    /** Returns the type of each key that MixAll.properties2Object can set on the class. */
-    private static Map<String, String> setters(Class<?> c) {
-        Map<String, String> types = new TreeMap<>();
-        for (Method m : c.getMethods()) {
-            if (m.getName().startsWith("set") && m.getParameterCount() == 1) {
-                String type = m.getParameterTypes()[0].getSimpleName().toLowerCase(Locale.ROOT).replace("integer", "int");
-                if (TYPES.contains(type)) {
-                    types.put(m.getName().substring(3, 4).toLowerCase(Locale.ROOT) + m.getName().substring(4), type);
-                }
-            }
-        }
-        return types;
+    private static String text(Object value) {
+        return value.toString().replace(System.getProperty("user.home"), "~");
     }
 
-    private static Map<String, Object> values(Properties properties, Set<String> keys) throws Exception {
-        MessageStoreConfig config = new MessageStoreConfig();
-        MixAll.properties2Object(properties, config);
-        if (GETTERS.isEmpty()) {
-            for (Method m : MessageStoreConfig.class.getMethods()) {
+    /** Adds the keys that MixAll.properties2Object can set on the classes. */
+    private static void addKeys(String part, List<Class<?>> classes) {
+        for (Class<?> c : classes) {
+            Map<String, Method> getters = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+            for (Method m : c.getMethods()) {
                 if (m.getParameterCount() == 0) {
-                    GETTERS.put(m.getName().replaceFirst("^(get|is)", "").toLowerCase(Locale.ROOT), m);
+                    getters.put(m.getName().replaceFirst("^(get|is)", ""), m);
+                }
+            }
+            for (Method m : c.getMethods()) {
+                if (m.getName().startsWith("set") && m.getParameterCount() == 1) {
+                    String name = m.getName().substring(3, 4).toLowerCase(Locale.ROOT) + m.getName().substring(4);
+                    String type = m.getParameterTypes()[0].getSimpleName().toLowerCase(Locale.ROOT).replace("integer", "int");
+                    if (TYPES.contains(type)) {
+                        KEYS.putIfAbsent(name, new Key(part, c, type, getters.get(name)));
+                    }
                 }
             }
         }
+    }
+
+    private static Map<String, Object> values(Properties properties) throws Exception {
+        Map<Class<?>, Object> configs = new HashMap<>();
         Map<String, Object> values = new TreeMap<>();
-        for (String key : keys) {
-            Method getter = GETTERS.get(key.toLowerCase(Locale.ROOT));
-            Object value = getter != null ? getter.invoke(config) : field(MessageStoreConfig.class, key).get(config);
-            values.put(key, value == null ? "" : value);
+        for (String name : KEYS.keySet()) {
+            Key key = KEYS.get(name);
+            Object config = configs.get(key.owner);
+            if (config == null) {
+                config = key.owner.getConstructor().newInstance();
+                MixAll.properties2Object(PRESET, config);
+                MixAll.properties2Object(properties, config);
+                configs.put(key.owner, config);
+            }
+            Object value = key.getter != null ? key.getter.invoke(config) : field(key.owner, name).get(config);
+            values.put(name, value == null ? "" : value);
         }
-        if (config.isTransientStorePoolEnable()) {
-            values.put("transientStorePoolEnable", storeUsesPool(properties, config));
+        if (values.get("transientStorePoolEnable").equals(true)) {
+            values.put("transientStorePoolEnable", storeUsesPool(configs.get(BrokerConfig.class), configs.get(MessageStoreConfig.class)));
         }
         return values;
     }
 
     /** In 5.x the store has the last word on the pool. Its constructor, which creates files, is not run. */
-    private static Object storeUsesPool(Properties properties, MessageStoreConfig config) throws Exception {
+    private static Object storeUsesPool(Object broker, Object config) throws Exception {
         Method uses;
         try {
             uses = DefaultMessageStore.class.getMethod("isTransientStorePoolEnable");
         } catch (NoSuchMethodException e) {
             return true;
         }
-        BrokerConfig broker = new BrokerConfig();
-        MixAll.properties2Object(properties, broker);
         Class<?> unsafe = Class.forName("sun.misc.Unsafe");
         Object store = unsafe.getMethod("allocateInstance", Class.class)
             .invoke(field(unsafe, "theUnsafe").get(null), DefaultMessageStore.class);

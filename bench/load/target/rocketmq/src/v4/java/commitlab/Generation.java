@@ -1,6 +1,7 @@
 package commitlab;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.rocketmq.common.BrokerConfig;
@@ -24,6 +25,9 @@ final class Generation {
 
     /** Whether the store delivers delayed messages without a broker. */
     static final boolean DELIVERS_DELAYED = true;
+
+    /** The configuration classes of the optional parts of a broker. */
+    static final List<Class<?>> EXTENSION_CONFIGS = List.of();
 
     private Generation() {}
 

@@ -4,8 +4,10 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.apache.rocketmq.auth.config.AuthConfig;
 import org.apache.rocketmq.common.BoundaryType;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.message.MessageAccessor;
@@ -31,6 +33,9 @@ final class Generation {
 
     /** Whether the store delivers delayed messages without a broker. */
     static final boolean DELIVERS_DELAYED = false;
+
+    /** The configuration classes of the optional parts of a broker: authentication and tiered storage. */
+    static final List<Class<?>> EXTENSION_CONFIGS = List.of(AuthConfig.class, org.apache.rocketmq.tieredstore.MessageStoreConfig.class);
 
     private Generation() {}
 

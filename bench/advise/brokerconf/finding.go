@@ -1,0 +1,69 @@
+package brokerconf
+
+import (
+	"regexp"
+	"strconv"
+)
+
+// Finding describes a line of broker.conf that does not have the effect its author intended.
+type Finding struct {
+	Line        int         `json:"line"`
+	Key         string      `json:"key"` // empty if the text may be part of a secret instead of a key
+	Consequence Consequence `json:"consequence"`
+	Problem     string      `json:"problem"`
+	Effect      string      `json:"effect"`
+	// Fix is the corrected line. If there is none, Advice says what to do.
+	Fix    string `json:"fix,omitempty"`
+	Advice string `json:"advice,omitempty"`
+}
+
+// Consequence is the worst result that a finding can have.
+type Consequence string
+
+const (
+	// DataLoss means that the broker can lose messages that the file was meant to keep.
+	DataLoss Consequence = "data loss"
+	// NoStart means that the broker fails while it starts.
+	NoStart Consequence = "no start"
+	// Performance means that a setting for speed or for "broker busy" does not work as written.
+	Performance Consequence = "performance"
+	// Other covers every other difference between the file and the broker's behaviour.
+	Other Consequence = "other"
+	// Harmless means that the broker behaves as intended despite the mistake.
+	Harmless Consequence = "harmless"
+)
+
+// consequences is ordered from the worst to the mildest.
+var consequences = []Consequence{DataLoss, NoStart, Performance, Other, Harmless}
+
+var (
+	// unsafeValues holds, by key, the value that protects messages least.
+	unsafeValues = map[string]string{
+		"flushDiskType": "ASYNC_FLUSH", "brokerRole": "ASYNC_MASTER", dledger: "false", "allAckInSyncStateSet": "false",
+		"cleanFileForciblyEnable": "true", "transientStorePoolEnable": "true",
+	}
+	// saferIfHigher matches the keys of the numbers that protect messages better as they rise.
+	saferIfHigher = regexp.MustCompile(`^(fileReservedTime|diskSpaceCleanForciblyRatio|(minIn|in)SyncReplicas)$`)
+
+	performanceKey = regexp.MustCompile(`(?i)thread|pool|waitTime|timeout|^(flush|commit)|lock|warm|buf|transfer|` +
+		`readAhead|mmap|fileSize|epoll|semaphore|fastFail|polling|inMemory|asyncSend`)
+)
+
+// consequence returns what follows from a line that was meant to give key the value "intended",
+// which is empty if it cannot be guessed.
+func (c *checker) consequence(key, intended string) Consequence {
+	used := c.used[key]
+	if intended != "" {
+		if intended, _ = c.v.keys()[key].parse(c.v, intended); intended == used {
+			return Harmless
+		}
+	}
+	wanted, err := strconv.ParseInt(intended, 10, 64)
+	switch unsafe, ok := unsafeValues[key]; {
+	case ok && used == unsafe, saferIfHigher.MatchString(key) && (err != nil || c.used.number(key) < wanted):
+		return DataLoss
+	case performanceKey.MatchString(key):
+		return Performance
+	}
+	return Other
+}
