@@ -54,7 +54,7 @@ const (
 	Hung        Status = "hung"          // the store stopped replying
 	Crashed     Status = "crashed"       // the store's process ended, or the store did not open
 	Invalid     Status = "invalid"       // the store broke the protocol, or lost or changed a message
-	Unavailable Status = "unavailable"   // the store cannot run on this machine
+	Unavailable Status = "unavailable"   // the store cannot run here, or the broker cannot be reached
 	Interrupted Status = "interrupted"   // by a signal
 )
 

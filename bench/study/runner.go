@@ -136,10 +136,15 @@ func (r *runner) pilot(ctx context.Context, d result.Disk) ([]float64, error) {
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return nil, err
 		}
-		if rate > 0 {
-			rates = append(rates, rate)
-		} else {
+		switch {
+		case run.Status == result.Unavailable:
+			failures = append(failures, unavailableError(run.Error))
+		case rate <= 0:
 			failures = append(failures, fmt.Errorf("the pilot of %s found no rate: %s", s.name, Outcome(run)))
+		case run.Status != result.OK && run.Store.Remote: // it may need help, and gets no more load
+			return nil, fmt.Errorf("the pilot of %s ended as %s", s.name, Outcome(run))
+		default:
+			rates = append(rates, rate)
 		}
 	}
 	if len(rates) == 0 {
@@ -150,6 +155,12 @@ func (r *runner) pilot(ctx context.Context, d result.Disk) ([]float64, error) {
 	}
 	return driver.Ladder(rates), nil
 }
+
+// An unavailableError is the error of a run whose status is result.Unavailable.
+type unavailableError string
+
+func (e unavailableError) Error() string { return string(e) }
+func (e unavailableError) Unwrap() error { return target.ErrUnavailable }
 
 // A slot is the place of one run in a study.
 type slot struct{ block, disk, config int }

@@ -63,9 +63,9 @@ func (r *runner) describeLoad(address string) string {
 	return fmt.Sprintf(`This will load the broker at %[1]s, and may make it reject the messages of other clients.
 Workload: %[2]s
 Runs: %[3]d. Each of them
-  - creates the topics %[4]s<random>-0 to -%[5]d and the consumer groups %[4]s<random>-0 to -%[6]d,
+  - creates topics (%[5]d) and consumer groups (%[6]d) with the names %[4]s<random>-<number>,
   - writes %[7]s of messages as fast as the broker takes them,
   - warms up, offers %[8]s, and stops at the first step that fails,
   - removes those topics and groups. Their messages use disk space until the broker's log expires.
-`, address, r.plan.Workload.Summary, runs, remoting.NamePrefix, w.Topics-1, max(len(w.Groups), 1)-1, host.Size(int64(w.Log)), strings.Join(rates, ", "))
+`, address, r.plan.Workload.Summary, runs, remoting.NamePrefix, w.Topics, max(len(w.Groups), 1), host.Size(int64(w.Log)), strings.Join(rates, ", "))
 }

@@ -29,7 +29,7 @@
 //	     does not fit this machine
 //	4    no run could be evaluated
 //	5    software that a configuration needs (Java, Maven) is not installed, a disk
-//	     cannot be emulated, or the system is not Linux
+//	     cannot be emulated, a running broker cannot be reached, or the system is not Linux
 //	130  interrupted by a signal, a closed terminal or a closed pipe; the measurements
 //	     so far are kept and the temporary store is removed
 package main

@@ -130,13 +130,14 @@ func (m measurement) answer(r *result.Result) error {
 }
 
 // failure returns an error if a store failed or could not run. A store that was killed for memory or
-// hung during a step has only missed the objective, which is a result.
+// hung during a step has only missed the objective, which is a result. That does not hold for a
+// running broker, whose silence may be the network's.
 func failure(r *result.Result) error {
 	var failed, unavailable []*result.Run
 	for _, run := range r.Runs {
 		if _, valid := compare.HighestRate(&r.Study, run); run.Status == result.Unavailable {
 			unavailable = append(unavailable, run)
-		} else if !valid {
+		} else if !valid || run.Store.Remote && run.Status != result.OK {
 			failed = append(failed, run)
 		}
 	}

@@ -20,7 +20,7 @@ const (
 	// maxBrokerFillBytes is low, so that the fill causes few rejections.
 	maxBrokerFillBytes = 256 << 10
 	// brokerPause is the pause before the generator repeats a request that came too early.
-	brokerPause = 100 * time.Millisecond
+	brokerPause = 20 * time.Millisecond
 )
 
 // connect makes the broker at an address the store of the session.

@@ -22,6 +22,9 @@ type producer struct {
 	// found the store busy, and the reason of the last that failed otherwise.
 	acceptedAt, busyAt time.Duration
 	failure            string
+	// backOff is taken from the bytes that the fill keeps in flight. A put that finds the store busy
+	// adds its size, and one that succeeds removes a part of that.
+	backOff int
 
 	inFlightBytes, maxBytes int
 	key, body, payload      []byte
@@ -61,18 +64,22 @@ func (p *producer) act(now time.Duration) (next time.Duration) {
 // fill sends puts that do not wait for the disk, until those in flight will take the log to the
 // position goal. It stays within a few MiB of the dispatcher.
 func (p *producer) fill(now time.Duration, goal int64) (next time.Duration) {
-	w, maxBytes := &p.plan.Workload, p.maxBytes
-	if p.isBroker {
-		maxBytes = maxBrokerFillBytes
-	}
-	if p.busyAt > 0 && now < p.busyAt+brokerPause {
+	w, room := &p.plan.Workload, p.maxFillBytes()-p.backOff
+	if room == 0 && now < p.busyAt+brokerPause {
 		return p.busyAt + brokerPause
 	}
-	for p.retention.logEnd+int64(p.inFlightBytes) < goal && p.inFlightBytes < maxBytes &&
+	for p.retention.logEnd+int64(p.inFlightBytes) < goal && p.inFlightBytes < max(room, 1) &&
 		float64(p.ledger.undispatched*w.Batch)*w.RecordBytes() < 4*maxPutBytes {
 		p.put(now, target.NoWait)
 	}
 	return never
+}
+
+func (p *producer) maxFillBytes() int {
+	if p.isBroker {
+		return maxBrokerFillBytes
+	}
+	return p.maxBytes
 }
 
 func (p *producer) put(due time.Duration, flags target.Flags) {
@@ -104,11 +111,11 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 	}
 	q, count := p.retained(r.queue), int64(p.plan.Workload.Batch)
 	if reply.Flags&target.Failed != 0 {
-		p.failed(reply, now)
+		p.failed(r, reply, now)
 		q.uncertain += count
 		return nil
 	}
-	p.acceptedAt = now
+	p.acceptedAt, p.backOff = now, max(p.backOff-r.bytes/16, 0)
 	if sent := float64(p.sequence) * (p.plan.Workload.RecordBytes() + float64(len(p.body))); float64(reply.Position) > 4*sent+float64(p.plan.Workload.Log) {
 		return fmt.Errorf("%w: a put has the position %d, but only %d messages were sent", errWrong, reply.Position, p.sequence)
 	}
@@ -139,14 +146,14 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 }
 
 // failed counts a put that has failed.
-func (p *producer) failed(reply *target.Frame, now time.Duration) {
+func (p *producer) failed(r *request, reply *target.Frame, now time.Duration) {
 	text := string(reply.Payload)
 	reason, _, _ := strings.Cut(text, ":")
 	p.step.FailedPuts++
 	p.step.Rejections.Add(reason, 1)
 	p.step.FirstFailure = cmp.Or(p.step.FirstFailure, text)
 	if reply.Flags&target.Busy != 0 {
-		p.busyAt = now
+		p.busyAt, p.backOff = now, min(p.backOff+r.bytes, p.maxFillBytes())
 	} else {
 		p.failure = text
 	}

@@ -6,7 +6,8 @@ import (
 )
 
 var (
-	// ErrUnavailable means that a store cannot run on this machine, for example without Java.
+	// ErrUnavailable means that a store cannot run on this machine, for example without Java, or that
+	// a running broker cannot be used.
 	ErrUnavailable = errors.New("the store is not available")
 	// ErrProtocol means that the other side has broken the protocol.
 	ErrProtocol = errors.New("protocol error")

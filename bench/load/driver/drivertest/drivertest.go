@@ -4,6 +4,7 @@ package drivertest
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -59,7 +60,7 @@ func MustRun(t testing.TB, plan driver.Plan) *result.Run {
 		metrics = append(metrics, result.Destroy)
 	}
 	for _, m := range metrics {
-		if run.Merged(-1, m).Count() == 0 {
+		if run.Merged(-1, m).Count() == 0 && !slices.Contains(run.Store.Unmeasured, m) {
 			t.Fatalf("the run has no %s latency", m)
 		}
 	}

@@ -55,7 +55,7 @@ const (
 )
 
 // Connect creates the topics and groups, and opens the connections. It always returns a Broker, which
-// owns the process and must be stopped.
+// owns the process and must be stopped. Without a process, the error wraps target.ErrUnavailable.
 func Connect(ctx context.Context, o Options) (*Broker, error) {
 	c := &Broker{Options: o, keptAlive: time.Now()}
 	c.prefix = NamePrefix + rand.Text()[:8] + "-"
@@ -69,13 +69,14 @@ func Connect(ctx context.Context, o Options) (*Broker, error) {
 	for err == nil && len(c.links) < connections {
 		err = c.addLink(ctx)
 	}
-	if ctx.Err() != nil {
+	switch {
+	case ctx.Err() != nil:
 		return c, ctx.Err()
-	}
-	if err != nil {
+	case err != nil && c.Process == nil:
+		return c, fmt.Errorf("%w: the broker at %s: %w", target.ErrUnavailable, c.Address, err)
+	case err != nil:
 		return c, fmt.Errorf("the broker at %s: %w", c.Address, err)
-	}
-	if c.Process != nil {
+	case c.Process != nil:
 		c.links = append(c.links, c.Process.Link)
 	}
 	return c, nil

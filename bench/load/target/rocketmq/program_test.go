@@ -6,6 +6,7 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"commitlab/bench/load/driver"
 	"commitlab/bench/load/driver/drivertest"
@@ -13,7 +14,7 @@ import (
 	"commitlab/bench/result"
 )
 
-var java = flag.Bool("java", false, "run RocketMQ's store, which is first built with Maven")
+var java = flag.Bool("java", false, "run RocketMQ, which is first built with Maven")
 
 // javaPlan returns a plan for a store with small files and a JVM that starts quickly.
 func javaPlan(t *testing.T, config, workload string, set map[string]string) driver.Plan {
@@ -25,12 +26,17 @@ func javaPlan(t *testing.T, config, workload string, set map[string]string) driv
 		"jvm": "-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC", "flushIntervalCommitLog": "10",
 		"mappedFileSizeConsumeQueue": "2000", "maxHashSlotNum": "1000", "maxIndexNum": "40000",
 	}
+	if config == Broker { // without a warm-up, it would reject
+		small["brokerFastFailureEnable"], small["osPageCacheBusyTimeOutMills"] = "false", "60000"
+	}
 	maps.Copy(small, set)
 	program, err := Program(t.Context(), config, small)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return drivertest.Plan(t, program, drivertest.Workloads()[workload])
+	plan := drivertest.Plan(t, program, drivertest.Workloads()[workload])
+	plan.Timeout = time.Minute // a broker takes several seconds to start
+	return plan
 }
 
 func TestJava_RunsEveryKindOfWorkload(t *testing.T) {
@@ -52,6 +58,7 @@ func TestJava_RunsEveryKindOfWorkload(t *testing.T) {
 func TestJava_RejectsSettingsWithoutEffect(t *testing.T) {
 	for _, c := range []struct{ config, workload, key, value string }{
 		{"rocketmq", "async", "storeType", "defaultRocksDB"},       // only a broker reads it
+		{Broker, "async", "waitTimeMillisInSendQueue", "500"},      // misspelt
 		{"rocketmq-4", "async", "fileReservedTime", "1"},           // the generator deletes files
 		{"rocketmq-4", "async", "haListenPort", "1"},               // the lab sets it
 		{"rocketmq-4", "async", "syncFlushTimeout", "1s"},          // not a number
