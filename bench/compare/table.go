@@ -97,6 +97,9 @@ type RunRate struct {
 	met, failed *result.Step // the steps on either side of the knee; one may be nil
 }
 
+// Failed returns the failing step that bounds the highest rate, or nil if there is none.
+func (r RunRate) Failed() *result.Step { return r.failed }
+
 // A Step holds the results of all valid runs of one configuration under one load.
 type Step struct {
 	result.Load

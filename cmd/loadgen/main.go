@@ -6,7 +6,7 @@
 //	loadgen study RESULT         resume an interrupted study
 //	loadgen run --config NAME    find the highest rate of one configuration
 //	loadgen run --target ADDR    the same for a RocketMQ broker that is already running
-//	loadgen tune broker.conf     find the store settings that raise the highest rate
+//	loadgen tune broker.conf     find a setting that raises the highest rate without rejections
 //	loadgen list                 list workloads, configurations, options and studies
 //	loadgen doctor               check the machine for conditions that distort measurements
 //	loadgen doctor broker.conf   show the lines that do not work as written, and the settings in use

@@ -8,24 +8,25 @@ import (
 	"io"
 	"time"
 
-	"commitlab/bench/advise/brokerconf"
 	"commitlab/bench/advise/tune"
+	"commitlab/bench/load/machine/disk"
+	"commitlab/bench/load/target/rocketmq"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
 )
 
-// tuneCommand searches for store settings that raise the highest rate within the objective.
+// tuneCommand searches for settings that raise the highest rate without rejections.
 type tuneCommand struct {
-	Conf          string         `arg:"" optional:"" name:"broker.conf" help:"The broker's configuration file. The file is not modified, and the store paths that it sets are ignored."`
+	Conf          string         `arg:"" optional:"" name:"broker.conf" help:"The broker's configuration file. The file is not modified, and the paths, ports and replication that it sets are ignored."`
 	Config        string         `placeholder:"NAME" help:"Tune the Go engine instead of RocketMQ. NAME is the configuration to start from; see 'loadgen list'. Do not also give a broker.conf."`
-	RocketMQ      string         `name:"rocketmq" placeholder:"4.9|5" help:"Version of RocketMQ to run with the broker.conf. Default: 5."`
-	Workload      string         `placeholder:"FILE|NAME" help:"The name of a built-in workload, or the path of a workload file. You can create such a file with 'loadgen workload'. Default: reference."`
-	Objective     string         `placeholder:"put=50ms,end-to-end=200ms" help:"The limits for the p99 latency at which the highest rate is measured."`
-	Dir           string         `placeholder:"DISK" help:"Directory for the temporary stores, on the disk to be measured but outside the broker's store. Default: inside the result directory."`
+	Workload      string         `placeholder:"FILE|NAME" help:"The name of a built-in workload, or the path of a workload file. You can create such a file with 'loadgen workload'. Default: small."`
+	Objective     string         `placeholder:"LIMITS" help:"The p99 latencies that a step must meet, besides having no rejection. Default: put=200ms,end-to-end=1s for a broker, and put=50ms,end-to-end=200ms for the engine."`
+	Disk          string         `placeholder:"DISK" help:"Run on an emulated disk, which needs root: gp3, hdd or iops=6000,rate=250MiB/s,latency=1ms; see loadgen list. Default: real, the disk under --dir."`
+	Dir           string         `placeholder:"DIR" help:"Directory for the temporary stores, on the disk to be measured but outside the broker's store. Default: inside the result directory."`
 	AllowDataLoss bool           `help:"Also recommend settings that reduce durability. With such settings, a crash can lose more acknowledged messages."`
-	Budget        *time.Duration `placeholder:"20m" help:"Time limit for the whole search. With --resume, the time already spent counts toward the limit. The time to download RocketMQ does not count. Default: 20m."`
+	Budget        *time.Duration `placeholder:"25m" help:"Time limit for the whole search. With --resume, the time already spent counts toward the limit. The time to download RocketMQ does not count. Default: 25m."`
 	Resume        string         `placeholder:"RESULT" help:"Continue the search that is saved in this result directory."`
 	Out           string         `default:"results" help:"Directory for the results. Each search creates a subdirectory named <UTC time>-tune."`
 	Quiet         bool           `short:"q" help:"Do not show progress."`
@@ -41,7 +42,7 @@ func (c *tuneCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return usage(err)
 	}
-	if err := checkDir(s.Disk); err != nil {
+	if err := checkDir(s.Stores); err != nil {
 		return err
 	}
 	if err := c.prepare(ctx, con, s); err != nil {
@@ -122,23 +123,26 @@ func (c *tuneCommand) session() (*tune.Session, error) {
 		}
 		return s, err
 	}
-	r := tune.Request{Base: c.Config, Conf: c.Conf, Disk: c.Dir, AllowDataLoss: c.AllowDataLoss, Budget: *cmp.Or(c.Budget, new(20*time.Minute))}
-	var err error
-	switch {
-	case (c.Conf == "") == (c.Config == ""):
+	if (c.Conf == "") == (c.Config == "") {
 		return nil, errors.New("give either a broker.conf (to tune RocketMQ) or --config NAME (to tune the Go engine), but not both")
-	case c.Conf != "":
-		if r.Version, err = rocketMQVersion(c.RocketMQ); err != nil {
-			return nil, err
-		}
-		r.Base = map[brokerconf.Version]string{brokerconf.V5: "broker", brokerconf.V4: "rocketmq-4"}[r.Version]
-	case c.RocketMQ != "":
-		return nil, errors.New("--rocketmq applies only to a broker.conf")
 	}
-	if r.Objective, err = study.ParseObjective(c.Objective, result.DefaultObjective); err != nil {
+	r := tune.Request{
+		Base: c.Config, Conf: c.Conf, Objective: result.DefaultObjective, Disk: c.Disk, Stores: c.Dir,
+		AllowDataLoss: c.AllowDataLoss, Budget: *cmp.Or(c.Budget, new(25*time.Minute)),
+	}
+	if c.Conf != "" {
+		r.Base, r.Objective = rocketmq.Broker, tune.BrokerObjective
+	}
+	var err error
+	if c.Disk != "" && c.Disk != result.RealDisk {
+		if _, err = disk.Parse(c.Disk); err != nil {
+			return nil, fmt.Errorf("--disk: %w", err)
+		}
+	}
+	if r.Objective, err = study.ParseObjective(c.Objective, r.Objective); err != nil {
 		return nil, fmt.Errorf("--objective: %w", err)
 	}
-	if r.Workload, err = workload.Load(cmp.Or(c.Workload, "reference")); err != nil {
+	if r.Workload, err = workload.Load(cmp.Or(c.Workload, study.DefaultWorkload)); err != nil {
 		return nil, err
 	}
 	return tune.New(r, c.Out)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +18,8 @@ import (
 // An answer builds the text that Session.Answer returns.
 type answer struct {
 	*Session
-	text strings.Builder
+	table *compare.Table // of the confirmation, or else of the first run
+	text  strings.Builder
 }
 
 func (a *answer) say(format string, args ...any) {
@@ -25,24 +27,40 @@ func (a *answer) say(format string, args ...any) {
 }
 
 // Answer returns a printable summary of the search so far, or "" if nothing has been measured. It
-// also writes the summary to the result directory, and after a confirmation its HTML report. If the
-// summary recommends a change to a broker.conf, Answer writes a copy of that file with the change.
+// begins with three sentences: the highest rate, its limit, and what helps. Answer also writes the
+// summary to the result directory, and after a confirmation its HTML report. If the summary
+// recommends a change to a broker.conf, Answer writes a copy of that file with the change.
 func (s *Session) Answer() (string, error) {
 	if len(s.Trials) == 0 {
 		return "", nil
 	}
-	a := &answer{Session: s}
-	err := a.screening()
-	switch {
-	case s.Confirmation != "":
-		err = cmp.Or(err, a.confirmation())
-	case len(s.ranked()) == 0 && len(s.untried()) == 0:
-		a.say("No change is recommended: every candidate was dropped or was much worse than the current settings.")
-	default:
-		a.say("No recommendation yet: no change has been confirmed by a comparison with the current settings.")
+	r, err := result.Read(filepath.Join(s.dir, cmp.Or(s.Confirmation, s.Trials[0].Study)))
+	if err != nil {
+		return "", err
 	}
+	tables, err := compare.Analyze(r, current)
+	if err != nil {
+		return "", err
+	}
+	a := &answer{Session: s, table: tables[0]}
+	a.say("%s", a.rateSentence())
+	a.say("%s", a.limitSentence())
+	a.say("%s", a.remedySentence())
+	a.say("")
+	err = cmp.Or(a.recommendation(), a.screening(), a.confirmation())
 	a.say("The search took %s of its budget of %s.", a.Spent.Round(time.Second), a.Budget)
 	return a.text.String(), cmp.Or(err, os.WriteFile(filepath.Join(s.dir, "answer.txt"), []byte(a.text.String()), 0o666))
+}
+
+// recommends reports whether the confirmation has shown that the selected candidate is better.
+func (a *answer) recommends() bool { return a.Confirmation != "" && objection(a.table) == "" }
+
+// label describes the trials of a name to the user.
+func (s *search) label(name string) string {
+	if name == fasterDisk {
+		return "current settings on a faster disk"
+	}
+	return s.candidate(name).String()
 }
 
 func rateText(r compare.Rate) string {
@@ -52,35 +70,39 @@ func rateText(r compare.Rate) string {
 	return string(r.Bound) + " " + chart.Short(r.Value)
 }
 
-// screening describes the run with the current settings and the screening runs. It then lists the
-// candidates that were dropped, skipped or not tried.
+// screening adds the table of the screening runs. It then lists the candidates that only cause
+// waiting, and those that were dropped, skipped or not tried.
 func (a *answer) screening() error {
-	base := a.Trials[0]
-	a.say("%s, workload %s: %s", cmp.Or(a.Conf, a.Base), a.Workload.Name, a.Workload.Summary())
-	a.say("With the current settings, the highest rate within the objective was %s messages/s in one run. Limit: %s.",
-		rateText(base.Rate), strings.TrimSuffix(string(base.Limit.Resource)+"; "+base.Limit.Evidence, "; "))
 	var rows [][]string
 	var remarks []string
-	for _, c := range a.Candidates {
-		var rates []string
-		for _, t := range a.trialsOf(c.Name) {
-			rates = append(rates, rateText(t.Rate))
-		}
+	for _, c := range slices.Concat([]Candidate{{Name: current}}, a.Candidates, []Candidate{{Name: fasterDisk}}) {
+		trials, label := a.trialsOf(c.Name), a.label(c.Name)
 		switch why, _, _ := strings.Cut(a.dropped(c.Name), "\n"); {
 		case c.Skipped != "":
-			remarks = append(remarks, fmt.Sprintf("Skipped %s: %s.", c, c.Skipped))
+			remarks = append(remarks, fmt.Sprintf("Skipped %s: %s.", label, c.Skipped))
 		case why != "":
-			remarks = append(remarks, fmt.Sprintf("Dropped %s: %s.", c, why))
-		case len(rates) == 0:
-			remarks = append(remarks, fmt.Sprintf("Not tried: %s.", c))
-		default:
-			rows = append(rows, []string{c.String(), strings.Join(rates, ", ")})
+			remarks = append(remarks, fmt.Sprintf("Dropped %s: %s.", label, why))
+		case len(trials) > 0:
+			// Each further setting gets a line of its own, to keep the table narrow.
+			lines := c.settings()
+			if len(lines) == 0 {
+				lines = []string{label}
+			}
+			rows = append(rows, []string{lines[0], ratesText(trials), trials[0].Symptom})
+			for _, line := range lines[1:] {
+				rows = append(rows, []string{"  and " + line, "", ""})
+			}
+			if c.Waits {
+				remarks = append(remarks, fmt.Sprintf("%s only turns rejections into waiting; it makes no put faster.", label))
+			}
+		case c.Name != fasterDisk:
+			remarks = append(remarks, fmt.Sprintf("Not tried: %s.", label))
 		}
 	}
-	if a.Confirmation == "" { // otherwise its table has the notes
-		remarks = append(remarks, a.Notes...)
+	if a.Confirmation == "" { // otherwise its table has these
+		remarks = slices.Concat(remarks, []string{fmt.Sprintf("Workload %s: %s", a.Workload.Name, a.Workload.Summary())}, a.table.Notes)
 	}
-	err := report.Tabulate(&a.text, "Screening (too few runs for conclusions)", []string{"", "highest rate of each run"}, rows)
+	err := report.Tabulate(&a.text, "Screening (too few runs for conclusions)", []string{"", "highest rates", "first failure"}, rows)
 	for _, remark := range remarks {
 		a.say("- %s", remark)
 	}
@@ -88,28 +110,36 @@ func (a *answer) screening() error {
 	return err
 }
 
-// confirmation adds the table of the confirmation study, and the recommendation that follows from it.
+func ratesText(trials []trial) string {
+	var rates []string
+	for _, t := range trials {
+		rates = append(rates, rateText(t.Rate))
+	}
+	return strings.Join(rates, ", ")
+}
+
+// confirmation adds the table of the confirmation study, if there is one.
 func (a *answer) confirmation() error {
-	dir := filepath.Join(a.dir, a.Confirmation)
-	r, err := result.Read(dir)
-	if err != nil {
-		return err
+	if a.Confirmation == "" {
+		return nil
 	}
-	tables, err := compare.Analyze(r, current)
-	if err != nil {
-		return err
+	if why := objection(a.table); why != "" {
+		a.say("The best candidate was %s, but %s.\n", a.candidate(a.Selected), why)
 	}
-	page := filepath.Join(dir, "report.html")
+	tables, page := []*compare.Table{a.table}, filepath.Join(a.dir, a.Confirmation, "report.html")
 	if err := cmp.Or(report.Text(&a.text, tables), report.WriteHTML(page, tables)); err != nil {
 		return err
 	}
 	fmt.Fprintf(&a.text, "report: %s\n\n", page)
+	return nil
+}
 
-	c := a.candidate(a.Selected)
-	if why := objection(tables[0]); why != "" {
-		a.say("No change is recommended. The best candidate was %s, but %s.", c, why)
+// recommendation adds the recommended change, if there is one, and what it costs.
+func (a *answer) recommendation() error {
+	if !a.recommends() {
 		return nil
 	}
+	c := a.candidate(a.Selected)
 	a.say("Recommended: %s", c)
 	a.say("  durability: %s", cmp.Or(c.Loss, "not weakened"))
 	if c.Price != "" {
@@ -125,6 +155,7 @@ func (a *answer) confirmation() error {
 	}
 	fmt.Fprintf(&a.text, "\n%s\nnew file: %s\n", diff, path)
 	a.say("The new file contains only this change, so any problems of the original remain. Check it with 'loadgen doctor' and your broker's --memory, and then restart the broker.")
+	a.say("")
 	return nil
 }
 
@@ -140,7 +171,7 @@ func objection(t *compare.Table) string {
 	case compare.Better:
 		return ""
 	case compare.Inconclusive:
-		return "the comparison is inconclusive; a gain within the interval is still possible"
+		return "its comparison is inconclusive, so a gain within the interval below is still possible"
 	default:
 		return fmt.Sprintf("its verdict is %q", verdict)
 	}

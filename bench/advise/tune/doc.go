@@ -1,11 +1,13 @@
-// Package tune searches, within a time budget, for a change of store settings that raises the
-// highest rate within the objective. A search has two stages, and all its runs climb the same
-// ladder, which a pilot fits to the user's current settings.
+// Package tune searches, within a time budget, for a change of settings that raises the highest rate
+// within the objective. For a broker, that is the highest rate without rejections; see
+// [BrokerObjective]. A search has two stages. Its first run has the user's current settings, and all
+// later runs climb one ladder, which is fitted to that run.
 //
-// Screening selects a promising change. It measures the current settings, and then one [Candidate]
-// after another, starting with those most likely to help. If time remains, it measures the best
-// candidates again. Screening alone proves nothing, because the best of many noisy results tends to
-// look better than it really is.
+// Screening selects a promising change. It measures one [Candidate] after another, starting with
+// the repairs, which restore defaults that the user has changed. If time remains, it measures the
+// repairs and the best candidates again. If the disk limits the runs, it also measures the current
+// settings on a faster emulated disk. Screening alone proves nothing, because the best of many noisy
+// results tends to look better than it really is.
 //
 // Confirmation compares the selected candidate with the current settings in a new study, whose
 // number of blocks is fixed in advance. The candidate is recommended only if package compare calls
@@ -16,15 +18,18 @@
 //
 // # Error rates
 //
-// The tests simulate 200 searches for each case below, with 8 candidates, time for 30 runs, and
-// log-normal noise. The noise level is the standard deviation of the logarithm of a run's highest
-// rate, so 0.1 is about 10 %. Real runs may be noisier.
+// The tests simulate 200 searches of 25 minutes for each case below, with 10 candidates. The noise
+// is the standard deviation of the logarithm of the ratio of two runs' capacities. In addition, one
+// run in 20 reaches only about half of its capacity. Real runs may be noisier.
 //
-//   - If no candidate is better, at most 5 % of the searches recommend a change, at the noise levels
-//     0.1 and 0.25.
-//   - If one candidate raises the rate by 30 %, at least 90 % of the searches recommend it at a
-//     noise level of 0.1. At 0.25, only about a quarter do.
-//   - If one candidate doubles the rate, at least 90 % recommend it at a noise level of 0.25.
+//	true gain                run        noise      searches that recommend it
+//	none                     30–60 s    0.1–0.25   at most 5 % recommend anything
+//	twofold, by a repair     30 s       0.25       at least 95 %
+//	twofold, by a repair     60 s       0.1–0.25   at least 90 %
+//	twofold, by any change   45 s       0.25       at least 85 %
+//	twofold, by any change   60 s       0.25       at least 60 %; not all are tried
+//	30 %, by any change      45 s       0.1        at least 60 %
 //
+// With 20 minutes and runs of 40 s, at least 90 % find that repair.
 // A search without a recommendation therefore does not prove that every change is useless.
 package tune

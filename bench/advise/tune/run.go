@@ -125,7 +125,7 @@ func (s *Session) screen(ctx context.Context, lab Lab, name string) error {
 	r, err := s.measure(ctx, lab, fmt.Sprintf("screen-%d-%s", len(s.Trials)+1, name), 1, name)
 	t.Took = lab.Elapsed() - begun
 	switch {
-	case name != current && errors.As(err, new(study.InputError)):
+	case name != current && (errors.As(err, new(study.InputError)) || errors.Is(err, study.ErrNoDisk)):
 		t.Dropped = err.Error()
 	case err != nil:
 		return err
@@ -136,20 +136,34 @@ func (s *Session) screen(ctx context.Context, lab Lab, name string) error {
 		if err != nil {
 			return err
 		}
-		t.Rate, t.Limit = tables[0].Rows[0].Highest, tables[0].Rows[0].Limit
+		row := tables[0].Rows[0]
+		t.Study, t.Rate, t.Limit, t.Symptom = filepath.Base(r.Dirs[0]), row.Highest, row.Limit, symptom(row.Runs[0].Failed())
+		if isDisk(row.Limit) {
+			t.FasterDisk = faster(tables[0].Disk.Model, r.Runs[0].Steps)
+		}
 	}
 	if name == current {
 		if t.Dropped != "" {
 			return fmt.Errorf("the current settings could not be measured: %s", t.Dropped)
 		}
-		s.Notes = r.Study.Notes
-		for _, step := range r.Study.Disks[0].Steps {
-			s.Workload.Rate = append(s.Workload.Rate, workload.Rate{PerSecond: step.Offered})
-		}
+		s.Workload.Rate = ladderAround(max(t.Rate.Value, r.Study.Disks[0].Steps[0].Offered))
 	}
 	s.Trials = append(s.Trials, t)
-	lab.Note("%s: %s", s.candidate(name), cmp.Or(t.Dropped, rateText(t.Rate)+" messages/s"))
+	lab.Note("%s: %s", s.label(name), cmp.Or(t.Dropped, rateText(t.Rate)+" messages/s"))
 	return nil
+}
+
+// ladderAround returns rates from about a third of the given one to 16 times that one, rounded to
+// two digits. A whole run is a better guide than the pilot, but it may have been unlucky, and steps
+// that no run reaches cost nothing. A rejection says little about where between two steps the
+// highest rate lies, so the steps are close: two of them double the rate.
+func ladderAround(rate float64) (rates workload.Rates) {
+	for step := -3.0; step <= 8; step++ {
+		exact := rate * math.Pow(math.Sqrt2, step)
+		unit := math.Pow(10, math.Floor(math.Log10(exact))-1)
+		rates = append(rates, workload.Rate{PerSecond: math.Round(exact/unit) * unit})
+	}
+	return rates
 }
 
 // hasRate reports whether the only run of r is valid, as one that ends at the memory limit is.
@@ -162,6 +176,11 @@ func hasRate(r *result.Result) bool {
 func (s *Session) measure(ctx context.Context, lab Lab, name string, blocks int, candidates ...string) (*result.Result, error) {
 	// Each block adds its number to the seed, so the confirmation shares none with a screening run.
 	spec := study.Spec{Name: name, Seed: uint64(len(s.Trials)), Blocks: blocks, Workload: s.Workload, Objective: s.Objective}
+	if candidates[0] == fasterDisk {
+		spec.Disks = []string{s.fasterDisk()}
+	} else if s.Disk != "" {
+		spec.Disks = []string{s.Disk}
+	}
 	for _, name := range candidates {
 		spec.Configs = append(spec.Configs, study.Config{Name: name, Base: s.Base, Conf: s.Conf, Set: s.candidate(name).Set})
 	}

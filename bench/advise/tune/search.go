@@ -2,7 +2,6 @@ package tune
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
@@ -10,32 +9,38 @@ import (
 	"commitlab/bench/stat"
 )
 
-// current is the name of the baseline configuration, which has the user's unchanged settings.
-const current = "current"
+// These are the names of the two kinds of trial that have the user's unchanged settings.
+const (
+	current    = "current"
+	fasterDisk = "faster-disk"
+)
 
 const (
 	// reservedBlocks is the least time that screening leaves for the confirmation. It is one block
 	// more than a conclusion needs, in case the runs are slower than expected.
 	reservedBlocks = stat.MinRuns + 1
-	maxBlocks      = 20
-	leastRuns      = 1 + 2*reservedBlocks // to screen one candidate and confirm it
-	// confirmationShare is the part of a larger budget that is left for the confirmation.
-	confirmationShare = 0.55
+	// With ampleBlocks, a block that goes the wrong way rarely prevents a conclusion. That is worth
+	// more than repeated screening runs, and more than any screening once a candidate stands out.
+	ampleBlocks = 9
+	maxBlocks   = 20
+	leastRuns   = 1 + 2*reservedBlocks // to screen one candidate and confirm it
 
-	maxContenders = 3 // candidates that screening runs again
-	maxRepeats    = 3 // screening runs of one candidate
-	// A candidate is not worth confirming if its rate is below this part of the current settings'
-	// rate. The part is small because the current settings run only once, and may have been lucky.
-	hopelessShare = 0.5
+	maxContenders  = 3 // candidates that screening runs again
+	maxRepeats     = 3 // screening runs of one candidate
+	fasterDiskRuns = 2
 )
 
 // A trial holds the result of one run in the screening stage.
 type trial struct {
 	Candidate string        `json:"candidate"`
+	Study     string        `json:"study,omitempty"` // the name of its directory
 	Took      time.Duration `json:"took_ns"`
 	Rate      compare.Rate  `json:"highest_rate"`
 	Limit     compare.Limit `json:"limit"`
-	Dropped   string        `json:"dropped,omitempty"` // why the candidate is out of the search
+	Symptom   string        `json:"symptom,omitempty"` // of the first failing step
+	// FasterDisk is an emulated disk that relieves the limit of this run, if that was the disk.
+	FasterDisk string `json:"faster_disk,omitempty"`
+	Dropped    string `json:"dropped,omitempty"` // why the candidate is out of the search
 }
 
 // search holds the candidates and their screening results so far. Together with the remaining time,
@@ -67,22 +72,60 @@ func (s *search) next(left time.Duration) action {
 		}
 		return action{candidate: untried[0].Name}
 	}
-	total := left + time.Duration(len(s.Trials))*run
-	reserve := min(max(reservedBlocks*2*run, time.Duration(confirmationShare*float64(total))), maxBlocks*2*run)
-	if left >= reserve+run {
-		if len(untried) > 0 {
-			return action{candidate: untried[0].Name}
-		}
-		contenders := ranked[:min(len(ranked), maxContenders)]
-		again := slices.MinFunc(contenders, func(a, b string) int { return len(s.trialsOf(a)) - len(s.trialsOf(b)) })
-		if len(contenders) > 1 && len(s.trialsOf(again)) < maxRepeats {
-			return action{candidate: again}
-		}
+	runs, onFasterDisk := int(left/run), s.missingDiskRuns()
+	fits := func(blocks int) bool { return runs > onFasterDisk+2*blocks }
+	// A stall can disturb any run, so a repair that is not in the lead gets a second one.
+	repairs := slices.DeleteFunc(slices.Clone(ranked[1:]), func(name string) bool { return !s.candidate(name).Repair || len(s.trialsOf(name)) > 1 })
+	contenders := ranked[:min(len(ranked), maxContenders)]
+	contender := slices.MinFunc(contenders, func(a, b string) int { return len(s.trialsOf(a)) - len(s.trialsOf(b)) })
+	reserve := reservedBlocks
+	if s.standsOut(ranked[0]) {
+		reserve = ampleBlocks
 	}
-	if blocks := int(left / (2 * run)); blocks >= stat.MinRuns {
-		return action{ranked[0], min(blocks, maxBlocks)}
+	switch {
+	case len(untried) > 0 && fits(reserve):
+		return action{candidate: untried[0].Name}
+	case len(repairs) > 0 && fits(reserve):
+		return action{candidate: repairs[0]}
+	case len(contenders) > 1 && len(s.trialsOf(contender)) < maxRepeats && fits(ampleBlocks):
+		return action{candidate: contender}
+	case onFasterDisk > 0 && runs > 2*reservedBlocks:
+		return action{candidate: fasterDisk}
+	case runs >= 2*stat.MinRuns:
+		return action{ranked[0], min(runs/2, maxBlocks)}
 	}
 	return action{}
+}
+
+// standsOut reports whether the rate of a candidate is far above that of a typical screening run.
+// Most candidates change little, so they are a better reference than the one run without a change.
+func (s *search) standsOut(name string) bool {
+	var rates []float64
+	for _, t := range s.Trials {
+		if t.Dropped == "" {
+			rates = append(rates, t.Rate.Value)
+		}
+	}
+	return s.rate(name) >= 1.5*stat.Median(rates)
+}
+
+// missingDiskRuns returns how many runs on a faster disk the search still wants. It wants them if
+// the disk limited at least a third of the screening runs.
+func (s *search) missingDiskRuns() int {
+	limited := slices.DeleteFunc(slices.Clone(s.Trials), func(t trial) bool { return t.FasterDisk == "" })
+	done := len(s.trialsOf(fasterDisk))
+	if done == 0 && 3*len(limited) < len(s.Trials) || s.dropped(fasterDisk) != "" {
+		return 0
+	}
+	return fasterDiskRuns - done
+}
+
+// fasterDisk returns the disk for the trials of that name, or "" if the disk has limited no run.
+func (s *search) fasterDisk() (name string) {
+	for _, t := range s.Trials {
+		name = cmp.Or(name, t.FasterDisk)
+	}
+	return name
 }
 
 // runTime returns the mean duration of the screening runs, of which there must be one. It omits the
@@ -99,8 +142,8 @@ func (s *search) runTime() time.Duration {
 // leastTime returns the time that the search needs to screen one more candidate and confirm it.
 func (s *search) leastTime() time.Duration { return leastRuns * s.runTime() }
 
-// candidate returns the candidate with the given name. For the current settings, it returns a
-// candidate that changes nothing.
+// candidate returns the candidate with the given name. For the names current and fasterDisk, it
+// returns a candidate that changes nothing.
 func (s *search) candidate(name string) Candidate {
 	for _, c := range s.Candidates {
 		if c.Name == name {
@@ -110,8 +153,13 @@ func (s *search) candidate(name string) Candidate {
 	return Candidate{Name: name}
 }
 
-func (s *search) trialsOf(name string) []trial {
-	return slices.DeleteFunc(slices.Clone(s.Trials), func(t trial) bool { return t.Candidate != name })
+func (s *search) trialsOf(name string) (trials []trial) {
+	for _, t := range s.Trials {
+		if t.Candidate == name {
+			trials = append(trials, t)
+		}
+	}
+	return trials
 }
 
 func (s *search) untried() []Candidate {
@@ -132,7 +180,7 @@ func (s *search) dropped(name string) string {
 // starting with the one that has the highest rate.
 func (s *search) ranked() (names []string) {
 	for _, c := range s.Candidates {
-		if len(s.trialsOf(c.Name)) > 0 && s.dropped(c.Name) == "" && s.rate(c.Name) >= hopelessShare*s.rate(current) {
+		if len(s.trialsOf(c.Name)) > 0 && s.dropped(c.Name) == "" {
 			names = append(names, c.Name)
 		}
 	}
@@ -140,12 +188,13 @@ func (s *search) ranked() (names []string) {
 	return names
 }
 
-// rate returns the geometric mean of the highest rates in the screening runs of a configuration,
-// which must have run and must not have been dropped.
+// rate returns the median of the highest rates in the screening runs of a candidate, which must
+// have run. Of two runs it takes the better one, because a stall can only lower a rate.
 func (s *search) rate(name string) float64 {
-	trials, sum := s.trialsOf(name), 0.0
-	for _, t := range trials {
-		sum += math.Log(t.Rate.Value)
+	var rates []float64
+	for _, t := range s.trialsOf(name) {
+		rates = append(rates, t.Rate.Value)
 	}
-	return math.Exp(sum / float64(len(trials)))
+	slices.Sort(rates)
+	return rates[len(rates)/2]
 }

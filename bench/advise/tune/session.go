@@ -22,27 +22,31 @@ import (
 
 // A Request holds the user's parameters for a search for better settings.
 type Request struct {
-	// Base is the built-in configuration to run. If Conf is the path of a broker.conf, Base is the
-	// RocketMQ of the given Version. Otherwise it is a configuration of the engine.
-	Base    string             `json:"base"`
-	Conf    string             `json:"conf,omitempty"`
-	Version brokerconf.Version `json:"rocketmq,omitempty"`
+	// Base is the built-in configuration to run: the whole broker if Conf is the path of a
+	// broker.conf, and otherwise a configuration of the engine.
+	Base string `json:"base"`
+	Conf string `json:"conf,omitempty"`
 
 	Workload  workload.Spec    `json:"workload"` // resolved; its rates are replaced by a ladder
 	Objective result.Objective `json:"objective"`
-	// Disk is the directory for the runs' stores. If it is empty, the result directory is used.
+	// Disk is a disk as in study.Spec, or empty for the real one. On the real disk, the runs' stores
+	// are in the directory Stores, or in the result directory if that is empty.
 	Disk          string        `json:"disk,omitempty"`
+	Stores        string        `json:"stores,omitempty"`
 	Budget        time.Duration `json:"budget_ns"`
 	AllowDataLoss bool          `json:"allow_data_loss"`
 }
+
+// BrokerObjective is the objective under which a rejection is usually what fails a step. Its limit
+// for puts is the time for which a broker lets a send wait by default. A setting that replaces
+// rejections with longer waits therefore gains nothing.
+var BrokerObjective = result.Objective{Put: 200 * time.Millisecond, EndToEnd: time.Second}
 
 // A Session holds the state of one search for better settings. Its exported fields are saved in the
 // result directory, so that the search can be resumed.
 type Session struct {
 	Request
-	Store map[string]string `json:"store,omitempty"` // the store settings of Conf
-	// Notes are those of the first run's study. They say how the runs differ from the request.
-	Notes []string `json:"notes,omitempty"`
+	Settings map[string]string `json:"settings,omitempty"` // of Conf, without paths or secrets
 	search
 	Spent time.Duration `json:"spent_ns"`
 
@@ -65,14 +69,14 @@ const sessionFile = "tune.json"
 func New(r Request, out string) (*Session, error) {
 	s := &Session{Request: r, dir: out}
 	var err error
-	for _, path := range []*string{&s.Conf, &s.Disk} { // the search may be resumed elsewhere
+	for _, path := range []*string{&s.Conf, &s.Stores} { // the search may be resumed elsewhere
 		if *path != "" {
 			if *path, err = filepath.Abs(*path); err != nil {
 				return nil, err
 			}
 		}
 	}
-	if s.Store, err = s.readConf(); err != nil {
+	if s.Settings, err = s.readConf(); err != nil {
 		return nil, err
 	}
 	if err := checkNotALog(s.StoreDir()); err != nil {
@@ -80,7 +84,9 @@ func New(r Request, out string) (*Session, error) {
 	}
 	s.adaptWorkload()
 	if s.Conf != "" {
-		s.Candidates = rocketMQCandidates(s.Version, s.Store, s.Workload, int64(host.Collect(s.StoreDir()).AvailableBytes))
+		if s.Candidates, err = brokerCandidates(s.file, s.Workload, int64(host.Collect(s.StoreDir()).AvailableBytes)); err != nil {
+			return nil, err
+		}
 	} else {
 		base, err := s.engineOptions(nil)
 		if err != nil {
@@ -116,32 +122,21 @@ func (s *Session) adaptWorkload() {
 		w.Rate, w.Steps = nil, nil
 		w.Notes = append(w.Notes, "the workload's own rates are replaced by a ladder of rising put rates")
 	}
-	if s.Conf == "" {
-		return
-	}
-	if sync := s.Store["flushDiskType"] == "SYNC_FLUSH"; sync != w.Sync {
+	if sync := settings(s.Settings).sync(); s.Conf != "" && sync != w.Sync {
 		w.Sync = sync
 		w.Notes = append(w.Notes, fmt.Sprintf("the workload runs with sync: %t, as flushDiskType says", sync))
 	}
-	if w.Sync && w.Producers == 1 { // one producer cannot share a sync with another
-		w.Producers = workload.SyncProducers
-		w.Notes = append(w.Notes, fmt.Sprintf("the workload runs with %d producers instead of 1, because each put waits for the disk", w.Producers))
-	}
-	if w.Delayed > 0 && s.Version == brokerconf.V5 {
-		w.Delayed = 0
-		w.Notes = append(w.Notes, "the workload runs without delayed messages, which in RocketMQ 5 the broker delivers, not the store")
-	}
 }
 
-// readConf reads the broker.conf, if there is one, and returns its store settings.
-func (s *Session) readConf() (store map[string]string, err error) {
+// readConf reads the broker.conf, if there is one, and returns its settings.
+func (s *Session) readConf() (set map[string]string, err error) {
 	if s.Conf == "" {
 		return nil, nil
 	}
 	if s.file, err = brokerconf.Load(s.Conf); err != nil {
 		return nil, err
 	}
-	return s.file.Broker(s.Version), nil
+	return s.file.Broker(brokerconf.V5), nil
 }
 
 // Open returns the session that was saved in a result directory.
@@ -154,9 +149,9 @@ func Open(dir string) (*Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s is not the result directory of a search: %w", dir, err)
 	}
-	store, err := s.readConf()
-	if err == nil && !maps.Equal(store, s.Store) {
-		err = fmt.Errorf("the store settings in %s have changed since the search began; start a new search", s.Conf)
+	set, err := s.readConf()
+	if err == nil && !maps.Equal(set, s.Settings) {
+		err = fmt.Errorf("the settings in %s have changed since the search began; start a new search", s.Conf)
 	}
 	return s, err
 }
@@ -177,7 +172,7 @@ func (s *Session) Create() error {
 func (s *Session) Dir() string { return s.dir }
 
 // StoreDir returns the directory in which the benchmark runs create their temporary message stores.
-func (s *Session) StoreDir() string { return cmp.Or(s.Disk, s.dir) }
+func (s *Session) StoreDir() string { return cmp.Or(s.Stores, s.dir) }
 
 func (s *Session) save() error {
 	data, err := json.MarshalIndent(s, "", "  ")

@@ -7,12 +7,15 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
 
 	"commitlab/bench/advise/brokerconf"
+	"commitlab/bench/load/machine/disk"
+	"commitlab/bench/load/target/rocketmq"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
@@ -26,20 +29,37 @@ const (
 // fakeLab records runs without measuring anything. Each takes 40 s of virtual time.
 type fakeLab struct {
 	factor map[string]float64 // of usualRate, by candidate; the default is 1
-	crash  func(study, config string) bool
-	stopAt int // number of the run that is interrupted
-	cancel context.CancelFunc
-	runs   int
-	specs  []study.Spec
+	// diskBound makes a busy disk the limit of the runs, except on the faster disk.
+	diskBound bool
+	noRoot    bool // so that no disk can be emulated
+	crash     func(study, config string) bool
+	stopAt    int // number of the run that is interrupted
+	cancel    context.CancelFunc
+	runs      int
+	specs     []study.Spec
 }
 
 func (f *fakeLab) study(ctx context.Context, spec study.Spec, o study.Options) (r *result.Result, err error) {
 	f.specs = append(f.specs, spec)
+	d := result.Disk{Steps: loads(spec.Workload.Rate)}
+	if spec.Workload.NeedsLadder() {
+		d.Steps = loads(workload.Rates{{PerSecond: usualRate / 2}, {PerSecond: usualRate * 2}})
+	}
+	if len(spec.Disks) > 0 {
+		if f.noRoot {
+			return nil, study.ErrNoDisk
+		}
+		model, err := disk.Parse(spec.Disks[0])
+		if err != nil {
+			return nil, err
+		}
+		d.Name, d.Model = spec.Disks[0], &model
+	}
 	var dir *result.Dir
 	if earlier, _ := filepath.Glob(filepath.Join(o.Out, "*-"+spec.Name)); o.Resume && len(earlier) > 0 {
 		dir, r, err = result.Resume(earlier[0])
 	} else {
-		r = &result.Result{Study: result.Study{Name: spec.Name, Blocks: spec.Blocks, Disks: []result.Disk{{Steps: ladder}}, Objective: spec.Objective}}
+		r = &result.Result{Study: result.Study{Name: spec.Name, Blocks: spec.Blocks, Disks: []result.Disk{d}, Objective: spec.Objective}}
 		for _, c := range spec.Configs {
 			r.Study.Configs = append(r.Study.Configs, result.Config{Name: c.Name, Base: c.Base, Set: c.Set})
 		}
@@ -56,7 +76,14 @@ func (f *fakeLab) study(ctx context.Context, spec study.Spec, o study.Options) (
 			return r, ctx.Err()
 		}
 		name := spec.Configs[i%len(spec.Configs)].Name
-		run := runAt(name, 1+i/len(spec.Configs), usualRate*cmp.Or(f.factor[name], 1))
+		run := runAt(name, 1+i/len(spec.Configs), d.Steps, usualRate*cmp.Or(f.factor[name], 1))
+		run.Disk = d.Name
+		for i := 0; f.diskBound && name != fasterDisk && i < len(run.Steps); i++ {
+			run.Steps[i].Usage = result.Usage{
+				Elapsed: time.Second, DeviceBusy: time.Second, IOStall: time.Second, Writes: 1000, WrittenBytes: 200 << 20,
+				Emulated: result.DiskUsage{Occupied: time.Second, Requests: 1000, Bytes: 200 << 20},
+			}
+		}
 		if f.crash != nil && f.crash(spec.Name, name) {
 			run.Status = result.OutOfMemory
 		}
@@ -79,24 +106,30 @@ func (f *fakeLab) run(t *testing.T, s *Session) error {
 	})
 }
 
-func tiny(t *testing.T, producers int) workload.Spec {
+func tiny(t *testing.T) workload.Spec {
 	t.Helper()
-	w, err := workload.Spec{Name: "tiny", Rate: workload.Rates{{PerSecond: 1000}}, File: 16 << 20, Producers: producers}.Resolve()
+	w, err := workload.Spec{Name: "tiny", Rate: workload.Rates{{PerSecond: 1000}}, File: 16 << 20}.Resolve()
 	if err != nil {
 		t.Fatal(err)
 	}
 	return w
 }
 
+func writeConf(t *testing.T, text string) (path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "broker.conf")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
 func newSession(t *testing.T, r Request) *Session {
 	t.Helper()
 	if r.Base == "" {
-		r.Base, r.Conf, r.Version = "rocketmq", filepath.Join(t.TempDir(), "broker.conf"), brokerconf.V5
-		if err := os.WriteFile(r.Conf, []byte(conf), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		r.Base, r.Conf = rocketmq.Broker, cmp.Or(r.Conf, writeConf(t, conf))
 	}
-	r.Workload, r.Objective = tiny(t, 0), result.DefaultObjective
+	r.Workload, r.Objective = tiny(t), BrokerObjective
 	s, err := New(r, t.TempDir())
 	if err == nil {
 		err = s.Create()
@@ -141,7 +174,7 @@ func recommended(t *testing.T, s *Session) map[string]string {
 	if err != nil {
 		return nil
 	}
-	return f.Broker(s.Version)
+	return f.Broker(brokerconf.V5)
 }
 
 func TestSession_WeakensDurabilityOnlyIfAllowed(t *testing.T) {
@@ -157,18 +190,63 @@ func TestSession_WeakensDurabilityOnlyIfAllowed(t *testing.T) {
 	}
 }
 
-func TestSession_LetsSynchronousPutsShareASync(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "broker.conf")
-	if err := os.WriteFile(path, []byte("flushDiskType=SYNC_FLUSH"), 0o600); err != nil {
+// opening runs a search and returns the first paragraph of its answer, on one line.
+func opening(t *testing.T, s *Session, f *fakeLab) string {
+	t.Helper()
+	if err := f.run(t, s); err != nil {
 		t.Fatal(err)
 	}
-	for producers, want := range map[int]int{0: workload.SyncProducers, 8: 8} {
-		s, err := New(Request{Base: "rocketmq", Conf: path, Version: brokerconf.V5, Workload: tiny(t, producers)}, t.TempDir())
-		if err != nil {
-			t.Fatal(err)
+	text, err := s.Answer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(text)
+	first, _, _ := strings.Cut(text, "\n\n")
+	return strings.Join(strings.Fields(first), " ")
+}
+
+func TestSession_BeginsWithTheRejectionsAndTheRepair(t *testing.T) {
+	s := newSession(t, Request{Budget: 15 * time.Minute, Conf: writeConf(t, "sendThreadPoolQueueCapacity=8\nflushDiskType=SYNC_FLUSH")})
+	got := opening(t, s, &fakeLab{factor: map[string]float64{"default-limits": 2}})
+	for _, want := range []string{"TIMEOUT_CLEAN_QUEUE", "sendThreadPoolQueueCapacity=10000", "waiting"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the answer begins without %q: %s", want, got)
 		}
-		if got := s.Workload.Producers; got != want || !s.Workload.Sync {
-			t.Errorf("producers: %d became %d, want %d that wait for the disk", producers, got, want)
+	}
+	if !s.Workload.Sync {
+		t.Error("the workload does not follow flushDiskType")
+	}
+}
+
+func TestSession_TriesAFasterDiskIfTheDiskIsTheLimit(t *testing.T) {
+	for _, c := range []struct {
+		disk, faster      string
+		diskBound, noRoot bool
+	}{
+		{disk: "gp3"},
+		{disk: "gp3", diskBound: true, faster: "iops=12000,rate=500MiB/s,latency=1ms"},
+		{disk: "hdd,fs=xfs", diskBound: true, faster: "rate=600MiB/s,latency=500µs,seek=2ms,fs=xfs"},
+		{diskBound: true, faster: "iops=12000,rate=800MiB/s,latency=100µs"},
+		{diskBound: true, noRoot: true},
+	} {
+		s := newSession(t, Request{Budget: 14 * time.Minute, Disk: c.disk})
+		f := fakeLab{factor: map[string]float64{fasterDisk: 3}, diskBound: c.diskBound, noRoot: c.noRoot}
+		got := opening(t, s, &f)
+		for _, spec := range f.specs {
+			want := c.disk
+			if spec.Configs[0].Name == fasterDisk {
+				want = c.faster
+			}
+			if used := strings.Join(spec.Disks, " "); used != want && !c.noRoot {
+				t.Errorf("%+v: study %s ran on %q, want %q", c, spec.Name, used, want)
+			}
+		}
+		trials := s.trialsOf(fasterDisk)
+		if len(trials) > 0 != c.diskBound || s.Selected == fasterDisk || s.Confirmation == "" {
+			t.Errorf("%+v: got %d runs on a faster disk, and the confirmation %q of %q", c, len(trials), s.Confirmation, s.Selected)
+		}
+		if c.faster != "" && (!strings.Contains(got, c.faster) || !strings.Contains(got, ratesText(trials))) {
+			t.Errorf("%+v: the answer begins without the faster disk and its rates: %s", c, got)
 		}
 	}
 }
@@ -184,7 +262,7 @@ func TestSession_UsesOneLadderAndNewRunsForTheConfirmation(t *testing.T) {
 	seeds := map[uint64]bool{}
 	for i, spec := range f.specs {
 		w := spec.Workload
-		if loads := w.Loads(nil); w.NeedsLadder() != (i == 0) || i > 0 && (len(loads) != 2 || loads[1].Offered != ladder[1].Offered) {
+		if w.NeedsLadder() != (i == 0) || i > 0 && !slices.Equal(w.Rate, ladderAround(s.Trials[0].Rate.Value)) {
 			t.Errorf("study %s has the rates %v, want only the first study to fit a ladder", spec.Name, w.Rate)
 		}
 		for block := range uint64(spec.Blocks) {
@@ -196,12 +274,12 @@ func TestSession_UsesOneLadderAndNewRunsForTheConfirmation(t *testing.T) {
 	}
 }
 
-func TestSession_DoesNotConfirmAMuchWorseCandidate(t *testing.T) {
-	s := newSession(t, Request{Budget: time.Hour})
+func TestSession_DoesNotRecommendAWorseCandidate(t *testing.T) {
+	s := newSession(t, Request{Budget: 14 * time.Minute})
 	if err := (&fakeLab{factor: map[string]float64{current: 3}}).run(t, s); err != nil {
 		t.Fatal(err)
 	}
-	if got := recommended(t, s); got != nil || s.Selected != "" {
+	if got := recommended(t, s); got != nil || s.Confirmation == "" {
 		t.Errorf("selected %q and recommended %v", s.Selected, got)
 	}
 }
@@ -266,10 +344,10 @@ func TestSession_RejectsTheDirectoryOfACommitLog(t *testing.T) {
 	if err := errors.Join(os.Mkdir(log, 0o777), os.WriteFile(filepath.Join(log, strings.Repeat("0", 20)), nil, 0o666)); err != nil {
 		t.Fatal(err)
 	}
-	for disk, allowed := range map[string]bool{log: false, filepath.Join(log, "tune"): false, filepath.Join(store, "tune"): true} {
-		_, err := New(Request{Base: "tuned", Disk: disk, Workload: tiny(t, 0)}, t.TempDir())
+	for dir, allowed := range map[string]bool{log: false, filepath.Join(log, "tune"): false, filepath.Join(store, "tune"): true} {
+		_, err := New(Request{Base: "tuned", Stores: dir, Workload: tiny(t)}, t.TempDir())
 		if (err == nil) != allowed {
-			t.Errorf("%s: got %v, want allowed = %t", disk, err, allowed)
+			t.Errorf("%s: got %v, want allowed = %t", dir, err, allowed)
 		}
 	}
 }
@@ -283,14 +361,6 @@ func TestEngineCandidates_AreValidAndChangeSomething(t *testing.T) {
 	}
 	if len(s.Candidates) == 0 {
 		t.Error("got no candidate")
-	}
-}
-
-func TestRocketMQCandidates_FitTheVersionAndTheMachine(t *testing.T) {
-	for _, c := range rocketMQCandidates(brokerconf.V4, nil, workload.Spec{File: 1 << 30}, 4<<30) {
-		if c.Set["writeWithoutMmap"] != "" || c.Set["transientStorePoolEnable"] != "" && (c.Skipped == "" || c.Loss == "") {
-			t.Errorf("got %+v", c)
-		}
 	}
 }
 
