@@ -23,7 +23,7 @@
 //
 //	load/workload  describes a broker's load; shape derives one from a store directory
 //	load/driver    is the generator: it offers the load, checks each message and records latencies
-//	load/target    defines the protocol, and serves the engine and RocketMQ's store behind it
+//	load/target    defines the protocol, and serves the engine and RocketMQ's store or broker
 //	load/machine   limits memory, applies pressure, emulates disks and reads the machine's counters
 //	study          runs several configurations in randomized blocks
 //
@@ -52,4 +52,11 @@
 //	host         describes the machine and checks it for sources of noise
 //	textfile     reads text files that may start with a byte order mark
 //	commandline  provides help and version for both commands
+//
+// Imports run from cmd through advise, study and load to result, and from cmd through report and
+// compare to result. Three places differ from that:
+//
+//   - host is a leaf and not part of load/machine, because result records its facts.
+//   - study imports advise/brokerconf, because a broker.conf can be a configuration.
+//   - advise/tune imports compare and report, so that it has no verdict rule or table of its own.
 package bench
