@@ -82,7 +82,7 @@ func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
 		one + "workload: {log: 1000TiB, file: 1GiB}":           "disk",
 		one + "disks: [floppy]":                                "floppy",
 		one + "disks: [gp3, gp3]":                              "twice",
-		"{configs: [{name: rocketmq}], workload: many-queues}": "whole broker",
+		"{configs: [{name: rocketmq}], workload: many-queues}": "delayed",
 		one + "rate: fast":                                     "fast",
 		one + "objective: 20ms":                                "objective",
 		"configs: [{name: a/b, base: tuned}]":                  "name",
@@ -90,7 +90,7 @@ func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
 		"configs: [{name: a, command: []}]":                    "command",
 		"configs: [{name: a, command: ./missing}]":             "missing",
 		"configs: [{name: a, command: sh, conf: b}]":           "combined",
-		"configs: [{name: a, base: tuned, conf: b}]":           "rocketmq-4",
+		"configs: [{name: a, base: tuned, conf: b}]":           "want broker",
 		"configs: [{name: tuned, set: {colour: red}}]":         "colour",
 
 		"configs: [{name: tuned, technique: {helps: append}}]":                          "name is missing",
