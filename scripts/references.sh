@@ -11,10 +11,12 @@
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# The script needs root for the memory limits, JDK 17, Maven, zip and an idle machine.
+# All parts take about three hours, and need root, JDK 17, Maven and an idle machine. Afterwards,
+# "go test ./cmd/report -run Readme -update" writes the new numbers into the README. targets.sh
+# measures the drawn workloads.
 set -euo pipefail
 
-all_parts="quick rocketmq tune profiles soak"
+all_parts="quick async sync techniques benchmarks tune profiles soak"
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -38,13 +40,22 @@ latest() {
   echo "$found"
 }
 
-# measure PART runs loadgen, and keeps its standard output in results/PART.txt.
+# measure PART runs the part, and keeps its standard output in results/PART.txt.
 measure() {
+  local out=(--out "results/$1")
   case $1 in
-    tune) loadgen tune bench/advise/brokerconf/testdata/tutorial.conf --allow-data-loss ;;
-    profiles) loadgen run --workload reference --config tuned --profile cpu,wall ;;
+    async) loadgen study rocketmq --disk real --disk gp3 "${out[@]}" ;;
+    sync)
+      { sed 's/^name: .*/name: small-sync/' bench/load/workload/builtin/small.yaml
+        printf 'sync: true\nproducers: 256\n'; } > results/small-sync.yaml
+      loadgen study rocketmq --disk real --disk gp3 --workload results/small-sync.yaml "${out[@]}" ;;
+    benchmarks)
+      go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
+      go -C bench/others test -vet=off -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results" ;;
+    tune) loadgen tune bench/advise/brokerconf/testdata/tutorial.conf "${out[@]}" ;;
+    profiles) loadgen run --config tuned --rate 50k --duration 20s --profile cpu,wall "${out[@]}" ;;
     soak) loadgen soak --dir results ;;
-    *) loadgen study "$1" ;;
+    *) loadgen study "$1" "${out[@]}" ;;
   esac | tee "results/$1.txt"
 }
 
@@ -52,13 +63,8 @@ measure() {
 save() {
   local new=$checkout/results/new-$1
   rm -rf "$new"
-  case $1 in
-    tune) save_tune "$new" ;;
-    profiles) save_profiles "$new" ;;
-    soak) mkdir "$new"; cp results/soak.txt "$new/report.txt" ;;
-    *) save_study "$1" "$new" ;;
-  esac
-  echo "$commit" > "$new/commit"
+  mkdir "$new"
+  "save_$1" "$new"
   if [ "$1" = profiles ]; then
     mv "$new"/* "$root/profiles/"
   else
@@ -67,38 +73,51 @@ save() {
   fi
 }
 
-# save_study NAME DIRECTORY keeps the plan, the answer, the chart and the table of results. The
-# histograms of the runs are large, so only one study keeps them.
-save_study() {
-  local raw
-  raw=$(latest "results/2*Z-$1")
-  mkdir "$2"
-  cp "$raw/study.json" "$2"
-  [ "$1" != rocketmq ] || (cd "$raw"; zip -q -r -9 -D -X "$2/runs.zip" runs -x '*/store.log')
-  cp "results/$1.txt" "$2/answer.txt"
-  report export --format svg "$raw" > "$2/chart.svg"
-  report export --format json "$raw" | gzip -9 -n > "$2/report.json.gz"
+# summarize RESULT DIRECTORY copies what report needs, without the indentation: the plan, and the
+# summary of each step.
+summarize() {
+  local file
+  for file in "$1"/study.json "$1"/runs/*/*/run.json; do
+    sed 's/^ *//' "$file" | tr -d '\n' | install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
+  done
 }
 
-# save_tune keeps the answer, and the chart of the confirmation. If the search found nothing to
-# confirm, the chart shows the current settings.
+save_quick() { summarize "$(latest 'results/quick/2*Z-*')" "$1"; }
+save_sync() { summarize "$(latest 'results/sync/2*Z-*')" "$1"; }
+
+# This is the main reference, so it also keeps the interval logs and the HTML report.
+save_async() {
+  local raw
+  raw=$(latest 'results/async/2*Z-*')
+  summarize "$raw" "$1"
+  (cd "$raw"; cp --parents report.html runs/*/*/latency.hlog "$1")
+  report export --format svg "$1" > "$1/chart.svg"
+}
+
+save_techniques() {
+  summarize "$(latest 'results/techniques/2*Z-*')" "$1"
+  report export --format svg "$1" > "$1/chart.svg"
+  report export --format markdown "$1" > "$1/table.md"
+}
+
+save_benchmarks() {
+  { echo "commit: $commit"; cat results/benchmarks.txt; } > "$1/benchmarks.txt"
+  (cd "$1"; go tool benchstat -col /config -table filesystem benchmarks.txt > benchstat.txt)
+}
+
 save_tune() {
-  local raw study
-  raw=$(latest "results/2*Z-tune")
-  study=$(latest "$raw/*-confirm") || study=$(latest "$raw/*-screen-1-current")
-  mkdir "$1"
+  summarize "$(latest "$(latest 'results/tune/2*Z-tune')/*-confirm")" "$1"
   sed "s|$checkout/||g" results/tune.txt > "$1/answer.txt"
-  report export --format svg "$study" > "$1/chart.svg"
 }
 
 save_profiles() {
-  local kind raw
-  raw=$(latest "results/2*Z-run")
-  mkdir "$1"
+  local kind
   for kind in cpu wall; do
-    report profile --kind "$kind" "$raw" -proto -output "$1/broker.$kind.pprof"
+    report profile --kind "$kind" "$(latest 'results/profiles/2*Z-*')" -proto -output "$1/tuned.$kind.pprof"
   done
 }
+
+save_soak() { { echo "commit: $commit"; cat results/soak.txt; } > "$1/report.txt"; }
 
 # attempt COMMAND… runs a command and sets $code. Bash would ignore "set -e" in a command whose
 # status is tested directly.
@@ -134,7 +153,6 @@ main() {
     [[ " $all_parts " = *" $part "* ]] ||
       { echo "unknown part \"$part\"; want any of: $all_parts" >&2; exit 2; }
   done
-  command -v zip > /dev/null || { echo "zip is not on the PATH" >&2; exit 2; }
   root=$(cd "$(dirname "$0")/.." && pwd -P)
   commit=$(git -C "$root" rev-parse --verify "${COMMIT:-HEAD}^{commit}")
   checkout=$root/results/raw/${commit:0:12}
