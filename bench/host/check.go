@@ -40,7 +40,6 @@ func (f *Finding) fixedBy(command string) {
 }
 
 const (
-	mib = 1 << 20
 	gib = 1 << 30
 	// fileBytes is RocketMQ's default commit log file size. The checks use it to decide whether
 	// memory and disk limits are too small.
@@ -137,18 +136,18 @@ func (c *findings) contention() {
 func (c *findings) memory() {
 	available, limit := c.AvailableBytes, c.Cgroup.MemoryBytes
 	c.when(available > 0 && available < 4*gib, Warning, "available memory is only "+Size(available),
-		"a few 1 GiB commit log files will fill the memory, and the kernel must then write back and evict pages while the store is writing",
-		"free up memory, or use smaller commit log files: --set commitLogFileBytes=…")
+		"a workload needs as much memory as its limit, and an emulated disk keeps its data in memory too",
+		"free up memory, or use a workload with a smaller log and less memory")
 	c.when(limit > 0 && limit < 4*gib, Warning, "the cgroup's memory limit is "+Size(limit),
 		"the store's page cache counts against the memory limit, and at the limit each new page must wait until an old one is reclaimed",
-		"raise the memory limit, or use smaller commit log files: --set commitLogFileBytes=…")
+		"raise the memory limit, or use a workload with a smaller log and less memory")
 	swappiness, err := strconv.ParseUint(c.Swappiness, 10, 64)
 	c.when(err == nil && swappiness > 10 && c.SwapBytes > 0, Warning, fmt.Sprintf("swap is enabled with swappiness %d", swappiness),
 		"a full page cache can push the benchmark's own memory into swap, and reading it back causes stalls",
 		"sysctl vm.swappiness=1, or swapoff -a").fixedBy("sysctl vm.swappiness=1")
 	dirty, ok := c.dirtyLimit()
 	c.when(ok && dirty < fileBytes, Warning, "the kernel throttles writers at "+Size(dirty)+" of dirty pages",
-		"the dirty page limit is smaller than one commit log file, so a run at the maximum rate measures the disk rather than the store",
+		"writers wait for the disk once they reach this limit, so a step at a high rate measures the disk rather than the store",
 		"sysctl vm.dirty_ratio=40 (or vm.dirty_bytes)").fixedBy("sysctl vm.dirty_ratio=40")
 	c.when(c.THP == "always", Note, "transparent huge pages are enabled for all memory",
 		"the kernel compacts the benchmark's heap and merges it into huge pages in the background",
@@ -183,7 +182,7 @@ func (c *findings) limits() {
 		"run ulimit -l unlimited, set LimitMEMLOCK=infinity in the systemd unit, or use --set memoryLock=off").fixedBy("ulimit -l unlimited")
 	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*fileBytes, Warning, "RLIMIT_AS is "+Size(c.AddressBytes),
 		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",
-		"run ulimit -v unlimited, or use smaller commit log files: --set commitLogFileBytes=…").fixedBy("ulimit -v unlimited")
+		"run ulimit -v unlimited, or use a workload with a smaller log").fixedBy("ulimit -v unlimited")
 	c.when(c.MaxMapCount > 0 && c.MaxMapCount < 65530, Warning, fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
 		"each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
 		"sysctl vm.max_map_count=262144").fixedBy("sysctl vm.max_map_count=262144")

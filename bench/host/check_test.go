@@ -9,6 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+const mib = 1 << 20
+
 // quiet returns the facts of a machine for which Check has no findings.
 func quiet() Facts {
 	return Facts{

@@ -34,7 +34,7 @@ func (c *findings) volume() {
 	}
 	c.when(compresses, Warning, v.FileSystem+" may compress or deduplicate data",
 		"disk throughput then depends on the data, and generated message bodies are incompressible by default, unlike real ones",
-		"specify the compression ratio of your messages, such as --compressible 2:1, or choose another directory with --dir")
+		"give the compression ratio of your messages in the workload file, as in compressible: 2:1, or choose another directory with --dir")
 	c.when(v.Rotational == "yes" && c.Virtualisation == "", Warning, "disk "+v.Device+" is a rotating hard disk",
 		"each sync waits for a rotation of the disk, so the results do not apply to SSDs",
 		"choose a directory on an SSD with --dir")
@@ -43,8 +43,8 @@ func (c *findings) volume() {
 		switch {
 		case v.AvailableBytes < 4*fileBytes:
 			c.add(Problem, "only "+Size(v.AvailableBytes)+" of disk space is available",
-				"a run allocates several 1 GiB files and would fill the disk",
-				"free up disk space, choose another directory with --dir, or use smaller commit log files: --set commitLogFileBytes=…")
+				"a run may use only half of the free space, so only the smaller workloads fit",
+				"free up disk space, choose another directory with --dir, or use a workload with a smaller log")
 		case share < 0.10:
 			c.add(Warning, fmt.Sprintf("the disk is %.0f %% full", 100*(1-share)),
 				"on a nearly full disk, block allocation is slower and more fragmented, and the store starts deleting old files at 75 % to 90 % usage",
@@ -52,8 +52,8 @@ func (c *findings) volume() {
 		}
 	}
 	c.when(v.ReadAheadKiB > maxReadAheadKiB, Warning, fmt.Sprintf("disk %s has a read-ahead of %d KiB", v.Device, v.ReadAheadKiB),
-		"a page fault in a mapped file fills the whole read-ahead range at once, even with populate=window, which blocks that CPU for several milliseconds and causes latency spikes in every configuration",
-		fmt.Sprintf("echo 128 > /sys/block/%s/queue/read_ahead_kb, or compare with --set advise=hugepage", v.Device)).
+		"a page fault in a mapped file fills the whole read-ahead range at once, which blocks that CPU for several milliseconds and causes latency spikes unless the store turns read-ahead off",
+		fmt.Sprintf("echo 128 > /sys/block/%s/queue/read_ahead_kb, or compare with --set advise=random", v.Device)).
 		fixedBy(fmt.Sprintf("echo 128 > /sys/block/%s/queue/read_ahead_kb", v.Device))
 	c.when(option(v.MountOptions, "discard"), Warning, "the file system is mounted with discard",
 		"deleting a file waits while the disk discards its blocks, which stalls concurrent durable appends",
