@@ -16,8 +16,8 @@ import (
 )
 
 // These constants limit the workload that is generated from a store's traffic, so that the workload
-// can run on an ordinary machine. minLog and maxLog are the commit log sizes of the built-in
-// workloads "small" and "reference".
+// can run on an ordinary machine. maxLog is the commit log size of the built-in workload
+// "reference".
 const (
 	minLog, maxLog = 320 << 20, 2 << 30
 	minFile        = 8 << 20 // holds the largest message
@@ -26,7 +26,8 @@ const (
 	maxTags        = 64
 	maxBatch       = 1024
 	catchUpRate    = 100e6 // bytes per second, of all lagging groups together
-	// minDelayed keeps a few retries, which most stores have, from ruling out runs on RocketMQ 5.
+	// minDelayed keeps a few retries, which most stores have, from ruling out runs on the store
+	// of RocketMQ 5, which does not deliver delayed messages.
 	minDelayed   = 0.01
 	fewPuts      = 100 // per second; a step then has 10 puts above its p99
 	stepDuration = 10 * time.Second
@@ -140,7 +141,7 @@ func (w *writer) writeMessages() {
 		return
 	}
 	b.Delayed = delayed
-	w.section("The share of delayed messages, including timers and retries. The run delays each by 1 s. RocketMQ 5 cannot do that without its broker: remove this line to use it with loadgen run. loadgen tune leaves them out by itself.")
+	w.section("The share of delayed messages, including timers and retries. The run delays each by 1 s. The store of RocketMQ 5 cannot do that without its broker, so remove this line for --config rocketmq.")
 	w.field("delayed", number(delayed))
 }
 
