@@ -260,6 +260,7 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 		if run.Status != result.OK {
 			return fmt.Errorf("the profiled run of %s failed: %s", s.name, Outcome(run))
 		}
+		run.Config = s.name
 		if err := result.SaveProfiled(dir, run); err != nil {
 			return err
 		}
