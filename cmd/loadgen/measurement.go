@@ -117,7 +117,7 @@ func (m measurement) answer(r *result.Result) error {
 	if err != nil {
 		return err
 	}
-	page := filepath.Join(r.Dirs[0], "report.html")
+	page := filepath.Join(r.Dirs[0], report.PageFile)
 	pageErr := report.WriteHTML(page, tables)
 	if m.Format == "json" {
 		return errors.Join(pageErr, m.printJSON(m.stdout, r, tables))

@@ -23,20 +23,19 @@ var Builtin = []struct{ Name, Doc string }{
 }
 
 // Load returns the resolved workload with a built-in name, or the one in a file. The file may have
-// this project's format or that of the OpenMessaging Benchmark. The empty name selects the default.
+// this project's format or that of the OpenMessaging Benchmark.
 func Load(nameOrPath string) (Spec, error) {
-	source := cmp.Or(nameOrPath, Builtin[0].Name)
 	var names []string
 	for _, b := range Builtin {
 		names = append(names, b.Name)
 	}
-	read, path := ReadFile, source
-	if slices.Contains(names, source) {
-		read, path = builtinFiles.ReadFile, "builtin/"+source+".yaml"
+	read, path := ReadFile, nameOrPath
+	if slices.Contains(names, nameOrPath) {
+		read, path = builtinFiles.ReadFile, "builtin/"+nameOrPath+".yaml"
 	}
 	text, err := read(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return Spec{}, fmt.Errorf("workload %q is neither a file nor a built-in workload%s", source, Suggestion(filepath.Base(source), names))
+		return Spec{}, fmt.Errorf("workload %q is neither a file nor a built-in workload%s", nameOrPath, Suggestion(filepath.Base(nameOrPath), names))
 	}
 	var s Spec
 	if err == nil {
