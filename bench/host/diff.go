@@ -10,9 +10,9 @@ import (
 
 // Difference is a fact about the machine that has different values in two runs.
 type Difference struct {
-	Fact string `json:"fact"` // JSON name, such as "dir.file_system"
-	A    string `json:"a"`    // "" if unknown
-	B    string `json:"b"`
+	Fact string // JSON name, such as "dir.file_system"
+	A    string // "" if unknown
+	B    string
 }
 
 // volatile lists the machine properties that change constantly, such as free memory. They are

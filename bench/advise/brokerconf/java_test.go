@@ -21,7 +21,7 @@ import (
 
 var java = flag.Bool("java", false, "compare with the jars of RocketMQ, which are first fetched with Maven")
 
-func runPeer(t *testing.T, v Version, args ...string) []byte {
+func runJava(t *testing.T, v Version, args ...string) []byte {
 	t.Helper()
 	if !*java {
 		t.Skip("needs a JVM, and Maven for the first build; run with -java")
@@ -39,7 +39,7 @@ func runPeer(t *testing.T, v Version, args ...string) []byte {
 
 func TestJava_HasTheSameKeysAndDefaults(t *testing.T) {
 	for _, v := range versions {
-		text := string(runPeer(t, v, "keys"))
+		text := string(runJava(t, v, "keys"))
 		jar := parseTable(text)
 		for key, n := range cpuDefaults { // parseTable has replaced the jar's values of these
 			if _, ok := jar[key]; ok && !strings.Contains(text, fmt.Sprintf("\n%s\tbroker\tint\t%d\n", key, n)) {
@@ -75,7 +75,7 @@ func TestJava_ReadsTheSameSettings(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			answers := json.NewDecoder(bytes.NewReader(runPeer(t, v, "conf", dir)))
+			answers := json.NewDecoder(bytes.NewReader(runJava(t, v, "conf", dir)))
 			rejected, changed := 0, 0
 			for _, data := range files {
 				var want map[string]string

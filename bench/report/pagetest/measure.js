@@ -10,7 +10,7 @@
     while (walker.nextNode()) {
       const node = walker.currentNode, parent = node.parentElement
       // Skip hidden text, text in scrolling containers, and elements that are not drawn in place.
-      if (!node.data.trim() || !parent.checkVisibility() || parent.closest(".scroll, select, title, script, style")) continue
+      if (!node.data.trim() || !parent.checkVisibility() || parent.closest(".scroll, title, script, style")) continue
       const range = document.createRange()
       range.selectNodeContents(node)
       for (const box of range.getClientRects()) {

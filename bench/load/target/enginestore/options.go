@@ -109,9 +109,9 @@ func settingsOf(o engine.Options) map[string]string {
 
 // An Option describes a setting that Program accepts.
 type Option struct {
-	Name  string `json:"name"`
-	Doc   string `json:"doc"`
-	Takes string `json:"takes"` // accepted values
+	Name  string
+	Doc   string
+	Takes string // accepted values
 }
 
 // Options describes all settings, in the order of the fields of engine.Options.
