@@ -1,4 +1,4 @@
-// Package hist provides the latency histograms that all benchmarks use. It records and merges them,
+// Package hist provides the latency histograms of loadgen and report. It records and merges them,
 // computes percentiles, and converts them to and from the HdrHistogram format.
 //
 // # Range and resolution

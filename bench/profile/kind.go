@@ -69,7 +69,7 @@ func stopWall(stop func() error, raw io.Reader) (p *profile.Profile, err error) 
 		if recover() != nil {
 			p = &profile.Profile{
 				SampleType: []*profile.ValueType{{Type: "samples", Unit: "count"}, {Type: "time", Unit: "nanoseconds"}},
-				Comments:   []string{"the window was too short for a sample"},
+				Comments:   []string{"the recording was too short for a sample"},
 			}
 		}
 	}()

@@ -35,7 +35,7 @@ type Study struct {
 	Objective Objective `json:"objective"`
 
 	// Notes hold what a reader of the results must know, one sentence each: that memory was not
-	// limited, that the workload was scaled down, that the disk is not durable.
+	// limited, that the workload was translated, that the disk is not durable.
 	Notes []string `json:"notes,omitempty"`
 }
 

@@ -12,6 +12,6 @@
 // exact confidence interval of the Wilcoxon signed-rank test. [RankSum] uses the Mann–Whitney test
 // for runs that were not made in common blocks.
 //
-// Both methods are distribution-free, because latency follows no known distribution and ten blocks
+// Both methods are distribution-free, because latency follows no known distribution and six blocks
 // are too few to verify one. No function modifies its arguments or keeps state.
 package stat

@@ -3,7 +3,7 @@ package study
 import "math/rand/v2"
 
 // order returns a random but balanced order in which to run n items, for each repetition (block) of
-// a study. The items are configurations. Every n blocks (2n if n is odd) form a
+// a study. The items are configurations or disks. Every n blocks (2n if n is odd) form a
 // Williams design:
 //
 //	block 1   A B D C      each item runs once in each block,

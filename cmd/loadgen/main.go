@@ -7,18 +7,18 @@
 //	loadgen run --config NAME    find the highest rate of one configuration
 //	loadgen run --target ADDR    the same for a RocketMQ broker that is already running
 //	loadgen tune broker.conf     find a setting that raises the highest rate without rejections
-//	loadgen list                 list workloads, configurations, options and studies
+//	loadgen list                 list studies, workloads, configurations, disks and pressure
 //	loadgen doctor               check the machine for conditions that distort measurements
 //	loadgen doctor broker.conf   show the lines that do not work as written, and the settings in use
 //	loadgen workload DIR         write a workload file with the shape of a store's traffic
 //	loadgen store stat DIR       inspect a store directory; the other store commands are
 //	                             query, verify, dump, delete-expired, delete-topic and repair
 //	loadgen torture DIR          crash a store repeatedly and check its data
-//	loadgen soak                 run a broker's workload for an hour, with a kill every 10 minutes
+//	loadgen soak                 load the engine for an hour, with a kill every 10 minutes
 //
 // Results go to standard output and progress to standard error. Progress is a bar on a terminal,
-// and otherwise one line per block of a study. Other commands print a line at least every ten
-// seconds. The --quiet flag turns it off.
+// and otherwise one line per block of a study or stage of a search. torture and soak print a line
+// at least every ten seconds. The --quiet flag turns it off.
 //
 // The exit codes are:
 //

@@ -109,7 +109,7 @@ func (s Sizes) String() string {
 	return b.String()
 }
 
-// MarshalText returns the same text as String, for use in JSON, YAML and flags.
+// MarshalText returns the same text as String, for use in JSON and YAML.
 func (s Sizes) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // UnmarshalText parses a distribution of body sizes; see ParseSizes.

@@ -66,7 +66,7 @@ type Spec struct {
 	// Log is the size of the commit log. It is written before the run, and retention then keeps the
 	// log at this size. Default: four files.
 	Log Bytes `yaml:"log" json:"log" check:"positive"`
-	// File is the size of a commit log file, unless the configuration sets one. Default: 256 MiB.
+	// File is the size of a commit log file. Default: 256 MiB.
 	File Bytes `yaml:"file" json:"file" check:"positive"`
 	// Memory limits the store's process and its page cache. A JVM's own memory is granted in
 	// addition. Default: no limit.

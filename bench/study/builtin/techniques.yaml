@@ -16,7 +16,7 @@ configs:
     base: tuned
     set: {allocate: sparse}
     technique: {name: reserved blocks, call: fallocate, helps: append, removedFrom: tuned}
-  # The window is as long as a file of this workload, so each file is populated before its first put.
+  # The window grows with the write rate, up to the length of a file of this workload.
   - name: tuned-no-window
     base: tuned
     set: {populate: none}

@@ -18,7 +18,7 @@ var optionDocs = map[string]string{
 
 	"allocate":            "How a new commit log file gets its disk blocks.",
 	"populate":            "Which commit log pages are faulted in before the writer reaches them.",
-	"populateWindowBytes": "How far ahead of the writer populate=window faults pages in.",
+	"populateWindowBytes": "How far ahead of the writer populate=window may fault pages in.",
 	"warmUp":              "Writes one byte to every page of a new commit log file.",
 	"memoryLock":          "Locks the current and the next commit log file in memory with mlock.",
 	"advise":              "The madvise hint for commit log files.",

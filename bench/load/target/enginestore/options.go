@@ -84,7 +84,7 @@ func apply(o *engine.Options, settings map[string]string) error {
 		} else if reason, ok := reserved[name]; ok {
 			errs = append(errs, fmt.Errorf("option %s cannot be set: %s", name, reason))
 		} else {
-			errs = append(errs, fmt.Errorf("option %q does not exist; loadgen list shows those that do", name))
+			errs = append(errs, fmt.Errorf("option %q does not exist; loadgen list --options shows those that do", name))
 		}
 	}
 	return errors.Join(errs...)

@@ -17,7 +17,7 @@ import org.apache.rocketmq.common.MQVersion;
  * append DIR SCRIPT close|kill  runs a script against an existing store
  * read DIR SCRIPT               prints the store's contents and query results
  * keys                          prints the keys of broker.conf; see {@link Conf}
- * conf DIR                      prints the store settings of each file in DIR
+ * conf DIR                      prints the settings of each file in DIR
  * </pre>
  *
  * Results go to stdout, and all other output to stderr. The exit code is 0 on success, 1 on failure
