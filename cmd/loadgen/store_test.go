@@ -217,11 +217,11 @@ func TestStoreRepair_RebuildsQueuesAndIndexAndKeepsTheLog(t *testing.T) {
 	if err := os.MkdirAll(expired, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	runStore(t, exitFailed, "verify", dir, "--delay-levels", "0s 1s")
+	runStore(t, exitFailed, "verify", dir)
 	if out := runStore(t, exitOK, "repair", dir, "--delay-levels", "0s 1s"); !strings.Contains(out, "of 301 records") {
 		t.Errorf("repair: %s", out)
 	}
-	runStore(t, exitOK, "verify", dir, "--delay-levels", "0s 1s")
+	runStore(t, exitOK, "verify", dir)
 	if sumOf(t, filepath.Join(dir, "commitlog")) != log {
 		t.Error("repair changed the commit log")
 	}

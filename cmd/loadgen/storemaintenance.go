@@ -16,17 +16,17 @@ import (
 // storeFiles holds the flags for a store directory and for the settings that cannot always be
 // inferred from its files.
 type storeFiles struct {
-	Dir         string `arg:"" help:"Store directory (the one that contains commitlog)."`
-	Format      string `default:"text" enum:"text,json" help:"Output format: text or json."`
-	IndexSlots  int    `help:"Number of hash slots per index file. Default: inferred from the files."`
-	IndexItems  int    `help:"Number of items per index file."`
-	DelayLevels string `help:"Delay levels of the store, such as '1s 5s 10s'. Needed only if the queue entry of a pending delayed message has been lost."`
+	Dir        string `arg:"" help:"Store directory (the one that contains commitlog)."`
+	Format     string `default:"text" enum:"text,json" help:"Output format: text or json."`
+	IndexSlots int    `help:"Number of hash slots per index file. Default: inferred from the files."`
+	IndexItems int    `help:"Number of items per index file."`
 }
 
 // storeChange holds the flags shared by the commands that modify a store.
 type storeChange struct {
 	storeFiles
-	DryRun bool `help:"Print what the command would do, without changing anything."`
+	DelayLevels string `help:"Delay levels of the store, such as '1s 5s 10s'. Needed only if the queue entry of a pending delayed message has been lost."`
+	DryRun      bool   `help:"Print what the command would do, without changing anything."`
 }
 
 // store returns the closed store that the flags describe.
