@@ -330,23 +330,6 @@ func TestOpen_FollowsSymbolicLinks(t *testing.T) {
 	}
 }
 
-// An earlier version reused log files. After a crash they can hold torn records that are mixed with
-// old ones, which this version would not detect.
-func TestOpen_RejectsRecycledFiles(t *testing.T) {
-	for name, leave := range map[string]func(dir string){
-		"marker":    func(dir string) { create(t, dir, "commitlog/recycled-open-with-commitlab-first", "\x00") },
-		"directory": func(dir string) { noErrors(t, os.Mkdir(filepath.Join(dir, "recycle"), 0o755)) },
-	} {
-		o := logOnly(Options{})
-		dir, _ := written(t, o, false, fiveFiles()...)
-		leave(dir)
-		var unsupported *UnsupportedError
-		if err := mustReject(t, dir, o); !errors.As(err, &unsupported) || unsupported.Feature != storedir.RecycledFiles {
-			t.Errorf("%s: got %v, want an error about reused log files", name, err)
-		}
-	}
-}
-
 func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
 	for _, destroy := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(destroy), func(t *testing.T) {

@@ -27,7 +27,6 @@ const (
 	Controller      Feature = "replication epochs (enableControllerMode)"
 	TieredStorage   Feature = "tiered storage (messageStorePlugIn)"
 	LogElsewhere    Feature = "commit log files that are in another directory (storePathCommitLog) or lost"
-	RecycledFiles   Feature = "reused log files, which may hold old records (destroy=recycle); open and close the store once with the version of commitlab that wrote it"
 	Unknown         Feature = "unknown file or directory"
 )
 
@@ -79,11 +78,6 @@ var rules = []rule{
 	{"epochFileCheckpoint*", Controller, dataExcept()},
 	{"brokerIdentity*", Controller, dataExcept()},
 	{"tiered_index_file", TieredStorage, dataExcept()},
-
-	// An earlier version of this store could reuse expired log files, and left these after a crash.
-	// Either is sufficient, because a copy of a store may omit empty directories.
-	{"recycle", RecycledFiles, func(_ Layout, path string) (string, error) { return path, nil }},
-	{"commitlog", RecycledFiles, file("recycled-open-with-commitlab-first")},
 
 	// These belong to the file system or to other tools. RocketMQ creates no hidden files.
 	{pattern: "lost+found"}, {pattern: ".*"},
