@@ -66,13 +66,12 @@ type cleaner struct {
 
 // cleanerSettings are the options that the cleaner uses.
 type cleanerSettings struct {
-	policy         retention.Policy
-	interval       time.Duration // time between passes
-	pause          time.Duration // time between two files of a pass
-	grace          time.Duration // how long readers may hold a deleted file
-	manual         bool          // delete files only in deleteExpired
-	blocking       bool          // wait for readers before a file is retired
-	warningPercent int           // disk usage above which puts are rejected; only logged
+	policy   retention.Policy
+	interval time.Duration // time between passes
+	pause    time.Duration // time between two files of a pass
+	grace    time.Duration // how long readers may hold a deleted file
+	manual   bool          // delete files only in deleteExpired
+	blocking bool          // wait for readers before a file is retired
 }
 
 // Name implements service.Service.
@@ -271,7 +270,7 @@ func (c *cleaner) warnFilling(disk retention.Disk) {
 	if filling && !c.filling {
 		c.logger.Warn("the disk is filling up, but no commit log file can be deleted because none has expired or only the last one is left; puts are rejected above diskWarningPercent",
 			"disk", disk.Path, "percent", disk.Percent, "diskMaxUsedPercent", p.DiskMaxUsedPercent, "fileReserved", p.FileReserved,
-			"diskWarningPercent", c.warningPercent)
+			"diskWarningPercent", c.disk.warning)
 	}
 	c.filling = filling
 }

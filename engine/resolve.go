@@ -142,15 +142,9 @@ func (o *Options) resolveRetention(r *resolver) {
 	oneOf(r, "destroy", &o.Destroy, DestroyBackground, DestroyBlocking)
 }
 
-// ResolveFor is like Resolve for the store in dir, which it reads but does not change. File sizes
+// resolveFor is like Resolve for the store in dir, which it reads but does not change. File sizes
 // that are zero in o are taken from the existing files, and a size that contradicts them is an
 // error. If the directory uses an unsupported RocketMQ feature, the error is an *UnsupportedError.
-func (o Options) ResolveFor(dir string) (Options, error) {
-	layout, unpin := storedir.Pin(dir)
-	defer unpin()
-	return o.resolveFor(layout)
-}
-
 func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
 	unsupported, err := dir.Unsupported()
 	if err != nil {
