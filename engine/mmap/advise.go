@@ -41,11 +41,9 @@ const (
 // CacheStat holds the page cache statistics of a file range, as reported by cachestat(2). All
 // values count pages of os.Getpagesize bytes.
 type CacheStat struct {
-	CachedPages          int64 `json:"cachedPages"`
-	DirtyPages           int64 `json:"dirtyPages"`
-	WritebackPages       int64 `json:"writebackPages"`       // being written to storage now
-	EvictedPages         int64 `json:"evictedPages"`         // evicted from the page cache
-	RecentlyEvictedPages int64 `json:"recentlyEvictedPages"` // a sign of memory pressure
+	CachedPages    int64
+	DirtyPages     int64
+	WritebackPages int64 // being written to storage now
 }
 
 func (r *region) Advise(off, n int64, a Advice) error {

@@ -30,11 +30,9 @@ func cachestat(fd int, off, n int64) (CacheStat, error) {
 		return CacheStat{}, err
 	}
 	return CacheStat{
-		CachedPages:          int64(counts.Cache),
-		DirtyPages:           int64(counts.Dirty),
-		WritebackPages:       int64(counts.Writeback),
-		EvictedPages:         int64(counts.Evicted),
-		RecentlyEvictedPages: int64(counts.Recently_evicted),
+		CachedPages:    int64(counts.Cache),
+		DirtyPages:     int64(counts.Dirty),
+		WritebackPages: int64(counts.Writeback),
 	}, nil
 }
 

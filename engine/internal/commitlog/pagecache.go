@@ -179,8 +179,6 @@ func (l *Log) CacheStat() (sum mmap.CacheStat, err error) {
 		sum.CachedPages += s.CachedPages
 		sum.DirtyPages += s.DirtyPages
 		sum.WritebackPages += s.WritebackPages
-		sum.EvictedPages += s.EvictedPages
-		sum.RecentlyEvictedPages += s.RecentlyEvictedPages
 	}
 	return sum, nil
 }

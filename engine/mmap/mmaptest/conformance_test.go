@@ -157,7 +157,7 @@ func TestRegion_RejectsRangesOutsideTheMapping(t *testing.T) {
 func TestRegion_AcceptsUnalignedRanges(t *testing.T) {
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		r, _ := newRegion(t, m)
-		optional := map[string]bool{"Populate": true, "Lock": true, "LockFault": true, "CacheStat": true}
+		optional := map[string]bool{"Populate": true, "Lock": true, "CacheStat": true}
 		for name, call := range calls(r) {
 			for _, good := range [][2]int64{{0, fileBytes}, {1, 1}, {4095, 2}, {fileBytes - 1, 1}, {fileBytes, 0}, {5, 0}} {
 				err := call(good[0], good[1])

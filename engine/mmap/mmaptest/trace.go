@@ -39,7 +39,7 @@ func (op Op) MemoryOnly() bool {
 // An Event records one call. It is recorded when the call begins, whether or not the call succeeds.
 type Event struct {
 	Op   Op
-	Path string // file or directory; for a rename, the new name
+	Path string // file or directory
 	Off  int64  // Off and N are the byte range, if the call has one
 	N    int64
 }
