@@ -28,13 +28,13 @@ const (
 
 // largeSets are the option sets of large rounds. Their number is coprime with that of the endings.
 var largeSets = []optionSet{
-	{"async-large", engine.DestroyBackground, engine.Options{
+	{"async-large", engine.Options{
 		CommitLogFileBytes: largeFileBytes, Flush: engine.FlushAsync,
 	}},
-	{"async-large-cold", engine.DestroyBackground, engine.Options{
+	{"async-large-cold", engine.Options{
 		CommitLogFileBytes: largeFileBytes, Flush: engine.FlushAsync, ColdAfterBytes: 8 << 20,
 	}},
-	{"sync-large", engine.DestroyBackground, engine.Options{
+	{"sync-large", engine.Options{
 		CommitLogFileBytes: largeFileBytes, Flush: engine.FlushSync, SyncPath: engine.SyncPwrite,
 	}},
 }

@@ -14,7 +14,6 @@ import (
 // An optionSet is a named combination of engine options.
 type optionSet struct {
 	name    string
-	destroy engine.DestroyMode // how the store disposes of expired commit log files
 	options engine.Options
 }
 
@@ -22,30 +21,31 @@ type optionSet struct {
 // every flush mode and every way to create and fill a file, with and without consume queue
 // extension files.
 var optionSets = []optionSet{
-	{"async-msync", engine.DestroyBackground, engine.Options{
+	{"async-msync", engine.Options{
 		Flush: engine.FlushAsync, SyncPath: engine.SyncMsync,
 		ConsumeQueueExt: true, ColdAfterBytes: 1 << 16,
 	}},
-	{"sync-pwrite", engine.DestroyBackground, engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncPwrite}},
-	{"async-transient", engine.DestroyBackground, engine.Options{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, ColdAfterBytes: 1 << 16}},
-	{"sync-msync-crc", engine.DestroyBackground, engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, AppendCRC: true}},
-	{"async-msync-locked", engine.DestroyBlocking, engine.Options{
+	{"sync-pwrite", engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncPwrite}},
+	{"async-transient", engine.Options{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, ColdAfterBytes: 1 << 16}},
+	{"sync-msync-crc", engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, AppendCRC: true}},
+	{"async-msync-locked", engine.Options{
 		Flush:      engine.FlushAsync,
 		SyncPath:   engine.SyncMsync,
 		AppendCRC:  true,
 		MemoryLock: true, Advise: engine.AdviseRandom,
-		ColdRead: engine.ColdFault,
+		ColdRead: engine.ColdFault, Destroy: engine.DestroyBlocking,
 	}},
-	{"sync-msync-blocking", engine.DestroyBlocking, enginetest.WithoutPreallocation(engine.Options{
+	{"sync-msync-blocking", enginetest.WithoutPreallocation(engine.Options{
 		Flush: engine.FlushSync, SyncPath: engine.SyncMsync,
 		Populate:        engine.PopulateNone,
+		Destroy:         engine.DestroyBlocking,
 		ConsumeQueueExt: true,
 	})},
-	{"async-transient-sparse", engine.DestroyBackground, engine.Options{
+	{"async-transient-sparse", engine.Options{
 		Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, AppendCRC: true,
 		Allocate: engine.AllocateSparse,
 	}},
-	{"sync-msync-warm", engine.DestroyBackground, engine.Options{
+	{"sync-msync-warm", engine.Options{
 		Flush: engine.FlushSync, SyncPath: engine.SyncMsync, ColdAfterBytes: 1 << 16,
 		WarmUp: true, Populate: engine.PopulateNone,
 	}},
@@ -77,7 +77,7 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine
 		o.MaxMappedQueues = 3 // of 12; sets with extension files map all queues
 		// Use long timeouts, so that a process stalled on a busy machine does not fail the run.
 		o.PageCacheBusyTimeout, o.SyncFlushTimeout = time.Minute, time.Minute
-		o.MaxLogBytes, o.Destroy = maxLogBytes, s.destroy
+		o.MaxLogBytes = maxLogBytes
 		o.CleanInterval, o.DeleteFileInterval = 20*time.Millisecond, time.Millisecond
 		// Never delete files because of disk usage.
 		o.DisableCleanFileForcibly = true
