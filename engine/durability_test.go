@@ -295,7 +295,7 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 					mu.Lock()
 					acknowledged[p.PhysicalOffset] = asStored(msg, p)
 					mu.Unlock()
-					runtime.Gosched() // let a spinning writer take the lock
+					runtime.Gosched() // let the other writers and Close run
 				}
 			})
 		}

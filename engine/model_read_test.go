@@ -63,7 +63,7 @@ func readVariants() map[string]Options {
 		"transient, async": {ConsumeQueueFileBytes: entryBytes(7), IndexSlots: 10, IndexItems: 30, SyncPath: SyncPwrite},
 		"without index":    {DisableIndex: true, ConsumeQueueFileBytes: entryBytes(4)},
 		"tight limits":     {ConsumeQueueFileBytes: entryBytes(5), IndexSlots: 1, IndexItems: 10},
-		"tight, cold, spinning": {
+		"tight, cold": {
 			ColdAfterBytes: 1000, AppendCRC: true,
 			ConsumeQueueFileBytes: entryBytes(6),
 			IndexSlots:            4, IndexItems: 7,

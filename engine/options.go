@@ -124,7 +124,8 @@ type Options struct {
 	// FlushIntervalConsumeQueue is the time between flushes of the consume queue files that have at
 	// least 128 KiB of new entries. Default: 1s. RocketMQ: flushIntervalConsumeQueue.
 	FlushIntervalConsumeQueue time.Duration
-	// FlushConsumeQueueThoroughInterval is the time between flushes of all consume queue files.
+	// FlushConsumeQueueThoroughInterval is the longest time between flushes of all consume queue
+	// files. With RecoverDurable, they are also flushed as the commit log grows.
 	// Default: 1m. RocketMQ: flushConsumeQueueThoroughInterval.
 	FlushConsumeQueueThoroughInterval time.Duration
 	// MaxMappedQueues is the number of consume queues that may keep their files open and mapped. The

@@ -12,7 +12,7 @@ type DestroyStep struct {
 	Name     string // one of the Step constants
 	Start    time.Time
 	Duration time.Duration
-	Bytes    int64 // number of bytes that the step affected or waited for
+	Bytes    int64 // size of the file
 }
 
 // These are the values of DestroyStep.Name.

@@ -135,7 +135,7 @@ func (q *Queue) FirstPhysical() int64 { return q.firstPhysical }
 func (q *Queue) Discard() { q.discard = true }
 
 // Files returns the number of files in the queue and its open extension, including deleted files
-// that readers hold. In a mapped queue, each file in use costs a mapping and a descriptor.
+// that readers hold. In a mapped queue, each file in use costs a mapping.
 func (q *Queue) Files() int {
 	n := len(q.files.Files()) + q.held.count()
 	if x := q.ext.open.Load(); x != nil {

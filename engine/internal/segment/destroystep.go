@@ -2,7 +2,7 @@ package segment
 
 import "time"
 
-// A DestroyStep records the timing of one step in the deletion of a file, for benchmarks.
+// A DestroyStep records the timing of one step in the deletion of a file.
 type DestroyStep struct {
 	Path     string // original path of the file
 	Name     string // one of the Step constants

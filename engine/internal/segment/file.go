@@ -225,8 +225,8 @@ func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
 }
 
 // Write writes p at byte pos with pwrite, without moving the file's append position. The data is
-// visible in the mapping when Write returns. Recovery uses it because one large pwrite is much
-// cheaper than a page fault for every page. The caller must have exclusive access to those bytes.
+// visible in the mapping when Write returns. One large pwrite is much cheaper than a page fault for
+// every page. The caller must have exclusive access to those bytes.
 func (f *File) Write(p []byte, pos int64) error {
 	if err := f.ensureOpen(); err != nil {
 		return err
