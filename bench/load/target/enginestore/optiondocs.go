@@ -7,7 +7,7 @@ var optionDocs = map[string]string{
 	"pageCacheBusyTimeout": "How long one append may hold the append lock before other puts are rejected.",
 
 	"syncPath":              "How records reach the disk: through the mapping (msync) or through transient buffers (pwrite).",
-	"flushInterval":         "Time between background flushes of the commit log.",
+	"flushInterval":         "Time between background flushes of the commit log. It is also flushed after every 32 MiB.",
 	"flushLeastPages":       "Minimum number of dirty 4 KiB pages for a background flush to run.",
 	"flushThoroughInterval": "Time between background flushes that ignore flushLeastPages.",
 	"syncFlushTimeout":      "How long a put waits for the disk in a synchronous workload.",
@@ -18,10 +18,10 @@ var optionDocs = map[string]string{
 
 	"allocate":            "How a new commit log file gets its disk blocks.",
 	"populate":            "Which commit log pages are faulted in before the writer reaches them.",
-	"populateWindowBytes": "How far ahead of the writer populate=window may fault pages in.",
+	"populateWindowBytes": "Limit on how far ahead of the writer populate=window faults pages in. The distance follows the write rate.",
 	"warmUp":              "Writes one byte to every page of a new commit log file.",
 	"memoryLock":          "Locks the current and the next commit log file in memory with mlock.",
-	"advise":              "The madvise hint for commit log files.",
+	"advise":              "The madvise hint for commit log files. Without warmUp or memoryLock, hugepage applies only at high write rates.",
 	"memoryBytes":         "The memory from which the defaults of populateWindowBytes and coldAfterBytes are derived.",
 	"coldRead":            "How old records are read: with direct I/O, which keeps them out of the page cache (direct), or by page fault (fault).",
 	"coldAfterBytes":      "Distance from the end of the commit log beyond which records are assumed not to be in the page cache.",
@@ -32,7 +32,7 @@ var optionDocs = map[string]string{
 	"consumeQueueExtFileBytes":          "Size of each consume queue extension file.",
 	"flushIntervalConsumeQueue":         "Time between flushes of the consume queue files that have at least 128 KiB of new entries.",
 	"maxMappedQueues":                   "Number of consume queues that keep their files mapped; the others are written in batches. 2147483647 keeps all queues mapped, as RocketMQ does.",
-	"flushConsumeQueueThoroughInterval": "Time between flushes of all consume queue files.",
+	"flushConsumeQueueThoroughInterval": "Longest time between flushes of all consume queue files. They are also flushed as the commit log grows.",
 
 	"index":      "Indexes messages by key.",
 	"indexSlots": "Number of hash slots in each index file.",
@@ -45,7 +45,7 @@ var optionDocs = map[string]string{
 	"destroyForceAfter":  "How long readers may hold a deleted file before its contents are replaced with zeros.",
 
 	"onCorruption": "What recovery does if a flushed part of the commit log is corrupt or missing.",
-	"recoverFrom":  "Rule that selects the commit log file at which recovery starts.",
+	"recoverFrom":  "Rule that selects where in the commit log recovery starts. Only durable flushes the log and the queues as the log grows.",
 	"recoverCRC":   "Verifies record checksums during recovery.",
 }
 
