@@ -60,6 +60,30 @@ func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
 	readers.Wait()
 }
 
+func TestDirectRead_DoesNotReadAsMuchAsACorruptSizeSays(t *testing.T) {
+	dir := scratch(t)
+	s := openStore(t, dir, logOnly(directOptions(Options{mapper: new(reading)})))
+	putMiB(t, s, 3)
+	f, err := os.OpenFile(filepath.Join(dir, "commitlog", "00000000000000000000"), os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	setSecondByte := func(b byte) {
+		if _, err := f.WriteAt([]byte{b}, 1); err != nil {
+			t.Fatal(err)
+		}
+	}
+	setSecondByte(8) // adds 512 KiB to the size
+	defer setSecondByte(0)
+	if _, err := s.At(0); err == nil {
+		t.Error("the corrupt record was returned")
+	}
+	if n := s.Snapshot().CommitLog.DirectSmallBytes; n == 0 || n > 16<<10 {
+		t.Errorf("got %d bytes in direct reads, want a few pages", n)
+	}
+}
+
 // A scan reads each block once, and a single lookup reads only a few pages.
 func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(directOptions(Options{mapper: new(reading)})))

@@ -3,6 +3,7 @@ package message
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 )
 
 // Kind says what [Check] found at a position in the commit log.
@@ -180,6 +181,19 @@ func PeekHeader(b []byte) (size int64, magic uint32) {
 		return 0, 0
 	}
 	return int64(int32(binary.BigEndian.Uint32(b[offSize:]))), binary.BigEndian.Uint32(b[offMagic:])
+}
+
+// SizeLimit returns the largest size that the record at the start of b can have, given the length of
+// its body. A reader can thus reject a corrupt size before it reads that many bytes. If b ends before
+// the body, the result is math.MaxInt32.
+func SizeLimit(b []byte) int64 {
+	if len(b) >= offBornHost {
+		if body := headBytes(int32(binary.BigEndian.Uint32(b[offSysFlag:]))); len(b) >= body {
+			// The topic and the properties each have at most 2 bytes of length and 32,767 of data.
+			return int64(body) + int64(int32(binary.BigEndian.Uint32(b[body-4:]))) + 2*(2+math.MaxInt16)
+		}
+	}
+	return math.MaxInt32
 }
 
 // verify checks the physical offset and the checksum of a parsed record whose last field ends at

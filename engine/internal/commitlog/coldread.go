@@ -76,10 +76,11 @@ func (l *Log) direct(f *segment.File, pos, readable int64) (segment.View, error)
 	return l.populated(f, pos, readable)
 }
 
-// recordSize returns the size field of the record at the start of b, or 0 if none starts there.
+// recordSize returns the size field of the record at the start of b, or 0 if none starts there
+// or the field is far too large.
 func recordSize(b []byte) int64 {
 	size, magic := message.PeekHeader(b)
-	if magic != message.MagicV1 && magic != message.MagicV2 {
+	if magic != message.MagicV1 && magic != message.MagicV2 || size > message.SizeLimit(b) {
 		return 0
 	}
 	return size
