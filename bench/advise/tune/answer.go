@@ -126,7 +126,7 @@ func (a *answer) confirmation() error {
 	if why := objection(a.table); why != "" {
 		a.say("The best candidate was %s, but %s.\n", a.candidate(a.Selected), why)
 	}
-	tables, page := []*compare.Table{a.table}, filepath.Join(a.dir, a.Confirmation, "report.html")
+	tables, page := []*compare.Table{a.table}, filepath.Join(a.dir, a.Confirmation, report.PageFile)
 	if err := cmp.Or(report.Text(&a.text, tables), report.WriteHTML(page, tables)); err != nil {
 		return err
 	}
