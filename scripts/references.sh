@@ -11,8 +11,7 @@
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts take about three hours, and need root, JDK 17, Maven and an idle machine. Afterwards,
-# "go test ./cmd/report -run Readme -update" writes the new numbers into the README. targets.sh
+# All parts take about three hours, and need root, JDK 17, Maven and an idle machine. targets.sh
 # measures the drawn workloads.
 set -euo pipefail
 
