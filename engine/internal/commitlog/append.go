@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"commitlab/engine/internal/segment"
@@ -22,14 +23,10 @@ type Position struct {
 // End returns the log offset just past the record.
 func (p Position) End() int64 { return p.PhysicalOffset + int64(p.Size) }
 
-// AppendCounts holds the append and file rollover counters since Open.
-type AppendCounts struct {
-	Appends       int64
-	AppendBytes   int64
-	Rolls         int64
-	RollWaits     int64 // rollovers that waited at least 10 µs for the next file
-	RollWaitNs    int64
-	RollWaitMaxNs int64
+// appendCounts holds the append and file rollover counters since Open.
+type appendCounts struct {
+	appends, bytes                              atomic.Int64
+	rolls, rollWaits, rollWaitNs, rollWaitMaxNs atomic.Int64
 }
 
 // Append writes one message at the end of the log. The plan must have been prepared for that
@@ -222,8 +219,8 @@ func (l *Log) explainFault(err error, size int64) error {
 // appended updates the counters and the last store time after an append of size bytes in total. It
 // wakes the reader if the records need no commit or flush first.
 func (l *Log) appended(records, size, storeMs int64) {
-	l.counts.Appends += records
-	l.counts.AppendBytes += size
+	l.counts.appends.Add(records)
+	l.counts.bytes.Add(size)
 	if l.storedMs.Load() != storeMs {
 		l.storedMs.Store(storeMs)
 	}
@@ -276,13 +273,13 @@ func (l *Log) roll(tail *segment.File) (*segment.File, error) {
 		l.prealloc.Rolled(tail)
 	}
 	l.prealloc.RequestAfter(next)
-	l.counts.Rolls++
+	l.counts.rolls.Add(1)
 	ns := waited.Nanoseconds()
 	if ns >= rollWaitFloorNs {
-		l.counts.RollWaits++
+		l.counts.rollWaits.Add(1)
 	}
-	l.counts.RollWaitNs += ns
-	l.counts.RollWaitMaxNs = max(l.counts.RollWaitMaxNs, ns)
+	l.counts.rollWaitNs.Add(ns)
+	l.counts.rollWaitMaxNs.Store(max(l.counts.rollWaitMaxNs.Load(), ns))
 	return next, nil
 }
 

@@ -267,3 +267,14 @@ func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
 		}
 	}
 }
+
+// The pulse and the flusher also take the append lock, and may be descheduled while they hold it.
+func TestSnapshot_CountsEveryAppendWhileTheLockIsHeld(t *testing.T) {
+	l, _ := newLog(t, nil)
+	p := mustAppend(t, l, 100)
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	if s := l.Snapshot(); s.Appends != 1 || s.AppendBytes != int64(p.Size) || s.Rolls != 1 {
+		t.Errorf("got %+v, want one append of %d bytes and one roll", s, p.Size)
+	}
+}

@@ -51,13 +51,11 @@ type Log struct {
 	growing  atomic.Bool
 
 	lock sync.Mutex // the append lock
-	// The append lock guards the following three fields.
+	// The append lock guards the following two fields.
 	offsets QueueMap[int64] // next queue offset of each consume queue
-	counts  AppendCounts
-	buffer  []byte // see reserve
+	buffer  []byte          // see reserve
 
-	lastCounts atomic.Pointer[AppendCounts] // counts as of the last Snapshot that got the lock
-
+	counts   appendCounts // written under lock
 	storedMs atomic.Int64 // store time of the last published append; written under lock
 
 	failedReads atomic.Int64

@@ -1,9 +1,5 @@
 package commitlog
 
-import (
-	"runtime"
-)
-
 // A Snapshot holds the offsets and counters of a commit log at one moment. It converts to
 // engine.CommitLogSnapshot, which documents the fields.
 type Snapshot struct {
@@ -21,34 +17,13 @@ type Snapshot struct {
 	PopulatedBytes, OvertakenBytes                  int64
 }
 
-// countsTries is the number of attempts that Snapshot makes to take the append lock.
-const countsTries = 200
-
-// countsNow returns the append counters. If a slow append holds the lock, it returns the counters
-// of the previous snapshot rather than wait.
-func (l *Log) countsNow() AppendCounts {
-	for range countsTries {
-		if l.lock.TryLock() {
-			c := l.counts
-			l.lock.Unlock()
-			l.lastCounts.Store(&c)
-			return c
-		}
-		runtime.Gosched()
-	}
-	if c := l.lastCounts.Load(); c != nil {
-		return *c
-	}
-	return AppendCounts{}
-}
-
-// Snapshot returns the log's current offsets and counters. It never blocks: during a slow append,
-// the append counters are those of the previous snapshot.
+// Snapshot returns the log's current offsets and counters. It does not wait for an append, and
+// includes every append that has returned.
 func (l *Log) Snapshot() Snapshot {
-	c := l.countsNow()
+	c := &l.counts
 	s := Snapshot{
-		Appends: c.Appends, AppendBytes: c.AppendBytes,
-		Rolls: c.Rolls, RollWaits: c.RollWaits, RollWaitNs: c.RollWaitNs, RollWaitMaxNs: c.RollWaitMaxNs,
+		Appends: c.appends.Load(), AppendBytes: c.bytes.Load(),
+		Rolls: c.rolls.Load(), RollWaits: c.rollWaits.Load(), RollWaitNs: c.rollWaitNs.Load(), RollWaitMaxNs: c.rollWaitMaxNs.Load(),
 		MinOffset: l.Min(), FlushedOffset: l.Flushed(), CommittedOffset: l.Committed(), AppendedOffset: l.Appended(),
 		Files: len(l.queue.Files()), Prepared: l.prealloc.Idle(),
 		CommitBytes: l.syncs.commitBytes.Load(),
