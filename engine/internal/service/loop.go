@@ -204,7 +204,7 @@ const errorPause = 50 * time.Millisecond
 
 func (l *Loop) pause() {
 	select {
-	case <-time.After(min(errorPause, l.opt.Interval)):
+	case <-time.After(errorPause):
 	case <-l.stop:
 	}
 }

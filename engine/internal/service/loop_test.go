@@ -229,3 +229,21 @@ func TestLoop_KeepsItsPhase(t *testing.T) {
 		}
 	})
 }
+
+func TestLoop_PausesAfterAnErrorWhateverItsInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var failures atomic.Int64
+		l := New(broken{}, Options{Interval: time.Millisecond, OnError: func(string, error) { failures.Add(1) }})
+		l.Start()
+		defer l.Stop()
+		time.Sleep(10 * errorPause)
+		if got := failures.Load(); got < 2 || got > 10 {
+			t.Errorf("%d attempts in the time of 10 pauses", got)
+		}
+	})
+}
+
+type broken struct{}
+
+func (broken) Name() string                { return "broken" }
+func (broken) Step(time.Time) (int, error) { return 0, errors.New("boom") }
