@@ -125,6 +125,7 @@ func testFailedQueue(t *testing.T, failing string) {
 	if s.Dispatched() >= s.log.Committed() || s.Snapshot().Quarantined[failing+"/0"] == "" {
 		t.Errorf("dispatched %d of %d, quarantined %v; want the failed queue to be listed", s.Dispatched(), s.log.Committed(), s.Snapshot().Quarantined)
 	}
+	eventually(t, "the services sleep until the next attempt", func() bool { return s.untilGrowth() > 0 })
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
 	}

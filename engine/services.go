@@ -72,7 +72,7 @@ func newServices(s *Store) services {
 
 // untilGrowth is the service.Options.Idle of the services that follow the log and the dispatcher.
 func (s *Store) untilGrowth() time.Duration {
-	if s.log.Growing() || s.neededFrom() < s.log.Appended() {
+	if s.log.Growing() || s.dispatchPending() {
 		return 0
 	}
 	return service.Forever
@@ -81,10 +81,16 @@ func (s *Store) untilGrowth() time.Duration {
 // untilDelivery is the service.Options.Idle of the delivery of delayed messages. Puts need not wake
 // it, because a new message cannot be due before the shortest delay has passed.
 func (s *Store) untilDelivery() time.Duration {
-	if s.neededFrom() < s.log.Appended() {
+	if s.dispatchPending() {
 		return 0
 	}
 	return min(s.delivery.Idle(), time.Duration(slices.Min(s.delays))*time.Millisecond)
+}
+
+// dispatchPending reports whether the dispatcher has yet to reach the end of the log. What a
+// quarantined queue is missing does not count, because that may last indefinitely.
+func (s *Store) dispatchPending() bool {
+	return s.dispatch != nil && s.dispatch.Next() < s.log.Appended()
 }
 
 // neededFrom returns the log offset from which the dispatcher still has to read the mapping.

@@ -288,6 +288,10 @@ func (d *Dispatcher) Progress() consumequeue.Dispatched {
 // Offset returns the log offset below which every record is in its consume queue.
 func (d *Dispatcher) Offset() int64 { return min(d.quarantine.complete.Load(), d.at.Load()) }
 
+// Next returns the log offset of the next record to dispatch. It is beyond Offset while a queue is
+// quarantined.
+func (d *Dispatcher) Next() int64 { return d.at.Load() }
+
 // Indexed returns the log offset below which every record is in the index, and the offset of the
 // last indexed record, or -1 if the index is empty.
 func (d *Dispatcher) Indexed() (below, last int64) {
