@@ -43,6 +43,8 @@ func (s *Session) Answer() (string, error) {
 		return "", err
 	}
 	a := &answer{Session: s, table: tables[0]}
+	// A run that the budget ended says nothing about its settings.
+	a.table.Failures = slices.DeleteFunc(a.table.Failures, func(f compare.Failure) bool { return f.Status == result.Interrupted })
 	a.say("%s", a.rateSentence())
 	a.say("%s", a.limitSentence())
 	a.say("%s", a.remedySentence())
@@ -163,7 +165,7 @@ func (a *answer) recommendation() error {
 func objection(t *compare.Table) string {
 	candidate := t.Rows[1]
 	for _, f := range t.Failures {
-		if f.Config == candidate.Config && f.Status != result.Interrupted {
+		if f.Config == candidate.Config {
 			return fmt.Sprintf("its run in block %d ended as %s", f.Block, f.Status)
 		}
 	}
