@@ -15,7 +15,7 @@
 # measures the drawn workloads.
 set -euo pipefail
 
-all_parts="quick async sync techniques benchmarks tune profiles soak"
+all_parts="quick async sync repeat techniques benchmarks tune profiles soak"
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -39,19 +39,25 @@ latest() {
   echo "$found"
 }
 
+# variant NAME LINE… writes the workload small with these lines in place of its size, and prints the path.
+variant() {
+  { grep -vE '^(name|size):' bench/load/workload/builtin/small.yaml; printf '%s\n' "name: $1" "${@:2}"; } > "results/$1.yaml"
+  echo "results/$1.yaml"
+}
+
 # measure PART runs the part, and keeps its standard output in results/PART.txt.
 measure() {
   local out=(--out "results/$1")
   case $1 in
     async) loadgen study rocketmq --disk real --disk gp3 "${out[@]}" ;;
-    sync)
-      { sed 's/^name: .*/name: small-sync/' bench/load/workload/builtin/small.yaml
-        printf 'sync: true\nproducers: 256\n'; } > results/small-sync.yaml
-      loadgen study rocketmq --disk real --disk gp3 --workload results/small-sync.yaml "${out[@]}" ;;
+    sync) loadgen study rocketmq --disk real --disk gp3 --workload "$(variant small-sync 'size: 1KiB' 'sync: true' 'producers: 256')" "${out[@]}" ;;
+    repeat) loadgen study rocketmq --disk real --disk gp3 --seed 7 --workload "$(variant small-8KiB 'size: 8KiB')" "${out[@]}" ;;
     benchmarks)
       go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
       go -C bench/others test -vet=off -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results" ;;
-    tune) loadgen tune bench/advise/brokerconf/testdata/tutorial.conf "${out[@]}" ;;
+    tune) # a deliberately bad setting, so that the right answer is known
+      echo sendThreadPoolQueueCapacity=150 > results/broker.conf
+      loadgen tune results/broker.conf --budget 13m "${out[@]}" ;;
     profiles) loadgen run --config tuned --rate 50k --duration 20s --profile cpu,wall "${out[@]}" ;;
     soak) loadgen soak --dir results ;;
     *) loadgen study "$1" "${out[@]}" ;;
@@ -82,6 +88,7 @@ summarize() {
 }
 
 save_quick() { summarize "$(latest 'results/quick/2*Z-*')" "$1"; }
+save_repeat() { summarize "$(latest 'results/repeat/2*Z-*')" "$1"; }
 save_sync() { summarize "$(latest 'results/sync/2*Z-*')" "$1"; }
 
 # This is the main reference, so it also keeps the interval logs and the HTML report.
@@ -93,10 +100,13 @@ save_async() {
   report export --format svg "$1" > "$1/chart.svg"
 }
 
+# The chart and the table include latencies, which need the interval logs.
 save_techniques() {
-  summarize "$(latest 'results/techniques/2*Z-*')" "$1"
-  report export --format svg "$1" > "$1/chart.svg"
-  report export --format markdown "$1" > "$1/table.md"
+  local raw
+  raw=$(latest 'results/techniques/2*Z-*')
+  summarize "$raw" "$1"
+  report export --format svg "$raw" > "$1/chart.svg"
+  report export --format markdown "$raw" > "$1/table.md"
 }
 
 save_benchmarks() {
