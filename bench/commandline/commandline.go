@@ -55,9 +55,9 @@ func (p Program) Parser() (*kong.Kong, error) {
 	)
 }
 
-// Release is the latest version in CHANGELOG.md, or "unreleased" if there is none. It is a constant
+// Release is the latest version in CHANGELOG.md. It is a constant
 // because a build from a source archive or an untagged clone has no module version.
-const Release = "unreleased"
+const Release = "0.1.0"
 
 type version bool
 
