@@ -12,7 +12,7 @@ type Run struct {
 	Config  string    `json:"config"`
 	Disk    string    `json:"disk,omitempty"` // the Name of a Disk
 	Block   int       `json:"block"`          // from 1
-	Started time.Time `json:"started"`
+	Started time.Time `json:"started"`        // of the first step, if there was one; Intervals count from it
 	Status  Status    `json:"status"`
 	Error   string    `json:"error,omitempty"` // the details of any Status but OK
 

@@ -52,6 +52,18 @@ func mustRun(t testing.TB, plan Plan) *result.Run {
 	return run
 }
 
+// Other tools add the times in a latency log to its start time, to match them with other logs.
+func TestRun_StartsItsClockAfterTheWarmUp(t *testing.T) {
+	t.Parallel()
+	plan := tinyPlan(t, targettest.Store{}, nil, 100)
+	var ready time.Time
+	plan.Ready = func(int) { ready = time.Now() }
+	// The tolerance is for the wall clock, and is less than the warm-up.
+	if run := mustRun(t, plan); run.Started.Before(ready.Add(-plan.Steps[0].Duration / 10)) {
+		t.Errorf("started at %v, but the warm-up ended at %v", run.Started, ready)
+	}
+}
+
 func TestRun_RecordsEveryOperationThatIsDue(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*workload.Spec){

@@ -70,6 +70,9 @@ func (s *Session) offer(ctx context.Context, load result.Load) (*result.Step, er
 	before, acknowledged, dispatched, logEnd := s.meter.Read(s.Pid()), s.ledger.acknowledged, s.ledger.visible, s.retention.logEnd
 	start := s.now()
 	end := start + load.Duration
+	if len(s.run.Steps) == 0 {
+		s.run.Started = s.origin.Add(start).UTC()
+	}
 	s.recorder.beginStep(len(s.run.Steps), start, cmp.Or(s.plan.Interval, min(load.Duration/6, time.Second)))
 	s.producer.begin(step, start)
 	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, 0)
