@@ -103,7 +103,7 @@
 //
 // # Status
 //
-// Nothing has been released yet, so the API may still change.
+// The file format stays compatible with RocketMQ's. The API is not frozen yet.
 //
 // DESIGN.md explains the implementation.
 package engine

@@ -11,11 +11,11 @@
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts take about three hours, and need root, JDK 17, Maven and an idle machine. targets.sh
+# All parts take about three hours, and need root, JDK 17, Maven, jq and an idle machine. targets.sh
 # measures the drawn workloads.
 set -euo pipefail
 
-all_parts="quick async sync repeat techniques benchmarks tune profiles soak"
+all_parts="main quick async sync repeat cached techniques benchmarks tune profiles soak"
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -49,9 +49,12 @@ variant() {
 measure() {
   local out=(--out "results/$1")
   case $1 in
+    main) # long steps, so that the page cache hides little of the load from the disk
+      loadgen study rocketmq --disk gp3 --seed 8 --duration 6s --rate 8k,16k,27k,42k,58k,74k,92k "${out[@]}" ;;
     async) loadgen study rocketmq --disk real --disk gp3 "${out[@]}" ;;
     sync) loadgen study rocketmq --disk real --disk gp3 --workload "$(variant small-sync 'size: 1KiB' 'sync: true' 'producers: 256')" "${out[@]}" ;;
     repeat) loadgen study rocketmq --disk real --disk gp3 --seed 7 --workload "$(variant small-8KiB 'size: 8KiB')" "${out[@]}" ;;
+    cached) loadgen study rocketmq --seed 9 --pressure memory-limit=2GiB "${out[@]}" ;;
     benchmarks)
       go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
       go -C bench/others test -vet=off -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results" ;;
@@ -69,7 +72,10 @@ save() {
   local new=$checkout/results/new-$1
   rm -rf "$new"
   mkdir "$new"
-  "save_$1" "$new"
+  case $1 in
+    quick | async | sync | repeat | cached) summarize "$(latest "results/$1/2*Z-*")" "$new" ;;
+    *) "save_$1" "$new" ;;
+  esac
   if [ "$1" = profiles ]; then
     mv "$new"/* "$root/profiles/"
   else
@@ -78,26 +84,21 @@ save() {
   fi
 }
 
-# summarize RESULT DIRECTORY copies what report needs, without the indentation: the plan, and the
-# summary of each step.
+# summarize RESULT DIRECTORY copies what report needs: the plan, and the summary of each step with its
+# main latencies.
 summarize() {
-  local file
+  local file minor='"append.deleting", "append.other", "destroy.service", "lookup.service"'
   for file in "$1"/study.json "$1"/runs/*/*/run.json; do
-    sed 's/^ *//' "$file" | tr -d '\n' | install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
+    jq -c "del(.steps[]?.latency[$minor])" "$file" | install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
   done
 }
 
-save_quick() { summarize "$(latest 'results/quick/2*Z-*')" "$1"; }
-save_repeat() { summarize "$(latest 'results/repeat/2*Z-*')" "$1"; }
-save_sync() { summarize "$(latest 'results/sync/2*Z-*')" "$1"; }
-
-# This is the main reference, so it also keeps the interval logs and the HTML report.
-save_async() {
+# The main reference also keeps the interval logs and the HTML report.
+save_main() {
   local raw
-  raw=$(latest 'results/async/2*Z-*')
+  raw=$(latest 'results/main/2*Z-*')
   summarize "$raw" "$1"
   (cd "$raw"; cp --parents report.html runs/*/*/latency.hlog "$1")
-  report export --format svg "$1" > "$1/chart.svg"
 }
 
 # The chart and the table include latencies, which need the interval logs.
