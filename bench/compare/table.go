@@ -31,7 +31,8 @@ type Table struct {
 
 	// CommonStep is the index in Disk.Steps and Row.Steps at which latencies are compared. If
 	// Sustained is true, it is the step with the highest rate that all configurations with valid
-	// runs sustained. Otherwise there is no such step, and it is the one with the lowest rate.
+	// runs sustained, if possible with their merged percentiles within the objective. Otherwise there
+	// is no such step, and it is the one with the lowest rate.
 	CommonStep int  `json:"common_step"`
 	Sustained  bool `json:"sustained"`
 

@@ -41,9 +41,8 @@ func (f *Finding) fixedBy(command string) {
 
 const (
 	gib = 1 << 30
-	// fileBytes is RocketMQ's default commit log file size. The checks use it to decide whether
-	// memory and disk limits are too small.
-	fileBytes = gib
+	// fileBytes is the size of a log file in a workload that does not set it.
+	fileBytes = 256 << 20
 )
 
 // Check looks for conditions that would distort a benchmark in the machine's settings, the store
@@ -146,7 +145,7 @@ func (c *findings) memory() {
 		"a full page cache can push the benchmark's own memory into swap, and reading it back causes stalls",
 		"sysctl vm.swappiness=1, or swapoff -a").fixedBy("sysctl vm.swappiness=1")
 	dirty, ok := c.dirtyLimit()
-	c.when(ok && dirty < fileBytes, Warning, "the kernel throttles writers at "+Size(dirty)+" of dirty pages",
+	c.when(ok && dirty < gib, Warning, "the kernel throttles writers at "+Size(dirty)+" of dirty pages",
 		"writers wait for the disk once they reach this limit, so a step at a high rate measures the disk rather than the store",
 		"sysctl vm.dirty_ratio=40 (or vm.dirty_bytes)").fixedBy("sysctl vm.dirty_ratio=40")
 	c.when(c.THP == "always", Note, "transparent huge pages are enabled for all memory",
@@ -178,13 +177,13 @@ func (c *findings) limits() {
 		return
 	}
 	c.when(!c.Root && c.MemlockBytes < 2*fileBytes, Warning, "RLIMIT_MEMLOCK is "+Size(c.MemlockBytes),
-		"the limit is too low to lock commit log files in memory, so configurations that request locking are measured without it",
+		"locking needs room for two of the workload's log files; with less, a configuration that requests it is measured without it",
 		"run ulimit -l unlimited, set LimitMEMLOCK=infinity in the systemd unit, or use --set memoryLock=off").fixedBy("ulimit -l unlimited")
-	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*fileBytes, Warning, "RLIMIT_AS is "+Size(c.AddressBytes),
+	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+Size(c.AddressBytes),
 		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",
 		"run ulimit -v unlimited, or use a workload with a smaller log").fixedBy("ulimit -v unlimited")
 	c.when(c.MaxMapCount > 0 && c.MaxMapCount < 65530, Warning, fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
-		"each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
+		"in RocketMQ, each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
 		"sysctl vm.max_map_count=262144").fixedBy("sysctl vm.max_map_count=262144")
 	c.when(c.OpenFiles < 4096, Warning, fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
 		"the store keeps its files open, so a large store can reach the open file limit",

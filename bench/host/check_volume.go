@@ -41,13 +41,13 @@ func (c *findings) volume() {
 	if v.TotalBytes > 0 {
 		share := float64(v.AvailableBytes) / float64(v.TotalBytes)
 		switch {
-		case v.AvailableBytes < 4*fileBytes:
+		case v.AvailableBytes < 4*gib:
 			c.add(Problem, "only "+Size(v.AvailableBytes)+" of disk space is available",
 				"a run may use only half of the free space, so only the smaller workloads fit",
 				"free up disk space, choose another directory with --dir, or use a workload with a smaller log")
 		case share < 0.10:
 			c.add(Warning, fmt.Sprintf("the disk is %.0f %% full", 100*(1-share)),
-				"on a nearly full disk, block allocation is slower and more fragmented, and the store starts deleting old files at 75 % to 90 % usage",
+				"on a nearly full disk, block allocation is slower and more fragmented, and the store rejects puts above 90 % usage",
 				"free up disk space, or choose another directory with --dir")
 		}
 	}

@@ -100,14 +100,14 @@ func diskComparison(t *compare.Table) string {
 
 // commonTitle introduces commonGrid.
 func commonTitle(t *compare.Table) string {
-	which := "the highest step that all sustained"
+	which := "which all sustained"
 	switch {
 	case !t.Sustained && len(t.Rows) == 1:
 		which = "which was not sustained"
 	case !t.Sustained:
 		which = "which not all sustained"
 	case len(t.Rows) == 1:
-		which = "the highest step that was sustained"
+		which = "which was sustained"
 	}
 	return fmt.Sprintf("p99 latency at %s, %s (destroy: all steps)", rate(t.Axis, t.Axis.Of(t.Disk.Steps[t.CommonStep])), which)
 }

@@ -152,20 +152,25 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 	}
 	var figures []chart.Figure
 	for _, t := range tables {
-		var f chart.Figure
-		for _, plot := range loadPlots(t) {
-			f.Panels = append(f.Panels, plot)
-		}
-		for _, row := range t.Rows {
-			answer := "no valid run"
-			if len(row.Runs) > 0 {
-				answer = highestRate(t.Axis, row.Highest)
-			}
-			f.Legend = append(f.Legend, onDisk(row.Config, t)+": "+answer)
-		}
-		figures = append(figures, f)
+		figures = append(figures, loadFigure(t))
 	}
-	caption := conditions + "Bands span the runs; hollow points were not reached by every run."
-	_, err := io.WriteString(w, chart.Standalone(question(tables[0]), caption, figures...))
+	_, err := io.WriteString(w, chart.Standalone(question(tables[0]), conditions+loadCaption, figures...))
 	return err
+}
+
+const loadCaption = "Bands span the runs; hollow points have too few runs or values."
+
+// loadFigure returns the main chart of a disk, with the highest rates in its legend.
+func loadFigure(t *compare.Table) (f chart.Figure) {
+	for _, plot := range loadPlots(t) {
+		f.Panels = append(f.Panels, plot)
+	}
+	for _, row := range t.Rows {
+		answer := "no valid run"
+		if len(row.Runs) > 0 {
+			answer = highestRate(t.Axis, row.Highest)
+		}
+		f.Legend = append(f.Legend, onDisk(row.Config, t)+": "+answer)
+	}
+	return f
 }

@@ -42,7 +42,7 @@ func confSettings(c Config, w workload.Spec) (set map[string]string, notes []str
 		}
 	}
 	if len(omitted) > 0 {
-		note("not applied, because the lab has its own: %s", strings.Join(omitted, ", "))
+		note("the lab has its own values for %s", strings.Join(omitted, ", "))
 	}
 	maps.Copy(set, c.Set)
 	switch flush := set["flushDiskType"]; {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,7 +47,9 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 	case <-time.After(observeFor):
 	}
 	findings := host.Check(facts, facts.ReadActivity().Since(before))
-	for _, path := range append(study.StaleStores(c.Dir), study.StaleStores(filepath.Join(c.Dir, "results"))...) {
+	stale := append(study.StaleStores(c.Dir), study.StaleStores(filepath.Join(c.Dir, "results"))...)
+	slices.Sort(stale)
+	for _, path := range slices.Compact(stale) {
 		findings = append(findings, host.Finding{
 			Severity: host.Note, What: "a killed run left its store in " + path, Why: "the stale store uses disk space",
 			Advice: report.Quote([]string{"rm", "-r", path}) + ", or let the next run in that directory remove it",
@@ -80,8 +83,10 @@ func (c *doctorCommand) print(con console, findings []host.Finding) error {
 			fmt.Fprintf(&b, "# %s\n%s\n", strings.ReplaceAll(report.Wrap(f.What), "\n", "\n#"), f.Fix)
 		}
 	}
-	if b.Len() == 0 {
-		b.WriteString("# none of the findings can be fixed with a command\n")
+	if b.Len() == 0 && c.Fix {
+		b.WriteString("# nothing can be fixed with a command\n")
+	} else if b.Len() == 0 {
+		b.WriteString("No problem was found.\n")
 	}
 	_, err := io.WriteString(con.stdout, b.String())
 	return err

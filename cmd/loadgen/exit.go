@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"commitlab/bench/compare"
 	"commitlab/bench/load/target"
 	"commitlab/bench/study"
 )
@@ -14,7 +13,6 @@ const (
 	exitOK          = 0
 	exitFailed      = 1
 	exitUsage       = 2
-	exitNoResult    = 4
 	exitUnavailable = 5
 	exitInterrupted = 130
 )
@@ -41,8 +39,6 @@ func exitCode(err error) int {
 		return exitInterrupted
 	case errors.As(err, new(study.InputError)):
 		return exitUsage
-	case errors.Is(err, compare.ErrNothing):
-		return exitNoResult
 	case errors.Is(err, target.ErrUnavailable), errors.Is(err, study.ErrNoDisk):
 		return exitUnavailable
 	default:

@@ -11,14 +11,14 @@ import (
 
 // planFlags override what a study measures. The commands study and run share them.
 type planFlags struct {
-	Workload  string             `placeholder:"FILE|NAME" help:"A workload file, an OpenMessaging Benchmark file, or a built-in workload; see loadgen list. Default: small."`
+	Workload  string             `placeholder:"FILE|NAME" help:"A workload file, an OpenMessaging Benchmark file, or a built-in workload; see loadgen list. Default: the study's, or small."`
 	Config    []string           `placeholder:"NAME|FILE" help:"The configurations, baseline first: names from loadgen list or the study file, or the path of a broker.conf, with which a whole RocketMQ 5.5.1 broker is started."`
 	Target    string             `placeholder:"HOST:PORT" help:"Load a RocketMQ broker that is already running, in place of --config. Describes the load and asks for confirmation first."`
 	Set       []string           `sep:"none" placeholder:"KEY=VALUE" help:"Change a setting of the last configuration. May be repeated. To see what a setting does: --config tuned,tuned --set populate=none."`
-	Disk      []string           `sep:"none" placeholder:"DISK" help:"Run on an emulated disk, which needs root: gp3, hdd or iops=6000,rate=250MiB/s,latency=1ms; see loadgen list. May be repeated, to compare disks. Default: real, the disk under --dir."`
+	Disk      []string           `sep:"none" placeholder:"DISK" help:"Run on an emulated disk, which needs root: gp3, hdd or iops=6000,rate=250MiB/s,latency=1ms; see loadgen list. May be repeated, to compare disks. Default: the study's, or real, the disk under --dir."`
 	Rate      string             `placeholder:"RATES" help:"The put rates of the steps, such as 5k, 5k,10k,20k or 50MB/s. With max, a pilot fits a ladder to this machine. Default: the workload's."`
 	Duration  *workload.Duration `placeholder:"TIME" help:"The duration of each step. Default: the workload's, or 1.5s."`
-	Objective string             `placeholder:"LIMITS" help:"The p99 latencies that a step must meet. Default: put=50ms,end-to-end=200ms."`
+	Objective string             `placeholder:"LIMITS" help:"The p99 latencies that a step must meet. Default: the study's, or put=50ms,end-to-end=200ms."`
 	Pressure  string             `placeholder:"KINDS" help:"Interference during the runs, such as held-readers=8,page-writer=200MB/s; see loadgen list."`
 	Seed      *uint64            `placeholder:"N" help:"Seed for the messages, the order of the runs, and the workload of the study drawn."`
 }

@@ -27,7 +27,6 @@
 //	     that is killed for memory or hangs under load has only missed the objective
 //	2    the command line, the study file or the workload is invalid, or the workload
 //	     does not fit this machine
-//	4    no run could be evaluated
 //	5    software that a configuration needs (Java, Maven) is not installed, a disk
 //	     cannot be emulated, a running broker cannot be reached, or the system is not Linux
 //	130  interrupted by a signal, a closed terminal or a closed pipe; the measurements

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"strings"
 	"time"
@@ -23,8 +22,7 @@ const firstTableWithin = time.Minute
 type measurement struct {
 	console
 	outputFlags
-	args      []string // the command line
-	printJSON func(io.Writer, *result.Result, []*compare.Table) error
+	args []string // the command line
 }
 
 // perform calls start, which runs a study with the given options, and prints the result.
@@ -120,7 +118,7 @@ func (m measurement) answer(r *result.Result) error {
 	page := filepath.Join(r.Dirs[0], report.PageFile)
 	pageErr := report.WriteHTML(page, tables)
 	if m.Format == "json" {
-		return errors.Join(pageErr, m.printJSON(m.stdout, r, tables))
+		return errors.Join(pageErr, report.Export(m.stdout, "json", tables))
 	}
 	if err := errors.Join(pageErr, report.Text(m.stdout, tables)); err != nil {
 		return err

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/alecthomas/kong"
 
-	"commitlab/bench/compare"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/profile"
 	"commitlab/bench/result"
@@ -39,25 +37,9 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 	if err := errors.Join(c.apply(&spec), err); err != nil {
 		return usage(err)
 	}
-	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, printJSON: printRun}
+	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args}
 	return m.perform(ctx, func(o study.Options) (*result.Result, error) {
 		o.Profiles = profiles
 		return study.Run(ctx, spec, o)
 	})
-}
-
-// printRun writes the record of the only run of r as JSON, together with its highest rate. That is
-// null if the run failed.
-func printRun(w io.Writer, r *result.Result, _ []*compare.Table) error {
-	out := struct {
-		Result      string         `json:"result"`
-		HighestRate *float64       `json:"highest_rate"`
-		Bound       *compare.Bound `json:"highest_rate_bound"`
-		StudyNotes  []string       `json:"study_notes,omitempty"`
-		*result.Run
-	}{Result: r.Dirs[0], StudyNotes: r.Study.Notes, Run: r.Runs[0]}
-	if rate, ok := compare.HighestRate(&r.Study, out.Run); ok {
-		out.HighestRate, out.Bound = &rate.Value, &rate.Bound
-	}
-	return encode(w, out)
 }

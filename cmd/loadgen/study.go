@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -13,8 +12,6 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"commitlab/bench/compare"
-	"commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
 )
@@ -31,7 +28,7 @@ type studyCommand struct {
 
 // Run executes the study and prints its answer.
 func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
-	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, printJSON: exportJSON}
+	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args}
 	if _, err := os.Stat(filepath.Join(c.Study, result.StudyFile)); err == nil {
 		if c.Blocks != nil || c.Shard != "" || !reflect.ValueOf(c.planFlags).IsZero() {
 			return usage(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format, --quiet and --yes, or start a new study", c.Study))
@@ -57,10 +54,6 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 		o.Shard, o.Resume = shard, c.Resume
 		return study.Run(ctx, spec, o)
 	})
-}
-
-func exportJSON(w io.Writer, _ *result.Result, tables []*compare.Table) error {
-	return report.Export(w, "json", tables)
 }
 
 // parseShard parses the flag --shard, in which "auto" stands for the task of a Slurm job array.

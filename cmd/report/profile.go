@@ -39,7 +39,8 @@ const profileUsage = `Usage: report profile [--kind cpu|wall] A [B] [pprof flags
 
 A and B are results of loadgen run --profile, or directories below profiles/ in
 a result. If B is given, the output is B minus A. All values are scaled to
-1,000,000 messages. The default view is -top; use -http :0 for flame graphs.
+1,000,000 messages. Without pprof flags, the view is -top; use -http :0 for
+flame graphs.
 
 `
 

@@ -37,11 +37,10 @@ func (a *answer) rateSentence() string {
 	}
 	from := map[compare.Bound]string{compare.Exact: "at about ", compare.Below: "below ", compare.AtLeast: "somewhere above "}[row.Highest.Bound] + rate
 	rejecting := slices.DeleteFunc(slices.Clone(row.Runs), func(r compare.RunRate) bool { return r.Failed() == nil || len(r.Failed().Rejections) == 0 })
-	startsToReject := 2*len(rejecting) > len(row.Runs)
 
 	var text string
 	switch {
-	case startsToReject:
+	case 2*len(rejecting) > len(row.Runs):
 		text = fmt.Sprintf("%s starts to reject %s, with %s (%s)", subject, from, symptom(rejecting[len(rejecting)/2].Failed()), runs)
 	case len(row.Limit.Missed) == 0:
 		text = fmt.Sprintf("%s takes at least %s (%s)", subject, rate, runs)
@@ -52,8 +51,8 @@ func (a *answer) rateSentence() string {
 	switch {
 	case first < 0 && a.Conf != "":
 		text += ", and it rejected nothing in any step"
-	case first >= 0 && (!startsToReject || row.Steps[first].Offered < row.Highest.Value):
-		text += fmt.Sprintf("; the lowest rate with a rejection in any run was %s", chart.Short(row.Steps[first].Offered))
+	case first >= 0:
+		text += fmt.Sprintf("; the lowest step with a rejection in any run offered %s", chart.Short(row.Steps[first].Offered))
 	}
 	return text + "."
 }

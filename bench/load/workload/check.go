@@ -50,7 +50,7 @@ func (s Spec) check() error {
 		p.add("delayed: a batch cannot contain delayed messages; set batch to 1")
 	}
 	if s.Log/2 < s.File {
-		p.add("log: got %v, want at least two files of %v", s.Log, s.File)
+		p.add("log: got %v, want at least two files of %v; raise log, or set a smaller file", s.Log, s.File)
 	}
 	if s.Memory > 0 && s.Memory < MinMemoryBytes {
 		p.add("memory: got %v, want at least %v", s.Memory, Bytes(MinMemoryBytes))
