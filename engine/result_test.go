@@ -97,14 +97,8 @@ func wantNoBytes(t *testing.T, messages ...StoredMessage) {
 	}
 }
 
-// Releasing each message in a loop and then the result used to panic, or to unmap the file under
-// another reader. Messages no longer have a Release method, so the closest equivalent is to release
-// one copy of the result per message.
+// Releasing a result and its copies repeatedly must not unmap the file under another reader.
 func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
-	var m any = &StoredMessage{}
-	if _, ok := m.(interface{ Release() }); ok {
-		t.Error("a message has a Release method")
-	}
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
 		s, _ := storeForRetention(t, Options{}, 2)
 		careless, other := read(s), read(s)

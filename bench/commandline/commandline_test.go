@@ -38,11 +38,7 @@ func TestRelease_IsTheLatestVersionInTheChangelog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	latest := "unreleased"
-	if heading := regexp.MustCompile(`(?m)^## (\d\S*)`).FindSubmatch(changelog); heading != nil {
-		latest = string(heading[1])
-	}
-	if latest != Release {
+	if latest := regexp.MustCompile(`(?m)^## \d\S*`).Find(changelog); string(latest) != "## "+Release {
 		t.Errorf("Release is %s, but the latest entry of CHANGELOG.md is %q", Release, latest)
 	}
 }

@@ -65,9 +65,7 @@ func (a Activity) Since(before Activity) Recent {
 		r.PSI = &Pressure{
 			CPUSome:    share(a.waited.CPUSome, before.waited.CPUSome),
 			MemorySome: share(a.waited.MemorySome, before.waited.MemorySome),
-			MemoryFull: share(a.waited.MemoryFull, before.waited.MemoryFull),
 			IOSome:     share(a.waited.IOSome, before.waited.IOSome),
-			IOFull:     share(a.waited.IOFull, before.waited.IOFull),
 		}
 	}
 	return r

@@ -170,12 +170,6 @@ func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 }
 
 func (c *findings) limits() {
-	if c.OS != "linux" {
-		c.add(Warning, "the operating system is "+c.OS,
-			"the store and the benchmarks rely on features that only Linux has (fallocate, MADV_POPULATE_WRITE, cgroups, PSI)",
-			"run the benchmarks on Linux")
-		return
-	}
 	c.when(!c.Root && c.MemlockBytes < 2*fileBytes, Warning, "RLIMIT_MEMLOCK is "+Size(c.MemlockBytes),
 		"locking needs room for two of the workload's log files; with less, a configuration that requests it is measured without it",
 		"run ulimit -l unlimited, set LimitMEMLOCK=infinity in the systemd unit, or use --set memoryLock=off").fixedBy("ulimit -l unlimited")
@@ -186,7 +180,7 @@ func (c *findings) limits() {
 		"in RocketMQ, each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
 		"sysctl vm.max_map_count=262144").fixedBy("sysctl vm.max_map_count=262144")
 	c.when(c.OpenFiles < 4096, Warning, fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
-		"the store keeps its files open, so a large store can reach the open file limit",
+		"RocketMQ keeps all its files open, so a large store can reach the open file limit",
 		"ulimit -n 65536").fixedBy("ulimit -n 65536")
 	c.when(olderThan(c.Kernel, 5, 14), Warning, fmt.Sprintf("kernel %s does not support MADV_POPULATE_WRITE", c.Kernel),
 		"the option populate=window has no effect, so the writer takes a page fault on every new page",

@@ -67,7 +67,6 @@ func TestCheck_ReportsEachBadCondition(t *testing.T) {
 		{"map count", func(f *Facts) { f.MaxMapCount = 1000 }, Warning, "max_map_count is 1000"},
 		{"open files", func(f *Facts) { f.OpenFiles = 256 }, Warning, "256 open files"},
 		{"old kernel", func(f *Facts) { f.Kernel = "5.10.0-91-generic" }, Warning, "does not support MADV_POPULATE_WRITE"},
-		{"not linux", func(f *Facts) { f.OS = "darwin" }, Warning, "darwin"},
 		{"one CPU", func(f *Facts) { f.GOMAXPROCS = 1 }, Warning, "GOMAXPROCS"},
 		{"uncommitted changes", func(f *Facts) { f.Modified = true }, Note, "uncommitted changes"},
 		{"read-only", func(f *Facts) { f.Dir.ReadOnly = true }, Problem, "is not writable"},

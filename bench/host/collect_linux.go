@@ -172,27 +172,17 @@ func (s *source) waited() *Pressure {
 // psi reads the pressure stall information in /proc/pressure, using the given function to extract a
 // number from each line. It returns nil if the kernel does not support PSI.
 func (s *source) psi(value func(*procfs.PSILine) float64) *Pressure {
-	var p Pressure
-	for _, r := range []struct {
-		name       string
-		some, full *float64
-	}{
-		{"cpu", &p.CPUSome, nil}, // "full" CPU pressure is undefined for a whole machine
-		{"memory", &p.MemorySome, &p.MemoryFull},
-		{"io", &p.IOSome, &p.IOFull},
-	} {
-		stats, err := s.proc.PSIStatsForResource(r.name)
+	var some [3]float64
+	for i, name := range []string{"cpu", "memory", "io"} {
+		stats, err := s.proc.PSIStatsForResource(name)
 		if !s.try("pressure", err) {
 			return nil
 		}
 		if stats.Some != nil {
-			*r.some = value(stats.Some)
-		}
-		if stats.Full != nil && r.full != nil {
-			*r.full = value(stats.Full)
+			some[i] = value(stats.Some)
 		}
 	}
-	return &p
+	return &Pressure{CPUSome: some[0], MemorySome: some[1], IOSome: some[2]}
 }
 
 func (s *source) limits() {

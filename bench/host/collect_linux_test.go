@@ -131,7 +131,7 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 		CPUModel: "Xeon", CPUsOnline: 2, Governor: "powersave", MaxMHz: 3500, Clocksource: "tsc",
 		StealFraction: 0.1, Load1: 1.5, MemoryBytes: 1 << 20, AvailableBytes: 512 << 10, SwapBytes: 256 << 10,
 		THP: "always", THPShmem: "never", FreePageReporting: true, DirtyRatio: "20", MaxMapCount: 65530,
-		PSI: &Pressure{CPUSome: 1.5, MemorySome: 2.5, MemoryFull: 0.5, IOSome: 3.5, IOFull: 1},
+		PSI: &Pressure{CPUSome: 1.5, MemorySome: 2.5, IOSome: 3.5},
 		Dir: Volume{FileSystem: "ext4", Source: "/dev/nvme0n1p2", Device: "nvme0n1", DeviceModel: "Fast Disk",
 			Rotational: "no", Scheduler: "mq-deadline", WriteCache: "write back", ReadAheadKiB: 4096, Journal: "yes"},
 	}

@@ -20,8 +20,7 @@ type Difference struct {
 var volatile = map[string]bool{
 	"available_bytes": true, "dir.available_bytes": true, "dir.path": true,
 	"clock_read_ns": true, "steal_fraction": true, "load_1min": true,
-	"psi.cpu_some": true, "psi.memory_some": true, "psi.memory_full": true,
-	"psi.io_some": true, "psi.io_full": true, "unknown": true,
+	"psi.cpu_some": true, "psi.memory_some": true, "psi.io_some": true, "unknown": true,
 }
 
 // Diff returns the facts that differ between f and g, sorted by name. It ignores facts that change

@@ -95,11 +95,9 @@ type CgroupLimits struct {
 }
 
 // Pressure holds Linux pressure stall information (PSI): the percentage of time in which some
-// tasks, or all tasks, were waiting for a resource. In Facts it covers the last ten seconds.
+// tasks were waiting for a resource. In Facts it covers the last ten seconds.
 type Pressure struct {
 	CPUSome    float64 `json:"cpu_some"`
 	MemorySome float64 `json:"memory_some"`
-	MemoryFull float64 `json:"memory_full"`
 	IOSome     float64 `json:"io_some"`
-	IOFull     float64 `json:"io_full"`
 }

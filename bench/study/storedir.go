@@ -66,19 +66,13 @@ func CheckRoot(root string) error {
 func (d *storeDir) files() string { return filepath.Join(d.path, storeFiles) }
 
 // remove deletes the store directory, which also drops its files from the page cache. The lock file
-// is deleted last, so that a later run can find and clean up a partly deleted store. A second call
-// does nothing.
+// is deleted last, so that a later run can find and clean up a partly deleted store.
 func (d *storeDir) remove() error {
-	if d.lock == nil {
-		return nil
-	}
 	err := os.RemoveAll(d.files())
 	if err == nil {
 		err = os.RemoveAll(d.path)
 	}
-	err = errors.Join(err, d.lock.Release())
-	d.lock = nil
-	if err != nil {
+	if err = errors.Join(err, d.lock.Release()); err != nil {
 		return fmt.Errorf("remove the run's store: %w", err)
 	}
 	return nil

@@ -12,13 +12,13 @@ import (
 // directories and symbolic links that point elsewhere.
 func TestRemoveStaleStores_RemovesOnlyStoresOfDeadRuns(t *testing.T) {
 	root, victim := t.TempDir(), t.TempDir()
-	live, dead, inResult := newStore(t, root), newStore(t, root), newStore(t, filepath.Join(root, "20260102T150405Z-append"))
+	live, dead, inResult := newStore(t, root), newStore(t, root), newStore(t, filepath.Join(root, "20260102T150405Z-tune"))
 	for _, d := range []*storeDir{dead, inResult} {
 		if err := d.lock.Release(); err != nil { // as happens when a process exits
 			t.Fatal(err)
 		}
 	}
-	for _, path := range []string{"store-foreign/files/data", "broker.tuned-001/data", "store-linked/precious"} {
+	for _, path := range []string{"store-foreign/files/data", "unrelated/data", "store-linked/precious"} {
 		write(t, filepath.Join(root, path))
 	}
 	write(t, filepath.Join(victim, storeLock))
@@ -39,7 +39,7 @@ func TestRemoveStaleStores_RemovesOnlyStoresOfDeadRuns(t *testing.T) {
 	}
 	for _, path := range []string{
 		live.files(), filepath.Join(victim, storeFiles, "data"), filepath.Join(root, "store-foreign/files/data"),
-		filepath.Join(root, "broker.tuned-001/data"), filepath.Join(root, "store-linked/precious"),
+		filepath.Join(root, "unrelated/data"), filepath.Join(root, "store-linked/precious"),
 	} {
 		if _, err := os.Stat(path); err != nil {
 			t.Errorf("removed a file that was not part of a stale store: %v", err)

@@ -24,7 +24,8 @@
 //
 //	0    success
 //	1    a store crashed, is corrupt or has lost data, or another error occurred; a store
-//	     that is killed for memory or hangs under load has only missed the objective
+//	     that is killed for memory or hangs under load has only missed the objective,
+//	     except with --target
 //	2    the command line, the study file or the workload is invalid, or the workload
 //	     does not fit this machine
 //	5    software that a configuration needs (Java, Maven) is not installed, a disk

@@ -49,7 +49,7 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	}
 	p := newProgress(con.stderr, c.Quiet, (time.Duration(o.Lives()) * o.KillEvery).Milliseconds(), con.statusEvery)
 	var note string
-	if o.Plan.MemoryLimit, note = study.MemoryLimit(o.Plan.Workload, machine.Pressure{}, host.Collect(c.Dir).Dir); note != "" {
+	if o.Plan.MemoryLimit, note = study.MemoryLimit(o.Plan.Workload, machine.Pressure{}, host.VolumeOf(c.Dir)); note != "" {
 		p.note("warning: %s", note)
 	}
 	p.at(0, "filling the log in %s", o.Plan.Dir)

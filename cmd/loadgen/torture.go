@@ -84,8 +84,8 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
-// words returns the command line that executes the given range of crash tests, with all other flags
-// unchanged.
+// words returns the command line that executes the given rounds, with the flags that determine
+// their plan.
 func (c *tortureCommand) words(from, rounds int) []string {
 	words := commandOf("torture", c.Dir, "--seed", strconv.FormatUint(c.Seed, 10), "--acks", strconv.Itoa(c.Acks),
 		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds))

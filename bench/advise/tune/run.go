@@ -22,7 +22,7 @@ import (
 type Lab struct {
 	Study      func(context.Context, study.Spec, study.Options) (*result.Result, error) // study.Run
 	Executable string                                                                   // see study.Options
-	// Elapsed returns the time since this program started. All of it counts toward the budget.
+	// Elapsed returns the time since the search began or resumed. All of it counts toward the budget.
 	Elapsed func() time.Duration
 	// Progress is told what the search is doing, and Note the result of each screening run.
 	Progress func(stage, activity string)

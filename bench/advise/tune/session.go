@@ -84,7 +84,8 @@ func New(r Request, out string) (*Session, error) {
 	}
 	s.adaptWorkload()
 	if s.Conf != "" {
-		if s.Candidates, err = brokerCandidates(s.file, s.Workload, int64(host.Collect(s.StoreDir()).AvailableBytes)); err != nil {
+		_, available, _ := host.Memory() // 0 if unknown
+		if s.Candidates, err = brokerCandidates(s.file, s.Workload, available); err != nil {
 			return nil, err
 		}
 	} else {

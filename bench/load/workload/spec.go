@@ -53,7 +53,8 @@ type Spec struct {
 	// Arrivals is the interval at which puts reach the broker: all puts that are due within one
 	// interval arrive together at its start. Default: 1ms.
 	Arrivals Duration `yaml:"arrivals" json:"arrivals" check:"positive"`
-	// Producers is the number of threads that put messages. Default: 1, or 64 if Sync is set.
+	// Producers is the number of threads that put messages. Default: 1, or 64 if Sync is set. A
+	// whole broker uses its own send threads instead.
 	Producers int `yaml:"producers" json:"producers" check:"positive"`
 	// Sync makes each put wait until its messages are on disk.
 	Sync bool `yaml:"sync" json:"sync,omitempty"`

@@ -109,7 +109,7 @@ func rise(r resource, lives []life) (within, across int64) {
 // The leak check divides the running time into quarters and compares their minimum use, so a
 // quarter must be longer than any temporary increase. There are two such increases:
 //   - When a queue file or index file is full, the store opens the next file. The full file also
-//     remains open until retention has deleted all its messages.
+//     remains mapped until retention has deleted all its messages.
 //   - Go's heap may grow until the first garbage collection, which the runtime forces after two
 //     minutes.
 func (o Options) shortestLife(r resource) time.Duration {

@@ -49,7 +49,7 @@ func (o Options) step() (load result.Load, count int) {
 // file system that contains dir has too little free space for the store.
 func (o Options) Check(dir string) error {
 	load, bounds := o.Plan.Workload, o.diskBounds()
-	need, free := bounds[logDisk]+bounds[queueDisk]+bounds[indexDisk], int64(host.Collect(dir).Dir.AvailableBytes)
+	need, free := bounds[logDisk]+bounds[queueDisk]+bounds[indexDisk], int64(host.VolumeOf(dir).AvailableBytes)
 	switch {
 	case len(o.Plan.Steps) != 1:
 		return fmt.Errorf("workload %s: got %d steps, but a soak run needs one fixed rate; give it with --rate", load.Name, len(o.Plan.Steps))

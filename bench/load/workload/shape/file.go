@@ -98,7 +98,7 @@ func (s *shape) file() ([]byte, error) {
 	w.writeLog()
 	w.writeGroups()
 	w.writeTags()
-	w.section("NOT MEASURED, because a store does not record them: lookups by key, the number of concurrent puts, and the flush mode. The run has no lookups and one producer, unless you set these:")
+	w.section("NOT MEASURED, because a store does not record them: lookups by key, the number of concurrent puts, and the flush mode. The run has no lookups and one producer, unless you set these (a whole broker ignores producers):")
 	w.comment("lookups: 100\nproducers: 16\nsync: true")
 	if _, err := w.load.Resolve(); err != nil {
 		return nil, fmt.Errorf("the traffic of this store cannot be expressed as a workload: %w", err)
