@@ -54,6 +54,9 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	}
 	p.at(0, "filling the log in %s", o.Plan.Dir)
 	o.Progress = func(done time.Duration, life int, step result.Step) {
+		if !step.Met {
+			p.note("after %v, in life %d, a step missed %q", done, life, step.Missed)
+		}
 		p.at(done.Milliseconds(), "life %d of %d: %.0f puts/s, p99 %v", life, o.Lives(), step.Achieved, step.Latency[result.Append].P99.Round(time.Microsecond))
 	}
 	r, err := soak.Run(ctx, o)

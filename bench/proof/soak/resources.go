@@ -1,13 +1,14 @@
 package soak
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"commitlab/bench/host"
@@ -18,7 +19,7 @@ import (
 type resource int
 
 const (
-	memory resource = iota // resident anonymous memory, in bytes
+	memory resource = iota // in bytes; see readMappings
 	descriptors
 	mappings
 	logDisk
@@ -51,18 +52,36 @@ func (r resource) format(n int64) string {
 // sampleResources returns the current resource use of a process and its store.
 func sampleResources(pid int, dir string) (s sample, err error) {
 	proc := filepath.Join("/proc", strconv.Itoa(pid))
-	statm, statmErr := os.ReadFile(filepath.Join(proc, "statm"))
-	maps, mapsErr := os.ReadFile(filepath.Join(proc, "maps"))
+	smaps, smapsErr := os.ReadFile(filepath.Join(proc, "smaps"))
 	open, openErr := os.ReadDir(filepath.Join(proc, "fd"))
-	var size, resident, shared int64
-	_, scanErr := fmt.Sscan(string(statm), &size, &resident, &shared)
-	s[memory], s[descriptors], s[mappings] = (resident-shared)*int64(os.Getpagesize()), int64(len(open)), int64(bytes.Count(maps, []byte("\n")))
-	errs := []error{statmErr, mapsErr, openErr, scanErr}
+	s[descriptors] = int64(len(open))
+	s[mappings], s[memory], err = readMappings(string(smaps))
+	errs := []error{smapsErr, openErr, err}
 	for r, name := range map[resource]string{logDisk: "commitlog", queueDisk: "consumequeue", indexDisk: "index"} {
 		s[r], err = fsutil.Allocated(filepath.Join(dir, name))
 		errs = append(errs, err)
 	}
 	return s, errors.Join(errs...)
+}
+
+// readMappings returns the number of mappings in the text of /proc/PID/smaps, and their resident
+// anonymous memory. That excludes the engine's cache of old records, which has a fixed size but may
+// take any time to fill. The cache is recognized by its MADV_NOHUGEPAGE, which Go's heap lacks.
+func readMappings(smaps string) (count, anonymousBytes int64, err error) {
+	var kib int64
+	for line := range strings.Lines(smaps) {
+		switch key, value, _ := strings.Cut(line, ":"); key {
+		case "Anonymous":
+			if _, err := fmt.Sscan(value, &kib); err != nil {
+				return 0, 0, fmt.Errorf("read the line %q of smaps: %w", line, err)
+			}
+		case "VmFlags": // the last line of a mapping
+			if count++; !slices.Contains(strings.Fields(value), "nh") {
+				anonymousBytes += kib << 10
+			}
+		}
+	}
+	return count, anonymousBytes, nil
 }
 
 // floor returns the minimum use of resource r during the given quarter (1 to 4) of a process's time

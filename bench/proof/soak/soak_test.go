@@ -177,3 +177,16 @@ func TestVerdicts_FailOnOneMissedStepAndOnFaults(t *testing.T) {
 		t.Errorf("the checks %v failed, want %v", got, want)
 	}
 }
+
+func TestReadMappings_CountsTheHeapButNotTheCache(t *testing.T) {
+	count, bytes, err := readMappings(`c000000000-c004000000 rw-p 00000000 00:00 0
+Anonymous:         60000 kB
+VmFlags: rd wr mr mw me ac
+7f0000000000-7f0016c00000 rw-p 00000000 00:00 0
+Anonymous:        300000 kB
+VmFlags: rd wr mr mw me ac nh
+`)
+	if count != 2 || bytes != 60000<<10 || err != nil {
+		t.Errorf("got %d mappings with %d KiB, and the error %v; want 2 with 60000 KiB", count, bytes>>10, err)
+	}
+}
