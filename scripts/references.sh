@@ -11,11 +11,11 @@
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts take about three hours, and need root, JDK 17, Maven, jq and an idle machine. targets.sh
-# measures the drawn workloads.
+# All parts take about four hours, and need root, JDK 17, Maven, jq and an idle machine. Afterwards,
+# "go test ./bench/report -run Readme -update" writes the new numbers and charts into the README.
 set -euo pipefail
 
-all_parts="main quick async sync repeat cached techniques benchmarks tune profiles soak"
+all_parts="main quick async sync repeat cached drawn techniques techniques-repeat benchmarks tune profiles soak"
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -47,7 +47,7 @@ variant() {
 
 # measure PART runs the part, and keeps its standard output in results/PART.txt.
 measure() {
-  local out=(--out "results/$1")
+  local seed out=(--out "results/$1")
   case $1 in
     main) # long steps, so that the page cache hides little of the load from the disk
       loadgen study rocketmq --disk gp3 --seed 8 --duration 6s --rate 8k,16k,27k,42k,58k,74k,92k "${out[@]}" ;;
@@ -55,6 +55,11 @@ measure() {
     sync) loadgen study rocketmq --disk real --disk gp3 --workload "$(variant small-sync 'size: 1KiB' 'sync: true' 'producers: 256')" "${out[@]}" ;;
     repeat) loadgen study rocketmq --disk real --disk gp3 --seed 7 --workload "$(variant small-8KiB 'size: 8KiB')" "${out[@]}" ;;
     cached) loadgen study rocketmq --seed 9 --pressure memory-limit=2GiB "${out[@]}" ;;
+    drawn) # a short check; targets.sh has the whole evaluation
+      for seed in {101..108}; do loadgen study drawn --seed "$seed" --disk gp3 --blocks 2 --out "results/drawn/$seed"; done ;;
+    techniques-repeat)
+      loadgen study techniques --disk real --seed 7 --workload "$(variant small-8KiB 'size: 8KiB')" \
+        --rate 4k,9k,15k,22k,30k,40k,53k,70k,92k "${out[@]}" ;;
     benchmarks)
       go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
       go -C bench/others test -vet=off -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results" ;;
@@ -73,7 +78,7 @@ save() {
   rm -rf "$new"
   mkdir "$new"
   case $1 in
-    quick | async | sync | repeat | cached) summarize "$(latest "results/$1/2*Z-*")" "$new" ;;
+    quick | async | sync | repeat | cached | techniques-repeat) summarize "$(latest "results/$1/2*Z-*")" "$new" ;;
     *) "save_$1" "$new" ;;
   esac
   if [ "$1" = profiles ]; then
@@ -84,21 +89,33 @@ save() {
   fi
 }
 
-# summarize RESULT DIRECTORY copies what report needs: the plan, and the summary of each step with its
-# main latencies.
+# summarize RESULT DIRECTORY copies what report needs: the plan, and the summary of each step with the
+# p99 of its main latencies.
 summarize() {
-  local file minor='"append.deleting", "append.other", "destroy.service", "lookup.service"'
+  local file minor='"append.deleting", "append.other", "destroy.service", "lookup.service", "lateness"'
   for file in "$1"/study.json "$1"/runs/*/*/run.json; do
-    jq -c "del(.steps[]?.latency[$minor])" "$file" | install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
+    jq -c "del(.steps[]?.latency[$minor], (.steps[]?.latency[]? | .p50_ns, .p999_ns, .max_ns))" "$file" |
+      install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
   done
 }
 
-# The main reference also keeps the interval logs and the HTML report.
+# The main reference also keeps the HTML report, and the interval logs of the five main latencies.
+# run.json holds the length and the CRC-32 of its log, which are also the last two words of gzip's output.
 save_main() {
-  local raw
-  raw=$(latest 'results/main/2*Z-*')
-  summarize "$raw" "$1"
-  (cd "$raw"; cp --parents report.html runs/*/*/latency.hlog "$1")
+  local run crc bytes
+  cd "$(latest 'results/main/2*Z-*')"
+  cp study.json report.html "$1"
+  for run in runs/*/*; do
+    mkdir -p "$1/$run"
+    grep -E '^([#"]|Tag=step[0-9]+\.(append|dispatch|lookup|destroy|end_to_end),)' "$run/latency.hlog" > "$1/$run/latency.hlog"
+    read -r crc bytes < <(gzip -1 < "$1/$run/latency.hlog" | tail -c 8 | od -An -tu4)
+    jq -c ".log_crc32 = $crc | .log_bytes = $bytes" "$run/run.json" > "$1/$run/run.json"
+  done
+}
+
+save_drawn() {
+  local dir
+  for dir in results/drawn/*; do summarize "$(latest "$dir/2*Z-*")" "$1/${dir##*/}"; done
 }
 
 # The chart and the table include latencies, which need the interval logs.
