@@ -23,9 +23,13 @@ archives:
       - bench/*.md
       - bench/load/target/PROTOCOL.md
       - bench/load/target/example/*.py
+      - bench/load/workload/builtin/*.yaml
+      - bench/study/builtin/*.yaml
       - engine/DESIGN.md
       - profiles/README.md
       - results/*.md
+      - results/reference-*/*.md
+      - results/reference-*/*.svg
 before:
   hooks:
     # The tag must be the version that the commands print.

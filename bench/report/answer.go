@@ -35,8 +35,7 @@ func answerGrid(t *compare.Table) *grid {
 		}
 		texts := []string{highestRate(t.Axis, row.Highest)}
 		if t.DiskLimit > 0 {
-			bound := map[compare.Bound]string{compare.AtLeast: "≥ ", compare.Below: "< "}[row.Highest.Bound]
-			texts = append(texts, bound+percent(row.Highest.Value/t.DiskLimit))
+			texts = append(texts, shareOfLimit(t, row.Highest))
 		}
 		if i > 0 {
 			texts = append(texts, ratio(row.Ratio), string(row.Verdict))
@@ -47,6 +46,18 @@ func answerGrid(t *compare.Table) *grid {
 		cells[len(texts)].Class = verdictClass(row.Verdict)
 	}
 	return g
+}
+
+// shareOfLimit formats a rate as a percentage of the limit of an emulated disk.
+func shareOfLimit(t *compare.Table, r compare.Rate) string {
+	share := r.Value / t.DiskLimit
+	switch r.Bound {
+	case compare.AtLeast:
+		return "≥ " + percent(share)
+	case compare.Below:
+		return "< " + percent(max(share, 0.01))
+	}
+	return percent(share)
 }
 
 // verdictClass returns the class that highlights a difference, or "".
