@@ -74,7 +74,7 @@ func TestReadme_ShowsTheNumbersOfTheReferences(t *testing.T) {
 func headlineSentence(t *compare.Table) []string {
 	of := func(config string) string { return highestRate(t.Axis, rowOf(t, config).Highest) }
 	return []string{
-		"With 1 KiB messages on an emulated cloud volume, this store (`tuned`) stays below the dashed latency limits up to",
+		"With 1 KiB messages and little memory on an emulated cloud volume, this store (`tuned`) stays below the dashed latency limits up to",
 		fmt.Sprintf("**%s**, an ordinary mapping (`plain`) up to %s, and the store of RocketMQ 5.5.1 up to %s.", of("tuned"), of("plain"), of("rocketmq")),
 	}
 }
