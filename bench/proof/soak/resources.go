@@ -66,7 +66,7 @@ func sampleResources(pid int, dir string) (s sample, err error) {
 
 // readMappings returns the number of mappings in the text of /proc/PID/smaps, and their resident
 // anonymous memory. That excludes the engine's cache of old records, which has a fixed size but may
-// take any time to fill. The cache is recognized by its MADV_NOHUGEPAGE, which Go's heap lacks.
+// take any time to fill. Unlike Go's heap, the cache is marked with MADV_NOHUGEPAGE.
 func readMappings(smaps string) (count, anonymousBytes int64, err error) {
 	var kib int64
 	for line := range strings.Lines(smaps) {
