@@ -82,16 +82,15 @@ func (p *Pressure) parseHeldReaders(argument string) (err error) {
 }
 
 func (p *Pressure) parsePageWriter(argument string) (err error) {
-	size, perSecond := strings.CutSuffix(argument, "/s")
-	if p.PageWriter, err = workload.ParseBytes(size); err != nil || !perSecond || p.PageWriter < 64<<10 {
-		return errors.New("a rate of 64KiB/s or more")
+	if p.PageWriter, err = workload.ParseByteRate(argument); err != nil || p.PageWriter < 64<<10 {
+		return errors.New("a rate of 64KiB/s or more in bytes (B, not b for bits)")
 	}
 	return nil
 }
 
 func (p *Pressure) parseMemoryLimit(argument string) (err error) {
 	if p.MemoryLimit, err = workload.ParseBytes(argument); err != nil || p.MemoryLimit < workload.MinMemoryBytes {
-		return fmt.Errorf("a size of %v or more", workload.Bytes(workload.MinMemoryBytes))
+		return fmt.Errorf("a size of %v or more in bytes (B, not b for bits)", workload.Bytes(workload.MinMemoryBytes))
 	}
 	return nil
 }

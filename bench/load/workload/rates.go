@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -30,23 +31,25 @@ func (r Rate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // UnmarshalText parses a positive rate.
 func (r *Rate) UnmarshalText(text []byte) error {
-	amount := strings.TrimSuffix(strings.TrimSpace(string(text)), "/s")
+	amount := perSecond.ReplaceAllString(strings.TrimSpace(string(text)), "")
 	if n, err := parseCount(amount); err == nil && n > 0 {
 		*r = Rate{PerSecond: n}
-	} else if n, err := ParseBytes(amount); err == nil && n > 0 {
-		*r = Rate{PerSecond: float64(n), InBytes: true}
+	} else if n, err := ParseByteRate(amount + "/s"); err == nil && n > 0 && strings.ContainsAny(amount, "bBiI") {
+		*r = Rate{PerSecond: float64(n), InBytes: true} // not for 5m or 1G, which may be counts
+	} else if errors.Is(err, errBits) {
+		return fmt.Errorf("got %q, want a rate in bytes (B, not b for bits) such as 50MB/s", text)
 	} else {
 		return fmt.Errorf("got %q, want a positive rate such as 500, 5k or 50MB/s", text)
 	}
 	return nil
 }
 
-// parseCount parses a finite number, which may end with k for thousands or M for millions.
+// parseCount parses a finite number, which may end with k or K for thousands or M for millions.
 func parseCount(text string) (float64, error) {
-	if number, ok := strings.CutSuffix(text, "k"); ok {
-		text = number + "e3"
+	if number, ok := strings.CutSuffix(strings.ToLower(text), "k"); ok {
+		text = strings.TrimSpace(number) + "e3"
 	} else if number, ok := strings.CutSuffix(text, "M"); ok {
-		text = number + "e6"
+		text = strings.TrimSpace(number) + "e6"
 	}
 	n, err := strconv.ParseFloat(text, 64)
 	if math.IsInf(n, 0) || math.IsNaN(n) {

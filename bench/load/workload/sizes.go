@@ -55,7 +55,7 @@ func parseRange(text string) (r sizeRange, err error) {
 	r.weight = 1
 	span := text
 	if before, weight, ok := strings.Cut(text, "x"); ok {
-		w, err := strconv.ParseUint(weight, 10, 32)
+		w, err := strconv.ParseUint(strings.TrimSpace(weight), 10, 32)
 		if err != nil || w == 0 {
 			return r, fmt.Errorf("weight %q is not a positive integer", weight)
 		}
@@ -173,34 +173,3 @@ func (s *Sizes) at(bits uint64) int {
 
 // below maps 32 random bits to an integer in [0, n). n must be at most 2^32.
 func below(bits32, n uint64) uint64 { return bits32 * n >> 32 }
-
-// byteUnits lists the size suffixes in the order in which they are matched. "B" is last because all
-// the others end with it.
-var byteUnits = []struct {
-	suffix string
-	bytes  int64
-}{
-	{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"TiB", 1 << 40},
-	{"kB", 1e3}, {"MB", 1e6}, {"GB", 1e9}, {"TB", 1e12}, {"B", 1},
-}
-
-// ParseBytes parses a size in bytes, given as an integer with an optional unit. The units are B,
-// the binary units KiB, MiB, GiB and TiB, and the decimal units kB, MB, GB and TB. They are
-// case-sensitive, because "mb" would be ambiguous.
-func ParseBytes(text string) (int64, error) {
-	number, factor := text, int64(1)
-	for _, u := range byteUnits {
-		if before, ok := strings.CutSuffix(text, u.suffix); ok {
-			number, factor = strings.TrimSpace(before), u.bytes
-			break
-		}
-	}
-	n, err := strconv.ParseInt(number, 10, 64)
-	if err != nil || n < 0 {
-		return 0, fmt.Errorf("%q is not a size such as 1024, 64KiB or 1GiB", text)
-	}
-	if n > math.MaxInt64/factor {
-		return 0, fmt.Errorf("size %q is too large for a 64-bit integer", text)
-	}
-	return n * factor, nil
-}

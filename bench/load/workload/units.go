@@ -1,8 +1,13 @@
 package workload
 
 import (
+	"errors"
 	"fmt"
+	"math/big"
+	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -54,4 +59,61 @@ func (b *Bytes) UnmarshalText(text []byte) error {
 		*b = Bytes(n)
 	}
 	return err
+}
+
+// byteUnits lists the units in which a size is printed.
+var byteUnits = []struct {
+	suffix string
+	bytes  int64
+}{
+	{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"TiB", 1 << 40},
+	{"kB", 1e3}, {"MB", 1e6}, {"GB", 1e9}, {"TB", 1e12},
+}
+
+var (
+	sizeSyntax = regexp.MustCompile(`(?i)^\s*(\d+|\d*\.\d+)\s*(?:([kmgt])(i?))?(b|bytes?)?\s*$`)
+	perSecond  = regexp.MustCompile(`(?i)\s*(/\s*s(ec)?|ps)\s*$`)
+	// bitUnit matches Mbit, Mb and Gib, and any b without an i in a rate, as in kb/s.
+	bitUnit = regexp.MustCompile(`((?i:bits?)|[KMGT]i?b)\s*(/s)?$|[^iI]b/s$`)
+
+	errBits = errors.New("the unit may mean bits; give bytes with a capital B, as in MB or MiB")
+)
+
+// ParseBytes parses a size such as 4096, 64KiB, 100 kB or 1.5g. The units kB, MB, GB and TB are
+// decimal. KiB, Ki and K, and likewise for M, G and T, are binary, as K is for dd and the JVM. Case
+// is ignored, except that a unit of bits, such as Mb, is an error. The result is rounded down.
+func ParseBytes(text string) (int64, error) {
+	if bitUnit.MatchString(text) {
+		return 0, fmt.Errorf("got %q: %w", text, errBits)
+	}
+	m := sizeSyntax.FindStringSubmatch(text)
+	if m == nil || m[2] == "" && strings.Contains(m[1], ".") {
+		return 0, fmt.Errorf("%q is not a size such as 1024, 64KiB or 1.5GB", text)
+	}
+	number, prefix, base := m[1], strings.ToLower(m[2]), int64(1024)
+	if m[3] == "" && m[4] != "" {
+		base = 1000
+	}
+	size, _ := new(big.Rat).SetString(number) // exact, unlike a float64
+	for range slices.Index([]string{"", "k", "m", "g", "t"}, prefix) {
+		size.Mul(size, big.NewRat(base, 1))
+	}
+	n := new(big.Int).Quo(size.Num(), size.Denom())
+	if !n.IsInt64() {
+		return 0, fmt.Errorf("size %q is too large for a 64-bit integer", text)
+	}
+	return n.Int64(), nil
+}
+
+// ParseByteRate parses a size per second, such as 100KB/s or 1.5 GiB/s; see ParseBytes. In a rate,
+// kb and mb are errors too, because they often mean bits.
+func ParseByteRate(text string) (int64, error) {
+	size := perSecond.ReplaceAllString(text, "")
+	switch {
+	case bitUnit.MatchString(size + "/s"):
+		return 0, fmt.Errorf("got %q: %w", text, errBits)
+	case size == text:
+		return 0, fmt.Errorf("%q is not a rate such as 50MB/s", text)
+	}
+	return ParseBytes(size)
 }

@@ -243,11 +243,17 @@ func (n *node) decodeField(v reflect.Value, key *node) error {
 func decodeScalar(text string, v reflect.Value, check string) error {
 	isRate := strings.Contains(check, "rate")
 	if isRate {
-		text = strings.TrimSuffix(text, "/s")
+		text = perSecond.ReplaceAllString(text, "")
 	}
 	var want string
 	var err error
 	switch u, isText := v.Addr().Interface().(encoding.TextUnmarshaler); {
+	case isRate && v.Type() == reflect.TypeFor[Bytes]():
+		n, err := ParseByteRate(text + "/s")
+		if err != nil {
+			return err
+		}
+		v.SetInt(n)
 	case isText:
 		if err := u.UnmarshalText([]byte(text)); err != nil {
 			return err

@@ -76,10 +76,9 @@ func set(m *result.DiskModel, key, value string) (err error) {
 		}
 		m.IOPS = float64(n)
 	case "rate":
-		size, perSecond := strings.CutSuffix(value, "/s")
-		n, err := workload.ParseBytes(size)
-		if err != nil || !perSecond || n < 1e6 {
-			return errors.New("a rate of 1MB/s or more, as in rate=250MiB/s")
+		n, err := workload.ParseByteRate(value)
+		if err != nil || n < 1e6 {
+			return errors.New("a rate of 1MB/s or more in bytes (B, not b for bits), as in rate=250MiB/s")
 		}
 		m.BytesPerSecond = float64(n)
 	case "latency":

@@ -63,7 +63,7 @@ func (f field) set(o *engine.Options, value string) error {
 		n, want = int64(d), "a duration with a unit, such as 500ms or 10s"
 	case strings.HasSuffix(f.name, "Bytes"):
 		n, err = workload.ParseBytes(value)
-		want = "bytes such as 1048576, 64KiB or 1GiB"
+		want = "bytes (B, not b for bits) such as 1048576, 64KiB or 1GiB"
 	default:
 		n, err = strconv.ParseInt(value, 10, 64)
 		want = "a whole number"

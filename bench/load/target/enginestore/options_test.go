@@ -30,7 +30,7 @@ func TestProgram_PassesOptionsToTheStore(t *testing.T) {
 
 func TestProgram_NamesAnInvalidSetting(t *testing.T) {
 	for name, value := range map[string]string{
-		"maxBodyBytes": "64mb", "flushInterval": "500", "flushLeastPages": "few", "index": "maybe", "advise": "well", "logger": "x", "maxLogBytes": "1GiB",
+		"maxBodyBytes": "64Mbit", "flushInterval": "500", "flushLeastPages": "few", "index": "maybe", "advise": "well", "logger": "x", "maxLogBytes": "1GiB",
 	} {
 		if _, err := Program("loadgen", "tuned", map[string]string{name: value}); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s=%s: got %v", name, value, err)
