@@ -50,7 +50,7 @@
 //	stat         implements the statistical tests
 //	profile      records profiles of a store's process
 //	host         describes the machine and checks it for sources of noise
-//	textfile     reads text files that may start with a byte order mark
+//	textfile     reads the user's text files, and recognizes a file of the wrong kind
 //	commandline  provides help and version for both commands
 //
 // Imports run from cmd through advise, study and load to result, and from cmd through report and

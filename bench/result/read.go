@@ -13,6 +13,8 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+
+	"commitlab/bench/textfile"
 )
 
 // Read reads a result directory, or the directories of several shards of one study. It may be
@@ -54,7 +56,7 @@ func readStudy(dir string) (s Study, err error) {
 	path := filepath.Join(dir, StudyFile)
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return s, fmt.Errorf("%s is not a result directory: %w", dir, err)
+		return s, cmp.Or(textfile.Mistaken(dir, textfile.ResultDir), fmt.Errorf("%s is not a result directory: %w", dir, err))
 	}
 	// The other fields of another schema may not parse, so the schema is checked first.
 	err = json.Unmarshal(text, &s)

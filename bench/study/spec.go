@@ -15,6 +15,7 @@ import (
 	"commitlab/bench/load/machine"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
+	"commitlab/bench/textfile"
 )
 
 // These are the defaults of a study file.
@@ -100,11 +101,11 @@ func Load(nameOrPath string) (Spec, error) {
 		return Spec{}, fmt.Errorf("%s is neither a study file nor a built-in study (%s)", nameOrPath, strings.Join(Builtin, ", "))
 	}
 	if err != nil {
-		return Spec{}, err
+		return Spec{}, cmp.Or(textfile.Mistaken(nameOrPath, textfile.Study), err)
 	}
 	s, err := parse(data, filepath.Dir(nameOrPath))
 	if err != nil {
-		return Spec{}, fmt.Errorf("%s: %w", nameOrPath, err)
+		return Spec{}, cmp.Or(textfile.Mistaken(nameOrPath, textfile.Study), fmt.Errorf("%s: %w", nameOrPath, err))
 	}
 	s.Name = cmp.Or(s.Name, safeName(strings.TrimSuffix(filepath.Base(nameOrPath), filepath.Ext(nameOrPath))))
 	return s, nil

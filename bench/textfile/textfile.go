@@ -1,9 +1,14 @@
 // Package textfile reads text that was written outside this program, such as a study file. Some
-// editors and shells, especially on Windows, start such text with a byte order mark.
+// editors and shells, especially on Windows, start such text with a byte order mark. The package
+// also recognizes a file that was given in place of another kind.
 package textfile
 
 import (
+	"bufio"
+	"compress/gzip"
+	"fmt"
 	"io"
+	"os"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -14,4 +19,41 @@ import (
 // input and is not safe for concurrent use.
 func NewReader(r io.Reader) io.Reader {
 	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
+}
+
+// maxBytes limits what ReadFile returns, because a small gzip file can expand to fill the memory.
+const maxBytes = 1 << 30
+
+// ReadFile returns the text of a file as NewReader does, after decompressing it if it is gzip data.
+// A text of more than 1 GiB is an error.
+func ReadFile(path string) ([]byte, error) {
+	text, compressed, err := read(path, maxBytes+1)
+	switch {
+	case err != nil && compressed:
+		return nil, fmt.Errorf("read %s: the gzip data is truncated or corrupt: %w", path, err)
+	case err != nil:
+		return nil, err
+	case len(text) > maxBytes:
+		return nil, fmt.Errorf("read %s: the text is larger than 1 GiB", path)
+	}
+	return text, nil
+}
+
+// read returns at most limit bytes of a file's text. With an error, it returns the text so far.
+func read(path string, limit int64) (text []byte, compressed bool, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, false, err
+	}
+	defer f.Close()
+	buffered := bufio.NewReader(f)
+	var r io.Reader = buffered
+	if magic, _ := buffered.Peek(2); string(magic) == "\x1f\x8b" {
+		compressed = true
+		if r, err = gzip.NewReader(buffered); err != nil {
+			return nil, true, err
+		}
+	}
+	text, err = io.ReadAll(io.LimitReader(NewReader(r), limit))
+	return text, compressed, err
 }

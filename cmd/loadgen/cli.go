@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,6 +15,8 @@ import (
 
 	"commitlab/bench/commandline"
 	"commitlab/bench/report"
+	"commitlab/bench/textfile"
+	"commitlab/engine/audit"
 )
 
 // commandLine declares the subcommands and flags of loadgen for the kong parser.
@@ -69,7 +73,12 @@ func (c console) run(ctx context.Context, args []string) error {
 		return err
 	}
 	parsed.BindTo(ctx, (*context.Context)(nil))
-	return parsed.Run(c)
+	err = parsed.Run(c)
+	if errors.Is(err, audit.ErrNoStore) && strings.HasPrefix(parsed.Command(), "store ") {
+		dir := parsed.Selected().Positional[0].Target.String() // the first argument of every store command
+		return usage(cmp.Or(textfile.Mistaken(dir, textfile.StoreDir), err))
+	}
+	return err
 }
 
 // checkSystem returns an error for any operating system other than Linux. The program compiles on

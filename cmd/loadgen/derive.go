@@ -11,6 +11,7 @@ import (
 
 	"commitlab/bench/load/workload/shape"
 	"commitlab/bench/report"
+	"commitlab/bench/textfile"
 	"commitlab/engine/audit"
 )
 
@@ -56,7 +57,8 @@ func (c *workloadCommand) check(logDir string) error {
 		return fmt.Errorf("%w; run this command as the broker's user", err)
 	}
 	if err := audit.CheckStore(c.Dir); err != nil {
-		return fmt.Errorf("%s is not a store directory; give the broker's storePathRootDir, by default ~/store", c.Dir)
+		return cmp.Or(textfile.Mistaken(c.Dir, textfile.StoreDir),
+			fmt.Errorf("%s is not a store directory; give the broker's storePathRootDir, by default ~/store", c.Dir))
 	}
 	if c.Output == "" {
 		return nil

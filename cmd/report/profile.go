@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"commitlab/bench/profile"
 	"commitlab/bench/report"
+	"commitlab/bench/textfile"
 )
 
 // profileCommand passes all its arguments to the pprof driver.
@@ -120,7 +122,7 @@ func (f *profileFlags) load(kind string, runs []string) error {
 		name := string(rune('A' + i))
 		p, err := report.Profile(name, run, profile.Kind(kind))
 		if err != nil {
-			return err
+			return cmp.Or(textfile.Mistaken(run, textfile.ResultDir), err)
 		}
 		f.profiles[name] = p
 	}

@@ -276,7 +276,7 @@ func TestLoad_SaysWhatAForeignFileIs(t *testing.T) {
 		"<?xml version=\"1.0\"?>\n<configuration/>":                                       "XML",
 		"#!/bin/sh\nJAVA_OPT=-Xmx8g":                                                      "shell",
 		"broker.id=0\nlog.dirs=/data":                                                     "another program",
-		"tickTime=2000\ndataDir=/zk\ninitLimit=5\nclientPort=2181":                        "other text",
+		"tickTime=2000\ndataDir=/zk\ninitLimit=5\nclientPort=2181":                        "no key",
 	} {
 		path := filepath.Join(t.TempDir(), "broker.conf")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

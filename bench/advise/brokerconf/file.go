@@ -13,15 +13,19 @@ package brokerconf
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf16"
+
+	"commitlab/bench/textfile"
 )
 
 // maxBytes is the largest file size that Parse accepts. A file that sets every key is about 20 KiB.
@@ -55,16 +59,41 @@ func Load(path string) (*File, error) {
 	defer in.Close()
 	data, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(textfile.Mistaken(path, textfile.BrokerConf), err)
 	}
-	if guess := foreignFormat(data); guess != "" && bytes.IndexByte(data, 0) < 0 {
-		return nil, fmt.Errorf("%s looks like %s; want a broker.conf with lines such as brokerName=broker-a", path, guess)
+	// Java accepts almost any text as properties, so a successful Parse proves nothing.
+	ours, others := countKeys(data)
+	if ours < others {
+		if err := textfile.Mistaken(path, textfile.BrokerConf); err != nil {
+			return nil, err
+		}
+	}
+	if ours == 0 && others > 3 && bytes.IndexByte(data, 0) < 0 {
+		return nil, fmt.Errorf("%s has no key of RocketMQ; want a broker.conf with lines such as brokerName=broker-a", path)
 	}
 	f, err := Parse(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return f, nil
+}
+
+var leadingKey = regexp.MustCompile(`^\x{feff}?([\w.-]+)`)
+
+// countKeys counts the lines in the first 64 KiB of data that start with a key of RocketMQ, even a
+// misspelled one, and the other lines that are not comments.
+func countKeys(data []byte) (ours, others int) {
+	for offset := 0; offset < min(len(data), 64<<10); {
+		var line string
+		line, offset = cutLine(data, offset)
+		line = strings.TrimSpace(line)
+		if m := leadingKey.FindStringSubmatch(line); m != nil && !strings.Contains(m[1], ".") && nearestKey(m[1]) != "" {
+			ours++
+		} else if line != "" && line[0] != '#' && line[0] != '!' {
+			others++
+		}
+	}
+	return ours, others
 }
 
 // Parse parses the contents of a broker.conf. It keeps no reference to the data slice. It returns

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"commitlab/bench/textfile"
 )
 
 //go:embed builtin/*.yaml
@@ -42,7 +44,7 @@ func Load(nameOrPath string) (Spec, error) {
 		s, err = parse(text)
 	}
 	if err != nil {
-		return Spec{}, fmt.Errorf("workload file %s: %w", path, err)
+		return Spec{}, cmp.Or(textfile.Mistaken(path, textfile.Workload), fmt.Errorf("workload file %s: %w", path, err))
 	}
 	s.Name = cmp.Or(s.Name, strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))
 	return s, nil

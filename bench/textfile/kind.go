@@ -1,0 +1,146 @@
+package textfile
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// A Kind is a kind of file or directory. Its value is its name in an error message.
+type Kind string
+
+// These are the kinds that some command reads.
+const (
+	IntervalLog Kind = "an HdrHistogram interval log"
+	BrokerConf  Kind = "a broker.conf"
+	Study       Kind = "a study file (YAML)"
+	Workload    Kind = "a workload file (YAML)"
+	ResultDir   Kind = "a result directory"
+	StoreDir    Kind = "a store directory"
+)
+
+const (
+	percentileTable Kind = "an HdrHistogram table of percentiles"
+	resultFile      Kind = "a JSON file from a result directory"
+	goBenchmarks    Kind = "the output of Go benchmarks"
+	pprofProfile    Kind = "a pprof profile"
+	htmlPage        Kind = "an HTML page"
+	gzipData        Kind = "gzip data"
+	binaryData      Kind = "binary data"
+	otherJSON       Kind = "JSON"
+	otherYAML       Kind = "YAML"
+)
+
+// hints says how to use a kind.
+var hints = map[Kind]string{
+	IntervalLog:     `"report compare" reads it`,
+	BrokerConf:      `"loadgen doctor" checks it, and --config runs it`,
+	Study:           `"loadgen study" runs it`,
+	Workload:        "give it to loadgen as --workload",
+	ResultDir:       `"report" shows it`,
+	StoreDir:        `"loadgen store stat" and "loadgen workload" read it`,
+	percentileTable: `"report compare" needs the interval log (.hlog) from which the table was made`,
+	resultFile:      `"report" reads the whole directory, which contains study.json`,
+	goBenchmarks:    "benchstat reads it",
+	pprofProfile:    `"go tool pprof" reads it, and "report profile" reads the directory of a profiled run`,
+	htmlPage:        "open it in a browser",
+}
+
+type pattern struct {
+	kind Kind
+	*regexp.Regexp
+}
+
+// markers holds the patterns of which one match identifies a text. The first that matches applies.
+var markers = []pattern{
+	{htmlPage, regexp.MustCompile(`(?i)^\s*<(!doctype html|html)`)},
+	{resultFile, regexp.MustCompile(`^\{\s*("schema":\s*"commitlab/|"config":\s*".*?",\s*"(block|disk)":)`)},
+	{IntervalLog, regexp.MustCompile(`(?m)^(#\[Histogram log format|"StartTimestamp",|(Tag=[^,]*,)?[\d.,]+,HIST)`)},
+	{percentileTable, regexp.MustCompile(`(?m)^\s*"?Value"?[\s,]+"?Percentile"?[\s,]+"?TotalCount`)},
+	{goBenchmarks, regexp.MustCompile(`(?m)^Benchmark\S*\s+\d+\s+[\d.e+]+ \S`)},
+	{Study, regexp.MustCompile(`(?m)^(configs?|workload):`)},
+	{Workload, regexp.MustCompile(`(?m)^(topics|queues|size|producers|groups|lookups|catchUp|steps|producerRate):`)},
+}
+
+// typicalLines identifies any other text by its most frequent kind of line. A line counts for the
+// first pattern that it matches.
+var typicalLines = []pattern{
+	{"a text log", regexp.MustCompile(`^(\[|time=)?\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:\d\d|^at [\w.$/]+\(`)},
+	{otherJSON, regexp.MustCompile(`^([{}\]]|\[$|".*"\s*:)`)},
+	{"XML", regexp.MustCompile(`^<[\w?!/]`)},
+	{"a shell script", regexp.MustCompile(`^(#!/|export |if \[|fi$|[A-Z][A-Z_]+=)`)},
+	{otherYAML, regexp.MustCompile(`^(---|- |[\w.-]+:( |$))`)},
+	{BrokerConf, regexp.MustCompile(`^[a-z]+[A-Z]\w*\s*=`)},
+	{"the properties of another program", regexp.MustCompile(`^[\w-]+(\.[\w-]+)+\s*=`)},
+}
+
+// Mistaken returns an error if the file or directory at path is of a known kind other than want.
+// The error names both kinds, and the command that reads the one found. It is nil if the path
+// cannot be read, or is a pipe or a device. The kind is a guess from the start of the file, so call
+// Mistaken to explain why reading has failed, and not to validate.
+func Mistaken(path string, want Kind) error {
+	got, compressed := kindOf(path)
+	if (want == Study || want == Workload) && (got == otherYAML || got == otherJSON) {
+		got = want // the parser's error is more precise
+	}
+	if compressed && (got == want || got == "") && want != IntervalLog {
+		got = gzipData // only interval logs may be compressed
+	}
+	if got == want || got == "" {
+		return nil
+	}
+	if hint := hints[got]; hint != "" {
+		return fmt.Errorf("%s looks like %s, not %s; %s", path, got, want, hint)
+	}
+	return fmt.Errorf("%s looks like %s, not %s", path, got, want)
+}
+
+// kindOf returns the kind of a directory or of a file's decompressed content, or "" if it is unknown.
+func kindOf(path string) (kind Kind, compressed bool) {
+	is := func(name string, test func(os.FileMode) bool) bool {
+		info, err := os.Stat(filepath.Join(path, name))
+		return err == nil && test(info.Mode())
+	}
+	switch {
+	case is("study.json", os.FileMode.IsRegular):
+		return ResultDir, false
+	case is("commitlog", os.FileMode.IsDir):
+		return StoreDir, false
+	case !is("", os.FileMode.IsRegular):
+		return "", false
+	}
+	head, compressed, _ := read(path, 64<<10) // the start of a truncated file is enough
+	if bytes.IndexByte(head, 0) < 0 {
+		return kindOfText(string(head)), compressed
+	}
+	switch {
+	case !compressed:
+		return binaryData, false
+	case strings.IndexByte("\x0a\x48\x5a\x60", head[0]) >= 0: // the protobuf fields that come first
+		return pprofProfile, true
+	}
+	return gzipData, true
+}
+
+func kindOfText(text string) (kind Kind) {
+	for _, p := range markers {
+		if p.MatchString(text) {
+			return p.kind
+		}
+	}
+	counts := map[Kind]int{}
+	for line := range strings.Lines(text) {
+		for _, p := range typicalLines {
+			if p.MatchString(strings.TrimSpace(line)) {
+				if counts[p.kind]++; counts[p.kind] > counts[kind] {
+					kind = p.kind
+				}
+				break
+			}
+		}
+	}
+	return kind
+}

@@ -1,0 +1,72 @@
+package textfile
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"runtime/pprof"
+	"strings"
+	"testing"
+)
+
+func write(t *testing.T, name, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestReadFile_DecompressesAndDropsTheByteOrderMark(t *testing.T) {
+	if text, err := ReadFile("testdata/small.hlog.gz"); err != nil || !bytes.Contains(text, []byte(",HIST")) {
+		t.Errorf("got %q, %v; want an interval log", text, err)
+	}
+	if text, err := ReadFile(write(t, "f", "\ufeffa")); err != nil || string(text) != "a" {
+		t.Errorf("got %q, %v; want a", text, err)
+	}
+	packed, _ := os.ReadFile("testdata/small.hlog.gz")
+	for _, n := range []int{3, 100, len(packed) - 1} {
+		if _, err := ReadFile(write(t, "f", string(packed[:n]))); err == nil || !strings.Contains(err.Error(), "corrupt") {
+			t.Errorf("first %d bytes: got %v, want an error about corruption", n, err)
+		}
+	}
+}
+
+func TestMistaken_NamesEveryOtherKind(t *testing.T) {
+	var profile strings.Builder
+	if err := pprof.Lookup("goroutine").WriteTo(&profile, 0); err != nil {
+		t.Fatal(err)
+	}
+	file := func(text string) string { return write(t, "f", text) }
+	for path, kind := range map[string]Kind{
+		"testdata/small.hlog.gz":                        IntervalLog,
+		"testdata/percentile-table.hgrm":                percentileTable,
+		"testdata/store.log":                            "a text log",
+		file("# a comment\nbrokerName = a"):             BrokerConf,
+		file("configs: [{name: a}]\ntopics: 1"):         Study,
+		file("topics: 1\npressure: none"):               Workload,
+		file(`{"schema":"commitlab/result/1"}`):         resultFile,
+		file(`{"config":"plain","block":1}`):            resultFile,
+		file("goos: linux\nBenchmarkA-2 \t9\t 5 ns/op"): goBenchmarks,
+		file("<!DOCTYPE html>"):                         htmlPage,
+		file("\x7fELF\x00"):                             binaryData,
+		file(profile.String()):                          pprofProfile,
+		filepath.Dir(write(t, "study.json", "")):        ResultDir,
+	} {
+		for _, want := range []Kind{IntervalLog, BrokerConf, Study, Workload, ResultDir, StoreDir} {
+			err := Mistaken(path, want)
+			if (err == nil) != (kind == want) || err != nil && !strings.Contains(err.Error(), string(kind)) {
+				t.Errorf("%s in place of %s: got %v", kind, want, err)
+			}
+		}
+	}
+}
+
+func TestMistaken_LeavesOtherErrorsToTheParser(t *testing.T) {
+	for _, path := range []string{"missing", t.TempDir(), "/dev/zero", write(t, "f", ""), write(t, "f", "name: a\ncnofigs: [")} {
+		if err := Mistaken(path, Study); err != nil {
+			t.Error(err)
+		}
+	}
+}

@@ -1,0 +1,29 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestCommands_NameAFileOfAnotherKind(t *testing.T) {
+	table, err := filepath.Abs("../../bench/textfile/testdata/percentile-table.hgrm")
+	must(t, err)
+	store, out := sampleStore(t), t.TempDir()
+	for _, command := range []string{
+		"study", "doctor", "tune --out " + out, "run --out " + out + " --workload", "run --out " + out + " --config",
+		"workload", "store stat", "store verify", "store dump", "store repair",
+	} {
+		inputs := map[string]string{table: "percentiles", store: "store directory"}
+		if command == "workload" || strings.HasPrefix(command, "store") {
+			delete(inputs, store)
+		}
+		for path, want := range inputs {
+			cmd := process(t, append(strings.Fields(command), path)...)
+			stderr, _ := cmd.CombinedOutput()
+			if code := cmd.ProcessState.ExitCode(); code != exitUsage || !strings.Contains(string(stderr), want) {
+				t.Errorf("%s %s: got code %d and %q, want a usage error with %q", command, path, code, stderr, want)
+			}
+		}
+	}
+}
