@@ -72,6 +72,8 @@ type cleanerSettings struct {
 	grace    time.Duration // how long readers may hold a deleted file
 	manual   bool          // delete files only in deleteExpired
 	blocking bool          // wait for readers before a file is retired
+
+	onDestroy func(DestroyStep) // may be nil
 }
 
 // Name implements service.Service.
@@ -214,6 +216,11 @@ func (c *cleaner) syncQueues(r retention.Deletion, present retention.State) (ok 
 	}
 	if present.Request == retention.NoRequest && present.Now.Before(c.syncAt) {
 		return false, nil
+	}
+	if c.onDestroy != nil {
+		defer func(start time.Time) {
+			c.onDestroy(DestroyStep{Path: r.Path, Name: StepSync, Start: start, Duration: time.Since(start), Bytes: r.End - r.Base})
+		}(time.Now())
 	}
 	if err = c.queueFlush.SyncBelow(r.End); err != nil && c.queues.Recoverable(r.End) {
 		c.logger.Warn("the consume queues cannot be synced; retention continues, because their offsets can be recovered from later records", "file", r.Path, "err", err)

@@ -21,7 +21,7 @@ func (o Options) cleanerSettings() cleanerSettings {
 			CleanFileForcibly: !o.DisableCleanFileForcibly, KeepDelayed: !o.DisableKeepDelayed,
 		},
 		interval: o.CleanInterval, pause: o.DeleteFileInterval, grace: o.DestroyForceAfter,
-		manual: o.manual, blocking: o.Destroy == DestroyBlocking,
+		manual: o.manual, blocking: o.Destroy == DestroyBlocking, onDestroy: o.OnDestroy,
 	}
 }
 

@@ -121,7 +121,7 @@ const (
 	Lookup         Metric = "lookup"          // response time of a query by key
 	LookupService  Metric = "lookup.service"  // service time of a query by key
 	Destroy        Metric = "destroy"         // from the request to delete a file until its space is free
-	DestroyService Metric = "destroy.service" // the same without waiting for readers
+	DestroyService Metric = "destroy.service" // the work of a deletion, without pauses or waits for readers
 	// Lateness is the generator's own delay: from the due time of a put until the generator notices
 	// it. It is part of every response time.
 	Lateness Metric = "lateness"

@@ -104,6 +104,7 @@ func (f *File) Waiting() bool {
 func (f *File) perform(due action) (freed int64, err error) {
 	start := time.Now()
 	step := StepClose
+	var paused time.Duration
 	switch due {
 	case removeName:
 		step, err = StepUnlink, f.removeName()
@@ -125,14 +126,16 @@ func (f *File) perform(due action) (freed int64, err error) {
 				err = fmt.Errorf("close %s: %w", f.Path(), err)
 			}
 		}
-		freed, err = f.size, errors.Join(err, f.shrink())
+		var shrinkErr error
+		paused, shrinkErr = f.shrink()
+		freed, err = f.size, errors.Join(err, shrinkErr)
 	case forget:
 		return f.size, nil
 	}
 	if due.byCaller() && err != nil {
 		return 0, err
 	}
-	f.observe(step, start, f.size)
+	f.observe(step, start, paused)
 	return freed, err
 }
 
@@ -149,8 +152,8 @@ func (f *File) removeName() error {
 }
 
 // observe reports a completed step of the file's destruction to ReaperOptions.Observe.
-func (f *File) observe(step string, start time.Time, bytes int64) {
+func (f *File) observe(step string, start time.Time, paused time.Duration) {
 	if r := f.opt.Reaper; r != nil && r.opt.Observe != nil && f.teardown.destroyed.Load() {
-		r.opt.Observe(DestroyStep{Path: f.Path(), Name: step, Start: start, Duration: time.Since(start), Bytes: bytes})
+		r.opt.Observe(DestroyStep{Path: f.Path(), Name: step, Start: start, Duration: time.Since(start), Paused: paused, Bytes: f.size})
 	}
 }

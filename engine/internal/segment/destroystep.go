@@ -8,7 +8,8 @@ type DestroyStep struct {
 	Name     string // one of the Step constants
 	Start    time.Time
 	Duration time.Duration
-	Bytes    int64 // size of the file
+	Paused   time.Duration // the part of a StepClose spent in the pauses of a gradual truncation
+	Bytes    int64         // size of the file
 }
 
 // These are the values of DestroyStep.Name.

@@ -34,12 +34,12 @@ func (f *File) openForShrink() {
 
 // shrink frees the blocks of a file that is no longer mapped, and closes the descriptor from
 // openForShrink. It never truncates a file that still has a name, such as a hard link or the target
-// of a symbolic link.
-func (f *File) shrink() error {
+// of a symbolic link. It returns the time spent in pauses.
+func (f *File) shrink() (paused time.Duration, err error) {
 	e := &f.teardown
 	file := e.shrinking
 	if file == nil {
-		return nil
+		return 0, nil
 	}
 	e.shrinking = nil
 	if info, err := file.Stat(); err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0 {
@@ -49,10 +49,12 @@ func (f *File) shrink() error {
 			if file.Truncate(size) != nil {
 				break // closing frees the rest
 			}
-			time.Sleep(shrinkPause * time.Since(start))
+			end := time.Now()
+			time.Sleep(shrinkPause * end.Sub(start))
+			paused += time.Since(end)
 		}
 	}
-	return file.Close()
+	return paused, file.Close()
 }
 
 // hasTimeFor reports whether f may be freed in pieces. That is the case while Step is working on it,

@@ -9,8 +9,9 @@ import (
 	"commitlab/engine"
 )
 
-// A deletionTimer adds up the work of deleting each commit log file, which excludes the time in
-// which the deletion waits for readers or for its turn. It is safe for concurrent use.
+// A deletionTimer adds up the work of deleting each commit log file, starting with the sync of the
+// queues. It excludes the time in which the deletion pauses, or waits for readers or for its turn.
+// It is safe for concurrent use.
 type deletionTimer struct {
 	done func(position int64, work time.Duration)
 
@@ -32,6 +33,6 @@ func (t *deletionTimer) add(step engine.DestroyStep) {
 		t.done(position, t.work[position])
 		delete(t.work, position)
 	default:
-		t.work[position] += step.Duration
+		t.work[position] += step.Duration - step.Paused
 	}
 }

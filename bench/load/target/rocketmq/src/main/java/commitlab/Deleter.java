@@ -37,6 +37,7 @@ final class Deleter {
     /**
      * Deletes the oldest file if it ends at or before limit, and returns where the oldest file then
      * starts. A file that readers hold only becomes unreadable, and a later call deletes it.
+     * The service time covers unmapping, closing and unlinking. RocketMQ syncs nothing before that.
      */
     synchronized long deleteOldest(long limit) throws Exception {
         long first = Math.max(log.getMinOffset(), 0), end = first + log.getMappedFileSize();

@@ -1,0 +1,27 @@
+package enginestore
+
+import (
+	"testing"
+	"time"
+
+	"commitlab/engine"
+)
+
+func TestDeletionTimer_CountsTheSyncButNoPausesOrWaits(t *testing.T) {
+	var got time.Duration
+	timer := &deletionTimer{done: func(_ int64, work time.Duration) { got = work }, work: make(map[int64]time.Duration)}
+	for _, step := range []engine.DestroyStep{
+		{Name: engine.StepSync, Duration: 1},
+		{Name: engine.StepUnlink, Duration: 2},
+		{Name: engine.StepWait, Duration: 100},
+		{Name: engine.StepUnmap, Duration: 4},
+		{Name: engine.StepClose, Duration: 24, Paused: 16},
+		{Name: engine.StepTotal, Duration: 1000},
+	} {
+		step.Path = "store/commitlog/00000000000000004096"
+		timer.add(step)
+	}
+	if want := time.Duration(1 + 2 + 4 + 8); got != want {
+		t.Errorf("the work is %v, want %v", got, want)
+	}
+}

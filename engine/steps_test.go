@@ -1,0 +1,23 @@
+package engine
+
+import (
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+func TestOnDestroy_ReportsTheSyncOfTheQueuesFirst(t *testing.T) {
+	var names []string // DestroyBlocking runs every step on the caller's goroutine
+	s, _ := storeForRetention(t, Options{Destroy: DestroyBlocking, OnDestroy: func(step DestroyStep) {
+		if filepath.Base(filepath.Dir(step.Path)) == "commitlog" && step.Name != StepWait {
+			names = append(names, step.Name)
+		}
+	}}, 3)
+	if err := s.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	deleteOldest(t, s, 1, 1)
+	if want := []string{StepSync, StepUnlink, StepUnmap, StepClose, StepTotal}; !slices.Equal(names, want) {
+		t.Errorf("got the steps %q, want %q", names, want)
+	}
+}
