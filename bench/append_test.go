@@ -6,6 +6,7 @@ import (
 
 	"commitlab/bench/benchtest"
 	"commitlab/engine"
+	"commitlab/engine/message"
 )
 
 // BenchmarkAppend measures a put that does not wait for the disk. The store flushes, dispatches and
@@ -49,7 +50,8 @@ func benchmarkPut(b *testing.B, options engine.Options) {
 }
 
 // BenchmarkDispatch measures the time from the end of a put until a waiting consumer can read the
-// message, in an otherwise idle store.
+// message, in an otherwise idle store. Nearly all of that is the pause between two polls of the
+// dispatcher; BenchmarkDispatchBacklog measures its work.
 func BenchmarkDispatch(b *testing.B) {
 	eachConfig(b, func(b *testing.B, options engine.Options) {
 		store := newStore(b, options)
@@ -66,6 +68,44 @@ func BenchmarkDispatch(b *testing.B) {
 			benchtest.Check(b, err)
 		}
 		timer.Report()
+	})
+}
+
+// BenchmarkDispatchBacklog measures how long the dispatcher takes to write 10,000 waiting messages
+// to the queue and the index, during which it never pauses. It also reports the mean per message.
+func BenchmarkDispatchBacklog(b *testing.B) {
+	const backlog = 10_000 // divides benchtest.MaxMessages
+	eachConfig(b, func(b *testing.B, options engine.Options) {
+		options.Replicated = true // nothing is dispatched before Confirm
+		var start time.Time
+		took := make(chan time.Duration, 1)
+		// The clock runs on the dispatcher's goroutine, so the time to wake it is not included.
+		options.OnArrived = func(_ message.Topic, _ int32, offset int64) {
+			if offset%backlog == 1 { // offset 0 is the message of putFirst
+				start = time.Now()
+			} else if offset%backlog == 0 && offset > 0 {
+				took <- time.Since(start)
+			}
+		}
+		store := newStore(b, options)
+
+		var total time.Duration
+		timer := benchtest.NewTimer(b)
+		for n := 0; b.Loop(); n += backlog {
+			store.prepareForPut(n)
+			var end int64
+			for i := range backlog {
+				put, err := store.Put(nthMessage(n + i))
+				benchtest.Check(b, err)
+				end = put.End()
+			}
+			benchtest.Check(b, store.Confirm(end))
+			d := <-took
+			timer.Record(d)
+			total += d
+		}
+		timer.Report()
+		b.ReportMetric(float64(total)/float64(b.N*backlog), "ns/message")
 	})
 }
 

@@ -1,18 +1,33 @@
 package bench
 
 import (
+	"errors"
+	"flag"
 	"fmt"
 	"testing"
 	"time"
 
 	"commitlab/bench/benchtest"
+	"commitlab/bench/load/workload"
 	"commitlab/engine"
 )
 
 const (
-	destroyFileBytes = 8 << 20               // small, because every operation must first fill a file
-	holdTime         = 10 * time.Millisecond // how long readers hold a file after its deletion is due
+	defaultDestroyFileBytes = 8 << 20               // small, because every operation must first fill a file
+	holdTime                = 10 * time.Millisecond // how long readers hold a file after its deletion is due
 )
+
+var destroyFileBytes int64 = defaultDestroyFileBytes
+
+func init() {
+	flag.Func("destroy-file", "`size` of the files that BenchmarkDestroy deletes, such as 1GiB (default 8MiB)", func(text string) (err error) {
+		destroyFileBytes, err = workload.ParseBytes(text)
+		if err == nil && destroyFileBytes == 0 {
+			err = errors.New("must be positive")
+		}
+		return err
+	})
+}
 
 // BenchmarkDestroy measures the deletion of a commit log file, from the first attempt until it is
 // unlinked, unmapped and closed. With readers, that includes waiting for them. The store is idle
@@ -20,9 +35,11 @@ const (
 func BenchmarkDestroy(b *testing.B) {
 	eachConfig(b, func(b *testing.B, options engine.Options) {
 		for _, readers := range []int{0, 4} {
-			b.Run(fmt.Sprintf("readers=%d", readers), func(b *testing.B) {
-				benchmarkDestroy(b, options, readers)
-			})
+			name := fmt.Sprintf("readers=%d", readers)
+			if destroyFileBytes != defaultDestroyFileBytes { // so that benchstat does not mix sizes
+				name += "/file=" + workload.Bytes(destroyFileBytes).String()
+			}
+			b.Run(name, func(b *testing.B) { benchmarkDestroy(b, options, readers) })
 		}
 	})
 }

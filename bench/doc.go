@@ -4,8 +4,8 @@
 // # Benchmarks
 //
 // The benchmarks are plain testing.B functions on the engine's public API: Append, AppendSync,
-// Dispatch, Follow, Lookup, Get, Destroy and Recover. Each runs with the configurations plain,
-// locked and tuned, which this command compares:
+// Dispatch, DispatchBacklog, Follow, Lookup, Get, Destroy and Recover. Each runs with the
+// configurations plain, locked and tuned, which this command compares:
 //
 //	go test ./bench -run '^$' -bench . -count 6 | go tool benchstat -col /config -
 //

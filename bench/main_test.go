@@ -63,7 +63,7 @@ func buildMessages() {
 // checkMemoryLock sets mayLock by trying it. A failure is printed once, as a line that benchstat
 // shows above its tables, instead of as a warning from every store.
 func checkMemoryLock() {
-	const need = 3 * benchtest.FileBytes // the current file, the next, and one that has just filled up
+	need := 3 * int(max(benchtest.FileBytes, destroyFileBytes)) // the current file, the next, and one that has just filled up
 	memory, err := syscall.Mmap(-1, 0, need, syscall.PROT_READ, syscall.MAP_ANON|syscall.MAP_PRIVATE)
 	if err == nil {
 		err = errors.Join(syscall.Mlock(memory), syscall.Munmap(memory))
