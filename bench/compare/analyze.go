@@ -40,7 +40,7 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		return nil, fmt.Errorf("%w: no run is valid; the first, of %s, has the status %s: %s", ErrNothing, runs[0].Config, runs[0].Status, runs[0].Error)
 	}
 	// Distributions that were merged from only some of the runs would be misleading.
-	withoutLogs := slices.ContainsFunc(runs, func(run *result.Run) bool { return run.LogMissing })
+	withoutLogs := slices.ContainsFunc(runs, logMissing)
 	for i := 0; withoutLogs && i < len(runs); i++ {
 		runs[i] = new(*runs[i])
 		runs[i].Intervals = nil
@@ -48,7 +48,7 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	for _, d := range r.Study.Disks {
 		t := &Table{Dirs: r.Dirs, Study: r.Study, Disk: d, Axis: axisOf(d.Steps), WithoutLogs: withoutLogs}
 		t.evaluate(names, slices.DeleteFunc(slices.Clone(runs), func(run *result.Run) bool { return run.Disk != d.Name }))
-		if len(tables) > 0 {
+		if len(tables) > 0 && t.Ladder() {
 			t.compareDisks(tables[0])
 		}
 		tables = append(tables, t)
@@ -63,15 +63,46 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	for _, name := range configs {
 		t.Rows = append(t.Rows, t.newRow(name, runs))
 	}
-	t.chooseCommonStep()
+	var sides []Side
 	for i := range t.Rows {
-		t.Rows[i].setCommon(t.CommonStep)
-		if i > 0 && t.techniqueOf(t.Rows[i].Config) == nil {
-			t.Rows[i].compareWith(&t.Rows[0], t.CommonStep)
+		row := &t.Rows[i]
+		if len(row.Runs) > 0 {
+			sides = append(sides, row.side())
+		}
+		if i > 0 && t.Ladder() && t.techniqueOf(row.Config) == nil {
+			if row.Ratio = row.ratioTo(&t.Rows[0], highestRateOf); row.Ratio != nil {
+				row.Verdict = row.Ratio.verdict(Better, Worse)
+			}
 		}
 	}
-	t.addEffects()
-	t.addNotes()
+	if slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil }) {
+		t.addEffects()
+	} else {
+		t.addLatencies("", sides, t.Study.Latencies...)
+	}
+	t.addNotes(runs)
+}
+
+// addLatencies compares sides in Statistics and in the p99 of further metrics. It returns nil if no
+// side has a valid run.
+func (t *Table) addLatencies(subject string, sides []Side, further ...result.Metric) *Comparison {
+	load, ok := commonLoad(sides)
+	if !ok {
+		return nil
+	}
+	c := compareLatencies(sides, load, true, statisticsWith(further...), Operations)
+	var runs []*result.Run
+	for _, s := range sides {
+		runs = append(runs, s.runs...)
+	}
+	c.Subject, c.Workload, c.Disk, c.MemoryBytes = subject, t.Study.Workload, t.Disk, memoryLimit(runs)
+	t.Latencies = append(t.Latencies, c)
+	return c
+}
+
+// memoryLimit returns the lowest limit of runs, which must not be empty.
+func memoryLimit(runs []*result.Run) int64 {
+	return slices.MinFunc(runs, func(a, b *result.Run) int { return cmp.Compare(a.MemoryLimitBytes, b.MemoryLimitBytes) }).MemoryLimitBytes
 }
 
 // compareDisks compares each configuration with itself on another disk.
@@ -114,7 +145,9 @@ func (t *Table) newRow(config string, all []*result.Run) Row {
 			continue
 		}
 		if k, ok := findKnee(&t.Study, run); ok {
-			row.Store = run.Store
+			if row.Store = run.Store; !t.Ladder() {
+				k.rate = Rate{}
+			}
 			row.Runs = append(row.Runs, RunRate{Block: run.Block, Highest: k.rate, Run: run, met: k.met, failed: k.failed})
 			rates, knees = append(rates, k.rate), append(knees, k)
 		}
@@ -122,41 +155,19 @@ func (t *Table) newRow(config string, all []*result.Run) Row {
 	for i, load := range t.Disk.Steps {
 		row.Steps = append(row.Steps, row.mergeStep(i, load))
 	}
-	if len(row.Runs) == 0 {
-		return row
+	if len(row.Runs) > 0 && t.Ladder() {
+		row.Highest, row.Limit = medianRate(rates), majorityLimit(knees)
 	}
-	row.Highest, row.Limit = medianRate(rates), majorityLimit(knees)
-	row.Pooled = row.merge([]result.Metric{result.Destroy, result.DestroyService, result.AppendDeleting, result.AppendOther}, pooled)
 	return row
 }
 
-// A selection returns the values of a metric that one run contributes to a Latency.
-type selection func(*result.Run, result.Metric) *hist.Dist
-
-// spansSteps reports whether a metric has so few values that it is evaluated over all steps.
-func spansSteps(m result.Metric) bool { return m == result.Destroy || m == result.DestroyService }
-
-// pooled selects the values for Row.Pooled.
-func pooled(run *result.Run, m result.Metric) *hist.Dist {
-	if spansSteps(m) {
-		return run.Merged(-1, m)
-	}
-	sum := new(hist.Dist)
-	for _, i := range run.Intervals {
-		if i.Metric == m && i.Step < len(run.Steps) && run.Steps[i.Step].Met {
-			sum.Add(i.Values)
-		}
-	}
-	return sum
-}
-
-// merge returns the distributions of those metrics that have values.
-func (r *Row) merge(metrics []result.Metric, values selection) map[result.Metric]Latency {
+// merge returns the distributions of those metrics that have values in a step.
+func (r *Row) merge(step int) map[result.Metric]Latency {
 	merged := map[result.Metric]Latency{}
-	for _, m := range metrics {
+	for _, m := range result.Metrics {
 		var runs []*hist.Dist
 		for _, run := range r.Runs {
-			runs = append(runs, values(run.Run, m))
+			runs = append(runs, run.Run.Merged(step, m))
 		}
 		if l := newLatency(runs); l.Count > 0 {
 			merged[m] = l
@@ -212,89 +223,15 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 	}
 	merged.Missed = byFrequency(merged.Missed)
 	merged.Achieved, merged.CatchUpAchieved = stat.Median(achieved), stat.Median(catchUp)
-	merged.Latency = r.merge(result.Metrics, func(run *result.Run, m result.Metric) *hist.Dist { return run.Merged(index, m) })
+	merged.Latency = r.merge(index)
 	merged.Cost = costOf(steps...)
 	return merged
-}
-
-// chooseCommonStep prefers a step at which even the merged percentiles are within the objective.
-// One bad run can put them beyond it, although most runs sustained the step.
-func (t *Table) chooseCommonStep() {
-	o := t.Study.Objective
-	rank := func(index int) (rank int) {
-		rank = 2
-		for _, row := range t.Rows {
-			l := row.Steps[index].Latency
-			if len(row.Runs) > 0 && !row.sustained(t.Axis, index) {
-				return 0
-			}
-			if l[result.Append].P99 > o.Put || max(l[result.EndToEnd].P99, l[result.Dispatch].P99) > o.EndToEnd {
-				rank = 1
-			}
-		}
-		return rank
-	}
-	best := rank(0)
-	for i, load := range t.Disk.Steps {
-		r, rise := rank(i), t.Axis.Of(load)-t.Axis.Of(t.Disk.Steps[t.CommonStep])
-		if r > best || r == best && (r > 0 && rise > 0 || r == 0 && rise < 0) {
-			best, t.CommonStep = r, i
-		}
-	}
-	t.Sustained = best > 0
-}
-
-// sustained reports whether most runs met the objective in a step that lies below their knee.
-func (r *Row) sustained(axis Axis, index int) bool {
-	n := 0
-	for _, run := range r.Runs {
-		steps := run.Run.Steps
-		if index < len(steps) && steps[index].Met && run.met != nil && axis.Of(steps[index].Load) <= axis.Of(run.met.Load) {
-			n++
-		}
-	}
-	return 2*n > len(r.Runs)
-}
-
-func (r *Row) setCommon(step int) {
-	r.Common = map[result.Metric]Latency{}
-	for _, m := range append([]result.Metric{result.EndToEnd}, Operations...) {
-		if l := r.LatencyAt(step, m); l.Count > 0 {
-			r.Common[m] = l
-		}
-	}
-}
-
-// compareWith sets the ratios of r to the baseline.
-func (r *Row) compareWith(baseline *Row, commonStep int) {
-	if r.Ratio = r.ratioTo(baseline, highestRateOf); r.Ratio == nil {
-		return
-	}
-	r.Verdict = r.Ratio.verdict(Better, Worse)
-
-	r.CommonRatios = map[result.Metric]*Ratio{}
-	for m := range r.Common {
-		if p99s := r.ratioTo(baseline, p99Of(commonStep, m)); p99s != nil {
-			r.CommonRatios[m] = p99s
-		}
-	}
 }
 
 // A measure returns a value of a run, or false if the run has none.
 type measure func(RunRate) (span, bool)
 
 func highestRateOf(run RunRate) (span, bool) { return run.Highest.span(), true }
-
-func p99Of(step int, m result.Metric) measure {
-	if spansSteps(m) {
-		step = -1
-	}
-	return func(run RunRate) (span, bool) {
-		d := run.Run.Merged(step, m)
-		p99 := float64(percentile(d, 99))
-		return span{p99, p99}, d.Count() > 0
-	}
-}
 
 // ratioTo divides a value of r by that of another row. It returns nil if no block has both.
 func (r *Row) ratioTo(other *Row, value measure) *Ratio {
@@ -312,14 +249,29 @@ func (r *Row) ratioTo(other *Row, value measure) *Ratio {
 	return pairedRatio(as, bs)
 }
 
-func (t *Table) addNotes() {
+// busyNote says if other work disturbed more than a single one of several runs, or returns "".
+func busyNote(runs []*result.Run) string {
+	busy := len(slices.DeleteFunc(slices.Clone(runs), func(run *result.Run) bool { return !run.Busy }))
+	if busy == 0 || busy == 1 && len(runs) >= stat.MinRuns {
+		return ""
+	}
+	return fmt.Sprintf("The machine was busy with other work in %d of %d runs; repeat them when it is idle.", busy, len(runs))
+}
+
+func (t *Table) addNotes(runs []*result.Run) {
 	t.Notes = slices.Clone(t.Study.Notes)
 	if t.Blocks < t.Study.Blocks {
 		t.Notes = append(t.Notes, fmt.Sprintf("Only %d of the study's %d blocks are complete.", t.Blocks, t.Study.Blocks))
 	}
+	if tried, used := t.Study.TryRate, t.Disk.Steps[0].Offered; used < tried {
+		t.Notes = append(t.Notes, fmt.Sprintf("A configuration missed the objective at %.0f puts/s in the pilot, so the load is %.0f puts/s.", tried, used))
+	}
+	if note := busyNote(runs); note != "" {
+		t.Notes = append(t.Notes, note)
+	}
 	var cached []string
 	for _, row := range t.Rows {
-		if written, ok := row.writtenShare(); ok && written < leastWritten {
+		if written, ok := row.writtenShare(); ok && written < leastWritten && t.Ladder() {
 			cached = append(cached, fmt.Sprintf("%s %.0f %%", row.Config, 100*written))
 		}
 	}
@@ -327,7 +279,7 @@ func (t *Table) addNotes() {
 		t.Notes = append(t.Notes, fmt.Sprintf("At the highest rate, the %s disk wrote only part of the stored bytes (%s), so that rate may not last in longer steps.", t.Disk, strings.Join(cached, ", ")))
 	}
 	if t.WithoutLogs {
-		t.Notes = append(t.Notes, "Latencies are not shown, because latency.hlog is missing in some runs. Each run.json has their percentiles.")
+		t.Notes = append(t.Notes, "Distributions are not shown, because latency.hlog is missing in some runs.")
 	}
 	t.noteLateEmulator()
 }

@@ -48,9 +48,9 @@ func TestVerdict_HoldsForEveryRateWithinTheBounds(t *testing.T) {
 		"one bound":      {6, reaching(1, 100*ms), reaching(1, ms), AtLeast, Below, Better, Worse},
 		"a close bound":  {6, reaching(1, 51*ms), reaching(1, ms), AtLeast, Below, Inconclusive, Inconclusive},
 		"two bounds":     {6, reaching(1, ms), reaching(1, 2*ms), Unknown, Unknown, Inconclusive, Inconclusive},
-		"met and missed": {6, steps{step(100, 0.5, time.Second)}, steps{good(100)}, AtLeast, Below, Better, Worse},
+		"met and missed": {6, steps{step(100, 0.5, time.Second), bad(400)}, steps{good(100)}, AtLeast, Below, Better, Worse},
 		// A store that reached 69 % of the rate was once called better than one that reached 88 %.
-		"69 % at one rate":    {6, steps{step(100, 0.88, time.Second)}, steps{step(100, 0.69, ms)}, Unknown, Unknown, Inconclusive, Inconclusive},
+		"69 % at the start":   {6, steps{step(100, 0.88, time.Second), bad(400)}, steps{step(100, 0.69, ms)}, Unknown, Unknown, Inconclusive, Inconclusive},
 		"69 % on a ladder":    {6, reaching(0.88, 180*ms), reaching(0.69, 465*ms), Exact, Exact, Worse, Better},
 		"69 %, short backlog": {6, reaching(0.88, 30*ms), reaching(0.69, 70*ms), Exact, Exact, Worse, Better},
 		"69 %, rejecting":     {6, reaching(0.88, time.Second), steps{good(100), step(400, 0.69, ms, rejecting)}, Exact, Exact, Worse, Better},
@@ -105,27 +105,49 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 	r := repeated(6, []result.Step{good(100), good(200), good(400), bad(800)}, []result.Step{good(100), step(200, 1, 5*ms), bad(400)})
 	r.Runs[1] = newRun("b", 1, good(100), step(200, 1, 10*ms), bad(400))
 	table := analyze(t, r, "")
-	if table.CommonStep != 1 || !table.Sustained || table.Blocks != 6 || len(table.Notes) > 0 {
-		t.Fatalf("got step %d, sustained %v, %d blocks, notes %q", table.CommonStep, table.Sustained, table.Blocks, table.Notes)
+	c := table.Latencies[0]
+	if c.Load.Offered != 200 || !c.Sustained() || table.Blocks != 6 || len(table.Notes) > 0 {
+		t.Fatalf("got %v/s, sustained %v, %d blocks, notes %q", c.Load.Offered, c.Sustained(), table.Blocks, table.Notes)
 	}
-	b := table.Rows[1]
-	if put := b.Common[result.Append]; put != b.Steps[1].Latency[result.Append] || put.Count != 6000 ||
-		put.P99 != 10*ms || put.LowestP99 != 5*ms || put.HighestP99 != 10*ms || put.Few(99.9) || !put.Few(99.99) {
-		t.Errorf("got the put latency %+v, want that of the six merged runs", put)
+	if put := c.Rows[0].Cells[1]; put.Value != 5*ms || put.Count != 6000 || put.Verdict != Better || math.Abs(put.Ratio.Value-0.2) > 1e-9 || math.Abs(put.Ratio.High-0.4) > 1e-9 {
+		t.Errorf("got the put latency %+v with the ratio %+v, want the median of the runs, and 0.2 up to 0.4", put, put.Ratio)
 	}
-	if destroy := b.Common[result.Destroy]; destroy.Count != 18 || destroy.Max != 100*ms || !destroy.Few(99) {
-		t.Errorf("got the destroy latency %+v, want that of all steps", destroy)
+	if destroy := c.Rows[4].Cells[1]; destroy.Count != 6 || destroy.Value != 5*ms || destroy.Verdict != TooFewValues {
+		t.Errorf("got the destroy latency %+v, want that of this step alone, and no verdict", destroy)
 	}
-	if got := b.CommonRatios[result.Append]; math.Abs(got.Value-0.2) > 1e-9 || math.Abs(got.High-0.4) > 1e-9 {
-		t.Errorf("got the ratio %+v, want 0.2, and up to 0.4", got)
-	}
-	if s := b.Steps; s[2].Reached != 6 || s[2].Met != 0 || s[3].Reached != 0 {
+	if s := table.Rows[1].Steps; s[2].Reached != 6 || s[2].Met != 0 || s[3].Reached != 0 {
 		t.Errorf("got the last steps %+v, want one that failed and one that was not reached", s[2:])
 	}
 
-	table = analyze(t, repeated(1, []result.Step{good(200), good(100)}, []result.Step{bad(200), bad(100)}), "")
-	if table.CommonStep != 1 || table.Sustained {
-		t.Errorf("got step %d, sustained %v; want the lowest rate, not sustained", table.CommonStep, table.Sustained)
+	c = analyze(t, repeated(1, []result.Step{good(200), good(100)}, []result.Step{bad(200), bad(100)}), "").Latencies[0]
+	if c.Load.Offered != 100 || c.Sustained() {
+		t.Errorf("got %v/s, sustained %v; want the lowest rate, not sustained", c.Load.Offered, c.Sustained())
+	}
+}
+
+func TestAnalyze_KeepsAVerdictAfterOneDisturbedRun(t *testing.T) {
+	r := repeated(9, []result.Step{step(100, 1, 8*ms)}, []result.Step{step(100, 1, 2*ms)})
+	r.Runs[1] = newRun("b", 1, step(100, 1, time.Second))
+	table := analyze(t, r, "")
+	if put := table.Latencies[0].Rows[0].Cells[1]; put.Verdict != Better || put.Value != 2*ms {
+		t.Errorf("got %+v with the ratio %+v", put, put.Ratio)
+	}
+	if b := table.Rows[1]; b.Ratio != nil || b.Highest != (Rate{}) || b.Limit.Resource != "" {
+		t.Errorf("a study with one rate has a highest rate: %+v", b)
+	}
+}
+
+func TestAnalyze_ReportsABusyOrStalledMachine(t *testing.T) {
+	late := func(s *result.Step) { s.Latency[result.Lateness] = result.Summary{Count: 1000, P99: 5 * ms} }
+	r := repeated(9, []result.Step{step(100, 1, 8*ms, late)}, []result.Step{step(100, 1, 12*ms, late)})
+	r.Runs[0].Busy = true
+	table := analyze(t, r, "")
+	if put := table.Latencies[0].Rows[0].Cells; put[0].Lateness != 5*ms || put[1].Lateness != 0 || len(table.Notes) > 0 {
+		t.Errorf("got %+v and the notes %q, want lateness only where it is over half, and no note for one run", put, table.Notes)
+	}
+	r.Runs[1].Busy = true
+	if notes := analyze(t, r, "").Notes; len(notes) != 1 {
+		t.Errorf("got the notes %q, want one", notes)
 	}
 }
 
@@ -147,8 +169,8 @@ func TestAnalyze_ListsFailedRuns(t *testing.T) {
 	for i := 0; i < len(r.Runs); i += 2 {
 		r.Runs[i].Status = result.Crashed
 	}
-	if table = analyze(t, r, ""); table.Rows[1].Ratio != nil || !table.Sustained {
-		t.Errorf("without a baseline, got the ratio %+v and sustained %v", table.Rows[1].Ratio, table.Sustained)
+	if table = analyze(t, r, ""); table.Rows[1].Ratio != nil || !table.Latencies[0].Sustained() {
+		t.Errorf("without a baseline, got the ratio %+v and sustained %v", table.Rows[1].Ratio, table.Latencies[0].Sustained())
 	}
 	r.Runs = r.Runs[:2]
 	if _, err := Analyze(r, ""); !errors.Is(err, ErrNothing) {
@@ -162,7 +184,7 @@ func TestAnalyze_NotesARateThatTheDiskDidNotWrite(t *testing.T) {
 		{StoredBytes: 100, Writes: 1, WrittenBytes: 110}: 0,
 		{StoredBytes: 100}: 0, // the disk has no counters
 	} {
-		steps := []result.Step{good(100)}
+		steps := []result.Step{good(100), bad(400)}
 		steps[0].Usage = usage
 		if notes := analyze(t, repeated(1, steps, steps), "").Notes; len(notes) != want {
 			t.Errorf("%+v: got the notes %q, want %d", usage, notes, want)

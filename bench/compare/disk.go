@@ -106,6 +106,6 @@ func (t *Table) noteLateEmulator() {
 		}
 	}
 	if len(affected) > 0 {
-		t.Notes = append(t.Notes, fmt.Sprintf("The emulator of %s did not keep up in some runs (%s), so their rates may be too low.", t.Disk, strings.Join(affected, ", ")))
+		t.Notes = append(t.Notes, fmt.Sprintf("The emulator of %s did not keep up in some runs (%s), so the disk was slower than its model.", t.Disk, strings.Join(affected, ", ")))
 	}
 }

@@ -14,12 +14,12 @@ type Effect struct {
 	Rate    *Ratio  `json:"highest_rate"`
 	Verdict Verdict `json:"verdict,omitempty"`
 
-	// Step is the index in Row.Steps of the highest step that both configurations sustained, at which
-	// the following ratios are taken. If there is none, it is -1 and they are nil.
-	Step int `json:"step"`
-	// P99 is that of the metric Helps. Few reports that it rests on too few values; see Latency.Few.
-	P99 *Ratio `json:"p99"`
-	Few bool   `json:"few_values"`
+	// Load is the highest that both configurations sustained, at which the following ratios are taken.
+	// If there is none, they are all nil.
+	Load *result.Load `json:"load"`
+	// Latency is the ratio in the row of the metric Helps, and LatencyVerdict its meaning.
+	Latency        *Ratio  `json:"latency"`
+	LatencyVerdict Verdict `json:"latency_verdict,omitempty"`
 	// Memory is the ratio of result.Usage.UnreclaimableBytes. The other two are per message.
 	Memory       *Ratio `json:"memory"`
 	StoreCPU     *Ratio `json:"store_cpu"`
@@ -44,33 +44,32 @@ func (t *Table) addEffects() {
 		if c.Technique.RemovedFrom != "" {
 			with, without = without, with
 		}
-		t.Effects = append(t.Effects, newEffect(*c.Technique, t.Axis, with, without))
+		latencies := t.addLatencies(c.Technique.Name, []Side{without.side(), with.side()}, append([]result.Metric{c.Technique.Helps}, t.Study.Latencies...)...)
+		if t.Ladder() {
+			t.Effects = append(t.Effects, newEffect(*c.Technique, latencies, with, without))
+		}
 	}
 }
 
-func newEffect(technique result.Technique, axis Axis, with, without *Row) Effect {
-	e := Effect{Technique: technique, Step: -1, Rate: with.ratioTo(without, highestRateOf)}
-	if e.Rate != nil {
-		e.Verdict = e.Rate.verdict(Better, Worse)
-	}
-	for i, s := range with.Steps {
-		if with.sustained(axis, i) && without.sustained(axis, i) && (e.Step < 0 || axis.Of(s.Load) > axis.Of(with.Steps[e.Step].Load)) {
-			e.Step = i
-		}
-	}
-	if e.Step < 0 {
+func newEffect(technique result.Technique, latencies *Comparison, with, without *Row) Effect {
+	e := Effect{Technique: technique, Rate: with.ratioTo(without, highestRateOf)}
+	if e.Rate == nil {
 		return e
 	}
-	e.P99 = with.ratioTo(without, p99Of(e.Step, e.Helps))
-	e.Few = with.LatencyAt(e.Step, e.Helps).Few(99) || without.LatencyAt(e.Step, e.Helps).Few(99)
+	if e.Verdict = e.Rate.verdict(Better, Worse); !latencies.Sustained() {
+		return e
+	}
+	helped := latencies.Rows[slices.IndexFunc(latencies.Rows, func(r LatencyRow) bool { return r.Metric == e.Helps })].Cells[1]
+	e.Load, e.Latency, e.LatencyVerdict = &latencies.Load, helped.Ratio, helped.Verdict
 
 	// A cost of 0 was not measured.
 	cost := func(of func(*result.Step) float64) *Ratio {
 		return with.ratioTo(without, func(run RunRate) (span, bool) {
-			if e.Step >= len(run.Run.Steps) {
+			step := stepAt(run.Run, *e.Load)
+			if step < 0 {
 				return span{}, false
 			}
-			v := of(&run.Run.Steps[e.Step])
+			v := of(&run.Run.Steps[step])
 			return span{v, v}, v > 0
 		})
 	}

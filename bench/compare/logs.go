@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,236 +13,210 @@ import (
 
 	"commitlab/bench/hist"
 	"commitlab/bench/result"
-	"commitlab/bench/stat"
+	"commitlab/bench/textfile"
 )
 
 // Untagged is the name given to log lines that have no tag.
 const Untagged = "untagged"
 
-// LogSource selects one side of a comparison of HdrHistogram interval logs.
-type LogSource struct {
-	Path string        // a log, or a directory in which each *.hlog file is one run
-	Unit time.Duration // the unit of the recorded values; must be positive
-	Tag  string        // the only tag to compare, or "" for all
-	// Only the intervals that start in [From, To) are used, counted from the start of each log's
-	// first interval. A To of 0 means the end.
-	From time.Duration
-	To   time.Duration
-}
-
-// Logs is an unpaired comparison of the HdrHistogram interval logs of any tool. Each log is one
-// run. Its intervals are merged, because they are not independent samples.
-type Logs struct {
-	Sides [2]LogSource // A, the baseline, and B
-	Pairs []LogPair    // by tag; never empty
-	// Notes list the data that is missing or was not compared, one sentence each.
-	Notes []string
-}
-
-// A LogPair compares one latency distribution of side B with one of side A.
-type LogPair struct {
-	Tags    [2]string
-	Runs    [2]int     // the number of logs that have the tag
-	Latency [2]Latency // merged over those logs
-	// Changes compares p50, p99, p99.9 and the maximum.
-	Changes []LogChange
-	// Verdict is that of side B, for the p99.
-	Verdict Verdict
-}
-
-// A LogChange compares one percentile of a pair of distributions.
-type LogChange struct {
-	Statistic string           // such as "p99" or "max"
-	Percent   float64          // for Latency.Few
-	Values    [2]time.Duration // of the merged distributions
-	// Ratio is B divided by A, from the values of the single runs. Its interval is widened by the
-	// resolution of the histograms.
-	Ratio *Ratio
-}
-
-// LoadLogs compares the logs of b with those of a. Tags are matched by name, unless each side has
-// only one. If a side has no values, or the sides have no tag in common, the error wraps
-// ErrNothing.
-func LoadLogs(a, b LogSource) (*Logs, error) {
-	l := &Logs{Sides: [2]LogSource{a, b}}
-	var sides [2]map[string]logSeries
-	var tags [2][]string
-	for i, source := range l.Sides {
-		var err error
-		if sides[i], err = l.readSide(source); err != nil {
-			return nil, err
-		}
-		tags[i] = slices.Sorted(maps.Keys(sides[i]))
-	}
-	if len(tags[0]) == 1 && len(tags[1]) == 1 {
-		l.Pairs = []LogPair{newLogPair(sides[0][tags[0][0]], sides[1][tags[1][0]])}
-		return l, nil
-	}
-	for _, tag := range tags[0] {
-		if other, ok := sides[1][tag]; ok {
-			l.Pairs = append(l.Pairs, newLogPair(sides[0][tag], other))
-			delete(sides[0], tag)
-			delete(sides[1], tag)
-		}
-	}
-	if len(l.Pairs) == 0 {
-		return nil, fmt.Errorf("%w: the logs have no tag in common, so choose one of each: %s has %s; %s has %s",
-			ErrNothing, a.Path, tagList(sides[0]), b.Path, tagList(sides[1]))
-	}
-	for i, rest := range sides {
-		if len(rest) > 0 {
-			l.note("Not compared, because only %s has these tags: %s.", l.Sides[i].Path, tagList(rest))
-		}
-	}
-	return l, nil
-}
-
-func (l *Logs) note(format string, args ...any) {
-	l.Notes = append(l.Notes, fmt.Sprintf(format, args...))
-}
-
-// logSeries is one tag in the logs of one side.
-type logSeries struct {
-	tag        string
-	runs       []*hist.Dist // none is empty
+// A log is the selected part of an interval log. It is one run, whose intervals are merged because
+// they are not independent samples.
+type log struct {
+	result.LogHeader
+	path       string
+	tags       map[string]*hist.Dist // none is empty
 	resolution hist.Resolution
 }
 
-func tagList(series map[string]logSeries) string {
-	return strings.Join(slices.Sorted(maps.Keys(series)), ", ")
+// compareLogs compares sources that are interval logs.
+func (s *Sources) compareLogs(sources []Source) error {
+	var sides [][]log
+	bySteps := true
+	for _, source := range sources {
+		logs, err := s.readLogs(source)
+		if err != nil {
+			return err
+		}
+		sides = append(sides, logs)
+		bySteps = bySteps && source.Tag == "" && !slices.ContainsFunc(logs, func(l log) bool { return !l.Own })
+	}
+	if bySteps {
+		return s.compareSteps(sides)
+	}
+	var groups []map[string]group
+	for i, logs := range sides {
+		tags, err := s.groupByTag(sources[i], logs)
+		if err != nil {
+			return err
+		}
+		groups = append(groups, tags)
+	}
+	return s.match(groups, "tag", func(subject string, matched []group) error {
+		c := compareLatencies(sidesOf(matched), result.Load{}, false, []Statistic{{"", 50}, {"", 99}, {"", 99.9}, {"", 100}}, []result.Metric{""})
+		for _, row := range c.Rows {
+			for i := range row.Cells {
+				if row.Percentile != 99 { // one verdict for each tag keeps the false ones rare
+					row.Cells[i].Verdict = ""
+				}
+			}
+		}
+		c.Subject = subject
+		s.Comparisons = append(s.Comparisons, c)
+		return nil
+	})
 }
 
-// readSide returns the selected distributions of one side by tag.
-func (l *Logs) readSide(source LogSource) (map[string]logSeries, error) {
+// compareSteps compares logs that the lab wrote, as the runs that they record.
+func (s *Sources) compareSteps(sides [][]log) error {
+	var groups []group
+	for i, logs := range sides {
+		g := group{Side: Side{Name: s.Names[i]}}
+		for _, l := range logs {
+			if len(l.Steps) == 0 {
+				return fmt.Errorf("%w: %s is from an earlier version and does not record its loads, which may differ from those of the other logs; "+
+					"compare the result directories, or choose a step with --tag, such as %s", ErrNothing, l.path, slices.Min(slices.Collect(maps.Keys(l.tags))))
+			}
+			run := &result.Run{Steps: l.Steps}
+			for tag, values := range l.tags {
+				step, metric, err := result.ParseTag(tag)
+				if err != nil || step >= len(run.Steps) {
+					return fmt.Errorf("read %s: got the tag %q, want one of its %d steps and a metric, such as step1.append", l.path, tag, len(run.Steps))
+				}
+				addValues(run, step, metric, values)
+			}
+			g.runs = append(g.runs, run)
+		}
+		groups = append(groups, g)
+	}
+	s.note("Logs do not record the workload, disk or machine. Compare the result directories to check those.")
+	return s.addRuns("", groups, false, nil)
+}
+
+// addValues adds the whole distribution of a metric to a step.
+func addValues(run *result.Run, step int, m result.Metric, values *hist.Dist) {
+	if run.Steps[step].Latency == nil {
+		run.Steps[step].Latency = map[result.Metric]result.Summary{}
+	}
+	run.Steps[step].Latency[m] = result.Summarize(values)
+	run.Intervals = append(run.Intervals, result.Interval{Step: step, Metric: m, Values: values})
+}
+
+// groupByTag returns a group for each selected tag. Its runs have one step, and one metric without
+// a name.
+func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error) {
+	groups := map[string]group{}
+	for _, l := range logs {
+		if source.Unit == 0 && !l.Own {
+			s.note("Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")
+		} else if l.Own {
+			s.note("The loads of the steps are not checked when tags are compared.")
+		}
+		for tag, values := range l.tags {
+			run := &result.Run{Steps: []result.Step{{Met: true}}}
+			addValues(run, 0, "", values)
+			g := groups[tag]
+			g.runs, g.resolution = append(g.runs, run), g.resolution.Coarser(l.resolution)
+			groups[tag] = g
+		}
+	}
+	if g, ok := groups[source.Tag]; ok {
+		groups = map[string]group{source.Tag: g}
+	} else if source.Tag != "" {
+		return nil, fmt.Errorf("%w: %s has no tag %q, only %s", ErrNothing, source.Path, source.Tag, strings.Join(slices.Sorted(maps.Keys(groups)), ", "))
+	}
+	for _, tag := range slices.Sorted(maps.Keys(groups)) {
+		runs := groups[tag].runs
+		if len(runs) < len(logs) {
+			s.note("Only %d of the %d logs in %s have values for %s.", len(runs), len(logs), source.Path, tag)
+		}
+		if slices.ContainsFunc(runs, func(run *result.Run) bool { return run.Steps[0].Latency[""].Max > hist.HighestNs }) {
+			s.note("%s has values above %v for %s; check the unit. A percentile above that limit is shown as the maximum.",
+				source.Path, time.Duration(hist.HighestNs), tag)
+		}
+	}
+	return groups, nil
+}
+
+// readLogs returns the logs of a source that have values in the selected time, at least one.
+func (s *Sources) readLogs(source Source) (logs []log, err error) {
 	files, err := logFiles(source.Path)
 	if err != nil {
 		return nil, err
 	}
-	series := map[string]logSeries{}
 	for _, path := range files {
-		if err := l.readLog(path, source, series); err != nil {
+		l, err := s.readLog(path, source)
+		switch {
+		case err != nil:
 			return nil, err
+		case len(l.tags) > 0:
+			logs = append(logs, l)
+		default:
+			s.note("%s has no values to compare.", path)
 		}
 	}
-	if len(series) == 0 {
-		where := ""
-		if source.From > 0 || source.To > 0 {
-			where = " in the selected time"
-		}
-		return nil, fmt.Errorf("%w: %s has no HdrHistogram log with values%s", ErrNothing, source.Path, where)
+	if len(logs) > 0 {
+		return logs, nil
 	}
-	if source.Tag != "" {
-		s, ok := series[source.Tag]
-		if !ok {
-			return nil, fmt.Errorf("%w: %s has no tag %q, only %s", ErrNothing, source.Path, source.Tag, tagList(series))
-		}
-		series = map[string]logSeries{s.tag: s}
+	if _, holds, ok := result.Locate(source.Path); ok && len(files) == 0 && holds(new(result.Run)) {
+		return nil, fmt.Errorf("%s is a whole result, which can be compared only with another result, and without --unit, --tag, --from and --to; "+
+			"or choose a configuration in %s", source.Path, filepath.Join(source.Path, "runs"))
 	}
-	for _, tag := range slices.Sorted(maps.Keys(series)) {
-		runs := series[tag].runs
-		if len(runs) < len(files) {
-			l.note("Only %d of the %d logs in %s have values for %s.", len(runs), len(files), source.Path, tag)
-		}
-		if slices.ContainsFunc(runs, func(d *hist.Dist) bool { return percentile(d, 100) > hist.HighestNs }) {
-			l.note("%s has values above %v for %s; check the unit. A percentile above that limit is shown as the maximum.",
-				source.Path, time.Duration(hist.HighestNs), tag)
-		}
+	where := ""
+	if source.From > 0 || source.To > 0 {
+		where = " in the selected time"
 	}
-	return series, nil
+	return nil, cmp.Or(textfile.Mistaken(source.Path, textfile.IntervalLog), fmt.Errorf("%w: %s has no HdrHistogram log with values%s", ErrNothing, source.Path, where))
 }
 
-// logFiles returns path itself, or the logs in it if it is a directory.
+// logFiles returns path itself or, if it is a directory, the logs in it and in its runs.
 func logFiles(path string) (files []string, err error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return []string{path}, err
 	}
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
-		if filepath.Ext(e.Name()) == ".hlog" {
-			files = append(files, filepath.Join(path, e.Name()))
+		file := filepath.Join(path, e.Name())
+		if strings.HasSuffix(strings.TrimSuffix(file, ".gz"), ".hlog") {
+			files = append(files, file)
+		} else if _, err := os.Stat(filepath.Join(file, result.LogFile)); err == nil {
+			files = append(files, filepath.Join(file, result.LogFile))
 		}
 	}
 	return files, err
 }
 
-// readLog adds one run to the series of each tag in a log.
-func (l *Logs) readLog(path string, source LogSource, series map[string]logSeries) error {
-	text, err := os.ReadFile(path)
+func (s *Sources) readLog(path string, source Source) (log, error) {
+	text, err := textfile.ReadFile(path)
 	if err != nil {
-		return err
+		return log{}, err
 	}
-	sums := map[string]*hist.Dist{}
+	l := log{LogHeader: result.ReadLogHeader(text), path: path, tags: map[string]*hist.Dist{}}
+	if l.Own { // a unit is meant for the logs of other tools
+		source.Unit = time.Nanosecond
+	}
 	var origin *time.Duration
-	err = result.ScanLog(text, source.Unit, func(line result.LogLine) error {
+	err = result.ScanLog(text, cmp.Or(source.Unit, time.Nanosecond), func(line result.LogLine) error {
 		origin = cmp.Or(origin, &line.Start)
 		if at := max(line.Start-*origin, 0); at < source.From || source.To > 0 && at >= source.To || line.Values.Count() == 0 {
 			return nil
 		}
 		tag := cmp.Or(line.Tag, Untagged)
-		if sums[tag] == nil {
-			sums[tag] = new(hist.Dist)
+		if l.tags[tag] == nil {
+			l.tags[tag] = new(hist.Dist)
 		}
-		if sums[tag].Add(line.Values); sums[tag].Count() > hist.MaxCount {
+		if l.tags[tag].Add(line.Values); l.tags[tag].Count() > hist.MaxCount {
 			return fmt.Errorf("got more than %d values", hist.MaxCount)
 		}
-		series[tag] = logSeries{tag, series[tag].runs, series[tag].resolution.Coarser(line.Resolution)}
+		l.resolution = l.resolution.Coarser(line.Resolution)
 		return nil
 	})
 	if errors.Is(err, result.ErrTornLog) && origin != nil {
-		l.note("The last line of %s is incomplete, so that interval is missing.", path)
+		s.note("The last line of %s is incomplete, so that interval is missing.", path)
 	} else if err != nil {
-		return fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err)
+		return l, cmp.Or(textfile.Mistaken(path, textfile.IntervalLog), fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err))
 	}
-	for tag, sum := range sums {
-		s := series[tag]
-		s.runs = append(s.runs, sum.Clone())
-		series[tag] = s
+	for tag, sum := range l.tags {
+		l.tags[tag] = sum.Clone() // which is compact
 	}
-	return nil
-}
-
-func newLogPair(a, b logSeries) LogPair {
-	p := LogPair{
-		Tags:    [2]string{a.tag, b.tag},
-		Runs:    [2]int{len(a.runs), len(b.runs)},
-		Latency: [2]Latency{newLatency(a.runs), newLatency(b.runs)},
-	}
-	for _, percent := range []float64{50, 99, 99.9, 100} {
-		c := LogChange{
-			Statistic: fmt.Sprintf("p%v", percent),
-			Percent:   percent,
-			Values:    [2]time.Duration{percentile(p.Latency[0].Values, percent), percentile(p.Latency[1].Values, percent)},
-			Ratio:     unpairedRatio(a, b, percent),
-		}
-		switch percent {
-		case 99:
-			p.Verdict = c.Ratio.verdict(Worse, Better)
-		case 100:
-			c.Statistic = "max"
-		}
-		p.Changes = append(p.Changes, c)
-	}
-	return p
-}
-
-// unpairedRatio divides a percentile of b by that of a. The ratio is Unknown if the percentile is 0
-// or out of range in any run.
-func unpairedRatio(a, b logSeries, percent float64) *Ratio {
-	n := min(len(a.runs), len(b.runs))
-	var logs [2][]float64
-	rounding := 1.0
-	for side, s := range []logSeries{a, b} {
-		for _, d := range s.runs {
-			ns := float64(percentile(d, percent))
-			if ns == 0 || ns > hist.HighestNs && percent < 100 {
-				return &Ratio{Value: 1, Bound: Unknown, High: math.Inf(1), N: n}
-			}
-			logs[side] = append(logs[side], math.Log(ns))
-			rounding = max(rounding, 1+s.resolution.At(ns))
-		}
-	}
-	e := stat.RankSum(logs[0], logs[1], Confidence)
-	r := newRatio(e, e, n)
-	r.Low, r.High = r.Low/rounding, r.High*rounding
-	return r
+	return l, nil
 }

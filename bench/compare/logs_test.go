@@ -13,9 +13,9 @@ import (
 	"commitlab/bench/hist"
 )
 
-func loadLogs(t *testing.T, a, b LogSource) *Logs {
+func loadLogs(t *testing.T, a, b Source) *Sources {
 	t.Helper()
-	logs, err := LoadLogs(a, b)
+	logs, err := Compare(a, b)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func loadLogs(t *testing.T, a, b LogSource) *Logs {
 // The counts are those that HdrHistogram for Java reports for these logs. The maximum, in
 // microseconds, is the highest in their column Interval_Max. The V0 log has the start of the bucket
 // in that column (1568.670 ms), and the test expects its end.
-func TestLoadLogs_ReadsEveryEncoding(t *testing.T) {
+func TestCompare_ReadsEveryEncoding(t *testing.T) {
 	dir, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/HdrHistogram/hdrhistogram-go").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -36,21 +36,21 @@ func TestLoadLogs_ReadsEveryEncoding(t *testing.T) {
 		"jHiccup-2.0.7S.logV2.hlog": {48761, 1803551},
 		"ycsb.logV1.hlog":           {300056, 1546},
 	} {
-		source := LogSource{Path: filepath.Join(strings.TrimSpace(string(dir)), "test", name), Unit: 1}
-		l := loadLogs(t, source, source).Pairs[0].Latency[0]
+		source := Source{Path: filepath.Join(strings.TrimSpace(string(dir)), "test", name), Unit: 1}
+		l := loadLogs(t, source, source).Comparisons[0].Distributions[0].Sides[0]
 		if got := [2]int64{l.Count, l.Max.Round(time.Microsecond).Microseconds()}; got != want {
 			t.Errorf("%s: got the count and maximum %v, want %v", name, got, want)
 		}
 	}
-	source := LogSource{Path: "testdata/trailing-blank.hlog", Unit: 1}
-	if logs := loadLogs(t, source, source); len(logs.Notes) > 0 || logs.Pairs[0].Verdict != TooFewRuns {
+	source := Source{Path: "testdata/trailing-blank.hlog", Unit: 1}
+	if logs := loadLogs(t, source, source); len(logs.Notes) > 0 || logs.Comparisons[0].Rows[1].Cells[1].Verdict != TooFewValues {
 		t.Errorf("got %+v, want no notes and no verdict", logs)
 	}
 }
 
 // writeLogs writes six logs. For each tag, they have an interval of 1,000 values per second, with
 // the given durations. Each log ends with tail.
-func writeLogs(t *testing.T, tags, tail string, durations ...time.Duration) LogSource {
+func writeLogs(t *testing.T, tags, tail string, durations ...time.Duration) Source {
 	dir := t.TempDir()
 	var encoder hist.Encoder
 	for run := range 6 {
@@ -66,36 +66,56 @@ func writeLogs(t *testing.T, tags, tail string, durations ...time.Duration) LogS
 			t.Fatal(err)
 		}
 	}
-	return LogSource{Path: dir, Unit: 1}
+	return Source{Path: dir, Unit: 1}
 }
 
-func TestLoadLogs_ComparesTheSelectedTime(t *testing.T) {
+func TestCompare_ComparesTheSelectedTime(t *testing.T) {
 	a, b := writeLogs(t, "x", "", 2*ms, 2*ms, 2*ms), writeLogs(t, "y", "", time.Second, ms, 2*ms)
 	for want, window := range map[Verdict][2]time.Duration{Worse: {}, Same: {time.Second, 0}, Better: {time.Second, 2 * time.Second}} {
 		b.From, b.To = window[0], window[1]
-		if got := loadLogs(t, a, b).Pairs[0]; got.Verdict != want {
-			t.Errorf("%v: got %s with the ratio %+v, want %s", window, got.Verdict, got.Changes[1].Ratio, want)
+		if got := loadLogs(t, a, b).Comparisons[0].Rows[1].Cells[1]; got.Verdict != want {
+			t.Errorf("%v: got %s with the ratio %+v, want %s", window, got.Verdict, got.Ratio, want)
 		}
 	}
 }
 
-func TestLoadLogs_ReportsWhatItDoesNotCompare(t *testing.T) {
+func TestCompare_ReportsWhatItDoesNotCompare(t *testing.T) {
 	a := writeLogs(t, "x y", "", ms)
-	if logs := loadLogs(t, a, writeLogs(t, "y z", "Tag=y,1,1,0,HIS", ms)); len(logs.Pairs) != 1 || len(logs.Notes) != 8 {
-		t.Errorf("got %d pairs and the notes %q, want one pair, six torn logs and two other tags", len(logs.Pairs), logs.Notes)
+	if logs := loadLogs(t, a, writeLogs(t, "y z", "Tag=y,1,1,0,HIS", ms)); len(logs.Comparisons) != 1 || len(logs.Notes) != 8 {
+		t.Errorf("got %d pairs and the notes %q, want one pair, six torn logs and two other tags", len(logs.Comparisons), logs.Notes)
 	}
-	if _, err := LoadLogs(a, writeLogs(t, "x", "Tag=x,1,1,0,HIS\n", ms)); err == nil {
+	if _, err := Compare(a, writeLogs(t, "x", "Tag=x,1,1,0,HIS\n", ms)); err == nil {
 		t.Error("accepted a corrupt line")
 	}
-	for name, b := range map[string]LogSource{
+	for name, b := range map[string]Source{
 		"no log":        {Path: t.TempDir(), Unit: 1},
 		"no values":     writeLogs(t, "x", "# empty\n"),
 		"no common tag": writeLogs(t, "z", "", ms),
 		"unknown tag":   {Path: a.Path, Unit: 1, Tag: "z"},
 		"too late":      {Path: a.Path, Unit: 1, From: time.Hour},
 	} {
-		if _, err := LoadLogs(a, b); !errors.Is(err, ErrNothing) {
+		if _, err := Compare(a, b); !errors.Is(err, ErrNothing) {
 			t.Errorf("%s: got the error %v, want ErrNothing", name, err)
 		}
+	}
+}
+
+func TestCompare_ReadsCompressedLogs(t *testing.T) {
+	const dir = "../textfile/testdata"
+	c := loadLogs(t, Source{Path: dir}, Source{Path: dir + "/small.hlog.gz"}).Comparisons[0]
+	if cells := c.Rows[0].Cells; cells[0].Count == 0 || cells[0].Count != cells[1].Count {
+		t.Errorf("got %+v, want the same values from the directory and the file", cells)
+	}
+	_, err := Compare(Source{Path: dir}, Source{Path: dir + "/percentile-table.hgrm"})
+	if err == nil || !strings.Contains(err.Error(), "percentile") || !strings.Contains(err.Error(), "interval log") {
+		t.Errorf("got the error %v for a table of percentiles", err)
+	}
+}
+
+// These logs of an earlier version had different loads in their third steps, and were once compared
+// without a word. See github.com/sharkdp/hyperfine/issues/607 for the same kind of fault.
+func TestCompare_RefusesOwnLogsWithoutLoads(t *testing.T) {
+	if _, err := Compare(Source{Path: "testdata/step3-at-9100.hlog"}, Source{Path: "testdata/step3-at-12000.hlog"}); !errors.Is(err, ErrNothing) {
+		t.Errorf("got the error %v, want ErrNothing", err)
 	}
 }

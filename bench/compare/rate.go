@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -36,6 +37,9 @@ func (a Axis) Of(l result.Load) float64 {
 	}
 	return l.Offered
 }
+
+// compare orders loads by their rates along the axis.
+func (a Axis) compare(x, y result.Load) int { return cmp.Compare(a.Of(x), a.Of(y)) }
 
 // condition returns the part of the objective that asks for the offered rate.
 func (a Axis) condition() result.Condition {

@@ -16,7 +16,7 @@ const ms = time.Millisecond
 func step(offered, share float64, p99 time.Duration, changes ...func(*result.Step)) result.Step {
 	s := result.Step{
 		Load: result.Load{Offered: offered}, Achieved: offered * share, Dispatched: offered * share,
-		Latency: map[result.Metric]result.Summary{result.Append: {P99: p99}},
+		Latency: map[result.Metric]result.Summary{result.Append: {Count: 1000, P99: p99}, result.Destroy: {Count: 1, P50: p99}},
 	}
 	for _, change := range changes {
 		change(&s)

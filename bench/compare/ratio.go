@@ -10,10 +10,13 @@ import (
 // Confidence is the level of every interval.
 const Confidence = 0.95
 
+// MinRuns is the number of runs of each side that a verdict needs.
+const MinRuns = stat.MinRuns
+
 // A Ratio estimates a value of one configuration divided by that of another.
 type Ratio struct {
-	// Value is the Hodges–Lehmann estimate. If it rests on rates that are only bounds, it is a bound
-	// too: AtLeast, Below (read "at most") or Unknown.
+	// Value is the median of the paired ratios, or the Hodges–Lehmann estimate for unpaired runs. If it
+	// rests on rates that are only bounds, it is a bound too: AtLeast, Below (read "at most") or Unknown.
 	Value float64
 	Bound Bound
 	// Low and High are the ends of the confidence interval. Low is 0 and High is +Inf where the
@@ -48,7 +51,8 @@ const (
 	Worse        Verdict = "worse"
 	Same         Verdict = "the same"
 	Inconclusive Verdict = "inconclusive"
-	TooFewRuns   Verdict = "too few runs" // fewer than stat.MinRuns, so there is no verdict
+	TooFewRuns   Verdict = "too few runs"   // fewer than stat.MinRuns, so there is no verdict
+	TooFewValues Verdict = "too few values" // fewer than Statistic.Needs, so there is none either
 )
 
 const (
@@ -76,7 +80,7 @@ func (r Ratio) verdict(above, below Verdict) Verdict {
 type span struct{ low, high float64 }
 
 // logRatio returns the range of ln(b/a). The lower end is never +Inf, and the upper never -Inf, so
-// that means of either are defined.
+// that medians of either are defined.
 func logRatio(a, b span) (low, high float64) {
 	low, high = math.Log(b.low/a.high), math.Log(b.high/a.low)
 	if math.IsNaN(low) || math.IsInf(low, 1) {
@@ -98,7 +102,7 @@ func pairedRatio(a, b []span) *Ratio {
 	for i := range a {
 		lows[i], highs[i] = logRatio(a[i], b[i])
 	}
-	return newRatio(stat.SignedRank(lows, Confidence), stat.SignedRank(highs, Confidence), len(a))
+	return newRatio(stat.Sign(lows, Confidence), stat.Sign(highs, Confidence), len(a))
 }
 
 // newRatio combines the estimates from the lower and from the upper ends of n log ratios. Both

@@ -22,19 +22,15 @@ type Table struct {
 	// the lagging groups find nothing in the page cache. It is 0 for the real disk, and if the other
 	// load alone exceeds the disk.
 	DiskLimit float64 `json:"disk_limit,omitempty"`
-	// WithoutLogs says that the result has no latency logs, so the table has no latencies.
+	// WithoutLogs says that the result has no latency logs, so the table has no distributions.
 	WithoutLogs bool `json:"without_logs,omitempty"`
 	// Rows has the baseline first, and then the other configurations in the order of the study.
 	Rows []Row `json:"rows"`
-	// Effects has one element for each configuration that declares a technique.
+	// Latencies compares the configurations that have valid runs, at the highest step that they all
+	// sustained, or else at the lowest. A study of techniques has one comparison for each technique.
+	Latencies []*Comparison `json:"-"`
+	// Effects has one element for each configuration that declares a technique, if there is a ladder.
 	Effects []Effect `json:"effects,omitempty"`
-
-	// CommonStep is the index in Disk.Steps and Row.Steps at which latencies are compared. If
-	// Sustained is true, it is the step with the highest rate that all configurations with valid
-	// runs sustained, if possible with their merged percentiles within the objective. Otherwise there
-	// is no such step, and it is the one with the lowest rate.
-	CommonStep int  `json:"common_step"`
-	Sustained  bool `json:"sustained"`
 
 	// Failures lists the runs whose status is not OK, by block and configuration.
 	Failures []Failure `json:"failures,omitempty"`
@@ -44,8 +40,8 @@ type Table struct {
 	RunNotes []string `json:"run_notes,omitempty"`
 }
 
-// Operations lists the four latencies that the lab is about, in the order of display.
-var Operations = []result.Metric{result.Append, result.Dispatch, result.Lookup, result.Destroy}
+// Ladder reports whether the study has several steps. Otherwise the table has no highest rates.
+func (t *Table) Ladder() bool { return len(t.Disk.Steps) > 1 }
 
 // A Row holds the results of one configuration.
 type Row struct {
@@ -56,13 +52,13 @@ type Row struct {
 	Runs []RunRate `json:"runs"`
 
 	// Highest is the highest rate within the objective: the median of the runs.
-	Highest Rate `json:"highest_rate"`
+	Highest Rate `json:"highest_rate,omitzero"`
 	// Ratio is the highest rate divided by that of the baseline, and Verdict its meaning. They are
 	// nil and empty for the baseline, for a configuration that has its ratios in Table.Effects, and
 	// if no block has a valid run of both.
 	Ratio   *Ratio  `json:"ratio,omitempty"`
 	Verdict Verdict `json:"verdict,omitempty"`
-	Limit   Limit   `json:"limit"`
+	Limit   Limit   `json:"limit,omitzero"`
 	// DiskRatio and DiskVerdict compare the highest rate with that of the same configuration on the
 	// study's first disk.
 	DiskRatio   *Ratio  `json:"disk_ratio,omitempty"`
@@ -70,29 +66,21 @@ type Row struct {
 
 	// Steps has one element for each of Disk.Steps, even if no run reached it.
 	Steps []Step `json:"steps"`
-	// Pooled merges all steps. It has the metrics Destroy, DestroyService, AppendDeleting and
-	// AppendOther, since one step may have few deletions. The two Append metrics cover only the
-	// steps that met the objective, because the backlog of an overload would hide the difference.
-	Pooled map[result.Metric]Latency `json:"pooled"`
-	// Common holds the Operations and EndToEnd at Table.CommonStep, except that Destroy is pooled.
-	Common map[result.Metric]Latency `json:"common"`
-	// CommonRatios divides the p99 of each Common metric by that of the baseline, paired by block.
-	// Below 1 is faster. These ratios get no verdict.
-	CommonRatios map[result.Metric]*Ratio `json:"common_ratios,omitempty"`
 }
 
-// LatencyAt returns the latency of a metric at a step. Destroy latency is pooled over all steps.
-func (r *Row) LatencyAt(step int, m result.Metric) Latency {
-	if spansSteps(m) {
-		return r.Pooled[m]
+// side returns the valid runs of r, for comparing latencies.
+func (r *Row) side() Side {
+	s := Side{Name: r.Config}
+	for _, run := range r.Runs {
+		s.runs = append(s.runs, run.Run)
 	}
-	return r.Steps[step].Latency[m]
+	return s
 }
 
 // A RunRate is one valid run together with its highest rate.
 type RunRate struct {
 	Block   int         `json:"block"`
-	Highest Rate        `json:"highest_rate"`
+	Highest Rate        `json:"highest_rate,omitzero"`
 	Run     *result.Run `json:"-"` // its Intervals give latency over time
 
 	met, failed *result.Step // the steps on either side of the knee; one may be nil
@@ -121,9 +109,8 @@ type Step struct {
 	Cost    Cost                      `json:"cost"`
 }
 
-// A Latency is the distribution of one metric, merged over runs. Its Summary is the value of each
-// statistic wherever it appears. The zero value, which a map returns for a missing metric, has a
-// Count of 0.
+// A Latency is the distribution of one metric, merged over runs. The zero value, which a map returns
+// for a missing metric, has a Count of 0.
 type Latency struct {
 	result.Summary
 	// LowestP99 and HighestP99 give the spread between the runs.
@@ -133,11 +120,8 @@ type Latency struct {
 }
 
 // Few reports whether there are too few values to estimate a percentile (0 to 100), which must then
-// be marked. A percentile needs about four values above it: 440 in all for p99, and 4,400 for
-// p99.9. The maximum is never marked.
-func (l Latency) Few(percent float64) bool {
-	return percent < 100 && float64(l.Count)*(100-percent) < 439.99
-}
+// be marked.
+func (l Latency) Few(percent float64) bool { return l.Count < Statistic{Percentile: percent}.Needs() }
 
 // Cost holds the resources that a step used, over all runs together.
 type Cost struct {

@@ -12,7 +12,7 @@ import (
 // addConfig appends a row that starts with the name of the i-th configuration, in its color.
 func (g *grid) addConfig(t *compare.Table, i int, texts ...string) []cell {
 	row := g.add(append([]string{t.Rows[i].Config}, texts...)...)
-	row[0].Class = "key " + chart.Class(i)
+	row[0].Class = "key " + configColors(t)[t.Rows[i].Config]
 	return row
 }
 
@@ -83,12 +83,12 @@ func diskTitle(t *compare.Table) string {
 	if m.Seek > 0 {
 		seek = "seek " + m.Seek.String()
 	}
-	limit := "the workload exceeds the disk at any " + string(t.Axis)
+	limit := "; the workload exceeds the disk at any " + string(t.Axis)
 	if t.DiskLimit > 0 {
-		limit = "the disk's limit is " + diskLimit(t)
+		limit = "; the disk's limit is " + diskLimit(t)
 	}
 	throughput := strconv.FormatFloat(m.BytesPerSecond/(1<<20), 'g', 4, 64) + " MiB/s"
-	return fmt.Sprintf("On emulated %s (%s); %s", t.Disk, joinKnown(iops, throughput, m.Latency.String(), seek, m.FileSystem), limit)
+	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, joinKnown(iops, throughput, m.Latency.String(), seek, m.FileSystem), limit)
 }
 
 func diskLimit(t *compare.Table) string {
@@ -107,38 +107,4 @@ func diskComparison(t *compare.Table) string {
 		return ""
 	}
 	return fmt.Sprintf("Ratio to the disk %s: %s", t.Study.Disks[0], strings.Join(parts, "; "))
-}
-
-// commonTitle introduces commonGrid.
-func commonTitle(t *compare.Table) string {
-	which := "which all sustained"
-	switch {
-	case !t.Sustained && len(t.Rows) == 1:
-		which = "which was not sustained"
-	case !t.Sustained:
-		which = "which not all sustained"
-	case len(t.Rows) == 1:
-		which = "which was sustained"
-	}
-	return fmt.Sprintf("p99 latency at %s, %s (destroy: all steps)", rate(t.Axis, t.Axis.Of(t.Disk.Steps[t.CommonStep])), which)
-}
-
-// commonGrid has the latencies of each configuration at the common step.
-func commonGrid(t *compare.Table) *grid {
-	names := []string{"<configuration", "achieved"}
-	for _, m := range headline {
-		names = append(names, metricName(m))
-	}
-	g := newGrid(names...)
-	for i, row := range t.Rows {
-		if len(row.Runs) == 0 {
-			continue
-		}
-		texts := []string{achieved(t.Axis, row.Steps[t.CommonStep])}
-		for _, m := range headline {
-			texts = append(texts, p99Of(row, m, row.Common[m]))
-		}
-		g.addConfig(t, i, texts...)
-	}
-	return g
 }

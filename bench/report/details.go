@@ -37,7 +37,7 @@ func details(t *compare.Table) []detail {
 					percent(c.CPUBusy), percent(c.DeviceBusy), percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall),
 				}
 			})},
-		{"Puts during deletions", "The latency of the puts that overlapped the deletion of a file and of all others, in the steps that met the objective.", deletionGrid(t)},
+		{"All latencies", "All runs of a step together, so one slow run can lift a value. " + fewNote, allLatencies(t)},
 		{"The lab", "Lateness is the time from when a put was due until the generator noticed it. It is part of every response time. CPU times are per message.",
 			perStep(t, []string{"lateness p50", "lateness p99", "lateness max", "append p99", "generator CPU", "emulator CPU"}, func(s compare.Step) []string {
 				l := s.Latency[result.Lateness]
@@ -45,9 +45,9 @@ func details(t *compare.Table) []detail {
 				if t.Disk.Model != nil {
 					emulator = duration(s.Cost.EmulatorCPU)
 				}
-				return []string{percentile(l, 50, l.P50), p99(l), percentile(l, 100, l.Max), p99(s.Latency[result.Append]), duration(s.Cost.GeneratorCPU), emulator}
+				return []string{percentile(l, 50), p99(l), percentile(l, 100), p99(s.Latency[result.Append]), duration(s.Cost.GeneratorCPU), emulator}
 			})},
-		{"Runs", "A block runs every configuration once. Ratios compare the runs of the same block.", runGrid(t)},
+		{"Runs", "A block runs every configuration once. Ratios compare the runs of the same block. " + fewNote, runGrid(t)},
 	}
 }
 
@@ -66,61 +66,56 @@ func perStep(t *compare.Table, names []string, texts func(compare.Step) []string
 	return g
 }
 
-// serviceOf maps a response time to the part of it that was spent in the store.
-var serviceOf = map[result.Metric]result.Metric{result.Append: result.AppendService, result.Lookup: result.LookupService, result.Destroy: result.DestroyService}
-
-// stepGrid has the statistics of every operation at a step. The table has ratios only for the
-// common step.
-func stepGrid(t *compare.Table, step int) *grid {
-	names := slices.Concat([]string{"<configuration", "<operation"}, statisticNames, []string{"service p99"})
-	compared := step == t.CommonStep && len(t.Rows) > 1
-	if compared {
-		names = append(names, "<p99 ratio (95 % CI)")
-	}
-	g := newGrid(names...)
-	for _, m := range headline {
-		for i, row := range t.Rows {
-			l := row.LatencyAt(step, m)
-			if slices.Contains(row.Store.Unmeasured, m) {
-				g.addConfig(t, i, metricName(m), notMeasured)
+// allLatencies has every metric at the steps at which latencies are compared.
+func allLatencies(t *compare.Table) *grid {
+	g := newGrid("<configuration", "offered", "<metric", "p50", "p99", "p99.9", "max", "count")
+	for step, load := range t.Disk.Steps {
+		if !slices.ContainsFunc(t.Latencies, func(c *compare.Comparison) bool { return c.Load == load }) {
+			continue
+		}
+		for _, m := range result.Metrics {
+			for i, row := range t.Rows {
+				if l := row.Steps[step].Latency[m]; l.Count > 0 {
+					g.addConfig(t, i, rate(t.Axis, t.Axis.Of(load)), metricName(m), percentile(l, 50), p99(l), percentile(l, 99.9), percentile(l, 100), chart.Count(l.Count))
+				}
 			}
-			if l.Count == 0 {
-				continue
-			}
-			texts := slices.Concat([]string{metricName(m)}, statistics(l), []string{p99Of(row, serviceOf[m], row.LatencyAt(step, serviceOf[m]))})
-			if compared && i > 0 {
-				texts = append(texts, ratio(row.CommonRatios[m]))
-			}
-			g.addConfig(t, i, texts...)
 		}
 	}
 	return g
 }
 
-func deletionGrid(t *compare.Table) *grid {
-	g := newGrid(append([]string{"<configuration", "<puts"}, statisticNames...)...)
-	for i, row := range t.Rows {
-		if deleting := row.Pooled[result.AppendDeleting]; deleting.Count > 0 {
-			g.addConfig(t, i, append([]string{"during a deletion"}, statistics(deleting)...)...)
-			g.addConfig(t, i, append([]string{"others"}, statistics(row.Pooled[result.AppendOther])...)...)
-		}
-	}
-	return g
-}
-
+// runGrid has the values from which the medians and ratios are computed.
 func runGrid(t *compare.Table) *grid {
-	g := newGrid("<configuration", "block", "highest rate", "steps", "memory limit", "<status")
+	names := []string{"highest rate"}
+	values := func(r compare.RunRate) []string { return []string{highestRate(t.Axis, r.Highest)} }
+	if !t.Ladder() {
+		names = nil
+		for _, s := range compare.Statistics {
+			names = append(names, rowName(new(compare.Comparison), s))
+		}
+		values = func(r compare.RunRate) (texts []string) {
+			for _, s := range compare.Statistics {
+				l := r.Run.Steps[0].Latency[s.Metric]
+				texts = append(texts, cellValue(s, compare.Cell{Count: l.Count, Value: l.At(s.Percentile)}))
+			}
+			return texts
+		}
+	}
+	g := newGrid(slices.Concat([]string{"<configuration", "block", "<status", "memory limit"}, names)...)
 	for i, row := range t.Rows {
 		for _, r := range row.Runs {
-			limit := "none"
+			limit, status := "none", joinKnown(string(r.Run.Status), r.Run.Error)
 			if r.Run.MemoryLimitBytes > 0 {
 				limit = host.Size(r.Run.MemoryLimitBytes)
 			}
-			g.addConfig(t, i, fmt.Sprint(r.Block), highestRate(t.Axis, r.Highest), fmt.Sprint(len(r.Run.Steps)), limit, joinKnown(string(r.Run.Status), r.Run.Error))
+			if r.Run.Busy {
+				status += ", busy machine"
+			}
+			g.addConfig(t, i, append([]string{fmt.Sprint(r.Block), status, limit}, values(r)...)...)
 		}
 		for _, f := range t.Failures {
 			if f.Config == row.Config && !f.Valid {
-				g.addConfig(t, i, fmt.Sprint(f.Block), "excluded", "", "", joinKnown(string(f.Status), f.Error))
+				g.addConfig(t, i, fmt.Sprint(f.Block), joinKnown("excluded", string(f.Status), f.Error))
 			}
 		}
 	}

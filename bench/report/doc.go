@@ -1,5 +1,5 @@
 // Package report presents a [compare.Table]: as a short answer for the terminal ([Text]), as one
-// self-contained page ([HTML]), and in the formats of other tools ([Export]).
+// self-contained page ([WriteHTML]), and in the formats of other tools ([Export]).
 //
 // It only formats. Every statistic comes from the table, so it has the same value wherever it
 // appears, and the same table always gives the same bytes.

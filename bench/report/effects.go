@@ -23,7 +23,7 @@ const (
 		"CPU time and bytes written are per message."
 )
 
-// hasEffects reports whether a study compares techniques. Their effects are then its answer. All
+// hasEffects reports whether a ladder compares techniques. Their effects are then its answer. All
 // tables of a study list the same techniques.
 func hasEffects(tables []*compare.Table) bool { return len(tables[0].Effects) > 0 }
 
@@ -35,7 +35,7 @@ func effectsText(w io.Writer, tables []*compare.Table) error {
 		g := newGrid("<disk "+t.Disk.String(), "<highest rate", "<verdict", "p99", "mem", "CPU", "bytes")
 		for _, e := range t.Effects {
 			g.add(e.Name, factorWithInterval(e.Rate), string(e.Verdict),
-				markedFactor(e.P99)+fewMarkOf(e), markedFactor(e.Memory), markedFactor(e.StoreCPU), markedFactor(e.WrittenBytes))
+				markedFactor(e.Latency)+fewMarkOf(e), markedFactor(e.Memory), markedFactor(e.StoreCPU), markedFactor(e.WrittenBytes))
 		}
 		sections = append(sections, g.lines())
 	}
@@ -56,10 +56,10 @@ func effectsGrid(tables []*compare.Table) *grid {
 	for i := range tables[0].Effects {
 		for _, t := range tables {
 			e, where := t.Effects[i], "no common step"
-			if e.Step >= 0 {
-				where = metricName(e.Helps) + " at " + rate(t.Axis, t.Axis.Of(t.Disk.Steps[e.Step]))
+			if e.Load != nil {
+				where = metricName(e.Helps) + " at " + rate(t.Axis, t.Axis.Of(*e.Load))
 			}
-			cells := g.add(e.Name, t.Disk.String(), factorWithInterval(e.Rate), string(e.Verdict), factorWithInterval(e.P99)+fewMarkOf(e), where,
+			cells := g.add(e.Name, t.Disk.String(), factorWithInterval(e.Rate), string(e.Verdict), factorWithInterval(e.Latency)+fewMarkOf(e), where,
 				factorWithInterval(e.Memory), factorWithInterval(e.StoreCPU), factorWithInterval(e.WrittenBytes), e.Call)
 			cells[3].Class = verdictClass(e.Verdict)
 		}
@@ -77,13 +77,13 @@ func effectsFigure(tables []*compare.Table) chart.Figure {
 		for _, t := range tables {
 			e := t.Effects[i]
 			rateRow.Estimates = append(rateRow.Estimates, estimate(t.Disk.String(), e.Rate, false))
-			p99Row.Estimates = append(p99Row.Estimates, estimate(t.Disk.String()+", "+metricName(e.Helps), e.P99, e.Few))
+			p99Row.Estimates = append(p99Row.Estimates, estimate(t.Disk.String()+", "+metricName(e.Helps), e.Latency, e.LatencyVerdict == compare.TooFewValues))
 		}
 		rates.Rows, p99s.Rows = append(rates.Rows, rateRow), append(p99s.Rows, p99Row)
 	}
 	f := chart.Figure{Panels: []chart.Panel{rates, p99s}}
-	for _, t := range tables {
-		f.Legend = append(f.Legend, "disk "+t.Disk.String())
+	for i, t := range tables {
+		f.Legend = append(f.Legend, chart.Key{Name: "disk " + t.Disk.String(), Class: chart.Class(i)})
 	}
 	return f
 }
@@ -98,7 +98,7 @@ func estimate(name string, r *compare.Ratio, few bool) chart.Estimate {
 // exportMarkdown writes the table of effects together with its conditions.
 func exportMarkdown(w io.Writer, tables []*compare.Table) error {
 	if !hasEffects(tables) {
-		return errors.New("export: the format markdown is the table of techniques, but no configuration of this study declares one")
+		return errors.New("export: the format markdown is the table of techniques, which needs a study with techniques and several steps")
 	}
 	conditions := []string{question(tables[0]), workload(tables[0]), method(tables)}
 	for _, t := range tables {
@@ -118,7 +118,7 @@ func exportMarkdown(w io.Writer, tables []*compare.Table) error {
 }
 
 func fewMarkOf(e compare.Effect) string {
-	if e.Few && e.P99 != nil {
+	if e.LatencyVerdict == compare.TooFewValues && e.Latency != nil {
 		return fewMark
 	}
 	return ""
@@ -129,7 +129,9 @@ func factor(v float64) string {
 	switch {
 	case math.IsInf(v, 1):
 		return "∞"
-	case v < 0.1 || v >= 10:
+	case v < 0.01:
+		return chart.Significant(v, 1)
+	case v >= 10:
 		return chart.Significant(v, 2)
 	}
 	return strconv.FormatFloat(v, 'f', 2, 64)

@@ -32,16 +32,16 @@ func techniques() *result.Result {
 func TestEffects_DivideWithByWithout(t *testing.T) {
 	table := analyze(t, techniques())[0]
 	removed, added, starved := table.Effects[0], table.Effects[1], table.Effects[2]
-	if removed.Verdict != compare.Better || removed.P99.Value > 0.5 || removed.StoreCPU.High >= 1 || math.Abs(removed.Memory.Value-2) > 1e-9 {
-		t.Errorf("the removed technique is %s, with the p99 %+v, CPU time %+v and memory %+v", removed.Verdict, removed.P99, removed.StoreCPU, removed.Memory)
+	if removed.Verdict != compare.Better || removed.Latency.Value > 0.5 || removed.StoreCPU.High >= 1 || math.Abs(removed.Memory.Value-2) > 1e-9 {
+		t.Errorf("the removed technique is %s, with the p99 %+v, CPU time %+v and memory %+v", removed.Verdict, removed.Latency, removed.StoreCPU, removed.Memory)
 	}
-	if added.Verdict != compare.Worse || added.Rate.Low > 0.5 || added.Rate.High < 0.5 || !added.Few || removed.Few {
-		t.Errorf("the added technique is %s, with the rate %+v; few values: %t and %t", added.Verdict, added.Rate, added.Few, removed.Few)
+	if added.Verdict != compare.Worse || added.Rate.Low > 0.5 || added.Rate.High < 0.5 || added.LatencyVerdict == "" {
+		t.Errorf("the added technique is %s, with the rate %+v; its latency is %q", added.Verdict, added.Rate, added.LatencyVerdict)
 	}
-	if got := table.Disk.Steps[removed.Step].Offered; got != 40_000 {
+	if got := removed.Load.Offered; got != 40_000 {
 		t.Errorf("the first pair is compared at %v/s, want the highest step that both sustained", got)
 	}
-	if starved.Verdict != compare.Worse || starved.Step != -1 || starved.P99 != nil || starved.Memory != nil {
+	if starved.Verdict != compare.Worse || starved.Load != nil || starved.Latency != nil || starved.Memory != nil {
 		t.Errorf("without a common step, got %+v", starved)
 	}
 	if removed.WrittenBytes != nil || table.Rows[3].Ratio != nil {
@@ -56,7 +56,7 @@ func TestEffects_AreTheAnswerInEveryFormat(t *testing.T) {
 		t.Errorf("a line is too long:\n%s", text)
 	}
 	markdown := export(t, "markdown", tables)
-	for format, got := range map[string]string{"text": text, "page": render(t, HTML, tables), "svg": export(t, "svg", tables), "markdown": markdown} {
+	for format, got := range map[string]string{"text": text, "page": html(t, tables), "svg": export(t, "svg", tables), "markdown": markdown} {
 		for _, e := range tables[1].Effects {
 			if !strings.Contains(got, e.Name) || !strings.Contains(got, factorWithInterval(e.Rate)) || !strings.Contains(got, "gp3") || strings.Contains(got, "NaN") {
 				t.Errorf("the %s does not show the effect of %s on gp3", format, e.Name)

@@ -1,12 +1,16 @@
 package report
 
 import (
+	"cmp"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
@@ -15,11 +19,13 @@ import (
 
 // Export writes the tables of a study in one of these formats:
 //
-//	json      the study and its tables; for a single run also highest_rate and steps at the top level
+//	json      the latencies, the study and its tables; for a single run also its steps, and its
+//	          highest_rate if there are several
 //	csv       a line for each disk, configuration, step and metric
 //	bench     the Go benchmark format, with one sample for each run, for benchstat
-//	svg       the chart of the techniques if there are any, or else of p99 against offered load
-//	markdown  the table of the techniques with its conditions; an error if there are none
+//	svg       the four percentile plots, followed by p99 against offered load if there is a ladder;
+//	          for a ladder that compares techniques, their chart
+//	markdown  the table of such techniques with its conditions; an error if there are none
 func Export(w io.Writer, format string, tables []*compare.Table) error {
 	switch format {
 	case "json":
@@ -36,12 +42,49 @@ func Export(w io.Writer, format string, tables []*compare.Table) error {
 	return fmt.Errorf("export: unknown format %q; use json, csv, bench, svg or markdown", format)
 }
 
-// singleRun is the answer of a study that has one run. If the run is not valid, HighestRate is null
-// and there are no steps.
+// singleRun is the answer of a study that has one run. If the run is not valid, it has no steps.
 type singleRun struct {
-	HighestRate *float64      `json:"highest_rate"`
+	HighestRate *float64      `json:"highest_rate,omitempty"`
 	Bound       compare.Bound `json:"highest_rate_bound,omitempty"`
 	Steps       []result.Step `json:"steps"`
+}
+
+// jsonLatency is one cell of a comparison. A number that is not known is omitted.
+type jsonLatency struct {
+	Metric     result.Metric   `json:"metric"`
+	Percentile float64         `json:"percentile"`
+	Config     string          `json:"config"`
+	Disk       string          `json:"disk"`
+	Offered    float64         `json:"offered"`
+	Count      int64           `json:"count"` // in all runs together
+	Value      *time.Duration  `json:"value_ns,omitempty"`
+	Lateness   time.Duration   `json:"lateness_ns,omitempty"`
+	Baseline   string          `json:"baseline,omitempty"`
+	Ratio      float64         `json:"ratio,omitempty"`
+	Low        float64         `json:"low,omitempty"`
+	High       float64         `json:"high,omitempty"`
+	Verdict    compare.Verdict `json:"verdict,omitempty"`
+}
+
+func jsonLatencies(c *compare.Comparison) (all []jsonLatency) {
+	for _, row := range c.Rows {
+		for i, cell := range row.Cells {
+			l := jsonLatency{
+				Metric: row.Metric, Percentile: row.Percentile, Config: c.Sides[i].Name, Disk: c.Disk.String(), Offered: c.Load.Offered,
+				Count: cell.Count, Lateness: cell.Lateness, Verdict: cell.Verdict,
+			}
+			if cell.Count > 0 {
+				l.Value = &cell.Value
+			}
+			if r := cell.Ratio; r != nil && r.Bound == compare.Exact {
+				if l.Baseline, l.Ratio, l.Low = c.Sides[0].Name, r.Value, r.Low; !math.IsInf(r.High, 1) {
+					l.High = r.High
+				}
+			}
+			all = append(all, l)
+		}
+	}
+	return all
 }
 
 func exportJSON(w io.Writer, tables []*compare.Table) error {
@@ -49,18 +92,28 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 	t := tables[0]
 	if runs := t.Rows[0].Runs; len(tables) == 1 && len(t.Rows) == 1 && len(runs) <= 1 {
 		single = &singleRun{Steps: []result.Step{}}
-		if len(runs) == 1 {
-			single = &singleRun{&runs[0].Highest.Value, runs[0].Highest.Bound, runs[0].Run.Steps}
+		for _, run := range runs {
+			if single.Steps = run.Run.Steps; t.Ladder() {
+				single.HighestRate, single.Bound = &run.Highest.Value, run.Highest.Bound
+			}
+		}
+	}
+	latencies, notes := []jsonLatency{}, []string{}
+	for _, t := range tables {
+		for _, c := range t.Latencies {
+			latencies, notes = append(latencies, jsonLatencies(c)...), append(notes, latencyNotes(c)...)
 		}
 	}
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
 	return e.Encode(struct {
+		Latencies []jsonLatency `json:"latencies"`
+		Notes     []string      `json:"notes"`
 		*singleRun
 		Dirs   []string         `json:"dirs"`
 		Study  result.Study     `json:"study"`
 		Tables []*compare.Table `json:"tables"`
-	}{single, t.Dirs, t.Study, tables})
+	}{latencies, append(notes, warnings(tables)...), single, t.Dirs, t.Study, tables})
 }
 
 func exportCSV(w io.Writer, tables []*compare.Table) error {
@@ -77,24 +130,26 @@ func exportCSV(w io.Writer, tables []*compare.Table) error {
 }
 
 func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
-	add := func(step []string, latencies map[result.Metric]compare.Latency) {
+	highest := ""
+	if row.Highest.Bound != "" {
+		highest = number(row.Highest.Value)
+	}
+	for i, s := range row.Steps {
 		for _, m := range result.Metrics {
-			l := latencies[m]
+			l := s.Latency[m]
 			if l.Count == 0 {
 				continue
 			}
-			record := append([]string{row.Config, d.String(), number(row.Highest.Value), string(row.Highest.Bound)}, step...)
-			record = append(record, string(m))
+			record := []string{
+				row.Config, d.String(), highest, string(row.Highest.Bound), strconv.Itoa(i + 1), number(s.Offered), number(s.Achieved),
+				number(s.CatchUpOffered), number(s.CatchUpAchieved), strconv.Itoa(s.Reached), strconv.Itoa(s.Met), string(m),
+			}
 			for _, n := range []int64{l.Count, int64(l.P50), int64(l.P99), int64(l.P999), int64(l.Max)} {
 				record = append(record, strconv.FormatInt(n, 10))
 			}
 			records = append(records, record)
 		}
 	}
-	for i, s := range row.Steps {
-		add([]string{strconv.Itoa(i + 1), number(s.Offered), number(s.Achieved), number(s.CatchUpOffered), number(s.CatchUpAchieved), strconv.Itoa(s.Reached), strconv.Itoa(s.Met)}, s.Latency)
-	}
-	add([]string{"pooled", "", "", "", "", "", ""}, row.Pooled)
 	return records
 }
 
@@ -128,15 +183,17 @@ func writeBenchmarks(b *strings.Builder, axis compare.Axis, row compare.Row) {
 		unit = "B/s"
 	}
 	for _, r := range row.Runs {
-		if r.Highest.Bound != compare.Exact {
-			fmt.Fprintf(b, "# the next rate is a bound (%s)\n", r.Highest.Bound)
+		if bound := r.Highest.Bound; bound != "" {
+			if bound != compare.Exact {
+				fmt.Fprintf(b, "# the next rate is a bound (%s)\n", bound)
+			}
+			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s %s\n", config, number(r.Highest.Value), unit)
 		}
-		fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s %s\n", config, number(r.Highest.Value), unit)
 		for i, s := range r.Run.Steps {
 			fmt.Fprintf(b, "BenchmarkStep/config=%s/step=%d/offered=%s 1 %s msgs/s", config, i+1, number(axis.Of(s.Load)), number(s.Achieved))
-			for _, metric := range headline {
-				if l := s.Latency[metric]; l.Count > 0 {
-					fmt.Fprintf(b, " %d %s-p99-ns/op", l.P99, metricName(metric))
+			for _, st := range append(slices.Clone(compare.Statistics), compare.Statistic{Metric: result.EndToEnd, Percentile: 99}) {
+				if l := s.Latency[st.Metric]; l.Count > 0 {
+					fmt.Fprintf(b, " %d %s-p%v-ns/op", l.At(st.Percentile), strings.ReplaceAll(metricName(st.Metric), " ", "-"), st.Percentile)
 				}
 			}
 			b.WriteByte('\n')
@@ -150,15 +207,28 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 		_, err := io.WriteString(w, chart.Standalone(effectsTitle, conditions+effectsCaption, effectsFigure(tables)))
 		return err
 	}
-	var figures []chart.Figure
-	for _, t := range tables {
-		figures = append(figures, loadFigure(t))
+	if tables[0].WithoutLogs {
+		return errNoLogs
 	}
-	_, err := io.WriteString(w, chart.Standalone(question(tables[0]), conditions+loadCaption, figures...))
+	var figures, ladders []chart.Figure
+	title := ""
+	for _, t := range tables {
+		for _, c := range t.Latencies {
+			f := latencyFigure(c, configColors(t))
+			if title = cmp.Or(title, latencyTitle(c)); title != latencyTitle(c) {
+				f.Title = latencyTitle(c)
+			}
+			figures = append(figures, f)
+		}
+		if t.Ladder() {
+			f := loadFigure(t)
+			f.Title = question(t)
+			ladders = append(ladders, f)
+		}
+	}
+	_, err := io.WriteString(w, chart.Standalone(title, conditions+latencyCaption, append(figures, ladders...)...))
 	return err
 }
-
-const loadCaption = "Bands span the runs; hollow points have too few runs or values."
 
 // loadFigure returns the main chart of a disk, with the highest rates in its legend.
 func loadFigure(t *compare.Table) (f chart.Figure) {
@@ -170,7 +240,7 @@ func loadFigure(t *compare.Table) (f chart.Figure) {
 		if len(row.Runs) > 0 {
 			answer = highestRate(t.Axis, row.Highest)
 		}
-		f.Legend = append(f.Legend, onDisk(row.Config, t)+": "+answer)
+		f.Legend = append(f.Legend, chart.Key{Name: onDisk(row.Config, t) + ": " + answer, Class: configColors(t)[row.Config]})
 	}
 	return f
 }

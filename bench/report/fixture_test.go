@@ -3,6 +3,7 @@ package report
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -25,7 +26,7 @@ func synthetic(blocks int, models ...model) *result.Result {
 	r := &result.Result{Study: result.Study{
 		Name: "quick", Command: "loadgen", Blocks: blocks, Disks: []result.Disk{{}}, Objective: result.DefaultObjective,
 		Machine:  host.Facts{OS: "linux", Arch: "amd64", CPUs: 2, MemoryBytes: 24 << 30, Dir: host.Volume{FileSystem: "ext4"}},
-		Workload: result.Workload{Name: "broker", Summary: "64 queues, 1 KiB bodies, asynchronous flush, 1 GiB of log in 256 MiB of memory"},
+		Workload: result.Workload{Name: "broker", Summary: "64 queues, 1 KiB bodies, asynchronous flush, 1 GiB of log in 256 MiB of memory", LogBytes: 1 << 30, FileBytes: 16 << 20},
 	}}
 	for _, rate := range []float64{10e3, 16e3, 25e3, 40e3, 63e3, 100e3, 160e3} {
 		r.Study.Disks[0].Steps = append(r.Study.Disks[0].Steps, result.Load{Duration: 1500 * time.Millisecond, Offered: rate})
@@ -38,6 +39,16 @@ func synthetic(blocks int, models ...model) *result.Result {
 		for _, m := range models {
 			r.Runs = append(r.Runs, m.run(&r.Study, block, random))
 		}
+	}
+	return r
+}
+
+// oneLoad keeps only the first step of a study.
+func oneLoad(r *result.Result) *result.Result {
+	r.Study.Disks[0].Steps = r.Study.Disks[0].Steps[:1]
+	for _, run := range r.Runs {
+		run.Steps = run.Steps[:1]
+		run.Intervals = slices.DeleteFunc(run.Intervals, func(i result.Interval) bool { return i.Step > 0 })
 	}
 	return r
 }

@@ -41,25 +41,37 @@ func (g *grid) add(texts ...string) []cell {
 	return row
 }
 
-// lines returns the header and the rows as aligned text. The first column is shortened if that
-// makes them fit the terminal.
-func (g *grid) lines() []string {
-	const gap, narrowest = 2, 16
+// gap is the number of spaces between two columns.
+const gap = 2
+
+// layout returns the header followed by the rows, the width of each column, and the total width.
+func (g *grid) layout() (rows [][]cell, widths []int, total int) {
 	header := make([]cell, len(g.Columns))
 	for i, c := range g.Columns {
 		header[i].Text = c.Name
 	}
-	rows := append([][]cell{header}, g.Rows...)
-	widths, others := make([]int, len(g.Columns)), 0
-	for _, row := range rows {
-		for i, c := range row {
-			widths[i] = max(widths[i], columns(c.Text))
+	rows, widths = append([][]cell{header}, g.Rows...), make([]int, len(g.Columns))
+	for i := range widths {
+		for _, row := range rows {
+			widths[i] = max(widths[i], columns(row[i].Text))
 		}
+		total += gap + widths[i]
 	}
-	for _, w := range widths[1:] {
-		others += gap + w
-	}
-	widths[0] = min(widths[0], max(maxColumns-others, narrowest))
+	return rows, widths, total - gap
+}
+
+// fits reports whether the terminal has room for every column.
+func (g *grid) fits() bool {
+	_, _, total := g.layout()
+	return total <= maxColumns
+}
+
+// lines returns the header and the rows as aligned text. The first column is shortened if that
+// makes them fit the terminal.
+func (g *grid) lines() []string {
+	const narrowest = 16
+	rows, widths, total := g.layout()
+	widths[0] = min(widths[0], max(widths[0]+maxColumns-total, narrowest))
 
 	var lines []string
 	for _, row := range rows {

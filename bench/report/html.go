@@ -4,7 +4,6 @@ import (
 	"bytes"
 	_ "embed"
 	"html/template"
-	"io"
 	"slices"
 
 	"commitlab/bench/compare"
@@ -21,83 +20,107 @@ var (
 	pageCSS string
 
 	pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{
-		"svg":   func(p chart.Panel) template.HTML { return template.HTML(p.SVG()) }, // SVG escapes its text
-		"class": chart.Class,
+		"svg": func(p chart.Panel) template.HTML { return template.HTML(p.SVG()) }, // SVG escapes its text
+		"css": func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
 	}).Parse(pageHTML))
 )
 
 // A page holds what page.html shows.
 type page struct {
-	CSS                                       template.CSS
-	Name, Question, Workload, Method, FewNote string
-	Warnings                                  []string
-	Effects                                   *effectsSection // nil unless the study compares techniques
-	Disks                                     []diskSection
-	Facts                                     []fact
+	Name      string
+	Before    []string // the conditions, which precede the first table
+	Warnings  []string // follow the first table
+	Latencies []latencySection
+	Effects   *effectsSection // nil unless the study compares the rates of techniques
+	Disks     []diskSection
+	Facts     []fact
 }
 
-// An effectsSection opens the page of a study of techniques.
-type effectsSection struct {
+// A latencySection shows one comparison of latencies.
+type latencySection struct {
+	Title, Legend string
+	Grid          *grid
+	Notes         []string
+	Figure        figure
+}
+
+// A figure is a chart with its caption.
+type figure struct {
 	chart.Figure
-	Title, Caption, Note string
-	Grid                 *grid
+	Caption string
+}
+
+// An effectsSection summarizes a study of techniques.
+type effectsSection struct {
+	Title, Note string
+	Figure      figure
+	Grid        *grid
 }
 
 // A diskSection holds the part of a page that is repeated for each disk.
 type diskSection struct {
-	*compare.Table
-	Title, Comparison, CommonTitle string
-	On                             string // names the disk after a heading
-	Evidence                       []string
-	Answer, Common                 *grid
-	LoadPlots, TimePlots           []chart.Plot
-	Choices                        []stepChoice
-	Details                        []detail
+	On       string // names the disk after a heading
+	Rates    *ratesSection
+	Time     figure
+	Details  []detail
+	RunNotes []string
 }
 
-// A stepChoice is a step whose distributions the reader can choose to see.
-type stepChoice struct {
-	Index  int
-	Label  string
-	Chosen bool
-	Plots  []chart.Plot
-	Grid   *grid
+// A ratesSection shows the highest rates on one disk.
+type ratesSection struct {
+	Question, Disk, Comparison string
+	Answer                     *grid
+	Figure                     figure
+	Evidence                   []string
 }
 
-// HTML writes the report as one page that needs no other file.
-func HTML(w io.Writer, tables []*compare.Table) error {
-	t := tables[0]
-	p := page{
-		CSS: template.CSS(chart.CSS + pageCSS), Name: t.Study.Name, Question: keepUnits(question(t)), Workload: workload(t),
-		Method: method(tables), FewNote: fewNote, Warnings: warnings(tables), Facts: facts(t),
+func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
+	var sides []int
+	for i := range c.Sides {
+		sides = append(sides, i)
 	}
+	p.Latencies = append(p.Latencies, latencySection{
+		keepUnits(latencyTitle(c)), latencyLegend(c), latencyGrid(c, sides, false), latencyNotes(c), figure{latencyFigure(c, colors), latencyCaption},
+	})
+}
+
+// WriteHTML writes the report as one page that needs no other file. If that fails, an existing file
+// is unchanged.
+func WriteHTML(path string, tables []*compare.Table) error {
+	first := tables[0]
+	p := page{Name: first.Study.Name, Before: []string{workload(first), method(tables)}, Warnings: warnings(tables), Facts: facts(first)}
 	if hasEffects(tables) {
-		p.Effects = &effectsSection{effectsFigure(tables), effectsTitle, effectsCaption, effectsNote, effectsGrid(tables)}
+		p.Effects = &effectsSection{effectsTitle, effectsNote + " " + fewNote, figure{effectsFigure(tables), effectsCaption}, effectsGrid(tables)}
 	}
 	for _, t := range tables {
-		p.Disks = append(p.Disks, newDiskSection(t))
-	}
-	return pageTemplate.Execute(w, p)
-}
-
-func newDiskSection(t *compare.Table) diskSection {
-	s := diskSection{
-		Table: t, Title: diskTitle(t), Comparison: diskComparison(t), CommonTitle: commonTitle(t), On: onDisk("", t),
-		Evidence: evidence(t), Answer: answerGrid(t), Common: commonGrid(t),
-		LoadPlots: loadPlots(t), TimePlots: timePlots(t), Details: details(t),
-	}
-	for i, load := range t.Disk.Steps {
-		if slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return row.Steps[i].Reached > 0 }) {
-			s.Choices = append(s.Choices, stepChoice{i, rate(t.Axis, t.Axis.Of(load)), i == t.CommonStep, percentilePlots(t, i), stepGrid(t, i)})
+		for _, c := range t.Latencies {
+			p.addLatencies(c, configColors(t))
 		}
+		s := diskSection{On: onDisk("", t), Details: details(t), RunNotes: t.RunNotes}
+		if !t.WithoutLogs {
+			s.Time = figure{chart.Figure{Panels: timePlots(t)}, timeCaption}
+		}
+		if t.Ladder() {
+			s.Rates = &ratesSection{keepUnits(question(t)), diskTitle(t), diskComparison(t), answerGrid(t), figure{Caption: ratesCaption}, evidence(t)}
+			if !t.WithoutLogs && slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return len(row.Runs) > 0 }) {
+				s.Rates.Figure.Figure = loadFigure(t)
+			}
+		}
+		p.Disks = append(p.Disks, s)
 	}
-	return s
+	return p.write(path)
 }
 
-// WriteHTML writes the page to a file. If that fails, an existing file is unchanged.
-func WriteHTML(path string, tables []*compare.Table) error {
+const (
+	timeCaption = "The longest put (in color) and end-to-end latency (grey) of each interval, in the median run. " +
+		"The stripes are the steps, labeled with their offered rate."
+	ratesCaption = "A curve is the p99 of all runs together, so one slow run can lift it, and its band spans the single runs. " +
+		"▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it. Hollow points were not reached by every run, or have too few values."
+)
+
+func (p page) write(path string) error {
 	var b bytes.Buffer
-	if err := HTML(&b, tables); err != nil {
+	if err := pageTemplate.Execute(&b, p); err != nil {
 		return err
 	}
 	return writeFile(path, b.Bytes())

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -29,7 +28,7 @@ func loadPlots(t *compare.Table) []chart.Plot {
 }
 
 var metricTitles = map[result.Metric]string{
-	result.Append: "Append", result.Dispatch: "Dispatch", result.Lookup: "Index lookup", result.Destroy: "Destroy (all steps)", result.EndToEnd: "End-to-end",
+	result.Append: "Append", result.Dispatch: "Dispatch", result.Lookup: "Index lookup", result.Destroy: "Destroy", result.EndToEnd: "End-to-end",
 }
 
 func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Duration) chart.Plot {
@@ -37,8 +36,8 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 	if t.Axis == compare.CatchUpAxis {
 		p.XLabel = "offered catch-up rate, bytes per second"
 	}
-	for i, row := range t.Rows {
-		series := chart.Series{Class: chart.Class(i)}
+	for _, row := range t.Rows {
+		series := chart.Series{Class: configColors(t)[row.Config]}
 		if row.Highest.Bound != compare.Below {
 			series.Mark = chart.Mark{X: row.Highest.Value, AtLeast: row.Highest.Bound == compare.AtLeast, Tip: row.Config + ": " + highestRate(t.Axis, row.Highest)}
 		}
@@ -59,59 +58,33 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 	return p
 }
 
-// percentilePlots returns the distributions of the four operations at a step.
-func percentilePlots(t *compare.Table, step int) (plots []chart.Plot) {
-	for _, m := range compare.Operations {
-		p := chart.Plot{Title: metricTitles[m], Axis: chart.Percentile, XLabel: "percentile"}
-		for i, row := range t.Rows {
-			if l := row.LatencyAt(step, m); l.Count > 0 {
-				p.Series = append(p.Series, chart.Series{Class: chart.Class(i), Points: percentilePoints(row.Config, l)})
-			}
-		}
-		plots = append(plots, p)
-	}
-	return plots
-}
-
-// percentilePoints samples a distribution up to its maximum.
-func percentilePoints(name string, l compare.Latency) (points []chart.Point) {
-	const perDecade = 10
-	at, n := l.Values.Ascend(), float64(l.Count)
-	for i := 1.0; math.Pow(10, i/perDecade) < n; i++ {
-		tail := math.Pow(10, i/perDecade)
-		percent := 100 - 100/tail
-		p := chart.Point{X: tail, Y: float64(at(percent)), Uncertain: l.Few(percent)}
-		if i == 2*perDecade {
-			p.Tip = name + ": p99 " + p99(l)
-		}
-		points = append(points, p)
-	}
-	return append(points, chart.Point{X: n, Y: float64(l.Max), Uncertain: true, Tip: name + ": max " + duration(l.Max)})
-}
-
-// timePlots returns, for each configuration, the latency over time in the run with the median
-// highest rate.
-func timePlots(t *compare.Table) (plots []chart.Plot) {
+// timePlots returns, for each configuration, the latency over time in the median run: by the highest
+// rate if there is one, and else by the append p99.
+func timePlots(t *compare.Table) (panels []chart.Panel) {
+	var plots []chart.Plot
 	var all []float64
-	for i, row := range t.Rows {
+	for _, row := range t.Rows {
 		if len(row.Runs) == 0 {
 			continue
 		}
-		runs := slices.SortedStableFunc(slices.Values(row.Runs), func(a, b compare.RunRate) int { return cmp.Compare(a.Highest.Value, b.Highest.Value) })
+		runs := slices.SortedStableFunc(slices.Values(row.Runs), func(a, b compare.RunRate) int {
+			return cmp.Or(cmp.Compare(a.Highest.Value, b.Highest.Value), cmp.Compare(a.Run.Steps[0].Latency[result.Append].P99, b.Run.Steps[0].Latency[result.Append].P99))
+		})
 		run := runs[(len(runs)-1)/2].Run
 		p := chart.Plot{
 			Title: fmt.Sprintf("%s, block %d", shorten(row.Config, 32), run.Block), Axis: chart.Time, XLabel: "seconds", Periods: stepPeriods(t.Axis, run),
-			Series: []chart.Series{{Class: "grey thin", Points: maxima(run, result.EndToEnd)}, {Class: chart.Class(i), Points: maxima(run, result.Append)}},
+			Series: []chart.Series{{Class: "grey thin", Points: maxima(run, result.EndToEnd)}, {Class: configColors(t)[row.Config], Points: maxima(run, result.Append)}},
 		}
 		for _, q := range slices.Concat(p.Series[0].Points, p.Series[1].Points) {
 			all = append(all, q.Y)
 		}
 		plots = append(plots, p)
 	}
-	for i := range plots {
-		plots[i].Include = all
+	for _, p := range plots {
+		p.Include = all
+		panels = append(panels, p)
 	}
-	return plots
+	return panels
 }
 
 // maxima returns the longest latency in each interval of a run. The intervals of a long run are

@@ -67,7 +67,7 @@ func TestReadme_ShowsTheNumbersOfTheReferences(t *testing.T) {
 	f := loadFigure(main)
 	for i, name := range []string{"put", "end-to-end"} {
 		panel := chart.Figure{Legend: f.Legend, Panels: f.Panels[i : i+1]}
-		wantFile(t, references+"main/"+name+".svg", chart.Standalone(question(main), loadCaption, panel))
+		wantFile(t, references+"main/"+name+".svg", chart.Standalone(question(main), "Bands span the runs; hollow points have too few runs or values.", panel))
 	}
 }
 

@@ -5,11 +5,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/perf/benchfmt"
 
@@ -26,6 +29,13 @@ func render(t *testing.T, write func(io.Writer, []*compare.Table) error, tables 
 		t.Fatal(err)
 	}
 	return b.String()
+}
+
+func html(t *testing.T, tables []*compare.Table) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), PageFile)
+	must(t, WriteHTML(path, tables))
+	return readFile(t, path)
 }
 
 func export(t *testing.T, format string, tables []*compare.Table) string {
@@ -46,13 +56,76 @@ func troubled() *result.Result {
 }
 
 func TestText_FitsTheTerminal(t *testing.T) {
-	for name, r := range map[string]*result.Result{"study": synthetic(2, threeStores...), "run": synthetic(1, threeStores[1]), "troubled": troubled(), "disks": withDisk(synthetic(2, threeStores...))} {
+	for name, r := range map[string]*result.Result{"one load": oneLoad(troubled()), "study": synthetic(2, threeStores...), "run": synthetic(1, threeStores[1]), "troubled": troubled(), "disks": withDisk(synthetic(2, threeStores...))} {
 		tables := analyze(t, r)
 		for _, text := range []string{render(t, Text, tables), render(t, Provisional, tables)} {
 			lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-			if len(lines) > maxLines || slices.ContainsFunc(lines, func(l string) bool { return columns(l) > maxColumns }) || strings.Contains(text, "\x1b") {
-				t.Errorf("%s has %d lines, a line that is too long, or a control character:\n%s", name, len(lines), text)
+			if slices.ContainsFunc(lines, func(l string) bool { return columns(l) > maxColumns }) || strings.Contains(text, "\x1b") {
+				t.Errorf("%s has a line that is too long, or a control character:\n%s", name, text)
 			}
+		}
+	}
+}
+
+func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
+	r := oneLoad(synthetic(9, threeStores...))
+	r.Runs[0].Busy, r.Runs[1].Busy = true, true
+	tables := analyze(t, r)
+	text, encoded := render(t, Text, tables), export(t, "json", tables)
+	if lines := strings.Count(text, "\n"); lines > 23 || strings.Count(text, string(compare.Better)) < len(compare.Statistics) {
+		t.Errorf("got %d lines, want room for the path of the report in 25, and the verdicts:\n%s", lines, text)
+	}
+	if all := text + encoded + html(t, tables) + export(t, "bench", tables) + export(t, "svg", tables); regexp.MustCompile(`(?i)highest.?rate`).MatchString(all) {
+		t.Error("a study with one rate mentions a highest rate")
+	}
+	var got struct {
+		Latencies []struct {
+			Metric, Config, Verdict string
+			Percentile              float64
+			Value                   int64 `json:"value_ns"`
+			Ratio, Low, High        float64
+		}
+	}
+	must(t, json.Unmarshal([]byte(encoded), &got))
+	if len(got.Latencies) != len(compare.Statistics)*len(threeStores) {
+		t.Fatalf("got %+v", got)
+	}
+	for _, l := range got.Latencies {
+		if compared := l.Low > 0 && l.Low <= l.Ratio && l.Ratio <= l.High && l.Verdict != ""; compared == (l.Config == "plain") || !strings.Contains(text, duration(time.Duration(l.Value))) {
+			t.Errorf("%+v has the wrong fields, or another value than the text", l)
+		}
+	}
+}
+
+func TestText_SaysWhatWouldProvideEnoughValues(t *testing.T) {
+	if text := render(t, Text, analyze(t, oneLoad(synthetic(1, threeStores[0])))); !strings.Contains(text, "--duration") {
+		t.Errorf("two deletions are too few, but got:\n%s", text)
+	}
+}
+
+func TestColors_DependOnTheNameAndAreDistinct(t *testing.T) {
+	a, b := colorsOf([]string{"plain", "mine", "tuned"}), colorsOf([]string{"tuned", "rocketmq", "mine"})
+	if a["tuned"] != b["tuned"] || a["mine"] != b["mine"] {
+		t.Errorf("got %v and %v", a, b)
+	}
+	names := strings.Fields("plain a b c d e f g h i j k l m n")
+	if classes := slices.Compact(slices.Sorted(maps.Values(colorsOf(names)))); len(classes) != len(names) {
+		t.Errorf("got the classes %q for %d names", classes, len(names))
+	}
+}
+
+func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
+	tables := analyze(t, oneLoad(synthetic(1, threeStores[0])))
+	paths, err := WritePercentileTables(t.TempDir(), tables)
+	must(t, err)
+	for i, d := range tables[0].Latencies[0].Distributions {
+		rows := regexp.MustCompile(`(?m)^ *([\d.]+) +1\.0+ +(\d+)`).FindAllStringSubmatch(readFile(t, paths[i]), -1)
+		if len(rows) == 0 {
+			t.Fatalf("%s has no row for 100 %%", paths[i])
+		}
+		got, err := time.ParseDuration(rows[0][1] + "ms")
+		if want := d.Sides[0]; err != nil || math.Abs(float64(got)/float64(want.Max)-1) > 0.01 || rows[0][2] != fmt.Sprint(want.Count) {
+			t.Errorf("%s ends with %q, want %v and %d values", paths[i], rows[0][0], want.Max, want.Count)
 		}
 	}
 }
@@ -69,7 +142,7 @@ func TestText_PrintsTheAchievedRate(t *testing.T) {
 
 func TestReport_ShowsFailuresAndEscapesNames(t *testing.T) {
 	tables := analyze(t, troubled())
-	text, page := render(t, Text, tables), render(t, HTML, tables)
+	text, page := render(t, Text, tables), html(t, tables)
 	if !strings.Contains(text, "crashed") || !strings.Contains(page, "crashed") || !strings.Contains(page, "note 11") {
 		t.Errorf("the text or the page omits a warning:\n%s", text)
 	}
@@ -80,17 +153,16 @@ func TestReport_ShowsFailuresAndEscapesNames(t *testing.T) {
 
 func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 	tables := analyze(t, synthetic(2, threeStores...))
-	text, page, svg := render(t, Text, tables), render(t, HTML, tables), export(t, "svg", tables)
+	text, page, svg := render(t, Text, tables), html(t, tables), export(t, "svg", tables)
 	records, err := csv.NewReader(strings.NewReader(export(t, "csv", tables))).ReadAll()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, row := range tables[0].Rows {
-		l := row.Common[result.Append]
-		for _, want := range []string{highestRate(tables[0].Axis, row.Highest), p99(l)} {
-			if !strings.Contains(text, want) || !strings.Contains(page, want) || !strings.Contains(svg, want) {
-				t.Errorf("%s: %s is missing from the text, the page or the chart", row.Config, want)
-			}
+	c := tables[0].Latencies[0]
+	for i, row := range tables[0].Rows {
+		l, highest, median := c.Distributions[0].Sides[i], highestRate(tables[0].Axis, row.Highest), duration(c.Rows[0].Cells[i].Value)
+		if !strings.Contains(text, highest) || !strings.Contains(page, highest) || !strings.Contains(svg, highest) || !strings.Contains(text, median) || !strings.Contains(page, median) {
+			t.Errorf("%s: %s or %s is missing from the text, the page or the chart", row.Config, highest, median)
 		}
 		if !slices.ContainsFunc(percentilePoints("", l), func(p chart.Point) bool { return p.X == 100 && p.Y == float64(l.P99) }) {
 			t.Errorf("%s: the distribution does not pass through the p99", row.Config)
@@ -105,7 +177,7 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 
 func TestReport_ShowsEveryDisk(t *testing.T) {
 	tables := analyze(t, withDisk(synthetic(1, threeStores...)))
-	text, page := render(t, Text, tables), render(t, HTML, tables)
+	text, page := render(t, Text, tables), html(t, tables)
 	share := percent(tables[1].Rows[0].Highest.Value / tables[1].DiskLimit)
 	for _, want := range []string{diskLimit(tables[1]), share, diskComparison(tables[1])[:20]} {
 		if !strings.Contains(text, want) || !strings.Contains(page, want) {
@@ -181,7 +253,7 @@ func TestExport_BenchHasOneSampleForEachRun(t *testing.T) {
 // pagetest describes the checks.
 func TestHTML_RendersInBrowser(t *testing.T) {
 	b := pagetest.Start(t)
-	for name, r := range map[string]*result.Result{"study": synthetic(6, threeStores...), "troubled": troubled(), "disks": withDisk(synthetic(2, threeStores...)), "techniques": withDisk(techniques())} {
+	for name, r := range map[string]*result.Result{"quick": oneLoad(synthetic(9, threeStores...)), "study": synthetic(6, threeStores...), "troubled": troubled(), "disks": withDisk(synthetic(2, threeStores...)), "techniques": withDisk(techniques())} {
 		path := filepath.Join(t.TempDir(), PageFile)
 		if err := WriteHTML(path, analyze(t, r)); err != nil {
 			t.Fatal(err)

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -10,76 +11,57 @@ import (
 	"commitlab/bench/result"
 )
 
-// The short answer leaves two lines of a 30-line terminal for the path of the HTML report.
-const (
-	maxLines   = 28
-	maxColumns = 100
-)
+// maxColumns is the width of the short answer.
+const maxColumns = 100
 
-// Text writes the short answer: for each disk, the highest rate of each configuration and what
-// limited it, then the latencies; and last the conditions and the notes. For a single
-// configuration, the latencies are those of each step. To stay within 28 lines and 100 columns, it
-// leaves details to the HTML report. For a study of techniques, it writes their effects instead.
+// Text writes the short answer. For each disk, that is the comparison of the latencies, preceded by
+// the highest rates and their limits if there is a ladder. The conditions and the notes follow. For a
+// ladder that compares techniques, it writes their effects instead.
 func Text(w io.Writer, tables []*compare.Table) error {
 	if hasEffects(tables) {
 		return effectsText(w, tables)
 	}
-	var notes []string
-	for _, warning := range warnings(tables) {
-		notes = append(notes, wrapAll("note: "+warning)...)
+	var sections [][]string
+	legend := ""
+	if tables[0].Ladder() {
+		sections = append(sections, []string{question(tables[0])})
 	}
-	withEvidence, withLatencies := true, true
-	sections := func() [][]string {
-		all := [][]string{{question(tables[0])}}
-		for _, t := range tables {
-			all = append(all, slices.Concat(wrapAll(diskTitle(t)), answerGrid(t).lines(), wrapAll(diskComparison(t))))
-			if withEvidence {
-				all = append(all, wrapAll(evidence(t)...))
-			}
-			if withLatencies && !t.WithoutLogs {
-				all = append(all, latencyLines(t))
-			}
-		}
-		return append(all, wrapAll(workload(tables[0]), method(tables)), notes)
-	}
-	excess := func() int { return len(joinSections(sections()...)) - maxLines }
-
-	// Warnings matter more than evidence, and a few lines of them more than latencies.
-	const fewestNotes = 4
-	withEvidence = excess() <= 0
-	withLatencies = excess() <= max(len(notes)-fewestNotes, 0)
-	if n := excess(); n > 0 && len(notes) > 1 {
-		notes = append(notes[:max(len(notes)-n-1, 0)], "The HTML report has further notes.")
-	}
-	return writeSections(w, sections()...)
-}
-
-// Provisional writes the highest rates of a study that is still running.
-func Provisional(w io.Writer, tables []*compare.Table) error {
-	g := newGrid("<configuration", "highest rate", "<limited by")
 	for _, t := range tables {
+		if t.Ladder() {
+			sections = append(sections, slices.Concat(wrapAll(diskTitle(t)), answerGrid(t).lines(), wrapAll(diskComparison(t)), wrapAll(evidence(t)...)))
+			if len(t.Rows) == 1 && !t.WithoutLogs {
+				sections = append(sections, stepLines(t.Axis, t.Rows[0]))
+			}
+		} else {
+			sections = append(sections, wrapAll(diskTitle(t)))
+		}
+		for _, c := range t.Latencies {
+			sections, legend = append(sections, latencyLines(c)), cmp.Or(legend, latencyLegend(c))
+		}
+	}
+	return writeSections(w, append(sections, wrapAll(append([]string{legend, workload(tables[0]), method(tables)}, prefixed("note: ", warnings(tables))...)...))...)
+}
+
+// Provisional writes the main values of a study that is still running.
+func Provisional(w io.Writer, tables []*compare.Table) error {
+	lines := []string{fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), count(tables[0].Study.Blocks, "block"))}
+	rates := newGrid("<configuration", "highest rate", "<limited by")
+	for _, t := range tables {
+		for _, c := range t.Latencies {
+			if !t.Ladder() {
+				lines = append(lines, latencyTable(c)...)
+			}
+		}
 		for _, row := range t.Rows {
-			if len(row.Runs) == 0 {
-				g.add(onDisk(row.Config, t), "no valid run yet")
-			} else {
-				g.add(onDisk(row.Config, t), highestRate(t.Axis, row.Highest), string(row.Limit.Resource))
+			if t.Ladder() && len(row.Runs) > 0 {
+				rates.add(onDisk(row.Config, t), highestRate(t.Axis, row.Highest), string(row.Limit.Resource))
 			}
 		}
 	}
-	title := fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), count(tables[0].Study.Blocks, "block"))
-	return writeSections(w, append([]string{title}, g.lines()...))
-}
-
-func latencyLines(t *compare.Table) (lines []string) {
-	switch common := commonGrid(t); {
-	case len(common.Rows) == 0:
-		return nil
-	case len(t.Rows) == 1:
-		lines = stepLines(t.Axis, t.Rows[0])
-	default:
-		lines = append([]string{commonTitle(t)}, common.lines()...)
+	if len(rates.Rows) > 0 {
+		lines = append(lines, rates.lines()...)
 	}
-	return withFewNote(lines)
+	return writeSections(w, lines)
 }
 
 // stepLines has a row for each step that a configuration reached. Of a long list it keeps the end,
@@ -104,13 +86,7 @@ func stepLines(axis compare.Axis, row compare.Row) []string {
 	if n := len(g.Rows) - mostSteps + 1; n > 1 {
 		lines = slices.Replace(lines, 1, 1+n, fmt.Sprintf("(%d earlier steps are in the HTML report)", n))
 	}
-	if slices.Contains(row.Store.Unmeasured, result.Destroy) {
-		return append(lines, "destroy: "+notMeasured)
-	}
-	if destroy := row.Pooled[result.Destroy]; destroy.Count > 0 {
-		return append(lines, fmt.Sprintf("destroy p99 over all steps: %s (%s)", p99(destroy), count(int(destroy.Count), "file")))
-	}
-	return append(lines, "destroy: no file was deleted")
+	return withFewNote(lines)
 }
 
 // withFewNote explains the mark for too few values if a line has one.

@@ -21,10 +21,7 @@ const (
 	fewNote = fewMark + " too few values to estimate this percentile"
 )
 
-// headline lists the latencies that the short answer shows.
-var headline = append(slices.Clone(compare.Operations), result.EndToEnd)
-
-// question says what the primary result is.
+// question says what the highest rate is.
 func question(t *compare.Table) string {
 	o := t.Study.Objective
 	return fmt.Sprintf("Highest %s with put p99 ≤ %s and end-to-end p99 ≤ %s",
@@ -85,25 +82,12 @@ func ratio(r *compare.Ratio) string {
 
 func duration(d time.Duration) string { return chart.Duration(float64(d)) }
 
-// percentile formats d, which is the given percentile of l.
-func percentile(l compare.Latency, percent float64, d time.Duration) string {
-	switch {
-	case l.Count == 0:
-		return chart.NoData
-	case l.Few(percent):
-		return duration(d) + fewMark
-	}
-	return duration(d)
+// percentile formats the percentile 50, 99, 99.9 or 100 of l.
+func percentile(l compare.Latency, percent float64) string {
+	return cellValue(compare.Statistic{Percentile: percent}, compare.Cell{Count: l.Count, Value: l.At(percent)})
 }
 
-func p99(l compare.Latency) string { return percentile(l, 99, l.P99) }
-
-// statistics formats the values of statisticNames.
-func statistics(l compare.Latency) []string {
-	return []string{percentile(l, 50, l.P50), p99(l), percentile(l, 99.9, l.P999), percentile(l, 100, l.Max), chart.Count(l.Count)}
-}
-
-var statisticNames = []string{"p50", "p99", "p99.9", "max", "count"}
+func p99(l compare.Latency) string { return percentile(l, 99) }
 
 // achieved formats the rate that a step reached along an axis.
 func achieved(a compare.Axis, s compare.Step) string {
@@ -245,7 +229,12 @@ func method(tables []*compare.Table) string {
 	if diskTitle(t) != "" {
 		m.Dir.FileSystem = "" // the title has it
 	}
-	text := fmt.Sprintf("%s, in steps of %s, on %s", runs, length, joinKnown(count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
+	if t.Ladder() {
+		length = "in steps of " + length
+	} else {
+		length += " long"
+	}
+	text := fmt.Sprintf("%s, %s, on %s", runs, length, joinKnown(count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
 	if t.Study.Pressure != "" {
 		text += "; pressure: " + t.Study.Pressure
 	}

@@ -23,7 +23,7 @@ const (
 	StudyFile = "study.json"
 	runsDir   = "runs"
 	runFile   = "run.json"
-	logFile   = "latency.hlog"
+	LogFile   = "latency.hlog"
 )
 
 // storedRun is the content of run.json.
@@ -132,7 +132,7 @@ func (d *Dir) Save(r *Run) error {
 	if err := os.Remove(filepath.Join(dir, runFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("save a run: %w", err)
 	}
-	if err := fsutil.ReplaceFile(filepath.Join(dir, logFile), log); err != nil {
+	if err := fsutil.ReplaceFile(filepath.Join(dir, LogFile), log); err != nil {
 		return fmt.Errorf("save a run: %w", err)
 	}
 	return writeJSON(filepath.Join(dir, runFile), storedRun{*r, len(log), crc32.ChecksumIEEE(log)})
@@ -147,4 +147,23 @@ func writeJSON(path string, v any) error {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return fsutil.ReplaceFile(path, append(text, '\n'))
+}
+
+// Locate finds the result that a path belongs to. The path is the result itself, the directory of a
+// configuration or run in it, or a run's log. holds reports whether a run is at or below the path.
+func Locate(path string) (root string, holds func(*Run) bool, ok bool) {
+	root, err := filepath.Abs(path)
+	if err == nil {
+		root, err = filepath.EvalSymlinks(root)
+	}
+	for below := []string{}; err == nil && len(below) <= 4; root = filepath.Dir(root) {
+		if _, err := os.Stat(filepath.Join(root, StudyFile)); err == nil {
+			holds = func(r *Run) bool {
+				return slices.Equal(below, []string{runsDir, cell(r.Config, r.Disk), strconv.Itoa(r.Block), LogFile}[:len(below)])
+			}
+			return root, holds, len(below) == 0 || below[0] == runsDir && (len(below) < 4 || below[3] == LogFile)
+		}
+		below = slices.Insert(below, 0, filepath.Base(root))
+	}
+	return "", nil, false
 }

@@ -63,7 +63,7 @@ func TestRead_ReturnsTheSavedStatistics(t *testing.T) {
 
 func TestSave_WritesALogThatHdrHistogramReads(t *testing.T) {
 	run := testRun("a", 1)
-	f, err := os.Open(filepath.Join(create(t, testStudy(), run).RunDir("a", "", 1), logFile))
+	f, err := os.Open(filepath.Join(create(t, testStudy(), run).RunDir("a", "", 1), LogFile))
 	must(t, err)
 	defer f.Close()
 	reader := hdrhistogram.NewHistogramLogReader(f)
@@ -77,7 +77,7 @@ func TestSave_WritesALogThatHdrHistogramReads(t *testing.T) {
 
 func TestRead_NamesACorruptFile(t *testing.T) {
 	d := create(t, testStudy(), testRun("a", 1))
-	for _, path := range []string{filepath.Join(d.Path(), StudyFile), filepath.Join(d.RunDir("a", "", 1), runFile), filepath.Join(d.RunDir("a", "", 1), logFile)} {
+	for _, path := range []string{filepath.Join(d.Path(), StudyFile), filepath.Join(d.RunDir("a", "", 1), runFile), filepath.Join(d.RunDir("a", "", 1), LogFile)} {
 		good, err := os.ReadFile(path)
 		must(t, err)
 		text := string(good)
@@ -157,7 +157,7 @@ func FuzzScanLog(f *testing.F) {
 
 func TestRead_MarksARunWithoutItsLog(t *testing.T) {
 	d := create(t, testStudy(), testRun("a", 1))
-	must(t, os.Remove(filepath.Join(d.RunDir("a", "", 1), logFile)))
+	must(t, os.Remove(filepath.Join(d.RunDir("a", "", 1), LogFile)))
 	r, err := Read(d.Path())
 	must(t, err)
 	if run := r.Runs[0]; !run.LogMissing || len(run.Steps) == 0 {

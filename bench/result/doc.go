@@ -7,8 +7,9 @@
 //		runs/CONFIG@DISK/BLOCK/      the same on an emulated disk
 //
 // latency.hlog holds the run's Intervals as a standard HdrHistogram interval log, in nanoseconds.
-// The tag step3.append is the Metric "append" of the third step. run.json is written last and holds
-// the checksum of the log, so a run is either complete or absent, and a corrupt log is detected.
+// The tag step3.append is the Metric "append" of the third step, and a comment gives the load of
+// each step. run.json is written last and holds the checksum of the log, so a run is either
+// complete or absent, and a corrupt log is detected.
 //
 // The package draws no conclusion from several runs; package compare does.
 package result

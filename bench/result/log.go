@@ -78,12 +78,52 @@ func scaled(x float64, unit time.Duration) time.Duration {
 	return time.Duration(math.Round(x * float64(unit)))
 }
 
+// These comments of a log identify it as the lab's, and record the load of each step.
+const (
+	ownComment  = "#[Values are in nanoseconds. Times count from the start of the first step.]\n"
+	stepComment = "#[Step %d: offered %f puts/s and a catch-up of %f B/s, achieved %f puts/s, objective met: %t ]\n"
+)
+
+// A LogHeader holds what the comments of an interval log say about its run.
+type LogHeader struct {
+	Own bool // the lab wrote the log, so it is in nanoseconds, and ParseTag accepts its tags
+	// Steps has only the offered rates, Achieved and Met. Logs of earlier versions have no steps.
+	Steps []Step
+}
+
+// ReadLogHeader reads the comments at the start of an interval log of any tool.
+func ReadLogHeader(text []byte) (h LogHeader) {
+	for raw := range bytes.Lines(text) {
+		var s Step
+		var number int
+		if line := strings.TrimSpace(string(raw)) + "\n"; line[0] != '#' {
+			break
+		} else if line == ownComment {
+			h.Own = true
+		} else if _, err := fmt.Sscanf(line, stepComment, &number, &s.Offered, &s.CatchUpOffered, &s.Achieved, &s.Met); err == nil && number == len(h.Steps)+1 {
+			h.Steps = append(h.Steps, s)
+		}
+	}
+	return h
+}
+
+// ParseTag returns the index in Run.Steps and the metric of a tag such as step3.append.
+func ParseTag(tag string) (step int, m Metric, err error) {
+	number, metric, _ := strings.Cut(strings.TrimPrefix(tag, "step"), ".")
+	if step, err = strconv.Atoi(number); err != nil || step < 1 || !slices.Contains(Metrics, Metric(metric)) {
+		return 0, "", fmt.Errorf("got the tag %q, want a step and a metric such as step1.append", tag)
+	}
+	return step - 1, Metric(metric), nil
+}
+
 // encodeLog returns the intervals of a run as an interval log. The column of the maximum is in
 // milliseconds, as is usual, but has enough digits to be exact.
 func encodeLog(r *Run) []byte {
-	text := fmt.Appendf(nil, `#[Histogram log format version 1.3]
-#[Values are in nanoseconds. Times count from the start of the first step.]
-#[StartTime: %.3f (seconds since epoch), %s]
+	text := []byte("#[Histogram log format version 1.3]\n" + ownComment)
+	for i, s := range r.Steps {
+		text = fmt.Appendf(text, strings.ReplaceAll(stepComment, "%f", "%.1f"), i+1, s.Offered, s.CatchUpOffered, s.Achieved, s.Met)
+	}
+	text = fmt.Appendf(text, `#[StartTime: %.3f (seconds since epoch), %s]
 "StartTimestamp","Interval_Length","Interval_Max","Interval_Compressed_Histogram"
 `, float64(r.Started.UnixMilli())/1e3, r.Started.UTC().Format(time.UnixDate))
 	var encoder hist.Encoder
@@ -99,15 +139,14 @@ func encodeLog(r *Run) []byte {
 // decodeLog is the inverse of encodeLog.
 func decodeLog(text []byte) (intervals []Interval, err error) {
 	err = ScanLog(text, time.Nanosecond, func(l LogLine) error {
-		number, metric, _ := strings.Cut(strings.TrimPrefix(l.Tag, "step"), ".")
-		step, err := strconv.Atoi(number)
-		if err != nil || step < 1 || !slices.Contains(Metrics, Metric(metric)) {
-			return fmt.Errorf("got the tag %q, want a step and a metric such as step1.append", l.Tag)
+		step, metric, err := ParseTag(l.Tag)
+		if err != nil {
+			return err
 		}
 		if !l.Values.SetMax(int64(scaled(l.max, time.Millisecond))) {
 			return fmt.Errorf("the maximum of %g ms does not match the histogram", l.max)
 		}
-		intervals = append(intervals, Interval{step - 1, Metric(metric), l.Start, l.End, l.Values})
+		intervals = append(intervals, Interval{step, metric, l.Start, l.End, l.Values})
 		return nil
 	})
 	return intervals, err

@@ -147,7 +147,7 @@ func readRun(dir, name string, block int) (*Run, error) {
 	if got := cell(stored.Config, stored.Disk); got != name || stored.Block != block {
 		return nil, fmt.Errorf("read %s: got block %d of %q, want block %d of %q", path, stored.Block, got, block, name)
 	}
-	path = filepath.Join(dir, logFile)
+	path = filepath.Join(dir, LogFile)
 	if text, err = os.ReadFile(path); errors.Is(err, fs.ErrNotExist) {
 		stored.LogMissing = true
 		return &stored.Run, nil // the logs are large, and may be left out when a result is published

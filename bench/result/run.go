@@ -21,6 +21,8 @@ type Run struct {
 	MemoryLimitBytes int64 `json:"memory_limit_bytes"`
 	// Notes say how the run differed from its plan, and what each kind of pressure did.
 	Notes []string `json:"notes,omitempty"`
+	// Busy says that other work used the machine just before or during the run.
+	Busy bool `json:"busy,omitempty"`
 
 	// Steps holds the steps that were begun, in the order of Disk.Steps. A ladder stops early once
 	// the store is overloaded.
@@ -137,6 +139,11 @@ type Summary struct {
 	P99   time.Duration `json:"p99_ns"`
 	P999  time.Duration `json:"p999_ns"`
 	Max   time.Duration `json:"max_ns"`
+}
+
+// At returns the percentile 50, 99, 99.9 or 100.
+func (s Summary) At(percentile float64) time.Duration {
+	return map[float64]time.Duration{50: s.P50, 99: s.P99, 99.9: s.P999, 100: s.Max}[percentile]
 }
 
 // Summarize returns the statistics of d, which are all zero if d is empty.

@@ -33,6 +33,11 @@ type Study struct {
 	Workload  Workload  `json:"workload"`
 	Pressure  string    `json:"pressure,omitempty"` // in the syntax of the flag --pressure
 	Objective Objective `json:"objective"`
+	// TryRate, if not 0, is the put rate at which the pilot began. The one step of each disk has that
+	// rate, unless a configuration clearly missed the objective there.
+	TryRate float64 `json:"try_rate,omitempty"`
+	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
+	Latencies []Metric `json:"latencies,omitempty"`
 
 	// Notes hold what a reader of the results must know, one sentence each: that memory was not
 	// limited, that the workload was translated, that the disk is not durable.
@@ -93,6 +98,9 @@ type Workload struct {
 	// RecordBytes is the mean size of a record. MessageBytes adds its queue entry and its index item.
 	RecordBytes  float64 `json:"record_bytes"`
 	MessageBytes float64 `json:"message_bytes"`
+	// LogBytes is the size at which the commit log is kept, and FileBytes that of each of its files.
+	LogBytes  int64 `json:"log_bytes,omitempty"`
+	FileBytes int64 `json:"file_bytes,omitempty"`
 	// LaggingShares holds the share of the messages that each lagging group reads, from 0 to 1.
 	LaggingShares []float64 `json:"lagging_shares,omitempty"`
 	// Definition is the workload in the form that package workload reads.

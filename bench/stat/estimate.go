@@ -9,12 +9,12 @@ import (
 // six pairs, even the whole range of the differences is not a 95 % confidence interval.
 const MinRuns = 6
 
-// An Estimate is a Hodges–Lehmann estimate with its confidence interval. If the samples are too few
+// An Estimate is an estimated difference with its confidence interval. If the samples are too few
 // for the requested level, Low and High are infinite.
 type Estimate struct{ Center, Low, High float64 }
 
 // estimate sorts the candidates, and trims as many from each end as the level allows. distribution
-// is the symmetric distribution of the rank statistic, from 0 to len(candidates).
+// is the symmetric distribution of the test statistic, from 0 to len(candidates).
 func estimate(candidates, distribution []float64, confidence float64) Estimate {
 	slices.Sort(candidates)
 	e := Estimate{Median(candidates), math.Inf(-1), math.Inf(1)}

@@ -26,15 +26,15 @@ func near(t *testing.T, what string, got, want float64) {
 	}
 }
 
-func TestSignedRank_MatchesReferenceValues(t *testing.T) {
+func TestSign_MatchesReferenceValues(t *testing.T) {
 	d := make([]float64, len(before))
 	for i := range d {
 		d[i] = after[i] - before[i]
 	}
-	e := SignedRank(d, 0.95)
-	near(t, "center", e.Center, -0.46)
-	near(t, "low", e.Low, -0.786)
-	near(t, "high", e.High, -0.010)
+	e := Sign(d, 0.95)
+	near(t, "center", e.Center, -0.49)
+	near(t, "low", e.Low, -0.952) // the second and the eighth of nine
+	near(t, "high", e.High, 0.08)
 }
 
 func TestRankSum_MatchesReferenceValues(t *testing.T) {
@@ -44,9 +44,9 @@ func TestRankSum_MatchesReferenceValues(t *testing.T) {
 	near(t, "high", e.High, 0.15)
 }
 
-func TestSignedRank_NeedsMinRunsForAnInterval(t *testing.T) {
+func TestSign_NeedsMinRunsForAnInterval(t *testing.T) {
 	for n := 1; n <= MinRuns; n++ {
-		e := SignedRank(before[:n], 0.95)
+		e := Sign(before[:n], 0.95)
 		if open := math.IsInf(e.Low, -1) && math.IsInf(e.High, 1); open != (n < MinRuns) {
 			t.Errorf("%d runs give %+v", n, e)
 		}
@@ -58,7 +58,7 @@ func TestSignedRank_NeedsMinRunsForAnInterval(t *testing.T) {
 func TestInterval_HasStatedCoverage(t *testing.T) {
 	const centre, draws = 0.4, 4000
 	rng := rand.New(rand.NewPCG(3, 3))
-	const confidence = 1 - 2*5.0/256 // the lowest level above 0.95 that eight runs allow
+	const confidence = 1 - 2*1.0/256 // the lowest level above 0.95 that eight runs allow
 	held := 0
 	for range draws {
 		d := make([]float64, 8)
@@ -66,7 +66,7 @@ func TestInterval_HasStatedCoverage(t *testing.T) {
 			// This distribution is symmetric and has heavy tails.
 			d[i] = centre + math.Tan(math.Pi*(rng.Float64()-0.5))
 		}
-		if e := SignedRank(d, 0.95); e.Low <= centre && centre <= e.High {
+		if e := Sign(d, 0.95); e.Low <= centre && centre <= e.High {
 			held++
 		}
 	}
@@ -75,22 +75,10 @@ func TestInterval_HasStatedCoverage(t *testing.T) {
 	}
 }
 
-func TestDistributions_MatchDefinitions(t *testing.T) {
+func TestRankSumDistribution_MatchesDefinition(t *testing.T) {
 	const n = 8
-	want := make([]float64, n*(n+1)/2+1)
-	for set := range uint(1) << n {
-		sum := 0
-		for i := range n {
-			sum += (i + 1) * int(set>>i&1)
-		}
-		want[sum] += 1.0 / (1 << n)
-	}
-	for s, p := range signedRankDistribution(n) {
-		near(t, "signed rank", p, want[s])
-	}
-
 	const na = 3
-	want = make([]float64, na*(n-na)+1)
+	want := make([]float64, na*(n-na)+1)
 	for set := range uint(1) << n {
 		if bits.OnesCount(set) != na {
 			continue
@@ -114,7 +102,7 @@ func TestFunctions_DoNotModifyArguments(t *testing.T) {
 	a, b := slices.Clone(atTerm), slices.Clone(atTerm)
 	slices.Reverse(b)
 	wantA, wantB := slices.Clone(a), slices.Clone(b)
-	SignedRank(a, 0.95)
+	Sign(a, 0.95)
 	RankSum(a, b, 0.95)
 	if !slices.Equal(a, wantA) || !slices.Equal(b, wantB) {
 		t.Error("a function sorted or changed its arguments")

@@ -16,7 +16,7 @@
 //	name: example
 //	doc: what the study is for
 //	seed: 1
-//	blocks: 6
+//	blocks: 9
 //	configs:                                 # the first is the baseline
 //	  - {name: tuned}
 //	  - {name: no-window, base: tuned, set: {populate: none}}
@@ -25,7 +25,8 @@
 //	  - {name: staging, target: "host:10911"}  # one that is already running
 //	disks: [real, gp3, "gp3,iops=6000"]      # see package disk
 //	workload: small                          # a name, a path, or the fields of a workload file
-//	rate: 5k,10k,20k
+//	rate: 5k,10k,20k                         # or tryRate: 20k, which a pilot may halve
+//	latencies: [end_to_end]                  # compared in addition to the usual five
 //	objective: put=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s
 //

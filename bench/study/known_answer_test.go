@@ -4,6 +4,8 @@ import (
 	"flag"
 	"math"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,14 +30,20 @@ func TestMain(m *testing.M) {
 // studyOf compares test stores, the first of which is the baseline.
 func studyOf(t *testing.T, blocks int, step time.Duration, stores ...targettest.Store) *compare.Table {
 	t.Helper()
-	load, err := workload.Spec{
+	return analyzed(t, Spec{Blocks: blocks, Workload: tiny(step)}, stores...)
+}
+
+func tiny(step time.Duration) workload.Spec {
+	return workload.Spec{
 		Name: "tiny", Queues: 4, Log: 256 << 10, File: 64 << 10, Duration: workload.Duration(step), Groups: []workload.Group{{}},
 		Arrivals: workload.Duration(5 * time.Millisecond), // saves wake-ups
-	}.Resolve()
-	if err != nil {
-		t.Fatal(err)
 	}
-	spec := Spec{Name: "known", Blocks: blocks, Workload: load}
+}
+
+// analyzed runs a study whose configurations are the test stores.
+func analyzed(t *testing.T, spec Spec, stores ...targettest.Store) *compare.Table {
+	t.Helper()
+	spec.Name = "known"
 	for i, store := range stores {
 		spec.Configs = append(spec.Configs, Config{Name: string(rune('a' + i)), Command: store.Program().Command})
 	}
@@ -85,7 +93,61 @@ func TestStudy_FindsKnownAnswers(t *testing.T) {
 	})
 }
 
-// Each study has the default's six blocks and three configurations, but short steps. The second
+// Every operation of the baseline takes 30 ms. Each other store takes three times as long for one.
+func TestStudy_FindsKnownAnswersForEachLatency(t *testing.T) {
+	if !*knownAnswers {
+		t.Skip("needs an idle machine; pass -known-answers")
+	}
+	const delay, factor = 30 * time.Millisecond, 3
+	stores := slices.Repeat([]targettest.Store{{PutDelay: delay, DispatchDelay: delay, LookupDelay: delay, DestroyDelay: delay}}, 5)
+	stores[1].PutDelay *= factor
+	stores[2].DispatchDelay *= factor
+	stores[3].LookupDelay *= factor
+	stores[4].DestroyDelay *= factor
+	w := tiny(600 * time.Millisecond)
+	w.Rate, w.Producers, w.Lookups, w.Log, w.File = workload.Rates{{PerSecond: 1000}}, 128, 100, 1<<20, 128<<10
+
+	for _, row := range analyzed(t, Spec{Workload: w}, stores...).Latencies[0].Rows {
+		for i, slow := range compare.Operations {
+			cell, want := row.Cells[i+1], 1.0
+			if strings.HasPrefix(string(row.Metric), string(slow)) {
+				want = factor
+				t.Logf("%v: %v, ratio %.2f, %s", row.Statistic, cell.Value, cell.Ratio.Value, cell.Verdict)
+			}
+			if math.Abs(cell.Ratio.Value/want-1) > 0.25 || want == factor && cell.Verdict != compare.Worse {
+				t.Errorf("%v with a slow %s: got %+v, %s; want a ratio within 25 %% of %v", row.Statistic, slow, cell.Ratio, cell.Verdict, want)
+			}
+		}
+	}
+}
+
+func TestStudy_FindsKnownAnswersForThePilot(t *testing.T) {
+	if !*knownAnswers {
+		t.Skip("needs an idle machine; pass -known-answers")
+	}
+	for name, c := range map[string]struct {
+		store    targettest.Store
+		explicit bool
+		want     float64
+	}{
+		"one stall":        {targettest.Store{Fault: targettest.Pause, FaultAt: 1000}, false, 2000},
+		"too slow":         {targettest.Store{PutsPerSecond: 1400}, false, 1000},
+		"far too slow":     {targettest.Store{PutsPerSecond: 400}, false, 500},
+		"an explicit rate": {targettest.Store{PutsPerSecond: 1400}, true, 2000},
+	} {
+		spec := Spec{Blocks: 1, Workload: tiny(time.Second), TryRate: 2000}
+		if c.explicit {
+			spec.SetRates(workload.Rates{{PerSecond: 2000}})
+		}
+		table := analyzed(t, spec, c.store)
+		said := slices.ContainsFunc(table.Notes, func(note string) bool { return strings.Contains(note, "pilot") })
+		if got := table.Latencies[0].Load.Offered; got != c.want || said != (got < 2000) {
+			t.Errorf("%s: got %v/s and the notes %q, want %v/s", name, got, table.Notes, c.want)
+		}
+	}
+}
+
+// Each study has a ladder's six blocks and three configurations, but short steps. The second
 // store equals the first, and the third is 30 % slower. The capacity of every run varies at random.
 func TestStudy_RarelyGivesAWrongVerdict(t *testing.T) {
 	if *studies == 0 {
@@ -95,7 +157,7 @@ func TestStudy_RarelyGivesAWrongVerdict(t *testing.T) {
 	same, slower := targettest.Store{PutsPerSecond: capacity, Noise: noise}, targettest.Store{PutsPerSecond: 0.7 * capacity, Noise: noise}
 	claimed, found := 0, 0
 	for range *studies { // not in parallel, because the generators of one process share its CPU time
-		rows := studyOf(t, DefaultBlocks, 500*time.Millisecond, same, same, slower).Rows
+		rows := studyOf(t, ladderBlocks, 500*time.Millisecond, same, same, slower).Rows
 		if v := rows[1].Verdict; v == compare.Better || v == compare.Worse {
 			claimed++
 		}

@@ -10,6 +10,7 @@ import (
 
 	"commitlab/bench/host"
 	"commitlab/bench/load/machine"
+	"commitlab/bench/load/target/enginestore"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
 )
@@ -25,16 +26,26 @@ func (e InputError) Unwrap() error { return e.Err }
 func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p := result.Study{
 		Schema: result.Schema, Name: s.Name, Started: time.Now().UTC(), Command: o.Command, Machine: facts,
-		Seed: s.Seed, Blocks: cmp.Or(s.Blocks, DefaultBlocks), Shard: o.Shard.String(),
+		Seed: s.Seed, Blocks: cmp.Or(s.Blocks, ladderBlocks), Shard: o.Shard.String(), Latencies: s.Latencies,
 		Pressure: s.Pressure.String(), Objective: cmp.Or(s.Objective, result.DefaultObjective),
+	}
+	// A running broker gets no load after a failed step, so no pilot can try a lower rate.
+	if s.TryRate > 0 && s.Workload.NeedsLadder() && slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target != "" }) {
+		s.SetRates(workload.Rates{{PerSecond: s.TryRate}})
 	}
 	w, err := s.Workload.Resolve()
 	if err != nil {
 		return p, fmt.Errorf("workload: %w", err)
 	}
+	if w.NeedsLadder() {
+		p.TryRate = s.TryRate
+	}
+	if p.TryRate > 0 || len(w.Loads(nil)) == 1 {
+		p.Blocks = cmp.Or(s.Blocks, latencyBlocks)
+	}
 	definition, err := json.Marshal(w)
 	p.Workload = result.Workload{
-		Name: w.Name, Summary: w.Summary(), Definition: definition,
+		Name: w.Name, Summary: w.Summary(), Definition: definition, LogBytes: int64(w.Log), FileBytes: int64(w.File),
 		BodyBytes: w.Size.Mean(), RecordBytes: w.RecordBytes(), MessageBytes: w.MessageBytes(), LaggingShares: w.LaggingShares(),
 	}
 	var disksErr error
@@ -61,7 +72,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("configuration %s: %w", c.Name, err))
 		}
-		p.Configs, p.Notes = append(p.Configs, resolved), append(p.Notes, notes...)
+		p.Configs, p.Notes = append(p.Configs, resolved), slices.Concat(p.Notes, notes, lockNotes(resolved, w, facts))
 	}
 	return p, errors.Join(append(errs, p.CheckTechniques())...)
 }
@@ -75,7 +86,7 @@ func identity(p result.Study) string {
 	}
 	// Marshal also removes the indentation from the workload's definition. It cannot fail, because
 	// the plan was either decoded or validated.
-	text, _ := json.Marshal([]any{p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective})
+	text, _ := json.Marshal([]any{p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective, p.TryRate})
 	return string(text)
 }
 
@@ -107,4 +118,18 @@ func machineNotes(w workload.Spec, pressure machine.Pressure, facts host.Facts) 
 		notes = append(notes, fmt.Sprintf("synchronous puts are not durable on %s; choose a directory on a disk with --dir", facts.Dir.FileSystem))
 	}
 	return notes
+}
+
+// lockNotes says how much lockable memory a configuration needs, if the machine allows less. A store
+// locks the file that it writes, and the next one.
+func lockNotes(c result.Config, w workload.Spec, facts host.Facts) []string {
+	program, err := enginestore.Program("", c.Base, c.Set)
+	if err != nil { // another store, or an error that is reported later
+		return nil
+	}
+	needed := 2 * uint64(w.File)
+	if o, _ := enginestore.OptionsOf(program); !o.MemoryLock || facts.Root || facts.MemlockBytes >= needed {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s needs %s of lockable memory, but the limit is %s (ulimit -l)", c.Name, host.Size(needed), host.Size(facts.MemlockBytes))}
 }

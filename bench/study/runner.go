@@ -118,9 +118,36 @@ func (r *runner) ladder(ctx context.Context, d result.Disk) ([]float64, error) {
 	return shareLadder(path, func() ([]float64, error) { return r.pilot(ctx, d) })
 }
 
-// pilot fits a ladder to the stores. It leaves out a store that fails, which the runs will record.
+// confirmRate returns the plan's TryRate, or a half or a quarter of it if a store needs that. A store
+// that fails for another reason changes nothing, and the runs will record that.
+func (r *runner) confirmRate(ctx context.Context, d result.Disk) ([]float64, error) {
+	rate, lowest := r.plan.TryRate, r.plan.TryRate/4
+	for _, s := range r.stores {
+		for s.unavailable == nil && rate > lowest {
+			missed := false
+			_, err := r.execute(ctx, s, d, 0, func(p driver.Plan) (run *result.Run) {
+				p.Steps = r.workload.Loads([]float64{rate})
+				missed, run = driver.Misses(ctx, p)
+				return run
+			})
+			if err := errors.Join(err, ctx.Err()); err != nil {
+				return nil, err
+			}
+			if !missed {
+				break
+			}
+			r.note("%s missed the objective at %.0f puts/s, so the load is halved", s.name, rate)
+			rate /= 2
+		}
+	}
+	return []float64{rate}, nil
+}
+
+// pilot fits the rates to the stores. It leaves out a store that fails, which the runs will record.
 func (r *runner) pilot(ctx context.Context, d result.Disk) ([]float64, error) {
-	r.progress.Stage = "pilot"
+	if r.progress.Stage = "pilot"; r.plan.TryRate > 0 {
+		return r.confirmRate(ctx, d)
+	}
 	var rates []float64
 	var failures []error
 	for _, s := range r.stores {
@@ -288,8 +315,8 @@ func (r *runner) execute(ctx context.Context, s store, d result.Disk, block int,
 		Pressure: r.pressure, Objective: r.plan.Objective, Steps: d.Steps,
 		Progress: func(doing string) { r.report(name, doing) },
 	}, drive)
-	if run != nil && !quiet && ctx.Err() == nil {
-		run.Notes = append(run.Notes, "the machine was not quiet when the run started")
+	if run != nil && ctx.Err() == nil {
+		run.Busy = !quiet || r.pressure.Disturbed(run.Steps)
 	}
 	r.progress.LastRun = time.Since(began)
 	return run, err

@@ -18,10 +18,13 @@ import (
 	"commitlab/bench/textfile"
 )
 
-// These are the defaults of a study file.
+// DefaultWorkload is the workload of a study file that names none.
+const DefaultWorkload = "small"
+
+// These are the default numbers of blocks.
 const (
-	DefaultBlocks   = 6 // the fewest that give a 95 % interval
-	DefaultWorkload = "small"
+	latencyBlocks = 9 // the fewest whose 95 % interval leaves out one disturbed run
+	ladderBlocks  = 6 // the fewest that give a 95 % interval; the runs of a ladder are long
 )
 
 // A Spec describes a study. A zero Blocks or Objective selects the default.
@@ -34,6 +37,11 @@ type Spec struct {
 	Workload  workload.Spec
 	Objective result.Objective
 	Pressure  machine.Pressure
+	// TryRate, if not 0, is the put rate for a workload without rates, in place of a ladder. A pilot
+	// halves it, at most twice, if a configuration clearly misses the objective.
+	TryRate float64
+	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
+	Latencies []result.Metric
 
 	drawn bool // the workload follows from the seed
 }
@@ -48,6 +56,8 @@ type studyFile struct {
 	Disks     []string        `yaml:"disks"`
 	Workload  workloadField   `yaml:"workload"`
 	Rate      *workload.Rates `yaml:"rate"`
+	TryRate   workload.Rate   `yaml:"tryRate"`
+	Latencies []result.Metric `yaml:"latencies"`
 	Objective string          `yaml:"objective"`
 	Pressure  string          `yaml:"pressure"`
 }
@@ -89,7 +99,7 @@ func (w workloadField) load(dir string) (workload.Spec, error) {
 var builtin embed.FS
 
 // Builtin lists the names of the built-in studies, starting with the default.
-var Builtin = []string{"quick", "rocketmq", "techniques", "drawn"}
+var Builtin = []string{"quick", "capacity", "destroy", "rocketmq", "techniques", "drawn"}
 
 // Load returns a built-in study, or reads a study file.
 func Load(nameOrPath string) (Spec, error) {
@@ -117,7 +127,7 @@ func parse(data []byte, dir string) (Spec, error) {
 	if err := workload.DecodeYAML(data, &f); err != nil {
 		return Spec{}, err
 	}
-	s := Spec{Name: f.Name, Doc: f.Doc, Seed: f.Seed, Configs: f.Configs, Disks: f.Disks}
+	s := Spec{Name: f.Name, Doc: f.Doc, Seed: f.Seed, Configs: f.Configs, Disks: f.Disks, TryRate: f.TryRate.PerSecond, Latencies: f.Latencies}
 	var errs []error
 	check := func(field string, err error) {
 		if err != nil {
@@ -127,6 +137,14 @@ func parse(data []byte, dir string) (Spec, error) {
 	if f.Blocks != nil {
 		s.Blocks = *f.Blocks
 		check("blocks", CheckBlocks(s.Blocks))
+	}
+	if f.TryRate.InBytes {
+		check("tryRate", fmt.Errorf("got %v, want messages per second, such as 20k", f.TryRate))
+	}
+	for _, m := range f.Latencies {
+		if !slices.Contains(result.Metrics, m) {
+			check("latencies", fmt.Errorf("got %q, want one of %v", m, result.Metrics))
+		}
 	}
 	for i := range s.Configs {
 		check("configs", s.Configs[i].anchor(dir))
@@ -167,7 +185,9 @@ func (s *Spec) SetSeed(seed uint64) (err error) {
 }
 
 // SetRates replaces the steps of the workload with one step for each rate. No rates select a ladder.
-func (s *Spec) SetRates(rates workload.Rates) { s.Workload.Rate, s.Workload.Steps = rates, nil }
+func (s *Spec) SetRates(rates workload.Rates) {
+	s.Workload.Rate, s.Workload.Steps, s.TryRate = rates, nil, 0
+}
 
 // SetDuration sets the duration of every step.
 func (s *Spec) SetDuration(d workload.Duration) {

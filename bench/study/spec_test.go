@@ -45,7 +45,7 @@ func TestBuiltin_StudiesAreValid(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p, err := s.plan(host.Facts{}, Options{}); err != nil || p.Name != name || p.Blocks != DefaultBlocks || s.Workload.NeedsLadder() == (name == "techniques") {
+		if p, err := s.plan(host.Facts{}, Options{}); err != nil || p.Name != name || (p.Blocks == latencyBlocks) != (name == "quick" || name == "destroy") {
 			t.Errorf("%s: plan %+v, error %v", name, p, err)
 		}
 	}

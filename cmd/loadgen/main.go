@@ -1,6 +1,6 @@
 // Loadgen measures the message store under a controlled load and compares configurations.
 //
-//	loadgen                      run the built-in study "quick" (at most 4 minutes)
+//	loadgen                      run the built-in study "quick" (at most 3 minutes)
 //	loadgen --disk gp3           the same on an emulated cloud volume
 //	loadgen study FILE|NAME      run a study file or a built-in study
 //	loadgen study RESULT         resume an interrupted study

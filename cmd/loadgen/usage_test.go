@@ -43,7 +43,7 @@ func TestUsage_RejectsInvalidFlagsBeforeWriting(t *testing.T) {
 		{"study --blocks " + most, "--blocks: "},
 		{"study --shard 4/3", "--shard: "},
 		{"study --shard auto/3", "SLURM_ARRAY_TASK_ID"},
-		{"study --shard 1/7", "6 blocks"},
+		{"study --shard 1/10", "9 blocks"},
 		{"torture t --rounds=-1", "at least one round"},
 		{"torture t --acks 0", "one put"},
 		{"torture t --from=-1", "negative"},

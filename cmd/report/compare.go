@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"commitlab/bench/compare"
@@ -11,50 +12,57 @@ import (
 )
 
 type compareCommand struct {
-	A    string        `arg:"" help:"The baseline: an HdrHistogram log, or a directory with one *.hlog file for each run."`
-	B    string        `arg:"" help:"The logs to compare with the baseline."`
-	Unit []string      `placeholder:"UNIT[,UNIT]" help:"Unit of the values in the logs, or in those of each side: ns, us, ms or s. Without it, the report warns that it assumes ns."`
-	Tag  []string      `placeholder:"TAG[,TAG]" help:"Compare only this tag of the logs, or one tag of each side. Lines without a tag are called untagged."`
-	From time.Duration `placeholder:"DURATION" help:"Skip this much at the start of each log, such as a warm-up of 30s."`
-	To   time.Duration `placeholder:"DURATION" help:"Stop at this time after the start of each log."`
+	Paths []string      `arg:"" name:"path" help:"What to compare, baseline first: results, directories of configurations within results, HdrHistogram logs, or directories with one log for each run."`
+	HTML  string        `name:"html" placeholder:"FILE" help:"Also plot the distributions in this file."`
+	Unit  []string      `placeholder:"UNIT" help:"Unit of the values in the logs of other tools, or one for each path: ns, us, ms or s. Without it, the report warns that it assumes ns."`
+	Tag   []string      `placeholder:"TAG" help:"Compare only this tag of the logs, or one tag for each path. Lines without a tag are called untagged."`
+	From  time.Duration `placeholder:"DURATION" help:"Skip this much at the start of each log, such as a warm-up of 30s."`
+	To    time.Duration `placeholder:"DURATION" help:"Stop at this time after the start of each log."`
 }
 
-var logUnits = map[string]time.Duration{"ns": time.Nanosecond, "us": time.Microsecond, "ms": time.Millisecond, "s": time.Second}
+var logUnits = map[string]time.Duration{"ns": time.Nanosecond, "us": time.Microsecond, "µs": time.Microsecond, "ms": time.Millisecond, "s": time.Second}
 
-// Run prints the comparison of two sets of logs.
+// Run prints the comparison.
 func (c *compareCommand) Run(stdout io.Writer) error {
-	units, unitErr := perSide("--unit", c.Unit, "ns")
-	tags, tagErr := perSide("--tag", c.Tag, "")
+	units, unitErr := c.perPath("--unit", c.Unit)
+	tags, tagErr := c.perPath("--tag", c.Tag)
 	if err := errors.Join(unitErr, tagErr); err != nil {
 		return usageError{err}
 	}
 	if c.From < 0 || (c.To != 0 && c.To <= c.From) {
 		return usageError{fmt.Errorf("got --from %v and --to %v, want 0 ≤ from < to", c.From, c.To)}
 	}
-	var sides [2]compare.LogSource
-	for i, path := range []string{c.A, c.B} {
-		sides[i] = compare.LogSource{Path: path, Unit: logUnits[units[i]], Tag: tags[i], From: c.From, To: c.To}
-		if sides[i].Unit == 0 {
+	var sources []compare.Source
+	for i, path := range c.Paths {
+		unit, known := logUnits[units[i]]
+		if !known && units[i] != "" {
 			return usageError{fmt.Errorf("--unit: got %q, want ns, us, ms or s", units[i])}
 		}
+		sources = append(sources, compare.Source{Path: path, Unit: unit, Tag: tags[i], From: c.From, To: c.To})
 	}
-	logs, err := compare.LoadLogs(sides[0], sides[1])
+	s, err := compare.Compare(sources...)
 	if err != nil {
 		return err
 	}
-	if len(c.Unit) == 0 {
-		logs.Notes = append(logs.Notes, "Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")
+	if err := report.SourcesText(stdout, s); err != nil || c.HTML == "" {
+		return err
 	}
-	return report.Logs(stdout, logs)
+	if err := report.WriteSourcesHTML(c.HTML, s); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(stdout, "\nreport: %s\n", c.HTML)
+	return err
 }
 
-// perSide returns the values of a flag for the sides A and B. A single value applies to both.
-func perSide(flag string, values []string, byDefault string) ([2]string, error) {
+// perPath returns the value of a flag for each path. A single value applies to all.
+func (c *compareCommand) perPath(flag string, values []string) ([]string, error) {
 	switch len(values) {
 	case 0:
-		return [2]string{byDefault, byDefault}, nil
-	case 1, 2:
-		return [2]string{values[0], values[len(values)-1]}, nil
+		return make([]string, len(c.Paths)), nil
+	case 1:
+		return slices.Repeat(values, len(c.Paths)), nil
+	case len(c.Paths):
+		return values, nil
 	}
-	return [2]string{}, fmt.Errorf("%s: got %d values, want one, or one for each side", flag, len(values))
+	return nil, fmt.Errorf("%s: got %d values, want one, or one for each of the %d paths", flag, len(values), len(c.Paths))
 }

@@ -1,8 +1,8 @@
 // Report displays the results that loadgen has written.
 //
 //	report RESULT... [--html FILE]         print the short answer, and write the HTML report
-//	report export --format csv RESULT...   export as csv, json, bench, svg or markdown
-//	report compare A B                     compare HdrHistogram logs of any tool
+//	report export --format csv RESULT...   export as csv, json, bench, svg, hgrm or markdown
+//	report compare A B... [--html FILE]    compare results, or HdrHistogram logs of any tool
 //	report profile A [B]                   show a profile, or the difference of two
 //
 // A RESULT is the directory of a study. Several of them must be shards of the same study.

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -19,7 +21,7 @@ type commandLine struct {
 
 	Show    showCommand    `cmd:"" default:"withargs" help:"Print the short answer of a study (the default)."`
 	Export  exportCommand  `cmd:"" help:"Export the results in a format for other programs."`
-	Compare compareCommand `cmd:"" help:"Compare HdrHistogram logs of any tool."`
+	Compare compareCommand `cmd:"" help:"Compare the latencies of results, or of HdrHistogram logs of any tool."`
 	Profile profileCommand `cmd:"" passthrough:"" help:"Show a profile, or the difference between two, with pprof."`
 }
 
@@ -98,14 +100,25 @@ func (c *showCommand) Run(stdout io.Writer) error {
 
 type exportCommand struct {
 	input
-	Format string `required:"" enum:"csv,json,bench,svg,markdown" help:"Output format: csv, json, bench (for benchstat), svg (the main chart) or markdown (the table of techniques)."`
+	Format string `required:"" enum:"csv,json,bench,svg,hgrm,markdown" help:"Output format: csv, json, bench (for benchstat), svg (the percentile plots), hgrm (files for HdrHistogram's plotter, in ms) or markdown (the table of techniques)."`
+	Out    string `placeholder:"DIR" help:"Directory for the files of the format hgrm. Default: hgrm in the result."`
 }
 
-// Run prints the export.
+// Run prints the export, or the paths of its files.
 func (c *exportCommand) Run(stdout io.Writer) error {
+	if c.Out != "" && c.Format != "hgrm" {
+		return usageError{fmt.Errorf("--out applies only to the format hgrm; %s is written to standard output", c.Format)}
+	}
 	tables, err := c.tables()
 	if err != nil {
 		return err
 	}
-	return report.Export(stdout, c.Format, tables)
+	if c.Format != "hgrm" {
+		return report.Export(stdout, c.Format, tables)
+	}
+	paths, err := report.WritePercentileTables(cmp.Or(c.Out, filepath.Join(c.Results[0], "hgrm")), tables)
+	for _, path := range paths {
+		fmt.Fprintln(stdout, path)
+	}
+	return err
 }

@@ -69,8 +69,8 @@ func TestRun_PrintsTheSameBytesTwice(t *testing.T) {
 
 func TestRun_ListsTheBaselineFirst(t *testing.T) {
 	text := output(t, study(t, result.OK), "--baseline", "two")
-	if two, one := strings.Index(text, "\ntwo"), strings.Index(text, "\none"); two < 0 || one < two {
-		t.Errorf("two is not the first row:\n%s", text)
+	if two, one := strings.Index(text, " two"), strings.Index(text, " one"); two < 0 || one < two {
+		t.Errorf("two is not the first column:\n%s", text)
 	}
 }
 

@@ -25,11 +25,11 @@
 //	true gain                run        noise      searches that recommend it
 //	none                     30–60 s    0.1–0.25   at most 5 % recommend anything
 //	twofold, by a repair     30 s       0.25       at least 95 %
-//	twofold, by a repair     60 s       0.1–0.25   at least 90 %
-//	twofold, by any change   45 s       0.25       at least 85 %
-//	twofold, by any change   60 s       0.25       at least 60 %; not all are tried
+//	twofold, by a repair     60 s       0.1–0.25   at least 75 %
+//	twofold, by any change   45 s       0.25       at least 75 %
+//	twofold, by any change   60 s       0.25       at least 55 %; not all are tried
 //	30 %, by any change      45 s       0.1        at least 60 %
 //
-// With 20 minutes and runs of 40 s, at least 90 % find that repair.
+// With 20 minutes and runs of 40 s, at least 75 % find that repair.
 // A search without a recommendation therefore does not prove that every change is useless.
 package tune

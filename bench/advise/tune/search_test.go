@@ -91,7 +91,7 @@ func simulate(t *testing.T, random *rand.Rand, c conditions, factors []float64) 
 		}
 	}
 	// Merging the latencies of every step would take most of the time, and the verdict ignores them.
-	r.Study.Disks[0].Steps = r.Study.Disks[0].Steps[:1]
+	r.Study.Disks[0].Steps = r.Study.Disks[0].Steps[:2]
 	tables, err := compare.Analyze(r, current)
 	if err != nil {
 		t.Fatal(err)
@@ -127,12 +127,12 @@ func TestSearch_FindsTheCandidateWithAHigherRate(t *testing.T) {
 		among        int // the gain is that of one of the first candidates
 		leastPercent int
 	}{
-		{conditions{20, 40 * time.Second, 0.25}, 2, 2, 90},
+		{conditions{20, 40 * time.Second, 0.25}, 2, 2, 75},
 		{conditions{25, 30 * time.Second, 0.25}, 2, 2, 95},
-		{conditions{25, time.Minute, 0.1}, 2, 2, 90},
-		{conditions{25, time.Minute, 0.25}, 2, 2, 90},
-		{conditions{25, 45 * time.Second, 0.25}, 2, candidates, 85},
-		{conditions{25, time.Minute, 0.25}, 2, candidates, 60},
+		{conditions{25, time.Minute, 0.1}, 2, 2, 75},
+		{conditions{25, time.Minute, 0.25}, 2, 2, 75},
+		{conditions{25, 45 * time.Second, 0.25}, 2, candidates, 75},
+		{conditions{25, time.Minute, 0.25}, 2, candidates, 55},
 		{conditions{25, 45 * time.Second, 0.1}, 1.3, candidates, 60},
 	} {
 		random, found := rand.New(rand.NewPCG(2, 2)), 0

@@ -78,6 +78,23 @@ func (s *Session) pastKnee() bool {
 	return overloaded || !last.Met && len(steps) > 1 && !steps[len(steps)-2].Met
 }
 
+// Misses reports whether a store clearly misses the objective under the load of the plan's first
+// step: it fails three short steps in a row, or is killed for memory or hangs in one. A single stall
+// is not enough, because each step starts without the backlog of the one before.
+func Misses(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
+	const tries = 3
+	load := plan.Steps[0]
+	load.Duration = min(load.Duration, time.Second)
+	plan.Steps = []result.Load{load}
+	s, err := start(ctx, plan)
+	var step result.Step
+	for err == nil && !step.Met && len(s.run.Steps) < tries {
+		step, err = s.Step(ctx, load)
+	}
+	run = s.Close(ctx, err)
+	return run.Status == result.OK && !step.Met || run.Status == result.OutOfMemory || run.Status == result.Hung, run
+}
+
 const (
 	pilotStep = 400 * time.Millisecond
 	// The pilot starts at this share of the rate at which the log was filled.

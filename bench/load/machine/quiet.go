@@ -54,3 +54,17 @@ func isQuiet(u result.Usage, late time.Duration) bool {
 		u.DeviceBusy <= u.Elapsed/10 &&
 		late <= u.Elapsed/20
 }
+
+// Disturbed reports whether work other than the lab's took more than a fifth of the CPUs during steps.
+// The kernel's write-back and reclaim for a store stay well below that. Stolen time does not count,
+// because a store can provoke it. The result is false if p has processes of its own, which cannot be
+// distinguished from other work.
+func (p Pressure) Disturbed(steps []result.Step) bool {
+	var other, total time.Duration
+	for _, s := range steps {
+		u := s.Usage
+		other += u.TotalCPU - u.IdleCPU - u.StolenCPU - u.StoreCPU - u.GeneratorCPU - u.Emulated.CPU
+		total += u.TotalCPU
+	}
+	return total > 0 && other > total/5 && p.CPUHogs == 0 && p.PageWriter == 0
+}

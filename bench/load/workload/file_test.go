@@ -29,8 +29,8 @@ func TestBuiltin_ExceedTheirMemoryAndFitAnOrdinaryMachine(t *testing.T) {
 	}
 	for _, b := range Builtin {
 		s, err := Load(b.Name)
-		if err != nil || s.Name != b.Name || s.Log <= s.Memory || !s.NeedsLadder() {
-			t.Fatalf("%s is %+v, %v; want the default ladder and a log that is larger than memory", b.Name, s, err)
+		if err != nil || s.Name != b.Name || s.Log <= s.Memory {
+			t.Fatalf("%s is %+v, %v; want a log that is larger than memory", b.Name, s, err)
 		}
 		if err := s.Fits(ordinary); err != nil {
 			t.Error(err)

@@ -76,7 +76,7 @@ func charts() map[string]string {
 		{Class: "c1", Points: []Point{{X: 10, Y: 1e6}}, Mark: Mark{X: 5e3, AtLeast: true}},
 	}
 	load := Plot{Title: "<a> & b", Axis: Load, Series: series, Objective: 5e7}
-	figure := Figure{Legend: []string{"<name>"}, Panels: []Panel{load, load}}
+	figure := Figure{Legend: []Key{{Name: "<name>", Class: Class(0)}}, Panels: []Panel{load, load}}
 	return map[string]string{
 		"load":       load.SVG(),
 		"one step":   Plot{Axis: Load, Series: series[1:]}.SVG(),
@@ -119,7 +119,7 @@ func TestSVG_IsWellFormedAndWithinBounds(t *testing.T) {
 }
 
 func TestCSS_DefinesLightAndDarkColors(t *testing.T) {
-	for i := range colors {
+	for i := range Colors {
 		name := "--c" + strconv.Itoa(i) + ":"
 		if n := strings.Count(CSS, name); n != 2 {
 			t.Errorf("%s is defined %d times, want once for light and once for dark", name, n)

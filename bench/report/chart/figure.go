@@ -1,6 +1,9 @@
 package chart
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // A Panel is a [Plot] or a [Forest]. All panels have the same width.
 type Panel interface {
@@ -8,35 +11,45 @@ type Panel interface {
 	Height() float64
 }
 
-// A Figure is a row of at least one panel. The panels have the same height.
+// A Figure is a set of panels of the same height, with their legend.
 type Figure struct {
-	Legend []string // the i-th name has the color [Class](i)
+	Title  string // for [Standalone]; may be empty
+	Legend []Key
 	Panels []Panel
 }
 
+// A Key names the series that have a [Class].
+type Key struct{ Name, Class string }
+
 // Standalone returns a complete SVG file with a title, a caption, and figures one below the other.
-// There must be at least one figure, and all must have the same size.
+// Their panels are in rows of two.
 func Standalone(title, caption string, figures ...Figure) string {
-	const margin, lineHeight, titleHeight = 20.0, 22.0, 44.0
-	first := figures[0]
-	legendHeight := lineHeight*float64(len(first.Legend)) + 6
-	rowHeight := legendHeight + first.Panels[0].Height() + margin
-	w, h := margin+float64(len(first.Panels))*(width+margin), titleHeight+float64(len(figures))*rowHeight+margin
+	const margin, lineHeight, perRow = 20.0, 22.0, 2
+	body, top, panels := new(canvas), 44.0, 1
+	for _, f := range figures {
+		if f.Title != "" {
+			body.text("heading", margin, top+12, start, f.Title)
+			top += lineHeight + 6
+		}
+		for _, key := range f.Legend {
+			body.line("curve "+key.Class, margin, top+4, margin+24, top+4)
+			body.text("strong", margin+32, top+8, start, key.Name)
+			top += lineHeight
+		}
+		top += 6
+		for row := range slices.Chunk(f.Panels, perRow) {
+			for i, p := range row {
+				fmt.Fprintf(&body.b, `<g transform="translate(%s %s)">%s</g>`+"\n", px(margin+float64(i)*(width+margin)), px(top), p.SVG())
+			}
+			top, panels = top+row[0].Height()+margin, max(panels, len(row))
+		}
+	}
+	w, h := margin+float64(panels)*(width+margin), top+margin
 	c := newCanvas("chart", title, w, h)
 	fmt.Fprintf(&c.b, "<style>%s</style>\n", CSS)
 	c.rect("background", 0, 0, w, h)
 	c.text("heading", margin, 28, start, title)
-	for n, f := range figures {
-		top := titleHeight + float64(n)*rowHeight
-		for i, name := range f.Legend {
-			y := top + 8 + lineHeight*float64(i)
-			c.line("curve "+Class(i), margin, y-4, margin+24, y-4)
-			c.text("strong", margin+32, y, start, name)
-		}
-		for i, p := range f.Panels {
-			fmt.Fprintf(&c.b, `<g transform="translate(%s %s)">%s</g>`+"\n", px(margin+float64(i)*(width+margin)), px(top+legendHeight), p.SVG())
-		}
-	}
+	c.b.WriteString(body.b.String())
 	c.text("", margin, h-14, start, caption)
 	return c.close()
 }

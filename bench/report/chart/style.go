@@ -6,19 +6,19 @@ import (
 )
 
 // CSS is the style sheet that a page must include to display the charts. It defines the colors of
-// the classes c0 to c7 as custom properties for light and dark themes, which tables can use too.
+// the classes c0 to c11 as custom properties for light and dark themes, which tables can use too.
 //
 //go:embed chart.css
 var CSS string
 
-// colors is the number of classes (c0, c1 and so on) for which CSS defines a color.
-const colors = 8
+// Colors is the number of classes (c0, c1 and so on) for which CSS defines a color.
+const Colors = 12
 
 // Class returns the CSS class for the i-th series of a chart. Once all colors have been used, they
 // repeat with thinner lines.
 func Class(i int) string {
-	if i < colors {
+	if i < Colors {
 		return fmt.Sprintf("c%d", i)
 	}
-	return fmt.Sprintf("c%d thin", i%colors)
+	return fmt.Sprintf("c%d thin", i%Colors)
 }

@@ -1,5 +1,5 @@
 // Returns "measured", followed by a message for each problem on the page: overlapping or clipped
-// text, or a choice of step that does not respond.
+// text, or a verdict that is off a narrow screen.
 (() => {
   const faults = new Set()
   const short = text => JSON.stringify(text.trim().slice(0, 40))
@@ -34,10 +34,8 @@
     }
   })
 
-  for (const choice of document.querySelectorAll("input[name=step]")) {
-    choice.click()
-    const shown = [...choice.form.querySelectorAll("[data-step]")].filter(e => e.checkVisibility()).map(e => e.dataset.step)
-    if (shown.join() !== choice.value) faults.add(`choosing step ${choice.value} shows the steps [${shown}]`)
+  for (const cell of document.querySelectorAll(".latencies td, .answer td")) {
+    if (innerWidth < 640 && cell.getBoundingClientRect().right > innerWidth) faults.add(`${short(cell.textContent)} is off the screen`)
   }
   return ["measured", ...faults]
 })()

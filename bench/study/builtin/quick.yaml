@@ -4,9 +4,10 @@
 #   locked  plain with warmed and mlocked files.
 #   tuned   This engine's defaults.
 name: quick
-doc: plain, locked and tuned under the workload small; at most 4 minutes
+doc: the latencies of plain, locked and tuned at one load; at most 3 minutes
 configs:
   - {name: plain}
   - {name: locked}
   - {name: tuned}
-workload: small
+workload: quick
+tryRate: 20k

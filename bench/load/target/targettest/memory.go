@@ -45,6 +45,7 @@ type record struct {
 type arrival struct {
 	queue uint32
 	end   int64
+	due   time.Time
 }
 
 func (s Store) open(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
@@ -60,6 +61,7 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 		var p pace
 		for a := range m.arrivals {
 			p.wait(s.DispatchPerSecond)
+			time.Sleep(time.Until(a.due))
 			events.Arrived(a.queue, a.end)
 		}
 	}()
@@ -87,6 +89,9 @@ func (m *memory) Worker() func(request, reply *target.Frame) error {
 	return func(request, reply *target.Frame) error {
 		if request.Op == target.OpPut {
 			return m.put(request, reply)
+		}
+		if request.Op == target.OpQuery {
+			time.Sleep(m.LookupDelay)
 		}
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -129,12 +134,15 @@ func (m *memory) put(request, reply *target.Frame) (err error) {
 	fault, filling := "", request.Flags&target.NoWait != 0
 	if !filling {
 		fault = m.admit()
+		time.Sleep(m.PutDelay)
 	}
 	switch fault {
 	case Crash:
 		panic("planned crash")
 	case Hang:
 		time.Sleep(time.Hour)
+	case Pause:
+		time.Sleep(500 * time.Millisecond)
 	case Nonsense:
 		fmt.Println("a log line on standard output")
 	case Balloon:
@@ -182,10 +190,10 @@ func (m *memory) append(number uint32, batch []target.Message, fault string, fil
 		q.records = append(q.records, record{message, position})
 		m.end += int64(len(message.Body))
 	}
-	if end := q.first + int64(len(q.records)); filling || m.DispatchPerSecond == 0 {
+	if end := q.first + int64(len(q.records)); filling || m.DispatchPerSecond == 0 && m.DispatchDelay == 0 {
 		m.events.Arrived(number, end)
 	} else {
-		m.arrivals <- arrival{number, end}
+		m.arrivals <- arrival{number, end, time.Now().Add(m.DispatchDelay)}
 	}
 	return offset, position
 }
@@ -207,5 +215,6 @@ func (m *memory) deleteOldest() {
 			q.records[0], q.records = record{}, q.records[1:]
 		}
 	}
-	m.events.Destroyed(m.start-m.setup.FileBytes, time.Microsecond)
+	position := m.start - m.setup.FileBytes
+	time.AfterFunc(m.DestroyDelay, func() { m.events.Destroyed(position, m.DestroyDelay) })
 }

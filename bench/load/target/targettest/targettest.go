@@ -21,6 +21,8 @@ type Store struct {
 	Noise float64
 	// The store stops all puts for the last Stall of every StallEvery, counted from its first put.
 	Stall, StallEvery time.Duration
+	// Each of these lengthens every operation of one kind, and does not hold up the next.
+	PutDelay, DispatchDelay, LookupDelay, DestroyDelay time.Duration
 	// Fault, if not empty, is one of the constants below. It occurs at the put number FaultAt.
 	Fault   string
 	FaultAt int
@@ -30,6 +32,7 @@ type Store struct {
 const (
 	Crash     = "crash"     // the process exits
 	Hang      = "hang"      // puts are no longer answered
+	Pause     = "pause"     // puts are not answered for half a second
 	Nonsense  = "nonsense"  // text appears between the frames
 	Balloon   = "balloon"   // the process allocates 4 GiB
 	Reject    = "reject"    // a put fails

@@ -1,0 +1,246 @@
+package compare
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"commitlab/bench/result"
+)
+
+// A Source is one side of a comparison of things that were measured separately.
+type Source struct {
+	// Path is a result, the directory of a configuration or run within one, an HdrHistogram interval
+	// log, or a directory in which each log is one run.
+	Path string
+
+	// If any of these is set, the source is read as logs. Unit is that of the recorded values; without
+	// it, nanoseconds are assumed. Tag is the only tag to compare.
+	Unit time.Duration
+	Tag  string
+	// Only the intervals that start in [From, To) are used, counted from the start of each log's first
+	// interval. A To of 0 means the end.
+	From, To time.Duration
+}
+
+// Sources is the comparison of several sources with the first.
+type Sources struct {
+	Names, Paths []string // of each source; the names are those of the sides
+	// Differences lists the conditions in which a source differs from the first, one sentence each.
+	Differences []string
+	// Comparisons has one element for each configuration or tag that all sources have, at least one.
+	Comparisons []*Comparison
+	// Notes say what else a reader must know, such as what was not compared, one sentence each.
+	Notes []string
+}
+
+func (s *Sources) note(format string, args ...any) {
+	if note := fmt.Sprintf(format, args...); !slices.Contains(s.Notes, note) {
+		s.Notes = append(s.Notes, note)
+	}
+}
+
+// A group is the runs of one configuration on one disk, or one tag in a set of logs.
+type group struct {
+	Side
+	table *Table // nil for logs
+}
+
+// Compare reads at least one source, and compares the others with the first. The lab's own runs are
+// compared in the rows of Statistics, at the highest load that all sustained, and are paired if they
+// belong to the same study. Other logs are compared tag by tag. If the sources have no configuration,
+// tag or load in common, the error wraps ErrNothing.
+func Compare(sources ...Source) (*Sources, error) {
+	s := new(Sources)
+	asLogs := false
+	for _, source := range sources {
+		s.Paths = append(s.Paths, source.Path)
+		_, _, inResult := result.Locate(source.Path)
+		asLogs = asLogs || !inResult || source != Source{Path: source.Path}
+	}
+	s.Names = distinctNames(s.Paths)
+	if asLogs {
+		return s, s.compareLogs(sources)
+	}
+	return s, s.compareResults()
+}
+
+// distinctNames returns the base names of paths, or letters if those are equal or too long for a
+// table.
+func distinctNames(paths []string) (names []string) {
+	const longest = 24
+	for _, path := range paths {
+		name, _, _ := strings.Cut(filepath.Base(path), ".hlog")
+		if names = append(names, name); len(name) > longest || slices.Index(names, name) < len(names)-1 {
+			names = nil
+			for i := range paths {
+				names = append(names, strings.Repeat(string(rune('A'+i%26)), 1+i/26))
+			}
+			break
+		}
+	}
+	return names
+}
+
+func (s *Sources) compareResults() error {
+	var groups []map[string]group
+	var roots []string
+	for i, path := range s.Paths {
+		root, holds, _ := result.Locate(path)
+		r, err := result.Read(root)
+		if err != nil {
+			return err
+		}
+		r.Runs = slices.DeleteFunc(r.Runs, func(run *result.Run) bool { return !holds(run) })
+		tables, err := Analyze(r, "")
+		if err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+		found := map[string]group{}
+		for _, t := range tables {
+			for _, row := range t.Rows {
+				if name := row.Config; len(row.Runs) > 0 {
+					if len(tables) > 1 && t.Disk.Model != nil {
+						name += " on " + t.Disk.Name
+					}
+					found[name] = group{row.side(), t}
+				}
+			}
+		}
+		if note := busyNote(r.Runs); note != "" {
+			s.note("%s: %s", s.Names[i], note)
+		}
+		groups, roots = append(groups, found), append(roots, root)
+	}
+	paired := len(slices.Compact(roots)) == 1
+	return s.match(groups, "configuration", func(subject string, matched []group) error {
+		for i, g := range matched[1:] {
+			s.differences(i+1, matched[0], g)
+		}
+		return s.addRuns(subject, matched, paired, matched[0].table.Study.Latencies)
+	})
+}
+
+// match calls add for each name that all sources have, and notes the others. If each source has
+// only one group, their names need not be equal.
+func (s *Sources) match(groups []map[string]group, kind string, add func(subject string, matched []group) error) error {
+	var names [][]string
+	var contents []string
+	for i, g := range groups {
+		names = append(names, slices.Sorted(maps.Keys(g)))
+		contents = append(contents, s.Paths[i]+" has "+strings.Join(names[i], ", "))
+	}
+	single := !slices.ContainsFunc(names, func(n []string) bool { return len(n) != 1 })
+	for _, name := range names[0] {
+		var matched []group
+		var subjects []string
+		for i := range groups {
+			if single {
+				name = names[i][0]
+			}
+			if g, ok := groups[i][name]; ok {
+				g.Name = s.Names[i]
+				matched, subjects = append(matched, g), append(subjects, name)
+			}
+		}
+		if len(matched) < len(groups) {
+			continue
+		}
+		subject := strings.Join(byFrequency(subjects), " and ")
+		if slices.Equal(subjects, s.Names) && kind != "tag" {
+			subject = ""
+		}
+		if err := add(subject, matched); err != nil {
+			return err
+		}
+		for i, name := range subjects {
+			delete(groups[i], name)
+		}
+	}
+	if len(s.Comparisons) == 0 {
+		return fmt.Errorf("%w: no %s is common to all, so choose one of each: %s", ErrNothing, kind, strings.Join(contents, "; "))
+	}
+	for i, rest := range groups {
+		if len(rest) > 0 {
+			s.note("Not compared, because not all have the %s: %s in %s.", kind, strings.Join(slices.Sorted(maps.Keys(rest)), ", "), s.Names[i])
+		}
+	}
+	return nil
+}
+
+func sidesOf(groups []group) (sides []Side) {
+	for _, g := range groups {
+		sides = append(sides, g.Side)
+	}
+	return sides
+}
+
+// addRuns compares runs of the lab, in Statistics and in the p99 of further metrics.
+func (s *Sources) addRuns(subject string, groups []group, paired bool, further []result.Metric) error {
+	load, ok := commonLoad(sidesOf(groups))
+	if !ok {
+		var loads []string
+		for i, g := range groups {
+			loads = append(loads, fmt.Sprintf("%s has %s", s.Paths[i], g.describeLoads()))
+		}
+		return fmt.Errorf("%w: latencies are compared only under equal loads, but %s; measure them with the same --rate", ErrNothing, strings.Join(loads, ", and "))
+	}
+	c := compareLatencies(sidesOf(groups), load, paired, statisticsWith(further...), Operations)
+	c.Subject = subject
+	s.Comparisons = append(s.Comparisons, c)
+	return nil
+}
+
+func (s Side) describeLoads() string {
+	var puts, catchUps []string
+	for _, run := range s.runs {
+		for _, step := range run.Steps {
+			puts, catchUps = append(puts, fmt.Sprintf("%.0f", step.Offered)), append(catchUps, fmt.Sprint(step.CatchUpOffered/1e6))
+		}
+	}
+	return fmt.Sprintf("%s puts/s with a catch-up of %s MB/s", strings.Join(byFrequency(puts), ", "), strings.Join(byFrequency(catchUps), ", "))
+}
+
+// differences adds the conditions in which b, of the i-th source, differs from a, of the first.
+func (s *Sources) differences(i int, a, b group) {
+	differ := func(what, x, y string) {
+		sentence := fmt.Sprintf("%s: %s in %s, %s in %s", what, cmp.Or(x, "none"), s.Names[0], cmp.Or(y, "none"), s.Names[i])
+		if x != y && !slices.Contains(s.Differences, sentence) {
+			s.Differences = append(s.Differences, sentence)
+		}
+	}
+	x, y := a.conditions(), b.conditions()
+	both := maps.Clone(x)
+	maps.Copy(both, y)
+	for _, name := range slices.Sorted(maps.Keys(both)) {
+		differ(name, x[name], y[name])
+	}
+	for _, d := range a.table.Study.Machine.Diff(b.table.Study.Machine) {
+		differ(d.Fact, d.A, d.B)
+	}
+}
+
+// conditions returns everything by name that may change a latency, except the store, the machine
+// and the rates.
+func (g group) conditions() map[string]string {
+	t := g.table
+	all := map[string]string{"pressure": t.Study.Pressure, "disk": t.Disk.String(), "step duration": t.Disk.Steps[0].Duration.String(), "memory limit": "applied"}
+	if memoryLimit(g.runs) == 0 {
+		delete(all, "memory limit")
+	}
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(t.Study.Workload.Definition, &fields) // a result without one has no fields
+	for name, value := range fields {
+		var text bytes.Buffer
+		if !slices.Contains([]string{"name", "notes", "rate", "steps", "duration"}, name) && json.Compact(&text, value) == nil {
+			all["workload "+name] = strings.ReplaceAll(text.String(), `"`, "")
+		}
+	}
+	return all
+}

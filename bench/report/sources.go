@@ -1,0 +1,42 @@
+package report
+
+import (
+	"io"
+	"slices"
+
+	"commitlab/bench/compare"
+)
+
+// SourcesText writes a comparison of results or logs: the sources, their differences, and a table for
+// each configuration or tag.
+func SourcesText(w io.Writer, s *compare.Sources) error {
+	sections := [][]string{sourceList(s), wrapAll(prefixed("differs: ", s.Differences)...)}
+	for _, c := range s.Comparisons {
+		sections = append(sections, latencyLines(c))
+	}
+	return writeSections(w, append(sections, wrapAll(slices.Concat([]string{latencyLegend(s.Comparisons[0])}, prefixed("note: ", s.Notes))...))...)
+}
+
+// WriteSourcesHTML writes the same as a page, with the distributions. If that fails, an existing file
+// is unchanged.
+func WriteSourcesHTML(path string, s *compare.Sources) error {
+	p := page{Name: "Comparison", Before: slices.Concat(sourceList(s), prefixed("Differs: ", s.Differences)), Warnings: s.Notes}
+	for _, c := range s.Comparisons {
+		p.addLatencies(c, colorsOf(s.Names))
+	}
+	return p.write(path)
+}
+
+func sourceList(s *compare.Sources) (lines []string) {
+	for i, name := range s.Names {
+		lines = append(lines, oneLine(name+": "+s.Paths[i]))
+	}
+	return lines
+}
+
+func prefixed(prefix string, sentences []string) (all []string) {
+	for _, s := range sentences {
+		all = append(all, prefix+s)
+	}
+	return all
+}

@@ -1,0 +1,20 @@
+package stat
+
+import "slices"
+
+// Sign estimates the median of the paired differences d, with the exact interval of the sign test
+// at a confidence level such as 0.95. d must not be empty. It may hold infinities of one sign.
+//
+// At 0.95, the interval is the whole range of six to eight differences. From nine on, it leaves out
+// the lowest and the highest, so that one outlier cannot widen it.
+func Sign(d []float64, confidence float64) Estimate {
+	binomial := make([]float64, len(d)+1) // of the number of positive differences
+	binomial[0] = 1
+	for n := range d {
+		for k := n; k >= 0; k-- {
+			binomial[k] /= 2
+			binomial[k+1] += binomial[k]
+		}
+	}
+	return estimate(slices.Clone(d), binomial, confidence)
+}
