@@ -1,5 +1,5 @@
 name: destroy
-doc: how long deleting a file of 1 GiB takes, and whether puts notice; about 15 minutes
+doc: how long deleting a file of 1 GiB takes, and whether puts notice; about 20 minutes
 configs:
   - {name: plain}
   - {name: locked}
