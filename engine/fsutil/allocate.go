@@ -99,3 +99,10 @@ func withDescriptor(f *os.File, call func(fd int) error) error {
 	})
 	return errors.Join(err, callErr)
 }
+
+// AllocatedBytes returns the disk space that f occupies.
+func AllocatedBytes(f *os.File) (int64, error) {
+	var stat syscall.Stat_t
+	err := withDescriptor(f, func(fd int) error { return syscall.Fstat(fd, &stat) })
+	return stat.Blocks * 512, err
+}

@@ -3,6 +3,7 @@ package mmap
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 )
@@ -63,9 +64,20 @@ func (r *region) Advise(off, n int64, a Advice) error {
 
 func (r *region) Populate(off, n int64, m PopulateMode) error {
 	return r.withRange(string(m), off, n, func(mem []byte) error {
-		return populateError(retry(func() error { return populate(mem, m) }))
+		if err := retry(func() error { return populate(mem, m) }); err != nil || populateWorks.Load() {
+			return populateError(err)
+		}
+		var resident [1]byte
+		if last := mem[int64(len(mem)-1)&^(pageSize-1):]; mincore(last, resident[:]) == nil && resident[0]&1 == 0 {
+			return fmt.Errorf("%w: madvise succeeded, but the pages are not in memory", errors.ErrUnsupported)
+		}
+		populateWorks.Store(true)
+		return nil
 	})
 }
+
+// populateWorks says that a call has been seen to have an effect. Some emulators ignore all of them.
+var populateWorks atomic.Bool
 
 // populateError marks EINVAL from madvise as errors.ErrUnsupported. The range has already been
 // validated, so EINVAL means that the kernel does not support MADV_POPULATE_*.

@@ -1,6 +1,7 @@
 package mmap
 
 import (
+	"errors"
 	"fmt"
 
 	"golang.org/x/sys/unix"
@@ -9,7 +10,10 @@ import (
 func (r *region) Lock(off, n int64) error {
 	return r.withRange("lock", off, n, func(mem []byte) error {
 		if err := retry(func() error { return unix.Mlock(mem) }); err != nil {
-			return fmt.Errorf("%w (RLIMIT_MEMLOCK %s)", err, memlockLimit())
+			return fmt.Errorf("%w (RLIMIT_MEMLOCK %s)", err, LockLimit())
+		}
+		if locked, known := lockedBytes(); known && locked < int64(len(mem)) { // as in some sandboxes
+			return fmt.Errorf("%w: mlock succeeded, but only %d bytes are locked", errors.ErrUnsupported, locked)
 		}
 		return nil
 	})
@@ -21,8 +25,8 @@ func (r *region) Unlock(off, n int64) error {
 	})
 }
 
-// memlockLimit formats the soft RLIMIT_MEMLOCK limit for error messages.
-func memlockLimit() string {
+// LockLimit formats the soft RLIMIT_MEMLOCK limit for messages.
+func LockLimit() string {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit); err != nil {
 		return "unknown: " + err.Error()

@@ -27,3 +27,14 @@ func startWriteback(int, int64, int64) error { return errors.ErrUnsupported }
 func mincore(_, _ []byte) error { return errors.ErrUnsupported }
 
 func readConcurrently(int, []Read) (got [ConcurrentReads]int) { return got }
+
+// CountFaults makes the call and returns 0, because only Linux counts the faults of a thread.
+func CountFaults(call func()) int64 {
+	call()
+	return 0
+}
+
+// HugePagesEnabled returns false, because only Linux has transparent huge pages.
+func HugePagesEnabled() bool { return false }
+
+func lockedBytes() (int64, bool) { return 0, false }

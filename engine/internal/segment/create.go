@@ -89,6 +89,9 @@ func allocate(f *os.File, base int64, o *Options) error {
 		return nil
 	}
 	err := o.Disk.Fallocate(f, o.reserve(base, 0))
+	if o.Allocate == Fallocate {
+		o.Optional.checkReserved(f, o.reserve(base, 0), err)
+	}
 	if !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
@@ -97,16 +100,18 @@ func allocate(f *os.File, base int64, o *Options) error {
 }
 
 // warm touches and locks the pages of a new file, as the options specify.
-func (f *File) warm(o *Options) error {
-	if o.WarmUp {
-		if err := f.touchPages(); err != nil {
-			return fmt.Errorf("warm up %s: %w", f.Path(), errors.Join(err, f.DiagnoseFault(f.size)))
+func (f *File) warm(o *Options) (err error) {
+	o.Optional.checkHugePages(o.eager() && o.WriteAdvice == AdviseHugePage, f.size, func() bool {
+		if o.WarmUp {
+			if err = f.touchPages(); err != nil {
+				err = fmt.Errorf("warm up %s: %w", f.Path(), errors.Join(err, f.DiagnoseFault(f.size)))
+				return false
+			}
 		}
-	}
-	if o.MemoryLock {
-		o.Optional.Record("mlock", f.lock(o), "pages stay unlocked")
-	}
-	return nil
+		locked := o.MemoryLock && o.Optional.Record("mlock", o.Optional.observe(MemoryLock, f.lock(o)), "pages stay unlocked")
+		return o.WarmUp || locked
+	})
+	return err
 }
 
 // lock locks the file's pages in memory. It returns an error instead if two such files, the current
@@ -128,7 +133,7 @@ func (f *File) populate(off, n int64, o *Options) bool {
 	if o.WriteAdvice == AdviseHugePage {
 		_ = f.region.Populate(off, n, mmap.PopulateRead) // the next call reports any failure
 	}
-	return o.Optional.Record("populate", f.region.Populate(off, n, mmap.PopulateWrite), "appends take page faults")
+	return o.Optional.Record("populate", o.Optional.observe(Prefaulting, f.region.Populate(off, n, mmap.PopulateWrite)), "appends take page faults")
 }
 
 // touchPages writes a zero byte to every page of a new file, to fault the pages in.

@@ -27,9 +27,11 @@ func (f *File) ReadDirect(p []byte, pos int64) (n int, err error) {
 	if min(pos+int64(len(p)), f.size) > f.Settled() {
 		return 0, ErrStillWritten
 	}
-	err = f.whileMapped(func() (err error) {
-		n, err = f.region.ReadDirect(f.Path(), p, pos)
-		return err
+	err = f.whileMapped(func() error {
+		return f.checkDirect(pos, func() (err error) {
+			n, err = f.region.ReadDirect(f.Path(), p, pos)
+			return err
+		})
 	})
 	if f.Destroying() && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, mmap.ErrReplaced)) {
 		return 0, fmt.Errorf("%w: %w", ErrClosed, err)
@@ -39,5 +41,10 @@ func (f *File) ReadDirect(p []byte, pos int64) (n int, err error) {
 
 // Gather reads several settled ranges without using the page cache; see mmap.Region.Gather.
 func (f *File) Gather(reads []mmap.Read) error {
-	return f.whileMapped(func() error { return f.region.Gather(f.Path(), reads) })
+	if len(reads) == 0 {
+		return nil
+	}
+	return f.whileMapped(func() error {
+		return f.checkDirect(reads[0].Off, func() error { return f.region.Gather(f.Path(), reads) })
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+	"sync/atomic"
 )
 
 // OptionalCalls records the outcomes of system calls that improve performance but are not required,
@@ -15,6 +16,9 @@ type OptionalCalls struct {
 	mu       sync.Mutex
 	outcomes map[string]string // "ok" or the first failure, by call; guarded by mu
 	failures map[string]int64  // guarded by mu
+	effects  map[string]Effect // by technique; guarded by mu
+
+	directChecks atomic.Int64
 }
 
 // NewOptionalCalls returns an OptionalCalls that logs warnings to logger, which may be nil.

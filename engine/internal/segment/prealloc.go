@@ -150,7 +150,7 @@ func (p *Prealloc) Take(base int64) (file *File, waited time.Duration, err error
 		return file, time.Since(start), err
 	}
 	p.mu.Lock()
-	for {
+	for asked := false; ; asked = true {
 		if p.stopped {
 			p.mu.Unlock()
 			return nil, time.Since(start), ErrPreallocStopped
@@ -165,7 +165,8 @@ func (p *Prealloc) Take(base int64) (file *File, waited time.Duration, err error
 			return file, time.Since(start), nil
 		}
 		p.want, p.partial = base, nil
-		if p.failed != nil && time.Now().Before(p.retryAt) {
+		// The attempt that this call asked for is its answer, however late the caller wakes up.
+		if p.failed != nil && (asked || time.Now().Before(p.retryAt)) {
 			err := p.failed
 			p.mu.Unlock()
 			return nil, time.Since(start), err

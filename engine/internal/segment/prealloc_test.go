@@ -74,6 +74,17 @@ func TestPrealloc_ReportsFailureAndRetries(t *testing.T) {
 	running.Wait()
 }
 
+func TestPrealloc_ReportsAFailureToACallerThatWakesLate(t *testing.T) {
+	o, heap := newOptions()
+	var p *Prealloc
+	p = NewPrealloc(t.TempDir(), o, false, func() { p.Step(time.Now().Add(-time.Hour)) })
+	defer p.Stop()
+	heap.Fail(errInjected, 1, mmaptest.OpAllocate)
+	if _, _, err := p.Take(0); !errors.Is(err, errInjected) {
+		t.Errorf("got %v, want the failure", err)
+	}
+}
+
 func TestPrealloc_StopEndsWaitsAndDeletesTheFile(t *testing.T) {
 	o, _ := newOptions()
 	dir := t.TempDir()

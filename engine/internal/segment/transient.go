@@ -47,7 +47,7 @@ func NewPool(count int, size int64, o *Options, onEmpty func()) (*Pool, error) {
 		}
 		p.regions = append(p.regions, region)
 		if o.MemoryLock {
-			o.Optional.Record("mlock transient buffers", region.Lock(0, size), "buffers stay unlocked")
+			o.Optional.Record("mlock transient buffers", o.Optional.observe(MemoryLock, region.Lock(0, size)), "buffers stay unlocked")
 		}
 		p.free <- region.Bytes()
 	}

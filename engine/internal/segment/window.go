@@ -90,12 +90,12 @@ func (w *Window) Bypass(offset int64) bool { return offset < w.bypassTo.Load() }
 // Step adapts the window to the write rate. It then populates up to WindowStepBytes ahead of the
 // writer and returns the number of bytes populated.
 func (w *Window) Step(now time.Time) (int, error) {
-	f, from, n := w.claim(now)
+	f, from, n, huge := w.claim(now)
 	if n == 0 || !f.life.hold() {
 		return 0, nil
 	}
 	defer f.life.release()
-	if !f.populate(from, n, w.queue.opt) {
+	if o := w.queue.opt; !o.Optional.checkHugePages(huge, n, func() bool { return f.populate(from, n, o) }) {
 		w.giveUp(f)
 		return 0, nil
 	}
@@ -104,14 +104,14 @@ func (w *Window) Step(now time.Time) (int, error) {
 }
 
 // claim reserves the next byte range of a file for the caller to prefault. n is 0 if enough pages
-// are already prefaulted.
-func (w *Window) claim(now time.Time) (f *File, from, n int64) {
+// are already prefaulted. huge says that the range should get huge pages.
+func (w *Window) claim(now time.Time) (f *File, from, n int64, huge bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	tail := w.queue.Last()
 	if tail == nil || !tail.Opened() { // a read-only log can end in a missing file
 		w.seenAt = now
-		return nil, 0, 0
+		return nil, 0, 0, false
 	}
 	wrote := tail.Wrote()
 	step := tail.base + wrote&^(WindowStepBytes-1) // start of the step that contains the writer
@@ -125,6 +125,8 @@ func (w *Window) claim(now time.Time) (f *File, from, n int64) {
 			n = 0
 		}
 	}
+	// The writer and an earlier request may have brought in small pages already.
+	huge = w.huge && w.ahead > step && w.ahead >= w.requested
 	w.ahead += n
 	if w.distance > 0 {
 		w.lowAt.Store(w.ahead - w.distance/2)
@@ -134,7 +136,7 @@ func (w *Window) claim(now time.Time) (f *File, from, n int64) {
 	if w.huge {
 		w.hugeTo = max(w.hugeTo, min(w.ahead, w.writer+w.distance), step+WindowStepBytes)
 	}
-	return f, from, n
+	return f, from, n, huge
 }
 
 // follow updates the write rate and the size of the window for a writer at the given log offset.

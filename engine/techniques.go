@@ -1,0 +1,90 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"syscall"
+
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap"
+)
+
+// These are the values of Technique.Name.
+const (
+	TechniqueMemoryLock     = segment.MemoryLock     // Options.MemoryLock
+	TechniqueHugePages      = segment.HugePages      // AdviseHugePage
+	TechniquePrefaulting    = segment.Prefaulting    // PopulateWindow
+	TechniqueReservedBlocks = segment.ReservedBlocks // AllocateFallocate
+	TechniqueDirectIO       = segment.DirectIO       // ColdDirect
+)
+
+// A Technique says whether something that the options ask for works on this system. If it does not,
+// the store is still correct, but may be slower.
+type Technique struct {
+	Name     string `json:"name"`
+	InEffect bool   `json:"inEffect"`
+	// Checks counts how often the effect was checked since Open. For huge pages and prefaulting, it
+	// grows for as long as the write rate calls for them.
+	Checks int64 `json:"checks"`
+	// Reason and Remedy are phrases for a user. They are empty if the technique is in effect.
+	Reason string `json:"reason,omitempty"`
+	Remedy string `json:"remedy,omitempty"`
+}
+
+// Techniques returns the techniques that the store has used since Open, sorted by name. It reports
+// their observed effect, such as locked bytes or the number of page faults, since a system call may
+// succeed without one. A technique is in effect if most checks saw it work; for mlock, all must.
+//
+// A technique is missing until the store has needed it. For example, a slow writer gets no huge
+// pages, and only old records are read with direct I/O. Huge pages are checked only where the store
+// faults them in itself, which it does not with PopulateNone alone. It is safe for concurrent use.
+func (s *Store) Techniques() (all []Technique) {
+	effects := s.optional.Effects()
+	for _, name := range slices.Sorted(maps.Keys(effects)) {
+		e := effects[name]
+		t := Technique{Name: name, InEffect: e.Failed == 0 || e.Worked > e.Failed && name != TechniqueMemoryLock, Checks: e.Worked + e.Failed}
+		if !t.InEffect {
+			t.Reason, t.Remedy = explain(name, e)
+		}
+		all = append(all, t)
+	}
+	return all
+}
+
+// explain says why a technique is not in effect, and what would change that.
+func explain(name string, e segment.Effect) (reason, remedy string) {
+	const otherFileSystem = "use ext4 or XFS"
+	unsupported := errors.Is(e.Err, errors.ErrUnsupported)
+	switch name {
+	case TechniqueMemoryLock:
+		if unsupported {
+			return "the system ignores mlock", "run outside this sandbox"
+		} else if errors.Is(e.Err, syscall.ENOMEM) || errors.Is(e.Err, syscall.EPERM) {
+			return fmt.Sprintf("RLIMIT_MEMLOCK is %s", mmap.LockLimit()), "raise it to two log files plus any transient buffers"
+		}
+		return e.Err.Error(), "use smaller log files, or more memory"
+	case TechniqueHugePages:
+		if !mmap.HugePagesEnabled() {
+			return "transparent huge pages are disabled", "as root, set transparent_hugepage to madvise"
+		} else if e.Worked > 0 {
+			return "the kernel could allocate only a few", "free some memory, or raise its limit"
+		}
+		return "the file system has no large folios", "use XFS, or default ext4 on Linux 6.16+"
+	case TechniquePrefaulting:
+		if unsupported {
+			return "the kernel has no MADV_POPULATE_WRITE", "use Linux 5.14 or later"
+		}
+		return e.Err.Error(), "check the free space and the health of the disk"
+	case TechniqueReservedBlocks:
+		if unsupported {
+			return "the file system has no fallocate, so zeros are written", otherFileSystem
+		}
+		return "the file system ignores fallocate", otherFileSystem
+	}
+	if unsupported {
+		return "the file system rejects O_DIRECT", otherFileSystem
+	}
+	return "the file system caches O_DIRECT reads", otherFileSystem + ", without encryption or data=journal"
+}

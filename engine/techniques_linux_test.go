@@ -1,0 +1,67 @@
+package engine
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func techniquesOf(s *Store) map[string]Technique {
+	all := map[string]Technique{}
+	for _, t := range s.Techniques() {
+		all[t.Name] = t
+	}
+	return all
+}
+
+// madvise succeeds on any file system, so the answer is compared with what the kernel has mapped.
+func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
+	dir := t.TempDir()
+	s := openStore(t, dir, logOnly(Options{CommitLogFileBytes: 16 << 20, WarmUp: true, disablePreallocate: true}))
+	put(t, s, newMessage("t", 0, "body"))
+	maps, err := os.ReadFile("/proc/self/smaps")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A new file has no name when it is mapped, so the kernel may list it by its number.
+	mapped := regexp.MustCompile(regexp.QuoteMeta(filepath.Base(filepath.Dir(dir))) + `.*/commitlog/(?s:.*?)FilePmdMapped: +(\d+)`).FindSubmatch(maps)
+	if mapped == nil {
+		t.Skip("this system does not show which pages are huge")
+	}
+	if got := techniquesOf(s)[TechniqueHugePages]; got.Checks == 0 || got.InEffect && string(mapped[1]) == "0" || !got.InEffect && (got.Reason == "" || got.Remedy == "" || string(mapped[1]) == "16384") {
+		t.Errorf("got %+v, with %s KiB in huge pages", got, mapped[1])
+	}
+}
+
+func TestTechniques_ReportALockLimitThatHoldsOnlyOneFile(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	const size = 256 << 10
+	for _, limit := range []uint64{2 * size, size} {
+		if err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: limit, Max: limit}); err != nil {
+			t.Skipf("cannot set the lock limit to %d bytes: %v", limit, err)
+		}
+		s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: size, MemoryLock: true, Logger: new(warnings).logger()}))
+		for s.Snapshot().CommitLog.Rolls < 5 {
+			put(t, s, newMessage("t", 0, text("x", 10_000)))
+		}
+		if got := techniquesOf(s)[TechniqueMemoryLock]; got.InEffect != (limit == 2*size) || got.InEffect != (got.Remedy == "") {
+			t.Errorf("with a limit of %d bytes, got %+v", limit, got)
+		}
+		if err := s.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestTechniques_OmitWhatWasNotAskedFor(t *testing.T) {
+	s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: 4 << 20, Allocate: AllocateSparse, Populate: PopulateNone, Advise: AdviseNormal, WarmUp: true}))
+	put(t, s, newMessage("t", 0, "body"))
+	if got := s.Techniques(); len(got) > 0 {
+		t.Errorf("got %+v", got)
+	}
+}
