@@ -23,7 +23,14 @@ func newStore(b *testing.B, options engine.Options) *store {
 	options.Logger = slog.New(slog.NewTextHandler(b.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	s := &store{b: b, dir: benchtest.Dir(b), options: options}
 	s.open()
-	b.Cleanup(func() { benchtest.Check(b, s.Close()) })
+	b.Cleanup(func() {
+		for _, t := range s.Techniques() {
+			if !t.InEffect {
+				b.Logf("no %s: %s; %s", t.Name, t.Reason, t.Remedy)
+			}
+		}
+		benchtest.Check(b, s.Close())
+	})
 	return s
 }
 

@@ -89,12 +89,12 @@ save() {
   fi
 }
 
-# summarize RESULT DIRECTORY copies what report needs: the plan, and the summary of each step with the
-# p99 of its main latencies.
+# summarize RESULT DIRECTORY copies what report needs: the plan, and the summary of each step with
+# its main latencies.
 summarize() {
-  local file minor='"append.deleting", "append.other", "destroy.service", "lookup.service", "lateness"'
+  local file minor='"append.deleting", "append.other", "destroy.service", "lookup.service"'
   for file in "$1"/study.json "$1"/runs/*/*/run.json; do
-    jq -c "del(.steps[]?.latency[$minor], (.steps[]?.latency[]? | .p50_ns, .p999_ns, .max_ns))" "$file" |
+    jq -c "del(.steps[]?.latency[$minor])" "$file" |
       install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
   done
 }

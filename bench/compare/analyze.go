@@ -60,6 +60,7 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	t.DiskLimit = diskLimit(t.Disk, t.Study.Workload, t.Axis)
 	t.listRuns(runs)
+	t.addShortfalls(runs)
 	for _, name := range configs {
 		t.Rows = append(t.Rows, t.newRow(name, runs))
 	}
@@ -70,9 +71,7 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 			sides = append(sides, row.side())
 		}
 		if i > 0 && t.Ladder() && t.techniqueOf(row.Config) == nil {
-			if row.Ratio = row.ratioTo(&t.Rows[0], highestRateOf); row.Ratio != nil {
-				row.Verdict = row.Ratio.verdict(Better, Worse)
-			}
+			row.Ratio, row.Verdict = row.compareRates(&t.Rows[0])
 		}
 	}
 	if slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil }) {
@@ -109,9 +108,7 @@ func memoryLimit(runs []*result.Run) int64 {
 func (t *Table) compareDisks(other *Table) {
 	for i := range t.Rows {
 		row := &t.Rows[i]
-		if row.DiskRatio = row.ratioTo(&other.Rows[i], highestRateOf); row.DiskRatio != nil {
-			row.DiskVerdict = row.DiskRatio.verdict(Better, Worse)
-		}
+		row.DiskRatio, row.DiskVerdict = row.compareRates(&other.Rows[i])
 	}
 }
 
@@ -137,7 +134,7 @@ func (t *Table) listRuns(runs []*result.Run) {
 
 // newRow evaluates the valid runs of one configuration, without comparing them with others.
 func (t *Table) newRow(config string, all []*result.Run) Row {
-	row := Row{Config: config}
+	row := Row{Config: config, lacking: t.lacks(config)}
 	var rates []Rate
 	var knees []knee
 	for _, run := range all {
@@ -232,6 +229,19 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 type measure func(RunRate) (span, bool)
 
 func highestRateOf(run RunRate) (span, bool) { return run.Highest.span(), true }
+
+// compareRates divides the highest rate of r by that of another row. The results are nil and empty if
+// no block has both.
+func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
+	switch ratio := r.ratioTo(other, highestRateOf); {
+	case ratio == nil:
+		return nil, ""
+	case r.lacking || other.lacking:
+		return ratio, NoVerdict
+	default:
+		return ratio, ratio.verdict(Better, Worse)
+	}
+}
 
 // ratioTo divides a value of r by that of another row. It returns nil if no block has both.
 func (r *Row) ratioTo(other *Row, value measure) *Ratio {

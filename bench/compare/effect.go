@@ -44,6 +44,8 @@ func (t *Table) addEffects() {
 		if c.Technique.RemovedFrom != "" {
 			with, without = without, with
 		}
+		with = new(*with)
+		with.lacking = t.lacks(with.Config, c.Technique.Needs)
 		latencies := t.addLatencies(c.Technique.Name, []Side{without.side(), with.side()}, append([]result.Metric{c.Technique.Helps}, t.Study.Latencies...)...)
 		if t.Ladder() {
 			t.Effects = append(t.Effects, newEffect(*c.Technique, latencies, with, without))
@@ -52,11 +54,8 @@ func (t *Table) addEffects() {
 }
 
 func newEffect(technique result.Technique, latencies *Comparison, with, without *Row) Effect {
-	e := Effect{Technique: technique, Rate: with.ratioTo(without, highestRateOf)}
-	if e.Rate == nil {
-		return e
-	}
-	if e.Verdict = e.Rate.verdict(Better, Worse); !latencies.Sustained() {
+	e := Effect{Technique: technique}
+	if e.Rate, e.Verdict = with.compareRates(without); e.Rate == nil || !latencies.Sustained() {
 		return e
 	}
 	helped := latencies.Rows[slices.IndexFunc(latencies.Rows, func(r LatencyRow) bool { return r.Metric == e.Helps })].Cells[1]

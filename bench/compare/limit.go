@@ -70,12 +70,16 @@ func limitOf(model *result.DiskModel, run *result.Run, s *result.Step) Limit {
 	case model != nil && share(u.Emulated.Occupied, u.Elapsed) >= fullDisk:
 		return limit(scarcest(*model, u.Emulated), "disk %.0f %% occupied at %.0f requests/s and %.0f MiB/s",
 			100*share(u.Emulated.Occupied, u.Elapsed), float64(u.Emulated.Requests)/u.Elapsed.Seconds(), float64(u.Emulated.Bytes)/(1<<20)/u.Elapsed.Seconds())
-	case c.MemoryStall >= highMemoryStall:
+	case !u.Unknown.Stalls && c.MemoryStall >= highMemoryStall:
 		return limit(Memory, "waiting for memory %.0f %% of the time", 100*c.MemoryStall)
 	case generator >= busyGenerator:
 		return limit(Generator, "the generator used %.0f %% of a CPU", 100*generator)
 	case run.Store.Remote:
 		return limit(CannotTell, "the lab does not see the broker's CPUs and disk")
+	case u.Unknown.Stalls: // reclaiming memory keeps the CPUs and the disk busy too
+		return limit(CannotTell, "the stall times are unknown")
+	case u.Unknown.CPU:
+		return limit(CannotTell, "the use of the CPUs is unknown")
 	case c.CPUBusy >= busyCPUs:
 		users := fmt.Sprintf("store %.0f %%, generator %.0f %%", 100*share(u.StoreCPU, u.TotalCPU), 100*share(u.GeneratorCPU, u.TotalCPU))
 		if model != nil {
@@ -84,6 +88,8 @@ func limitOf(model *result.DiskModel, run *result.Run, s *result.Step) Limit {
 		return limit(CPU, "CPUs %.0f %% busy (%s)", 100*c.CPUBusy, users)
 	case model != nil:
 		return limit(CannotTell, "CPUs %.0f %% busy, disk %.0f %% occupied", 100*c.CPUBusy, 100*share(u.Emulated.Occupied, u.Elapsed))
+	case u.Unknown.Disk:
+		return limit(CannotTell, "CPUs %.0f %% busy, the use of the disk is unknown", 100*c.CPUBusy)
 	case c.DeviceBusy < busyDevice || c.IOStall < highIOStall || requests == 0:
 		return limit(CannotTell, "CPUs %.0f %% busy, disk %.0f %% busy", 100*c.CPUBusy, 100*c.DeviceBusy)
 	case bytes/requests >= largeRequest:
@@ -131,6 +137,7 @@ func costOf(steps ...*result.Step) Cost {
 	var sum result.Usage
 	for _, s := range steps {
 		u := s.Usage
+		sum.Unknown = sum.Unknown.Or(u.Unknown)
 		sum.Elapsed += u.Elapsed
 		sum.Messages += u.Messages
 		sum.StoreCPU += u.StoreCPU
@@ -148,6 +155,7 @@ func costOf(steps ...*result.Step) Cost {
 		sum.IOStall += u.IOStall
 	}
 	c := Cost{
+		Unknown:     sum.Unknown,
 		CPUBusy:     share(sum.TotalCPU-sum.IdleCPU, sum.TotalCPU),
 		DeviceBusy:  share(sum.DeviceBusy, sum.Elapsed),
 		CPUStall:    share(sum.CPUStall, sum.Elapsed),

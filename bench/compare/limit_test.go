@@ -43,3 +43,13 @@ func TestLimit_NeedsAMajority(t *testing.T) {
 		}
 	}
 }
+
+func TestLimit_IsNotNamedOnAnUnknownCounter(t *testing.T) {
+	for unknown, want := range map[result.Unknown]Resource{{}: CPU, {Disk: true}: CPU, {Stalls: true}: CannotTell, {CPU: true}: CannotTell} {
+		run := newRun("a", 1, bad(100))
+		run.Steps[0].Usage = result.Usage{Elapsed: 100, TotalCPU: 200, Unknown: unknown}
+		if got := limitOf(nil, run, &run.Steps[0]); got.Resource != want {
+			t.Errorf("%+v: got %+v, want %s", unknown, got, want)
+		}
+	}
+}

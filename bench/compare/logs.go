@@ -51,7 +51,7 @@ func (s *Sources) compareLogs(sources []Source) error {
 		}
 		groups = append(groups, tags)
 	}
-	return s.match(groups, "tag", func(subject string, matched []group) error {
+	return s.match(groups, "tag", "--tag", func(subject string, matched []group) error {
 		c := compareLatencies(sidesOf(matched), result.Load{}, false, []Statistic{{"", 50}, {"", 99}, {"", 99.9}, {"", 100}}, []result.Metric{""})
 		for _, row := range c.Rows {
 			for i := range row.Cells {

@@ -53,6 +53,7 @@ const (
 	Inconclusive Verdict = "inconclusive"
 	TooFewRuns   Verdict = "too few runs"   // fewer than stat.MinRuns, so there is no verdict
 	TooFewValues Verdict = "too few values" // fewer than Statistic.Needs, so there is none either
+	NoVerdict    Verdict = "no verdict"     // a side ran without the technique that defines it
 )
 
 const (

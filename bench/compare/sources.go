@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -60,6 +61,9 @@ func Compare(sources ...Source) (*Sources, error) {
 	s := new(Sources)
 	asLogs := false
 	for _, source := range sources {
+		if _, err := os.Stat(source.Path); err != nil {
+			return nil, err
+		}
 		s.Paths = append(s.Paths, source.Path)
 		_, _, inResult := result.Locate(source.Path)
 		asLogs = asLogs || !inResult || source != Source{Path: source.Path}
@@ -104,6 +108,9 @@ func (s *Sources) compareResults() error {
 		}
 		found := map[string]group{}
 		for _, t := range tables {
+			for _, missing := range t.NotInEffect {
+				s.note("%s: %s", s.Names[i], missing.Line())
+			}
 			for _, row := range t.Rows {
 				if name := row.Config; len(row.Runs) > 0 {
 					if len(tables) > 1 && t.Disk.Model != nil {
@@ -119,7 +126,7 @@ func (s *Sources) compareResults() error {
 		groups, roots = append(groups, found), append(roots, root)
 	}
 	paired := len(slices.Compact(roots)) == 1
-	return s.match(groups, "configuration", func(subject string, matched []group) error {
+	return s.match(groups, "configuration", "a path such as RESULT/runs/tuned", func(subject string, matched []group) error {
 		for i, g := range matched[1:] {
 			s.differences(i+1, matched[0], g)
 		}
@@ -128,8 +135,8 @@ func (s *Sources) compareResults() error {
 }
 
 // match calls add for each name that all sources have, and notes the others. If each source has
-// only one group, their names need not be equal.
-func (s *Sources) match(groups []map[string]group, kind string, add func(subject string, matched []group) error) error {
+// only one group, their names need not be equal. choice tells the user how to select a group.
+func (s *Sources) match(groups []map[string]group, kind, choice string, add func(subject string, matched []group) error) error {
 	var names [][]string
 	var contents []string
 	for i, g := range groups {
@@ -164,7 +171,7 @@ func (s *Sources) match(groups []map[string]group, kind string, add func(subject
 		}
 	}
 	if len(s.Comparisons) == 0 {
-		return fmt.Errorf("%w: no %s is common to all, so choose one of each: %s", ErrNothing, kind, strings.Join(contents, "; "))
+		return fmt.Errorf("%w: no %s is common to all, so choose one of each with %s: %s", ErrNothing, kind, choice, strings.Join(contents, "; "))
 	}
 	for i, rest := range groups {
 		if len(rest) > 0 {
@@ -187,7 +194,7 @@ func (s *Sources) addRuns(subject string, groups []group, paired bool, further [
 	if !ok {
 		var loads []string
 		for i, g := range groups {
-			loads = append(loads, fmt.Sprintf("%s has %s", s.Paths[i], g.describeLoads()))
+			loads = append(loads, fmt.Sprintf("%s has %s", strings.TrimSuffix(s.Paths[i]+" ("+subject+")", " ()"), g.describeLoads()))
 		}
 		return fmt.Errorf("%w: latencies are compared only under equal loads, but %s; measure them with the same --rate", ErrNothing, strings.Join(loads, ", and "))
 	}

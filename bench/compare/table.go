@@ -32,6 +32,8 @@ type Table struct {
 	// Effects has one element for each configuration that declares a technique, if there is a ladder.
 	Effects []Effect `json:"effects,omitempty"`
 
+	// NotInEffect lists what was asked for but was not in effect, each kind once.
+	NotInEffect []result.Shortfall `json:"-"`
 	// Failures lists the runs whose status is not OK, by block and configuration.
 	Failures []Failure `json:"failures,omitempty"`
 	// Notes hold what a reader must know, one sentence each: the study's notes, then those of the
@@ -66,11 +68,13 @@ type Row struct {
 
 	// Steps has one element for each of Disk.Steps, even if no run reached it.
 	Steps []Step `json:"steps"`
+
+	lacking bool // see Table.lacks
 }
 
 // side returns the valid runs of r, for comparing latencies.
 func (r *Row) side() Side {
-	s := Side{Name: r.Config}
+	s := Side{Name: r.Config, lacking: r.lacking}
 	for _, run := range r.Runs {
 		s.runs = append(s.runs, run.Run)
 	}
@@ -140,6 +144,15 @@ type Cost struct {
 	CPUStall    float64 `json:"cpu_stall"`
 	MemoryStall float64 `json:"memory_stall"`
 	IOStall     float64 `json:"io_stall"`
+
+	Unknown result.Unknown `json:"unknown,omitzero"` // in any of the runs
+}
+
+// MarshalJSON writes null for the values that are unknown.
+func (c Cost) MarshalJSON() ([]byte, error) {
+	type fields Cost
+	return c.Unknown.Marshal(fields(c),
+		[]string{"cpu_busy"}, []string{"reads", "writes", "read_bytes", "written_bytes", "device_busy"}, []string{"cpu_stall", "memory_stall", "io_stall"})
 }
 
 // A Failure is a run that did not end normally.

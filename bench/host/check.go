@@ -39,11 +39,7 @@ func (f *Finding) fixedBy(command string) {
 	}
 }
 
-const (
-	gib = 1 << 30
-	// fileBytes is the size of a log file in a workload that does not set it.
-	fileBytes = 256 << 20
-)
+const gib = 1 << 30
 
 // Check looks for conditions that would distort a benchmark in the machine's settings, the store
 // directory and recent activity. It returns them with the most severe first. Properties that could
@@ -151,9 +147,6 @@ func (c *findings) memory() {
 	c.when(c.THP == "always", Note, "transparent huge pages are enabled for all memory",
 		"the kernel compacts the benchmark's heap and merges it into huge pages in the background",
 		"echo madvise > /sys/kernel/mm/transparent_hugepage/enabled").fixedBy("echo madvise > /sys/kernel/mm/transparent_hugepage/enabled")
-	c.when(c.THP == "never", Warning, "transparent huge pages are disabled",
-		"the option advise=hugepage has no effect, and every 4 KiB page of a mapped file causes its own page fault",
-		"echo madvise > /sys/kernel/mm/transparent_hugepage/enabled").fixedBy("echo madvise > /sys/kernel/mm/transparent_hugepage/enabled")
 }
 
 // dirtyLimit returns the amount of dirty page cache at which the kernel throttles writers.
@@ -170,9 +163,6 @@ func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 }
 
 func (c *findings) limits() {
-	c.when(!c.Root && c.MemlockBytes < 2*fileBytes, Warning, "RLIMIT_MEMLOCK is "+Size(c.MemlockBytes),
-		"locking needs room for two of the workload's log files; with less, a configuration that requests it is measured without it",
-		"run ulimit -l unlimited, set LimitMEMLOCK=infinity in the systemd unit, or use --set memoryLock=off").fixedBy("ulimit -l unlimited")
 	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+Size(c.AddressBytes),
 		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",
 		"run ulimit -v unlimited, or use a workload with a smaller log").fixedBy("ulimit -v unlimited")

@@ -63,7 +63,6 @@ func TestCheck_ReportsEachBadCondition(t *testing.T) {
 		{"dirty ratio", func(f *Facts) { f.DirtyRatio = "1" }, Warning, "of dirty pages"},
 		{"huge pages", func(f *Facts) { f.THP = "always" }, Note, "huge pages"},
 		{"address space", func(f *Facts) { f.AddressBytes = 4 * gib }, Warning, "RLIMIT_AS is 4 GiB"},
-		{"memlock", func(f *Facts) { f.MemlockBytes = 8 * mib }, Warning, "RLIMIT_MEMLOCK is 8 MiB"},
 		{"map count", func(f *Facts) { f.MaxMapCount = 1000 }, Warning, "max_map_count is 1000"},
 		{"open files", func(f *Facts) { f.OpenFiles = 256 }, Warning, "256 open files"},
 		{"old kernel", func(f *Facts) { f.Kernel = "5.10.0-91-generic" }, Warning, "does not support MADV_POPULATE_WRITE"},
@@ -75,7 +74,7 @@ func TestCheck_ReportsEachBadCondition(t *testing.T) {
 		{"FUSE", func(f *Facts) { f.Dir.FileSystem = "fuse.sshfs" }, Problem, "fuse.sshfs"},
 		{"compression", func(f *Facts) { f.Dir.FileSystem, f.Dir.MountOptions = "btrfs", "compress=zstd:3,rw" }, Warning, "compress"},
 		{"deduplication", func(f *Facts) { f.Dir.FileSystem = "zfs" }, Warning, "deduplicate"},
-		{"no huge pages", func(f *Facts) { f.THP = "never" }, Warning, "huge pages are disabled"},
+
 		{"network", func(f *Facts) { f.Dir.FileSystem = "nfs4" }, Problem, "nfs4"},
 		{"rotating", func(f *Facts) { f.Dir.Rotational, f.Dir.Device = "yes", "sda" }, Warning, "sda is a rotating"},
 		{"full disk", func(f *Facts) { f.Dir.AvailableBytes = gib }, Problem, "1 GiB of disk"},
@@ -109,14 +108,6 @@ func TestCheck_IgnoresUnknownFacts(t *testing.T) {
 	f.Dir = Volume{Path: "results"}
 	for _, g := range check(f) {
 		t.Errorf("%s: %s", g.Severity, g.What)
-	}
-}
-
-func TestCheck_RootIsExemptFromMemlockLimit(t *testing.T) {
-	f := quiet()
-	f.MemlockBytes, f.Root = 8*mib, true
-	if found := check(f); len(found) != 0 {
-		t.Errorf("findings: %+v", found)
 	}
 }
 

@@ -29,13 +29,18 @@ func details(t *compare.Table) []detail {
 				}
 			})},
 		{"Resources", "CPU time and bytes are per message, and requests per 1,000 messages. A stall is the share of the time in which a task waited for the resource. " +
-			"All columns except the store's CPU time cover the whole machine, and a counter that could not be read is 0.",
-			perStep(t, []string{"store CPU", "read", "written", "reads", "writes", "CPUs busy", "disk busy", "CPU stall", "memory stall", "I/O stall"}, func(s compare.Step) []string {
+			"All columns except the store's CPU time cover the whole machine.",
+			perStep(t, []string{"store CPU", "read", "written", "reads", "writes", "disk busy", "CPUs busy", "CPU stall", "memory stall", "I/O stall"}, func(s compare.Step) []string {
 				c := s.Cost
-				return []string{
-					duration(c.StoreCPU), host.Size(int64(c.ReadBytes)), host.Size(int64(c.WrittenBytes)), chart.Significant(1000*c.Reads, 3), chart.Significant(1000*c.Writes, 3),
-					percent(c.CPUBusy), percent(c.DeviceBusy), percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall),
+				unless := func(unknown bool, texts ...string) []string {
+					if unknown {
+						return slices.Repeat([]string{"unknown"}, len(texts))
+					}
+					return texts
 				}
+				return slices.Concat([]string{duration(c.StoreCPU)},
+					unless(c.Unknown.Disk, host.Size(int64(c.ReadBytes)), host.Size(int64(c.WrittenBytes)), chart.Significant(1000*c.Reads, 3), chart.Significant(1000*c.Writes, 3), percent(c.DeviceBusy)),
+					unless(c.Unknown.CPU, percent(c.CPUBusy)), unless(c.Unknown.Stalls, percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall)))
 			})},
 		{"All latencies", "All runs of a step together, so one slow run can lift a value. " + fewNote, allLatencies(t)},
 		{"The lab", "Lateness is the time from when a put was due until the generator noticed it. It is part of every response time. CPU times are per message.",

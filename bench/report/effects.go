@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -39,6 +40,7 @@ func effectsText(w io.Writer, tables []*compare.Table) error {
 		}
 		sections = append(sections, g.lines())
 	}
+	sections = append(sections, wrapAll(shortfallLines(tables)...))
 	prose := []string{
 		"p99 (of the latency to be helped), unreclaimable memory, CPU time and bytes written are compared at the highest step that both sustained. " +
 			"~ the 95 % interval includes 1; " + fewMark + " too few values",
@@ -108,7 +110,7 @@ func exportMarkdown(w io.Writer, tables []*compare.Table) error {
 		conditions = append(conditions, f.Name+": "+f.Value)
 	}
 	var list []string
-	for _, line := range append(conditions, warnings(tables)...) {
+	for _, line := range slices.Concat(conditions, shortfallLines(tables), warnings(tables)) {
 		if line != "" {
 			list = append(list, "- "+escapeMarkdown(line))
 		}

@@ -70,3 +70,12 @@ func TestEffects_AreTheAnswerInEveryFormat(t *testing.T) {
 		t.Error("a study without techniques was exported as their table")
 	}
 }
+
+func TestEffects_HaveNoVerdictWithoutTheirTechnique(t *testing.T) {
+	r := techniques()
+	r.Study.Configs[1].Technique.Needs = "huge pages"
+	r.Runs[0].NotInEffect = []result.Shortfall{{What: "huge pages"}}
+	if e := analyze(t, r)[0].Effects; e[0].Verdict != compare.NoVerdict || e[0].LatencyVerdict != compare.NoVerdict || e[1].Verdict != compare.Worse {
+		t.Errorf("got %+v, want no verdict for the first alone", e)
+	}
+}

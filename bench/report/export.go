@@ -107,13 +107,14 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
 	return e.Encode(struct {
-		Latencies []jsonLatency `json:"latencies"`
-		Notes     []string      `json:"notes"`
+		Latencies   []jsonLatency      `json:"latencies"`
+		NotInEffect []result.Shortfall `json:"not_in_effect"`
+		Notes       []string           `json:"notes"`
 		*singleRun
 		Dirs   []string         `json:"dirs"`
 		Study  result.Study     `json:"study"`
 		Tables []*compare.Table `json:"tables"`
-	}{latencies, append(notes, warnings(tables)...), single, t.Dirs, t.Study, tables})
+	}{latencies, notInEffect(tables), append(notes, warnings(tables)...), single, t.Dirs, t.Study, tables})
 }
 
 func exportCSV(w io.Writer, tables []*compare.Table) error {

@@ -49,7 +49,7 @@ func WritePercentileTables(dir string, tables []*compare.Table) (paths []string,
 	return paths, nil
 }
 
-var errNoLogs = errors.New("export: the distributions are not known, because latency.hlog is missing in some runs")
+var errNoLogs = errors.New("the distributions are not known, because latency.hlog is missing from the result")
 
 func writePercentileTable(path string, d *hist.Dist) error {
 	const linesPerHalving = 5 // as in HdrHistogram's own tools

@@ -3,8 +3,12 @@ package report
 import (
 	"bytes"
 	_ "embed"
+	"fmt"
 	"html/template"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
@@ -88,7 +92,7 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 // is unchanged.
 func WriteHTML(path string, tables []*compare.Table) error {
 	first := tables[0]
-	p := page{Name: first.Study.Name, Before: []string{workload(first), method(tables)}, Warnings: warnings(tables), Facts: facts(first)}
+	p := page{Name: first.Study.Name, Before: []string{workload(first), method(tables)}, Warnings: append(shortfallLines(tables), warnings(tables)...), Facts: facts(first)}
 	if hasEffects(tables) {
 		p.Effects = &effectsSection{effectsTitle, effectsNote + " " + fewNote, figure{effectsFigure(tables), effectsCaption}, effectsGrid(tables)}
 	}
@@ -118,7 +122,11 @@ const (
 		"▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it. Hollow points were not reached by every run, or have too few values."
 )
 
+// write refuses to replace a file that is not a page, which may be a log whose name followed --html.
 func (p page) write(path string) error {
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() > 0 && !strings.HasPrefix(strings.ToLower(filepath.Ext(path)), ".htm") {
+		return fmt.Errorf("write %s: the file exists and its name does not end in .html, so it was not replaced", path)
+	}
 	var b bytes.Buffer
 	if err := pageTemplate.Execute(&b, p); err != nil {
 		return err

@@ -65,6 +65,8 @@ func cellRatio(cell compare.Cell, brief bool) string {
 	switch {
 	case r == nil || r.Bound == compare.Unknown:
 		return ""
+	case cell.Verdict == compare.NoVerdict:
+		return string(cell.Verdict)
 	case cell.Verdict == compare.TooFewValues || cell.Verdict == compare.TooFewRuns: // a note says so
 		return "×" + factor(r.Value)
 	case brief && (cell.Verdict == compare.Inconclusive || cell.Verdict == compare.Same):
@@ -130,7 +132,7 @@ func latencyLegend(c *compare.Comparison) string {
 	case len(c.Sides) == 1:
 		return "Values are medians of the runs."
 	}
-	text := "Values are medians of the runs; × is the ratio to the first column, with its 95 % interval."
+	text := "Values are medians of the runs; × is their median ratio to the first column (95 % interval)."
 	if slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.Runs < compare.MinRuns }) {
 		return fmt.Sprintf("%s A verdict needs %d runs of each.", text, compare.MinRuns)
 	} else if !c.Paired {
@@ -149,8 +151,8 @@ func latencyNotes(c *compare.Comparison) (notes []string) {
 	}
 	for i, s := range c.Sides {
 		if s.Runs > 0 && 2*s.Met <= s.Runs {
-			notes = append(notes, fmt.Sprintf("%s did not sustain this load: it achieved %s, and %d of %s missed the objective (%s).",
-				s.Name, rate(compare.PutAxis, s.Achieved), s.Runs-s.Met, count(s.Runs, "run"), cmp.Or(conditionList(s.Missed), "no details")))
+			notes = append(notes, fmt.Sprintf("%s missed the objective in %d of %s (%s), at an achieved rate of %s.",
+				s.Name, s.Runs-s.Met, count(s.Runs, "run"), cmp.Or(conditionList(s.Missed), "no details"), rate(compare.PutAxis, s.Achieved)))
 		}
 		if slices.ContainsFunc(c.Rows, func(row compare.LatencyRow) bool { return row.Cells[i].Lateness > 0 }) {
 			stalled = append(stalled, s.Name)

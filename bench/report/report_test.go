@@ -266,3 +266,32 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 		}
 	}
 }
+
+func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
+	r := oneLoad(synthetic(9, threeStores...))
+	r.Study.Configs[1].Needs = []string{"mlock"}
+	for _, run := range r.Runs {
+		run.Steps[0].Usage.Unknown.Stalls, run.MemoryLimitBytes = true, 0
+		if run.Config != "plain" {
+			run.NotInEffect = []result.Shortfall{{What: "huge pages", Reason: "first reason"}}
+		}
+	}
+	r.Runs[1].NotInEffect = append(r.Runs[1].NotInEffect, result.Shortfall{What: "mlock", Reason: "second reason"})
+	tables := analyze(t, r)
+	text, encoded := render(t, Text, tables), export(t, "json", tables)
+	for _, got := range []string{text, html(t, tables), encoded} {
+		for _, want := range []string{"first reason", "second reason", "/proc/pressure"} {
+			if n := strings.Count(got, want); n != 1 {
+				t.Errorf("%q appears %d times in:\n%.2000s", want, n, got)
+			}
+		}
+	}
+	for _, row := range tables[0].Latencies[0].Rows {
+		if row.Cells[1].Verdict != compare.NoVerdict || row.Cells[2].Verdict != compare.Better {
+			t.Errorf("%v: got %s and %s, want a verdict only for tuned", row.Statistic, row.Cells[1].Verdict, row.Cells[2].Verdict)
+		}
+	}
+	if heading, _, _ := strings.Cut(text, "\n"); strings.Contains(heading, "memory") || !strings.Contains(encoded, `"memory_stall": null`) {
+		t.Errorf("the heading %q claims memory pressure, or an unknown counter has a value", heading)
+	}
+}

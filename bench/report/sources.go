@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"io"
 	"slices"
 
@@ -22,6 +23,9 @@ func SourcesText(w io.Writer, s *compare.Sources) error {
 func WriteSourcesHTML(path string, s *compare.Sources) error {
 	p := page{Name: "Comparison", Before: slices.Concat(sourceList(s), prefixed("Differs: ", s.Differences)), Warnings: s.Notes}
 	for _, c := range s.Comparisons {
+		if len(c.Distributions) == 0 {
+			return fmt.Errorf("write %s: %w", path, errNoLogs)
+		}
 		p.addLatencies(c, colorsOf(s.Names))
 	}
 	return p.write(path)

@@ -39,7 +39,7 @@ func Text(w io.Writer, tables []*compare.Table) error {
 			sections, legend = append(sections, latencyLines(c)), cmp.Or(legend, latencyLegend(c))
 		}
 	}
-	return writeSections(w, append(sections, wrapAll(append([]string{legend, workload(tables[0]), method(tables)}, prefixed("note: ", warnings(tables))...)...))...)
+	return writeSections(w, append(sections, wrapAll(shortfallLines(tables)...), wrapAll(append([]string{legend, workload(tables[0]), method(tables)}, prefixed("note: ", warnings(tables))...)...))...)
 }
 
 // Provisional writes the main values of a study that is still running.

@@ -268,3 +268,29 @@ func count(n int, noun string) string {
 func oneLine(s string) string {
 	return strings.Join(strings.FieldsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
 }
+
+// notInEffect returns what was asked for but was not in effect. A shortfall that several disks share
+// appears once.
+func notInEffect(tables []*compare.Table) []result.Shortfall {
+	all := []result.Shortfall{}
+	for _, t := range tables {
+		for _, s := range t.NotInEffect {
+			same := func(other result.Shortfall) bool { return other.Line() == s.Line() }
+			if slices.ContainsFunc(tables, func(t *compare.Table) bool { return !slices.ContainsFunc(t.NotInEffect, same) }) {
+				s.Reason += " (" + strings.TrimSpace(onDisk("", t)) + ")"
+			}
+			if !slices.ContainsFunc(all, same) {
+				all = append(all, s)
+			}
+		}
+	}
+	return all
+}
+
+// shortfallLines has one line for each element of notInEffect.
+func shortfallLines(tables []*compare.Table) (lines []string) {
+	for _, s := range notInEffect(tables) {
+		lines = append(lines, oneLine(s.Line()))
+	}
+	return lines
+}

@@ -91,7 +91,7 @@ func (s *Study) join(other Study) error {
 	if differs != "" {
 		return fmt.Errorf("they differ in their %s, so they are not shards of one study", differs)
 	}
-	s.Shard = ""
+	s.Shard, s.NotInEffect = "", append(s.NotInEffect, other.NotInEffect...)
 	for _, note := range other.Notes {
 		if !slices.Contains(s.Notes, note) {
 			s.Notes = append(s.Notes, note)

@@ -21,6 +21,8 @@ type Run struct {
 	MemoryLimitBytes int64 `json:"memory_limit_bytes"`
 	// Notes say how the run differed from its plan, and what each kind of pressure did.
 	Notes []string `json:"notes,omitempty"`
+	// NotInEffect lists the techniques that the store was asked for, but could not use.
+	NotInEffect []Shortfall `json:"not_in_effect,omitempty"`
 	// Busy says that other work used the machine just before or during the run.
 	Busy bool `json:"busy,omitempty"`
 
@@ -146,6 +148,10 @@ func (s Summary) At(percentile float64) time.Duration {
 	return map[float64]time.Duration{50: s.P50, 99: s.P99, 99.9: s.P999, 100: s.Max}[percentile]
 }
 
+// Has reports whether a percentile is known. A result that was shortened for publication may have
+// only the p99.
+func (s Summary) Has(percentile float64) bool { return s.At(percentile) > 0 || s.Max >= s.P99 }
+
 // Summarize returns the statistics of d, which are all zero if d is empty.
 func Summarize(d *hist.Dist) Summary {
 	at := func(percent float64) time.Duration {
@@ -164,7 +170,7 @@ type Interval struct {
 }
 
 // Usage holds the resources that were used during a step, without the wait for its last answers.
-// The device and pressure counters cover the whole machine. A counter that cannot be read is 0.
+// The device and pressure counters cover the whole machine.
 type Usage struct {
 	Elapsed     time.Duration `json:"elapsed_ns"`
 	Messages    int64         `json:"messages"`     // acknowledged
@@ -196,4 +202,14 @@ type Usage struct {
 	IOStall     time.Duration `json:"io_stall_ns"`
 
 	Emulated DiskUsage `json:"emulated,omitzero"` // zero on the real disk
+	Unknown  Unknown   `json:"unknown,omitzero"`
+}
+
+// MarshalJSON writes null for the counters that are unknown.
+func (u Usage) MarshalJSON() ([]byte, error) {
+	type fields Usage
+	return u.Unknown.Marshal(fields(u),
+		[]string{"idle_cpu_ns", "stolen_cpu_ns", "total_cpu_ns"},
+		[]string{"reads", "writes", "read_bytes", "written_bytes", "device_busy_ns"},
+		[]string{"cpu_stall_ns", "memory_stall_ns", "io_stall_ns"})
 }

@@ -39,8 +39,11 @@ type Study struct {
 	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
 	Latencies []Metric `json:"latencies,omitempty"`
 
-	// Notes hold what a reader of the results must know, one sentence each: that memory was not
-	// limited, that the workload was translated, that the disk is not durable.
+	// NotInEffect lists what was known to be missing before the first run. It may name a configuration
+	// that was left out for that reason.
+	NotInEffect []Shortfall `json:"not_in_effect,omitempty"`
+	// Notes hold what else a reader of the results must know, one sentence each: that the workload was
+	// translated, or that the disk is not durable.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -87,6 +90,8 @@ type Config struct {
 	Target  string            `json:"target,omitempty"`
 	Set     map[string]string `json:"set,omitempty"`
 
+	// Needs lists the techniques that define the configuration. Without them it gets no verdict.
+	Needs     []string   `json:"needs,omitempty"`
 	Technique *Technique `json:"technique,omitempty"`
 }
 

@@ -13,6 +13,8 @@ type Technique struct {
 	Call string `json:"call,omitempty" yaml:"call"` // the system calls that implement it
 	// Helps is the latency that the technique is meant to lower.
 	Helps Metric `json:"helps" yaml:"helps"`
+	// Needs is the name under which a store reports that the technique is not in effect, if it can.
+	Needs string `json:"needs,omitempty" yaml:"needs"`
 	// Exactly one of these names the other configuration, which is without the technique (AddedTo) or
 	// has it (RemovedFrom).
 	AddedTo     string `json:"added_to,omitempty" yaml:"addedTo"`

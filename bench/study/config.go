@@ -174,6 +174,7 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 	if c.Conf != "" {
 		resolved.Set, notes, err = confSettings(c, w)
 	}
+	resolved.Needs = needs(resolved)
 	return resolved, notes, err
 }
 

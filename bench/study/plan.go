@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"commitlab/bench/host"
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/target/enginestore"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
 )
@@ -52,9 +50,13 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	if p.Disks, disksErr = parseDisks(s.Disks); !slices.ContainsFunc(p.Disks, isReal) {
 		facts.Dir = host.Volume{} // no store will be there
 	}
-	p.Notes = slices.Concat(w.Notes, machineNotes(w, s.Pressure, facts))
-
-	limit, _ := MemoryLimit(w, s.Pressure, facts.Dir)
+	if p.Notes = slices.Clone(w.Notes); w.Sync && inMemory(facts.Dir) {
+		p.Notes = append(p.Notes, fmt.Sprintf("synchronous puts are not durable on %s; choose a directory on a disk with --dir", facts.Dir.FileSystem))
+	}
+	limit, missing := MemoryLimit(w, s.Pressure, facts.Dir)
+	if slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" }) {
+		p.NotInEffect = missing
+	}
 	limited := w
 	limited.Memory = workload.Bytes(limit)
 	errs := []error{err, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), limited.Fits(facts)}
@@ -72,8 +74,9 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("configuration %s: %w", c.Name, err))
 		}
-		p.Configs, p.Notes = append(p.Configs, resolved), slices.Concat(p.Notes, notes, lockNotes(resolved, w, facts))
+		p.Configs, p.Notes = append(p.Configs, resolved), append(p.Notes, notes...)
 	}
+	checkLocking(&p)
 	return p, errors.Join(append(errs, p.CheckTechniques())...)
 }
 
@@ -90,46 +93,4 @@ func identity(p result.Study) string {
 	return string(text)
 }
 
-// MemoryLimit returns the limit in bytes for a store on the given volume, or 0 for none. If a limit
-// is wanted but cannot be applied, note says why.
-func MemoryLimit(w workload.Spec, pressure machine.Pressure, v host.Volume) (limit int64, note string) {
-	limit = cmp.Or(pressure.MemoryLimit, int64(w.Memory))
-	if limit == 0 {
-		return 0, ""
-	}
-	err := machine.CanLimitMemory()
-	if inMemory(v) {
-		err = fmt.Errorf("files on %s cannot be evicted", v.FileSystem)
-	}
-	if err != nil {
-		return 0, fmt.Sprintf("memory is not limited to %s, so old messages stay cached: %v", host.Size(limit), err)
-	}
-	return limit, ""
-}
-
 func inMemory(v host.Volume) bool { return v.FileSystem == "tmpfs" || v.FileSystem == "ramfs" }
-
-// machineNotes says what this machine cannot do for a workload.
-func machineNotes(w workload.Spec, pressure machine.Pressure, facts host.Facts) (notes []string) {
-	if _, note := MemoryLimit(w, pressure, facts.Dir); note != "" {
-		notes = append(notes, note)
-	}
-	if w.Sync && inMemory(facts.Dir) {
-		notes = append(notes, fmt.Sprintf("synchronous puts are not durable on %s; choose a directory on a disk with --dir", facts.Dir.FileSystem))
-	}
-	return notes
-}
-
-// lockNotes says how much lockable memory a configuration needs, if the machine allows less. A store
-// locks the file that it writes, and the next one.
-func lockNotes(c result.Config, w workload.Spec, facts host.Facts) []string {
-	program, err := enginestore.Program("", c.Base, c.Set)
-	if err != nil { // another store, or an error that is reported later
-		return nil
-	}
-	needed := 2 * uint64(w.File)
-	if o, _ := enginestore.OptionsOf(program); !o.MemoryLock || facts.Root || facts.MemlockBytes >= needed {
-		return nil
-	}
-	return []string{fmt.Sprintf("%s needs %s of lockable memory, but the limit is %s (ulimit -l)", c.Name, host.Size(needed), host.Size(facts.MemlockBytes))}
-}

@@ -98,6 +98,7 @@ func (o Options) prepareMachine() host.Facts {
 	// This removes the cgroups, and may move the process to one with other limits. MemoryLimit reports
 	// the error if it matters.
 	_ = machine.CanLimitMemory()
+	_ = machine.CanLock(1) // raises the limit
 	if err := disk.RemoveAbandoned(); err != nil {
 		o.note("could not remove the emulated disks of killed runs: %v", err)
 	}

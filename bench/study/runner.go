@@ -64,6 +64,9 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	if err := r.checkDisks(); err != nil {
 		return nil, err
 	}
+	for _, missing := range plan.NotInEffect {
+		r.note("%s", missing.Line())
+	}
 	for _, note := range plan.Notes {
 		r.note("%s", note)
 	}

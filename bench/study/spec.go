@@ -219,6 +219,11 @@ func ParseObjective(text string, o result.Objective) (result.Objective, error) {
 // isPath reports whether a word looks like a path rather than a built-in name.
 func isPath(word string) bool { return strings.ContainsAny(word, "./") }
 
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
 func isFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && !info.IsDir()

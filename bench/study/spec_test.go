@@ -119,12 +119,16 @@ func TestPlan_NotesWhatTmpfsCannotDo(t *testing.T) {
 		workload, fileSystem, want string
 	}{
 		{"{sync: true}", "tmpfs", "not durable"},
-		{"{memory: 1GiB}", "tmpfs", "memory is not limited"},
+		{"{memory: 1GiB}", "tmpfs", "no memory limit"},
 		{"{sync: false}", "tmpfs", ""},
 		{"{sync: true}", "ext4", ""},
 	} {
 		dir := writeFiles(t, map[string]string{"study.yaml": "configs: [{name: tuned}]\nworkload: " + c.workload})
-		notes := strings.Join(planOf(t, dir, c.fileSystem).Notes, "\n")
+		p := planOf(t, dir, c.fileSystem)
+		for _, missing := range p.NotInEffect {
+			p.Notes = append(p.Notes, missing.Line())
+		}
+		notes := strings.Join(p.Notes, "\n")
 		if !strings.Contains(notes, c.want) || strings.Contains(notes, "\n") || c.want == "" && notes != "" {
 			t.Errorf("%s on %s: got the notes %q, want %q", c.workload, c.fileSystem, notes, c.want)
 		}

@@ -47,6 +47,14 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 	case <-time.After(observeFor):
 	}
 	findings := host.Check(facts, facts.ReadActivity().Since(before))
+	missing, err := study.Shortfalls(c.Dir)
+	if err != nil {
+		findings = append(findings, host.Finding{Severity: host.Warning, What: "a small store could not be written: " + err.Error(), Why: "a run would probably fail too"})
+	}
+	for _, m := range missing {
+		findings = append(findings, host.Finding{Severity: host.Warning, What: "no " + m.What, Why: m.Reason, Advice: m.Remedy})
+	}
+	slices.SortStableFunc(findings, func(a, b host.Finding) int { return int(b.Severity - a.Severity) })
 	stale := append(study.StaleStores(c.Dir), study.StaleStores(filepath.Join(c.Dir, "results"))...)
 	slices.Sort(stale)
 	for _, path := range slices.Compact(stale) {

@@ -48,9 +48,10 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 		return err
 	}
 	p := newProgress(con.stderr, c.Quiet, (time.Duration(o.Lives()) * o.KillEvery).Milliseconds(), con.statusEvery)
-	var note string
-	if o.Plan.MemoryLimit, note = study.MemoryLimit(o.Plan.Workload, machine.Pressure{}, host.VolumeOf(c.Dir)); note != "" {
-		p.note("warning: %s", note)
+	var missing []result.Shortfall
+	o.Plan.MemoryLimit, missing = study.MemoryLimit(o.Plan.Workload, machine.Pressure{}, host.VolumeOf(c.Dir))
+	for _, m := range missing {
+		p.note("%s", m.Line())
 	}
 	p.at(0, "filling the log in %s", o.Plan.Dir)
 	o.Progress = func(done time.Duration, life int, step result.Step) {
@@ -61,7 +62,11 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	}
 	r, err := soak.Run(ctx, o)
 	p.close()
-	if err = errors.Join(err, r.Text(con.stdout)); r.Failed() {
+	err = errors.Join(err, r.Text(con.stdout))
+	for _, m := range append(missing, r.NotInEffect...) {
+		fmt.Fprintln(con.stdout, m.Line())
+	}
+	if r.Failed() {
 		return errors.Join(fmt.Errorf("a check failed; the store is kept in %s, so that you can inspect it with 'loadgen store verify'", o.Plan.Dir), err)
 	}
 	return errors.Join(err, os.RemoveAll(o.Plan.Dir))

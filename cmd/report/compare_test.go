@@ -100,6 +100,7 @@ func TestCompare_FailsOnBadInputAndOnNothingToCompare(t *testing.T) {
 		{[]string{javaLog("expected.txt")}, 1, "line 2"},
 		{[]string{writeFile(t, filepath.Join(dir, "corrupt"), corrupt)}, 1, "line 6"},
 		{[]string{writeFile(t, filepath.Join(dir, "empty"), nil)}, 1, "empty"},
+		{[]string{tagged, "--html", writeFile(t, filepath.Join(t.TempDir(), "next.hlog"), corrupt)}, 1, "next.hlog"},
 		{[]string{dir}, 1, "nothing"},
 		{[]string{filepath.Join(dir, "missing.hlog")}, 1, "missing.hlog"},
 	} {

@@ -140,6 +140,8 @@ func (s *Session) receive(f *target.Frame, at time.Time) error {
 		return r.group.answered(&r, f, now)
 	case target.OpQuery:
 		return s.lookups.answered(&r, f, now)
+	case target.OpStatus:
+		return s.gotStatus(f)
 	case target.OpDelete:
 		s.retention.answered(f, now)
 	}

@@ -49,7 +49,8 @@ type Session struct {
 	retention retention
 	fillRate  float64 // messages per second
 
-	findDelayedAt time.Duration
+	findDelayedAt           time.Duration
+	hasStatus, awaitsStatus bool
 }
 
 // A store answers frames. It is a target.Process or a remoting.Broker.
@@ -165,8 +166,31 @@ func (s *Session) opened(reply *target.Frame) error {
 		return fmt.Errorf("%w: want a JSON object, got %.80q", target.ErrProtocol, reply.Payload)
 	}
 	s.run.Store = result.Store{Name: o.Store, Durability: o.Durability, Settings: o.Settings}
-	s.address = o.Address
-	s.note(o.Warnings...)
+	s.address, s.hasStatus = o.Address, o.Status
+	return nil
+}
+
+// askStatus asks the store what is not in effect, if it can say that, and waits for the answer.
+func (s *Session) askStatus(ctx context.Context) error {
+	if !s.hasStatus {
+		return nil
+	}
+	s.awaitsStatus = true
+	s.send(&target.Frame{Op: target.OpStatus}, request{})
+	return s.loop(ctx, func(time.Duration) (time.Duration, bool) { return never, !s.awaitsStatus })
+}
+
+// gotStatus handles the reply to askStatus.
+func (s *Session) gotStatus(reply *target.Frame) error {
+	var missing []result.Shortfall
+	if s.awaitsStatus = false; reply.Flags&target.Failed != 0 || json.Unmarshal(reply.Payload, &missing) != nil {
+		return fmt.Errorf("%w: want a JSON list as the status, got %.80q", target.ErrProtocol, reply.Payload)
+	}
+	for _, m := range missing {
+		if !s.run.Lacks(m.What) {
+			s.run.NotInEffect = append(s.run.NotInEffect, m)
+		}
+	}
 	return nil
 }
 
@@ -202,7 +226,7 @@ func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	if err != nil {
 		return fmt.Errorf("warm up: %w", err)
 	}
-	if err := s.grantOwnMemory(); err != nil {
+	if err := cmp.Or(s.grantOwnMemory(), s.askStatus(ctx)); err != nil {
 		return err
 	}
 	if s.stopPressure, err = s.plan.Pressure.Start(s.plan.Dir, s.cgroup); err != nil {
@@ -241,7 +265,9 @@ func (s *Session) Reopen(ctx context.Context) (opening time.Duration, err error)
 // the session, if any. Without one, Close first checks that the store has every message once.
 func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	if err == nil && s.store != nil {
-		err = s.settle(ctx)
+		if err = s.settle(ctx); err == nil {
+			err = s.askStatus(ctx)
+		}
 	}
 	if s.stopPressure != nil {
 		notes, stopErr := s.stopPressure()

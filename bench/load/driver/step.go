@@ -85,7 +85,7 @@ func (s *Session) offer(ctx context.Context, load result.Load) (*result.Step, er
 	after := s.meter.Read(s.Pid())
 	seconds := max(s.now()-start, load.Duration).Seconds()
 	if step.Usage = after.Since(before); s.run.Store.Remote { // the other counters are not the broker's
-		step.Usage = result.Usage{Elapsed: step.Usage.Elapsed, GeneratorCPU: step.Usage.GeneratorCPU}
+		step.Usage = result.Usage{Elapsed: step.Usage.Elapsed, GeneratorCPU: step.Usage.GeneratorCPU, Unknown: result.Unknown{CPU: true, Disk: true, Stalls: true}}
 	}
 	step.Usage.Messages, step.Usage.StoredBytes = s.ledger.acknowledged-acknowledged, s.retention.logEnd-logEnd
 	step.Achieved, step.Dispatched = float64(step.Usage.Messages)/seconds, float64(s.ledger.visible-dispatched)/seconds

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"commitlab/bench/result"
 )
 
 // A Cgroup limits the memory of the processes that join it, including the page cache that they
@@ -36,14 +38,25 @@ var (
 
 const cgroupPrefix = "commitlab-store-"
 
-// CanLimitMemory returns nil if NewCgroup works, and otherwise the reason. If this process may not
-// create cgroups where it is, it tries to move to a scope of the user's systemd instance, where it
-// stays. Only the first call does any work.
-func CanLimitMemory() error { return canLimitMemory() }
+// CanLimitMemory returns nil if NewCgroup works, and otherwise a result.Shortfall. If this process
+// may not create cgroups where it is, it tries to move to a scope of the user's systemd instance,
+// where it stays. Neither this process nor the new cgroups ever leave a unit that has limits. Only
+// the first call does any work.
+func CanLimitMemory() error {
+	err := canLimitMemory()
+	if _, explained := err.(result.Shortfall); err == nil || explained {
+		return err
+	}
+	return noLimit(err.Error(), "run as root, outside any container")
+}
+
+func noLimit(reason, remedy string) error {
+	return result.Shortfall{What: "memory limit", Reason: reason, Remedy: remedy}
+}
 
 var canLimitMemory = sync.OnceValue(func() error {
 	err := tryCgroup()
-	if err == nil || enterUserScope() != nil {
+	if err == nil || unitHasLimits() || enterUserScope() != nil {
 		return err
 	}
 	for range 50 { // systemd moves the process asynchronously
@@ -94,9 +107,14 @@ func createCgroup(limitBytes int64) (*Cgroup, error) {
 	}
 	removeAbandoned(parent)
 	dir, err := newLockedDir(parent)
-	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		return nil, fmt.Errorf("creating a cgroup in %s needs root or a cgroup that is delegated to this user", parent)
-	} else if err != nil {
+	switch {
+	case errors.Is(err, syscall.EROFS):
+		return nil, noLimit("the cgroups are mounted read-only", "run outside this container or sandbox")
+	case errors.Is(err, os.ErrPermission) && names == version2:
+		return nil, noLimit("no cgroup is delegated to this user", "run from a login session, or as root")
+	case errors.Is(err, os.ErrPermission):
+		return nil, noLimit("this user may not create cgroups of version 1", "run as root")
+	case err != nil:
 		return nil, fmt.Errorf("create a cgroup: %w", err)
 	}
 	c := &Cgroup{names, dir}

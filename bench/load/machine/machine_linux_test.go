@@ -64,7 +64,8 @@ func exists(path string) bool {
 
 func TestCgroupParent_IsFoundInV1AndV2(t *testing.T) {
 	root := t.TempDir()
-	must(t, os.Mkdir(filepath.Join(root, "slice"), 0o755))
+	must(t, os.MkdirAll(filepath.Join(root, "slice/limited"), 0o755))
+	must(t, os.WriteFile(filepath.Join(root, "slice/limited/cpu.max"), []byte("50000 100000\n"), 0o644))
 	must(t, os.WriteFile(filepath.Join(root, "slice/cgroup.subtree_control"), []byte("cpu memory\n"), 0o644))
 	mounts := []*procfs.MountInfo{
 		{FSType: "cgroup2", Root: "/", MountPoint: root},
@@ -78,6 +79,7 @@ func TestCgroupParent_IsFoundInV1AndV2(t *testing.T) {
 	}{
 		{[]procfs.Cgroup{{Path: "/"}, {Controllers: []string{"memory"}, Path: "/box/job"}}, "/cg/memory/job", version1},
 		{[]procfs.Cgroup{{Path: "/slice/unit"}}, filepath.Join(root, "slice"), version2},
+		{[]procfs.Cgroup{{Path: "/slice/limited"}}, "", controller{}},
 		{[]procfs.Cgroup{{Path: "/slice"}}, "", controller{}},
 	} {
 		if parent, names, err := cgroupParentOf(c.groups, mounts); parent != c.parent || names != c.names || (err != nil) != (parent == "") {
@@ -212,7 +214,7 @@ func TestMeter_CountsTheStoreAndTheDevice(t *testing.T) {
 	after := meter.Read(store.Process.Pid)
 	must(t, store.Wait())
 	u, want := after.Since(before), store.ProcessState.UserTime()+store.ProcessState.SystemTime()
-	if u.StoreCPU <= 0 || (u.StoreCPU-want).Abs() > time.Millisecond || u.GeneratorCPU <= 0 || u.TotalCPU <= 0 || meter.device != "" && u.WrittenBytes < 4<<20 {
+	if u.StoreCPU <= 0 || (u.StoreCPU-want).Abs() > time.Millisecond || u.GeneratorCPU <= 0 || !u.Unknown.CPU && u.TotalCPU <= 0 || !u.Unknown.Disk && u.WrittenBytes < 4<<20 {
 		t.Errorf("got %+v, want %v of the store's CPU time and 4 MiB written to %q", u, want, meter.device)
 	}
 	if u := meter.Read(store.Process.Pid).Since(after); u.StoreCPU != 0 {

@@ -40,12 +40,16 @@ func (m *Meter) Read(storePid int) Counters {
 	return c
 }
 
+// Unknown returns the counters that could not be read.
+func (c Counters) Unknown() result.Unknown { return c.total.Unknown }
+
 // Since returns what was used between an earlier reading and c, except for Messages and
-// StoredBytes. A counter that was missing from c, such as that of a dead store, gives 0.
+// StoredBytes. A dead store has used no CPU time.
 func (c Counters) Since(before Counters) result.Usage {
 	a, b := c.total, before.total
 	u := result.Usage{
 		Elapsed:      c.at.Sub(before.at),
+		Unknown:      a.Unknown.Or(b.Unknown),
 		StoreCPU:     max(a.StoreCPU-b.StoreCPU, 0),
 		GeneratorCPU: max(a.GeneratorCPU-b.GeneratorCPU, 0),
 		Reads:        max(a.Reads-b.Reads, 0),
@@ -65,7 +69,7 @@ func (c Counters) Since(before Counters) result.Usage {
 			Late:     max(a.Emulated.Late-b.Emulated.Late, 0),
 		},
 	}
-	if a.IdleCPU == 0 { // without the idle time, a total would suggest busy CPUs
+	if u.Unknown.CPU { // without the idle time, a total would suggest busy CPUs
 		return u
 	}
 	u.TotalCPU = u.Elapsed * time.Duration(runtime.NumCPU())

@@ -16,11 +16,16 @@ func (m *Meter) read(c *Counters, storePid int) {
 		u.StoreCPU = processCPU(storePid)
 	}
 	u.IdleCPU, u.StolenCPU = unusedCPU()
-	u.CPUStall, u.MemoryStall, u.IOStall = stall("cpu"), stall("memory"), stall("io")
-	if m.device != "" {
-		// The kernel's Documentation/block/stat.rst describes the fields.
-		const sector = 512
-		stat := readWords("/sys/block/" + m.device + "/stat")
+	u.Unknown.CPU = u.IdleCPU == 0
+	for resource, total := range map[string]*time.Duration{"cpu": &u.CPUStall, "memory": &u.MemoryStall, "io": &u.IOStall} {
+		var known bool
+		*total, known = stall(resource)
+		u.Unknown.Stalls = u.Unknown.Stalls || !known
+	}
+	// The kernel's Documentation/block/stat.rst describes the fields.
+	const sector = 512
+	stat := readWords("/sys/block/" + m.device + "/stat")
+	if u.Unknown.Disk = m.device == "" || len(stat) < 10; !u.Unknown.Disk {
 		u.Reads, u.ReadBytes = field(stat, 0), field(stat, 2)*sector
 		u.Writes, u.WrittenBytes = field(stat, 4), field(stat, 6)*sector
 		u.DeviceBusy = time.Duration(field(stat, 9)) * time.Millisecond
@@ -70,12 +75,12 @@ func unusedCPU() (idle, stolen time.Duration) {
 }
 
 // stall returns the total time in which some task has waited for a resource.
-func stall(resource string) time.Duration {
+func stall(resource string) (total time.Duration, known bool) {
 	for _, word := range readWords("/proc/pressure/" + resource) {
 		if total, ok := strings.CutPrefix(word, "total="); ok { // the line "some" comes first
-			microseconds, _ := strconv.ParseInt(total, 10, 64)
-			return time.Duration(microseconds) * time.Microsecond
+			microseconds, err := strconv.ParseInt(total, 10, 64)
+			return time.Duration(microseconds) * time.Microsecond, err == nil
 		}
 	}
-	return 0
+	return 0, false
 }

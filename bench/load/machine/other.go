@@ -5,13 +5,21 @@ package machine
 import (
 	"errors"
 	"syscall"
+
+	"commitlab/bench/result"
 )
 
 func cgroupParent() (string, controller, error) {
 	return "", controller{}, errors.New("cgroups exist only on Linux")
 }
 
-// read leaves the counters at 0, because they come from Linux.
-func (m *Meter) read(*Counters, int) {}
+func unitHasLimits() bool { return false }
+
+// CanLock returns nil, because only Linux is checked.
+func CanLock(int64) error { return nil }
+
+func (m *Meter) read(c *Counters, _ int) {
+	c.total.Unknown = result.Unknown{CPU: true, Disk: true, Stalls: true}
+}
 
 func SyncFileSystem(string) { syscall.Sync() }

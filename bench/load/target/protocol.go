@@ -17,6 +17,7 @@ const (
 	OpHold
 	OpRelease
 	OpDelete
+	OpStatus
 )
 
 // Events that a store sends without a request.
@@ -26,7 +27,7 @@ const (
 )
 
 var opNames = map[Op]string{
-	OpOpen: "open", OpPut: "put", OpGet: "get", OpQuery: "query", OpHold: "hold", OpRelease: "release", OpDelete: "delete",
+	OpOpen: "open", OpPut: "put", OpGet: "get", OpQuery: "query", OpHold: "hold", OpRelease: "release", OpDelete: "delete", OpStatus: "status",
 	OpArrived: "arrived", OpDestroyed: "destroyed",
 }
 
@@ -100,7 +101,7 @@ func (f *Frame) Decode(b []byte) (size int, err error) {
 		return HeaderBytes, nil
 	}
 	length, op := be.Uint32(b), Op(b[4])
-	if known := op >= OpOpen && op <= OpDelete || op == OpArrived || op == OpDestroyed; !known || length > MaxPayloadBytes {
+	if known := op >= OpOpen && op <= OpStatus || op == OpArrived || op == OpDestroyed; !known || length > MaxPayloadBytes {
 		return 0, fmt.Errorf("%w: want a frame, got the bytes %q", ErrProtocol, b[:min(len(b), HeaderBytes)])
 	}
 	if size = HeaderBytes + int(length); size > len(b) {
@@ -187,8 +188,8 @@ type Opened struct {
 	Durability string `json:"durability"`
 	// Settings are the values that the store uses, for the record of the run.
 	Settings map[string]string `json:"settings,omitempty"`
-	// Warnings report what the store was asked to do and cannot, such as locking memory.
-	Warnings []string `json:"warnings,omitempty"`
+	// Status says that the store answers OpStatus.
+	Status bool `json:"status,omitempty"`
 	// Address, if not empty, is the HOST:PORT of a RocketMQ broker that takes the puts, gets and queries.
 	Address string `json:"address,omitempty"`
 }

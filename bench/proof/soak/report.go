@@ -16,6 +16,8 @@ import (
 
 // A Report holds the measurements of a soak run.
 type Report struct {
+	NotInEffect []result.Shortfall // the techniques that the store could not use
+
 	options Options
 	host    host.Facts
 	began   time.Time

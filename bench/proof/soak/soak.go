@@ -86,6 +86,7 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 		err = r.live(ctx, session)
 	}
 	run := session.Close(ctx, err)
+	r.NotInEffect = run.NotInEffect
 	switch {
 	case ctx.Err() != nil:
 		return r, ctx.Err()

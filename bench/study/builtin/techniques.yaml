@@ -15,21 +15,21 @@ configs:
   - name: tuned-sparse
     base: tuned
     set: {allocate: sparse}
-    technique: {name: reserved blocks, call: fallocate, helps: append, removedFrom: tuned}
+    technique: {name: reserved blocks, call: fallocate, needs: reserved blocks, helps: append, removedFrom: tuned}
   # The window grows with the write rate, up to the length of a file of this workload.
   - name: tuned-no-window
     base: tuned
     set: {populate: none}
-    technique: {name: populated window, call: MADV_POPULATE_WRITE, helps: append, removedFrom: tuned}
+    technique: {name: populated window, call: MADV_POPULATE_WRITE, needs: prefaulting, helps: append, removedFrom: tuned}
   # advise=hugepage also turns read-ahead off, so advise=normal would change two things.
   - name: tuned-small-pages
     base: tuned
     set: {advise: random}
-    technique: {name: huge pages, call: MADV_HUGEPAGE, helps: append, removedFrom: tuned}
+    technique: {name: huge pages, call: MADV_HUGEPAGE, needs: huge pages, helps: append, removedFrom: tuned}
   - name: tuned-cached
     base: tuned
     set: {coldRead: fault}
-    technique: {name: uncached old data, call: "sync_file_range, FADV_DONTNEED, O_DIRECT", helps: append, removedFrom: tuned}
+    technique: {name: uncached old data, call: "sync_file_range, FADV_DONTNEED, O_DIRECT", needs: direct I/O, helps: append, removedFrom: tuned}
   # Either way the space is free only after the same calls. The question is whether puts notice them.
   - name: tuned-blocking
     base: tuned

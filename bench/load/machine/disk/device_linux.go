@@ -93,6 +93,10 @@ func (d device) open() (*os.File, error) {
 // attach makes a file the content of the device, until the returned file is closed and the device
 // is not mounted.
 func (d device) attach(backingFD int) (*os.File, error) {
+	// Older kernels take the size from their cache, where a FUSE file has 0 until someone asks.
+	if err := unix.Fstat(backingFD, new(unix.Stat_t)); err != nil {
+		return nil, fmt.Errorf("read the size of the emulator's file: %w", err)
+	}
 	loop, err := d.open()
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package enginestore
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"commitlab/bench/load/target"
+	"commitlab/bench/result"
 	"commitlab/engine"
 	"commitlab/engine/message"
 )
@@ -21,11 +23,11 @@ type store struct {
 	engine         *engine.Store
 	topics         []string
 	queues         uint32 // per topic
-	lockFailed     bool   // and Opened.Warnings has said so
 	finishProfiles func() error
 
-	mu   sync.Mutex
-	held map[uint32]engine.View // guarded by mu; by the ID of the request
+	mu     sync.Mutex
+	held   map[uint32]engine.View // guarded by mu; by the ID of the request
+	checks map[string]int64       // guarded by mu; of each technique at the last status, or nil before it
 }
 
 // forever is a retention time that no run reaches.
@@ -62,14 +64,7 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 		return nil, target.Opened{}, errors.Join(err, s.engine.Close())
 	}
 	o = s.engine.Options()
-	opened := target.Opened{Store: "commitlab engine", Durability: durability(o), Settings: settingsOf(o)}
-	for o.MemoryLock && !s.engine.Snapshot().CommitLog.Prepared {
-		time.Sleep(time.Millisecond) // a file is locked when it is created, in the background
-	}
-	if err := s.lockFailure(); err != nil {
-		s.lockFailed, opened.Warnings = true, []string{err.Error()}
-	}
-	return s, opened, nil
+	return s, target.Opened{Store: "commitlab engine", Durability: durability(o), Settings: settingsOf(o), Status: true}, nil
 }
 
 func durability(o engine.Options) string {
@@ -82,21 +77,25 @@ func durability(o engine.Options) string {
 	return fmt.Sprintf("survives a crash of the process; flushed every %v", o.FlushInterval)
 }
 
-// lockFailure returns an error if the engine has failed to lock memory.
-func (s *store) lockFailure() error {
-	if snapshot := s.engine.Snapshot(); snapshot.SystemCallFailures["mlock"] > 0 {
-		return fmt.Errorf("memory is not locked: mlock %s", snapshot.SystemCalls["mlock"])
+// status returns the techniques that are not in effect, as JSON. Those that depend on the write rate
+// count only if they were used since the previous call, because the fill is faster than the steps.
+func (s *store) status() ([]byte, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	missing, checks := []result.Shortfall{}, map[string]int64{}
+	for _, t := range s.engine.Techniques() {
+		checks[t.Name] = t.Checks
+		byRate := t.Name == engine.TechniqueHugePages || t.Name == engine.TechniquePrefaulting
+		if !t.InEffect && (!byRate || s.checks != nil && t.Checks > s.checks[t.Name]) {
+			missing = append(missing, result.Shortfall{What: t.Name, Reason: t.Reason, Remedy: t.Remedy})
+		}
 	}
-	return nil
+	s.checks = checks
+	return json.Marshal(missing)
 }
 
-// Close fails if locking memory has stopped working during the run, because the run has then not
-// measured the configuration that it names, and no warning says so.
 func (s *store) Close() error {
 	err := s.finishProfiles()
-	if !s.lockFailed {
-		err = errors.Join(err, s.lockFailure())
-	}
 	for _, view := range s.held {
 		view.Release()
 	}

@@ -58,15 +58,15 @@ func TestServe_RunsEveryKindOfWorkload(t *testing.T) {
 	}
 }
 
-func TestServe_WarnsIfMemoryCannotBeLocked(t *testing.T) {
+func TestServe_ReportsIfMemoryCannotBeLocked(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() == 0 {
 		t.Skip("root may lock memory beyond RLIMIT_MEMLOCK")
 	}
 	plan := tinyPlan(t, "locked", "async")
 	plan.Program.Command = append([]string{"sh", "-c", `ulimit -l 0 && exec "$@"`, "sh"}, plan.Program.Command...)
-	if notes := drivertest.MustRun(t, plan).Notes; !strings.Contains(strings.Join(notes, ""), "mlock") {
-		t.Errorf("the notes %q do not mention mlock", notes)
+	if run := drivertest.MustRun(t, plan); !run.Lacks(MemoryLock) {
+		t.Errorf("got %v, want mlock", run.NotInEffect)
 	}
 }
 

@@ -46,6 +46,8 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 		err = w.release(request.ID)
 	case target.OpDelete:
 		reply.Position, err = w.engine.DeleteOldest(request.Position)
+	case target.OpStatus:
+		reply.Payload, err = w.status()
 	default:
 		err = fmt.Errorf("%w: got %v, want a request to an open store", target.ErrProtocol, request.Op)
 	}

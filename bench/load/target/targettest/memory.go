@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -146,7 +146,11 @@ func (m *memory) put(request, reply *target.Frame) (err error) {
 	case Nonsense:
 		fmt.Println("a log line on standard output")
 	case Balloon:
-		os.Stderr.Write(bytes.Repeat([]byte{1}, 4<<30)[:1])
+		var held [][]byte // in parts, because a small machine refuses one large allocation
+		for range 256 {
+			held = append(held, bytes.Repeat([]byte{1}, 4<<20))
+		}
+		runtime.KeepAlive(held)
 	case Reject:
 		return errors.New("planned rejection")
 	}

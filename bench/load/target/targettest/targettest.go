@@ -34,7 +34,7 @@ const (
 	Hang      = "hang"      // puts are no longer answered
 	Pause     = "pause"     // puts are not answered for half a second
 	Nonsense  = "nonsense"  // text appears between the frames
-	Balloon   = "balloon"   // the process allocates 4 GiB
+	Balloon   = "balloon"   // the process allocates up to 1 GiB
 	Reject    = "reject"    // a put fails
 	Lose      = "lose"      // an acknowledged message cannot be read
 	Change    = "change"    // a byte of a body changes

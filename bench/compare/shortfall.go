@@ -1,0 +1,50 @@
+package compare
+
+import (
+	"slices"
+
+	"commitlab/bench/result"
+)
+
+// addShortfall adds a shortfall to the table, or its configurations to an earlier one of its kind.
+func (t *Table) addShortfall(s result.Shortfall) {
+	i := slices.IndexFunc(t.NotInEffect, func(other result.Shortfall) bool { return other.What == s.What })
+	if i < 0 {
+		t.NotInEffect = append(t.NotInEffect, s)
+		return
+	}
+	for _, config := range s.Configs {
+		if known := &t.NotInEffect[i]; !slices.Contains(known.Configs, config) {
+			known.Configs = append(slices.Clip(known.Configs), config)
+		}
+	}
+}
+
+// addShortfalls collects what the plan, the stores and the counters say was not in effect.
+func (t *Table) addShortfalls(runs []*result.Run) {
+	all := slices.Clone(t.Study.NotInEffect)
+	var unknown result.Unknown
+	for _, run := range runs {
+		for _, s := range run.NotInEffect {
+			s.Configs = []string{run.Config}
+			all = append(all, s)
+		}
+		for _, s := range run.Steps {
+			if !run.Store.Remote { // no remedy would help
+				unknown = unknown.Or(s.Usage.Unknown)
+			}
+		}
+	}
+	for _, s := range append(all, unknown.Shortfalls()...) {
+		t.addShortfall(s)
+	}
+}
+
+// lacks reports whether a configuration ran without one of the techniques that define it, or without
+// one of the further ones.
+func (t *Table) lacks(config string, further ...string) bool {
+	needs := t.Study.Configs[slices.IndexFunc(t.Study.Configs, func(c result.Config) bool { return c.Name == config })].Needs
+	return slices.ContainsFunc(t.NotInEffect, func(s result.Shortfall) bool {
+		return slices.Contains(s.Configs, config) && slices.Contains(slices.Concat(needs, further), s.What)
+	})
+}

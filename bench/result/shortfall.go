@@ -1,0 +1,73 @@
+package result
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// A Shortfall is something that a study asked for, but that was not in effect: a technique of a
+// store, the memory limit, or a counter.
+type Shortfall struct {
+	// Configs lists the configurations concerned. It is empty if the shortfall concerns the machine,
+	// and in the record of a run.
+	Configs []string `json:"configs,omitempty"`
+	What    string   `json:"what"` // a noun, such as "mlock" or "memory limit"
+	Reason  string   `json:"reason"`
+	Remedy  string   `json:"remedy"`
+}
+
+// Error returns the shortfall in one line, without the configurations.
+func (s Shortfall) Error() string { return "no " + s.What + ": " + s.Reason + "; " + s.Remedy }
+
+// Line is like Error, but starts with the configurations.
+func (s Shortfall) Line() string {
+	return strings.TrimPrefix(strings.Join(s.Configs, ", ")+": ", ": ") + s.Error()
+}
+
+// Lacks reports whether the store of a run reported that any of the techniques was not in effect.
+func (r *Run) Lacks(techniques ...string) bool {
+	return slices.ContainsFunc(r.NotInEffect, func(s Shortfall) bool { return slices.Contains(techniques, s.What) })
+}
+
+// Unknown says which counters could not be read. Their fields are 0, which means nothing.
+type Unknown struct {
+	CPU    bool `json:"cpu,omitempty"`    // the idle, stolen and total time of the CPUs
+	Disk   bool `json:"disk,omitempty"`   // the requests, bytes and busy time of the device
+	Stalls bool `json:"stalls,omitempty"` // the pressure stall times
+}
+
+// Or returns the counters that are unknown in u or in other.
+func (u Unknown) Or(other Unknown) Unknown {
+	return Unknown{u.CPU || other.CPU, u.Disk || other.Disk, u.Stalls || other.Stalls}
+}
+
+// Shortfalls explains each kind of counter that is unknown.
+func (u Unknown) Shortfalls() (all []Shortfall) {
+	add := func(unknown bool, what, reason, remedy string) {
+		if unknown {
+			all = append(all, Shortfall{What: what, Reason: reason, Remedy: remedy})
+		}
+	}
+	add(u.CPU, "CPU counters", "/proc/stat has no times for these CPUs", "run outside this sandbox")
+	add(u.Disk, "disk counters", "the store has no device in /sys/block", "choose a directory on a local disk with --dir")
+	add(u.Stalls, "stall times", "/proc/pressure cannot be read", "use a kernel with PSI, booted with psi=1")
+	return all
+}
+
+// Marshal encodes the struct v as JSON, with null for those of the listed keys that are unknown.
+func (u Unknown) Marshal(v any, cpu, disk, stalls []string) ([]byte, error) {
+	text, err := json.Marshal(v)
+	var fields map[string]json.RawMessage
+	if err != nil || u == (Unknown{}) || json.Unmarshal(text, &fields) != nil {
+		return text, err
+	}
+	for i, unknown := range []bool{u.CPU, u.Disk, u.Stalls} {
+		for _, key := range [][]string{cpu, disk, stalls}[i] {
+			if unknown {
+				fields[key] = nil
+			}
+		}
+	}
+	return json.Marshal(fields)
+}

@@ -1,0 +1,85 @@
+package study
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"commitlab/bench/host"
+	"commitlab/bench/load/machine"
+	"commitlab/bench/load/target/enginestore"
+	"commitlab/bench/load/workload"
+	"commitlab/bench/result"
+)
+
+// shortfalls returns the shortfall in err, if there is one.
+func shortfalls(err error) []result.Shortfall {
+	if s, ok := errors.AsType[result.Shortfall](err); ok {
+		return []result.Shortfall{s}
+	}
+	return nil
+}
+
+// MemoryLimit returns the limit in bytes for a store on the given volume, or 0 for none. If a limit
+// is wanted but cannot be applied, missing says why.
+func MemoryLimit(w workload.Spec, pressure machine.Pressure, v host.Volume) (limit int64, missing []result.Shortfall) {
+	switch limit = cmp.Or(pressure.MemoryLimit, int64(w.Memory)); {
+	case limit == 0:
+		return 0, nil
+	case inMemory(v):
+		return 0, []result.Shortfall{{What: "memory limit", Reason: "files on " + v.FileSystem + " cannot be evicted", Remedy: "choose a directory on a disk with --dir"}}
+	}
+	if missing = shortfalls(machine.CanLimitMemory()); missing != nil {
+		return 0, missing
+	}
+	return limit, nil
+}
+
+// needs returns the techniques that define a configuration.
+func needs(c result.Config) []string {
+	if c.Set["warmMapedFileEnable"] == "true" { // RocketMQ then locks its files too
+		return []string{enginestore.MemoryLock}
+	}
+	return enginestore.Needs(c.Base, c.Set)
+}
+
+// checkLocking notes the configurations that cannot lock their files. It leaves them out of the plan
+// if the others can still be compared.
+func checkLocking(p *result.Study) {
+	locks := func(c result.Config) bool { return slices.Contains(c.Needs, enginestore.MemoryLock) }
+	missing := shortfalls(machine.CanLock(p.Workload.FileBytes))
+	if missing == nil || !slices.ContainsFunc(p.Configs, locks) {
+		return
+	}
+	for _, c := range p.Configs {
+		if locks(c) {
+			missing[0].Configs = append(missing[0].Configs, c.Name)
+		}
+	}
+	p.NotInEffect = append(p.NotInEffect, missing...)
+	rest := *p
+	if rest.Configs = slices.DeleteFunc(slices.Clone(p.Configs), locks); len(rest.Configs) > 1 && rest.CheckTechniques() == nil {
+		*p = rest
+	}
+}
+
+// Shortfalls returns what a study of the default workload with its stores under root would find not
+// to be in effect. It briefly writes a small store there, if root is a writable directory.
+func Shortfalls(root string) ([]result.Shortfall, error) {
+	w, err := workload.Load(DefaultWorkload)
+	if err != nil {
+		return nil, err
+	}
+	volume := host.VolumeOf(root)
+	_, all := MemoryLimit(w, machine.Pressure{}, volume)
+	all = slices.Concat(all, shortfalls(machine.CanLock(int64(w.File))), machine.NewMeter(root, nil).Read(0).Unknown().Shortfalls())
+	if volume.ReadOnly || !isDir(root) {
+		return all, nil
+	}
+	dir, err := newStoreDir(root)
+	if err != nil {
+		return all, err
+	}
+	missing, err := enginestore.Probe(dir.files())
+	return append(all, missing...), errors.Join(err, dir.remove())
+}
