@@ -25,10 +25,11 @@ const (
 type Technique struct {
 	Name     string `json:"name"`
 	InEffect bool   `json:"inEffect"`
-	// Checks counts how often the effect was checked since Open. For huge pages and prefaulting, it
-	// grows for as long as the write rate calls for them.
-	Checks int64 `json:"checks"`
-	// Reason and Remedy are phrases for a user. They are empty if the technique is in effect.
+	// These count the checks since Open by their result. For huge pages and prefaulting, checks
+	// continue for as long as the write rate calls for them.
+	Worked int64 `json:"worked"`
+	Failed int64 `json:"failed"`
+	// Reason and Remedy are phrases for a user. They are empty if no check has failed.
 	Reason string `json:"reason,omitempty"`
 	Remedy string `json:"remedy,omitempty"`
 }
@@ -44,8 +45,8 @@ func (s *Store) Techniques() (all []Technique) {
 	effects := s.optional.Effects()
 	for _, name := range slices.Sorted(maps.Keys(effects)) {
 		e := effects[name]
-		t := Technique{Name: name, InEffect: e.Failed == 0 || e.Worked > e.Failed && name != TechniqueMemoryLock, Checks: e.Worked + e.Failed}
-		if !t.InEffect {
+		t := Technique{Name: name, InEffect: e.Failed == 0 || e.Worked > e.Failed && name != TechniqueMemoryLock, Worked: e.Worked, Failed: e.Failed}
+		if e.Failed > 0 {
 			t.Reason, t.Remedy = explain(name, e)
 		}
 		all = append(all, t)
@@ -55,7 +56,7 @@ func (s *Store) Techniques() (all []Technique) {
 
 // explain says why a technique is not in effect, and what would change that.
 func explain(name string, e segment.Effect) (reason, remedy string) {
-	const otherFileSystem = "use ext4 or XFS"
+	const otherFileSystem = "use default ext4 or XFS"
 	unsupported := errors.Is(e.Err, errors.ErrUnsupported)
 	switch name {
 	case TechniqueMemoryLock:
@@ -79,12 +80,12 @@ func explain(name string, e segment.Effect) (reason, remedy string) {
 		return e.Err.Error(), "check the free space and the health of the disk"
 	case TechniqueReservedBlocks:
 		if unsupported {
-			return "the file system has no fallocate, so zeros are written", otherFileSystem
+			return "without fallocate, files are filled with zeros", otherFileSystem
 		}
 		return "the file system ignores fallocate", otherFileSystem
 	}
 	if unsupported {
 		return "the file system rejects O_DIRECT", otherFileSystem
 	}
-	return "the file system caches O_DIRECT reads", otherFileSystem + ", without encryption or data=journal"
+	return "the file system caches O_DIRECT reads", otherFileSystem
 }

@@ -31,7 +31,7 @@ func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 	if mapped == nil {
 		t.Skip("this system does not show which pages are huge")
 	}
-	if got := techniquesOf(s)[TechniqueHugePages]; got.Checks == 0 || got.InEffect && string(mapped[1]) == "0" || !got.InEffect && (got.Reason == "" || got.Remedy == "" || string(mapped[1]) == "16384") {
+	if got := techniquesOf(s)[TechniqueHugePages]; got.Worked+got.Failed == 0 || got.InEffect && string(mapped[1]) == "0" || !got.InEffect && (got.Reason == "" || got.Remedy == "" || string(mapped[1]) == "16384") {
 		t.Errorf("got %+v, with %s KiB in huge pages", got, mapped[1])
 	}
 }

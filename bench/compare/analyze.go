@@ -67,18 +67,17 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	var sides []Side
 	for i := range t.Rows {
 		row := &t.Rows[i]
-		if len(row.Runs) > 0 {
+		if len(row.Runs) > 0 && t.techniqueOf(row.Config) == nil {
 			sides = append(sides, row.side())
 		}
 		if i > 0 && t.Ladder() && t.techniqueOf(row.Config) == nil {
 			row.Ratio, row.Verdict = row.compareRates(&t.Rows[0])
 		}
 	}
-	if slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil }) {
-		t.addEffects()
-	} else {
+	if techniques := slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil }); !techniques || len(sides) > 1 {
 		t.addLatencies("", sides, t.Study.Latencies...)
 	}
+	t.addEffects()
 	t.addNotes(runs)
 }
 

@@ -26,16 +26,26 @@ type log struct {
 	path       string
 	tags       map[string]*hist.Dist // none is empty
 	resolution hist.Resolution
+	lacking    bool // see Table.lacks; set in the first log of a source
 }
 
 // compareLogs compares sources that are interval logs.
 func (s *Sources) compareLogs(sources []Source) error {
 	var sides [][]log
 	bySteps := true
-	for _, source := range sources {
+	for i, source := range sources {
 		logs, err := s.readLogs(source)
 		if err != nil {
 			return err
+		}
+		if _, _, inResult := result.Locate(source.Path); inResult {
+			configs, err := s.readResult(i)
+			if err != nil {
+				return err
+			}
+			for _, g := range configs {
+				logs[0].lacking = g.lacking
+			}
 		}
 		sides = append(sides, logs)
 		bySteps = bySteps && source.Tag == "" && !slices.ContainsFunc(logs, func(l log) bool { return !l.Own })
@@ -70,7 +80,7 @@ func (s *Sources) compareLogs(sources []Source) error {
 func (s *Sources) compareSteps(sides [][]log) error {
 	var groups []group
 	for i, logs := range sides {
-		g := group{Side: Side{Name: s.Names[i]}}
+		g := group{Side: Side{Name: s.Names[i], lacking: logs[0].lacking}}
 		for _, l := range logs {
 			if len(l.Steps) == 0 {
 				return fmt.Errorf("%w: %s is from an earlier version and does not record its loads, which may differ from those of the other logs; "+
@@ -116,6 +126,7 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 			addValues(run, 0, "", values)
 			g := groups[tag]
 			g.runs, g.resolution = append(g.runs, run), g.resolution.Coarser(l.resolution)
+			g.lacking = logs[0].lacking
 			groups[tag] = g
 		}
 	}
@@ -158,7 +169,7 @@ func (s *Sources) readLogs(source Source) (logs []log, err error) {
 		return logs, nil
 	}
 	if _, holds, ok := result.Locate(source.Path); ok && len(files) == 0 && holds(new(result.Run)) {
-		return nil, fmt.Errorf("%s is a whole result, which can be compared only with another result, and without --unit, --tag, --from and --to; "+
+		return nil, fmt.Errorf("%s is a whole result, which can be compared only with another result, and without --tag, --from and --to; "+
 			"or choose a configuration in %s", source.Path, filepath.Join(source.Path, "runs"))
 	}
 	where := ""

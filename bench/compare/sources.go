@@ -21,10 +21,10 @@ type Source struct {
 	// log, or a directory in which each log is one run.
 	Path string
 
-	// If any of these is set, the source is read as logs. Unit is that of the recorded values; without
-	// it, nanoseconds are assumed. Tag is the only tag to compare.
+	// Unit is that of the values in the logs of other tools. Without it, nanoseconds are assumed.
 	Unit time.Duration
-	Tag  string
+	// With Tag, From or To, a part of a result is read as logs. Tag is the only tag to compare.
+	Tag string
 	// Only the intervals that start in [From, To) are used, counted from the start of each log's first
 	// interval. A To of 0 means the end.
 	From, To time.Duration
@@ -66,7 +66,7 @@ func Compare(sources ...Source) (*Sources, error) {
 		}
 		s.Paths = append(s.Paths, source.Path)
 		_, _, inResult := result.Locate(source.Path)
-		asLogs = asLogs || !inResult || source != Source{Path: source.Path}
+		asLogs = asLogs || !inResult || source != Source{Path: source.Path, Unit: source.Unit}
 	}
 	s.Names = distinctNames(s.Paths)
 	if asLogs {
@@ -92,45 +92,62 @@ func distinctNames(paths []string) (names []string) {
 	return names
 }
 
+// readResult returns the configurations of the i-th source, which must be in a result, and notes
+// what qualifies them.
+func (s *Sources) readResult(i int) (map[string]group, error) {
+	root, holds, _ := result.Locate(s.Paths[i])
+	r, err := result.Read(root)
+	if err != nil {
+		return nil, err
+	}
+	r.Runs = slices.DeleteFunc(r.Runs, func(run *result.Run) bool { return !holds(run) })
+	tables, err := Analyze(r, "")
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", s.Paths[i], err)
+	}
+	found := map[string]group{}
+	for _, t := range tables {
+		for _, missing := range t.NotInEffect {
+			s.note("%s: %s", s.Names[i], missing.Line())
+		}
+		for _, row := range t.Rows {
+			if name := row.Config; len(row.Runs) > 0 {
+				if len(tables) > 1 && t.Disk.Model != nil {
+					name += " on " + t.Disk.Name
+				}
+				found[name] = group{row.side(), t}
+			}
+		}
+	}
+	if note := busyNote(r.Runs); note != "" {
+		s.note("%s: %s", s.Names[i], note)
+	}
+	return found, nil
+}
+
 func (s *Sources) compareResults() error {
 	var groups []map[string]group
-	var roots []string
-	for i, path := range s.Paths {
-		root, holds, _ := result.Locate(path)
-		r, err := result.Read(root)
+	for i := range s.Paths {
+		found, err := s.readResult(i)
 		if err != nil {
 			return err
 		}
-		r.Runs = slices.DeleteFunc(r.Runs, func(run *result.Run) bool { return !holds(run) })
-		tables, err := Analyze(r, "")
-		if err != nil {
-			return fmt.Errorf("%s: %w", path, err)
-		}
-		found := map[string]group{}
-		for _, t := range tables {
-			for _, missing := range t.NotInEffect {
-				s.note("%s: %s", s.Names[i], missing.Line())
-			}
-			for _, row := range t.Rows {
-				if name := row.Config; len(row.Runs) > 0 {
-					if len(tables) > 1 && t.Disk.Model != nil {
-						name += " on " + t.Disk.Name
-					}
-					found[name] = group{row.side(), t}
-				}
-			}
-		}
-		if note := busyNote(r.Runs); note != "" {
-			s.note("%s: %s", s.Names[i], note)
-		}
-		groups, roots = append(groups, found), append(roots, root)
+		groups = append(groups, found)
 	}
-	paired := len(slices.Compact(roots)) == 1
 	return s.match(groups, "configuration", "a path such as RESULT/runs/tuned", func(subject string, matched []group) error {
+		paired := true
 		for i, g := range matched[1:] {
 			s.differences(i+1, matched[0], g)
+			paired = paired && g.sharesBlock(matched[0])
 		}
 		return s.addRuns(subject, matched, paired, matched[0].table.Study.Latencies)
+	})
+}
+
+// sharesBlock reports whether g and other have runs in the same block of one study.
+func (g group) sharesBlock(other group) bool {
+	return g.table.Dirs[0] == other.table.Dirs[0] && slices.ContainsFunc(g.runs, func(a *result.Run) bool {
+		return slices.ContainsFunc(other.runs, func(b *result.Run) bool { return a.Block == b.Block })
 	})
 }
 

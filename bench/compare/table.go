@@ -27,7 +27,8 @@ type Table struct {
 	// Rows has the baseline first, and then the other configurations in the order of the study.
 	Rows []Row `json:"rows"`
 	// Latencies compares the configurations that have valid runs, at the highest step that they all
-	// sustained, or else at the lowest. A study of techniques has one comparison for each technique.
+	// sustained, or else at the lowest. A configuration that declares a technique has a comparison of
+	// its own.
 	Latencies []*Comparison `json:"-"`
 	// Effects has one element for each configuration that declares a technique, if there is a ladder.
 	Effects []Effect `json:"effects,omitempty"`

@@ -103,6 +103,9 @@ func (a *answer) screening() error {
 	}
 	if a.Confirmation == "" { // otherwise its table has these
 		remarks = slices.Concat(remarks, []string{fmt.Sprintf("Workload %s: %s", a.Workload.Name, a.Workload.Summary())}, a.table.Notes)
+		for _, missing := range a.table.NotInEffect {
+			remarks = append(remarks, missing.Line())
+		}
 	}
 	err := report.Tabulate(&a.text, "Screening (too few runs for conclusions)", []string{"", "highest rates", "first failure"}, rows)
 	for _, remark := range remarks {

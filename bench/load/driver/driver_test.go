@@ -114,7 +114,11 @@ func TestRun_EndsWithTheStatusOfAFault(t *testing.T) {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
 			// The log is so long that no faulty message is deleted before a consumer gets to it.
-			plan := tinyPlan(t, targettest.Store{Fault: fault, FaultAt: 150}, func(s *workload.Spec) { s.Log = 2 << 20 }, 1000)
+			store := targettest.Store{Fault: fault, FaultAt: 150}
+			if fault == targettest.Unindex { // in the warm-up, because a slow store may answer all lookups before a later put
+				store.FaultAt = 1
+			}
+			plan := tinyPlan(t, store, func(s *workload.Spec) { s.Log = 2 << 20 }, 1000)
 			if fault == targettest.Hang {
 				plan.Timeout = 3 * time.Second
 			}

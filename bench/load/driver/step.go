@@ -34,6 +34,9 @@ func (s *Session) Step(ctx context.Context, load result.Load) (result.Step, erro
 // StepAndKill is like Step, but kills the store with SIGKILL at the end of the step, under load. The
 // operations in flight at that moment are not recorded. Call Reopen next.
 func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Step, error) {
+	if err := s.askStatus(ctx); err != nil {
+		return result.Step{}, err
+	}
 	step, err := s.offer(ctx, load)
 	if err != nil {
 		return *step, err

@@ -33,7 +33,7 @@ func CanLock(fileBytes int64) error {
 		remedy = "grant CAP_IPC_LOCK"
 	}
 	if smaller := limit.Max / 2 &^ (1<<20 - 1); smaller > 0 {
-		remedy += ", or use log files of " + host.Size(smaller)
+		remedy += ", or use " + host.Size(smaller) + " log files"
 	}
-	return result.Shortfall{What: "mlock", Reason: fmt.Sprintf("it needs %s, but ulimit -Hl is %s", host.Size(2*fileBytes), host.Size(limit.Max)), Remedy: remedy}
+	return result.Shortfall{What: "mlock", Reason: fmt.Sprintf("needs %s, but ulimit -Hl is %s", host.Size(2*fileBytes), host.Size(limit.Max)), Remedy: remedy}
 }

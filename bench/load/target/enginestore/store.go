@@ -25,9 +25,9 @@ type store struct {
 	queues         uint32 // per topic
 	finishProfiles func() error
 
-	mu     sync.Mutex
-	held   map[uint32]engine.View // guarded by mu; by the ID of the request
-	checks map[string]int64       // guarded by mu; of each technique at the last status, or nil before it
+	mu         sync.Mutex
+	held       map[uint32]engine.View      // guarded by mu; by the ID of the request
+	techniques map[string]engine.Technique // guarded by mu; as of the last status, or nil before it
 }
 
 // forever is a retention time that no run reaches.
@@ -78,19 +78,21 @@ func durability(o engine.Options) string {
 }
 
 // status returns the techniques that are not in effect, as JSON. Those that depend on the write rate
-// count only if they were used since the previous call, because the fill is faster than the steps.
+// are evaluated for the time since the previous call, because the fill is faster than the steps.
 func (s *store) status() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	missing, checks := []result.Shortfall{}, map[string]int64{}
+	missing, now := []result.Shortfall{}, map[string]engine.Technique{}
 	for _, t := range s.engine.Techniques() {
-		checks[t.Name] = t.Checks
-		byRate := t.Name == engine.TechniqueHugePages || t.Name == engine.TechniquePrefaulting
-		if !t.InEffect && (!byRate || s.checks != nil && t.Checks > s.checks[t.Name]) {
+		now[t.Name] = t
+		if before := s.techniques[t.Name]; t.Name == engine.TechniqueHugePages || t.Name == engine.TechniquePrefaulting {
+			t.InEffect = s.techniques == nil || t.Failed-before.Failed <= t.Worked-before.Worked
+		}
+		if !t.InEffect {
 			missing = append(missing, result.Shortfall{What: t.Name, Reason: t.Reason, Remedy: t.Remedy})
 		}
 	}
-	s.checks = checks
+	s.techniques = now
 	return json.Marshal(missing)
 }
 
