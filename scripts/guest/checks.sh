@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# The checks that run.sh performs in its guest. All of them run, and the script fails if any does.
+set -uo pipefail
+export PATH=/opt/bin:$PATH
+failed=0
+
+# These run a command as root or as the user after a login, or as the user in a system service.
+start() { systemd-run --quiet --wait --pipe -E PATH -p WorkingDirectory='~' "$@" < /dev/null; }
+root() { start -p User=root -p PAMName=login "$@"; }
+user() { start -p User=user -p PAMName=login "$@"; }
+service() { start -p User=user "$@"; }
+
+# check NAME COMMAND…: the command must succeed. Its output is left in /tmp/out.
+check() {
+  printf '%s (%ss)\n' "$1" "$SECONDS"
+  "${@:2}" > /tmp/out 2>&1 || { tail -n 60 /tmp/out; echo "FAILED: $1"; failed=1; }
+}
+says() { grep -q -e "$1" /tmp/out || { cat /tmp/out; echo "FAILED: want '$1'"; failed=1; }; }
+omits() { ! grep -q -e "$1" /tmp/out || { cat /tmp/out; echo "FAILED: do not want '$1'"; failed=1; }; }
+
+linux_tests=$(sed -n 's/^func \(Test[^(]*\).*/\1/p' /opt/engine/{disk,techniques}_linux_test.go | paste -sd '|')
+for who in root user; do
+  for package in engine engine/{mmap,fsutil} bench/host bench/load/{machine,machine/disk,target/enginestore}; do
+    [ $package = engine ] && selected="^($linux_tests)\$" || selected=.
+    check "$who: the tests of $package" $who -p WorkingDirectory=/opt/$package "/opt/bin/${package##*/}.test" -test.run="${selected//\$/\$\$}"
+  done
+done
+
+cat > /opt/tiny.yaml << 'YAML'
+{queues: 2, size: 32KiB, rate: 100, duration: 1s, lookups: 20, groups: [{}], log: 80MiB, file: 8MiB, memory: 72MiB}
+YAML
+run=(/opt/bin/loadgen run --quiet --set indexSlots=1000 --workload /opt/tiny.yaml --objective put=1m,end-to-end=1m)
+
+# agrees NAME WANTED COMMAND…: under the command, doctor and a run of locked both find exactly the
+# wanted ones of "memory limit" and "mlock" to be missing.
+agrees() {
+  local missing command
+  for command in "/opt/bin/loadgen doctor" "${run[*]} --config locked"; do
+    check "$1: ${command:9:14}" "${@:3}" $command
+    for missing in "memory limit" mlock; do
+      if [[ $2 = *$missing* ]]; then says "no $missing"; else omits "no $missing"; fi
+    done
+  done
+  if [[ $2 = *memory* ]]; then omits "than memory"; else says "than memory"; fi
+}
+agrees "root" "" root
+agrees "a login whose soft lock limit is 8 MiB" "" user prlimit --memlock=8388608:33554432
+agrees "a service that may lock 8 MiB, which is one file" "memory limit, mlock" service -p LimitMEMLOCK=8M
+agrees "read-only cgroups" "memory limit" start -p User=root -p ProtectControlGroups=yes
+agrees "a unit with limits, which the store must not leave" "memory limit" start -p User=root -p CPUQuota=190% -p MemoryMax=2G
+
+check "root: gp3" root "${run[@]}" --disk gp3
+says "on gp3, with more log"
+check "ext4 has no huge pages before Linux 6.16" root /opt/bin/loadgen doctor
+says "no huge pages"
+check "without pressure stall information" start -p User=root -p InaccessiblePaths=/proc/pressure "${run[@]}"
+says "no stall times"
+
+echo "done (${SECONDS}s)"
+exit $failed
