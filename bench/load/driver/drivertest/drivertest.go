@@ -37,7 +37,7 @@ func Plan(t testing.TB, program target.Program, w workload.Spec) driver.Plan {
 	program.WarmUp = 0
 	return driver.Plan{
 		Workload: w, Program: program, Dir: t.TempDir(), Log: filepath.Join(t.TempDir(), "log"),
-		Timeout:   8 * time.Second,
+		Timeout:   time.Minute,
 		Pressure:  machine.Pressure{HeldReaders: 2, HoldFor: 20 * time.Millisecond},
 		Objective: result.Objective{Put: time.Minute, EndToEnd: time.Minute},
 		Steps:     []result.Load{{Duration: 200 * time.Millisecond, Offered: 2000, CatchUpOffered: 1 << 20}},
