@@ -34,6 +34,8 @@ func tinyPlan(t *testing.T, config, workload string) driver.Plan {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// A slow machine must not make a put fail.
+	program.Settings["pageCacheBusyTimeout"], program.Settings["syncFlushTimeout"] = "1m", "1m"
 	return drivertest.Plan(t, program, drivertest.Workloads()[workload])
 }
 
