@@ -133,7 +133,7 @@ func (t *Table) listRuns(runs []*result.Run) {
 
 // newRow evaluates the valid runs of one configuration, without comparing them with others.
 func (t *Table) newRow(config string, all []*result.Run) Row {
-	row := Row{Config: config, lacking: t.lacks(config)}
+	row := Row{Config: config, incomplete: t.ranWithout(config)}
 	var rates []Rate
 	var knees []knee
 	for _, run := range all {
@@ -235,7 +235,7 @@ func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 	switch ratio := r.ratioTo(other, highestRateOf); {
 	case ratio == nil:
 		return nil, ""
-	case r.lacking || other.lacking:
+	case r.incomplete || other.incomplete:
 		return ratio, NoVerdict
 	default:
 		return ratio, ratio.verdict(Better, Worse)

@@ -45,7 +45,7 @@ func (t *Table) addEffects() {
 			with, without = without, with
 		}
 		with = new(*with)
-		with.lacking = t.lacks(with.Config, c.Technique.Needs)
+		with.incomplete = t.ranWithout(with.Config, c.Technique.Needs)
 		latencies := t.addLatencies(c.Technique.Name, []Side{without.side(), with.side()}, append([]result.Metric{c.Technique.Helps}, t.Study.Latencies...)...)
 		if t.Ladder() {
 			t.Effects = append(t.Effects, newEffect(*c.Technique, latencies, with, without))

@@ -74,7 +74,7 @@ type Side struct {
 
 	runs       []*result.Run // valid ones
 	resolution hist.Resolution
-	lacking    bool // see Table.lacks
+	incomplete bool // see Table.ranWithout
 }
 
 // A LatencyRow has one cell for each side.
@@ -253,7 +253,7 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 			if cell.Verdict = cell.Ratio.verdict(Worse, Better); min(count, baselineCount) < statistic.Needs() {
 				cell.Verdict = TooFewValues
 			}
-			if side.lacking || c.Sides[0].lacking {
+			if side.incomplete || c.Sides[0].incomplete {
 				cell.Verdict = NoVerdict
 			}
 		}

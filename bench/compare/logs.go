@@ -26,7 +26,7 @@ type log struct {
 	path       string
 	tags       map[string]*hist.Dist // none is empty
 	resolution hist.Resolution
-	lacking    bool // see Table.lacks; set in the first log of a source
+	incomplete bool // see Table.ranWithout; set in the first log of a source
 }
 
 // compareLogs compares sources that are interval logs.
@@ -44,7 +44,7 @@ func (s *Sources) compareLogs(sources []Source) error {
 				return err
 			}
 			for _, g := range configs {
-				logs[0].lacking = g.lacking
+				logs[0].incomplete = g.incomplete
 			}
 		}
 		sides = append(sides, logs)
@@ -80,7 +80,7 @@ func (s *Sources) compareLogs(sources []Source) error {
 func (s *Sources) compareSteps(sides [][]log) error {
 	var groups []group
 	for i, logs := range sides {
-		g := group{Side: Side{Name: s.Names[i], lacking: logs[0].lacking}}
+		g := group{Side: Side{Name: s.Names[i], incomplete: logs[0].incomplete}}
 		for _, l := range logs {
 			if len(l.Steps) == 0 {
 				return fmt.Errorf("%w: %s is from an earlier version and does not record its loads, which may differ from those of the other logs; "+
@@ -126,7 +126,7 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 			addValues(run, 0, "", values)
 			g := groups[tag]
 			g.runs, g.resolution = append(g.runs, run), g.resolution.Coarser(l.resolution)
-			g.lacking = logs[0].lacking
+			g.incomplete = logs[0].incomplete
 			groups[tag] = g
 		}
 	}

@@ -40,9 +40,9 @@ func (t *Table) addShortfalls(runs []*result.Run) {
 	}
 }
 
-// lacks reports whether a configuration ran without one of the techniques that define it, or without
+// ranWithout reports whether a configuration ran without one of the techniques that define it, or without
 // one of the further ones.
-func (t *Table) lacks(config string, further ...string) bool {
+func (t *Table) ranWithout(config string, further ...string) bool {
 	needs := t.Study.Configs[slices.IndexFunc(t.Study.Configs, func(c result.Config) bool { return c.Name == config })].Needs
 	return slices.ContainsFunc(t.NotInEffect, func(s result.Shortfall) bool {
 		return slices.Contains(s.Configs, config) && slices.Contains(slices.Concat(needs, further), s.What)

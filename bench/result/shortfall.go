@@ -25,8 +25,8 @@ func (s Shortfall) Line() string {
 	return strings.TrimPrefix(strings.Join(s.Configs, ", ")+": ", ": ") + s.Error()
 }
 
-// Lacks reports whether the store of a run reported that any of the techniques was not in effect.
-func (r *Run) Lacks(techniques ...string) bool {
+// RanWithout reports whether the store of a run reported that any of the techniques was not in effect.
+func (r *Run) RanWithout(techniques ...string) bool {
 	return slices.ContainsFunc(r.NotInEffect, func(s Shortfall) bool { return slices.Contains(techniques, s.What) })
 }
 

@@ -187,7 +187,7 @@ func (s *Session) gotStatus(reply *target.Frame) error {
 		return fmt.Errorf("%w: want a JSON list as the status, got %.80q", target.ErrProtocol, reply.Payload)
 	}
 	for _, m := range missing {
-		if !s.run.Lacks(m.What) {
+		if !s.run.RanWithout(m.What) {
 			s.run.NotInEffect = append(s.run.NotInEffect, m)
 		}
 	}

@@ -67,7 +67,7 @@ func TestServe_ReportsIfMemoryCannotBeLocked(t *testing.T) {
 	}
 	plan := tinyPlan(t, "locked", "async")
 	plan.Program.Command = append([]string{"sh", "-c", `ulimit -l 0 && exec "$@"`, "sh"}, plan.Program.Command...)
-	if run := drivertest.MustRun(t, plan); !run.Lacks(MemoryLock) {
+	if run := drivertest.MustRun(t, plan); !run.RanWithout(MemoryLock) {
 		t.Errorf("got %v, want mlock", run.NotInEffect)
 	}
 }
