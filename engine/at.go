@@ -47,6 +47,9 @@ func (v *View) Revoked() bool { return v.lease.revoked() }
 // [ErrUnreadable] if the record cannot be read from the disk, and [ErrClosing] if the store is
 // closed.
 func (s *Store) At(offset int64) (v View, err error) {
+	if s.reader.isClosing() {
+		return View{}, fmt.Errorf("read commit log: %w", ErrClosing)
+	}
 	view, err := s.reader.at(&v.StoredMessage, offset, 0)
 	if err != nil {
 		if isCorruption(err) && s.log.IsInterior(offset) {

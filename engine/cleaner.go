@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,16 +27,19 @@ import (
 // soon as the disk has enough space. A deleted file leaves the log at once, and segment.Reaper
 // unmaps and closes it later. Deletion is suspended while maxBacklog files are waiting to be
 // unmapped.
+//
+// Above MaxLogBytes it does not pause, and puts wait for it if they are faster; see allowGrowth.
 type cleaner struct {
-	log        *commitlog.Log
-	disk       *diskWatch
-	reaper     *segment.Reaper
-	queueFlush *consumequeue.Flusher // nil if dispatch is disabled, and during Open
-	queues     *consumequeue.Table   // nil if dispatch is disabled
-	dispatch   *dispatch.Dispatcher  // nil if dispatch is disabled
-	delivery   *schedule.Service     // nil if dispatch is disabled
-	index      *index.Set            // nil if the index is disabled
-	logger     *slog.Logger
+	log      *commitlog.Log
+	disk     *diskWatch
+	reaper   *segment.Reaper
+	ends     *queueEnds
+	queues   *consumequeue.Table  // nil if dispatch is disabled
+	dispatch *dispatch.Dispatcher // nil if dispatch is disabled
+	delivery *schedule.Service    // nil if dispatch is disabled
+	index    *index.Set           // nil if the index is disabled
+	logger   *slog.Logger
+	closing  func() bool // Close has begun, which ends all deletion
 
 	cleanerSettings
 	began time.Time // includes a monotonic clock reading
@@ -46,7 +50,7 @@ type cleaner struct {
 	left       int             // guarded by mu; files this pass may still delete; 0 between passes
 	nextAt     time.Time       // guarded by mu; end of the current pause
 	failedAt   time.Time       // guarded by mu; time of the last failed deletion
-	syncAt     time.Time       // guarded by mu; when a failed sync of the queues may be retried
+	syncAt     time.Time       // guarded by mu; when a failure of preserveOffsets may be retried
 	warnedKept bool            // guarded by mu; see reportKept
 	wasIdle    bool            // guarded by mu; see reportIdle
 	minAt      int64           // guarded by mu; start of the log when the queues were last cleaned
@@ -54,24 +58,25 @@ type cleaner struct {
 	blocked    bool            // guarded by mu; DestroyBlocking waits for readers of the first file
 	filling    bool            // guarded by mu; warnFilling has logged its warning
 	warned     map[int64]bool  // guarded by mu; files, by base offset, with a logged AgeWarning
-	stopped    bool            // guarded by mu; Close has ended all deletion
 
 	forced atomic.Int64 // unexpired files deleted because the disk was full
 	held   atomic.Int64 // deleted files that readers still hold
 	lost   atomic.Int64 // delayed messages deleted before delivery
 	kept   atomic.Int64 // files that the last pass kept only for delayed messages
 
-	stalled atomic.Pointer[string] // why syncQueues keeps the oldest file; nil if it does not
+	allowed atomic.Int64           // size of the log above which puts wait
+	stalled atomic.Pointer[string] // why preserveOffsets keeps the oldest file; nil if it does not
 }
 
 // cleanerSettings are the options that the cleaner uses.
 type cleanerSettings struct {
-	policy   retention.Policy
-	interval time.Duration // time between passes
-	pause    time.Duration // time between two files of a pass
-	grace    time.Duration // how long readers may hold a deleted file
-	manual   bool          // delete files only in deleteExpired
-	blocking bool          // wait for readers before a file is retired
+	policy    retention.Policy
+	fileBytes int64         // size of a commit log file
+	interval  time.Duration // time between passes
+	pause     time.Duration // time between two files of a pass
+	grace     time.Duration // how long readers may hold a deleted file
+	manual    bool          // delete files only in deleteExpired
+	blocking  bool          // wait for readers before a file is retired
 
 	onDestroy func(DestroyStep) // may be nil
 }
@@ -82,11 +87,11 @@ func (c *cleaner) Name() string { return "clean" }
 // tick returns how often the service loop must call the cleaner's Step method during a pass.
 func (c *cleaner) tick() time.Duration { return min(c.interval, c.pause) }
 
-// idle implements service.Options.Idle. A log that is growing may exceed MaxLogBytes at any time.
+// idle implements service.Options.Idle.
 func (c *cleaner) idle() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.left > 0 || len(c.pending.queues) > 0 || c.oversize() || c.log.Growing() {
+	if c.left > 0 || len(c.pending.queues) > 0 || c.oversize() {
 		return 0
 	}
 	return time.Until(c.passAt)
@@ -96,7 +101,7 @@ const (
 	// retryDeleteInterval is the time between attempts to delete a file whose deletion has failed,
 	// unless the cause was a shortage of descriptors or memory.
 	retryDeleteInterval = 2 * time.Minute
-	// retrySyncInterval is the longest pause after a failed sync of the queues.
+	// retrySyncInterval is the longest pause after a failure of preserveOffsets.
 	retrySyncInterval = time.Second
 )
 
@@ -109,36 +114,60 @@ const maxBacklog = 32
 func (c *cleaner) backlogged() bool { return c.log.Waiting() >= maxBacklog }
 
 // Step deletes at most one commit log file. At the end of a pass it also deletes the index and
-// queue files that point to deleted records. It always reports zero work, because otherwise the
-// service loop would call it again without a pause.
-func (c *cleaner) Step(now time.Time) (int, error) {
+// queue files that point to deleted records. It reports work only if the service loop should call it
+// again without a pause.
+func (c *cleaner) Step(now time.Time) (again int, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.manual || now.Before(c.nextAt) {
+	oversize := c.oversize()
+	if c.manual || c.closing() || now.Before(c.nextAt) && !oversize {
 		return 0, nil
 	}
 	if c.left == 0 {
-		if now.Before(c.passAt) && (!c.oversize() || c.backlogged()) {
+		if now.Before(c.passAt) && (!oversize || c.backlogged()) {
 			return 0, c.cleanQueues(now)
 		}
 		c.passAt, c.left = now.Add(c.interval), c.policy.Batch
 	}
-	freed, err := c.retire(now, retention.NoRequest, c.limit())
+	firstEnd := c.log.Min() + c.fileBytes
+	if oversize && c.log.Flushed() < firstEnd {
+		err = c.log.Flush()
+	}
+	limit, backlogged := c.limit(), c.backlogged()
+	freed, failed := c.retire(now, retention.NoRequest, limit)
+	err = errors.Join(err, failed)
+	// The reaper and the dispatcher only need time. Any other obstacle may last indefinitely.
+	soon := backlogged || limit < firstEnd && c.dispatch != nil && !c.dispatch.Blocked(firstEnd)
+	c.allowGrowth(err != nil || c.blocked || oversize && freed == 0 && !soon)
 	c.nextAt = now.Add(c.pause)
-	c.left--
-	if freed == 0 {
+	if c.left--; freed == 0 {
 		c.left = 0
+	} else if c.oversize() {
+		again = 1
 	}
 	if c.left == 0 {
 		err = errors.Join(err, c.finish(now), c.finishDeletions(now))
 	}
-	return 0, err
+	if errors.Is(err, ErrClosing) {
+		return 0, nil
+	}
+	return again, err
+}
+
+// allowGrowth sets the size of the log above which puts wait: one file more than MaxLogBytes, or any
+// size while the oldest file must be kept. A log that is already larger only has to stop growing.
+func (c *cleaner) allowGrowth(kept bool) {
+	allowed := int64(math.MaxInt64)
+	if most := c.policy.MaxLogBytes; most > 0 && most < allowed-c.fileBytes && !kept {
+		allowed = min(c.allowed.Load(), max(most, c.log.Size())+c.fileBytes)
+	}
+	c.allowed.Store(allowed)
 }
 
 // oversize reports whether the commit log is larger than MaxLogBytes.
 func (c *cleaner) oversize() bool {
 	limit := c.policy.MaxLogBytes
-	return limit > 0 && c.log.End()-c.log.Min() > limit
+	return limit > 0 && c.log.Size() > limit
 }
 
 // retire deletes the oldest commit log file if the retention policy selects it. It returns the size
@@ -146,7 +175,7 @@ func (c *cleaner) oversize() bool {
 // limit. It also deletes nothing while too many deleted files are waiting to be unmapped. The
 // caller holds mu.
 func (c *cleaner) retire(now time.Time, request retention.Request, limit int64) (size int64, err error) {
-	if c.stopped {
+	if c.closing() {
 		return 0, ErrClosing
 	}
 	settled, stepped := c.clock.At(now, now.Sub(c.began))
@@ -178,7 +207,7 @@ func (c *cleaner) retire(now time.Time, request retention.Request, limit int64) 
 		return 0, nil
 	}
 	if !r.DeletePending {
-		if ok, err := c.syncQueues(r, present); !ok {
+		if ok, err := c.preserveOffsets(r, present); !ok {
 			return 0, err
 		}
 		c.reportLostDelayed(r)
@@ -207,11 +236,11 @@ func (c *cleaner) retire(now time.Time, request retention.Request, limit int64) 
 	return r.End - r.Base, nil
 }
 
-// syncQueues makes the queue entries of a commit log file durable, and reports whether the file may
-// be deleted. If the sync fails, the file is kept as long as it holds the only record of some
-// queue's next offset, even on a full disk. The caller holds mu.
-func (c *cleaner) syncQueues(r retention.Deletion, present retention.State) (ok bool, err error) {
-	if c.queueFlush == nil {
+// preserveOffsets reports whether a commit log file can be deleted without the risk that a queue
+// uses an offset twice; see queueEnds. If not, the file is kept even on a full disk. The caller holds
+// mu.
+func (c *cleaner) preserveOffsets(r retention.Deletion, present retention.State) (ok bool, err error) {
+	if c.ends.flusher == nil { // there are no queues, or see opener.deletable
 		return true, nil
 	}
 	if present.Request == retention.NoRequest && present.Now.Before(c.syncAt) {
@@ -222,11 +251,7 @@ func (c *cleaner) syncQueues(r retention.Deletion, present retention.State) (ok 
 			c.onDestroy(DestroyStep{Path: r.Path, Name: StepSync, Start: start, Duration: time.Since(start), Bytes: r.End - r.Base})
 		}(time.Now())
 	}
-	if err = c.queueFlush.SyncBelow(r.End); err != nil && c.queues.Recoverable(r.End) {
-		c.logger.Warn("the consume queues cannot be synced; retention continues, because their offsets can be recovered from later records", "file", r.Path, "err", err)
-		err = c.log.Flush()
-	}
-	if err == nil {
+	if err = c.ends.preserve(r.End); err == nil {
 		c.stalled.Store(nil)
 		return true, nil
 	}
@@ -371,7 +396,7 @@ func (c *cleaner) limit() int64 {
 // finish ends a cleaning pass. It deletes the index and queue files that point to deleted records,
 // and reclaims deleted files that readers have held for too long. The caller holds mu.
 func (c *cleaner) finish(now time.Time) error {
-	if c.stopped {
+	if c.closing() {
 		return ErrClosing
 	}
 	held, err := c.log.Reap(now, c.grace)
@@ -410,23 +435,23 @@ func (c *cleaner) cleanDerived(first int64, now time.Time) (err error) {
 	return errors.Join(err, c.cleanQueues(now))
 }
 
-// maxQueuesChecked limits the queues that one call of cleanQueues checks. Each may cost a read.
-const maxQueuesChecked = 2048
+// cleanQueuesFor is how long one call of cleanQueues may delay the next deletion of a log file.
+const cleanQueuesFor = 20 * time.Millisecond
 
 // cleanQueues deletes consume queue files whose records have all been deleted. One call deletes
 // files from at most policy.Batch queues, so that cleaning thousands of queues does not monopolize
 // the disk. The caller holds mu.
 func (c *cleaner) cleanQueues(now time.Time) error {
 	b := &c.pending
-	if len(b.queues) == 0 || c.stopped {
+	if len(b.queues) == 0 || c.closing() {
 		return nil
 	}
 	var errs []error
-	rest := len(b.queues) - maxQueuesChecked
-	for cleaned := 0; len(b.queues) > max(rest, 0) && cleaned < c.policy.Batch; b.queues = b.queues[1:] {
+	began := time.Now()
+	for cleaned := 0; len(b.queues) > 0 && cleaned < c.policy.Batch && time.Since(began) < cleanQueuesFor; b.queues = b.queues[1:] {
 		e := b.queues[0]
-		if c.queues.Get(e.Topic, e.ID) != e.Queue {
-			continue // the queue's topic has been deleted
+		if !e.MayShrink(b.first) || c.queues.Get(e.Topic, e.ID) != e.Queue { // or its topic was deleted
+			continue
 		}
 		deleted, err := e.DeleteBefore(b.first, now)
 		if deleted > 0 {
@@ -447,10 +472,14 @@ func (c *cleaner) cleanQueues(now time.Time) error {
 // records left in the log. DeleteExpired does not call it, so a topic that cannot be removed never
 // makes DeleteExpired fail. The caller holds mu.
 func (c *cleaner) finishDeletions(now time.Time) error {
-	if c.queues == nil || c.stopped {
+	if c.queues == nil || c.closing() {
 		return nil
 	}
-	return errors.Join(c.queues.FinishDeletions(now), c.dispatch.PruneDeletions())
+	err := c.ends.prune() // first, or recovery could restore the queues of a forgotten topic
+	if err == nil {
+		err = c.dispatch.PruneDeletions()
+	}
+	return errors.Join(err, c.queues.FinishDeletions(now))
 }
 
 // deleteTopic deletes the queues of a topic. It takes the cleaner's lock so that it never runs
@@ -458,19 +487,21 @@ func (c *cleaner) finishDeletions(now time.Time) error {
 func (c *cleaner) deleteTopic(topic string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.stopped {
+	if c.closing() {
 		return ErrClosing
 	}
-	return c.dispatch.DeleteTopic(topic)
+	if err := c.dispatch.DeleteTopic(topic); err != nil {
+		return err
+	}
+	c.ends.forget(topic)
+	return nil
 }
 
-// end stops the cleaner for good, after waiting for any deletion in progress. If a log file was
-// about to be deleted but readers still held it, end deletes it now, because the queues and the
-// index no longer point to it.
+// end waits for any deletion in progress, during Close. If a log file was about to be deleted but
+// readers still held it, end deletes it now, because the queues and the index no longer point to it.
 func (c *cleaner) end() (err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.stopped = true
 	if c.blocked {
 		_, err = c.log.Retire(c.log.FileStates()[0].Base, time.Now())
 	}

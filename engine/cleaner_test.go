@@ -382,6 +382,7 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 			o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 			s := openStore(t, scratch(t), small(o))
 			stopService(s, "clean")
+			s.cleaner.allowGrowth(true)
 			stopService(s, "schedule")
 			put(t, s, delayedMessage("t", 0, 2, "two hours"))
 			first := put(t, s, delayedMessage("t", 0, 1, "an hour")) // not due yet
@@ -796,20 +797,11 @@ func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
 	}))
 	for i := range 150 {
 		put(t, s, newMessage("t", 0, text(body(i), 500)))
-	}
-	for range 10 {
-		pass(t, s, time.Now())
-	}
-	if s.log.Min() != 0 {
-		t.Errorf("the log begins at %d, though it is durable only up to %d", s.log.Min(), s.log.Flushed())
-	}
-	if err := s.Flush(); err != nil {
-		t.Fatal(err)
+		if first := s.log.Min(); first > min(s.log.Flushed(), s.Dispatched()) {
+			t.Fatalf("the log begins at %d, but is durable up to %d and dispatched up to %d", first, s.log.Flushed(), s.Dispatched())
+		}
 	}
 	eventually(t, "one file is left", func() bool { return s.log.End()-s.log.Min() == size })
-	if at := s.Dispatched(); at < s.log.Min() {
-		t.Errorf("dispatched up to %d, the log begins at %d", at, s.log.Min())
-	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

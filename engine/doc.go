@@ -90,6 +90,13 @@
 // be left at zero. The store logs warnings and errors to slog.Default(), or everything to
 // Options.Logger if that is set.
 //
+// # A frozen disk
+//
+// A write through a mapping can wait for the disk in a page fault, and Go's garbage collector waits
+// for that thread. A disk that stops answering, or a frozen file system, can therefore stop every
+// goroutine of the program. Options{SyncPath: [SyncPwrite]}, the default with FlushSync, avoids that
+// for the commit log. The queues and the index are still mapped, so a small risk remains.
+//
 // # Backup
 //
 // A copy is complete only if the store is closed. To keep the pause short, copy the running store,

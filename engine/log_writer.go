@@ -11,12 +11,13 @@ import (
 // A logWriter appends prepared messages to the commit log, for Put and for the delivery of delayed
 // messages. It is safe for concurrent use.
 type logWriter struct {
-	log     *commitlog.Log
-	limits  message.Limits
-	durable bool          // puts wait until the message is flushed
-	timeout time.Duration // how long a put waits for the flush
-	disk    *diskWatch
-	lag     *lagWatch
+	log      *commitlog.Log
+	limits   message.Limits
+	durable  bool          // puts wait until the message is flushed
+	timeout  time.Duration // how long a put waits for the flush
+	disk     *diskWatch
+	lag      *lagWatch
+	pressure *backPressure
 }
 
 // check returns the reason why puts are rejected, or nil if they are accepted.
@@ -27,10 +28,18 @@ func (w *logWriter) check() error {
 	return w.disk.check()
 }
 
+// admit returns nil when a put may append, and otherwise the reason why it is rejected.
+func (w *logWriter) admit() error {
+	if err := w.check(); err != nil {
+		return err
+	}
+	return w.pressure.wait()
+}
+
 // put appends a prepared message. With FlushSync it waits until the message is on disk, unless the
 // message has the property WAIT=false.
 func (w *logWriter) put(m *message.Message, plan *message.Plan) (PutResult, error) {
-	if err := w.check(); err != nil {
+	if err := w.admit(); err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
 	pos, err := w.log.Append(m, plan)

@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -64,7 +65,7 @@ func TestBufferedQueues_SurviveKillAndClose(t *testing.T) {
 	}
 }
 
-// The log cannot restore an entry whose record has expired, so the entry must be on disk by then.
+// The log cannot restore an entry whose record has expired, so its offset must be on disk by then.
 func TestBufferedQueues_KeepTheirOffsetsIfKilledAfterADeletion(t *testing.T) {
 	o := oneMapped(Options{CommitLogFileBytes: 4 << 10, MaxLogBytes: 8 << 10, CleanInterval: time.Millisecond, DeleteFileInterval: time.Millisecond})
 	s := openStore(t, scratch(t), o)
@@ -157,7 +158,8 @@ func failQueueWrites(err error) mmaptest.Rule {
 	}
 }
 
-// However full the disk is, a queue that cannot be synced needs its last record, and only that one.
+// However full the disk is, a queue whose end can be neither saved nor synced needs its last record,
+// and only that one.
 func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 	for _, c := range []struct {
 		err     error
@@ -168,6 +170,7 @@ func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 		o.disk = disk
 		s := withUnsyncedQueues(t, o, 0)
 		disk.SetRule(failQueueWrites(c.err))
+		noErrors(t, os.MkdirAll(filepath.Join(s.dir.QueueEnds()+".tmp", "obstacle"), 0o755))
 		usage.set(c.percent, nil)
 		if d, err := s.DeleteExpired(); d.Files > 0 || !errors.Is(err, c.err) || s.Snapshot().Retention.Stalled == "" {
 			t.Errorf("%v, %d%% full: deleted %d files, error %v, %+v", c.err, c.percent, d.Files, err, s.Snapshot().Retention)
@@ -184,11 +187,47 @@ func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 	}
 }
 
-func TestRetention_SyncsMappedQueuesFirst(t *testing.T) {
-	s := withUnsyncedQueues(t, small(Options{FileReserved: time.Millisecond}), 1)
+// With 100,000 queues, a sync of all of them takes minutes; compare apache/rocketmq#10007.
+func TestRetention_DoesNotWaitForTheQueues(t *testing.T) {
+	for synced := range 2 {
+		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+		s := withUnsyncedQueues(t, oneMapped(Options{FileReserved: time.Millisecond, disk: disk}), synced)
+		disk.SetRule(failQueueWrites(syscall.ENOSPC))
+		if d, err := s.DeleteExpired(); d.Files == 0 || err != nil {
+			t.Fatalf("deleted %d files, error %v", d.Files, err)
+		}
+		// The offset also survives a store that cannot write the queue, and deletes more files.
+		o := s.opt
+		o.MaxMappedQueues = AllQueues
+		disk.SetRule(func(op mmaptest.Op, path string) error {
+			if op == mmaptest.OpAllocate && strings.Contains(path, "quiet") {
+				return syscall.ENOSPC
+			}
+			return nil
+		})
+		full := openUnaudited(t, kill(t, s), o, "a queue cannot be written")
+		for range 8 {
+			put(t, full, newMessage("busy", 0, text("filler", 4000)))
+		}
+		dispatched(t, full)
+		noErrors(t, full.Flush())
+		_, err := full.DeleteOldest(math.MaxInt64)
+		noErrors(t, err)
+		for _, dir := range []string{kill(t, s), kill(t, full)} {
+			killed := openStore(t, dir, oneMapped(Options{}))
+			if first, next := killed.QueueBounds("quiet", 0); first != 2 || next != 2 {
+				t.Errorf("%d synced: the queue is [%d, %d), want [2, 2)", synced, first, next)
+			}
+		}
+	}
+}
+
+func TestRetention_DoesNotRestoreTheEndOfADeletedQueue(t *testing.T) {
+	s := withUnsyncedQueues(t, oneMapped(Options{FileReserved: time.Millisecond}), 0)
 	_, err := s.DeleteExpired()
-	if durable := s.queueFlush.Durable().Offset; err != nil || s.log.Min() == 0 || durable < s.log.Min() {
-		t.Errorf("the log starts at %d and the queues are durable up to %d, error %v", s.log.Min(), durable, err)
+	noErrors(t, err, s.DeleteTopic("quiet"))
+	if got := openStore(t, kill(t, s), oneMapped(Options{})).Queues(); len(got) != 1 {
+		t.Errorf("got the queues %v, want only the busy one", got)
 	}
 }
 

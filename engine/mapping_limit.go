@@ -2,9 +2,19 @@ package engine
 
 import (
 	"strings"
+	"sync/atomic"
 
 	"commitlab/engine/fsutil"
 )
+
+// openStores counts the stores of this process, and the mappings that they expect to need.
+var openStores struct{ count, mappings atomic.Int64 }
+
+// mostUnflushedFiles returns the number of log files that a store may leave unflushed. Each holds a
+// descriptor, and those of all stores together may take a sixteenth.
+func mostUnflushedFiles() int64 {
+	return max(int64(fsutil.DescriptorLimit())/16/max(openStores.count.Load(), 1), 1)
+}
 
 // mostMappedQueues returns the largest number of mapped queues that the limits of the process allow.
 // Each needs a descriptor and at least one mapping, and together they may take a quarter.
@@ -22,7 +32,7 @@ type mappingNeed struct {
 	Queues  int // files of mapped consume queues
 	Index   int // index files
 	Ahead   int // new files that may be created before old ones are deleted
-	Program int // mappings of the rest of the program
+	Program int // mappings of the rest of the program, including its other stores
 }
 
 // programMappings is a generous allowance for the mappings of a Go program without a store.
@@ -36,7 +46,7 @@ func (n mappingNeed) Total() int { return n.Log + n.Queues + n.Index + n.Ahead +
 // new files that are created before old ones are deleted. A directory that cannot be listed counts
 // as empty.
 func (s *Store) mappingNeed() mappingNeed {
-	n := mappingNeed{Program: programMappings}
+	n := mappingNeed{Program: programMappings + int(openStores.mappings.Load())}
 	n.Log = countFiles(s.dir.CommitLog())
 	if most := s.opt.MaxLogBytes; most > 0 {
 		n.Log = max(n.Log, int((most+s.opt.CommitLogFileBytes-1)/s.opt.CommitLogFileBytes))
@@ -81,6 +91,8 @@ func (s *Store) warnMappings() {
 		return
 	}
 	n := s.mappingNeed()
+	s.mappings = int64(n.Total() - n.Program)
+	openStores.mappings.Add(s.mappings)
 	if int64(n.Total())*100 <= int64(limit)*mappingWarningPercent {
 		return
 	}

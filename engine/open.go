@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"time"
 
 	"commitlab/engine/internal/consumequeue"
@@ -83,6 +84,7 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 		wakers:   newWakers(),
 		closing:  make(chan struct{}),
 	}
+	openStores.count.Add(1)
 	if err := s.load(); err != nil {
 		defer s.unpinSubdirectories()
 		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), s.release())
@@ -97,14 +99,15 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 			Synced:    s.wakers.checkpoint.Wake,
 			Truncated: s.dispatch.QuarantineAfterSync,
 		})
-		s.checkpoint.queueFlush, s.cleaner.queueFlush = s.queueFlush, s.queueFlush
-		if !opt.manual && s.cleaner.diskFull() { // recovery had to keep the records whose entries can now be synced
+		s.checkpoint.queueFlush, s.cleaner.ends.flusher = s.queueFlush, s.queueFlush
+		if !opt.manual && s.cleaner.diskFull() { // recovery had to keep the records whose entries can now be preserved
 			s.cleaner.makeRoom(time.Now(), s.cleaner.limit())
 		}
 	}
 	// Measure the disks now, so that a full disk rejects even the first put. The disk watch service
 	// logs any error when it runs.
 	_, _ = s.disk.Step(time.Now())
+	s.cleaner.allowGrowth(false)
 	s.services = newServices(s)
 	s.services.start()
 	return s, nil
@@ -128,10 +131,13 @@ func (s *Store) connect() {
 	}
 	s.cleaner = &cleaner{
 		log: s.log, disk: s.disk, reaper: s.reaper,
-		queues: s.queues, dispatch: s.dispatch, index: s.index, logger: o.Logger,
+		queues: s.queues, dispatch: s.dispatch, index: s.index, logger: o.Logger, closing: s.reader.isClosing,
+		ends:            &queueEnds{dir: s.dir, log: s.log, queues: s.queues},
 		cleanerSettings: o.cleanerSettings(), began: time.Now(), warned: make(map[int64]bool),
 	}
 	s.cleaner.passAt = s.cleaner.began
+	s.cleaner.allowed.Store(math.MaxInt64)
+	s.writer.pressure = newBackPressure(s)
 	s.checkpoint.log, s.checkpoint.dispatch, s.checkpoint.index = s.log, s.dispatch, s.index
 }
 

@@ -132,8 +132,8 @@ type Options struct {
 	// others collect new entries in memory and write them in batches. A queue that is idle for
 	// FlushConsumeQueueThoroughInterval gives up its place. With [AllQueues] or ConsumeQueueExt,
 	// every queue that has been used stays mapped, as in RocketMQ, whatever the limits of the
-	// process. Any other value is lowered to a quarter of RLIMIT_NOFILE or vm.max_map_count if it
-	// exceeds that. Default: 256.
+	// process. Otherwise all stores of the process together map at most as many queues as a quarter
+	// of RLIMIT_NOFILE or vm.max_map_count. Default: 256.
 	MaxMappedQueues int
 	// DelayLevels lists the delays of delayed messages, starting with level 1, in the form
 	// "1s 5m 2h 3d". Default: message.DefaultDelayLevels. RocketMQ: messageDelayLevel.
@@ -168,7 +168,11 @@ type Options struct {
 	// in the form "02;14". Default: "04". RocketMQ: deleteWhen.
 	DeleteWhen string
 	// MaxLogBytes limits the size of the commit log. Above it, the oldest files are deleted even if
-	// they have not expired. It must be at least CommitLogFileBytes. Default: no limit.
+	// they have not expired, without pauses. Puts wait for that if they are faster, so the directory
+	// exceeds the limit by at most three files, including the preallocated one. The exception is a
+	// file that must be kept: for undelivered delayed messages, unconfirmed messages, a quarantined
+	// queue, or readers with DestroyBlocking. It must be at least CommitLogFileBytes.
+	// Default: no limit.
 	MaxLogBytes int64
 	// DiskMaxUsedPercent is the disk usage, as df reports it, above which expired files are deleted
 	// at any hour. Default: 75. RocketMQ: diskMaxUsedSpaceRatio.

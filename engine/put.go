@@ -59,7 +59,7 @@ func (s *Store) Put(m *message.Message) (PutResult, error) {
 			err = plan.Prepare(m, &s.writer.limits)
 		}
 	}
-	if err != nil {
+	if err = s.reader.orClosing(err); err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
 	return s.writer.put(m, &plan)
@@ -100,7 +100,7 @@ func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 		}
 		wait = wait || !plan.NoWait
 	}
-	if err := s.writer.check(); err != nil {
+	if err := s.reader.orClosing(s.writer.admit()); err != nil {
 		return nil, fmt.Errorf("put batch: %w", err)
 	}
 	positions := make([]commitlog.Position, 0, 64) // on the stack for a batch of usual size

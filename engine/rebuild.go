@@ -28,6 +28,7 @@ func (o *opener) derive() error {
 	if err := d.RecoverDeletions(o.end.Offset); err != nil {
 		return err
 	}
+	o.restoreQueueEnds()
 	if err := o.rebuild(); err != nil {
 		return fmt.Errorf("rebuild consume queues and index from commit log offset %d: %w", s.recovery.DispatchOffset, err)
 	}

@@ -73,6 +73,9 @@ func (s *Store) load() error {
 		return err
 	}
 	s.connect()
+	if s.cleaner.ends.saved, err = s.dir.LoadQueueEnds(); err != nil {
+		return err
+	}
 	o.start, o.full = recovery.FindStart(d), s.cleaner.diskFull()
 	if err := o.scan(len(d.Heads)); err != nil {
 		return err
@@ -199,7 +202,10 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	s.warnMappings()
 	options := s.opt.commitLog(s.optional, s.reaper)
 	options.Checkpoint, options.Skipped = s.checkpoint, o.skipped
-	options.Reader, options.Growth = s.wakers.dispatch, []*service.Waker{s.wakers.pageCache, s.wakers.volume, s.wakers.cleaner}
+	options.Reader, options.Growth = s.wakers.dispatch, []*service.Waker{s.wakers.pageCache, s.wakers.volume}
+	if s.opt.MaxLogBytes > 0 {
+		options.Rolled = s.wakers.cleaner
+	}
 	if s.log, err = commitlog.Open(s.dir.CommitLog(), options); err != nil {
 		return d, err
 	}

@@ -111,9 +111,6 @@ func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	r.duration("flushIntervalConsumeQueue", &o.FlushIntervalConsumeQueue, time.Second)
 	r.duration("flushConsumeQueueThoroughInterval", &o.FlushConsumeQueueThoroughInterval, time.Minute)
 	inRange(r, "maxMappedQueues", &o.MaxMappedQueues, 256, 1, AllQueues)
-	if o.MaxMappedQueues != AllQueues {
-		o.MaxMappedQueues = min(o.MaxMappedQueues, mostMappedQueues())
-	}
 	o.DelayLevels = cmp.Or(o.DelayLevels, message.DefaultDelayLevels)
 	if _, err := message.ParseDelayLevels(o.DelayLevels); err != nil {
 		r.reject("delayLevels", o.DelayLevels, "delays separated by single spaces, such as 1s 5m 2h 3d; "+err.Error())
@@ -281,7 +278,7 @@ func (o Options) consumeQueue(optional *segment.OptionalCalls, reaper *segment.R
 		CachedLogBytes: cached,
 		Files:          files, Clean: clean, Logger: o.Logger,
 		// The entries of delayed messages hold delivery times, which should survive a kill.
-		MaxMapped: o.MaxMappedQueues, AlwaysMapped: message.ScheduleTopic,
+		MaxMapped: o.MaxMappedQueues, MaxMappedInProcess: mostMappedQueues(), AlwaysMapped: message.ScheduleTopic,
 	}
 }
 

@@ -20,7 +20,7 @@ func (o Options) cleanerSettings() cleanerSettings {
 			DiskMaxUsedPercent: o.DiskMaxUsedPercent, DiskCleanForciblyPercent: o.DiskCleanForciblyPercent,
 			CleanFileForcibly: !o.DisableCleanFileForcibly, KeepDelayed: !o.DisableKeepDelayed,
 		},
-		interval: o.CleanInterval, pause: o.DeleteFileInterval, grace: o.DestroyForceAfter,
+		fileBytes: o.CommitLogFileBytes, interval: o.CleanInterval, pause: o.DeleteFileInterval, grace: o.DestroyForceAfter,
 		manual: o.manual, blocking: o.Destroy == DestroyBlocking, onDestroy: o.OnDestroy,
 	}
 }

@@ -58,7 +58,7 @@ func newServices(s *Store) services {
 		{on: true, loop: loop(s.reaper, service.Options{Interval: time.Hour, Nice: reaperNice, Waker: s.wakers.reaper})},
 		{on: true, loop: loop(s.checkpoint, service.Options{Waker: s.wakers.checkpoint}), finish: s.checkpoint.finish},
 		{on: s.index != nil, loop: loop(s.index, service.Options{Waker: s.wakers.index}), finish: s.finishIndex},
-		{on: dispatching, loop: loop(s.queueFlush, every(s.opt.FlushIntervalConsumeQueue)), finish: s.queueFlush.SyncAll},
+		{on: dispatching, loop: loop(s.queueFlush, every(s.opt.FlushIntervalConsumeQueue)), finish: s.finishQueues},
 		{on: dispatching, loop: loop(s.dispatch, service.Options{Interval: dispatch.Interval, Nap: dispatch.Nap, Idle: s.dispatch.Idle, Waker: s.wakers.dispatch}), finish: s.dispatch.Finish},
 		{on: dispatching, loop: loop(s.lagWatch, service.Options{})},
 		{on: true, start: s.log.Start, finish: s.log.Stop},

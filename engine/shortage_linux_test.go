@@ -206,6 +206,28 @@ func TestDescriptorLimit_IsNotUsedUpByTheQueues(t *testing.T) {
 	}
 }
 
+// Compare cockroachdb/pebble#1178.
+func TestDescriptorLimit_IsSharedByAllStores(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	const limit, stores, queues = 512, 5, 150
+	limitDescriptors(t, limit)
+	for range stores {
+		s := openStore(t, scratch(t), small(Options{}))
+		for id := range int32(queues) {
+			put(t, s, newMessage("t", id, body(0)))
+		}
+		dispatched(t, s)
+		if open := len(names(t, "/proc/self/fd")); open > limit/2 {
+			t.Fatalf("the stores hold %d of %d descriptors", open, limit)
+		}
+		for id := range int32(queues) {
+			wantBodies(t, s, "t", id, 1)
+		}
+	}
+}
+
 func TestFailedSync_IsReported(t *testing.T) {
 	for _, part := range []string{"commitlog", "consumequeue", "index"} {
 		disk, log := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &warnings{}
@@ -258,7 +280,7 @@ func TestFullDisk_KeepsTheOffsetsOfNewQueues(t *testing.T) {
 	}
 	dispatched(t, s)
 	filler := fillAtOnce(t, disk)
-	eventually(t, "retention tries to sync the queues", func() bool { return log.count("consume queue", syscall.ENOSPC.Error()) > 0 })
+	eventually(t, "retention deletes a file", func() bool { return s.log.Min() > 0 })
 	time.Sleep(100 * time.Millisecond) // time to delete what it should not
 	_ = s.Close()                      // fails unless retention has freed enough space
 	remove(t, filler)

@@ -161,7 +161,7 @@ type RetentionSnapshot struct {
 	// PutRejection is the reason why puts are rejected (a full disk or dispatch lag), or empty.
 	PutRejection string `json:"putRejection,omitempty"`
 	// Stalled is the reason why the oldest commit log file is kept although it is due for deletion:
-	// the consume queues cannot be synced. It is empty otherwise.
+	// the next offset of a consume queue cannot be saved. It is empty otherwise.
 	Stalled string `json:"stalled,omitempty"`
 }
 

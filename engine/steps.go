@@ -19,7 +19,7 @@ type DestroyStep struct {
 // These are the values of DestroyStep.Name. StepSync occurs only for commit log files, only if
 // dispatch is enabled, and again if the deletion has to be retried.
 const (
-	StepSync    = "sync"              // syncing the consume queue entries that point to the file
+	StepSync    = "sync"              // making the next offsets of the queues durable
 	StepWait    = segment.StepWait    // waiting for the last reader to release the file
 	StepUnlink  = segment.StepUnlink  // unlinking the file and syncing its directory
 	StepReplace = segment.StepReplace // replacing the pages that readers still hold with zeros

@@ -48,6 +48,7 @@ type Store struct {
 	checkpoint *checkpointer
 	wakers     wakers
 	services   services
+	mappings   int64    // the store's part of openStores.mappings
 	recovery   Recovery // not modified after Open
 
 	// indexIncomplete is set if the index is missing keys at Close. The next Open adds them.
@@ -61,6 +62,8 @@ type Store struct {
 // release closes all files and components of the store that are open, without flushing them.
 func (s *Store) release() error {
 	defer s.warnings.flush()
+	openStores.count.Add(-1)
+	openStores.mappings.Add(-s.mappings)
 	var errs []error
 	if s.index != nil {
 		s.warnIndexIncomplete(s.index.Close())

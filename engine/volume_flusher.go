@@ -3,8 +3,6 @@ package engine
 import (
 	"errors"
 	"time"
-
-	"commitlab/engine/fsutil"
 )
 
 const (
@@ -22,16 +20,10 @@ type volumeFlusher struct {
 	store      *Store
 	queuesAt   int64 // log offset of the last sync of all queues, even if it failed
 	queuesStep int64 // distance from queuesAt at which to flush them
-	logStep    int64 // unflushed bytes at which to flush the log
 }
 
 func newVolumeFlusher(s *Store) *volumeFlusher {
-	// A log file holds a descriptor until it is flushed. Such files may take a sixteenth of them.
-	files := int64(max(fsutil.DescriptorLimit()/16, 1))
-	return &volumeFlusher{
-		store: s, queuesAt: s.log.Committed(), queuesStep: flushAfterBytes,
-		logStep: min(flushAfterBytes, files*s.opt.CommitLogFileBytes),
-	}
+	return &volumeFlusher{store: s, queuesAt: s.log.Committed(), queuesStep: flushAfterBytes}
 }
 
 // Name implements service.Service.
@@ -51,7 +43,7 @@ func (v *volumeFlusher) Step(time.Time) (_ int, err error) {
 			v.queuesAt, err = dispatched, s.queueFlush.SyncAll()
 		}
 	}
-	if s.log.Committed()-s.log.Flushed() >= v.logStep && s.log.Failure() == nil {
+	if s.log.Committed()-s.log.Flushed() >= min(flushAfterBytes, mostUnflushedFiles()*s.opt.CommitLogFileBytes) && s.log.Failure() == nil {
 		err = errors.Join(err, s.log.Flush())
 	}
 	return 0, err

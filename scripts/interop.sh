@@ -142,6 +142,23 @@ recreated_killed() {
   repaired
 }
 
+# expired_killed NEXT kills Go after it has deleted records whose queue entries were only in memory,
+# and lets NEXT continue. The queue "quiet" has no record left, and "busy" has lost its first ones.
+expired_killed() {
+  puts=()
+  "$interop" steps mapped/1/1 quiet/1/5 busy/1/170 > fill.script
+  "$interop" steps quiet/1/1 busy/1/1 > more.script
+  put go fill.script kill --expire
+  [ -e store/config/queueEnds.json ] || fail "the queues were synced before the kill"
+  puts=()
+  put "$1" more.script close
+  local got want="5 170"
+  [ "$1" = go ] || want="0 170" # a known limit; see "Many queues" in engine/DESIGN.md
+  got=$(grep -o '"queueOffset":[0-9]*' more.script.results | cut -d : -f 2 | xargs)
+  [ "$got" = "$want" ] || fail "$1 continues the queues at $got, want $want"
+  same closed
+}
+
 # repaired checks that after repairing a copy of ./store, Go reads what Java read in the last step.
 repaired() {
   rm -rf copy.go
@@ -198,6 +215,8 @@ all() {
   # scenario expires a file first.
   run go-deletes deleted java go expire
   run recreated-killed recreated_killed
+  run unsynced-go expired_killed go
+  run unsynced-java expired_killed java
 }
 
 # Test the versions concurrently, because most of the time is spent waiting for stores to shut down.

@@ -21,9 +21,10 @@ type tortureCommand struct {
 	Seed     uint64        `default:"1" help:"Seed for all random choices."`
 	From     int           `help:"Number of the first round. By default, the test continues after the last round in the directory. A used directory can also repeat its last round, and a new one can start at any round."`
 	Acks     int           `default:"400" help:"Maximum number of puts before each crash."`
-	MaxLog   string        `placeholder:"SIZE" help:"Delete the oldest commit log files whenever the log exceeds this size, such as 16MiB. It must be larger than the data written in one round. Default: delete nothing."`
-	Large    bool          `help:"Write up to about 100 MiB to a new store in each round, to reach what a store does only with large files and at high rates. Ignores --acks."`
-	Commands bool          `help:"Kill the commands 'store repair', 'store delete-expired' and 'store delete-topic' instead of a running store. Each round uses a new store."`
+	MaxLog   string        `xor:"mode" placeholder:"SIZE" help:"Delete the oldest commit log files whenever the log exceeds this size, such as 16MiB. It must be larger than the data written in one round. Default: delete nothing."`
+	Large    bool          `xor:"mode" help:"Write up to about 100 MiB to a new store in each round, to reach what a store does only with large files and at high rates. Ignores --acks."`
+	Expiry   bool          `xor:"mode" help:"Use a new store with many queues and a very short log in each round, so that records are deleted before their queue entries are synced."`
+	Commands bool          `xor:"mode" help:"Kill the commands 'store repair', 'store delete-expired' and 'store delete-topic' instead of a running store. Each round uses a new store."`
 	Format   string        `default:"text" enum:"text,json" help:"Output format: text or json."`
 	Quiet    bool          `short:"q" help:"Do not show progress."`
 	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,swap" help:"Inject a fault that the checks must detect."`
@@ -38,12 +39,6 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	if c.From > torture.MaxRound/2 { // leave enough round numbers for any run
 		return usage(fmt.Errorf("--from: got %d, want at most %d", c.From, torture.MaxRound/2))
 	}
-	if c.Commands && c.MaxLog != "" {
-		return usage(errors.New("--max-log has no effect with --commands"))
-	}
-	if c.Large && (c.Commands || c.MaxLog != "") {
-		return usage(errors.New("--large cannot be combined with --commands or --max-log"))
-	}
 	var maxLogBytes int64
 	if c.MaxLog != "" {
 		var err error
@@ -56,7 +51,7 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	}
 	p := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
 	r, err := torture.Run(ctx, torture.Options{
-		Dir: c.Dir, Seed: c.Seed, From: c.From, Rounds: c.Rounds, Duration: c.Duration, Acks: c.Acks, MaxLogBytes: maxLogBytes, Large: c.Large, Commands: c.Commands, Fault: c.Fault,
+		Dir: c.Dir, Seed: c.Seed, From: c.From, Rounds: c.Rounds, Duration: c.Duration, Acks: c.Acks, MaxLogBytes: maxLogBytes, Large: c.Large, Expiry: c.Expiry, Commands: c.Commands, Fault: c.Fault,
 		Command: func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, program(), "torture-child") },
 		Progress: func(done int, r torture.Round) {
 			p.at(int64(done), "round %d (%d of %d): %s", r.Number, done+1, c.Rounds, r)
@@ -94,6 +89,9 @@ func (c *tortureCommand) words(from, rounds int) []string {
 	}
 	if c.Large {
 		words = append(words, "--large")
+	}
+	if c.Expiry {
+		words = append(words, "--expiry")
 	}
 	if c.Commands {
 		words = append(words, "--commands")

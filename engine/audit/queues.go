@@ -399,7 +399,8 @@ func (t *queueTable) checkUnmatched(q *queue, l *logWalk) error {
 			live, used = true, true
 			continue
 		case e.IsPrefill():
-			if t.r.Queues.Prefill++; used && len(t.r.State.Skipped) == 0 {
+			// After an expired message, it stands for one that was deleted before its entry was durable.
+			if t.r.Queues.Prefill++; used && q.covers.To >= t.r.CommitLog.Min && len(t.r.State.Skipped) == 0 {
 				fault(false, "is a pre-fill entry but follows the entry of a message")
 			}
 			continue

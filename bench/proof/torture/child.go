@@ -29,6 +29,7 @@ type childSpec struct {
 	Seed        uint64  `json:"seed"`
 	MaxLogBytes int64   `json:"maxLogBytes,omitempty"`
 	Large       bool    `json:"large,omitempty"`
+	Expiry      bool    `json:"expiry,omitempty"`
 	Image       image   `json:"image"` // includes the path of the store
 	Clone       string  `json:"clone"` // directory for the files that survive a power failure
 	// Record makes the child process keep a separate copy of the data that it syncs. That copy is
@@ -61,7 +62,10 @@ func Child(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	c := &child{childSpec: s, reporter: newReporter(out), options: options, content: &content{s.Seed, s.Large}}
+	if s.Expiry {
+		expireQuickly(&options, s.Session)
+	}
+	c := &child{childSpec: s, reporter: newReporter(out), options: options, content: &content{s.Seed, s.Large, s.Expiry}}
 	c.crashDue, c.moreAcked, c.ended = make(chan struct{}), make(chan struct{}), make(chan struct{})
 	c.resumed = make(chan struct{})
 	if err := c.setUpDisk(); err != nil {

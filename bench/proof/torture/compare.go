@@ -59,7 +59,7 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 		if r.Kind == delivered {
 			if source, ok := byID[recordID{r.ID, waiting}]; !ok || source.Offset != r.Source {
 				v.add("delayed %v was delivered at log offset %d, but its original record is not at the stated source offset %d", r.ID, r.Offset, r.Source)
-			} else if early := dueMs(source, sessions) - r.StoreMs; early > clockLagMs {
+			} else if early := dueMs(source, sessions) - r.StoreMs; early > 0 {
 				v.add("%v at log offset %d was delivered %d ms early", r.ID, r.Offset, early)
 			}
 		}
@@ -76,10 +76,6 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 	}
 	return losses
 }
-
-// clockLagMs is the tolerance for early delivery of a delayed message, because the clock for store
-// timestamps may lag. It is well below the one-second steps between delay levels.
-const clockLagMs = 500
 
 // dueMs returns the earliest time at which a delayed message may be delivered, in Unix
 // milliseconds, or 0 if that is unknown. It is unknown if the process that put the message crashed,

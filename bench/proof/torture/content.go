@@ -37,8 +37,9 @@ const (
 
 // content generates the messages for the crash test. It is immutable and safe for concurrent use.
 type content struct {
-	seed  uint64
-	large bool // the messages are for large rounds
+	seed   uint64
+	large  bool // the messages are for large rounds
+	expiry bool // or for expiry rounds
 }
 
 // scale returns the factor by which bodies are longer than bodySizes says.
@@ -97,8 +98,12 @@ func (c *content) ordinary(id messageID) *message.Message {
 	properties := fmt.Appendf(nil, "%s\x01%016X%016X\x02", message.PropertyUniqueKey, random.Uint64(), random.Uint64())
 	properties = fmt.Appendf(properties, "%s\x01key-%d key-%d\x02", message.PropertyKeys, random.IntN(sharedKeys), random.IntN(sharedKeys))
 	properties = fmt.Appendf(properties, "%s\x01tag-%d\x02", message.PropertyTags, random.IntN(tags))
+	queue := random.Int32N(queues)
+	if c.expiry {
+		queue = int32(logUniform(random, expiryQueues))
+	}
 	return &message.Message{
-		Topic: topic, QueueID: random.Int32N(queues), Body: body, Properties: properties,
+		Topic: topic, QueueID: queue, Body: body, Properties: properties,
 		BornTimestamp: bornTimestampMs, BornHost: bornHost, StoreHost: storeHost,
 	}
 }
@@ -121,7 +126,7 @@ type traits struct {
 func (c *content) traits(id messageID) (t traits) {
 	h := rand.NewPCG(c.seed^uint64(id.Worker)<<32, id.Sequence).Uint64()
 	round, _ := sessionOf(id.Worker)
-	if h%32 == 0 {
+	if h%32 == 0 && !c.expiry {
 		t.delay = 1
 		if hasRealDelays(c.seed, round) {
 			t.delay = 1 + int(h>>8%2)

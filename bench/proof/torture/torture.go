@@ -30,6 +30,9 @@ type Options struct {
 	// Large makes each round write tens of megabytes to a new store with large log files. Acks is
 	// then ignored, and MaxLogBytes must be zero.
 	Large bool
+	// Expiry makes each round write to many queues of a new store whose log is so short that records
+	// are deleted before their queue entries are durable. MaxLogBytes must be zero.
+	Expiry bool
 	// Commands makes the test kill maintenance commands (repair, delete-expired and delete-topic)
 	// instead of a store that is serving puts. The Acks and MaxLogBytes fields are then ignored.
 	Commands bool
@@ -63,13 +66,15 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	if o.Commands {
 		return runCommands(ctx, o)
 	}
-	content := &content{o.Seed, o.Large}
+	content := &content{o.Seed, o.Large, o.Expiry}
 	path, err := filepath.Abs(o.Dir) // the store names its files by absolute paths
 	if err != nil {
 		return nil, err
 	}
 	if o.Large {
 		path = filepath.Join(path, "large")
+	} else if o.Expiry {
+		path = filepath.Join(path, "expiry")
 	}
 	dir := directory(path)
 	from, ledger, err := dir.start(o.Seed, o.From)
@@ -84,8 +89,8 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	start := time.Now()
 	err = r.rounds(ctx, start)
 	s.Seconds = time.Since(start).Seconds()
-	s.Deleted = r.ledger.firstLive()
-	s.Stored, s.LogBytes = len(r.ledger.Records)-s.Deleted, r.ledger.end()-r.ledger.Min
+	s.Deleted += r.ledger.firstLive()
+	s.Stored, s.LogBytes = len(r.ledger.Records)-r.ledger.firstLive(), r.ledger.end()-r.ledger.Min
 	s.Delivered += r.ledger.deliveries()
 	return s, err
 }
@@ -106,6 +111,8 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 	for n := 0; n < r.Rounds && (n == 0 || r.Duration == 0 || time.Since(start) < r.Duration); n++ {
 		if r.Large {
 			last = planLargeRound(r.Seed, r.summary.Next)
+		} else if r.Expiry {
+			last = planExpiryRound(r.Seed, r.summary.Next, r.Acks)
 		} else {
 			last = planRound(r.Seed, r.summary.Next, r.Acks)
 		}
@@ -122,7 +129,7 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 		}
 		r.summary.Next++
 	}
-	if r.Large { // no store is left
+	if r.Large || r.Expiry { // no store is left
 		return nil
 	}
 	var v violations
@@ -152,7 +159,7 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	for i, session := range round.Sessions {
 		h := &history{
 			childSpec: childSpec{
-				Round: round.Number, Number: i, Set: round.Set, Session: session, Seed: r.Seed, MaxLogBytes: r.MaxLogBytes, Large: r.Large,
+				Round: round.Number, Number: i, Set: round.Set, Session: session, Seed: r.Seed, MaxLogBytes: r.MaxLogBytes, Large: r.Large, Expiry: r.Expiry,
 				Image: r.dir.image(), Clone: r.dir.clone(), Record: session.keepsCache() && i < len(round.Sessions)-1, Fault: r.Fault,
 			},
 			puts: make(map[messageID]eventKind), recovered: -1,
@@ -183,7 +190,7 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	if err := r.corrupt(ctx, v, round, options); err != nil || len(*v) > 0 {
 		return err
 	}
-	if r.Large {
+	if r.Large || r.Expiry {
 		if err := r.discardStore(); err != nil {
 			return err
 		}
@@ -202,6 +209,9 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 	options, err := optionsOf(round.Set, r.Seed, 0, round.Check)
 	if err != nil {
 		return err
+	}
+	if r.Expiry {
+		return r.checkExpiry(ctx, v, options, sessions)
 	}
 	return r.open(ctx, v, options, func(c *checker) error {
 		if err := c.checkLogStart(r.MaxLogBytes); err != nil {

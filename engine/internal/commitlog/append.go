@@ -56,7 +56,7 @@ func (l *Log) Append(m *message.Message, plan *message.Plan) (Position, error) {
 }
 
 // enter acquires the append lock. It returns false instead of waiting if another append has held
-// the lock for too long. After a pause in the appends, it starts the clock and the pulse.
+// the lock for too long. After a pause in the appends, it wakes the pulse.
 func (l *Log) enter() bool {
 	if !l.lock.TryLock() {
 		if l.busy.Load() {
@@ -64,8 +64,8 @@ func (l *Log) enter() bool {
 		}
 		l.lock.Lock()
 	}
-	if l.clock.stopped() {
-		l.clock.set(time.Now())
+	if !l.pulsing.Load() {
+		l.pulsing.Store(true)
 		l.pulseLoop.Wake()
 	}
 	return true
@@ -83,7 +83,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan) (pos Position, err 
 	if err != nil {
 		return Position{}, err
 	}
-	pos = Position{PhysicalOffset: tail.Base() + tail.Wrote(), StoreTimestamp: l.clock.nowMs(), Size: int32(size)}
+	pos = Position{PhysicalOffset: tail.Base() + tail.Wrote(), StoreTimestamp: time.Now().UnixMilli(), Size: int32(size)}
 	next := l.offsets.Of(m.Topic, m.QueueID)
 	queued := message.TransactionOf(m.SysFlag).Queued()
 	if queued {
@@ -156,7 +156,7 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 	if err != nil {
 		return err
 	}
-	dst, offset, now := all, tail.Base()+tail.Wrote(), l.clock.nowMs()
+	dst, offset, now := all, tail.Base()+tail.Wrote(), time.Now().UnixMilli()
 	next := l.offsets.Of(batch[0].Topic, batch[0].QueueID)
 	for i := range batch {
 		size := plans[i].Size
@@ -273,6 +273,9 @@ func (l *Log) roll(tail *segment.File) (*segment.File, error) {
 		l.prealloc.Rolled(tail)
 	}
 	l.prealloc.RequestAfter(next)
+	if l.opt.Rolled != nil {
+		l.opt.Rolled.Wake()
+	}
 	l.counts.rolls.Add(1)
 	ns := waited.Nanoseconds()
 	if ns >= rollWaitFloorNs {

@@ -178,20 +178,19 @@ func TestBusy_IgnoresManyFastAppends(t *testing.T) {
 	}
 }
 
-func TestClock_FollowsThePulseInBothDirections(t *testing.T) {
-	l, _ := newLog(t, nil)
-	p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
-	mustAppend(t, l, 1)
-	for _, now := range []time.Time{start.Add(time.Hour), start.Add(-time.Hour)} {
-		p.Step(now)
-		if got := mustAppend(t, l, 1).StoreTimestamp; got != now.UnixMilli() {
-			t.Errorf("store time %d, want %d", got, now.UnixMilli())
+// A program that keeps all CPUs busy delays the pulse; compare scylladb/seastar#1568.
+func TestAppend_ReadsTheClockWhileThePulseIsLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := newLog(t, nil)
+		for range 3 {
+			time.Sleep(time.Millisecond)
+			if got, want := mustAppend(t, l, 1).StoreTimestamp, time.Now().UnixMilli(); got != want {
+				t.Errorf("store time %d, want %d", got, want)
+			}
 		}
-	}
+	})
 }
 
-// While nothing is appended, the pulse sleeps. The next append reads the system clock, and the pulse
-// that it wakes does not set the clock back to an earlier reading of its own.
 func TestPulse_SleepsBetweenAppends(t *testing.T) {
 	l, _ := newLog(t, nil)
 	p := &pulse{log: l}
@@ -202,30 +201,9 @@ func TestPulse_SleepsBetweenAppends(t *testing.T) {
 	if p.Step(start); p.idle() == 0 {
 		t.Error("not idle after an interval without an append")
 	}
-	before := time.Now().UnixMilli()
-	first := mustAppend(t, l, 1).StoreTimestamp
-	if p.Step(start.Add(-time.Hour)); p.idle() != 0 {
+	if mustAppend(t, l, 1); p.idle() != 0 {
 		t.Error("idle after it was woken")
 	}
-	if second := mustAppend(t, l, 1).StoreTimestamp; first < before || second < first {
-		t.Errorf("store times %d and %d after a pause that ended at %d", first, second, before)
-	}
-}
-
-// The first messages after a long recovery once got the time at which recovery began as their store
-// time, so delayed messages appeared to be delivered early.
-func TestStart_RefreshesTheClock(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l, _ := newLog(t, nil)
-		time.Sleep(time.Hour) // recovery
-		l.Start()
-		if p := mustAppend(t, l, 10); p.StoreTimestamp != time.Now().UnixMilli() {
-			t.Errorf("stored at %v, now it is %v", time.UnixMilli(p.StoreTimestamp), time.Now())
-		}
-		if err := l.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
 }
 
 // Records and batches that bypass the mapping are stored like any others, or not at all. The write

@@ -85,7 +85,7 @@ func (l *Log) Flush() (err error) {
 func (l *Log) publishedMs() int64 {
 	if l.lock.TryLock() {
 		defer l.lock.Unlock()
-		return l.clock.nowMs()
+		return time.Now().UnixMilli()
 	}
 	return l.storedMs.Load()
 }

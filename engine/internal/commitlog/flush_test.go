@@ -5,6 +5,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"commitlab/engine/internal/segment"
@@ -230,25 +231,26 @@ func TestWaitDurable_ReturnsAfterStop(t *testing.T) {
 // DurableMs must not cover an append in progress, which has an earlier store time but is not
 // included in the sync.
 func TestDurableMs_ExcludesAnAppendInProgress(t *testing.T) {
-	l, _ := newLog(t, nil)
-	p := &pulse{log: l, limit: time.Hour}
-	l.clock.set(start)
-	mustAppend(t, l, 10)
-	l.lock.Lock() // a batch reads the clock …
-	p.Step(start.Add(5 * time.Second))
-	if err := l.Flush(); err != nil { // … and is not yet published when this sync begins
-		t.Fatal(err)
-	}
-	l.lock.Unlock()
-	if got, most := l.DurableMs(), start.UnixMilli(); got > most {
-		t.Errorf("durable up to %d, but a record of %d may not be", got, most)
-	}
-	if err := l.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	if got, want := l.DurableMs(), start.Add(5*time.Second).UnixMilli(); got != want {
-		t.Errorf("with nothing under way: durable up to %d, want %d", got, want)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := newLog(t, nil)
+		start := time.Now()
+		mustAppend(t, l, 10)
+		l.lock.Lock() // a batch reads the clock …
+		time.Sleep(5 * time.Second)
+		if err := l.Flush(); err != nil { // … and is not yet published when this sync begins
+			t.Fatal(err)
+		}
+		l.lock.Unlock()
+		if got, most := l.DurableMs(), start.UnixMilli(); got > most {
+			t.Errorf("durable up to %d, but a record of %d may not be", got, most)
+		}
+		if err := l.Flush(); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := l.DurableMs(), start.Add(5*time.Second).UnixMilli(); got != want {
+			t.Errorf("with nothing under way: durable up to %d, want %d", got, want)
+		}
+	})
 }
 
 func TestFlush_CrossesFiles(t *testing.T) {

@@ -44,11 +44,11 @@ type Log struct {
 	window   *segment.Window   // nil unless pages are prepared ahead of the writer
 	pool     *segment.Pool     // nil unless appends go to transient buffers
 	blocks   *blockcache.Cache // nil unless old records are read with direct I/O
-	clock    clock
-	largest  int64  // immutable; maximum size of one append in bytes
-	skipped  Ranges // immutable after ApplyRecovery
+	largest  int64             // immutable; maximum size of one append in bytes
+	skipped  Ranges            // immutable after ApplyRecovery
 	busy     atomic.Bool
 	growing  atomic.Bool
+	pulsing  atomic.Bool // the pulse is awake; written under lock
 
 	lock sync.Mutex // the append lock
 	// The append lock guards the following two fields.
@@ -100,7 +100,7 @@ func Open(dir string, o Options) (*Log, error) {
 	}
 	l.flushLoop = loop(&flusher{log: l}, flushing)
 	l.retired.firstMs = make(map[int64]int64)
-	l.storedMs.Store(l.clock.nowMs())
+	l.storedMs.Store(time.Now().UnixMilli())
 	l.largest = o.Files.FileBytes - message.BlankBytes
 	if o.SyncPath == segment.SyncPwrite {
 		starved := l.flushLoop.Wake
@@ -127,7 +127,7 @@ func Open(dir string, o Options) (*Log, error) {
 	wanted := service.NewWaker()
 	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, !o.Preallocate, wanted.Wake)
 	l.loops = append(l.loops, loop(l.prealloc, service.Options{Waker: wanted}))
-	beat := &pulse{log: l, limit: o.PageCacheBusyTimeout, prealloc: wanted, asleep: true}
+	beat := &pulse{log: l, limit: o.PageCacheBusyTimeout, prealloc: wanted}
 	if o.Files.Populate == segment.PopulateWindow || o.Files.WriteAdvice != "" {
 		l.window = segment.NewWindow(queue, l.prealloc, o.FlushInterval)
 		beat.window = loop(l.window, service.Options{})
@@ -165,6 +165,9 @@ func (l *Log) End() int64 {
 	}
 	return 0
 }
+
+// Size returns the total size in bytes of the log's files, without the preallocated one.
+func (l *Log) Size() int64 { return int64(len(l.queue.Files())) * l.opt.Files.FileBytes }
 
 // Appended returns the log offset just past the last appended record.
 func (l *Log) Appended() int64 {

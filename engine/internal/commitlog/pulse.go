@@ -8,20 +8,18 @@ import (
 )
 
 const (
-	// pulseInterval is how often the pulse runs while records are being appended. It is therefore
-	// also the resolution of the cached clock.
+	// pulseInterval is how often the pulse runs while records are being appended.
 	pulseInterval = time.Millisecond
 	// growingFor is how long the log counts as growing after each segment.WindowStepBytes.
 	growingFor = 100 * time.Millisecond
 )
 
 // pulse is the background service that does periodic housekeeping, to keep it off the append path.
-// It refreshes the cached clock. It wakes the services whose work depends on the growth of the log,
-// which costs tens of microseconds on a virtual machine. It also detects an append that has held
-// the append lock for too long, so that other appends fail with ErrBusy.
+// It wakes the services whose work depends on the growth of the log, which costs tens of
+// microseconds on a virtual machine. It also detects an append that has held the append lock for too
+// long, so that other appends fail with ErrBusy.
 //
-// After an interval without an append, the pulse stops the clock and sleeps. The next append starts
-// both again.
+// After an interval without an append, the pulse sleeps until the next append wakes it.
 type pulse struct {
 	log   *Log
 	limit time.Duration
@@ -33,9 +31,8 @@ type pulse struct {
 	grewTo int64 // appended offset at grewAt
 	grewAt time.Time
 
-	asleep bool      // the last Step left the clock stopped
-	last   int64     // appended offset at the last Step
-	since  time.Time // when the append lock was first seen held at that offset
+	last  int64     // appended offset at the last Step
+	since time.Time // when the append lock was first seen held at that offset
 }
 
 // Name implements service.Service.
@@ -44,22 +41,14 @@ func (p *pulse) Name() string { return "pulse" }
 // Step does the periodic housekeeping once. It measures how long the append lock has been held with
 // the monotonic clock, so that a wall clock adjustment is not mistaken for a slow append.
 func (p *pulse) Step(now time.Time) (int, error) {
-	l, woken := p.log, p.asleep
-	if woken { // an append may have started the clock later than now, and it must not go back
-		p.asleep = l.clock.stopped()
-	} else {
-		l.clock.set(now)
-	}
+	l := p.log
 	free := l.lock.TryLock()
 	at := l.Appended()
 	if free {
-		if at == p.last && !woken {
-			l.clock.stop()
-			p.asleep = true
-		}
+		l.pulsing.Store(at != p.last)
 		l.lock.Unlock()
 		p.since = time.Time{}
-	} else if p.since.IsZero() || at != p.last || woken {
+	} else if p.since.IsZero() || at != p.last || !l.pulsing.Load() {
 		p.since = now
 	}
 	l.busy.Store(!free && now.Sub(p.since) > p.limit)
@@ -70,7 +59,7 @@ func (p *pulse) Step(now time.Time) (int, error) {
 
 // idle implements service.Options.Idle.
 func (p *pulse) idle() time.Duration {
-	if p.asleep {
+	if !p.log.pulsing.Load() {
 		return service.Forever
 	}
 	return 0

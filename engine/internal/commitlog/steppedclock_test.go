@@ -26,8 +26,7 @@ func stepped(t testing.TB, now time.Time, by time.Duration) time.Time {
 }
 
 // In apache/rocketmq#6448, a clock correction during a write made the store report itself busy.
-// Here the wall clock jumps 5 s in each direction during a 1 ms append. Store times follow the wall
-// clock, but the busy state does not.
+// Here the wall clock jumps 5 s in each direction during a 1 ms append.
 func TestBusy_IgnoresWallClockSteps(t *testing.T) {
 	for _, by := range []time.Duration{5 * time.Second, -5 * time.Second} {
 		l, _ := newLog(t, nil)
@@ -44,9 +43,6 @@ func TestBusy_IgnoresWallClockSteps(t *testing.T) {
 			p.Step(now)
 			if got := l.busy.Load(); got != beat.busy {
 				t.Errorf("clock set by %v: %v after it was seen first: busy %v, want %v", by, beat.after, got, beat.busy)
-			}
-			if got := l.clock.nowMs(); got != now.UnixMilli() {
-				t.Errorf("clock set by %v: store time %d, want %d", by, got, now.UnixMilli())
 			}
 		}
 		if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrBusy) {

@@ -22,12 +22,24 @@ type usage struct {
 // limited reports whether the number of mapped queues is limited.
 func (o *Options) limited() bool { return o.MaxMapped > 0 && o.ExtRoot == "" }
 
-// reserveMapping counts one more mapped queue, unless the limit has been reached.
+// process counts, for all tables together, what needs descriptors and mappings.
+var process struct {
+	mapped  atomic.Int64 // queues that count toward Options.MaxMappedInProcess
+	workers atomic.Int64 // goroutines of eachWith, except the first of each call
+}
+
+// countMapped adds n to the numbers of mapped queues, and reports whether they are within the limits.
+func (o *Options) countMapped(n int64) bool {
+	own, all := o.usage.mapped.Add(n), process.mapped.Add(n)
+	return own <= int64(o.MaxMapped) && (o.MaxMappedInProcess == 0 || all <= int64(o.MaxMappedInProcess))
+}
+
+// reserveMapping counts one more mapped queue, unless a limit has been reached.
 func (o *Options) reserveMapping() bool {
-	if o.usage.mapped.Add(1) <= int64(o.MaxMapped) {
+	if o.countMapped(1) {
 		return true
 	}
-	o.usage.mapped.Add(-1)
+	o.countMapped(-1)
 	return false
 }
 
@@ -50,7 +62,7 @@ func (q *Queue) leave() {
 	case q.buffered.Load():
 		q.opt.usage.buffered.Add(-1)
 	default:
-		q.opt.usage.mapped.Add(-1)
+		q.opt.countMapped(-1)
 	}
 	q.closed = true
 }
@@ -69,8 +81,10 @@ func (t *Table) rebalance(unmapIdle bool) (err error) {
 	for _, e := range t.All() {
 		switch used, buffered := e.used.Load(), e.buffered.Load(); {
 		case !e.movable:
-		case buffered && used && t.opt.usage.mapped.Load() < int64(t.opt.MaxMapped):
-			e.becomeMapped()
+		case buffered && used && t.opt.reserveMapping():
+			if !e.becomeMapped() {
+				t.opt.countMapped(-1)
+			}
 		case unmapIdle && used:
 			e.used.Store(false)
 		case unmapIdle && !buffered:
@@ -82,16 +96,17 @@ func (t *Table) rebalance(unmapIdle bool) (err error) {
 
 // becomeMapped makes a buffered queue write and read through mappings. The queue stays buffered if
 // its buffer cannot be written; the next sync reports that.
-func (q *Queue) becomeMapped() {
+func (q *Queue) becomeMapped() (mapped bool) {
 	if q.writeBuffer() != nil { // do the slow part without blocking Put
-		return
+		return false
 	}
 	q.lockFiles()
 	defer q.unlockFiles()
-	if !q.closed && q.drain() == nil && len(q.files.Files()) > 0 && q.opt.reserveMapping() {
+	if mapped = !q.closed && q.drain() == nil && len(q.files.Files()) > 0; mapped {
 		q.opt.usage.buffered.Add(-1)
 		q.buffered.Store(false)
 	}
+	return mapped
 }
 
 // becomeBuffered releases the descriptors and mappings of a queue whose entries are all synced.
@@ -101,7 +116,7 @@ func (q *Queue) becomeBuffered() error {
 	if q.closed || q.unsynced() {
 		return nil
 	}
-	q.opt.usage.mapped.Add(-1)
+	q.opt.countMapped(-1)
 	q.opt.usage.buffered.Add(1)
 	q.buffered.Store(true)
 	return q.unmap()

@@ -43,6 +43,11 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 	return deleted, nil
 }
 
+// MayShrink reports whether DeleteBefore could free anything. It does not read the queue.
+func (q *Queue) MayShrink(minPhysical int64) bool {
+	return len(q.files.Files()) > 1 || q.MaxPhysical() <= minPhysical
+}
+
 // trim frees the unused disk blocks in the last file of a queue whose messages have all expired. It
 // keeps the expired entries, because the queue's next offset is derived from them after a restart.
 func (q *Queue) trim() error {

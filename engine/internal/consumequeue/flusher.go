@@ -105,25 +105,6 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	return 0, err
 }
 
-// SyncBelow makes the entries durable for the dispatched records below a log offset, unless they
-// already are. Call it before those records are deleted. A queue that lost its last entries in a
-// crash could not get them back from the log, and would use their queue offsets again.
-func (f *Flusher) SyncBelow(offset int64) error {
-	due := func() bool {
-		d := f.Durable()
-		return d == nil || d.Offset < offset
-	}
-	if !due() {
-		return nil
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if !due() {
-		return nil
-	}
-	return f.syncAll()
-}
-
 // SyncAll syncs all queues, which makes the entries of all records dispatched before the call
 // durable. It then updates the value that [Flusher.Durable] returns.
 func (f *Flusher) SyncAll() error {

@@ -164,26 +164,32 @@ func (p *progress) done(now time.Time) {
 	}
 }
 
-// minWorkers is the minimum number of goroutines that eachParallel starts to process a list of
-// items. If the list is shorter than minWorkers, eachParallel starts one goroutine per item.
+// minWorkers is the number of goroutines that eachParallel asks for on a small machine.
 const minWorkers = 8
 
 // descriptorsPerWorker is the number of descriptors that the process must be allowed for each
-// goroutine of eachParallel. One may hold two, so together they take at most an eighth.
+// goroutine of eachWith. One may hold two, so together they take at most an eighth.
 const descriptorsPerWorker = 16
 
 // eachParallel calls f concurrently for all items and returns the joined errors.
 func eachParallel[T any](items []T, f func(*T) error) error {
 	// Use more workers than CPUs, because on a cold start they mostly wait for the disk.
-	return eachWith(max(minWorkers, min(4*runtime.GOMAXPROCS(0), fsutil.DescriptorLimit()/descriptorsPerWorker)), items, f)
+	return eachWith(max(minWorkers, 4*runtime.GOMAXPROCS(0)), items, f)
 }
 
-// eachWith is like eachParallel with the given number of goroutines.
+// eachWith is like eachParallel with the given number of goroutines, or with as many as the
+// process has descriptors left for.
 func eachWith[T any](workers int, items []T, f func(*T) error) error {
 	errs := make([]error, len(items))
 	var next atomic.Int64
 	var group sync.WaitGroup
-	for range min(workers, len(items)) {
+	for n := range min(workers, len(items)) {
+		if n > 0 {
+			defer process.workers.Add(-1)
+			if process.workers.Add(1) > int64(fsutil.DescriptorLimit()/descriptorsPerWorker) {
+				break
+			}
+		}
 		group.Go(func() {
 			for i := int(next.Add(1)) - 1; i < len(items); i = int(next.Add(1)) - 1 {
 				errs[i] = f(&items[i])

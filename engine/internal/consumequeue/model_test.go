@@ -199,7 +199,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 			},
 			"expire": func(rt *rapid.T) {
 				physical := inLog()
-				must(q.writeBuffer()) // as Flusher.SyncBelow does
+				must(q.writeBuffer()) // the model does not save the ends of queues
 				deleted, err := q.DeleteBefore(physical, noon)
 				must(err)
 				to := m.min

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"sync/atomic"
 	"time"
-
-	"commitlab/engine/fsutil"
 )
 
 // These constants determine SyncDistance. A sync of all queues costs at least one request and one
@@ -39,11 +37,10 @@ const (
 func (t *Table) syncPaced(queues []*NamedQueue, sync func(**NamedQueue) error) error {
 	var errs []error
 	if len(queues) > leastBatch && t.paced.Load() {
-		most := max(min(mostBatch, fsutil.DescriptorLimit()/descriptorsPerWorker), leastBatch)
 		began, bytesPerQueue := t.logEnd(), t.SyncDistance()/int64(len(queues))
 		for done := 0; len(queues) > 0 && t.paced.Load(); {
 			due := (t.logEnd() - began) / max(bytesPerQueue, 1)
-			n := min(max(int(due)-done, leastBatch), most, len(queues))
+			n := min(max(int(due)-done, leastBatch), mostBatch, len(queues))
 			errs = append(errs, eachWith(n, queues[:n], sync))
 			queues, done = queues[n:], done+n
 		}

@@ -31,6 +31,8 @@ type Options struct {
 	// the queues of the topic AlwaysMapped. Buffering requires Files.SyncLater.
 	MaxMapped    int
 	AlwaysMapped string
+	// MaxMappedInProcess, if positive, is like MaxMapped for all tables of the process together.
+	MaxMappedInProcess int
 
 	// CachedLogBytes is how far before a queue's last record the records may lie whose entries stay
 	// in the page cache. If it is 0, that is left to the kernel.

@@ -292,6 +292,12 @@ func (d *Dispatcher) Offset() int64 { return min(d.quarantine.complete.Load(), d
 // quarantined.
 func (d *Dispatcher) Next() int64 { return d.at.Load() }
 
+// Blocked reports whether the records below a log offset cannot all be dispatched until a queue is
+// repaired or replication confirms them.
+func (d *Dispatcher) Blocked(offset int64) bool {
+	return min(d.quarantine.complete.Load(), d.confirmed.Load()) < offset
+}
+
 // Indexed returns the log offset below which every record is in the index, and the offset of the
 // last indexed record, or -1 if the index is empty.
 func (d *Dispatcher) Indexed() (below, last int64) {

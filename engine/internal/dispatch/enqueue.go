@@ -156,14 +156,20 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 		}
 		return queue.TruncateAt(rec.QueueOffset)
 	case errors.As(rejection, &gap) && (d.recovering || d.replaying):
-		// The records in the gap have expired or were truncated from the log. If the log has none
-		// of the queue's earlier records either, restart the queue at this offset.
-		if queue.MaxPhysical() <= d.log.Min() {
-			return queue.Reset(rec.QueueOffset)
-		}
-		return queue.Skip(min(rec.QueueOffset, queue.Max()+d.entriesPerFile))
+		return d.skipTo(queue, rec.QueueOffset)
 	}
 	return rejection
+}
+
+// skipTo advances a queue toward an offset, past messages that have expired or were truncated from
+// the log. It writes at most one file of placeholders. If that is not enough and the log has none of
+// the queue's earlier records either, it restarts the queue instead, which costs several syncs.
+func (d *Dispatcher) skipTo(queue *consumequeue.Queue, offset int64) error {
+	most := queue.Max() + d.entriesPerFile
+	if offset > most && queue.MaxPhysical() <= d.log.Min() {
+		return queue.Reset(offset)
+	}
+	return queue.Skip(min(offset, most))
 }
 
 // has reports whether u is a correct queue entry for the job's record. For a delayed message, the

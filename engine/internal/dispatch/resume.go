@@ -1,8 +1,6 @@
 package dispatch
 
 import (
-	"errors"
-
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/mmap"
 )
@@ -87,5 +85,13 @@ func (d *Dispatcher) RestoreExpired(topic string, id int32, offset int64, e cons
 		return err
 	}
 	e.TagsCode = 0 // it may be an address in a deleted extension file
-	return errors.Join(q.Reset(offset), q.Put(offset, e))
+	if q.MaxPhysical() > e.PhysicalOffset {
+		err = q.Reset(offset)
+	} else if q.MaxPhysical() > 0 { // an empty queue starts at any offset
+		err = d.skipTo(q, offset)
+	}
+	if err != nil {
+		return err
+	}
+	return q.Put(offset, e)
 }

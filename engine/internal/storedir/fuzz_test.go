@@ -156,3 +156,25 @@ func FuzzDeletedTopics(f *testing.F) {
 		}
 	})
 }
+
+// Any file of queue ends must either fail to load or survive being saved and loaded again.
+func FuzzQueueEnds(f *testing.F) {
+	const golden = `[{"topic":"t","queue":3,"next":7,"logEnd":4096}]`
+	f.Add(golden)
+	f.Add(`[{"topic":"t","next":-1}]`)
+	f.Add(`[{"topic":`)
+	f.Fuzz(func(t *testing.T, content string) {
+		l := Layout(t.TempDir())
+		stray(t, l.QueueEnds(), []byte(content))
+		ends, err := l.LoadQueueEnds()
+		if content == golden && !slices.Equal(ends, []QueueEnd{{"t", 3, 7, 4096}}) {
+			t.Fatalf("loaded %v (%v)", ends, err)
+		}
+		if err := l.SaveQueueEnds(ends); err != nil {
+			t.Fatal(err)
+		}
+		if again, err := l.LoadQueueEnds(); err != nil || !slices.Equal(again, ends) {
+			t.Fatalf("loaded %v, then %v (%v)", ends, again, err)
+		}
+	})
+}

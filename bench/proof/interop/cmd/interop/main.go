@@ -18,8 +18,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"syscall"
+	"time"
 
 	"github.com/alecthomas/kong"
 
@@ -98,12 +100,12 @@ type storeDir struct {
 
 // open reads the test script, opens the store with the script's settings, passes both to the
 // callback, and closes the store.
-func (d storeDir) open(use func(*interop.Script, *engine.Store) error) error {
+func (d storeDir) open(o engine.Options, use func(*interop.Script, *engine.Store) error) error {
 	script, err := d.read()
 	if err != nil {
 		return err
 	}
-	s, err := engine.Open(d.Dir, script.Header.Options(engine.Options{}))
+	s, err := engine.Open(d.Dir, script.Header.Options(o))
 	if err != nil {
 		return err
 	}
@@ -113,14 +115,22 @@ func (d storeDir) open(use func(*interop.Script, *engine.Store) error) error {
 type apply struct {
 	storeDir `embed:""`
 	End      string `default:"close" enum:"close,kill" help:"How to finish: close shuts the store down cleanly; kill sends this process SIGKILL after the last put."`
+	Expire   bool   `help:"Keep the queue entries in memory, and delete the first log file after the last put."`
 }
 
 // Run applies the script to the store and prints the result of each put.
 func (c *apply) Run() error {
-	return c.open(func(script *interop.Script, s *engine.Store) error {
+	var o engine.Options
+	if c.Expire {
+		o.MaxMappedQueues, o.FlushIntervalConsumeQueue = 1, time.Hour
+	}
+	return c.open(o, func(script *interop.Script, s *engine.Store) error {
 		out := bufio.NewWriter(os.Stdout)
 		e := json.NewEncoder(out)
 		err := script.Apply(s, c.Release, func(r interop.Result) error { return e.Encode(r) })
+		for start := int64(0); c.Expire && start == 0 && err == nil; time.Sleep(time.Millisecond) {
+			start, err = s.DeleteOldest(math.MaxInt64)
+		}
 		if err = errors.Join(err, out.Flush()); err != nil || c.End == "close" {
 			return err
 		}
@@ -137,7 +147,7 @@ type dump struct {
 
 // Run writes a dump of the store to standard output.
 func (c *dump) Run() error {
-	return c.open(func(_ *interop.Script, s *engine.Store) error { return interop.WriteDump(s, c.Release, os.Stdout) })
+	return c.open(engine.Options{}, func(_ *interop.Script, s *engine.Store) error { return interop.WriteDump(s, c.Release, os.Stdout) })
 }
 
 type acknowledged struct {

@@ -1,0 +1,88 @@
+package torture
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"commitlab/engine"
+)
+
+// In an expiry round, retention deletes records moments after they were put, before their queue
+// entries are durable. Each topic has up to expiryQueues queues, most of which are rarely written,
+// so that many lose all their records.
+const (
+	expiryQueues   = 20
+	expiryLogFiles = 2
+)
+
+// planExpiryRound is like planRound, without the faults from which only the log could restore a queue.
+func planExpiryRound(seed uint64, number, acks int) Round {
+	r := planRound(seed, number, acks)
+	for i := range r.Sessions {
+		s := &r.Sessions[i]
+		s.FileLoss, s.Shortage, s.Overrides.MaxBodyBytes = "", Shortage{}, largeBody
+		s.Acks, s.PauseUs = s.Acks+acks/2, min(s.PauseUs, 400)
+	}
+	r.Corruption = ""
+	return r
+}
+
+// expireQuickly adapts the options to an expiry round. Every other session never syncs all queues.
+func expireQuickly(o *engine.Options, s Session) {
+	o.MaxLogBytes = expiryLogFiles * o.CommitLogFileBytes
+	o.ConsumeQueueFileBytes = expiryQueueFileBytes
+	if s.Seed%2 == 0 {
+		o.FlushConsumeQueueThoroughInterval = time.Hour
+	}
+}
+
+// expiryQueueFileBytes is small enough for a crash to lose more than a file of a queue.
+const expiryQueueFileBytes = 8 * 20
+
+// checkExpiry verifies that no queue has lost the offset of a message that had to survive, whether
+// or not it has been deleted, and that the remaining messages are at their offsets.
+func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Options, sessions []*history) error {
+	if exists(r.dir.store() + "/config/queueEnds.json") {
+		r.summary.Disturbances["a queue lost its last record before it was synced"]++
+	}
+	options.ConsumeQueueFileBytes = expiryQueueFileBytes
+	return r.open(ctx, v, options, func(c *checker) error {
+		type place struct {
+			queue  engine.QueueName
+			offset int64
+		}
+		used, snapshot := make(map[place]messageID), c.store.Snapshot()
+		later := append(slices.Clone(sessions), &history{recovered: snapshot.Recovery.EndOffset})
+		var got engine.GetResult
+		defer got.Release()
+		for i, h := range sessions {
+			required, lost := h.requiredAfter(later[i+1:]), loss{allowed: max(h.ackedEnd()-h.durable(), 0)}
+			for _, a := range h.acks {
+				if a.end() > required {
+					lost.messages, lost.bytes = lost.messages+1, lost.bytes+a.Size
+					continue
+				}
+				m := r.content.ordinary(a.ID)
+				at := place{engine.QueueName{Topic: m.Topic, ID: m.QueueID}, a.QueueOffset}
+				if other, ok := used[at]; ok {
+					v.add("%v and %v both got offset %d of queue %v", other, a.ID, at.offset, at.queue)
+				}
+				used[at] = a.ID
+				err := c.store.Get(&got, m.Topic, m.QueueID, at.offset, 1, nil)
+				ok := got.Status == engine.OffsetTooSmall
+				if c.counts.ByQueue++; a.Offset >= snapshot.CommitLog.MinOffset {
+					ok = got.Status == engine.Found && got.Messages[0].PhysicalOffset == a.Offset
+				} else {
+					r.summary.Deleted++
+				}
+				if err != nil || !ok {
+					v.add("%v at log offset %d has offset %d of queue %v, but a read there returned status %v, offset range %d to %d, error %v; the log starts at %d",
+						a.ID, a.Offset, at.offset, at.queue, got.Status, got.Min, got.Max, err, snapshot.CommitLog.MinOffset)
+				}
+			}
+			r.summary.count(h, lost)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,37 @@
+package storedir
+
+import "fmt"
+
+// A QueueEnd is where a consume queue ends. The file config/queueEnds.json, which RocketMQ ignores,
+// is an array of them. It lists the queues whose last record retention has deleted before their
+// last entry was durable.
+type QueueEnd struct {
+	Topic  string `json:"topic"`
+	ID     int32  `json:"queue"`
+	Next   int64  `json:"next"`   // queue offset of the next message
+	LogEnd int64  `json:"logEnd"` // log offset after the last record
+}
+
+// QueueEnds returns the path of the file that lists the ends of queues; see QueueEnd.
+func (l Layout) QueueEnds() string { return l.config("queueEnds.json") }
+
+// LoadQueueEnds returns the saved ends of queues. A missing file gives an empty list.
+func (l Layout) LoadQueueEnds() (ends []QueueEnd, err error) {
+	if err := loadJSON(l.QueueEnds(), &ends); err != nil {
+		return nil, err
+	}
+	for _, e := range ends {
+		if e.Topic == "" || e.ID < 0 || e.Next <= 0 || e.LogEnd <= 0 {
+			return nil, fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets", l.QueueEnds(), e)
+		}
+	}
+	return ends, nil
+}
+
+// SaveQueueEnds durably replaces the saved ends of queues. An empty list removes the file.
+func (l Layout) SaveQueueEnds(ends []QueueEnd) error {
+	if len(ends) == 0 {
+		return removeIfThere(l.QueueEnds())
+	}
+	return l.saveJSON(l.QueueEnds(), ends)
+}

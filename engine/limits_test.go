@@ -1,0 +1,77 @@
+package engine
+
+import (
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/message"
+	"commitlab/engine/mmap"
+	"commitlab/engine/mmap/mmaptest"
+)
+
+// In apache/rocketmq#1137, the pauses between deletions let a fast writer fill the disk.
+func TestMaxLogBytes_HoldsAtAnyPutRate(t *testing.T) {
+	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
+		const fileBytes, files = 16 << 10, 4
+		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+		disk.SetRule(func(op mmaptest.Op, path string) error {
+			if op == mmaptest.OpRemove && strings.Contains(path, "commitlog") {
+				time.Sleep(time.Millisecond) // deleting is slower than writing
+			}
+			return nil
+		})
+		s := openStore(t, scratch(t), small(Options{
+			Flush: flush, CommitLogFileBytes: fileBytes, MaxLogBytes: files * fileBytes, disk: disk,
+			FlushInterval: time.Minute,
+		}))
+		for s.log.End() < 60*fileBytes {
+			put(t, s, newMessage("t", 0, text("filler", 4000)))
+			if got := s.log.End() - s.log.Min(); got > (files+2)*fileBytes { // one more is preallocated
+				t.Fatalf("%s: the log has %d bytes, and the limit is %d", flush, got, files*fileBytes)
+			}
+		}
+		eventually(t, "the last deletion", func() bool { return !s.cleaner.oversize() })
+	}
+}
+
+func TestMaxLogBytes_DoesNotBlockPutsForAFileThatMustBeKept(t *testing.T) {
+	for _, replicated := range []bool{false, true} {
+		s := openUnaudited(t, scratch(t), small(Options{MaxLogBytes: 32 << 10, DelayLevels: "1h", Replicated: replicated}), "messages are held back")
+		if m := newMessage("t", 0, "late"); !replicated {
+			m.Properties, _ = m.Properties.Set(message.PropertyDelay, "1")
+			put(t, s, m)
+		}
+		for s.log.End() < 8*s.opt.MaxLogBytes {
+			put(t, s, newMessage("t", 0, text("filler", 4000)))
+		}
+		if s.log.Min() > 0 {
+			t.Errorf("replicated %v: the first file was deleted", replicated)
+		}
+	}
+}
+
+// In dgraph-io/badger#2249, a write was accepted after a read had found the store closed.
+func TestClose_RejectsEveryCallOnceOneWasRejected(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
+	m := newMessage("t", 0, body(0))
+	first := put(t, s, m)
+	var closing sync.WaitGroup
+	defer closing.Wait()
+	s.cleaner.mu.Lock() // holds Close at its first service
+	defer s.cleaner.mu.Unlock()
+	closing.Go(func() { _ = s.Close() }) // the audit checks the result
+	<-s.closing
+	_, putErr := s.Put(m)
+	_, batchErr := s.PutBatch([]message.Message{*m})
+	v, atErr := s.At(first.PhysicalOffset)
+	v.Release()
+	for name, err := range map[string]error{"Put": putErr, "PutBatch": batchErr, "At": atErr, "Flush": s.Flush()} {
+		if !errors.Is(err, ErrClosing) {
+			t.Errorf("%s: got %v, want ErrClosing", name, err)
+		}
+	}
+}
